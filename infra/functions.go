@@ -14,7 +14,7 @@ import (
 	"github.com/aws/aws-cdk-go/awscdk/v2/awssqs"
 	"github.com/aws/jsii-runtime-go"
 
-	"github.com/slipway-cdk/slipway/internal/feature/inboxnotice"
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
 )
@@ -65,8 +65,7 @@ type size struct {
 
 func newFunctions(s settings, kept stores, undelivered awssqs.CfnQueue, found archives) functions {
 	recovery := []statement{
-		s.stateObjects("State", readWriteDelete, recordObjects, ownObjects), s.stateObjects("Registry", readDelete, registryObjects), s.stateBucketListing(),
-		journal(kept, keepJournal), vault(kept, "kms:GenerateDataKey", "kms:Decrypt"), s.describeRuns(), wake(), s.readResponses(), forgetRuns(kept),
+		journal(kept, keepJournal), vault(kept, "kms:GenerateDataKey", "kms:Decrypt"), s.describeRuns(), wake(), forgetRuns(kept),
 		// Who settles a dead run goes on with what its provisioners have begun. The planner does so when it meets a
 		// dead run's lock, the janitor when it is told.
 		cloudControl(), s.executionRolesMay(), s.notify(),
@@ -78,20 +77,14 @@ func newFunctions(s settings, kept stores, undelivered awssqs.CfnQueue, found ar
 			// It may plan a deployment of thousands of resources, or settle a dead run for four minutes.
 			600, 0,
 		}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:Decrypt", "kms:GenerateDataKey")},
-			// A caller's archive and submission are named by their keys alone; an inbox's object by its version.
-			withAll(slices.Concat(planFacts(), findAssetStorage(), listRuns(kept, dynamo.OpenIndex, dynamo.RunsIndex), []statement{
-				readUploads(kept, controlplane.UploadsPrefix, controlplane.InboxPrefix), readNewest(kept), findUploads(kept), writeReports(kept),
-				s.readStorageMarkers(),
-			}, s.readStateVersions())...)...),
+			withAll(slices.Concat(planFacts(), findAssetStorage(), listRuns(kept, dynamo.OpenIndex, dynamo.RunsIndex))...)...),
 		provisioner: newFunction(s, kept, found, size{
 			"Provisioner", "provisioner", "Performs one operation on one resource", 512,
 			// A wave's slice is five minutes at most, and no call outlives it by more than half a minute.
 			360, 0,
 		}, []condition{s.stateKeyUse(), s.tableKeyUse()},
-			// What is too large for the journal's table is an object of the run.
-			s.stateObjects("Run", readWriteDelete, runObjects), s.stateBucketListing(), s.readResponses(),
 			// A secret attribute, such as the secret of an access key, goes into the run's vault, and its digest into the journal.
-			s.stateObjects("DigestKey", []string{"s3:GetObject", "s3:PutObject"}, digestKeyObject), vault(kept, "kms:GenerateDataKey", "kms:Decrypt"),
+			vault(kept, "kms:GenerateDataKey", "kms:Decrypt"),
 			journal(kept, writeJournal), cloudControl(), s.executionRolesMay()),
 		publisher: newFunction(s, kept, found, size{
 			"Publisher", "publisher", "Publishes one asset", 1024,
@@ -99,23 +92,21 @@ func newFunctions(s settings, kept stores, undelivered awssqs.CfnQueue, found ar
 			longest, 10_240,
 		}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:Decrypt")},
 			append([]statement{
-				s.stateObjects("Run", []string{"s3:GetObject"}, runObjects), journal(kept, writeJournal),
-				// The layers of images are named by their keys alone.
-				readUploads(kept, controlplane.UploadsPrefix, controlplane.InboxPrefix), readNewest(kept), findUploads(kept), s.executionRolesMay(),
+				journal(kept, writeJournal),
+				s.executionRolesMay(),
 			}, append(assetBuckets(), imageRepositories()...)...)...),
 		janitor: newFunction(s, kept, found, size{
 			"Janitor", "janitor", "Recovers runs whose execution was interrupted", 1769,
 			// Twenty operations at a time, each for four minutes.
 			longest, 0,
 		}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:GenerateDataKey")},
-			// A run that it closes reports its outputs, or the result of its state command, to the caller.
-			withAll(append(listRuns(kept, dynamo.OpenIndex, dynamo.RunsIndex), s.startRuns(), writeReports(kept), tellFailure(undelivered))...)...),
+			withAll(append(listRuns(kept, dynamo.OpenIndex, dynamo.RunsIndex), s.startRuns(), tellFailure(undelivered))...)...),
 		trigger: newFunction(s, kept, found, size{
 			"Trigger", "trigger", "Starts a deployment for each assembly that is uploaded to an inbox", 256,
 			// It makes three calls, and is invoked again if they fail.
 			60, 0,
 		}, []condition{s.stateKeyUse(), s.uploadsKeyUse("kms:Decrypt")},
-			s.stateObjects("Announce", []string{"s3:PutObject"}, inboxnotice.Prefix+"*"), readUploads(kept, controlplane.InboxPrefix), findUploads(kept), s.startRuns(), tellFailure(undelivered)),
+			s.startRuns(), tellFailure(undelivered)),
 		rollout: newRolloutFunction(s, kept, undelivered, found),
 	}
 	// An upgrade replaces the functions one by one, while runs are open. A function that reads what another one writes is replaced first:
@@ -131,15 +122,16 @@ func newFunctions(s settings, kept stores, undelivered awssqs.CfnQueue, found ar
 // longest is the longest that Lambda lets an invocation run, in seconds.
 const longest = 900
 
-// newFunction is a function with its role and its log. No concurrency is reserved: it would be taken from the
-// account's, which may be small, and a wave's own width bounds what runs at once.
+// newFunction is a function with its role and its log. The table of stored files gives the role its access to the buckets.
+//
+// No concurrency is reserved: it would be taken from the account's, which may be small, and a wave's own width bounds what runs at once.
 func newFunction(s settings, kept stores, found archives, of size, under []condition, may ...statement) function {
 	log := newLogGroup(s, of.id+"Log", "/aws/lambda/"+*s.name(of.name))
-	may = append([]statement{
+	may = slices.Concat([]statement{
 		// The log group is there; a function that is deleted last must not make it again.
 		{Sid: "Log", Action: []string{"logs:CreateLogStream", "logs:PutLogEvents"}, Resource: []any{log.AttrArn()}},
 		tracing(),
-	}, may...)
+	}, s.stateAccess(layout.Role(of.name)), uploadsAccess(kept, layout.Role(of.name)), may)
 	role := newRole(s, of.id+"Role", lambdaService, "Slipway: "+of.description, may...)
 	add(role, append(under, s.networkUse(of.name))...)
 	code := awss3assets.NewAsset(s.stack, jsii.String(of.id+"Code"), &awss3assets.AssetProps{Path: jsii.String(found[of.name])})

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -190,6 +191,11 @@ func (f templateFile) allowed(role, service string) map[string]string {
 	return out
 }
 
+// sameActions compares two lists of actions, whose order has no meaning to IAM.
+func sameActions(a, b string) bool {
+	return slices.Equal(slices.Sorted(strings.FieldsSeq(a)), slices.Sorted(strings.FieldsSeq(b)))
+}
+
 func TestEachRoleReachesItsOwnResources(t *testing.T) {
 	f := readTemplate(t)
 	const bucket = "arn:[AWS::Partition]:s3:::[StateBucketName]"
@@ -271,7 +277,7 @@ func TestEachRoleReachesItsOwnResources(t *testing.T) {
 		{"DiedMachineRole", "states", map[string]string{"[SettleMachine.Arn]": " StartExecution"}},
 		{"RuleRole", "states", map[string]string{"[DiedMachine.Arn]": " StartExecution"}},
 	} {
-		if got := f.allowed(c.role, c.service); text(got) != text(c.want) {
+		if got := f.allowed(c.role, c.service); !maps.EqualFunc(got, c.want, sameActions) {
 			t.Errorf("%s: what %s allows is\n%s\nwant\n%s", c.service, c.role, text(got), text(c.want))
 		}
 	}

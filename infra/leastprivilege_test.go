@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 	"github.com/slipway-cdk/slipway/pkg/iampolicy/calls"
 )
@@ -102,6 +103,14 @@ func TestEveryRecordedCallIsAllowed(t *testing.T) {
 	for _, p := range principals {
 		if made[p] == 0 {
 			t.Errorf("the recording has no call of %s", p)
+		}
+	}
+}
+
+func TestEveryRecordedKeyIsInTheTableOfStoredFiles(t *testing.T) {
+	for _, c := range recorded(t) {
+		if key, ok := strings.CutPrefix(c.Resource, "arn:aws:s3:::state-bucket/"); ok && layout.Lookup(key).IsFolder() {
+			t.Errorf("the %s calls %s on %s, but internal/model/layout has no file with such a key", c.Principal, c.Action, key)
 		}
 	}
 }

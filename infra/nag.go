@@ -2,12 +2,15 @@ package main
 
 import (
 	"fmt"
+	"regexp"
+	"strings"
 
 	"github.com/aws/aws-cdk-go/awscdk/v2"
 	"github.com/aws/constructs-go/constructs/v10"
 	"github.com/aws/jsii-runtime-go"
 	"github.com/cdklabs/cdk-nag-go/cdknag/v2"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 )
 
@@ -34,30 +37,44 @@ func check(app awscdk.App) {
 	}{
 		{`^Resource::\*$`, "X-Ray, ECR authorization tokens, task token responses, the delivery of state machine logs, availability zones, composite alarms and Cloud Control's actions support no narrower resource; infra/README.md lists each with its source.",
 			[]string{"PlannerRole", "ProvisionerRole", "PublisherRole", "JanitorRole", "TriggerRole", "RunMachineRole", "SettleMachineRole", "DiedMachineRole", "RolloutRole", "RolloutMachineRole"}},
-		{`^Resource::arn:<AWS::Partition>:s3:::<StateBucketName>/(cdkd|_cdkd-registry|slipway|slipway/(runs|rollouts|stacks|prefixes/cdkd/_accounts|templates|inbox/notices)|custom-resource-responses)/\*$`, "The keys of state files, runs and responses contain the names of stacks, runs and requests.",
-			[]string{"PlannerRole", "ProvisionerRole", "PublisherRole", "JanitorRole", "TriggerRole", "ResponsesRole", "RolloutRole"}},
-		{`^Resource::arn:<AWS::Partition>:s3:::<StateBucketName>/slipway/keys/digest\*$`, "Each control plane that shares the state bucket has its own key for digests.",
-			[]string{"ProvisionerRole", "RolloutRole"}},
 		{`^Resource::arn:<AWS::Partition>:states:<AWS::Region>:<AWS::AccountId>:execution:<NamePrefix>-(run|rollout):\*$`, "Execution names contain the names of stacks and runs. The wildcard covers one state machine.",
 			[]string{"PlannerRole", "JanitorRole", "RunMachineRole", "RolloutRole", "RolloutMachineRole"}},
 		{`^Resource::arn:<AWS::Partition>:iam::\*:role/<ExecutionRoleNames>$`, "The execution roles in any account. They must match the name pattern of the installation, and trust this control plane.",
 			[]string{"PlannerRole", "ProvisionerRole", "PublisherRole", "JanitorRole", "RolloutRole"}},
-		{`^Resource::<Uploads.Arn>/(uploads|inbox|uploads/\*/reports)/\*$`, "The keys of uploads contain the IDs of callers and the names of inboxes.",
-			[]string{"PlannerRole", "PublisherRole", "JanitorRole", "TriggerRole", "RolloutRole"}},
 		{`^Resource::arn:<AWS::Partition>:ssm:\*:(:parameter/aws/service|<AWS::AccountId>:parameter/cdk-bootstrap)/\*$`, "The public parameters of AWS and of CDK's bootstrap, in the regions of the stacks.",
 			[]string{"PlannerRole"}},
 		{`^Resource::arn:<AWS::Partition>:s3:::(cdk-\*|cdkd)-assets-<AWS::AccountId>-\*(/\*)?$`, "The asset buckets of this account alone, in any region: Slipway's own, and those of CDK's bootstrap with any qualifier.",
 			[]string{"PlannerRole", "PublisherRole"}},
 		{`^Resource::arn:<AWS::Partition>:ecr:\*:<AWS::AccountId>:repository/(cdk-\*|cdkd)-container-assets-<AWS::AccountId>-\*$`, "The image repositories of this account alone, in any region: Slipway's own, and those of CDK's bootstrap with any qualifier.",
 			[]string{"PlannerRole", "PublisherRole"}},
-		{`^Resource::arn:<AWS::Partition>:s3:::<StateBucketName>/cdkd-bootstrap/\*\.json$`, "The markers that name Slipway's own asset storage. Each region has one.",
-			[]string{"PlannerRole", "RolloutRole"}},
-		{`^Resource::arn:<AWS::Partition>:s3:::<Uploads>/uploads/<aws:userid>/\*$`, "The wildcard covers only the caller's own prefix.",
+		{`^Resource::arn:<AWS::Partition>:s3:::<Uploads>/` + layout.CallerFolder.Key("<aws:userid>") + `\*$`, "The wildcard covers only the caller's own prefix.",
 			[]string{"CallerPolicy"}},
 	} {
 		for _, id := range s.in {
 			suppress(stack.Node().FindChild(jsii.String(id)), "IAM5", s.reason, s.pattern)
 		}
+	}
+	for _, id := range []string{"Planner", "Provisioner", "Publisher", "Janitor", "Trigger", "Rollout", "Responses"} {
+		role := stack.Node().FindChild(jsii.String(id + "Role"))
+		name := layout.Role(strings.ToLower(id))
+		suppressKeys(role, "arn:<AWS::Partition>:s3:::<StateBucketName>", layout.StateBucket.Grants(name))
+		suppressKeys(role, "<Uploads.Arn>", layout.UploadsBucket.Grants(name))
+	}
+}
+
+// suppressKeys accepts the wildcards that the table of stored files gives a role in a bucket, and no others.
+func suppressKeys(role constructs.IConstruct, bucket string, grants []layout.Grant) {
+	var keys []string
+	for _, grant := range grants {
+		for _, resource := range grant.Resources {
+			if strings.Contains(resource, "*") {
+				keys = append(keys, regexp.QuoteMeta(resource))
+			}
+		}
+	}
+	if len(keys) > 0 {
+		const reason = "The keys of stored files contain the names of stacks, regions, runs, callers, inboxes and control planes."
+		suppress(role, "IAM5", reason, "^Resource::"+bucket+"("+strings.Join(keys, "|")+")$")
 	}
 }
 

@@ -8,10 +8,8 @@ import (
 	"github.com/aws/aws-cdk-go/awscdk/v2/awssqs"
 	"github.com/aws/jsii-runtime-go"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
-	"github.com/slipway-cdk/slipway/pkg/controlplane"
-	"github.com/slipway-cdk/slipway/pkg/provider/custom"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // statement is one statement of a policy. Effect is Allow when empty.
@@ -85,61 +83,32 @@ func add(role awsiam.CfnRole, under ...condition) {
 
 const lambdaService = "lambda.amazonaws.com"
 
-// The prefixes of the state bucket: cdkd's, which hold the stacks' records and tell under which prefix a stack is deployed,
-// and Slipway's own.
-const (
-	recordObjects   = "cdkd/*"
-	registryObjects = "_cdkd-registry/*"
-	ownObjects      = "slipway/*"
-	runObjects      = "slipway/runs/*"
-	digestKeyObject = "slipway/keys/digest*"
-	// A sidecar names the account of a stack under cdkd's keys, and the run that wrote its state. Stacks of other accounts have their own prefix.
-	sidecarObjects        = "slipway/stacks/*"
-	accountSidecarObjects = "slipway/prefixes/cdkd/" + state.AccountsFolder + "/*"
-	responseObjects       = custom.ResponsesPrefix + "*"
-)
-
-// stateObjects lets objects of the state bucket be read or written.
-func (s settings) stateObjects(sid string, actions []string, prefixes ...string) statement {
-	var resources []any
-	for _, p := range prefixes {
-		resources = append(resources, bucketARN(*s.stateBucket+"/"+p))
+// bucketAccess returns the statements for what the table of stored files allows a role in one bucket.
+func bucketAccess(role layout.Role, bucket layout.Bucket, sid, arn string) []statement {
+	var statements []statement
+	for i, grant := range bucket.Grants(role) {
+		s := statement{Sid: sid + strconv.Itoa(i+1), Action: grant.Actions.IAM()}
+		for _, resource := range grant.Resources {
+			s.Resource = append(s.Resource, arn+resource)
+		}
+		statements = append(statements, s)
 	}
-	return statement{Sid: sid, Action: actions, Resource: resources}
+	return statements
 }
 
-// readStorageMarkers lets a function find Slipway's own asset storage in this account.
-func (s settings) readStorageMarkers() statement {
-	return s.stateObjects("AssetStorage", []string{"s3:GetObject"}, assetstore.MarkerKey("*"))
+func (s settings) stateAccess(role layout.Role) []statement {
+	return bucketAccess(role, layout.StateBucket, "State", bucketARN(*s.stateBucket))
 }
 
-// readStateVersions lets the planner list and read the earlier versions of a stack's state and sidecar.
-func (s settings) readStateVersions() []statement {
-	return []statement{
-		{Sid: "ListVersions", Action: []string{"s3:ListBucketVersions"}, Resource: []any{bucketARN(*s.stateBucket)}},
-		s.stateObjects("Versions", []string{"s3:GetObjectVersion"}, recordObjects, ownObjects),
-	}
-}
-
-// readResponses lets a function take the responses that the handlers of custom resources have put.
-func (s settings) readResponses() statement {
-	return s.stateObjects("Responses", readDelete, responseObjects)
+func uploadsAccess(kept stores, role layout.Role) []statement {
+	return bucketAccess(role, layout.UploadsBucket, "Uploads", *kept.uploads.AttrArn())
 }
 
 var (
-	readWriteDelete = []string{"s3:GetObject", "s3:PutObject", "s3:DeleteObject"}
-	readDelete      = []string{"s3:GetObject", "s3:DeleteObject"}
 	// A transaction needs the permission for each of its parts.
 	writeJournal = []string{"dynamodb:GetItem", "dynamodb:PutItem", "dynamodb:ConditionCheckItem"}
 	keepJournal  = append([]string{"dynamodb:Query", "dynamodb:UpdateItem"}, writeJournal...)
 )
-
-// stateBucketListing lets S3 say that an object or the bucket is absent. Without it S3 answers 403 for both, and
-// an absent record could not be told from one that must not be read
-// (https://docs.aws.amazon.com/AmazonS3/latest/API/API_GetObject.html).
-func (s settings) stateBucketListing() statement {
-	return statement{Sid: "TellAbsent", Action: []string{"s3:ListBucket"}, Resource: []any{bucketARN(*s.stateBucket)}}
-}
 
 func journal(kept stores, actions []string) statement {
 	return statement{Sid: "Journal", Action: actions, Resource: []any{kept.table.AttrArn()}}
@@ -194,32 +163,6 @@ func cloudControl() statement {
 func (s settings) executionRolesMay() statement {
 	return statement{Sid: "ExecutionRoles", Action: []string{"sts:AssumeRole", "sts:TagSession", "sts:SetSourceIdentity"}, Resource: []any{
 		"arn:" + *awscdk.Aws_PARTITION() + ":iam::*:role/" + *s.executionRoles,
-	}}
-}
-
-// readUploads lets a function read assemblies and what comes with them, the very version that was announced.
-func readUploads(kept stores, prefixes ...string) statement {
-	s := statement{Sid: "Uploads", Action: []string{"s3:GetObjectVersion"}}
-	for _, p := range prefixes {
-		s.Resource = append(s.Resource, *kept.uploads.AttrArn()+"/"+p+"*")
-	}
-	return s
-}
-
-// readNewest lets the planner and the publisher find the version of what a caller has put under a key.
-func readNewest(kept stores) statement {
-	return statement{Sid: "NewestUploads", Action: []string{"s3:GetObject"}, Resource: []any{*kept.uploads.AttrArn() + "/" + controlplane.UploadsPrefix + "*"}}
-}
-
-// findUploads lets S3 say that an upload is absent.
-func findUploads(kept stores) statement {
-	return statement{Sid: "TellAbsentUpload", Action: []string{"s3:ListBucket"}, Resource: []any{kept.uploads.AttrArn()}}
-}
-
-// writeReports lets a function respond to callers, each in its own prefix.
-func writeReports(kept stores) statement {
-	return statement{Sid: "Reports", Action: []string{"s3:PutObject"}, Resource: []any{
-		*kept.uploads.AttrArn() + "/" + controlplane.UploadsPrefix + "*/reports/*",
 	}}
 }
 

@@ -4,6 +4,7 @@ import (
 	"github.com/aws/aws-cdk-go/awscdk/v2/awsiam"
 	"github.com/aws/jsii-runtime-go"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 )
 
@@ -20,7 +21,7 @@ func newResponses(s settings, fns functions) awsiam.CfnRole {
 	role := newRoleFor(s, "ResponsesRole",
 		statement{Sid: "Assume", Principal: map[string]any{"AWS": trusted}, Action: []string{"sts:AssumeRole"}},
 		"Slipway: signs the URLs for the responses of custom resources",
-		s.stateObjects("Respond", []string{"s3:PutObject"}, responseObjects))
+		s.stateAccess(layout.Responses)...)
 	add(role, keyUse(s.hasStateKey, "state-key", s.stateKey, "s3", "kms:GenerateDataKey"))
 	for _, fn := range callers {
 		fn.AddPropertyOverride(jsii.String("Environment.Variables."+controlplane.ResponsesRoleVariable), role.AttrArn())

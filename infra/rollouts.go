@@ -6,7 +6,6 @@ import (
 	"github.com/aws/aws-cdk-go/awscdk/v2/awsstepfunctions"
 	"github.com/aws/jsii-runtime-go"
 
-	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/statemachine"
 )
@@ -26,14 +25,8 @@ func newRolloutFunction(s settings, kept stores, undelivered awssqs.CfnQueue, fo
 		// The process for drivers may take most of a gigabyte before it is ended. A turn begins calls of five minutes for three minutes.
 		"Rollout", "rollout", "Admits rollouts and decisions, and advances rollouts by replay", 1769, longest, 0,
 	}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:Decrypt", "kms:GenerateDataKey")},
-		s.stateObjects("Rollouts", readWriteDelete, "slipway/rollouts/*"),
-		s.stateObjects("AskForRuns", []string{"s3:GetObject", "s3:PutObject"}, runObjects), s.stateObjects("Templates", []string{"s3:PutObject"}, "slipway/templates/*"),
-		s.stateObjects("Read", []string{"s3:GetObject"}, recordObjects, sidecarObjects, accountSidecarObjects, admission.PolicyKey),
-		s.stateBucketListing(), s.readStorageMarkers(),
-		// The names of the executions that it starts are derived from this key.
-		s.stateObjects("DigestKey", []string{"s3:GetObject", "s3:PutObject"}, digestKeyObject),
 		journal(kept, []string{"dynamodb:GetItem", "dynamodb:PutItem", "dynamodb:Query"}), vault(kept, "kms:GenerateDataKey", "kms:Decrypt"),
-		readUploads(kept, controlplane.UploadsPrefix), readNewest(kept), findUploads(kept), writeReports(kept), s.executionRolesMay(), tellFailure(undelivered),
+		s.executionRolesMay(), tellFailure(undelivered),
 		// Bake steps use these for a rule without roles. CloudWatch returns composite alarms only to a policy for all resources
 		// (https://docs.aws.amazon.com/AmazonCloudWatch/latest/APIReference/API_DescribeAlarms.html).
 		statement{Sid: "Alarms", Action: []string{"cloudwatch:DescribeAlarms", "cloudwatch:DescribeAlarmHistory"}, Resource: []any{"*"}},

@@ -9,6 +9,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 	"github.com/aws/jsii-runtime-go"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
 )
 
@@ -50,17 +51,7 @@ func newUploads(s settings) awss3.CfnBucket {
 			Rules: []any{&awss3.CfnBucket_OwnershipControlsRuleProperty{ObjectOwnership: jsii.String("BucketOwnerEnforced")}},
 		},
 		VersioningConfiguration: &awss3.CfnBucket_VersioningConfigurationProperty{Status: jsii.String("Enabled")},
-		LifecycleConfiguration: &awss3.CfnBucket_LifecycleConfigurationProperty{Rules: []any{
-			&awss3.CfnBucket_RuleProperty{
-				Id: jsii.String("expire"), Status: jsii.String("Enabled"), ExpirationInDays: s.uploadDays,
-				NoncurrentVersionExpiration:    &awss3.CfnBucket_NoncurrentVersionExpirationProperty{NoncurrentDays: jsii.Number(1)},
-				AbortIncompleteMultipartUpload: &awss3.CfnBucket_AbortIncompleteMultipartUploadProperty{DaysAfterInitiation: jsii.Number(1)},
-			},
-			// A rule cannot both expire objects after days and remove the markers that this leaves.
-			&awss3.CfnBucket_RuleProperty{
-				Id: jsii.String("remove delete markers"), Status: jsii.String("Enabled"), ExpiredObjectDeleteMarker: true,
-			},
-		}},
+		LifecycleConfiguration:  &awss3.CfnBucket_LifecycleConfigurationProperty{Rules: uploadsLifecycle(s)},
 	})
 	retain(bucket)
 	awss3.NewCfnBucketPolicy(s.stack, jsii.String("UploadsPolicy"), &awss3.CfnBucketPolicyProps{
@@ -72,6 +63,27 @@ func newUploads(s settings) awss3.CfnBucket {
 		}),
 	})
 	return bucket
+}
+
+// uploadsLifecycle returns the rules that expire the folders which the table of stored files marks.
+func uploadsLifecycle(s settings) []any {
+	var rules []any
+	for _, prefix := range layout.UploadsBucket.ExpiringPrefixes() {
+		rule := &awss3.CfnBucket_RuleProperty{
+			Id: jsii.String("expire"), Status: jsii.String("Enabled"), ExpirationInDays: s.uploadDays,
+			NoncurrentVersionExpiration:    &awss3.CfnBucket_NoncurrentVersionExpirationProperty{NoncurrentDays: jsii.Number(1)},
+			AbortIncompleteMultipartUpload: &awss3.CfnBucket_AbortIncompleteMultipartUploadProperty{DaysAfterInitiation: jsii.Number(1)},
+		}
+		if prefix != "" {
+			rule.Id = jsii.String("expire " + prefix)
+			rule.Prefix = jsii.String(prefix)
+		}
+		rules = append(rules, rule)
+	}
+	// A rule cannot both expire objects after days and remove the markers that this leaves.
+	return append(rules, &awss3.CfnBucket_RuleProperty{
+		Id: jsii.String("remove delete markers"), Status: jsii.String("Enabled"), ExpiredObjectDeleteMarker: true,
+	})
 }
 
 // newTable is the run log's table, as its store defines it.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -88,13 +89,14 @@ func (l sharedLog) histories(ctx context.Context, objects objectstore.Store, sta
 	if err != nil {
 		return nil, err
 	}
-	folder := l.states.Prefix() + "/" + stack + "/"
+	folder := layout.DeploymentEvents.Prefix(l.states.Prefix(), stack)
 	files, err := objects.List(ctx, folder)
 	if err != nil {
 		return nil, err
 	}
 	for _, file := range files {
-		region, _, ok := strings.Cut(strings.TrimPrefix(file.Key, folder), "/deployments/")
+		region, _, _ := strings.Cut(strings.TrimPrefix(file.Key, folder), "/")
+		ok := strings.HasPrefix(file.Key, layout.DeploymentEvents.Prefix(l.states.Prefix(), stack, region))
 		if ok && !slices.ContainsFunc(found, func(at runlog.StateAddress) bool { return !at.AccountPrefix && at.Region == region }) {
 			found = append(found, runlog.StateAddress{StackRef: runlog.StackRef{Account: l.states.Account(), Region: region, Name: stack}})
 		}

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -108,7 +109,7 @@ func (a *archive) upload() *run.Upload {
 }
 
 // indexKey is where the index of an archive that came without one is kept.
-func indexKey(runID string) string { return "slipway/runs/" + runID + "/index.json" }
+func indexKey(runID string) string { return layout.ArchiveIndex.Key(runID) }
 
 // keepIndex stores a computed index: the publisher must not read all of the archive for it again.
 func (d *Desk) keepIndex(ctx context.Context, runID string, a *archive) error {

@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -21,7 +22,7 @@ type Who struct{ Principal, Inbox string }
 
 func (w Who) String() string {
 	if w.Inbox != "" {
-		return "inbox/" + w.Inbox
+		return layout.InboxPrefix + w.Inbox
 	}
 	return w.Principal
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -15,11 +16,9 @@ import (
 // CommandApprove is what a rule has to name for its principals to approve and reject in rollouts of its stacks.
 const CommandApprove runlog.Command = "approve"
 
-const rolloutsPrefix = "rollouts/"
-
 // RolloutKey is where a caller uploads a message about a rollout.
 func RolloutKey(who, id string) string {
-	return uploadsPrefix + who + "/" + rolloutsPrefix + id + ".json"
+	return layout.RolloutMessage.Key(who, id)
 }
 
 // Grant is what the policy currently allows the sender of a rollout message to do. A rollout acts long after its message, so it checks
@@ -29,8 +28,8 @@ type Grant struct{ a admitting }
 // Grant reads the policy for whoever has uploaded the message under a key. One whom it has no rule for is refused.
 func (d *Desk) Grant(ctx context.Context, key string) (*Grant, error) {
 	p, ok := placeOf(key)
-	if !ok || p.who.Principal == "" || !strings.HasPrefix(p.rest, rolloutsPrefix) {
-		return nil, refusal("the upload is not a valid rollout message", "it is not below uploads/CALLER/"+rolloutsPrefix, "")
+	if !ok || p.who.Principal == "" || !strings.HasPrefix(key, layout.RolloutMessage.Prefix(p.who.Principal)) {
+		return nil, refusal("the upload is not a valid rollout message", "it is not below "+layout.RolloutMessage.Prefix("CALLER"), "")
 	}
 	policy, err := ReadPolicy(ctx, d.Engine.Objects)
 	if err != nil {

@@ -25,6 +25,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -34,7 +35,7 @@ import (
 )
 
 // PolicyKey is the object of the state bucket that holds the policy.
-const PolicyKey = "slipway/policy.json"
+const PolicyKey = layout.PolicyKey
 
 // policyVersion is the version of policies that this release reads.
 const policyVersion = 1

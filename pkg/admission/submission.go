@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/approval"
 	"github.com/slipway-cdk/slipway/internal/feature/audit"
 	"github.com/slipway-cdk/slipway/internal/feature/stackview"
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/input"
 	"github.com/slipway-cdk/slipway/pkg/limits"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -18,37 +19,32 @@ import (
 // submissionVersion is the version of submissions and options that this release writes and reads.
 const submissionVersion = 1
 
-// The keys of the uploads bucket. Whatever a caller writes is below its own prefix, uploads/{who}/.
-const (
-	uploadsPrefix = "uploads/"
-	inboxPrefix   = "inbox/"
-	// maxSubmission is the largest submission that is read, in bytes.
-	maxSubmission = 8 << 20
-)
+// maxSubmission is the largest submission that is read, in bytes.
+const maxSubmission = 8 << 20
 
 // ArchiveKey is where a caller uploads the archive with a digest.
 func ArchiveKey(who, digest string) string {
-	return uploadsPrefix + who + "/assemblies/" + digest + ".zip"
+	return layout.Archive.Key(who, digest)
 }
 
 // LayerKey is where a caller uploads a layer or a document of container images: once, whichever images have it.
 func LayerKey(who, digest string) string {
-	return uploadsPrefix + who + "/images/sha256/" + strings.TrimPrefix(digest, "sha256:")
+	return layout.Layer.Key(who, strings.TrimPrefix(digest, "sha256:"))
 }
 
 // ImageKey is where a caller notes which image an asset has become, for its own next deploy.
 func ImageKey(who, assetID string) string {
-	return uploadsPrefix + who + "/images/" + assetID + ".json"
+	return layout.Image.Key(who, assetID)
 }
 
 // SubmissionKey is where a caller uploads what a run is to do.
 func SubmissionKey(who, runID string) string {
-	return uploadsPrefix + who + "/submissions/" + runID + ".json"
+	return layout.Submission.Key(who, runID)
 }
 
 // ReportKey is where a caller finds what the control plane reports to it of a run: the plans of a plan run, the outputs
 // of a stack's run.
-func ReportKey(who, runID string) string { return uploadsPrefix + who + "/reports/" + runID + ".json" }
+func ReportKey(who, runID string) string { return layout.Report.Key(who, runID) }
 
 // Submission is the request that a caller uploads for one run. It is read once, when the run is admitted.
 type Submission struct {
@@ -160,11 +156,11 @@ type place struct {
 // placeOf takes a key apart. ok is false for one that no caller can have written.
 func placeOf(key string) (p place, ok bool) {
 	kind, in := "", false
-	if kind, in = strings.CutPrefix(key, uploadsPrefix); in {
+	if kind, in = strings.CutPrefix(key, layout.UploadsPrefix); in {
 		p.who.Principal, p.rest, ok = strings.Cut(kind, "/")
 		return p, ok && p.who.Principal != "" && p.rest != ""
 	}
-	if kind, in = strings.CutPrefix(key, inboxPrefix); in {
+	if kind, in = strings.CutPrefix(key, layout.InboxPrefix); in {
 		p.who.Inbox, p.rest, ok = strings.Cut(kind, "/")
 		return p, ok && p.who.Inbox != "" && p.rest != ""
 	}

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
@@ -30,10 +31,10 @@ type marker struct {
 }
 
 // MarkerKey is where the marker of a region stands (docs/state-format.md#keys).
-func MarkerKey(region string) string { return MarkerPrefix + region + ".json" }
+func MarkerKey(region string) string { return layout.StorageMarker.Key(region) }
 
 // MarkerPrefix is the prefix of the markers of all regions.
-const MarkerPrefix = "cdkd-bootstrap/"
+const MarkerPrefix = layout.MarkerPrefix
 
 // Read returns the storage of a region, or the zero value where there is none.
 func Read(ctx context.Context, objects objectstore.Store, region string) (Storage, error) {

@@ -10,9 +10,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	store "github.com/slipway-cdk/slipway/pkg/objectstore/s3"
-	"github.com/slipway-cdk/slipway/pkg/runlog/objects"
 )
 
 // Bucket is the desired configuration of a bucket: private, encrypted, and accessible only over TLS and from its own account.
@@ -30,7 +30,7 @@ const keepDays = 90
 
 // StateBucket is the bucket for the records of an account's stacks.
 func StateBucket(name, region, account string) Bucket {
-	return Bucket{Name: name, Region: region, Account: account, Versioned: true, Expires: []string{objects.Prefix, "slipway/runs/"}, Days: keepDays}
+	return Bucket{Name: name, Region: region, Account: account, Versioned: true, Expires: layout.StateBucket.ExpiringPrefixes(), Days: keepDays}
 }
 
 // AssetBucket is the bucket for the functions of control planes in a region.

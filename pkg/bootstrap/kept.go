@@ -7,15 +7,14 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// keptPrefix is where it is remembered what a removed control plane has left standing: it has names of its own, and the
-// next installation would collide with them.
-const keptPrefix = "slipway/kept"
-
+// kept returns the store for the resources that a removed control plane retained. They have custom names, with which the next
+// installation would collide.
 func kept(states *state.Store) *state.Store {
-	return &state.Store{Objects: states.Objects, Clock: states.Clock, Prefix: keptPrefix}
+	return &state.Store{Objects: states.Objects, Clock: states.Clock, Prefix: layout.RemovedPlanePrefix}
 }
 
 // Remember notes what the deletion of a stack will leave standing, before it is deleted. A stack that has no record

@@ -12,9 +12,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/retention"
 	"github.com/slipway-cdk/slipway/internal/feature/schedule"
 	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // What schedules ask of the janitor, besides its sweep.
@@ -88,6 +88,6 @@ type readable struct{ objectstore.Store }
 func (r readable) List(ctx context.Context, prefix string) ([]objectstore.Info, error) {
 	infos, err := r.Store.List(ctx, prefix)
 	return slices.DeleteFunc(infos, func(info objectstore.Info) bool {
-		return !strings.HasPrefix(info.Key, state.DefaultPrefix+"/") && !strings.HasPrefix(info.Key, "slipway/")
+		return !layout.Janitor.MayRead(info.Key)
 	}), err
 }

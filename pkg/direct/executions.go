@@ -9,18 +9,12 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
-	"strings"
 	"sync"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/inprocess"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/runlog/objects"
-)
-
-const (
-	executionsPrefix = objects.Prefix + "executions/"
-	runningPrefix    = objects.Prefix + "running/"
 )
 
 // executions is an asl.Store in the state bucket: one object for each execution, which two conditional writes make and
@@ -40,8 +34,8 @@ type left struct {
 
 var _ asl.Store = (*executions)(nil)
 
-func executionKey(arn string) string { return executionsPrefix + url.PathEscape(arn) + ".json" }
-func runningKey(arn string) string   { return runningPrefix + url.PathEscape(arn) }
+func executionKey(arn string) string { return layout.Execution.Key(url.PathEscape(arn)) }
+func runningKey(arn string) string   { return layout.Running.Key(url.PathEscape(arn)) }
 
 // Create implements asl.Store.
 func (s *executions) Create(ctx context.Context, e asl.Execution, _ []asl.Event) (asl.Execution, bool, error) {
@@ -203,21 +197,21 @@ func (s *executions) List(ctx context.Context, q asl.Query) ([]asl.Execution, er
 }
 
 func (s *executions) list(ctx context.Context, q asl.Query) ([]asl.Execution, error) {
-	prefix := executionsPrefix
+	file := layout.Execution
 	if q.Status == asl.StatusRunning {
-		prefix = runningPrefix
+		file = layout.Running
 	}
-	infos, err := s.objects.List(ctx, prefix)
+	infos, err := s.objects.List(ctx, file.Prefix())
 	if err != nil {
 		return nil, err
 	}
 	out := []asl.Execution{}
 	for _, info := range infos {
-		arn, err := url.PathUnescape(strings.TrimSuffix(strings.TrimPrefix(info.Key, prefix), ".json"))
+		arn, err := url.PathUnescape(file.Value(info.Key, "arn"))
 		if err != nil {
 			return nil, fmt.Errorf("object %q is not a valid execution: %w", info.Key, err)
 		}
-		if l, ours := s.left(arn); ours && l.execution.Status != asl.StatusRunning && prefix == runningPrefix {
+		if l, ours := s.left(arn); ours && l.execution.Status != asl.StatusRunning && file == layout.Running {
 			continue // the note is about to be removed
 		}
 		e, _, _, err := s.read(ctx, arn)
@@ -227,7 +221,7 @@ func (s *executions) list(ctx context.Context, q asl.Query) ([]asl.Execution, er
 		if err != nil {
 			return nil, fmt.Errorf("execution %s: %w", arn, err)
 		}
-		if prefix == runningPrefix && e.Status != asl.StatusRunning {
+		if file == layout.Running && e.Status != asl.StatusRunning {
 			if err := s.objects.Delete(ctx, info.Key, objectstore.Condition{}); err != nil {
 				return nil, err
 			}

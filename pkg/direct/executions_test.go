@@ -88,7 +88,7 @@ func TestAnotherProcessSeesWhatRunsAndEndsIt(t *testing.T) {
 	if running, err = here.List(t.Context(), asl.Query{Status: asl.StatusRunning}); err != nil || len(running) != 0 {
 		t.Errorf("%v run, %v", running, err)
 	}
-	if left, err := b.List(t.Context(), runningPrefix); err != nil || len(left) != 0 {
+	if left, err := b.List(t.Context(), "slipway/log/running/"); err != nil || len(left) != 0 {
 		t.Errorf("%v, %v", left, err)
 	}
 }

@@ -13,10 +13,10 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/inprocess"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/runlog/objects"
 )
 
 const (
@@ -30,9 +30,7 @@ const (
 	silent = 2 * time.Minute
 )
 
-const processesPrefix = objects.Prefix + "processes/"
-
-func processKey(name string) string { return processesPrefix + url.PathEscape(name) + ".json" }
+func processKey(name string) string { return layout.Process.Key(url.PathEscape(name)) }
 
 // ErrSilent is in the chain of the error with which a process refuses to touch anything, because it has not been able
 // to say that it is alive and others may be settling its runs.

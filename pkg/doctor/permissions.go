@@ -9,6 +9,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 	store "github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 	"github.com/slipway-cdk/slipway/pkg/statebucket"
@@ -25,7 +26,8 @@ func (x *examination) permissions(ctx context.Context, bucket statebucket.Found,
 	case found:
 		arn := "arn:" + partition(x.arn) + ":s3:::" + bucket.Name
 		needed = []iampolicy.Statement{
-			iampolicy.Allow("Objects", []string{"s3:GetObject", "s3:PutObject", "s3:DeleteObject"}, arn+"/"+cmp.Or(x.Bucket.Prefix, "cdkd")+"/*", arn+"/slipway/*"),
+			iampolicy.Allow("Objects", []string{"s3:GetObject", "s3:PutObject", "s3:DeleteObject"},
+				arn+"/"+cmp.Or(x.Bucket.Prefix, layout.DefaultPrefix)+"/*", arn+"/"+layout.SlipwayPrefix+"*"),
 			iampolicy.Allow("List", []string{"s3:ListBucket"}, arn),
 		}
 	default:
@@ -50,7 +52,7 @@ func (x *examination) permissions(ctx context.Context, bucket statebucket.Found,
 		return
 	}
 	_, err := store.NewClient(x.Config, bucket.Region).ListObjectsV2(ctx, &s3.ListObjectsV2Input{
-		Bucket: &bucket.Name, ExpectedBucketOwner: &bucket.Owner, Prefix: aws.String("cdkd/"), MaxKeys: aws.Int32(1),
+		Bucket: &bucket.Name, ExpectedBucketOwner: &bucket.Owner, Prefix: aws.String(layout.DefaultPrefix + "/"), MaxKeys: aws.Int32(1),
 	})
 	switch {
 	case has && err != nil:

@@ -15,6 +15,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/kms/types"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
@@ -42,8 +43,8 @@ var _ KMSAPI = (*kms.Client)(nil)
 
 var _ Sealer = (*KMS)(nil)
 
-// digestKeyObject is where the encrypted digest key stands.
-const digestKeyObject = "slipway/keys/digest"
+// digestKeyObject is the object with the encrypted digest key. It is also the encryption context of every digest key.
+var digestKeyObject = layout.DigestKey.Key("")
 
 const contextName = "slipway:context"
 
@@ -110,7 +111,7 @@ func (k *KMS) loadDigestKey(ctx context.Context) ([]byte, error) {
 		return key, err
 	}
 	sum := sha256.Sum256([]byte(k.KeyID))
-	return k.digestKeyAt(ctx, digestKeyObject+"-"+hex.EncodeToString(sum[:8]))
+	return k.digestKeyAt(ctx, layout.DigestKey.Key("-"+hex.EncodeToString(sum[:8])))
 }
 
 // foreignKey reports whether KMS has refused to decrypt as it does for the ciphertext of another key.

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
@@ -23,11 +24,7 @@ var ErrNotInVault = errors.New("the run vault does not have it")
 // ErrVaultUnread: the store of the vault has failed. That says nothing of what is in it.
 var ErrVaultUnread = errors.New("its store has failed")
 
-// runsPrefix is before the objects of every run.
-const runsPrefix = "slipway/runs/"
-
-func prefix(root string) string      { return runsPrefix + root + "/vault/" }
-func key(root, handle string) string { return prefix(root) + handle }
+func key(root, handle string) string { return layout.Secret.Key(root, handle) }
 
 // Put seals a JSON value and returns its handle, which tells nothing about it.
 func (v *Vault) Put(ctx context.Context, root string, value any) (handle string, err error) {
@@ -82,7 +79,7 @@ func (v *Vault) Get(ctx context.Context, root, handle string, into any) error {
 
 // Purge empties the vault of a root run. It may be repeated.
 func (v *Vault) Purge(ctx context.Context, root string) error {
-	infos, err := v.Objects.List(ctx, prefix(root))
+	infos, err := v.Objects.List(ctx, layout.Secret.Prefix(root))
 	if err != nil {
 		return fmt.Errorf("listing the vault of run %s: %w", root, err)
 	}

@@ -3,6 +3,7 @@ package state
 import (
 	"context"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
 )
 
@@ -28,7 +29,7 @@ func (s *Store) AheadOfMore(ctx context.Context, stack, region string) context.C
 // AheadOfEnd prefetches the other files that the end of a run reads: the rollback journal, the exports index of the command's region, and
 // the index of the stack's runs.
 func (s *Store) AheadOfEnd(ctx context.Context, commandRegion, stack, region string) context.Context {
-	return ahead.Read(ctx, s.Objects, s.JournalKey(stack, region), s.ExportsKey(commandRegion), s.deploymentsKey(stack, region, "index.json"))
+	return ahead.Read(ctx, s.Objects, s.JournalKey(stack, region), s.ExportsKey(commandRegion), s.stackKey(stack, region, layout.DeploymentIndex))
 }
 
 // AheadOfIdle prefetches the state's ETag and the files of AheadOfEnd, for a deploy that expects no changes.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
@@ -42,7 +43,7 @@ type RetainedAssets struct {
 }
 
 // RetainedAssetsPrefix is the prefix of the files that keep the RetainedAssets of stacks whose state was removed.
-const RetainedAssetsPrefix = "slipway/retained-assets/"
+const RetainedAssetsPrefix = layout.RetainedAssetsPrefix
 
 const retainedAssetsVersion = 1
 
@@ -58,7 +59,7 @@ type retainedAssetsFile struct {
 func (s *Store) SaveRetainedAssets(ctx context.Context, stack, region string, assets RetainedAssets) error {
 	body, err := pretty(retainedAssetsFile{retainedAssetsVersion, stack, Region(region), assets})
 	if err == nil {
-		key := fmt.Sprintf("%s%s.%s.%.8x.json", RetainedAssetsPrefix, stack, Region(region), sha256.Sum256(body))
+		key := layout.RetainedAssets.Key(stack, Region(region), fmt.Sprintf("%.8x", sha256.Sum256(body)))
 		_, err = s.Objects.Put(ctx, key, body, objectstore.Condition{IfNoneMatch: true})
 	}
 	if err != nil && !errors.Is(err, objectstore.ErrPrecondition) {

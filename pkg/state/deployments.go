@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
@@ -161,7 +162,7 @@ func (s *Store) WriteDeployment(ctx context.Context, stack, region string, event
 	if err != nil {
 		return fail(err)
 	}
-	if _, err := s.Objects.Put(ctx, s.deploymentsKey(stack, region, run.RunID+".jsonl"), body, objectstore.Condition{}); err != nil {
+	if _, err := s.Objects.Put(ctx, s.eventsKey(stack, region, run.RunID), body, objectstore.Condition{}); err != nil {
 		return fail(err)
 	}
 	run.EventCount = len(events)
@@ -176,7 +177,7 @@ func (s *Store) WriteDeployment(ctx context.Context, stack, region string, event
 }
 
 func (s *Store) indexDeployment(ctx context.Context, stack, region string, run DeploymentRun) (*DeploymentIndex, error) {
-	key := s.deploymentsKey(stack, region, "index.json")
+	key := s.stackKey(stack, region, layout.DeploymentIndex)
 	var refused error
 	for attempt := range exportAttempts {
 		if attempt > 0 {
@@ -214,7 +215,7 @@ func (s *Store) indexDeployment(ctx context.Context, stack, region string, run D
 // LoadDeployments returns the index of a stack's runs and its ETag. A missing or damaged index is derived
 // from the event files (docs/state-format.md#events); the ETag is then that of the damaged file, or "".
 func (s *Store) LoadDeployments(ctx context.Context, stack, region string) (*DeploymentIndex, string, error) {
-	obj, err := s.Objects.Get(ctx, s.deploymentsKey(stack, region, "index.json"))
+	obj, err := s.Objects.Get(ctx, s.stackKey(stack, region, layout.DeploymentIndex))
 	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
 		return nil, "", fmt.Errorf("reading the deployments index of stack %s: %w", stack, err)
 	}
@@ -234,13 +235,13 @@ func (s *Store) LoadDeployments(ctx context.Context, stack, region string) (*Dep
 
 func (s *Store) deriveDeployments(ctx context.Context, stack, region string) (*DeploymentIndex, error) {
 	x := &DeploymentIndex{IndexVersion: IndexVersion, StackName: stack, Region: Region(region), Runs: []DeploymentRun{}}
-	infos, err := s.Objects.List(ctx, s.deploymentsKey(stack, region, ""))
+	infos, err := s.Objects.List(ctx, s.eventsPrefix(stack, region))
 	if err != nil {
 		return nil, fmt.Errorf("listing the deployments of stack %s: %w", stack, err)
 	}
 	for i := len(infos) - 1; i >= 0 && len(x.Runs) < KeptDeployments; i-- {
-		runID, ok := strings.CutSuffix(infos[i].Key[strings.LastIndex(infos[i].Key, "/")+1:], ".jsonl")
-		if !ok {
+		runID := layout.DeploymentEvents.Value(infos[i].Key, "run")
+		if runID == "" {
 			continue
 		}
 		events, err := s.LoadDeploymentEvents(ctx, stack, region, runID)
@@ -263,7 +264,7 @@ func (s *Store) deriveDeployments(ctx context.Context, stack, region string) (*D
 
 // LoadDeploymentEvents returns the events of one run, or ErrNotFound.
 func (s *Store) LoadDeploymentEvents(ctx context.Context, stack, region, runID string) ([]DeploymentEvent, error) {
-	obj, err := s.Objects.Get(ctx, s.deploymentsKey(stack, region, runID+".jsonl"))
+	obj, err := s.Objects.Get(ctx, s.eventsKey(stack, region, runID))
 	if errors.Is(err, objectstore.ErrNotFound) {
 		return nil, fmt.Errorf("events of run %s of stack %s: %w", runID, stack, ErrNotFound)
 	}
@@ -279,14 +280,14 @@ func (s *Store) LoadDeploymentEvents(ctx context.Context, stack, region, runID s
 
 // pruneDeployments deletes the events of every run whose id sorts before oldest.
 func (s *Store) pruneDeployments(ctx context.Context, stack, region, oldest string) error {
-	base := s.deploymentsKey(stack, region, "")
+	base := s.eventsPrefix(stack, region)
 	infos, err := s.Objects.List(ctx, base)
 	if err != nil {
 		return fmt.Errorf("pruning the deployment events of stack %s: %w", stack, err)
 	}
 	for _, info := range infos {
-		runID, ok := strings.CutSuffix(strings.TrimPrefix(info.Key, base), ".jsonl")
-		if !ok || runID >= oldest {
+		runID := layout.DeploymentEvents.Value(info.Key, "run")
+		if runID == "" || runID >= oldest {
 			continue
 		}
 		if err := s.Objects.Delete(ctx, info.Key, objectstore.Condition{}); err != nil {

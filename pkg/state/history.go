@@ -4,7 +4,8 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 )
 
 // Stored returns the raw bytes of a stack's state without validating them, or ErrNotFound.
@@ -15,14 +16,14 @@ func (s *Store) Stored(ctx context.Context, stack, region string) ([]byte, error
 
 // DeploymentIDs lists the runs whose events are stored with the stack's state, oldest first.
 func (s *Store) DeploymentIDs(ctx context.Context, stack, region string) ([]string, error) {
-	base := s.deploymentsKey(stack, region, "")
+	base := s.eventsPrefix(stack, region)
 	infos, err := s.Objects.List(ctx, base)
 	if err != nil {
 		return nil, fmt.Errorf("listing the deployments of stack %s: %w", stack, err)
 	}
 	var ids []string
 	for _, info := range infos {
-		if id, ok := strings.CutSuffix(strings.TrimPrefix(info.Key, base), ".jsonl"); ok {
+		if id := layout.DeploymentEvents.Value(info.Key, "run"); id != "" {
 			ids = append(ids, id)
 		}
 	}
@@ -39,7 +40,7 @@ func (s *Store) ForgetDeployments(ctx context.Context, stack, region, newest str
 		x.Runs, x.LastModified = slices.DeleteFunc(x.Runs, func(r DeploymentRun) bool { return r.RunID <= newest }), s.now().UnixMilli()
 		body, err := pretty(x)
 		if err == nil {
-			_, err = s.put(ctx, s.deploymentsKey(stack, region, "index.json"), body, etag, nil)
+			_, err = s.put(ctx, s.stackKey(stack, region, layout.DeploymentIndex), body, etag, nil)
 		}
 		if err != nil {
 			return fmt.Errorf("pruning the deployments index of stack %s: %w", stack, err)

@@ -3,6 +3,8 @@ package state
 import (
 	"slices"
 	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 )
 
 func TestStoredReturnsEvenDamagedState(t *testing.T) {
@@ -38,7 +40,7 @@ func TestForgetDeploymentsRemovesARunAndAllEarlierOnes(t *testing.T) {
 				}
 			}
 			if c.noIndex {
-				if err := s.deleteFile(t.Context(), "App", "eu-west-1", "deployments/index.json"); err != nil {
+				if err := s.deleteFile(t.Context(), "App", "eu-west-1", layout.DeploymentIndex); err != nil {
 					t.Fatal(err)
 				}
 			}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
@@ -77,12 +78,12 @@ type InstanceFile struct {
 const instanceFileVersion = 2
 
 func (s *Store) instanceKey(stack, region string) string {
-	return s.stackKey(stack, region, "stack-instance.json")
+	return s.stackKey(stack, region, layout.StackInstance)
 }
 
 // LoadInstance returns the instance id that an interrupted first deploy has left, or ErrNotFound.
 func (s *Store) LoadInstance(ctx context.Context, stack, region string) (InstanceFile, error) {
-	const file = "stack-instance.json"
+	file := layout.StackInstance.Name()
 	obj, err := s.Objects.Get(ctx, s.instanceKey(stack, region))
 	if errors.Is(err, objectstore.ErrNotFound) {
 		return InstanceFile{}, fmt.Errorf("%s of stack %s in %s: %w", file, stack, Region(region), ErrNotFound)
@@ -110,13 +111,13 @@ func (s *Store) LoadInstance(ctx context.Context, stack, region string) (Instanc
 
 // DeleteInstance removes stack-instance.json. It succeeds if there is none.
 func (s *Store) DeleteInstance(ctx context.Context, stack, region string) error {
-	return s.deleteFile(ctx, stack, region, "stack-instance.json")
+	return s.deleteFile(ctx, stack, region, layout.StackInstance)
 }
 
-func (s *Store) deleteFile(ctx context.Context, stack, region, file string) error {
+func (s *Store) deleteFile(ctx context.Context, stack, region string, file *layout.Entry) error {
 	err := s.Objects.Delete(ctx, s.stackKey(stack, region, file), objectstore.Condition{})
 	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
-		return fmt.Errorf("deleting %s of stack %s in %s: %w", file, stack, Region(region), err)
+		return fmt.Errorf("deleting %s of stack %s in %s: %w", file.Name(), stack, Region(region), err)
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
@@ -197,7 +198,7 @@ func (s *Store) ListJournals(ctx context.Context) ([]Ref, error) {
 	}
 	var refs []Ref
 	for _, info := range infos {
-		rest, ok := strings.CutSuffix(strings.TrimPrefix(info.Key, s.prefix()+"/"), "/rollback-journal.json")
+		rest, ok := strings.CutSuffix(strings.TrimPrefix(info.Key, s.prefix()+"/"), "/"+layout.RollbackJournal.Name())
 		if parts := strings.Split(rest, "/"); ok && len(parts) == 2 && parts[0] != "" && parts[1] != "" {
 			refs = append(refs, Ref{Stack: parts[0], Region: parts[1]})
 		}

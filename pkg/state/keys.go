@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
@@ -31,7 +32,7 @@ func OutermostStack(name string) string {
 func within(name, other string) bool { return name == other || strings.HasPrefix(name, other+"~") }
 
 // AccountsFolder is the folder below a store's prefix that holds the prefixes of other accounts. It is not a valid stack name.
-const AccountsFolder = "_accounts"
+const AccountsFolder = layout.AccountsFolder
 
 // OfAccount returns the store of the stacks of another account than the bucket's own.
 func (s *Store) OfAccount(account string) *Store {
@@ -51,45 +52,53 @@ func (s *Store) clock() clock.Clock {
 
 func (s *Store) now() time.Time { return s.clock().Now() }
 
-func (s *Store) stackKey(stack, region, file string) string {
-	return s.prefix() + "/" + stack + "/" + Region(region) + "/" + file
+func (s *Store) stackKey(stack, region string, file *layout.Entry) string {
+	return file.Key(s.prefix(), stack, Region(region))
 }
 
 // StateKey is the key of a stack's state.
-func (s *Store) StateKey(stack, region string) string { return s.stackKey(stack, region, "state.json") }
+func (s *Store) StateKey(stack, region string) string { return s.stackKey(stack, region, layout.State) }
 
 // LockKey is the key of a stack's lock.
-func (s *Store) LockKey(stack, region string) string { return s.stackKey(stack, region, "lock.json") }
+func (s *Store) LockKey(stack, region string) string {
+	return s.stackKey(stack, region, layout.StackLock)
+}
 
 // JournalKey is the key of a stack's rollback journal.
 func (s *Store) JournalKey(stack, region string) string {
-	return s.stackKey(stack, region, "rollback-journal.json")
+	return s.stackKey(stack, region, layout.RollbackJournal)
 }
 
 // ExportsKey is the key of the exports index that the commands of one region share.
 func (s *Store) ExportsKey(region string) string {
-	return s.prefix() + "/_index/" + Region(region) + "/exports.json"
+	return layout.Exports.Key(s.prefix(), Region(region))
 }
 
 // SidecarKey is the key of a stack's sidecar. cdkd does not share the file, so it is not below Prefix. The key includes a non-default
 // prefix, because the same stack name can exist under several prefixes.
 func (s *Store) SidecarKey(stack, region string) string {
-	base := "slipway/stacks/"
 	if p := s.prefix(); p != DefaultPrefix {
-		base = "slipway/prefixes/" + p + "/stacks/"
+		return layout.PrefixedSidecar.Key(p, stack, Region(region))
 	}
-	return base + stack + "/" + Region(region) + "/sidecar.json"
+	return layout.Sidecar.Key(stack, Region(region))
 }
 
 // QueuePrefix is the prefix of the tickets of runs that wait for a stack's lock. Like the sidecar, they are not shared with cdkd.
 func (s *Store) QueuePrefix(stack, region string) string {
-	return strings.TrimSuffix(s.SidecarKey(stack, region), "sidecar.json") + "queue/"
+	if p := s.prefix(); p != DefaultPrefix {
+		return layout.PrefixedLockTicket.Prefix(p, stack, Region(region))
+	}
+	return layout.LockTicket.Prefix(stack, Region(region))
 }
 
-func (s *Store) deploymentsKey(stack, region, file string) string {
-	return s.stackKey(stack, region, "deployments/"+file)
+func (s *Store) eventsPrefix(stack, region string) string {
+	return layout.DeploymentEvents.Prefix(s.prefix(), stack, Region(region))
 }
 
-func (s *Store) legacyStateKey(stack string) string { return s.prefix() + "/" + stack + "/state.json" }
+func (s *Store) eventsKey(stack, region, runID string) string {
+	return layout.DeploymentEvents.Key(s.prefix(), stack, Region(region), runID)
+}
 
-func (s *Store) legacyLockKey(stack string) string { return s.prefix() + "/" + stack + "/lock.json" }
+func (s *Store) legacyStateKey(stack string) string { return layout.LegacyState.Key(s.prefix(), stack) }
+
+func (s *Store) legacyLockKey(stack string) string { return layout.LegacyLock.Key(s.prefix(), stack) }

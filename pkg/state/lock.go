@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
@@ -280,7 +281,7 @@ func (s *Store) LockedRegions(ctx context.Context, stack string) ([]string, erro
 	}
 	var regions []string
 	for _, info := range infos {
-		region, ok := strings.CutSuffix(strings.TrimPrefix(info.Key, base), "/lock.json")
+		region, ok := strings.CutSuffix(strings.TrimPrefix(info.Key, base), "/"+layout.StackLock.Name())
 		if ok && region != "" && !strings.Contains(region, "/") {
 			regions = append(regions, region)
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
@@ -60,7 +61,7 @@ func (s *Store) PendingMoves(ctx context.Context) (map[Ref]bool, error) {
 	return moving, nil
 }
 
-func (s *Store) pendingMovesKey() string { return s.prefix() + "/_refactor/pending.json" }
+func (s *Store) pendingMovesKey() string { return layout.PendingMoves.Key(s.prefix()) }
 
 // denied reports whether err is an access-denied error.
 func denied(err error) bool {

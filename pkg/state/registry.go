@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
@@ -15,7 +16,7 @@ import (
 func (s *Store) usesRegistry() bool { return !strings.Contains(s.prefix(), "/"+AccountsFolder+"/") }
 
 func registryKey(stack, region string) string {
-	return "_cdkd-registry/" + Region(region) + "/" + stack + ".json"
+	return layout.Registry.Key(Region(region), stack)
 }
 
 // PrefixOf returns the prefix that a stack is deployed under. It returns "" if the marker is missing, inaccessible or invalid.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
@@ -21,15 +22,12 @@ type Retained struct {
 	AssetsRecorded bool `json:"slipwayAssetsRecorded,omitempty"`
 }
 
-const (
-	retainedFile    = "retained.json"
-	retainedVersion = 1
-)
+const retainedVersion = 1
 
 // KeepRetained adds the resources that a destroy retained to retained.json. The file outlives the state, and tells cdkd that such a
 // resource belonged to the stack when its name is needed again. It is written even if nothing was retained.
 func (s *Store) KeepRetained(ctx context.Context, stack, region string, kept []Retained) error {
-	key := s.stackKey(stack, region, retainedFile)
+	key := s.stackKey(stack, region, layout.Retained)
 	file := struct {
 		Version   int        `json:"retainedVersion"`
 		Resources []Retained `json:"resources"`
@@ -41,10 +39,10 @@ func (s *Store) KeepRetained(ctx context.Context, stack, region string, kept []R
 		return fmt.Errorf("reading what stack %s in %s has kept: %w", stack, Region(region), err)
 	default:
 		if err := unmarshal(obj.Body, &file); err != nil {
-			return damagedFile(retainedFile, stack, err)
+			return damagedFile(layout.Retained.Name(), stack, err)
 		}
 		if file.Version > retainedVersion {
-			return &VersionError{File: retainedFile, Stack: stack, Version: strconv.Itoa(file.Version), Known: retainedVersion}
+			return &VersionError{File: layout.Retained.Name(), Stack: stack, Version: strconv.Itoa(file.Version), Known: retainedVersion}
 		}
 	}
 	for _, k := range kept {
@@ -66,5 +64,5 @@ func (s *Store) KeepRetained(ctx context.Context, stack, region string, kept []R
 
 // DeleteTokens removes create-tokens.json, which has cdkd's idempotency tokens. Call it before deleting the state.
 func (s *Store) DeleteTokens(ctx context.Context, stack, region string) error {
-	return s.deleteFile(ctx, stack, region, "create-tokens.json")
+	return s.deleteFile(ctx, stack, region, layout.CreateTokens)
 }

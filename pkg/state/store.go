@@ -8,13 +8,14 @@ import (
 	"sort"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
 // DefaultPrefix is the key prefix of everything that cdkd and Slipway share.
-const DefaultPrefix = "cdkd"
+const DefaultPrefix = layout.DefaultPrefix
 
 // Store reads and writes the files of the stacks under one prefix. Its methods take no account: they mean the bucket's own, or the
 // one that was passed to OfAccount. It is safe for concurrent use.
@@ -278,7 +279,7 @@ func (s *Store) List(ctx context.Context) ([]Ref, error) {
 	known := map[Ref]bool{}
 	var legacy []string
 	for _, info := range infos {
-		rest, ok := strings.CutSuffix(strings.TrimPrefix(info.Key, s.prefix()+"/"), "/state.json")
+		rest, ok := strings.CutSuffix(strings.TrimPrefix(info.Key, s.prefix()+"/"), "/"+layout.State.Name())
 		if !ok {
 			continue
 		}

@@ -15,6 +15,7 @@ import (
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 )
@@ -26,7 +27,7 @@ func DefaultName(account string) string { return "cdkd-state-" + account }
 func LegacyName(account, region string) string { return DefaultName(account) + "-" + region }
 
 // DefaultPrefix is the first part of the keys of records.
-const DefaultPrefix = "cdkd"
+const DefaultPrefix = layout.DefaultPrefix
 
 // Choice selects the bucket. The zero value selects the default name.
 type Choice struct {

@@ -22,15 +22,13 @@ import (
 	"github.com/aws/smithy-go"
 
 	"github.com/slipway-cdk/slipway/internal/feature/inboxnotice"
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run/execution"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
-
-// inbox is the prefix of what starts deployments.
-const inbox = "inbox/"
 
 // Event is EventBridge's event for a created object (https://docs.aws.amazon.com/AmazonS3/latest/userguide/ev-events.html). Its keys are
 // not URL-encoded.
@@ -128,7 +126,7 @@ func (t *Trigger) Handle(ctx context.Context, payload []byte) (Started, error) {
 // announce stores the notice of an upload to an inbox.
 func (t *Trigger) announce(ctx context.Context, x execution.Upload, payload []byte) error {
 	var e Event
-	if t.Notices == nil || !strings.HasPrefix(x.Upload.Key, inbox) || json.Unmarshal(payload, &e) != nil {
+	if t.Notices == nil || !strings.HasPrefix(x.Upload.Key, layout.InboxPrefix) || json.Unmarshal(payload, &e) != nil {
 		return nil //nolint:nilerr // the run reports an event that can't be read
 	}
 	return inboxnotice.Write(ctx, t.Notices, inboxnotice.Notice{Plane: t.Machine, Execution: x, Uploader: runlog.Uploader{
@@ -140,9 +138,9 @@ func (t *Trigger) announce(ctx context.Context, x execution.Upload, payload []by
 func (t *Trigger) execution(ctx context.Context, payload []byte) (x execution.Upload, ignored string, err error) {
 	var e Event
 	x.Command = runlog.CommandDeploy
-	if err := json.Unmarshal(payload, &e); err != nil || e.Detail.Object.Key == "" || e.Detail.Bucket.Name != t.Bucket || !strings.HasPrefix(e.Detail.Object.Key, inbox) {
+	if err := json.Unmarshal(payload, &e); err != nil || e.Detail.Object.Key == "" || e.Detail.Bucket.Name != t.Bucket || !strings.HasPrefix(e.Detail.Object.Key, layout.InboxPrefix) {
 		// The key is kept only where the object is in this bucket: a run refuses all that is not in an inbox.
-		if e.Detail.Bucket.Name == t.Bucket && !strings.HasPrefix(e.Detail.Object.Key, "uploads/") {
+		if e.Detail.Bucket.Name == t.Bucket && !strings.HasPrefix(e.Detail.Object.Key, layout.UploadsPrefix) {
 			x.Upload.Key = clip(e.Detail.Object.Key)
 		}
 		at := e.Time

@@ -5,35 +5,17 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"path"
-	"strings"
 	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/internal/model/assetname"
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/state"
-)
-
-// The files and prefixes of the state bucket that matter here (docs/compatibility.md#stored-formats).
-const (
-	stateFile    = "state.json"
-	sidecarFile  = "sidecar.json"
-	journalFile  = "rollback-journal.json"
-	lockFile     = "lock.json"
-	retainedFile = "retained.json"
-	requestFile  = "request.json"
-	// Only the run of a plan has a viewFile.
-	viewFile = "view.json"
-
-	runsPrefix     = "slipway/runs/"
-	rolloutsPrefix = "slipway/rollouts/"
-	// keptPrefix has the buckets, tables and keys that a removed control plane retained, in the format of a state.
-	keptPrefix = "slipway/kept/"
 )
 
 // readsAtOnce is how many documents are read concurrently.
@@ -103,17 +85,17 @@ func (b bucket) read(ctx context.Context, infos []objectstore.Info) error {
 // parse returns no error for a state or sidecar that can't be read, because its stack then counts as unrecorded.
 func (b bucket) parse(key string, object objectstore.Object) (d *document, err error) {
 	d = &document{etag: object.ETag}
-	switch name := path.Base(key); {
-	case strings.HasPrefix(key, state.RetainedAssetsPrefix):
+	switch layout.Lookup(key) {
+	case layout.RetainedAssets:
 		d.retained, err = state.DecodeRetainedAssets(object.Body)
 		return d, err
-	case name == sidecarFile:
+	case layout.Sidecar, layout.PrefixedSidecar:
 		var sidecar state.Sidecar
 		if json.Unmarshal(object.Body, &sidecar) == nil && sidecar.Version <= state.SidecarVersion {
 			d.assets, d.leftovers = sidecar.Assets, len(sidecar.Cleanup) > 0
 		}
 		return d, nil
-	case name == stateFile:
+	case layout.State, layout.LegacyState, layout.RemovedPlaneState:
 		d.live = true
 		if rec, unreadable := state.Decode(object.Body); unreadable == nil {
 			d.leftovers = len(rec.Orphans)+len(rec.Superseded) > 0
@@ -121,7 +103,7 @@ func (b bucket) parse(key string, object objectstore.Object) (d *document, err e
 			d.written = time.UnixMilli(rec.LastModified)
 			d.digest, err = state.Digest(rec)
 		}
-	case name == retainedFile:
+	case layout.Retained:
 		var file struct{ Resources []state.Retained }
 		err = json.Unmarshal(object.Body, &file)
 		for _, r := range file.Resources {
@@ -129,7 +111,7 @@ func (b bucket) parse(key string, object objectstore.Object) (d *document, err e
 				d.retained.PublishedBefore = max(d.retained.PublishedBefore, r.KeptAt)
 			}
 		}
-	case name == requestFile:
+	case layout.Request:
 		var req request.Request
 		if json.Unmarshal(object.Body, &req) == nil && req.Options.Outline {
 			d.written = req.CreatedAt

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/model/assetname"
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -70,8 +71,9 @@ func (b bucket) needs(ctx context.Context, now time.Time) (*needs, error) {
 	}
 	runs := map[string]bool{}
 	for _, info := range wanted {
-		name, d := path.Base(info.Key), b.documents[info.Key]
-		if name == lockFile {
+		file := layout.Lookup(info.Key)
+		d := b.documents[info.Key]
+		if file == layout.StackLock || file == layout.LegacyLock {
 			n.locked = append(n.locked, info.Key)
 		}
 		if d == nil {
@@ -89,7 +91,7 @@ func (b bucket) needs(ctx context.Context, now time.Time) (*needs, error) {
 		for _, id := range d.runs {
 			runs[id] = true
 		}
-		if name == stateFile && !strings.HasPrefix(info.Key, keptPrefix) {
+		if file == layout.State || file == layout.LegacyState {
 			b.addStack(n, all, info.Key)
 		}
 	}
@@ -98,12 +100,16 @@ func (b bucket) needs(ctx context.Context, now time.Time) (*needs, error) {
 
 // describesUse reports whether an object says which assets or runs are in use.
 func (l listing) describesUse(key string) bool {
-	if rest, ok := strings.CutPrefix(key, rolloutsPrefix); ok {
-		id, _, _ := strings.Cut(rest, "/")
-		return id == "versions" || l.has(rolloutsPrefix+"open/"+id) // the records of versions name their assets
+	file := layout.Lookup(key)
+	if file.Keeps.Has(layout.KeepsAssetsWhileOpen) {
+		return l.has(layout.OpenRollout.Key(file.Value(key, "rollout")))
 	}
-	return strings.HasPrefix(key, state.RetainedAssetsPrefix) ||
-		slices.Contains([]string{stateFile, sidecarFile, journalFile, lockFile, retainedFile}, path.Base(key))
+	return file.Keeps.Has(layout.KeepsAssets)
+}
+
+// ofPlan reports whether a file belongs to the run of a plan. No other run has a view.
+func (l listing) ofPlan(key string) bool {
+	return l.has(layout.View.Key(layout.RunFolder.Value(key, "run")))
 }
 
 // addStack checks that the assets of a state are recorded, and adds those that a rollback would return to.
@@ -139,10 +145,10 @@ func (b bucket) addRuns(ctx context.Context, n *needs, all listing, runs map[str
 	}
 	var requests, states []objectstore.Info
 	for key, info := range all {
-		switch name := path.Base(key); {
-		case name == stateFile || name == retainedFile:
+		switch file := layout.Lookup(key); {
+		case file == layout.State, file == layout.RemovedPlaneState, file == layout.Retained:
 			states = append(states, info)
-		case name == requestFile && strings.HasPrefix(key, runsPrefix) && (inUse(info) || all.has(path.Join(path.Dir(key), viewFile))):
+		case file.Keeps.Has(layout.KeepsAssetsOfRun) && (inUse(info) || all.ofPlan(key)):
 			requests = append(requests, info)
 		}
 	}

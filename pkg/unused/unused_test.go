@@ -151,6 +151,27 @@ func TestWhatKeepsAnAsset(t *testing.T) {
 	}
 }
 
+func TestAFileThatIsNamedAfterAStackIsNotAStateOrALock(t *testing.T) {
+	for _, stack := range []string{"state", "lock"} {
+		objects := &memory.Objects{Now: func() time.Time { return now }}
+		saveStack(t, objects, "cdkd", stack, "value", &state.AssetUse{})
+		for _, folder := range []string{"slipway/heads/1/eu-west-1/", "slipway/exported/1/eu-west-1/", "_cdkd-registry/eu-west-1/"} {
+			if _, err := objects.Put(t.Context(), folder+stack+".json", []byte("{}"), objectstore.Condition{}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		s := shelf{}
+		s.add(hash("a")+".zip", 40*day, false)
+		found, err := Find(t.Context(), objects, []Storage{s}, now.Add(-30*day), now)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(found.Unused) != 1 || len(found.Locked) != 0 {
+			t.Errorf("stack %s: got %d unused assets and the locks %v, want one asset and no lock", stack, len(found.Unused), found.Locked)
+		}
+	}
+}
+
 func TestTheFolderOfASimulatedAccount(t *testing.T) {
 	dir := t.TempDir()
 	files := asset.LocalBucket{Dir: dir}

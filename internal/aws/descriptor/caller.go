@@ -1,6 +1,7 @@
 package descriptor
 
 import (
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
 )
@@ -32,12 +33,9 @@ func (d Descriptor) Scope(plane string) CallerScope {
 
 const (
 	// UploadsPrefix is where callers upload assemblies, each below their own user ID.
-	UploadsPrefix = "uploads/"
+	UploadsPrefix = layout.UploadsPrefix
 	// InboxPrefix is where an uploaded assembly starts a deployment. The name of the inbox follows the prefix.
-	InboxPrefix = "inbox/"
-	// callerID is the policy variable for the caller's unique ID: "AIDA…" for a user and "AROA…:session" for a role
-	// (https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_variables.html#principaltable).
-	callerID = "${aws:userid}"
+	InboxPrefix = layout.InboxPrefix
 )
 
 // These are the IDs of the statements that the policy has only with customer managed KMS keys.
@@ -57,12 +55,12 @@ func CallerPolicy(s CallerScope) iampolicy.Document {
 		return "arn:" + s.Partition + ":" + service + ":" + s.Region + ":" + s.Account + ":" + resource
 	}
 	bucket := "arn:" + s.Partition + ":s3:::" + s.UploadsBucket
+	upload := layout.UploadsBucket.Grants(layout.Caller)[0] // the table gives callers only their own folder
 	table := arn("dynamodb", "table/"+s.Table)
 	readable := []string{dynamo.RunPartitions + "*", dynamo.StackPartitions + "*"}
 	statements := []iampolicy.Statement{
 		iampolicy.Allow("FindControlPlane", []string{"ssm:GetParameter"}, arn("ssm", "parameter"+Parameter(s.Plane))),
-		iampolicy.Allow("Upload", []string{"s3:PutObject", "s3:GetObject", "s3:AbortMultipartUpload", "s3:ListMultipartUploadParts"},
-			bucket+"/"+UploadsPrefix+callerID+"/*"),
+		iampolicy.Allow("Upload", upload.Actions.IAM(), bucket+upload.Resources[0]),
 		iampolicy.Allow("StartRuns", []string{"states:StartExecution"}, s.StateMachine),
 		// This covers headers and events. The operation journal contains resource properties, so it has other partition keys.
 		iampolicy.Allow("FollowRuns", []string{"dynamodb:GetItem", "dynamodb:BatchGetItem", "dynamodb:Query"}, table).
@@ -76,7 +74,7 @@ func CallerPolicy(s CallerScope) iampolicy.Document {
 	if s.VaultKey != "" {
 		// Callers encrypt the values of NoEcho parameters before the upload. Only the control plane can decrypt them.
 		statements = append(statements, iampolicy.Allow("SealParameters", []string{"kms:GenerateDataKey"}, s.VaultKey).
-			If("StringLike", "kms:EncryptionContext:slipway:context", UploadsPrefix+callerID+"/*"))
+			If("StringLike", "kms:EncryptionContext:slipway:context", layout.CallerFolder.Key(layout.CallerID)+"*"))
 	}
 	if s.UploadsKey != "" {
 		statements = append(statements, iampolicy.Allow(UploadsKeyStatement, []string{"kms:GenerateDataKey", "kms:Decrypt"}, s.UploadsKey).

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -48,7 +49,7 @@ var ErrAbsent = errors.New("the run has not requested an approval")
 
 var document = format.Document{Member: "version", Newest: 1}
 
-func key(runID string) string { return "slipway/runs/" + runID + "/approval.json" }
+func key(runID string) string { return layout.Approval.Key(runID) }
 
 // Rejection returns the review that has rejected the run, or nil.
 func (r Request) Rejection() *runlog.Review {

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -18,7 +19,7 @@ import (
 )
 
 // Prefix is where the records are stored.
-const Prefix = "slipway/audit/"
+var Prefix = layout.Audit.Prefix()
 
 const (
 	// keyTime sorts the records by the time at which their runs were admitted. A caller chooses a run's ID, but not that time.
@@ -37,7 +38,7 @@ func Write(ctx context.Context, objects objectstore.Store, h runlog.Header) erro
 	h.Status, h.Diagnostics = runlog.StatusClosed, nil
 	body, err := document.Encode(h)
 	if err == nil {
-		key := Prefix + h.CreatedAt.UTC().Format(keyTime) + "-" + h.RunID + ".json"
+		key := layout.Audit.Key(h.CreatedAt.UTC().Format(keyTime), h.RunID)
 		_, err = objects.Put(ctx, key, body, objectstore.Condition{IfNoneMatch: true})
 	}
 	if err != nil && !errors.Is(err, objectstore.ErrPrecondition) {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -82,7 +83,8 @@ func (f Filter) folders(now time.Time) (list []string) {
 
 // matchesKey reports whether a record can match, so that the others need not be read.
 func (f Filter) matchesKey(key string) bool {
-	stamp, runID, _ := strings.Cut(strings.TrimSuffix(strings.TrimPrefix(key, Prefix), ".json"), "-")
+	stamp := layout.Audit.Value(key, "time")
+	runID := layout.Audit.Value(key, "run")
 	at, err := time.Parse(keyTime, stamp)
 	return err == nil && (f.RunID == "" || f.RunID == runID) && !at.Before(f.Since.Truncate(time.Millisecond)) && (f.Until.IsZero() || !at.After(f.Until))
 }

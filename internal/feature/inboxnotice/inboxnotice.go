@@ -7,9 +7,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run/execution"
@@ -17,7 +17,7 @@ import (
 )
 
 // Prefix is where the notices are stored.
-const Prefix = "slipway/inbox/notices/"
+var Prefix = layout.InboxNotice.Prefix()
 
 // Notice is one upload to an inbox.
 type Notice struct {
@@ -29,7 +29,7 @@ type Notice struct {
 
 var document = format.Document{Member: "version", Newest: 1}
 
-func key(runID string) string { return Prefix + runID + ".json" }
+func key(runID string) string { return layout.InboxNotice.Key(runID) }
 
 // Write stores a notice. It is idempotent.
 func Write(ctx context.Context, objects objectstore.Store, n Notice) error {
@@ -67,7 +67,7 @@ func Before(ctx context.Context, objects objectstore.Store, t time.Time) (runIDs
 	}
 	for _, info := range infos {
 		if info.LastModified.Before(t) {
-			runIDs = append(runIDs, strings.TrimSuffix(strings.TrimPrefix(info.Key, Prefix), ".json"))
+			runIDs = append(runIDs, layout.InboxNotice.Value(info.Key, "run"))
 		}
 	}
 	return runIDs, nil

@@ -7,13 +7,14 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
 // Who returns the caller that an ID, an ARN or "inbox/NAME" identifies.
 func (d Directory) Who(ctx context.Context, caller string) (admission.Who, error) {
-	inbox, isInbox := strings.CutPrefix(caller, "inbox/")
+	inbox, isInbox := strings.CutPrefix(caller, layout.InboxPrefix)
 	switch {
 	case isInbox:
 		return admission.Who{Inbox: inbox}, nil

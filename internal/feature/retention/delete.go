@@ -5,9 +5,9 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"sync"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -23,7 +23,7 @@ func (c *Collection) Delete(ctx context.Context) error {
 	for _, id := range c.Runs {
 		var documents, overflow []string
 		for _, key := range c.keys[id] {
-			if strings.HasPrefix(key, runsPrefix+id+"/log/") { // the run log needs these objects until it forgets the run
+			if layout.Lookup(key).Retention == layout.AfterLog {
 				overflow = append(overflow, key)
 			} else {
 				documents = append(documents, key)
@@ -52,7 +52,7 @@ func (c *Collection) Delete(ctx context.Context) error {
 // exists, so a new run may start to depend on one in between. Such a template is restored.
 func (c *Collection) deleteTemplates(ctx context.Context, keys []string) error {
 	rescan := func() error {
-		infos, err := c.objects.List(ctx, runsPrefix)
+		infos, err := c.objects.List(ctx, layout.RunFolder.Prefix())
 		return cmp.Or(err, c.scan(ctx, infos, c.keepsTemplates))
 	}
 	if err := rescan(); err != nil {

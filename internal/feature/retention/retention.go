@@ -10,14 +10,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -27,15 +26,8 @@ import (
 // of an upload can be redelivered for more than a day.
 const MinAge = 48 * time.Hour
 
-const (
-	ownPrefix        = "slipway/"
-	runsPrefix       = ownPrefix + "runs/"
-	logPrefix        = ownPrefix + "log/"
-	templatesPrefix  = ownPrefix + "templates/"
-	executionsPrefix = logPrefix + "executions/"
-	// concurrency is how many objects are read or deleted at once.
-	concurrency = 16
-)
+// concurrency is how many objects are read or deleted at once.
+const concurrency = 16
 
 const runIDForm = `[0-9]{8}T[0-9]{9}Z-[0-9a-f]{8}`
 
@@ -93,7 +85,7 @@ func Find(ctx context.Context, objects objectstore.Store, log runlog.Store, now 
 		if id := runOf(info.Key); c.expired[id].RunID != "" {
 			c.keys[id], c.Bytes = append(c.keys[id], info.Key), c.Bytes+info.Size
 		}
-		if strings.HasPrefix(info.Key, templatesPrefix) && info.LastModified.Before(before) && !c.needsTemplate(info.Key) {
+		if layout.Lookup(info.Key).Retention == layout.WhileReferenced && info.LastModified.Before(before) && !c.needsTemplate(info.Key) {
 			old = append(old, info)
 		}
 	}
@@ -126,26 +118,20 @@ func (c *Collection) chooseRuns(newestFirst []runlog.Header, before time.Time) {
 
 // runOf returns the ID of the run that an object outside the run log belongs to, or "".
 func runOf(key string) string {
-	if strings.HasPrefix(key, runsPrefix) || strings.HasPrefix(key, executionsPrefix) {
+	if r := layout.Lookup(key).Retention; r == layout.WithRun || r == layout.AfterLog {
 		return runID().FindString(key)
 	}
 	return ""
 }
 
-func keepsRuns(key string) bool {
-	if strings.HasPrefix(key, ownPrefix+"rollouts/kept/") {
-		return false // these are encrypted assemblies, and can be large
-	}
-	return strings.HasPrefix(key, ownPrefix+"rollouts/") || slices.Contains([]string{"lock.json", "rollback-journal.json", "sidecar.json"}, path.Base(key))
-}
+func keepsRuns(key string) bool { return layout.Lookup(key).Keeps.Has(layout.KeepsRuns) }
 
 func (c *Collection) keepsTemplates(key string) bool {
-	id := runOf(key)
-	return id != "" && c.expired[id].RunID == "" && slices.Contains([]string{"request.json", "plan.json", "view.json", "result.json"}, path.Base(key))
+	return layout.Lookup(key).Keeps.Has(layout.KeepsTemplates) && c.expired[runOf(key)].RunID == ""
 }
 
 func (c *Collection) needsTemplate(key string) bool {
-	return c.needed[strings.TrimSuffix(path.Base(key), ".json")]
+	return c.needed[layout.Lookup(key).Value(key, "digest")]
 }
 
 // scan reads the wanted documents that are new or have changed, and records what they refer to.

@@ -21,7 +21,7 @@ func TestOnlyWhatIsOldAndNamedByNothingGoes(t *testing.T) {
 	ctx, bucket, now := t.Context(), &memory.Objects{}, time.Now().AddDate(1, 0, 0)
 	log := &objects.Store{Objects: bucket}
 	id := func(n int) string { return state.DeploymentRunID(now, uint32(n)) }
-	source := func(n int) string { return fmt.Sprintf("%s%064d.json", templatesPrefix, n) }
+	source := func(n int) string { return fmt.Sprintf("slipway/templates/%064d.json", n) }
 	put := func(key, body string) {
 		if _, err := bucket.Put(ctx, key, []byte(body), objectstore.Condition{}); err != nil {
 			t.Error(err)
@@ -45,8 +45,8 @@ func TestOnlyWhatIsOldAndNamedByNothingGoes(t *testing.T) {
 			t.Fatal(err)
 		}
 		put(source(n), "{}")
-		put(runsPrefix+id(n)+"/request.json", source(n))
-		put(executionsPrefix+"A-deploy-"+id(n)+".json", "{}")
+		put("slipway/runs/"+id(n)+"/request.json", source(n))
+		put("slipway/log/executions/A-deploy-"+id(n)+".json", "{}")
 		put(cmp.Or(c.namedBy, "elsewhere"), id(n))
 	}
 	want := bucket.Bodies("")
@@ -54,7 +54,7 @@ func TestOnlyWhatIsOldAndNamedByNothingGoes(t *testing.T) {
 		return strings.Contains(key, id(0)) || strings.Contains(key, id(1)) || key == source(0)
 	})
 	// A run is submitted with an old template in the moment in which that is deleted.
-	late := runsPrefix + id(99) + "/request.json"
+	late := "slipway/runs/" + id(99) + "/request.json"
 	want[late] = source(1)
 	racing := intercept.Objects(func(c intercept.Call, do func(objectstore.Store) error) error {
 		if c.Name == "delete" && c.Of == source(1) {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -42,7 +43,7 @@ type stored struct {
 	Runs entries `json:"runs"`
 }
 
-func (q Queue) key() string { return "slipway/queues/" + q.Name + ".json" }
+func (q Queue) key() string { return layout.Queue.Key(q.Name) }
 
 func (list entries) position(runID string) Position {
 	switch at := list.index(runID); {

@@ -10,6 +10,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -20,9 +21,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
-
-// templatePrefix is where the engine stores templates, by their digests.
-const templatePrefix = "slipway/templates/"
 
 // plainName matches the digests and run IDs that may become part of a key.
 var plainName = lazy.Regexp(`^[\w-]{1,100}$`)
@@ -45,7 +43,7 @@ func (r Reader) deployedWith(ctx context.Context, files stackstate.Files, rec *s
 	if d.generation = *cmp.Or(sidecar.For(digest), &state.Generation{}); !plainName().MatchString(d.generation.TemplateDigest) {
 		return d, nil
 	}
-	obj, err := r.Objects.Get(ctx, templatePrefix+d.generation.TemplateDigest+".json")
+	obj, err := r.Objects.Get(ctx, layout.Template.Key(d.generation.TemplateDigest))
 	if err == nil {
 		d.template, err = template.Parse(obj.Body)
 	}

@@ -17,6 +17,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -73,17 +74,17 @@ func keyBase(store *state.Store, key func(store *state.Store, stack, region stri
 // List returns the addresses of all stacks that have state, ordered by name, account and region. State that names no account is listed
 // for the own account.
 func (b Bucket) List(ctx context.Context) ([]runlog.StateAddress, error) {
-	return b.list(ctx, "state.json", b.shared.List)
+	return b.list(ctx, layout.State.Name(), b.shared.List)
 }
 
 // ListJournals is List for the stacks that have a rollback journal.
 func (b Bucket) ListJournals(ctx context.Context) ([]runlog.StateAddress, error) {
-	return b.list(ctx, "rollback-journal.json", b.shared.ListJournals)
+	return b.list(ctx, layout.RollbackJournal.Name(), b.shared.ListJournals)
 }
 
 // ListLocks is List for the locked stacks of one name. It includes stacks whose first deploy has not saved any state.
 func (b Bucket) ListLocks(ctx context.Context, name string) ([]runlog.StateAddress, error) {
-	all, err := b.list(ctx, "lock.json", func(ctx context.Context) (refs []state.Ref, err error) {
+	all, err := b.list(ctx, layout.StackLock.Name(), func(ctx context.Context) (refs []state.Ref, err error) {
 		regions, err := b.shared.LockedRegions(ctx, name)
 		for _, region := range regions {
 			refs = append(refs, state.Ref{Stack: name, Region: region})

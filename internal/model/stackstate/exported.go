@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -22,7 +23,7 @@ type exportedFile struct {
 
 // exportedKey has the account in it for every stack, because the file must stay in place when a state is moved.
 func (f Files) exportedKey() string {
-	return "slipway/exported/" + f.Account + "/" + state.Region(f.Region) + "/" + f.Name + ".json"
+	return layout.Exported.Key(f.Account, state.Region(f.Region), f.Name)
 }
 
 // ExportedTo returns the ID of the CloudFormation stack that this stack was last exported to, or "".

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -103,22 +104,20 @@ func (b Bucket) byStack(infos []objectstore.Info) (all []Listed, version1 bool) 
 			at.Account, at.AccountPrefix, parts = parts[1], true, parts[2:]
 		}
 		if len(parts) < 3 || strings.HasPrefix(parts[0], "_") { // the folders of indexes and of other locks begin with an underscore
-			version1 = version1 || len(parts) == 2 && parts[1] == "state.json"
+			version1 = version1 || len(parts) == 2 && parts[1] == layout.LegacyState.Name()
 			continue
 		}
 		at.Name, at.Region = parts[0], parts[1]
 		l := found[at]
 		switch l.StateAddress = at; parts[2] {
-		case "state.json":
+		case layout.State.Name():
 			l.Object = info
-		case "lock.json":
+		case layout.StackLock.Name():
 			l.Locked = true
-		case "rollback-journal.json":
+		case layout.RollbackJournal.Name():
 			l.Journal = true
-		case "deployments":
-			if id, ok := strings.CutSuffix(parts[len(parts)-1], ".jsonl"); ok {
-				l.LastRun = max(l.LastRun, id) // an ID begins with its time
-			}
+		default:
+			l.LastRun = max(l.LastRun, layout.DeploymentEvents.Value(info.Key, "run")) // an ID begins with its time
 		}
 		found[at] = l
 	}
@@ -138,7 +137,7 @@ func (b Bucket) withVersion1(ctx context.Context, all []Listed, infos []objectst
 	for _, ref := range refs {
 		if _, listed := byKey[b.shared.StateKey(ref.Stack, ref.Region)]; !listed {
 			at := runlog.StateAddress{StackRef: runlog.StackRef{Name: ref.Stack, Region: ref.Region}}
-			all = append(all, Listed{StateAddress: at, Object: byKey[b.Prefix()+"/"+ref.Stack+"/state.json"]})
+			all = append(all, Listed{StateAddress: at, Object: byKey[layout.LegacyState.Key(b.Prefix(), ref.Stack)]})
 		}
 	}
 	return all, nil

@@ -6,11 +6,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -183,10 +183,10 @@ func (m move) read(ctx context.Context) (files []movedFile, stacks []string, err
 			rest := strings.TrimPrefix(info.Key, oldBase)
 			parts := strings.SplitN(rest, "/", 3)
 			if len(parts) < 3 || state.OutermostStack(parts[0]) != from.Name || parts[1] != state.Region(from.Region) ||
-				path.Dir(parts[2]) == "queue" || info.Key == from.LockKey() {
+				strings.HasPrefix(info.Key, from.store.QueuePrefix(parts[0], parts[1])) || info.Key == from.LockKey() {
 				continue
 			}
-			if parts[2] == "lock.json" {
+			if parts[2] == layout.StackLock.Name() {
 				return nil, nil, m.refusal("its nested stack "+parts[0]+" is locked", "Wait for the run that holds the lock to end, then run the command again.")
 			}
 			object, err := from.store.Objects.Get(ctx, info.Key)
@@ -196,7 +196,8 @@ func (m move) read(ctx context.Context) (files []movedFile, stacks []string, err
 			if err != nil {
 				return nil, nil, fmt.Errorf("reading %s: %w", info.Key, err)
 			}
-			if files = append(files, movedFile{object, info.Key, newBase + rest}); parts[2] == "state.json" {
+			files = append(files, movedFile{object, info.Key, newBase + rest})
+			if parts[2] == layout.State.Name() {
 				stacks = append(stacks, parts[0])
 			}
 		}

@@ -45,6 +45,22 @@ func TestOnlyDeniedCallsAreReported(t *testing.T) {
 	}
 }
 
+func TestAWriteOfAnUnknownKeyIsReported(t *testing.T) {
+	for _, function := range []Function{"", Planner} {
+		var got denials
+		store := got.guard(function).Objects(&memory.Objects{})
+		for _, key := range []string{"slipway/runs/R/plan.json", "slipway/runs/R/unknown.json"} {
+			if _, err := store.Put(t.Context(), key, nil, objectstore.Condition{}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		want := denials{"slipway/runs/R/unknown.json was written, but internal/model/layout has no file with such a key"}
+		if d := cmp.Diff(want, got); d != "" {
+			t.Errorf("the reports for the function %q differ (-want +got):\n%s", function, d)
+		}
+	}
+}
+
 // services stands for DynamoDB and KMS, and checks the requests that they get. Every query finds one item.
 type services struct {
 	dynamo.API

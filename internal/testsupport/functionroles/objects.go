@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// Objects wraps a store that represents the state bucket.
+// Objects wraps a store that represents the state bucket. It also reports each write of a key that is not in the table of stored files,
+// even if no function makes it.
 func (g Guard) Objects(s objectstore.Store) objectstore.Store { return objects{g, s} }
 
 type objects struct {
@@ -45,6 +47,9 @@ func (o objects) Head(ctx context.Context, key string) (objectstore.Info, error)
 }
 
 func (o objects) Put(ctx context.Context, key string, body []byte, cond objectstore.Condition) (string, error) {
+	if layout.Lookup(key).IsFolder() {
+		o.Errorf("%s was written, but internal/model/layout has no file with such a key", key)
+	}
 	o.write(ctx, key, "s3:PutObject", cond)
 	return o.store.Put(ctx, key, body, cond)
 }

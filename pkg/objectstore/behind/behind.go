@@ -20,6 +20,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
@@ -33,17 +34,17 @@ type Kind int
 //
 // Other processes also write Shared objects. A Guarded file is written only under its Lock. Nothing depends on a Listed file.
 const (
-	Shared Kind = iota
-	Note
-	Document
-	Own
-	Head
-	Last
-	Private
-	Sign
-	Lock
-	Guarded
-	Listed
+	Shared   = Kind(layout.Shared)
+	Note     = Kind(layout.Note)
+	Document = Kind(layout.Document)
+	Own      = Kind(layout.Own)
+	Head     = Kind(layout.Head)
+	Last     = Kind(layout.Last)
+	Private  = Kind(layout.Private)
+	Sign     = Kind(layout.Sign)
+	Lock     = Kind(layout.Lock)
+	Guarded  = Kind(layout.Guarded)
+	Listed   = Kind(layout.Listed)
 )
 
 const (

@@ -19,6 +19,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sns"
 	"github.com/google/uuid"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
@@ -177,11 +178,11 @@ func RequestID(token string) string {
 }
 
 // ResponsesPrefix begins the keys of responses.
-const ResponsesPrefix = "custom-resource-responses/"
+const ResponsesPrefix = layout.ResponsesPrefix
 
 // responseKey is the object that holds a response.
 func responseKey(req provider.Request) string {
-	return ResponsesPrefix + RequestID(req.Token) + ".json"
+	return layout.Response.Key(RequestID(req.Token))
 }
 
 // begin makes the first move of a request: it may have been made before, by a process that has died.

@@ -18,9 +18,6 @@ import (
 // attributes (https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/Constraints.html).
 const maxBody = 350 << 10
 
-// runObjects is the prefix of the objects that hold a run's oversized documents.
-func runObjects(runID string) string { return "slipway/runs/" + runID + "/log/" }
-
 // newMark returns a name that no other write has: an object's, a transaction's, a header version's.
 func newMark() string {
 	var b [16]byte
@@ -43,7 +40,6 @@ func (s *Store) document(ctx context.Context, v any, pk, sk, object string) (ite
 	if s.Objects == nil {
 		return nil, "", fmt.Errorf("its %d bytes are too many for an item", len(body))
 	}
-	object += ".json"
 	if _, err := s.Objects.Put(ctx, object, body, objectstore.Condition{}); err != nil {
 		return nil, "", fmt.Errorf("storing it as object %s: %w", object, err)
 	}

@@ -27,6 +27,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -156,7 +157,7 @@ func (s *Store) headerItem(ctx context.Context, h runlog.Header) (item map[strin
 		return nil, "", errors.New("it has no run id")
 	}
 	mark := newMark()
-	item, overflow, err = s.document(ctx, h, runKey(h.RunID), headerSort, runObjects(h.RunID)+"header."+mark)
+	item, overflow, err = s.document(ctx, h, runKey(h.RunID), headerSort, layout.LogOverflow.Key(h.RunID, "header."+mark))
 	if err != nil {
 		return nil, "", err
 	}

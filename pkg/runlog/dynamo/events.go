@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -42,7 +43,7 @@ func (s *Store) Append(ctx context.Context, events ...runlog.Event) error {
 		} else {
 			seen[id] = true
 		}
-		item, overflow, err := s.document(ctx, e, runKey(e.RunID), eventSort+e.ID, runObjects(e.RunID)+"event."+e.ID+"."+newMark())
+		item, overflow, err := s.document(ctx, e, runKey(e.RunID), eventSort+e.ID, layout.LogOverflow.Key(e.RunID, "event."+e.ID+"."+newMark()))
 		if err != nil {
 			return fmt.Errorf("appending event %s of run %s: %w", e.ID, e.RunID, err)
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -55,7 +56,7 @@ func (s *Store) putOp(ctx context.Context, runID string, in runlog.Status, op ru
 		return errors.New("it needs a run id and an operation id")
 	}
 	mark := newMark()
-	item, overflow, err := s.document(ctx, op, opsKey(runID), opSort+op.OpID, runObjects(runID)+"op."+op.OpID+"."+mark)
+	item, overflow, err := s.document(ctx, op, opsKey(runID), opSort+op.OpID, layout.LogOverflow.Key(runID, "op."+op.OpID+"."+mark))
 	if err != nil {
 		return err
 	}

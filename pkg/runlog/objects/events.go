@@ -7,10 +7,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -25,9 +25,9 @@ const inlineBytes = 16 << 10
 // errNoRoom means that an event needs an object of its own.
 var errNoRoom = errors.New("the run's object has no room for the event")
 
-func eventsPrefix(runID string) string { return runsPrefix + escape(runID) + "/events/" }
+func eventsPrefix(runID string) string { return layout.LogEvent.Prefix(escape(runID)) }
 
-func eventKey(runID, id string) string { return eventsPrefix(runID) + escape(id) + ".json" }
+func eventKey(runID, id string) string { return layout.LogEvent.Key(escape(runID), escape(id)) }
 
 // Append implements runlog.Store. Each event is written once. The events of one call are written concurrently,
 // so a failed call may have stored any of them. Retry the whole call.
@@ -127,7 +127,7 @@ func (s *Store) events(ctx context.Context, runID, after string) ([]runlog.Event
 	}
 	ids := slices.Collect(maps.Keys(inline))
 	for _, info := range infos {
-		id, err := unescape(strings.TrimSuffix(strings.TrimPrefix(info.Key, eventsPrefix(runID)), ".json"))
+		id, err := unescape(layout.LogEvent.Value(info.Key, "event"))
 		if err != nil {
 			return nil, err
 		}

@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -31,7 +32,7 @@ func (s *Store) ForgetEvents(ctx context.Context, runID string) error {
 
 // Forget implements runlog.Forgetter. Readers skip a listed run that doesn't exist, so the list entry is deleted last.
 func (s *Store) Forget(ctx context.Context, h runlog.Header) error {
-	err := s.deleteBelow(ctx, runsPrefix+escape(h.RunID)+"/", runKey(h.RunID))
+	err := s.deleteBelow(ctx, layout.LogFolder.Key(escape(h.RunID)), runKey(h.RunID))
 	for _, key := range []string{openPrefix + entryOf(h), runKey(h.RunID), listPrefix + entryOf(h)} {
 		if err == nil {
 			err = s.Objects.Delete(ctx, key, objectstore.Condition{})

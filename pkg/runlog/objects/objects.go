@@ -35,6 +35,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -43,13 +44,11 @@ import (
 )
 
 // Prefix is what the keys of everything begin with that may be expired by age.
-const Prefix = "slipway/log/"
+const Prefix = layout.LogPrefix
 
-const (
-	runsPrefix  = Prefix + "runs/"
-	listPrefix  = Prefix + "list/"
-	openPrefix  = Prefix + "open/"
-	headsPrefix = "slipway/heads/"
+var (
+	listPrefix = layout.LogList.Prefix()
+	openPrefix = layout.LogOpen.Prefix()
 )
 
 // parallel is how many objects one call reads or writes at once.
@@ -100,10 +99,10 @@ type opEntry struct {
 	Mark string `json:"mark"`
 }
 
-func runKey(runID string) string { return runsPrefix + escape(runID) + "/run.json" }
+func runKey(runID string) string { return layout.LogHeader.Key(escape(runID)) }
 
 func headKey(s runlog.StackRef) string {
-	return headsPrefix + escape(s.Account) + "/" + escape(s.Region) + "/" + escape(s.Name) + ".json"
+	return layout.StackHead.Key(escape(s.Account), escape(s.Region), escape(s.Name))
 }
 
 // CreateRun implements runlog.Store. It lists the run before it creates it: readers skip a listed run that doesn't exist, but could never

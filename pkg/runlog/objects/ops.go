@@ -9,13 +9,14 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 func opKey(runID, opID, mark string) string {
-	return runsPrefix + escape(runID) + "/ops/" + escape(opID) + "~" + mark + ".json"
+	return layout.LogOperation.Key(escape(runID), escape(opID), mark)
 }
 
 // PutOp implements runlog.Store.

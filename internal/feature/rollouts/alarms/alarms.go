@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
@@ -46,7 +47,7 @@ type stored struct {
 }
 
 func key(account, region, name string) string {
-	return "slipway/sandbox/alarms/" + account + "/" + region + "/" + url.QueryEscape(name) + ".json"
+	return layout.SandboxAlarm.Key(account, region, url.QueryEscape(name))
 }
 
 func (s Simulated) read(ctx context.Context, account, region, name string) (stored, error) {

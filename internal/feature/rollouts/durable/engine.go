@@ -39,6 +39,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/journal"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/web"
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -78,14 +79,14 @@ type Site interface {
 }
 
 // Prefix is the key prefix of all objects that belong to rollouts.
-const Prefix = "slipway/rollouts/"
+var Prefix = layout.RolloutFolder.Prefix()
 
-const openPrefix = Prefix + "open/"
+var openPrefix = layout.OpenRollout.Prefix()
 
-func openKey(id string) string            { return openPrefix + id }
-func orderKey(id string) string           { return Prefix + id + "/order.json" }
-func stopKey(id string) string            { return Prefix + id + "/stop.json" }
-func decisionKey(id, reply string) string { return Prefix + id + "/decisions/" + reply + ".json" }
+func openKey(id string) string            { return layout.OpenRollout.Key(id) }
+func orderKey(id string) string           { return layout.RolloutOrder.Key(id) }
+func stopKey(id string) string            { return layout.RolloutStop.Key(id) }
+func decisionKey(id, reply string) string { return layout.RolloutDecision.Key(id, reply) }
 
 func (e *Engine) log() eventlog.Log { return eventlog.Log{Store: e.Runs.Log} }
 
@@ -103,7 +104,7 @@ func (e *Engine) random() uint64 {
 // journal loads the journal of a rollout and summarizes its events.
 func (e *Engine) journal(ctx context.Context, id string) (*journal.Journal, eventlog.Summary, error) {
 	var s eventlog.Summary
-	j, err := journal.Load(ctx, e.Runs.Objects, Prefix+id+"/journal/", fmt.Sprintf("%016x", e.random()))
+	j, err := journal.Load(ctx, e.Runs.Objects, id, fmt.Sprintf("%016x", e.random()))
 	if err == nil {
 		s.Add(j.Events...)
 	}

@@ -11,20 +11,17 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/kept"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-const (
-	// recordsPrefix has a versions.Record for each stack that a rollout has worked on. gc keeps the assets that they name.
-	recordsPrefix = Prefix + "versions/"
-	// retryTime is how long after the end of a rollout its version is kept, even if no stack remembers it.
-	retryTime = 7 * 24 * time.Hour
-)
+// retryTime is how long after the end of a rollout its version is kept, even if no stack remembers it.
+const retryTime = 7 * 24 * time.Hour
 
 func recordKey(stack runlog.StackRef) string {
-	return recordsPrefix + stack.String() + "/versions.json"
+	return layout.RolloutVersions.Key(stack.Account, stack.Region, stack.Name)
 }
 
 // recordOf returns the record of a stack and its ETag. The record is empty if no rollout has worked on the stack.
@@ -51,7 +48,7 @@ func (e *Engine) updateRecord(ctx context.Context, stack runlog.StackRef, change
 }
 
 func (e *Engine) records(ctx context.Context) ([]*versions.Record, error) {
-	infos, err := e.Runs.Objects.List(ctx, recordsPrefix)
+	infos, err := e.Runs.Objects.List(ctx, layout.RolloutVersions.Prefix())
 	if err != nil {
 		return nil, fmt.Errorf("listing the versions of stacks: %w", err)
 	}
@@ -121,7 +118,7 @@ func (e *Engine) forgetVersions(ctx context.Context) error {
 		needed[v.ID] = true
 	}
 	for _, id := range slices.DeleteFunc(old, func(id string) bool { return needed[id] }) {
-		infos, err := e.Runs.Objects.List(ctx, Prefix+id+"/")
+		infos, err := e.Runs.Objects.List(ctx, layout.RolloutFolder.Key(id))
 		if err == nil && !slices.ContainsFunc(infos, func(info objectstore.Info) bool { return info.LastModified.After(before) }) {
 			err = kept.Of(e.Runs).Delete(ctx, id)
 		}

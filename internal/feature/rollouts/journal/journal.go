@@ -17,6 +17,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
@@ -158,8 +159,8 @@ type Journal struct {
 	Events  []eventlog.Event
 	Head
 
-	objects        objectstore.Store
-	prefix, writer string
+	objects         objectstore.Store
+	rollout, writer string
 	// These fields describe the page that is written next: its number, its ETag if it exists, and how many entries and events precede it.
 	number          int
 	etag            string
@@ -168,9 +169,10 @@ type Journal struct {
 	saved []byte
 }
 
-// Load reads the journal under a prefix. writer must be unique: it distinguishes this copy's writes from all others.
-func Load(ctx context.Context, objects objectstore.Store, prefix, writer string) (*Journal, error) {
-	j := &Journal{objects: objects, prefix: prefix, writer: writer}
+// Load reads the journal of a rollout. writer must be unique: it distinguishes this copy's writes from all others.
+func Load(ctx context.Context, objects objectstore.Store, rollout, writer string) (*Journal, error) {
+	j := &Journal{objects: objects, rollout: rollout, writer: writer}
+	prefix := layout.RolloutJournal.Prefix(rollout)
 	infos, err := objects.List(ctx, prefix)
 	if err != nil {
 		return nil, fmt.Errorf("listing %s: %w", prefix, err)
@@ -202,7 +204,9 @@ func Load(ctx context.Context, objects objectstore.Store, prefix, writer string)
 	return j, err
 }
 
-func (j *Journal) key() string { return fmt.Sprintf("%s%06d.json", j.prefix, j.number) }
+func (j *Journal) key() string {
+	return layout.RolloutJournal.Key(j.rollout, fmt.Sprintf("%06d", j.number))
+}
 
 func (j *Journal) encode() ([]byte, error) {
 	return spec.Documents.Encode(page{j.writer, j.Entries[j.entries:], j.Events[j.events:], j.Head})

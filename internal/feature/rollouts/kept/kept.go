@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -26,7 +27,7 @@ import (
 )
 
 // Prefix is the key prefix of all kept versions.
-const Prefix = "slipway/rollouts/kept/"
+var Prefix = layout.KeptFolder.Prefix()
 
 // ErrAbsent means that a version is not stored: release 0.2.0 began its rollout, or it was forgotten.
 var ErrAbsent = errors.New("its assembly is not in the state bucket")
@@ -50,11 +51,11 @@ type Manifest struct {
 	Plain bool `json:"plain,omitempty"`
 }
 
-func manifestKey(id string) string   { return Prefix + id + "/manifest.json" }
-func parametersKey(id string) string { return Prefix + id + "/parameters" }
+func manifestKey(id string) string   { return layout.KeptManifest.Key(id) }
+func parametersKey(id string) string { return layout.KeptParameters.Key(id) }
 
 func partKey(id, archive string, n int) string {
-	return fmt.Sprintf("%s%s/%s-%05d", Prefix, id, archive, n)
+	return layout.KeptPart.Key(id, archive, fmt.Sprintf("%05d", n))
 }
 
 // PutAssembly stores the documents of an assembly. If whole is not nil, it also stores all files of that.
@@ -181,7 +182,7 @@ func (s Store) Delete(ctx context.Context, id string) error {
 	if err := s.Objects.Delete(ctx, manifestKey(id), objectstore.Condition{}); err != nil {
 		return err
 	}
-	infos, err := s.Objects.List(ctx, Prefix+id+"/")
+	infos, err := s.Objects.List(ctx, layout.KeptFolder.Key(id))
 	for _, info := range infos {
 		err = errors.Join(err, s.Objects.Delete(ctx, info.Key, objectstore.Condition{}))
 	}

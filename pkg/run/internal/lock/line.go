@@ -3,9 +3,10 @@ package lock
 import (
 	"context"
 	"fmt"
-	"strings"
+	"path"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 )
 
@@ -23,16 +24,17 @@ type ticket struct {
 }
 
 // ArrivalKey returns the key of the object that records when a run started to wait.
-func ArrivalKey(runID string) string { return "slipway/runs/" + runID + "/queue.json" }
+func ArrivalKey(runID string) string { return layout.Arrival.Key(runID) }
 
 func (l Locker) ticketKey(r Run, a arrival) string {
-	return fmt.Sprintf("%s%013d~%s.json", l.States.Of(r.Stack).QueuePrefix(), a.At.UnixMilli(), r.ID)
+	// A ticket has the same name under every prefix.
+	name := path.Base(layout.LockTicket.Key(r.Stack.Name, r.Stack.Region, fmt.Sprintf("%013d", a.At.UnixMilli()), r.ID))
+	return l.States.Of(r.Stack).QueuePrefix() + name
 }
 
 // runOfTicket returns the run ID in a ticket's key.
 func runOfTicket(key string) string {
-	_, id, _ := strings.Cut(key[strings.LastIndex(key, "/")+1:], "~")
-	return strings.TrimSuffix(id, ".json")
+	return layout.Lookup(key).Value(key, "run")
 }
 
 // position counts the runs that are ahead in the line, and deletes the tickets that are no longer valid. own is the key that this run's

@@ -2,8 +2,8 @@ package planner
 
 import (
 	"cmp"
-	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/model/signals"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -74,9 +74,8 @@ func (f *File) Missing() string {
 
 // Generation returns the sidecar's description of the state that this run saves.
 func (f File) Generation() state.Generation {
-	digest := strings.TrimSuffix(strings.TrimPrefix(f.TemplateKey, runstore.TemplatePrefix), ".json")
 	gen := f.Facts.Generation(f.Parameters)
-	gen.TemplateDigest = digest
+	gen.TemplateDigest = cmp.Or(layout.Template.Value(f.TemplateKey, "digest"), f.TemplateKey) // a program may choose its own key
 	return gen
 }
 

@@ -5,9 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"strings"
+	"strconv"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/macro"
@@ -60,16 +61,12 @@ type result struct {
 	Problems    diag.Diagnostics `json:"problems,omitempty"`
 }
 
-const resultName = "result.json"
-
-func prefix(root string) string { return "slipway/runs/" + root + "/macros/" }
-
 func attemptKey(root, inputs string, n int) string {
-	return fmt.Sprintf("%s%s/%d.json", prefix(root), inputs, n)
+	return layout.MacroAttempt.Key(root, inputs, strconv.Itoa(n))
 }
 
 func resultKey(root, inputs string) string {
-	return prefix(root) + inputs + "/" + resultName
+	return layout.MacroResult.Key(root, inputs)
 }
 
 // MacroRunning is the error for stacks that can't be planned yet because their macros are running. The caller tries again after Wait.
@@ -96,12 +93,12 @@ func (r MacroRunner) Discard(ctx context.Context, root string) error {
 	if r.Macros == nil {
 		return nil
 	}
-	infos, err := r.Objects.List(ctx, prefix(root))
+	infos, err := r.Objects.List(ctx, layout.MacroAttempt.Prefix(root))
 	if err != nil {
 		return fmt.Errorf("listing the macros of run %s: %w", root, err)
 	}
 	for _, info := range infos {
-		if strings.HasSuffix(info.Key, "/"+resultName) {
+		if layout.MacroResult.Matches(info.Key) {
 			continue
 		}
 		var a attempt

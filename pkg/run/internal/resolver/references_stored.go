@@ -80,7 +80,7 @@ func (r references) storedValue(ctx context.Context, recorded bool, set func(*in
 	ws := r.deployed.state
 	var templates []*template.Template
 	if ws.Generation != nil && ws.Generation.TemplateDigest != "" {
-		t, err := runstore.Template(ctx, r.Objects, runstore.TemplatePrefix+ws.Generation.TemplateDigest+".json")
+		t, err := runstore.Template(ctx, r.Objects, runstore.TemplateKey(ws.Generation.TemplateDigest))
 		if _, failed := runstore.AsDiagnostics(err); failed != nil && !runstore.IsAbsent(err) {
 			return "", false, failed
 		}

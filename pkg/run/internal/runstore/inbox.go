@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
@@ -23,7 +24,7 @@ type newestUpload struct {
 
 func newestKey(key string) string {
 	sum := sha256.Sum256([]byte(key))
-	return "slipway/inbox/" + hex.EncodeToString(sum[:]) + ".json"
+	return layout.NewestUpload.Key(hex.EncodeToString(sum[:]))
 }
 
 // later reports whether sequencer a is later than b. Sequencers are hexadecimal numbers, and the shorter one is padded with zeros on the

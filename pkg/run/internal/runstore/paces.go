@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -20,7 +21,7 @@ const (
 )
 
 // PacesKey returns the key of an account's paces.
-func PacesKey(account string) string { return "slipway/paces/" + account + ".json" }
+func PacesKey(account string) string { return layout.Paces.Key(account) }
 
 // pacesDocument is slipway/paces/{account}.json.
 type pacesDocument struct {

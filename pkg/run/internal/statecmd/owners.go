@@ -6,12 +6,13 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // ownersLock is the address of the lock that all stacks of a bucket share. Its name is not a valid stack name.
-var ownersLock = runlog.StateAddress{StackRef: runlog.StackRef{Name: "_owners", Region: "global"}}
+var ownersLock = runlog.StateAddress{StackRef: runlog.StackRef{Name: layout.OwnersStack, Region: layout.OwnersRegion}}
 
 // ownersLockWait is the extra time that every run waits for that lock. It is longer than a turn takes.
 const ownersLockWait = 5 * time.Minute

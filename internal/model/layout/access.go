@@ -1,0 +1,120 @@
+package layout
+
+import (
+	"slices"
+	"strings"
+)
+
+// Role is an IAM identity of a control plane.
+type Role string
+
+// Each Lambda function has a role of its name. The sessions of Responses sign the response URLs of custom resources. Caller is anyone who
+// has the caller policy, and has access only where {caller} is their own ID.
+const (
+	Planner     Role = "planner"
+	Provisioner Role = "provisioner"
+	Publisher   Role = "publisher"
+	Janitor     Role = "janitor"
+	Trigger     Role = "trigger"
+	Rollout     Role = "rollout"
+	Responses   Role = "responses"
+	Caller      Role = "caller"
+)
+
+// Access says what each role may do.
+type Access map[Role]Actions
+
+// Actions is a set of S3 actions.
+type Actions uint8
+
+// List and ListVersions apply to a whole bucket, and the others to objects.
+const (
+	Write Actions = 1 << iota
+	Read
+	Delete
+	ReadVersion
+	Multipart
+	List
+	ListVersions
+
+	readWriteDelete = Read | Write | Delete
+)
+
+var iamActions = []struct {
+	action Actions
+	name   string
+}{
+	{Write, "s3:PutObject"},
+	{Read, "s3:GetObject"},
+	{Delete, "s3:DeleteObject"},
+	{ReadVersion, "s3:GetObjectVersion"},
+	{Multipart, "s3:AbortMultipartUpload"},
+	{Multipart, "s3:ListMultipartUploadParts"},
+	{List, "s3:ListBucket"},
+	{ListVersions, "s3:ListBucketVersions"},
+}
+
+// IAM returns the names that the actions have in a policy.
+func (a Actions) IAM() []string {
+	var names []string
+	for _, known := range iamActions {
+		if a&known.action != 0 {
+			names = append(names, known.name)
+		}
+	}
+	return names
+}
+
+// Grant is one statement of a role's policy.
+type Grant struct {
+	Actions Actions
+	// Resources follow the bucket's ARN. Each is empty for the bucket itself, or is a slash and a key with wildcards.
+	Resources []string
+}
+
+// Grants returns what a role may do in the bucket, with one grant for each set of actions.
+func (b Bucket) Grants(role Role) []Grant {
+	var grants []Grant
+	for _, e := range table {
+		actions := e.Access[role]
+		if e.Bucket != b || actions == 0 {
+			continue
+		}
+		i := slices.IndexFunc(grants, func(g Grant) bool { return g.Actions == actions })
+		if i < 0 {
+			i = len(grants)
+			grants = append(grants, Grant{Actions: actions})
+		}
+		grants[i].Resources = append(grants[i].Resources, e.resource(role))
+	}
+	return grants
+}
+
+// CallerID is the policy variable for the caller's unique ID: "AIDA…" for a user and "AROA…:session" for a role
+// (https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_variables.html#principaltable).
+const CallerID = "${aws:userid}"
+
+func (e *Entry) resource(role Role) string {
+	if e.Pattern == "" {
+		return ""
+	}
+	values := make([]string, len(e.pattern.variables))
+	for i, v := range e.pattern.variables {
+		values[i] = "*"
+		if role == Caller && v.name == "caller" {
+			values[i] = CallerID
+		}
+	}
+	key := "/" + e.Key(values...)
+	if e.IsFolder() {
+		return strings.TrimSuffix(key, "*/") + "*" // IAM's wildcard also matches slashes
+	}
+	return key
+}
+
+// MayRead reports whether the role may read a key of the state bucket.
+func (r Role) MayRead(key string) bool {
+	return slices.ContainsFunc(table, func(e *Entry) bool {
+		return e.Bucket == StateBucket && e.Access[r]&Read != 0 && e.Matches(key)
+	})
+}

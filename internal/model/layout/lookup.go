@@ -1,0 +1,98 @@
+package layout
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// Lookup returns the entry for a key of the state bucket: its file, or else the innermost folder. It never returns nil, and it does not
+// allocate.
+func Lookup(key string) *Entry {
+	index := candidates()
+	entries, ok := index[section(key)]
+	if !ok {
+		entries = index[""]
+	}
+	for _, e := range entries {
+		if e.Matches(key) {
+			return e
+		}
+	}
+	return stateRoot
+}
+
+// section returns the name of the folder directly below SlipwayPrefix that has a key, or "".
+func section(key string) string {
+	rest, ours := strings.CutPrefix(key, SlipwayPrefix)
+	end := strings.IndexByte(rest, '/')
+	if !ours || end < 0 {
+		return ""
+	}
+	return rest[:end]
+}
+
+// candidates has, by section, the entries that a key can match, with the most specific first.
+var candidates = sync.OnceValue(func() map[string][]*Entry {
+	index := map[string][]*Entry{}
+	for _, e := range table {
+		if e.Bucket == StateBucket {
+			name := section(e.Prefix())
+			index[name] = append(index[name], e)
+		}
+	}
+	for name, entries := range index {
+		if name != "" {
+			entries = append(entries, index[""]...)
+		}
+		slices.SortStableFunc(entries, func(a, b *Entry) int {
+			return cmp.Or(cmp.Compare(a.rank(), b.rank()), cmp.Compare(b.pattern.literal, a.pattern.literal))
+		})
+		index[name] = entries
+	}
+	return index
+})
+
+// rank puts the files at fixed places before those under a prefix that the user chooses. The registry's file for a stack named "lock" is
+// therefore not taken for a lock.
+func (e *Entry) rank() int {
+	switch {
+	case e.IsFolder():
+		return 2
+	case e.Prefix() == "":
+		return 1
+	}
+	return 0
+}
+
+// Group returns what the Order of a key refers to. For a Lock or a Guarded file, that is its stack, as "[account:]stack[/region]". For
+// a key in the folder of a run, it is the run's ID. Other keys have no group.
+func (e *Entry) Group(key string) string {
+	switch {
+	case e.Order == Lock || e.Order == Guarded:
+		return e.stack(key)
+	case strings.Contains(e.Pattern, "/{run}/"):
+		return e.Value(key, "run")
+	}
+	return ""
+}
+
+func (e *Entry) stack(key string) string {
+	account := ""
+	if before, rest, ok := strings.Cut(key, "/"+AccountsFolder+"/"); ok {
+		// Without the account's folders, a key that has no region can be distinguished from one that has.
+		id, after, _ := strings.Cut(rest, "/")
+		account = id + ":"
+		key = before + "/" + after
+		e = Lookup(key)
+	}
+	stack := e.Value(key, "stack")
+	if stack == "" {
+		return ""
+	}
+	if region := e.Value(key, "region"); region != "" {
+		return account + stack + "/" + region
+	}
+	return account + stack
+}

@@ -1,0 +1,181 @@
+package layout
+
+import (
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"io/fs"
+	"os"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+const root = "../../.."
+
+// notProduct are the folders that may spell keys. Test oracles must not depend on the table that they check.
+var notProduct = []string{
+	"internal/model/layout", "internal/testsupport", "internal/tools", "internal/feature/console/standin",
+	"pkg/sim", "pkg/emulators", "pkg/objectstore/objectstoretest",
+}
+
+// lookalikes are the strings, by file, that look like a part of a key and are something else.
+var lookalikes = map[string][]string{
+	"cli/command/flags.go":                      {"slipway/json", "slipway/group"}, // annotations of flags
+	"internal/feature/planebuild/build.go":      {"manifest.json"},                 // a cloud assembly
+	"pkg/assembly/manifest.go":                  {"manifest.json"},
+	"pkg/bootstrap/assembly.go":                 {"manifest.json"},
+	"internal/model/resourcetype/types_logs.go": {"/cdkd/"},           // names of log groups
+	"pkg/direct/keys.go":                        {"/slipway/direct/"}, // an SSM parameter
+	"pkg/image/layout.go":                       {"/index.json"},      // an OCI image layout
+	"pkg/run/admit.go":                          {"inbox/"},
+}
+
+func TestTheProductTakesItsKeysFromTheTable(t *testing.T) {
+	c := newChecker(t)
+	visit := func(name string, d fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case d.IsDir() && (slices.Contains(notProduct, name) || d.Name() == "testdata" || d.Name() == "node_modules"):
+			return fs.SkipDir
+		case path.Ext(name) == ".go" && !strings.HasSuffix(name, "_test.go"):
+			for _, problem := range c.check(t, name, nil) {
+				t.Error(problem)
+			}
+		}
+		return nil
+	}
+	for _, dir := range []string{"cli", "events", "functions", "infra", "internal", "pkg", "statemachine"} {
+		if err := fs.WalkDir(os.DirFS(root), dir, visit); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestTheCheckFindsSpelledKeysAndWrongCalls(t *testing.T) {
+	c := newChecker(t)
+	for expression, want := range map[string]int{
+		`"slipway/claims/" + name`:                  1,
+		`arn + "/cdkd/*"`:                           1,
+		`fmt.Sprintf("%s/slipway/runs/%s", a, b)`:   1,
+		`folder + "/sidecar.json"`:                  1,
+		`layout.Wave.Key(id)`:                       1,
+		`layout.Plan.Prefix(id, n)`:                 1,
+		`layout.Plan.Value(key, "stack")`:           1,
+		`layout.Wave.Key(id, n)`:                    0,
+		`"slipway/policy.json has your own rules."`: 0,
+	} {
+		if got := c.check(t, "p.go", "package p; var _ = "+expression); len(got) != want {
+			t.Errorf("%s has the problems %q, want %d", expression, got, want)
+		}
+	}
+}
+
+type checker struct {
+	// entries has the entries by their Go names. folders has the outermost folders, and files the names of files.
+	entries        map[string]*Entry
+	folders, files map[string]bool
+}
+
+func newChecker(t *testing.T) checker {
+	t.Helper()
+	file, err := parser.ParseFile(token.NewFileSet(), "table.go", nil, parser.SkipObjectResolution)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var names []string
+	for _, decl := range file.Decls {
+		if group, ok := decl.(*ast.GenDecl); ok && group.Tok == token.VAR {
+			for _, spec := range group.Specs {
+				names = append(names, spec.(*ast.ValueSpec).Names[0].Name)
+			}
+		}
+	}
+	if len(names) != len(table) {
+		t.Fatalf("table.go declares %d variables, want one for each of the %d entries", len(names), len(table))
+	}
+	c := checker{entries: map[string]*Entry{}, folders: map[string]bool{}, files: map[string]bool{}}
+	for i, e := range table {
+		c.entries[names[i]] = e
+		if folder, _, ok := strings.Cut(e.Prefix(), "/"); ok {
+			c.folders[folder] = true
+		}
+		if path.Ext(e.Name()) != "" {
+			c.files[e.Name()] = true
+		}
+	}
+	return c
+}
+
+// check returns the problems of a Go file. It reads the file if source is nil.
+func (c checker) check(t *testing.T, name string, source any) (problems []string) {
+	t.Helper()
+	positions := token.NewFileSet()
+	file, err := parser.ParseFile(positions, path.Join(root, name), source, parser.SkipObjectResolution)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for node := range ast.Preorder(file) {
+		if text := stringOf(node); c.spellsKey(text) && !slices.Contains(lookalikes[name], text) {
+			problems = append(problems, fmt.Sprintf("%s: %q spells a key; use an entry of package layout", positions.Position(node.Pos()), text))
+		}
+		if e := c.misused(node); e != nil {
+			problems = append(problems, fmt.Sprintf("%s: the arguments don't fit %s", positions.Position(node.Pos()), e.Pattern))
+		}
+	}
+	return problems
+}
+
+func stringOf(node ast.Node) string {
+	literal, ok := node.(*ast.BasicLit)
+	if !ok || literal.Kind != token.STRING {
+		return ""
+	}
+	text, _ := strconv.Unquote(literal.Value) // the parser has accepted it
+	return text
+}
+
+// spellsKey ignores messages, import paths and links.
+func (c checker) spellsKey(text string) bool {
+	if strings.Contains(text, " ") || strings.Contains(text, "github.com/") {
+		return false
+	}
+	parts := strings.Split(text, "/")
+	last := len(parts) - 1
+	return c.files[parts[last]] || slices.ContainsFunc(parts[:last], func(part string) bool { return c.folders[part] })
+}
+
+// misused returns the entry of a call such as layout.Plan.Key(id), if the arguments don't fit its variables.
+func (c checker) misused(node ast.Node) *Entry {
+	call, ok := node.(*ast.CallExpr)
+	if !ok {
+		return nil
+	}
+	method, ok := call.Fun.(*ast.SelectorExpr)
+	if !ok {
+		return nil
+	}
+	name, ok := strings.CutPrefix(types.ExprString(method.X), "layout.")
+	e := c.entries[name]
+	if !ok || e == nil {
+		return nil
+	}
+	fits := true
+	switch method.Sel.Name {
+	case "Key":
+		fits = len(call.Args) == len(e.pattern.variables)
+	case "Prefix":
+		fits = len(call.Args) <= len(e.pattern.variables)
+	case "Value":
+		fits = e.Value(example(e, nil), stringOf(call.Args[1])) != ""
+	}
+	if fits {
+		return nil
+	}
+	return e
+}

@@ -1,0 +1,441 @@
+package layout
+
+// These parts of keys are constants, because other packages export them or use them as names.
+const (
+	// DefaultPrefix is the value of {prefix...} without --state-prefix.
+	DefaultPrefix = "cdkd"
+	// AccountsFolder follows the prefix for the stacks of other accounts, and precedes the account's ID.
+	AccountsFolder = "_accounts"
+	// RemovedPlanePrefix takes the place of the prefix in RemovedPlaneState.
+	RemovedPlanePrefix = "slipway/kept"
+	// OwnersStack and OwnersRegion name the StackLock that imports and moves take.
+	OwnersStack  = "_owners"
+	OwnersRegion = "global"
+
+	SlipwayPrefix        = "slipway/"
+	LogPrefix            = "slipway/log/"
+	RetainedAssetsPrefix = "slipway/retained-assets/"
+	PolicyKey            = "slipway/policy.json"
+	MarkerPrefix         = "cdkd-bootstrap/"
+	ResponsesPrefix      = "custom-resource-responses/"
+	UploadsPrefix        = "uploads/"
+	InboxPrefix          = "inbox/"
+)
+
+// The outer folders of the state bucket.
+var (
+	// S3 reports a missing object only to a role that may list the bucket, and denies access to others
+	// (https://docs.aws.amazon.com/AmazonS3/latest/API/API_GetObject.html).
+	stateRoot = add(Entry{
+		Pattern: "",
+		Access:  Access{Planner: List | ListVersions, Provisioner: List, Janitor: List, Rollout: List},
+	})
+	_ = add(Entry{
+		Pattern: DefaultPrefix + "/",
+		Access:  Access{Planner: readWriteDelete | ReadVersion, Janitor: readWriteDelete, Rollout: Read},
+	})
+	_ = add(Entry{
+		Pattern: SlipwayPrefix,
+		Access:  Access{Planner: readWriteDelete | ReadVersion, Janitor: readWriteDelete},
+	})
+)
+
+// The files that Slipway shares with cdkd.
+var (
+	State = add(Entry{
+		Pattern: "{prefix...}/{stack}/{region}/state.json", Order: Guarded, Retention: WhileNeeded, Keeps: KeepsAssets,
+		Contents: "the [state](#state-file)",
+	})
+	StackLock = add(Entry{
+		Pattern: "{prefix...}/{stack}/{region}/lock.json", Order: Lock, Retention: WhileNeeded, Keeps: KeepsRuns | KeepsAssets,
+		Contents: "the [lock](#lock); imports and moves also lock `_owners/global`",
+	})
+	RollbackJournal = add(Entry{
+		Pattern: "{prefix...}/{stack}/{region}/rollback-journal.json", Order: Guarded, Retention: WhileNeeded, Keeps: KeepsRuns | KeepsAssets,
+		Contents: "the [rollback journal](#rollback-journal)",
+	})
+	DeploymentEvents = add(Entry{
+		Pattern: "{prefix...}/{stack}/{region}/deployments/{run}.jsonl", Order: Note, Retention: WhileNeeded,
+		Contents: "the [events](#events) of one of the last 20 runs",
+	})
+	DeploymentIndex = add(Entry{
+		Pattern: "{prefix...}/{stack}/{region}/deployments/index.json", Order: Listed, Retention: WhileNeeded,
+		Contents: "the list of those runs",
+	})
+	StackInstance = add(Entry{
+		Pattern: "{prefix...}/{stack}/{region}/stack-instance.json", Order: Guarded, Retention: WhileNeeded,
+		Contents: "cdkd's instance ID for a deploy in progress; it is deleted before the state",
+	})
+	CreateTokens = add(Entry{
+		Pattern: "{prefix...}/{stack}/{region}/create-tokens.json", Order: Guarded, Retention: WhileNeeded,
+		Contents: "cdkd's tokens for a deploy in progress; they are deleted before the state",
+	})
+	Retained = add(Entry{
+		Pattern: "{prefix...}/{stack}/{region}/retained.json", Order: Guarded, Keeps: KeepsAssets,
+		Contents: "the resources that a destroy retained; it outlives the state",
+	})
+	LegacyState = add(Entry{
+		Pattern: "{prefix...}/{stack}/state.json", Order: Guarded, Retention: WhileNeeded, Keeps: KeepsAssets,
+		Contents: "state that an early version of cdkd wrote; the next save moves it",
+	})
+	LegacyLock = add(Entry{
+		Pattern: "{prefix...}/{stack}/lock.json", Retention: WhileNeeded, Keeps: KeepsRuns | KeepsAssets,
+		Contents: "the lock of an early version of cdkd",
+	})
+	Exports = add(Entry{
+		Pattern:  "{prefix...}/_index/{region}/exports.json",
+		Contents: "the [exports](#outputs-and-exports) of the stacks in a region, and of those that commands in that region have deployed",
+	})
+	PendingMoves = add(Entry{
+		Pattern: "{prefix...}/_refactor/pending.json", Order: Guarded,
+		Contents: "cdkd's unfinished moves between stacks",
+	})
+	_ = add(Entry{
+		Pattern: "_cdkd-registry/",
+		Access:  Access{Planner: Read | Delete, Janitor: Read | Delete},
+	})
+	Registry = add(Entry{
+		Pattern: "_cdkd-registry/{region}/{stack}.json", Order: Guarded, Retention: WhileNeeded,
+		Contents: "the prefix that cdkd has stored a stack under",
+	})
+	// StorageMarker has no lock. It is Guarded so that a deploy can use what its plan has just read.
+	StorageMarker = add(Entry{
+		Pattern: MarkerPrefix + "{region}.json", Order: Guarded,
+		Access:   Access{Planner: Read, Rollout: Read},
+		Contents: "the name of the asset storage that a bootstrap has created",
+	})
+	_ = add(Entry{
+		Pattern: ResponsesPrefix,
+		Access:  Access{Planner: Read | Delete, Provisioner: Read | Delete, Janitor: Read | Delete, Responses: Write},
+	})
+	Response = add(Entry{
+		Pattern: ResponsesPrefix + "{request}.json", Retention: WhileNeeded,
+		Contents: "the response of a custom resource's handler",
+	})
+)
+
+// Slipway's own files about stacks.
+var (
+	// A rollout reads a stack's account, and the run that wrote its state, from the sidecar.
+	_ = add(Entry{
+		Pattern: "slipway/stacks/",
+		Access:  Access{Rollout: Read},
+	})
+	_ = add(Entry{
+		Pattern: "slipway/prefixes/" + DefaultPrefix + "/" + AccountsFolder + "/",
+		Access:  Access{Rollout: Read},
+	})
+	Sidecar = add(Entry{
+		Pattern: "slipway/stacks/{stack}/{region}/sidecar.json", Order: Guarded, Retention: WhileNeeded, Keeps: KeepsRuns | KeepsAssets,
+		Contents: "the [sidecar](#sidecar)",
+	})
+	PrefixedSidecar = add(Entry{
+		Pattern: "slipway/prefixes/{prefix...}/stacks/{stack}/{region}/sidecar.json", Order: Guarded, Retention: WhileNeeded, Keeps: KeepsRuns | KeepsAssets,
+		Contents: "the same, if the prefix is not `cdkd`",
+	})
+	LockTicket = add(Entry{
+		Pattern: "slipway/stacks/{stack}/{region}/queue/{time}~{run}.json", Retention: WhileNeeded,
+		Contents: "a run's place in the queue for the lock",
+	})
+	PrefixedLockTicket = add(Entry{
+		Pattern: "slipway/prefixes/{prefix...}/stacks/{stack}/{region}/queue/{time}~{run}.json", Retention: WhileNeeded,
+		Contents: "the same, if the prefix is not `cdkd`",
+	})
+	RetainedAssets = add(Entry{
+		Pattern: RetainedAssetsPrefix + "{stack}.{region}.{hash}.json", Keeps: KeepsAssets,
+		Contents: "the assets of resources that outlived the state of their stack",
+	})
+	Exported = add(Entry{
+		Pattern:  "slipway/exported/{account}/{region}/{stack}.json",
+		Contents: "the ID of the CloudFormation stack that `slipway export` handed the stack to",
+	})
+	RemovedPlaneState = add(Entry{
+		Pattern: RemovedPlanePrefix + "/{stack}/{region}/state.json", Order: Guarded, Keeps: KeepsAssets,
+		Contents: "the resources that a removed control plane retained",
+	})
+)
+
+// The files of runs.
+var (
+	RunFolder = add(Entry{
+		Pattern: "slipway/runs/{run}/", Order: Private, Retention: WithRun, Expires: true,
+		Access: Access{Provisioner: readWriteDelete, Publisher: Read, Rollout: Read | Write},
+	})
+	Request = add(Entry{
+		Pattern: "slipway/runs/{run}/request.json", Order: Document, Immutable: true, Retention: WithRun, Keeps: KeepsTemplates | KeepsAssetsOfRun,
+		Contents: "the request",
+	})
+	Plan = add(Entry{
+		Pattern: "slipway/runs/{run}/plan.json", Order: Document, Immutable: true, Retention: WithRun, Keeps: KeepsTemplates,
+		Contents: "the plan",
+	})
+	RollbackPlan = add(Entry{
+		Pattern: "slipway/runs/{run}/rollback.json", Order: Document, Immutable: true, Retention: WithRun,
+		Contents: "the plan of the rollback",
+	})
+	View = add(Entry{
+		Pattern: "slipway/runs/{run}/view.json", Order: Document, Immutable: true, Retention: WithRun, Keeps: KeepsTemplates,
+		Contents: "the plans as they are shown to the user",
+	})
+	// A listing of Private files can be skipped, so a folder of other files needs an entry.
+	_ = add(Entry{Pattern: "slipway/runs/{run}/waves/", Order: Document, Retention: WithRun})
+	_ = add(Entry{Pattern: "slipway/runs/{run}/decisions/", Order: Document, Retention: WithRun})
+
+	Wave = add(Entry{
+		Pattern: "slipway/runs/{run}/waves/{n}.json", Order: Document, Immutable: true, Retention: WithRun,
+		Contents: "the inputs of a wave's operations",
+	})
+	WaveEnd = add(Entry{
+		Pattern: "slipway/runs/{run}/waves/{n}.end.json", Order: Document, Immutable: true, Retention: WithRun,
+		Contents: "when the provisioners of a wave must return",
+	})
+	Decision = add(Entry{
+		Pattern: "slipway/runs/{run}/decisions/{n}.json", Order: Document, Immutable: true, Retention: WithRun,
+		Contents: "the planner's choice of the next step",
+	})
+	Arrival = add(Entry{
+		Pattern: "slipway/runs/{run}/queue.json", Order: Document, Retention: WithRun,
+		Contents: "when the run started to wait for a lock",
+	})
+	Cancel = add(Entry{
+		Pattern: "slipway/runs/{run}/cancel.json", Order: Sign, Retention: WithRun,
+		Contents: "a request to cancel the run",
+	})
+	Wait = add(Entry{
+		Pattern: "slipway/runs/{run}/waits/{n}.json", Order: Private, Retention: WithRun,
+		Contents: "the task token of a wait between waves",
+	})
+	Parked = add(Entry{
+		Pattern: "slipway/runs/{run}/parked.json", Order: Private, Retention: WithRun,
+		Contents: "the task token of a wait for an approval or in the queue",
+	})
+	Approval = add(Entry{
+		Pattern: "slipway/runs/{run}/approval.json", Order: Private, Retention: WithRun,
+		Contents: "the approval",
+	})
+	Task = add(Entry{
+		Pattern: "slipway/runs/{run}/task.json", Order: Private, Retention: WithRun,
+		Contents: "the progress of a state command",
+	})
+	Preview = add(Entry{
+		Pattern: "slipway/runs/{run}/previews/{name...}.json", Order: Private, Retention: WithRun,
+		Contents: "a dry run of a state command, for its approval",
+	})
+	ArchiveIndex = add(Entry{
+		Pattern: "slipway/runs/{run}/index.json", Order: Private, Retention: WithRun,
+		Contents: "the index of the uploaded archive",
+	})
+	Fetched = add(Entry{
+		Pattern: "slipway/runs/{run}/fetched/{digest}.json", Order: Private, Retention: WithRun,
+		Contents: "which template was read from a `TemplateURL`",
+	})
+	MacroAttempt = add(Entry{
+		Pattern: "slipway/runs/{run}/macros/{inputs}/{n}.json", Order: Private, Retention: WithRun,
+		Contents: "an attempt to run a template's macros",
+	})
+	MacroResult = add(Entry{
+		Pattern: "slipway/runs/{run}/macros/{inputs}/result.json", Order: Private, Retention: WithRun, Keeps: KeepsTemplates,
+		Contents: "the result of the macros",
+	})
+	Secret = add(Entry{
+		Pattern: "slipway/runs/{run}/vault/{handle...}", Order: Private, Retention: WithRun,
+		Contents: "an encrypted secret; it is normally deleted when the run ends",
+	})
+	LogOverflow = add(Entry{
+		Pattern: "slipway/runs/{run}/log/{item...}.json", Order: Private, Retention: AfterLog,
+		Contents: "an item that is too large for the DynamoDB table",
+	})
+	_ = add(Entry{
+		Pattern: "slipway/templates/",
+		Access:  Access{Rollout: Write},
+	})
+	Template = add(Entry{
+		Pattern: "slipway/templates/{digest}.json", Order: Note, Immutable: true, Retention: WhileReferenced,
+		Contents: "a template",
+	})
+	Audit = add(Entry{
+		Pattern: "slipway/audit/{time...}-{run}.json", Order: Note,
+		Contents: "an audit record, in folders by year, month and day",
+	})
+)
+
+// The run log and the executions of --direct.
+var (
+	_         = add(Entry{Pattern: LogPrefix, Expires: true})
+	LogFolder = add(Entry{Pattern: LogPrefix + "runs/{run}/", Order: Note, Retention: WithLog})
+	LogHeader = add(Entry{
+		Pattern: LogPrefix + "runs/{run}/run.json", Order: Head, Retention: WithLog,
+		Contents: "the header and the first events of a `--direct` run",
+	})
+	LogOperation = add(Entry{
+		Pattern: LogPrefix + "runs/{run}/ops/{operation}~{mark}.json", Order: Note, Retention: WithLog,
+		Contents: "one version of an operation's intent and result",
+	})
+	LogEvent = add(Entry{
+		Pattern: LogPrefix + "runs/{run}/events/{event}.json", Order: Note, Retention: WithLog,
+		Contents: "a later event",
+	})
+	LogEnd = add(Entry{
+		Pattern: LogPrefix + "runs/{run}/events/99999.run.RUN_FINISHED.000.json", Order: Last, Retention: WithLog,
+		Contents: "the final event",
+	})
+	LogList = add(Entry{
+		Pattern: LogPrefix + "list/{entry}", Order: Note, Retention: WithLog,
+		Contents: "nothing; the key has a run's time, ID and stack",
+	})
+	LogOpen = add(Entry{
+		Pattern: LogPrefix + "open/{entry}", Order: Note, Retention: WithLog,
+		Contents: "the same, until the run is closed",
+	})
+	Execution = add(Entry{
+		Pattern: LogPrefix + "executions/{arn}.json", Order: Own, Retention: WithRun,
+		Contents: "an execution of a state machine by `--direct`",
+	})
+	Running = add(Entry{
+		Pattern: LogPrefix + "running/{arn}", Order: Note, Retention: WhileNeeded,
+		Contents: "nothing; the key marks a running execution",
+	})
+	Process = add(Entry{
+		Pattern: LogPrefix + "processes/{name}.json", Retention: WhileNeeded,
+		Contents: "the heartbeat of a `--direct` process",
+	})
+	StackHead = add(Entry{
+		Pattern: "slipway/heads/{account}/{region}/{stack}.json", Order: Note,
+		Contents: "a stack's latest `--direct` run",
+	})
+)
+
+// The files of rollouts.
+var (
+	RolloutFolder = add(Entry{
+		Pattern: "slipway/rollouts/{rollout}/", Keeps: KeepsRuns | KeepsAssetsWhileOpen,
+		Access: Access{Rollout: readWriteDelete},
+	})
+	RolloutOrder = add(Entry{
+		Pattern: "slipway/rollouts/{rollout}/order.json", Keeps: KeepsRuns | KeepsAssetsWhileOpen,
+		Contents: "a rollout's definition",
+	})
+	RolloutStop = add(Entry{
+		Pattern: "slipway/rollouts/{rollout}/stop.json", Keeps: KeepsRuns | KeepsAssetsWhileOpen,
+		Contents: "a request to cancel the rollout",
+	})
+	RolloutDecision = add(Entry{
+		Pattern: "slipway/rollouts/{rollout}/decisions/{reply...}.json", Keeps: KeepsRuns | KeepsAssetsWhileOpen,
+		Contents: "an approval or a rejection",
+	})
+	RolloutJournal = add(Entry{
+		Pattern: "slipway/rollouts/{rollout}/journal/{n}.json", Keeps: KeepsRuns | KeepsAssetsWhileOpen,
+		Contents: "a part of the rollout's journal",
+	})
+	OpenRollout = add(Entry{
+		Pattern: "slipway/rollouts/open/{rollout}", Retention: WhileNeeded, Keeps: KeepsRuns,
+		Contents: "the execution and the secrets of an open rollout",
+	})
+	_               = add(Entry{Pattern: "slipway/rollouts/versions/", Keeps: KeepsRuns | KeepsAssets})
+	RolloutVersions = add(Entry{
+		Pattern: "slipway/rollouts/versions/{account}/{region}/{stack}/versions.json", Retention: WhileNeeded, Keeps: KeepsRuns | KeepsAssets,
+		Contents: "the versions of a stack that rollouts have deployed",
+	})
+	// KeptFolder has encrypted assemblies, which can be large, so gc does not read it.
+	KeptFolder   = add(Entry{Pattern: "slipway/rollouts/kept/{version}/", Retention: WhileNeeded})
+	KeptManifest = add(Entry{
+		Pattern: "slipway/rollouts/kept/{version}/manifest.json", Retention: WhileNeeded,
+		Contents: "the manifest of a version's assembly",
+	})
+	KeptPart = add(Entry{
+		Pattern: "slipway/rollouts/kept/{version}/{archive}-{n}", Retention: WhileNeeded,
+		Contents: "an encrypted part of that assembly",
+	})
+	KeptParameters = add(Entry{
+		Pattern: "slipway/rollouts/kept/{version}/parameters", Retention: WhileNeeded,
+		Contents: "the version's encrypted parameters",
+	})
+	SandboxAlarm = add(Entry{
+		Pattern:  "slipway/sandbox/alarms/{account}/{region}/{name}.json",
+		Contents: "a simulated alarm of `--local`",
+	})
+)
+
+// The files of a control plane.
+var (
+	Policy = add(Entry{
+		Pattern:  PolicyKey,
+		Access:   Access{Rollout: Read},
+		Contents: "the [admission policy](admission.md)",
+	})
+	// DigestKey is created by its first user. A provisioner digests secret attributes with it, and a rollout derives execution names.
+	DigestKey = add(Entry{
+		Pattern:  "slipway/keys/digest{suffix}",
+		Access:   Access{Provisioner: Read | Write, Rollout: Read | Write},
+		Contents: "the encrypted key for digests; each further control plane of the bucket has a suffix",
+	})
+	NewestUpload = add(Entry{
+		Pattern:  "slipway/inbox/{hash}.json",
+		Contents: "the newest upload to a key of an inbox",
+	})
+	_ = add(Entry{
+		Pattern: "slipway/inbox/notices/",
+		Access:  Access{Trigger: Write},
+	})
+	InboxNotice = add(Entry{
+		Pattern: "slipway/inbox/notices/{run}.json", Retention: WhileNeeded,
+		Contents: "the notice of an upload to an inbox",
+	})
+	Queue = add(Entry{
+		Pattern:  "slipway/queues/{name}.json",
+		Contents: "the [queue](load.md) of a control plane",
+	})
+	Paces = add(Entry{
+		Pattern:  "slipway/paces/{account}.json",
+		Contents: "the rate limits of an account's services",
+	})
+)
+
+// The uploads bucket. A caller's uploads are found by their keys alone, and those to an inbox by their versions.
+var (
+	_ = add(Entry{
+		Bucket: UploadsBucket, Pattern: "", Expires: true,
+		Access: Access{Planner: List, Publisher: List, Trigger: List, Rollout: List},
+	})
+	CallerFolder = add(Entry{
+		Bucket: UploadsBucket, Pattern: UploadsPrefix + "{caller}/",
+		Access: Access{Caller: Read | Write | Multipart, Planner: Read | ReadVersion, Publisher: Read | ReadVersion, Rollout: Read | ReadVersion},
+	})
+	Archive = add(Entry{
+		Bucket: UploadsBucket, Pattern: UploadsPrefix + "{caller}/assemblies/{digest}.zip",
+		Contents: "a cloud assembly",
+	})
+	Layer = add(Entry{
+		Bucket: UploadsBucket, Pattern: UploadsPrefix + "{caller}/images/sha256/{digest}",
+		Contents: "a layer or a document of a container image",
+	})
+	Image = add(Entry{
+		Bucket: UploadsBucket, Pattern: UploadsPrefix + "{caller}/images/{asset}.json",
+		Contents: "which image was built for an asset",
+	})
+	Submission = add(Entry{
+		Bucket: UploadsBucket, Pattern: UploadsPrefix + "{caller}/submissions/{run}.json",
+		Contents: "a caller's request for a run",
+	})
+	RolloutMessage = add(Entry{
+		Bucket: UploadsBucket, Pattern: UploadsPrefix + "{caller}/rollouts/{id}.json",
+		Contents: "a caller's message about a rollout",
+	})
+	// The janitor writes the reports of the runs that it recovers.
+	_ = add(Entry{
+		Bucket: UploadsBucket, Pattern: UploadsPrefix + "{caller}/reports/",
+		Access: Access{Planner: Write, Janitor: Write, Rollout: Write},
+	})
+	Report = add(Entry{
+		Bucket: UploadsBucket, Pattern: UploadsPrefix + "{caller}/reports/{run}.json",
+		Contents: "the plans, outputs or result of a run",
+	})
+	_ = add(Entry{
+		Bucket: UploadsBucket, Pattern: InboxPrefix,
+		Access: Access{Planner: ReadVersion, Publisher: ReadVersion, Trigger: ReadVersion},
+	})
+	InboxUpload = add(Entry{
+		Bucket: UploadsBucket, Pattern: InboxPrefix + "{inbox}/{file...}",
+		Contents: "a cloud assembly that starts a deployment",
+	})
+)
