@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -19,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/local"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
@@ -44,7 +44,7 @@ func (e *example) document(args ...string) (r views.RolloutDocument) {
 }
 
 // release takes the app through staging, its bake, the approval and production. It kills the process at most so often, at random moments.
-func (e *example) release(p *local.Plane, most int) (r *views.RolloutDocument, kills int) {
+func (e *example) release(p *local.Plane, most int, draw func(time.Duration) time.Duration) (r *views.RolloutDocument, kills int) {
 	ctx, env := e.Context(), &environment{clock: clock.Real{}}
 	args := []string{"rollout", "run", "flow.yaml", "--environments", "places.yaml", "--app", "app"}
 	r = &views.RolloutDocument{}
@@ -52,7 +52,7 @@ func (e *example) release(p *local.Plane, most int) (r *views.RolloutDocument, k
 		cmd := e.slipway(append(args, "--until-approval")...)
 		if kills >= most {
 			_ = cmd.Run() // the caller checks the result
-		} else if e.live(cmd, rand.N(life), true) {
+		} else if e.live(cmd, draw(life), true) {
 			kills++
 		}
 		before := len(r.Events)
@@ -70,6 +70,7 @@ func (e *example) release(p *local.Plane, most int) (r *views.RolloutDocument, k
 }
 
 func TestProductionReturnsAfterAnAlarmAlthoughTheRolloutIsKilledThirtyTimes(t *testing.T) {
+	draw := sample.Durations(t)
 	for round, kills := 0, 0; kills < 30; round++ {
 		if round == 20 {
 			t.Fatal("the rollouts end before they can be killed")
@@ -77,10 +78,10 @@ func TestProductionReturnsAfterAnAlarmAlthoughTheRolloutIsKilledThirtyTimes(t *t
 		e := releaseExample(t)
 		p, err := local.Open(t.Context(), local.Options{Dir: filepath.Join(e.dir, "state")})
 		e.must(err)
-		first, _ := e.release(p, 0)
+		first, _ := e.release(p, 0, draw)
 		e.edit("app/data.json", `"one"`, `"two"`)
 		e.must(e.slipway("sandbox", "set-alarm", "errors", "ALARM", "--account", "222222222222", "--region", "us-east-1").Run())
-		second, n := e.release(p, 30)
+		second, n := e.release(p, 30, draw)
 		kills += n
 		want := []eventlog.Revert{{Environment: "us", Version: first.ID}, {Environment: "eu", Version: first.ID}}
 		if first.Failure != nil || second.Failure == nil || !strings.HasSuffix(second.Failure.Reason, ".alarm_fired") || !slices.Equal(second.Reverts, want) {

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net/http/httptest"
 	"os"
 	"os/exec"
@@ -20,6 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/callback/callbacktest"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/local"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -146,17 +146,18 @@ func TestARolloutKilledThirtyTimesFinishes(t *testing.T) {
 	if out, err := synth.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
+	draw := sample.Durations(t)
 	for round, kills := 0, 0; kills < 30; round++ {
 		if round == 20 {
 			t.Fatal("no rollout survives")
 		}
-		kills += newExample(t).killed(app, 30-kills)
+		kills += newExample(t).killed(app, 30-kills, draw)
 	}
 }
 
 // killed takes the guestbook through the example's flow, with a function after each deploy, and kills whoever carries it at random
 // moments. It returns how often, or 0 where a kill has met the function: that ends a rollout, rather than have it called twice.
-func (e *example) killed(app string, most int) (kills int) {
+func (e *example) killed(app string, most int, draw func(time.Duration) time.Duration) (kills int) {
 	ctx := e.Context()
 	for _, in := range []string{"staging", "production"} {
 		deploy := "steps.deploy, environment: " + in + "}\n"
@@ -168,7 +169,7 @@ func (e *example) killed(app string, most int) (kills int) {
 	args := append([]string{"rollout", "run", "flow.yaml", "--environments", "environments.yaml", "--app", app, "--function", "f=canary/traffic.sh"}, e.reports...)
 	r := &views.RolloutDocument{}
 	for life := 50 * time.Millisecond; !r.Over(); args = []string{"rollout", "watch", "latest"} {
-		if e.live(e.slipway(append(args, "--until-approval")...), rand.N(life), kills < most) {
+		if e.live(e.slipway(append(args, "--until-approval")...), draw(life), kills < most) {
 			kills++
 		}
 		before := len(r.Events)

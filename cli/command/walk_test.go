@@ -21,15 +21,29 @@ var (
 	walkSeed  = flag.Uint64("walk-seed", 1, "the seed of the first random walk")
 )
 
+// regressionWalks are the seeds that have found a bug. Add every new one.
+var regressionWalks = []uint64{
+	1452, // The state of a nested stack that had adopted an orphan and was rolled back survived a destroy.
+}
+
+// walkSeeds returns the seeds that the flags choose, or else a few fixed ones and regressionWalks.
+func walkSeeds(t *testing.T) (seeds []uint64) {
+	count := *walkCount
+	if count == 0 {
+		count = sample.Count(t, 10)
+		seeds = slices.Clone(regressionWalks)
+	}
+	for i := range uint64(count) {
+		seeds = append(seeds, *walkSeed+i)
+	}
+	return seeds
+}
+
 // TestRandomWalks edits an app at random and runs commands on it with --local. A failure prints every step; `make walks` takes
 // more walks, or repeats one.
 func TestRandomWalks(t *testing.T) {
 	const steps = 16
-	count := *walkCount
-	if count == 0 {
-		count = sample.Count(t, 10)
-	}
-	for seed := *walkSeed; seed < *walkSeed+uint64(count); seed++ {
+	for _, seed := range walkSeeds(t) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			w := &walk{walkWorld: newWalkWorld(t), rng: rand.New(rand.NewPCG(seed, 0)), kept: map[*walkResource]map[string]string{}}

@@ -1,3 +1,5 @@
+//go:build outsidedata
+
 package assembly
 
 import (
@@ -7,14 +9,16 @@ import (
 	"testing"
 
 	"github.com/jedib0t/go-pretty/v6/table"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/outsidedata"
 )
 
 // TestCorpus reads real assemblies of several versions of CDK and shows what is in them.
 func TestCorpus(t *testing.T) {
-	root := filepath.Join("..", "..", "..", "shared", "corpus", "assemblies")
+	root := filepath.Join(outsidedata.Corpus(t), "assemblies")
 	dirs, err := os.ReadDir(root)
 	if err != nil {
-		t.Skipf("the corpus of real assemblies is not here: %v", err)
+		t.Fatal(err)
 	}
 	w := table.NewWriter()
 	w.AppendHeader(table.Row{"assembly", "schema", "stacks in order", "files", "images", "nested", "messages"})

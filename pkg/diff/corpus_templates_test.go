@@ -1,3 +1,5 @@
+//go:build outsidedata
+
 package diff
 
 import (
@@ -7,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/outsidedata"
 	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -46,12 +49,12 @@ func generated(source []byte) map[string]string {
 // TestCorpusTemplates: every template is compared or refused with a reason, soon and without a panic; what is
 // compared and deployed differs in nothing.
 func TestCorpusTemplates(t *testing.T) {
-	files, err := filepath.Glob(filepath.Join(corpus, "templates", "*.json"))
+	files, err := filepath.Glob(filepath.Join(outsidedata.Corpus(t), "templates", "*.json"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if len(files) == 0 {
-		t.Skip("the corpus is not beside the repository")
+		t.Fatal("the corpus has no templates")
 	}
 	compared := 0
 	for _, file := range files {

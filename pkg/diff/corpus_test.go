@@ -1,3 +1,5 @@
+//go:build outsidedata
+
 package diff
 
 import (
@@ -6,18 +8,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/outsidedata"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-const corpus = "../../../shared/corpus"
-
 func corpusTemplates(t testing.TB) []string {
 	t.Helper()
-	if _, err := os.Stat(corpus); err != nil {
-		t.Skip("the corpus is not beside the repository")
-	}
 	var files []string
-	err := filepath.WalkDir(filepath.Join(corpus, "assemblies"), func(path string, _ os.DirEntry, err error) error {
+	err := filepath.WalkDir(filepath.Join(outsidedata.Corpus(t), "assemblies"), func(path string, _ os.DirEntry, err error) error {
 		if err == nil && strings.HasSuffix(path, ".template.json") {
 			files = append(files, path)
 		}

@@ -1,3 +1,5 @@
+//go:build outsidedata
+
 package diff
 
 import (
@@ -10,13 +12,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/outsidedata"
 	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
-
-const samples = "../../../shared/reference/cdkd-samples"
 
 // sampleDifferences are the records of the samples that differ from the template beside them, with the reason.
 // Every other record has to be up to date.
@@ -59,9 +60,7 @@ func sampleDifferences(step string) (want, why string) {
 // TestSamples loads every record that cdkd has written, saves it again without loss, and compares it with the
 // template that was deployed: nothing may differ but what sampleDifferences explains. The table is printed (-v).
 func TestSamples(t *testing.T) {
-	if _, err := os.Stat(samples); err != nil {
-		t.Skip("the samples are not beside the repository")
-	}
+	samples := outsidedata.CdkdSamples(t)
 	var paths []string
 	err := filepath.WalkDir(samples, func(path string, _ os.DirEntry, err error) error {
 		if err == nil && filepath.Base(path) == "state.json" {
@@ -165,7 +164,7 @@ func sampleTemplate(t *testing.T, step string, rec *state.Record) (source []byte
 		stack = rec.ParentStack
 	}
 	chapter, name, _ := strings.Cut(step, "/")
-	files, err := filepath.Glob(filepath.Join(samples, chapter, "*", "assembly", stack+".template.json"))
+	files, err := filepath.Glob(filepath.Join(outsidedata.CdkdSamples(t), chapter, "*", "assembly", stack+".template.json"))
 	if err != nil || len(files) == 0 {
 		t.Fatalf("%s: no template of %s", step, stack)
 	}
@@ -190,7 +189,7 @@ func sampleTemplate(t *testing.T, step string, rec *state.Record) (source []byte
 	if source, err = os.ReadFile(filepath.Join(filepath.Dir(found), asset)); err != nil {
 		t.Fatal(err)
 	}
-	above := loadRecord(t, filepath.Join(samples, step, "s3", "cdkd", rec.ParentStack, rec.ParentRegion, "state.json"))
+	above := loadRecord(t, filepath.Join(outsidedata.CdkdSamples(t), step, "s3", "cdkd", rec.ParentStack, rec.ParentRegion, "state.json"))
 	given, _ := above.Resources[rec.ParentLogicalID].Properties["Parameters"].(map[string]any)
 	parameters = map[string]string{}
 	for name, v := range given {

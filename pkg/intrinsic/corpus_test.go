@@ -1,3 +1,5 @@
+//go:build outsidedata
+
 package intrinsic_test
 
 import (
@@ -10,19 +12,19 @@ import (
 	"testing"
 	"time"
 
+	"pgregory.net/rapid"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/outsidedata"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/template"
-	"pgregory.net/rapid"
 )
 
 // corpusFiles lists real templates: the CloudFormation samples, and every stack of the assemblies.
 func corpusFiles(t *testing.T) []string {
 	t.Helper()
-	root := filepath.Join("..", "..", "..", "shared", "corpus")
-	if _, err := os.Stat(root); err != nil {
-		t.Skip("the corpus of real templates is not here: ", err)
-	}
+	root := outsidedata.Corpus(t)
 	files, err := filepath.Glob(filepath.Join(root, "templates", "*.json"))
 	if err != nil {
 		t.Fatal(err)
@@ -300,4 +302,25 @@ func parseFile(t *testing.T, file string) *template.Template {
 		return nil
 	}
 	return tmpl
+}
+
+func TestAttributesThatTheCorpusReadsAreAccepted(t *testing.T) {
+	read := 0
+	for _, file := range corpusFiles(t) {
+		tmpl := parseFile(t, file)
+		if tmpl == nil {
+			continue
+		}
+		for _, id := range tmpl.Order {
+			for _, ref := range tmpl.References(id) {
+				if ref.Attribute != "" {
+					read++
+				}
+			}
+		}
+		if err := intrinsic.CheckAttributes(tmpl, schema.Lookup).Err(); err != nil {
+			t.Errorf("%s: %v", file, err)
+		}
+	}
+	t.Logf("%d attributes are read", read)
 }

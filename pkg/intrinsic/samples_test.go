@@ -1,3 +1,5 @@
+//go:build outsidedata
+
 package intrinsic_test
 
 import (
@@ -8,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/outsidedata"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -28,10 +31,7 @@ type sampleState struct {
 // A state file that cdkd has written holds what cdkd has resolved. Resolving the same template against that
 // state has to give the same properties and outputs.
 func TestTemplatesOfCdkdsSamplesResolveToWhatCdkdRecorded(t *testing.T) {
-	root := filepath.Join("..", "..", "..", "shared", "reference", "cdkd-samples")
-	if _, err := os.Stat(root); err != nil {
-		t.Skip("cdkd's sample files are not here: ", err)
-	}
+	root := outsidedata.CdkdSamples(t)
 	states, err := filepath.Glob(filepath.Join(root, "*", "*", "s3", "cdkd", "*", "*", "state.json"))
 	if err != nil {
 		t.Fatal(err)

@@ -45,27 +45,6 @@ func identifies(typ *schema.Type, name string) bool {
 	return false
 }
 
-func TestAttributesThatTheCorpusReadsAreAccepted(t *testing.T) {
-	read := 0
-	for _, file := range corpusFiles(t) {
-		tmpl := parseFile(t, file)
-		if tmpl == nil {
-			continue
-		}
-		for _, id := range tmpl.Order {
-			for _, ref := range tmpl.References(id) {
-				if ref.Attribute != "" {
-					read++
-				}
-			}
-		}
-		if err := intrinsic.CheckAttributes(tmpl, schema.Lookup).Err(); err != nil {
-			t.Errorf("%s: %v", file, err)
-		}
-	}
-	t.Logf("%d attributes are read", read)
-}
-
 func TestAttributesThatATypeDoesNotHaveAreReported(t *testing.T) {
 	tmpl := mustParse(t, `{"Resources": {"Bucket": {"Type": "AWS::S3::Bucket"}, "Thing": {"Type": "Custom::Thing", "Properties": {"ServiceToken": "x"}},
 	 "Topic": {"Type": "AWS::SNS::Topic", "Properties": {"DisplayName": {"Fn::GetAtt": ["Bucket", "Arm"]}, "TopicName": {"Fn::GetAtt": "Thing.Anything"}, "X": {"Fn::Sub": "${Bucket.Arn}"}}}},

@@ -87,6 +87,14 @@ func (a accounts) succeed(command runlog.Command, stacks ...placed) runlog.Count
 	return h.Counts
 }
 
+// failWith runs a command that must fail with an error that contains want.
+func (a accounts) failWith(want string, command runlog.Command, stacks ...placed) {
+	a.Helper()
+	if _, got := a.do(run.Submission{Command: command}, runlog.ResultFailed, stacks...); !strings.Contains(got, want) {
+		a.Errorf("%s ended as %s\nwant the error %q", command, got, want)
+	}
+}
+
 // deployAsRelease stores stacks under the shared keys whatever their account, as release 0.2.0 did.
 func (a accounts) deployAsRelease(stacks ...placed) {
 	a.Helper()
@@ -194,22 +202,22 @@ func TestANewReferenceDoesNotLeaveItsScope(t *testing.T) {
 	for i, c := range []struct {
 		account, region string
 		reference       object
-		want            string // "" is a refusal
+		want, wantError string
 	}{
-		{devAccount, usRegion, importOf("DbHost"), ""},
-		{ownAccount, euRegion, importOf("DbHost"), ""},
-		{prodAccount, euRegion, importOf("DbHost"), ""},
-		{devAccount, euRegion, importOf("DbHost"), "old"},
-		{devAccount, usRegion, output("db", usRegion, ""), ""},
-		{ownAccount, usRegion, output("old", euRegion, ""), ""},
-		{prodAccount, euRegion, output("db", usRegion, ""), "prod"},
-		{devAccount, usRegion, output("db", usRegion, prodAccount), "prod"},
-		{prodAccount, usRegion, output("db", usRegion, ownAccount), "own"},
-		{ownAccount, usRegion, output("old", euRegion, devAccount), "old"},
+		{devAccount, usRegion, importOf("DbHost"), "", "no stack exports DbHost"},
+		{ownAccount, euRegion, importOf("DbHost"), "", "no stack exports DbHost"},
+		{prodAccount, euRegion, importOf("DbHost"), "", "no stack exports DbHost"},
+		{devAccount, euRegion, importOf("DbHost"), "old", ""},
+		{devAccount, usRegion, output("db", usRegion, ""), "", "stack db in " + usRegion + " has no output Host"},
+		{ownAccount, usRegion, output("old", euRegion, ""), "", "stack old in " + euRegion + " has no output Host"},
+		{prodAccount, euRegion, output("db", usRegion, ""), "prod", ""},
+		{devAccount, usRegion, output("db", usRegion, prodAccount), "prod", ""},
+		{prodAccount, usRegion, output("db", usRegion, ownAccount), "own", ""},
+		{ownAccount, usRegion, output("old", euRegion, devAccount), "old", ""},
 	} {
 		reader := placed{fmt.Sprint("reader", i), c.account, c.region, object{"Resources": object{"P": holding(c.reference)}}}
-		if c.want == "" {
-			a.do(run.Submission{Command: runlog.CommandDeploy}, runlog.ResultFailed, reader)
+		if c.wantError != "" {
+			a.failWith(c.wantError, runlog.CommandDeploy, reader)
 			continue
 		}
 		a.succeed(runlog.CommandDeploy, reader)
@@ -218,10 +226,8 @@ func TestANewReferenceDoesNotLeaveItsScope(t *testing.T) {
 		}
 	}
 	// An export is taken, and protected by its importers, in one account and region, wherever that account's state is.
-	if _, told := a.do(run.Submission{Command: runlog.CommandDeploy}, runlog.ResultFailed, placed{"new", devAccount, euRegion, exporting("x")}); !strings.Contains(told, "already exported by stack old") {
-		t.Errorf("a second exporter was refused with %s", told)
-	}
-	a.do(run.Submission{Command: runlog.CommandDestroy}, runlog.ResultFailed, placed{"old", devAccount, euRegion, exporting("old")})
+	a.failWith("already exported by stack old", runlog.CommandDeploy, placed{"new", devAccount, euRegion, exporting("x")})
+	a.failWith("still imports DbHost from old", runlog.CommandDestroy, placed{"old", devAccount, euRegion, exporting("old")})
 	a.succeed(runlog.CommandDeploy, placed{"new", ownAccount, euRegion, exporting("x")})
 }
 

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -42,6 +42,7 @@ type contender struct {
 func TestTwoDeploysOfOneStackExcludeEachOther(t *testing.T) {
 	const rounds = 20
 	asm := smallApp(t, "Shared")
+	draw := sample.Durations(t)
 	wins := map[string]int{}
 	for round := range rounds {
 		dir := t.TempDir()
@@ -61,7 +62,7 @@ func TestTwoDeploysOfOneStackExcludeEachOther(t *testing.T) {
 		start.Add(1)
 		answers := make(chan *contender, len(contenders))
 		for _, c := range contenders {
-			offset := time.Duration(rand.IntN(15_000)) * time.Microsecond
+			offset := draw(15 * time.Millisecond)
 			all.Go(func() {
 				start.Wait()
 				time.Sleep(offset) // the offsets are what is varied here

@@ -3,7 +3,6 @@ package local
 import (
 	"context"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -15,43 +14,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
-
-// corpus is where real assemblies stand that are not part of this repository.
-const corpus = "../../../shared/corpus/assemblies"
-
-// notDeployable names the corpus assemblies that do not deploy, each with the reason.
-var notDeployable = map[string]string{}
-
-func TestRealAssembliesDeployRedeployAndDestroy(t *testing.T) {
-	dirs := must(filepath.Glob(filepath.Join(corpus, "*")))(t)
-	if len(dirs) == 0 {
-		t.Skip("the corpus of real assemblies is not here: " + corpus)
-	}
-	dirs = sample.Of(t, dirs)
-	t.Logf("%-72s %5s %7s %8s  %s", "assembly", "made", "checked", "time", "outcome")
-	deployed := 0
-	for _, dir := range dirs {
-		name := filepath.Base(dir)
-		t.Run(name, func(t *testing.T) {
-			why, listed := notDeployable[name]
-			r := roundTrip(t, dir)
-			switch {
-			case r.problem == "" && listed:
-				t.Errorf("it deploys, but is listed as not deployable: %s", why)
-			case r.problem != "" && !listed:
-				t.Error(r.problem)
-			case r.problem == "":
-				deployed++
-			}
-			outcome := "deployed"
-			if listed {
-				outcome = why
-			}
-			t.Logf("%-72s %5d %7d %8s  %s", name, r.created, r.checked, r.took.Round(time.Millisecond), outcome)
-		})
-	}
-	t.Logf("%d of %d deployed", deployed, len(dirs))
-}
 
 func TestGeneratedAssembliesDeployRedeployAndDestroy(t *testing.T) {
 	specs := must(gen.Assemblies(t.TempDir()))(t)

@@ -132,7 +132,8 @@ func (v victim) kill(t *testing.T, step int, moment time.Duration) bool {
 // TestADeployThatIsKilledAtAnyMomentIsFinishedByTheNext kills the command as people run it, with SIGKILL, while a slow
 // sandbox works on its requests, and deploys again. Only moments with an intent open count.
 func TestADeployThatIsKilledAtAnyMomentIsFinishedByTheNext(t *testing.T) {
-	kills, seed := fromEnvironment(t, killsVariable, sample.Count(t, defaultKills)), fromEnvironment(t, killSeedVariable, int(time.Now().UnixNano()))
+	kills := fromEnvironment(t, killsVariable, sample.Count(t, defaultKills))
+	seed := fromEnvironment(t, killSeedVariable, int(sample.Seed(t)))
 	chance := rand.New(rand.NewPCG(uint64(seed), 1))
 	t.Logf("%s=%d %s=%d", killsVariable, kills, killSeedVariable, seed)
 

@@ -4,9 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"io/fs"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -19,9 +17,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
-
-// nestedSample is where the records and assemblies of a nested stack stand that cdkd has deployed.
-const nestedSample = "../../../shared/reference/cdkd-samples/07-nested"
 
 // nestedApp writes an app with the stack Parent. The other templates are what its nested stacks are made from.
 func nestedApp(t *testing.T, templates map[string]object) *assembly.Assembly {
@@ -405,53 +400,5 @@ func TestAPlanOfADeployLooksIntoNestedStacks(t *testing.T) {
 	list, err := p.PlanViews(context.Background(), h.RunID)
 	if got := brief(list); err != nil || got != "Parent: create Kid 0 same\nParent~Kid: create T 0 same\n" {
 		t.Errorf("got %q, %v", got, err)
-	}
-}
-
-// TestTheRecordsOfANestedStackAreUpToDate puts the records that cdkd has written into a store and compares them with
-// the assembly that was deployed, and with the one before.
-func TestTheRecordsOfANestedStackAreUpToDate(t *testing.T) {
-	if _, err := os.Stat(nestedSample); err != nil {
-		t.Skip("the samples are not beside the repository")
-	}
-	const kid = "Parent~KidNestedStackKidNestedStackResource09D9D03C"
-	for _, c := range []struct{ records, app, want string }{
-		{"01-deploy", "01-deploy", "Parent: 3 same\n" + kid + ": 2 same\n"},
-		{"02-nochange", "01-deploy", "Parent: 3 same\n" + kid + ": 2 same\n"},
-		{"03-update", "03-update", "Parent: 3 same\n" + kid + ": 2 same\n"},
-		// The parent's own parameter reads an attribute of the nested stack: it may change with it.
-		{"01-deploy", "03-update", "Parent: update KidNestedStackKidNestedStackResource09D9D03C TemplateURL update FromChild1190AF91 perhaps Value 1 same\n" +
-			kid + ": update TD925BC7E DisplayName 1 same\n"},
-	} {
-		t.Run(c.records+" with "+c.app, func(t *testing.T) {
-			p := openPlane(t, Options{Dir: t.TempDir(), Account: "000000000000"})
-			root := filepath.Join(nestedSample, c.records, "s3")
-			err := filepath.WalkDir(root, func(path string, _ fs.DirEntry, err error) error {
-				if err != nil || filepath.Base(path) != "state.json" {
-					return err
-				}
-				body, err := os.ReadFile(path)
-				if err != nil {
-					return err
-				}
-				key, err := filepath.Rel(root, path)
-				put(t, p, filepath.ToSlash(key), body)
-				return err
-			})
-			if err != nil {
-				t.Fatal(err)
-			}
-			app := readAssembly(t, filepath.Join(nestedSample, c.app, "assembly"))
-			app.Stacks = slices.DeleteFunc(app.Stacks, func(s *assembly.Stack) bool { return s.Name != "Parent" })
-			h, list := recursiveDiff(t, p, app, nil)
-			if got := brief(list); got != c.want {
-				t.Errorf("got\n%swant\n%s%s", got, c.want, story(t, p, h))
-			}
-			for _, v := range list {
-				if len(v.Outputs) > 0 && c.records[:2] == c.app[:2] {
-					t.Errorf("%s: outputs %v", v.Stack, v.Outputs)
-				}
-			}
-		})
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -41,7 +42,8 @@ func nextCommands(asm *assembly.Assembly) []nextCommand {
 // TestWhateverIsTypedAfterAKillLeavesThingsInOrder kills deploys at random moments and follows each with one of the commands
 // that people would type next.
 func TestWhateverIsTypedAfterAKillLeavesThingsInOrder(t *testing.T) {
-	kills, seed := fromEnvironment(t, killsVariable, defaultKills), fromEnvironment(t, killSeedVariable, int(time.Now().UnixNano()))
+	kills := fromEnvironment(t, killsVariable, defaultKills)
+	seed := fromEnvironment(t, killSeedVariable, int(sample.Seed(t)))
 	chance := rand.New(rand.NewPCG(uint64(seed), 2))
 	t.Logf("%s=%d %s=%d", killsVariable, kills, killSeedVariable, seed)
 	binary := buildProgram(t)

@@ -19,19 +19,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// The account and region of the files that cdkd has written.
+// The account and region of the sample files.
 const (
 	sampleAccount = "000000000000"
 	sampleRegion  = "us-east-1"
 )
 
-// sampleFile reads a file of a stack as cdkd has left it after a step, nil where there is none.
-func sampleFile(t *testing.T, step, stack, name string) []byte {
+// sampleFile reads a file of a stack from the copy of a state bucket after a step. It returns nil if there is no such file.
+func sampleFile(t *testing.T, root, step, stack, name string) []byte {
 	t.Helper()
-	root := filepath.FromSlash("../../../shared/reference/cdkd-samples")
-	if _, err := os.Stat(root); err != nil {
-		t.Skip("the files that cdkd has written are not here: " + root)
-	}
 	body, err := os.ReadFile(filepath.Join(root, filepath.FromSlash(step), "s3", "cdkd", stack, sampleRegion, name))
 	if errors.Is(err, os.ErrNotExist) {
 		return nil
@@ -107,73 +103,61 @@ func comparable(t *testing.T, body []byte) object {
 	return rec
 }
 
-// TestTheJournalsThatCdkdHasWrittenAreReplayed: from the files that a failed deploy of cdkd's has left, to those that its
-// own rollback leaves where there are such.
-func TestTheJournalsThatCdkdHasWrittenAreReplayed(t *testing.T) {
-	for _, c := range []struct{ from, to, stack string }{
-		{"06-failures/04-state-show", "06-failures/05-rollback", "Fail"},
-		{"06-failures/06-no-rollback-again", "06-failures/05-rollback", "Fail"},
-		{"06-failures/10-first-deploy-no-rollback", "06-failures/11-first-rollback", "First"},
-		{"06-failures/12-first-auto-rollback-partially-fails", "06-failures/13-first-rollback-after", "First"},
-		// The rest has nothing left to undo, and cdkd was not asked to: the record stays.
-		{"06-failures/02-update-fails-auto-rollback", "06-failures/02-update-fails-auto-rollback", "Fail"},
-		{"01-basic/06-replace-reversed-by-rollback", "01-basic/06-replace-reversed-by-rollback", "Basic"},
-		{"01-basic/05-replace-refused", "01-basic/05-replace-refused", "Basic"},
-		// A first deploy: nothing remains.
-		{"06-failures/00-initial-deploy-fails-auto-rollback-intr", "", "Intr"},
-		{"06-failures/20-commadelimitedlist-default-not-coerced", "", "Intr"},
-		{"09-lock-interrupt/07-state-after-interrupt", "", "Intrp"},
-	} {
-		t.Run(c.from, func(t *testing.T) {
-			record, journal := sampleFile(t, c.from, c.stack, "state.json"), sampleFile(t, c.from, c.stack, "rollback-journal.json")
-			if record == nil || journal == nil {
-				t.Fatal("the sample has no record or no journal")
-			}
-			dir := t.TempDir()
-			p := openPlane(t, Options{Dir: dir, Account: sampleAccount, Region: sampleRegion})
-			bring(t, p, dir, c.stack, record, journal)
-			h := rollBack(t, p, c.stack, run.Options{})
-			if h.Result != runlog.ResultSucceeded {
-				t.Fatal(story(t, p, h))
-			}
-			var want []byte
-			if c.to != "" {
-				want = sampleFile(t, c.to, c.stack, "state.json")
-			}
-			var got []byte
-			if obj, err := p.engine.Objects.Get(context.Background(), p.States().StateKey(c.stack, sampleRegion)); err == nil {
-				got = obj.Body
-			}
-			if d := cmp.Diff(comparable(t, want), comparable(t, got)); d != "" {
-				t.Errorf("the record (-cdkd's +ours):\n%s\n%s", d, story(t, p, h))
-			}
-			if _, _, err := p.States().LoadJournal(context.Background(), c.stack, sampleRegion); !state.IsNotFound(err) {
-				t.Errorf("the journal: %v", err)
-			}
-			named := map[string]map[string]any{}
-			if got != nil {
-				rec := must(state.Decode(got))(t)
-				for _, r := range rec.Resources {
-					named[r.ResourceType+" "+r.PhysicalID] = r.Properties
-				}
-			}
-			live := must(p.Sandbox().List(context.Background(), sandbox.Filter{}))(t)
-			if len(live) != len(named) {
-				t.Errorf("%d resources exist, %d are recorded", len(live), len(named))
-			}
-			for _, r := range live {
-				for name, value := range named[r.Type+" "+r.Identifier] {
-					if d := cmp.Diff(jsonText(t, value), jsonText(t, r.Properties[name])); d != "" {
-						t.Errorf("%s of %s (-record +sandbox):\n%s", name, r.Identifier, d)
-					}
-				}
-			}
-		})
-	}
-}
-
 func jsonText(t *testing.T, v any) string {
 	t.Helper()
 	body := must(json.Marshal(v))(t)
 	return string(body)
+}
+
+// The files are those of a failed deploy in cdkd's format, which has no sidecar and no run.
+func TestAJournalWithoutARunIsRolledBack(t *testing.T) {
+	checkRollback(t, "../state/testdata/formats", "failed", "rolled-back", "Shop")
+}
+
+// checkRollback rolls back the stack of the step from, and expects the state of the step to. If to is empty, no state may remain.
+func checkRollback(t *testing.T, root, from, to, stack string) {
+	t.Helper()
+	record, journal := sampleFile(t, root, from, stack, "state.json"), sampleFile(t, root, from, stack, "rollback-journal.json")
+	if record == nil || journal == nil {
+		t.Fatal("the sample has no record or no journal")
+	}
+	dir := t.TempDir()
+	p := openPlane(t, Options{Dir: dir, Account: sampleAccount, Region: sampleRegion})
+	bring(t, p, dir, stack, record, journal)
+	h := rollBack(t, p, stack, run.Options{})
+	if h.Result != runlog.ResultSucceeded {
+		t.Fatal(story(t, p, h))
+	}
+	var want []byte
+	if to != "" {
+		want = sampleFile(t, root, to, stack, "state.json")
+	}
+	var got []byte
+	if obj, err := p.engine.Objects.Get(context.Background(), p.States().StateKey(stack, sampleRegion)); err == nil {
+		got = obj.Body
+	}
+	if d := cmp.Diff(comparable(t, want), comparable(t, got)); d != "" {
+		t.Errorf("the state (-want +got):\n%s\n%s", d, story(t, p, h))
+	}
+	if _, _, err := p.States().LoadJournal(context.Background(), stack, sampleRegion); !state.IsNotFound(err) {
+		t.Errorf("the journal: %v", err)
+	}
+	named := map[string]map[string]any{}
+	if got != nil {
+		rec := must(state.Decode(got))(t)
+		for _, r := range rec.Resources {
+			named[r.ResourceType+" "+r.PhysicalID] = r.Properties
+		}
+	}
+	live := must(p.Sandbox().List(context.Background(), sandbox.Filter{}))(t)
+	if len(live) != len(named) {
+		t.Errorf("%d resources exist, %d are recorded", len(live), len(named))
+	}
+	for _, r := range live {
+		for name, value := range named[r.Type+" "+r.Identifier] {
+			if d := cmp.Diff(jsonText(t, value), jsonText(t, r.Properties[name])); d != "" {
+				t.Errorf("%s of %s (-record +sandbox):\n%s", name, r.Identifier, d)
+			}
+		}
+	}
 }

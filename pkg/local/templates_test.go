@@ -1,3 +1,5 @@
+//go:build outsidedata
+
 package local
 
 import (
@@ -14,6 +16,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/outsidedata"
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -22,9 +25,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
-
-// realTemplates is where templates stand that are not part of this repository.
-const realTemplates = "../../../shared/corpus/templates"
 
 // planCap is how long planning one template may take.
 const planCap = 10 * time.Second
@@ -88,12 +88,12 @@ type templateTrip struct {
 }
 
 func TestRealTemplatesPlanOrAreRefusedAndDeploy(t *testing.T) {
-	files, err := filepath.Glob(filepath.Join(realTemplates, "*.json"))
+	files, err := filepath.Glob(filepath.Join(outsidedata.Corpus(t), "templates", "*.json"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if len(files) == 0 {
-		t.Skip("the corpus of real templates is not here: " + realTemplates)
+		t.Fatal("the corpus has no templates")
 	}
 	files = sample.Of(t, files)
 	var table strings.Builder

@@ -1,3 +1,5 @@
+//go:build outsidedata
+
 package plan
 
 import (
@@ -5,6 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/outsidedata"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -36,12 +39,12 @@ func run(t *testing.T, p Plan) (waves int) {
 
 // TestCorpusPlans: the creation of every real stack, and its destruction, can be carried out to the end.
 func TestCorpusPlans(t *testing.T) {
-	files, err := filepath.Glob("../../../shared/corpus/assemblies/*/*.template.json")
+	files, err := filepath.Glob(filepath.Join(outsidedata.Corpus(t), "assemblies", "*", "*.template.json"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if len(files) == 0 {
-		t.Skip("the corpus is not beside the repository")
+		t.Fatal("the corpus has no assemblies")
 	}
 	for _, file := range files {
 		t.Run(filepath.Base(filepath.Dir(file)), func(t *testing.T) {
@@ -122,32 +125,5 @@ func TestCorpusPlans(t *testing.T) {
 			}
 			t.Logf("%d operations, %d waves, %d to destroy", len(p.Operations), forward, backward)
 		})
-	}
-}
-
-func BenchmarkBuild(b *testing.B) {
-	const n = 10_000
-	in := Input{Dependencies: map[string][]string{}, Record: &state.Record{Resources: map[string]*state.Resource{}}}
-	for _, op := range layeredPlan(n).Operations {
-		in.Dependencies[op.ID] = op.DependsOn
-		in.Record.Resources[op.ID] = &state.Resource{Dependencies: op.DependsOn}
-		if len(in.Dependencies)%2 == 0 {
-			in.Changes = append(in.Changes, diff.Change{LogicalID: op.ID, Action: diff.ActionReplace})
-		}
-	}
-	for b.Loop() {
-		if len(Build(in).Operations) != n {
-			b.Fatal("operations are missing")
-		}
-	}
-}
-
-func BenchmarkBuildDestroy(b *testing.B) {
-	rec := &state.Record{Resources: map[string]*state.Resource{}}
-	for _, op := range layeredPlan(10_000).Operations {
-		rec.Resources[op.ID] = &state.Resource{Dependencies: op.DependsOn}
-	}
-	for b.Loop() {
-		BuildDestroy(rec, nil)
 	}
 }

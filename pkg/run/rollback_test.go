@@ -3,10 +3,7 @@ package run_test
 import (
 	"encoding/json"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -190,77 +187,10 @@ func shape(v any) any {
 	return nil
 }
 
-// TestTheJournalHasTheShapeOfCdkds compares the segment of a failed deploy with one that cdkd has written after the
-// same course of events: two updates and two creates that succeed, and one create that fails.
-func TestTheJournalHasTheShapeOfCdkds(t *testing.T) {
-	const sample = "../../../shared/reference/cdkd-samples/06-failures/03-update-fails-no-rollback/s3/cdkd/Fail/us-east-1/rollback-journal.json"
-	body, err := os.ReadFile(filepath.FromSlash(sample))
-	if err != nil {
-		t.Skip("the files that cdkd has written are not here: " + sample)
-	}
-	var theirs struct{ Segments []map[string]any }
-	if err := json.Unmarshal(body, &theirs); err != nil {
-		t.Fatal(err)
-	}
-	w := newWorld(t)
-	template := func(v string, more object) object {
-		r := object{"T": topic(object{"DisplayName": v}), "A": topic(object{"DisplayName": v})}
-		maps.Copy(r, more)
-		return resources(r)
-	}
-	w.deploy(template("d1", nil))
-	more := object{
-		"B": queue(object{}), "C": queue(object{"KmsMasterKeyId": ref("B")}),
-		"Bad": with(topic(object{}), object{"DependsOn": []any{"T", "A", "C"}}),
-	}
-	w.deploy(template("d2", more))
-	w.deploy(template("d2", more), noRollback)
-	o := must(w.objects.Get(t.Context(), w.states.JournalKey("App", region)))(t)
-	var ours struct{ Segments []map[string]any }
-	if err := json.Unmarshal(o.Body, &ours); err != nil {
-		t.Fatal(err)
-	}
-	for _, segments := range [][]map[string]any{theirs.Segments, ours.Segments} {
-		for _, seg := range segments {
-			delete(seg, "cdkdVersion")
-			// The order is that in which the operations have ended.
-			slices.SortStableFunc(seg["operations"].([]any), func(a, b any) int {
-				return strings.Compare(b.(map[string]any)["changeType"].(string), a.(map[string]any)["changeType"].(string))
-			})
-		}
-	}
-	// One of the rolled back deploy, of which only the failure is kept, and one of the deploy without rollback.
-	same(w, "the journal", shape(list(theirs.Segments)), shape(list(ours.Segments)))
-	for i, seg := range ours.Segments {
-		if seg["reason"] != theirs.Segments[i]["reason"] {
-			t.Errorf("segment %d has the reason %v, cdkd's %v", i, seg["reason"], theirs.Segments[i]["reason"])
-		}
-	}
-	changes := func(segments []map[string]any) (out []string) {
-		for _, seg := range segments {
-			for _, op := range seg["operations"].([]any) {
-				out = append(out, op.(map[string]any)["changeType"].(string))
-			}
-			for _, op := range seg["failedOperations"].([]any) {
-				out = append(out, "failed "+op.(map[string]any)["changeType"].(string))
-			}
-		}
-		return out
-	}
-	same(w, "changes", changes(theirs.Segments), changes(ours.Segments))
-}
-
-func list(segments []map[string]any) []any {
-	var out []any
-	for _, seg := range segments {
-		out = append(out, seg)
-	}
-	return out
-}
-
-func TestAnOldHalfIsNoChangeToTheJournal(t *testing.T) {
+func TestAReplacementIsOneUpdateInTheJournal(t *testing.T) {
 	w := newWorld(t)
 	w.deploy(before())
+	original := w.record("App").Resources["Replaced"].PhysicalID
 	m := w.submitDeploy(after())
 	m.until(m.atItem("Replaced.old"))
 	m.step()
@@ -270,9 +200,14 @@ func TestAnOldHalfIsNoChangeToTheJournal(t *testing.T) {
 	if j == nil {
 		t.Fatal("there is no journal")
 	}
-	for _, op := range j.Segments[0].Operations {
-		if op.LogicalID == "Replaced" && op.ChangeType == state.ChangeDelete {
-			t.Errorf("%+v", op)
-		}
+	if slices.Contains(w.cloud.exists(), original) {
+		t.Fatalf("the old resource %s exists, want it deleted before the run stopped", original)
 	}
+	same(w, "the number of segments", 1, len(j.Segments))
+	ops := slices.DeleteFunc(j.Segments[0].Operations, func(op state.CompletedOperation) bool { return op.LogicalID != "Replaced" })
+	if len(ops) != 1 || ops[0].ChangeType != state.ChangeUpdate || ops[0].PreviousState == nil {
+		t.Fatalf("the journal has %+v for the replaced resource, want one update with a previous state", ops)
+	}
+	same(w, "the previous physical ID", original, ops[0].PreviousState.PhysicalID)
+	same(w, "the new physical ID", w.record("App").Resources["Replaced"].PhysicalID, ops[0].PhysicalID)
 }

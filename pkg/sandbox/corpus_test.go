@@ -1,3 +1,5 @@
+//go:build outsidedata
+
 package sandbox
 
 import (
@@ -11,6 +13,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/outsidedata"
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
@@ -18,9 +21,9 @@ import (
 // Real templates must pass through the sandbox in dependency order, twice, and leave nothing behind: it may be no
 // stricter than AWS, either.
 func TestRealTemplatesDeployTwiceAndLeaveNothing(t *testing.T) {
-	dirs, err := filepath.Glob("../../../shared/corpus/assemblies/*")
+	dirs, err := filepath.Glob(filepath.Join(outsidedata.Corpus(t), "assemblies", "*"))
 	if err != nil || len(dirs) == 0 {
-		t.Skip("the corpus of assemblies is not here")
+		t.Fatal("the corpus has no assemblies")
 	}
 	refused := 0
 	total := 0
@@ -250,10 +253,4 @@ func (s *stack) destroy() []string {
 		}
 	}
 	return problems
-}
-
-// id is a new request id.
-func (b *bench) id() (out string) {
-	b.s.draw(func(m *maker) { out, _ = m.builtin("uuid") })
-	return out
 }

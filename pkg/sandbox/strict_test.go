@@ -267,3 +267,9 @@ func (w *world) twice(token string, models ...string) string {
 	}
 	return codeOf(err)
 }
+
+// id is a new request id.
+func (b *bench) id() (out string) {
+	b.s.draw(func(m *maker) { out, _ = m.builtin("uuid") })
+	return out
+}

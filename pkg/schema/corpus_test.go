@@ -1,3 +1,5 @@
+//go:build outsidedata
+
 package schema
 
 import (
@@ -9,10 +11,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/outsidedata"
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
-
-const corpusDir = "../../../shared/corpus"
 
 type corpusTemplate struct {
 	raw       any
@@ -25,9 +26,7 @@ type corpusTemplate struct {
 // corpusTemplates reads every template of the corpus, by path relative to it.
 func corpusTemplates(t *testing.T) map[string]corpusTemplate {
 	t.Helper()
-	if _, err := os.Stat(corpusDir); err != nil {
-		t.Skipf("the corpus of real templates is not here: %v", err)
-	}
+	corpusDir := outsidedata.Corpus(t)
 	templates := map[string]corpusTemplate{}
 	err := filepath.WalkDir(corpusDir, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() || filepath.Ext(path) != ".json" {
@@ -92,18 +91,6 @@ func attributesRead(value any, visit func(id, attribute string)) {
 			}
 		}
 	}
-}
-
-// intrinsic tells that a value is a function of the template language.
-func intrinsic(value any) bool {
-	object, ok := value.(map[string]any)
-	if !ok || len(object) != 1 {
-		return false
-	}
-	for key := range object {
-		return key == "Ref" || key == "Condition" || strings.HasPrefix(key, "Fn::")
-	}
-	return false
 }
 
 // wrong lists the problems of templates that are wrong: each would fail in CloudFormation, too.

@@ -119,3 +119,15 @@ func FuzzValidate(f *testing.F) {
 		}
 	})
 }
+
+// intrinsic tells that a value is a function of the template language.
+func intrinsic(value any) bool {
+	object, ok := value.(map[string]any)
+	if !ok || len(object) != 1 {
+		return false
+	}
+	for key := range object {
+		return key == "Ref" || key == "Condition" || strings.HasPrefix(key, "Fn::")
+	}
+	return false
+}

@@ -13,13 +13,21 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// samples returns the files of one name that the real cdkd has written, or skips the test.
-func samples(t testing.TB, match string) []string {
+// The files in testdata/formats were written for this test, without Slipway's encoder. They describe a made-up stack.
+func TestEveryFormatIsReadAndWrittenWithoutLoss(t *testing.T) {
+	checkSamples(t, "testdata/formats")
+}
+
+// checkSamples checks the copies of state buckets below root.
+func checkSamples(t *testing.T, root string) {
+	t.Run("every file is written as it was read", func(t *testing.T) { checkRoundTrips(t, root) })
+	t.Run("every key of a state has a field", func(t *testing.T) { checkKnownKeys(t, root) })
+	t.Run("every event is written as it was read", func(t *testing.T) { checkEventRoundTrips(t, root) })
+}
+
+// samples returns the files below root whose names match a pattern. There must be at least one.
+func samples(t testing.TB, root, match string) []string {
 	t.Helper()
-	root := filepath.Join("..", "..", "..", "shared", "reference", "cdkd-samples")
-	if _, err := os.Stat(root); err != nil {
-		t.Skipf("cdkd's own files are not here: %v", err)
-	}
 	var found []string
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		if err == nil && !d.IsDir() {
@@ -51,7 +59,7 @@ func sameFile(t *testing.T, path string, want, got []byte) {
 		return l
 	}
 	if d := cmp.Diff(lines(want), lines(got)); d != "" {
-		t.Fatalf("%s: lines (-cdkd +slipway):\n%s", path, d)
+		t.Fatalf("%s: lines (-want +got):\n%s", path, d)
 	}
 	sameJSON(t, path, want, got)
 }
@@ -70,7 +78,7 @@ func sameJSON(t *testing.T, what string, want, got []byte) {
 	}
 }
 
-func TestEverySampleComesBackAsItWas(t *testing.T) {
+func checkRoundTrips(t *testing.T, root string) {
 	noDependencies := regexp.MustCompile(`,\s*"dependencies": \[\]`)
 	type encoder interface{ Encode() ([]byte, error) }
 	for match, decode := range map[string]func([]byte) (encoder, error){
@@ -81,7 +89,7 @@ func TestEverySampleComesBackAsItWas(t *testing.T) {
 		"index.json":            func(b []byte) (encoder, error) { v := &wrapped[DeploymentIndex]{}; return v, v.decode(b) },
 	} {
 		t.Run(match, func(t *testing.T) {
-			for _, path := range samples(t, match) {
+			for _, path := range samples(t, root, match) {
 				data, err := os.ReadFile(path)
 				if err != nil {
 					t.Fatal(err)
@@ -112,8 +120,8 @@ func (w *wrapped[T]) decode(data []byte) error {
 
 func (w *wrapped[T]) Encode() ([]byte, error) { return pretty(w.v) }
 
-func TestEverySampleHasOnlyMembersWithAField(t *testing.T) {
-	for _, path := range samples(t, "state.json") {
+func checkKnownKeys(t *testing.T, root string) {
+	for _, path := range samples(t, root, "state.json") {
 		data, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
@@ -133,8 +141,8 @@ func TestEverySampleHasOnlyMembersWithAField(t *testing.T) {
 	}
 }
 
-func TestEverySampleEventLineComesBackAsItWas(t *testing.T) {
-	for _, path := range samples(t, "*.jsonl") {
+func checkEventRoundTrips(t *testing.T, root string) {
+	for _, path := range samples(t, root, "*.jsonl") {
 		data, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)

@@ -1,8 +1,6 @@
 package template_test
 
 import (
-	"os"
-	"path/filepath"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -34,28 +32,5 @@ func TestAnEncodedTemplateIsReadAsTheSame(t *testing.T) {
 	}
 	if diff := cmp.Diff(tmpl, encoded(t, tmpl)); diff != "" {
 		t.Fatalf("(-before +after):\n%s", diff)
-	}
-}
-
-func TestRealTemplatesAreEncodedWithoutLoss(t *testing.T) {
-	files, err := filepath.Glob(filepath.Join("..", "..", "..", "shared", "corpus", "templates", "*.json"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if len(files) == 0 {
-		t.Skip("the corpus of real templates is not here")
-	}
-	for _, file := range files {
-		data, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		tmpl, err := template.Parse(data)
-		if err != nil {
-			continue
-		}
-		if diff := cmp.Diff(tmpl, encoded(t, tmpl)); diff != "" {
-			t.Errorf("%s (-before +after):\n%s", filepath.Base(file), diff)
-		}
 	}
 }

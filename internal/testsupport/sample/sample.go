@@ -1,14 +1,17 @@
 // Package sample thins out sweeps. A sweep is a test that repeats one check for every crash point, seed or corpus file.
 //
 // A plain `go test` runs every case, and so does CI. With SLIPWAY_TEST_SAMPLE=N a sweep runs every Nth case, which is what
-// `make test` and the race detector use. SLIPWAY_TEST_SEED chooses the cases: N consecutive seeds cover them all.
+// `make test` and the race detector use. SLIPWAY_TEST_SEED chooses the cases: N consecutive seeds cover them all. It also seeds
+// the tests that make random choices, so that they make the same ones in every run unless another seed is given.
 package sample
 
 import (
 	"hash/crc32"
+	"math/rand/v2"
 	"os"
 	"strconv"
 	"testing"
+	"time"
 )
 
 const (
@@ -21,7 +24,7 @@ func Has(t testing.TB, i, n int) bool {
 	t.Helper()
 	stride := max(1, min(number(t, strideVariable), uint64(n)))
 	// The test's name is part of the offset, so that different sweeps over the same list take different cases.
-	offset := uint64(crc32.ChecksumIEEE([]byte(t.Name()))) + number(t, seedVariable)
+	offset := uint64(crc32.ChecksumIEEE([]byte(t.Name()))) + Seed(t)
 	return (uint64(i)+offset)%stride == 0
 }
 
@@ -41,6 +44,19 @@ func Of[T any](t testing.TB, cases []T) []T {
 func Count(t testing.TB, n int) int {
 	t.Helper()
 	return len(Of(t, make([]struct{}, n)))
+}
+
+// Seed returns the seed of this run of the tests, which is 0 by default.
+func Seed(t testing.TB) uint64 {
+	t.Helper()
+	return number(t, seedVariable)
+}
+
+// Durations returns a function that draws durations below a limit. They depend only on the seed and the test's name.
+func Durations(t testing.TB) func(limit time.Duration) time.Duration {
+	t.Helper()
+	random := rand.New(rand.NewPCG(Seed(t), uint64(crc32.ChecksumIEEE([]byte(t.Name())))))
+	return func(limit time.Duration) time.Duration { return time.Duration(random.Float64() * float64(limit)) }
 }
 
 func number(t testing.TB, variable string) uint64 {

@@ -282,7 +282,7 @@ func (r release) wantNoSecrets() {
 // repeatWithKills repeats the release until enough invocations have been killed at random AWS calls. calls is how many calls the release
 // makes without kills. The work that a kill repeats adds more, so the points are spread over twice as many, and not all of them are reached.
 func (r release) repeatWithKills(calls int, previous string, want []string) {
-	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("SLIPWAY_KILL_SEED"), fmt.Sprint(rand.Uint32())), 10, 64)
+	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("SLIPWAY_KILL_SEED"), "0"), 10, 64)
 	r.check(err)
 	r.Logf("a release makes %d calls; SLIPWAY_KILL_SEED=%d kills at the same fractions of them", calls, seed)
 	defer r.ask(http.MethodPut, "/bridge/kills", nil)

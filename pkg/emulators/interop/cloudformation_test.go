@@ -127,7 +127,7 @@ func TestAStackMovesToSlipwayAndBackThoughItIsKilled(t *testing.T) {
 	w.refuses(migrate, "NoEcho parameter Word is needed")
 
 	seed := must(strconv.ParseUint(cmp.Or(os.Getenv("SLIPWAY_KILL_SEED"), "0"), 10, 64))
-	seed = cmp.Or(seed, rand.Uint64())
+	seed = cmp.Or(seed, 11441303656278392762) // This seed has failed before.
 	t.Logf("SLIPWAY_KILL_SEED=%d", seed)
 	first, random, kills, looks := w.named(), rand.New(rand.NewPCG(seed, 0)), 0, 0
 	finish := func(line string) {

@@ -1,3 +1,5 @@
+//go:build outsidedata
+
 package coverage
 
 import (
@@ -11,14 +13,15 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/outsidedata"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
 // TestMostOfTheCorpusGoesTheDirectWay counts as Registry.For routes. Custom resources go neither way, and are left out.
 func TestMostOfTheCorpusGoesTheDirectWay(t *testing.T) {
-	files, _ := filepath.Glob("../../../../shared/corpus/assemblies/*/*.template.json")
+	files, _ := filepath.Glob(filepath.Join(outsidedata.Corpus(t), "assemblies", "*", "*.template.json"))
 	if len(files) == 0 {
-		t.Skip("the corpus of assemblies is not here")
+		t.Fatal("the corpus has no assemblies")
 	}
 	all, own, others := 0, 0, map[string]int{}
 	for _, file := range files {

@@ -1,0 +1,45 @@
+// Package outsidedata finds the test data that other projects have written, which is not in this repository. docs/testing.md says where
+// it comes from.
+//
+// A test that reads it belongs in a file with the build tag "outsidedata". `make test-data DATA=DIR` runs the tests of those files.
+package outsidedata
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+// variable is the environment variable with the absolute path of the data's folder.
+const variable = "SLIPWAY_TEST_DATA"
+
+// Corpus returns the folder of real assemblies and templates. It fails the test if either kind is missing.
+func Corpus(t testing.TB) string {
+	t.Helper()
+	folder(t, "corpus/assemblies")
+	folder(t, "corpus/templates")
+	return folder(t, "corpus")
+}
+
+// CdkdSamples returns the folder of the files that cdkd has written. It fails the test if they are missing.
+func CdkdSamples(t testing.TB) string {
+	t.Helper()
+	return folder(t, "reference/cdkd-samples")
+}
+
+func folder(t testing.TB, name string) string {
+	t.Helper()
+	root := os.Getenv(variable)
+	if root == "" {
+		t.Fatalf("%s is not set; run this test with make test-data DATA=DIR", variable)
+	}
+	dir := filepath.Join(root, filepath.FromSlash(name))
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		t.Fatalf("the outside data is incomplete: %v", err)
+	}
+	if len(entries) == 0 {
+		t.Fatalf("the outside data is incomplete: %s is empty", dir)
+	}
+	return dir
+}

@@ -1,0 +1,13 @@
+//go:build outsidedata
+
+package state
+
+import (
+	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/outsidedata"
+)
+
+func TestTheFilesOfCdkdAreReadAndWrittenWithoutLoss(t *testing.T) {
+	checkSamples(t, outsidedata.CdkdSamples(t))
+}
