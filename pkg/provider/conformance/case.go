@@ -59,8 +59,8 @@ type Case struct {
 	Creates string `json:"creates"`
 	// Calls is how many calls each step may make.
 	Calls Calls `json:"calls"`
-	// Differs lists where an emulator differs from AWS. The check still runs and must fail, so that the entry is removed once the
-	// emulator is fixed.
+	// Differs lists where an emulator differs from AWS. The check still runs and must fail with the error that the matrix
+	// records, so that the entry hides no other failure and is removed once the emulator is fixed.
 	Differs []Difference `json:"differs"`
 }
 

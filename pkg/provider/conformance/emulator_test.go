@@ -82,7 +82,7 @@ func TestMatrix(t *testing.T) {
 }
 
 // run makes a check and returns its cell. Where the case says that the emulator differs, the check has to fail, and is made
-// again without what differs.
+// again without what differs. The cell then has the error, so that any other error is a change of the matrix.
 func run(t *testing.T, c Case, k check, emulator string) string {
 	missing, err := attempt(t, c, k)
 	because, properties := "", []string(nil)
@@ -105,6 +105,7 @@ func run(t *testing.T, c Case, k check, emulator string) string {
 		return "fails"
 	}
 	t.Logf("as stated: %v", err)
+	because += expectedError + quoted(stableError(err))
 	if len(properties) == 0 {
 		return "differs: " + because
 	}

@@ -49,6 +49,8 @@ type faultCell struct {
 	Delete int `json:"delete"`
 	// Result is pass, or what is wrong.
 	Result string `json:"result"`
+	// Expected is the error that the fault causes on the call that the case spares.
+	Expected string `json:"expected,omitempty"`
 }
 
 func (c faultCell) calls() int { return c.Create + c.Update + c.Delete }
@@ -61,7 +63,10 @@ func (r faultResults) agrees(with faultResults) bool {
 	}
 	for name, c := range r.Cells {
 		o := with.Cells[name]
-		if c.Result != o.Result || (c.Create == 0) != (o.Create == 0) || (c.Update == 0) != (o.Update == 0) || (c.Delete == 0) != (o.Delete == 0) {
+		if c.Result != o.Result || c.Expected != o.Expected {
+			return false
+		}
+		if (c.Create == 0) != (o.Create == 0) || (c.Update == 0) != (o.Update == 0) || (c.Delete == 0) != (o.Delete == 0) {
 			return false
 		}
 	}
@@ -179,7 +184,8 @@ is not in the table has not been run.
 			}
 			fmt.Fprintf(&b, " %d+%d+%d", cell.Create, cell.Update, cell.Delete)
 			if call, because := c.spared(r.Emulator, f.name); call != "" {
-				notes = append(notes, fmt.Sprintf("%s, %s: not on %s, of which %s has it wrong: %s", r.Type, f.name, call, r.Emulator, because))
+				notes = append(notes, fmt.Sprintf("%s, %s: not on %s, of which %s has it wrong: %s. The expected error is `%s`",
+					r.Type, f.name, call, r.Emulator, because, cell.Expected))
 				fmt.Fprintf(&b, " (%d)", len(notes))
 			}
 			b.WriteString(" |")

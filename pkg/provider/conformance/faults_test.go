@@ -100,8 +100,11 @@ func faultRun(t *testing.T, c Case, emulator string) faultResults {
 		if spared, because := c.spared(emulator, f.name); spared != "" {
 			if err == nil {
 				t.Errorf("%s, %s: it passes with %s too, of which the case says: %s", c.Type, f.name, spared, because)
+				continue
 			}
+			expected := stableError(err)
 			cell, err = column(spared)
+			cell.Expected = expected
 		}
 		if err != nil {
 			t.Errorf("%s, %s: %v", c.Type, f.name, err)

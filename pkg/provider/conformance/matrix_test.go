@@ -126,10 +126,18 @@ func TestEveryCaseHasRunOnBothEmulators(t *testing.T) {
 		}
 		for _, emulator := range tried {
 			for _, k := range checks {
-				if got := r[emulator][k.name]; got == "" || got == "fails" {
+				got := r[emulator][k.name]
+				if got == "" || got == "fails" {
 					t.Errorf("%s, %s: %q is recorded as %q", c.Name, emulator, k.name, got)
 				}
+				if got != pass && !strings.HasPrefix(got, "lacks ") && !strings.Contains(got, expectedError) {
+					t.Errorf("%s, %s: %q is recorded as %q, want an expected error in it", c.Name, emulator, k.name, got)
+				}
 			}
+		}
+		updates := slices.ContainsFunc(tried, func(emulator string) bool { return strings.HasPrefix(r[emulator]["change"], pass) })
+		if _, hasStandIn := standInCases[c.Name]; !updates && !hasStandIn {
+			t.Errorf("the updates of %s pass on no emulator, so it needs a stand-in", c.Name)
 		}
 	}
 }

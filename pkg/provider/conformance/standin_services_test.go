@@ -4,9 +4,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 	"strings"
 
+	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 	"github.com/aws/aws-sdk-go-v2/service/cloudwatch"
 	dms "github.com/aws/aws-sdk-go-v2/service/databasemigrationservice"
 	"github.com/aws/aws-sdk-go-v2/service/dax"
@@ -15,6 +17,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/fsx"
 	"github.com/aws/aws-sdk-go-v2/service/lakeformation"
 	"github.com/aws/smithy-go"
+	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
@@ -103,7 +106,12 @@ func respond[Out any](fields doc) (any, error) {
 	return out, nil
 }
 
-func reject(code string) (any, error) { return nil, &smithy.GenericAPIError{Code: code} }
+func reject(code string) (any, error) {
+	return nil, &awshttp.ResponseError{ResponseError: &smithyhttp.ResponseError{
+		Response: &smithyhttp.Response{Response: &http.Response{StatusCode: http.StatusBadRequest}},
+		Err:      &smithy.GenericAPIError{Code: code},
+	}}
+}
 
 // on changes the resource that has an ID, or fails with the code missing. change returns the fields of the output.
 func on[Out any](s *standIn, id any, missing string, change func(r *stored) doc) (any, error) {

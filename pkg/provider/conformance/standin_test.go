@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	awsmiddleware "github.com/aws/aws-sdk-go-v2/aws/middleware"
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/smithy-go/middleware"
 
@@ -28,6 +29,7 @@ var standInCases = map[string]bool{
 	"cloudwatch-anomalydetector": true, "dms-replicationinstance": true, "ec2-clientvpnendpoint": true,
 	"ec2-clientvpntargetnetworkassociation": true, "ec2-networkinterfacepermission": true,
 	"dax-cluster": false, "elasticsearch-domain": false, "fsx-filesystem": false, "lakeformation-resource": false,
+	"appscaling-policy-step": false, "ec2-route-endpoint": false, "logs-loggroup-policies": false,
 }
 
 // TestCasesThatNoEmulatorHas runs every check of the matrix against standIn. That shows that the providers survive lost responses and
@@ -100,7 +102,7 @@ func standInLife(t *testing.T, c Case) (*life, *standIn) {
 	l.open = func(typeName string) provider.Provider { return providers[typeName] }
 	for _, n := range c.Needs {
 		l.plain[n.Type] = func(map[string]any) (string, func() error, error) {
-			return service.id("need-"), func() error { return nil }, nil
+			return service.neededID(n.Type), func() error { return nil }, nil
 		}
 	}
 	if err := l.prepare(); err != nil {
@@ -108,6 +110,17 @@ func standInLife(t *testing.T, c Case) (*life, *standIn) {
 	}
 	l.wire.Reset()
 	return l, service
+}
+
+// neededID returns a new ID for a resource that a case needs. It has AWS's format where a provider parses it.
+func (s *standIn) neededID(typeName string) string {
+	switch typeName {
+	case "AWS::EC2::VPCEndpoint":
+		return s.id("vpce-")
+	case "AWS::ApplicationAutoScaling::ScalableTarget":
+		return s.id("table/") + "|dynamodb:table:ReadCapacityUnits|dynamodb"
+	}
+	return s.id("need-")
 }
 
 // intercept answers each call in place of the transport, after the SDK has validated, serialized and signed its input.
@@ -119,8 +132,14 @@ func (s *standIn) intercept(stack *middleware.Stack) error {
 			return next.HandleInitialize(ctx, in)
 		})
 	answer := middleware.DeserializeMiddlewareFunc("StandIn",
-		func(context.Context, middleware.DeserializeInput, middleware.DeserializeHandler) (middleware.DeserializeOutput, middleware.Metadata, error) {
-			for _, service := range []func(any, doc) (any, error){s.clientVPN, s.interfacePermissions, s.anomalyDetectors, s.dms, s.dax, s.elasticsearch, s.fsx, s.lakeFormation} {
+		func(ctx context.Context, _ middleware.DeserializeInput, _ middleware.DeserializeHandler) (middleware.DeserializeOutput, middleware.Metadata, error) {
+			if in, untyped := input.(doc); untyped {
+				out, err := s.scalingPolicies(awsmiddleware.GetOperationName(ctx), in)
+				return middleware.DeserializeOutput{Result: out}, middleware.Metadata{}, err
+			}
+			for _, service := range []func(any, doc) (any, error){
+				s.clientVPN, s.interfacePermissions, s.anomalyDetectors, s.dms, s.dax, s.elasticsearch, s.fsx, s.lakeFormation, s.routes, s.logGroups,
+			} {
 				if out, err := service(input, direct.Filled(direct.Tree(input), nil)); out != nil || err != nil {
 					return middleware.DeserializeOutput{Result: out}, middleware.Metadata{}, err
 				}

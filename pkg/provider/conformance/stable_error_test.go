@@ -1,0 +1,52 @@
+package conformance
+
+import (
+	"errors"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// unstable matches the parts of an error that stableError leaves out, except for the one group.
+var unstable = regexp.MustCompile(strings.Join([]string{
+	`^(?:after )?call \d+: `, // The number depends on how often the provider has polled.
+	`(should be \d+): .*`,    // A list of IDs follows.
+	` \(the calls: .*`,
+	`, want .*`, // The desired value is in the case.
+	`operation error |https response error `,
+	`, RequestID: (?:, .*|[^,]*)`, // A response without a request ID is an error page, and the rest is the complaint of a parser.
+}, "|"))
+
+// generated matches the values that differ in each run.
+var generated = regexp.MustCompile(strings.Join([]string{
+	`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`, // a UUID
+	`([Cc]onf)?[0-9a-f]{8,}`,                    // a hexadecimal ID, or the stack's name
+	`restapis/\w+`,                              // a REST API
+	`\d{4}-\d\d-\d\dT[\d:.]+`,                   // a time
+	`\d+(\.\d+){3}`,                             // an IP address
+}, "|"))
+
+// stableError returns the text of an error in a form that is the same in every run. The reports record it for each check that an emulator
+// is expected to fail.
+func stableError(err error) string {
+	line := strings.Join(strings.Fields(err.Error()), " ")
+	return generated.ReplaceAllString(unstable.ReplaceAllString(line, "$1"), "*")
+}
+
+// expectedError separates the reason in a cell of the matrix from its error.
+const expectedError = ". The expected error is "
+
+func TestAStableErrorKeepsTheCauseAndNoGeneratedValue(t *testing.T) {
+	for _, c := range []struct{ text, want string }{
+		{`after call 2: Role reads "Conf0a1b2c3d-Role", want "other"`, `Role reads "*-Role"`},
+		{"there are 2 where there should be 1: jgyv, kyft", "there are 2 where there should be 1"},
+		{"deleting: NotFound: there is no route rtb-0123456789abcdef0", "deleting: NotFound: there is no route rtb-*"},
+		{"call 1: 10.0.0.7 is in use since 2026-03-01T12:00:00.5 (the calls: A, B)", "* is in use since *"},
+		{"operation error SSM: Get, https response error StatusCode: 200, RequestID: x7Q, not\na list", "SSM: Get, StatusCode: 200, not a list"},
+		{"operation error SSM: Get, https response error StatusCode: 501, RequestID: , invalid character", "SSM: Get, StatusCode: 501"},
+	} {
+		if got := stableError(errors.New(c.text)); got != c.want {
+			t.Errorf("%q becomes %q, want %q", c.text, got, c.want)
+		}
+	}
+}
