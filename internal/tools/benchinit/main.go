@@ -1,6 +1,6 @@
 // Command benchinit measures the cold start of the Lambda functions: the time from the start of the process to its first request to
 // the Runtime API. It alternates them with a function that does nothing, so that load on the machine affects all of them equally.
-// The archives must be built for this machine:
+// It exits with 1 if that ratio or the size of an archive has regressed. The archives must be built for this machine:
 //
 //	go run ./functions/pack -arch $(go env GOARCH) -out DIR planner provisioner
 //	go run ./internal/tools/benchinit DIR/planner.zip DIR/provisioner.zip
@@ -11,6 +11,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -22,6 +23,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/tools/figures"
 	"github.com/slipway-cdk/slipway/pkg/emulators/bridge"
 )
 
@@ -81,7 +83,14 @@ func measure(archives []string, rounds int, asJSON bool) error {
 		rows[i] = row{Function: name, ArchiveB: len(codes[i]), InitMS: ms(taken[i][0]), MedianMS: ms(taken[i][len(taken[i])/2])}
 		rows[i].Times = rows[i].InitMS / rows[0].InitMS
 	}
-	return show(rows, asJSON)
+	var results []figures.Figure
+	for _, r := range rows[1:] {
+		results = append(results,
+			figures.Figure{Name: r.Function + ": start, times hello", Value: r.Times, Tolerance: 0.5},
+			figures.Figure{Name: r.Function + ": archive, MB", Value: float64(r.ArchiveB) / 1e6, Tolerance: 0.1},
+		)
+	}
+	return errors.Join(show(rows, asJSON), figures.Check("bench-init", results))
 }
 
 func ms(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }

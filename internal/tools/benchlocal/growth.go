@@ -6,9 +6,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 
 	"github.com/slipway-cdk/slipway/examples/gen"
+	"github.com/slipway-cdk/slipway/internal/tools/figures"
 )
 
 // used is the cost of a deploy: seconds of processor time, and peak memory in megabytes, or 0 if the system does not report it.
@@ -31,15 +31,20 @@ func grow(bin, work string, rounds int) error {
 		if err := cmd.Run(); err != nil {
 			return used{}, fmt.Errorf("deploying %d resources: %w\n%s", n, err, stderr.String())
 		}
-		took := cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
-		return used{took.Seconds(), peak(cmd.ProcessState)}, nil
+		return used{processorSeconds(cmd), peak(cmd.ProcessState)}, nil
 	}
 	stacks := []struct {
 		write func(string, int) (gen.Spec, error)
 		n     int
 	}{{gen.Wide, 1000}, {gen.Wide, 10000}, {gen.Deep, 1000}, {gen.Deep, 3000}}
 	var seconds, megabytes [4][]float64
+	var references []float64
 	for range max(rounds, 1) {
+		reference, err := referenceSeconds()
+		if err != nil {
+			return err
+		}
+		references = append(references, reference)
 		for i, s := range stacks {
 			u, err := deploy(s.write, s.n)
 			if err != nil {
@@ -48,25 +53,14 @@ func grow(bin, work string, rounds int) error {
 			seconds[i], megabytes[i] = append(seconds[i], u.seconds), append(megabytes[i], u.megabytes)
 		}
 	}
-	middle := func(all []float64) float64 { return slices.Sorted(slices.Values(all))[len(all)/2] }
-	missed := 0
-	fmt.Printf("%-52s %10s %10s\n", "measure", "result", "bound")
-	for _, m := range []struct {
-		name          string
-		result, bound float64
-	}{
-		{"processor seconds of 1,000 resources side by side", middle(seconds[0]), 6},
-		{"10,000 side by side: times those of 1,000", middle(seconds[1]) / middle(seconds[0]), 11},
-		{"3,000 in 300 levels: times those of 1,000 in 100", middle(seconds[3]) / middle(seconds[2]), 3.5},
-		{"megabytes at the peak of 10,000", middle(megabytes[1]), 400},
-	} {
-		fmt.Printf("%-52s %10.1f %10.1f\n", m.name, m.result, m.bound)
-		if m.result > m.bound {
-			missed++
-		}
-	}
-	if missed > 0 {
-		return fmt.Errorf("%d of the measures are above their bound", missed)
-	}
-	return nil
+	const goalSeconds = 6
+	thousand := middle(seconds[0])
+	reference := middle(references)
+	fmt.Printf("1,000 resources side by side take %.1f processor seconds. The goal is %d.\n", thousand, goalSeconds)
+	return figures.Check("bench-growth", []figures.Figure{
+		{Name: "1,000 side by side: times the reference work", Value: thousand / reference, Goal: goalSeconds / reference, Tolerance: referenceTolerance},
+		{Name: "10,000 side by side: times 1,000", Value: middle(seconds[1]) / thousand, Goal: 11, Tolerance: 0.25},
+		{Name: "3,000 in 300 levels: times 1,000 in 100", Value: middle(seconds[3]) / middle(seconds[2]), Goal: 3.5, Tolerance: 0.25},
+		{Name: "10,000 side by side: peak memory, MB", Value: middle(megabytes[1]), Goal: 400, Tolerance: 0.25},
+	})
 }

@@ -1,13 +1,15 @@
 // Command benchlocal measures how long the CLI takes to start, and to deploy, redeploy and destroy a stack of 200 resources in a
 // sandbox without latency. Each measurement runs the CLI as a separate process. It prints the median and the slowest round, and the
-// project's bound where there is one.
+// project's goal where there is one. It then runs the Go benchmarks of the packages that its arguments name. With -growth it instead
+// measures how the cost of a deploy grows with the size of the stack.
 //
-// With -growth it measures how the cost of a deploy grows with the size of the stack. That uses ratios of processor time, which also
-// hold on a busy machine. It exits with 1 if a result is above its bound. `make bench` and `make bench-growth` run it.
+// It exits with 1 on a regression of memory, of allocations, or of a ratio of processor times, which also holds on a busy machine.
+// `make bench` and `make bench-growth` run it.
 package main
 
 import (
 	"bytes"
+	"cmp"
 	"flag"
 	"fmt"
 	"os"
@@ -18,14 +20,20 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/examples/gen"
+	"github.com/slipway-cdk/slipway/internal/tools/figures"
 )
 
 func main() {
 	slipway := flag.String("slipway", "bin/slipway", "the command to measure")
 	rounds := flag.Int("rounds", 5, "rounds of the deploy; the start is measured four times as often")
 	growth := flag.Bool("growth", false, "measure how the cost of a deploy grows with its stack")
+	reference := flag.Bool("reference", false, "only do the fixed work that processor times are compared with")
 	flag.Parse()
-	measure := run
+	if *reference {
+		referenceWork()
+		return
+	}
+	measure := func(bin, work string, rounds int) error { return run(bin, work, rounds, flag.Args()) }
 	if *growth {
 		measure = grow
 	}
@@ -49,13 +57,13 @@ func inTempDir(measure func(bin, work string, rounds int) error, slipway string,
 	return measure(bin, work, rounds)
 }
 
-func run(bin, work string, rounds int) error {
+func run(bin, work string, rounds int, packages []string) error {
 	spec, err := gen.Stack200(filepath.Join(work, "assembly"))
 	if err != nil {
 		return err
 	}
 	var b bench
-	fmt.Printf("%-44s %10s %10s %10s\n", "measure", "median", "slowest", "bound")
+	fmt.Printf("%-44s %10s %10s %10s\n", "measure", "median", "slowest", "goal")
 	if err := b.measure("slipway --help", 4*rounds, 50*time.Millisecond, func(int) []string { return []string{"--help"} }, bin); err != nil {
 		return err
 	}
@@ -74,17 +82,19 @@ func run(bin, work string, rounds int) error {
 	if err := b.measure("destroy, 200 resources", rounds, 0, local("destroy"), bin); err != nil {
 		return err
 	}
-	if b.missed > 0 {
-		return fmt.Errorf("%d of the measures are above their bound", b.missed)
+	allocations, err := goBenchmarks(packages)
+	if err != nil {
+		return err
 	}
-	return nil
+	return figures.Check("bench", append(b.results, allocations...))
 }
 
-type bench struct{ missed int }
+type bench struct{ results []figures.Figure }
 
-// measure runs a command n times and prints how long it took. bound 0 means that there is none.
-func (b *bench) measure(name string, n int, bound time.Duration, args func(i int) []string, bin string) error {
+// measure runs a command n times and prints how long it took. A goal of 0 means that there is none.
+func (b *bench) measure(name string, n int, goal time.Duration, args func(i int) []string, bin string) error {
 	var times []time.Duration
+	var ratios []float64
 	for i := range n {
 		cmd := exec.Command(bin, args(i)...)
 		var stderr bytes.Buffer
@@ -94,17 +104,22 @@ func (b *bench) measure(name string, n int, bound time.Duration, args func(i int
 			return fmt.Errorf("%s: %w\n%s", name, err, stderr.String())
 		}
 		times = append(times, time.Since(began))
-	}
-	slices.Sort(times)
-	median, limit := times[len(times)/2], ""
-	if bound > 0 {
-		limit = "< " + bound.String()
-		if median >= bound {
-			b.missed++
+		reference, err := referenceSeconds()
+		if err != nil {
+			return err
 		}
+		ratios = append(ratios, processorSeconds(cmd)/reference)
 	}
-	fmt.Printf("%-44s %10s %10s %10s\n", name, round(median), round(times[len(times)-1]), limit)
+	b.results = append(b.results, figures.Figure{Name: name + ": times the reference work", Value: middle(ratios), Tolerance: referenceTolerance})
+	goalText := ""
+	if goal > 0 {
+		goalText = "< " + goal.String()
+	}
+	fmt.Printf("%-44s %10s %10s %10s\n", name, round(middle(times)), round(slices.Max(times)), goalText)
 	return nil
 }
 
 func round(d time.Duration) time.Duration { return d.Round(100 * time.Microsecond) }
+
+// middle returns the median.
+func middle[T cmp.Ordered](all []T) T { return slices.Sorted(slices.Values(all))[len(all)/2] }

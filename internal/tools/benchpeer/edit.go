@@ -14,12 +14,13 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/examples/gen"
+	"github.com/slipway-cdk/slipway/internal/tools/figures"
 )
 
 const (
 	// editAway is the added latency of the case "edit".
 	editAway = 100 * time.Millisecond
-	// editRatio bounds Slipway's wall time as a part of that of the CDK CLI, and editCallsToS3 bounds its requests to S3.
+	// editRatio is the goal for Slipway's wall time as a part of that of the CDK CLI, and editCallsToS3 the goal for its requests to S3.
 	editRatio     = 0.25
 	editCallsToS3 = 60
 )
@@ -62,16 +63,12 @@ func (b bench) compareEdits(ctx context.Context) error {
 		fmt.Fprintf(w, "%s\t%.2f s\t× %.2f\t%.2f s\t%.1f s\t%d MB\t%d\t%s\n", t.name, c.WallS, ours.WallS/c.WallS, c.StartS, c.CPUS, c.MemoryMB,
 			middle(all, func(c cost) int { return roundTrips(c.calls) }), medianCalls(all))
 	}
-	problems := []error{w.Flush(), b.writeCalls(tools, costs)}
-	if ours.S3 > editCallsToS3 {
-		problems = append(problems, fmt.Errorf("an edit takes %d calls to S3, more than %d", ours.S3, editCallsToS3))
-	}
+	results := []figures.Figure{{Name: "edit: calls to S3", Value: float64(ours.S3), Goal: editCallsToS3, Tolerance: tolerance}}
 	if b.cdk != "" {
-		if ratio := ours.WallS / median(costs["cdk"]).WallS; ratio > editRatio {
-			problems = append(problems, fmt.Errorf("an edit takes %.2f times as long as cdk deploy --hotswap, more than %.2f", ratio, editRatio))
-		}
+		ratio := ours.WallS / median(costs["cdk"]).WallS
+		results = append(results, figures.Figure{Name: "edit: times cdk deploy --hotswap", Value: ratio, Goal: editRatio, Tolerance: tolerance})
 	}
-	return errors.Join(problems...)
+	return errors.Join(w.Flush(), b.writeCalls(tools, costs), figures.Check("bench-peer", results))
 }
 
 // measureEdits returns the cost of each round by tool. Each tool has its own stack, and the tools take turns.

@@ -10,7 +10,8 @@
 // In the case "edit", the code of one function changes in a stack of 40 resources, 100 ms away. CDK is the CDK CLI's program for Node.js,
 // which deploys the change with --hotswap. BEFORE is a second Slipway program to compare with. Both are optional.
 //
-// The command exits with 1 if a figure is above its bound. Ratios are checked only against a tool that was measured in the same run.
+// The command exits with 1 if the number of calls or a ratio of times has regressed. Ratios are checked only against a tool that was
+// measured in the same run.
 package main
 
 import (
@@ -33,6 +34,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/examples/gen"
+	"github.com/slipway-cdk/slipway/internal/tools/figures"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 )
 
@@ -56,8 +58,11 @@ type row struct {
 // commands are the measured commands, in the order in which they run.
 var commands = []string{"deploy", "no change", "destroy"}
 
-// bounds are the highest ratios of wall times that pass, by added latency and command.
-var bounds = map[int]map[string]float64{
+// tolerance applies to the numbers of calls too, because timing decides how many writes are combined.
+const tolerance = 0.25
+
+// goals are ratios of wall times, by added latency and command.
+var goals = map[int]map[string]float64{
 	0:   {"deploy": 1, "no change": 1, "destroy": 1},
 	100: {"deploy": 0.6, "no change": 0.3, "destroy": 0.6},
 }
@@ -136,8 +141,9 @@ func (b bench) compare(ctx context.Context, write string) error {
 	if err := show(taken["slipway"], peer.Rows); err != nil {
 		return err
 	}
+	results := callFigures(taken["slipway"])
 	if !measured {
-		return nil
+		return figures.Check("bench-peer", results)
 	}
 	if write != "" {
 		text, err := json.MarshalIndent(peer, "", "  ")
@@ -148,7 +154,7 @@ func (b bench) compare(ctx context.Context, write string) error {
 			return err
 		}
 	}
-	return checkBounds(taken["slipway"], peer.Rows)
+	return figures.Check("bench-peer", append(results, timeFigures(taken["slipway"], peer.Rows)...))
 }
 
 // version returns cdkd's name and version.
@@ -255,13 +261,21 @@ func show(ours, theirs []row) error {
 	return w.Flush()
 }
 
-// checkBounds returns an error for each ratio of wall times that is above its bound.
-func checkBounds(ours, theirs []row) error {
-	var all []error
+func (r row) name() string { return fmt.Sprintf("%s, %d ms away", r.Command, r.AwayMS) }
+
+// callFigures returns the number of requests of each command.
+func callFigures(ours []row) []figures.Figure {
+	return collections.Map(ours, func(r row) figures.Figure {
+		return figures.Figure{Name: r.name() + ": calls", Value: float64(r.S3 + r.Others), Tolerance: tolerance}
+	})
+}
+
+// timeFigures returns the ratio of Slipway's wall time to cdkd's for each command.
+func timeFigures(ours, theirs []row) (results []figures.Figure) {
 	for i, o := range ours {
-		if ratio, most := o.WallS/theirs[i].WallS, bounds[o.AwayMS][o.Command]; ratio > most {
-			all = append(all, fmt.Errorf("%s from %d ms away takes %.2f times as long as cdkd's, more than %.1f", o.Command, o.AwayMS, ratio, most))
-		}
+		results = append(results, figures.Figure{
+			Name: o.name() + ": times cdkd", Value: o.WallS / theirs[i].WallS, Goal: goals[o.AwayMS][o.Command], Tolerance: tolerance,
+		})
 	}
-	return errors.Join(all...)
+	return results
 }

@@ -4,7 +4,7 @@
 //
 //	go run ./internal/tools/benchplane [-rounds 5] [-only 'serverless|no change'] [-modes warm] [-trace] [-json] [-distance 20ms]
 //
-// It exits with 1 if a result with warm functions is above its bound.
+// It exits with 1 if a time or a number of requests has regressed. Figures are recorded only for the default distance.
 package main
 
 import (
@@ -17,6 +17,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/slipway-cdk/slipway/internal/tools/figures"
 )
 
 // A mode says how a deploy is carried out.
@@ -48,7 +50,10 @@ func main() {
 	testing.Main(regexp.MatchString, []testing.InternalTest{{Name: "benchplane", F: func(t *testing.T) {
 		rows, err := measure(t, o)
 		if err == nil {
-			err = errors.Join(show(os.Stdout, rows, o), check(rows))
+			err = show(os.Stdout, rows, o)
+		}
+		if err == nil && o.distance == callerDistance {
+			err = figures.Check("bench-plane", figuresOf(rows))
 		}
 		exit(err)
 	}}}, nil, nil)

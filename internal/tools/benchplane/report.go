@@ -2,11 +2,12 @@ package main
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"strings"
 	"text/tabwriter"
+
+	"github.com/slipway-cdk/slipway/internal/tools/figures"
 )
 
 // row is the result of one deploy. Times are in seconds.
@@ -17,7 +18,7 @@ type row struct {
 	Changed   int     `json:"changed"`
 	Time      float64 `json:"timeS"`
 	Ideal     float64 `json:"idealS"`
-	Bound     float64 `json:"boundS,omitempty"`
+	Goal      float64 `json:"boundS,omitempty"`
 	Processor float64 `json:"processorS"`
 
 	// Before is the time until the first resource starts, and After the time after the last one has ended. The other three are the
@@ -57,8 +58,8 @@ func (d deployed) row(s scenario, m mode) row {
 	if r.Before = r.Time; c.Operations > 0 {
 		r.Before, r.After = c.First.Sub(d.began).Seconds(), d.ended.Sub(c.Last).Seconds()
 	}
-	if m == warm && s.bound != nil {
-		r.Bound = s.bound(c.Ideal).Seconds()
+	if m == warm && s.goal != nil {
+		r.Goal = s.goal(c.Ideal).Seconds()
 	}
 
 	isPlanner := func(s span) bool { return strings.HasPrefix(s.actor, planner) }
@@ -99,14 +100,14 @@ func show(out io.Writer, rows []row, o options) error {
 	}
 	fmt.Fprintf(out, "Virtual seconds from command to result, %s away. Each row is the median of %d rounds.\n\n", o.distance, o.rounds)
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprintln(w, "scenario\tmode\ttime\tideal\tover\tbound\t|\tbefore\tcalls\tunnoticed\theld\tafter\t|\tworkers\tplanner\tstates\tcaller\t|\tprocessor\t")
+	fmt.Fprintln(w, "scenario\tmode\ttime\tideal\tover\tgoal\t|\tbefore\tcalls\tunnoticed\theld\tafter\t|\tworkers\tplanner\tstates\tcaller\t|\tprocessor\t")
 	for _, r := range rows {
-		bound := ""
-		if r.Bound > 0 {
-			bound = fmt.Sprintf("%.2f", r.Bound)
+		goal := ""
+		if r.Goal > 0 {
+			goal = fmt.Sprintf("%.2f", r.Goal)
 		}
 		fmt.Fprintf(w, "%s\t%s\t%.2f\t%.2f\t%.2f\t%s\t|\t%.2f\t%.2f\t%.2f\t%.2f\t%.2f\t|\t%.2f\t%.2f\t%.2f\t%.2f\t|\t%.2f\t\n",
-			r.Scenario, r.Mode, r.Time, r.Ideal, r.Time-r.Ideal, bound, r.Before, r.Calls, r.Unnoticed, r.Held, r.After,
+			r.Scenario, r.Mode, r.Time, r.Ideal, r.Time-r.Ideal, goal, r.Before, r.Calls, r.Unnoticed, r.Held, r.After,
 			r.InWorkers, r.InPlanner, r.InStepFunctions, r.InCaller, r.Processor)
 	}
 	fmt.Fprintln(w, "\nscenario\tmode\tresources\texecutions\ttransitions\tplanners\tworkers\tS3\tDynamoDB\tper resource\ttransaction items\tcaller's requests\t")
@@ -117,16 +118,24 @@ func show(out io.Writer, rows []row, o options) error {
 	return w.Flush()
 }
 
-// check returns an error for each result that is above its bound.
-func check(rows []row) error {
-	var above []error
+// figuresOf returns the time that each deploy has added to the ideal one, and the requests of those with warm functions.
+func figuresOf(rows []row) (results []figures.Figure) {
 	for _, r := range rows {
-		if r.Bound > 0 && r.Time > r.Bound {
-			above = append(above, fmt.Errorf("%s takes %.2f s, more than %.2f s", r.Scenario, r.Time, r.Bound))
+		name := fmt.Sprintf("%s, %s: ", r.Scenario, r.Mode)
+		// The latencies are random, and so is the time until a poll notices that a resource is done. It grows with the resource's time.
+		over := figures.Figure{Name: name + "seconds over the ideal", Value: r.Time - r.Ideal, Tolerance: 0.1, Slack: 0.03 * r.Ideal}
+		if r.Goal > 0 {
+			over.Goal = r.Goal - r.Ideal
 		}
-		if r.Mode == warm && r.Changed >= manyResources && r.PerResource > maxStoreRequests {
-			above = append(above, fmt.Errorf("%s takes %.1f store requests for each resource, more than %d", r.Scenario, r.PerResource, maxStoreRequests))
+		results = append(results, over)
+		if r.Mode != warm {
+			continue
 		}
+		requests := figures.Figure{Name: name + "requests per resource", Value: r.PerResource, Tolerance: 0.25}
+		if r.Changed >= manyResources {
+			requests.Goal = maxStoreRequests
+		}
+		results = append(results, requests)
 	}
-	return errors.Join(above...)
+	return results
 }

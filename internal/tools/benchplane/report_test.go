@@ -1,6 +1,8 @@
 package main
 
 import (
+	"fmt"
+	"slices"
 	"testing"
 	"time"
 )
@@ -29,16 +31,23 @@ func TestEachMomentCountsForOneActor(t *testing.T) {
 	}
 }
 
-func TestOnlyResultsAboveTheirBoundsFail(t *testing.T) {
-	err := check([]row{
-		{Scenario: "in time", Mode: warm, Time: 1.5, Bound: 1.5, Changed: 40, PerResource: 10},
-		{Scenario: "late", Mode: warm, Time: 1.6, Bound: 1.5},
-		{Scenario: "wasteful", Mode: warm, Time: 9, Changed: 40, PerResource: 10.1},
-		{Scenario: "small", Mode: warm, Changed: 4, PerResource: 50},
-		{Scenario: "cold", Mode: cold, Changed: 40, PerResource: 50},
-	})
-	want := "late takes 1.60 s, more than 1.50 s\nwasteful takes 10.1 store requests for each resource, more than 10"
-	if err == nil || err.Error() != want {
-		t.Errorf("the error is %v", err)
+func TestTheFiguresHaveTheGoalsOfTheirScenarios(t *testing.T) {
+	var got []string
+	for _, f := range figuresOf([]row{
+		{Scenario: "large", Mode: warm, Time: 15, Ideal: 10, Goal: 13, Changed: 40, PerResource: 11},
+		{Scenario: "small", Mode: warm, Time: 3, Ideal: 1, Changed: 4, PerResource: 50},
+		{Scenario: "large", Mode: cold, Time: 16, Ideal: 10, Changed: 40, PerResource: 50},
+	}) {
+		got = append(got, fmt.Sprintf("%s %g, goal %g", f.Name, f.Value, f.Goal))
+	}
+	want := []string{
+		"large, warm: seconds over the ideal 5, goal 3",
+		"large, warm: requests per resource 11, goal 10",
+		"small, warm: seconds over the ideal 2, goal 0",
+		"small, warm: requests per resource 50, goal 0",
+		"large, cold: seconds over the ideal 6, goal 0",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("the figures are\n%q, want\n%q", got, want)
 	}
 }

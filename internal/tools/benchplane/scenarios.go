@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/examples/gen"
 )
 
-// These are the bounds for warm functions.
+// These are the goals for warm functions.
 const (
 	maxUnchanged = 1500 * time.Millisecond
 	// A published scenario may take its ideal time multiplied by maxRatio, plus maxOverhead.
@@ -31,8 +31,8 @@ type scenario struct {
 	flags     []string
 	// operations is how many resources the deploy must change.
 	operations int
-	// bound returns the longest time that passes. It is nil if there is no bound.
-	bound func(ideal time.Duration) time.Duration
+	// goal returns the time that the deploy should take at most. It is nil if there is no goal.
+	goal func(ideal time.Duration) time.Duration
 }
 
 // sessions writes the assemblies below dir. The scenarios of a session are deployed one after the other, to the same account.
@@ -43,7 +43,7 @@ func sessions(dir string) ([][]scenario, error) {
 	}
 	var all [][]scenario
 	for _, spec := range published {
-		s := scenario{name: spec.Name, dir: spec.Dir, operations: spec.Live, bound: func(ideal time.Duration) time.Duration {
+		s := scenario{name: spec.Name, dir: spec.Dir, operations: spec.Live, goal: func(ideal time.Duration) time.Duration {
 			return time.Duration(float64(ideal)*maxRatio) + maxOverhead
 		}}
 		if spec.Name == "cloudfront-deployed" {
@@ -55,7 +55,7 @@ func sessions(dir string) ([][]scenario, error) {
 	edited, editedErr := gen.Edited(filepath.Join(dir, "edited"), "Edited", 2)
 	return append(all, []scenario{
 		{name: "first deploy", dir: first.Dir, operations: first.Live},
-		{name: "no change", dir: first.Dir, bound: func(time.Duration) time.Duration { return maxUnchanged }},
+		{name: "no change", dir: first.Dir, goal: func(time.Duration) time.Duration { return maxUnchanged }},
 		{name: "one function", dir: edited.Dir, operations: 1},
 	}), errors.Join(firstErr, editedErr)
 }
@@ -107,9 +107,9 @@ func measure(t *testing.T, o options) ([]row, error) {
 }
 
 // median returns the median round. The sandbox draws other latencies in each round, so the rounds are ordered by their distance from
-// their bound or, without one, from their ideal time.
+// their goal or, without one, from their ideal time.
 func median(rounds []row) row {
-	excess := func(r row) float64 { return r.Time - cmp.Or(r.Bound, r.Ideal) }
+	excess := func(r row) float64 { return r.Time - cmp.Or(r.Goal, r.Ideal) }
 	slices.SortFunc(rounds, func(a, b row) int { return cmp.Compare(excess(a), excess(b)) })
 	return rounds[len(rounds)/2]
 }

@@ -4,8 +4,8 @@
 //
 //	go run ./internal/tools/benchwaves [-rounds 5] [-only 'serverless|ecs'] [-speed 10] [-typical]
 //
-// The deploys of a round start two seconds apart and run concurrently. It exits with 1 if a ratio or a number of state transitions is
-// above its bound. Absolute times have no bound.
+// The deploys of a round start two seconds apart and run concurrently. It exits with 1 if a ratio or a number of state transitions has
+// regressed. Figures are recorded only for speed 1.
 package main
 
 import (
@@ -26,6 +26,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/examples/gen"
+	"github.com/slipway-cdk/slipway/internal/tools/figures"
 	"github.com/slipway-cdk/slipway/pkg/prices"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -33,7 +34,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// These are the bounds for the ratio of a published scenario's makespan to the ideal, and for the state transitions of any scenario.
+// These are the goals for the ratio of a published scenario's makespan to the ideal, and for the state transitions of any scenario.
 const (
 	maxRatio               = 1.03
 	transitionsPerResource = 3
@@ -54,6 +55,9 @@ func main() {
 	if err == nil {
 		err = show(rows, *asJSON)
 	}
+	if err == nil && *speed == 1 {
+		err = figures.Check("bench-waves", figuresOf(rows, *typical))
+	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "benchwaves:", err)
 		os.Exit(1)
@@ -64,8 +68,8 @@ func main() {
 type scenario struct {
 	gen.Spec
 	wait provider.WaitMode
-	// bound is the highest ratio that passes. 0 means no bound.
-	bound float64
+	// goal is the ratio that the deploy should not exceed. 0 means no goal.
+	goal float64
 	// faster is an additional speed factor for this scenario.
 	faster float64
 }
@@ -82,13 +86,13 @@ func scenarios(dir, only string) ([]scenario, error) {
 	}
 	var all []scenario
 	for _, spec := range published {
-		s := scenario{Spec: spec, bound: maxRatio}
+		s := scenario{Spec: spec, goal: maxRatio}
 		if spec.Name == "cloudfront-deployed" {
 			s.wait = provider.WaitFull
 		}
 		all = append(all, s)
 	}
-	// These have no bound, because their resources are so fast that the engine's own time dominates.
+	// These have no goal, because their resources are so fast that the engine's own time dominates.
 	for _, name := range []string{"services-200", "lattice", "chain-60"} {
 		spec, err := gen.Variant(filepath.Join(dir, name), name, 1)
 		if err != nil {
@@ -118,7 +122,7 @@ type row struct {
 	Makespan    float64 `json:"makespanS"`
 	Rehearsed   float64 `json:"rehearsedS,omitempty"`
 	Ratio       float64 `json:"ratio"`
-	Bound       float64 `json:"bound,omitempty"`
+	Goal        float64 `json:"bound,omitempty"`
 	Calls       float64 `json:"lostInCallsS"`
 	Unnoticed   float64 `json:"lostUnnoticedS"`
 	Held        float64 `json:"lostHeldS"`
@@ -170,13 +174,13 @@ func (m measured) ratio() float64 { return m.makespan.Seconds() / m.ideal.Second
 
 func (m measured) row(s scenario) row {
 	return row{
-		Scenario: s.Name, Bound: s.bound, Resources: m.resources, Waves: m.waves, Ideal: m.ideal.Seconds(), Makespan: m.makespan.Seconds(), Ratio: m.ratio(),
+		Scenario: s.Name, Goal: s.goal, Resources: m.resources, Waves: m.waves, Ideal: m.ideal.Seconds(), Makespan: m.makespan.Seconds(), Ratio: m.ratio(),
 		Calls: m.lost.Calls.Seconds(), Unnoticed: m.lost.Unnoticed.Seconds(), Held: m.lost.Held.Seconds(), Rehearsed: m.rehearsed,
 		Transitions: m.used.transitions, Invocations: m.used.invocations, Dollars: m.used.dollars(),
 	}
 }
 
-// maxTransitions returns the bound for a deploy's state transitions: some for each resource, and some for each hour of polling.
+// maxTransitions returns the goal for a deploy's state transitions: some for each resource, and some for each hour of polling.
 func (r row) maxTransitions() int {
 	hours := int(time.Duration(r.Makespan*float64(time.Second))/time.Hour) + 1
 	return transitionsPerResource*r.Resources + transitionsPerHour*hours
@@ -196,7 +200,7 @@ func (u used) dollars() float64 {
 	return sum
 }
 
-// show prints the rows, and returns an error if a result is above its bound.
+// show prints the rows.
 func show(rows []row, asJSON bool) error {
 	if asJSON {
 		e := json.NewEncoder(os.Stdout)
@@ -215,20 +219,33 @@ func show(rows []row, asJSON bool) error {
 			return err
 		}
 	}
-	var above []error
 	for _, r := range rows {
-		if r.Bound > 0 && r.Ratio > r.Bound {
-			above = append(above, fmt.Errorf("%s takes %.3f times as long as it could, more than %.2f", r.Scenario, r.Ratio, r.Bound))
-		}
-		if off := r.Rehearsed/r.Makespan - 1; r.Rehearsed > 0 && r.Bound > 0 {
-			fmt.Fprintf(os.Stderr, "%s: rehearsed %.2f s, took %.2f s, %+.1f %%\n", r.Scenario, r.Rehearsed, r.Makespan, 100*off)
-			if math.Abs(off) > maxRehearsalError {
-				above = append(above, fmt.Errorf("the rehearsal of %s is more than %.0f %% off", r.Scenario, 100*maxRehearsalError))
-			}
-		}
-		if most := r.maxTransitions(); r.Transitions > most {
-			above = append(above, fmt.Errorf("%s takes %d transitions, more than %d", r.Scenario, r.Transitions, most))
+		if r.Rehearsed > 0 && r.Goal > 0 {
+			fmt.Fprintf(os.Stderr, "%s: rehearsed %.2f s, took %.2f s, %+.1f %%\n", r.Scenario, r.Rehearsed, r.Makespan, 100*(r.Rehearsed/r.Makespan-1))
 		}
 	}
-	return errors.Join(above...)
+	return nil
+}
+
+// figuresOf returns the transitions of every scenario, and the ratios of those whose time is mostly spent waiting for resources.
+func figuresOf(rows []row, typical bool) (results []figures.Figure) {
+	// The deploys run in real time, and a busy machine delays each by up to about this many seconds.
+	const delay = 1.0
+	for _, r := range rows {
+		name := r.Scenario + ": "
+		if typical {
+			name = r.Scenario + ", typical: "
+		}
+		results = append(results, figures.Figure{Name: name + "transitions", Value: float64(r.Transitions), Goal: float64(r.maxTransitions()), Tolerance: 0.5})
+		if r.Goal == 0 {
+			continue
+		}
+		slack := 0.03 + delay/r.Ideal
+		results = append(results, figures.Figure{Name: name + "times the ideal", Value: r.Ratio, Goal: r.Goal, Slack: slack})
+		if typical {
+			off := math.Abs(r.Rehearsed/r.Makespan - 1)
+			results = append(results, figures.Figure{Name: name + "error of the rehearsal", Value: off, Goal: maxRehearsalError, Slack: slack})
+		}
+	}
+	return results
 }

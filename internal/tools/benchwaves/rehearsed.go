@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
-// maxRehearsalError is the largest relative error that a rehearsal may have for a deploy with typical latencies.
+// maxRehearsalError is the largest relative error that a rehearsal should have for a deploy with typical latencies.
 const maxRehearsalError = 0.05
 
 // rehearsed returns the duration in seconds that `slipway rehearse` estimates for a deploy.

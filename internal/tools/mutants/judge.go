@@ -33,10 +33,12 @@ type trial struct {
 	sources    map[string][]byte
 	mutants    []*mutant
 	tests      []test
+	// budget is the processor time of tests after which a mutant counts as missed.
+	budget time.Duration
 }
 
-// prepare instruments the packages below a directory, and finds out which faults each test reaches.
-func prepare(root, work string) (*trial, error) {
+// prepare instruments the packages below a directory, and finds out which faults each test reaches. It keeps one in stride of the mutants.
+func prepare(root, work string, stride uint64) (*trial, error) {
 	loaded, err := packages.Load(&packages.Config{Dir: root, Mode: packages.LoadSyntax}, "./...")
 	if err != nil {
 		return nil, err
@@ -54,7 +56,7 @@ func prepare(root, work string) (*trial, error) {
 			planted[name] = p.plant(pkg.Fset, pkg.TypesInfo, pkg.Syntax[i], t.sources[name])
 		}
 	}
-	t.mutants = p.mutants
+	t.mutants = sampleOf(p.mutants, stride)
 	for _, pkg := range loaded {
 		if files, _ := filepath.Glob(filepath.Join(pkg.Dir, "*_test.go")); len(files) == 0 {
 			continue
@@ -69,7 +71,23 @@ func prepare(root, work string) (*trial, error) {
 		}
 		t.tests = append(t.tests, tests...)
 	}
+	t.budget = budgetOf(t.tests, stride)
 	return t, nil
+}
+
+// budgetOf returns the budget of each mutant. For a sample it is a share of the time of all tests, so that a faster machine runs the same ones.
+func budgetOf(tests []test, stride uint64) time.Duration {
+	if seconds := setting("MUTANT_SECONDS", 0); seconds > 0 {
+		return time.Duration(seconds) * time.Second
+	}
+	if stride == 1 {
+		return time.Hour
+	}
+	var all time.Duration
+	for _, x := range tests {
+		all += x.cpu
+	}
+	return max(all/10, 5*time.Second)
 }
 
 // judge tests a mutant with the tests of its own package, and then with those of the root package.
@@ -81,7 +99,7 @@ func (t *trial) judge(m *mutant) (v verdict, err error) {
 		case len(tests) == 0:
 			continue
 		case m.number > 0:
-			v, err = try(tests[0].suite, tests, m.number)
+			v, err = t.try(tests[0].suite, tests, m.number)
 		default:
 			v, err = t.tryCompiled(m, tests)
 		}
@@ -104,7 +122,7 @@ func (t *trial) tryCompiled(m *mutant, tests []test) (verdict, error) {
 	s, err := compile(work, tests[0].dir, map[string][]byte{name: text})
 	switch {
 	case err == nil:
-		return try(s, tests, 0)
+		return t.try(s, tests, 0)
 	case strings.Contains(err.Error(), ".go:"):
 		return unbuilt, nil
 	}
@@ -112,14 +130,14 @@ func (t *trial) tryCompiled(m *mutant, tests []test) (verdict, error) {
 }
 
 // try runs tests in growing batches until one fails. It starts with the tests that are fast or have caught other faults.
-func try(s suite, tests []test, number int) (verdict, error) {
+func (t *trial) try(s suite, tests []test, number int) (verdict, error) {
 	price := map[string]int64{}
 	for _, x := range tests {
 		price[x.name] = int64(x.cpu) / (1 + 3*x.kills.Load())
 	}
 	slices.SortFunc(tests, func(a, b test) int { return cmp.Compare(price[a.name], price[b.name]) })
 	all := tests
-	left := time.Duration(setting("MUTANT_SECONDS", 3600)) * time.Second
+	left := t.budget
 	for budget := 30 * time.Millisecond; len(tests) > 0 && left > 0; budget = min(2*budget, left) {
 		var names []string
 		var cpu time.Duration

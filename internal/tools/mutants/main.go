@@ -1,14 +1,17 @@
 // Command mutants does mutation testing: it inserts faults into packages and their subpackages, and counts how many the tests catch.
 //
-//	go run ./internal/tools/mutants [-again] [pkg/state pkg/run]
+//	go run ./internal/tools/mutants [-all] [-again] [pkg/state pkg/run]
 //
 // A fault replaces one operator with another, as gremlins (https://gremlins.dev) does by default. That tool compiles a binary for each
 // fault and runs all tests on it. This one compiles all faults into one binary and enables them in turn. It runs only the tests in which
 // a fault changes a value, the fastest first. The source must not change while it runs.
 //
+// Of pkg/state and pkg/run it tests a fixed sample, unless -all or MUTANT_ONLY is given. In both cases it exits with 1 if the score of that
+// sample has regressed from its recorded figure. Other packages are tested whole, and must reach the goal until a figure is recorded.
+//
 //	MUTANT_WORKERS  how many mutants are tested at a time (the number of processors)
-//	MUTANT_FLOOR    the minimum percentage that must be caught (80)
-//	MUTANT_SECONDS  the seconds of tests after which a mutant counts as missed (3600); less is faster and gives a lower bound
+//	MUTANT_FLOOR    replaces the goal of 80 percent, and makes it a minimum
+//	MUTANT_SECONDS  the seconds of tests after which a mutant counts as missed (3600, or for a sample a tenth of all tests)
 //	MUTANT_DIR      the directory for the reports (.cache/mutants)
 //	MUTANT_ONLY     a file of positions to test again, "file.go:line:column" or "file.go"; other mutants keep their last verdict
 package main
@@ -27,11 +30,14 @@ import (
 	"strings"
 
 	"golang.org/x/sync/errgroup"
+
+	"github.com/slipway-cdk/slipway/internal/tools/figures"
 )
 
 func main() {
 	log.SetFlags(0)
 	again := flag.Bool("again", false, "judge only what was not noticed the last time, or is in a declaration that has changed")
+	all := flag.Bool("all", false, "test every mutant instead of a sample")
 	flag.Parse()
 	keeps := func(_ *mutant, last verdict) bool { return *again && last != lived && last != unreached }
 	if file := os.Getenv("MUTANT_ONLY"); file != "" {
@@ -39,6 +45,7 @@ func main() {
 		if err != nil {
 			log.Fatal(err)
 		}
+		*all = true
 		only := strings.Fields(string(text))
 		keeps = func(m *mutant, _ verdict) bool {
 			return !slices.ContainsFunc(only, func(at string) bool { return strings.Contains(m.at.String()+":", "/"+at+":") })
@@ -50,11 +57,20 @@ func main() {
 	}
 	var failed error
 	for _, root := range roots {
-		report := filepath.Join(cmp.Or(os.Getenv("MUTANT_DIR"), ".cache/mutants"), filepath.Base(root)+".txt")
+		root = filepath.ToSlash(filepath.Clean(root))
+		stride := strideOf(root)
+		if *all {
+			stride = 1
+		}
+		name := filepath.Base(root)
+		if stride > 1 {
+			name += "-sample"
+		}
+		report := filepath.Join(cmp.Or(os.Getenv("MUTANT_DIR"), ".cache/mutants"), name+".txt")
 		log.Printf("mutants of %s: see %s", root, report)
-		mutants, err := judgeAll(root, report, keeps)
+		mutants, err := judgeAll(root, report, stride, keeps)
 		if err == nil {
-			err = score(root, mutants)
+			err = check(root, mutants)
 		}
 		failed = errors.Join(failed, err)
 	}
@@ -71,8 +87,8 @@ func setting(name string, otherwise int) int {
 	return otherwise
 }
 
-// judgeAll tests every mutant, or keeps its verdict from the last report. It writes the new report as it goes.
-func judgeAll(root, report string, keeps func(*mutant, verdict) bool) ([]*mutant, error) {
+// judgeAll tests one in stride of the mutants, or keeps their verdicts from the last report. It writes the new report as it goes.
+func judgeAll(root, report string, stride uint64, keeps func(*mutant, verdict) bool) ([]*mutant, error) {
 	root, err := filepath.Abs(root)
 	if err != nil {
 		return nil, err
@@ -82,7 +98,7 @@ func judgeAll(root, report string, keeps func(*mutant, verdict) bool) ([]*mutant
 		return nil, err
 	}
 	defer os.RemoveAll(work)
-	t, err := prepare(root, work)
+	t, err := prepare(root, work, stride)
 	if err != nil {
 		return nil, err
 	}
@@ -126,17 +142,31 @@ func verdictsIn(report string) map[string]verdict {
 	return verdicts
 }
 
-// score prints the percentage of the compilable mutants that the tests caught, and returns an error if it is below MUTANT_FLOOR.
-func score(root string, mutants []*mutant) error {
+// check returns an error if the score of the sample has regressed, or if that of all tested mutants is below MUTANT_FLOOR.
+func check(root string, mutants []*mutant) error {
+	percent := score(root, mutants)
+	if floor := setting("MUTANT_FLOOR", 0); percent < float64(floor) {
+		return fmt.Errorf("fewer than %d %% of the mutants of %s are noticed", floor, root)
+	}
+	if sample := sampleOf(mutants, strideOf(root)); len(sample) < len(mutants) {
+		percent = score("the sample of "+root, sample)
+	}
+	goal := float64(setting("MUTANT_FLOOR", 80))
+	return figures.Check("mutants", []figures.Figure{{Name: root + ": noticed, %", Value: percent, Goal: goal, Slack: 5, HigherIsBetter: true}})
+}
+
+// score prints and returns the percentage of the compilable mutants that the tests caught.
+func score(name string, mutants []*mutant) float64 {
 	n := map[verdict]int{}
 	for _, m := range mutants {
 		n[m.verdict]++
 	}
 	noticed, all := n[killed]+n[endless], len(mutants)-n[unbuilt]
-	fmt.Printf("%s: %.1f %% noticed, %d of %d (%d killed, %d endless, %d lived, %d unreached); %d more don't compile\n",
-		root, 100*float64(noticed)/float64(all), noticed, all, n[killed], n[endless], n[lived], n[unreached], n[unbuilt])
-	if floor := setting("MUTANT_FLOOR", 80); 100*noticed < floor*all {
-		return fmt.Errorf("fewer than %d %% of the mutants of %s are noticed", floor, root)
+	percent := 100.0
+	if all > 0 {
+		percent = 100 * float64(noticed) / float64(all)
 	}
-	return nil
+	fmt.Printf("%s: %.1f %% noticed, %d of %d (%d killed, %d endless, %d lived, %d unreached); %d more don't compile\n",
+		name, percent, noticed, all, n[killed], n[endless], n[lived], n[unreached], n[unbuilt])
+	return percent
 }

@@ -27,6 +27,8 @@ type mutant struct {
 	from, to token.Token
 	// key identifies the mutant for as long as the enclosing declaration is unchanged.
 	key string
+	// lot is the random number that decides whether the mutant is in a sample.
+	lot uint64
 	// number is the fault number that enables the mutant. It is 0 for a mutant in a constant, which must be compiled separately.
 	number  int
 	verdict verdict
@@ -132,7 +134,9 @@ func (p *planter) add(at token.Pos, op token.Token, switched bool) (first int) {
 	for _, to := range wrong[op] {
 		m := &mutant{at: p.files.Position(at), from: op, to: to}
 		m.key = fmt.Sprintf("%.8x", sha256.Sum256(fmt.Append(nil, m.at.Filename, p.text(p.decl), at-p.decl.Pos(), to)))
-		if p.mutants = append(p.mutants, m); switched {
+		m.lot = lotOf(m, p.decl, p.source)
+		p.mutants = append(p.mutants, m)
+		if switched {
 			m.number = len(p.mutants)
 		}
 		first = cmp.Or(first, m.number)

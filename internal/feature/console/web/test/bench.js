@@ -6,6 +6,8 @@
 // It also measures the list of 1,000 stacks in 40 accounts, each time with a new server:
 //   complete: from the start of navigation to the frame in which every stack has its last deploy and its drift;
 //   state reads: how many state files the server has read before the first rows, and until the list is complete.
+// It fails on a regression of the heap, of the state reads, or of the time until a large run is usable relative to a small one.
+import { spawnSync } from "node:child_process";
 import { cpus, loadavg } from "node:os";
 import { setTimeout } from "node:timers/promises";
 import { company } from "./fleet.js";
@@ -31,6 +33,13 @@ function spread(values) {
   const sorted = values.map(Math.round).sort((a, b) => a - b);
   return `${sorted[sorted.length >> 1]} (${sorted.at(-1)})`;
 }
+
+/**
+ * The results for internal/tools/figures. Each is that of the best round, which other load on the machine has disturbed least.
+ * @type {{ name: string, value: number, tolerance: number, slack?: number }[]}
+ */
+const figures = [];
+let smallestUsable = 0;
 
 const browser = await launch();
 const plane = await standin();
@@ -62,6 +71,12 @@ for (const size of process.argv[3] === "stacks" ? [] : [10, 500, 5000]) {
     });
   }
   console.log(`| ${[size, ...[usable, slowestTab, change, heap].map(spread), loadavg()[0].toFixed(1)].join(" | ")} |`);
+  figures.push({ name: `${size} resources: heap, MB`, value: Math.min(...heap), tolerance: 0.5, slack: 2 });
+  if (size === 10) {
+    smallestUsable = Math.min(...usable);
+  } else {
+    figures.push({ name: `${size} resources: usable, times 10 resources`, value: Math.min(...usable) / smallestUsable, tolerance: 1 });
+  }
 }
 
 const cwd = scratch();
@@ -99,3 +114,14 @@ console.log(
 console.log(`| ${[1000, ...[usable, complete, filter, readsAtFirst, reads].map(spread), loadavg()[0].toFixed(1)].join(" | ")} |`);
 console.log(`\nMedian (worst). Chromium ${browser.version()}, ${cpus()[0].model}.`);
 await Promise.all([browser.close(), plane.stop()]);
+
+figures.push(
+  { name: "1000 stacks: state reads at first", value: Math.min(...readsAtFirst), tolerance: 0.1 },
+  { name: "1000 stacks: state reads", value: Math.min(...reads), tolerance: 0.1 },
+);
+const check = spawnSync("go", ["run", "./internal/tools/figures/check", "bench-console"], {
+  input: JSON.stringify(figures),
+  stdio: ["pipe", "inherit", "inherit"],
+});
+if (check.error) throw check.error;
+process.exitCode = check.status ?? 1;

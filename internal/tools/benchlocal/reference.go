@@ -1,0 +1,43 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"os/exec"
+	"slices"
+)
+
+// referenceTolerance is wide, because machines differ in what a system call costs relative to computing.
+const referenceTolerance = 0.5
+
+// referenceWork allocates, hashes and sorts, as a deploy does. Dividing by its processor time takes the machine's speed out of a
+// measurement. If you change it, record the figures again.
+func referenceWork() {
+	for range 20 {
+		values := map[string]any{}
+		for i := range 20_000 {
+			values[fmt.Sprint("Resource", i)] = []any{i}
+		}
+		fmt.Fprint(io.Discard, slices.Sorted(maps.Keys(values)))
+	}
+}
+
+// referenceSeconds returns the processor time of a process that does referenceWork.
+func referenceSeconds() (float64, error) {
+	self, err := os.Executable()
+	if err != nil {
+		return 0, err
+	}
+	cmd := exec.Command(self, "-reference")
+	if err := cmd.Run(); err != nil {
+		return 0, fmt.Errorf("running the reference work: %w", err)
+	}
+	return processorSeconds(cmd), nil
+}
+
+// processorSeconds returns the processor time of a command that has ended.
+func processorSeconds(cmd *exec.Cmd) float64 {
+	return (cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Seconds()
+}

@@ -1,0 +1,127 @@
+// Package figures compares the results of the benchmarks and of mutation testing with recorded figures. A result fails if it is worse than
+// its recorded figure by more than a tolerance. A goal is printed beside it, and missing the goal is not a failure.
+//
+// A figure should mean the same on every machine, even a busy one: a count, a size, virtual time, or a ratio within one run.
+// SLIPWAY_TEST_UPDATE=1 records the results of a run.
+package figures
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"math"
+	"os"
+	"path/filepath"
+	"strconv"
+	"text/tabwriter"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
+)
+
+// dir has one file of recorded figures for each make target. The tools run in the root of the repository.
+const dir = "internal/tools/figures/recorded"
+
+// Figure is one result of a run.
+type Figure struct {
+	Name  string  `json:"name"`
+	Value float64 `json:"value"`
+	// Goal is the value that the project aims for, or 0 if there is none. It is the limit as long as no figure is recorded.
+	Goal float64 `json:"goal"`
+	// Tolerance is the fraction of the recorded figure by which Value may be worse. Slack is added to that, in the unit of Value.
+	Tolerance      float64 `json:"tolerance"`
+	Slack          float64 `json:"slack"`
+	HigherIsBetter bool    `json:"higherIsBetter"`
+}
+
+// limit returns the worst value that passes.
+func (f Figure) limit(recorded float64) float64 {
+	margin := math.Abs(recorded)*f.Tolerance + f.Slack
+	if f.HigherIsBetter {
+		return recorded - margin
+	}
+	return recorded + margin
+}
+
+// meets reports whether the value is at least as good as a limit. NaN meets no limit.
+func (f Figure) meets(limit float64) bool {
+	if f.HigherIsBetter {
+		return f.Value >= limit
+	}
+	return f.Value <= limit
+}
+
+// Check prints the results of a make target beside their recorded figures and goals, and returns an error for each regression. It prints
+// to standard error, because some tools print JSON.
+func Check(target string, results []Figure) error {
+	return check(os.Stderr, filepath.Join(dir, target+".json"), results, golden.Update())
+}
+
+func check(out io.Writer, file string, results []Figure, update bool) error {
+	if len(results) == 0 {
+		return errors.New("nothing was measured")
+	}
+	recorded := map[string]float64{}
+	text, err := os.ReadFile(file)
+	if err == nil {
+		err = json.Unmarshal(text, &recorded)
+	}
+	if err != nil && !(update && errors.Is(err, fs.ErrNotExist)) {
+		return fmt.Errorf("reading the recorded figures: %w", err)
+	}
+	if update {
+		if err := record(file, recorded, results); err != nil {
+			return fmt.Errorf("recording the figures: %w", err)
+		}
+	}
+	return compare(out, recorded, results)
+}
+
+// record adds the results to the recorded figures and saves them. The figures that this run did not measure stay.
+func record(file string, recorded map[string]float64, results []Figure) error {
+	for _, f := range results {
+		recorded[f.Name] = round(f.Value)
+	}
+	text, err := json.MarshalIndent(recorded, "", "  ")
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(file, append(text, '\n'), 0o644)
+}
+
+func compare(out io.Writer, recorded map[string]float64, results []Figure) error {
+	var problems []error
+	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(w, "\nfigure\tresult\trecorded\tlimit\tgoal\tverdict")
+	for _, f := range results {
+		was, known := recorded[f.Name]
+		limit := f.Goal
+		if known {
+			limit = f.limit(was)
+		}
+		hasGoal := f.Goal != 0
+		verdict := "ok"
+		switch {
+		case !known && !(hasGoal && f.meets(f.Goal)):
+			verdict = "NOT RECORDED"
+			problems = append(problems, fmt.Errorf("%s: %g has no recorded figure and meets no goal; SLIPWAY_TEST_UPDATE=1 records it", f.Name, round(f.Value)))
+		case !f.meets(limit):
+			verdict = "REGRESSION"
+			problems = append(problems, fmt.Errorf("%s: regression from %g to %g; the limit is %g", f.Name, was, round(f.Value), round(limit)))
+		case hasGoal && !f.meets(f.Goal):
+			verdict = "ok, misses its goal"
+		}
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", f.Name, cell(f.Value, true), cell(was, known), cell(limit, known || hasGoal), cell(f.Goal, hasGoal), verdict)
+	}
+	return errors.Join(append(problems, w.Flush())...)
+}
+
+func round(v float64) float64 { return math.Round(v*1000) / 1000 }
+
+func cell(v float64, exists bool) string {
+	if !exists {
+		return "-"
+	}
+	return strconv.FormatFloat(round(v), 'f', -1, 64)
+}

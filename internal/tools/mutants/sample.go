@@ -1,0 +1,42 @@
+package main
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+	"go/ast"
+	"slices"
+)
+
+// sampleSeed chooses the samples. If you change it or a stride, record the figures again.
+const sampleSeed = 1
+
+// strideOf returns N if the sample of a directory has one in N of its mutants.
+func strideOf(root string) uint64 {
+	switch root {
+	case "pkg/state":
+		return 4
+	case "pkg/run":
+		return 40
+	}
+	return 1
+}
+
+// lotOf hashes the text of a mutant's line and the name of its function. The sample is therefore the same in every checkout, and an edit
+// changes it only for the lines that it touches.
+func lotOf(m *mutant, decl ast.Decl, source []byte) uint64 {
+	name := ""
+	if function, ok := decl.(*ast.FuncDecl); ok {
+		name = function.Name.Name
+	}
+	before := source[m.at.Offset-m.at.Column+1 : m.at.Offset]
+	after, _, _ := bytes.Cut(source[m.at.Offset:], []byte("\n"))
+	sum := sha256.Sum256(fmt.Appendf(nil, "%d %s %q %q %s", sampleSeed, name, bytes.Fields(before), bytes.Fields(after), m.to))
+	return binary.BigEndian.Uint64(sum[:])
+}
+
+// sampleOf returns about one in stride of the mutants.
+func sampleOf(mutants []*mutant, stride uint64) []*mutant {
+	return slices.DeleteFunc(slices.Clone(mutants), func(m *mutant) bool { return m.lot%stride != 0 })
+}
