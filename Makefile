@@ -13,6 +13,7 @@ LDFLAGS := -X main.release=$(VERSION) -X github.com/slipway-cdk/slipway/cli/comm
 STAMP := $(if $(shell git rev-parse HEAD 2>/dev/null),-buildvcs=true)
 DEMO_DIR := .cache/demo
 DEMO_APP := examples/orders
+CONSOLE := internal/feature/console/web
 FUZZTIME ?= 60s
 SEEDS ?= 1000
 SEED ?= 0
@@ -23,10 +24,12 @@ WALKS ?= 200
 ROUNDS ?= 3
 LAMBDA_ARCH ?= arm64
 
-.PHONY: help build install packages test-packages test-install test-providers test-plane test-everyday test-aws test-race vuln test-apps demo test lint fmt bench bench-growth bench-init bench-peer bench-plane bench-waves lambdas test-kill sim walks sim-mutants mutants api test-emulators test-diff-oracle fuzz json-schemas schema models synth clean
+.PHONY: help build install packages test-packages test-install test-providers test-plane test-everyday test-aws test-data test-race vuln test-apps demo test lint fmt bench bench-growth bench-init bench-peer bench-plane bench-waves lambdas test-kill sim walks sim-mutants mutants api test-emulators test-diff-oracle fuzz json-schemas schema models synth clean
 
 help: ## list the targets
-	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*##/\t/' | expand -t 18
+	@awk -F ':.*## ' '/^##@ / { print "\n" substr($$0, 5) } /^[a-z-]+:.*## / { printf "%-19s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+
+##@ Build
 
 # build, install, demo, test and the emulator suites use the same compiler flags, so that the AWS SDK is compiled once.
 # Only packages and the functions for Lambda are compiled again, for their platform and with -trimpath.
@@ -52,36 +55,20 @@ $(DEMO_DIR)/bin/slipway:
 %/node_modules: %/package-lock.json
 	cd $* && npm ci --no-audit --no-fund --ignore-scripts && touch node_modules
 
-# `make lint` runs vet. The tests have small heaps, so they would spend a sixth of their time collecting garbage.
-# The tag, which the functions have too, halves the binaries that link the Lambda runtime. It does not affect the AWS SDK.
-GO_TEST = $(GO) test -tags lambda.norpc -vet=off -exec 'env GOGC=400' -timeout 60m
+lambdas: ## build the functions' arm64 zips under dist/
+	$(GO) run ./functions/pack -arch $(LAMBDA_ARCH) -out dist
 
-# Some tests run the go command. The first two lines compile what they need, so that they don't do it at the same time as go test.
-test: ## run every test; sweeps over crash points, seeds and corpora take every fifth case, or every case with SAMPLE=1
-	@$(GO) list -export ./examples/guestbook >/dev/null
-	@$(GO) list -export -tags localonly ./cli/slipway >/dev/null
-	$(SAMPLED) $(GO_TEST) ./...
+synth: lambdas ## synthesize the control plane's own app into infra/cdk.out
+	rm -rf infra/cdk.out
+	cd infra && CDK_OUTDIR=cdk.out $(GO) run $(STAMP) -ldflags '$(LDFLAGS)' .
 
-test-race: ## run the tests of the concurrent packages under the race detector; SAMPLE=1 runs all of them, SEED=S another sample
-	$(SAMPLED) .ci/race $(GO_TEST)
+clean: ## remove what the build made
+	rm -rf bin dist .cache/demo infra/cdk.out
 
-test-kill: ## kill 50 deploys at random moments, and go on as people would; KILLS=N, SEED=S repeats one
-	SLIPWAY_KILLS=$(KILLS) SLIPWAY_KILL_SEED=$(SEED) $(GO) test -count=1 -timeout 30m -v -run 'KilledAtAnyMoment|AfterAKill' ./pkg/local
+##@ Check the code
 
-sim: ## play SEEDS whole deployments with faults, from SEED on (a random one); pkg/sim/README.md
-	$(GO) test ./pkg/sim -run '^TestHistories$$' -count 1 -timeout 120m -v -args -seeds $(SEEDS) -seed $(or $(SIM_SEED),$(SEED))
-
-walks: ## take WALKS random walks over edits and commands with --local, from SEED on; WALKS=1 prints its steps
-	$(GO_TEST) ./cli/command -run '^TestRandomWalks$$' -count 1 -timeout 180m $(if $(filter 1,$(WALKS)),-v) -args -walks $(WALKS) -walk-seed $(SEED)
-
-sim-mutants: ## play the engine with documented bugs in it: each must break an invariant within 5,000 histories
-	$(GO) test ./pkg/sim -run '^TestMutants$$' -count 1 -timeout 600m -v -args -mutants 5000
-
-mutants: ## plant faults in pkg/state and pkg/run; at least 80 % must be noticed; MUTANTS=packages
-	$(GO) run ./internal/tools/mutants $(MUTANTS)
-
-api: ## compare the exported Go names with every release; docs/compatibility.md
-	$(GO) run ./internal/tools/api
+fmt: ## format the code
+	find cli functions infra internal pkg examples -name node_modules -prune -o -name '*.go' -exec gofmt -w {} +
 
 # mypy runs without the emulators' packages, because it would spend most of its time on moto.
 TYPED_PYTHON := $(addprefix pkg/emulators/bridge/,constraints.py constraints_test.py exemptions.py)
@@ -95,6 +82,15 @@ lint: $(GOLANGCI) $(ACTIONLINT) $(DEMO_APP)/node_modules ## static analysis of G
 	$(ACTIONLINT) .github/workflows/*.yml examples/pipelines/github.yml
 	sh statemachine/validate.sh $(ASL_VALIDATOR_VERSION)
 
+.PHONY: lint-console test-console test-console-plane bench-console screenshots .cache/standin
+lint: lint-console
+
+lint-console: $(CONSOLE)/node_modules
+	cd $(CONSOLE) && npm run --silent lint
+
+api: ## compare the exported Go names with every release, and reject new ones without a reason; docs/compatibility.md
+	$(GO) run ./internal/tools/api
+
 vuln: $(GOVULNCHECK) ## check the dependencies for known vulnerabilities; needs the internet
 	$(GOVULNCHECK) ./...
 
@@ -107,12 +103,117 @@ $(ACTIONLINT):
 $(GOVULNCHECK):
 	$(call install_tool,golang.org/x/vuln/cmd/govulncheck)
 
-fmt: ## format the code
-	find cli functions infra internal pkg examples -name node_modules -prune -o -name '*.go' -exec gofmt -w {} +
+##@ Test
+
+# `make lint` runs vet. The tests have small heaps, so they would spend a sixth of their time collecting garbage.
+# The tag, which the functions have too, halves the binaries that link the Lambda runtime. It does not affect the AWS SDK.
+# RAPID_SEED fixes the cases of the property tests. For 0, rapid would draw a seed.
+GO_TEST = $(GO) test -tags lambda.norpc -vet=off -exec "env GOGC=400 RAPID_SEED=$$(($(SEED) + 1))" -timeout 60m
+
+# Some tests run the go command. The first two lines compile what they need, so that they don't do it at the same time as go test.
+test: ## run the tests; sweeps take every fifth case, or every case with SAMPLE=1; SEED=S takes other random cases
+	@$(GO) list -export ./examples/guestbook >/dev/null
+	@$(GO) list -export -tags localonly ./cli/slipway >/dev/null
+	$(SAMPLED) $(GO_TEST) ./...
+
+test-data: ## run the tests on other projects' templates and state files, which are in DATA=DIR; docs/testing.md
+	.ci/data '$(DATA)' $(GO_TEST)
+
+test-race: ## run the tests of the concurrent packages under the race detector; SAMPLE=1 runs all of them, SEED=S another sample
+	$(SAMPLED) .ci/race $(GO_TEST)
+
+.cache/standin:
+	$(GO) build -o $@ ./internal/feature/console/standin
+
+test-console: build .cache/standin $(CONSOLE)/node_modules ## drive the console in Chromium, from PATH or CHROMIUM=FILE
+	node --test --test-concurrency=1 $(CONSOLE)/test/*.test.js
+
+test-diff-oracle: ## compare verdicts on replacement and broadening with cloudformation-diff and the registry schemas; DATA=DIR
+	sh internal/tools/difforacle/run.sh $(if $(DATA),'$(DATA)/corpus')
+
+##@ Test on emulators or on AWS
+
+test-providers: ## run the life cycle of every SDK provider on both emulators and compare with the committed matrix; SAMPLE=1 runs every fault too
+	pkg/emulators/python.sh
+	@$(MAKE) --no-print-directory -j2 providers-on-ministack providers-on-moto
+
+providers-on-%:
+	$(SAMPLED) PACKAGES=./pkg/provider/conformance GO_TEST_ARGS='-run ^TestMatrix$$' pkg/emulators/run.sh $*
+
+test-plane: ## install a control plane on an emulator, deploy through its built functions under their IAM policies, and remove it; follow the guides that need AWS
+	PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run ^Test(AControlPlaneLives|TheGuidesShowWhatTheirCommandsPrint)$$' pkg/emulators/run.sh ministack
+
+test-everyday: $(DEMO_APP)/node_modules ## deploy, fail, update and destroy CDK apps with --direct on a slow emulator; SAMPLE=1 runs all, APP=NAME one
+	pkg/emulators/python.sh
+	$(SAMPLED) SLIPWAY_TEST_ONLY='$(APP)' $(GO) test -tags emulators,lambda.norpc -vet=off -count=1 -timeout 60m -v ./cli/internal/everyday
+
+test-emulators: $(CONSOLE)/node_modules
+test-console-plane: $(CONSOLE)/node_modules ## drive the console in Chromium as a caller of a control plane on an emulator
+	PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run ^Test(TheConsoleOfACaller|AFailureIsDiagnosed)' pkg/emulators/run.sh ministack
+
+test-emulators: ## run the suites against AWS emulators in a Python venv; SAM validates the control plane's template
+	SLIPWAY_KILL_SEED=$${SLIPWAY_KILL_SEED:-$(SEED)} pkg/emulators/run.sh
+	sh infra/validate.sh
+
+.PHONY: test-interop
+test-interop: ## work beside cdkd on an emulator, and move stacks from and to its CloudFormation; CDKD=FILE is cdkd's program
+	@test -f '$(CDKD)' || { echo "CDKD=FILE must name cdkd's program" >&2; exit 1; }
+	CDKD='$(CDKD)' SLIPWAY_KILL_SEED=$(SEED) PACKAGES=./pkg/emulators/interop GO_TEST_ARGS=-v pkg/emulators/run.sh ministack
+
+test-apps: ## compare six CDK apps with cdk synth, and deploy them with --local, --direct and an emulated control plane
+	examples/apps/install.sh
+	SLIPWAY_TEST_APPS=$(CURDIR)/examples/apps PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run TestApps/$(APP)' pkg/emulators/run.sh ministack
+
+test-packages: TARGETS = linux_$(shell $(GO) env GOARCH)
+test-packages: packages ## deploy and bootstrap from each package for this machine; needs dpkg-deb and bsdtar
+	SLIPWAY_TEST_PACKAGES=$(CURDIR)/dist/packages PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run TestAPackage' pkg/emulators/run.sh ministack
+
+# The commits of releases 0.2.0 and 0.3.0.
+FROM = f579eef b9e4acb0
+.PHONY: test-upgrade
+test-upgrade: ## install 0.2.0 and 0.3.0 on an emulator, and upgrade each while runs are open; FROM=COMMIT chooses one
+	for commit in $(FROM); do \
+		sh pkg/emulators/release.sh $$commit '$(CURDIR)/.cache/release' && \
+		SLIPWAY_TEST_RELEASE='$(CURDIR)/.cache/release' PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run TestAnUpgrade' pkg/emulators/run.sh ministack || exit; \
+	done
+
+test-install: ## go install the last commit from a Git URL and from a clone, then deploy and bootstrap with each
+	SLIPWAY_TEST_INSTALL='$(CURDIR)' PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run TestAProgramFromGoInstall' pkg/emulators/run.sh ministack
+
+# These options count only on the command line, so that a variable of the environment can't confirm an account or raise the cost.
+given = $(if $(filter command line,$(origin $(1))),$(value $(1)))
+AWS_TEST_DIR = $(CURDIR)/.cache/test-aws
+test-aws: ## run the conformance cases and the comparison with CloudFormation on AWS, which costs money; ACCOUNT=ID confirms; docs/testing.md
+	@failed=0; for suite in conformance oracle; do \
+		(cd pkg/provider/$$suite && $(GO) test -tags emulators,lambda.norpc -vet=off -timeout 0 -run '^TestOnAnAccount$$' -args \
+			-aws.dir='$(AWS_TEST_DIR)' -aws.account='$(call given,ACCOUNT)' -aws.only='$(call given,ONLY)' \
+			$(if $(filter 1,$(call given,EXPENSIVE)),-aws.expensive) $(if $(filter 1,$(call given,CLEAN)),-aws.clean)) || failed=1; \
+	done; exit $$failed
+
+##@ Search for bugs
+
+sim: ## play SEEDS whole deployments with faults, from SEED on (a random one); pkg/sim/README.md
+	$(GO) test ./pkg/sim -run '^TestHistories$$' -count 1 -timeout 120m -v -args -seeds $(SEEDS) -seed $(or $(SIM_SEED),$(SEED))
+
+walks: ## take WALKS random walks over edits and commands with --local, from SEED on; WALKS=1 prints its steps
+	$(GO_TEST) ./cli/command -run '^TestRandomWalks$$' -count 1 -timeout 180m $(if $(filter 1,$(WALKS)),-v) -args -walks $(WALKS) -walk-seed $(SEED)
+
+test-kill: ## kill 50 deploys at random moments, and go on as people would; KILLS=N, SEED=S chooses other moments
+	SLIPWAY_KILLS=$(KILLS) SLIPWAY_KILL_SEED=$(SEED) $(GO) test -count=1 -timeout 30m -v -run 'KilledAtAnyMoment|AfterAKill' ./pkg/local
+
+fuzz: ## run every fuzz target, for FUZZTIME each (60s)
+	sh .ci/fuzz $(FUZZTIME)
+
+sim-mutants: ## play the engine with documented bugs in it: each must break an invariant within 5,000 histories
+	$(GO) test ./pkg/sim -run '^TestMutants$$' -count 1 -timeout 600m -v -args -mutants 5000
+
+mutants: ## plant a fixed sample of faults in pkg/state and pkg/run, and count those that the tests notice; SAMPLE=1 plants all; MUTANTS=packages
+	$(GO) run ./internal/tools/mutants $(if $(filter 1,$(SAMPLE)),-all) $(MUTANTS)
+
+##@ Measure
 
 bench: build ## measure: start-up, a 200-resource deploy, diff, stores, schema
-	$(GO) run ./internal/tools/benchlocal -slipway $(BIN)
-	$(GO) test -run '^$$' -bench . -benchtime 1s ./pkg/schema/... ./pkg/diff/... ./pkg/graph/... ./pkg/plan/... ./pkg/runlog/... ./pkg/sandbox/...
+	$(GO) run ./internal/tools/benchlocal -slipway $(BIN) ./pkg/schema/... ./pkg/diff/... ./pkg/graph/... ./pkg/plan/... ./pkg/runlog/... ./pkg/sandbox/...
 
 bench-growth: build ## measure how processor time and memory grow with a stack, up to 10,000 resources
 	$(GO) run ./internal/tools/benchlocal -slipway $(BIN) -growth
@@ -131,92 +232,10 @@ bench-plane: ## measure deploys through a model of the control plane, in virtual
 bench-waves: ## measure deploys against the ideal schedule of what AWS takes, 4 minutes a round; ROUNDS=N; TYPICAL=1 against their rehearsals
 	$(GO) run ./internal/tools/benchwaves -rounds $(ROUNDS) $(if $(TYPICAL),-typical)
 
-lambdas: ## build the functions' arm64 zips under dist/
-	$(GO) run ./functions/pack -arch $(LAMBDA_ARCH) -out dist
-
-synth: lambdas ## synthesize the control plane's own app into infra/cdk.out
-	rm -rf infra/cdk.out
-	cd infra && CDK_OUTDIR=cdk.out $(GO) run $(STAMP) -ldflags '$(LDFLAGS)' .
-
-test-providers: ## run the life cycle of every SDK provider on both emulators and compare with the committed matrix; SAMPLE=1 runs every fault too
-	pkg/emulators/python.sh
-	@$(MAKE) --no-print-directory -j2 providers-on-ministack providers-on-moto
-
-providers-on-%:
-	$(SAMPLED) PACKAGES=./pkg/provider/conformance GO_TEST_ARGS='-run ^TestMatrix$$' pkg/emulators/run.sh $*
-
-test-plane: ## install a control plane on an emulator, deploy through its built functions under their IAM policies, and remove it; follow the guides that need AWS
-	PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run ^Test(AControlPlaneLives|TheGuidesShowWhatTheirCommandsPrint)$$' pkg/emulators/run.sh ministack
-
-test-everyday: $(DEMO_APP)/node_modules ## deploy, fail, update and destroy CDK apps with --direct on a slow emulator; SAMPLE=1 runs all, APP=NAME one
-	pkg/emulators/python.sh
-	$(SAMPLED) SLIPWAY_TEST_ONLY='$(APP)' $(GO) test -tags emulators,lambda.norpc -vet=off -count=1 -timeout 60m -v ./cli/internal/everyday
-
-# These options count only on the command line, so that a variable of the environment can't confirm an account or raise the cost.
-given = $(if $(filter command line,$(origin $(1))),$(value $(1)))
-AWS_TEST_DIR = $(CURDIR)/.cache/test-aws
-test-aws: ## run the conformance cases and the comparison with CloudFormation on AWS, which costs money; ACCOUNT=ID confirms; docs/testing.md
-	@failed=0; for suite in conformance oracle; do \
-		(cd pkg/provider/$$suite && $(GO) test -tags emulators,lambda.norpc -vet=off -timeout 0 -run '^TestOnAnAccount$$' -args \
-			-aws.dir='$(AWS_TEST_DIR)' -aws.account='$(call given,ACCOUNT)' -aws.only='$(call given,ONLY)' \
-			$(if $(filter 1,$(call given,EXPENSIVE)),-aws.expensive) $(if $(filter 1,$(call given,CLEAN)),-aws.clean)) || failed=1; \
-	done; exit $$failed
-
-test-emulators: ## run the suites against AWS emulators in a Python venv; SAM validates the control plane's template
-	pkg/emulators/run.sh
-	sh infra/validate.sh
-
-.PHONY: test-interop
-test-interop: ## work beside cdkd on an emulator, and move stacks from and to its CloudFormation; CDKD=FILE is cdkd's program
-	@test -f '$(CDKD)' || { echo "CDKD=FILE must name cdkd's program" >&2; exit 1; }
-	CDKD='$(CDKD)' SLIPWAY_KILL_SEED=$(SEED) PACKAGES=./pkg/emulators/interop GO_TEST_ARGS=-v pkg/emulators/run.sh ministack
-
-test-apps: ## compare six CDK apps with cdk synth, and deploy them with --local, --direct and an emulated control plane
-	examples/apps/install.sh
-	SLIPWAY_TEST_APPS=$(CURDIR)/examples/apps PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run TestApps/$(APP)' pkg/emulators/run.sh ministack
-
-test-packages: TARGETS = linux_$(shell $(GO) env GOARCH)
-test-packages: packages ## deploy and bootstrap from each package for this machine; needs dpkg-deb and bsdtar
-	SLIPWAY_TEST_PACKAGES=$(CURDIR)/dist/packages PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run TestAPackage' pkg/emulators/run.sh ministack
-
-.PHONY: test-upgrade
-test-upgrade: ## install release 0.2.0 on an emulator, and upgrade it while a run is open
-	sh pkg/emulators/release.sh f579eef '$(CURDIR)/.cache/release'
-	SLIPWAY_TEST_RELEASE='$(CURDIR)/.cache/release' PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run TestAnUpgrade' pkg/emulators/run.sh ministack
-
-test-install: ## go install the last commit from a Git URL and from a clone, then deploy and bootstrap with each
-	SLIPWAY_TEST_INSTALL='$(CURDIR)' PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run TestAProgramFromGoInstall' pkg/emulators/run.sh ministack
-
-CONSOLE := internal/feature/console/web
-.PHONY: lint-console test-console test-console-plane bench-console screenshots .cache/standin
-lint: lint-console
-
-.cache/standin:
-	$(GO) build -o $@ ./internal/feature/console/standin
-
-lint-console: $(CONSOLE)/node_modules
-	cd $(CONSOLE) && npm run --silent lint
-
-test-console: build .cache/standin $(CONSOLE)/node_modules ## drive the console in Chromium, from PATH or CHROMIUM=FILE
-	node --test --test-concurrency=1 $(CONSOLE)/test/*.test.js
-
-test-emulators: $(CONSOLE)/node_modules
-test-console-plane: $(CONSOLE)/node_modules ## drive the console in Chromium as a caller of a control plane on an emulator
-	PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run ^Test(TheConsoleOfACaller|AFailureIsDiagnosed)' pkg/emulators/run.sh ministack
-
 bench-console: .cache/standin $(CONSOLE)/node_modules ## measure the console in Chromium at up to 5,000 resources, and at 1,000 stacks; ROUNDS=N, ONLY=stacks
 	node $(CONSOLE)/test/bench.js $(ROUNDS) $(ONLY)
 
-screenshots: export SCREENSHOTS = all
-screenshots: test-console ## take pictures at two widths in both themes, and put some into the manual; needs pngquant
-	for name in timeline dark rollout stacks-1366-light stack-1366-light history-1366-dark; do \
-		pngquant --force --nofs --strip 64 -o docs/images/console-$${name%%-*}.png .cache/screenshots/console-$$name.png || exit; done
-
-test-diff-oracle: ## compare verdicts on replacement and broadening with cloudformation-diff and the registry schemas
-	sh internal/tools/difforacle/run.sh
-
-fuzz: ## fuzz everything that parses, FUZZTIME each (60s)
-	sh .ci/fuzz $(FUZZTIME)
+##@ Regenerate
 
 schema: ## regenerate the embedded resource-type index
 	internal/tools/schemagen/fetch.sh .cache/schema
@@ -230,5 +249,7 @@ json-schemas: ## regenerate the JSON Schemas of documents and files in cli/schem
 	SLIPWAY_TEST_UPDATE=1 $(GO) test -count=1 -run '^TestJSONSchemas$$' ./cli/command
 	SLIPWAY_TEST_UPDATE=1 $(GO) test -count=1 -run '^TestJSONSchemas$$' ./pkg/admission ./pkg/state ./pkg/synth ./internal/feature/rollouts/spec
 
-clean: ## remove what the build made
-	rm -rf bin dist .cache/demo infra/cdk.out
+screenshots: export SCREENSHOTS = all
+screenshots: test-console ## take pictures at two widths in both themes, and put some into the manual; needs pngquant
+	for name in timeline dark rollout stacks-1366-light stack-1366-light history-1366-dark; do \
+		pngquant --force --nofs --strip 64 -o docs/images/console-$${name%%-*}.png .cache/screenshots/console-$$name.png || exit; done

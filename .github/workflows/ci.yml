@@ -29,7 +29,7 @@ jobs:
       - uses: ./.github/actions/setup
       - run: make vuln
 
-  # The suites that .ci/run samples or leaves out.
+  # The suites that .ci/run samples or leaves out, and the search for new bugs. Each night has another seed.
   long:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-latest
@@ -38,6 +38,7 @@ jobs:
       fail-fast: false
       matrix:
         suite:
+          - test SAMPLE=1
           - test-emulators
           - test-race SAMPLE=1
           - test-everyday SAMPLE=1
@@ -48,14 +49,26 @@ jobs:
           - test-diff-oracle
           - demo
           - sim SEEDS=20000
+          - walks
           - sim-mutants
+          - mutants
           - fuzz FUZZTIME=5m
+          - --keep-going bench bench-growth bench-init bench-peer bench-plane bench-waves bench-console
     steps:
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0 # test-install clones this repository, and test-upgrade builds a release
       - uses: ./.github/actions/setup
-      - run: make ${{ matrix.suite }}
+      - run: make ${{ matrix.suite }} SEED=${{ github.run_id }}
+      - if: failure()
+        name: Keep the inputs that failed
+        uses: actions/upload-artifact@v4
+        with:
+          name: failing-inputs-${{ strategy.job-index }}
+          if-no-files-found: ignore
+          path: |
+            **/testdata/fuzz
+            **/testdata/rapid
 
   packages:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' || github.ref_type == 'tag'
