@@ -153,7 +153,7 @@ func TestBadEventsStartARunThatFails(t *testing.T) {
 				if err := json.Unmarshal([]byte(input), &x); err != nil || x.Name() != name || !run.ValidRunID(x.RunID) {
 					t.Errorf("%s: %s, %v", name, input, err)
 				}
-				if strings.HasPrefix(x.Upload.Key, inbox) || strings.HasPrefix(x.Upload.Key, "uploads/") {
+				if strings.HasPrefix(x.Upload.Key, "inbox/") || strings.HasPrefix(x.Upload.Key, "uploads/") {
 					t.Errorf("it points to %q", x.Upload.Key)
 				}
 			}
