@@ -131,10 +131,8 @@ func membersOf(t types.Type) map[string]types.Type {
 			members[o.Name()] = o.Type()
 		}
 	}
-	if s, ok := t.Underlying().(*types.Struct); ok {
-		for f := range s.Fields() {
-			add(f)
-		}
+	for _, f := range fieldsOf(t, map[types.Type]bool{}) {
+		add(f)
 	}
 	if !types.IsInterface(t) {
 		t = types.NewPointer(t)
@@ -143,6 +141,24 @@ func membersOf(t types.Type) map[string]types.Type {
 		add(m.Obj())
 	}
 	return members
+}
+
+// fieldsOf returns the fields of a struct, after those that its unexported embedded fields promote.
+func fieldsOf(t types.Type, visited map[types.Type]bool) (fields []*types.Var) {
+	if p, ok := t.(*types.Pointer); ok {
+		t = p.Elem()
+	}
+	s, ok := t.Underlying().(*types.Struct)
+	if !ok || visited[t] {
+		return nil
+	}
+	visited[t] = true
+	for f := range s.Fields() {
+		if f.Embedded() && !f.Exported() {
+			fields = append(fields, fieldsOf(f.Type(), visited)...)
+		}
+	}
+	return slices.AppendSeq(fields, s.Fields())
 }
 
 // describe prints a type with the released names, and without aliases and the names of parameters. Of a struct or an interface it

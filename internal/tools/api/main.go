@@ -1,5 +1,6 @@
 // Command api compares the exported names of this module's packages with those of every release. It exits with 1 if code that was written
-// for a release would no longer compile. Additions pass.
+// for a release would no longer compile, or if a name was exported since the last release without a reason in additions.txt. The six
+// public packages need no reasons.
 //
 //	go run ./internal/tools/api                             compare the checkout with the releases
 //	go run ./internal/tools/api -dir CHECKOUT -write FILE   record the names of a checkout
@@ -11,6 +12,7 @@
 //     new one.
 //   - If an interface needs another method, declare the method in a new interface, and require that one where it is used.
 //   - A constant called "…Version" may change its value. Other constants may not.
+//   - If a name is new, unexport it or move it to an internal package. New views belong in cli/internal.
 //
 // Each release has a file in released/, which is written from a checkout of that release and never changes.
 package main
@@ -27,9 +29,12 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/klauspost/compress/zstd"
+	"golang.org/x/mod/semver"
 	"golang.org/x/tools/go/gcexportdata"
 	"golang.org/x/tools/go/packages"
 )
@@ -54,12 +59,18 @@ func run(dir, into string) error {
 		return record(dir, into)
 	}
 	files, err := fs.Glob(released, "released/*.bin")
-	failed := []error{err}
-	for _, file := range files {
-		failed = append(failed, compare(dir, file))
+	if err != nil {
+		return err
+	}
+	slices.SortFunc(files, func(a, b string) int { return semver.Compare("v"+versionOf(a), "v"+versionOf(b)) })
+	var failed []error
+	for i, file := range files {
+		failed = append(failed, compare(dir, file, i == len(files)-1))
 	}
 	return errors.Join(failed...)
 }
+
+func versionOf(file string) string { return strings.TrimSuffix(path.Base(file), ".bin") }
 
 func record(dir, into string) error {
 	now, err := load(dir)
@@ -73,9 +84,10 @@ func record(dir, into string) error {
 	return os.WriteFile(into, body, 0o644)
 }
 
-// compare checks the packages in dir against one release. It loads them itself, because breaks adds names to them.
-func compare(dir, file string) error {
-	version := strings.TrimSuffix(path.Base(file), ".bin")
+// compare checks the packages in dir against one release, and their new names too if it is the latest. It loads the packages itself,
+// because breaks adds names to them.
+func compare(dir, file string, latest bool) error {
+	version := versionOf(file)
 	now, err := load(dir)
 	if err != nil {
 		return err
@@ -88,6 +100,26 @@ func compare(dir, file string) error {
 	if err != nil {
 		return fmt.Errorf("release %s: %w", version, err)
 	}
+	if latest {
+		err = checkAdditions(dir, version, additions(before, now))
+	}
+	return errors.Join(err, checkCompatible(version, before, now))
+}
+
+func checkAdditions(dir, version string, added []string) error {
+	list, err := os.ReadFile(filepath.Join(dir, additionsFile))
+	if err != nil {
+		return err
+	}
+	if err := checkReasons(added, string(list)); err != nil {
+		return fmt.Errorf(`%w
+The next release promises every name that was exported since %s. Unexport a new name, move it to an internal package, or add
+"NAME: REASON" to %s. See docs/compatibility.md.`, err, version, additionsFile)
+	}
+	return nil
+}
+
+func checkCompatible(version string, before, now []*types.Package) error {
 	if broken := breaks(before, now); len(broken) > 0 {
 		return fmt.Errorf(`%s
 Code that was written for %s must still compile. Leave a deprecated alias or wrapper where a name has moved or changed, and

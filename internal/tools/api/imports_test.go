@@ -1,0 +1,115 @@
+package main
+
+import (
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"golang.org/x/tools/go/packages"
+
+	"github.com/slipway-cdk/slipway/internal/util/version"
+)
+
+// These lists bound what a package may link besides the standard library. A pattern that ends in "/..." includes subpackages. Every
+// program that uses the package pays for a new entry, so first try to move the code that you need into a smaller package.
+const (
+	basics = ` internal/util/... pkg/construct pkg/diag pkg/format pkg/limits `
+
+	schemaImports = basics + ` internal/model/resourcetype pkg/schema github.com/agext/levenshtein github.com/klauspost/compress/... `
+
+	assemblyImports = schemaImports + templateImports + ` internal/model/addrs pkg/input pkg/provider pkg/runlog pkg/template
+		github.com/bmatcuk/doublestar/v4 github.com/dustin/go-humanize github.com/tailscale/hujson `
+
+	templateImports = basics + ` internal/model/budget internal/model/resourcetype
+		github.com/agext/levenshtein github.com/dlclark/regexp2 go.yaml.in/yaml/v4 `
+
+	stateImports = basics + ` internal/model/layout pkg/clock pkg/objectstore pkg/objectstore/ahead github.com/google/uuid golang.org/x/sync/errgroup `
+
+	diffImports = schemaImports + templateImports + stateImports + ` internal/model/...
+		pkg/graph pkg/intrinsic pkg/provider pkg/state pkg/template github.com/go-viper/mapstructure/v2 `
+
+	// The engine links no mode, no provider and no implementation of a store.
+	engineImports = assemblyImports + diffImports + ` pkg/run/... internal/aws/awscall internal/aws/cfn
+		internal/feature/approval internal/feature/audit internal/feature/drift internal/feature/inboxnotice
+		internal/feature/planfile internal/feature/planrisk internal/feature/runqueue internal/feature/tasks
+		pkg/assembly pkg/asset pkg/diff pkg/macro pkg/plan pkg/provider/coverage pkg/provider/pace pkg/secret
+		github.com/aws/aws-sdk-go-v2/aws/... github.com/aws/smithy-go/... golang.org/x/time/rate `
+)
+
+var publicImports = map[string]string{
+	"pkg/assembly":  assemblyImports,
+	"pkg/diff":      diffImports,
+	"pkg/graph":     "",
+	"pkg/iampolicy": "internal/util/...",
+	"pkg/state":     stateImports,
+	"pkg/template":  templateImports,
+}
+
+// engineClients are the only imports of AWS clients below the engine. Both packages were released with their clients beside the types
+// that the engine uses.
+var engineClients = map[string]string{
+	"pkg/macro":  service + "cloudformation/... " + service + "s3",
+	"pkg/secret": service + "kms/... " + service + "secretsmanager " + service + "ssm/...",
+}
+
+const service = "github.com/aws/aws-sdk-go-v2/service/"
+
+func TestThePublicPackagesLinkOnlyWhatIsListedAndNoAWSCode(t *testing.T) {
+	for _, path := range publicPackages {
+		t.Run(path, func(t *testing.T) {
+			checkImports(t, path, func(e edge) bool {
+				return !strings.HasPrefix(e.to, "github.com/aws/") && (e.fromLibrary || matches(publicImports[path], e.to))
+			})
+		})
+	}
+}
+
+func TestTheEngineLinksOnlyWhatIsListed(t *testing.T) {
+	checkImports(t, "pkg/run", func(e edge) bool {
+		return e.fromLibrary || matches(engineImports, e.to) || matches(engineClients[e.from], e.to)
+	})
+}
+
+// edge is one import. The paths of this module's packages are relative to the module.
+type edge struct {
+	from, to    string
+	fromLibrary bool
+}
+
+// checkImports reports each transitive import of a package that is not allowed, with the chain of imports that leads to it.
+func checkImports(t *testing.T, root string, allowed func(edge) bool) {
+	mode := packages.NeedName | packages.NeedFiles | packages.NeedImports | packages.NeedDeps | packages.NeedModule
+	queue, err := packages.Load(&packages.Config{Mode: mode}, version.Module+"/"+root)
+	if err != nil || len(queue) != 1 || packages.PrintErrors(queue) > 0 {
+		t.Fatalf("%s can't be loaded: %v", root, err)
+	}
+	chains := map[string]string{root: root}
+	for ; len(queue) > 0; queue = queue[1:] {
+		p := queue[0]
+		from, ours := relative(p.PkgPath)
+		// go test reuses a cached result unless the test process itself has read something that changed.
+		if _, err := os.ReadDir(p.Dir); err != nil {
+			t.Fatal(err)
+		}
+		for _, path := range slices.Sorted(maps.Keys(p.Imports)) {
+			to, _ := relative(path)
+			switch {
+			case p.Imports[path].Module == nil: // It is in the standard library.
+			case !allowed(edge{from: from, to: to, fromLibrary: !ours}):
+				t.Errorf("%s must not link %s, but does: %s -> %[2]s", root, to, chains[from])
+			case chains[to] == "":
+				chains[to] = chains[from] + " -> " + to
+				queue = append(queue, p.Imports[path])
+			}
+		}
+	}
+}
+
+func matches(patterns, path string) bool {
+	return slices.ContainsFunc(strings.Fields(patterns), func(pattern string) bool {
+		parent, subpackages := strings.CutSuffix(pattern, "/...")
+		return path == parent || subpackages && strings.HasPrefix(path, parent+"/")
+	})
+}
