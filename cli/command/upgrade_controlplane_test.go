@@ -8,6 +8,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -86,7 +87,8 @@ func (u *upgrade) uploadsAreReadable() {
 func (u *upgrade) openRunsFinish() {
 	open, err := u.plane.Engine.Log.ListRuns(u.Context(), runlog.Filter{Open: true})
 	u.check(err)
-	if len(open) != 6 { // Each command has a run of its own and a run for its stack.
+	open = slices.DeleteFunc(open, func(h runlog.Header) bool { return h.Waiting != nil }) // These need an approval.
+	if len(open) != 6 {                                                                    // Each command has a run of its own and a run for its stack.
 		u.Fatalf("%d runs are open, want 6: %+v", len(open), open)
 	}
 	u.check(u.plane.Resume(u.Context()))

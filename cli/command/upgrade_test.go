@@ -42,6 +42,9 @@ func TestUpgradeWithLocal(t *testing.T) {
 		u.imageIsPublished(".slipway/assets/_images")
 		u.change("deploy packaged", runlog.Counts{Unchanged: 1})
 		u.change("destroy packaged", runlog.Counts{Deleted: 1})
+		if u.since("0.3.0") {
+			u.alarmStillFires()
+		}
 		u.lookupIsNotRepeated()
 		u.stacksAreDestroyed()
 	})
@@ -56,7 +59,12 @@ func TestUpgradeWithDirect(t *testing.T) {
 		u.change("deploy prefixed --state-prefix team", runlog.Counts{Unchanged: 1})
 		u.change("destroy prefixed --state-prefix team", runlog.Counts{Deleted: 1})
 		u.assetStorageIsReadable()
-		u.stacksAreDestroyed()
+		var left []string
+		if u.since("0.3.0") {
+			u.refused("deploy exported --yes", "handed-over")
+			left = append(left, releasedHome+"exported small")
+		}
+		u.stacksAreDestroyed(left...)
 		u.keptResourcesAreAdopted()
 	})
 }
@@ -66,11 +74,15 @@ func TestUpgradeWithDirect(t *testing.T) {
 func TestUpgradeOfARolloutWithDirect(t *testing.T) {
 	forEachRelease(t, releases.Direct, func(u *upgrade, _ time.Time) {
 		u.startCloud()
+		if u.since("0.3.0") {
+			// As on another machine, the assembly has to come from the state bucket.
+			u.check(os.RemoveAll(filepath.Join(processDir(), "rollouts")))
+		}
 		u.waitingRolloutFinishes()
 	})
 }
 
-// The release stored no baseline for its rollouts, so the time of a change decides whether one is stale.
+// Release 0.2.0 stored no baseline for its rollouts, so there the time of a change decides whether one is stale.
 func TestUpgradeOfAStaleRollout(t *testing.T) {
 	const production = releases.PartnerAccount + " eu-central-1 service "
 	for name, destroyed := range map[string]bool{"deployed": false, "destroyed": true} {
@@ -85,6 +97,12 @@ func TestUpgradeOfAStaleRollout(t *testing.T) {
 			if destroyed {
 				why = "destroyed"
 				u.destroyService(releases.PartnerAccount, "eu-central-1")
+			}
+			if destroyed && u.since("0.3.0") {
+				// The stack is absent again, as in the baseline, so the rollout misses the change: docs/testing.md#known-bugs.
+				u.backgroundExit = exitDone
+				u.waitingRolloutFinishes()
+				return
 			}
 			before := u.resources()
 			u.run("rollout approve latest")
@@ -114,19 +132,32 @@ func TestUpgradeWithControlPlane(t *testing.T) {
 		u.largeEventIsReadable()
 		u.uploadsAreReadable()
 		u.openRunsFinish()
+		var left []string
+		if u.since("0.3.0") {
+			u.waitingRunsAreApproved()
+			u.inboxNoticeIsReadable()
+			left = append(left, releasedHome+"throttled small")
+		}
 		u.sharedSteps()
 		u.waitingRolloutFinishes()
 		u.olderInboxUploadIsSkipped()
 		u.uploadedImagesArePublished()
 		u.interruptedUploadResumes()
 		u.change("destroy packaged migrated migrating", runlog.Counts{Deleted: 1})
-		u.stacksAreDestroyed(
-			releasedHome+"AWS::Location::Tracker "+fakeaws.StackID("migrated"), releasedHome+"AWS::Location::Tracker "+fakeaws.StackID("migrating"))
+		for _, name := range []string{"migrated", "migrating"} {
+			left = append(left, releasedHome+"AWS::Location::Tracker "+fakeaws.StackID(name))
+		}
+		u.stacksAreDestroyed(left...)
 		u.keptResourcesAreAdopted()
 	})
 }
 
 func (u *upgrade) sharedSteps() {
+	if u.since("0.3.0") {
+		u.run("rollout list --versions", "service", "staging")
+		u.auditTrailIsReadable()
+		u.retainedAssetsAreReadable()
+	}
 	u.deployedStacksHaveNoChanges()
 	u.ownAccountGetsTheKeyOfAnother()
 	u.failedDeployRollsBack()
@@ -250,7 +281,7 @@ func (u *upgrade) deployedStacksHaveNoChanges() {
 	}
 }
 
-// ownAccountGetsTheKeyOfAnother deploys a stack named partner to the own account. The release stored the partner account's stack under
+// ownAccountGetsTheKeyOfAnother deploys a stack named partner to the own account. Release 0.2.0 stored the partner account's stack under
 // that key.
 func (u *upgrade) ownAccountGetsTheKeyOfAnother() {
 	app := u.appWith("partner", "service", fakeaws.Account, fakeaws.Region)
@@ -319,7 +350,9 @@ func (u *upgrade) stacksAreDestroyed(alsoRetained ...string) {
 	u.wantResource(releases.StagingAccount + " eu-west-1 service " + releases.Password)
 	u.destroyService(releases.StagingAccount, "eu-west-1")
 	u.run("destroy network web europe planned interrupted --exclusively --yes")
-	if got, want := u.resources(), append(alsoRetained, releasedHome+"retained"); !slices.Equal(got, want) {
+	want := append(slices.Clone(alsoRetained), releasedHome+"retained")
+	slices.Sort(want)
+	if got := u.resources(); !slices.Equal(got, want) {
 		u.Errorf("the remaining resources are %q, want %q", got, want)
 	}
 	if u.cloud != nil {

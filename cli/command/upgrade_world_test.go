@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
+	built "github.com/slipway-cdk/slipway/internal/util/version"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/direct"
 	"github.com/slipway-cdk/slipway/pkg/local"
@@ -39,6 +40,8 @@ const upgradeDelay = 25 * time.Minute
 type upgrade struct {
 	*testing.T
 	mode releases.Mode
+	// release is the version that wrote the data.
+	release string
 	// dir holds the extracted archive. Its subdirectory project is the working directory.
 	dir   string
 	clock clock.Clock
@@ -81,7 +84,7 @@ func forEachRelease(t *testing.T, mode releases.Mode, test func(u *upgrade, writ
 	}
 	for _, version := range versions {
 		t.Run(version, func(t *testing.T) {
-			u := &upgrade{T: t, mode: mode, dir: t.TempDir(), clock: clock.Real{}}
+			u := &upgrade{T: t, mode: mode, release: version, dir: t.TempDir(), clock: clock.Real{}}
 			written, err := releases.Unpack(data, version, mode, u.dir)
 			u.check(err)
 			t.Chdir(filepath.Join(u.dir, "project"))
@@ -90,6 +93,9 @@ func forEachRelease(t *testing.T, mode releases.Mode, test func(u *upgrade, writ
 		})
 	}
 }
+
+// since reports whether the data is from a release or a later one.
+func (u *upgrade) since(release string) bool { return !built.Older(u.release, release) }
 
 // shiftedClock runs like the machine's clock, at another date.
 type shiftedClock struct {

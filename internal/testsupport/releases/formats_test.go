@@ -3,6 +3,7 @@ package releases_test
 import (
 	"archive/zip"
 	"bytes"
+	"database/sql"
 	"encoding/binary"
 	"fmt"
 	"io/fs"
@@ -13,6 +14,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	_ "modernc.org/sqlite"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
@@ -33,10 +36,17 @@ var samples = map[string][]string{
 	"Resources that a destroy retained":               {`s3:cdkd/.*/retained.json`},
 	"Exports index":                                   {`s3:cdkd/_index/.*/exports.json`},
 	"Asset storage marker":                            {`s3:cdkd-bootstrap/.*.json`},
-	"Sidecar":                                         {`s3:slipway/stacks/.*/sidecar.json`, `s3:slipway/stacks/.*/sidecar.json "account":"` + releases.PartnerAccount},
+	"Sidecar":                                         {`s3:slipway/stacks/.*/sidecar.json`, `s3:slipway/.*/sidecar.json "account":"` + releases.PartnerAccount},
 	"Sidecar of a stack under `--state-prefix`":       {`s3:slipway/prefixes/team/stacks/.*/sidecar.json`, `s3:team/.*`},
 	"Entry in the queue for a lock":                   {`s3:slipway/stacks/.*/queue/.*.json`},
 	"Resources that a removed control plane retained": {`s3:slipway/kept/.*/state.json`},
+	"Mark of a complete drift baseline":               {`s3:cdkd/.*/state.json "slipwayBaseline"`},
+	"Stack of another account": {
+		`s3:cdkd/_accounts/\d+/.*/state.json`, `s3:cdkd/_accounts/\d+/_index/.*/exports.json`,
+		`s3:slipway/prefixes/cdkd/_accounts/\d+/stacks/.*/sidecar.json`,
+	},
+	"Assets of retained resources": {`s3:slipway/retained-assets/.*.json`},
+	"Export to CloudFormation":     {`s3:slipway/exported/.*.json`},
 
 	"Documents of a run": {
 		run + `request.json`, run + `plan.json`, run + `rollback.json`, run + `view.json`, run + `queue.json`, run + `cancel.json`,
@@ -58,24 +68,38 @@ var samples = map[string][]string{
 	"Processes of `--direct`":    {`s3:slipway/log/processes/.*`},
 	"Keys of `--direct`":         {`ssm:/slipway/direct/.*`},
 
+	"Chains of a wave":  {run + `waves/\d+.json "chains"`},
+	"Approval of a run": {run + `approval.json`, run + `previews/.*.json`},
+	"Task token of a run that waits for approval or in the queue": {run + `parked.json`},
+	"Audit record": {`s3:slipway/audit/.*.json`},
+	"Template that was read from a `TemplateURL`":               {run + `fetched/.*.json`},
+	"Pointers to a stack's runs, and the time of the first one": {`dynamodb:stack#runs#.*`, `dynamodb:stack#runs/since`},
+	"First events of a `--direct` run":                          {`s3:slipway/log/runs/.*/run.json "events"`},
+
 	"Rollout definition, journal, approvals and cancellation": {
 		rollout + `order.json`, rollout + `journal/.*`, rollout + `decisions/.*`, rollout + `stop.json`,
 	},
 	"Execution and secrets of an open rollout": {`s3:slipway/rollouts/open/.* "sealed"`},
 	"Cloud assembly of an open rollout":        {`file:project/.slipway/rollouts/.*`, `file:cache/slipway/rollouts/.*`},
 	"Rollout events and receipts":              {`dynamodb:run#rollout-.*`, `dynamodb:run#receipt-.*`},
+	"Versions of a stack":                      {`s3:slipway/rollouts/versions/.*/versions.json`},
+	"Assembly and parameters of a version":     {kept + `manifest.json`, kept + `parameters`, kept + `\w+-\d+`},
+	"Simulated alarm":                          {`sqlite:slipway/sandbox/alarms/.*.json`},
 	"Rollout messages":                         {uploads + `rollouts/.*`},
 
-	"Descriptor":                         {`ssm:/slipway/control-plane`},
-	"Admission policy":                   {`s3:slipway/policy.json`},
-	"Encrypted key for digests":          {`s3:slipway/keys/digest`},
-	"Submission":                         {uploads + `submissions/.*`},
-	"Report":                             {uploads + `reports/.*`},
-	"Archive of a cloud assembly":        {uploads + `assemblies/.*.zip`, `s3:inbox/.*.zip`, `zip:slipway-index.json`},
-	"Options of an archive in an inbox":  {`zip:slipway.json`},
-	"Newest upload to a key of an inbox": {`s3:slipway/inbox/.*.json`},
-	"Image of an asset":                  {uploads + `images/[^/]*.json`},
-	"Container images, in OCI's formats": {uploads + `images/sha256/.*`, `zip:slipway-images/.*`, `file:project/.slipway/assets/_images/.*`},
+	"Descriptor":                           {`ssm:/slipway/control-plane`},
+	"Admission policy":                     {`s3:slipway/policy.json`},
+	"Encrypted key for digests":            {`s3:slipway/keys/digest`},
+	"Submission":                           {uploads + `submissions/.*`},
+	"Report":                               {uploads + `reports/.*`},
+	"Archive of a cloud assembly":          {uploads + `assemblies/.*.zip`, `s3:inbox/.*.zip`, `zip:slipway-index.json`},
+	"Options of an archive in an inbox":    {`zip:slipway.json`},
+	"Newest upload to a key of an inbox":   {`s3:slipway/inbox/[^/]*.json`},
+	"Notice of an upload to an inbox":      {`s3:slipway/inbox/notices/.*.json`},
+	"Queue of a control plane":             {`s3:slipway/queues/.*.json`},
+	"Rate limits of an account's services": {`s3:slipway/paces/.*.json`},
+	"Image of an asset":                    {uploads + `images/[^/]*.json`},
+	"Container images, in OCI's formats":   {uploads + `images/sha256/.*`, `zip:slipway-images/.*`, `file:project/.slipway/assets/_images/.*`},
 
 	"Local database":             {`file:project/.slipway/slipway.db.*`},
 	"Sandbox database":           {`file:project/.slipway/sandbox.db.*`},
@@ -91,6 +115,7 @@ var samples = map[string][]string{
 const (
 	run     = `s3:slipway/runs/[^/]*/`
 	rollout = `s3:slipway/rollouts/\d+/`
+	kept    = `s3:slipway/rollouts/kept/\d+/`
 	uploads = `s3:uploads/[^/]*/`
 )
 
@@ -98,7 +123,7 @@ const (
 var notFormats = regexp.MustCompile(`^(` + strings.Join([]string{
 	// The app and its assets.
 	`file:project/(cdk.out|lookup)/.*`, `file:project/(flow.yaml|cancelled.yaml|environments.json)`, `ssm:/aws/service/.*`,
-	`zip:(manifest.json|.*\.(template|assets).json|asset\..*)`, `s3:page.html`, `file:project/.slipway/assets/assets/.*`,
+	`zip:(manifest.json|.*\.(template|assets).json|asset\..*)`, `s3:(page.html|retained.html|fetched.json)`, `file:project/.slipway/assets/assets/.*`,
 	// Logs for people, and empty files that are only locked.
 	`file:(project/.slipway|cache/slipway)/(logs/.*|processes/.*|folder.lock|.gitignore)`,
 	// The test environment.
@@ -228,8 +253,8 @@ func parseRows(t *testing.T, page string) (rows []row) {
 
 // entry is something that a release has stored.
 type entry struct {
-	// name is "file:" and a path in an archive, "s3:" and a key, "zip:" and a path in an S3 object, "ssm:" and a name, or
-	// "dynamodb:" and the two keys of an item.
+	// name is "file:" and a path in an archive, "s3:" and a key, "zip:" and a path in an S3 object, "ssm:" and a name,
+	// "dynamodb:" and the two keys of an item, or "sqlite:" and a key that only the local database can have.
 	name string
 	// content has no white space. For a SQLite database it is only the user_version, written as a JSON field.
 	content string
@@ -259,6 +284,7 @@ func readEntries(t *testing.T, release string) (entries []entry) {
 		check(t, err)
 		addFiles("file:", os.DirFS(dir))
 		if mode == releases.Local {
+			readSandboxObjects(t, filepath.Join(dir, "project/.slipway/slipway.db"), add)
 			continue
 		}
 		cloud, err := fakeaws.Load(filepath.Join(dir, "aws.json"))
@@ -284,6 +310,21 @@ func readEntries(t *testing.T, release string) (entries []entry) {
 		})
 	}
 	return entries
+}
+
+// readSandboxObjects reads the objects that only --local stores. It uses plain SQL, because opening the store would migrate it.
+func readSandboxObjects(t *testing.T, file string, add func(name string, body []byte)) {
+	db, err := sql.Open("sqlite", file)
+	check(t, err)
+	defer func() { check(t, db.Close()) }()
+	rows, err := db.QueryContext(t.Context(), `SELECT key, body FROM objects WHERE CAST(key AS TEXT) LIKE 'slipway/sandbox/%'`)
+	check(t, err)
+	for rows.Next() {
+		var key, body []byte
+		check(t, rows.Scan(&key, &body))
+		add("sqlite:"+string(key), body)
+	}
+	check(t, rows.Err())
 }
 
 func check(t *testing.T, err error) {

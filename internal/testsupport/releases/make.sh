@@ -6,6 +6,7 @@
 # CHECKOUT is a checkout of the release, and is not changed. The script builds the release's program there, unless PROGRAM names
 # one that is already built. It also compiles the generator in generate/ against the release's packages. The generator then uses
 # the release in each mode, and the script packs the results into testdata/VERSION/{local,direct,controlplane}.tar.gz.
+# While you extend the generator, MODES=direct writes only that archive.
 #
 # It needs Linux, unshare, GNU tar and Go. It uses no AWS account and no emulator.
 set -eu
@@ -30,13 +31,11 @@ go -C "$checkout" build -overlay "$work/overlay.json" -tags releasedata -o "$wor
 
 # Stored data names the user, the host and the working directory. In its own namespaces the generator is always root@build in /mnt,
 # and no process that it starts outlives it.
-mkdir "$work/out"
-# shellcheck disable=SC2016 # The inner shell expands $0.
-env -i PATH="$PATH" USER=root unshare --map-root-user --uts --mount-proc --pid --kill-child \
-	sh -c 'hostname build && mount --bind "$0" /mnt && exec /mnt/generate /mnt/slipway /mnt/out' "$work"
-
-mkdir -p "$data"
-for mode in local direct controlplane; do
+mkdir -p "$work/out" "$data"
+for mode in ${MODES:-local direct controlplane}; do
+	# shellcheck disable=SC2016 # The inner shell expands $0 and $1.
+	env -i PATH="$PATH" USER=root unshare --map-root-user --uts --mount-proc --pid --kill-child \
+		sh -c 'hostname build && mount --bind "$0" /mnt && exec /mnt/generate /mnt/slipway /mnt/out "$1"' "$work" "$mode"
 	tar --sort=name --owner=0 --group=0 --numeric-owner --mtime=@0 -C "$work/out/$mode" -cf "$work/$mode.tar" .
 	gzip -9n <"$work/$mode.tar" >"$data/$mode.tar.gz"
 done

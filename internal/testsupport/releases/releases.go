@@ -44,6 +44,8 @@ const (
 	PartnerAccount = "222222222222"
 	// StagingAccount has the staging environment of the rollout.
 	StagingAccount = "111111111111"
+	// Approver may approve the runs of the stacks reviewed and throttled. The data has them since 0.3.0.
+	Approver = "AIDAEXAMPLEAPPROVER"
 	// LargeEventRun is a run of the control plane with one event, whose message has LargeEventSize bytes.
 	LargeEventRun  = "20260101T000000000Z-0000b16e"
 	LargeEventSize = 400 << 10

@@ -39,9 +39,7 @@ func TestAnUpgradeFinishesTheRunsThatTheReleaseHasOpen(t *testing.T) {
 		return see(t, cfg, d, plane)
 	}
 	w := look()
-	if w.descriptor.Protocol != 0 {
-		t.Fatal("the release is not installed")
-	}
+	installed := w.descriptor.Release
 
 	lock, err := w.plane.Engine.States.Acquire(t.Context(), "Locked", region, "somebody@else", "deploy")
 	if err != nil {
@@ -49,13 +47,13 @@ func TestAnUpgradeFinishesTheRunsThatTheReleaseHasOpen(t *testing.T) {
 	}
 	start := func(stack string, length int) string {
 		var started struct{ Runs []struct{ RunID string } }
-		out := old.must(t, "deploy", "--all", "--yes", "--detach", "--json", "--wait-for-lock", "30m", "--app", chains(t, stack, 1, length).Dir)
+		out := old.must(t, "deploy", "--all", "--yes", "--detach", "--json", "--wait-for-lock", "30m", "--app", chains(t, stack, length, 2).Dir)
 		if err := json.Unmarshal(out, &started); err != nil {
 			t.Fatal(err)
 		}
 		return started.Runs[0].RunID
 	}
-	open := []string{start("Locked", 3), start("Busy", 80)}
+	open := []string{start("Locked", 2), start("Busy", 40)}
 	userOf(t, plane).must(t, arguments...)
 	if h, err := w.plane.Engine.Log.Header(t.Context(), open[0]); err != nil || h.Status != runlog.StatusOpen {
 		t.Fatalf("after the upgrade the waiting run is %s: %v", h.Status, err)
@@ -64,13 +62,16 @@ func TestAnUpgradeFinishesTheRunsThatTheReleaseHasOpen(t *testing.T) {
 		t.Fatal(err)
 	}
 	w = look()
-	for i, want := range []int{3, 80} {
+	if w.descriptor.Release == installed {
+		t.Fatalf("the control plane reports the release %q before and after the upgrade, want two releases", installed)
+	}
+	for i, want := range []int{4, 80} {
 		if h := w.wait(open[i]); h.Result != runlog.ResultSucceeded || h.Counts.Created != want {
 			t.Errorf("run %s has ended as %s with %+v: %+v", h.RunID, h.Result, h.Counts, h.Failure)
 		}
 	}
 
 	// The release's command line works under the policy that the release has written.
-	old.must(t, "destroy", "--all", "--yes", "--app", chains(t, "Locked", 1, 3).Dir)
+	old.must(t, "destroy", "--all", "--yes", "--app", chains(t, "Locked", 2, 2).Dir)
 	w.nestedAccessKey()
 }

@@ -1,6 +1,7 @@
 package fakeaws
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"html"
@@ -20,10 +21,10 @@ func StackID(name string) string {
 	return "arn:aws:cloudformation:" + Region + ":" + Account + ":stack/" + name + "/00000000-0000-4000-8000-000000000000"
 }
 
-// cloudFormation serves what Slipway needs to run macros and to migrate a stack whose resources are all retained. Every macro
-// leaves the template as it is.
+// cloudFormation serves what Slipway needs to run macros, to export a stack, and to migrate one whose resources are all retained.
+// Every macro leaves the template as it is. A change set takes effect at once, and has the ID of its stack.
 func (c *Contents) cloudFormation(w http.ResponseWriter, r *http.Request) {
-	action, name := r.FormValue("Action"), r.FormValue("StackName")
+	action, name := r.FormValue("Action"), cmp.Or(r.FormValue("StackName"), r.FormValue("ChangeSetName"))
 	if parts := strings.Split(name, "/"); len(parts) == 3 {
 		name = parts[1]
 	}
@@ -43,7 +44,7 @@ func (c *Contents) cloudFormation(w http.ResponseWriter, r *http.Request) {
 		delete(template, "Transform")
 		processed, _ := json.Marshal(template) // It was just decoded.
 		c.Stacks[name] = Stack{Template: string(processed)}
-		queryResult(w, action, "<StackId>%s</StackId>", StackID(name))
+		queryResult(w, action, "<Id>%s</Id><StackId>%[1]s</StackId>", StackID(name))
 	case !exists:
 		queryError(w, "ValidationError", "Stack with id "+name+" does not exist")
 	case action == "DescribeChangeSet":

@@ -63,6 +63,7 @@ func New(cloud *fakeaws.Cloud, cfg aws.Config, imageDir string) (*Plane, error) 
 		controlplane.StateBucketVariable: StateBucket, controlplane.UploadsBucketVariable: UploadsBucket,
 		controlplane.TableNameVariable: Table, controlplane.VaultKeyVariable: VaultKey,
 		controlplane.RunStateMachineVariable: RunMachine, controlplane.RolloutStateMachineVariable: RolloutMachine,
+		controlplane.AccountConcurrencyVariable: "1000",
 	}
 	env, err := controlplane.ReadEnvironment(func(name string) string { return variables[name] })
 	if err != nil {
@@ -119,14 +120,17 @@ func (p *Plane) Invoke(ctx context.Context, function string, payload []byte) ([]
 // remember records the step of an execution in the cloud, if the state machine can be started at that step.
 func (p *Plane) remember(payload []byte) {
 	var step struct {
-		Action, Execution, RunID, Rollout string
-		Decision, Turn                    int
+		Action, Execution, RunID, Rollout, Command string
+		Upload                                     json.RawMessage
+		Decision, Turn                             int
 	}
-	if json.Unmarshal(payload, &step) != nil {
+	if json.Unmarshal(payload, &step) != nil || step.Execution == "" {
 		return
 	}
 	x := fakeaws.Execution{Machine: RunMachine}
 	switch step.Action {
+	case "admit":
+		x.Input = fmt.Appendf(nil, `{"runId":%q,"command":%q,"upload":%s}`, step.RunID, step.Command, step.Upload)
 	case "open":
 		x.Input = fmt.Appendf(nil, `{"runId":%q}`, step.RunID)
 	case "next":

@@ -46,11 +46,18 @@ func stacks(mode releases.Mode) []stack {
 	}
 	// The interrupted stack has a macro, and a slow resource for each kind of provider. With --local it has no macro, and its only
 	// slow resource is a database, which the sandbox takes minutes to create.
-	transform, slow := `"Transform": "Unchanged", `, `{"Type": "`+slowType+`"},
+	//
+	// Slow ends the chain First, Second, Slow, so --direct is killed within a chain. On a control plane it follows First instead,
+	// which makes the first wave end early.
+	after := `"DependsOn": "Second"`
+	if mode == releases.ControlPlane {
+		after = `"DependsOn": "First"`
+	}
+	transform, slow := `"Transform": "Unchanged", `, `{"Type": "`+slowType+`", `+after+`},
 		"Stream": {"Type": "AWS::Kinesis::Stream", "DeletionPolicy": "Delete"},
 		"Custom": {"Type": "Custom::Slow", "Properties": {"ServiceToken": "arn:aws:sns:us-east-1:123456789012:handler"}}`
 	if mode == releases.Local {
-		transform, slow = "", `{"Type": "AWS::RDS::DBInstance", "DeletionPolicy": "Delete", "Properties": {"Engine": "postgres",
+		transform, slow = "", `{"Type": "AWS::RDS::DBInstance", `+after+`, "DeletionPolicy": "Delete", "Properties": {"Engine": "postgres",
 			"DBInstanceClass": "db.t4g.micro", "AllocatedStorage": "20", "MasterUsername": "owner", "ManageMasterUserPassword": true}}`
 	}
 	list := []stack{
@@ -67,14 +74,14 @@ func stacks(mode releases.Mode) []stack {
 		{name: "partner", environment: partner, template: `{"Parameters": {` + password + `},
 			"Resources": {"App": ` + app("partner", `{"Ref": "Password"}`) + `},
 			"Outputs": {"Id": {"Value": {"Ref": "App"}, "Export": {"Name": "partner-id"}}}}`},
-		// This stack imports one export from its own account and one from another account, which 0.2.0 allows.
+		// In the data of 0.2.0, the second resource imports network-id from another account. Later releases refuse that.
 		{name: "partner-web", environment: partner, dependencies: []string{"partner", "network"}, template: `{"Resources": {
 			"Own": ` + app("partner-web", `{"Fn::ImportValue": "partner-id"}`) + `,
-			"Foreign": ` + app("partner-network", `{"Fn::ImportValue": "network-id"}`) + `}}`},
+			"Foreign": ` + app("partner-network", `"none"`) + `}}`},
 		{name: "failed", template: failing},
 		{name: "rolled-back", template: failing},
-		{name: "retained", template: `{"Resources": {"App": {"Type": "AWS::AppConfig::Application", "DeletionPolicy": "Retain",
-			"Properties": {"Name": "retained"}}}}`},
+		{name: "retained", dependencies: []string{"retained.assets"}, template: `{"Resources": {"App": {"Type": "AWS::AppConfig::Application",
+			"DeletionPolicy": "Retain", "Metadata": {"Page": "retained.html"}, "Properties": {"Name": "retained"}}}}`},
 		{name: "planned", template: sized("planned")},
 		{name: "service", template: `{"Parameters": {` + password + `}, "Resources": {"App": ` + app("service", `{"Ref": "Password"}`) + `}}`},
 		{name: "interrupted", template: `{` + transform + `"Parameters": {` + password + `}, "Resources": {
@@ -84,12 +91,15 @@ func stacks(mode releases.Mode) []stack {
 				"Properties": {"Name": "interrupted-last", "Description": {"Ref": "Password"}}}}}`},
 	}
 	if mode == releases.Direct {
-		list = append(list, stack{name: "prefixed", template: sized("prefixed")})
+		list = append(list, stack{name: "prefixed", template: sized("prefixed")}, stack{name: "exported", template: sized("exported")})
 	} else {
 		list = append(list, stack{name: "packaged", dependencies: []string{"packaged.assets"}, template: sized("packaged")})
 	}
 	if mode == releases.ControlPlane {
 		list = append(list, stack{name: "migrated", template: migratedTemplate("migrated")}, stack{name: "migrating", template: migratedTemplate("migrating")})
+		list = append(list, stack{name: "throttled", template: sized("throttled")}, stack{name: "reviewed", template: `{"Resources": {
+			"Worker": {"Type": "AWS::CloudFormation::Stack", "Properties": {"Parameters": {"Size": "fetched"},
+				"TemplateURL": "https://` + assetBucket + `.s3.us-east-1.amazonaws.com/` + fetchedKey + `"}}}}`})
 	}
 	return list
 }
@@ -111,7 +121,10 @@ func (u *user) writeApp() {
 		Dependencies []string          `json:"dependencies,omitempty"`
 		Properties   map[string]string `json:"properties"`
 	}
-	artifacts := map[string]artifact{"packaged.assets": {Type: "cdk:asset-manifest", Properties: map[string]string{"file": "packaged.assets.json"}}}
+	artifacts := map[string]artifact{}
+	for _, id := range []string{"packaged.assets", "retained.assets"} {
+		artifacts[id] = artifact{Type: "cdk:asset-manifest", Properties: map[string]string{"file": id + ".json"}}
+	}
 	for _, s := range stacks(u.mode) {
 		u.write("project/cdk.out/"+s.name+".template.json", s.template)
 		artifacts[s.name] = artifact{
@@ -127,7 +140,7 @@ func (u *user) writeApp() {
 	u.writeRollout()
 }
 
-// writeAssets writes a file asset and a container image. The image is a tarball asset, which needs no Docker.
+// writeAssets writes two file assets and a container image. The image is a tarball asset, which needs no Docker.
 func (u *user) writeAssets() {
 	u.write("project/cdk.out/packaged.assets.json", `{"version": "48.0.0",
 		"files": {"page": {"source": {"path": "asset.page.html", "packaging": "file"},
@@ -135,6 +148,9 @@ func (u *user) writeAssets() {
 		"dockerImages": {"server": {"source": {"executable": ["sh", "-c",
 			"docker load -i \"$1\" | tail -n 1 | sed \"s/Loaded image[^:]*: //g\"", "cdk-tarball-image-asset", "asset.server.tar"]},
 			"destinations": {"d": {"repositoryName": "images", "imageTag": "server"}}}}}`)
+	u.write("project/cdk.out/retained.assets.json", `{"version": "48.0.0",
+		"files": {"retained": {"source": {"path": "asset.page.html", "packaging": "file"},
+			"destinations": {"d": {"bucketName": "`+assetBucket+`", "objectKey": "retained.html"}}}}}`)
 	u.write("project/cdk.out/asset.page.html", "<html></html>")
 	image := must(random.Image(64, 1, random.WithSource(rand.NewSource(1))))
 	check(tarball.WriteToFile(u.path("project/cdk.out/asset.server.tar"), must(name.NewTag("server:latest")), image))

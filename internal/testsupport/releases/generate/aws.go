@@ -33,6 +33,8 @@ type account struct {
 	state *s3.Store
 	// deleting is set when the deletion that never ends has been requested.
 	deleting atomic.Bool
+	// throttling makes Cloud Control throttle every create.
+	throttling atomic.Bool
 }
 
 // newAccount starts a server on the loopback interface and points the user's commands at it.
@@ -52,6 +54,12 @@ func newAccount(u *user) *account {
 }
 
 func (a *account) cloudControl(w http.ResponseWriter, r *http.Request) {
+	if a.throttling.Load() && strings.HasSuffix(r.Header.Get("X-Amz-Target"), ".CreateResource") {
+		fakeaws.ServeJSON(w, r, func(string, struct{}) (any, *fakeaws.Error) {
+			return nil, &fakeaws.Error{Code: "ThrottlingException", Message: "Rate exceeded"}
+		})
+		return
+	}
 	response := httptest.NewRecorder()
 	a.sandbox.ServeHTTP(response, r)
 	body := response.Body.String()
@@ -108,6 +116,8 @@ func useDirect(u *user) {
 	a := newAccount(u)
 	u.deployStacks(a.rememberRetained)
 	u.run("deploy prefixed --yes --state-prefix team --parameters Size=large")
+	u.run("deploy exported --yes")
+	u.run("export exported --yes --cfn-stack-name handed-over")
 	// This is the last step of `bootstrap --assets`.
 	must(assetstore.Write(context.Background(), a.state, "eu-north-1", assetstore.Storage{Bucket: "own-assets", Repository: "own-images"}, time.Now()))
 	u.kill(deployInterrupted, a.awaitSlowResources)

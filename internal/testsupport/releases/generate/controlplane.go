@@ -17,6 +17,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol"
 	"github.com/aws/aws-sdk-go-v2/service/sfn"
 
+	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
@@ -46,13 +47,13 @@ func useControlPlane(u *user) {
 		Message: strings.Repeat("x", releases.LargeEventSize),
 	}))
 	interruptUpload(ctx, u)
+	a.deployThrottled(u)
+	a.requestApprovals(ctx, u)
 
 	// These runs stay open: a deploy, a second deploy that waits for its lock, and a migration. A third deploy is cancelled.
 	u.run(deployInterrupted + " --detach")
 	a.awaitSlowResources()
-	var started struct{ Runs []struct{ RunID string } }
-	check(json.Unmarshal([]byte(u.run(deployInterrupted+" --detach --wait-for-lock 2h --json")), &started))
-	cancelled := started.Runs[0].RunID
+	cancelled := u.detach(deployInterrupted + " --wait-for-lock 2h")
 	a.awaitStored(`/queue/`)
 	u.run("cancel " + cancelled)
 	await("the cancelled run to close", func() bool { return must(plane.Engine.Log.Header(ctx, cancelled)).Status == runlog.StatusClosed })
@@ -61,6 +62,42 @@ func useControlPlane(u *user) {
 	a.createInCloudFormation(ctx, "migrating")
 	u.kill("import migrating --migrate-from-cloudformation --yes", func() { await("the deletion in CloudFormation", a.deleting.Load) })
 	a.save(u, plane.Close)
+}
+
+// detach starts a run without waiting for it, and returns its ID.
+func (u *user) detach(line string) string {
+	var started struct{ Runs []struct{ RunID string } }
+	check(json.Unmarshal([]byte(u.run(line+" --detach --json")), &started))
+	return started.Runs[0].RunID
+}
+
+// deployThrottled throttles a deploy until the control plane has stored a rate limit.
+func (a *account) deployThrottled(u *user) {
+	a.throttling.Store(true)
+	id := u.detach("deploy throttled --yes")
+	a.awaitStored(`slipway/paces/`)
+	a.throttling.Store(false)
+	u.run("runs watch " + id)
+}
+
+// fetchedKey is the object in the asset bucket that the TemplateURL of the stack "reviewed" names.
+const fetchedKey = "fetched.json"
+
+// requestApprovals leaves a deploy and a state command that wait for approval.
+func (a *account) requestApprovals(ctx context.Context, u *user) {
+	policy := must(admission.ParsePolicy(must(a.state.Get(ctx, admission.PolicyKey)).Body))
+	rule := policy.Rules[0]
+	rule.Name = "with approval"
+	rule.Stacks = []string{"reviewed", "throttled"}
+	rule.Commands = []string{"deploy", "state-rm"}
+	rule.Approval = &admission.Approval{By: []string{releases.Approver}}
+	policy.Rules = append([]admission.Rule{rule}, policy.Rules...)
+	must(a.state.Put(ctx, admission.PolicyKey, []byte(toJSON(policy)), objectstore.Condition{}))
+
+	nested := fakeaws.NewObject(must(os.ReadFile(u.path("project/cdk.out/worker.template.json"))))
+	a.With(func(c *fakeaws.Contents) { c.Buckets[assetBucket][fetchedKey] = nested })
+	a.awaitStored(u.detach("deploy reviewed --yes") + `/parked.json`)
+	u.kill("state rm throttled App --yes", func() { a.awaitStored(`(?s)/parked.json.*/parked.json`) })
 }
 
 // install writes the descriptor and the admission policy. The policy is the one that `bootstrap` writes, and two more rules.
@@ -72,6 +109,7 @@ func (a *account) install(ctx context.Context) {
 			StateMachine: fakeplane.RunMachine, RolloutStateMachine: fakeplane.RolloutMachine, Table: fakeplane.Table,
 			StateBucket: fakeplane.StateBucket, StateBucketRegion: fakeaws.Region, UploadsBucket: fakeplane.UploadsBucket,
 			VaultKey: fakeplane.VaultKey, Janitor: "arn:aws:lambda:us-east-1:123456789012:function:slipway-janitor",
+			Protocol: descriptor.Protocol, AccountConcurrency: 1000,
 		})}
 	})
 	must(bootstrap.WritePolicy(ctx, a.state, releases.Role(fakeaws.Account)))

@@ -1,8 +1,8 @@
 //go:build releasedata
 
-// Generate uses a release of Slipway in each mode and keeps everything that the release stores:
+// Generate uses a release of Slipway in one mode and keeps everything that the release stores:
 //
-//	generate PROGRAM DIRECTORY
+//	generate PROGRAM DIRECTORY MODE
 //
 // The script make.sh compiles it against the packages of that release. It stops at the first error.
 package main
@@ -21,12 +21,19 @@ import (
 )
 
 func main() {
-	if len(os.Args) != 3 {
-		log.Fatal("usage: generate PROGRAM DIRECTORY")
+	if len(os.Args) != 4 {
+		log.Fatal("usage: generate PROGRAM DIRECTORY MODE")
 	}
-	useLocal(newUser(releases.Local, "SLIPWAY_LOCAL=1"))
-	useDirect(newUser(releases.Direct, "SLIPWAY_DIRECT=1"))
-	useControlPlane(newUser(releases.ControlPlane))
+	switch mode := releases.Mode(os.Args[3]); mode {
+	case releases.Local:
+		useLocal(newUser(mode, "SLIPWAY_LOCAL=1"))
+	case releases.Direct:
+		useDirect(newUser(mode, "SLIPWAY_DIRECT=1"))
+	case releases.ControlPlane:
+		useControlPlane(newUser(mode))
+	default:
+		log.Fatalf("%q is not a valid mode", mode)
+	}
 }
 
 // user runs the release's program in one mode.

@@ -66,6 +66,7 @@ func (u *user) stopBackgroundProcess() {
 func useLocal(u *user) {
 	u.deployStacks(func() {})
 	u.run("deploy packaged --yes --build")
+	u.run("sandbox set-alarm errors ALARM --region eu-west-1 --account " + releases.StagingAccount)
 
 	u.writeLookupApp()
 	synth := u.command("synth --local-dir ../.slipway")
@@ -83,7 +84,7 @@ func useLocal(u *user) {
 			}
 			return false
 		})
-		time.Sleep(time.Second)
+		time.Sleep(3 * time.Second) // The run goes on to the database.
 	})
 	u.finish()
 }
