@@ -40,8 +40,8 @@ func (e executions) Running(ctx context.Context, name string) (bool, error) {
 	return out.Status == types.ExecutionStatusRunning || out.Status == types.ExecutionStatusPendingRedrive, nil
 }
 
-// ending returns how an execution has ended. It returns nil for one that has not failed.
-func (e executions) ending(ctx context.Context, name string) (*run.Refusal, error) {
+// Ending returns how an execution has ended. It returns nil for one that has not failed.
+func (e executions) Ending(ctx context.Context, name string) (*run.Refusal, error) {
 	out, err := e.client.DescribeExecution(ctx, &sfn.DescribeExecutionInput{ExecutionArn: aws.String(e.env.executionARN(name))})
 	var absent *types.ExecutionDoesNotExist
 	switch {
@@ -55,8 +55,8 @@ func (e executions) ending(ctx context.Context, name string) (*run.Refusal, erro
 	return &run.Refusal{Error: cmp.Or(aws.ToString(out.Error), "the status "+string(out.Status)), Cause: aws.ToString(out.Cause)}, nil
 }
 
-// start starts an execution of the run state machine, unless it exists.
-func (e executions) start(ctx context.Context, name string, input []byte) error {
+// Start starts an execution of the run state machine, unless it exists.
+func (e executions) Start(ctx context.Context, name string, input []byte) error {
 	_, err := e.client.StartExecution(ctx, &sfn.StartExecutionInput{
 		StateMachineArn: aws.String(e.env.RunStateMachine.String()), Name: &name, Input: aws.String(string(input)),
 	})
@@ -70,8 +70,8 @@ func (e executions) start(ctx context.Context, name string, input []byte) error 
 // so the lease is waited for.
 func (executions) HolderAlive(context.Context, string) bool { return true }
 
-// wake ends the task that waits under a token, if one still does.
-func (e executions) wake(ctx context.Context, token string) error {
+// Wake ends the task that waits under a token, if one still does.
+func (e executions) Wake(ctx context.Context, token string) error {
 	_, err := e.client.SendTaskSuccess(ctx, &sfn.SendTaskSuccessInput{TaskToken: &token, Output: aws.String("{}")})
 	if code := awscall.Code(err); code == "TaskTimedOut" || code == "TaskDoesNotExist" || code == "InvalidToken" {
 		return nil

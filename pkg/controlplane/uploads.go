@@ -4,20 +4,24 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 
 	"github.com/slipway-cdk/slipway/pkg/admission"
+	"github.com/slipway-cdk/slipway/pkg/internal/wiring"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
+	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// admitUploads lets the engine make runs of what is uploaded, publish assets out of it, and report to callers. The
-// bucket is in the control plane's own account and region.
-func (p *Plane) admitUploads(cfg aws.Config, accounts *Accounts) {
-	if p.env.UploadsBucket == "" {
-		return
+// connectUploads lets an engine admit uploads, publish their assets and report to their callers. It returns nil if there is no uploads
+// bucket. That bucket is in the control plane's own account and region.
+func connectUploads(cfg aws.Config, env Environment, accounts *Accounts) func(*run.Engine) wiring.Uploads {
+	if env.UploadsBucket == "" {
+		return nil
 	}
-	bucket := s3.NewClient(cfg, "")
-	desk := &admission.Desk{
-		Engine: p.Engine, Bucket: bucket, Name: p.env.UploadsBucket, Account: p.env.Account(), Region: cfg.Region, OwnStorage: p.env.OwnStorage,
+	return func(e *run.Engine) wiring.Uploads {
+		bucket := s3.NewClient(cfg, "")
+		admitter := &admission.Desk{
+			Engine: e, Bucket: bucket, Name: env.UploadsBucket, Account: env.Account(), Region: cfg.Region, OwnStorage: env.OwnStorage,
+			Reports: &admission.Reports{API: bucket, Bucket: env.UploadsBucket, Account: env.Account()},
+		}
+		publisher := &admission.Publisher{Desk: admitter, Bucket: accounts.AssetBuckets(), Registry: accounts.Registry()}
+		return wiring.Uploads{Admitter: admitter, Reports: admitter.Reports, Publisher: publisher}
 	}
-	desk.Reports = &admission.Reports{API: bucket, Bucket: p.env.UploadsBucket, Account: p.env.Account()}
-	p.Engine.Admission, p.Engine.Queries, p.Engine.Reports, p.Engine.TaskReports = desk, desk, desk.Reports, desk.Reports
-	p.Engine.Uploads = &admission.Publisher{Desk: desk, Bucket: accounts.AssetBuckets(), Registry: accounts.Registry()}
 }

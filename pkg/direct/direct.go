@@ -23,10 +23,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/image"
 	"github.com/slipway-cdk/slipway/pkg/inprocess"
+	"github.com/slipway-cdk/slipway/pkg/internal/wiring"
 	"github.com/slipway-cdk/slipway/pkg/macro"
-	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/behind"
-	"github.com/slipway-cdk/slipway/pkg/objectstore/once"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 	"github.com/slipway-cdk/slipway/pkg/plane"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -36,7 +35,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog/carried"
 	"github.com/slipway-cdk/slipway/pkg/runlog/objects"
 	"github.com/slipway-cdk/slipway/pkg/secret"
-	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/statebucket"
 	"github.com/slipway-cdk/slipway/pkg/unused"
 )
@@ -118,8 +116,7 @@ func Open(ctx context.Context, opts Options) (*Plane, error) {
 	p.presence = &presence{process: process, objects: p.bucket, clock: clk, logger: logger}
 	clients := &accounts.Accounts{Base: p.presence.guard(cfg), Own: account, Clock: clk, Direct: true}
 	p.accounts = clients
-	engine := p.engine(clk, logger)
-	engine.States.Prefix, engine.States.Account = opts.Bucket.Prefix, account
+	engine := p.engine(account, opts.Bucket.Prefix, clk, logger)
 	engine.Providers = wrapped(clients.Providers(clk, responses{plane: p}), opts.WrapProvider)
 	engine.CustomCleaner = &custom.Provider{Responses: responses{plane: p}}
 	storage := accounts.NewAssetStorage(clients, !opts.CDKStorage)
@@ -141,18 +138,20 @@ func Open(ctx context.Context, opts Options) (*Plane, error) {
 }
 
 // engine makes an engine on the state bucket, which knows nothing of AWS yet.
-func (p *Plane) engine(clk clock.Clock, logger *slog.Logger) *run.Engine {
+func (p *Plane) engine(account, prefix string, clk clock.Clock, logger *slog.Logger) *run.Engine {
 	memory := &carried.Memory{}
 	p.behind = behind.New(&versionedBucket{Store: p.bucket, cfg: p.cfg}, clk, Kind)
 	p.behind.Lost = memory.Lost
-	files := ahead.Store{Store: once.New(p.behind, 64<<20, run.WrittenOnce)}
-	log := &carried.Log{Store: &objects.Store{Objects: p.behind, Clock: clk}, Memory: memory, Clock: clk}
-	return &run.Engine{
-		Objects: files, States: &state.Store{Objects: files, Clock: clk}, Clock: clk, Logger: logger, Together: true,
-		Log: log, UncachedHeader: log.Standing,
-		Vault:  &secret.Vault{Objects: p.behind, Sealer: &secret.Chosen{Choose: p.sealer}},
-		Beside: p.behind.Do,
-	}
+	return wiring.New(wiring.Config{
+		Mode:    wiring.Direct{Runs: memory, Background: p.behind.Do},
+		Objects: p.behind,
+		Log:     &objects.Store{Objects: p.behind, Clock: clk},
+		Sealer:  &secret.Chosen{Choose: p.sealer},
+		Clock:   clk,
+		Logger:  logger,
+		Account: account,
+		Prefix:  prefix,
+	})
 }
 
 // carrying has the runs of an engine carried in this process.

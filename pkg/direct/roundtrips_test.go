@@ -80,7 +80,7 @@ func distantCounting(t *testing.T, requests *atomic.Int32) *Plane {
 		return far, statebucket.Found{Name: "far"}, nil
 	})}
 	p.presence = &presence{process: process, objects: p.bucket, clock: clk, logger: logger}
-	engine := p.engine(clk, logger)
+	engine := p.engine("", "", clk, logger)
 	engine.Providers = &provider.Registry{Direct: map[string]provider.Provider{"AWS::SQS::Queue": instant{}}}
 	engine.Facts = noFacts{}
 	p.Plane = p.carrying(engine)

@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/image"
 	"github.com/slipway-cdk/slipway/pkg/inprocess"
+	"github.com/slipway-cdk/slipway/pkg/internal/wiring"
 	"github.com/slipway-cdk/slipway/pkg/localdb"
 	"github.com/slipway-cdk/slipway/pkg/localdir"
 	objects "github.com/slipway-cdk/slipway/pkg/objectstore/local"
@@ -27,7 +28,6 @@ import (
 	logs "github.com/slipway-cdk/slipway/pkg/runlog/local"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/secret"
-	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/unused"
 )
 
@@ -123,29 +123,40 @@ func (p *Plane) open(ctx context.Context, opts Options) error {
 		return err
 	}
 	clk := folderClock{Scaled: clock.Scaled{Speed: simulated.WaitSpeed()}, time: p.time}
-	cached, account := &carried.Log{Store: log, Memory: &carried.Memory{}, Clock: clock.Real{}}, facts{sandbox: p.sandbox}
-	p.engine = &run.Engine{
-		Objects: store, Log: cached, UncachedHeader: cached.Standing, Clock: clk, Outside: clock.Real{}, Logger: opts.Logger,
-		States:    &state.Store{Objects: store, Clock: clk, Account: p.account},
-		Providers: sandboxproviders.Registry(endpoint, sandbox.NewHTTPClient(), clk, opts.WrapProvider),
-		Assets: &asset.Publisher{Bucket: bucket{asset.LocalBucket{Dir: filepath.Join(opts.Dir, localdir.Assets)}, opts.Dir}, Missing: asset.SkipMissing, Commands: true,
-			Images: &image.Publisher{
-				Registry: image.Folder{Dir: filepath.Join(opts.Dir, localdir.Assets, "_images")}, // no bucket has such a name
-				Source:   &image.Builder{Command: opts.ImageBuilder}, Lenient: true,
-			},
-		},
-		Facts:    account,
-		Lookups:  run.Lookups{Attributes: account, TypeSchemas: account, Inventory: account},
-		Vault:    &secret.Vault{Objects: store, Sealer: &secret.KeyFile{Path: filepath.Join(opts.Dir, localdir.Key)}},
-		Secrets:  account,
-		Closed:   true,
-		Together: clk.Speed > 0, // what is instant holds nothing back
-	}
+	p.engine = wiring.New(wiring.Config{
+		Mode:    wiring.Local{Runs: &carried.Memory{}, RealTime: clock.Real{}, Instant: clk.Speed <= 0},
+		Objects: store,
+		Log:     log,
+		Sealer:  &secret.KeyFile{Path: filepath.Join(opts.Dir, localdir.Key)},
+		Clock:   clk,
+		Logger:  opts.Logger,
+		Account: p.account,
+	})
+	p.connectSandbox(endpoint, opts)
 	p.Plane = &inprocess.Plane{
 		Engine: p.engine, Account: p.account, Region: p.region, Holder: p.process, Executions: &executions{db: p.db},
 		Clock: clk, Logger: opts.Logger, Carrier: opts.Carrier, Unwritable: p.unwritable, RolloutDir: filepath.Join(opts.Dir, localdir.Rollouts),
 	}
 	return p.Start()
+}
+
+// connectSandbox makes the engine deploy to the sandbox, and publish assets to the plane's directory.
+func (p *Plane) connectSandbox(endpoint string, opts Options) {
+	e := p.engine
+	e.Providers = sandboxproviders.Registry(endpoint, sandbox.NewHTTPClient(), e.Clock, opts.WrapProvider)
+	assets := filepath.Join(opts.Dir, localdir.Assets)
+	e.Assets = &asset.Publisher{
+		Bucket: bucket{asset.LocalBucket{Dir: assets}, opts.Dir}, Missing: asset.SkipMissing, Commands: true,
+		Images: &image.Publisher{
+			Registry: image.Folder{Dir: filepath.Join(assets, "_images")}, // no bucket has such a name
+			Source:   &image.Builder{Command: opts.ImageBuilder}, Lenient: true,
+		},
+	}
+	account := facts{sandbox: p.sandbox}
+	e.Facts = account
+	e.Lookups = run.Lookups{Attributes: account, TypeSchemas: account, Inventory: account}
+	e.Secrets = account
+	e.Closed = true
 }
 
 // Capabilities implements plane.Plane.

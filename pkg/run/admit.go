@@ -53,7 +53,7 @@ func (e *Engine) Admit(ctx context.Context, in PlannerInput) (step.Step, error) 
 	}
 	query := e.Queries != nil && e.Queries.Handles(in.Command)
 	switch {
-	case e.Admission == nil:
+	case !e.mode().Admits:
 		return refuse("nothing is admitted here")
 	case !runIDPattern().MatchString(in.RunID):
 		return refuse("the run ID is not valid")
@@ -70,7 +70,7 @@ func (e *Engine) Admit(ctx context.Context, in PlannerInput) (step.Step, error) 
 		RunID: in.RunID, Kind: runlog.KindDeployment, Command: in.Command, Root: in.RunID,
 		Owner: state.Owner(upload.caller, in.RunID), Status: runlog.StatusNew, CreatedAt: e.Clock.Now().UTC(),
 	}
-	if h.Execution, h.SecretNames = runstore.ExecutionName(h, "", 0), e.runs().Shared; in.Execution != h.Execution {
+	if h.Execution, h.SecretNames = runstore.ExecutionName(h, "", 0), e.mode().SecretNames; in.Execution != h.Execution {
 		// The engine uses this name to check whether the run is still alive.
 		return refuse("run %s: its execution must have the name %s", in.RunID, h.Execution)
 	}

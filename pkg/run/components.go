@@ -24,8 +24,8 @@ func (e *Engine) states() stackstate.Bucket { return stackstate.New(e.States, e.
 
 // runs reads runs and their executions.
 func (e *Engine) runs() runstore.Runs {
-	l := runstore.Runs{Store: e.Log, Uncached: e.UncachedHeader, Executions: e.Executions, Shared: e.Admission != nil && e.Vault != nil, Vault: e.Vault}
-	if e.Wake != nil {
+	l := runstore.Runs{Store: e.Log, Uncached: e.UncachedHeader, Executions: e.Executions, Shared: e.mode().SecretNames, Vault: e.Vault}
+	if e.mode().Distributed {
 		l.Locks = new(e.states()) // a woken run may continue before the execution that woke it has ended
 	}
 	return l
@@ -36,7 +36,7 @@ func (e *Engine) mover() stackstate.Mover { return stackstate.Mover{Bucket: e.st
 
 // notifier wakes the executions that wait for the runs of stacks.
 func (e *Engine) notifier() scheduler.Notifier {
-	return scheduler.Notifier{Objects: e.Objects, Runs: e.runs(), Wake: e.Wake, Logger: e.logger()}
+	return scheduler.Notifier{Objects: e.Objects, Runs: e.runs(), Mode: e.mode(), Wake: e.Wake, Logger: e.logger()}
 }
 
 // waves reads the inputs of waves.
@@ -106,7 +106,7 @@ func (e *Engine) planner() planner.Planner {
 func (e *Engine) stateWriter() scheduler.StateWriter {
 	return scheduler.StateWriter{
 		Objects: e.Objects, States: e.states(), Clock: e.Clock, Runs: e.runs(), Live: e.liveReader(), Waves: e.waves(), Unsaved: e.Unsaved,
-		ReadsLock: e.Wake != nil,
+		ReadsLock: e.mode().Distributed,
 	}
 }
 
@@ -131,11 +131,11 @@ func (e *Engine) memory() *Memory { return cmp.Or(e.Memory, &e.ownMemory) }
 func (e *Engine) turn(h runlog.Header, decision int) *scheduler.Turn {
 	t := &scheduler.Turn{
 		Objects: e.Objects, States: e.states(), Clock: e.Clock, Runs: e.runs(), Events: e.events(), Waves: e.waves(), Sealing: e.secrets(),
-		Header: h, Number: decision,
+		Mode: e.mode(), Header: h, Number: decision,
 	}
-	if t.Tokens = e.Wake != nil; t.Tokens {
+	if t.Mode.Distributed {
 		t.Await = func(groups [][]string) { t.Awaited = groups }
-	} else if e.Together {
+	} else if t.Mode.Together {
 		began := e.Clock.Now()
 		t.Await = func(groups [][]string) {
 			cmp.Or(e.Work, &e.ownWork).Await(h.RunID, groups, clock.Played(e.Clock, e.Clock.Now().Sub(began)))

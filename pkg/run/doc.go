@@ -44,7 +44,7 @@
 //
 // # Files
 //
-//   - engine.go has the Engine, and components.go builds the internal packages' types from its fields.
+//   - engine.go has the Engine. mode.go derives its mode from its fields, and components.go builds the internal packages' types.
 //   - handlers.go has the functions' entry points and error names, and messages.go has their payloads.
 //   - admit.go, open.go, next.go, provision.go, unstarted.go, close.go and cancel.go each have one step.
 //   - proceed.go takes consecutive steps in one invocation, and showplan.go reports plans to the caller.

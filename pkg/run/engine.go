@@ -181,7 +181,7 @@ func (e *Engine) storeRequest(ctx context.Context, req request.Request) (request
 	if err != nil {
 		return req, err
 	}
-	if e.runs().Shared {
+	if e.mode().SecretNames {
 		secret, err := e.runs().Secret(ctx, req.RunID)
 		if err != nil {
 			return req, err

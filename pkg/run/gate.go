@@ -131,7 +131,7 @@ func (e *Engine) waitAtGate(ctx context.Context, h runlog.Header, req request.Re
 		}
 	}
 	pause := min(max(e.Clock.Now().Sub(h.CreatedAt)/20, minGateCheck), maxGateCheck, atMost)
-	s := &step.Step{RunID: h.RunID, Kind: step.Wait, Decision: h.Decision + 1, Seconds: int(pause/time.Second) + 1, Park: e.Wake != nil}
+	s := &step.Step{RunID: h.RunID, Kind: step.Wait, Decision: h.Decision + 1, Seconds: int(pause/time.Second) + 1, Park: e.mode().Distributed}
 	return s, e.sleepRealTime(ctx, time.Second/4)
 }
 
@@ -175,7 +175,7 @@ func (e *Engine) stillWaitsAtGate(ctx context.Context, h runlog.Header) (bool, e
 
 // wakeAtGate ends the wait of a run, if it has one. A failure only delays the run until its next check.
 func (e *Engine) wakeAtGate(ctx context.Context, runID string) {
-	if e.Wake == nil {
+	if !e.mode().Distributed {
 		return
 	}
 	var p parked

@@ -209,7 +209,7 @@ func (e *Engine) cleanUp(ctx context.Context, h runlog.Header) error {
 // writeAudit writes a run's audit record. A user of --direct whose permissions are older than the audit trail gets a warning instead.
 func (e *Engine) writeAudit(ctx context.Context, h runlog.Header) error {
 	err := audit.Write(ctx, e.Objects, h)
-	if e.Admission == nil && awscall.Code(err) == "AccessDenied" {
+	if !e.mode().Admits && awscall.Code(err) == "AccessDenied" {
 		e.logger().WarnContext(ctx, "the run has no audit record, because s3:PutObject is denied for slipway/audit/*", "run", h.RunID)
 		return nil
 	}

@@ -32,7 +32,7 @@ func (e *Engine) next(ctx context.Context, h runlog.Header, in PlannerInput) (st
 			prefetch = files.AheadOfMore
 		}
 		ctx = prefetch(ctx)
-		if e.Wake != nil {
+		if e.mode().Distributed {
 			ctx = ahead.Read(ctx, e.Objects, runstore.PacesKey(h.Stack.Account))
 		}
 	}

@@ -48,7 +48,7 @@ func (e *Engine) Publish(ctx context.Context, in PublishInput) (OperationStatus,
 // reuses. So throttling by STS is waited out, and uses none of the operation's attempts. The operation reports any other error of the role.
 func (e *Engine) itemInput(ctx context.Context, runID string, n int, op string) (runstore.OperationInput, error) {
 	input, err := e.waves().Operation(ctx, runID, n, op)
-	if err != nil || e.Wake == nil || e.Roles == nil || input.Role == nil {
+	if err != nil || !e.mode().Distributed || e.Roles == nil || input.Role == nil {
 		return input, err
 	}
 	if _, err := e.Roles.Check(input.Acting(ctx, runID), input.Account); awscall.Throttled(err) {

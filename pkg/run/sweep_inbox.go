@@ -12,7 +12,7 @@ import (
 
 // sweepInboxNotices makes sure that every upload which the trigger has announced ends in a run, and deletes the notices of the runs that have ended.
 func (e *Engine) sweepInboxNotices(ctx context.Context) error {
-	if e.Start == nil || e.Ending == nil || e.Admission == nil {
+	if e.Start == nil || e.Ending == nil || !e.mode().Admits {
 		return nil
 	}
 	ids, err := inboxnotice.Before(ctx, e.Objects, e.Clock.Now().Add(-unstartedGrace))

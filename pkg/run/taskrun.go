@@ -29,7 +29,7 @@ type taskRun struct{ *Engine }
 // open takes a turn of the command, unless it waits for an approval or in the queue.
 func (e taskRun) open(ctx context.Context, h runlog.Header) (step.Step, error) {
 	runner := e.taskRunner()
-	if e.Admission != nil {
+	if e.mode().Admits {
 		held, seen, err := e.passGateAsTask(ctx, &h)
 		if held != nil || err != nil {
 			return *cmp.Or(held, &step.Step{}), err

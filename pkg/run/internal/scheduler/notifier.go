@@ -5,6 +5,7 @@ import (
 	"log/slog"
 
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/mode"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -17,7 +18,8 @@ type Waker func(ctx context.Context, token string) error
 type Notifier struct {
 	Objects objectstore.Store
 	Runs    runstore.Runs
-	Wake    Waker // nil if no run waits with a task token
+	Mode    mode.Mode
+	Wake    Waker // used only if the mode is distributed
 	Logger  *slog.Logger
 }
 
@@ -56,7 +58,7 @@ func (n Notifier) Await(ctx context.Context, runID string, decision int, token s
 
 // Notify wakes the parent of a run that has closed and released its lock. It only logs errors.
 func (n Notifier) Notify(ctx context.Context, h runlog.Header) {
-	if n.Wake == nil || h.Parent == "" || h.Inline {
+	if !n.Mode.Distributed || h.Parent == "" || h.Inline {
 		return
 	}
 	var s waitToken

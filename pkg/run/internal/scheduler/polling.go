@@ -41,7 +41,7 @@ func (t *Turn) idle() time.Duration {
 
 // inRounds reports whether the run polls in rounds now.
 func (t *Turn) inRounds() bool {
-	return t.Tokens && t.Header.Kind == runlog.KindStack && t.idle() >= idleAfter
+	return t.Mode.Distributed && t.Header.Kind == runlog.KindStack && t.idle() >= idleAfter
 }
 
 // nextRound returns the round of this decision. A new round begins after the wave that finished the previous one.
@@ -67,7 +67,7 @@ func (t *Turn) SliceOf(next plan.Wave, items int, cut bool) time.Duration {
 		return quickSlice
 	}
 	slice := t.Slice(items, len(t.Unended())+len(next.Start)+next.Delayed, next.Waiting)
-	if !t.Tokens {
+	if !t.Mode.Distributed {
 		return slice
 	}
 	onlyPolls := len(next.Start) == 0

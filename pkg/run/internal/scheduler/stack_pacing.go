@@ -36,11 +36,11 @@ func (s *StackTurn) pace(ctx context.Context, due plan.Wave) (next plan.Wave, cu
 		return s.Decision.Paces
 	}
 	shared := runstore.SharedPaces{Objects: s.Objects, Account: s.Header.Stack.Account, Region: s.Header.Stack.Region}
-	if !s.Tokens || !shared.Use(ctx, now, decide) {
+	if !s.Mode.Distributed || !shared.Use(ctx, now, decide) {
 		decide(s.Last.Paces)
 	}
 	s.Decision.Round.Unfinished = s.unfinishedRound(due, left)
-	if s.Tokens && len(due.Start)+len(due.Poll) > 0 && len(next.Start)+len(next.Poll) == 0 {
+	if s.Mode.Distributed && len(due.Start)+len(due.Poll) > 0 && len(next.Start)+len(next.Poll) == 0 {
 		// Back off, because many runs may be waiting for the same token and each check invokes the planner function.
 		s.Decision.Held = s.Last.Held + 1
 		next.Wait = max(next.Wait, clock.Wall(s.Clock)(time.Duration(min(s.Decision.Held, longestHold))*time.Second))

@@ -35,7 +35,7 @@ func (s *StackTurn) narrow(next plan.Wave) (_ plan.Wave, left []string) {
 // unfinishedRound reports whether the round of polls needs another wave. due has the operations that were due, and left has those that
 // narrow excluded.
 func (s *StackTurn) unfinishedRound(due plan.Wave, left []string) bool {
-	return s.Tokens && (len(due.Start)+len(due.Poll) == plan.MaxItems || slices.ContainsFunc(left, func(id string) bool {
+	return s.Mode.Distributed && (len(due.Start)+len(due.Poll) == plan.MaxItems || slices.ContainsFunc(left, func(id string) bool {
 		op, begun := s.Ops[id]
 		return !begun || op.Wave < s.Decision.Round.From
 	}))

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/mode"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/retry"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
@@ -59,8 +60,8 @@ type Turn struct {
 	Chaining bool
 	chains   map[string][]runstore.Link
 	scope    runstore.LinkScope
-	// Tokens is true if the run waits for stacks with a Step Functions task token, as it does on a control plane.
-	Tokens bool
+	// Mode is where the engine runs.
+	Mode mode.Mode
 	// Throttled has the operations of the last wave that the state machine gave up on because of throttling.
 	Throttled map[string]bool
 

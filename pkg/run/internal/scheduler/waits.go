@@ -62,7 +62,7 @@ func (t *Turn) WaitForStacks() step.Step {
 		waited += seconds
 	}
 	wait := step.Step{Kind: step.Wait, Seconds: seconds}
-	if t.Tokens {
+	if t.Mode.Distributed {
 		for _, id := range t.Unended() {
 			if op := t.Ops[id]; op.ChildRun != "" && !op.Status.Ended() {
 				wait.Stacks = append(wait.Stacks, op.ChildRun)
