@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -17,6 +18,8 @@ type accessLog struct {
 	mu sync.Mutex
 	// requests are the runs, by ID.
 	requests map[string]runRequest
+	// submitted are the stacks that users have named, by deploymentOf their run. Admission reads them before it stores a request.
+	submitted map[string][]runlog.StackRef
 	// creators are the accounts that created the existing files under the shared keys, by key.
 	creators map[string]string
 	// requesters are the processes that last asked a write-behind store to write a key.
@@ -35,7 +38,8 @@ type accessLog struct {
 
 func newAccessLog() *accessLog {
 	return &accessLog{
-		requests: map[string]runRequest{}, creators: map[string]string{}, requesters: map[string]*process{}, partners: map[string]string{},
+		submitted: map[string][]runlog.StackRef{},
+		requests:  map[string]runRequest{}, creators: map[string]string{}, requesters: map[string]*process{}, partners: map[string]string{},
 		deadRuns: map[*process][]string{}, searching: map[*process]bool{}, vacated: map[runlog.StackRef]int{}, named: map[string]int{},
 	}
 }
@@ -59,6 +63,12 @@ func (a *accessLog) noteRequest(c intercept.Call) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.requests[req.RunID] = req
+}
+
+func (a *accessLog) noteSubmission(runID string, stacks []runlog.StackRef) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.submitted[deploymentOf(runID)] = stacks
 }
 
 // noteInline remembers an inline run, if its header is what a call writes.
@@ -115,6 +125,9 @@ func (a *accessLog) rightsOf(p *process) rights {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	r := rights{writes: slices.Clone(p.writes), reads: slices.Concat(p.reads, p.writes), searching: a.searching[p]}
+	if p.action == run.ActionAdmit {
+		r.reads = append(r.reads, a.submitted[deploymentOf(p.runID)]...)
+	}
 	for _, id := range append([]string{p.runID}, a.deadRuns[p]...) {
 		req := a.requests[id]
 		if r.reads = append(r.reads, req.Stacks...); req.Root != "" && req.Root != id || a.partners[id] != "" {

@@ -66,6 +66,8 @@ type kind struct {
 	name string
 	// text is the property that holds what a resource refers to; fixed the one that can't be changed in place.
 	text, fixed string
+	// secret is the property that can have a secret, if there is one.
+	secret string
 	// named: the name, in named, is unique.
 	named string
 	route provider.Route
@@ -76,14 +78,14 @@ type kind struct {
 }
 
 var kinds = []kind{
-	{name: "AWS::SNS::Topic", text: "DisplayName", fixed: "TopicName", named: "TopicName", attribute: "TopicName"},
-	{name: "AWS::SQS::Queue", text: "Tags", fixed: "FifoQueue", named: "QueueName", attribute: "Arn"},
+	{name: "AWS::SNS::Topic", text: "DisplayName", fixed: "TopicName", named: "TopicName", attribute: "TopicName", secret: "KmsMasterKeyId"},
+	{name: "AWS::SQS::Queue", text: "Tags", fixed: "FifoQueue", named: "QueueName", attribute: "Arn", secret: "KmsMasterKeyId"},
 	{name: "AWS::EC2::InternetGateway", text: "Tags", attribute: "InternetGatewayId"},
-	{name: "AWS::ApiGateway::ApiKey", text: "Description", fixed: "Value", attribute: "APIKeyId"},
+	{name: "AWS::ApiGateway::ApiKey", text: "Description", fixed: "Value", attribute: "APIKeyId", secret: "CustomerId"},
 	{name: "AWS::EC2::DHCPOptions", text: "Tags", fixed: "DomainName", attribute: "DhcpOptionsId"},
-	{name: "AWS::SSM::Parameter", text: "Value", fixed: "Name", named: "Name", route: provider.RouteSDK, attribute: "Type"},
+	{name: "AWS::SSM::Parameter", text: "Value", fixed: "Name", named: "Name", route: provider.RouteSDK, attribute: "Type", secret: "Description"},
 	{name: "AWS::IAM::Policy", text: "PolicyDocument", route: provider.RouteSDK, attribute: "Id"},
-	{name: "Custom::Thing", text: "In", route: provider.RouteSDK, attribute: "Out", custom: true},
+	{name: "Custom::Thing", text: "In", route: provider.RouteSDK, attribute: "Out", secret: "Password", custom: true},
 }
 
 func kindOf(typ string) kind {
@@ -132,7 +134,8 @@ func (c *cloud) make(ctx context.Context, typ string, props map[string]any, toke
 		}
 	}
 	c.checkImports(typ, props)
-	c.w.judgeWrite(ctx)
+	c.checkSentSecret(typ, props)
+	c.w.watchChange(ctx)
 	c.serial++
 	c.mutations++
 	id := fmt.Sprintf("%s-%d", strings.ToLower(typ[strings.LastIndex(typ, ":")+1:]), c.serial)
@@ -151,14 +154,15 @@ func (c *cloud) make(ctx context.Context, typ string, props map[string]any, toke
 func (c *cloud) get(typ, id string) *thing { return c.live[typ+" "+id] }
 
 func (c *cloud) change(ctx context.Context, t *thing, props map[string]any) {
-	c.w.judgeWrite(ctx)
+	c.w.watchChange(ctx)
 	c.checkImports(t.typ, props)
+	c.checkSentSecret(t.typ, props)
 	c.mutations++
 	t.props = props
 }
 
 func (c *cloud) remove(ctx context.Context, t *thing) {
-	c.w.judgeWrite(ctx)
+	c.w.watchChange(ctx)
 	if t.name != "" {
 		c.freed[t.typ+" "+t.name] = c.w.s.time()
 	}

@@ -47,7 +47,7 @@ func (a ccAPI) CreateResource(ctx context.Context, in *cloudcontrol.CreateResour
 		bad := isBad(props, *in.TypeName)
 		if (bad || r.code != "") && hashed(a.c.w.seed, "remnant", r.token)%2 == 0 {
 			if bad && r.code == "" {
-				r.code, r.message = "GeneralServiceException", "the service does not want it"
+				r.code, r.message = "GeneralServiceException", a.c.rejection(r.typ, props)
 			}
 			return nil
 		}
@@ -61,7 +61,7 @@ func (a ccAPI) CreateResource(ctx context.Context, in *cloudcontrol.CreateResour
 		}
 		r.id = t.id
 		if bad && r.code == "" {
-			r.code, r.message = "GeneralServiceException", "the service does not want it"
+			r.code, r.message = "GeneralServiceException", a.c.rejection(r.typ, props)
 		}
 		return nil
 	})
@@ -86,7 +86,7 @@ func (a ccAPI) UpdateResource(ctx context.Context, in *cloudcontrol.UpdateResour
 			return exception("InvalidRequestException", err.Error())
 		}
 		if isBad(props, r.typ) {
-			r.code, r.message = "GeneralServiceException", "the service does not want it"
+			r.code, r.message = "GeneralServiceException", a.c.rejection(r.typ, props)
 			if hashed(a.c.w.seed, "half", r.token)%2 == 0 {
 				return nil
 			}

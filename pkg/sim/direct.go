@@ -85,7 +85,7 @@ func (d *direct) Create(ctx context.Context, req provider.Request) (provider.Pro
 			return nil
 		}
 		if isBad(req.Properties, req.Type) {
-			return refusal(provider.KindInvalid, "the service does not want it")
+			return refusal(provider.KindInvalid, d.c.rejection(req.Type, req.Properties))
 		}
 		if e := d.c.refused(req.Type, req.Properties); e != nil {
 			return e
@@ -154,7 +154,7 @@ func (d *direct) Update(ctx context.Context, req provider.Request) (provider.Pro
 			return nil
 		}
 		if isBad(req.Properties, req.Type) {
-			return refusal(provider.KindInvalid, "the service does not want it")
+			return refusal(provider.KindInvalid, d.c.rejection(req.Type, req.Properties))
 		}
 		if e := d.c.unheard(req.Type, req.Properties, t.props); e != nil {
 			return e
@@ -252,7 +252,7 @@ func (d *custom) once(ctx context.Context, method string, req provider.Request, 
 			return nil
 		}
 		if isBad(req.Properties, req.Type) {
-			return refusal(provider.KindFailed, "the handler does not want it")
+			return refusal(provider.KindFailed, d.c.rejection(req.Type, req.Properties))
 		}
 		t, err := do()
 		if err != nil {

@@ -16,12 +16,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asl/shipped"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
-	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/behind"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog/carried"
 	"github.com/slipway-cdk/slipway/pkg/runlog/objects"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // Names of the functions and machines. The ARNs only have to look like ARNs.
@@ -54,8 +52,7 @@ type plane struct {
 	local    bool
 	// running are the invocations that have not ended.
 	running []*process
-	// work is what the invocations of a process know of each other, and carried what they remember of its runs: nil in a
-	// process that reads them again.
+	// work is what the invocations of a process know of each other, and carried what they remember of its runs.
 	work    run.AtWork
 	carried *carried.Memory
 	// far is how the process writes to a distant store, and writer who does.
@@ -73,8 +70,6 @@ func (w *world) newPlane(local bool) *plane {
 	name := "step functions"
 	if local {
 		name = "process-" + number(w.planes)
-	}
-	if local && hashed(w.seed, "carried")%3 > 0 {
 		pl.carried = &carried.Memory{}
 	}
 	pl.p = w.process(name)
@@ -122,24 +117,6 @@ func hashed(seed uint64, parts ...string) uint64 {
 		_, _ = h.Write([]byte(p))
 	}
 	return h.Sum64()
-}
-
-// engine makes an engine that reaches the world as one process.
-func (w *world) engine(p *process, holder string) *run.Engine {
-	roles := functionroles.Guard{Errorf: w.denied}
-	objects := ahead.Store{Store: roles.Objects(w.objectsOf(p))}
-	return &run.Engine{
-		Objects: objects, Log: roles.RunLog(w.logOf(p)), States: &state.Store{Objects: objects, Clock: p, Account: w.bucketAccount()}, Clock: p,
-		Providers: w.providers(p), Assets: assets{p, w}, Facts: noFacts{}, Executions: seen{p, w}, Holder: holder,
-		History: w.history, Unsaved: []int{0, 2, 100}[hashed(w.seed, "unsaved")%3], NewInstance: w.newInstance,
-	}
-}
-
-// denied ends a history in which a Lambda function makes a call that its role does not allow.
-func (w *world) denied(why string, args ...any) {
-	w.s.mu.Lock()
-	defer w.s.mu.Unlock()
-	w.violate("a function's role allows its calls", why, args...)
 }
 
 // requestID is in the cause of a service's error. The items of a Map state draw theirs in any order, so a history leaves it out.
@@ -226,16 +203,9 @@ func (pl *plane) adopt(p *process) {
 func (pl *plane) carry(ctx context.Context, inv *process, function string, payload []byte) <-chan answered {
 	e := pl.engine(inv)
 	if !pl.local {
-		e, ctx = pl.w.engine(inv, function+"/"+inv.name), functionroles.As(context.Background(), functionroles.Function(function))
-		if hashed(pl.w.seed, "woken")%2 == 0 {
-			e.Wake = func(_ context.Context, token string) error { return pl.wake(inv, token) }
-		}
+		ctx = functionroles.As(context.Background(), functionroles.Function(function))
 	}
-	if warm := hashed(pl.w.seed, inv.name, "warm") % 3; pl.local {
-		e.Memory = &pl.memories[0]
-	} else if warm < 2 {
-		e.Memory = &pl.memories[warm]
-	}
+	pl.w.checkForSecrets("a payload", payload)
 	out := make(chan answered, 1)
 	go func() {
 		defer pl.over(inv)
@@ -251,6 +221,7 @@ func (pl *plane) carry(ctx context.Context, inv *process, function string, paylo
 		if err != nil {
 			outcome = err.Error()
 		}
+		pl.w.checkForSecrets("a response", []byte(outcome))
 		if !inv.isDead() { // else nobody hears it
 			pl.w.s.note(inv.name, "answers", outcome)
 		}
@@ -280,7 +251,7 @@ func (pl *plane) over(inv *process) {
 	pl.w.s.mu.Lock()
 	defer pl.w.s.mu.Unlock()
 	for i, r := range pl.running {
-		if r == inv {
+		if r == inv && pl.far == nil { // with --direct, its work in the background must still die with the process
 			pl.running = append(pl.running[:i], pl.running[i+1:]...)
 			break
 		}
@@ -425,6 +396,11 @@ func (a assets) Publish(_ context.Context, of assembly.Asset, _ asset.Env) (out 
 		return nil
 	})
 	return out, err
+}
+
+// PublishUpload implements run.UploadPublisher.
+func (a assets) PublishUpload(ctx context.Context, _ run.Request, of assembly.Asset, env asset.Env) (asset.Outcome, error) {
+	return a.Publish(ctx, of, env)
 }
 
 // noFacts knows no zones and no parameters: no template of the simulation asks.

@@ -98,6 +98,9 @@ func (f *faults) decide(g *gate) Fault {
 	if g.p.moving {
 		u /= 6 // a move has few calls, and a stack is moved only once
 	}
+	if g.kind&seldom != 0 {
+		u /= 5
+	}
 	try := func(kind Fault) bool {
 		u -= f.rate[kind]
 		return u < 0

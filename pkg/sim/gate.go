@@ -68,7 +68,7 @@ func (p *process) Sleep(ctx context.Context, d time.Duration) error { return p.s
 var _ clock.Clock = (*process)(nil)
 
 // callKind says what a call is to the fault injector.
-type callKind uint8
+type callKind uint16
 
 const (
 	reads       callKind = 1 << iota // of a store
@@ -79,6 +79,7 @@ const (
 	starts                           // a call of the execution service
 	lists                            // an answer that may lag
 	notices                          // a message that may be lost
+	seldom // a call that is rare in a history, and so fails more often
 )
 
 // answers are what a faulty call answers.

@@ -1,8 +1,6 @@
 package sim
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -18,6 +16,8 @@ type stack struct {
 	resources []*resource
 	dependsOn []string
 	serial    int
+	// password counts the values that its NoEcho parameter has had. It is 0 if the stack has no such parameter.
+	password int
 	// kid is the stack that is nested in it, and outer the one that it is nested in.
 	kid, outer *stack
 	// ever are the resources that a template has ever had a policy for under which AWS keeps them.
@@ -173,7 +173,11 @@ func (s *stack) template() ([]byte, string) {
 	}
 	s.renderKid(resources)
 	out := map[string]any{"Value": map[string]any{"Ref": s.resources[0].id}}
-	template := map[string]any{"Resources": resources, "Outputs": map[string]any{"Out": out}}
+	parameters := object{}
+	if s.password > 0 {
+		parameters[passwordParameter] = object{"Type": "String", "NoEcho": true}
+	}
+	template := map[string]any{"Parameters": parameters, "Resources": resources, "Outputs": map[string]any{"Out": out}}
 	if s.outer == nil {
 		// The value names its environment, so that the cloud can tell where an import comes from.
 		out["Value"] = map[string]any{"Fn::Join": []any{"", []any{
@@ -181,11 +185,10 @@ func (s *stack) template() ([]byte, string) {
 		}}}
 		out["Export"] = map[string]any{"Name": s.name + "-out"}
 	} else {
-		template["Parameters"] = map[string]any{"In": map[string]any{"Type": "String"}}
+		parameters["In"] = object{"Type": "String"}
 	}
 	body := []byte(encodeJSON(template))
-	sum := sha256.Sum256(body)
-	return body, run.TemplateKey(hex.EncodeToString(sum[:]))
+	return body, run.TemplateKey(digestOf(body))
 }
 
 func (s *stack) render(r *resource) map[string]any {
@@ -236,6 +239,7 @@ func (s *stack) render(r *resource) map[string]any {
 			props[k.fixed] = strings.ReplaceAll(s.name, "~", "-") + "-" + r.id + "-fixed" + number(r.fixed)
 		}
 	}
+	s.renderSecret(r, props)
 	out := map[string]any{"Type": r.typ, "Properties": props}
 	if r.dependsOn != "" {
 		out["DependsOn"] = r.dependsOn

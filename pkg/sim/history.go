@@ -3,15 +3,10 @@ package sim
 import (
 	"context"
 	"encoding/json"
-	"fmt"
-	"slices"
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/asl"
-	"github.com/slipway-cdk/slipway/pkg/assembly"
-	"github.com/slipway-cdk/slipway/pkg/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -89,6 +84,7 @@ func (w *world) command(i int) {
 			}
 		}
 		w.mutateNested()
+		w.rotateSecrets()
 	}
 	if w.lagging = w.log; !w.far { // what is listed in an object store is what stands
 		w.lagging = w.log.(*memory.RunLog).Clone()
@@ -156,103 +152,6 @@ func (w *world) command(i int) {
 	if w.s.faults.rate[Stale] > 0 {
 		w.sweep()
 	}
-}
-
-// order is what somebody asks for.
-type order struct {
-	command, of runlog.Command
-	stacks      []*stack
-	options     run.Options
-	// planRun is the run whose plan the order is bound to, and shown is that plan.
-	planRun string
-	shown   *shownPlan
-}
-
-// submit asks for a run as a command line does, and returns its id. The command line may die on the way.
-func (w *world) submit(o order) string {
-	w.runs++
-	id := fmt.Sprintf("20261129T2100%05dZ-%08x", w.runs, w.runs)
-	w.shown[deploymentOf(id)] = o.shown
-	w.noteCommand(id)
-	p := w.process("command-" + number(w.runs))
-	p.steady, p.prompt = w.s.faults.off, true
-	req := run.Request{
-		Version: run.RequestVersion, RunID: id, Command: o.command, Of: o.of, Caller: "me@host", Region: region, Options: o.options,
-		CreatedAt: w.s.time(), PlanRun: o.planRun,
-	}
-	if w.plane.local {
-		req.Holder = w.plane.p.name
-		p.machine = w.plane
-		w.s.mu.Lock()
-		w.plane.adopt(p)
-		w.s.mu.Unlock()
-	}
-	for _, s := range o.stacks {
-		p.reads = append(p.reads, s.ref())
-		r := run.StackRequest{StackRef: s.ref(), DisplayName: s.id(), DependsOn: s.dependsOn}
-		if o.command == runlog.CommandDeploy || o.of == runlog.CommandDeploy {
-			body, key := s.template()
-			if _, err := w.objects.Put(context.Background(), key, body, objectstore.Condition{}); err != nil {
-				panic(err) // memory does not fail
-			}
-			r.TemplateKey, r.Nested = key, w.nestedTemplates(s)
-			if o.command == runlog.CommandDeploy && w.seed%3 == 0 {
-				r.Assets = []string{"code-" + s.id()}
-				req.Assets = append(req.Assets, run.AssetRequest{ID: r.Assets[0], Asset: assembly.Asset{ID: r.Assets[0], DisplayName: r.Assets[0]}})
-			}
-		}
-		req.Stacks = append(req.Stacks, r)
-	}
-	if o.command != runlog.CommandDeploy {
-		// Only the stacks of the request can be depended on.
-		req.Assets = nil
-	}
-	names := map[string]bool{}
-	for _, s := range o.stacks {
-		names[s.name] = true
-	}
-	for i := range req.Stacks {
-		req.Stacks[i].DependsOn = slices.DeleteFunc(slices.Clone(req.Stacks[i].DependsOn), func(n string) bool { return !names[n] })
-	}
-	plane := w.plane
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		e := plane.engine(p)
-		h, err := e.Submit(context.Background(), req)
-		if err != nil {
-			w.s.note(p.name, "gives up", err.Error())
-			return
-		}
-		v := w.s.park(&gate{p: p, method: "executions.Start", detail: h.Execution, kind: writes})
-		switch v.fault {
-		case CrashBefore, CrashAfter:
-			p.crash(v)
-		case Broken, Lost:
-			p.s.told(v.step, "not started")
-			return
-		}
-		_, err = plane.executor.Start(context.Background(), runMachine, h.Execution, []byte(`{"runId":"`+h.RunID+`"}`))
-		p.s.told(v.step, outcome(err))
-	}()
-	<-done
-	return id
-}
-
-// cancel asks a run to end.
-func (w *world) cancel(runID string) {
-	p := w.process("canceller of " + runID)
-	p.steady = true
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		err := w.engine(p, p.name).Cancel(context.Background(), runID, "somebody")
-		w.s.note(p.name, "cancel", runID+" "+outcome(err))
-		if err == nil {
-			w.s.met["cancelled run"] = true
-		}
-	}()
-	<-done
 }
 
 // revive starts another process where the last one has died: it settles what that has left.

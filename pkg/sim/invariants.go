@@ -5,9 +5,11 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/runlog/objects"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -15,6 +17,7 @@ import (
 
 // watchObject sees every write of an object that a process has made.
 func (w *world) watchObject(key string, was, body []byte, conditional bool) {
+	w.checkForSecrets(key, body)
 	if strings.HasPrefix(key, objects.Prefix) {
 		w.watchLog(key)
 		return
@@ -26,13 +29,40 @@ func (w *world) watchObject(key string, was, body []byte, conditional bool) {
 		w.violate("every write of a stack's documents is conditional", "%s is written without a condition", key)
 	}
 	switch {
-	case ofRun && body != nil && !strings.HasPrefix(key, "slipway/heads/"):
-		if was != nil && !bytes.Equal(was, body) {
-			w.violate("what a run decides is decided once", "%s is written again as something else", key)
-		}
+	case strings.HasPrefix(key, "slipway/runs/"):
+		w.watchRunObject(key, was, body)
+	case strings.HasPrefix(key, "slipway/queues/"):
+		w.watchQueue(body)
+	case strings.HasPrefix(key, "slipway/inbox/notices/") && body != nil:
+		w.watchNotice(strings.TrimSuffix(path.Base(key), ".json"))
 	case strings.HasSuffix(key, "/lock.json"):
 		w.watchLock(key, was, body)
 	}
+}
+
+// watchRunObject sees every write of a run's documents. Only the reviews and the task token may change.
+func (w *world) watchRunObject(key string, was, body []byte) {
+	runID, name, _ := strings.Cut(strings.TrimPrefix(key, "slipway/runs/"), "/")
+	if was != nil && body != nil && !bytes.Equal(was, body) && name != "approval.json" && name != "parked.json" {
+		w.violate("what a run decides is decided once", "%s is written again as something else", key)
+	}
+	switch {
+	case name == "approval.json" && was == nil:
+		w.review(runID)
+	case name == "cancel.json":
+		w.meet("cancelled run")
+	case strings.HasPrefix(name, "vault/"):
+		w.watchVault(runID, key, body)
+	}
+}
+
+// watchChange is called before a run creates, updates or deletes a resource.
+func (w *world) watchChange(ctx context.Context) {
+	runID := run.ActingOf(ctx).RunID
+	w.checkApproved(runID)
+	w.checkServed(runID)
+	w.checkUploadOrder(runID)
+	w.judgeWrite(ctx)
 }
 
 // watchLog sees the operations that a write of a run's object has changed.
@@ -104,6 +134,9 @@ func (w *world) settled(when string) {
 	w.s.mu.Lock()
 	defer w.s.mu.Unlock()
 	w.checkRuns(when)
+	w.checkQueue(when)
+	w.checkInbox(when)
+	w.checkVaults(when)
 	for _, env := range w.environments {
 		w.checkEnvironment(env, when)
 	}
@@ -265,6 +298,7 @@ func (w *world) converged(runID string) {
 				w.violate("everything recorded is live", "%s/%s is recorded as %s and does not exist", s.id(), r.id, is.PhysicalID)
 				continue
 			}
+			w.checkLiveSecret(s, r, t)
 			recorded, live := textOf(is.ResourceType, is.Properties), textOf(t.typ, t.props)
 			if recorded != live && !w.touched[s.id()+"/"+r.id] {
 				w.violate("what is recorded is what is live", "%s/%s is recorded as %q and is %q", s.id(), r.id, recorded, live)

@@ -3,7 +3,7 @@ package sim
 import (
 	"context"
 	"math/rand/v2"
-	"strings"
+	"path"
 
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -70,10 +70,15 @@ func (s *stack) renderKid(resources map[string]any) {
 		return
 	}
 	_, key := s.kid.template()
-	resources["Kid"] = map[string]any{"Type": nestedStack, "Properties": map[string]any{
-		"TemplateURL": "https://s3.eu-west-1.amazonaws.com/assets/" + strings.TrimPrefix(key, "slipway/templates/"),
-		"Parameters":  map[string]any{"In": map[string]any{"Ref": s.resources[0].id}},
-	}}
+	parameters := object{"In": object{"Ref": s.resources[0].id}}
+	if s.password > 0 {
+		parameters[passwordParameter] = object{"Ref": passwordParameter}
+	}
+	resources["Kid"] = object{
+		"Type":       nestedStack,
+		"Metadata":   object{"aws:asset:path": path.Base(key)},
+		"Properties": object{"TemplateURL": "https://s3.eu-west-1.amazonaws.com/assets/" + path.Base(key), "Parameters": parameters},
+	}
 	resources["Reader"] = map[string]any{"Type": "AWS::SSM::Parameter", "Properties": map[string]any{
 		"Type": "String", "Value": map[string]any{"Fn::Join": []any{" ", []any{s.name + "/Reader", map[string]any{"Fn::GetAtt": []any{"Kid", "Outputs.Out"}}}}},
 	}}

@@ -58,7 +58,7 @@ func (r *Report) Write(w io.Writer, sites []Site) {
 	}
 	fmt.Fprintln(w, "\nhistories with")
 	for _, name := range slices.Sorted(maps.Keys(r.Scenarios)) {
-		fmt.Fprintf(w, "  %-28s %9d\n", name, r.Scenarios[name])
+		fmt.Fprintf(w, "  %-42s %9d\n", name, r.Scenarios[name])
 	}
 	slices.SortFunc(sites, func(a, b Site) int { return strings.Compare(a.Name, b.Name) })
 	fmt.Fprintln(w, "\ncall sites                                                                      hits    faults")
@@ -82,6 +82,7 @@ func (r *Report) Shortfalls(sites []Site) []string {
 	for _, name := range []string{
 		ZombieAfterAbort, DuplicateNext, OtherTool, StaleIndex, LostLock, NewAndUnheardOf,
 		SeveralAccounts, LegacyUpdated, LegacyDestroyed, StateMoved, ShownDelete, FailedDelete,
+		sentSecret, quotedSecret, approvedChange, rejectedRun, selfApproval, ignoredRequest, queuedRun, inboxChange, lateUpload,
 	} {
 		if r.Scenarios[name] < often {
 			out = append(out, fmt.Sprintf("only %d histories with: %s", r.Scenarios[name], name))

@@ -18,7 +18,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
 // rollouts makes the engine of rollouts that reaches the world as one process.
@@ -27,19 +26,12 @@ func (pl *plane) rollouts(e *run.Engine, p *process) *durable.Engine {
 	for _, of := range pl.w.stacks {
 		p.reads = append(p.reads, of.ref())
 	}
-	e.Vault = &secret.Vault{Sealer: unsealed{}}
 	engine := &durable.Engine{Runs: e, Site: s, Executions: s, Program: isolated.Here, Web: web.Client{Transport: s}, Random: rand.NewPCG(pl.w.seed, uint64(p.id))}
 	if pl.w.race != nil {
 		engine.Site = raceSite{s}
 	}
 	return engine
 }
-
-// unsealed keeps secrets as they are: a history has no randomness of its own.
-type unsealed struct{ secret.Sealer }
-
-func (unsealed) Seal(_ context.Context, b []byte, _ string) ([]byte, error) { return b, nil }
-func (unsealed) Open(_ context.Context, b []byte, _ string) ([]byte, error) { return b, nil }
 
 // site is all that a rollout reaches besides the stores, behind gates. It allows everything.
 type site struct {

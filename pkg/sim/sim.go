@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog/objects"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/upload/uploadtest"
 )
 
 const (
@@ -134,6 +135,11 @@ type world struct {
 	// others are the stacks on which another tool is at work now.
 	others    map[string]bool
 	touched   map[string]bool
+	uploads   uploadtest.Bucket
+	secrets   secrets
+	approvals approvals
+	queue     queue
+	inbox     inbox
 	twins     []twin
 	staged    *staged
 	race      *race
@@ -156,8 +162,8 @@ func Prepare() error {
 	return err
 }
 
-// Run plays the history of a seed. It must be called in a bubble of testing/synctest.
-func Run(seed uint64, opts Options) Result {
+// newWorld draws the mode, the app and the fault rates of a seed.
+func newWorld(seed uint64, opts Options) *world {
 	limit := opts.Faults
 	switch {
 	case limit == 0:
@@ -169,7 +175,11 @@ func Run(seed uint64, opts Options) Result {
 		seed: seed, log: &memory.RunLog{}, executions: asl.NewMemoryStore(), hosts: map[string]*plane{},
 		rng: rand.New(rand.NewPCG(seed, 1)), published: map[string]bool{}, creates: map[string]int{},
 		forced: map[string]bool{}, others: map[string]bool{}, touched: map[string]bool{}, seen: map[string]int64{},
-		shown: map[string]*shownPlan{},
+		shown:     map[string]*shownPlan{},
+		secrets:   secrets{renamed: map[string]string{}, sealed: map[string]string{}},
+		approvals: approvals{given: map[string]bool{}},
+		queue:     queue{served: map[string]bool{}},
+		inbox:     inbox{announced: map[string]string{}},
 	}
 	w.s = &scheduler{
 		met: map[string]bool{}, now: start, followed: start, choose: rand.New(rand.NewPCG(seed, 2)), coverage: opts.Coverage,
@@ -186,8 +196,16 @@ func Run(seed uint64, opts Options) Result {
 		w.prepareRace()
 	} else if !opts.Rollout {
 		w.addEnvironments(rand.New(rand.NewPCG(seed, 6)))
+		w.chooseFeatures(rand.New(rand.NewPCG(seed, 8)))
 	}
+	w.putPolicy()
 	w.tellOfThePast(rand.New(rand.NewPCG(seed, 4)))
+	return w
+}
+
+// Run plays the history of a seed. It must be called in a bubble of testing/synctest.
+func Run(seed uint64, opts Options) Result {
+	w := newWorld(seed, opts)
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
@@ -233,6 +251,19 @@ func (w *world) draw() {
 		w.stacks = append(w.stacks, s)
 	}
 	w.newPlane(w.local)
+}
+
+// chooseFeatures decides whether the history has secrets and, on a control plane, approvals, a queue and an inbox.
+func (w *world) chooseFeatures(rng *rand.Rand) {
+	if rng.IntN(3) == 0 {
+		w.addSecrets()
+	}
+	if w.local {
+		return
+	}
+	w.approvals.required = rng.IntN(4) == 0
+	w.queue.limit = []int{0, 2, 4, 750}[rng.IntN(4)]
+	w.inbox.used = rng.IntN(4) == 0
 }
 
 // tellOfThePast gives the stacks of some histories as many earlier runs as are kept, so that each run makes one go. rng is

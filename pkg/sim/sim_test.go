@@ -23,7 +23,7 @@ var (
 	seed     = flag.Uint64("seed", 0, "the first seed; 0 draws one")
 	faultsUp = flag.Int("faults", 0, "with one seed: the most faults; -1 is none")
 	keep     = flag.Int("keep", 1, "stop after so many violations")
-	brief    = flag.Bool("brief", false, "only name the first violation")
+	brief    = flag.Bool("brief", false, "only name the violations, and count no call sites")
 	verbose  = flag.Bool("tell", false, "with one seed: tell the whole history, whatever comes of it")
 )
 
@@ -48,6 +48,10 @@ func play(t *testing.T, seed uint64, opts Options) (r Result) {
 // playAll plays histories on all cores and reports them. It stops at the first violations.
 func playAll(t *testing.T, first uint64, n int) (*Report, *Coverage) {
 	report, coverage := &Report{}, NewCoverage()
+	opts := Options{Faults: *faultsUp}
+	if *seeds > 0 && !*brief {
+		opts.Coverage = coverage // only a full report shows it
+	}
 	var mu sync.Mutex
 	var next atomic.Int64
 	var failed []Result
@@ -66,7 +70,7 @@ func playAll(t *testing.T, first uint64, n int) (*Report, *Coverage) {
 					if enough {
 						return
 					}
-					r := play(t, first+uint64(i), Options{Coverage: coverage, Faults: *faultsUp})
+					r := play(t, first+uint64(i), opts)
 					mu.Lock()
 					report.Add(r)
 					if r.Violation != "" {

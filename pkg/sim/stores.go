@@ -67,6 +67,9 @@ func (w *world) logOf(p *process) runlog.Store {
 			stale = func() error { return do(w.lagging) }
 		}
 		err := p.callStore("log", c, stale, func() error {
+			if w.secrets.used && c.Writes {
+				w.checkForSecrets(c.Name+" "+c.Run+" "+c.Of, []byte(encodeJSON(c.Entry)))
+			}
 			err := do(w.log)
 			if op, ok := c.Entry.(runlog.Op); ok && err == nil {
 				w.watchOp(c.Run, op)

@@ -16,7 +16,7 @@ type Call struct {
 	// that the entry belongs to.
 	Name, Of, Run string
 	Writes        bool
-	// Entry is the value that the call writes: a header, an operation, or the body of an object.
+	// Entry is the value that the call writes: a header, an operation, a list of events, or the body of an object.
 	Entry any
 	// RetryError is the error that a retry gets if the first attempt took effect. It is nil for an idempotent call.
 	RetryError error
@@ -131,7 +131,7 @@ func (f RunLog) Some(ctx context.Context, runID string, ids []string) ([]runlog.
 
 // Append implements runlog.Store.
 func (f RunLog) Append(ctx context.Context, events ...runlog.Event) error {
-	c := Call{Name: "append", Writes: true}
+	c := Call{Name: "append", Writes: true, Entry: events}
 	if len(events) > 0 {
 		c.Of, c.Run = events[0].ID, events[0].RunID
 	}

@@ -1,0 +1,74 @@
+package sim
+
+import (
+	"context"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
+	"github.com/slipway-cdk/slipway/internal/feature/approval"
+	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/pkg/admission"
+)
+
+const approvedFirst = "no resource is changed before another principal has approved the run"
+
+// The situations of approvals that a thorough simulation must reach.
+const (
+	approvedChange = "an approved run changes a resource"
+	rejectedRun    = "a run is rejected"
+	selfApproval   = "the requester approves"
+	ignoredRequest = "nobody reviews a run"
+)
+
+// approvalLife is how long a run waits for its approval.
+const approvalLife = 2 * time.Minute
+
+// approvals records what reviewers have done. It does not use the reviews that the engine has stored, because the simulation tests those.
+type approvals struct {
+	// required is true if the admission policy demands an approval for every change.
+	required bool
+	// given has the runs for which the approver has submitted an approval, by deploymentOf.
+	given map[string]bool
+}
+
+// review lets somebody respond to a new request for approval after a while. Once the faults have ended, every request is approved.
+func (w *world) review(runID string) {
+	reviewer := approver
+	verdict := approval.Approve
+	if !w.s.faults.off {
+		switch hashed(w.seed, "verdict", runID) % 13 {
+		case 0:
+			w.meet(rejectedRun)
+			verdict = approval.Reject
+		case 1:
+			w.meet(selfApproval)
+			reviewer = requester
+		case 2:
+			w.meet(ignoredRequest)
+			return
+		}
+	}
+	p := w.commandLine("reviewer of " + runID)
+	go func() {
+		// Short delays make the review race with the run's storing of its task token.
+		_ = p.Sleep(context.Background(), time.Millisecond<<(hashed(w.seed, "reading", runID)%16)) // the context never ends
+		id, _ := w.newRunID()
+		sub := admission.NewSubmission(id, tasks.Approve)
+		sub.Run = runID
+		sub.Protocol = descriptor.Protocol
+		sub.Decision = &approval.Decision{Verdict: verdict}
+		w.approvals.given[deploymentOf(runID)] = reviewer == approver && verdict == approval.Approve
+		w.upload(p, reviewer, sub)
+	}()
+}
+
+// checkApproved is called when a run changes a resource.
+func (w *world) checkApproved(runID string) {
+	if !w.approvals.required {
+		return
+	}
+	w.meet(approvedChange)
+	if !w.approvals.given[deploymentOf(runID)] {
+		w.violate(approvedFirst, "run %s changes a resource without an approval", runID)
+	}
+}

@@ -1,0 +1,73 @@
+package sim
+
+import (
+	"github.com/slipway-cdk/slipway/internal/testsupport/functionroles"
+	"github.com/slipway-cdk/slipway/pkg/internal/wiring"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/secret"
+)
+
+// engine builds the engine of one invocation or command line, with the constructor that the product uses. Every call that leaves it
+// passes a gate of p.
+func (pl *plane) engine(p *process) *run.Engine {
+	w := pl.w
+	roles := functionroles.Guard{Errorf: w.denied} // outside a function, it checks only that each key is a known one
+	c := wiring.Config{
+		Objects:    roles.Objects(w.objectsOf(p)),
+		Log:        w.logOf(p),
+		Sealer:     sealer{p},
+		Clock:      p,
+		Logger:     w.logger(),
+		Account:    w.bucketAccount(),
+		Executions: seen{p, w},
+		Holder:     pl.p.name,
+	}
+	switch {
+	case pl.far != nil:
+		c.Mode = wiring.Direct{Runs: pl.carried, Background: func(do func()) { pl.inBackground(p, do) }}
+		c.Objects = p.yieldingObjects(w.access.requestedBy(p, pl.far.For(c.Objects)))
+		c.Log = p.yieldingLog(pl.log, w.access)
+	case pl.local:
+		c.Mode = wiring.Local{Runs: pl.carried, RealTime: p, Instant: hashed(w.seed, "instant")%4 == 0}
+	default:
+		c.Mode = wiring.ControlPlane{ARN: runMachine, Machine: stepFunctions{pl, p}, Limit: w.queue.limit, Uploads: w.uploadsOf(p)}
+		c.Holder = p.function + "/" + p.name
+		c.Log = roles.RunLog(c.Log)
+		c.Sealer = roles.Vault(&secret.Vault{Sealer: c.Sealer}).Sealer
+	}
+	e := wiring.New(c)
+	e.Vault.Objects = stableHandles{e.Vault.Objects, &w.secrets}
+	w.connectCloud(e, p)
+	pl.shareMemory(e, p)
+
+	// Small budgets make small stacks reach the code for large ones.
+	e.History = w.history
+	e.Unsaved = []int{0, 2, 100}[hashed(w.seed, "unsaved")%3]
+	e.NewInstance = w.newInstance
+	return e
+}
+
+// connectCloud makes an engine deploy to the simulated accounts.
+func (w *world) connectCloud(e *run.Engine, p *process) {
+	e.Providers = w.providers(p)
+	e.Assets = assets{p, w}
+	e.Facts = noFacts{}
+	e.Secrets = secretsManager{p}
+}
+
+// shareMemory gives an engine the memory of the process that it runs in. A function is in one of two warm processes, or in a new one.
+func (pl *plane) shareMemory(e *run.Engine, p *process) {
+	if pl.local {
+		e.Work = &pl.work
+		e.Memory = &pl.memories[0]
+	} else if warm := hashed(pl.w.seed, p.name, "warm") % 3; warm < 2 {
+		e.Memory = &pl.memories[warm]
+	}
+}
+
+// denied ends a history in which a Lambda function makes a call that its role does not allow.
+func (w *world) denied(why string, args ...any) {
+	w.s.mu.Lock()
+	defer w.s.mu.Unlock()
+	w.violate("a function's role allows its calls", why, args...)
+}

@@ -1,0 +1,78 @@
+package sim
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/feature/runqueue"
+)
+
+// The invariants of the queue.
+const (
+	withinLimit   = "the queue grants no more slots than it has"
+	waitsForSlots = "a run that has joined the queue changes nothing before it has had slots"
+	slotsReturned = "every slot of the queue is returned"
+)
+
+const queuedRun = "a run waits in the queue"
+
+// queue follows the queue of a control plane.
+type queue struct {
+	// limit is the number of slots, or 0 if there is no queue.
+	limit int
+	// runs are the entries of the last write.
+	runs []runqueue.Entry
+	// served says for each run that has joined whether it has been granted slots, by deploymentOf.
+	served map[string]bool
+	// sweeping is true while the janitor's schedule is simulated.
+	sweeping bool
+}
+
+func (q *queue) hasWaitingRun() bool {
+	return slices.ContainsFunc(q.runs, func(e runqueue.Entry) bool { return e.Slots == 0 })
+}
+
+// watchQueue sees every write of the queue.
+func (w *world) watchQueue(body []byte) {
+	var stored struct{ Runs []runqueue.Entry }
+	q := &w.queue
+	q.runs = must(&stored, json.Unmarshal(body, &stored)).Runs
+	granted := 0
+	for _, e := range q.runs {
+		granted += e.Slots
+		id := deploymentOf(e.RunID)
+		q.served[id] = q.served[id] || e.Slots > 0
+	}
+	if granted > q.limit {
+		w.violate(withinLimit, "%d of %d slots are granted: %+v", granted, q.limit, q.runs)
+	}
+	if q.hasWaitingRun() && !q.sweeping {
+		w.meet(queuedRun)
+		q.sweeping = true
+		go w.sweepWhileRunsWait(w.process("schedule"))
+	}
+}
+
+// sweepWhileRunsWait is the janitor's schedule. A waiting run depends on it if the run before it has died unnoticed.
+func (w *world) sweepWhileRunsWait(schedule *process) {
+	for schedule.Sleep(context.Background(), 5*time.Minute) == nil && w.queue.hasWaitingRun() {
+		w.startSweep(false)
+	}
+	w.queue.sweeping = false
+}
+
+// checkServed is called when a run changes a resource.
+func (w *world) checkServed(runID string) {
+	if served, joined := w.queue.served[deploymentOf(runID)]; joined && !served {
+		w.violate(waitsForSlots, "run %s changes a resource, and the queue is %+v", runID, w.queue.runs)
+	}
+}
+
+// checkQueue is called when all runs have ended.
+func (w *world) checkQueue(when string) {
+	if len(w.queue.runs) > 0 {
+		w.violate(slotsReturned, "%s: all runs have ended, and the queue still has %+v", when, w.queue.runs)
+	}
+}

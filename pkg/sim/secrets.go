@@ -1,0 +1,197 @@
+package sim
+
+import (
+	"bytes"
+	"context"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// This file gives resources secrets, and checks where the secrets go. vault.go has the services that keep them.
+
+// The invariants of secrets.
+const (
+	secretsStayHidden = "no secret is in an object, a journal, an event, a payload or a log"
+	secretsArrive     = "a resource gets its secret, and never a placeholder"
+	vaultsAreEmptied  = "the vault of a closed run is empty"
+)
+
+// The situations of secrets that a thorough simulation must reach.
+const (
+	sentSecret   = "a secret is sent to a service"
+	quotedSecret = "an error quotes a secret"
+)
+
+const (
+	// secretMark begins every secret.
+	secretMark = "hunter2-"
+	// passwordParameter is the NoEcho parameter of every stack in a history with secrets.
+	passwordParameter = "Password"
+	// storedSecret is the name of the secret in Secrets Manager.
+	storedSecret = "database"
+)
+
+// secrets follows the secrets of a history.
+type secrets struct {
+	used bool
+
+	mu sync.Mutex
+	// renamed has the names that stableHandles has given to the keys of vault entries.
+	renamed map[string]string
+	// sealed has the vault entries that exist and were stored before their run had a result, with the ID of that run.
+	sealed map[string]string
+}
+
+// secretSource says where a resource gets a secret from.
+type secretSource int
+
+const (
+	noSecret secretSource = iota
+	fromParameter
+	fromSecretsManager
+)
+
+// addSecrets gives every stack a NoEcho parameter.
+func (w *world) addSecrets() {
+	w.secrets.used = true
+	for _, s := range w.all() {
+		s.password = 1
+	}
+}
+
+// rotateSecrets changes the passwords of some stacks before a command.
+func (w *world) rotateSecrets() {
+	for _, s := range w.stacks {
+		if w.secrets.used && hashed(w.seed, "rotate", s.id(), number(w.commands))%3 == 0 {
+			s.password++
+		}
+	}
+}
+
+// secretSourceOf gives half of the resources the password, and a quarter a dynamic reference, if their type has a property for it.
+func (s *stack) secretSourceOf(r *resource) secretSource {
+	if s.password == 0 || kindOf(r.typ).secret == "" {
+		return noSecret
+	}
+	return []secretSource{fromParameter, fromSecretsManager, fromParameter, noSecret}[hashed(0, s.name, r.id, r.typ)%4]
+}
+
+// renderSecret adds a resource's secret to its properties.
+func (s *stack) renderSecret(r *resource, props object) {
+	switch s.secretSourceOf(r) {
+	case fromParameter:
+		props[kindOf(r.typ).secret] = object{"Ref": passwordParameter}
+	case fromSecretsManager:
+		props[kindOf(r.typ).secret] = "{{resolve:secretsmanager:" + storedSecret + "}}"
+	}
+}
+
+// currentPassword returns the value of the stack's NoEcho parameter. A nested stack gets that of its parent.
+func (s *stack) currentPassword() string {
+	if s.outer != nil {
+		return s.outer.currentPassword()
+	}
+	return secretMark + s.name + "-" + number(s.password)
+}
+
+// parameters returns the values that an order passes, by the artifact IDs of its stacks. Some commands pass none.
+func (w *world) parameters(o order) map[string]map[string]string {
+	omitted := !w.s.faults.off && w.commands > 1 && hashed(w.seed, "omitted", number(w.commands))%7 == 0
+	if !w.secrets.used || omitted {
+		return nil
+	}
+	values := map[string]map[string]string{}
+	for _, s := range o.stacks {
+		values[s.env.artifactID(s.name)] = map[string]string{passwordParameter: s.currentPassword()}
+	}
+	return values
+}
+
+// rejection returns the message with which a service rejects a resource. It quotes the resource's secret, as some services do.
+func (c *cloud) rejection(typ string, props object) string {
+	value, has := props[kindOf(typ).secret].(string)
+	if !has {
+		return "the service does not want it"
+	}
+	c.w.meet(quotedSecret)
+	return "the service does not want it with " + value
+}
+
+// checkSentSecret checks the properties that a resource is created or updated with.
+func (c *cloud) checkSentSecret(typ string, props object) {
+	value, has := props[kindOf(typ).secret]
+	if !has {
+		return
+	}
+	c.w.meet(sentSecret)
+	if text, _ := value.(string); !strings.HasPrefix(text, secretMark) {
+		c.w.violate(secretsArrive, "%s gets %v as its secret", ownerOf(textOf(typ, props)), value)
+	}
+}
+
+// checkLiveSecret checks a resource after the last version has been deployed.
+func (w *world) checkLiveSecret(s *stack, r *resource, live *thing) {
+	var want any
+	switch s.secretSourceOf(r) {
+	case fromParameter:
+		want = s.currentPassword()
+	case fromSecretsManager:
+		want = secretMark + storedSecret
+	}
+	if got := live.props[kindOf(r.typ).secret]; got != want {
+		w.violate(secretsArrive, "%s/%s has the secret %v, and should have %v", s.id(), r.id, got, want)
+	}
+}
+
+// checkForSecrets checks anything that the engine stores or emits.
+func (w *world) checkForSecrets(where string, body []byte) {
+	if !w.secrets.used {
+		return
+	}
+	if at := bytes.Index(body, []byte(secretMark)); at >= 0 {
+		w.violate(secretsStayHidden, "%s has …%s…", where, body[max(at-200, 0):min(at+50, len(body))])
+	}
+}
+
+// logger returns a logger whose lines are checked for secrets, or nil if the history has none.
+func (w *world) logger() *slog.Logger {
+	if !w.secrets.used {
+		return nil
+	}
+	return slog.New(slog.NewJSONHandler(checkedLog{w}, &slog.HandlerOptions{Level: slog.LevelDebug}))
+}
+
+type checkedLog struct{ w *world }
+
+// Write implements io.Writer.
+func (l checkedLog) Write(line []byte) (int, error) {
+	l.w.checkForSecrets("the log", line)
+	return len(line), nil
+}
+
+// watchVault sees every write of a vault entry. An entry that a late process stores after the end of its run is left to the sweep of the
+// next day, which no history reaches.
+func (w *world) watchVault(root, key string, body []byte) {
+	h, _ := w.log.Header(context.Background(), root) // a run that is being submitted has no header yet
+	w.secrets.mu.Lock()
+	defer w.secrets.mu.Unlock()
+	if body != nil && h.Result == "" {
+		w.secrets.sealed[key] = root
+	} else {
+		delete(w.secrets.sealed, key)
+	}
+}
+
+// checkVaults is called when all runs have ended.
+func (w *world) checkVaults(when string) {
+	for _, key := range slices.Sorted(maps.Keys(w.secrets.sealed)) {
+		if h, err := w.log.Header(context.Background(), w.secrets.sealed[key]); err == nil && h.Status == runlog.StatusClosed {
+			w.violate(vaultsAreEmptied, "%s: %s still exists", when, key)
+		}
+	}
+}

@@ -1,0 +1,53 @@
+package sim
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/aws/aws-sdk-go-v2/service/sfn"
+
+	"github.com/slipway-cdk/slipway/pkg/asl"
+	"github.com/slipway-cdk/slipway/pkg/run"
+)
+
+// stepFunctions is the API of the run state machine, as one process reaches it.
+type stepFunctions struct {
+	pl *plane
+	p  *process
+}
+
+// Start implements wiring.Machine.
+func (s stepFunctions) Start(_ context.Context, name string, input []byte) error {
+	return s.p.call(writes, "executions.Start", name, storeAnswers, func() error {
+		_, err := s.pl.executor.Start(context.Background(), runMachine, name, input)
+		if asl.IsExecutionAlreadyExists(err) {
+			return nil
+		}
+		return err
+	})
+}
+
+// StartExecution implements trigger.Executions.
+func (s stepFunctions) StartExecution(ctx context.Context, in *sfn.StartExecutionInput, _ ...func(*sfn.Options)) (*sfn.StartExecutionOutput, error) {
+	return &sfn.StartExecutionOutput{}, s.Start(ctx, *in.Name, []byte(*in.Input))
+}
+
+// Ending implements wiring.Machine.
+func (s stepFunctions) Ending(ctx context.Context, name string) (ending *run.Refusal, err error) {
+	err = s.p.call(reads, "executions.Ending", name, storeAnswers, func() error {
+		x, err := s.pl.w.executions.Get(ctx, runExecutions+name)
+		if err == nil && x.Status != asl.StatusRunning && x.Status != asl.StatusSucceeded {
+			ending = &run.Refusal{Error: cmp.Or(x.Error, string(x.Status)), Cause: x.Cause}
+		}
+		return nil
+	})
+	return orZero(ending, err)
+}
+
+// Wake implements wiring.Machine.
+func (s stepFunctions) Wake(_ context.Context, token string) error {
+	return s.p.call(starts, "executions.Wake", "", storeAnswers, func() error {
+		_ = s.pl.executor.SendTaskSuccess(token, []byte("{}")) // it fails if the task no longer waits
+		return nil
+	})
+}

@@ -1,0 +1,129 @@
+package sim
+
+import (
+	"context"
+	"fmt"
+	"testing/fstest"
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/admission"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/run/submit"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/runlog/carried"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// order is a command that a user runs.
+type order struct {
+	command, of runlog.Command
+	stacks      []*stack
+	options     run.Options
+	// planRun is the run whose plan the order is bound to, and shown is that plan.
+	planRun string
+	shown   *shownPlan
+}
+
+// newRunID returns the ID of the next run, and the time that is part of it. No two runs have the same time, so deploymentOf can use it.
+func (w *world) newRunID() (string, time.Time) {
+	w.runs++
+	at := start.Add(time.Duration(w.runs) * time.Millisecond)
+	return state.DeploymentRunID(at, uint32(w.runs)), at
+}
+
+// submit requests a run as a command line or a pipeline does, and returns its ID. The command line may die on the way. The trigger
+// chooses the ID of an inbox's run, so only deploymentOf the result is right for such a run.
+func (w *world) submit(o order) string {
+	id, at := w.newRunID()
+	w.shown[deploymentOf(id)] = o.shown
+	w.noteCommand(id)
+	p := w.commandLine("command-" + number(w.runs))
+	for _, s := range o.stacks {
+		p.reads = append(p.reads, s.ref())
+	}
+	w.access.noteSubmission(id, p.reads)
+	switch {
+	case w.plane.local:
+		w.submitInProcess(p, id, o)
+	case w.choosesInbox(id, o):
+		w.uploadToInbox(id, at, o)
+	default:
+		w.upload(p, requester, w.submissionOf(id, o))
+	}
+	return id
+}
+
+// commandLine returns a process that its user waits for, and whose calls are therefore never held back.
+func (w *world) commandLine(name string) *process {
+	p := w.process(name)
+	p.steady = w.s.faults.off
+	p.prompt = true
+	return p
+}
+
+// run returns when do has returned or the process has died.
+func (p *process) run(do func() error) {
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		defer p.ignorePanicIfDead()
+		if err := do(); err != nil {
+			p.s.note(p.name, "gives up", err.Error())
+		}
+	}()
+	<-done
+}
+
+// submitInProcess stores a request and starts its execution, as --local and --direct do.
+func (w *world) submitInProcess(p *process, id string, o order) {
+	pl := w.plane
+	p.machine = pl
+	w.s.mu.Lock()
+	pl.adopt(p)
+	w.s.mu.Unlock()
+	asm := must(assembly.ReadFS(fstest.MapFS(w.synthesize(o.stacks))))
+	sub := run.Submission{Command: o.command, Of: o.of, Caller: "me@host", Options: o.options, PlanRun: o.planRun, Parameters: w.parameters(o)}
+	p.run(func() error {
+		ctx := context.Background()
+		e := pl.engine(p)
+		req, err := submit.Desk{Engine: e, Account: account, Region: region, Holder: pl.p.name, RunID: id}.Prepare(ctx, asm, asm.Stacks, sub)
+		if err != nil {
+			return err
+		}
+		h, err := e.Submit(ctx, req)
+		if err != nil {
+			return err
+		}
+		return stepFunctions{pl, p}.Start(ctx, h.Execution, fmt.Appendf(nil, `{"runId":%q}`, id))
+	})
+}
+
+// cancel asks a run to end.
+func (w *world) cancel(runID string) {
+	for _, h := range w.runsOf(deploymentOf(runID)) {
+		runID = h.RunID
+	}
+	p := w.process("canceller of " + runID)
+	p.steady = true
+	if !w.plane.local {
+		id, _ := w.newRunID()
+		sub := admission.NewSubmission(id, runlog.CommandCancel)
+		sub.Run = runID
+		w.upload(p, requester, sub)
+		return
+	}
+	// Another process cancels, so it shares no cache with the one that executes the run.
+	other := &plane{w: w, p: p, local: true, carried: &carried.Memory{}}
+	p.run(func() error { return other.engine(p).Cancel(context.Background(), runID, "somebody") })
+}
+
+// runsOf returns the root runs that have the given deploymentOf. There should be at most one.
+func (w *world) runsOf(deployment string) (roots []runlog.Header) {
+	for _, h := range must(w.log.ListRuns(context.Background(), runlog.Filter{})) {
+		if h.RunID == h.Root && deploymentOf(h.RunID) == deployment {
+			roots = append(roots, h)
+		}
+	}
+	return roots
+}

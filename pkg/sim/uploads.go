@@ -1,0 +1,112 @@
+package sim
+
+import (
+	"context"
+
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+
+	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
+	"github.com/slipway-cdk/slipway/pkg/admission"
+	"github.com/slipway-cdk/slipway/pkg/internal/wiring"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/run/execution"
+)
+
+// This file connects callers to a control plane: they upload a submission, and the real admitter turns it into a run.
+
+const (
+	uploadsBucket = "uploads"
+	requester     = "AROADEVELOPERS:ann"
+	approver      = "AROAOPERATORS:olivia"
+)
+
+// putPolicy stores an admission policy that allows everything, after an approval if the history has approvals.
+func (w *world) putPolicy() {
+	all := []string{"*"}
+	rule := admission.Rule{
+		Principals: []string{requester}, Inboxes: all, Stacks: all, Accounts: all, Options: all,
+		Commands: []string{"deploy", "destroy", "rollback"},
+	}
+	if w.approvals.required {
+		rule.Approval = &admission.Approval{By: all, Expires: approvalLife.String()}
+	}
+	policy := encodeJSON(admission.Policy{Version: 1, Rules: []admission.Rule{rule}})
+	must(w.objects.Put(context.Background(), admission.PolicyKey, []byte(policy), objectstore.Condition{}))
+}
+
+// submissionOf uploads the cloud assembly of an order if it needs one, and returns its submission.
+func (w *world) submissionOf(id string, o order) admission.Submission {
+	sub := admission.NewSubmission(id, o.command)
+	sub.Of = o.of
+	sub.Options = o.options
+	sub.PlanRun = o.planRun
+	sub.Protocol = descriptor.Protocol
+	for _, s := range o.stacks {
+		sub.Stacks = append(sub.Stacks, admission.Stack{
+			ID: s.env.artifactID(s.name), Name: s.name, Account: s.env.account, Region: s.env.region, DependsOn: s.dependenciesAmong(o.stacks),
+		})
+	}
+	if !(run.Submission{Command: o.command, Of: o.of}).Deploys() {
+		return sub
+	}
+	files := w.synthesize(o.stacks)
+	sub.Assembly = files.addIndex()
+	w.uploads.Store(admission.ArchiveKey(requester, sub.Assembly), files.archive())
+	if values := w.parameters(o); len(values) > 0 {
+		sub.Sealed = seal([]byte(encodeJSON(values)), admission.SubmissionKey(requester, id))
+	}
+	return sub
+}
+
+// upload stores a caller's submission and starts its execution.
+func (w *world) upload(p *process, caller string, sub admission.Submission) {
+	x := execution.Upload{RunID: sub.RunID, Command: sub.Command, Upload: run.UploadRef{Key: admission.SubmissionKey(caller, sub.RunID)}}
+	w.uploads.Store(x.Upload.Key, must(sub.Encode()))
+	p.run(func() error { return stepFunctions{w.plane, p}.Start(context.Background(), x.Name(), must(x.Input())) })
+}
+
+// uploadsOf connects the engine of a function to the uploads bucket.
+func (w *world) uploadsOf(p *process) func(*run.Engine) wiring.Uploads {
+	return func(e *run.Engine) wiring.Uploads {
+		api := uploadsAPI{p, w}
+		reports := &admission.Reports{API: api, Bucket: uploadsBucket, Account: account}
+		admitter := &admission.Desk{Engine: e, Bucket: api, Name: uploadsBucket, Account: account, Region: region, Reports: reports}
+		return wiring.Uploads{Admitter: admitter, Reports: reports, Publisher: assets{p, w}}
+	}
+}
+
+// uploadsAPI is the uploads bucket, as one process reaches it.
+type uploadsAPI struct {
+	p *process
+	w *world
+}
+
+// HeadObject implements upload.ObjectAPI.
+func (u uploadsAPI) HeadObject(ctx context.Context, in *s3.HeadObjectInput, _ ...func(*s3.Options)) (out *s3.HeadObjectOutput, err error) {
+	err = u.p.call(reads, "uploads.head", *in.Key, storeAnswers, func() error {
+		out, err = u.w.uploads.HeadObject(ctx, in)
+		return err
+	})
+	return orZero(out, err)
+}
+
+// GetObject implements upload.ObjectAPI.
+func (u uploadsAPI) GetObject(ctx context.Context, in *s3.GetObjectInput, _ ...func(*s3.Options)) (out *s3.GetObjectOutput, err error) {
+	err = u.p.call(reads, "uploads.get", *in.Key, storeAnswers, func() error {
+		out, err = u.w.uploads.GetObject(ctx, in)
+		return err
+	})
+	return orZero(out, err)
+}
+
+// PutObject implements admission.ReportAPI.
+func (u uploadsAPI) PutObject(ctx context.Context, in *s3.PutObjectInput, _ ...func(*s3.Options)) (out *s3.PutObjectOutput, err error) {
+	err = u.p.call(writes, "uploads.put", *in.Key, storeAnswers, func() error {
+		out, err = u.w.uploads.PutObject(ctx, in)
+		report, _ := u.w.uploads.Body(*in.Key)
+		u.w.checkForSecrets(*in.Key, report)
+		return err
+	})
+	return orZero(out, err)
+}

@@ -1,0 +1,83 @@
+package sim
+
+import (
+	"bytes"
+	"context"
+	"encoding/hex"
+	"fmt"
+	"path"
+
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/secret"
+)
+
+// sealer stands in for KMS. It only encodes a value, which hides it from checkForSecrets and needs no randomness.
+type sealer struct{ p *process }
+
+func seal(plain []byte, context string) []byte { return hex.AppendEncode([]byte(context+" "), plain) }
+
+// Seal implements secret.Sealer.
+func (s sealer) Seal(_ context.Context, plain []byte, context string) ([]byte, error) {
+	return orZero(seal(plain, context), s.request("kms.GenerateDataKey"))
+}
+
+// Open implements secret.Sealer.
+func (s sealer) Open(_ context.Context, sealed []byte, context string) ([]byte, error) {
+	if err := s.request("kms.Decrypt"); err != nil {
+		return nil, err
+	}
+	encoded, ok := bytes.CutPrefix(sealed, []byte(context+" "))
+	if !ok {
+		return nil, secret.ErrSealed
+	}
+	return hex.AppendDecode(nil, encoded)
+}
+
+// Digest implements secret.Sealer. It makes no request, because a process keeps the digest key in memory.
+func (sealer) Digest(_ context.Context, context string, value []byte) (string, error) {
+	return digestOf(seal(value, context)), nil
+}
+
+func (s sealer) request(method string) error {
+	return s.p.call(reads|seldom, method, "", answers{broken: exception("KMSInternalException", "the service did not answer")}, func() error { return nil })
+}
+
+// secretsManager resolves dynamic references.
+type secretsManager struct{ p *process }
+
+// SecretString implements secret.Source.
+func (s secretsManager) SecretString(_ context.Context, _ secret.Where, id, _, _ string) (string, error) {
+	err := s.p.call(reads|seldom, "secretsmanager.GetSecretValue", id, answers{broken: secret.ErrUnavailable}, func() error { return nil })
+	return orZero(secretMark+id, err)
+}
+
+// Parameter implements secret.Source. No template of the simulation refers to a parameter.
+func (secretsManager) Parameter(context.Context, secret.Where, string, string) (secret.Parameter, error) {
+	return secret.Parameter{}, secret.ErrNotFound
+}
+
+// stableHandles numbers the entries of the vault. Their handles are random, and the scheduler orders calls by their keys, so a seed would
+// otherwise not repeat its history. The vault deletes the keys that it has listed, which need no translation.
+type stableHandles struct {
+	objectstore.Store
+	secrets *secrets
+}
+
+func (s stableHandles) rename(key string) string {
+	s.secrets.mu.Lock()
+	defer s.secrets.mu.Unlock()
+	if s.secrets.renamed[key] == "" {
+		s.secrets.renamed[key] = fmt.Sprintf("%s/%04d", path.Dir(key), len(s.secrets.renamed))
+	}
+	return s.secrets.renamed[key]
+}
+
+// Get implements objectstore.Store.
+func (s stableHandles) Get(ctx context.Context, key string) (objectstore.Object, error) {
+	return s.Store.Get(ctx, s.rename(key))
+}
+
+// Put implements objectstore.Store.
+func (s stableHandles) Put(ctx context.Context, key string, body []byte, cond objectstore.Condition) (string, error) {
+	return s.Store.Put(ctx, s.rename(key), body, cond)
+}
