@@ -250,3 +250,22 @@ func TestAHalfMadeUpdateIsTakenBackFromTheSecretsThatItWasSent(t *testing.T) {
 		concealed(w)
 	}
 }
+
+func TestACreateInFlightOutwaitsASecretThatCannotBeRead(t *testing.T) {
+	w := newWorld(t)
+	source := &secrets{values: map[string]string{"db": firstPassword}}
+	w.engine.Secrets = source
+	m := w.submitDeploy(referring("1"))
+	m.until(m.atItem("A"))
+	m.diesIn("A", runlog.OpSucceeded)
+
+	other := w.process("another provisioner")
+	other.Secrets = &secrets{fails: secret.ErrUnavailable}
+	if status, err := m.provision(other, "A"); err != nil || runlog.OpStatus(status.Status).Ended() {
+		t.Errorf("without its secret the operation is %s with the error %v, and should stay open", status.Status, err)
+	}
+	w.succeeded(w.finish(m))
+	if live := w.cloud.exists(); len(live) != 1 {
+		t.Errorf("the live resources are %v, want one", live)
+	}
+}

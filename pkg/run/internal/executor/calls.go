@@ -2,21 +2,17 @@ package executor
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/retry"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -36,13 +32,7 @@ func (e Executor) callProvider(ctx context.Context, o Invocation, input runstore
 	}
 	req.Operation = runstore.IdempotencyToken(o.RunID, op.OpID, op.Action, 0)
 	if p, req, err = e.Sealing.Reveal(ctx, p, input, req); err != nil {
-		if ctx.Err() != nil {
-			return op, fmt.Errorf("%s %s: %w", op.Action, op.LogicalID, ctx.Err())
-		}
-		if errors.Is(err, secret.ErrVaultUnread) || awscall.Throttled(err) {
-			return op, err // as with any error of a store, an operation in flight must not be marked as failed
-		}
-		return failed(op, secrets.Unresolvable(err)), nil
+		return e.withoutSecrets(ctx, o, op, err)
 	}
 	if input.Operation.Action == plan.ActionDelete {
 		req.FinalSnapshot = input.FinalSnapshot

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -15,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -76,6 +78,23 @@ func (e Executor) fail(ctx context.Context, p provider.Provider, req provider.Re
 		op.PhysicalID, op.After = perr.PhysicalID, remnant
 	}
 	return failed(op, perr), nil
+}
+
+// withoutSecrets returns an operation whose secrets could not be read. That says nothing about a request that the attempt may already have
+// sent. Such an attempt stays open, because a new one would have another idempotency token and could create the resource twice.
+func (e Executor) withoutSecrets(ctx context.Context, o Invocation, op runlog.Op, cause error) (runlog.Op, error) {
+	perr := secrets.Unresolvable(cause)
+	switch {
+	case ctx.Err() != nil:
+		return op, interrupted(op, ctx.Err())
+	case errors.Is(cause, secret.ErrVaultUnread) || awscall.Throttled(cause):
+		return op, cause // the state machine retries the invocation, as after any error of a store
+	case !o.resumed:
+		return failed(op, perr), nil
+	case op.Doubts < retry.MaxUnknownOutcomes && !errors.Is(cause, secret.ErrNotInVault):
+		return retry.UnknownOutcome(op, perr, e.Clock.Now(), clock.Wall(e.Clock)), nil
+	}
+	return failed(op, retry.Unresolved(perr, op.Doubts)), nil
 }
 
 // failed returns op with the status FAILED and the given error.

@@ -61,6 +61,8 @@ type Invocation struct {
 	released <-chan struct{}
 	// link is true if the operation follows another one in the same invocation.
 	link bool
+	// resumed is true if an earlier invocation has begun the attempt, and so may have sent its request.
+	resumed bool
 }
 
 // Execute advances one operation: it records the intent, calls the provider, and records the result. If the slice ends first, it returns an
@@ -92,6 +94,7 @@ func (e Executor) execute(ctx context.Context, o Invocation, input runstore.Oper
 	leased, release := context.WithTimeout(ctx, o.Slice+leaseSlack)
 	defer release()
 	fresh := op.Version == 0 || op.Attempt < input.Attempt
+	o.resumed = !fresh
 	var event runlog.EventType
 	if fresh || op.Status == runlog.OpIntent && op.Wave == o.Wave {
 		event = runlog.OpStarted

@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/model/budget"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -173,7 +175,7 @@ func (o opener) values() []any {
 func Unresolvable(err error) *provider.Error {
 	kind := provider.KindInvalid
 	switch {
-	case errors.Is(err, secret.ErrUnavailable):
+	case errors.Is(err, secret.ErrUnavailable), awscall.Status(err) >= http.StatusInternalServerError: // the second is KMS
 		kind = provider.KindUnavailable
 	case errors.Is(err, secret.ErrDenied):
 		kind = provider.KindAccessDenied

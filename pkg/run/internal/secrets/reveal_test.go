@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/upload/uploadtest"
 )
 
 func TestWhatCannotBeFoundByItsTextIsHiddenAltogether(t *testing.T) {
@@ -92,6 +93,7 @@ func TestAHandleIsOpenedOrRefused(t *testing.T) {
 func TestWhyAReferenceCannotBeResolvedDecidesWhetherItIsTriedAgain(t *testing.T) {
 	for cause, want := range map[error]provider.Kind{
 		secret.ErrUnavailable: provider.KindUnavailable, secret.ErrDenied: provider.KindAccessDenied, secret.ErrNotFound: provider.KindInvalid, secret.ErrNotInVault: provider.KindInvalid,
+		uploadtest.Status(500): provider.KindUnavailable, uploadtest.Status(400): provider.KindInvalid,
 	} {
 		if got := Unresolvable(fmt.Errorf("the secret db: %w", cause)); got.Kind != want || got.Code != codeDynamicReference {
 			t.Errorf("%v: %+v", cause, got)
