@@ -227,3 +227,25 @@ func TestADeployIsBoundToThePlanThatWasShown(t *testing.T) {
 		})
 	}
 }
+
+func TestADeferredCleanupDeletesTheOldIDOfACustomResourceThatWasShownAsAnUpdate(t *testing.T) {
+	version := func(n string) app {
+		thing := object{"Type": "Custom::Thing", "Properties": object{"ServiceToken": "arn:aws:lambda:eu-west-1:1:function:f", "Version": n}}
+		outputs := object{"Out": object{"Value": ref("Thing"), "Export": object{"Name": "thing"}}}
+		return app{command: runlog.CommandDeploy, stacks: []appStack{
+			{name: "Producer", template: object{"Resources": object{"Thing": thing}, "Outputs": outputs}},
+			{name: "Consumer", template: one("C", queue(object{"KmsMasterKeyId": importOf("thing")})), dependsOn: []string{"Producer"}},
+		}}
+	}
+	w := newWorld(t)
+	w.succeeded(w.finish(w.submitApp(version("1"))))
+	old := w.record("Producer").Resources["Thing"].PhysicalID
+	w.cloud.script("update Thing", script{id: "another-id"})
+
+	second := version("2")
+	second.planRun = w.finish(w.submitApp(app{command: runlog.CommandPlan, of: runlog.CommandDeploy, stacks: second.stacks})).RunID
+	w.succeeded(w.finish(w.submitApp(second)))
+	if deletes := w.cloud.steps("delete Thing"); len(deletes) != 1 || deletes[0].physicalID != old {
+		t.Errorf("the deletes are %+v, want one of %s", deletes, old)
+	}
+}

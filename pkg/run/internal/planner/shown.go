@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
 // ViewsToStore returns what a plan run stores: the plans that users see, and the data against which a later run is checked.
@@ -47,12 +48,14 @@ func (p *Stack) deletions() []runstore.PlannedDeletion {
 	return list
 }
 
-// leftByDeployment returns the physical IDs of the remnants of failed creates in the request's own deployment. The IDs of all runs of one
-// deployment start with the same timestamp.
+// leftByDeployment returns the physical IDs that the request's own deployment has left for deletion, and that no plan could have listed:
+// the remnants of failed creates, and custom resources whose handler has returned another ID. The IDs of all runs of one deployment start
+// with the same timestamp.
 func leftByDeployment(pending []state.OldHalf, req request.Request) (ids []string) {
 	began, _, _ := strings.Cut(req.RunID, "-")
 	for _, old := range pending {
-		if old.Remnant && strings.HasPrefix(old.RunID, began+"-") {
+		unforeseen := old.Remnant || template.IsCustomResource(old.Resource.ResourceType)
+		if unforeseen && strings.HasPrefix(old.RunID, began+"-") {
 			ids = append(ids, old.Resource.PhysicalID)
 		}
 	}

@@ -102,7 +102,7 @@ type Stack struct {
 	leftovers bool
 	// importers are the stacks of the deployment that use what this plan changes or deletes.
 	importers []resolver.Importer
-	// ownLeftovers are the physical IDs of the remnants of failed creates in this same deployment.
+	// ownLeftovers are the physical IDs that leftByDeployment returns.
 	ownLeftovers []string
 	// compared is true if the template was compared with the state. diags are the diagnostics of that, and sidecarETag is the version of the
 	// sidecar that it used.
