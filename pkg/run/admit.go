@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/feature/inboxnotice"
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
@@ -112,7 +113,7 @@ type provenUpload struct {
 // proveUpload finds out whose upload an execution names. A caller's key proves the caller. An inbox's upload needs the trigger's notice.
 func (e *Engine) proveUpload(ctx context.Context, in PlannerInput) (provenUpload, error) {
 	u := provenUpload{UploadRef: UploadRef{Key: in.Upload.Key}}
-	if strings.HasPrefix(u.Key, "inbox/") {
+	if strings.HasPrefix(u.Key, layout.InboxPrefix) {
 		notice, err := inboxnotice.Read(ctx, e.Objects, in.RunID)
 		if err != nil {
 			return u, err

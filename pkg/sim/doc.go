@@ -4,15 +4,16 @@
 //
 // Every call that leaves the engine blocks at a gate. One scheduler decides which goroutine continues, which fault the call gets, and
 // when time advances. It releases one goroutine at a time and derives every decision from the seed, so a seed determines its history
-// regardless of the Go scheduler. The exception is steps of one --direct process that are released together: they race for its memory
-// in about one history of forty. If an invariant fails, the report has the full history and the smallest set of faults that still
-// causes the failure.
+// regardless of the Go scheduler. The README names the rare exceptions. If an invariant fails, the report has the full history and the
+// smallest set of faults that still causes the failure.
 //
 // The files:
 //
 //   - scheduler.go and gate.go control execution, and faults.go defines the faults.
-//   - stores.go, executions.go, cloud.go and direct.go are the fakes.
-//   - graph.go generates templates, history.go the users' commands, and second.go the concurrent actions of another tool.
+//   - engine.go builds the engines. stores.go, executions.go, stepfunctions.go, vault.go, cloud.go and direct.go are the fakes.
+//   - graph.go and assembly.go generate the app, history.go the users' commands, and second.go the concurrent actions of another tool.
+//   - submit.go and uploads.go turn a command into a run.
+//   - secrets.go, approvals.go, queue.go and inbox.go each play one feature and check its invariants.
 //   - invariants.go has the checks. shrink.go, report.go and coverage.go report the results.
 //   - accounts.go copies the app to other accounts, and providers.go routes requests to each account's fake cloud.
 //   - ownership.go finds the owner of a key, and access.go finds whom a process acts for. isolation.go checks each access against both.

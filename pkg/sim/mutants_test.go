@@ -131,7 +131,7 @@ func hunt(from, to, patch string) (caught, error) {
 	if out, err := apply.CombinedOutput(); err != nil {
 		return caught{}, fmt.Errorf("applying it: %w: %s", err, out)
 	}
-	play := exec.Command("go", "test", "./pkg/sim", "-run", "^TestHistories$", "-timeout", "60m", "-args",
+	play := exec.Command("go", "test", "-vet=off", "./pkg/sim", "-run", "^TestHistories$", "-timeout", "60m", "-args",
 		"-seeds", strconv.Itoa(*mutants), "-seed", "1", "-brief")
 	play.Dir = to
 	var out bytes.Buffer

@@ -5,10 +5,12 @@ import (
 	"context"
 	"encoding/hex"
 	"fmt"
+	"net/http"
 	"path"
 
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/secret"
+	"github.com/slipway-cdk/slipway/pkg/upload/uploadtest"
 )
 
 // sealer stands in for KMS. It only encodes a value, which hides it from checkForSecrets and needs no randomness.
@@ -39,16 +41,23 @@ func (sealer) Digest(_ context.Context, context string, value []byte) (string, e
 }
 
 func (s sealer) request(method string) error {
-	return s.p.call(reads|seldom, method, "", answers{broken: exception("KMSInternalException", "the service did not answer")}, func() error { return nil })
+	return s.p.call(reads|seldom, method, "", answers{broken: uploadtest.Status(http.StatusInternalServerError)}, func() error { return nil })
 }
 
 // secretsManager resolves dynamic references.
 type secretsManager struct{ p *process }
 
-// SecretString implements secret.Source.
-func (s secretsManager) SecretString(_ context.Context, _ secret.Where, id, _, _ string) (string, error) {
-	err := s.p.call(reads|seldom, "secretsmanager.GetSecretValue", id, answers{broken: secret.ErrUnavailable}, func() error { return nil })
-	return orZero(secretMark+id, err)
+// SecretString implements secret.Source. It has no gate, because the resolver holds a mutex across the call.
+func (m secretsManager) SecretString(_ context.Context, _ secret.Where, id, _, _ string) (string, error) {
+	s := m.p.s
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	unlucky := s.faults.rate[Broken] > 0 && hashed(uint64(s.now.UnixMilli()), m.p.name)%11 == 0
+	if !unlucky || !s.faults.take(Broken) {
+		return secretMark + id, nil
+	}
+	s.steps = append(s.steps, step{at: s.now, who: m.p.name, method: "secretsmanager.GetSecretValue", detail: id, fault: Broken})
+	return "", secret.ErrUnavailable
 }
 
 // Parameter implements secret.Source. No template of the simulation refers to a parameter.

@@ -2,6 +2,7 @@ package runqueue
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -117,7 +118,7 @@ func (q Queue) update(ctx context.Context, own string, change func(entries) entr
 		}
 		err = q.write(ctx, list, etag)
 		if errors.Is(err, objectstore.ErrPrecondition) {
-			if err := q.Clock.Sleep(ctx, rand.N(20*time.Millisecond<<attempt)); err != nil {
+			if err := q.Clock.Sleep(ctx, q.backoff(attempt, list)); err != nil {
 				return nil, err
 			}
 			continue
@@ -133,6 +134,13 @@ func (q Queue) update(ctx context.Context, own string, change func(entries) entr
 		return list, nil
 	}
 	return nil, ErrBusy
+}
+
+// backoff returns a pause that differs between the writers of a conflict. It is derived from the time and from what the writer wanted to
+// store, so that a simulation in virtual time repeats it.
+func (q Queue) backoff(attempt int, wanted entries) time.Duration {
+	seed := sha256.Sum256(fmt.Append(nil, q.Clock.Now().UnixNano(), wanted))
+	return time.Duration(rand.New(rand.NewChaCha8(seed)).Int64N(int64(20 * time.Millisecond << attempt)))
 }
 
 func (q Queue) read(ctx context.Context) (list entries, etag string, err error) {

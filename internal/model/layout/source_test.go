@@ -32,7 +32,6 @@ var lookalikes = map[string][]string{
 	"internal/model/resourcetype/types_logs.go": {"/cdkd/"},           // names of log groups
 	"pkg/direct/keys.go":                        {"/slipway/direct/"}, // an SSM parameter
 	"pkg/image/layout.go":                       {"/index.json"},      // an OCI image layout
-	"pkg/run/admit.go":                          {"inbox/"},
 }
 
 func TestTheProductTakesItsKeysFromTheTable(t *testing.T) {

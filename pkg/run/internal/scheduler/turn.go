@@ -309,8 +309,8 @@ func (t *Turn) WriteWave(ctx context.Context, inputs map[string]runstore.Operati
 	if len(t.chains) > 0 {
 		w.Chains, w.Scope = t.chains, t.scope
 	}
-	for id, in := range inputs {
-		in, err := t.Sealing.Seal(ctx, t.Header.Root, in)
+	for _, id := range slices.Sorted(maps.Keys(inputs)) {
+		in, err := t.Sealing.Seal(ctx, t.Header.Root, inputs[id])
 		if err != nil {
 			return nil, err
 		}
