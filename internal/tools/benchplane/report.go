@@ -132,6 +132,7 @@ func figuresOf(rows []row) (results []figures.Figure) {
 			continue
 		}
 		requests := figures.Figure{Name: name + "requests per resource", Value: r.PerResource, Tolerance: 0.25}
+		requests.Slack = 2 * r.Ideal / float64(r.Resources) // A resource that happens to take longer is polled more often.
 		if r.Changed >= manyResources {
 			requests.Goal = maxStoreRequests
 		}

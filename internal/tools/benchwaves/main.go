@@ -236,7 +236,10 @@ func figuresOf(rows []row, typical bool) (results []figures.Figure) {
 		if typical {
 			name = r.Scenario + ", typical: "
 		}
-		results = append(results, figures.Figure{Name: name + "transitions", Value: float64(r.Transitions), Goal: float64(r.maxTransitions()), Tolerance: 0.5})
+		results = append(results, figures.Figure{
+			Name: name + "transitions", Value: float64(r.Transitions), Goal: float64(r.maxTransitions()),
+			Tolerance: 0.4, Slack: 15, // The latencies decide how many waves there are.
+		})
 		if r.Goal == 0 {
 			continue
 		}

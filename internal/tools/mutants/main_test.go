@@ -2,9 +2,12 @@ package main
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
+	"time"
 )
 
 func TestEachKindOfFaultGetsItsVerdict(t *testing.T) {
@@ -23,5 +26,17 @@ func TestEachKindOfFaultGetsItsVerdict(t *testing.T) {
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("verdicts:\n%q, want\n%q", got, want)
+	}
+}
+
+func TestMutantsDoNotRewriteGoldenFiles(t *testing.T) {
+	t.Setenv("SLIPWAY_TEST_UPDATE", "1")
+	dir := t.TempDir()
+	s := suite{dir: dir, program: filepath.Join(dir, "tests")}
+	if err := os.WriteFile(s.program, []byte("#!/bin/sh\necho \"update=$SLIPWAY_TEST_UPDATE\"\n"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if out, _, err := s.run(time.Minute, "", ""); err != nil || !strings.HasSuffix(out, "update=\n") {
+		t.Errorf("the tests print %q with the error %v, want the switch to be empty", out, err)
 	}
 }

@@ -91,7 +91,10 @@ func (s suite) run(most time.Duration, variable, which string) (out string, cpu 
 	defer cancel()
 	limited := fmt.Sprintf(`ulimit -t %.0f; ulimit -v 8000000; exec "$@"`, most.Seconds())
 	cmd := exec.CommandContext(ctx, "sh", "-c", limited, "sh", s.program, "-test.short", "-test.failfast", which)
-	cmd.Dir, cmd.Env, cmd.WaitDelay = s.dir, append(os.Environ(), "GOGC=400", "GOMAXPROCS=1", "RAPID_NOFAILFILE=true", "RAPID_SEED=1", variable), time.Second
+	cmd.Dir = s.dir
+	cmd.WaitDelay = time.Second
+	// The switch that records this tool's figures must not let a mutant rewrite golden files.
+	cmd.Env = append(os.Environ(), "GOGC=400", "GOMAXPROCS=1", "RAPID_NOFAILFILE=true", "RAPID_SEED=1", "SLIPWAY_TEST_UPDATE=", variable)
 	output, err := cmd.CombinedOutput()
 	if cmd.ProcessState != nil {
 		cpu = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
