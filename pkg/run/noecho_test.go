@@ -1,6 +1,7 @@
 package run_test
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"maps"
@@ -349,4 +350,40 @@ func TestTheDefaultOfANoEchoParameterIsSentAndNotKept(t *testing.T) {
 	}})))
 	w.has("A", "DisplayName", "is "+firstPassword)
 	concealed(w)
+}
+
+func TestAnErrorDoesNotQuoteASecretThatTheRunDoesNotHave(t *testing.T) {
+	for readable, want := range map[bool]string{true: "rejected with ***", false: "withheld"} {
+		w := secretWorld(t)
+		w.succeeded(w.deployWith(hidden(object{"DisplayName": ref("Password")}, object{}), password(firstPassword)))
+		w.cloud.script("update A", script{fails: func(int) *provider.Error {
+			return &provider.Error{Kind: provider.KindInvalid, Message: "rejected with " + firstPassword}
+		}})
+		if !readable {
+			w.cloud.unread = func(context.Context, provider.Request) *provider.Error {
+				return &provider.Error{Kind: provider.KindAccessDenied}
+			}
+		}
+		w.failed(w.deployWith(hidden(object{"DisplayName": ref("Password")}, object{}), password(secondPassword)), because("A", want))
+		concealed(w)
+	}
+}
+
+func TestASecretIsSentAgainAfterItsUpdateHasFailed(t *testing.T) {
+	template := hidden(object{"DisplayName": ref("Password")}, object{})
+	for _, noRollback := range []bool{false, true} {
+		for _, next := range []string{firstPassword, secondPassword} {
+			w := secretWorld(t)
+			w.succeeded(w.deployWith(template, password(firstPassword)))
+			w.cloud.script("update A", script{fails: failsFirst()})
+			w.failed(w.deployWith(template, password(secondPassword), func(r *run.Request) { r.Options.NoRollback = noRollback }))
+
+			w.cloud.forget()
+			w.succeeded(w.deployWith(template, password(next)))
+			if calls := w.cloud.steps("update A"); len(calls) != 1 || calls[0].properties["DisplayName"] != next || calls[0].previous["DisplayName"] == next {
+				t.Errorf("with NoRollback %t, the updates are %+v, want one that changes the secret to %s", noRollback, calls, next)
+			}
+			w.succeeded(w.deployWith(template, password(next)), did(counts{Unchanged: 2}))
+		}
+	}
 }

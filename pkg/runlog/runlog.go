@@ -203,6 +203,7 @@ type Op struct {
 	// After is the resource's state entry after the operation. It is absent if the resource was deleted.
 	After json.RawMessage `json:"after,omitempty"`
 	// Masked are keyed digests of the secrets that After holds as "***", by path: what the sidecar will hold.
+	// After a failed update, they are those of the secrets that it has tried to change.
 	Masked map[string]string `json:"masked,omitempty"`
 	// Attributes is where the run's vault has the attributes that After holds as "***", "" when none are secret.
 	Attributes string `json:"attributes,omitempty"`

@@ -16,7 +16,7 @@ type stack struct {
 	resources []*resource
 	dependsOn []string
 	serial    int
-	// password counts the values that its NoEcho parameter has had. It is 0 if the stack has no such parameter.
+	// password says which of two values its NoEcho parameter has. It is 0 if the stack has no such parameter.
 	password int
 	// kid is the stack that is nested in it, and outer the one that it is nested in.
 	kid, outer *stack

@@ -64,11 +64,11 @@ func (w *world) addSecrets() {
 	}
 }
 
-// rotateSecrets changes the passwords of some stacks before a command.
+// rotateSecrets switches some stacks to their other password before a command, so that an earlier value also returns.
 func (w *world) rotateSecrets() {
 	for _, s := range w.stacks {
 		if w.secrets.used && hashed(w.seed, "rotate", s.id(), number(w.commands))%3 == 0 {
-			s.password++
+			s.password = 3 - s.password
 		}
 	}
 }

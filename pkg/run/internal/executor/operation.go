@@ -118,6 +118,9 @@ func (e Executor) execute(ctx context.Context, o Invocation, input runstore.Oper
 			return runlog.Op{}, err
 		}
 	}
+	if runstore.MayHaveUpdated(op) && !input.Nested() {
+		op.Masked = input.Secrets.Changed()
+	}
 	op.Lease = runlog.Lease{}
 	if op.Status.Ended() {
 		op.FinishedAt = e.Clock.Now()

@@ -188,3 +188,15 @@ type OperationSecrets struct {
 	// Same lists the paths whose secret values are unchanged. The provider sees no change there.
 	Same []secret.Path `json:"same,omitempty"`
 }
+
+// Changed returns the entries of Masked whose values the operation changes. s may be nil.
+func (s *OperationSecrets) Changed() map[string]string {
+	if s == nil {
+		return nil
+	}
+	changed := maps.Clone(s.Masked)
+	for _, path := range s.Same {
+		delete(changed, path.Key())
+	}
+	return changed
+}

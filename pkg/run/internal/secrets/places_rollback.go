@@ -7,6 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
@@ -36,6 +37,8 @@ func RestoreForRollback(in *runstore.OperationInput, forward runstore.OperationI
 		digest := forward.Secrets.Masked[text]
 		if succeeded || digest == old[key] {
 			in.Secrets.Same = append(in.Secrets.Same, path)
+		} else {
+			digest = workingstate.UnknownDigest // the rollback starts from what was attempted, so it may not send the value
 		}
 		in.Secrets.Masked[text] = digest
 	}

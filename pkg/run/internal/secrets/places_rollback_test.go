@@ -5,6 +5,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 )
 
 func TestAnUndoIsSentTheSecretsThatTheUndoneWasSent(t *testing.T) {
@@ -38,7 +39,11 @@ func TestAnUndoIsSentTheSecretsThatTheUndoneWasSent(t *testing.T) {
 			continue
 		}
 		same := in.Secrets != nil && len(in.Secrets.Same) == 1
-		if in.Properties["P"] != c.property || same != c.same || c.property == "sealed" && (in.Secrets.Handle != "h" || in.Secrets.Masked["P"] != "digest") {
+		digest := workingstate.UnknownDigest
+		if c.same {
+			digest = "digest"
+		}
+		if in.Properties["P"] != c.property || same != c.same || c.property == "sealed" && (in.Secrets.Handle != "h" || in.Secrets.Masked["P"] != digest) {
 			t.Errorf("%s: %v, %+v", c.name, in.Properties, in.Secrets)
 		}
 	}

@@ -18,6 +18,8 @@ type redactingProvider struct {
 	named       map[string]string
 	// hide names the top-level properties and attributes that are redacted completely when they are read back.
 	hide map[string]bool
+	// before is the result of secretsBeforeUpdate.
+	before map[string]any
 }
 
 // Create implements provider.Provider.
@@ -29,7 +31,7 @@ func (m redactingProvider) Create(ctx context.Context, req provider.Request) (pr
 // Update implements provider.Provider.
 func (m redactingProvider) Update(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	progress, err := m.Provider.Update(ctx, req)
-	return m.progress(progress), m.failure(err)
+	return m.progress(progress), m.updateFailure(ctx, req, err)
 }
 
 // Delete implements provider.Provider.
@@ -41,7 +43,7 @@ func (m redactingProvider) Delete(ctx context.Context, req provider.Request) (pr
 // Poll implements provider.Provider.
 func (m redactingProvider) Poll(ctx context.Context, req provider.Request, h provider.Handle) (provider.Progress, error) {
 	progress, err := m.Provider.Poll(ctx, req, h)
-	return m.progress(progress), m.failure(err)
+	return m.progress(progress), m.updateFailure(ctx, req, err)
 }
 
 // Read implements provider.Provider.

@@ -61,7 +61,7 @@ func (vault Vault) Reveal(ctx context.Context, p provider.Provider, input runsto
 	if redactor.Empty() && len(hide) == 0 {
 		return p, req, nil
 	}
-	return redactingProvider{Provider: p, redactor: redactor, expressions: expressions, named: named, hide: hide}, req, nil
+	return redactingProvider{Provider: p, redactor: redactor, expressions: expressions, named: named, hide: hide, before: secretsBeforeUpdate(input)}, req, nil
 }
 
 // echoes returns the properties and attributes in which a service may return a secret that can't be redacted by value, because this run

@@ -156,6 +156,7 @@ func (ws *State) applyFailure(op runlog.Op, planned plan.Operation, again, forei
 	if err != nil {
 		return err
 	}
+	ws.invalidateDigests(op)
 	if op.Action == string(plan.ActionUpdate) && op.After != nil {
 		ws.applyWrite(op, planned, before, after, again || foreign)
 		return nil
