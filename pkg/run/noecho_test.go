@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -385,5 +386,27 @@ func TestASecretIsSentAgainAfterItsUpdateHasFailed(t *testing.T) {
 			}
 			w.succeeded(w.deployWith(template, password(next)), did(counts{Unchanged: 2}))
 		}
+	}
+}
+
+func TestARollbackNeverSendsThePlaceholderOfASecretWhoseDigestIsLost(t *testing.T) {
+	for name, changed := range map[string]object{
+		"the secret stays":      {"DisplayName": ref("Password"), "SignatureVersion": "2"},
+		"the secret is removed": {"SignatureVersion": "2"},
+	} {
+		w := secretWorld(t)
+		w.succeeded(w.deployWith(hidden(object{"DisplayName": ref("Password")}, object{}), password(firstPassword)))
+		if err := w.objects.Delete(t.Context(), w.states.SidecarKey("App", region), objectstore.Condition{}); err != nil {
+			t.Fatal(err)
+		}
+		failing := hidden(changed, object{})
+		failing["Resources"].(object)["Bad"] = with(topic(object{}), object{"DependsOn": "A"})
+		w.failed(w.deployWith(failing, password(firstPassword)))
+
+		want := object{"SignatureVersion": "2"} // the rollback is refused, because the value is not known
+		if changed["DisplayName"] != nil {
+			want = object{"DisplayName": firstPassword}
+		}
+		same(w, name, want, w.cloud.live[w.record("App").Resources["A"].PhysicalID].Properties)
 	}
 }

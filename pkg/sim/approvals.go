@@ -57,7 +57,8 @@ func (w *world) review(runID string) {
 		sub.Run = runID
 		sub.Protocol = descriptor.Protocol
 		sub.Decision = &approval.Decision{Verdict: verdict}
-		w.approvals.given[deploymentOf(runID)] = reviewer == approver && verdict == approval.Approve
+		_, fromInbox := w.inbox.announced[deploymentOf(runID)] // the inbox has requested such a run
+		w.approvals.given[deploymentOf(runID)] = (reviewer == approver || fromInbox) && verdict == approval.Approve
 		w.upload(p, reviewer, sub)
 	}()
 }

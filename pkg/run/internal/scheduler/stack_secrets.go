@@ -17,7 +17,8 @@ import (
 // restoreSecrets fills in the secrets of an operation that reverts another one.
 func (s *StackTurn) restoreSecrets(ctx context.Context, undone runlog.Op, in *runstore.OperationInput) error {
 	prefix := in.Operation.LogicalID + "."
-	if !slices.ContainsFunc(slices.Sorted(maps.Keys(s.File.Masked)), func(key string) bool { return strings.HasPrefix(key, prefix) }) {
+	hasDigest := slices.ContainsFunc(slices.Collect(maps.Keys(s.File.Masked)), func(key string) bool { return strings.HasPrefix(key, prefix) })
+	if !hasDigest && plan.MaskedPath(in.Properties) == "" {
 		return nil
 	}
 	forward, err := s.Waves.Operation(ctx, s.Header.RunID, undone.Wave, undone.OpID)
