@@ -111,12 +111,12 @@ func (pl *Places) MissingAtStart(op plan.Operation, marks []intrinsic.Mark, befo
 		return nil
 	}
 	c := diff.Change{LogicalID: op.LogicalID, Type: op.Type}
-	switch op.Action {
-	case plan.ActionCreate:
+	switch {
+	case op.Action == plan.ActionCreate, op.Action == plan.ActionUpdate && before == nil: // another tool may have removed the entry
 		c.Action = diff.ActionCreate
-	case plan.ActionReplace:
+	case op.Action == plan.ActionReplace:
 		c.Action = diff.ActionReplace
-	case plan.ActionUpdate:
+	case op.Action == plan.ActionUpdate:
 		t, _ := pl.Types.Lookup(op.Type)
 		c.Action, c.Changes = diff.Reassess(t, op.Type, before.Properties, compared)
 	default:
