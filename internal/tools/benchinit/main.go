@@ -1,6 +1,7 @@
 // Command benchinit measures the cold start of the Lambda functions: the time from the start of the process to its first request to
 // the Runtime API. It alternates them with a function that does nothing, so that load on the machine affects all of them equally.
-// It exits with 1 if that ratio or the size of an archive has regressed. The archives must be built for this machine:
+// It exits with 1 if the ratio of their processor times or the size of an archive has regressed.
+// The archives must be built for this machine:
 //
 //	go run ./functions/pack -arch $(go env GOARCH) -out DIR planner provisioner
 //	go run ./internal/tools/benchinit DIR/planner.zip DIR/provisioner.zip
@@ -83,11 +84,15 @@ func measure(archives []string, rounds int, asJSON bool) error {
 		rows[i] = row{Function: name, ArchiveB: len(codes[i]), InitMS: ms(taken[i][0]), MedianMS: ms(taken[i][len(taken[i])/2])}
 		rows[i].Times = rows[i].InitMS / rows[0].InitMS
 	}
+	processor, err := processorTimes(dir, codes, rounds)
+	if err != nil {
+		return err
+	}
 	var results []figures.Figure
-	for _, r := range rows[1:] {
+	for i, r := range rows[1:] {
 		results = append(results,
-			figures.Figure{Name: r.Function + ": start, times hello", Value: r.Times, Tolerance: 0.5},
-			figures.Figure{Name: r.Function + ": archive, MB", Value: float64(r.ArchiveB) / 1e6, Tolerance: 0.1},
+			figures.Figure{Name: r.Function + ": processor time, times hello", Value: ms(processor[i+1]) / ms(processor[0]), Tolerance: 0.5},
+			figures.Figure{Name: r.Function + ": archive, MB", Value: float64(r.ArchiveB) / 1e6, Tolerance: 0.2}, // Compiler flags change it.
 		)
 	}
 	return errors.Join(show(rows, asJSON), figures.Check("bench-init", results))

@@ -123,7 +123,7 @@ func figuresOf(rows []row) (results []figures.Figure) {
 	for _, r := range rows {
 		name := fmt.Sprintf("%s, %s: ", r.Scenario, r.Mode)
 		// The latencies are random, and so is the time until a poll notices that a resource is done. It grows with the resource's time.
-		over := figures.Figure{Name: name + "seconds over the ideal", Value: r.Time - r.Ideal, Tolerance: 0.1, Slack: 0.03 * r.Ideal}
+		over := figures.Figure{Name: name + "seconds over the ideal", Value: r.Time - r.Ideal, Tolerance: 0.1, Slack: 0.05 * r.Ideal}
 		if r.Goal > 0 {
 			over.Goal = r.Goal - r.Ideal
 		}

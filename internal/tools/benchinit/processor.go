@@ -1,0 +1,49 @@
+package main
+
+import (
+	"archive/zip"
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"time"
+)
+
+// processorTimes returns the median processor time that the function of each archive needs to start. Unlike the time on the clock, it does
+// not include waiting for a processor, which on a busy machine lengthens a long start more than a short one.
+func processorTimes(dir string, archives [][]byte, rounds int) ([]time.Duration, error) {
+	var programs []string
+	for i, archive := range archives {
+		files, err := zip.NewReader(bytes.NewReader(archive), int64(len(archive)))
+		if err != nil {
+			return nil, err
+		}
+		folder := filepath.Join(dir, fmt.Sprint("unpacked-", i))
+		if err := os.CopyFS(folder, files); err != nil {
+			return nil, err
+		}
+		programs = append(programs, filepath.Join(folder, "bootstrap"))
+	}
+	taken := make([][]time.Duration, len(programs))
+	for range rounds {
+		for i, program := range programs {
+			// Without Lambda's variables, a function exits where it would send its first request to the Runtime API.
+			cmd := exec.Command(program)
+			cmd.Env = []string{"GOMAXPROCS=1"}
+			out, err := cmd.CombinedOutput()
+			if !bytes.Contains(out, []byte("AWS_LAMBDA_RUNTIME_API")) {
+				return nil, errors.Join(fmt.Errorf("%s did not reach the Lambda runtime: %s", program, out), err)
+			}
+			taken[i] = append(taken[i], cmd.ProcessState.UserTime()+cmd.ProcessState.SystemTime())
+		}
+	}
+	var medians []time.Duration
+	for _, times := range taken {
+		slices.Sort(times)
+		medians = append(medians, times[len(times)/2])
+	}
+	return medians, nil
+}
