@@ -72,16 +72,17 @@ func TestMutants(t *testing.T) {
 	tree := t.TempDir() // one for all: what a bug leaves alone is compiled once
 	for _, patch := range patches(t) {
 		name := strings.TrimSuffix(filepath.Base(patch), ".patch")
-		began := time.Now()
-		found, err := hunt(root(t), tree, patch)
-		if err != nil {
-			t.Errorf("%s: %v", name, err)
-			continue
-		}
-		fmt.Printf("%-26s %-10s %-8s %-62s %.0f\n", name, found.seed, found.history, found.invariant, time.Since(began).Seconds())
-		if found.seed == "" {
-			t.Errorf("%s keeps every invariant in %d histories", name, *mutants)
-		}
+		t.Run(name, func(t *testing.T) {
+			began := time.Now()
+			found, err := hunt(root(t), tree, patch)
+			if err != nil {
+				t.Fatal(err)
+			}
+			fmt.Printf("%-26s %-10s %-8s %-62s %.0f\n", name, found.seed, found.history, found.invariant, time.Since(began).Seconds())
+			if found.seed == "" {
+				t.Errorf("%s keeps every invariant in %d histories", name, *mutants)
+			}
+		})
 	}
 }
 
