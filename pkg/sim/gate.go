@@ -79,7 +79,7 @@ const (
 	starts                           // a call of the execution service
 	lists                            // an answer that may lag
 	notices                          // a message that may be lost
-	seldom // a call that is rare in a history, and so fails more often
+	seldom                           // a call that is rare in a history, and so fails more often
 )
 
 // answers are what a faulty call answers.
