@@ -426,7 +426,10 @@ func (m *maker) builtin(name string) (string, bool) {
 		}
 		return "IGW", true
 	case "dbport":
-		if strings.Contains(getString(m.model, "Engine"), "postgres") {
+		// CloudFormation's handler gives a provisioned Aurora PostgreSQL cluster the port of MySQL. See pkg/provider/rds/cluster.go.
+		engine := getString(m.model, "Engine")
+		provisionedAurora := engine == "aurora-postgresql" && getString(m.model, "EngineMode") != "serverless"
+		if strings.Contains(engine, "postgres") && !provisionedAurora {
 			return "5432", true
 		}
 		return "3306", true
