@@ -1,0 +1,75 @@
+package resourcetype
+
+import (
+	"fmt"
+	"strings"
+)
+
+// DeleteOption is a write-only property that steers the delete of its resource. CloudFormation gives it to the delete handler. Cloud Control
+// gives the handler only the identifier (https://github.com/aws-cloudformation/cloudformation-coverage-roadmap/issues/2046).
+type DeleteOption struct {
+	Property string
+	// Default is the value that means the same as no value, or "" if there is none.
+	Default string
+	// Without says what a delete does that lacks the property.
+	Without string
+	// LosesData is true if such a delete destroys something that the property would have kept.
+	LosesData bool
+	// Snapshot is true if the property requests a final snapshot, which the user may choose to skip.
+	Snapshot bool
+
+	// only limits the entry to one value of the property.
+	only string
+}
+
+// DeleteOptions returns the properties of a resource that make its delete differ from a delete by its identifier alone.
+func DeleteOptions(typeName string, properties map[string]any) []DeleteOption {
+	var set []DeleteOption
+	for _, option := range deleteOptions[typeName] {
+		value := properties[option.Property]
+		text := fmt.Sprint(value)
+		if value != nil && !strings.EqualFold(text, option.Default) && (option.only == "" || option.only == text) {
+			set = append(set, option)
+		}
+	}
+	return set
+}
+
+var (
+	finalSnapshot    = DeleteOption{Property: "FinalSnapshotName", Without: "no final snapshot is taken", LosesData: true, Snapshot: true}
+	automatedBackups = DeleteOption{Property: "DeleteAutomatedBackups", Default: "true", Without: "the automated backups are deleted", LosesData: true}
+	pendingWindow    = DeleteOption{Property: "PendingWindowInDays", Default: "30", Without: "the key is deleted after 30 days"}
+)
+
+func deleteSwitch(property, without string) []DeleteOption {
+	return []DeleteOption{{Property: property, Default: "false", Without: without}}
+}
+
+// deleteOptions has the write-only properties of the registry's schemas that apply to a delete.
+var deleteOptions = map[string][]DeleteOption{
+	"AWS::Athena::WorkGroup":                 deleteSwitch("RecursiveDeleteOption", "the delete fails if the workgroup has queries"),
+	"AWS::Bedrock::Agent":                    deleteSwitch("SkipResourceInUseCheckOnDelete", "the delete fails if the agent is in use"),
+	"AWS::Bedrock::AutomatedReasoningPolicy": deleteSwitch("ForceDelete", "the delete fails if the policy has versions or tests"),
+	"AWS::CodeBuild::ReportGroup":            deleteSwitch("DeleteReports", "the delete fails if the group has reports"),
+	"AWS::ECR::Repository":                   deleteSwitch("EmptyOnDelete", "the delete fails if the repository has images"),
+	"AWS::EKS::Addon": {
+		{Property: "PreserveOnDelete", Default: "false", Without: "the add-on's software is removed from the cluster", LosesData: true},
+	},
+	"AWS::ElastiCache::ServerlessCache": {finalSnapshot},
+	"AWS::FMS::Policy":                  deleteSwitch("DeleteAllPolicyResources", "the resources that the policy has created remain"),
+	"AWS::GameLift::GameServerGroup": {
+		{Property: "DeleteOption", only: "FORCE_DELETE", Without: "the delete fails if a game server is in use"},
+		{Property: "DeleteOption", only: "RETAIN", Without: "the Auto Scaling group is deleted too", LosesData: true},
+	},
+	"AWS::ImageBuilder::Image":             {{Property: "DeletionSettings", Without: "the image's AMIs, snapshots and container images remain"}},
+	"AWS::KMS::Key":                        {pendingWindow},
+	"AWS::KMS::ReplicaKey":                 {pendingWindow},
+	"AWS::Location::APIKey":                deleteSwitch("ForceDelete", "the delete fails unless the key has expired"),
+	"AWS::MemoryDB::Cluster":               {finalSnapshot},
+	"AWS::ODB::OdbNetwork":                 deleteSwitch("DeleteAssociatedResources", "the associated OCI resources remain"),
+	"AWS::RDS::DBCluster":                  {automatedBackups},
+	"AWS::RDS::DBInstance":                 {automatedBackups},
+	"AWS::Redshift::EndpointAuthorization": deleteSwitch("Force", "the delete fails if endpoints use the authorization"),
+	"AWS::RedshiftServerless::Namespace":   {finalSnapshot},
+	"AWS::Synthetics::Canary":              deleteSwitch("DeleteLambdaResourcesOnCanaryDeletion", "the canary's function and layers may remain"),
+}
