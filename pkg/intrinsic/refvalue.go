@@ -46,6 +46,10 @@ func refValue(scope *Scope, r Resource) (v any, problem string) {
 			return name, ""
 		}
 		return id, ""
+	case "AWS::ApiGateway::BasePathMapping": // domain|path
+		if strings.HasSuffix(id, "|") {
+			return id + "(none)", ""
+		}
 	case "AWS::WAFv2::WebACL":
 		return webACLRef(id), ""
 	case "AWS::S3Tables::Table":

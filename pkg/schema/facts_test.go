@@ -157,13 +157,12 @@ func TestRefIsEitherOnePropertyOrSeveral(t *testing.T) {
 // handler in the registry are here; the rest have gained handlers since and are in the second list.
 func TestWhatCloudControlCanProvision(t *testing.T) {
 	for _, name := range strings.Fields(`
-		AWS::AppMesh::Mesh AWS::AppMesh::VirtualNode AWS::DAX::Cluster AWS::DMS::ReplicationInstance AWS::Elasticsearch::Domain
+		AWS::AppMesh::Mesh AWS::AppMesh::VirtualNode
 		AWS::ElastiCache::SecurityGroup AWS::ElasticLoadBalancingV2::ListenerCertificate AWS::Glue::DevEndpoint
-		AWS::Greengrass::Group AWS::KinesisAnalytics::Application AWS::LakeFormation::Permissions
-		AWS::LakeFormation::DataLakeSettings AWS::LakeFormation::Resource AWS::MediaLive::Channel AWS::OpsWorks::Stack
+		AWS::Greengrass::Group AWS::KinesisAnalytics::Application AWS::MediaLive::Channel AWS::OpsWorks::Stack
 		AWS::Pinpoint::App AWS::QLDB::Ledger AWS::RDS::DBSecurityGroup AWS::Route53::RecordSetGroup AWS::WAF::WebACL
 		AWS::WAFRegional::WebACL AWS::IAM::Policy AWS::IAM::AccessKey AWS::IAM::UserToGroupAddition AWS::SQS::QueuePolicy
-		AWS::SNS::TopicPolicy AWS::CodeBuild::Project AWS::DocDB::DBCluster AWS::FSx::FileSystem AWS::AppSync::GraphQLSchema
+		AWS::SNS::TopicPolicy AWS::FSx::FileSystem AWS::AppSync::GraphQLSchema
 		AWS::CloudFormation::WaitCondition AWS::CloudFormation::WaitConditionHandle AWS::CloudFormation::CustomResource
 		AWS::CDK::Metadata Custom::Anything AWS::Serverless::Function`) {
 		if mustLookup(t, name).Provisionable {
@@ -174,7 +173,9 @@ func TestWhatCloudControlCanProvision(t *testing.T) {
 		AWS::S3::Bucket AWS::SQS::Queue AWS::SNS::Topic AWS::Lambda::Function AWS::Lambda::LayerVersion AWS::DynamoDB::Table
 		AWS::IAM::Role AWS::IAM::User AWS::IAM::ManagedPolicy AWS::EC2::VPC AWS::EC2::Instance AWS::RDS::DBInstance
 		AWS::S3::BucketPolicy AWS::Route53::HostedZone AWS::CodeBuild::ReportGroup AWS::Glue::Classifier
-		AWS::SageMaker::EndpointConfig AWS::ServiceDiscovery::Instance AWS::FSx::Volume`) {
+		AWS::SageMaker::EndpointConfig AWS::ServiceDiscovery::Instance AWS::FSx::Volume AWS::DAX::Cluster AWS::DMS::ReplicationInstance
+		AWS::Elasticsearch::Domain AWS::LakeFormation::Permissions AWS::LakeFormation::DataLakeSettings AWS::LakeFormation::Resource
+		AWS::CodeBuild::Project AWS::DocDB::DBCluster`) {
 		if !mustLookup(t, name).Provisionable {
 			t.Errorf("%s is said not to be provisionable", name)
 		}

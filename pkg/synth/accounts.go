@@ -29,12 +29,17 @@ type section struct {
 	Accounts map[string]AccountCredentials `json:"accounts,omitempty"`
 	// CloudControl selects the resource types that go through Cloud Control.
 	CloudControl []string `json:"cloudControl,omitempty"`
+	// CloudFormation selects the resource types whose resources are each deployed in a CloudFormation stack of their own.
+	CloudFormation []string `json:"cloudFormation,omitempty"`
+	// StackNameTag is the key of a tag that every resource gets, with the name of its stack as the value.
+	StackNameTag string `json:"stackNameTag,omitempty"`
 }
 
 func invalidSection(detail string) error {
 	return diag.Diagnostics{{
 		Severity: diag.Error, Summary: `"slipway" in the context of cdk.json is not valid`, Detail: detail,
-		Next: `It may have "stateBucket", a list "cloudControl", and "accounts" such as {"111122223333": {"roleArn": "ARN"}, "444455556666": {"profile": "prod"}}.`,
+		Next: `It may have "stateBucket", "stackNameTag", the lists "cloudControl" and "cloudFormation", ` +
+			`and "accounts" such as {"111122223333": {"roleArn": "ARN"}, "444455556666": {"profile": "prod"}}.`,
 	}}
 }
 
@@ -56,6 +61,13 @@ func readSection(projectContext map[string]any) (s section, err error) {
 func CloudControl(projectContext map[string]any) ([]string, error) {
 	s, err := readSection(projectContext)
 	return s.CloudControl, err
+}
+
+// CloudFormation returns the resource types that the key "slipway" of a project's context sends through CloudFormation. The error is
+// diag.Diagnostics.
+func CloudFormation(projectContext map[string]any) ([]string, error) {
+	s, err := readSection(projectContext)
+	return s.CloudFormation, err
 }
 
 // Accounts returns the credentials that the key "slipway" of a project's context has for each account. It refuses keys that it does not

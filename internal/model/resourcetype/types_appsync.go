@@ -25,11 +25,12 @@ var appsyncTypes = []Facts{
 		ComparedWith: []Source{recordings},
 	},
 	{
-		Type:           "AWS::AppSync::GraphQLSchema",
-		IDFrom:         []string{"ApiId"},
-		RefIsAttribute: true,
-		ComparedWith:   []Source{recordings},
-		Slots:          []Slot{{On: "ApiId"}},
+		Type:             "AWS::AppSync::GraphQLSchema",
+		ReplacedOnChange: []string{"ApiId"},
+		IDFrom:           []string{"ApiId"},
+		RefIsAttribute:   true,
+		ComparedWith:     []Source{recordings},
+		Slots:            []Slot{{On: "ApiId"}},
 	},
 	{
 		Type:           "AWS::AppSync::Resolver",

@@ -72,10 +72,11 @@ var otherTypesDToF = []Facts{
 	{Type: "AWS::EFS::MountTarget", ComparedWith: []Source{recordings}, UnusableEarly: true},
 	{Type: "AWS::EKS::Cluster", UpdatedInPlace: []string{"ResourcesVpcConfig/SecurityGroupIds", "ResourcesVpcConfig/SubnetIds"}},
 	{
-		Type:      "AWS::Elasticsearch::Domain",
-		Name:      NameRule{Property: "DomainName", MaxLen: 28, Lower: true, Letter: true},
-		Stateful:  true,
-		Immutable: []string{"ElasticsearchVersion"},
+		Type:             "AWS::Elasticsearch::Domain",
+		ReplacedOnChange: []string{"AdvancedSecurityOptions/Enabled", "EncryptionAtRestOptions/KmsKeyId"},
+		Name:             NameRule{Property: "DomainName", MaxLen: 28, Lower: true, Letter: true},
+		Stateful:         true,
+		Immutable:        []string{"ElasticsearchVersion"},
 		Removals: []Removal{{Source: unknown, Kept: `AdvancedOptions AdvancedSecurityOptions CognitoOptions DomainEndpointOptions EBSOptions
 			ElasticsearchClusterConfig
 		EncryptionAtRestOptions NodeToNodeEncryptionOptions SnapshotOptions VPCOptions`}},
@@ -105,6 +106,7 @@ var otherTypesDToF = []Facts{
 	{Type: "AWS::EventsV2::ResourcePolicy", Slots: []Slot{{On: "EventBusArn"}}},
 	{
 		Type:       "AWS::FSx::FileSystem",
+		Immutable:  []string{"FileSystemTypeVersion"},
 		Stateful:   true,
 		Safeguards: []Safeguard{retention("LustreConfiguration.AutomaticBackupRetentionDays", "0")},
 		Removals:   []Removal{{Source: unknown, Kept: "LustreConfiguration NetworkType StorageCapacity StorageType"}},

@@ -17,6 +17,8 @@ func documentedReplacement(name, path string) (verdict schema.Replacement, ok bo
 		return schema.ReplaceAlways, true
 	case slices.Contains(resourcetype.Of(name).UpdatedInPlace, path):
 		return schema.ReplaceNever, true
+	case name == "AWS::DocDB::DBCluster" && path == "EngineVersion":
+		return schema.ReplaceNever, true
 	case name == "AWS::ECS::Service" && path == "LaunchType":
 		return schema.ReplaceMaybe, true
 	}
@@ -28,19 +30,23 @@ func documentedReplacement(name, path string) (verdict schema.Replacement, ok bo
 // wins:
 //
 //   - The documentation decides, where it has been checked (documentedReplacement).
+//   - The specification decides if the registry lacks the type, or says that it can't be updated.
 //   - Tags that the registry calls updatable (tagging.tagUpdatable) are updated in place.
-//   - A property is "maybe" if the type has an update handler and the registry describes the property without calling it create-only in
-//     any way. It is planned as an update and the service decides, because an unnecessary replacement loses data.
+//   - A property is "maybe" if the registry describes it without calling it create-only in any way. It is planned as an update and the
+//     service decides, because an unnecessary replacement loses data. For a type without public handlers this applies only to top-level
+//     properties, because its schema never lists a nested path.
 //   - A path below a property that the registry calls conditionally create-only stays "maybe".
 //   - Otherwise the stricter verdict wins.
 func (m *merger) chooseReplacement(t *schema.Type, path string, registry, specification schema.Replacement) schema.Replacement {
 	if verdict, ok := documentedReplacement(t.Name, path); ok {
 		return verdict
 	}
-	if specification != schema.ReplaceAlways || m.reg == nil || !m.reg.provisionable() || !m.reg.has("update") {
+	if specification != schema.ReplaceAlways || m.reg == nil || m.reg.provisionable() && !m.reg.has("update") {
 		return specification
 	}
 	switch {
+	case !m.reg.provisionable() && strings.Contains(path, "/"):
+		return specification
 	case path == t.TagProperty && m.reg.Tagging.Updatable != nil && *m.reg.Tagging.Updatable:
 		return schema.ReplaceNever
 	case registry == schema.ReplaceNever && m.reg.describes(strings.Split(path, "/")):
@@ -73,4 +79,27 @@ func (t *regType) describes(path []string) bool {
 // https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-resource-appsync-apikey.html
 func documentedInput(name, property string) bool {
 	return name == "AWS::AppSync::ApiKey" && property == "ApiKeyId"
+}
+
+// formerIDAttribute lists the types whose attribute Id both sources have dropped. Older versions of the CDK still offer it as attrId, and
+// earlier releases of Slipway accepted it.
+var formerIDAttribute = []string{
+	"AWS::AppStream::Fleet",
+	"AWS::AppStream::StackFleetAssociation",
+	"AWS::AutoScalingPlans::ScalingPlan",
+	"AWS::Cloud9::EnvironmentEC2",
+	"AWS::CodeBuild::Project",
+	"AWS::CodeBuild::ReportGroup",
+	"AWS::Config::ConfigurationRecorder",
+	"AWS::Config::OrganizationConfigRule",
+	"AWS::DAX::Cluster",
+	"AWS::DAX::SubnetGroup",
+	"AWS::DMS::ReplicationInstance",
+	"AWS::DirectoryService::MicrosoftAD",
+	"AWS::DocDB::DBInstance",
+	"AWS::EC2::ClientVpnTargetNetworkAssociation",
+	"AWS::EMR::InstanceFleetConfig",
+	"AWS::Glue::Table",
+	"AWS::IoT::PolicyPrincipalAttachment",
+	"AWS::ServiceCatalog::AcceptedPortfolioShare",
 }

@@ -24,6 +24,8 @@ func TestSourcesThatContradictEachOtherAreSettled(t *testing.T) {
 	tagged.Tagging.Updatable = &updatable
 	immutable := *mutable
 	immutable.Handlers = handlers("create", "read", "delete")
+	private := *mutable
+	private.Handlers = nil
 	const always, maybe, never = schema.ReplaceAlways, schema.ReplaceMaybe, schema.ReplaceNever
 	for _, c := range []struct {
 		name       string
@@ -37,6 +39,9 @@ func TestSourcesThatContradictEachOtherAreSettled(t *testing.T) {
 		{"a silent registry, nested", mutable, "AWS::A::B", "Rules/*/Name", never, always, maybe},
 		{"a property that the registry does not describe", mutable, "AWS::A::B", "Rules/*/Gone", never, always, always},
 		{"no update handler", &immutable, "AWS::A::B", "Size", never, always, always},
+		{"no public handlers", &private, "AWS::A::B", "Size", never, always, maybe},
+		{"no public handlers, nested", &private, "AWS::A::B", "Rules/*/Name", never, always, always},
+		{"an engine upgrade of DocumentDB", mutable, "AWS::DocDB::DBCluster", "EngineVersion", never, always, never},
 		{"a conditional property", mutable, "AWS::A::B", "Size", maybe, always, always},
 		{"below a conditional property", mutable, "AWS::A::B", "Rules/*/Name", maybe, always, maybe},
 		{"the specification's maybe", mutable, "AWS::A::B", "Size", never, maybe, maybe},

@@ -139,6 +139,9 @@ func (m *merger) settable(s *specResource, t *schema.Type) *regSchema {
 // attributes sets the type's attributes: those of the service specification, and every read-only path of the registry under its dotted
 // name.
 func (m *merger) attributes(t *schema.Type, s *specResource) {
+	if slices.Contains(formerIDAttribute, t.Name) {
+		t.Attributes["Id"] = &schema.Property{Kind: schema.KindString}
+	}
 	if s != nil {
 		for _, name := range slices.Sorted(maps.Keys(s.Attributes)) {
 			t.Attributes[name] = m.property(s.Attributes[name], m.at(name), name)

@@ -5,7 +5,7 @@
 set -eu
 cd "$(dirname "$0")/../../.."
 corpus=${1:-../shared/corpus}
-lint=1.58.0
+lint=1.64.0
 cache=$PWD/.cache/oracle
 mkdir -p "$cache"
 if ! cmp -s internal/tools/difforacle/package.json "$cache/package.json" || [ ! -d "$cache/node_modules" ]; then

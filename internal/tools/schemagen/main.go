@@ -1,6 +1,7 @@
 // Command schemagen generates the index of resource types that pkg/schema embeds, and the permissions of the registry's handlers that
 // pkg/schema/permissions embeds. It reads two published archives, which fetch.sh downloads: @aws-cdk/aws-service-spec from npm and
-// cfn-lint from PyPI. The tables returns.tsv and changes.tsv add what AWS's documentation says about return values.
+// cfn-lint from PyPI. The tables returns.tsv and changes.tsv add what AWS's documentation says about return values, and stateful.tsv
+// says which types are stateful.
 //
 //	go run ./internal/tools/schemagen -from DIR -out pkg/schema/types.bin -permissions pkg/schema/permissions/handlers.bin
 package main
@@ -23,13 +24,13 @@ func main() {
 	handlers := flag.String("permissions", "handlers.bin", "file to write the permissions of handlers to")
 	region := flag.String("region", "us-east-1", "region whose registry schemas are used")
 	flag.Parse()
-	if err := run(*from, *region, *out, *handlers); err != nil {
+	if err := run(*from, *region, statefulFile, *out, *handlers); err != nil {
 		fmt.Fprintln(os.Stderr, "schemagen:", err)
 		os.Exit(1)
 	}
 }
 
-func run(from, region, out, handlers string) error {
+func run(from, region, decisions, out, handlers string) error {
 	specFile, err := only(from, "aws-cdk-aws-service-spec-*.tgz")
 	if err != nil {
 		return err
@@ -50,6 +51,11 @@ func run(from, region, out, handlers string) error {
 	if err != nil {
 		return err
 	}
+	stateful, err := readStateful(decisions)
+	if err != nil {
+		return err
+	}
+	var undecided []error
 	docs := map[string][]byte{}
 	var raw int
 	for _, name := range sources.Names() {
@@ -57,6 +63,7 @@ func run(from, region, out, handlers string) error {
 		if r, read := returns[name]; read {
 			r.apply(t)
 		}
+		undecided = append(undecided, stateful.apply(t))
 		t.ChangedBy = changedBy(changes, t)
 		doc, err := json.Marshal(t)
 		if err != nil {
@@ -64,6 +71,9 @@ func run(from, region, out, handlers string) error {
 		}
 		docs[name] = doc
 		raw += len(doc)
+	}
+	if err := errors.Join(undecided...); err != nil {
+		return err
 	}
 	metadata, err := json.Marshal(sources.Versions)
 	if err != nil {

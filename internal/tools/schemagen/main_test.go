@@ -140,7 +140,7 @@ func generate(t *testing.T) *schema.Index {
 func generated(t *testing.T) (files [2][]byte) {
 	t.Helper()
 	names := [2]string{filepath.Join(t.TempDir(), "types.bin"), filepath.Join(t.TempDir(), "handlers.bin")}
-	if err := run(sources(t), "us-east-1", names[0], names[1]); err != nil {
+	if err := run(sources(t), "us-east-1", testStateful, names[0], names[1]); err != nil {
 		t.Fatal(err)
 	}
 	for i, name := range names {
@@ -227,11 +227,11 @@ func TestMerge(t *testing.T) {
 }
 
 func TestMissingSourcesAreNamed(t *testing.T) {
-	err := run(t.TempDir(), "us-east-1", filepath.Join(t.TempDir(), "out"), filepath.Join(t.TempDir(), "permissions"))
+	err := run(t.TempDir(), "us-east-1", testStateful, filepath.Join(t.TempDir(), "out"), filepath.Join(t.TempDir(), "permissions"))
 	if err == nil || !strings.Contains(err.Error(), "fetch.sh") {
 		t.Errorf("error %v", err)
 	}
-	if err := run(sources(t), "moon-1", filepath.Join(t.TempDir(), "out"), filepath.Join(t.TempDir(), "permissions")); err == nil || !strings.Contains(err.Error(), "moon-1") {
+	if err := run(sources(t), "moon-1", testStateful, filepath.Join(t.TempDir(), "out"), filepath.Join(t.TempDir(), "permissions")); err == nil || !strings.Contains(err.Error(), "moon-1") {
 		t.Errorf("error %v", err)
 	}
 }

@@ -15,7 +15,7 @@ var returnsFile string
 type returned struct {
 	// ref is a path, several joined by "|", or a template of them.
 	ref string
-	// page is the documentation page that says so, or "" if there is none.
+	// page is the documentation page that says so, "recorded" for a recording of AWS, or "" if there is no source.
 	page string
 	// vague is true if the page names a value that the resource does not expose in any other way. ref is then the identifier.
 	vague bool
