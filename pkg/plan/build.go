@@ -72,7 +72,7 @@ type Leftover struct {
 // The forward phase has the creates, updates, replacements and state-only changes. Each one waits for the operations on its
 // dependencies, including indirect dependencies through unchanged resources. The cleanup phase deletes removed resources, replaced
 // resources ("{id}.old") and leftovers, each after the resources that depended on it. A retained resource is removed from the state
-// instead of deleted.
+// instead of deleted. An update that may replace its resource gets a cleanup too, which does nothing if the physical ID stays.
 //
 // Operations are listed in the order of the changes, with the cleanup last. A leftover with DeleteFirst is deleted before its resource
 // is recreated ("{id}.remnant.old").
@@ -124,6 +124,8 @@ func forward(in Input) []Operation {
 			op.Action = ActionCreate
 		case c.Action == diff.ActionUpdate:
 			op.Action = ActionUpdate
+			op.MayReplace = c.MayReplace
+			op.Retain = c.MayReplace && c.UpdateReplacePolicy == "Retain"
 		case c.Action == diff.ActionReplace:
 			op.Action, op.Retain, op.DeleteFirst = ActionReplace, c.Retain, c.DeleteFirst && !c.Retain
 		case c.RecordOnly:
@@ -174,6 +176,11 @@ func cleanup(in Input) []Operation {
 			c.add(Operation{
 				ID: id + OldSuffix, Action: ActionDelete, LogicalID: id, Type: typ,
 				Policy: change.UpdateReplacePolicy, PhysicalID: physicalID(in.Record, id), Speculative: change.Speculative,
+			})
+		case change.Action == diff.ActionUpdate && change.MayReplace && change.UpdateReplacePolicy != "Retain":
+			c.add(Operation{
+				ID: id + OldSuffix, Action: ActionDelete, LogicalID: id, Type: change.Type,
+				Policy: change.UpdateReplacePolicy, PhysicalID: physicalID(in.Record, id), Speculative: true,
 			})
 		case change.Action == diff.ActionDelete:
 			c.add(removal(id, change.Type, change.DeletionPolicy, change.Retain, in.Record))

@@ -73,6 +73,8 @@ type Operation struct {
 	After []string `json:"after,omitempty"`
 	// Speculative is true if the operation may turn out to have nothing to do.
 	Speculative bool `json:"speculative,omitempty"`
+	// MayReplace is true for an update that is a replacement if it returns another physical ID.
+	MayReplace bool `json:"mayReplace,omitempty"`
 	// Await is true if the operation is followed until its resource is stable, as with --full-wait.
 	Await bool `json:"await,omitempty"`
 	// Retain is true if the resource that the operation replaces or removes from the state stays in AWS.

@@ -81,6 +81,10 @@ func (e Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.Op
 			after.Attributes = before.Attributes
 		}
 		after.PhysicalID = cmp.Or(after.PhysicalID, before.PhysicalID)
+		if input.Operation.MayReplace && after.PhysicalID != before.PhysicalID {
+			// The cleanup, the rollback and the counts all go by the recorded action.
+			op.Action = string(plan.ActionReplace)
+		}
 	}
 	if input.Operation.Type == nested.Type && plan.RoleOf(input.Operation.ID).Undo && len(p.Attributes) == 0 {
 		// No deploy of this nested stack has resolved its outputs yet, so the next deploy must update it.

@@ -46,7 +46,7 @@ type comparison struct {
 
 // run executes the steps in order, until one adds an error to c.diags. A returned error is the failure of a store.
 func (c *comparison) run(ctx context.Context) error {
-	for _, next := range []func(context.Context) error{c.gather, c.compareWithSlots, c.checkChanges, c.keepImported, c.buildOperations, c.planOutputs} {
+	for _, next := range []func(context.Context) error{c.gather, c.compareWithSlots, c.planCustomResources, c.checkChanges, c.keepImported, c.buildOperations, c.planOutputs} {
 		if err := next(ctx); err != nil || c.diags.HasErrors() {
 			return err
 		}
@@ -202,7 +202,6 @@ func (c *comparison) buildOperations(ctx context.Context) error {
 		DeleteEdges: template.DeleteEdges(deployed(ws.Persisted)), Leftovers: deleteConflictingFirst(c.facts.Types, leftovers(c.pending, unused), c.pending, c.result.Changes),
 	})
 	c.protectInUse(ctx)
-	file.Plan.Operations = append(file.Plan.Operations, customResourceCleanups(file.Plan, ws.Persisted)...)
 	file.Plan = withNestedCleanups(c.plan.slots.initial.Order(file.Plan), ws.Persisted)
 	if c.req.DeferCleanup {
 		file.Plan.Operations = slices.DeleteFunc(file.Plan.Operations, isCleanup)
@@ -212,9 +211,6 @@ func (c *comparison) buildOperations(ctx context.Context) error {
 	}
 	file.hold(c.stack.Passed, ws.Persisted)
 	c.plan.View.Changes, c.plan.View.Unchanged = slices.Concat(c.result.Changes, unused), c.result.Unchanged
-	for i, change := range c.plan.View.Changes {
-		c.plan.View.Changes[i].MayReplace = change.Action == diff.ActionUpdate && template.IsCustomResource(change.Type)
-	}
 	c.plan.ownLeftovers = leftByDeployment(c.pending, c.req)
 	c.plan.current, c.plan.wanted = ws.Persisted, c.redacted()
 	c.plan.View.Broadened = diff.Broadened(c.result.Changes, ws.Persisted, c.plan.wanted)
@@ -309,33 +305,6 @@ func deployed(rec *state.Record) map[string]template.Deployed {
 			Type: r.ResourceType, PhysicalID: r.PhysicalID, Properties: r.Properties,
 			Attributes: r.Attributes, Dependencies: r.Dependencies,
 		}
-	}
-	return out
-}
-
-// customResourceCleanups plans a cleanup operation for each update of a custom resource. The handler may return a new physical ID, and the
-// old resource must then be deleted after the update
-// (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/crpg-ref-requesttypes-update.html). If the ID stays the same, the
-// operation does nothing. If a leftover of an earlier run already has the usual operation ID, this operation gets another.
-func customResourceCleanups(p plan.Plan, rec *state.Record) []plan.Operation {
-	taken := map[string]bool{}
-	for _, op := range p.Operations {
-		taken[op.ID] = true
-	}
-	var out []plan.Operation
-	for _, op := range p.Operations {
-		entry := workingstate.Entry(rec, op.LogicalID)
-		if op.Action != plan.ActionUpdate || !template.IsCustomResource(op.Type) || entry == nil {
-			continue
-		}
-		id := op.ID + plan.OldSuffix
-		if taken[id] {
-			id = op.ID + ".0" + plan.OldSuffix
-		}
-		out = append(out, plan.Operation{
-			ID: id, Kind: plan.KindResource, Action: plan.ActionDelete, Phase: plan.PhaseCleanup,
-			LogicalID: op.LogicalID, Type: op.Type, PhysicalID: entry.PhysicalID, Speculative: true,
-		})
 	}
 	return out
 }

@@ -6,8 +6,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/slipway-cdk/slipway/pkg/diff"
-	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -37,37 +35,5 @@ func TestTheAttributesThatATemplateReads(t *testing.T) {
 	got := wantedAttributes(parsed, map[string][]template.Reference{"X": refs, "Y": refs[:1]})
 	if d := cmp.Diff(map[string][]string{"A": {"TopicArn", "TopicName"}}, got); d != "" {
 		t.Errorf("(-want +got):\n%s", d)
-	}
-}
-
-func TestAHandlerMayChooseAnotherResource(t *testing.T) {
-	custom := plan.Operation{ID: "C", LogicalID: "C", Type: "Custom::Thing", Action: plan.ActionUpdate}
-	created, topic := custom, custom
-	created.Action, topic.Type = plan.ActionCreate, "AWS::SNS::Topic"
-	rec := &state.Record{Resources: map[string]*state.Resource{"C": {PhysicalID: "c"}}}
-	ids := func(rec *state.Record, ops ...plan.Operation) []string {
-		var out []string
-		for _, op := range customResourceCleanups(plan.Plan{Operations: ops}, rec) {
-			if op.Action != plan.ActionDelete || op.Phase != plan.PhaseCleanup || !op.Speculative || op.PhysicalID != "c" {
-				t.Errorf("%+v", op)
-			}
-			out = append(out, op.ID)
-		}
-		return out
-	}
-	for _, c := range []struct {
-		name string
-		got  []string
-		want []string
-	}{
-		{"an update", ids(rec, custom), []string{"C" + plan.OldSuffix}},
-		{"beside a leftover", ids(rec, custom, plan.Operation{ID: "C" + plan.OldSuffix, Action: plan.ActionDelete}), []string{"C.0" + plan.OldSuffix}},
-		{"a creation", ids(rec, created), nil},
-		{"no custom resource", ids(rec, topic), nil},
-		{"no record", ids(nil, custom), nil},
-	} {
-		if d := cmp.Diff(c.want, c.got); d != "" {
-			t.Errorf("%s (-want +got):\n%s", c.name, d)
-		}
 	}
 }

@@ -23,7 +23,7 @@ func (c Closer) Verdict(h *runlog.Header, file planner.File, ops map[string]runl
 	later := postponed(file, ops)
 	replacements := map[string]bool{}
 	for _, planned := range file.Plan.Operations {
-		if planned.Action == plan.ActionReplace {
+		if planned.Action == plan.ActionReplace || planned.MayReplace {
 			replacements[planned.ID] = true
 		}
 	}

@@ -64,15 +64,32 @@ func unknownOrphans(j *state.Journal, orphans []string) diag.Diagnostics {
 func (j Journal) existingOldResources(ctx context.Context, ref runlog.StackRef, journal *state.Journal, ws *State) (func(*state.Resource) bool, error) {
 	key := func(r *state.Resource) string { return r.ResourceType + " " + r.PhysicalID }
 	lives := map[string]bool{}
+	retained := retainedOldResources(journal, ws.Record)
 	for _, old := range plan.OldHalves(journal) {
 		found, err := j.Live.Probe(ctx, ref, old)
 		if err != nil {
 			return nil, err
 		}
-		lives[key(old)] = found.Exists && (!found.Unreadable || old.UpdateReplacePolicy == "Retain" ||
+		lives[key(old)] = found.Exists && (!found.Unreadable || retained[old] ||
 			slices.ContainsFunc(ws.Cleanup, func(h state.OldHalf) bool { return SameResource(h.Resource, old) }))
 	}
 	return func(r *state.Resource) bool { return lives[key(r)] }, nil
+}
+
+// retainedOldResources reports for each earlier entry in a journal whether a replacement has retained it. The UpdateReplacePolicy of the
+// entry that followed it decides that.
+func retainedOldResources(journal *state.Journal, rec *state.Record) map[*state.Resource]bool {
+	retained := map[*state.Resource]bool{}
+	following := maps.Clone(rec.Resources)
+	for _, seg := range slices.Backward(journal.Segments) {
+		for _, op := range slices.Backward(seg.Operations) {
+			if next := following[op.LogicalID]; next != nil {
+				retained[op.PreviousState] = next.UpdateReplacePolicy == "Retain"
+			}
+			following[op.LogicalID] = op.PreviousState
+		}
+	}
+	return retained
 }
 
 // replayWarnings returns warnings for what a replay can't restore.
