@@ -152,6 +152,10 @@ func otherAttribute(p Pseudo, r Resource, name string) any {
 		if arn := first(id); strings.HasPrefix(arn, "arn:") {
 			return arn[strings.LastIndexByte(arn, '/')+1:]
 		}
+	case "AWS::Logs::LogGroup.LogGroupArn": // older states lack this attribute and the next one
+		return p.arn("logs", "log-group:"+id, id)
+	case "AWS::DocDB::DBCluster.PortAsString":
+		return r.Attributes["Port"]
 	case "AWS::EC2::EIP.AllocationId":
 		if _, allocation, ok := strings.Cut(id, "|"); ok {
 			return allocation

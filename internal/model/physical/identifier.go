@@ -37,6 +37,8 @@ func Identifier(t *schema.Type, r *state.Resource) (parts map[string]string, mis
 			part = "IGW"
 		case path == "AttachmentType":
 			part = "VGW"
+		case path == "AnomalyDetectorId": // the SDK provider's physical ID is derived from the metric
+			return nil, path
 		case len(own) == len(key):
 			part = own[i]
 		case spare:

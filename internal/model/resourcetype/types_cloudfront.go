@@ -10,6 +10,7 @@ var cloudfrontTypes = []Facts{
 	{Type: "AWS::CloudFront::CloudFrontOriginAccessIdentity", IDAttributes: []string{"Id"}},
 	{
 		Type:                   "AWS::CloudFront::Distribution",
+		Unsent:                 []string{"DistributionConfig.Origins.CustomOriginConfig.OriginHttpVersion", "DistributionConfig.Origins.VpcOriginConfig.OriginHttpVersion"},
 		IDAttributes:           []string{"Id"},
 		Stateful:               true,
 		ComparedWith:           []Source{recordings},

@@ -11,8 +11,9 @@ var otherTypesSToZ = []Facts{
 	{Type: "AWS::S3Vectors::VectorBucketPolicy", Slots: []Slot{{On: "VectorBucketArn"}, {On: "VectorBucketName"}}},
 	{Type: "AWS::SageMaker::Domain", UpdatedInPlace: []string{"SubnetIds"}},
 	{
-		Type: "AWS::Scheduler::Schedule",
-		Name: NameRule{Property: "Name", MaxLen: 64},
+		Type:   "AWS::Scheduler::Schedule",
+		Unsent: []string{"Target.EventBridgePutEventsV2Parameters", "Target.EventBridgePutRawEventsParameters"},
+		Name:   NameRule{Property: "Name", MaxLen: 64},
 		Removals: []Removal{{
 			Source: replaces("UpdateSchedule", "scheduler/latest/APIReference"),
 			Resets: values{"GroupName": "default", "ScheduleExpressionTimezone": "UTC", "State": "ENABLED"},
@@ -68,7 +69,11 @@ var otherTypesSToZ = []Facts{
 	{Type: "AWS::VpcLattice::AuthPolicy", Slots: []Slot{{On: "ResourceIdentifier"}}},
 	{Type: "AWS::VpcLattice::ResourcePolicy", Slots: []Slot{{On: "ResourceArn"}}},
 	{Type: "AWS::WAFv2::LoggingConfiguration", Slots: []Slot{{On: "ResourceArn"}}},
-	{Type: "AWS::WAFv2::WebACL", ComparedWith: []Source{handler("wafv2"), recordings}},
+	{
+		Type:         "AWS::WAFv2::WebACL",
+		Unsent:       []string{"AssociationConfig.ChallengeJavascriptSdkInjection", "MonetizationConfig.ConnectedAccountConfigs"},
+		ComparedWith: []Source{handler("wafv2"), recordings},
+	},
 	{Type: "AWS::WAFv2::WebACLAssociation", ComparedWith: []Source{recordings}, Slots: []Slot{{On: "ResourceArn"}}},
 	{Type: "AWS::XRay::ResourcePolicy", Slots: []Slot{{On: "PolicyName"}}},
 }

@@ -41,6 +41,8 @@ func mergeType(name string, spec *serviceSpec, reg *registry, stats *statistics)
 		specProperties = s.Properties
 	}
 	t.Definition = *m.object(s != nil, specProperties, settable)
+	// An alternative of the schema may list a read-only property again.
+	maps.DeleteFunc(t.Properties, func(name string, _ *schema.Property) bool { return onlyAttribute(s, t, name) })
 	m.attributes(t, s)
 	if s != nil {
 		m.specFacts(t, s)
@@ -128,12 +130,17 @@ func (m *merger) settable(s *specResource, t *schema.Type) *regSchema {
 	copied := m.reg.regSchema
 	copied.Properties = map[string]*regSchema{}
 	for name, property := range m.reg.Properties {
-		if slices.Contains(t.ReadOnly, name) && (s == nil || s.Properties[name] == nil) && !documentedInput(t.Name, name) {
+		if onlyAttribute(s, t, name) {
 			continue
 		}
 		copied.Properties[name] = property
 	}
 	return &copied
+}
+
+// onlyAttribute reports whether a property of the registry's schema is read-only, and no other source lists it as an input.
+func onlyAttribute(s *specResource, t *schema.Type, name string) bool {
+	return slices.Contains(t.ReadOnly, name) && (s == nil || s.Properties[name] == nil) && !documentedInput(t.Name, name)
 }
 
 // attributes sets the type's attributes: those of the service specification, and every read-only path of the registry under its dotted

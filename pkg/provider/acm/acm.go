@@ -35,7 +35,11 @@ func certificate() mapped.Kind {
 		Fixed:  "CertificateAuthorityArn CertificateExport DomainName DomainValidationOptions KeyAlgorithm SubjectAlternativeNames ValidationMethod",
 		Create: "RequestCertificate", Get: "DescribeCertificate", At: "Certificate", Delete: "DeleteCertificate",
 		ID: "{.CertificateArn}", Key: mapped.Templates{"CertificateArn": "{id}"}, Attributes: mapped.Templates{"CertificateArn": "{id}"},
-		Tags: mapped.Tagging{Get: "ListTagsForCertificate", At: "Tags"}, Unhandled: mapped.Unhandled("Id", "no call takes it"),
+		Tags: mapped.Tagging{Get: "ListTagsForCertificate", At: "Tags"},
+		Unhandled: direct.Because(map[string]string{
+			"no call takes it":        "Id",
+			"newer than the provider": "CertificateUsage RootHierarchyType",
+		}),
 		Sending: request, Reading: reading,
 	}}
 	k := r.Kind(mapped.Facet{Properties: []string{transparency}, Created: true, Defaults: mapped.Doc{transparency: "ENABLED"}, Put: func(ctx context.Context, c *mapped.Call) error {

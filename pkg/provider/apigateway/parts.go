@@ -51,7 +51,8 @@ func model() mapped.Kind {
 func authorizer() mapped.Kind {
 	r := &mapped.Resource{
 		Type: "AWS::ApiGateway::Authorizer", Fixed: "RestApiId",
-		Create: "CreateAuthorizer", Get: "GetAuthorizer", Delete: "DeleteAuthorizer", List: "GetAuthorizers", Items: "item", Alike: "Name",
+		Unhandled: map[string]string{"JwtConfiguration": "newer than the provider"},
+		Create:    "CreateAuthorizer", Get: "GetAuthorizer", Delete: "DeleteAuthorizer", List: "GetAuthorizers", Items: "item", Alike: "Name",
 		ID: "{.id}", Key: mapped.Templates{"restApiId": "{RestApiId}", "authorizerId": "{1,id}", "limit": page},
 		Attributes: mapped.Templates{"AuthorizerId": "{.id}"},
 	}

@@ -119,7 +119,11 @@ func readDetector(ctx context.Context, c *call) (direct.Live, error) {
 			maps.DeleteFunc(live, func(name string, _ any) bool { return slices.Contains(detectorMetric, name) })
 			maps.Copy(live, known)
 			live = rewriteRanges(live, func(text string) string { return strings.TrimSuffix(text, "Z") })
-			return direct.Live{Properties: live, Attributes: map[string]any{"Id": c.PhysicalID}}, nil
+			attributes := map[string]any{"Id": c.PhysicalID}
+			if detector.AnomalyDetectorId != nil {
+				attributes["AnomalyDetectorId"] = *detector.AnomalyDetectorId
+			}
+			return direct.Live{Properties: live, Attributes: attributes}, nil
 		}
 	}
 	return direct.Live{}, direct.NotFound("anomaly detector", c.PhysicalID)

@@ -14,7 +14,8 @@ import (
 func client() mapped.Kind {
 	r := &mapped.Resource{
 		Type: "AWS::Cognito::UserPoolClient", Identity: direct.ByMark, Name: "ClientName", Fixed: "GenerateSecret UserPoolId",
-		Create: "CreateUserPoolClient", Get: "DescribeUserPoolClient", At: "UserPoolClient", Delete: "DeleteUserPoolClient",
+		Unhandled: map[string]string{"PublishSecretsInAWSSecretsManager": "newer than the provider"},
+		Create:    "CreateUserPoolClient", Get: "DescribeUserPoolClient", At: "UserPoolClient", Delete: "DeleteUserPoolClient",
 		List: "ListUserPoolClients", Items: "UserPoolClients",
 		ID: "{UserPoolId}|{.ClientId}", Key: mapped.Templates{"UserPoolId": "{0,UserPoolId}", "ClientId": "{1}", "MaxResults": page},
 		Attributes: mapped.Templates{"ClientId": "{1}", "Name": "{.ClientName}", "ClientSecret": "{.ClientSecret}"},

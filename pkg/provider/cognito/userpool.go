@@ -24,9 +24,12 @@ func userPool() mapped.Kind {
 		Attributes: mapped.Templates{
 			"UserPoolId": "{id}", "Arn": "{.Arn}", "ProviderName": "cognito-idp.{region}.{dns}/{id}", "ProviderURL": "https://cognito-idp.{region}.{dns}/{id}",
 		},
-		Renames:   direct.Renames{"UserPoolName": "Name"},
-		Tags:      mapped.Tagging{Property: "UserPoolTags", At: "UserPoolTags", Add: "TagResource", Remove: "UntagResource"},
-		Unhandled: mapped.Unhandled("IssuerConfiguration KeyConfiguration", "for pools in several regions"),
+		Renames: direct.Renames{"UserPoolName": "Name"},
+		Tags:    mapped.Tagging{Property: "UserPoolTags", At: "UserPoolTags", Add: "TagResource", Remove: "UntagResource"},
+		Unhandled: direct.Because(map[string]string{
+			"for pools in several regions": "IssuerConfiguration KeyConfiguration",
+			"newer than the provider":      "AcrConfiguration DcrConfiguration",
+		}),
 	}}
 	r.Sending, r.Reading = r.sending, r.reading
 	return r.Kind(

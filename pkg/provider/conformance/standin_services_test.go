@@ -233,7 +233,10 @@ func (s *standIn) anomalyDetectors(input any, in doc) (any, error) {
 	switch input.(type) {
 	case *cloudwatch.PutAnomalyDetectorInput:
 		s.all = slices.DeleteFunc(s.all, func(r *stored) bool { return r.id == id })
-		s.add(id, in, doc{"SingleMetricAnomalyDetector": direct.Filled(metric, doc{"AccountId": "123456789012"})})
+		s.add(id, in, doc{
+			"AnomalyDetectorId":           "5f0c2a1e-7b3d-4c8a-9e61-0d4b7a2c9f13",
+			"SingleMetricAnomalyDetector": direct.Filled(metric, doc{"AccountId": "123456789012"}),
+		})
 		return respond[cloudwatch.PutAnomalyDetectorOutput](nil)
 	case *cloudwatch.DescribeAnomalyDetectorsInput:
 		return listOr[cloudwatch.DescribeAnomalyDetectorsOutput]("AnomalyDetectors", s.describe("detector ", metric), "")

@@ -56,7 +56,7 @@ func clientVPNAssociation() direct.Kind[*ec2.Client] {
 			if err != nil {
 				return direct.Live{}, err
 			}
-			view := direct.View{Properties: map[string]string{"SubnetId": "TargetNetworkId"}, Attributes: map[string]string{"Id": "AssociationId"}}
+			view := direct.View{Properties: map[string]string{"SubnetId": "TargetNetworkId"}, Attributes: map[string]string{"AssociationId": "AssociationId", "Id": "AssociationId"}}
 			if c.Known("SubnetId") == nil {
 				view.Properties = map[string]string{"AvailabilityZone": "AvailabilityZones/0", "AvailabilityZoneId": "AvailabilityZoneIds/0"}
 			}

@@ -31,7 +31,8 @@ func instance() direct.Kind[*ec2.Client] {
 		Type: "AWS::EC2::Instance", Identity: direct.ByToken, NeedsMark: true,
 		CreateOnly: slices.Concat(launchedWith, placedBy, []string{"PropagateTagsToVolumeOnCreation"}),
 		Unhandled: direct.Because(map[string]string{
-			"withdrawn by AWS": "ElasticGpuSpecifications ElasticInferenceAccelerators", "resources of their own": "SsmAssociations Volumes",
+			"newer than the provider": "AvailabilityZoneId",
+			"withdrawn by AWS":        "ElasticGpuSpecifications ElasticInferenceAccelerators", "resources of their own": "SsmAssociations Volumes",
 		}),
 		Create: runInstance, Find: instances().find, Stable: instanceLevel, Facets: instanceFacets(), Read: readInstance,
 		Delete: func(ctx context.Context, c *call) error {

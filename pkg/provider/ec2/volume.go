@@ -21,7 +21,11 @@ func volume() direct.Kind[*ec2.Client] {
 	fixed := strings.Fields("AvailabilityZone AvailabilityZoneId Encrypted KmsKeyId OutpostArn SnapshotId VolumeInitializationRate")
 	return direct.Kind[*ec2.Client]{
 		Type: "AWS::EC2::Volume", Identity: direct.ByToken, NeedsMark: true, CreateOnly: fixed, Deadline: 6 * time.Hour,
-		Unhandled: map[string]string{"SourceVolumeId": "a copy", "AutoEnableIO": "an attribute with calls of its own"},
+		Unhandled: direct.Because(map[string]string{
+			"a copy":                             "SourceVolumeId",
+			"an attribute with calls of its own": "AutoEnableIO",
+			"newer than the provider":            "MultiAvailabilityZoneConfiguration TrimOnAttach",
+		}),
 		Create: func(ctx context.Context, c *call) (string, error) {
 			in := ec2.CreateVolumeInput{ClientToken: c.AttemptToken(), TagSpecifications: tagged(c, types.ResourceTypeVolume)}
 			out, err := direct.Submit(ctx, c.Client.CreateVolume, &in, c.Given(slices.Concat(fixed, volumeSettings)...), nil)

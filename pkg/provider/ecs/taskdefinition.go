@@ -14,6 +14,7 @@ import (
 func taskDefinition() mapped.Kind {
 	r := &mapped.Resource{
 		Type: "AWS::ECS::TaskDefinition", Identity: direct.ByMark, Name: "Family", Create: "RegisterTaskDefinition", Get: "DescribeTaskDefinition",
+		Unhandled: map[string]string{"TrustedExecutionConfiguration": "newer than the provider"},
 		Fixed: `ContainerDefinitions Cpu EnableFaultInjection EphemeralStorage ExecutionRoleArn Family InferenceAccelerators IpcMode Memory NetworkMode
 			PidMode PlacementConstraints ProxyConfiguration RequiresCompatibilities RuntimePlatform TaskRoleArn Volumes`,
 		ID: "{.taskDefinition/taskDefinitionArn}", Key: mapped.Templates{"taskDefinition": "{id}", "resourceArn": "{id}"},

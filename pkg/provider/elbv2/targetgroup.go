@@ -20,6 +20,7 @@ func targetGroup() kind {
 	fixed := strings.Fields("IpAddressType Name Port Protocol ProtocolVersion TargetControlPort TargetType VpcId")
 	return kind{
 		Type: "AWS::ElasticLoadBalancingV2::TargetGroup", Identity: direct.ByName, LookFirst: true, CreateOnly: fixed,
+		Unhandled: map[string]string{"QuicCidEncryption": "newer than the provider", "QuicCidEncryptionEnabled": "newer than the provider"},
 		Create: func(ctx context.Context, c *call) (string, error) {
 			out, err := direct.Submit(ctx, c.Client.CreateTargetGroup, &elb.CreateTargetGroupInput{Tags: tagList(c.Tags())}, c.Given(slices.Concat(fixed, healthCheck)...), nil)
 			if err != nil {

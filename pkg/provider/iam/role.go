@@ -18,6 +18,7 @@ import (
 func role() direct.Kind[*iam.Client] {
 	return direct.Kind[*iam.Client]{
 		Type: "AWS::IAM::Role", Identity: direct.ByName,
+		Unhandled:  map[string]string{"MaxSigninSessionDuration": "newer than the provider"},
 		CreateOnly: []string{"RoleName", "Path"},
 		Create:     direct.CreateNamed((*iam.Client).CreateRole, "RoleName", "Path", "AssumeRolePolicyDocument", "Description", "MaxSessionDuration", "PermissionsBoundary"),
 		Find: func(ctx context.Context, c *call) (direct.Found, error) {

@@ -72,6 +72,8 @@ func function() direct.Kind[*client] {
 			direct.TagsBy((*client).TagResource, (*client).UntagResource, "Resource", functionARN),
 		},
 		Unhandled: map[string]string{
+			"AcceleratorConfig":        "newer than the provider",
+			"RuntimeConfig":            "newer than the provider",
 			"CapacityProviderConfig":   "for managed instances",
 			"DurableConfig":            "the service decides whether a change of it replaces",
 			"FunctionScalingConfig":    "for managed instances",

@@ -141,5 +141,5 @@ func readLogGroup(ctx context.Context, c *call) (direct.Live, error) {
 			}
 		}
 	}
-	return direct.Live{Properties: properties, Attributes: map[string]any{"Arn": arnOf(group) + ":*"}}, nil
+	return direct.Live{Properties: properties, Attributes: map[string]any{"Arn": arnOf(group) + ":*", "LogGroupArn": arnOf(group)}}, nil
 }

@@ -25,6 +25,7 @@ func cluster() kind {
 	return kind{
 		Type: "AWS::RDS::DBCluster", Identity: direct.ByName, CreateOnly: fixed, Deadline: deadline,
 		Unhandled: direct.Because(map[string]string{
+			"newer than the provider": "EnableInternetAccessGateway EnableVPCNetworking WithExpressConfiguration",
 			"a restore or a replica": `ReplicationSourceIdentifier RestoreToTime RestoreType SnapshotIdentifier SourceDBClusterIdentifier
 				SourceDbClusterResourceId SourceRegion UseLatestRestorableTime`,
 			"a global cluster": "EnableGlobalWriteForwarding GlobalClusterIdentifier", "a directory": "Domain DomainIAMRoleName",

@@ -111,9 +111,13 @@ func readDocDBCluster(ctx context.Context, c *call) (direct.Live, error) {
 			"DBClusterParameterGroupName": "DBClusterParameterGroup", "DBSubnetGroupName": "DBSubnetGroup", "EnableCloudwatchLogsExports": "EnabledCloudwatchLogsExports",
 			"MasterUserSecretKmsKeyId": "MasterUserSecret/KmsKeyId", "VpcSecurityGroupIds": "VpcSecurityGroups/*/VpcSecurityGroupId",
 		},
-		Attributes: map[string]string{"ClusterResourceId": "DbClusterResourceId", "Endpoint": "Endpoint", "Id": "DBClusterIdentifier", "ReadEndpoint": "ReaderEndpoint"},
+		Attributes: map[string]string{
+			"ClusterResourceId": "DbClusterResourceId", "Endpoint": "Endpoint", "Id": "DBClusterIdentifier", "ReadEndpoint": "ReaderEndpoint",
+			"ServerlessV2PlatformVersion": "ServerlessV2PlatformVersion",
+		},
 	}.Of(c.Type, db, map[string]any{"ManageMasterUserPassword": db.MasterUserSecret != nil})
 	live.Attributes["Port"] = direct.Text(aws.ToInt32(db.Port))
+	live.Attributes["PortAsString"] = live.Attributes["Port"]
 	// DocumentDB's API does not have the tags in its descriptions.
 	return withTags(ctx, c, db.DBClusterArn, live)
 }

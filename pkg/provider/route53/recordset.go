@@ -25,6 +25,7 @@ var (
 func recordSet() kind {
 	return kind{
 		Type: "AWS::Route53::RecordSet", Identity: direct.ByName, Unmarkable: true, CreateOnly: []string{"HostedZoneId", "HostedZoneName", "Name"},
+		Unhandled: map[string]string{"AZAffinity": "newer than the provider"},
 		Create: func(ctx context.Context, c *call) (string, error) {
 			k, err := keyOf(ctx, c, c.Properties)
 			set, wrong := desiredRecord(c)

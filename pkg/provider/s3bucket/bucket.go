@@ -24,6 +24,7 @@ func bucket() direct.Kind[*s3.Client] {
 		Create:     createBucket, Find: findBucket, Read: readBucket, Delete: deleteBucket,
 		Facets: facets(), CheckUpdate: checkRules,
 		Unhandled: map[string]string{
+			"DefaultStorageClass":              "newer than the provider",
 			"AbacStatus":                       "rare, and no default to go back to while policies rely on it",
 			"AnalyticsConfigurations":          "rare",
 			"BucketNamePrefix":                 "the service generates the name",

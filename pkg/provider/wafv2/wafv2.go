@@ -39,7 +39,8 @@ var refusals = []mapped.Refusal{
 func webACL() mapped.Kind {
 	r := &mapped.Resource{
 		Type: "AWS::WAFv2::WebACL", Name: "Name", Fixed: "Name Scope",
-		Create: "CreateWebACL", Get: "GetWebACL", At: "WebACL", List: "ListWebACLs", Items: "WebACLs", Alike: "Name",
+		Unhandled: map[string]string{"AnalyticsConfig": "newer than the provider"},
+		Create:    "CreateWebACL", Get: "GetWebACL", At: "WebACL", List: "ListWebACLs", Items: "WebACLs", Alike: "Name",
 		ID: "{.Summary/ARN,.ARN}", Key: mapped.Templates{"Scope": "{Scope}", "ResourceARN": "{id}", "Limit": "100"}, KeyOf: keyOf,
 		Attributes: mapped.Templates{"Arn": "{id}", "Id": "{.Id}", "LabelNamespace": "{.LabelNamespace}"},
 		Values:     map[string]string{"Capacity": "Capacity"},

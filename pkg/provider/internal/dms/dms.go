@@ -156,6 +156,7 @@ func read(ctx context.Context, c *call) (direct.Live, error) {
 	// The schema has the two lists of addresses as strings.
 	model.Attributes = map[string]any{
 		"Id":                                    c.PhysicalID,
+		"ReplicationInstanceArn":                c.PhysicalID,
 		"ReplicationInstancePrivateIpAddresses": strings.Join(live.ReplicationInstancePrivateIpAddresses, ","),
 		"ReplicationInstancePublicIpAddresses":  strings.Join(live.ReplicationInstancePublicIpAddresses, ","),
 	}
