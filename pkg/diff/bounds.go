@@ -1,6 +1,7 @@
 package diff
 
 import (
+	"github.com/slipway-cdk/slipway/internal/model/madeup"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/schema"
@@ -12,6 +13,9 @@ import (
 // than the service, and there is no diagnostic.
 func outOfBounds(in *Input, r *template.Resource, t *schema.Type, properties map[string]any, p schema.Problem) diag.Diagnostics {
 	value, _ := jsonvalue.At(properties, p.Path)
+	if in.Closed && madeup.Is(value) { // it has arrived through a parameter or an import
+		return nil
+	}
 	if was := in.recorded(r.LogicalID); was != nil && was.ResourceType == r.Type {
 		if before, _ := jsonvalue.At(was.Properties, p.Path); before != nil && (&comparer{t: t}).equal(p.Path, before, value) {
 			return nil

@@ -1,0 +1,32 @@
+// Package madeup recognizes the values that the sandbox invents, so that neither the sandbox nor a plan for it refuses them.
+package madeup
+
+import (
+	"strings"
+	"sync"
+
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
+	"github.com/slipway-cdk/slipway/pkg/schema"
+)
+
+var (
+	attributeForm  = lazy.Regexp(`^[a-z0-9_-]+-[0-9a-f]{16}$`)
+	identifierForm = lazy.Regexp(`^([a-z0-9]+)-(?:[a-z0-9]{12}|[0-9a-f]{17})$`)
+	typeWords      = sync.OnceValue(func() map[string]bool {
+		words := map[string]bool{}
+		for _, name := range schema.Names() {
+			words[strings.ToLower(name[strings.LastIndex(name, ":")+1:])] = true
+		}
+		delete(words, "subnet") // real IDs begin with these
+		delete(words, "vpc")
+		return words
+	})
+)
+
+// Is reports whether a value has a form that the sandbox invents where it does not know the real one: an attribute of a custom
+// resource, or an identifier of a type without shapes. A pattern that such a value misses says nothing about a deploy to AWS.
+func Is(value any) bool {
+	text, _ := value.(string)
+	identifier := identifierForm().FindStringSubmatch(text)
+	return attributeForm().MatchString(text) || identifier != nil && typeWords()[identifier[1]]
+}
