@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
@@ -161,6 +162,8 @@ type desired struct {
 	parameters map[string]map[string]string
 	// tags are the stack tags in the parameters file.
 	tags map[string]string
+	// stackNameTag is the setting of that name in cdk.json.
+	stackNameTag string
 }
 
 // desired synthesizes the app, chooses its stacks with what they depend on, refuses those with error annotations,
@@ -182,9 +185,29 @@ func (env *environment) desired(ctx context.Context, plane Plane, args []string,
 	if err = env.annotations(d.stacks, app); err != nil {
 		return d, err
 	}
+	if d.stackNameTag, err = stackNameTag(); err != nil {
+		return d, err
+	}
 	values.home = env.home
 	d.parameters, d.tags, err = values.resolve(ctx, d.stacks)
 	return d, err
+}
+
+// stackNameTag returns the key of the tag that gets the name of each stack, or "" if cdk.json sets none.
+func stackNameTag() (string, error) {
+	appContext, err := projectContext()
+	if err != nil {
+		return "", err
+	}
+	settings, _ := appContext["slipway"].(map[string]any)
+	if settings["stackNameTag"] == nil {
+		return "", nil
+	}
+	key, _ := settings["stackNameTag"].(string)
+	if diff.CheckStackTags(map[string]string{key: ""}).HasErrors() {
+		return "", usage(`"stackNameTag" in cdk.json is not a valid tag key`, `Use 1 to 128 characters without the prefix aws:, such as "slipway:stack-name".`)
+	}
+	return key, nil
 }
 
 // merged returns a map with the entries of both, or nil if there are none. The second map wins.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/construct"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/acting"
 	"github.com/slipway-cdk/slipway/pkg/run/execution"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -148,6 +149,8 @@ type Stack struct {
 	Nested map[string]Nested `json:"nested,omitempty"`
 	// Constructs maps the stack's resources to their constructs in the app.
 	Constructs *construct.Tree `json:"constructs,omitempty"`
+	// Warnings are the app's own warnings, for a run that no command has shown them for, such as that of an upload to an inbox.
+	Warnings diag.Diagnostics `json:"warnings,omitempty"`
 
 	// Passed is set only for a nested stack.
 	Passed *Passed `json:"passed,omitempty"`
