@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -52,7 +53,8 @@ func updateWarnings(c Change, route provider.Route, old, desired map[string]any)
 // removedSettings lists the removed settings that keep their values in AWS or are reset.
 func removedSettings(typeName string, route provider.Route, old, desired map[string]any) []provider.RemovedSetting {
 	if protocol, _ := scalar.Format(desired["Protocol"]); typeName == "AWS::ElasticLoadBalancingV2::Listener" && protocol != "HTTPS" && protocol != "TLS" {
-		return nil // A listener loses its TLS settings with the protocol.
+		// A listener loses its TLS settings with the protocol.
+		old = collections.Omit(old, "AlpnPolicy", "MutualAuthentication", "SslPolicy")
 	}
 	return provider.RemovedSettings(typeName, route, old, desired)
 }
