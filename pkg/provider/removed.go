@@ -43,6 +43,9 @@ func RemovedSettings(typeName string, route Route, old, desired map[string]any) 
 				maps.Insert(found, removedAttributes(typeName, path, old, desired))
 				continue
 			}
+			if route == RouteCloudControl && (Request{Type: typeName}).Schema().IsWriteOnly(strings.Split(path, ".")) {
+				continue // The handler never learns of the removal. The planner reports that.
+			}
 			for at, was := range removedAt(old, desired, path) {
 				setting := RemovedSetting{Path: at, Old: was}
 				if !KeptWhenRemoved(typeName, path, was) {

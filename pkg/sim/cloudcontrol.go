@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"strings"
 	"time"
 
@@ -12,7 +11,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol"
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol/types"
 	"github.com/aws/smithy-go"
+	jsonpatch "github.com/evanphx/json-patch/v5"
 
+	"github.com/slipway-cdk/slipway/pkg/provider"
 	cc "github.com/slipway-cdk/slipway/pkg/provider/cloudcontrol"
 )
 
@@ -43,6 +44,11 @@ func (a ccAPI) CreateResource(ctx context.Context, in *cloudcontrol.CreateResour
 		props := map[string]any{}
 		if err := json.Unmarshal([]byte(*in.DesiredState), &props); err != nil {
 			return exception("InvalidRequestException", err.Error())
+		}
+		// A failed create repeats the name that was requested, also if another resource has it.
+		name, _ := props[kindOf(r.typ).named].(string)
+		if other := a.c.get(r.typ, name); other != nil && !a.c.unseen(other) {
+			r.id = name
 		}
 		bad := isBad(props, *in.TypeName)
 		if (bad || r.code != "") && hashed(a.c.w.seed, "remnant", r.token)%2 == 0 {
@@ -226,23 +232,39 @@ func (a ccAPI) GetResourceRequestStatus(_ context.Context, in *cloudcontrol.GetR
 	return orZero(out, err)
 }
 
-// patched applies a JSON patch to top-level properties, which is all that the patches of the provider name.
+// patched applies a JSON patch.
 func patched(props map[string]any, document string) (map[string]any, error) {
-	var patch []cc.PatchOperation
-	if err := json.Unmarshal([]byte(document), &patch); err != nil {
+	patch, err := jsonpatch.DecodePatch([]byte(document))
+	if err != nil {
 		return nil, err
 	}
-	out := maps.Clone(props)
-	for _, op := range patch {
-		name := strings.TrimPrefix(op.Path, "/")
-		if strings.Contains(name, "/") {
-			return nil, fmt.Errorf("the patch names %s", op.Path)
-		}
-		if op.Op == "remove" {
-			delete(out, name)
-		} else {
-			out[name] = op.Value
-		}
+	text, err := patch.Apply([]byte(encodeJSON(props)))
+	if err != nil {
+		return nil, err
 	}
-	return out, nil
+	var out map[string]any
+	err = json.Unmarshal(text, &out)
+	return out, err
+}
+
+// identifiedByName gives the provider the schema of a simulated type, whose identifier is the resource's name and not an ARN or a URL.
+type identifiedByName struct{ provider.Provider }
+
+// Create implements provider.Provider.
+func (p identifiedByName) Create(ctx context.Context, req provider.Request) (provider.Progress, error) {
+	return p.Provider.Create(ctx, withNameAsIdentifier(req))
+}
+
+// Poll implements provider.Provider.
+func (p identifiedByName) Poll(ctx context.Context, req provider.Request, h provider.Handle) (provider.Progress, error) {
+	return p.Provider.Poll(ctx, withNameAsIdentifier(req), h)
+}
+
+func withNameAsIdentifier(req provider.Request) provider.Request {
+	if name := kindOf(req.Type).named; name != "" {
+		simulated := *req.Schema()
+		simulated.PrimaryIdentifier = []string{name}
+		req.Registered = &simulated
+	}
+	return req
 }

@@ -18,9 +18,9 @@ func (w *world) providers(p *process) *provider.Registry {
 			return &custom{p: p, c: w.cloudOf(req.Account, req.Region)}
 		}),
 		Direct: map[string]provider.Provider{"AWS::SSM::Parameter": sdk, "AWS::IAM::Policy": sdk},
-		CloudControl: provider.Named{Provider: &cc.Provider{Clock: p, Client: func(account, region string) cc.API {
+		CloudControl: provider.Named{Provider: identifiedByName{&cc.Provider{Clock: p, Client: func(account, region string) cc.API {
 			return ccAPI{p: p, c: w.cloudOf(account, region)}
-		}}},
+		}}}},
 		Provisionable: func(typ string) bool {
 			return slices.ContainsFunc(kinds, func(k kind) bool { return k.name == typ && k.route == "" })
 		},

@@ -2,6 +2,7 @@ package resourcetype
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -33,6 +34,11 @@ func DeleteOptions(typeName string, properties map[string]any) []DeleteOption {
 		}
 	}
 	return set
+}
+
+// IsDeleteOption reports whether a property steers the delete of a type.
+func IsDeleteOption(typeName, property string) bool {
+	return slices.ContainsFunc(deleteOptions[typeName], func(option DeleteOption) bool { return option.Property == property })
 }
 
 var (

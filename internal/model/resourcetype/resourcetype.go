@@ -4,6 +4,8 @@
 // A type has at most one entry, a [Facts], in the file of its service: types_s3.go, types_iam.go. Services with few entries share the files
 // types_other_*.go, in alphabetical order. A type needs an entry only where it differs from the zero value, and the entry applies whether an
 // SDK provider or Cloud Control provisions the type. The IAM actions that an SDK provider calls are in actions.txt in the provider's package.
+//
+// The facts about the handlers that Cloud Control runs have two tables of their own, in handlers.go and deleteoptions.go.
 package resourcetype
 
 import (

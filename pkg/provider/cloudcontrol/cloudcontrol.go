@@ -6,6 +6,9 @@
 // values that Fn::GetAtt reads (attributes_test.go counts the exceptions). Package intrinsic computes the attributes that derive from
 // the identifier alone.
 //
+// Cloud Control runs CloudFormation's handlers, but gives them less. A failed create reports the name that was requested, whoever has it
+// (create.go). An update is a patch of the live model (update.go, patch.go), and a delete has only the identifier.
+//
 // The provider never calls CancelResourceRequest, because an aborted request leaves the resource in an unknown state. A canceled run,
 // and the recovery of an interrupted run, both wait for the requests in flight. If someone else cancels a request, the step fails and
 // its error names the resource that was left behind.
@@ -15,8 +18,8 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -65,59 +68,21 @@ const (
 	providerName  = provider.CloudControlHandle
 )
 
-// maxReads bounds how often a finished request's resource is read before it counts as unreadable: about two minutes
-// at the growing distances of readDelay.
-const maxReads = 10
-
-// handle is what Poll needs: the request that runs.
+// handle is what Poll needs to continue an operation.
 type handle struct {
+	// RequestToken identifies the request that runs. It is empty if Unsent is true.
 	RequestToken string `json:"requestToken"`
 	Operation    string `json:"operation"`
-	// Identifier is what Cloud Control has told of the resource so far.
+	// Unsent is true if Poll has to send the request.
+	Unsent bool `json:"unsent,omitempty"`
+	// Identifier is the resource's identifier, once the resource is known to be ours.
 	Identifier string `json:"identifier,omitempty"`
-	// Reads counts the vain attempts to read the resource after the request succeeded.
+	// Reads counts the failed reads before the request, and then those after it.
 	Reads int `json:"reads,omitempty"`
-}
-
-// Create implements provider.Provider.
-func (p *Provider) Create(ctx context.Context, req provider.Request) (provider.Progress, error) {
-	t := req.Schema()
-	desired, err := encode(coerceObject(t, t.Properties, req.Properties))
-	if err != nil {
-		return provider.Progress{}, invalid("the desired state of %s can't be written as JSON", req.LogicalID, err)
-	}
-	out, err := p.Client(req.Account, req.Region).CreateResource(ctx, &cloudcontrol.CreateResourceInput{
-		TypeName:     aws.String(req.Type),
-		DesiredState: aws.String(desired),
-		ClientToken:  aws.String(req.Token),
-	})
-	if err != nil {
-		return provider.Progress{}, wrap(err)
-	}
-	return p.progress(ctx, req, out.ProgressEvent, 0)
-}
-
-// Update implements provider.Provider. When nothing is left to send it is done without a call.
-func (p *Provider) Update(ctx context.Context, req provider.Request) (provider.Progress, error) {
-	t := req.Schema()
-	patch := Patch(t, coerceObject(t, t.Properties, req.Previous), coerceObject(t, t.Properties, req.Properties), req.Attributes)
-	if len(patch) == 0 {
-		return p.readBack(ctx, req, req.PhysicalID)
-	}
-	doc, err := encode(patch)
-	if err != nil {
-		return provider.Progress{}, invalid("the patch of %s can't be written as JSON", req.LogicalID, err)
-	}
-	out, err := p.Client(req.Account, req.Region).UpdateResource(ctx, &cloudcontrol.UpdateResourceInput{
-		TypeName:      aws.String(req.Type),
-		Identifier:    aws.String(req.PhysicalID),
-		PatchDocument: aws.String(doc),
-		ClientToken:   aws.String(req.Token),
-	})
-	if err != nil {
-		return provider.Progress{}, wrap(err)
-	}
-	return p.progress(ctx, req, out.ProgressEvent, 0)
+	// Name is the result of the read before a create.
+	Name availability `json:"name,omitempty"`
+	// Repeat is true if an earlier call of the operation may have had an effect when the request was sent.
+	Repeat bool `json:"repeat,omitempty"`
 }
 
 // Delete implements provider.Provider.
@@ -137,14 +102,19 @@ func (p *Provider) Delete(ctx context.Context, req provider.Request) (provider.P
 		}
 		return provider.Progress{}, err
 	}
-	return p.progress(ctx, req, out.ProgressEvent, 0)
+	return p.progress(ctx, req, out.ProgressEvent, handle{})
 }
 
 // Poll implements provider.Provider.
 func (p *Provider) Poll(ctx context.Context, req provider.Request, h provider.Handle) (provider.Progress, error) {
 	data, err := open(req, h)
-	if err != nil {
+	switch {
+	case err != nil:
 		return provider.Progress{}, err
+	case data.Unsent && data.Operation == string(types.OperationCreate):
+		return p.create(ctx, req, data)
+	case data.Unsent:
+		return p.Update(ctx, req)
 	}
 	out, err := p.Client(req.Account, req.Region).GetResourceRequestStatus(ctx, &cloudcontrol.GetResourceRequestStatusInput{
 		RequestToken: aws.String(data.RequestToken),
@@ -152,7 +122,7 @@ func (p *Provider) Poll(ctx context.Context, req provider.Request, h provider.Ha
 	if err != nil {
 		return provider.Progress{}, wrap(err)
 	}
-	return p.progress(ctx, req, out.ProgressEvent, data.Reads)
+	return p.progress(ctx, req, out.ProgressEvent, data)
 }
 
 // open reads a handle that this provider, in this or another process, has made.
@@ -164,7 +134,7 @@ func open(req provider.Request, h provider.Handle) (handle, error) {
 			Message: fmt.Sprintf("the operation on %s was begun by %s, version %d; this is %s, version %d", req.LogicalID, h.Provider, h.Version, providerName, handleVersion),
 		}
 	}
-	if err := json.Unmarshal(h.Data, &data); err != nil || data.RequestToken == "" {
+	if err := json.Unmarshal(h.Data, &data); err != nil || data.RequestToken == "" && !data.Unsent {
 		return data, &provider.Error{
 			Kind: provider.KindFailed, Code: "UnknownHandle", Err: err,
 			Message: fmt.Sprintf("the handle of the operation on %s can't be read", req.LogicalID),
@@ -200,96 +170,66 @@ func (p *Provider) Read(ctx context.Context, req provider.Request) (provider.Sna
 	}, nil
 }
 
-// progress translates a request's status. reads is how often the resource has been read in vain.
-func (p *Provider) progress(ctx context.Context, req provider.Request, ev *types.ProgressEvent, reads int) (provider.Progress, error) {
+// progress translates the status of a request.
+func (p *Provider) progress(ctx context.Context, req provider.Request, ev *types.ProgressEvent, h handle) (provider.Progress, error) {
 	if ev == nil {
 		return provider.Progress{}, &provider.Error{Kind: provider.KindUnavailable, Message: "Cloud Control returned no progress event"}
 	}
-	id := cmp.Or(aws.ToString(ev.Identifier), req.PhysicalID)
+	h.RequestToken = aws.ToString(ev.RequestToken)
+	h.Operation = string(ev.Operation)
+	h.Identifier = cmp.Or(aws.ToString(ev.Identifier), req.PhysicalID)
 	switch ev.OperationStatus {
 	case types.OperationStatusSuccess:
 		if ev.Operation == types.OperationDelete {
 			return provider.Progress{Done: true, PhysicalID: req.PhysicalID}, nil
 		}
-		return p.finish(ctx, req, ev, id, reads)
+		return p.finish(ctx, req, ev, h)
 	case types.OperationStatusFailed, types.OperationStatusCancelComplete:
-		failure := &provider.Error{
-			Kind:      HandlerKind(string(ev.Operation), string(ev.ErrorCode)),
-			Code:      string(ev.ErrorCode),
-			Message:   aws.ToString(ev.StatusMessage),
-			RequestID: aws.ToString(ev.RequestToken),
-		}
-		if ev.OperationStatus == types.OperationStatusCancelComplete {
-			failure.Kind, failure.Code, failure.Message = provider.KindFailed, "Cancelled", "the Cloud Control request was cancelled"
-		}
-		if ev.Operation == types.OperationDelete && failure.Kind == provider.KindNotFound {
-			return provider.Progress{Done: true, PhysicalID: req.PhysicalID}, nil
-		}
-		// What a failed create has left must be removed, but a resource that was there before is not ours.
-		if ev.Operation == types.OperationCreate && failure.Kind != provider.KindAlreadyExists && failure.Kind != provider.KindConflict {
-			failure.PhysicalID = aws.ToString(ev.Identifier)
-		}
-		return provider.Progress{}, provider.Refined(failure)
+		return p.failed(ctx, req, ev, h)
+	}
+	if ev.Operation == types.OperationCreate && !created(req, h, aws.ToString(ev.Identifier)) {
+		h.Identifier = "" // The engine deletes the resource of a create that it abandons.
 	}
 	retry := time.Second
 	if ev.RetryAfter != nil {
 		retry = max(ev.RetryAfter.Sub(p.Clock.Now()), 0)
 	}
-	return unfinished(req, ev, id, 0, retry)
+	return unfinished(req, h, retry)
 }
 
-// unfinished is the progress of a request that is to be polled again.
-func unfinished(req provider.Request, ev *types.ProgressEvent, id string, reads int, retry time.Duration) (provider.Progress, error) {
-	data, err := json.Marshal(handle{
-		RequestToken: aws.ToString(ev.RequestToken),
-		Operation:    string(ev.Operation),
-		Identifier:   id,
-		Reads:        reads,
-	})
+// failed translates a request that has failed or was canceled.
+func (p *Provider) failed(ctx context.Context, req provider.Request, ev *types.ProgressEvent, h handle) (provider.Progress, error) {
+	failure := &provider.Error{
+		Kind:      HandlerKind(string(ev.Operation), string(ev.ErrorCode)),
+		Code:      string(ev.ErrorCode),
+		Message:   aws.ToString(ev.StatusMessage),
+		RequestID: aws.ToString(ev.RequestToken),
+	}
+	if ev.OperationStatus == types.OperationStatusCancelComplete {
+		failure.Kind, failure.Code, failure.Message = provider.KindFailed, "Cancelled", "the Cloud Control request was cancelled"
+	}
+	switch {
+	case ev.Operation == types.OperationCreate:
+		return provider.Progress{}, failedCreate(req, h, aws.ToString(ev.Identifier), provider.Refined(failure))
+	case ev.Operation == types.OperationUpdate:
+		// A handler validates its model before it calls the service.
+		failure.NoEffect = !h.Repeat && strings.HasPrefix(failure.Message, "Model validation failed")
+		return p.failedUpdate(ctx, req, provider.Refined(failure))
+	case failure.Kind == provider.KindNotFound:
+		return provider.Progress{Done: true, PhysicalID: req.PhysicalID}, nil
+	}
+	return provider.Progress{}, provider.Refined(failure)
+}
+
+// unfinished is the progress of an operation that is to be polled again.
+func unfinished(req provider.Request, h handle, retry time.Duration) (provider.Progress, error) {
+	data, err := json.Marshal(h)
 	if err != nil {
 		return provider.Progress{}, fmt.Errorf("encoding the Cloud Control handle of %s: %w", req.LogicalID, err)
 	}
 	return provider.Progress{
-		PhysicalID: id,
+		PhysicalID: h.Identifier,
 		Handle:     &provider.Handle{Version: handleVersion, Provider: providerName, Data: data},
 		RetryAfter: retry,
-	}, nil
-}
-
-// finish reads what a successful request has made. The request has had its effect: when the resource can't be read
-// yet (throttling, a service that is not consistent at once) the request is not over, and when it can't be read
-// at all the error names what exists.
-func (p *Provider) finish(ctx context.Context, req provider.Request, ev *types.ProgressEvent, id string, reads int) (provider.Progress, error) {
-	done, err := p.readBack(ctx, req, id)
-	if err == nil || ctx.Err() != nil {
-		return done, err
-	}
-	if reads < maxReads && (provider.Retryable(err) || provider.IsNotFound(err)) {
-		return unfinished(req, ev, id, reads+1, readDelay(reads))
-	}
-	if failure, ok := errors.AsType[*provider.Error](err); ok && ev.Operation == types.OperationCreate {
-		named := *failure
-		named.PhysicalID, named.Err, named.Undecided = id, err, false
-		return provider.Progress{}, &named
-	}
-	return provider.Progress{}, err
-}
-
-// readDelay grows from one second to sixteen.
-func readDelay(reads int) time.Duration { return time.Second << min(reads, 4) }
-
-// readBack reads the resource: a progress event's model often echoes the identifier only.
-func (p *Provider) readBack(ctx context.Context, req provider.Request, id string) (provider.Progress, error) {
-	read := req
-	read.PhysicalID = id
-	snap, err := p.Read(ctx, read)
-	if err != nil {
-		return provider.Progress{}, fmt.Errorf("reading %s back: %w", req.LogicalID, err)
-	}
-	return provider.Progress{
-		Done:       true,
-		PhysicalID: id,
-		Attributes: snap.Attributes,
-		Observed:   snap.Properties,
 	}, nil
 }

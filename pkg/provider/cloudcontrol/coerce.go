@@ -2,11 +2,14 @@ package cloudcontrol
 
 import (
 	"encoding/json"
+	"maps"
 	"math"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
@@ -19,6 +22,22 @@ import (
 func Coerce(typeName string, props map[string]any) map[string]any {
 	t := provider.Request{Type: typeName}.Schema()
 	return coerceObject(t, t.Properties, props)
+}
+
+// desiredModel returns properties as the type's handlers need them.
+func desiredModel(t *schema.Type, properties map[string]any) map[string]any {
+	model := coerceObject(t, t.Properties, properties)
+	name := resourcetype.HandlersOf(t.Name).TextValues
+	if fields, ok := model[name].(map[string]any); ok {
+		texts := maps.Clone(fields)
+		for key, value := range fields {
+			if text, ok := scalar.Format(value); ok {
+				texts[key] = text
+			}
+		}
+		model[name] = texts
+	}
+	return model
 }
 
 func coerceObject(t *schema.Type, known map[string]*schema.Property, in map[string]any) map[string]any {

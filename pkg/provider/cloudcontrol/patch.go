@@ -1,10 +1,13 @@
 package cloudcontrol
 
 import (
-	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/livemodel"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -18,147 +21,176 @@ type PatchOperation struct {
 	Value any    `json:"value,omitempty"`
 }
 
-// Patch returns the patch that leads from the properties that were sent last to the desired ones, nil when there
-// is nothing to change. Both are coerced. live is the resource as it was last read (its recorded attributes); nil
-// when that is not known.
+// Patch returns the patch that leads from the properties that were sent last to the desired ones, or nil if there is nothing to change.
+// Both are coerced. live is the model that Cloud Control reads and applies the patch to. If it is nil, the readable part of previous
+// takes its place.
 //
-// The patch works on whole top-level properties:
+//   - An object that the live model has is patched field by field, so that it keeps what AWS has added. Lists and free JSON, such as
+//     policies, are single values.
+//   - Create-only and read-only paths are never sent.
+//   - Write-only values are sent again with every change, because a handler takes what its model lacks for removed. A removed one is
+//     reset if resourcetype.HandlerRules says how.
+//   - Tags that the template has never had are kept, and so are those that begin with "aws:".
+//   - Values that AWS returns but does not accept are taken out.
 //
-//   - One is set with "add", which replaces what stands.
-//   - A property with a write-only part is not in the live model, and AWS takes what is not in the patched model for
-//     removed: it is sent again along with any other change. When only such a part is removed there is nothing to say.
-//   - Create-only and read-only properties are never sent.
-//   - Inside of an object that holds read-only values (of a secret: the ARN that AWS chose) the members are set one
-//     by one, because to replace the object would change those.
-//   - A property is removed by setting and then removing it: a mere "remove" fails when the live model does not
-//     have the property, as somebody has removed it by hand or the service does not return it.
+// A value is set with "add", which also replaces. It is removed with "add" and "remove", which works whether or not the model has it.
 func Patch(t *schema.Type, previous, desired, live map[string]any) []PatchOperation {
 	if t == nil {
 		t = &schema.Type{}
 	}
-	p := &patcher{t: t}
-	p.object(nil, previous, desired, live)
+	if live == nil {
+		live, _ = livemodel.Without(previous, nil, t.IsWriteOnly).(map[string]any)
+	}
+	p := &patcher{t: t, rules: resourcetype.HandlersOf(t.Name), desired: desired, model: collections.Merge(format.Clone(live))}
+	for _, name := range collections.UnionKeys(previous, desired) {
+		p.property(name, previous[name], desired[name], live[name])
+	}
 	if !p.changed {
 		return nil
 	}
-	return append(p.set, p.removed...)
+	p.dropRefused(live)
+	p.satisfySchema()
+	return p.operations
 }
 
+// patcher collects the operations of a patch.
 type patcher struct {
-	t            *schema.Type
-	set, removed []PatchOperation
-	// changed: something is sent that is not merely sent again.
+	t       *schema.Type
+	rules   resourcetype.HandlerRules
+	desired map[string]any
+	// model is the live model with the operations so far applied.
+	model      map[string]any
+	operations []PatchOperation
+	// changed is true if an operation does more than send a value again.
 	changed bool
 }
 
-func (p *patcher) object(path []string, previous, desired, live map[string]any) {
-	for _, k := range slices.Sorted(maps.Keys(desired)) {
-		at := append(path[:len(path):len(path)], k)
-		if desired[k] == nil || isExactly(p.t.CreateOnly, at) || isExactly(p.t.ReadOnly, at) {
-			continue
-		}
-		if was, is, there, ok := p.inner(at, previous[k], desired[k], live[k]); ok {
-			p.object(at, was, is, there)
-			continue
-		}
-		same := jsonvalue.Equal(previous[k], desired[k])
-		if same && !p.resent(at) {
-			continue
-		}
-		p.changed = p.changed || !same
-		p.set = append(p.set, PatchOperation{Op: "add", Path: pointer(at), Value: desired[k]})
-		if other := readBackAs[p.t.Name+pointer(at)]; other != "" && desired[other] == nil && previous[other] == nil {
-			p.remove([]string{other}, desired[k])
-		}
+func (p *patcher) property(name string, was, is, live any) {
+	at := []string{name}
+	edited := !jsonvalue.Equal(was, is)
+	if edited && !p.fixed(at) && p.tags(name, was, is, live) {
+		return
 	}
-	for _, k := range slices.Sorted(maps.Keys(previous)) {
-		at := append(path[:len(path):len(path)], k)
-		if previous[k] == nil || desired[k] != nil || isExactly(p.t.CreateOnly, at) || isExactly(p.t.ReadOnly, at) || p.unreadable(at, previous[k]) {
-			continue
-		}
-		if was, is, there, ok := p.inner(at, previous[k], map[string]any{}, live[k]); ok {
-			p.object(at, was, is, there)
-			continue
-		}
+	p.value(at, was, is, live, edited)
+}
+
+// value patches one path, given its previous, desired and live values. edited is true if the template has changed the top-level property.
+// All of that property then has to reach the handler, also the parts that the read handler does not return.
+func (p *patcher) value(at []string, was, is, live any, edited bool) {
+	if p.fixed(at) || p.fields(at, was, is, live, edited) || p.items(at, was, is, live, edited) {
+		return
+	}
+	was = livemodel.Sendable(p.t, was, at)
+	is = livemodel.Sendable(p.t, is, at)
+	switch {
+	case is == nil && was == nil:
+	case is == nil:
+		p.unset(at, was)
+	case !jsonvalue.Equal(was, is):
 		p.changed = true
-		p.remove(at, previous[k])
+		p.set(at, is)
+	case p.resent(at, is), edited && live == nil:
+		p.set(at, is)
 	}
 }
 
-// remove removes a property whether or not the live model has it. placeholder is any value of the property's type.
-func (p *patcher) remove(at []string, placeholder any) {
-	p.removed = append(p.removed, PatchOperation{Op: "add", Path: pointer(at), Value: placeholder}, PatchOperation{Op: "remove", Path: pointer(at)})
-}
+// fixed reports whether a patch must not name a path.
+func (p *patcher) fixed(at []string) bool { return p.t.IsReadOnly(at) || livemodel.CreateOnly(p.t, at) }
 
-// resent reports whether an unchanged property is sent along with other changes, because the live model lacks it.
-//
-// The source of a restored database or a read replica is not sent. RDS's handler compares the patched model with the live one, and would
-// take it for a new source, which it can't change (ImmutabilityHelper in aws-cloudformation-resource-providers-rds).
-func (p *patcher) resent(at []string) bool {
-	isDatabase := p.t.Name == "AWS::RDS::DBInstance"
-	return reaches(p.t.WriteOnly, at) && !(isDatabase && isExactly(p.t.ConditionalCreateOnly, at))
-}
-
-// readBackAs maps a write-only property to the alternative that the live model has in its place. The handler accepts only one of the two.
-var readBackAs = map[string]string{"AWS::CloudFormation::StackSet/TemplateURL": "TemplateBody"}
-
-// inner returns the three versions of an object that must be patched member by member: one that is there and holds
-// read-only values.
-func (p *patcher) inner(at []string, previous, desired, live any) (was, is, there map[string]any, ok bool) {
-	was, okWas := previous.(map[string]any)
-	okWas = okWas || previous == nil
-	is, okIs := desired.(map[string]any)
-	there, okThere := live.(map[string]any)
-	if !okWas || !okIs || !okThere {
-		return nil, nil, nil, false
-	}
-	for _, pattern := range p.t.ReadOnly {
-		if below, found := strings.CutPrefix(pattern, strings.Join(at, "/")+"/"); found && holds(there, strings.Split(below, "/")) {
-			return was, is, there, true
-		}
-	}
-	return nil, nil, nil, false
-}
-
-// unreadable reports whether nothing of a value is ever read back, so that it is not in the live model.
-func (p *patcher) unreadable(at []string, v any) bool {
-	if p.t.IsWriteOnly(at) {
-		return true
-	}
-	if !reaches(p.t.WriteOnly, at) {
+// fields patches an object field by field. It returns false if the value has to be patched as a whole.
+func (p *patcher) fields(at []string, was, is, live any, edited bool) bool {
+	previous, wasObject := was.(map[string]any)
+	desired, isObject := is.(map[string]any)
+	current, exists := live.(map[string]any)
+	if !exists || !wasObject && was != nil || !isObject && is != nil || p.t.IsWriteOnly(at) {
 		return false
 	}
-	switch x := v.(type) {
-	case map[string]any:
-		for k, e := range x {
-			if !p.unreadable(append(at[:len(at):len(at)], k), e) {
-				return false
-			}
-		}
-		return true
-	case []any:
-		return !slices.ContainsFunc(x, func(e any) bool { return !p.unreadable(append(slices.Clip(at), "*"), e) })
+	property := p.t.At(at)
+	structured := property != nil && (property.Kind == schema.KindObject || property.Kind == schema.KindMap)
+	// A repeated update finds the new object in the live model, and has to send the same patch as before.
+	repeated := was == nil && jsonvalue.Equal(is, live)
+	if (!structured || is == nil || repeated) && !contains(live, at, p.fixed) {
+		return false
 	}
-	return false
+	for _, key := range collections.UnionKeys(previous, desired) {
+		p.value(livemodel.Below(at, key), previous[key], desired[key], current[key], edited)
+	}
+	return true
 }
 
-// isExactly reports whether one of the patterns names the path itself.
-func isExactly(patterns []string, path []string) bool {
-	return slices.Contains(patterns, strings.Join(path, "/"))
-}
-
-// reaches reports whether one of the patterns names the path or something below it.
-func reaches(patterns []string, path []string) bool {
-	at := strings.Join(path, "/")
-	return slices.ContainsFunc(patterns, func(pattern string) bool {
-		return pattern == at || strings.HasPrefix(pattern, at+"/") || strings.HasPrefix(at, pattern+"/")
+// items patches a list by index if its items have create-only fields, and the live items are in the template's order. It returns false
+// otherwise. Other lists are replaced, because AWS may return them in another order with every read.
+func (p *patcher) items(at []string, was, is, live any, edited bool) bool {
+	previous, _ := was.([]any)
+	desired, _ := is.([]any)
+	current, _ := live.([]any)
+	createOnly := func(path []string) bool { return livemodel.CreateOnly(p.t, path) }
+	if len(current) == 0 || len(previous) != len(current) || len(desired) != len(current) || !contains(live, at, createOnly) {
+		return false
+	}
+	aligned := true
+	jsonvalue.Walk(is, nil, func(path []string, leaf any) {
+		if found, ok := jsonvalue.At(live, path); ok && createOnly(slices.Concat(at, path)) {
+			aligned = aligned && jsonvalue.Equal(found, leaf)
+		}
 	})
+	if !aligned {
+		return false
+	}
+	for i := range current {
+		p.value(livemodel.Below(at, strconv.Itoa(i)), previous[i], desired[i], current[i], edited)
+	}
+	return true
 }
 
-// holds reports whether an object has a value at a path; "*" and lists end the search.
-func holds(v any, path []string) bool {
-	field, _ := jsonvalue.Field(v, path...)
-	return field != nil
+// resent reports whether an unchanged value is sent along with other changes, because the live model lacks some of it.
+func (p *patcher) resent(at []string, v any) bool {
+	compared := p.rules.ComparesWriteOnly != nil && p.rules.ComparesWriteOnly(p.desired)
+	if compared && slices.Contains(p.t.ConditionalCreateOnly, strings.Join(at, "/")) {
+		return false
+	}
+	// A value that is documented as create-only could count as a change, even if the registry does not list it.
+	return p.t.Replacement(at) != schema.ReplaceAlways && contains(v, at, p.t.IsWriteOnly)
+}
+
+// unset patches a value that the template no longer has.
+func (p *patcher) unset(at []string, was any) {
+	if reset := p.rules.Resets[strings.Join(at, "/")]; reset != nil {
+		p.changed = true
+		p.set(at, reset)
+	} else if readable := livemodel.Without(was, at, p.t.IsWriteOnly); readable != nil {
+		p.changed = true
+		p.remove(at, readable)
+	}
+}
+
+func (p *patcher) set(at []string, v any) {
+	p.operations = append(p.operations, PatchOperation{Op: "add", Path: pointer(at), Value: v})
+	if parent := p.parent(at); parent != nil {
+		parent[at[len(at)-1]] = format.Clone(v)
+		return
+	}
+	p.operations[len(p.operations)-1].Op = "replace" // In a list, "add" would insert an item.
+	p.model = jsonvalue.ReplaceIn(p.model, at, format.Clone(v))
+}
+
+// remove removes a value whether or not the live model has it. placeholder is any value of the right type.
+func (p *patcher) remove(at []string, placeholder any) {
+	p.set(at, placeholder)
+	p.operations = append(p.operations, PatchOperation{Op: "remove", Path: pointer(at)})
+	delete(p.parent(at), at[len(at)-1])
+}
+
+// parent returns the object of the patched model that a path ends in, or nil if there is none.
+func (p *patcher) parent(at []string) map[string]any {
+	v, _ := jsonvalue.At(p.model, at[:len(at)-1])
+	object, _ := v.(map[string]any)
+	return object
+}
+
+// contains reports whether the value at a path has a part that match selects.
+func contains(v any, at []string, match func(path []string) bool) bool {
+	return !jsonvalue.Equal(v, livemodel.Without(v, at, match))
 }
 
 // pointer writes a path as a JSON Pointer (RFC 6901).

@@ -21,10 +21,12 @@ type scripted struct {
 	event   *types.ProgressEvent
 	model   string
 	readErr error
-	calls   []string
-	patch   string
-	desired string
-	token   string
+	// updateErrs are the errors of the next updates.
+	updateErrs []error
+	calls      []string
+	patch      string
+	desired    string
+	token      string
 }
 
 func (s *scripted) CreateResource(_ context.Context, in *api.CreateResourceInput, _ ...func(*api.Options)) (*api.CreateResourceOutput, error) {
@@ -34,6 +36,11 @@ func (s *scripted) CreateResource(_ context.Context, in *api.CreateResourceInput
 
 func (s *scripted) UpdateResource(_ context.Context, in *api.UpdateResourceInput, _ ...func(*api.Options)) (*api.UpdateResourceOutput, error) {
 	s.calls, s.patch, s.token = append(s.calls, "update "+*in.Identifier), *in.PatchDocument, *in.ClientToken
+	if len(s.updateErrs) > 0 {
+		err := s.updateErrs[0]
+		s.updateErrs = s.updateErrs[1:]
+		return nil, err
+	}
 	return &api.UpdateResourceOutput{ProgressEvent: s.event}, nil
 }
 
@@ -75,7 +82,13 @@ func failedEvent(operation types.Operation, code types.HandlerErrorCode, identif
 	return e
 }
 
+const queueURL = "https://sqs.eu-west-1.amazonaws.com/123456789012/q"
+
+// gateway has an identifier that AWS generates.
+var gateway = provider.Request{Type: "AWS::EC2::InternetGateway", LogicalID: "Gateway", Token: "token-1"}
+
 var queue = provider.Request{
+	Account: "123456789012", Region: "eu-west-1",
 	Type: "AWS::SQS::Queue", LogicalID: "Queue", Token: "token-1", Properties: map[string]any{"QueueName": "q", "DelaySeconds": "5"},
 }
 
@@ -106,7 +119,7 @@ func TestAStepStartsARequestUnderItsToken(t *testing.T) {
 	if p, err = with(s).Poll(t.Context(), queue, *p.Handle); err != nil || !p.Done || p.PhysicalID != "url" || p.Attributes["Arn"] != "a" || p.Attributes["DelaySeconds"] != json.Number("5") {
 		t.Errorf("%+v, %v", p, err)
 	}
-	if got := strings.Join(s.calls, ", "); got != "create, status request-1, status request-1, status request-1, get url" {
+	if got := strings.Join(s.calls, ", "); got != "get "+queueURL+", create, status request-1, status request-1, status request-1, get url" {
 		t.Errorf("the calls are %s", got)
 	}
 }
@@ -118,22 +131,22 @@ func TestAFailedStepNamesWhatItHasLeft(t *testing.T) {
 		kind  provider.Kind
 		left  string
 	}{
-		{"a create that failed half way", failedEvent(types.OperationCreate, types.HandlerErrorCodeNotStabilized, "id"), provider.KindTimeout, "id"},
+		{"a create that failed half way", failedEvent(types.OperationCreate, types.HandlerErrorCodeNotStabilized, "igw-0a1b"), provider.KindTimeout, "igw-0a1b"},
 		{"a create that failed at once", failedEvent(types.OperationCreate, types.HandlerErrorCodeInvalidRequest, ""), provider.KindInvalid, ""},
-		{"a create under a taken name", failedEvent(types.OperationCreate, types.HandlerErrorCodeAlreadyExists, "id"), provider.KindAlreadyExists, ""},
-		{"a create while another operation runs", failedEvent(types.OperationCreate, types.HandlerErrorCodeResourceConflict, "id"), provider.KindConflict, ""},
-		{"an update", failedEvent(types.OperationUpdate, types.HandlerErrorCodeNotStabilized, "id"), provider.KindTimeout, ""},
-		{"a delete of what is in use", failedEvent(types.OperationDelete, types.HandlerErrorCodeResourceConflict, "id"), provider.KindDependencyViolation, ""},
-		{"a create that was cancelled", event(types.OperationCreate, types.OperationStatusCancelComplete, "id"), provider.KindFailed, "id"},
-		{"an update that was cancelled", event(types.OperationUpdate, types.OperationStatusCancelComplete, "id"), provider.KindFailed, ""},
+		{"a create under a taken name", failedEvent(types.OperationCreate, types.HandlerErrorCodeAlreadyExists, "igw-0a1b"), provider.KindAlreadyExists, ""},
+		{"a create while another operation runs", failedEvent(types.OperationCreate, types.HandlerErrorCodeResourceConflict, "igw-0a1b"), provider.KindConflict, ""},
+		{"an update", failedEvent(types.OperationUpdate, types.HandlerErrorCodeNotStabilized, "igw-0a1b"), provider.KindTimeout, ""},
+		{"a delete of what is in use", failedEvent(types.OperationDelete, types.HandlerErrorCodeResourceConflict, "igw-0a1b"), provider.KindDependencyViolation, ""},
+		{"a create that was cancelled", event(types.OperationCreate, types.OperationStatusCancelComplete, "igw-0a1b"), provider.KindFailed, "igw-0a1b"},
+		{"an update that was cancelled", event(types.OperationUpdate, types.OperationStatusCancelComplete, "igw-0a1b"), provider.KindFailed, ""},
 		{"no event", nil, provider.KindUnavailable, ""},
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			s := &scripted{event: c.event}
-			req := queue
+			req := gateway
 			if c.event != nil && c.event.Operation != types.OperationCreate {
-				req.PhysicalID = "id"
+				req.PhysicalID = "igw-0a1b"
 			}
 			p, err := with(s).Poll(t.Context(), req, provider.Handle{Version: 1, Provider: "cloudcontrol", Data: json.RawMessage(`{"requestToken":"request-1"}`)})
 			var e *provider.Error
@@ -157,60 +170,61 @@ func TestADeletionOfWhatIsGoneIsDone(t *testing.T) {
 }
 
 func TestACancellationUnderWayIsPolled(t *testing.T) {
-	s := &scripted{event: event(types.OperationCreate, types.OperationStatusCancelInProgress, "id")}
-	if p, err := with(s).Create(t.Context(), queue); err != nil || p.Handle == nil || p.PhysicalID != "id" {
+	s := &scripted{event: event(types.OperationCreate, types.OperationStatusCancelInProgress, "igw-0a1b")}
+	if p, err := with(s).Create(t.Context(), gateway); err != nil || p.Handle == nil || p.PhysicalID != "igw-0a1b" {
 		t.Errorf("%+v, %v", p, err)
 	}
 }
 
-// A request that has succeeded has had its effect, whether or not its resource can be read.
+// A request that has succeeded has had its effect, even if it fails because a needed attribute can't be read.
 func TestAResourceThatCannotBeReadBack(t *testing.T) {
+	vpc := provider.Request{Type: "AWS::EC2::VPC", Properties: map[string]any{"EnableDnsSupport": true}, WantAttributes: []string{"DefaultNetworkAcl"}}
 	code := func(c string) error { return &smithy.GenericAPIError{Code: c, Message: "m"} }
 	t.Run("not yet", func(t *testing.T) {
-		s := &scripted{event: event(types.OperationCreate, types.OperationStatusSuccess, "url"), readErr: code("ThrottlingException"), model: `{}`}
-		p, err := with(s).Create(t.Context(), queue)
+		s := &scripted{event: event(types.OperationCreate, types.OperationStatusSuccess, "vpc-1"), readErr: code("ThrottlingException"), model: `{}`}
+		p, err := with(s).Create(t.Context(), vpc)
 		delays := []time.Duration{}
 		for i := 0; err == nil && !p.Done && i < 3; i++ {
 			delays = append(delays, p.RetryAfter)
-			p, err = with(s).Poll(t.Context(), queue, *p.Handle)
+			p, err = with(s).Poll(t.Context(), vpc, *p.Handle)
 		}
-		if err != nil || p.Done || p.PhysicalID != "url" || len(delays) != 3 || delays[0] != time.Second || delays[2] != 4*time.Second {
+		if err != nil || p.Done || p.PhysicalID != "vpc-1" || len(delays) != 3 || delays[0] != time.Second || delays[2] != 4*time.Second {
 			t.Fatalf("%+v, %v, after %v", p, err, delays)
 		}
 		s.readErr = code("ResourceNotFoundException") // not consistent yet
-		if p, err = with(s).Poll(t.Context(), queue, *p.Handle); err != nil || p.Done {
+		if p, err = with(s).Poll(t.Context(), vpc, *p.Handle); err != nil || p.Done {
 			t.Fatalf("%+v, %v", p, err)
 		}
 		s.readErr = nil
-		if p, err = with(s).Poll(t.Context(), queue, *p.Handle); err != nil || !p.Done || p.PhysicalID != "url" {
+		if p, err = with(s).Poll(t.Context(), vpc, *p.Handle); err != nil || !p.Done || p.PhysicalID != "vpc-1" {
 			t.Errorf("%+v, %v", p, err)
 		}
 	})
 	t.Run("never", func(t *testing.T) {
-		s := &scripted{event: event(types.OperationCreate, types.OperationStatusSuccess, "url"), readErr: code("ThrottlingException")}
-		p, err := with(s).Create(t.Context(), queue)
+		s := &scripted{event: event(types.OperationCreate, types.OperationStatusSuccess, "vpc-1"), readErr: code("ThrottlingException")}
+		p, err := with(s).Create(t.Context(), vpc)
 		polls := 0
 		for err == nil && polls < 100 {
 			polls++
-			p, err = with(s).Poll(t.Context(), queue, *p.Handle)
+			p, err = with(s).Poll(t.Context(), vpc, *p.Handle)
 		}
 		var e *provider.Error
-		if !errors.As(err, &e) || e.PhysicalID != "url" || e.Kind != provider.KindThrottled || polls != maxReads {
+		if !errors.As(err, &e) || e.PhysicalID != "vpc-1" || e.Kind != provider.KindThrottled || polls != maxReads {
 			t.Errorf("%+v after %d polls", e, polls)
 		}
 	})
 	t.Run("without permission", func(t *testing.T) {
-		s := &scripted{event: event(types.OperationCreate, types.OperationStatusSuccess, "url"), readErr: code("AccessDeniedException")}
-		_, err := with(s).Create(t.Context(), queue)
+		s := &scripted{event: event(types.OperationCreate, types.OperationStatusSuccess, "vpc-1"), readErr: code("AccessDeniedException")}
+		_, err := with(s).Create(t.Context(), vpc)
 		var e *provider.Error
-		if !errors.As(err, &e) || e.PhysicalID != "url" || !provider.IsAccessDenied(err) {
+		if !errors.As(err, &e) || e.PhysicalID != "vpc-1" || !provider.IsAccessDenied(err) {
 			t.Errorf("%+v", e)
 		}
 	})
 	t.Run("an update leaves nothing to name", func(t *testing.T) {
-		s := &scripted{event: event(types.OperationUpdate, types.OperationStatusSuccess, "url"), readErr: code("AccessDeniedException")}
-		req := queue
-		req.PhysicalID, req.Previous = "url", map[string]any{"QueueName": "q"}
+		s := &scripted{event: event(types.OperationUpdate, types.OperationStatusSuccess, "vpc-1"), readErr: code("AccessDeniedException")}
+		req := vpc
+		req.PhysicalID, req.Previous = "vpc-1", map[string]any{}
 		_, err := with(s).Update(t.Context(), req)
 		var e *provider.Error
 		if !errors.As(err, &e) || e.PhysicalID != "" || !provider.IsAccessDenied(err) {
@@ -218,10 +232,10 @@ func TestAResourceThatCannotBeReadBack(t *testing.T) {
 		}
 	})
 	t.Run("a model that is no object", func(t *testing.T) {
-		s := &scripted{event: event(types.OperationCreate, types.OperationStatusSuccess, "url"), model: `[]`}
-		_, err := with(s).Create(t.Context(), queue)
+		s := &scripted{event: event(types.OperationCreate, types.OperationStatusSuccess, "vpc-1"), model: `[]`}
+		_, err := with(s).Create(t.Context(), vpc)
 		var e *provider.Error
-		if !errors.As(err, &e) || e.PhysicalID != "url" || e.Kind != provider.KindFailed {
+		if !errors.As(err, &e) || e.PhysicalID != "vpc-1" || e.Kind != provider.KindFailed {
 			t.Errorf("%+v", e)
 		}
 	})

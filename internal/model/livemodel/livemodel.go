@@ -1,0 +1,133 @@
+// Package livemodel relates the properties of a template to the live model, which is what Cloud Control reads of a resource and applies a
+// patch to. The live model lacks write-only properties, so a patch can't remove one, and can't supply one that is also create-only. The
+// planner warns of both. The package does no I/O.
+package livemodel
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/scalar"
+	"github.com/slipway-cdk/slipway/pkg/schema"
+)
+
+// Below returns a new path that is one step longer.
+func Below(path []string, step string) []string { return append(slices.Clip(path), step) }
+
+// Without returns a copy of the value at a path, without the parts that drop selects. An object or a list that has lost all of its
+// contents is dropped too. The result is nil if nothing is left.
+func Without(v any, path []string, drop func(path []string) bool) any {
+	if drop(path) {
+		return nil
+	}
+	switch v := v.(type) {
+	case map[string]any:
+		out := make(map[string]any, len(v))
+		for key, field := range v {
+			if kept := Without(field, Below(path, key), drop); kept != nil || field == nil {
+				out[key] = kept
+			}
+		}
+		if len(out) == 0 && len(v) > 0 {
+			return nil
+		}
+		return out
+	case []any:
+		out := make([]any, 0, len(v))
+		for i, item := range v {
+			if kept := Without(item, Below(path, strconv.Itoa(i)), drop); kept != nil || item == nil {
+				out = append(out, kept)
+			}
+		}
+		if len(out) == 0 && len(v) > 0 {
+			return nil
+		}
+		return out
+	}
+	return v
+}
+
+// CreateOnly reports whether Cloud Control refuses a change at a path. It knows only the registry's list, and not the other sources of
+// schema.Type.Replacement.
+func CreateOnly(t *schema.Type, path []string) bool {
+	registry := schema.Type{CreateOnly: t.CreateOnly}
+	return registry.Replacement(path) == schema.ReplaceAlways
+}
+
+// Sendable returns a value without the parts that are both write-only and create-only, which Cloud Control would take for a change.
+func Sendable(t *schema.Type, v any, path []string) any {
+	return Without(v, path, func(at []string) bool { return t.IsWriteOnly(at) && CreateOnly(t, at) })
+}
+
+// Unsendable returns the dotted paths of the required properties that neither the live model nor a patch can have.
+func Unsendable(t *schema.Type, desired map[string]any) []string {
+	if len(t.WriteOnly) == 0 {
+		return nil
+	}
+	sendable, _ := Sendable(t, desired, nil).(map[string]any)
+	omitted := missing(t, desired)
+	return slices.DeleteFunc(missing(t, sendable), func(path string) bool { return slices.Contains(omitted, path) })
+}
+
+// ChangedIdentifier returns the parts of the primary identifier that an update changes. A handler must keep the identifier.
+func ChangedIdentifier(t *schema.Type, previous, desired map[string]any) []string {
+	return slices.DeleteFunc(slices.Clone(t.PrimaryIdentifier), func(name string) bool {
+		was, _ := scalar.Format(previous[name])
+		is, known := scalar.Format(desired[name])
+		return was == is || !known && desired[name] != nil || t.Replacement([]string{name}) != schema.ReplaceNever
+	})
+}
+
+func missing(t *schema.Type, model map[string]any) []string {
+	var paths []string
+	for _, problem := range schema.Validate(t, model, schema.Options{Lenient: true}) {
+		if problem.Kind == schema.ProblemRequired {
+			paths = append(paths, strings.Join(problem.Path, "."))
+		}
+	}
+	return paths
+}
+
+// Kept returns the dotted paths of the write-only properties that an update removes from the template and that no patch can reset.
+func Kept(t *schema.Type, previous, desired map[string]any) []string {
+	if len(t.WriteOnly) == 0 {
+		return nil
+	}
+	// An option of the delete is not a setting, so the resource has nothing to keep.
+	paths := slices.DeleteFunc(removed(t, nil, previous, desired), func(path []string) bool {
+		return resourcetype.HandlersOf(t.Name).Resets[strings.Join(path, "/")] != nil || resourcetype.IsDeleteOption(t.Name, path[0])
+	})
+	return collections.Map(paths, func(path []string) string { return strings.Join(path, ".") })
+}
+
+// removed returns the paths of the removed values of which the live model has nothing.
+func removed(t *schema.Type, path []string, was, is any) [][]string {
+	switch {
+	case was == nil:
+		return nil
+	case Sendable(t, is, path) == nil && len(path) > 0 && Without(was, path, t.IsWriteOnly) == nil && Sendable(t, was, path) != nil:
+		return [][]string{path}
+	case t.IsWriteOnly(path):
+		return nil // The handler gets the whole new value.
+	}
+	var paths [][]string
+	switch was := was.(type) {
+	case map[string]any:
+		if fields, ok := is.(map[string]any); ok {
+			for _, key := range slices.Sorted(maps.Keys(was)) {
+				paths = append(paths, removed(t, Below(path, key), was[key], fields[key])...)
+			}
+		}
+	case []any:
+		if items, _ := is.([]any); len(items) == len(was) {
+			for i := range was {
+				paths = append(paths, removed(t, Below(path, strconv.Itoa(i)), was[i], items[i])...)
+			}
+		}
+	}
+	return paths
+}

@@ -1,0 +1,137 @@
+package resourcetype
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+)
+
+// HandlerRules say how a request through Cloud Control must differ from the usual one for the handlers of a type. The sandbox has its own
+// table of what those handlers refuse, so that a test fails if a rule is removed here.
+type HandlerRules struct {
+	// Source is the URL of the measurement, code or documentation that shows the need.
+	Source string
+	// NeedsSDK is true if Cloud Control can't delete the type, so that --cloud-control leaves it with its SDK provider.
+	NeedsSDK bool
+	// Refused lists the values that the read handler returns and the update handler refuses.
+	Refused []RefusedValue
+	// Resets has the values that clear write-only properties, by path. Any other removed write-only property keeps its value.
+	Resets map[string]any
+	// ComparesWriteOnly reports whether the handler would take an unchanged property that is write-only and conditionally create-only for
+	// a change, because the live model lacks it. Such a property is then not sent again. It may be nil.
+	ComparesWriteOnly func(desired map[string]any) bool
+	// TextValues is a property of free JSON whose numbers and booleans must be sent as strings.
+	TextValues string
+}
+
+// RefusedValue is a part of the live model that a patch replaces with the template's value, or removes if the template has none.
+type RefusedValue struct {
+	// Path has slashes, and does not lead into a list.
+	Path string
+	// If reports whether the live value is refused, given the desired properties of the resource.
+	If func(live any, desired map[string]any) bool
+}
+
+// HandlersOf returns the rules for the handlers of a type, or the zero value if they need none.
+func HandlersOf(typeName string) HandlerRules { return handlerRules[typeName] }
+
+func anyValue(any, map[string]any) bool { return true }
+
+// turnedOff matches a value that is empty or false throughout, so that removing it can't reset a setting.
+func turnedOff(live any, _ map[string]any) bool {
+	return !jsonvalue.Any(live, func(leaf any) bool { return leaf != nil && leaf != "" && leaf != false && leaf != "false" })
+}
+
+// alongWith matches if the template sets one of some properties, which exclude the value.
+func alongWith(properties ...string) func(any, map[string]any) bool {
+	return func(_ any, desired map[string]any) bool {
+		return slices.ContainsFunc(properties, func(name string) bool { return desired[name] != nil })
+	}
+}
+
+func defaultCertificate(live any, _ map[string]any) bool {
+	isDefault, _ := jsonvalue.Field(live, "CloudFrontDefaultCertificate")
+	return isDefault == true
+}
+
+func lacksEnhancementMode(live any, _ map[string]any) bool {
+	return !slices.ContainsFunc(jsonvalue.Objects(live), func(config map[string]any) bool { return config["VoiceEnhancementMode"] != nil })
+}
+
+func volumeTypeIs(types ...any) func(any, map[string]any) bool {
+	return func(_ any, desired map[string]any) bool { return slices.Contains(types, desired["VolumeType"]) }
+}
+
+const (
+	updateMeasurements = "https://github.com/go-to-k/cdkd/blob/e94d57cc/docs/_generated/cc-update-measurements.md"
+	refusedPatches     = "https://github.com/go-to-k/cdk-real-drift/blob/c00ed982/src/revert/plan.ts"
+	refusedUpdates     = "https://github.com/go-to-k/cdk-real-drift/blob/c00ed982/src/revert/writers.ts"
+	handlerSources     = "https://github.com/aws-cloudformation/aws-cloudformation-resource-providers-"
+)
+
+// handlerRules needs no entry for an empty value that the type's schema forbids, because every patch removes those.
+var handlerRules = map[string]HandlerRules{
+	"AWS::Bedrock::Flow": {
+		Source:  updateMeasurements,
+		Refused: []RefusedValue{{"Definition", alongWith("DefinitionString", "DefinitionS3Location")}},
+	},
+	"AWS::CloudFormation::StackSet": {
+		Source:  handlerSources + "cloudformation",
+		Refused: []RefusedValue{{"TemplateBody", alongWith("TemplateURL")}},
+	},
+	"AWS::CloudFront::CloudFrontOriginAccessIdentity": {
+		Source:   "https://github.com/go-to-k/cdkd/blob/8ee42359/src/provisioning/providers/cloudfront-oai-provider.ts",
+		NeedsSDK: true,
+	},
+	"AWS::CloudFront::Distribution": {
+		Source:  refusedUpdates,
+		Refused: []RefusedValue{{"DistributionConfig/ViewerCertificate", defaultCertificate}},
+	},
+	"AWS::Config::ConfigRule": {Source: refusedUpdates, TextValues: "InputParameters"},
+	"AWS::Connect::User":      {Source: updateMeasurements, Refused: []RefusedValue{{"VoiceEnhancementConfigs", lacksEnhancementMode}}},
+	"AWS::DataSync::Task":     {Source: updateMeasurements, Refused: []RefusedValue{{"Schedule", turnedOff}}},
+	"AWS::EC2::Volume": {
+		Source: refusedPatches,
+		Refused: []RefusedValue{
+			{"Iops", volumeTypeIs("gp2", "sc1", "st1", "standard")},
+			{"Throughput", volumeTypeIs("gp2", "io1", "io2", "sc1", "st1", "standard")},
+		},
+	},
+	"AWS::EKS::Addon": {
+		Source: "https://docs.aws.amazon.com/eks/latest/APIReference/API_UpdateAddon.html",
+		Resets: values{"PodIdentityAssociations": []any{}},
+	},
+	"AWS::ElasticLoadBalancingV2::ListenerRule": {Source: updateMeasurements, Refused: []RefusedValue{{"Conditions", anyValue}}},
+	"AWS::Glue::Job": {
+		Source: refusedUpdates,
+		Refused: []RefusedValue{
+			{"AllocatedCapacity", anyValue}, {"MaxCapacity", anyValue},
+			{"NumberOfWorkers", alongWith("AllocatedCapacity", "MaxCapacity")}, {"WorkerType", alongWith("AllocatedCapacity", "MaxCapacity")},
+		},
+	},
+	// GuardDuty keeps the features that an update leaves out.
+	"AWS::GuardDuty::Detector":                       {Source: updateMeasurements, Refused: []RefusedValue{{"DataSources", anyValue}, {"Features", anyValue}}},
+	"AWS::ImageBuilder::DistributionConfiguration":   {Source: refusedPatches, Refused: []RefusedValue{{"Distributions", anyValue}}},
+	"AWS::ImageBuilder::InfrastructureConfiguration": {Source: updateMeasurements, Refused: []RefusedValue{{"ResourceTags", turnedOff}}},
+	"AWS::Lambda::EventSourceMapping":                {Source: refusedPatches, Refused: []RefusedValue{{"DestinationConfig/OnFailure", turnedOff}}},
+	"AWS::OpenSearchService::Domain": {
+		Source:  updateMeasurements,
+		Refused: []RefusedValue{{"AdvancedOptions/override_main_response_version", turnedOff}, {"AIMLOptions", turnedOff}},
+	},
+	// ImmutabilityHelper takes the source of a restored database or a read replica for a new one.
+	"AWS::RDS::DBInstance":         {Source: handlerSources + "rds", ComparesWriteOnly: func(map[string]any) bool { return true }},
+	"AWS::RDS::DBProxyTargetGroup": {Source: handlerSources + "rds/issues/475", NeedsSDK: true},
+	"AWS::SSM::Document": {
+		Source: handlerSources + "ssm",
+		ComparesWriteOnly: func(desired map[string]any) bool {
+			method, _ := desired["UpdateMethod"].(string)
+			return !strings.EqualFold(method, "NewVersion")
+		},
+	},
+	"AWS::StepFunctions::StateMachineAlias": {
+		Source:  updateMeasurements,
+		Refused: []RefusedValue{{"RoutingConfiguration", alongWith("DeploymentPreference")}},
+	},
+	"AWS::VpcLattice::Rule": {Source: refusedPatches, Refused: []RefusedValue{{"Match/HttpMatch/HeaderMatches", turnedOff}}},
+}

@@ -1,0 +1,104 @@
+package cloudcontrol
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/slipway-cdk/slipway/internal/model/partition"
+	"github.com/slipway-cdk/slipway/internal/model/physical"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+)
+
+// created reports whether a resource with an identifier, if there is one, comes from this create. Either the identifier was free just before
+// the request, or AWS has generated it.
+func created(req provider.Request, h handle, id string) bool {
+	switch {
+	case id == "", h.Name == nameTaken:
+		return false
+	case strings.EqualFold(id, expectedIdentifier(req)):
+		return h.Name == nameFree
+	}
+	return generated(req, id)
+}
+
+// expectedIdentifier returns the identifier that the properties give a new resource, or "" if they don't determine it. An ARN is only a
+// guess, which counts if the request later reports the same one.
+func expectedIdentifier(req provider.Request) string {
+	t := req.Schema()
+	parts := givenParts(req)
+	if !slices.Contains(parts, "") {
+		return strings.Join(parts, "|")
+	}
+	resource := physical.Described{Type: t, Account: req.Account, Region: req.Region, Properties: req.Properties}
+	kind := req.Type[strings.LastIndexByte(req.Type, ':')+1:]
+	name := cmp.Or(resource.Name(), physical.Text(req.Properties[kind+"Name"]), physical.Text(req.Properties["Name"]))
+	if name == "" || len(parts) > 1 {
+		return ""
+	}
+	if t.PrimaryIdentifier[0] == "QueueUrl" {
+		return fmt.Sprintf("https://sqs.%s.%s/%s/%s", req.Region, partition.Of(req.Region).URLSuffix, req.Account, name)
+	}
+	guesses := resource.Guesses(name, provider.RouteCloudControl)
+	if len(guesses) == 0 || !strings.HasPrefix(guesses[0], "arn:") || strings.HasSuffix(t.ARN, "Id}") {
+		return ""
+	}
+	return guesses[0]
+}
+
+// givenParts returns the parts of the primary identifier, with "" for those that the properties lack.
+func givenParts(req provider.Request) []string {
+	return collections.Map(req.Schema().PrimaryIdentifier, func(path string) string {
+		value, _ := jsonvalue.Field(req.Properties, strings.Split(path, "/")...)
+		return physical.Text(value)
+	})
+}
+
+// generated reports whether an identifier ends in something that does not come from the request, such as "vpc-0a1b2c3d". A handler
+// gets such an identifier only by creating the resource. That is not so for a slot, which a create may find occupied.
+func generated(req provider.Request, id string) bool {
+	given := givenParts(req)
+	parts := strings.Split(id, "|")
+	if len(given) == 1 {
+		parts = []string{id}
+	}
+	if len(parts) != len(given) || len(resourcetype.Of(req.Type).Slots) > 0 {
+		return false
+	}
+	known := []string{words(req.Account), words(req.Region)}
+	jsonvalue.Walk(req.Properties, nil, func(_ []string, leaf any) {
+		text := physical.Text(leaf)
+		known = append(known, words(text), words(physical.Last(text)))
+	})
+	slices.SortFunc(known, func(a, b string) int { return len(b) - len(a) })
+	for i, part := range parts {
+		rest := words(physical.Last(part))
+		for _, value := range known {
+			rest = strings.ReplaceAll(rest, value, " ")
+		}
+		if given[i] == "" && slices.ContainsFunc(strings.Fields(rest), func(word string) bool { return random(req.Type, word) }) {
+			return true
+		}
+	}
+	return false
+}
+
+// words returns the runs of letters and digits in a text, in lower case, each between two spaces of its own.
+func words(text string) string {
+	runs := strings.FieldsFunc(strings.ToLower(text), func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
+	return " " + cmp.Or(strings.Join(runs, "  "), "-") + " "
+}
+
+// random reports whether a word of an identifier can't be a constant such as "default", or a part of the type's name.
+func random(typeName, word string) bool {
+	const longerThanConstants = 10
+	if strings.Trim(word, "0123456789") == "" {
+		return true
+	}
+	return !strings.Contains(strings.ToLower(typeName), word) && (strings.ContainsAny(word, "0123456789") || len(word) >= longerThanConstants)
+}

@@ -1,0 +1,88 @@
+package cloudcontrol
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/model/livemodel"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/schema"
+)
+
+// dropRefused takes the values out of the model that the type's update handler is known to refuse.
+func (p *patcher) dropRefused(live map[string]any) {
+	for _, refused := range p.rules.Refused {
+		at := strings.Split(refused.Path, "/")
+		if value, _ := jsonvalue.Field(live, at...); value != nil && refused.If(value, p.desired) {
+			p.asDeclared(at)
+		}
+	}
+}
+
+// satisfySchema repairs a model that the type's own schema rejects, because Cloud Control validates all of it. Read handlers return empty
+// values for what is not set, and leave out required ones. The template's value takes their place. Where the template has none, the empty
+// value is removed, which can't reset a setting. Any other value stays, because the embedded schema may be older or stricter than AWS's.
+func (p *patcher) satisfySchema() {
+	if p.t.Properties == nil {
+		return
+	}
+	var invalid [][]string
+	for _, problem := range schema.Validate(p.t, p.model, schema.Options{}) {
+		value, _ := jsonvalue.At(p.model, problem.Path)
+		if problem.Kind != schema.ProblemUnknown && empty(value) {
+			invalid = append(invalid, problem.Path)
+		}
+	}
+	jsonvalue.Walk(p.model, nil, func(path []string, leaf any) {
+		if leaf == nil && p.parent(path) == nil && p.t.At(path) != nil {
+			invalid = append(invalid, slices.Clone(path)) // Validate accepts a null in a list, and Cloud Control does not.
+		}
+	})
+	for _, path := range invalid {
+		if !p.fixed(path) && path[0] != p.t.TagProperty || len(path) == 1 {
+			p.repair(path)
+		}
+	}
+}
+
+// repair replaces or removes the smallest value around an invalid path that a patch can name.
+func (p *patcher) repair(path []string) {
+	at := path
+	for n := 1; n < len(path); n++ {
+		if p.parent(path[:n+1]) == nil {
+			at = path[:n]
+			break
+		}
+	}
+	for ; len(at) > 0; at = at[:len(at)-1] {
+		declared, _ := jsonvalue.Field(p.desired, at...)
+		current, _ := jsonvalue.Field(p.model, at...)
+		switch {
+		case declared != nil && len(at) < len(path) && p.parent(path[:len(at)+1]) != nil:
+			return // The object is as the template has it, or an earlier repair has removed the value.
+		case declared != nil, current != nil && empty(current):
+			p.asDeclared(at)
+			return
+		case current != nil:
+			return
+		}
+	}
+}
+
+// asDeclared gives a path of the model the template's value, or removes it if the template has none.
+func (p *patcher) asDeclared(at []string) {
+	declared, _ := jsonvalue.Field(p.desired, at...)
+	declared = livemodel.Sendable(p.t, declared, at)
+	current, _ := jsonvalue.Field(p.model, at...)
+	switch {
+	case p.parent(at) == nil, p.fixed(at), jsonvalue.Equal(declared, current):
+	case declared != nil:
+		p.set(at, declared)
+	case !contains(current, at, p.fixed):
+		p.remove(at, current)
+	}
+}
+
+func empty(v any) bool {
+	return !jsonvalue.Any(v, func(leaf any) bool { return leaf != nil && leaf != "" })
+}

@@ -1,0 +1,128 @@
+package cloudcontrol
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol/types"
+
+	"github.com/slipway-cdk/slipway/internal/model/livemodel"
+	"github.com/slipway-cdk/slipway/internal/model/partition"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/schema"
+)
+
+// maxReads limits how often the resource of a finished request is read before it counts as unreadable, to about two minutes.
+const maxReads = 10
+
+// readDelay grows from one second to sixteen.
+func readDelay(reads int) time.Duration { return time.Second << min(reads, 4) }
+
+// readBack reads a resource, and returns it as the result of an operation.
+func (p *Provider) readBack(ctx context.Context, req provider.Request, id string) (provider.Progress, error) {
+	req.PhysicalID = id
+	found, err := p.Read(ctx, req)
+	if err != nil {
+		return provider.Progress{}, fmt.Errorf("reading %s: %w", req.LogicalID, err)
+	}
+	return provider.Progress{Done: true, PhysicalID: id, Attributes: found.Attributes, Observed: found.Properties}, nil
+}
+
+// transient reports whether it is worth delaying a request until a failed read works. A read handler that crashes usually always does.
+func transient(err error) bool {
+	return provider.IsUndecided(err) && codeOf(err) != "HandlerInternalFailureException"
+}
+
+// codeOf returns AWS's error code, or "" if AWS has not responded.
+func codeOf(err error) string {
+	if failure, ok := errors.AsType[*provider.Error](err); ok {
+		return failure.Code
+	}
+	return ""
+}
+
+// finish reads the resource of a successful request, because the event's model often has only the identifier. It waits for throttling and
+// eventual consistency. The request has had its effect, so the error of a create names the resource.
+func (p *Provider) finish(ctx context.Context, req provider.Request, ev *types.ProgressEvent, h handle) (provider.Progress, error) {
+	done, err := p.readBack(ctx, req, h.Identifier)
+	switch updated := ev.Operation == types.OperationUpdate; {
+	case err == nil && updated:
+		done.Warning = notReverted(req)
+		return done, nil
+	case err == nil, ctx.Err() != nil:
+		return done, err
+	case h.Reads < maxReads && (provider.Retryable(err) || provider.IsNotFound(err)):
+		h.Reads++
+		return unfinished(req, h, readDelay(h.Reads-1))
+	case updated && provider.IsNotFound(err):
+		return done, err // Cloud Control could read it before the update, so it has been deleted since.
+	case updated:
+		return unread(req, h.Identifier, attributesAfterUpdate(req), err)
+	case provider.IsNotFound(err) && h.Repeat:
+		// Cloud Control reports the old success for a repeated token even if the resource has been deleted since.
+	default:
+		done, err = unread(req, h.Identifier, attributesOfEvent(req.Schema(), ev), err)
+	}
+	if failure, ok := errors.AsType[*provider.Error](err); ok {
+		failure.Undecided = false
+		if h.Name != nameTaken {
+			failure.PhysicalID = h.Identifier
+		}
+	}
+	return done, err
+}
+
+// unread is the result of an operation whose resource can't be read. It has no drift baseline, and only the attributes that are known
+// without a read. It is an error if the template needs another one.
+func unread(req provider.Request, id string, attributes map[string]any, cause error) (provider.Progress, error) {
+	home := partition.Of(req.Region)
+	scope := &intrinsic.Scope{Pseudo: intrinsic.Pseudo{AccountID: req.Account, Region: req.Region, Partition: home.Name, URLSuffix: home.URLSuffix}}
+	resource := intrinsic.Resource{Type: req.Type, PhysicalID: id, Properties: req.Properties, Attributes: attributes}
+	code := cmp.Or(codeOf(cause), string(provider.KindOf(cause)))
+	for _, name := range req.WantAttributes {
+		// A rollback wants everything that the state had, which includes the properties of the model.
+		if _, known := intrinsic.Attribute(scope, resource, name); !known && (!req.Undoing || req.Schema().Attributes[name] != nil) {
+			return provider.Progress{}, &provider.Error{
+				Kind: provider.KindOf(cause), Code: code, Err: cause,
+				Message: fmt.Sprintf("the request has succeeded, but the template needs the attribute %s, which can't be read: %v", name, cause),
+			}
+		}
+	}
+	// Warnings are not redacted, so this one leaves out AWS's message.
+	warning := fmt.Sprintf("Cloud Control could not read %s (%s), so it has no drift baseline and may lack attributes", req.LogicalID, code)
+	return provider.Progress{Done: true, PhysicalID: id, Attributes: attributes, Warning: warning}, nil
+}
+
+// attributesOfEvent returns what the event of a successful create says about its resource.
+func attributesOfEvent(t *schema.Type, ev *types.ProgressEvent) map[string]any {
+	model, _ := decode(aws.ToString(ev.ResourceModel)) // Most events have no model.
+	readable, _ := livemodel.Without(model, nil, t.IsWriteOnly).(map[string]any)
+	attributes := collections.Merge(readable)
+	if parts := strings.SplitN(aws.ToString(ev.Identifier), "|", len(t.PrimaryIdentifier)); len(parts) == len(t.PrimaryIdentifier) {
+		for i, path := range t.PrimaryIdentifier {
+			attributes[strings.ReplaceAll(path, "/", ".")] = parts[i]
+		}
+	}
+	return attributes
+}
+
+// attributesAfterUpdate returns the recorded attributes that an update does not change.
+func attributesAfterUpdate(req provider.Request) map[string]any {
+	changed := func(name string) bool {
+		return name == "*" || !jsonvalue.Equal(req.Previous[name], req.Properties[name])
+	}
+	t := req.Schema()
+	kept, _ := livemodel.Without(req.Attributes, nil, func(path []string) bool {
+		return len(path) > 0 && (changed(path[0]) || slices.ContainsFunc(t.AttributeFollows(strings.Join(path, ".")), changed))
+	}).(map[string]any)
+	return collections.Merge(kept)
+}

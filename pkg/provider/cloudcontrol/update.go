@@ -1,0 +1,125 @@
+package cloudcontrol
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol"
+	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol/types"
+
+	"github.com/slipway-cdk/slipway/internal/model/livemodel"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/schema"
+)
+
+const (
+	// maxPatches limits how many different patches one attempt sends.
+	maxPatches = 5
+	// busyDelay is the delay between tries while an earlier patch of the attempt is still being applied.
+	busyDelay = 10 * time.Second
+)
+
+// Update implements provider.Provider. It reads the resource first, because Cloud Control applies the patch to the live model. If there
+// is nothing to send, that read is the only call.
+func (p *Provider) Update(ctx context.Context, req provider.Request) (provider.Progress, error) {
+	live, err := p.readBack(ctx, req, req.PhysicalID)
+	if transient(err) {
+		return provider.Progress{}, err
+	}
+	t := req.Schema()
+	patch := Patch(t, desiredModel(t, req.Previous), desiredModel(t, req.Properties), live.Observed)
+	switch {
+	case len(patch) > 0:
+		return p.sendPatch(ctx, req, patch)
+	case provider.IsNotFound(err):
+		return provider.Progress{}, err
+	case err != nil:
+		return unread(req, req.PhysicalID, attributesAfterUpdate(req), err)
+	}
+	live.Warning = notReverted(req)
+	return live, nil
+}
+
+// sendPatch starts the request. After a lost response, the first patch may have changed the live model, so that the repeated step has
+// another patch for the same token. That patch leads to the same properties, and is sent under a derived token once the first has finished.
+func (p *Provider) sendPatch(ctx context.Context, req provider.Request, patch []PatchOperation) (provider.Progress, error) {
+	document, err := encode(patch)
+	if err != nil {
+		return provider.Progress{}, invalid("the patch of %s can't be written as JSON", req.LogicalID, err)
+	}
+	token := req.Token
+	for n := 1; ; n++ {
+		out, err := p.Client(req.Account, req.Region).UpdateResource(ctx, &cloudcontrol.UpdateResourceInput{
+			TypeName:      aws.String(req.Type),
+			Identifier:    aws.String(req.PhysicalID),
+			PatchDocument: aws.String(document),
+			ClientToken:   aws.String(token),
+		})
+		repeat := req.Repeat || n > 1
+		if err == nil {
+			return p.progress(ctx, req, out.ProgressEvent, handle{Repeat: repeat})
+		}
+		failure, _ := errors.AsType[*provider.Error](wrap(err))
+		switch {
+		case failure.Kind == provider.KindTokenConflict && n < maxPatches:
+			token = req.Token + "-" + strconv.Itoa(n+1)
+		case failure.Kind == provider.KindConflict && n > 1:
+			return unfinished(req, handle{Operation: string(types.OperationUpdate), Unsent: true, Identifier: req.PhysicalID}, busyDelay)
+		default:
+			failure.NoEffect = !repeat && !failure.Undecided // Cloud Control has not started the update handler.
+			return p.failedUpdate(ctx, req, failure)
+		}
+	}
+}
+
+// failedUpdate ends an update that AWS has refused. A handler that has refused an update often refuses its rollback too. The rollback has
+// then succeeded if the resource shows nothing of the update.
+func (p *Provider) failedUpdate(ctx context.Context, req provider.Request, failure *provider.Error) (provider.Progress, error) {
+	// A handler returns NotUpdatable before it changes anything, and would have returned it to every earlier attempt.
+	failure.NoEffect = failure.NoEffect || failure.Kind == provider.KindImmutable
+	if !req.Undoing || provider.Retryable(failure) || failure.Kind == provider.KindTimeout {
+		return provider.Progress{}, failure
+	}
+	t := req.Schema()
+	live, err := p.readBack(ctx, req, req.PhysicalID)
+	if err != nil || !reverted(t, nil, desiredModel(t, req.Previous), desiredModel(t, req.Properties), live.Observed) {
+		return provider.Progress{}, failure
+	}
+	return live, nil
+}
+
+// reverted reports whether the live value shows that a change from one value to another is in effect. A write-only value shows nothing.
+func reverted(t *schema.Type, at []string, from, to, live any) bool {
+	previous, wasObject := from.(map[string]any)
+	desired, isObject := to.(map[string]any)
+	switch {
+	case jsonvalue.Equal(from, to):
+		return true
+	case wasObject && (isObject || to == nil) && len(previous)+len(desired) > 0:
+		current, _ := live.(map[string]any)
+		return !slices.ContainsFunc(collections.UnionKeys(previous, desired), func(key string) bool {
+			return !reverted(t, livemodel.Below(at, key), previous[key], desired[key], current[key])
+		})
+	case contains(from, at, t.IsWriteOnly), contains(to, at, t.IsWriteOnly):
+		return false
+	case len(at) == 1 && at[0] == t.TagProperty && len(tagsByKey(from)) > 0:
+		return reverted(t, at, tagsByKey(from), tagsByKey(to), tagsByKey(live))
+	}
+	return jsonvalue.Equal(to, live)
+}
+
+// notReverted returns a warning if a rollback can't remove write-only properties that the update has added.
+func notReverted(req provider.Request) string {
+	kept := livemodel.Kept(req.Schema(), req.Previous, req.Properties)
+	if !req.Undoing || len(kept) == 0 {
+		return ""
+	}
+	return req.LogicalID + " may keep its new " + strings.Join(kept, ", ") + ", because Cloud Control can't remove a write-only property"
+}
