@@ -55,6 +55,9 @@ func (s *Sandbox) cloudControl(ctx context.Context, caller Caller, operation str
 		if err != nil {
 			return nil, err
 		}
+		if message := handlers[in.TypeName].readError; message != "" {
+			return nil, refuse(codeGeneralService, "%s", message)
+		}
 		r, model, err := s.read(ctx, routeCloudControl, caller, in.TypeName, in.Identifier, nil)
 		if err != nil {
 			return nil, err

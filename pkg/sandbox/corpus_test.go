@@ -161,7 +161,7 @@ func (s *stack) create(id string) string {
 		properties[k] = coerce(t, t.Properties[k], properties[k])
 	}
 	var e ProgressEvent
-	if t.Provisionable {
+	if viaCloudControl(t) {
 		model := encode(properties)
 		out, err := s.b.cc.CreateResource(bg, &cloudcontrol.CreateResourceInput{TypeName: &typeName, DesiredState: &model})
 		if err != nil {
@@ -237,7 +237,7 @@ func (s *stack) destroy() []string {
 			r, err = c.InvokeCustomResource(bg, CustomResourceEvent{RequestType: "Delete", RequestID: s.b.id(), ServiceToken: "t", LogicalResourceID: id,
 				ResourceType: typeName, PhysicalResourceID: s.ids[id]})
 			e.OperationStatus, e.StatusMessage = r.Status, r.Reason
-		case t.Provisionable:
+		case viaCloudControl(t):
 			d := s.b.delete(typeName, s.ids[id])
 			e.OperationStatus, e.ErrorCode = string(d.OperationStatus), string(d.ErrorCode)
 			if d.StatusMessage != nil {
@@ -253,4 +253,9 @@ func (s *stack) destroy() []string {
 		}
 	}
 	return problems
+}
+
+// viaCloudControl reports whether Cloud Control can create and delete a type.
+func viaCloudControl(t *schema.Type) bool {
+	return t.Provisionable && handlers[t.Name].deleteError == ""
 }

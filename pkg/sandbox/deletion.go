@@ -14,6 +14,9 @@ func (o *operation) delete() error {
 	if !found {
 		return o.recordFailure(o.identifier, fail(failureNotFound, "Resource of type '%s' with identifier '%s' was not found.", o.typeName, o.identifier))
 	}
+	if message := o.handler().deleteError; message != "" {
+		return o.recordFailure(o.identifier, fail(codeGeneralService, "%s", message))
+	}
 	if by := protectedBy(row.model); by != "" {
 		return o.recordFailure(o.identifier, fail(failureInvalidRequest, "the %s is currently protected against deletion by its %s", o.typeName, by))
 	}

@@ -179,7 +179,7 @@ func TestAServiceDeletesWhatItsResourceOwns(t *testing.T) {
 			{"front", "AWS::ElasticLoadBalancingV2::LoadBalancer", `{"Subnets":["subnet-a","subnet-b"]}`},
 			{"target", "AWS::ElasticLoadBalancingV2::TargetGroup", `{}`},
 			{"listener", "AWS::ElasticLoadBalancingV2::Listener", `{"LoadBalancerArn":"{front}","DefaultActions":[{"Type":"forward","TargetGroupArn":"{target}"}]}`},
-			{"rule", "AWS::ElasticLoadBalancingV2::ListenerRule", `{"ListenerArn":"{listener}","Priority":1,"Actions":[{"Type":"forward","TargetGroupArn":"{target}"}],"Conditions":[]}`},
+			{"rule", "AWS::ElasticLoadBalancingV2::ListenerRule", `{"ListenerArn":"{listener}","Priority":1,"Actions":[{"Type":"forward","TargetGroupArn":"{target}"}],"Conditions":[{"Field":"path-pattern","Values":["/"]}]}`},
 			{"certificates", "AWS::ElasticLoadBalancingV2::ListenerCertificate", `{"ListenerArn":"{listener}","Certificates":[]}`},
 		}, "target"},
 		{"a scaling group and its policies", []thing{

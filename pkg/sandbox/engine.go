@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/madeup"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
@@ -42,6 +43,7 @@ const (
 	codeTokenConflict    = "ClientTokenConflictException"
 	codeRequestNotFound  = "RequestTokenNotFoundException"
 	codeUnknownOperation = "UnknownOperationException"
+	codeGeneralService   = "GeneralServiceException"
 	codeInternal         = "InternalFailure"
 )
 
@@ -198,7 +200,7 @@ func checkModel(t *schema.Type, properties map[string]any) error {
 	if len(t.Properties) == 0 && len(t.Attributes) == 0 && len(t.ReadOnly) == 0 {
 		return nil // nothing is known about the type
 	}
-	problems := schema.Validate(t, properties, schema.Options{Opaque: madeUp})
+	problems := schema.Validate(t, properties, schema.Options{Opaque: madeup.Is})
 	if len(problems) == 0 {
 		return nil
 	}

@@ -145,6 +145,7 @@ func TestEveryProvisionableTypeLivesFromAMinimalModel(t *testing.T) {
 var incompleteLives = []string{
 	"AWS::EC2::Subnet", "AWS::EC2::VPC", // the generator makes up no valid CIDR block
 	"AWS::S3::Bucket", // some attributes exist only with a metadata table
+	"AWS::CloudFront::CloudFrontOriginAccessIdentity", "AWS::RDS::DBProxyTargetGroup", // Cloud Control can't delete them, as on AWS
 }
 
 // readByAnother begins what is wrong with Ref or Fn::GetAtt.
@@ -195,8 +196,8 @@ func (b *bench) life(ctx context.Context, typ *schema.Type, model map[string]any
 			return fmt.Sprintf("list: %d resources", len(list.ResourceDescriptions))
 		}
 	}
-	if typ.Updatable {
-		// An empty change must be accepted: everything that the sandbox made up fits the schema.
+	if typ.Updatable && handlers[name].adds == nil {
+		// An empty change must be accepted: everything that the sandbox made up fits the schema. What AWS is known to add may not.
 		if e, err := b.update(name, id, "[]"); err != nil && !writeOnlyRequired(typ) {
 			return "update: " + err.Error()
 		} else if err == nil && e.OperationStatus != cctypes.OperationStatusSuccess {

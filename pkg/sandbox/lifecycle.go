@@ -36,8 +36,13 @@ func (o *operation) create() error {
 		if occupied && other.busy(o.now) {
 			return refuse(codeConcurrent, "Another operation is in progress on the %s", o.typeName)
 		}
+		// Cloud Control's event for a failed create repeats the identifier that was requested, whoever has it.
+		requested := ""
+		if o.route == routeCloudControl && (occupied || !o.generated(row)) {
+			requested = row.identifier
+		}
 		if occupied {
-			return o.recordFailure("", fail(failureAlreadyExists, "Resource of type '%s' with identifier '%s' already exists.", o.typeName, row.calledBy(o.route)))
+			return o.recordFailure(requested, fail(failureAlreadyExists, "Resource of type '%s' with identifier '%s' already exists.", o.typeName, row.calledBy(o.route)))
 		}
 		if row.identifier == "" || strings.Trim(row.identifier, "|") == "" {
 			return o.recordFailure("", fail(failureInvalidRequest, "%s can't be identified by its properties", o.typeName))
@@ -45,17 +50,20 @@ func (o *operation) create() error {
 		if ref, missing, err := o.dangling(row.model, nil); err != nil {
 			return err
 		} else if missing {
-			return o.recordFailure("", notFound(o.t, ref))
+			return o.recordFailure(requested, notFound(o.t, ref))
 		}
 		if f, refused, err := o.misplaced(row.model); err != nil {
 			return err
 		} else if refused {
-			return o.recordFailure("", f)
+			return o.recordFailure(requested, f)
 		}
 		if f, refused, err := o.unheard(row.model, nil); err != nil {
 			return err
 		} else if refused {
-			return o.recordFailure("", f)
+			return o.recordFailure(requested, f)
+		}
+		if err := o.handler().complete(row.model); err != nil {
+			return err
 		}
 		due := o.due(opCreate, 1)
 		row.born = millis(due)
@@ -67,7 +75,7 @@ func (o *operation) create() error {
 			if attempt < attemptsForUniqueNames && slices.Contains(row.filled, taken) {
 				continue
 			}
-			return o.recordFailure("", fail(failureAlreadyExists, "%s: another resource has this %s", o.typeName, taken))
+			return o.recordFailure(requested, fail(failureAlreadyExists, "%s: another resource has this %s", o.typeName, taken))
 		}
 		if err := o.announce(row, eventual.Made, due); err != nil {
 			return err
@@ -166,6 +174,9 @@ func (o *operation) update() error {
 		if !o.t.Updatable {
 			return refuse(codeUnsupported, "Resource type %s does not support UPDATE action", o.typeName)
 		}
+		if message := o.handler().readError; message != "" {
+			return refuse(codeGeneralService, "%s", message)
+		}
 		after, err := applyPatch(before, o.patch)
 		if err != nil {
 			return refuse(codeValidation, "Invalid patch document: it can't be applied to the resource")
@@ -197,9 +208,26 @@ func (o *operation) update() error {
 	if err := checkModel(o.t, o.given(desired, row.filled)); err != nil {
 		return err
 	}
-	next, err := o.make(desired, row.model, renew(o.t, before, desired, row.filled))
+	if o.route == routeCloudControl {
+		if f, refused := o.handler().updateFailure(o.t, before, desired); refused {
+			return o.recordFailure(o.identifier, f)
+		}
+	}
+	filled := renew(o.t, before, desired, row.filled)
+	for _, path := range o.t.CreateOnly {
+		// A patch can't have a value that is write-only too, and the resource keeps it.
+		if v, ok := get(row.model, path); ok && !present(desired, path) {
+			set(desired, path, format.Clone(v))
+		}
+	}
+	next, err := o.make(desired, row.model, filled)
 	if err != nil {
 		return err
+	}
+	if row.route == routeCloudControl {
+		if err := o.handler().complete(next.model); err != nil {
+			return err
+		}
 	}
 	if len(o.t.PrimaryIdentifier) > 0 && next.identifier != row.identifier {
 		return o.recordFailure(o.identifier, fail(failureNotUpdatable, "the identifier of a %s can't be changed", o.typeName))

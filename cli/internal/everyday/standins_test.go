@@ -7,8 +7,10 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"io"
 	"maps"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"slices"
 	"strings"
@@ -16,11 +18,10 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
 	ec2types "github.com/aws/aws-sdk-go-v2/service/ec2/types"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
-	jsonpatch "github.com/evanphx/json-patch/v5"
 
 	"github.com/slipway-cdk/slipway/cli/internal/everyday/slow"
 	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
-	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
 type object = map[string]any
@@ -30,23 +31,29 @@ type standIns struct {
 	*account
 	// types are the resource types that a stand-in has served.
 	types map[string]bool
-	// resources are those of Cloud Control, by type and identifier.
-	resources map[[2]string]resource
+	// cloud is Cloud Control. It is opened at the first call.
+	cloud *sandbox.Sandbox
+	// twins are the resources that exist on the emulator too, by their generated ID in the sandbox.
+	twins map[string]twin
 }
 
-type resource struct {
-	model  object
+// twin is a resource on the emulator that other resources depend on.
+type twin struct {
+	id     string
 	remove func() error
 }
 
 func newStandIns(a *account) standIns {
-	return standIns{account: a, types: map[string]bool{}, resources: map[[2]string]resource{}}
+	return standIns{account: a, types: map[string]bool{}, twins: map[string]twin{}}
 }
 
 func (s *standIns) list() []string {
+	if s.cloud == nil {
+		return nil
+	}
 	var out []string
-	for key := range s.resources {
-		out = append(out, "cloudcontrolapi "+key[0]+" "+key[1])
+	for _, r := range must(s.cloud.List(s.t.Context(), sandbox.Filter{})) {
+		out = append(out, "cloudcontrolapi "+r.Type+" "+r.Identifier)
 	}
 	return out
 }
@@ -57,10 +64,8 @@ func (s *standIns) serve(w http.ResponseWriter, r *http.Request, c slow.Call) bo
 	case part == "invocations":
 		s.handle(w, c, function)
 	case c.Service == "cloudcontrolapi":
-		if answer, code := s.control(c); code != "" {
-			faultproxy.Refuse(w, r, c.Body, http.StatusBadRequest, code, fmt.Sprint(answer["Message"]))
-		} else {
-			_, _ = w.Write(must(json.Marshal(answer))) // it is a recorder
+		if err := s.control(w, r, c); err != nil {
+			faultproxy.Refuse(w, r, c.Body, http.StatusBadRequest, "InvalidRequestException", err.Error())
 		}
 	default:
 		return false
@@ -84,64 +89,59 @@ func (s *standIns) handle(w http.ResponseWriter, c slow.Call, function string) {
 	_, _ = w.Write([]byte("null")) // it is a recorder
 }
 
-// control is Cloud Control. It keeps what it is given, and creates for real what other resources depend on.
-func (s *standIns) control(c slow.Call) (answer object, errorCode string) {
-	typeName, id := c.Field("TypeName"), c.Field("Identifier")
-	s.types[typeName] = true
-	known, exists := s.resources[[2]string{typeName, id}]
-	switch {
-	case c.Operation == "CreateResource":
-		var model object
-		if err := json.Unmarshal([]byte(c.Field("DesiredState")), &model); err != nil {
-			return object{"Message": err}, "InvalidRequestException"
-		}
-		remove, err := s.create(typeName, model)
-		if err != nil {
-			return object{"Message": err}, "InvalidRequestException"
-		}
-		id = identify(typeName, model, c.Field("ClientToken"))
-		s.resources[[2]string{typeName, id}] = resource{model, remove}
-	case !exists:
-		return object{"Message": typeName + " " + id + " was not found"}, "ResourceNotFoundException"
-	case c.Operation == "GetResource":
-		return object{"TypeName": typeName, "ResourceDescription": object{"Identifier": id, "Properties": string(must(json.Marshal(known.model)))}}, ""
-	case c.Operation == "UpdateResource":
-		patched, err := must(jsonpatch.DecodePatch([]byte(c.Field("PatchDocument")))).Apply(must(json.Marshal(known.model)))
-		if err == nil {
-			clear(known.model)
-			err = json.Unmarshal(patched, &known.model)
-		}
-		if err != nil {
-			return object{"Message": err}, "InvalidRequestException"
-		}
-	case c.Operation == "DeleteResource":
-		if known.remove != nil {
-			if err := known.remove(); err != nil {
-				return object{"Message": err}, "InvalidRequestException"
+// control passes a call to the sandbox's Cloud Control. The caller sees the emulator's IDs of the resources that have a twin.
+func (s *standIns) control(w http.ResponseWriter, r *http.Request, c slow.Call) error {
+	if s.cloud == nil {
+		s.cloud = must(sandbox.Open(s.t.Context(), s.t.TempDir(), sandbox.Options{Clock: s.clock}))
+		s.t.Cleanup(func() { _ = s.cloud.Close() }) // nothing is in flight
+	}
+	body := string(c.Body)
+	for id, twin := range s.twins {
+		body = strings.ReplaceAll(body, twin.id, id)
+		if c.Operation == "DeleteResource" && strings.HasPrefix(c.Field("Identifier"), twin.id) {
+			if err := twin.remove(); err != nil {
+				return err
 			}
 		}
-		delete(s.resources, [2]string{typeName, id})
 	}
-	operation := strings.ToUpper(strings.TrimSuffix(c.Operation, "Resource"))
-	return object{"ProgressEvent": object{
-		"TypeName": typeName, "Identifier": id, "RequestToken": c.Field("ClientToken"), "Operation": operation, "OperationStatus": "SUCCESS",
-	}}, ""
-}
-
-// identify returns the primary identifier of a model, and makes up the parts that the model lacks.
-func identify(typeName string, model object, token string) string {
-	t, _ := schema.Lookup(typeName)
-	var parts []string
-	for _, name := range t.PrimaryIdentifier {
-		if model[name] == nil {
-			model[name] = token
+	r.Body = io.NopCloser(strings.NewReader(body))
+	response := httptest.NewRecorder()
+	s.cloud.ServeHTTP(response, r)
+	if c.Operation == "CreateResource" {
+		s.types[c.Field("TypeName")] = true
+		if err := s.createTwins(c.Field("TypeName")); err != nil {
+			return err
 		}
-		parts = append(parts, fmt.Sprint(model[name]))
 	}
-	return strings.Join(parts, "|")
+	body = response.Body.String()
+	for id, twin := range s.twins {
+		body = strings.ReplaceAll(body, id, twin.id)
+	}
+	maps.Copy(w.Header(), response.Header())
+	w.WriteHeader(response.Code)
+	_, err := io.WriteString(w, body)
+	return err
 }
 
-// create does what the handler of a type does to other resources, and returns how to revert that.
+// createTwins creates the twins that the sandbox's resources of a type still lack.
+func (s *standIns) createTwins(typeName string) error {
+	for _, r := range must(s.cloud.List(s.t.Context(), sandbox.Filter{Type: typeName})) {
+		id, _, _ := strings.Cut(r.Identifier, "|")
+		if _, exists := s.twins[id]; exists {
+			continue
+		}
+		remove, err := s.create(typeName, r.Properties)
+		if err != nil {
+			return err
+		}
+		if remove != nil {
+			s.twins[id] = twin{id: fmt.Sprint(r.Properties["Id"]), remove: remove}
+		}
+	}
+	return nil
+}
+
+// create does what the handler of a type does to other resources, and returns how to revert that. It sets Id in the model.
 func (s *standIns) create(typeName string, model object) (remove func() error, err error) {
 	ctx, network := s.t.Context(), ec2.NewFromConfig(s.plain)
 	text := func(name string) *string { return new(fmt.Sprint(model[name])) }
@@ -169,12 +169,10 @@ func (s *standIns) create(typeName string, model object) (remove func() error, e
 		if err != nil {
 			return nil, err
 		}
-		model["VPNGatewayId"] = *out.VpnGateway.VpnGatewayId
+		model["Id"] = *out.VpnGateway.VpnGatewayId
 		return func() error {
-			return failure(network.DeleteVpnGateway(ctx, &ec2.DeleteVpnGatewayInput{VpnGatewayId: text("VPNGatewayId")}))
+			return failure(network.DeleteVpnGateway(ctx, &ec2.DeleteVpnGatewayInput{VpnGatewayId: text("Id")}))
 		}, nil
-	case "AWS::SecretsManager::SecretTargetAttachment":
-		model["Id"] = model["SecretId"]
 	}
 	return nil, nil
 }

@@ -1,0 +1,147 @@
+package sandbox
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/schema"
+)
+
+// handler is what the handlers of one type are known to do through Cloud Control beyond their schema. handlers_table.go has the entries.
+type handler struct {
+	// source is the URL of the measurement or the code.
+	source string
+	// adds has the values that AWS fills in where the model has none.
+	adds []addition
+	// derives adds the values that AWS computes from others. It may be nil.
+	derives func(model map[string]any)
+	// refuses has the patched models that the update handler fails for.
+	refuses []objection
+	// replaces reports whether the update handler returns NotUpdatable. It may be nil.
+	replaces func(t *schema.Type, before, after map[string]any) bool
+	// readError and deleteError are the messages of handlers that can't work with the identifier alone.
+	readError, deleteError string
+}
+
+// addition is a value that AWS adds to a model.
+type addition struct {
+	// path may have "*" for the items of a list. Missing objects are created, except above the "*".
+	path string
+	// value is JSON.
+	value string
+	// when is nil if the value is added to every model.
+	when predicate
+}
+
+// objection is the error of a service for some models.
+type objection struct {
+	when    predicate
+	message string
+}
+
+type predicate func(model map[string]any) bool
+
+// hasAll matches a model with a value at each of the paths.
+func hasAll(paths ...string) predicate {
+	return func(model map[string]any) bool {
+		return !slices.ContainsFunc(paths, func(path string) bool { return !present(model, path) })
+	}
+}
+
+// hasValue matches a model that has a value, given as compact JSON, at a path.
+func hasValue(path, value string) predicate {
+	return hasMatch(path, func(v any) bool { return encode(v) == value })
+}
+
+func hasMatch(path string, match func(any) bool) predicate {
+	return func(model map[string]any) bool {
+		found := false
+		visit(model, strings.Split(path, "/"), func(v any) { found = found || match(v) })
+		return found
+	}
+}
+
+func (p predicate) and(other predicate) predicate {
+	return func(model map[string]any) bool { return p(model) && other(model) }
+}
+
+func (p predicate) not() predicate {
+	return func(model map[string]any) bool { return !p(model) }
+}
+
+// handler returns the known behavior of the type's handlers. The direct API does not run them.
+func (o *operation) handler() handler {
+	if o.route != routeCloudControl {
+		return handler{}
+	}
+	return handlers[o.typeName]
+}
+
+// complete writes what AWS adds into a model.
+func (h handler) complete(model map[string]any) error {
+	if h.derives != nil {
+		h.derives(model)
+	}
+	for _, a := range h.adds {
+		if a.when != nil && !a.when(model) {
+			continue
+		}
+		var value any
+		if err := format.Unmarshal([]byte(a.value), &value); err != nil {
+			return err
+		}
+		var items []string
+		path := a.path
+		if list, field, found := strings.Cut(a.path, "/*/"); found {
+			items = strings.Split(list+"/*", "/")
+			path = field
+		}
+		visit(model, items, func(v any) {
+			if object, ok := v.(map[string]any); ok && !present(object, path) {
+				set(object, path, format.Clone(value))
+			}
+		})
+	}
+	return nil
+}
+
+// updateFailure returns how the update handler fails, given the live model and the patched one. refused is false if it does not fail.
+func (h handler) updateFailure(t *schema.Type, before, after map[string]any) (f failure, refused bool) {
+	if h.replaces != nil && h.replaces(t, before, after) {
+		return fail(failureNotUpdatable, "Create-Only Property cannot be updated."), true
+	}
+	for _, o := range h.refuses {
+		if o.when(after) {
+			return fail(failureInvalidRequest, "%s (as recorded in %s)", o.message, h.source), true
+		}
+	}
+	// This was measured on a topic (see refusedPatches). Other handlers may filter these tags.
+	if !jsonvalue.Equal(systemTags(before), systemTags(after)) {
+		return fail(failureInvalidRequest, "aws: prefixed tag key names are not allowed for external use"), true
+	}
+	return failure{}, false
+}
+
+// systemTags returns the tags of a model that only AWS can set.
+func systemTags(model map[string]any) map[string]any {
+	found := map[string]any{}
+	for name, tags := range model {
+		if !strings.HasSuffix(name, "Tags") {
+			continue
+		}
+		byKey, _ := tags.(map[string]any)
+		for key, value := range byKey {
+			if strings.HasPrefix(key, "aws:") {
+				found[key] = value
+			}
+		}
+		for _, tag := range jsonvalue.Objects(tags) {
+			if key := getString(tag, "Key") + getString(tag, "TagKey"); strings.HasPrefix(key, "aws:") {
+				found[key] = tag
+			}
+		}
+	}
+	return found
+}

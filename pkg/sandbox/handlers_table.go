@@ -1,0 +1,193 @@
+package sandbox
+
+import (
+	"encoding/json"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/schema"
+)
+
+const (
+	updateMeasurements = "https://github.com/go-to-k/cdkd/blob/e94d57cc/docs/_generated/cc-update-measurements.md"
+	refusedPatches     = "https://github.com/go-to-k/cdk-real-drift/blob/c00ed982/src/revert/plan.ts"
+	refusedUpdates     = "https://github.com/go-to-k/cdk-real-drift/blob/c00ed982/src/revert/writers.ts"
+	handlerSources     = "https://github.com/aws-cloudformation/aws-cloudformation-resource-providers-"
+
+	viewerCertificate = "DistributionConfig/ViewerCertificate"
+	targetAccounts    = "Distributions/*/AmiDistributionConfiguration/TargetAccountIds"
+	noProxyName       = "Value null at 'dBProxyName' failed to satisfy constraint: Member must not be null"
+)
+
+// handlers is independent of the provider's rules in package resourcetype, so that it can test them. An addition that the type's schema
+// forbids needs no objection, because every patched model is validated.
+var handlers = map[string]handler{
+	"AWS::Bedrock::Flow": {
+		source: updateMeasurements,
+		adds:   []addition{{"Definition", `{"Nodes":[]}`, nil}},
+		refuses: []objection{
+			{hasAll("Definition", "DefinitionString"), "Definition and DefinitionString exclude each other"},
+			{hasAll("Definition", "DefinitionS3Location"), "Definition and DefinitionS3Location exclude each other"},
+		},
+	},
+	"AWS::CloudFormation::StackSet": {
+		source:  handlerSources + "cloudformation",
+		adds:    []addition{{"TemplateBody", `"{}"`, hasAll("TemplateURL")}},
+		refuses: []objection{{hasAll("TemplateBody", "TemplateURL"), "TemplateBody and TemplateURL exclude each other"}},
+	},
+	"AWS::CloudFront::CloudFrontOriginAccessIdentity": {
+		source:      "https://github.com/go-to-k/cdkd/blob/8ee42359/src/provisioning/providers/cloudfront-oai-provider.ts",
+		deleteError: "Invalid request provided",
+	},
+	"AWS::CloudFront::Distribution": {
+		source: refusedUpdates,
+		adds:   []addition{{viewerCertificate, `{"CloudFrontDefaultCertificate":true,"SslSupportMethod":"vip"}`, nil}},
+		refuses: []objection{{
+			hasValue(viewerCertificate+"/CloudFrontDefaultCertificate", "true").and(hasAll(viewerCertificate + "/SslSupportMethod")),
+			"SslSupportMethod can be specified only with IamCertificateId or AcmCertificateArn",
+		}},
+	},
+	"AWS::Config::ConfigRule": {
+		source:  refusedUpdates,
+		refuses: []objection{{hasMatch("InputParameters/*", isNumber), "Blank spaces are not acceptable for input parameter"}},
+	},
+	"AWS::Connect::User": {source: updateMeasurements, adds: []addition{{"VoiceEnhancementConfigs", `[{"Channel":"VOICE"}]`, nil}}},
+	"AWS::DataSync::Task": {
+		source:  updateMeasurements,
+		adds:    []addition{{"Name", `""`, nil}, {"Schedule", `{}`, nil}},
+		refuses: []objection{{hasValue("Schedule", `{}`), "schedule.scheduleExpression must not be null"}},
+	},
+	"AWS::EC2::Volume": {
+		source: refusedPatches,
+		adds:   []addition{{"Iops", `3000`, hasValue("VolumeType", `"gp3"`)}, {"Throughput", `125`, hasValue("VolumeType", `"gp3"`)}},
+		refuses: []objection{
+			{hasValue("VolumeType", `"gp2"`).and(hasAll("Iops")), "The parameter iops is not supported for gp2 volumes"},
+			{hasValue("VolumeType", `"gp2"`).and(hasAll("Throughput")), "The parameter throughput is not supported for gp2 volumes"},
+		},
+	},
+	"AWS::EKS::Cluster": {
+		source: "https://docs.aws.amazon.com/eks/latest/APIReference/API_KubernetesNetworkConfigRequest.html",
+		adds: []addition{
+			{"KubernetesNetworkConfig/IpFamily", `"ipv4"`, nil},
+			{"KubernetesNetworkConfig/ServiceIpv4Cidr", `"172.20.0.0/16"`, hasValue("KubernetesNetworkConfig/IpFamily", `"ipv4"`)},
+		},
+	},
+	"AWS::ElasticLoadBalancingV2::ListenerRule": {
+		source:  updateMeasurements,
+		derives: repeatConditionValues,
+		refuses: []objection{{hasMatch("Conditions/*", hasValuesTwice), "a condition can't have both Values and a configuration"}},
+	},
+	"AWS::Glue::Job": {
+		source: refusedUpdates,
+		adds:   []addition{{"AllocatedCapacity", `2`, hasAll("WorkerType")}, {"MaxCapacity", `2`, hasAll("WorkerType")}},
+		refuses: []objection{
+			{hasAll("MaxCapacity", "WorkerType"), "Please do not set Max Capacity if using Worker Type and Number of Workers"},
+			{hasAll("AllocatedCapacity", "WorkerType"), "AllocatedCapacity and WorkerType exclude each other"},
+		},
+	},
+	"AWS::GuardDuty::Detector": {
+		source: updateMeasurements,
+		adds: []addition{
+			{"DataSources", `{"S3Logs":{"Enable":true}}`, nil},
+			{"Features", `[{"Name":"EKS_RUNTIME_MONITORING","Status":"DISABLED"},{"Name":"RUNTIME_MONITORING","Status":"DISABLED"}]`, nil},
+		},
+		refuses: []objection{
+			{hasAll("DataSources", "Features"), "both data sources and features were provided"},
+			{
+				hasValue("Features/*/Name", `"EKS_RUNTIME_MONITORING"`).and(hasValue("Features/*/Name", `"RUNTIME_MONITORING"`)),
+				"EKS_RUNTIME_MONITORING and RUNTIME_MONITORING cannot be provided in the same request",
+			},
+		},
+	},
+	"AWS::ImageBuilder::DistributionConfiguration": {
+		source:  refusedPatches,
+		adds:    []addition{{targetAccounts, `[]`, hasAll("Distributions/*/AmiDistributionConfiguration")}},
+		refuses: []objection{{hasValue(targetAccounts, `[]`), "The value supplied for parameter targetAccountIds is not valid"}},
+	},
+	"AWS::ImageBuilder::InfrastructureConfiguration": {
+		source:  updateMeasurements,
+		adds:    []addition{{"ResourceTags", `{}`, nil}},
+		refuses: []objection{{hasValue("ResourceTags", `{}`), "resourceTags must have at least 1 item"}},
+	},
+	"AWS::KinesisVideo::SignalingChannel": {source: refusedUpdates, adds: []addition{{"Tags", `[]`, nil}}},
+	"AWS::KinesisVideo::Stream":           {source: refusedUpdates, adds: []addition{{"Tags", `[]`, nil}}},
+	"AWS::Lambda::EventInvokeConfig": {
+		source: refusedPatches,
+		adds:   []addition{{"DestinationConfig/OnFailure", `{}`, nil}, {"DestinationConfig/OnSuccess", `{}`, nil}},
+	},
+	"AWS::Lambda::EventSourceMapping": {
+		source:  refusedPatches,
+		adds:    []addition{{"DestinationConfig/OnFailure", `{}`, hasAll("StartingPosition")}},
+		refuses: []objection{{hasValue("DestinationConfig/OnFailure", `{}`), "The Destination field is required for an OnFailure configuration"}},
+	},
+	"AWS::OpenSearchService::Domain": {
+		source: updateMeasurements,
+		adds: []addition{
+			{"AdvancedOptions/override_main_response_version", `"false"`, nil},
+			{"AIMLOptions", `{"S3VectorsEngine":{"Enabled":false}}`, nil},
+		},
+		refuses: []objection{
+			{hasValue("AdvancedOptions/override_main_response_version", `"false"`), "Unrecognized advanced option 'override_main_response_version'"},
+			{
+				hasAll("AIMLOptions/S3VectorsEngine").and(hasMatch("ClusterConfig/InstanceType", isOptimizedInstance).not()),
+				"S3 Vectors Engine features are only supported with Opensearch Optimized instance types",
+			},
+		},
+	},
+	"AWS::RDS::DBInstance": {
+		source: handlerSources + "rds",
+		replaces: func(_ *schema.Type, _, after map[string]any) bool {
+			return getString(after, "DBSnapshotIdentifier") != "" // The live model never has it.
+		},
+	},
+	"AWS::RDS::DBProxyTargetGroup": {source: handlerSources + "rds/issues/475", readError: noProxyName, deleteError: noProxyName},
+	"AWS::SSM::Document": {
+		source: handlerSources + "ssm",
+		replaces: func(t *schema.Type, before, after map[string]any) bool {
+			return after["UpdateMethod"] != "NewVersion" && len(changedPaths(t.ConditionalCreateOnly, before, after)) > 0
+		},
+	},
+	"AWS::StepFunctions::StateMachineAlias": {
+		source:  updateMeasurements,
+		derives: routeToPreferredVersion,
+		refuses: []objection{{hasAll("DeploymentPreference", "RoutingConfiguration"), "DeploymentPreference and RoutingConfiguration exclude each other"}},
+	},
+	"AWS::VpcLattice::Rule": {
+		source:  refusedPatches,
+		adds:    []addition{{"Match/HttpMatch/HeaderMatches", `[]`, nil}},
+		refuses: []objection{{hasValue("Match/HttpMatch/HeaderMatches", `[]`), "match.httpMatch.headerMatches must have at least 1 item"}},
+	},
+	"AWS::WAFv2::WebACL": {source: refusedUpdates, adds: []addition{{"Description", `""`, nil}}},
+}
+
+func isNumber(v any) bool {
+	_, ok := v.(json.Number)
+	return ok
+}
+
+func isOptimizedInstance(v any) bool {
+	instanceType, _ := v.(string)
+	return strings.HasPrefix(instanceType, "o")
+}
+
+// repeatConditionValues gives the conditions on hosts and paths their values in the older form too.
+func repeatConditionValues(model map[string]any) {
+	for _, condition := range jsonvalue.Objects(model["Conditions"]) {
+		for _, path := range []string{"HostHeaderConfig/Values", "PathPatternConfig/Values"} {
+			if values, ok := get(condition, path); ok {
+				condition["Values"] = values
+			}
+		}
+	}
+}
+
+func hasValuesTwice(v any) bool {
+	condition, _ := v.(map[string]any)
+	return condition["Values"] != nil && (condition["HostHeaderConfig"] != nil || condition["PathPatternConfig"] != nil)
+}
+
+func routeToPreferredVersion(model map[string]any) {
+	if version, ok := get(model, "DeploymentPreference/StateMachineVersionArn"); ok {
+		model["RoutingConfiguration"] = []any{map[string]any{"StateMachineVersionArn": version, "Weight": json.Number("100")}}
+	}
+}

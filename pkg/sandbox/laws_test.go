@@ -1,0 +1,269 @@
+package sandbox
+
+import (
+	"cmp"
+	"errors"
+	"flag"
+	"hash/crc32"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	cctypes "github.com/aws/aws-sdk-go-v2/service/cloudcontrol/types"
+
+	"github.com/slipway-cdk/slipway/internal/model/livemodel"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	cc "github.com/slipway-cdk/slipway/pkg/provider/cloudcontrol"
+	"github.com/slipway-cdk/slipway/pkg/schema"
+)
+
+var everyType = flag.Bool("every-type", false, "sweep all Cloud Control types, which takes minutes, and not one in sweepStride")
+
+const sweepStride = 50
+
+// adjustments replace generated values that break a rule between properties. A null removes the value.
+var adjustments = map[string]string{
+	"AWS::Bedrock::Flow":                             `{"Definition":null}`,
+	"AWS::CloudFormation::StackSet":                  `{"TemplateBody":null}`,
+	"AWS::CloudFront::Distribution":                  `{"DistributionConfig/ViewerCertificate":null}`,
+	"AWS::EC2::Subnet":                               `{"CidrBlock":"10.0.0.0/24"}`,
+	"AWS::EC2::VPC":                                  `{"CidrBlock":"10.0.0.0/16"}`,
+	"AWS::EC2::VPCCidrBlock":                         `{"CidrBlock":"10.1.0.0/16"}`,
+	"AWS::ElasticLoadBalancingV2::ListenerRule":      `{"Conditions/*/Values":null}`,
+	"AWS::Glue::Job":                                 `{"AllocatedCapacity":null,"MaxCapacity":null}`,
+	"AWS::GuardDuty::Detector":                       `{"DataSources":null}`,
+	"AWS::ImageBuilder::InfrastructureConfiguration": `{"ResourceTags/other":"value"}`,
+	"AWS::OpenSearchService::Domain":                 `{"AIMLOptions":null}`,
+	"AWS::SageMaker::Domain":                         `{"DomainSettings/RStudioServerProDomainSettings/DefaultResourceSpec/InstanceType":"system"}`,
+	"AWS::StepFunctions::StateMachineAlias":          `{"RoutingConfiguration":null}`,
+}
+
+// A resource of each type, with every property set, is taken through the real provider. Each outcome is right, or the plan says it.
+func TestEveryCloudControlTypeObeysTheLaws(t *testing.T) {
+	s := newBench(t, Options{}).s
+	counts := tally{}
+	for i, name := range schema.Names() {
+		if !*everyType && (uint64(i)+sample.Seed(t))%sweepStride != 0 || !cc.Provisionable(name) {
+			continue
+		}
+		t.Run(name, func(t *testing.T) {
+			counts["types"]++
+			if handlers[name].readError != "" {
+				counts["types that need their SDK provider, because Cloud Control can't read them"]++
+				return
+			}
+			newLawCheck(newSubject(t, s, name, i), counts).all()
+		})
+	}
+	counts.log(t)
+}
+
+// lawCheck checks the laws for one resource. Every check starts from the same model.
+type lawCheck struct {
+	*subject
+	counts    tally
+	generator full
+	declared  map[string]any
+	initial   map[string]any
+}
+
+func newLawCheck(r *subject, counts tally) lawCheck {
+	c := lawCheck{subject: r, counts: counts, generator: full{minimal{r.typ, rand.New(rand.NewPCG(3, uint64(crc32.ChecksumIEEE([]byte(r.typ.Name)))))}}}
+	c.declared = c.generator.fields(&r.typ.Definition, nil)
+	adjust(r.t, c.declared, adjustments[r.typ.Name])
+	r.create(c.declared)
+	c.initial = r.stored()
+	// The resource has been migrated from CloudFormation, if the schema allows such a tag.
+	tagged := format.Clone(c.initial)
+	switch tags := tagged[r.typ.TagProperty].(type) {
+	case map[string]any:
+		tags["aws:cloudformation:stack-name"] = "old"
+	case []any:
+		tagged[r.typ.TagProperty] = append(tags, map[string]any{"Key": "aws:cloudformation:stack-name", "Value": "old"})
+	}
+	if p := r.typ.Properties[r.typ.TagProperty]; p != nil && c.generator.valid(p, tagged[r.typ.TagProperty]) {
+		c.initial = tagged
+	}
+	return c
+}
+
+// adjust sets the paths of a JSON object in a model, and removes those that are null.
+func adjust(t *testing.T, model map[string]any, text string) {
+	t.Helper()
+	values, err := decodeObject(cmp.Or(text, "{}"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for path, value := range values {
+		if value == nil {
+			remove(model, strings.Split(path, "/"))
+		} else {
+			set(model, path, value)
+		}
+	}
+}
+
+func (c lawCheck) all() {
+	c.takenName()
+	for _, name := range slices.Sorted(maps.Keys(c.declared)) {
+		c.change(name)
+		c.removal(name)
+		fields, _ := c.declared[name].(map[string]any)
+		for _, field := range slices.Sorted(maps.Keys(fields)) {
+			c.removal(name, field)
+		}
+	}
+}
+
+func (c lawCheck) takenName() {
+	before := c.stored()
+	c.s.clock.(*clock.Fake).Advance(time.Second) // Some identifiers have the time of the create.
+	second, err := c.run(provider.Request{Properties: c.declared})
+	if err == nil && second.PhysicalID != c.id {
+		c.counts["second creates: AWS generates another identifier"]++
+		return
+	}
+	if err == nil || !provider.IsAlreadyExists(err) && !strings.Contains(err.Error(), "conflicts") {
+		c.t.Fatalf("a create over a taken name returned %v, want AlreadyExists", err)
+	}
+	failures := []error{err}
+	// A handler can repeat the other resource's identifier only if the properties determine it.
+	if strings.Contains(err.Error(), c.id) {
+		c.failWith = cctypes.HandlerErrorCodeThrottling
+		_, err = c.run(provider.Request{Properties: c.declared})
+		c.failWith = ""
+		failures = append(failures, err)
+	}
+	for _, err := range failures {
+		if failure, ok := errors.AsType[*provider.Error](err); !ok || failure.PhysicalID != "" || !jsonvalue.Equal(before, c.stored()) {
+			c.t.Errorf("a create over the taken name %s returned %#v, want an error that claims nothing", c.id, err)
+		}
+	}
+	c.counts["second creates: the name is taken, and its resource is not touched"]++
+}
+
+// update makes an update if the plan has one, and reports whether it has succeeded. It counts the other outcomes.
+func (c lawCheck) update(kind, path string, previous, desired map[string]any) bool {
+	action, changes := diff.Reassess(c.typ, c.typ.Name, previous, desired)
+	if action != diff.ActionUpdate {
+		c.counts[kind+": the plan's action is "+string(action)]++
+		return false
+	}
+	c.store(c.initial)
+	_, err := c.run(provider.Request{Previous: previous, Properties: desired})
+	failure, _ := errors.AsType[*provider.Error](err)
+	conditional := slices.ContainsFunc(changes, func(change diff.PropertyChange) bool { return change.Replacement == schema.ReplaceMaybe })
+	switch {
+	case err == nil:
+		c.expect(kind+" of "+path, previous, desired)
+		return true
+	case !failure.NoEffect:
+		c.t.Errorf("%s of %s: got %v, want success", kind, path, err)
+	case len(livemodel.Unsendable(c.typ, desired))+len(livemodel.ChangedIdentifier(c.typ, previous, desired)) > 0:
+		c.counts[kind+": refused without an effect, as the plan warns"]++
+	case conditional && provider.IsImmutable(err):
+		c.counts[kind+": NotUpdatable, and the plan announces a possible replacement"]++
+	default:
+		c.t.Errorf("%s of %s: got %v, want success or a warning in the plan", kind, path, err)
+	}
+	return false
+}
+
+// expect checks that the handler got every desired value.
+func (c lawCheck) expect(when string, previous, desired map[string]any) {
+	lost := slices.DeleteFunc(lacking(c.stored(), desired), func(path string) bool {
+		at := strings.Split(path, "/")
+		// A handler keeps a write-only value that it can't change, or would take for a change.
+		fixed := c.typ.Replacement(at) == schema.ReplaceAlways || c.typ.Replacement(at) == schema.ReplaceMaybe && handlers[c.typ.Name].replaces != nil
+		was, _ := jsonvalue.At(previous, at)
+		is, _ := jsonvalue.At(desired, at)
+		return c.typ.IsWriteOnly(at) && fixed && jsonvalue.Equal(was, is)
+	})
+	if len(lost) > 0 {
+		c.t.Errorf("%s: the resource lacks the desired %v", when, lost)
+	}
+}
+
+func (c lawCheck) change(name string) {
+	at := []string{name}
+	if c.typ.Replacement(at) == schema.ReplaceAlways {
+		return
+	}
+	desired := jsonvalue.ReplaceIn(c.declared, at, c.generator.changed(c.declared[name], at))
+	if !c.update("changes", name, c.declared, desired) {
+		return
+	}
+	c.counts["changes: right"]++
+	rollback := provider.Request{Previous: desired, Properties: c.declared, Undoing: true}
+	if _, err := c.run(rollback); err != nil {
+		c.t.Errorf("the rollback of %s: got %v, want success", name, err)
+	}
+	c.expect("the rollback of "+name, desired, c.declared)
+	c.counts["rollbacks of an applied change: right"]++
+
+	c.failWith = cctypes.HandlerErrorCodeGeneralServiceException
+	_, err := c.run(provider.Request{Previous: c.declared, Properties: desired})
+	c.failWith = ""
+	if failure, ok := errors.AsType[*provider.Error](err); !ok || failure.NoEffect {
+		c.t.Errorf("a failed change of %s: got %#v, want an error that needs a rollback", name, err)
+	}
+	if _, err := c.run(rollback); err != nil {
+		c.t.Errorf("the rollback of a failed change of %s: got %v, want success", name, err)
+	}
+	c.expect("the rollback of a failed change of "+name, desired, c.declared)
+	c.counts["rollbacks of a failed change: right"]++
+
+	// The same change works if AWS, and not the template, has chosen the create-only fields.
+	chosen := func(path []string) bool {
+		_, inObjects := jsonvalue.Field(c.declared, path...)
+		return len(path) > 1 && path[0] == name && inObjects && livemodel.CreateOnly(c.typ, path) && !c.typ.IsWriteOnly(path)
+	}
+	previous, _ := livemodel.Without(c.declared, nil, chosen).(map[string]any)
+	desired, _ = livemodel.Without(desired, nil, chosen).(map[string]any)
+	if !jsonvalue.Equal(previous, c.declared) && c.update("changes beside values that AWS chose", name, previous, desired) {
+		c.counts["changes beside values that AWS chose: right"]++
+	}
+}
+
+func (c lawCheck) removal(at ...string) {
+	path := strings.Join(at, "/")
+	desired := format.Clone(c.declared)
+	parent, _ := jsonvalue.Field(desired, at[:len(at)-1]...)
+	delete(parent.(map[string]any), at[len(at)-1])
+	if checkModel(c.typ, desired) != nil || !c.update("removals", path, c.declared, desired) {
+		return
+	}
+	if len(livemodel.Kept(c.typ, c.declared, desired)) > 0 {
+		c.counts["removals: the plan says that the write-only value is kept"]++
+		return
+	}
+	if resourcetype.IsDeleteOption(c.typ.Name, at[0]) {
+		c.counts["removals: an option of the delete, which AWS does not store"]++
+		return
+	}
+	defaults := format.Clone(desired)
+	if err := handlers[c.typ.Name].complete(defaults); err != nil {
+		c.t.Fatal(err)
+	}
+	now := c.stored()
+	was, _ := get(c.declared, path)
+	jsonvalue.Walk(was, at, func(leafPath []string, leaf any) {
+		found, _ := jsonvalue.At(now, leafPath)
+		_, added := jsonvalue.At(defaults, leafPath)
+		// The sandbox makes up a new value for an attribute, which may be the same one.
+		attribute := c.typ.Attributes[strings.Join(leafPath, ".")] != nil || c.typ.IsReadOnly(leafPath)
+		if jsonvalue.Equal(found, leaf) && (len(c.patch) == 0 || !added && !attribute) {
+			c.t.Errorf("after the removal of %s the resource has %v, want it gone or a warning in the plan", path, leafPath)
+		}
+	})
+	c.counts["removals: right"]++
+}

@@ -1,0 +1,150 @@
+//go:build outsidedata
+
+package sandbox
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/feature/drift"
+	"github.com/slipway-cdk/slipway/internal/testsupport/outsidedata"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	cc "github.com/slipway-cdk/slipway/pkg/provider/cloudcontrol"
+	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// liveRecord is a resource that was recorded on AWS.
+type liveRecord struct {
+	Record, Type, ReadBy string
+	Declared, Live       map[string]any
+}
+
+// liveExceptions has the records whose model the embedded schema rejects whatever the patch is, by a part of the error.
+var liveExceptions = map[string]struct{ problem, reason string }{
+	"AWS::CloudFront::Distribution": {"[DefaultCacheBehavior] not found", "the record lacks a required property"},
+	"AWS::Cognito::UserPool":        {"takes at most 20 characters", "the name of a built-in attribute is longer than the schema allows"},
+	"AWS::DynamoDB::GlobalTable":    {"GlobalTableSettingsReplicationMode: must be one of", "AWS returns a value that the schema lacks"},
+	"AWS::ImageBuilder::Component":  {"SupportedOsVersions: needs at least", "AWS returns an invalid empty list at a create-only path"},
+	"AWS::Lambda::Function":         {"[Code] not found", "the record lacks a required property"},
+}
+
+// Each resource starts with the model that Cloud Control has returned on AWS. It has no changes and no drift, and the sandbox accepts the
+// patch for a new tag and for a change of each declared property.
+func TestRecordedLiveModelsCanBeUpdated(t *testing.T) {
+	data, err := os.ReadFile(filepath.Join(outsidedata.Corpus(t), "live-models", "records.jsonl"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := newBench(t, Options{}).s
+	counts := tally{}
+	excepted := map[string]bool{}
+	for line := range bytes.Lines(data) {
+		var record liveRecord
+		if err := format.Unmarshal(line, &record); err != nil {
+			t.Fatal(err)
+		}
+		if record.ReadBy == "service" {
+			continue
+		}
+		counts["records"]++
+		err := record.check(newSubject(t, s, record.Type, counts["records"]), counts)
+		switch exception := liveExceptions[record.Type]; {
+		case err == nil:
+			counts["records that pass"]++
+		case exception.problem != "" && strings.Contains(err.Error(), exception.problem):
+			counts["exceptions: "+record.Type+": "+exception.reason]++
+			excepted[record.Type] = true
+		default:
+			t.Errorf("%s: %v", record.Record, err)
+		}
+	}
+	if counts["records"] == 0 || len(excepted) != len(liveExceptions) {
+		t.Errorf("%d records need the exceptions %v, want all %d to be needed", counts["records"], excepted, len(liveExceptions))
+	}
+	counts.log(t)
+}
+
+// install puts the live model into the sandbox.
+func (record liveRecord) install(r *subject) error {
+	r.id = identifierOf(r.typ, record.Live)
+	row := resourceRow{
+		account: r.caller.Account, region: r.caller.scopeOf(record.Type), typeName: record.Type, identifier: r.id, direct: r.id,
+		route: routeCloudControl, model: record.Live,
+	}
+	return r.s.db.update(r.t.Context(), func(tx *tx) error {
+		_, err := row.insert(tx, r.typ, nil, r.s.relations)
+		return err
+	})
+}
+
+func (record liveRecord) check(r *subject, counts tally) error {
+	for _, path := range r.typ.PrimaryIdentifier {
+		if !present(record.Live, path) {
+			set(record.Live, path, cmp.Or(getString(record.Declared, path), "unrecorded"))
+		}
+	}
+	for name := range record.Live {
+		// The recording tool has added some fields from the service's API, and AWS has dropped others from the schema since.
+		if r.typ.At([]string{name}) == nil {
+			counts["fields that are left out, because the schema lacks them: "+record.Type+" "+name]++
+			delete(record.Live, name)
+		}
+	}
+	if err := record.install(r); err != nil {
+		return err
+	}
+	declared := collections.Merge(record.Declared)
+	read, err := r.run(provider.Request{Previous: declared, Properties: declared})
+	if err != nil || read.Observed == nil || len(r.patch) > 0 {
+		return errors.Join(err, fmt.Errorf("an update without changes sent %v and warned %q, want only a read", r.patch, read.Warning))
+	}
+	entry := &state.Resource{ResourceType: record.Type, ProvisionedBy: "cc-api", Properties: declared, ObservedProperties: read.Observed}
+	drift.AfterCreate(entry, nil)
+	if action, changes := diff.Reassess(r.typ, record.Type, entry.Properties, format.Clone(declared)); action != diff.ActionNone {
+		return fmt.Errorf("a second deploy has the changes %v, want none", changes)
+	}
+	if found, _ := (drift.Subject{Resource: entry}).Compare(public(r.typ, record.Live)); len(found) > 0 {
+		return fmt.Errorf("the drift is %v, want none", found)
+	}
+	counts["records without changes and drift"]++
+
+	g := full{minimal{r.typ, rand.New(rand.NewPCG(4, 4))}}
+	declared = cc.Coerce(record.Type, declared)
+	edits := map[string]map[string]any{"a new tag": diff.WithStackTags(r.typ, declared, map[string]string{"team": "data"})}
+	for _, name := range slices.Sorted(maps.Keys(declared)) {
+		edits[name] = jsonvalue.ReplaceIn(declared, []string{name}, g.changed(declared[name], []string{name}))
+	}
+	for _, name := range slices.Sorted(maps.Keys(edits)) {
+		action, changes := diff.Reassess(r.typ, record.Type, declared, edits[name])
+		if action != diff.ActionUpdate {
+			continue
+		}
+		r.store(record.Live)
+		_, err := r.run(provider.Request{Previous: declared, Properties: edits[name]})
+		switch {
+		case provider.IsImmutable(err) && changes[0].Replacement == schema.ReplaceMaybe:
+			counts["patches that lead to an announced replacement"]++
+		case err != nil:
+			return fmt.Errorf("changing %s: %w", name, err)
+		case len(r.patch) == 0:
+			return fmt.Errorf("changing %s sent nothing, want a patch", name)
+		default:
+			counts["patches that are accepted"]++
+		}
+	}
+	return nil
+}
