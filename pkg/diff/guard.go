@@ -26,9 +26,10 @@ func StatefulReplacements(changes []Change) []Change {
 	return out
 }
 
-// stateful reports whether deleting a deployed resource loses data: what the schema says, and the types that cdkd adds.
+// stateful reports whether deleting a deployed resource loses data. The embedded index counts even if the caller has its own schema.
 func stateful(t *schema.Type, typ string) bool {
-	return resourcetype.Of(typ).Stateful || t != nil && t.Stateful
+	embedded, known := schema.Lookup(typ)
+	return known && embedded.Stateful || t != nil && t.Stateful
 }
 
 // replacement completes the verdict on a resource that is replaced: what becomes of its old half, and whether

@@ -43,7 +43,7 @@ func TestEveryPolicyTypeIsASlotOrHasAnIdentityOfItsOwn(t *testing.T) {
 		"AWS::CloudFront::ContinuousDeploymentPolicy", "AWS::CloudFront::OriginRequestPolicy", "AWS::CloudFront::ResponseHeadersPolicy",
 		"AWS::IAM::ManagedPolicy", "AWS::IoTSiteWise::AccessPolicy", "AWS::OpenSearchServerless::AccessPolicy",
 		"AWS::OpenSearchServerless::LifecyclePolicy", "AWS::OpenSearchServerless::SecurityPolicy", "AWS::QuickSight::ApprovalPolicy",
-		"AWS::Route53::TrafficPolicy", "AWS::SSM::ResourcePolicy", "AWS::VerifiedPermissions::Policy",
+		"AWS::Route53::TrafficPolicy", "AWS::SSM::ResourcePolicy", "AWS::VerifiedPermissions::Policy", "AWS::Cognito::CIMDPolicy",
 	}
 	for _, name := range schema.Names() {
 		if !strings.HasSuffix(name, "Policy") {
