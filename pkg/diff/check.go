@@ -50,6 +50,7 @@ func Check(in Input) diag.Diagnostics {
 			}
 		}
 		diags = append(diags, overridden(r, t, properties)...)
+		diags = append(diags, needsStack(&in, r, properties, scope.Pseudo.StackName)...)
 		for _, ref := range in.Dependencies[r.LogicalID] {
 			diags = append(diags, attribute(in, ref, r.LogicalID)...)
 		}

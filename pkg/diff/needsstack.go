@@ -1,0 +1,144 @@
+package diff
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/template"
+)
+
+const (
+	selectByTag = `Select the resources by a tag of your own. "stackNameTag" in cdk.json tags each resource with its stack's name.`
+	useSlipway  = "Have the pipeline run `slipway deploy`, or leave this stack to CloudFormation."
+)
+
+// needsStack warns of a resource that works only if CloudFormation has the stack. properties are its resolved properties.
+func needsStack(in *Input, r *template.Resource, properties map[string]any, stack string) diag.Diagnostics {
+	warn := func(property, what, next string) diag.Diagnostics {
+		return diag.Diagnostics{{
+			Severity: diag.Warning, LogicalID: r.LogicalID, Path: "Properties." + property, Summary: r.LogicalID + " " + what,
+			Detail: "CloudFormation does not know the stacks that Slipway deploys", Next: next,
+		}}
+	}
+	switch r.Type {
+	case "AWS::CodeBuild::Project":
+		// A buildspec that refers to a resource can't be resolved yet, so the template's own text is searched too.
+		specs := []any{valueAt(properties, "Source.BuildSpec"), valueAt(r.Properties, "Source.BuildSpec")}
+		if hasText(specs, func(spec string) bool { return runsCDKDeploy(spec, stack) }) {
+			return warn("Source.BuildSpec", "runs `cdk deploy` on its own stack, which would create a second copy of it",
+				useSlipway+" In CDK Pipelines, set selfMutation to false.")
+		}
+	case "AWS::CodePipeline::Pipeline":
+		if hasActionOnStack(properties, stack) {
+			return warn("Stages", "deploys its own stack with CloudFormation, which would create a second copy of it", useSlipway)
+		}
+	case "AWS::ServiceCatalogAppRegistry::ResourceAssociation":
+		if properties["ResourceType"] == "CFN_STACK" && namesStack(properties["Resource"], stack) {
+			return warn("Resource", "associates its own stack, which AppRegistry will not find",
+				"Remove the association, and give the resources the application's awsApplication tag.")
+		}
+	case "AWS::ResourceGroups::Group":
+		if groupsStack(properties, stack) {
+			return warn("ResourceQuery", "groups the resources of its own stack, which Resource Groups will not find", selectByTag)
+		}
+	case "AWS::DevOpsGuru::ResourceCollection":
+		if namesStack(valueAt(properties, "ResourceCollectionFilter.CloudFormation.StackNames"), stack) {
+			return warn("ResourceCollectionFilter", "selects its own stack, which DevOps Guru will not find", selectByTag)
+		}
+	}
+	// A selection by tag may be meant for other stacks, so only the deploy that introduces it warns.
+	was := in.recorded(r.LogicalID)
+	for _, name := range template.Keys(properties) {
+		if usesStackTag(r.Properties[name]) && (was == nil || !usesStackTag(was.Properties[name])) {
+			return warn(name, "relies on an aws:cloudformation: tag, which Slipway's resources don't get", selectByTag)
+		}
+	}
+	return nil
+}
+
+func valueAt(v any, dotted string) any {
+	found, _ := jsonvalue.At(v, strings.Split(dotted, "."))
+	return found
+}
+
+// hasText reports whether a key or a string at any depth of v matches. It skips the IAM condition key aws:TagKeys, which lists the tags
+// that a request may set and selects no resource.
+func hasText(v any, matches func(string) bool) bool {
+	switch v := v.(type) {
+	case string:
+		return matches(v)
+	case []any:
+		return slices.ContainsFunc(v, func(item any) bool { return hasText(item, matches) })
+	case map[string]any:
+		for key, value := range v {
+			if key != "aws:TagKeys" && (matches(key) || hasText(value, matches)) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func usesStackTag(v any) bool {
+	return hasText(v, func(text string) bool {
+		return strings.Contains(text, "aws:cloudformation:stack-") || strings.Contains(text, "aws:cloudformation:logical-id")
+	})
+}
+
+// namesStack reports whether v has the name or the ID of the stack.
+func namesStack(v any, stack string) bool {
+	return hasText(v, func(text string) bool { return text == stack || strings.Contains(text, ":stack/"+stack+"/") })
+}
+
+// groupsStack reports whether a resource group is based on the stack. That is the default for its query, and for the query's stack.
+func groupsStack(properties map[string]any, stack string) bool {
+	if properties["ResourceQuery"] == nil {
+		return properties["Configuration"] == nil
+	}
+	identifier := valueAt(properties, "ResourceQuery.Query.StackIdentifier")
+	return valueAt(properties, "ResourceQuery.Type") == "CLOUDFORMATION_STACK_1_0" && (identifier == nil || namesStack(identifier, stack))
+}
+
+func hasActionOnStack(pipeline map[string]any, stack string) bool {
+	stages, _ := pipeline["Stages"].([]any)
+	for _, stage := range stages {
+		actions, _ := valueAt(stage, "Actions").([]any)
+		for _, action := range actions {
+			if valueAt(action, "ActionTypeId.Provider") == "CloudFormation" && namesStack(valueAt(action, "Configuration.StackName"), stack) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// cdkDeploy matches the command in a buildspec, which is JSON or YAML. Its group has the arguments after "deploy".
+var cdkDeploy = lazy.Regexp(`\bcdk(?:@\S+)? (?:[^"\n;&|]* )?deploy\b((?:\\"|[^"\n;&|])*)`)
+
+// runsCDKDeploy reports whether a buildspec has a `cdk deploy` that selects the stack, or that names no stack.
+func runsCDKDeploy(spec, stack string) bool {
+	for _, command := range cdkDeploy().FindAllStringSubmatch(spec, -1) {
+		// This is the self-mutation step of CDK Pipelines. It names the construct path, which may differ from the stack's name.
+		if strings.HasPrefix(command[0], "cdk -a ") && strings.HasSuffix(command[0], " --require-approval=never --verbose") {
+			return true
+		}
+		namesOthers := false
+		afterFlag := false
+		for _, word := range strings.Fields(command[1]) {
+			if own, _ := path.Match(strings.Trim(word, `\"'`), stack); own {
+				return true
+			}
+			isFlag := strings.HasPrefix(word, "-")
+			namesOthers = namesOthers || !isFlag && !afterFlag
+			afterFlag = isFlag && !strings.Contains(word, "=")
+		}
+		if !namesOthers {
+			return true
+		}
+	}
+	return false
+}
