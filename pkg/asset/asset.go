@@ -13,6 +13,7 @@ import (
 	"os"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/contenttype"
 	"github.com/slipway-cdk/slipway/internal/model/partition"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -144,12 +145,19 @@ func (p *Publisher) Publish(ctx context.Context, a assembly.Asset, env Env) (Out
 		if _, err := body.Seek(0, io.SeekStart); err != nil {
 			return Outcome{}, fmt.Errorf("asset %s: reading its source: %w", label(a), err)
 		}
-		if err := p.Bucket.Put(loc.ctx, loc.Bucket, loc.Key, body, size); err != nil {
+		if err := p.Bucket.Put(contenttype.With(loc.ctx, contentType(a)), loc.Bucket, loc.Key, body, size); err != nil {
 			return Outcome{}, fmt.Errorf("asset %s: writing %s to bucket %s: %w", label(a), loc.Key, loc.Bucket, err)
 		}
 	}
 	out.Status, out.Bytes = Published, size
 	return out, nil
+}
+
+func contentType(a assembly.Asset) string {
+	if a.Packaging == "zip" || Made(a) {
+		return contenttype.Zip
+	}
+	return contenttype.Of(a.Path)
 }
 
 // open returns the body to store: the file, or the directory as a zip archive in a temporary file.

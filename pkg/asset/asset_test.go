@@ -51,6 +51,7 @@ func code(t *testing.T) assembly.Asset {
 	put(t, filepath.Join(src, ".hidden"), "h", 0o600)
 	put(t, filepath.Join(src, "bin.txt"), "sorts between bin and bin/", 0o644)
 	put(t, filepath.Join(dir, "outside/lib.js"), "lib", 0o644)
+	link(t, "nowhere", filepath.Join(src, "dangling"))
 	link(t, "index.js", filepath.Join(src, "alias.js"))
 	link(t, filepath.Join("..", "outside"), filepath.Join(src, "vendor"))
 	if err := os.Mkdir(filepath.Join(src, "empty"), 0o755); err != nil {
@@ -194,8 +195,6 @@ func TestPublishRefuses(t *testing.T) {
 	}
 	circle := t.TempDir()
 	link(t, circle, filepath.Join(circle, "again"))
-	dangling := t.TempDir()
-	link(t, "nowhere", filepath.Join(dangling, "x"))
 	tests := []struct {
 		name  string
 		asset assembly.Asset
@@ -210,7 +209,6 @@ func TestPublishRefuses(t *testing.T) {
 		{"a destination without bucket", with(func(a *assembly.Asset) { a.Destinations[0].Bucket = "" }), env, "", "no bucket"},
 		{"a directory that is to be stored as a file", with(func(a *assembly.Asset) { a.Packaging = "file" }), env, "", "is not a file"},
 		{"a circle of links", with(func(a *assembly.Asset) { a.Path = circle }), env, "", "leads back"},
-		{"a link to nothing", with(func(a *assembly.Asset) { a.Path = dangling }), env, "", "leads nowhere"},
 		{"a key that leads out of the bucket", with(func(a *assembly.Asset) { a.Destinations[0].Key = "../x" }), env, "", "cannot be stored"},
 		{"a bucket that leads out of the store", with(func(a *assembly.Asset) { a.Destinations[0].Bucket = ".." }), env, "", "not a bucket name"},
 		{"a temporary directory that is missing", base, env, "/no/such/dir", "zipping it"},

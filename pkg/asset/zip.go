@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 )
 
@@ -45,8 +46,8 @@ func zipped(ctx context.Context, source, tempDir string) (body io.ReadSeeker, si
 
 // writeZip writes source as a zip archive: the content of a directory at the root of the archive, or a file
 // under its own name. Entries are sorted by path; symbolic links are followed and stored as what they point
-// to; empty directories are left out. All of this is what the CDK CLI does (@aws-cdk/cdk-assets-lib, zipDirectory), which also
-// keeps the permissions that a file has on its machine. Here the same content always gives the same bytes: see PortableMode.
+// to. Empty directories, dangling links, sockets and pipes are left out. A test in cli/internal/everyday compares this with the CDK CLI,
+// which also keeps the permissions that a file has on its machine. Here the same content always gives the same bytes: see PortableMode.
 func writeZip(ctx context.Context, w io.Writer, source string) error {
 	files, err := Files(source)
 	if err != nil {
@@ -107,8 +108,8 @@ func walk(dir, prefix string, above []string, files *[]File) error {
 		path := filepath.Join(dir, e.Name())
 		info, err := os.Stat(path)
 		switch {
-		case err != nil && e.Type()&fs.ModeSymlink != 0:
-			return fmt.Errorf("the symbolic link %s leads nowhere", path)
+		case err != nil && e.Type()&fs.ModeSymlink != 0 && dangles(err):
+			continue
 		case err != nil:
 			return err
 		case info.IsDir():
@@ -117,11 +118,14 @@ func walk(dir, prefix string, above []string, files *[]File) error {
 			}
 		case info.Mode().IsRegular():
 			*files = append(*files, File{Name: prefix + e.Name(), Path: path, Mode: info.Mode()})
-		default:
-			return fmt.Errorf("%s is neither a file nor a directory", path)
 		}
 	}
 	return nil
+}
+
+// dangles reports whether the error of following a symbolic link means that the link has no target.
+func dangles(err error) bool {
+	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) || errors.Is(err, syscall.ELOOP)
 }
 
 func addFile(z *zip.Writer, f File) error {

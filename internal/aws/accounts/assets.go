@@ -15,6 +15,7 @@ import (
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/model/contenttype"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
@@ -139,6 +140,7 @@ func (b *AssetStorage) Put(ctx context.Context, bucket, key string, body io.Read
 	}
 	_, err = client.PutObject(ctx, &sdk.PutObjectInput{
 		Bucket: &bucket, Key: &key, Body: body, ContentLength: aws.Int64(size), ExpectedBucketOwner: &owner,
+		ContentType: aws.String(contenttype.From(ctx)),
 	})
 	if err != nil {
 		return fmt.Errorf("writing an object to bucket %s: %w", bucket, err)
