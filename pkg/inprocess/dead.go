@@ -121,6 +121,9 @@ var errSettled = errors.New("runs were recovered meanwhile")
 
 // settle runs the settle machine on a run and waits for its end.
 func (p *Plane) settle(ctx context.Context, runID string) error {
+	if notice := p.notice.Load(); notice != nil {
+		(*notice)("Recovering run " + runID + ", whose process has ended. This waits for the operations that it has started.")
+	}
 	x, err := p.executor.Start(ctx, settleMachine, "", []byte(`{"runId":"`+runID+`"}`))
 	if err != nil {
 		return fmt.Errorf("recovering run %s: %w", runID, p.reason(err))

@@ -87,9 +87,10 @@ type Plane struct {
 	Unwritable func(error) bool
 
 	executor *asl.Executor
-	left     atomic.Pointer[error] // why this process has left its runs
-	failures atomic.Int32          // of turns of rollouts, in a row
-	looked   atomic.Int64          // when it has last found no dead runs left, in nanoseconds
+	notice   atomic.Pointer[func(string)] // tells the user about a delay
+	left     atomic.Pointer[error]        // why this process has left its runs
+	failures atomic.Int32                 // of turns of rollouts, in a row
+	looked   atomic.Int64                 // when it has last found no dead runs left, in nanoseconds
 }
 
 var _ plane.Plane = (*Plane)(nil)
@@ -138,6 +139,7 @@ func (p *Plane) Capabilities() plane.Capabilities {
 		return run.TaskReport(ctx, p.Engine, runID)
 	}
 	c.Dead = p.Engine.Dead
+	c.WatchDelays = func(notice func(string)) { p.notice.Store(&notice) }
 	if p.RolloutDir != "" {
 		r := p.rollouts()
 		c.Rollouts, c.RolloutQueries = r, rolloutQueries{r.Engine}

@@ -167,3 +167,23 @@ func (v victim) follow(t *testing.T, c nextCommand) {
 		t.Error(err)
 	}
 }
+
+func TestTheRecoveryOfADeadRunIsAnnounced(t *testing.T) {
+	asm := crashPhases(t)[0].asm
+	dir := t.TempDir()
+	p := openPlane(t, Options{Dir: dir})
+	// This plane can't detach, so the run is created and never started.
+	runID, _ := p.Submit(t.Context(), asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy, Caller: "test", Detach: true})
+	if err := p.Close(); err != nil {
+		t.Fatal(err)
+	}
+	can := openPlane(t, Options{Dir: dir}).Capabilities()
+	var said string
+	can.WatchDelays(func(message string) { said += message })
+	if err := can.SettleDead(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if want := "Recovering run " + runID + ","; !strings.HasPrefix(said, want) {
+		t.Errorf("got the notice %q, want %q", said, want)
+	}
+}

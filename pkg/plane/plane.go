@@ -59,7 +59,7 @@ type Capabilities struct {
 	// OwnPlan waits for the plan of a deploy that was submitted with ShowPlan. If the deploy ends without one, it returns no plans and the
 	// closed header. A mode has it if a separate plan run would take noticeably longer.
 	OwnPlan func(ctx context.Context, runID string) (runlog.Header, []plan.StackView, error)
-	// WatchDelays has the plane report that it is waiting for a throttled control plane.
+	// WatchDelays has the plane report that it is waiting for a throttled control plane, or for the recovery of a run.
 	WatchDelays func(notice func(message string))
 	// Simulation is what the plane deploys to, where that is simulated.
 	Simulation *Simulation

@@ -38,7 +38,9 @@ func (c Closer) Verdict(h *runlog.Header, file planner.File, ops map[string]runl
 		}
 		switch op.Status {
 		case runlog.OpSucceeded:
-			count(&counts, planned, op)
+			if !plan.RoleOf(planned.ID).Old || deletesLeftover(planned, file.Plan) { // a replacement is counted once
+				count(&counts, op)
+			}
 		case runlog.OpFailed:
 			counts.Failed++
 			if first.OpID == "" || op.FinishedAt.Before(first.FinishedAt) {
@@ -109,10 +111,15 @@ func verb(a plan.Action) string {
 	return string(a)
 }
 
-func count(c *runlog.Counts, planned plan.Operation, op runlog.Op) {
-	if plan.RoleOf(planned.ID).Old {
-		return // it is counted with its replacement
-	}
+// deletesLeftover reports whether an operation on an old resource deletes one that an earlier run has left, and is this run's only
+// operation for the logical ID.
+func deletesLeftover(old plan.Operation, p plan.Plan) bool {
+	return old.Action == plan.ActionDelete && !slices.ContainsFunc(p.Operations, func(op plan.Operation) bool {
+		return op.LogicalID == old.LogicalID && !plan.RoleOf(op.ID).Old
+	})
+}
+
+func count(c *runlog.Counts, op runlog.Op) {
 	if op.Reason == workingstate.ReasonUnchanged {
 		c.Unchanged++
 		return

@@ -19,7 +19,7 @@ func TestCountsAddUp(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 	var c runlog.Counts
-	if count(&c, plan.Operation{ID: "A"}, runlog.Op{Action: string(plan.ActionUpdate), Reason: workingstate.ReasonUnchanged}); c != (runlog.Counts{Unchanged: 1}) {
+	if count(&c, runlog.Op{Action: string(plan.ActionUpdate), Reason: workingstate.ReasonUnchanged}); c != (runlog.Counts{Unchanged: 1}) {
 		t.Errorf("an update that has changed nothing: %+v", c)
 	}
 }
