@@ -9,6 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/findings"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -41,6 +42,8 @@ func (env *environment) synthOptions(ctx context.Context, plane Plane, a appFlag
 	if opts.Context, err = synth.ParseContext(a.Context); err != nil {
 		return opts, err
 	}
+	// As under the CDK CLI, the app leaves its findings to the command, which knows the selected stacks and the flags.
+	opts.Context = merged(map[string]any{"@aws-cdk/core:failSynthOnValidationErrors": false}, opts.Context)
 	// Without a home directory there is no .cdk.json of the user's, which is the usual case anyway.
 	opts.HomeDir, _ = os.UserHomeDir()
 	if plane != nil {
@@ -107,24 +110,19 @@ func (env *environment) chooseStacks(ctx context.Context, plane Plane, asm *asse
 	return selected, nil
 }
 
-// annotations shows what the constructs of stacks have left to say. An error annotation refuses, and with
-// --strict a warning too.
+// annotations shows the annotations and validation findings of stacks. It returns those that stop the command.
 func (env *environment) annotations(stacks []*assembly.Stack, a appFlags) error {
+	rules := findings.Rules{Strict: a.Strict, StrictName: "--strict", IgnoreErrors: a.IgnoreErrors, IgnoreErrorsName: "--ignore-errors"}
 	var fatal diag.Diagnostics
 	names := addrs.Of(refsOf(stacks)...)
 	for _, s := range stacks {
 		for _, m := range s.Messages {
-			d := diag.Diagnostic{Severity: diag.Warning, Summary: m.Text, Stack: s.Name, Account: names.Account(refOf(s)), Path: m.Path}
+			d := rules.Diagnostic(s, m)
+			d.Account = names.Account(refOf(s))
 			switch {
 			case m.Level == assembly.LevelInfo:
 				env.streams.Note(m.Text, d.Where())
-			case m.Level == assembly.LevelError && !a.IgnoreErrors:
-				d.Severity = diag.Error
-				d.Next = "Correct the construct, or pass --ignore-errors to continue."
-				fatal = append(fatal, d)
-			case m.Level == assembly.LevelWarning && a.Strict:
-				d.Severity = diag.Error
-				d.Next = "Correct the construct, or leave out --strict."
+			case d.Severity == diag.Error:
 				fatal = append(fatal, d)
 			default:
 				env.streams.Diagnostics(diag.Diagnostics{d})

@@ -126,7 +126,7 @@ const (
 	LevelError   MessageLevel = "error"
 )
 
-// Message is an annotation that a construct has left in the manifest.
+// Message is an annotation that a construct has left in the manifest, or a finding in the validation report.
 type Message struct {
 	Level MessageLevel
 	// Path is the construct path.

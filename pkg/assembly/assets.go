@@ -95,7 +95,12 @@ func (r *reader) assets(dir, file string, s *Stack) ([]Asset, error) {
 	return out, nil
 }
 
+// isTemplate reports whether a file is the template of a stack that Slipway deploys. The template of a Service Catalog product or of a
+// stack set is an ordinary asset, because AWS reads it from the bucket.
 func isTemplate(path string) bool {
+	if strings.HasSuffix(path, ".product.template.json") || strings.HasSuffix(path, ".stackset.template.json") {
+		return false
+	}
 	return strings.HasSuffix(path, ".template.json") || strings.HasSuffix(path, ".template.yaml")
 }
 
@@ -226,6 +231,9 @@ func (r *reader) annotations(dir string, s *Stack, a *artifact) error {
 	s.Constructs = constructsOf(metadata)
 	for _, at := range metadata {
 		for _, e := range at.Value {
+			if r.report.replaces(e.Type) {
+				continue
+			}
 			switch e.Type {
 			case "aws:cdk:info":
 				s.Messages = append(s.Messages, Message{Level: LevelInfo, Path: at.Key, Text: text(e.Data)})

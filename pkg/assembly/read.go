@@ -29,6 +29,7 @@ func read(root string, from files) (*Assembly, error) {
 	if _, err := r.directory(root, ""); err != nil {
 		return nil, err
 	}
+	r.report.addTo(r.asm.Stacks)
 	r.link()
 	if err := r.unique(); err != nil {
 		return nil, err
@@ -42,9 +43,10 @@ func read(root string, from files) (*Assembly, error) {
 }
 
 type reader struct {
-	root  string
-	files files
-	asm   *Assembly
+	root   string
+	files  files
+	asm    *Assembly
+	report validationReport
 	// visited holds the directories that were read: none may be nested twice, least of all in itself.
 	visited map[string]bool
 	// edges are the dependencies still to be turned into Stack.deps: stack → stacks.
@@ -68,6 +70,9 @@ func (r *reader) directory(dir, idPrefix string) ([]*Stack, error) {
 	}
 	if dir == r.root {
 		r.asm.Version = m.Version
+		if err := r.readValidationReport(); err != nil {
+			return nil, err
+		}
 	}
 	r.asm.Missing = append(r.asm.Missing, m.Missing...)
 

@@ -1,0 +1,27 @@
+// Package findings decides which annotations and validation findings of an app stop a deploy, for the command line and for inboxes.
+package findings
+
+import (
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+)
+
+// Rules are the user's choices, with the names that they have where the user made them.
+type Rules struct {
+	Strict, IgnoreErrors         bool
+	StrictName, IgnoreErrorsName string
+}
+
+// Diagnostic converts a message of a stack. It is an error if the message stops the deploy, and a warning otherwise.
+func (r Rules) Diagnostic(s *assembly.Stack, m assembly.Message) diag.Diagnostic {
+	d := diag.Diagnostic{Severity: diag.Warning, Summary: m.Text, Stack: s.Name, Path: m.Path}
+	switch {
+	case m.Level == assembly.LevelError && !r.IgnoreErrors:
+		d.Severity = diag.Error
+		d.Next = "Correct the construct, or pass " + r.IgnoreErrorsName + " to continue."
+	case m.Level == assembly.LevelWarning && r.Strict:
+		d.Severity = diag.Error
+		d.Next = "Correct the construct, or leave out " + r.StrictName + "."
+	}
+	return d
+}

@@ -1,0 +1,139 @@
+package assembly
+
+import (
+	"errors"
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+const (
+	// validationFile has the findings of cdk-nag, of other validation plugins and of the CDK's own checks, for the whole app.
+	validationFile = "validation-report.json"
+	// annotationPlugin is the name under which the report repeats the warnings and errors of constructs.
+	annotationPlugin = "Construct Annotations"
+)
+
+type validationReport struct {
+	Plugins []pluginReport `json:"pluginReports"`
+}
+
+type pluginReport struct {
+	Name       string      `json:"pluginName"`
+	Conclusion string      `json:"conclusion"`
+	Violations []violation `json:"violations"`
+}
+
+type violation struct {
+	Rule        string `json:"ruleName"`
+	Description string `json:"description"`
+	Fix         string `json:"suggestedFix"`
+	Severity    string `json:"severity"`
+	Constructs  []struct {
+		Path string `json:"constructPath"`
+	} `json:"violatingConstructs"`
+}
+
+// readValidationReport reads the report, if the assembly has one. A report that can't be read is an error, because it may have failed.
+func (r *reader) readValidationReport() error {
+	path := filepath.Join(r.root, validationFile)
+	if errors.Is(r.files.there(path), fs.ErrNotExist) {
+		return nil
+	}
+	return r.readJSON(path, &r.report)
+}
+
+// replaces reports whether the report takes the place of a type of metadata. The metadata also has the acknowledged annotations.
+func (v validationReport) replaces(metadataType string) bool {
+	if metadataType != "aws:cdk:warning" && metadataType != "aws:cdk:error" {
+		return false
+	}
+	return slices.ContainsFunc(v.Plugins, func(p pluginReport) bool { return p.Name == annotationPlugin })
+}
+
+// addTo adds each finding to the messages of the stacks that it is about. As in the CDK CLI, a stack has an error exactly if a plugin
+// that has failed has a finding for it, whatever that finding's severity is.
+func (v validationReport) addTo(stacks []*Stack) {
+	for _, plugin := range v.Plugins {
+		for s, messages := range plugin.messages(stacks) {
+			if plugin.failed() && !slices.ContainsFunc(messages, func(m Message) bool { return m.Level == LevelError }) {
+				for i := range messages {
+					messages[i].Level = LevelError
+				}
+			}
+			s.Messages = append(s.Messages, messages...)
+		}
+	}
+}
+
+// failed reports whether the conclusion is "failure". An unknown conclusion counts as one.
+func (p pluginReport) failed() bool { return p.Conclusion != "success" }
+
+func (p pluginReport) messages(stacks []*Stack) map[*Stack][]Message {
+	violations := p.Violations
+	if p.failed() && len(violations) == 0 { // the plugin has thrown an exception, so nothing was validated
+		violations = []violation{{Description: "the validation has failed without a finding; see " + validationFile}}
+	}
+	byStack := map[*Stack][]Message{}
+	for _, v := range violations {
+		text := p.text(v)
+		for _, path := range v.paths() {
+			for _, s := range stacksAt(stacks, path) {
+				byStack[s] = append(byStack[s], Message{Level: p.level(v), Path: path, Text: text})
+			}
+		}
+	}
+	return byStack
+}
+
+func (p pluginReport) level(v violation) MessageLevel {
+	severe := v.Severity == "error" || v.Severity == "fatal"
+	switch {
+	case severe && p.failed():
+		return LevelError
+	case severe, v.Severity == "warning":
+		return LevelWarning
+	}
+	return LevelInfo
+}
+
+func (p pluginReport) text(v violation) string {
+	text := strings.TrimSpace(v.Description) + " [" + strings.TrimSuffix(p.Name+": "+v.Rule, ": ") + "]"
+	if v.Fix != "" {
+		text += " Suggested fix: " + v.Fix
+	}
+	return text
+}
+
+// paths returns the construct paths of a violation in the form of Message.Path. A violation without constructs is about the app, "/".
+func (v violation) paths() []string {
+	if len(v.Constructs) == 0 {
+		return []string{"/"}
+	}
+	paths := make([]string, len(v.Constructs))
+	for i, c := range v.Constructs {
+		paths[i] = "/" + strings.TrimPrefix(c.Path, "/")
+	}
+	return paths
+}
+
+// stacksAt returns the stacks around a construct, or else those inside it. If there are none it returns all, so that no finding is lost.
+func stacksAt(stacks []*Stack, path string) []*Stack {
+	var around, inside []*Stack
+	for _, s := range stacks {
+		switch own := "/" + s.DisplayName + "/"; {
+		case strings.HasPrefix(path+"/", own):
+			around = append(around, s)
+		case strings.HasPrefix(own, path+"/"):
+			inside = append(inside, s)
+		}
+	}
+	switch {
+	case len(around) > 0:
+		return around
+	case len(inside) > 0:
+		return inside
+	}
+	return stacks
+}
