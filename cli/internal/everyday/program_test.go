@@ -33,11 +33,14 @@ func TestProgram(t *testing.T) {
 	if arguments == "" {
 		return // this is not a process that a test has started
 	}
+	os.Args = append([]string{"slipway"}, strings.Fields(arguments)...)
+	if os.Getenv(timeVariable) == "" {
+		os.Exit(command.Main()) // in real time
+	}
 	start, err := time.Parse(time.RFC3339, os.Getenv(timeVariable))
 	if err != nil {
 		t.Fatal(err)
 	}
-	os.Args = append([]string{"slipway"}, strings.Fields(arguments)...)
 	// The goroutine that receives signals must start outside the bubble, where it would keep time from passing.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 	synctest.Test(t, func(*testing.T) {

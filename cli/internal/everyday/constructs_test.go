@@ -1,0 +1,99 @@
+//go:build emulators
+
+package everyday
+
+import (
+	"bytes"
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+)
+
+// nodeProject has the installed CDK.
+const nodeProject = "../../../examples/orders"
+
+// terminal runs programs in real time, in the directory of an account, and lets them reach only the account's emulator.
+type terminal struct{ account *account }
+
+func (term terminal) run(t *testing.T, program *exec.Cmd) outcome {
+	t.Helper()
+	a := term.account
+	program.Dir = a.dir
+	program.Env = append(program.Env,
+		"HOME="+a.dir, "NO_COLOR=1", "AWS_EC2_METADATA_DISABLED=true", "CDK_DISABLE_CLI_TELEMETRY=true", "CDK_DISABLE_VERSION_CHECK=true",
+		"AWS_ENDPOINT_URL="+a.emulator, "AWS_REGION="+region, "AWS_ACCESS_KEY_ID="+a.id, "AWS_SECRET_ACCESS_KEY=testing")
+	var stdout, stderr bytes.Buffer
+	program.Stdout = &stdout
+	program.Stderr = &stderr
+	if err := program.Run(); err != nil && !errors.As(err, new(*exec.ExitError)) {
+		t.Fatal(err)
+	}
+	return outcome{program.ProcessState.ExitCode(), stdout.String(), stderr.String()}
+}
+
+func (term terminal) slipway(t *testing.T, arguments string) outcome {
+	t.Helper()
+	program := exec.CommandContext(t.Context(), must(os.Executable()), "-test.run=^TestProgram$")
+	program.Env = []string{argumentsVariable + "=" + arguments}
+	return term.run(t, program)
+}
+
+func (term terminal) cdk(t *testing.T, arguments string) outcome {
+	t.Helper()
+	cdk := must(filepath.Abs(nodeProject + "/node_modules/aws-cdk/bin/cdk"))
+	return term.run(t, exec.CommandContext(t.Context(), "node", append([]string{cdk, "--no-notices"}, strings.Fields(arguments)...)...))
+}
+
+func (o outcome) mustSucceed(t *testing.T) outcome {
+	t.Helper()
+	if o.code != 0 {
+		t.Fatalf("got exit code %d, want 0:\n%s", o.code, o.summary())
+	}
+	return o
+}
+
+// TestWithTheCDK uses real constructs, and compares Slipway with the CDK CLI. Its parts share one synthesis and one emulator.
+func TestWithTheCDK(t *testing.T) {
+	term := terminal{newAccount(t, newEmulators(t).url(t, "ministack"))}
+	node := exec.CommandContext(t.Context(), "node", "--import", "tsx", "../everyday/constructs.ts", term.account.dir)
+	node.Dir = nodeProject
+	node.Env = append(os.Environ(), "NODE_PATH=node_modules", "CDK_VALIDATION=false")
+	if out, err := node.CombinedOutput(); err != nil {
+		t.Fatalf("synthesizing the apps, which needs `npm ci` in examples/orders: %v\n%s", err, out)
+	}
+	t.Run("an EKS cluster deploys to the sandbox", func(t *testing.T) {
+		for _, command := range []string{"deploy --yes", "diff --fail", "destroy --yes"} {
+			term.slipway(t, command+" --local --app eks").mustSucceed(t)
+		}
+	})
+	t.Run("the plan names a self-mutating pipeline", func(t *testing.T) {
+		const warning = "runs `cdk deploy` on its own stack"
+		said := term.slipway(t, "diff --local --app pipeline").mustSucceed(t).stderr
+		if strings.Count(said, warning) != 1 {
+			t.Errorf("got this output, want %q once:\n%s", warning, said)
+		}
+	})
+	t.Run("the template of a product is an asset", func(t *testing.T) {
+		assets := must(assembly.Read(filepath.Join(term.account.dir, "product"))).Stacks[0].Assets
+		if len(assets) != 1 {
+			t.Errorf("got the assets %v, want only the product's template", assets)
+		}
+	})
+	t.Run("the same findings stop both programs", func(t *testing.T) {
+		for arguments, want := range map[string]int{"Clean --strict": 0, "warning": 0, "warning --strict": 1, "error": 1, "error --ignore-errors": 0} {
+			command := "synth --quiet --app validated " + arguments
+			shown := !strings.HasPrefix(arguments, "Clean")
+			for program, got := range map[string]outcome{"cdk": term.cdk(t, command), "slipway": term.slipway(t, command)} {
+				if got.code != want || strings.Contains(got.summary(), "The queue accepts HTTP.") != shown {
+					t.Errorf("%s %s: got exit code %d, want %d (with the finding: %t):\n%s", program, command, got.code, want, shown, got.summary())
+				}
+			}
+		}
+	})
+	t.Run("both programs publish the same assets", func(t *testing.T) { compareAssets(t, term) })
+}
