@@ -78,7 +78,7 @@ def cut(loader: Loader, service: str, names: set[str]) -> str:
 
 def main() -> None:
     loader = Loader()
-    for package in sorted(PROVIDERS.iterdir()):
+    for package in sorted([*PROVIDERS.iterdir(), *(PROVIDERS / "internal").iterdir()]):
         source = "".join(file.read_text("utf-8") for file in package.glob("*.go") if not file.name.endswith("_test.go"))
         for service in re.findall(r'(?:mapped\.Service\(|jsonapi\.New\(cfg, )"([\w-]+)"', source):
             names = re.findall(r'"([A-Z]\w+)"', source) + re.findall(rf'"{service}", "(\w+)"', CENSUS)

@@ -47,6 +47,7 @@ func Split(typeName string, policy map[string]any) (follow map[string]any, ignor
 			}
 			follow[name] = policy[name]
 		case name == "AutoScalingReplacingUpdate": // the planner handles this; see Replaces
+		case name == VersionUpgrade && VersionProperty(typeName) != "": // the planner handles this; see Upgrades
 		case name == "AutoScalingScheduledAction": // sizes that have not changed are never sent
 		case fmt.Sprint(policy[name]) != "false":
 			ignored = append(ignored, name)
@@ -60,6 +61,26 @@ func Replaces(updatePolicy any) bool {
 	policy, _ := updatePolicy.(map[string]any)
 	replacing, _ := policy["AutoScalingReplacingUpdate"].(map[string]any)
 	return strings.EqualFold(fmt.Sprint(replacing["WillReplace"]), "true")
+}
+
+// VersionUpgrade is the field of an UpdatePolicy that lets a search domain get a new version in place. Without it the domain is replaced.
+const VersionUpgrade = "EnableVersionUpgrade"
+
+// VersionProperty returns the property that VersionUpgrade applies to, or "" if the type has none.
+func VersionProperty(typeName string) string {
+	switch typeName {
+	case "AWS::Elasticsearch::Domain":
+		return "ElasticsearchVersion"
+	case "AWS::OpenSearchService::Domain":
+		return "EngineVersion"
+	}
+	return ""
+}
+
+// Upgrades reports whether an UpdatePolicy enables VersionUpgrade.
+func Upgrades(updatePolicy any) bool {
+	policy, _ := updatePolicy.(map[string]any)
+	return strings.EqualFold(fmt.Sprint(policy[VersionUpgrade]), "true")
 }
 
 // Signals is what a CreationPolicy waits for. If no signal receiver serves cfn-signal, an instance counts as successful once it has

@@ -13,6 +13,7 @@ import importlib.metadata
 import inspect
 import json
 import os
+import re
 import sys
 import urllib.error
 import urllib.request
@@ -34,6 +35,8 @@ EXPECTED = [
     ("ministack.services.stepfunctions", "_execute_task", ["state_def", "raw_input", "execution", "ctx"]),
     ("ministack.services.cloudformation.provisioners", "_nested_stack_lookup_name", ["physical_id_or_arn"]),
     ("ministack.services.cloudformation.handlers", "_describe_stack_resources", ["params"]),
+    ("ministack.services.documentdb", "_cluster_xml", ["c"]),
+    ("ministack.services.documentdb", "_instance_xml", ["i"]),
     ("ministack.app", "main", []),
     ("hypercorn.asyncio", "serve", ["app", "config", "shutdown_trigger", "mode"]),
 ]
@@ -186,6 +189,17 @@ def find_owners(service: Any, handlers: Any) -> None:
     handlers._ACTION_HANDLERS["DescribeStackResources"] = describe
 
 
+def trim_documentdb_values(service: Any) -> None:
+    """Removes the line breaks that MiniStack writes around some values of DocumentDB's clusters and instances.
+
+    The Go SDK can't parse such a boolean. RDS lists these resources too, so one of them would break every list of databases.
+    """
+    cluster, instance = service._cluster_xml, service._instance_xml
+    padding = re.compile(r"\s*\n\s*")
+    service._cluster_xml = lambda c: padding.sub("", cluster(c))
+    service._instance_xml = lambda i: padding.sub("", instance(i))
+
+
 def serve_with_uvicorn() -> None:
     """Replaces MiniStack's HTTP server. Hypercorn parses HTTP in Python, which takes more time than MiniStack's services do."""
 
@@ -212,6 +226,7 @@ def main():
     import_nested_stacks(importlib.import_module(stacks), importlib.import_module(stacks + ".provisioners"))
     find_owners(importlib.import_module(stacks), importlib.import_module(stacks + ".handlers"))
     heed_timeout_paths(importlib.import_module("ministack.services.stepfunctions"))
+    trim_documentdb_values(importlib.import_module("ministack.services.documentdb"))
     registry_at("http://127.0.0.1:" + os.environ["GATEWAY_PORT"])
     services = importlib.import_module("ministack.services.lambda_svc")
     # It keeps every new and every changed function pending for half a second; the suites make hundreds.

@@ -98,6 +98,8 @@ func account() mapped.Kind {
 	}
 	put := direct.PutOrRemove(role, func(ctx context.Context, c *call) error { return set(ctx, c, c.Text(role)) }, unset)
 	k := r.Kind(mapped.Facet{Properties: []string{role}, Created: true, Put: put})
-	k.Create, k.Delete = func(ctx context.Context, c *call) (string, error) { return id, put(ctx, c) }, unset
+	k.Create = func(ctx context.Context, c *call) (string, error) { return id, put(ctx, c) }
+	// All REST APIs of the region log with the role, so a delete leaves it, as CloudFormation does.
+	k.Delete = func(context.Context, *call) error { return nil }
 	return k
 }

@@ -14,7 +14,7 @@ import (
 
 // Service returns the types.
 func Service() direct.Set {
-	return direct.NewService("cloudfront", cloudfront.NewFromConfig, errorKinds, distribution(), originAccessControl(), cachePolicy(), function())
+	return direct.NewService("cloudfront", cloudfront.NewFromConfig, errorKinds, distribution(), originAccessControl(), originAccessIdentity(), cachePolicy(), function())
 }
 
 type (
@@ -26,9 +26,9 @@ type (
 // errorKinds are the service's own codes.
 // https://docs.aws.amazon.com/cloudfront/latest/APIReference/API_CreateDistribution.html#API_CreateDistribution_Errors
 var errorKinds = direct.Codes(map[provider.Kind]string{
-	provider.KindNotFound:            "NoSuchDistribution NoSuchOriginAccessControl NoSuchCachePolicy NoSuchFunctionExists NoSuchResource",
+	provider.KindNotFound:            "NoSuchDistribution NoSuchOriginAccessControl NoSuchCachePolicy NoSuchFunctionExists NoSuchResource NoSuchCloudFrontOriginAccessIdentity",
 	provider.KindAlreadyExists:       "OriginAccessControlAlreadyExists CachePolicyAlreadyExists FunctionAlreadyExists CNAMEAlreadyExists",
-	provider.KindDependencyViolation: "OriginAccessControlInUse CachePolicyInUse FunctionInUse",
+	provider.KindDependencyViolation: "OriginAccessControlInUse CachePolicyInUse FunctionInUse CloudFrontOriginAccessIdentityInUse",
 	provider.KindConflict:            "PreconditionFailed InvalidIfMatchVersion DistributionNotDisabled",
 	provider.KindInvalid:             "InvalidArgument IllegalUpdate InconsistentQuantities InvalidViewerCertificate",
 	// The caller reference is this attempt's: it is looked for like one whose answer was lost.

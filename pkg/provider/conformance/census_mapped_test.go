@@ -59,9 +59,11 @@ func mappedTypes() map[string]counting {
 		"AWS::Cognito::IdentityPoolRoleAttachment": documents("cognito-identity", "GetIdentityPoolRoles", "Roles/authenticated", "IdentityPoolId=IdentityPoolId"),
 		"AWS::ECR::Repository":                     documents("ecr", "DescribeRepositories", "repositories/*/repositoryName"),
 		"AWS::Glue::Database":                      documents("glue", "GetDatabases", "DatabaseList/*/Name"),
+		"AWS::Glue::Job":                           documents("glue", "GetJobs", "Jobs/*/Name"),
 		"AWS::Glue::Table":                         documents("glue", "GetTables", "TableList/*/Name", "DatabaseName=DatabaseName"),
 		"AWS::Kinesis::Stream":                     documents("kinesis", "ListStreams", "StreamNames/*", "Limit=100"),
 		"AWS::KinesisFirehose::DeliveryStream":     documents("firehose", "ListDeliveryStreams", "DeliveryStreamNames/*", "Limit=100"),
+		"AWS::Pipes::Pipe":                         documents("pipes", "ListPipes", "Pipes/*/Name"),
 		"AWS::WAFv2::WebACL":                       documents("wafv2", "ListWebACLs", "WebACLs/*/ARN", "Scope=Scope"),
 		"AWS::WAFv2::WebACLAssociation":            documents("wafv2", "GetWebACLForResource", "WebACL/ARN", "ResourceArn=ResourceArn"),
 	}

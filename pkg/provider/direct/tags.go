@@ -87,10 +87,10 @@ func tagDiff(before, after map[string]string) (add map[string]string, gone []str
 	return add, gone
 }
 
-// TagsOf reads a tag property: a list of Key and Value, or a map.
+// TagsOf reads a tag property: a list of Key and Value, or a map, also as JSON text.
 func TagsOf(v any) map[string]string {
 	tags := map[string]string{}
-	switch v := v.(type) {
+	switch v := Parsed(v).(type) {
 	case map[string]any:
 		for k, value := range v {
 			tags[k] = Text(value)

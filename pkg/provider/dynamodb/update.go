@@ -287,9 +287,13 @@ func changeBilling(c *call, live *types.TableDescription) ([]*dynamodb.UpdateTab
 	return []*dynamodb.UpdateTableInput{&in}, nil
 }
 
-// changeWarmth: what has been warmed does not cool, so that a removed value changes nothing.
+// changeWarmth raises the warm throughput of the table and its indexes. DynamoDB rejects a decrease, so a removed value and a rollback
+// change nothing.
 // https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/warm-throughput.html
 func changeWarmth(c *call, live *types.TableDescription) (due []*dynamodb.UpdateTableInput, err error) {
+	if c.Undoing {
+		return nil, nil
+	}
 	var want dynamodb.UpdateTableInput
 	if err := direct.Into(c.Properties, &want, nil, "WarmThroughput"); err != nil {
 		return nil, err

@@ -56,6 +56,9 @@ func vpc() direct.Kind[*ec2.Client] {
 // putTenancy: a VPC can only become one of the default tenancy.
 // https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_ModifyVpcTenancy.html
 func putTenancy(ctx context.Context, c *call) error {
+	if c.Undoing {
+		return nil // The change to the default tenancy can't be reverted.
+	}
 	if c.Text("InstanceTenancy") != string(types.TenancyDefault) {
 		return &provider.Error{Kind: provider.KindImmutable, Code: "NotUpdatable", Message: "the tenancy of a VPC can only be changed to default"}
 	}

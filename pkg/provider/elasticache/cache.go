@@ -53,6 +53,10 @@ func (k cache) kind() kind {
 			if topic := "NotificationTopicArn"; slices.Contains(names, topic) && c.Changed(topic) {
 				values["NotificationTopicStatus"] = map[bool]string{true: "active", false: "inactive"}[c.Has(topic)]
 			}
+			keepUpgrade(c, values)
+			if len(values) == 0 {
+				return nil
+			}
 			return k.modify(ctx, c, values)
 		})})
 	}
@@ -108,6 +112,19 @@ func (k cache) kind() kind {
 			status, _, err := k.describe(ctx, c)
 			return status == "deleted", err
 		},
+	}
+}
+
+// keepUpgrade takes the engine's version out of a rollback, because ElastiCache can't downgrade it. After a major upgrade, the former
+// parameter group does not fit either.
+func keepUpgrade(c *call, values map[string]any) {
+	if !c.Undoing || !c.Changed("EngineVersion") {
+		return
+	}
+	delete(values, "EngineVersion")
+	upgraded, _, _ := strings.Cut(direct.Text(c.Previous["EngineVersion"]), ".")
+	if former, _, _ := strings.Cut(c.Text("EngineVersion"), "."); former != upgraded {
+		delete(values, "CacheParameterGroupName")
 	}
 }
 

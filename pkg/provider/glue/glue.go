@@ -1,4 +1,4 @@
-// Package glue provisions the databases and tables of the AWS Glue Data Catalog through its own API.
+// Package glue provisions the jobs of AWS Glue, and the databases and tables of its Data Catalog, through its own API.
 package glue
 
 import (
@@ -23,9 +23,10 @@ type (
 func Service() direct.Set {
 	return mapped.Service("glue", []mapped.Refusal{
 		{Code: "EntityNotFoundException", Is: provider.KindNotFound},
+		{Code: "IdempotentParameterMismatchException", Of: "CreateJob", Is: provider.KindAlreadyExists},
 		{Code: "InvalidInputException", Is: provider.KindInvalid},
 		{Code: "OperationTimeoutException", Is: provider.KindUnavailable},
-	}, database(), table())
+	}, database(), table(), job())
 }
 
 func database() mapped.Kind {

@@ -35,7 +35,7 @@ func Service() direct.Set {
 			}
 		},
 		Errors: errorKinds,
-		Kinds:  []direct.Kind[*client]{function(), layerVersion(), permission(), version(), alias(), eventSourceMapping(), url()},
+		Kinds:  []direct.Kind[*client]{function(), layerVersion(), permission(), version(), alias(), eventSourceMapping(), url(), eventInvokeConfig()},
 	}
 }
 

@@ -22,7 +22,7 @@ var (
 	docDBLater    = strings.Fields(`BackupRetentionPeriod CopyTagsToSnapshot DBClusterParameterGroupName ManageMasterUserPassword MasterUserPassword
 		MasterUserSecretKmsKeyId PreferredBackupWindow PreferredMaintenanceWindow`)
 	docDBSettings = slices.Concat(docDBRestored, docDBLater)
-	docDBFixed    = strings.Fields("AvailabilityZones DBClusterIdentifier DBSubnetGroupName EngineVersion GlobalClusterIdentifier KmsKeyId MasterUsername StorageEncrypted")
+	docDBFixed    = strings.Fields("AvailabilityZones DBClusterIdentifier DBSubnetGroupName GlobalClusterIdentifier KmsKeyId MasterUsername StorageEncrypted")
 	docDBInTime   = strings.Fields("RestoreToTime RestoreType SourceDBClusterIdentifier UseLatestRestorableTime")
 
 	docDBInstanceSettings = strings.Fields("AutoMinorVersionUpgrade CACertificateIdentifier DBInstanceClass EnablePerformanceInsights PreferredMaintenanceWindow")
@@ -39,6 +39,7 @@ func docDBCluster() kind {
 		},
 		Find: findBy("DBClusterIdentifier", readDocDBCluster), Stable: aurora.Stable, Read: readDocDBCluster,
 		Facets: []facet{
+			{Properties: []string{"EngineVersion"}, Created: true, Put: upgradeDocDBCluster},
 			{Properties: append([]string{"RotateMasterUserPassword"}, docDBSettings...), Created: true, AfterCreate: true, Put: putDocDBCluster},
 			tags("cluster"),
 		},
@@ -58,12 +59,43 @@ func createDocDBCluster(ctx context.Context, c *call) error {
 		values := tagged(c, slices.Concat(restored, docDBInTime)...)
 		return direct.Err(direct.Submit(ctx, c.Client.RestoreDBClusterToPointInTime, &rds.RestoreDBClusterToPointInTimeInput{}, values, nil))
 	}
-	values := tagged(c, slices.Concat(docDBFixed, docDBSettings)...)
+	values := tagged(c, slices.Concat(docDBFixed, docDBSettings, []string{"EngineVersion"})...)
 	return direct.Err(direct.Submit(ctx, c.Client.CreateDBCluster, &rds.CreateDBClusterInput{Engine: new(docDBEngine)}, values, nil))
 }
 
 func restoresDocDB(c *call) bool {
 	return c.Text("SnapshotIdentifier")+c.Text("SourceDBClusterIdentifier") != ""
+}
+
+// upgradeDocDBCluster changes the engine's version in place. Only the parameter group is sent with it, because it must fit the version.
+// DocumentDB requires a second request for other settings, after the upgrade has finished.
+// https://docs.aws.amazon.com/documentdb/latest/developerguide/API_ModifyDBCluster.html
+func upgradeDocDBCluster(ctx context.Context, c *call) error {
+	const requested = "upgrade"
+	db, err := getCluster(ctx, c)
+	if err != nil {
+		return err
+	}
+	if c.Noted(requested) != "" {
+		if reached, err := level(c, db.Status, db.EngineVersion, db.PendingModifiedValues); err != nil || reached < direct.Settled {
+			return cmp.Or(err, direct.ErrWait)
+		}
+		return nil
+	}
+	if busy(db.Status) {
+		return direct.ErrWait
+	}
+	values := c.Changes("DBClusterParameterGroupName", "EngineVersion")
+	if !upgrades(c, values, aws.ToString(db.EngineVersion), db.PendingModifiedValues) {
+		return nil
+	}
+	in := rds.ModifyDBClusterInput{DBClusterIdentifier: &c.PhysicalID, AllowMajorVersionUpgrade: new(true), ApplyImmediately: new(true)}
+	if _, err := direct.Submit(ctx, c.Client.ModifyDBCluster, &in, values, nil); err != nil {
+		return err
+	}
+	c.Note(requested, "yes")
+	c.Note(modified, "yes")
+	return direct.ErrWait
 }
 
 // putDocDBCluster sends the changed settings of an update, or the settings that a restore does not take.
@@ -82,6 +114,7 @@ func putDocDBCluster(ctx context.Context, c *call) error {
 	if err != nil || busy(db.Status) {
 		return cmp.Or(err, direct.ErrWait)
 	}
+	keepUpgradedGroups(c, values, aws.ToString(db.EngineVersion))
 	// A secret that is new needs no rotation.
 	if c.Changed("RotateMasterUserPassword") && c.Text("RotateMasterUserPassword") == "true" && db.MasterUserSecret != nil && !c.Creating() && !c.Undoing {
 		values["RotateMasterUserPassword"] = true

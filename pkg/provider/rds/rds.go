@@ -1,5 +1,5 @@
-// Package rds provisions databases, their clusters, subnet groups and parameter groups through the API of Amazon RDS. Cloud Control
-// handles restores and replicas.
+// Package rds provisions databases, their clusters, subnet groups, parameter groups and the target groups of proxies through the API of
+// Amazon RDS. Cloud Control handles restores and replicas.
 package rds
 
 import (
@@ -21,16 +21,18 @@ type (
 // Service returns the types.
 func Service() direct.Set {
 	return direct.NewService("rds", rds.NewFromConfig, errorKinds,
-		instance(), cluster(), subnetGroup(), parameterGroup(), clusterParameterGroup(), docDBCluster(), docDBInstance(),
+		instance(), cluster(), subnetGroup(), parameterGroup(), clusterParameterGroup(), docDBCluster(), docDBInstance(), proxyTargetGroup(),
 	)
 }
 
 // errorKinds are the service's own codes.
 // https://docs.aws.amazon.com/AmazonRDS/latest/APIReference/API_DeleteDBInstance.html#API_DeleteDBInstance_Errors and the other calls' pages.
 var errorKinds = direct.Codes(map[provider.Kind]string{
-	provider.KindNotFound:            "DBInstanceNotFound DBClusterNotFoundFault DBSubnetGroupNotFoundFault DBParameterGroupNotFound DBClusterParameterGroupNotFound",
-	provider.KindAlreadyExists:       "DBInstanceAlreadyExists DBClusterAlreadyExistsFault DBSubnetGroupAlreadyExists DBParameterGroupAlreadyExists",
-	provider.KindConflict:            "InvalidDBInstanceState InvalidDBClusterStateFault",
+	provider.KindNotFound: "DBInstanceNotFound DBClusterNotFoundFault DBSubnetGroupNotFoundFault DBParameterGroupNotFound DBClusterParameterGroupNotFound " +
+		"DBProxyNotFoundFault DBProxyTargetGroupNotFoundFault DBProxyTargetNotFoundFault",
+	provider.KindAlreadyExists: "DBInstanceAlreadyExists DBClusterAlreadyExistsFault DBSubnetGroupAlreadyExists DBParameterGroupAlreadyExists " +
+		"DBProxyTargetAlreadyRegisteredFault",
+	provider.KindConflict:            "InvalidDBInstanceState InvalidDBClusterStateFault InvalidDBProxyStateFault",
 	provider.KindDependencyViolation: "InvalidDBSubnetGroupStateFault InvalidDBParameterGroupState",
 })
 

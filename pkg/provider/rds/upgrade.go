@@ -20,6 +20,7 @@ const upgradePatience = 5 * time.Minute
 // of the values: the service would choose a minor version for it, and refuses a lower one. It stays where it calls a pending upgrade off.
 // A rollback leaves an upgrade that has been made.
 func upgrades(c *call, values map[string]any, live string, pending any) bool {
+	keepUpgradedGroups(c, values, live)
 	switch want := direct.Text(values["EngineVersion"]); {
 	case want == "":
 	case !c.Undoing && !strings.HasPrefix(live+".", want+"."):
@@ -29,6 +30,17 @@ func upgrades(c *call, values map[string]any, live string, pending any) bool {
 		delete(values, "EngineVersion")
 	}
 	return false
+}
+
+// keepUpgradedGroups takes the parameter and option groups out of the rollback of a major upgrade. The database keeps its new version,
+// which the former groups do not fit.
+func keepUpgradedGroups(c *call, values map[string]any, live string) {
+	engine := c.Text("Engine")
+	if c.Undoing && c.Has("EngineVersion") && c.Changed("EngineVersion") && major(engine, live) != major(engine, c.Text("EngineVersion")) {
+		delete(values, "DBClusterParameterGroupName")
+		delete(values, "DBParameterGroupName")
+		delete(values, "OptionGroupName")
+	}
 }
 
 // upgraded is the level of a database that is at rest after a modification. An upgrade that fails its prechecks ends so too, with the

@@ -200,7 +200,7 @@ func putLock(ctx context.Context, c *call) error {
 	if c.Previous == nil && !c.Has("ObjectLockConfiguration") {
 		return nil // Create has given it
 	}
-	if c.Previous != nil && direct.Text(c.Previous["ObjectLockEnabled"]) == "true" && c.Text("ObjectLockEnabled") != "true" {
+	if !c.Undoing && direct.Text(c.Previous["ObjectLockEnabled"]) == "true" && c.Text("ObjectLockEnabled") != "true" {
 		return &provider.Error{Kind: provider.KindImmutable, Code: "NotUpdatable", Message: "the object lock of a bucket can't be taken away"}
 	}
 	in := s3.PutObjectLockConfigurationInput{Bucket: &c.PhysicalID}

@@ -37,6 +37,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/flink"
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/fsx"
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/lakeformation"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/pipes"
 	"github.com/slipway-cdk/slipway/pkg/provider/kinesis"
 	"github.com/slipway-cdk/slipway/pkg/provider/kms"
 	"github.com/slipway-cdk/slipway/pkg/provider/lambda"
@@ -87,6 +88,7 @@ var constructors = []func() direct.Set{
 	lakeformation.Service,
 	lambda.Service,
 	logs.Service,
+	pipes.Service,
 	rds.Service,
 	route53.Service,
 	s3bucket.Service,

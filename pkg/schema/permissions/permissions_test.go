@@ -26,7 +26,7 @@ var services = map[string]string{
 	"acm": "acm", "appscaling": "application-autoscaling", "autoscaling": "autoscaling", "cloudfront": "cloudfront", "ecs": "ecs", "efs": "elasticfilesystem",
 	"elasticache": "elasticache", "elbv2": "elasticloadbalancing", "rds": "rds", "route53": "route53", "waitcondition": "cloudformation",
 	"internal/dax": "dax", "internal/dms": "dms", "internal/elasticsearch": "es", "internal/flink": "kinesisanalytics", "internal/fsx": "fsx",
-	"internal/lakeformation": "lakeformation",
+	"internal/lakeformation": "lakeformation", "internal/pipes": "pipes",
 }
 
 // renamed are the operations whose action has another name

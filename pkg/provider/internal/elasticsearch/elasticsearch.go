@@ -35,11 +35,11 @@ var settings = strings.Fields(`AccessPolicies AdvancedOptions AdvancedSecurityOp
 	ElasticsearchClusterConfig EncryptionAtRestOptions LogPublishingOptions NodeToNodeEncryptionOptions SnapshotOptions VPCOptions`)
 
 func domain() direct.Kind[*es.Client] {
-	fixed := []string{"DomainName", "ElasticsearchVersion"}
+	fixed := []string{"DomainName"}
 	return direct.Kind[*es.Client]{
 		Type: "AWS::Elasticsearch::Domain", Identity: direct.ByName, LookFirst: true, CreateOnly: fixed, Deadline: 8 * time.Hour,
 		Create: func(ctx context.Context, c *call) (string, error) {
-			values := c.Given(slices.Concat(fixed, settings)...)
+			values := c.Given(slices.Concat(fixed, settings, []string{version})...)
 			values["TagList"] = direct.TagModel(c.Tags())
 			return c.Text("DomainName"), direct.Err(direct.Submit(ctx, c.Client.CreateElasticsearchDomain, &es.CreateElasticsearchDomainInput{}, values, nil))
 		},
@@ -48,6 +48,7 @@ func domain() direct.Kind[*es.Client] {
 		},
 		Stable: stable, Read: read, Gone: direct.UntilNotFound(get),
 		Facets: []direct.Facet[*es.Client]{
+			{Properties: []string{version}, Created: true, Put: upgrade},
 			{Properties: settings, Created: true, Put: put},
 			direct.Tags("Tags",
 				func(ctx context.Context, c *call, tags map[string]string) error {
@@ -117,6 +118,12 @@ func stable(ctx context.Context, c *call) (direct.Level, error) {
 // are turned off explicitly.
 func put(ctx context.Context, c *call) error {
 	values := c.Changes(settings...)
+	// These can't be turned off again, so a rollback leaves them on.
+	for _, name := range []string{"AdvancedSecurityOptions", "EncryptionAtRestOptions", "NodeToNodeEncryptionOptions"} {
+		if c.Undoing && direct.Text(direct.Dig(c.Previous[name], "Enabled")) == "true" && direct.Text(direct.Dig(values[name], "Enabled")) != "true" {
+			delete(values, name)
+		}
+	}
 	if c.Removed("AccessPolicies") {
 		values["AccessPolicies"] = ""
 	}

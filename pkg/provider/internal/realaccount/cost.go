@@ -25,7 +25,7 @@ var hourly = map[string]float64{
 	"EC2::Volume": 0.1, "ElasticLoadBalancingV2": 0.001, "ElasticLoadBalancingV2::LoadBalancer": 0.04, "Events": 0.001, "Glue": 0.001,
 	"IAM": 0.001, "KMS": 0.002, "Kinesis": 0.05, "KinesisFirehose": 0.001, "Lambda": 0.005, "Logs": 0.001, "RDS": 0.001,
 	"RDS::DBCluster": 0.3, "RDS::DBInstance": 0.3, "Route53": 0.001, "S3": 0.001, "SNS": 0.001, "SQS": 0.001, "SSM": 0.001,
-	"Scheduler": 0.001, "SecretsManager": 0.002, "StepFunctions": 0.001, "WAFv2": 0.015,
+	"Pipes": 0.001, "Scheduler": 0.001, "SecretsManager": 0.002, "StepFunctions": 0.001, "WAFv2": 0.015,
 }
 
 // price counts a type that the table lacks as expensive.

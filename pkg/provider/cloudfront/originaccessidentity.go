@@ -1,0 +1,60 @@
+package cloudfront
+
+import (
+	"context"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/cloudfront"
+	"github.com/aws/aws-sdk-go-v2/service/cloudfront/types"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+// originAccessIdentity uses the mark as its caller reference. CloudFront responds to a repeated create with the identity that has it.
+// https://docs.aws.amazon.com/cloudfront/latest/APIReference/API_CloudFrontOriginAccessIdentityConfig.html
+func originAccessIdentity() kind {
+	const property = "CloudFrontOriginAccessIdentityConfig"
+	get := direct.ReadByID((*cloudfront.Client).GetCloudFrontOriginAccessIdentity, "Id")
+	config := func(c *call, reference string) *types.CloudFrontOriginAccessIdentityConfig {
+		comment := direct.Text(direct.Dig(c.Properties, property+"/Comment"))
+		return &types.CloudFrontOriginAccessIdentityConfig{CallerReference: &reference, Comment: &comment}
+	}
+	return kind{
+		Type: "AWS::CloudFront::CloudFrontOriginAccessIdentity", Identity: direct.ByToken,
+		Create: func(ctx context.Context, c *call) (string, error) {
+			in := cloudfront.CreateCloudFrontOriginAccessIdentityInput{CloudFrontOriginAccessIdentityConfig: config(c, c.Mark())}
+			out, err := c.Client.CreateCloudFrontOriginAccessIdentity(ctx, &in)
+			if err != nil {
+				return "", err
+			}
+			return aws.ToString(out.CloudFrontOriginAccessIdentity.Id), nil
+		},
+		Facets: []facet{{Properties: []string{property}, Created: true, Put: func(ctx context.Context, c *call) error {
+			out, err := get(ctx, c)
+			if err != nil {
+				return err
+			}
+			// An update must repeat the caller reference of the create.
+			reference := direct.Text(direct.Dig(direct.Tree(out.CloudFrontOriginAccessIdentity), property+"/CallerReference"))
+			return direct.Err(c.Client.UpdateCloudFrontOriginAccessIdentity(ctx, &cloudfront.UpdateCloudFrontOriginAccessIdentityInput{
+				Id: &c.PhysicalID, IfMatch: out.ETag, CloudFrontOriginAccessIdentityConfig: config(c, reference),
+			}))
+		}}},
+		Read: func(ctx context.Context, c *call) (direct.Live, error) {
+			out, err := get(ctx, c)
+			if err != nil {
+				return direct.Live{}, err
+			}
+			view := direct.View{Attributes: map[string]string{"Id": "Id", "S3CanonicalUserId": "S3CanonicalUserId"}}
+			return view.Of(c.Type, out.CloudFrontOriginAccessIdentity), nil
+		},
+		Delete: func(ctx context.Context, c *call) error {
+			out, err := get(ctx, c)
+			if err != nil {
+				return err
+			}
+			in := cloudfront.DeleteCloudFrontOriginAccessIdentityInput{Id: &c.PhysicalID, IfMatch: out.ETag}
+			return direct.Err(c.Client.DeleteCloudFrontOriginAccessIdentity(ctx, &in))
+		},
+	}
+}

@@ -1,0 +1,43 @@
+package glue
+
+import (
+	"context"
+	"maps"
+
+	"github.com/slipway-cdk/slipway/internal/aws/jsonapi"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
+)
+
+const jobSettings = `AllocatedCapacity Command Connections DefaultArguments Description ExecutionClass ExecutionProperty GlueVersion JobMode
+	JobRunQueuingEnabled LogUri MaintenanceWindow MaxCapacity MaxRetries NonOverridableArguments NotificationProperty NumberOfWorkers Role
+	SecurityConfiguration Timeout WorkerType`
+
+// job sends the template's settings in every update, and none that it has read. UpdateJob overwrites the whole definition, and rejects the
+// MaxCapacity that Glue itself has computed for a job with a WorkerType.
+func job() mapped.Kind {
+	r := &mapped.Resource{
+		Type: "AWS::Glue::Job", Fixed: "Name",
+		Create: "CreateJob", Get: "GetJob", At: "Job", Delete: "DeleteJob",
+		ID: "{Name}", Key: mapped.Templates{"JobName": "{id}", "ResourceArn": "{arn:glue}:job/{id}"},
+		Tags: mapped.Tagging{Get: "GetTags", At: "Tags"},
+		Sending: func(_ context.Context, c *call, in doc) error {
+			if !mapped.Creating(c) {
+				settings := maps.Clone(in)
+				clear(in)
+				in["JobUpdate"] = settings
+			}
+			return nil
+		},
+	}
+	tags := direct.Tags("Tags",
+		func(ctx context.Context, c *call, tags map[string]string) error {
+			return r.Do(ctx, c, "TagResource", doc{"TagsToAdd": jsonapi.Tags(tags)})
+		},
+		func(ctx context.Context, c *call, keys []string) error {
+			return r.Do(ctx, c, "UntagResource", doc{"TagsToRemove": keys})
+		})
+	k := r.Kind(r.Update("UpdateJob", jobSettings, nil), tags)
+	k.LookFirst = true // CreateJob is idempotent, so it succeeds if somebody else has an equal job of that name.
+	return k
+}

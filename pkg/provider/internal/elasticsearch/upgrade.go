@@ -1,0 +1,45 @@
+package elasticsearch
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	es "github.com/aws/aws-sdk-go-v2/service/elasticsearchservice"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+const (
+	version = "ElasticsearchVersion"
+	// upgradePatience is how long an idle domain may have its old version after the service has accepted an upgrade.
+	upgradePatience = 5 * time.Minute
+)
+
+// upgrade changes the version in place. The planner requests that only under the UpdatePolicy EnableVersionUpgrade, and otherwise replaces
+// the domain. It waits in every mode, because the domain accepts no other change meanwhile. A rollback leaves the new version.
+func upgrade(ctx context.Context, c *call) error {
+	const requested, idle = "upgrade", "idle"
+	if c.Undoing {
+		return nil
+	}
+	status, err := get(ctx, c)
+	if err != nil || busy(status) {
+		c.Note(idle, "")
+		return cmp.Or(err, direct.ErrWait)
+	}
+	switch live := aws.ToString(status.ElasticsearchVersion); {
+	case live == c.Text(version):
+		return nil
+	case c.Noted(requested) == "":
+		in := es.UpgradeElasticsearchDomainInput{DomainName: &c.PhysicalID, TargetVersion: new(c.Text(version))}
+		if _, err := c.Client.UpgradeElasticsearchDomain(ctx, &in); err != nil {
+			return err
+		}
+		c.Note(requested, "yes")
+	case c.Since(idle) >= upgradePatience:
+		return direct.Broken("the domain still has version " + live + ": its upgrade history shows why it was not upgraded")
+	}
+	return direct.ErrWait
+}

@@ -1,0 +1,78 @@
+package pipes
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws/arn"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
+)
+
+// sending completes the input of a create, or that of an update, which has the changed properties.
+// https://docs.aws.amazon.com/eventbridge/latest/pipes-reference/API_UpdatePipe.html
+func sending(_ context.Context, c *call, in doc) error {
+	if logs, ok := in["LogConfiguration"].(doc); ok {
+		mapped.Default(logs, "Level", "OFF") // The API requires it, and the schema does not.
+	}
+	if mapped.Creating(c) {
+		return nil
+	}
+	in["RoleArn"] = c.Properties["RoleArn"] // Every update requires it.
+	if c.Changed("SourceParameters") {
+		in["SourceParameters"] = parameters(c, "Source")
+	}
+	// The parameters depend on the kind of resource that they are for, so the two are sent together.
+	for _, stage := range []string{"Enrichment", "Target"} {
+		if !c.Changed(stage) && !c.Changed(stage+"Parameters") {
+			continue
+		}
+		in[stage] = c.Properties[stage]
+		if given := parameters(c, stage); len(given) > 0 {
+			in[stage+"Parameters"] = given
+		}
+	}
+	return nil
+}
+
+// parameters returns what an update sends as the parameters of a stage: Source, Enrichment or Target. UpdatePipe keeps a field that it is
+// not sent, so each removed field gets the value that clears it. It does not take create-only fields.
+func parameters(c *call, stage string) doc {
+	property := stage + "Parameters"
+	fields := mapped.Object(c.Properties, property)
+	for name := range mapped.Object(c.Previous, property) {
+		switch {
+		case name == "InputTemplate":
+			mapped.Default(fields, name, "")
+		case resourceKind(mapped.Text(c.Previous, stage)) == resourceKind(c.Text(stage)):
+			mapped.Default(fields, name, doc{}) // The service rejects the parameters of another kind of resource.
+		}
+	}
+	for name, value := range fields {
+		object, ok := value.(doc)
+		if !ok {
+			continue
+		}
+		object = maps.Clone(object)
+		maps.DeleteFunc(object, func(field string, _ any) bool {
+			return slices.Contains(c.Schema().CreateOnly, property+"/"+name+"/"+field)
+		})
+		if name == "FilterCriteria" {
+			mapped.Default(object, "Filters", []any{})
+		}
+		fields[name] = object
+	}
+	return fields
+}
+
+// resourceKind returns the service of an ARN, or for EventBridge the resource type: an event bus or an API destination.
+func resourceKind(resource string) string {
+	parsed, err := arn.Parse(resource)
+	if err != nil || parsed.Service != "events" {
+		return parsed.Service
+	}
+	resourceType, _, _ := strings.Cut(parsed.Resource, "/")
+	return resourceType
+}

@@ -1,0 +1,59 @@
+package lambda
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/service/lambda"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+// eventInvokeConfig provisions the settings for asynchronous invocations of a function, version or alias. Its physical ID is
+// function|qualifier. Lambda's put overwrites an existing configuration, so a create first checks that there is none.
+func eventInvokeConfig() direct.Kind[*client] {
+	return direct.Kind[*client]{
+		Type: "AWS::Lambda::EventInvokeConfig", Identity: direct.ByName, LookFirst: true, Unmarkable: true,
+		CreateOnly: []string{"FunctionName", "Qualifier"},
+		Create: func(ctx context.Context, c *call) (string, error) {
+			return invokeConfigID(c), putInvokeConfig(ctx, c)
+		},
+		Find: func(ctx context.Context, c *call) (direct.Found, error) {
+			return direct.LikeAt(ctx, c, invokeConfigID(c), readInvokeConfig)
+		},
+		Facets: []direct.Facet[*client]{{
+			Properties: []string{"DestinationConfig", "MaximumEventAgeInSeconds", "MaximumRetryAttempts"},
+			Created:    true,
+			Defaults:   map[string]any{"MaximumEventAgeInSeconds": 21600, "MaximumRetryAttempts": 2},
+			Put:        putInvokeConfig,
+		}},
+		Read: readInvokeConfig,
+		Delete: func(ctx context.Context, c *call) error {
+			function, qualifier := invokeConfigTarget(c)
+			in := lambda.DeleteFunctionEventInvokeConfigInput{FunctionName: &function, Qualifier: &qualifier}
+			return direct.Err(c.Client.DeleteFunctionEventInvokeConfig(ctx, &in))
+		},
+	}
+}
+
+func invokeConfigID(c *call) string { return c.Text("FunctionName") + "|" + c.Text("Qualifier") }
+
+// invokeConfigTarget splits the physical ID. cdkd also accepts a function's name alone.
+func invokeConfigTarget(c *call) (function, qualifier string) {
+	function, qualifier, _ = strings.Cut(c.PhysicalID, "|")
+	return function, cmp.Or(qualifier, "$LATEST")
+}
+
+func putInvokeConfig(ctx context.Context, c *call) error {
+	return direct.Err(direct.Submit(ctx, c.Client.PutFunctionEventInvokeConfig, &lambda.PutFunctionEventInvokeConfigInput{}, c.Properties, nil))
+}
+
+func readInvokeConfig(ctx context.Context, c *call) (direct.Live, error) {
+	function, qualifier := invokeConfigTarget(c)
+	out, err := c.Client.GetFunctionEventInvokeConfig(ctx, &lambda.GetFunctionEventInvokeConfigInput{FunctionName: &function, Qualifier: &qualifier})
+	if err != nil {
+		return direct.Live{}, err
+	}
+	return direct.View{}.Of(c.Type, out, map[string]any{"FunctionName": function, "Qualifier": qualifier}), nil
+}

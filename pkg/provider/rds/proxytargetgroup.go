@@ -1,0 +1,235 @@
+package rds
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/rds"
+	"github.com/aws/aws-sdk-go-v2/service/rds/types"
+
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+const (
+	connectionPool  = "ConnectionPoolConfigurationInfo"
+	targetClusters  = "DBClusterIdentifiers"
+	targetInstances = "DBInstanceIdentifiers"
+	// targetPatience is how long a registered database may be unavailable to its proxy.
+	targetPatience = 30 * time.Minute
+)
+
+// proxyTargetGroup provisions the target group that RDS creates and deletes with each proxy. A create registers the databases and
+// configures the connection pool, and a delete deregisters the databases. The physical ID is the group's ARN. No request accepts it, so the
+// proxy's name comes from the properties.
+func proxyTargetGroup() kind {
+	groupTags := direct.TagsBy((*rds.Client).AddTagsToResource, (*rds.Client).RemoveTagsFromResource, "ResourceName", direct.ID)
+	groupTags.Created = false
+	return kind{
+		Type: "AWS::RDS::DBProxyTargetGroup", Identity: direct.ByName, LookFirst: true, Unmarkable: true, Deadline: time.Hour,
+		CreateOnly: []string{"DBProxyName", "TargetGroupName"},
+		Create: func(ctx context.Context, c *call) (string, error) {
+			group, err := getTargetGroup(ctx, c)
+			if err != nil {
+				return "", err
+			}
+			return aws.ToString(group.TargetGroupArn), register(ctx, c, declaredTargets(c.Properties))
+		},
+		Find: findTargetGroup, Stable: targetHealth, Read: readTargetGroup,
+		Facets: []facet{
+			{Properties: []string{connectionPool}, Put: putConnectionPool},
+			{Properties: []string{targetClusters, targetInstances}, Created: true, Put: putTargets},
+			groupTags,
+		},
+		Delete: func(ctx context.Context, c *call) error {
+			_, live, err := describeTargetGroup(ctx, c)
+			if err == nil {
+				err = deregister(ctx, c, live.among(declaredTargets(c.Previous)))
+			}
+			if direct.Says(err, "DELETING") {
+				return direct.ErrWait // The group is deleted with its proxy.
+			}
+			return err
+		},
+		Gone: func(ctx context.Context, c *call) (bool, error) {
+			_, live, err := describeTargetGroup(ctx, c)
+			return err == nil && live.among(declaredTargets(c.Previous)).empty(), err
+		},
+	}
+}
+
+// proxyTargets are the identifiers of databases, in lower case as RDS keeps them.
+type proxyTargets struct{ clusters, instances []string }
+
+func declaredTargets(properties map[string]any) proxyTargets {
+	return proxyTargets{
+		clusters:  collections.Map(direct.Texts(properties[targetClusters]), strings.ToLower),
+		instances: collections.Map(direct.Texts(properties[targetInstances]), strings.ToLower),
+	}
+}
+
+func (t proxyTargets) empty() bool { return len(t.clusters)+len(t.instances) == 0 }
+
+func (t proxyTargets) without(other proxyTargets) proxyTargets {
+	return proxyTargets{direct.Without(t.clusters, other.clusters), direct.Without(t.instances, other.instances)}
+}
+
+func (t proxyTargets) among(other proxyTargets) proxyTargets { return t.without(t.without(other)) }
+
+// properties returns the lists that are not empty.
+func (t proxyTargets) properties() map[string]any {
+	lists := map[string]any{}
+	if len(t.clusters) > 0 {
+		lists[targetClusters] = direct.Models(t.clusters)
+	}
+	if len(t.instances) > 0 {
+		lists[targetInstances] = direct.Models(t.instances)
+	}
+	return lists
+}
+
+func proxyName(c *call) *string { return new(direct.Text(c.Known("DBProxyName"))) }
+
+func targetGroupName(c *call) *string {
+	return new(cmp.Or(direct.Text(c.Known("TargetGroupName")), "default"))
+}
+
+func getTargetGroup(ctx context.Context, c *call) (*types.DBProxyTargetGroup, error) {
+	if *proxyName(c) == "" {
+		return nil, direct.Invalid("a target group can't be read without its DBProxyName")
+	}
+	out, err := c.Client.DescribeDBProxyTargetGroups(ctx, &rds.DescribeDBProxyTargetGroupsInput{DBProxyName: proxyName(c), TargetGroupName: targetGroupName(c)})
+	if err != nil {
+		return nil, err
+	}
+	// A group with another ARN belongs to a later proxy of the same name.
+	groups := slices.DeleteFunc(out.TargetGroups, func(g types.DBProxyTargetGroup) bool {
+		return !c.Creating() && aws.ToString(g.TargetGroupArn) != c.PhysicalID
+	})
+	return direct.Sole(groups, "target group", c.PhysicalID)
+}
+
+// listTargets needs one page, because a proxy has one instance, or one cluster with its instances.
+func listTargets(ctx context.Context, c *call) ([]types.DBProxyTarget, error) {
+	out, err := c.Client.DescribeDBProxyTargets(ctx, &rds.DescribeDBProxyTargetsInput{DBProxyName: proxyName(c), TargetGroupName: targetGroupName(c)})
+	if err != nil {
+		return nil, err
+	}
+	return out.Targets, nil
+}
+
+// describeTargetGroup returns the group and its registered databases, without the instances that RDS tracks for a cluster.
+func describeTargetGroup(ctx context.Context, c *call) (*types.DBProxyTargetGroup, proxyTargets, error) {
+	group, err := getTargetGroup(ctx, c)
+	if err != nil {
+		return nil, proxyTargets{}, err
+	}
+	targets, err := listTargets(ctx, c)
+	var live proxyTargets
+	for _, target := range targets {
+		switch id := strings.ToLower(aws.ToString(target.RdsResourceId)); {
+		case target.Type == types.TargetTypeTrackedCluster:
+			live.clusters = append(live.clusters, id)
+		case aws.ToString(target.TrackedClusterId) == "":
+			live.instances = append(live.instances, id)
+		}
+	}
+	return group, live, err
+}
+
+// findTargetGroup takes the resource to exist once one of its databases is registered.
+func findTargetGroup(ctx context.Context, c *call) (direct.Found, error) {
+	group, live, err := describeTargetGroup(ctx, c)
+	if err != nil || live.among(declaredTargets(c.Properties)).empty() {
+		return direct.Found{}, err
+	}
+	// The other properties are set after the create, so there are none to compare.
+	return direct.Found{ID: aws.ToString(group.TargetGroupArn), Properties: map[string]any{}}, nil
+}
+
+func readTargetGroup(ctx context.Context, c *call) (direct.Live, error) {
+	group, targets, err := describeTargetGroup(ctx, c)
+	if err != nil {
+		return direct.Live{}, err
+	}
+	live := direct.View{
+		Properties: map[string]string{connectionPool: "ConnectionPoolConfig"},
+		Attributes: map[string]string{"TargetGroupArn": "TargetGroupArn"},
+	}.Of(c.Type, group, targets.properties())
+	if !c.Asks("Tags") {
+		return live, nil
+	}
+	return withTags(ctx, c, group.TargetGroupArn, live)
+}
+
+func register(ctx context.Context, c *call, targets proxyTargets) error {
+	if targets.empty() {
+		return nil
+	}
+	in := rds.RegisterDBProxyTargetsInput{DBProxyName: proxyName(c), TargetGroupName: targetGroupName(c)}
+	return direct.Err(direct.Submit(ctx, c.Client.RegisterDBProxyTargets, &in, targets.properties(), nil))
+}
+
+func deregister(ctx context.Context, c *call, targets proxyTargets) error {
+	if targets.empty() {
+		return nil
+	}
+	in := rds.DeregisterDBProxyTargetsInput{DBProxyName: proxyName(c), TargetGroupName: targetGroupName(c)}
+	return direct.Err(direct.Submit(ctx, c.Client.DeregisterDBProxyTargets, &in, targets.properties(), nil))
+}
+
+// putTargets deregisters before it registers, as AWS's handler does, because a proxy can have only one database.
+func putTargets(ctx context.Context, c *call) error {
+	_, live, err := describeTargetGroup(ctx, c)
+	if err != nil {
+		return err
+	}
+	desired := declaredTargets(c.Properties)
+	if removed := live.among(declaredTargets(c.Previous)).without(desired); !removed.empty() {
+		return cmp.Or(errorKinds.Unless(deregister(ctx, c, removed), provider.KindNotFound), direct.ErrWait)
+	}
+	return errorKinds.Unless(register(ctx, c, desired.without(live)), provider.KindAlreadyExists)
+}
+
+func putConnectionPool(ctx context.Context, c *call) error {
+	pool := direct.Filled(c.Properties[connectionPool], nil)
+	// A removed field keeps its value, so a rollback has to clear those that had none before.
+	for name, none := range map[string]any{"InitQuery": "", "SessionPinningFilters": []any{}} {
+		if c.Undoing && pool[name] == nil && direct.Dig(c.Previous[connectionPool], name) != nil {
+			pool[name] = none
+		}
+	}
+	if len(pool) == 0 {
+		return nil
+	}
+	in := rds.ModifyDBProxyTargetGroupInput{DBProxyName: proxyName(c), TargetGroupName: targetGroupName(c)}
+	return direct.Err(direct.Submit(ctx, c.Client.ModifyDBProxyTargetGroup, &in, map[string]any{"ConnectionPoolConfig": pool}, nil))
+}
+
+// targetHealth waits until the proxy can connect to newly registered databases. A cluster has no health of its own, and a reader
+// that no endpoint uses is UNUSED.
+func targetHealth(ctx context.Context, c *call) (direct.Level, error) {
+	if !c.Changed(targetClusters) && !c.Changed(targetInstances) {
+		return direct.Settled, nil
+	}
+	targets, err := listTargets(ctx, c)
+	if err != nil {
+		return direct.NotYet, err
+	}
+	for _, target := range targets {
+		switch health := cmp.Or(target.TargetHealth, &types.TargetHealth{}); {
+		case health.State == types.TargetStateAvailable, health.State == types.TargetStateUnused:
+		case health.State == "" && target.Type == types.TargetTypeTrackedCluster:
+		case c.Since("unavailable") < targetPatience:
+			return direct.Usable, nil
+		default:
+			return direct.NotYet, direct.Broken("the proxy can't connect to "+aws.ToString(target.RdsResourceId), new(string(health.Reason)), health.Description)
+		}
+	}
+	return direct.Settled, nil
+}
