@@ -4,21 +4,35 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcepolicy"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// UnderUpdatePolicy is the type as it holds for a resource: with AutoScalingReplacingUpdate a change of what a group launches replaces it.
+// UnderUpdatePolicy returns the type as it applies to a resource with its UpdatePolicy. With AutoScalingReplacingUpdate, a change of what a
+// group launches replaces the group. Without EnableVersionUpgrade, a new version replaces a search domain.
 // A policy that can't be resolved changes nothing here; the plan reports it.
 func UnderUpdatePolicy(t *schema.Type, r *template.Resource, resolver *intrinsic.Resolver) *schema.Type {
-	if t == nil || r.Type != resourcepolicy.Group || r.UpdatePolicy == nil {
+	version := resourcepolicy.VersionProperty(r.Type)
+	if t == nil || r.Type != resourcepolicy.Group && version == "" {
 		return t
 	}
-	if policy, err := resolver.Resolve(r.UpdatePolicy, "UpdatePolicy"); err != nil || !resourcepolicy.Replaces(policy) {
+	policy, err := resolver.Resolve(r.UpdatePolicy, "UpdatePolicy")
+	if err != nil {
 		return t
 	}
-	replacing := *t
-	replacing.CreateOnly = slices.Concat(t.CreateOnly, resourcepolicy.Launching())
-	return &replacing
+	effective := *t
+	switch {
+	case version != "" && resourcepolicy.Upgrades(policy):
+		effective.ConditionalCreateOnly = slices.DeleteFunc(slices.Clone(t.ConditionalCreateOnly), func(path string) bool { return path == version })
+		effective.Replacements = collections.Omit(t.Replacements, version)
+	case version != "":
+		effective.CreateOnly = slices.Concat(t.CreateOnly, []string{version})
+	case resourcepolicy.Replaces(policy):
+		effective.CreateOnly = slices.Concat(t.CreateOnly, resourcepolicy.Launching())
+	default:
+		return t
+	}
+	return &effective
 }

@@ -26,12 +26,12 @@ func TestThePlanWarnsOfWhatAnUpdateDoesNotShow(t *testing.T) {
 		{
 			"an attribute", "ElasticLoadBalancingV2::LoadBalancer",
 			`"LoadBalancerAttributes":[{"Key":"idle_timeout.timeout_seconds","Value":"300"},{"Key":"access_logs.s3.prefix","Value":"p"},{"Key":"waf.fail_open.enabled","Value":"true"}]`,
-			`"LoadBalancerAttributes":[{"Key":"waf.fail_open.enabled","Value":"true"}]`, "R resets LoadBalancerAttributes.idle_timeout.timeout_seconds to 60",
+			`"LoadBalancerAttributes":[{"Key":"waf.fail_open.enabled","Value":"true"}]`, "R keeps its current LoadBalancerAttributes.access_logs.s3.prefix, LoadBalancerAttributes.idle_timeout.timeout_seconds",
 		},
 		{
 			"a setting in a list entry that moves", "ApiGateway::Stage",
 			`"RestApiId":"a","MethodSettings":[{"HttpMethod":"GET","LoggingLevel":"INFO"},{"HttpMethod":"PUT","LoggingLevel":"INFO"}]`,
-			`"RestApiId":"a","MethodSettings":[{"HttpMethod":"PUT"}]`, "R resets MethodSettings.1.LoggingLevel to OFF",
+			`"RestApiId":"a","MethodSettings":[{"HttpMethod":"PUT"}]`, "R keeps its current MethodSettings.1.LoggingLevel",
 		},
 		{
 			"a setting in a map", "ApiGateway::UsagePlan", `"ApiStages":[{"Stage":"s","Throttle":{"/a/GET":{"BurstLimit":1,"RateLimit":2}}}]`,

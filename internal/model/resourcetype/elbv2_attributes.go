@@ -6,8 +6,10 @@ import (
 	"strings"
 )
 
-// AttributeDefaults is the result of a reset in a list of load balancing attributes. AttributeDefault has the value of each.
-const AttributeDefaults Described = "the attribute's documented default"
+// IsAttributeList reports whether a property is a list of load balancing attributes. Each of its entries is a setting.
+func IsAttributeList(typeName, property string) bool {
+	return typeName+"Attributes" == "AWS::ElasticLoadBalancingV2::"+property
+}
 
 // attributeDefaults has the defaults that are neither "false" for a switch nor empty for a text.
 // https://docs.aws.amazon.com/elasticloadbalancing/latest/APIReference/API_LoadBalancerAttribute.html, and the pages of

@@ -1,6 +1,7 @@
 package resourcetype
 
 import (
+	"maps"
 	"slices"
 	"strings"
 )
@@ -20,6 +21,15 @@ type Removal struct {
 type Described string
 
 type values = map[string]any
+
+// subject names the settings of a removal briefly.
+func (r Removal) subject() string {
+	settings := slices.AppendSeq(strings.Fields(r.Kept), maps.Keys(r.Resets))
+	if len(settings) == 1 {
+		return "the removal of " + settings[0]
+	}
+	return "removed settings"
+}
 
 // Kept reports whether a removed setting keeps its value.
 func (f Facts) Kept(path string) bool {
@@ -45,4 +55,13 @@ func under(objects, members string) string {
 		}
 	}
 	return strings.Join(paths, " ")
+}
+
+// each returns the same reset for several settings.
+func each(value any, settings string) values {
+	resets := values{}
+	for setting := range strings.FieldsSeq(settings) {
+		resets[setting] = value
+	}
+	return resets
 }

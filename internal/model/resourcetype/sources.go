@@ -3,6 +3,8 @@ package resourcetype
 import (
 	"cmp"
 	"slices"
+	"strconv"
+	"strings"
 )
 
 // SourceKind is how close a source is to what CloudFormation does.
@@ -30,7 +32,7 @@ func (k SourceKind) String() string {
 // Source is a document that somebody can open to check a fact. docs/resource-types.md is generated from the sources.
 type Source struct {
 	Kind SourceKind
-	// Name says what the source is, or what it says.
+	// Name says what was compared with the source. In a Removal, it says what the source is.
 	Name string
 	URL  string
 	// OfCloudFormation is true if the source shows what CloudFormation does, and not only what the service's API allows.
@@ -41,26 +43,78 @@ type Source struct {
 func (f Facts) Sources() []Source {
 	sources := slices.Clone(f.ComparedWith)
 	for _, r := range f.Removals {
-		if r.Source.Kind > Documentation && !slices.ContainsFunc(sources, func(s Source) bool { return s.URL == r.Source.URL }) {
-			sources = append(sources, r.Source)
+		if r.Source.Kind > Documentation {
+			sources = append(sources, r.Source.about(r.subject()))
 		}
 	}
 	slices.SortStableFunc(sources, func(a, b Source) int { return cmp.Compare(b.Kind, a.Kind) })
 	return sources
 }
 
-func handler(service string) Source {
-	return Source{Handler, "AWS's handler", "https://github.com/aws-cloudformation/aws-cloudformation-resource-providers-" + service, true}
+// about returns the source with a description of what was compared with it.
+func (s Source) about(what string) Source {
+	s.Name = what
+	return s
 }
 
-// followed is the source for what cdkd does on AWS. The comments of its provider tell what was probed there.
-func followed(file string) Source {
-	return Source{Peer, "cdkd's provider", "https://github.com/go-to-k/cdkd/blob/8ee42359/src/provisioning/providers/" + file + "-provider.ts", false}
+// ofAPIOnly returns the source for an operation that CloudFormation's handler does not use.
+func (s Source) ofAPIOnly() Source {
+	s.OfCloudFormation = false
+	return s
 }
 
-// compared is the source for what cdkd has compared with a stack in CloudFormation.
-func compared(file string) Source {
-	return Source{Peer, "cdkd's comparison with CloudFormation", followed(file).URL, true}
+// These are the facts that most recordings show.
+const (
+	notFoundError  = "the error for a resource that does not exist"
+	inUseError     = "the error for a delete while it is in use"
+	nameTakenError = "the error for a name that is taken"
+	protectedError = "the error for deletion protection"
+	roleError      = "the error for a role that the service can't use"
+)
+
+const (
+	github            = "https://github.com/"
+	roadmap           = "aws-cloudformation/cloudformation-coverage-roadmap/issues/"
+	templateReference = "https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/"
+	registry          = templateReference + "resource-type-schemas.html"
+)
+
+// handler is the source code of a type's handler, in a folder of its service's repository.
+func handler(service, folder string) Source {
+	return Source{Handler, "AWS's handler", github + "aws-cloudformation/aws-cloudformation-resource-providers-" + service + "/tree/HEAD/" + folder, true}
+}
+
+// recorded is a check of AWS's emulator evaluation suite, given as folder/name. The tests of pkg/provider/services replay its fact.
+func recorded(commit, check string) Source {
+	file := strings.Replace(check, "/", "/check_", 1) + ".py"
+	return Source{Recording, "a recording", github + "aws/aws-emulator-evaluation-suite/blob/" + commit + "/behavioral/" + file, false}
+}
+
+// recordedStack is a test of LocalStack that deploys a stack, and that was validated on AWS.
+func recordedStack(test string) Source {
+	return Source{Recording, "a recording of CloudFormation", github + "localstack/localstack/blob/8b9a79f0/tests/aws/services/" + test, true}
+}
+
+// compared is a comment in a provider of cdkd that describes a comparison with CloudFormation. What cdkd merely does is not a source.
+func compared(file string, line int) Source {
+	url := github + "go-to-k/cdkd/blob/8ee42359/src/provisioning/providers/" + file + "-provider.ts#L" + strconv.Itoa(line)
+	return Source{Peer, "cdkd's comparison with CloudFormation", url, true}
+}
+
+// reported is an issue or a pull request in which a user describes what CloudFormation has done.
+func reported(thread string) Source {
+	return Source{Peer, "a report about CloudFormation", github + thread, true}
+}
+
+// documentedDefault is a page of the template reference that gives the value of an omitted property. It does not show that an update
+// applies that value.
+func documentedDefault(page string) Source {
+	return Source{Documentation, "the documented default", templateReference + "aws-resource-" + page + ".html", false}
+}
+
+// documentedAsKept is a page of the template reference which says that only an explicit value changes a setting.
+func documentedAsKept(page string) Source {
+	return Source{Documentation, "the template reference", documentedDefault(page).URL, true}
 }
 
 // replaces is the source for an API whose update resets whatever the request leaves out.
@@ -68,13 +122,8 @@ func replaces(operation, reference string) Source {
 	return Source{Documentation, operation + " resets what it is not sent", "https://docs.aws.amazon.com/" + reference + "/API_" + operation + ".html", true}
 }
 
-const registry = "https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/resource-type-schemas.html"
-
 var (
 	schemaDefault = Source{Documentation, "the default in the handler's schema", registry, true}
-
-	// recordings are checks that were verified on real accounts. The tests of pkg/provider/services name them.
-	recordings = Source{Recording, "recordings", "https://github.com/aws/aws-emulator-evaluation-suite", false}
 
 	// removal is the source for a value that is no default: it is how the API expresses that a grant, a rule, a list entry or a
 	// reference to another resource is gone.

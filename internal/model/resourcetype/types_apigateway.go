@@ -2,14 +2,23 @@ package resourcetype
 
 var apigatewayTypes = []Facts{
 	{
-		Type:         "AWS::ApiGateway::Account",
-		ComparedWith: []Source{recordings},
+		Type: "AWS::ApiGateway::Account",
+		ComparedWith: []Source{
+			recorded("4df2823b", "apigateway/update_account_invalid_role_arn_fails").about(roleError),
+			recordedStack("cloudformation/resources/test_apigateway.py#L429").about("a delete leaves the role"),
+		},
 		// The CDK adds the same logging role to every stack that needs it.
 		Slots: []Slot{{On: "CloudWatchRoleArn", Shared: true}},
 	},
 	{Type: "AWS::ApiGateway::ApiKey", Removals: []Removal{{Source: schemaDefault, Resets: values{"Enabled": false}}}},
 	{Type: "AWS::ApiGateway::Authorizer", Removals: []Removal{{Source: unknown, Kept: "AuthorizerResultTtlInSeconds"}}},
-	{Type: "AWS::ApiGateway::Deployment", IDAttributes: []string{"DeploymentId"}, ComparedWith: []Source{recordings}},
+	{
+		Type:         "AWS::ApiGateway::Deployment",
+		IDAttributes: []string{"DeploymentId"},
+		ComparedWith: []Source{
+			recorded("4df2823b", "apigateway/concurrent_deployment_creation_conflict").about("the error for concurrent deployments"),
+		},
+	},
 	{
 		Type:   "AWS::ApiGateway::Method",
 		IDFrom: []string{"RestApiId", "ResourceId", "HttpMethod"},
@@ -18,58 +27,67 @@ var apigatewayTypes = []Facts{
 			Resets: values{"ApiKeyRequired": false, "AuthorizationType": "NONE"},
 		}},
 	},
-	{Type: "AWS::ApiGateway::Model", ComparedWith: []Source{recordings}},
+	{
+		Type: "AWS::ApiGateway::Model",
+		ComparedWith: []Source{
+			recorded("4df2823b", "apigateway/op_contract_delete_model").about(inUseError),
+		},
+	},
 	{
 		Type:     "AWS::ApiGateway::RequestValidator",
 		Removals: []Removal{{Source: removal, Resets: values{"ValidateRequestBody": false, "ValidateRequestParameters": false}}},
 	},
-	{Type: "AWS::ApiGateway::Resource", ComparedWith: []Source{recordings}},
+	{
+		Type: "AWS::ApiGateway::Resource",
+		ComparedWith: []Source{
+			recorded("4df2823b", "apigateway/concurrent_duplicate_resource_creation_exactly_one_wins").about(nameTakenError),
+		},
+	},
 	{
 		Type:         "AWS::ApiGateway::RestApi",
 		SharesID:     true,
 		IDAttributes: []string{"RestApiId"},
 		Removals: []Removal{{Source: unknown, Kept: "ApiKeySourceType DisableExecuteApiEndpoint Name SecurityPolicy " +
 			"EndpointConfiguration " + under("EndpointConfiguration", "IpAddressType Types")}},
-		NotReadBack:  []Unverified{{"EndpointAccessMode EndpointConfiguration SecurityPolicy", background}},
-		ComparedWith: []Source{recordings},
+		NotReadBack: []Unverified{{"EndpointAccessMode EndpointConfiguration SecurityPolicy", background}},
+		ComparedWith: []Source{
+			recorded("4df2823b", "apigateway/delete_rest_api_twice_not_found").about(notFoundError),
+		},
 	},
 	{
 		Type:    "AWS::ApiGateway::Stage",
 		IDFrom:  []string{"StageName"},
 		IDScope: "RestApiId",
 		Removals: []Removal{
-			{
-				Source: Source{Peer, "a report about CloudFormation", "https://github.com/aws-cloudformation/cloudformation-coverage-roadmap/issues/2231", true},
-				Kept:   "CacheClusterEnabled",
-			},
-			{Source: unknown, Kept: "CacheClusterSize TracingEnabled " + under("CanarySetting", "PercentTraffic UseStageCache")},
-			// cdkd removes the entry and adds it again, which leaves the values of a new entry.
-			{Source: followed("apigateway"), Resets: values{
-				"MethodSettings.*.CacheDataEncrypted": false, "MethodSettings.*.CacheTtlInSeconds": 300, "MethodSettings.*.CachingEnabled": false,
-				"MethodSettings.*.DataTraceEnabled": false, "MethodSettings.*.LoggingLevel": "OFF", "MethodSettings.*.MetricsEnabled": false,
-				"MethodSettings.*.ThrottlingBurstLimit": Described("no limit of its own"),
-				"MethodSettings.*.ThrottlingRateLimit":  Described("no limit of its own"),
-			}},
+			{Source: reported(roadmap + "2231"), Kept: "CacheClusterEnabled MethodSettings.*.CachingEnabled"},
+			{Source: unknown, Kept: "CacheClusterSize TracingEnabled " + under("CanarySetting", "PercentTraffic UseStageCache") + " " +
+				under("MethodSettings.*", "CacheDataEncrypted CacheTtlInSeconds DataTraceEnabled LoggingLevel MetricsEnabled ThrottlingBurstLimit ThrottlingRateLimit")},
 		},
-		NotReadBack:  []Unverified{{"CacheClusterSize", ignored}},
-		ComparedWith: []Source{recordings},
+		NotReadBack: []Unverified{{"CacheClusterSize", ignored}},
+		ComparedWith: []Source{
+			recorded("4df2823b", "apigateway/update_stage_patch_variables").about("the patch that sets a variable"),
+		},
 	},
 	{
 		Type: "AWS::ApiGateway::UsagePlan",
 		Removals: []Removal{
 			{Source: unknown, Kept: "Quota.Offset " + under("Throttle ApiStages.*.Throttle.*", "BurstLimit RateLimit")},
 		},
-		ComparedWith: []Source{recordings},
+		ComparedWith: []Source{
+			recorded("4df2823b", "apigateway/usage_plan_key_throttle_override_window").about("the patch that throttles a method"),
+		},
 	},
-	{Type: "AWS::ApiGateway::UsagePlanKey", ComparedWith: []Source{recordings}},
+	{
+		Type: "AWS::ApiGateway::UsagePlanKey",
+		ComparedWith: []Source{
+			recorded("4df2823b", "apigateway/concurrent_delete_usage_plan_key_double_delete_rejected").about(notFoundError),
+		},
+	},
 	{
 		Type:         "AWS::ApiGatewayV2::Api",
 		IDAttributes: []string{"ApiId"},
 		Removals: []Removal{
-			{Source: followed("apigatewayv2"), Kept: "RouteSelectionExpression", Resets: values{
-				"ApiKeySelectionExpression": "$request.header.x-api-key", "DisableExecuteApiEndpoint": false, "IpAddressType": "ipv4",
-			}},
-			{Source: unknown, Kept: "DisableSchemaValidation"},
+			{Source: unknown, Kept: "ApiKeySelectionExpression DisableExecuteApiEndpoint DisableSchemaValidation IpAddressType RouteSelectionExpression"},
 		},
 		NotReadBack: []Unverified{{"DisableSchemaValidation", ignored}},
 	},
@@ -78,25 +96,26 @@ var apigatewayTypes = []Facts{
 	{
 		Type: "AWS::ApiGatewayV2::Integration",
 		Removals: []Removal{
-			{Source: followed("apigatewayv2"), Kept: "PayloadFormatVersion"},
 			{Source: removal, Resets: values{"ConnectionType": "INTERNET"}},
-			{Source: unknown, Kept: "ContentHandlingStrategy PassthroughBehavior TimeoutInMillis"},
+			{Source: unknown, Kept: "ContentHandlingStrategy PassthroughBehavior PayloadFormatVersion TimeoutInMillis"},
 		},
 	},
 	{
 		Type: "AWS::ApiGatewayV2::Route",
 		Removals: []Removal{
-			{Source: followed("apigatewayv2"), Resets: values{"ApiKeyRequired": false, "AuthorizationType": "NONE"}},
+			{Source: reported(roadmap + "2184"), Kept: "AuthorizationType"},
+			{Source: unknown, Kept: "ApiKeyRequired"},
 		},
 	},
 	{
 		Type:    "AWS::ApiGatewayV2::Stage",
 		IDFrom:  []string{"StageName"},
 		IDScope: "ApiId",
-		Removals: []Removal{{Source: followed("apigatewayv2"), Resets: values{"AutoDeploy": false},
-			Kept: "Description DefaultRouteSettings " +
-				under("DefaultRouteSettings", "DataTraceEnabled DetailedMetricsEnabled LoggingLevel ThrottlingBurstLimit ThrottlingRateLimit"),
-		}},
+		Removals: []Removal{
+			{Source: documentedDefault("apigatewayv2-stage"), Resets: values{"AutoDeploy": false}},
+			{Source: unknown, Kept: "Description DefaultRouteSettings " +
+				under("DefaultRouteSettings", "DataTraceEnabled DetailedMetricsEnabled LoggingLevel ThrottlingBurstLimit ThrottlingRateLimit")},
+		},
 		NotReadBack: []Unverified{{"DataTraceEnabled DeploymentId LoggingLevel", ignored}},
 	},
 }

@@ -6,39 +6,54 @@ var appsyncTypes = []Facts{
 		Type:           "AWS::AppSync::DataSource",
 		IDFrom:         []string{"ApiId", "Name"},
 		RefIsAttribute: true,
-		Removals:       []Removal{{Source: followed("appsync"), Resets: values{"MetricsConfig": "DISABLED"}}},
-		ComparedWith:   []Source{recordings},
+		Removals:       []Removal{{Source: appsyncReplaces, Resets: values{"MetricsConfig": "DISABLED"}}},
+		ComparedWith: []Source{
+			recorded("4df2823b", "appsync/delete_data_source_referenced_by_resolver_rejected").about(inUseError),
+		},
 	},
 	{
-		Type:         "AWS::AppSync::FunctionConfiguration",
-		Removals:     []Removal{{Source: followed("appsync"), Resets: values{"MaxBatchSize": 0}}},
-		ComparedWith: []Source{recordings},
+		Type:     "AWS::AppSync::FunctionConfiguration",
+		Removals: []Removal{{Source: appsyncReplaces, Resets: values{"MaxBatchSize": 0}}},
+		ComparedWith: []Source{
+			recorded("4df2823b", "appsync/delete_function_referenced_by_pipeline_resolver_fails").about(inUseError),
+		},
 	},
 	{
 		Type:           "AWS::AppSync::GraphQLApi",
 		RefIsAttribute: true,
 		IDAttributes:   []string{"ApiId"},
 		ARN:            ARN{"Arn", "appsync", "apis/{id}"},
-		Removals: []Removal{{Source: followed("appsync"), Kept: "XrayEnabled", Resets: values{
-			"IntrospectionConfig": "ENABLED", "QueryDepthLimit": 0, "ResolverCountLimit": 0,
-		}}},
-		ComparedWith: []Source{recordings},
+		Removals: []Removal{
+			{Source: documentedDefault("appsync-graphqlapi"), Resets: values{"IntrospectionConfig": "ENABLED", "QueryDepthLimit": 0, "ResolverCountLimit": 0}},
+			{Source: unknown, Kept: "XrayEnabled"},
+		},
+		ComparedWith: []Source{
+			recorded("4df2823b", "appsync__cloudformation/cfn_appsync_graphql_api_in_place_update_serves_query_then_not_found").
+				about("the defaults of ApiType and Visibility"),
+		},
 	},
 	{
 		Type:             "AWS::AppSync::GraphQLSchema",
 		ReplacedOnChange: []string{"ApiId"},
 		IDFrom:           []string{"ApiId"},
 		RefIsAttribute:   true,
-		ComparedWith:     []Source{recordings},
-		Slots:            []Slot{{On: "ApiId"}},
+		ComparedWith: []Source{
+			recorded("4df2823b", "appsync/start_schema_creation_conflict_in_progress").about("the error for concurrent changes"),
+		},
+		Slots: []Slot{{On: "ApiId"}},
 	},
 	{
 		Type:           "AWS::AppSync::Resolver",
 		IDFrom:         []string{"ApiId", "TypeName", "FieldName"},
 		RefIsAttribute: true,
 		Removals: []Removal{
-			{Source: followed("appsync"), Resets: values{"Kind": "UNIT", "MaxBatchSize": 0, "MetricsConfig": "DISABLED"}},
+			{Source: appsyncReplaces, Resets: values{"Kind": "UNIT", "MaxBatchSize": 0, "MetricsConfig": "DISABLED"}},
 		},
-		ComparedWith: []Source{recordings},
+		ComparedWith: []Source{
+			recorded("4df2823b", "appsync/create_duplicate_resolver_fails").about(nameTakenError),
+		},
 	},
 }
+
+// appsyncReplaces was measured for MetricsConfig of a resolver. The other updates of AppSync's parts take the whole definition too.
+var appsyncReplaces = Source{Peer, "AppSync's update clears what it is not sent (measured for a resolver)", compared("appsync", 1948).URL, false}

@@ -2,10 +2,12 @@ package resourcetype
 
 var cognitoTypes = []Facts{
 	{
-		Type:         "AWS::Cognito::IdentityPool",
-		SharesID:     true,
-		Removals:     []Removal{{Source: removal, Resets: values{"AllowClassicFlow": false}}},
-		ComparedWith: []Source{recordings},
+		Type:     "AWS::Cognito::IdentityPool",
+		SharesID: true,
+		Removals: []Removal{{Source: removal, Resets: values{"AllowClassicFlow": false}}},
+		ComparedWith: []Source{
+			recorded("4df2823b", "cognito-identity/update_identity_pool_full_replacement_clears_fields").about("an update clears what it is not sent"),
+		},
 	},
 	{Type: "AWS::Cognito::IdentityPoolRoleAttachment", IDFrom: []string{"IdentityPoolId"}, Slots: []Slot{{On: "IdentityPoolId"}}},
 	{
@@ -17,14 +19,17 @@ var cognitoTypes = []Facts{
 		Stateful:     true,
 		Safeguards:   []Safeguard{protection("DeletionProtection", "INACTIVE", "ACTIVE")},
 		Removals: []Removal{
-			{Source: replaces("UpdateUserPool", cognito), Resets: values{"UserPoolAddOns": values{"AdvancedSecurityMode": "OFF"}}},
-			{Source: followed("cognito"), Resets: values{"MfaConfiguration": "OFF"}},
+			{Source: replaces("UpdateUserPool", "cognito-user-identity-pools/latest/APIReference"), Resets: values{
+				"MfaConfiguration": "OFF", "UserPoolAddOns": values{"AdvancedSecurityMode": "OFF"},
+			}},
 			{Source: unknown, Kept: "DeletionProtection UserPoolTier"},
 		},
 		NotReadBack: []Unverified{{
 			"EmailVerificationMessage EmailVerificationSubject SmsVerificationMessage UnusedAccountValidityDays VerificationMessageTemplate", ignored,
 		}},
-		ComparedWith: []Source{recordings},
+		ComparedWith: []Source{
+			recorded("4df2823b", "cognito-idp/add_custom_attributes_duplicate_name_rejected").about("the error for a duplicate attribute"),
+		},
 	},
 	{
 		Type:            "AWS::Cognito::UserPoolClient",
@@ -32,13 +37,17 @@ var cognitoTypes = []Facts{
 		Removals: []Removal{{
 			Source: replaces("UpdateUserPoolClient", cognito), Resets: values{"EnableTokenRevocation": true, "RefreshTokenValidity": Described("30 days")},
 		}},
-		ComparedWith: []Source{recordings},
+		ComparedWith: []Source{
+			recorded("4df2823b", "cognito-idp/update_user_pool_client_reflects_changes").about("the request of an update"),
+		},
 	},
 	{
-		Type:         "AWS::Cognito::UserPoolDomain",
-		SharesID:     true,
-		Removals:     []Removal{{Source: unknown, Kept: "ManagedLoginVersion"}},
-		ComparedWith: []Source{recordings},
+		Type:     "AWS::Cognito::UserPoolDomain",
+		SharesID: true,
+		Removals: []Removal{{Source: unknown, Kept: "ManagedLoginVersion"}},
+		ComparedWith: []Source{
+			recorded("4df2823b", "cognito-idp/user_pool_domain_lifecycle").about(notFoundError),
+		},
 	},
 	{Type: "AWS::Cognito::UserPoolRiskConfigurationAttachment", Slots: []Slot{{On: "UserPoolId ClientId"}}},
 	{Type: "AWS::Cognito::UserPoolUICustomizationAttachment", Slots: []Slot{{On: "UserPoolId ClientId"}}},

@@ -18,9 +18,11 @@ var dynamodbTypes = []Facts{
 			"Replicas.DisassociationProtectionEnabled", "Replicas.GlobalSecondaryIndexes.ReadProvisionedThroughputSettings",
 			"Replicas.GlobalTableSettingsReplicationMode", "Replicas.ReadProvisionedThroughputSettings",
 		},
-		Removals:     []Removal{{Source: followed("dynamodb-table"), Resets: values{"BillingMode": "PROVISIONED"}}},
-		NotReadBack:  tableNotReadBack,
-		ComparedWith: []Source{ackController, recordings},
+		Removals:    []Removal{{Source: documentedDefault("dynamodb-globaltable"), Resets: values{"BillingMode": "PROVISIONED"}}},
+		NotReadBack: tableNotReadBack,
+		ComparedWith: []Source{
+			recorded("4df2823b", "dynamodb/global_table_lifecycle_create_describe_update").about("the errors and states while a replica is added"),
+		},
 	},
 	{
 		Type:       "AWS::DynamoDB::Table",
@@ -33,14 +35,14 @@ var dynamodbTypes = []Facts{
 			"LocalSecondaryIndexes/*/Projection",
 		},
 		Removals: []Removal{
-			{Source: followed("dynamodb-table"), Resets: values{
-				"BillingMode": "PROVISIONED", "TableClass": "STANDARD", "PointInTimeRecoverySpecification": values{"PointInTimeRecoveryEnabled": false},
-			}},
-			{Source: unknown, Kept: "DeletionProtectionEnabled WarmThroughput"},
+			{Source: compared("dynamodb-table", 1355), Resets: values{"BillingMode": "PROVISIONED"}},
+			{Source: unknown, Kept: "DeletionProtectionEnabled PointInTimeRecoverySpecification TableClass WarmThroughput"},
 		},
-		NotReadBack:  tableNotReadBack,
-		ComparedWith: []Source{ackController},
-		Quota:        2500,
+		NotReadBack: tableNotReadBack,
+		ComparedWith: []Source{
+			ackController.about("changes of the Kinesis destination"),
+		},
+		Quota: 2500,
 		InitiallyUnset: []string{
 			"KinesisStreamSpecification", "PointInTimeRecoverySpecification", "ResourcePolicy", "TimeToLiveSpecification",
 		},
@@ -59,7 +61,7 @@ func tableSafeguards(regional string) []Safeguard {
 	}
 }
 
-var ackController = Source{Peer, "the ACK controller's measurements", "https://github.com/aws-controllers-k8s/dynamodb-controller", false}
+var ackController = Source{Peer, "the ACK controller's measurements", "https://github.com/aws-controllers-k8s/dynamodb-controller/tree/HEAD/docs/api-quirks", false}
 
 var tableNotReadBack = []Unverified{
 	{"SSESpecification WarmThroughput", background},

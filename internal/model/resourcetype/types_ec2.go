@@ -30,7 +30,9 @@ var ec2Types = []Facts{
 			Kept: "CreditSpecification DisableApiTermination EbsOptimized InstanceInitiatedShutdownBehavior MetadataOptions Monitoring SourceDestCheck " +
 				under("MetadataOptions", "HttpEndpoint HttpProtocolIpv6 HttpPutResponseHopLimit HttpTokens InstanceMetadataTags"),
 		}},
-		ComparedWith:  []Source{recordings},
+		ComparedWith: []Source{
+			recorded("4df2823b", "ec2/terminate_instance_with_disable_api_termination_fails").about(protectedError),
+		},
 		UnusableEarly: true,
 	},
 	{
@@ -45,14 +47,24 @@ var ec2Types = []Facts{
 		Name:              NameRule{Property: "LaunchTemplateName", MaxLen: 128},
 		IDAttributes:      []string{"LaunchTemplateId"},
 		RestoredAttribute: "LatestVersionNumber",
-		ComparedWith:      []Source{recordings},
+		ComparedWith: []Source{
+			recorded("abd08117", "cloudformation__ec2/deploy_ec2_instance_launch_template_nonexistent_version_rejected").about(notFoundError),
+		},
 	},
 	{Type: "AWS::EC2::NatGateway", IDAttributes: []string{"NatGatewayId"}},
-	{Type: "AWS::EC2::NetworkAcl", ComparedWith: []Source{recordings}},
 	{
-		Type:         "AWS::EC2::NetworkAclEntry",
-		IDFrom:       []string{"NetworkAclId", "RuleNumber", "Egress/=false"},
-		ComparedWith: []Source{recordings},
+		Type: "AWS::EC2::NetworkAcl",
+		ComparedWith: []Source{
+			recorded("4df2823b", "cloudformation__ec2/deploy_ec2_network_acl_entry_and_subnet_association_round_trip_and_delete").
+				about(notFoundError),
+		},
+	},
+	{
+		Type:   "AWS::EC2::NetworkAclEntry",
+		IDFrom: []string{"NetworkAclId", "RuleNumber", "Egress/=false"},
+		ComparedWith: []Source{
+			recorded("4df2823b", "ec2/network_acl_entry_create_duplicate_delete").about(notFoundError),
+		},
 	},
 	{Type: "AWS::EC2::NetworkInterface", IDAttributes: []string{"Id"}},
 	{Type: "AWS::EC2::NetworkInterfaceAttachment", Sets: Setter{"InstanceId", []string{"NetworkInterfaces"}}},
@@ -69,10 +81,12 @@ var ec2Types = []Facts{
 			Property: "GroupName", MaxLen: 255, Reserved: []string{"^sg-"},
 		},
 		// https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_CreateSecurityGroup.html
-		UniqueBy:        []string{"GroupName", "VpcId"},
-		IDAttributes:    []string{"GroupId", "Id"},
-		NotReadBack:     []Unverified{{"FromPort ToPort", ignored}},
-		ComparedWith:    []Source{recordings},
+		UniqueBy:     []string{"GroupName", "VpcId"},
+		IDAttributes: []string{"GroupId", "Id"},
+		NotReadBack:  []Unverified{{"FromPort ToPort", ignored}},
+		ComparedWith: []Source{
+			recorded("4df2823b", "ec2__lambda/xsvc_ec2_3_lambda_vpc_eni_dependency_violation_rejected").about(inUseError),
+		},
 		DeletedAfter:    []string{"AWS::EC2::SecurityGroupIngress", "AWS::EC2::SecurityGroupEgress", "AWS::Lambda::Function"},
 		HoldsInterfaces: true,
 		InlineSlots: []InlineSlot{
@@ -134,8 +148,10 @@ var ec2Types = []Facts{
 		// The limit is that of a tag's value, because EC2 names its snapshots itself.
 		SnapshotNameLen: 255,
 		Removals:        []Removal{{Source: unknown, Kept: "MultiAttachEnabled VolumeType"}},
-		ComparedWith:    []Source{recordings},
-		UnusableEarly:   true,
+		ComparedWith: []Source{
+			recorded("4df2823b", "ec2/volume_delete_while_attached_fails").about(inUseError),
+		},
+		UnusableEarly: true,
 	},
 	{Type: "AWS::EC2::VolumeAttachment", Sets: Setter{"InstanceId", []string{"BlockDeviceMappings", "Volumes"}}},
 	{
@@ -151,10 +167,12 @@ var ec2Types = []Facts{
 	},
 	{Type: "AWS::EC2::VPCDHCPOptionsAssociation", Slots: []Slot{{On: "VpcId"}}},
 	{
-		Type:          "AWS::EC2::VPCEndpoint",
-		IDAttributes:  []string{"Id"},
-		Removals:      []Removal{{Source: unknown, Kept: "DnsOptions IpAddressType PrivateDnsEnabled"}},
-		ComparedWith:  []Source{recordings},
+		Type:         "AWS::EC2::VPCEndpoint",
+		IDAttributes: []string{"Id"},
+		Removals:     []Removal{{Source: unknown, Kept: "DnsOptions IpAddressType PrivateDnsEnabled"}},
+		ComparedWith: []Source{
+			recorded("abd08117", "cloudformation__ec2/deploy_ec2_interface_vpc_endpoint_dns_entries_match_getatt_and_delete").about(notFoundError),
+		},
 		UnusableEarly: true,
 	},
 	{Type: "AWS::EC2::VPCEndpointServicePermissions", Slots: []Slot{{On: "ServiceId"}}},
@@ -163,6 +181,9 @@ var ec2Types = []Facts{
 		IDFrom:         []string{"InternetGatewayId/VpnGatewayId", "VpcId"},
 		DeletedAfter:   []string{"AWS::EC2::NatGateway"},
 		HoldsAddresses: true,
+		ComparedWith: []Source{
+			recordedStack("cloudformation/resources/test_ec2.py#L207").about("the value of Ref"),
+		},
 	},
 	{Type: "AWS::EC2::VPNConnection", UpdatedInPlace: []string{"CustomerGatewayId"}},
 	{Type: "AWS::EC2::VPNGateway", Quota: 5},

@@ -13,7 +13,9 @@ var ecsTypes = []Facts{
 		Removals: []Removal{
 			{Source: removal, Resets: values{"ClusterSettings": []any{values{"Name": "containerInsights", "Value": "disabled"}}}},
 		},
-		ComparedWith: []Source{recordings},
+		ComparedWith: []Source{
+			recorded("4df2823b", "ecs/concurrent_cluster_delete_race").about("its status after a delete"),
+		},
 	},
 	{
 		Type:  "AWS::ECS::ClusterCapacityProviderAssociations",
@@ -28,18 +30,20 @@ var ecsTypes = []Facts{
 		// The model of the API does not have this field.
 		Unsent: []string{"ServiceConnectConfiguration.ContainerConfigurations"},
 		Removals: []Removal{
-			{Source: compared("ecs"), Kept: "DeploymentConfiguration DeploymentConfiguration.DeploymentCircuitBreaker " +
+			{Source: compared("ecs", 1170), Kept: "DeploymentConfiguration DeploymentConfiguration.DeploymentCircuitBreaker " +
 				"DeploymentConfiguration.MinimumHealthyPercent"},
 			{Source: unknown, Kept: `DeploymentConfiguration.Alarms DeploymentConfiguration.BakeTimeInMinutes DeploymentConfiguration.MaximumPercent
 			DeploymentConfiguration.Strategy`},
-			{Source: followed("ecs"), Resets: values{
-				"EnableECSManagedTags": false, "EnableExecuteCommand": false, "HealthCheckGracePeriodSeconds": 0, "PlatformVersion": "LATEST",
-				"PropagateTags": "NONE", "ServiceConnectConfiguration": values{"Enabled": false},
-			}},
-			{Source: unknown, Kept: "AvailabilityZoneRebalancing DeploymentController"},
+			{Source: schemaDefault, Resets: values{"PlatformVersion": "LATEST"}},
+			{Source: documentedDefault("ecs-service"), Resets: values{"HealthCheckGracePeriodSeconds": 0, "PropagateTags": "NONE"}},
+			{Source: removal, Resets: values{"EnableExecuteCommand": false, "ServiceConnectConfiguration": values{"Enabled": false}}},
+			{Source: unknown, Kept: "AvailabilityZoneRebalancing DeploymentController EnableECSManagedTags"},
 		},
-		NotReadBack:            []Unverified{{"DesiredCount", scaled}},
-		ComparedWith:           []Source{recordings},
+		NotReadBack: []Unverified{{"DesiredCount", scaled}},
+		ComparedWith: []Source{
+			recorded("4df2823b", "cloudformation__ecs/cfn_ecs_fargate_service_in_place_update_retained_replacement_then_inactive").
+				about("the error for a deleted cluster"),
+		},
 		ServesOldConfiguration: true,
 		FailsLate:              serviceFailsLate,
 	},
@@ -48,8 +52,10 @@ var ecsTypes = []Facts{
 		SharesID:     true,
 		IDAttributes: []string{"TaskDefinitionArn"},
 		// The model of the API does not have this field.
-		Unsent:       []string{"ContainerDefinitions.ResourceRequirements.SharingStrategy"},
-		ComparedWith: []Source{recordings},
+		Unsent: []string{"ContainerDefinitions.ResourceRequirements.SharingStrategy"},
+		ComparedWith: []Source{
+			recorded("4df2823b", "cloudformation__ecs/deploy_ecs_task_definition_read_back_and_deregistered").about("its status after a delete"),
+		},
 		// Every new image leaves an old task definition behind.
 		FreeToKeep: true,
 	},

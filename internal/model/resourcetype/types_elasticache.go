@@ -8,11 +8,13 @@ var elasticacheTypes = []Facts{
 		SnapshotNameLen: 50,
 		Safeguards:      []Safeguard{retention("SnapshotRetentionLimit", "0")},
 		Removals: []Removal{
-			{Source: followed("elasticache"), Resets: values{"AutoMinorVersionUpgrade": true, "SnapshotRetentionLimit": 0}},
-			{Source: unknown, Kept: "EngineVersion PreferredMaintenanceWindow SnapshotWindow"},
+			{Source: documentedDefault("elasticache-cachecluster"), Resets: values{"SnapshotRetentionLimit": 0}},
+			{Source: unknown, Kept: "AutoMinorVersionUpgrade EngineVersion PreferredMaintenanceWindow SnapshotWindow"},
 		},
-		NotReadBack:   cacheNotReadBack,
-		ComparedWith:  []Source{recordings},
+		NotReadBack: cacheNotReadBack,
+		ComparedWith: []Source{
+			recorded("4df2823b", "elasticache/cache_cluster_not_found_semantics").about(notFoundError),
+		},
 		UnusableEarly: true,
 	},
 	{
@@ -25,15 +27,19 @@ var elasticacheTypes = []Facts{
 			{Source: schemaDefault, Resets: values{"AutomaticFailoverEnabled": false, "SnapshotRetentionLimit": 0}},
 			{Source: unknown, Kept: "AutoMinorVersionUpgrade EngineVersion MultiAZEnabled PreferredMaintenanceWindow SnapshotWindow"},
 		},
-		NotReadBack:   cacheNotReadBack,
-		ComparedWith:  []Source{recordings},
+		NotReadBack: cacheNotReadBack,
+		ComparedWith: []Source{
+			recorded("4df2823b", "elasticache/delete_replication_group_snapshotting_state_blocked").about(notFoundError),
+		},
 		UnusableEarly: true,
 		SetIndirectly: []string{"GlobalReplicationGroupId", "SnapshottingClusterId"},
 	},
 	{
-		Type:         "AWS::ElastiCache::SubnetGroup",
-		Name:         NameRule{Property: "CacheSubnetGroupName", MaxLen: 255, Lower: true, Letter: true},
-		ComparedWith: []Source{recordings},
+		Type: "AWS::ElastiCache::SubnetGroup",
+		Name: NameRule{Property: "CacheSubnetGroupName", MaxLen: 255, Lower: true, Letter: true},
+		ComparedWith: []Source{
+			recorded("4df2823b", "elasticache/delete_replication_group_snapshotting_state_blocked").about(inUseError),
+		},
 	},
 }
 

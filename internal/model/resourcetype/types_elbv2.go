@@ -5,12 +5,14 @@ var elbv2Types = []Facts{
 		Type:         "AWS::ElasticLoadBalancingV2::Listener",
 		IDAttributes: []string{"ListenerArn"},
 		Removals: []Removal{
-			{Source: compared("elbv2"), Kept: "SslPolicy"},
-			{Source: followed("elbv2"), Resets: values{"ListenerAttributes": AttributeDefaults}},
+			{Source: compared("elbv2", 1358), Kept: "SslPolicy"},
+			{Source: documentedAsKept("elasticloadbalancingv2-listener"), Kept: "ListenerAttributes"},
 			{Source: unknown, Kept: "AlpnPolicy MutualAuthentication"},
 		},
-		NotReadBack:  []Unverified{{"Order", ignored}},
-		ComparedWith: []Source{recordings},
+		NotReadBack: []Unverified{{"Order", ignored}},
+		ComparedWith: []Source{
+			recorded("abd08117", "cloudformation__elbv2/cfn_elbv2_gateway_load_balancer_geneve_target_group_lifecycle").about(notFoundError),
+		},
 	},
 	{Type: "AWS::ElasticLoadBalancingV2::ListenerRule", IDAttributes: []string{"RuleArn"}, NotReadBack: []Unverified{{"Order", ignored}}},
 	{
@@ -22,12 +24,13 @@ var elbv2Types = []Facts{
 		SharesID:     true,
 		IDAttributes: []string{"LoadBalancerArn"},
 		Removals: []Removal{
-			{Source: followed("elbv2"), Kept: "EnablePrefixForIpv6SourceNat"},
-			{Source: followed("elbv2"), Resets: values{"LoadBalancerAttributes": AttributeDefaults}},
+			{Source: reported(roadmap + "554"), Kept: "LoadBalancerAttributes"},
 			{Source: removal, Resets: values{"EnforceSecurityGroupInboundRulesOnPrivateLinkTraffic": "on"}},
-			{Source: unknown, Kept: "IpAddressType"},
+			{Source: unknown, Kept: "EnablePrefixForIpv6SourceNat IpAddressType"},
 		},
-		ComparedWith: []Source{recordings},
+		ComparedWith: []Source{
+			recorded("abd08117", "cloudformation__elbv2/cfn_elbv2_gateway_load_balancer_geneve_target_group_lifecycle").about(notFoundError),
+		},
 	},
 	{
 		Type:         "AWS::ElasticLoadBalancingV2::TargetGroup",
@@ -40,14 +43,16 @@ var elbv2Types = []Facts{
 		},
 		Removals: []Removal{
 			{
-				Source: compared("elbv2"), Resets: values{"HealthCheckPort": Described("traffic-port (80 with GENEVE)")},
+				Source: compared("elbv2", 1358), Resets: values{"HealthCheckPort": Described("traffic-port (80 with GENEVE)")},
 				Kept: `HealthCheckEnabled HealthCheckIntervalSeconds HealthCheckPath HealthCheckProtocol HealthCheckTimeoutSeconds
 				HealthyThresholdCount UnhealthyThresholdCount`,
 			},
 			{Source: unknown, Kept: "Matcher"},
-			{Source: followed("elbv2"), Resets: values{"TargetGroupAttributes": AttributeDefaults}},
+			{Source: reported("aws/aws-cdk/pull/17111"), Kept: "TargetGroupAttributes"},
 		},
-		ComparedWith:  []Source{recordings},
+		ComparedWith: []Source{
+			recorded("4df2823b", "elbv2/delete_target_group_in_use_fails").about(inUseError),
+		},
 		SetIndirectly: []string{"Targets"},
 	},
 }

@@ -2,7 +2,18 @@ package resourcetype
 
 var lambdaTypes = []Facts{
 	{Type: "AWS::Lambda::Alias", ARNIsOfPart: true, NotReadBack: []Unverified{{"ProvisionedConcurrencyConfig", scaled}}},
-	{Type: "AWS::Lambda::EventInvokeConfig", IDFrom: []string{"FunctionName", "Qualifier"}, Slots: []Slot{{On: "FunctionName Qualifier"}}},
+	{
+		Type:        "AWS::Lambda::EventInvokeConfig",
+		IDFrom:      []string{"FunctionName", "Qualifier"},
+		Slots:       []Slot{{On: "FunctionName Qualifier"}},
+		SharesID:    true,
+		ARNIsOfPart: true,
+		Removals: []Removal{
+			{Source: replaces("PutFunctionEventInvokeConfig", "lambda/latest/api").ofAPIOnly(), Resets: values{
+				"MaximumEventAgeInSeconds": 21600, "MaximumRetryAttempts": 2,
+			}},
+		},
+	},
 	{
 		Type:         "AWS::Lambda::EventSourceMapping",
 		IDAttributes: []string{"Id"},
@@ -10,11 +21,10 @@ var lambdaTypes = []Facts{
 			"AmazonManagedKafkaEventSourceConfig/ConsumerGroupId", "SelfManagedKafkaEventSourceConfig/ConsumerGroupId",
 		},
 		Removals: []Removal{
-			{Source: followed("lambda-eventsource"), Kept: "BatchSize", Resets: values{
+			{Source: documentedDefault("lambda-eventsourcemapping"), Resets: values{
 				"MaximumBatchingWindowInSeconds": 0, "MaximumRecordAgeInSeconds": -1, "MaximumRetryAttempts": -1, "ParallelizationFactor": 1,
-				"TumblingWindowInSeconds": 0,
 			}},
-			{Source: unknown, Kept: "BisectBatchOnFunctionError Enabled"},
+			{Source: unknown, Kept: "BatchSize BisectBatchOnFunctionError Enabled TumblingWindowInSeconds"},
 		},
 	},
 	{
@@ -22,11 +32,12 @@ var lambdaTypes = []Facts{
 		Name: NameRule{Property: "FunctionName", MaxLen: 64},
 		ARN:  ARN{"Arn", "lambda", "function:{id}"},
 		Removals: []Removal{
-			{Source: followed("lambda-function"), Resets: values{
-				"Architectures": []any{"x86_64"}, "EphemeralStorage": values{"Size": 512}, "LoggingConfig": Described("text in the default log group"),
-				"MemorySize": 128, "SnapStart": values{"ApplyOn": "None"}, "Timeout": 3, "TracingConfig": values{"Mode": "PassThrough"},
+			{Source: documentedDefault("lambda-function"), Resets: values{
+				"Architectures": []any{"x86_64"}, "EphemeralStorage": values{"Size": 512}, "MemorySize": 128, "Timeout": 3,
 			}},
-			{Source: removal, Resets: values{"RecursiveLoop": "Terminate"}},
+			{Source: reported("serverless/serverless/pull/11576"), Resets: values{"SnapStart": values{"ApplyOn": "None"}}},
+			{Source: reported("aws/aws-cdk/issues/28526"), Resets: values{"TracingConfig": values{"Mode": "PassThrough"}}},
+			{Source: removal, Resets: values{"LoggingConfig": Described("text in the default log group"), "RecursiveLoop": "Terminate"}},
 			{Source: unknown, Kept: "RuntimeManagementConfig"},
 		},
 		FailsLate:        functionFailsLate,
@@ -41,7 +52,7 @@ var lambdaTypes = []Facts{
 	{Type: "AWS::Lambda::ResourcePolicy", Slots: []Slot{{On: "ResourceArn"}}},
 	{
 		Type:     "AWS::Lambda::Url",
-		Removals: []Removal{{Source: followed("lambda-url"), Resets: values{"InvokeMode": "BUFFERED"}}},
+		Removals: []Removal{{Source: documentedDefault("lambda-url"), Resets: values{"InvokeMode": "BUFFERED"}}},
 		Slots:    []Slot{{On: "TargetFunctionArn Qualifier?"}},
 	},
 	{Type: "AWS::Lambda::Version", IDAttributes: []string{"FunctionArn"}, ARNIsOfPart: true},

@@ -5,8 +5,10 @@ var otherTypesAToC = []Facts{
 		Type: "AWS::ApplicationAutoScaling::ScalableTarget",
 		Removals: []Removal{{Source: unknown, Kept: "SuspendedState " +
 			under("SuspendedState", "DynamicScalingInSuspended DynamicScalingOutSuspended ScheduledScalingSuspended")}},
-		NotReadBack:  []Unverified{{"MaxCapacity MinCapacity", scaled}},
-		ComparedWith: []Source{recordings},
+		NotReadBack: []Unverified{{"MaxCapacity MinCapacity", scaled}},
+		ComparedWith: []Source{
+			recorded("4df2823b", "application-autoscaling/deregister_nonexistent_target_rejected").about(notFoundError),
+		},
 	},
 	{
 		Type:  "AWS::ApplicationAutoScaling::ScalingPolicy",
@@ -20,16 +22,18 @@ var otherTypesAToC = []Facts{
 		Name:       NameRule{Property: "AutoScalingGroupName", MaxLen: 255},
 		SharesID:   true,
 		Safeguards: []Safeguard{protection("DeletionProtection", "none", "prevent-force-deletion", "prevent-all-deletion")},
-		Removals: []Removal{{Source: unknown, Kept: "MixedInstancesPolicy.InstancesDistribution " + under("MixedInstancesPolicy.InstancesDistribution",
-			"OnDemandAllocationStrategy OnDemandBaseCapacity OnDemandPercentageAboveBaseCapacity SpotAllocationStrategy SpotInstancePools SpotMaxPrice"),
-		}, {Source: followed("asg"), Kept: "ServiceLinkedRoleARN", Resets: values{
-			"AvailabilityZoneDistribution": values{"CapacityDistributionStrategy": "balanced-best-effort"},
-			"InstanceMaintenancePolicy":    values{"MinHealthyPercentage": -1, "MaxHealthyPercentage": -1},
-
-			"CapacityRebalance": false, "Cooldown": 300, "DefaultInstanceWarmup": -1, "DeletionProtection": "none", "DesiredCapacityType": "units",
-			"HealthCheckGracePeriod": 0, "HealthCheckType": "EC2", "MaxInstanceLifetime": 0, "NewInstancesProtectedFromScaleIn": false,
-			"TerminationPolicies": []any{"Default"},
-		}}},
+		Removals: []Removal{
+			{Source: documentedDefault("autoscaling-autoscalinggroup"), Resets: values{
+				"Cooldown": 300, "DesiredCapacityType": "units", "HealthCheckGracePeriod": 0, "HealthCheckType": "EC2", "MaxInstanceLifetime": 0,
+			}},
+			{Source: documentedAsKept("autoscaling-autoscalinggroup"), Kept: "DefaultInstanceWarmup"},
+			{Source: removal, Resets: values{
+				"InstanceMaintenancePolicy": values{"MinHealthyPercentage": -1, "MaxHealthyPercentage": -1}, "TerminationPolicies": []any{"Default"},
+			}},
+			{Source: unknown, Kept: "AvailabilityZoneDistribution CapacityRebalance DeletionProtection NewInstancesProtectedFromScaleIn ServiceLinkedRoleARN " +
+				"MixedInstancesPolicy.InstancesDistribution " + under("MixedInstancesPolicy.InstancesDistribution",
+				"OnDemandAllocationStrategy OnDemandBaseCapacity OnDemandPercentageAboveBaseCapacity SpotAllocationStrategy SpotInstancePools SpotMaxPrice")},
+		},
 		NotReadBack:    []Unverified{{"DesiredCapacity MaxSize MinSize", scaled}},
 		InitiallyUnset: []string{"NotificationConfigurations"},
 	},
@@ -45,8 +49,10 @@ var otherTypesAToC = []Facts{
 		IDAttributes:     []string{"CertificateArn"},
 		ReplacedOnChange: []string{"ValidationMethod"},
 		Removals:         []Removal{{Source: unknown, Kept: "CertificateTransparencyLoggingPreference"}},
-		ComparedWith:     []Source{recordings},
-		UnusableEarly:    true,
+		ComparedWith: []Source{
+			recorded("4df2823b", "apigateway/delete_stage_with_base_path_mapping_conflict").about("the wait while a deleted domain name still uses it"),
+		},
+		UnusableEarly: true,
 	},
 	{Type: "AWS::CloudFormation::WaitCondition", Immutable: []string{"Count", "Handle", "Timeout"}},
 	{Type: "AWS::CloudTrail::ResourcePolicy", Slots: []Slot{{On: "ResourceArn"}}},
@@ -64,10 +70,12 @@ var otherTypesAToC = []Facts{
 		Type: "AWS::CodeBuild::Project",
 		ARN:  ARN{"Arn", "codebuild", "project/{id}"},
 		Removals: []Removal{
-			{Source: compared("codebuild"), Kept: "AutoRetryLimit Cache ConcurrentBuildLimit Description LogsConfig QueuedTimeoutInMinutes TimeoutInMinutes"},
+			{Source: compared("codebuild", 458), Kept: "AutoRetryLimit Cache ConcurrentBuildLimit Description LogsConfig QueuedTimeoutInMinutes TimeoutInMinutes"},
 			{Source: removal, Resets: values{"BadgeEnabled": false, "EncryptionKey": "alias/aws/s3", "Visibility": "PRIVATE"}},
 		},
-		ComparedWith: []Source{recordings},
+		ComparedWith: []Source{
+			recorded("4df2823b", "codebuild/create_project_invalid_role_rejected").about(roleError),
+		},
 	},
 	{Type: "AWS::CodeCommit::Repository", RefIsAttribute: true},
 	{Type: "AWS::Config::RemediationConfiguration", Slots: []Slot{{On: "ConfigRuleName"}}},

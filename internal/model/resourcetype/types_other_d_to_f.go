@@ -24,7 +24,7 @@ var otherTypesDToF = []Facts{
 		Safeguards:      []Safeguard{retention("BackupRetentionPeriod", "1"), protection("DeletionProtection", "false", "true")},
 		Immutable:       []string{"GlobalClusterIdentifier", "RestoreToTime", "RestoreType", "UseLatestRestorableTime"},
 		Removals: []Removal{{Source: unknown, Kept: `BackupRetentionPeriod CopyTagsToSnapshot DBClusterParameterGroupName DeletionProtection
-			ManageMasterUserPassword
+			EngineVersion ManageMasterUserPassword
 		MasterUserSecretKmsKeyId NetworkType Port PreferredBackupWindow PreferredMaintenanceWindow ServerlessV2ScalingConfiguration StorageType
 		VpcSecurityGroupIds`}},
 	},
@@ -38,12 +38,14 @@ var otherTypesDToF = []Facts{
 	},
 	{Type: "AWS::ECR::RegistryPolicy", Slots: []Slot{{}}},
 	{
-		Type:             "AWS::ECR::Repository",
-		Name:             NameRule{Property: "RepositoryName", MaxLen: 256, Lower: true},
-		ARN:              ARN{"Arn", "ecr", "repository/{id}"},
-		Stateful:         true,
-		Removals:         []Removal{{Source: handler("ecr"), Kept: "ImageScanningConfiguration ImageTagMutability"}},
-		ComparedWith:     []Source{handler("ecr"), recordings},
+		Type:     "AWS::ECR::Repository",
+		Name:     NameRule{Property: "RepositoryName", MaxLen: 256, Lower: true},
+		ARN:      ARN{"Arn", "ecr", "repository/{id}"},
+		Stateful: true,
+		Removals: []Removal{{Source: handler("ecr", "aws-ecr-repository"), Kept: "ImageScanningConfiguration ImageTagMutability"}},
+		ComparedWith: []Source{
+			recorded("4df2823b", "ecr/lifecycle_policy_round_trip").about("the error for a missing lifecycle policy"),
+		},
 		InitiallyUnset:   []string{"LifecyclePolicy", "RepositoryPolicyText"},
 		AllSettersListed: true,
 	},
@@ -51,7 +53,9 @@ var otherTypesDToF = []Facts{
 		Type:         "AWS::EFS::AccessPoint",
 		IDAttributes: []string{"AccessPointId"},
 		ARN:          ARN{"Arn", "elasticfilesystem", "access-point/{id}"},
-		ComparedWith: []Source{recordings},
+		ComparedWith: []Source{
+			recorded("4df2823b", "efs/create_access_point_token_reuse_conflict").about(notFoundError),
+		},
 	},
 	{
 		Type:         "AWS::EFS::FileSystem",
@@ -62,23 +66,30 @@ var otherTypesDToF = []Facts{
 		Safeguards:   []Safeguard{protection("BackupPolicy.Status", "DISABLED", "ENABLED")},
 		Removals: []Removal{
 			// It is reset if it was "provisioned", and kept otherwise.
-			{Source: compared("efs"), Kept: "ThroughputMode", Resets: values{"ThroughputMode": "bursting"}},
+			{Source: compared("efs", 224), Kept: "ThroughputMode", Resets: values{"ThroughputMode": "bursting"}},
 			{Source: unknown, Kept: "BackupPolicy"},
 		},
-		ComparedWith:     []Source{recordings},
+		ComparedWith: []Source{
+			recorded("4df2823b", "efs/delete_file_system_in_use_rejected").about(inUseError),
+		},
 		InitiallyUnset:   []string{"FileSystemPolicy", "LifecyclePolicies"},
 		AllSettersListed: true,
 	},
-	{Type: "AWS::EFS::MountTarget", ComparedWith: []Source{recordings}, UnusableEarly: true},
+	{
+		Type: "AWS::EFS::MountTarget",
+		ComparedWith: []Source{
+			recorded("4df2823b", "efs/delete_file_system_in_use_rejected").about(notFoundError),
+		},
+		UnusableEarly: true,
+	},
 	{Type: "AWS::EKS::Cluster", UpdatedInPlace: []string{"ResourcesVpcConfig/SecurityGroupIds", "ResourcesVpcConfig/SubnetIds"}},
 	{
 		Type:             "AWS::Elasticsearch::Domain",
 		ReplacedOnChange: []string{"AdvancedSecurityOptions/Enabled", "EncryptionAtRestOptions/KmsKeyId"},
 		Name:             NameRule{Property: "DomainName", MaxLen: 28, Lower: true, Letter: true},
 		Stateful:         true,
-		Immutable:        []string{"ElasticsearchVersion"},
 		Removals: []Removal{{Source: unknown, Kept: `AdvancedOptions AdvancedSecurityOptions CognitoOptions DomainEndpointOptions EBSOptions
-			ElasticsearchClusterConfig
+			ElasticsearchClusterConfig ElasticsearchVersion
 		EncryptionAtRestOptions NodeToNodeEncryptionOptions SnapshotOptions VPCOptions`}},
 	},
 	{
@@ -97,10 +108,9 @@ var otherTypesDToF = []Facts{
 		Sets:  Setter{"EventBusName", []string{"Policy"}},
 	},
 	{
-		Type:         "AWS::Events::Rule",
-		Name:         NameRule{Property: "Name", MaxLen: 64},
-		Removals:     []Removal{{Source: handler("events"), Resets: values{"State": "ENABLED"}}},
-		ComparedWith: []Source{handler("events")},
+		Type:     "AWS::Events::Rule",
+		Name:     NameRule{Property: "Name", MaxLen: 64},
+		Removals: []Removal{{Source: handler("events", "aws-events-rule"), Resets: values{"State": "ENABLED"}}},
 	},
 	{Type: "AWS::EventSchemas::RegistryPolicy", Slots: []Slot{{On: "RegistryName"}}},
 	{Type: "AWS::EventsV2::ResourcePolicy", Slots: []Slot{{On: "EventBusArn"}}},

@@ -8,15 +8,26 @@ var otherTypesGToR = []Facts{
 		// The name is how the service finds it: another name is another database.
 		ReplacedOnChange: []string{"DatabaseInput/Name"},
 		UpdatedInPlace:   []string{"CatalogId"},
-		ComparedWith:     []Source{recordings},
+		ComparedWith: []Source{
+			recorded("abd08117", "glue/database_rename_rejected_leaves_no_database_under_new_name").about("it can't be renamed"),
+		},
 	},
 	{Type: "AWS::Glue::DataCatalogEncryptionSettings", Slots: []Slot{{On: "CatalogId"}}},
 	{
+		Type:        "AWS::Glue::Job",
+		Name:        NameRule{Property: "Name", MaxLen: 255},
+		SharesID:    true,
+		NotReadBack: []Unverified{{"AllocatedCapacity LogUri MaxCapacity", ignored}},
+		Removals: []Removal{
+			{Source: replaces("UpdateJob", "glue/latest/webapi"), Resets: each(Described("Glue's default"), `AllocatedCapacity ExecutionClass ExecutionProperty
+				GlueVersion JobMode JobRunQueuingEnabled MaxCapacity MaxRetries NumberOfWorkers Timeout WorkerType`)},
+		},
+	},
+	{
 		Type: "AWS::Glue::Table",
 		// The name is usually inside TableInput. The database alone does not identify a table.
-		UniqueBy:     []string{"Name", "DatabaseName", "CatalogId"},
-		Stateful:     true,
-		ComparedWith: []Source{recordings},
+		UniqueBy: []string{"Name", "DatabaseName", "CatalogId"},
+		Stateful: true,
 	},
 	{Type: "AWS::Kinesis::ResourcePolicy", Slots: []Slot{{On: "ResourceArn"}}},
 	{
@@ -30,7 +41,10 @@ var otherTypesGToR = []Facts{
 			{Source: schemaDefault, Resets: values{"StreamModeDetails": values{"StreamMode": "PROVISIONED"}}},
 			{Source: unknown, Kept: "RetentionPeriodHours"},
 		},
-		ComparedWith: []Source{recordings},
+		ComparedWith: []Source{
+			recorded("4df2823b", "kinesis/deep_kinesis_resharding_update_shard_count_below_half_rejected").
+				about("one request can at most halve the shards"),
+		},
 	},
 	{
 		Type:     "AWS::KinesisFirehose::DeliveryStream",
@@ -38,7 +52,7 @@ var otherTypesGToR = []Facts{
 		SharesID: true,
 		ARN:      ARN{"Arn", "firehose", "deliverystream/{id}"},
 		Removals: []Removal{
-			{Source: handler("kinesisfirehose"), Kept: under(`ExtendedS3DestinationConfiguration S3DestinationConfiguration
+			{Source: handler("kinesisfirehose", "deliverystream"), Kept: under(`ExtendedS3DestinationConfiguration S3DestinationConfiguration
 			ExtendedS3DestinationConfiguration.S3BackupConfiguration HttpEndpointDestinationConfiguration.S3Configuration`,
 				"BufferingHints CloudWatchLoggingOptions CompressionFormat EncryptionConfiguration ErrorOutputPrefix Prefix") + " " +
 				under("ExtendedS3DestinationConfiguration", "DataFormatConversionConfiguration ProcessingConfiguration S3BackupMode")},
@@ -46,19 +60,21 @@ var otherTypesGToR = []Facts{
 				under("HttpEndpointDestinationConfiguration", `BufferingHints CloudWatchLoggingOptions ProcessingConfiguration RequestConfiguration
 				RetryOptions S3BackupMode SecretsManagerConfiguration`)},
 		},
-		ComparedWith: []Source{recordings},
+		ComparedWith: []Source{
+			recorded("4df2823b", "firehose/processing_configuration_parameter_normalization_and_update_replaces_block").
+				about("how an update merges a destination"),
+		},
 	},
 	{
 		Type:         "AWS::KMS::Key",
 		IDAttributes: []string{"KeyId"},
 		ARN:          ARN{"Arn", "kms", "key/{id}"},
 		Safeguards:   []Safeguard{protection("Enabled", "true", "true"), protection("EnableKeyRotation", "false", "true")},
-		Removals: []Removal{{Source: handler("kms"), Resets: values{
+		Removals: []Removal{{Source: handler("kms", "key"), Resets: values{
 			"EnableKeyRotation": false, "Enabled": true, "KeyPolicy": Described("the default key policy"), "RotationPeriodInDays": 365,
 			"KeySpec": "SYMMETRIC_DEFAULT", "KeyUsage": "ENCRYPT_DECRYPT", "MultiRegion": false, "Origin": "AWS_KMS",
 		}}},
 		NotReadBack:      []Unverified{{"RotationPeriodInDays", ignored}},
-		ComparedWith:     []Source{handler("kms")},
 		InitiallyUnset:   []string{"EnableKeyRotation"},
 		AllSettersListed: true,
 	},
@@ -78,7 +94,19 @@ var otherTypesGToR = []Facts{
 	{Type: "AWS::NetworkFirewall::LoggingConfiguration", Slots: []Slot{{On: "FirewallArn"}}},
 	{Type: "AWS::OpenSearchService::Domain", Stateful: true},
 	{Type: "AWS::Organizations::ResourcePolicy", Slots: []Slot{{Global: true}}},
-	{Type: "AWS::Pipes::Pipe", Name: NameRule{Property: "Name", MaxLen: 64}},
+	{
+		Type:     "AWS::Pipes::Pipe",
+		Name:     NameRule{Property: "Name", MaxLen: 64},
+		SharesID: true,
+		Removals: []Removal{
+			{Source: removal, Resets: values{"LogConfiguration": values{"Level": "OFF"}}},
+			{Source: unknown, Kept: "DesiredState"},
+		},
+		ComparedWith: []Source{
+			recorded("4df2823b", "pipes/create_pipe_unassumable_role_rejected").about("a create fails after the request is accepted"),
+			recorded("4df2823b", "pipes/update_pipe_while_running_preserves_desired_state").about("the request and the states of an update"),
+		},
+	},
 	{Type: "AWS::Redshift::Cluster", SnapshotNameLen: 255},
 	{Type: "AWS::Route53Resolver::ResolverConfig", Slots: []Slot{{On: "ResourceId"}}},
 }

@@ -27,7 +27,6 @@ var otherTypesSToZ = []Facts{
 		IDAttributes: []string{"Id"},
 		Stateful:     true,
 		Safeguards:   []Safeguard{part("ReplicaRegions.*.Region", "replica in")},
-		ComparedWith: []Source{followed("secretsmanager-secret")},
 	},
 	{Type: "AWS::SecretsManager::SecretTargetAttachment", Slots: []Slot{{On: "SecretId"}}},
 	{Type: "AWS::ServiceDiscovery::HttpNamespace", IDAttributes: []string{"Id"}, ARN: ARN{"Arn", "servicediscovery", "namespace/{id}"}},
@@ -51,7 +50,7 @@ var otherTypesSToZ = []Facts{
 		},
 		Stateful: true,
 		Removals: []Removal{
-			{Source: handler("ssm"), Kept: "DataType Tier"},
+			{Source: handler("ssm", "aws-ssm-parameter"), Kept: "DataType Tier"},
 			{Source: removal, Resets: values{"Policies": "[{}]"}},
 		},
 	},
@@ -61,8 +60,8 @@ var otherTypesSToZ = []Facts{
 		Name:         NameRule{Property: "StateMachineName", MaxLen: 80},
 		IDAttributes: []string{"Arn"},
 		Removals: []Removal{
-			{Source: handler("stepfunctions"), Kept: "LoggingConfiguration TracingConfiguration"},
-			{Source: followed("stepfunctions"), Resets: values{"EncryptionConfiguration": values{"Type": "AWS_OWNED_KEY"}}},
+			{Source: handler("stepfunctions", "statemachine"), Kept: "LoggingConfiguration TracingConfiguration"},
+			{Source: removal, Resets: values{"EncryptionConfiguration": values{"Type": "AWS_OWNED_KEY"}}},
 		},
 	},
 	{Type: "AWS::Transfer::Server", UpdatedInPlace: []string{"IdentityProviderType"}},
@@ -70,10 +69,18 @@ var otherTypesSToZ = []Facts{
 	{Type: "AWS::VpcLattice::ResourcePolicy", Slots: []Slot{{On: "ResourceArn"}}},
 	{Type: "AWS::WAFv2::LoggingConfiguration", Slots: []Slot{{On: "ResourceArn"}}},
 	{
-		Type:         "AWS::WAFv2::WebACL",
-		Unsent:       []string{"AssociationConfig.ChallengeJavascriptSdkInjection", "MonetizationConfig.ConnectedAccountConfigs"},
-		ComparedWith: []Source{handler("wafv2"), recordings},
+		Type:   "AWS::WAFv2::WebACL",
+		Unsent: []string{"AssociationConfig.ChallengeJavascriptSdkInjection", "MonetizationConfig.ConnectedAccountConfigs"},
+		ComparedWith: []Source{
+			recorded("4df2823b", "wafv2/webacl_delete_blocked_while_associated_to_resource").about(notFoundError),
+		},
 	},
-	{Type: "AWS::WAFv2::WebACLAssociation", ComparedWith: []Source{recordings}, Slots: []Slot{{On: "ResourceArn"}}},
+	{
+		Type: "AWS::WAFv2::WebACLAssociation",
+		ComparedWith: []Source{
+			recorded("4df2823b", "wafv2/webacl_delete_blocked_while_associated_to_resource").about("the error for an ACL that is not available yet"),
+		},
+		Slots: []Slot{{On: "ResourceArn"}},
+	},
 	{Type: "AWS::XRay::ResourcePolicy", Slots: []Slot{{On: "PolicyName"}}},
 }

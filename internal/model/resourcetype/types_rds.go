@@ -11,7 +11,7 @@ var rdsTypes = []Facts{
 		Safeguards:      databaseSafeguards(retention("BacktrackWindow", "0")),
 		// Translator.modifyDbClusterRequest and modifyDbInstanceRequest send nothing for the settings that are kept.
 		Removals: []Removal{{
-			Source: handler("rds"),
+			Source: handler("rds", "aws-rds-dbcluster"),
 			Kept: `AutoMinorVersionUpgrade BacktrackWindow CopyTagsToSnapshot DatabaseInsightsMode DeletionProtection EnableIAMDatabaseAuthentication
 			MonitoringInterval NetworkType PerformanceInsightsEnabled PreferredBackupWindow PreferredMaintenanceWindow`,
 			Resets: values{
@@ -19,17 +19,23 @@ var rdsTypes = []Facts{
 				"ServerlessV2ScalingConfiguration.SecondsUntilAutoPause": 300,
 			},
 		}, {Source: removal, Resets: values{"DBClusterParameterGroupName": Described("the default parameter group")}}},
-		NotReadBack:   databaseNotReadBack,
-		ComparedWith:  []Source{handler("rds"), recordings},
+		NotReadBack: databaseNotReadBack,
+		ComparedWith: []Source{
+			recorded("4df2823b", "rds/cluster_deletion_protection_delete_rejected").about(protectedError),
+			handler("rds", "aws-rds-dbcluster").about("the default port"),
+		},
 		UnusableEarly: true,
 		Quota:         40,
 		SetIndirectly: []string{"GlobalClusterIdentifier"},
 	},
 	{
-		Type:         "AWS::RDS::DBClusterParameterGroup",
-		Name:         NameRule{Property: "DBClusterParameterGroupName", MaxLen: 255, Lower: true, Letter: true},
-		NotReadBack:  []Unverified{{"Parameters", "RDS normalizes values, as ON to 1"}},
-		ComparedWith: []Source{handler("rds"), recordings},
+		Type:        "AWS::RDS::DBClusterParameterGroup",
+		Name:        NameRule{Property: "DBClusterParameterGroupName", MaxLen: 255, Lower: true, Letter: true},
+		NotReadBack: []Unverified{{"Parameters", "RDS normalizes values, as ON to 1"}},
+		ComparedWith: []Source{
+			recorded("4df2823b", "rds/cluster_parameter_group_reset_with_pending_change_rejected").about(notFoundError),
+			handler("rds", "aws-rds-dbclusterparametergroup").about("which parameters are sent together"),
+		},
 	},
 	{
 		Type:            "AWS::RDS::DBInstance",
@@ -41,7 +47,7 @@ var rdsTypes = []Facts{
 		Safeguards:      databaseSafeguards(),
 		UpdatedInPlace:  []string{"Port", "StorageType"},
 		Removals: []Removal{{
-			Source: handler("rds"),
+			Source: handler("rds", "aws-rds-dbinstance"),
 			Kept: `AutoMinorVersionUpgrade BackupRetentionPeriod CopyTagsToSnapshot DatabaseInsightsMode DeletionProtection
 			EnableIAMDatabaseAuthentication EnablePerformanceInsights MonitoringInterval MultiAZ NetworkType PreferredBackupWindow
 			PreferredMaintenanceWindow PromotionTier PubliclyAccessible`,
@@ -51,21 +57,38 @@ var rdsTypes = []Facts{
 			},
 		}},
 		NotReadBack:   databaseNotReadBack,
-		ComparedWith:  []Source{handler("rds"), recordings},
 		UnusableEarly: true,
 		Quota:         40,
 	},
 	{
-		Type:         "AWS::RDS::DBParameterGroup",
-		Name:         NameRule{Property: "DBParameterGroupName", MaxLen: 255, Lower: true, Letter: true},
-		NotReadBack:  []Unverified{{"Parameters", "RDS normalizes values, as ON to 1"}},
-		ComparedWith: []Source{handler("rds")},
+		Type:        "AWS::RDS::DBParameterGroup",
+		Name:        NameRule{Property: "DBParameterGroupName", MaxLen: 255, Lower: true, Letter: true},
+		NotReadBack: []Unverified{{"Parameters", "RDS normalizes values, as ON to 1"}},
+		ComparedWith: []Source{
+			handler("rds", "aws-rds-dbparametergroup").about("which parameters are sent together"),
+		},
 	},
 	{
-		Type:         "AWS::RDS::DBSubnetGroup",
-		Name:         NameRule{Property: "DBSubnetGroupName", MaxLen: 255, Lower: true, Letter: true},
-		ComparedWith: []Source{recordings},
-		Quota:        50,
+		Type:           "AWS::RDS::DBProxyTargetGroup",
+		IDAttributes:   []string{"TargetGroupArn"},
+		SharesID:       true,
+		UnusableEarly:  true,
+		InitiallyUnset: []string{"Tags"},
+		Removals: []Removal{
+			{Source: handler("rds-proxy", "aws-rds-dbproxytargetgroup"), Kept: "ConnectionPoolConfigurationInfo " +
+				under("ConnectionPoolConfigurationInfo", "ConnectionBorrowTimeout InitQuery MaxConnectionsPercent MaxIdleConnectionsPercent SessionPinningFilters")},
+		},
+		ComparedWith: []Source{
+			handler("rds-proxy", "aws-rds-dbproxytargetgroup").about("the requests, and the wait for the targets"),
+		},
+	},
+	{
+		Type: "AWS::RDS::DBSubnetGroup",
+		Name: NameRule{Property: "DBSubnetGroupName", MaxLen: 255, Lower: true, Letter: true},
+		ComparedWith: []Source{
+			recorded("4df2823b", "rds/cluster_deletion_protection_delete_rejected").about(inUseError),
+		},
+		Quota: 50,
 	},
 }
 

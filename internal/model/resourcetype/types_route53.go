@@ -6,13 +6,18 @@ var route53Types = []Facts{
 		Type:         "AWS::Route53::HostedZone",
 		SharesID:     true,
 		IDAttributes: []string{"Id"},
-		ComparedWith: []Source{compared("route53"), recordings},
+		ComparedWith: []Source{
+			recorded("4df2823b", "route53/overly_permissive_hosted_zone_caller_reference_replay").about("the error for a repeated caller reference"),
+			compared("route53", 1583).about("removed tags"),
+		},
 	},
 	{Type: "AWS::Route53::QueryLoggingConfig", Slots: []Slot{{On: "HostedZoneId", Global: true}}},
 	{
 		Type:             "AWS::Route53::RecordSet",
 		IDFrom:           []string{"HostedZoneId", "Name", "Type"},
 		ReplacedOnChange: []string{"Name"},
-		ComparedWith:     []Source{recordings},
+		ComparedWith: []Source{
+			recorded("abd08117", "route53/ns_record_set_create_at_apex_rejected_as_already_existing").about(nameTakenError),
+		},
 	},
 }

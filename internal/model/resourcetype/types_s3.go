@@ -12,11 +12,11 @@ var s3Types = []Facts{
 		Stateful:   true,
 		Safeguards: []Safeguard{protection("VersioningConfiguration.Status", "Suspended", "Enabled")},
 		Removals: []Removal{
-			{Source: compared("s3-bucket"), Kept: "PublicAccessBlockConfiguration", Resets: values{
+			{Source: compared("s3-bucket", 4401), Kept: "PublicAccessBlockConfiguration", Resets: values{
 				"BucketEncryption": Described("SSE-S3"), "OwnershipControls": Described("none, which enables ACLs"),
 				"VersioningConfiguration": values{"Status": "Suspended"},
 			}},
-			{Source: followed("s3-bucket"), Resets: values{"AccelerateConfiguration": values{"AccelerationStatus": "Suspended"}}},
+			{Source: unknown, Kept: "AccelerateConfiguration"},
 			{Source: removal, Resets: values{"AccessControl": "Private", "ObjectLockConfiguration": values{"ObjectLockEnabled": "Enabled"}}},
 		},
 		InitiallyUnset: []string{
@@ -29,7 +29,7 @@ var s3Types = []Facts{
 		Type:   "AWS::S3::BucketPolicy",
 		IDFrom: []string{"Bucket"},
 		ComparedWith: []Source{
-			{Peer, "a report about CloudFormation", "https://github.com/aws-cloudformation/cloudformation-coverage-roadmap/issues/1068", true},
+			reported(roadmap + "1068").about("a create fails if the bucket has a policy"),
 		},
 		Slots: []Slot{{On: "Bucket", Global: true}},
 	},

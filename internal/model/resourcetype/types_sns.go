@@ -5,12 +5,11 @@ var snsTypes = []Facts{
 		Type:        "AWS::SNS::Subscription",
 		ARNIsOfPart: true,
 		Removals: []Removal{
-			{Source: handler("sns"), Resets: values{"RawMessageDelivery": false}},
+			{Source: handler("sns", "aws-sns-subscription"), Resets: values{"RawMessageDelivery": false}},
 			{Source: removal, Resets: values{"FilterPolicyScope": "MessageAttributes"}},
 		},
-		ComparedWith: []Source{handler("sns")},
-		Slots:        []Slot{{On: "TopicArn Protocol Endpoint", Global: true}},
-		AttachesTo:   []string{"TopicArn"},
+		Slots:      []Slot{{On: "TopicArn Protocol Endpoint", Global: true}},
+		AttachesTo: []string{"TopicArn"},
 	},
 	{
 		Type:         "AWS::SNS::Topic",
@@ -19,11 +18,13 @@ var snsTypes = []Facts{
 		ARN:          ARN{"TopicArn", "sns", "{id}"},
 		Safeguards:   []Safeguard{retention("ArchivePolicy.MessageRetentionPeriod", "0")},
 		Removals: []Removal{
-			{Source: handler("sns"), Resets: values{"ContentBasedDeduplication": false, "SignatureVersion": "1", "TracingConfig": "PassThrough"}},
+			{Source: handler("sns", "aws-sns-topic"), Resets: values{"ContentBasedDeduplication": false, "SignatureVersion": "1", "TracingConfig": "PassThrough"}},
 			{Source: unknown, Kept: "FifoThroughputScope MaximumMessageSize"},
 		},
-		NotReadBack:      []Unverified{{"Subscription", "SNS may list an endpoint in another form, or not before it is confirmed"}},
-		ComparedWith:     []Source{handler("sns"), compared("sns-topic")},
+		NotReadBack: []Unverified{{"Subscription", "SNS may list an endpoint in another form, or not before it is confirmed"}},
+		ComparedWith: []Source{
+			compared("sns-topic", 1213).about("removed delivery logging"),
+		},
 		AllSettersListed: true,
 	},
 	{Type: "AWS::SNS::TopicInlinePolicy", Slots: []Slot{{Kind: topicPolicy, On: "TopicArn", Global: true}}},

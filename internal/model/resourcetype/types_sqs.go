@@ -5,11 +5,18 @@ var sqsTypes = []Facts{
 		Type:       "AWS::SQS::Queue",
 		Name:       NameRule{Property: "QueueName", MaxLen: 80, FifoProperty: "FifoQueue"},
 		Safeguards: []Safeguard{retention("MessageRetentionPeriod", "345600")},
-		Removals: []Removal{{Source: followed("sqs-queue"), Resets: values{
-			"ContentBasedDeduplication": false, "DeduplicationScope": "queue", "DelaySeconds": 0, "FifoThroughputLimit": "perQueue",
-			"KmsDataKeyReusePeriodSeconds": 300, "MaximumMessageSize": 1048576, "MessageRetentionPeriod": 345600, "ReceiveMessageWaitTimeSeconds": 0,
-			"SqsManagedSseEnabled": true, "VisibilityTimeout": 30,
-		}}},
+		Removals: []Removal{
+			{
+				Source: recordedStack("sqs/resource_providers/test_aws_sqs_queue.py#L216"),
+				Kept:   "DeduplicationScope FifoThroughputLimit SqsManagedSseEnabled",
+				Resets: values{
+					"ContentBasedDeduplication": false, "DelaySeconds": 0, "MaximumMessageSize": 262144, "MessageRetentionPeriod": 345600,
+					"ReceiveMessageWaitTimeSeconds": 0, "VisibilityTimeout": 30,
+					"KmsMasterKeyId": Described("none (no encryption unless SqsManagedSseEnabled is true)"),
+				},
+			},
+			{Source: documentedDefault("sqs-queue"), Resets: values{"KmsDataKeyReusePeriodSeconds": 300}},
+		},
 		NotReadBack: []Unverified{
 			{"MessageRetentionPeriod", "SQS takes up to 15 minutes to apply it"},
 			{"KmsDataKeyReusePeriodSeconds SqsManagedSseEnabled", ignored},

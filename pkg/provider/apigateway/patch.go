@@ -46,6 +46,7 @@ type fields []field
 
 // scalars adds members of an object under a group's path. Each word is "Property", "Property:path" where the path is not the name in
 // lower camel case, and may end in "=default". With "=kept" the value stays when it is removed from the template.
+// With "=undo:default" it stays too, but a rollback sets the default.
 func (fs *fields) scalars(group string, object any, words string) {
 	for word := range strings.FieldsSeq(words) {
 		word, standard, _ := strings.Cut(word, "=")
@@ -89,7 +90,7 @@ func (fs fields) index() map[string]*field {
 
 // patch returns the operations that apply the template's changes to the live resource. Only what the template gave before is taken away, the last first,
 // and only while it is there: the service refuses to add or remove twice.
-func patch(before, desired, live fields) (operations []any) {
+func patch(before, desired, live fields, undoing bool) (operations []any) {
 	had, wanted, there := before.index(), desired.index(), live.index()
 	for _, f := range desired {
 		switch at, was := there[f.place()], had[f.place()]; {
@@ -106,9 +107,9 @@ func patch(before, desired, live fields) (operations []any) {
 		case f.group != "" && wanted[f.group] == nil:
 			operations = append(operations, doc{"op": "remove", "path": f.group})
 			delete(there, f.group)
-		case f.standard == "kept":
+		case f.standard == "kept", strings.HasPrefix(f.standard, "undo:") && !undoing:
 		case f.manner == scalar || f.manner == limit:
-			operations = append(operations, doc{"op": "replace", "path": f.path, "value": f.standard})
+			operations = append(operations, doc{"op": "replace", "path": f.path, "value": strings.TrimPrefix(f.standard, "undo:")})
 		case f.manner == member:
 			operations = append(operations, doc{"op": "remove", "path": f.path, "value": f.value})
 		default:
@@ -130,7 +131,7 @@ func patched(r *mapped.Resource, operation, properties string, of func(doc) fiel
 		if !c.Has(r.Name) {
 			before = mapped.Object(before, "", r.Name)
 		}
-		operations := patch(of(before), of(c.Properties), of(live.Properties))
+		operations := patch(of(before), of(c.Properties), of(live.Properties), c.Undoing)
 		if len(operations) == 0 {
 			return nil
 		}

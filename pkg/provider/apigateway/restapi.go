@@ -82,7 +82,7 @@ func apiFields(p doc) (fs fields) {
 	return fs
 }
 
-// account is the role with which all APIs of a region write logs. Several stacks may set it: a deletion takes away its own only.
+// account is the role with which all APIs of a region write logs. Several stacks may set it: an update clears only its own role.
 func account() mapped.Kind {
 	const id, role = "ApiGatewayAccount", "CloudWatchRoleArn"
 	r := &mapped.Resource{Type: "AWS::ApiGateway::Account", Identity: direct.ByPut, Get: "GetAccount", Attributes: mapped.Templates{"Id": "{id}"}}

@@ -64,9 +64,9 @@ func laterStageFields(p doc) (fs fields) {
 		// The template has escaped the path already, but for the root's.
 		path := cmp.Or(strings.TrimPrefix(cmp.Or(mapped.Text(setting, "ResourcePath"), "*"), "/"), "~1")
 		fs.scalars("/"+path+"/"+cmp.Or(mapped.Text(setting, "HttpMethod"), "*"), setting,
-			"CacheDataEncrypted:caching/dataEncrypted=false CacheTtlInSeconds:caching/ttlInSeconds=300 CachingEnabled:caching/enabled=false "+
-				"DataTraceEnabled:logging/dataTrace=false LoggingLevel:logging/loglevel=OFF MetricsEnabled:metrics/enabled=false "+
-				"ThrottlingBurstLimit:throttling/burstLimit=-1 ThrottlingRateLimit:throttling/rateLimit=-1")
+			"CacheDataEncrypted:caching/dataEncrypted=undo:false CacheTtlInSeconds:caching/ttlInSeconds=undo:300 CachingEnabled:caching/enabled=undo:false "+
+				"DataTraceEnabled:logging/dataTrace=undo:false LoggingLevel:logging/loglevel=undo:OFF MetricsEnabled:metrics/enabled=undo:false "+
+				"ThrottlingBurstLimit:throttling/burstLimit=undo:-1 ThrottlingRateLimit:throttling/rateLimit=undo:-1")
 	}
 	return fs
 }

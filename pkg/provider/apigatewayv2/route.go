@@ -110,6 +110,11 @@ func putRoute(ctx context.Context, c *call) error {
 	if c.Has("AuthorizerId") && c.Changed("AuthorizerId") {
 		properties["AuthorizationType"] = c.Properties["AuthorizationType"] // they go together
 	}
+	// A route that keeps its AuthorizationType also keeps its authorizer and scopes, as in CloudFormation.
+	if !c.Has("AuthorizationType") && c.Text("AuthorizerId") == "" {
+		delete(properties, "AuthorizerId")
+		delete(properties, "AuthorizationScopes")
+	}
 	in := apigatewayv2.UpdateRouteInput{ApiId: apiID(c), RouteId: partID(c)}
 	if err := direct.Into(properties, &in, nil); err != nil {
 		return err

@@ -27,7 +27,7 @@ var exemptions = []exemption{
 	{
 		onlyWhatChanged, `AppSync::DataSource AppSync::FunctionConfiguration AppSync::Resolver CloudFront::Function CloudWatch::Alarm
 			Cognito::IdentityPool Cognito::IdentityPoolRoleAttachment Cognito::UserPool Cognito::UserPoolClient EC2::LaunchTemplate
-			Events::EventBus Events::Rule Route53::RecordSet Scheduler::Schedule WAFv2::WebACL`, everything,
+			Events::EventBus Events::Rule Glue::Job Lambda::EventInvokeConfig Route53::RecordSet Scheduler::Schedule WAFv2::WebACL`, everything,
 		"The API replaces the whole configuration, so an update sends every value of the template.",
 	},
 	{onlyWhatChanged, "SSM::Parameter StepFunctions::StateMachine", everything, "An update sends every value of the template, as AWS's handler does."},
@@ -43,7 +43,10 @@ var exemptions = []exemption{
 	{onlyWhatChanged, "IAM::Policy", everything, "A policy with another name is a new one, which the template's principals get with the template's document."},
 	{onlyWhatChanged, "KMS::Key", "EnableKeyRotation", "The call that sets the rotation period also enables the rotation."},
 	{onlyWhatChanged, "RDS::DBCluster RDS::DBInstance", "AllocatedStorage Iops StorageThroughput StorageType", "RDS takes the settings of the storage only together."},
-	{onlyWhatChanged, "SQS::Queue", "SqsManagedSseEnabled", "A queue that loses its KMS key gets SQS's own encryption, as a new queue has it."},
+	{
+		onlyWhatChanged, "Pipes::Pipe", "RoleArn Enrichment EnrichmentParameters Target TargetParameters",
+		"Every update requires the role. A target or an enrichment is sent together with its parameters.",
+	},
 	{onlyWhatChanged, "DocDB::DBCluster", "ManageMasterUserPassword", "A cluster can't have both a password from the template and a managed one."},
 	{onlyWhatChanged, "EC2::VPNGatewayRoutePropagation IAM::UserToGroupAddition", everything, "Another gateway or group gets all of the template's route tables or users."},
 

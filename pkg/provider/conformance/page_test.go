@@ -66,10 +66,11 @@ func writeTypes(b *strings.Builder, coverage []direct.Coverage) {
 		}
 		best, links := resourcetype.Documentation, []string(nil)
 		for _, s := range resourcetype.Of(c.Type).Sources() {
-			best, links = max(best, s.Kind), append(links, link(s.Kind.String(), s.URL))
+			best = max(best, s.Kind)
+			links = append(links, s.Kind.String()+": "+link(s.Name, s.URL))
 		}
 		strongest[best]++
-		row(&rows, c.Type, route, cmp.Or(strings.Join(links, ", "), resourcetype.Documentation.String()))
+		row(&rows, c.Type, route, cmp.Or(strings.Join(links, "; "), resourcetype.Documentation.String()))
 	}
 	prose(b, fmt.Sprintf(`# Resource types
 
@@ -81,15 +82,15 @@ This page is generated: ´SLIPWAY_TEST_UPDATE=1 go test ./pkg/provider/conforman
 
 ## Routes and evidence
 
-No SDK provider has run on AWS. The evidence of a type names the outside sources that parts of its provider were compared with. It does not
-mean that all of the provider was. The permissions of each type's handler are also
+No SDK provider has run on AWS. The evidence of a type says what was compared with an outside source, and links to that source. That is often
+a single error code, and says nothing about the rest of the provider. The permissions of each type's handler are also
 [compared with the provider's calls](../pkg/schema/permissions/handlers_test.go).
 
 | Evidence | Meaning | Types with nothing stronger |
 |---|---|---|
 | AWS's handler | The published source of CloudFormation's handler. It may be older than the one that AWS runs. | %d |
 | a recording | Checks that were verified on real accounts. | %d |
-| a peer's measurement | What another tool does on AWS or has measured there, or what a user has reported. | %d |
+| a peer's measurement | What another tool has measured on AWS, or what a user has reported. | %d |
 | documentation only | AWS's API reference and the type's schema. | %d |
 
 "SDK provider only" means that Cloud Control does not support the type. A [separate list](../pkg/provider/conformance/testdata/coverage.md)
@@ -116,8 +117,9 @@ Database keeps its current DeletionProtection, MultiAZ
 To change a setting that is kept, state the value that you want. An automatic rollback restores the value from before the failed update.
 Fields inside a property that stays in the template are listed only where the table names them; ´*´ is each entry of a list or map.
 A removed entry of a load balancer's attributes counts as a removed setting. A file system's ´ThroughputMode´ is reset
-if it was ´provisioned´, and kept otherwise. The source "cdkd's provider" means that cdkd does the same on AWS, but has not compared the
-result with CloudFormation's.
+if it was ´provisioned´, and kept otherwise. A route of an HTTP or WebSocket API keeps its authorizer with its ´AuthorizationType´.
+"The documented default" is the value that CloudFormation's template reference gives for an omitted property. No recording shows that
+CloudFormation applies it in an update.
 
 | Type | Kept | Reset | Source |
 |---|---|---|---|

@@ -8,22 +8,31 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// attributes is the facet of a list of keys and values. put sends values, which has them as Attributes.
+// attributes is the facet of a list of keys and values. put sends values, which has them as Attributes. A removed attribute keeps
+// its value, as in CloudFormation.
 func attributes(property string, put func(ctx context.Context, c *call, values map[string]any) error) facet {
 	return facet{Properties: []string{property}, Put: func(ctx context.Context, c *call) error {
 		want := direct.TagsOf(c.Properties[property])
-		for key := range direct.TagsOf(c.Previous[property]) {
-			// A target group rejects an empty value, so an attribute without a default keeps its value there.
-			standard := resourcetype.AttributeDefault(c.Type, c.Properties, key)
-			if _, stays := want[key]; !stays && (standard != "" || property != "TargetGroupAttributes") {
-				want[key] = standard
-			}
+		if c.Undoing {
+			revertAttributes(c, property, want)
 		}
 		if len(want) == 0 {
 			return nil
 		}
 		return put(ctx, c, map[string]any{"Attributes": direct.TagModel(want)})
 	}}
+}
+
+// revertAttributes completes the attributes of a rollback: those that the failed deploy has added get their defaults.
+func revertAttributes(c *call, property string, want map[string]string) {
+	for key := range direct.TagsOf(c.Previous[property]) {
+		// A target group rejects an empty value, so an attribute without a default keeps its value there.
+		standard := resourcetype.AttributeDefault(c.Type, c.Properties, key)
+		if _, stays := want[key]; !stays && (standard != "" || property != "TargetGroupAttributes") {
+			want[key] = standard
+		}
+	}
+	delete(want, "secondary_ips.auto_assigned.per_subnet") // It can't be decreased.
 }
 
 // readAttributes adds those of an answer that the template gives, and those that are not at their defaults.

@@ -80,6 +80,9 @@ func upgradeDocDBCluster(ctx context.Context, c *call) error {
 		if reached, err := level(c, db.Status, db.EngineVersion, db.PendingModifiedValues); err != nil || reached < direct.Settled {
 			return cmp.Or(err, direct.ErrWait)
 		}
+		// A change of other settings is waited for separately.
+		c.Note(modified, "")
+		c.Note("asked", "")
 		return nil
 	}
 	if busy(db.Status) {

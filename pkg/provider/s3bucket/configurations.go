@@ -203,6 +203,13 @@ func putLock(ctx context.Context, c *call) error {
 	if !c.Undoing && direct.Text(c.Previous["ObjectLockEnabled"]) == "true" && c.Text("ObjectLockEnabled") != "true" {
 		return &provider.Error{Kind: provider.KindImmutable, Code: "NotUpdatable", Message: "the object lock of a bucket can't be taken away"}
 	}
+	// A rollback must not enable a lock that the failed update did not get to.
+	if c.Undoing && !c.Has("ObjectLockConfiguration") {
+		_, err := c.Client.GetObjectLockConfiguration(ctx, &s3.GetObjectLockConfigurationInput{Bucket: &c.PhysicalID})
+		if err != nil {
+			return direct.Errors{"ObjectLockConfigurationNotFoundError": provider.KindNotFound}.Unless(err, provider.KindNotFound)
+		}
+	}
 	in := s3.PutObjectLockConfigurationInput{Bucket: &c.PhysicalID}
 	if err := direct.Into(c.Properties, &in, nil, "ObjectLockConfiguration"); err != nil {
 		return err

@@ -138,6 +138,9 @@ func putTopicAttributes(ctx context.Context, c *call) error {
 			}
 		}
 	}
+	if c.Undoing {
+		delete(now, "FifoThroughputScope") // High throughput can't be turned off again.
+	}
 	for _, name := range slices.Sorted(maps.Keys(now)) {
 		if was, ok := before[name]; ok && was == now[name] {
 			continue

@@ -21,7 +21,7 @@ var queueAttributes = map[string]any{
 	"FifoThroughputLimit":           "perQueue",
 	"KmsDataKeyReusePeriodSeconds":  300,
 	"KmsMasterKeyId":                "",
-	"MaximumMessageSize":            1048576,
+	"MaximumMessageSize":            262144, // CloudFormation resets it to this, although a new queue has 1 MiB.
 	"MessageRetentionPeriod":        345600,
 	"ReceiveMessageWaitTimeSeconds": 0,
 	"RedriveAllowPolicy":            "",
@@ -84,10 +84,10 @@ func putQueueAttributes(ctx context.Context, c *call) error {
 			attributes[property] = c.Text(property)
 		}
 	}
-	// A queue without a key has SQS's own encryption by default. SQS rejects a request for both kinds.
+	// A rollback to a template without a key restores SQS's own encryption, which a new queue has. SQS rejects a request for both kinds.
 	if !c.Has("SqsManagedSseEnabled") {
 		delete(attributes, "SqsManagedSseEnabled")
-		if c.Text("KmsMasterKeyId") == "" && (c.Changed("KmsMasterKeyId") || c.Changed("SqsManagedSseEnabled")) {
+		if c.Undoing && c.Text("KmsMasterKeyId") == "" && (c.Changed("KmsMasterKeyId") || c.Changed("SqsManagedSseEnabled")) {
 			attributes["SqsManagedSseEnabled"] = "true"
 		}
 	}

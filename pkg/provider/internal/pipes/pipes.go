@@ -66,7 +66,7 @@ func whenIdle(step mapped.Step) mapped.Step {
 
 // stable waits for the result of a create or an update. The service checks the role only after it has accepted the request.
 func (p pipe) stable(ctx context.Context, c *call) (direct.Level, error) {
-	if c.Changed("Tags") && len(c.Properties) > 0 && !slices.ContainsFunc(strings.Fields(settings), c.Changed) {
+	if len(c.Properties) > 0 && !slices.ContainsFunc(strings.Fields(settings), c.Changed) {
 		return direct.Settled, nil // An earlier failure of the pipe must not fail a change of its tags.
 	}
 	described, err := p.Describe(ctx, c)
