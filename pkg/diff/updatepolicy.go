@@ -1,10 +1,10 @@
 package diff
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcepolicy"
-	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -26,7 +26,8 @@ func UnderUpdatePolicy(t *schema.Type, r *template.Resource, resolver *intrinsic
 	switch {
 	case version != "" && resourcepolicy.Upgrades(policy):
 		effective.ConditionalCreateOnly = slices.DeleteFunc(slices.Clone(t.ConditionalCreateOnly), func(path string) bool { return path == version })
-		effective.Replacements = collections.Omit(t.Replacements, version)
+		effective.Replacements = maps.Clone(t.Replacements)
+		delete(effective.Replacements, version)
 	case version != "":
 		effective.CreateOnly = slices.Concat(t.CreateOnly, []string{version})
 	case resourcepolicy.Replaces(policy):

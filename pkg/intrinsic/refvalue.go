@@ -35,6 +35,11 @@ func refValue(scope *Scope, r Resource) (v any, problem string) {
 		if parts := strings.Split(id, "|"); len(parts) == 3 {
 			return parts[1], ""
 		}
+	case "AWS::EC2::VPCGatewayAttachment": // gateway|vpc, whose Ref is IGW|vpc or VGW|vpc
+		if gateway, vpc, ok := strings.Cut(id, "|"); ok {
+			kind, _, _ := strings.Cut(gateway, "-")
+			return recorded(r, strings.ToUpper(kind), "AttachmentType") + "|" + vpc, ""
+		}
 	case "AWS::Events::Rule":
 		// arn:…:rule/name, and arn:…:rule/bus/name, whose Ref is bus|name.
 		if _, name, ok := strings.Cut(id, ":rule/"); ok {

@@ -39,8 +39,8 @@ func RemovedSettings(typeName string, route Route, old, desired map[string]any) 
 			continue
 		}
 		for _, path := range slices.AppendSeq(strings.Fields(rule.Kept), maps.Keys(rule.Resets)) {
-			if words, _ := rule.Resets[path].(resourcetype.Described); words == resourcetype.AttributeDefaults {
-				maps.Insert(found, removedAttributes(typeName, path, old, desired))
+			if resourcetype.IsAttributeList(typeName, path) {
+				maps.Insert(found, removedAttributes(path, old, desired))
 				continue
 			}
 			if route == RouteCloudControl && (Request{Type: typeName}).Schema().IsWriteOnly(strings.Split(path, ".")) {
@@ -58,8 +58,8 @@ func RemovedSettings(typeName string, route Route, old, desired map[string]any) 
 	return slices.SortedFunc(maps.Values(found), func(a, b RemovedSetting) int { return strings.Compare(a.Path, b.Path) })
 }
 
-// removedAttributes yields the entries that are removed from a list of load balancing attributes.
-func removedAttributes(typeName, property string, old, desired map[string]any) iter.Seq2[string, RemovedSetting] {
+// removedAttributes yields the entries that are removed from a list of load balancing attributes. They keep their values.
+func removedAttributes(property string, old, desired map[string]any) iter.Seq2[string, RemovedSetting] {
 	return func(yield func(string, RemovedSetting) bool) {
 		remaining, known := desired[property].([]any)
 		if !known && desired[property] != nil {
@@ -73,11 +73,6 @@ func removedAttributes(typeName, property string, old, desired map[string]any) i
 				continue
 			}
 			setting := RemovedSetting{Path: property + "." + key, Old: attribute["Value"]}
-			if value := resourcetype.AttributeDefault(typeName, desired, key); value != "" {
-				setting.Value = value
-			} else if property != "TargetGroupAttributes" {
-				continue // It is a text, and is cleared. A target group rejects an empty value, and keeps the old one.
-			}
 			if !yield(setting.Path, setting) {
 				return
 			}

@@ -116,9 +116,8 @@ var otherTypesDToF = []Facts{
 	{Type: "AWS::EventsV2::ResourcePolicy", Slots: []Slot{{On: "EventBusArn"}}},
 	{
 		Type:       "AWS::FSx::FileSystem",
-		Immutable:  []string{"FileSystemTypeVersion"},
 		Stateful:   true,
 		Safeguards: []Safeguard{retention("LustreConfiguration.AutomaticBackupRetentionDays", "0")},
-		Removals:   []Removal{{Source: unknown, Kept: "LustreConfiguration NetworkType StorageCapacity StorageType"}},
+		Removals:   []Removal{{Source: unknown, Kept: "FileSystemTypeVersion LustreConfiguration NetworkType StorageCapacity StorageType"}},
 	},
 }

@@ -37,6 +37,8 @@ EXPECTED = [
     ("ministack.services.cloudformation.handlers", "_describe_stack_resources", ["params"]),
     ("ministack.services.documentdb", "_cluster_xml", ["c"]),
     ("ministack.services.documentdb", "_instance_xml", ["i"]),
+    ("ministack.services.glue", "_create_job", ["data"]),
+    ("ministack.services.glue", "_arn", ["resource_type", "name"]),
     ("ministack.app", "main", []),
     ("hypercorn.asyncio", "serve", ["app", "config", "shutdown_trigger", "mode"]),
 ]
@@ -200,6 +202,19 @@ def trim_documentdb_values(service: Any) -> None:
     service._instance_xml = lambda i: padding.sub("", instance(i))
 
 
+def tag_new_jobs(glue: Any) -> None:
+    """Lets GetTags return the tags that a job was created with. MiniStack returns only those that were added later."""
+    theirs = glue._create_job
+
+    def create(data: dict[str, Any]) -> Any:
+        response = theirs(data)
+        if response[0] == 200:
+            glue._tags[glue._arn("job", data["Name"])] = dict(data.get("Tags") or {})
+        return response
+
+    glue._create_job = create
+
+
 def serve_with_uvicorn() -> None:
     """Replaces MiniStack's HTTP server. Hypercorn parses HTTP in Python, which takes more time than MiniStack's services do."""
 
@@ -227,6 +242,7 @@ def main():
     find_owners(importlib.import_module(stacks), importlib.import_module(stacks + ".handlers"))
     heed_timeout_paths(importlib.import_module("ministack.services.stepfunctions"))
     trim_documentdb_values(importlib.import_module("ministack.services.documentdb"))
+    tag_new_jobs(importlib.import_module("ministack.services.glue"))
     registry_at("http://127.0.0.1:" + os.environ["GATEWAY_PORT"])
     services = importlib.import_module("ministack.services.lambda_svc")
     # It keeps every new and every changed function pending for half a second; the suites make hundreds.

@@ -56,7 +56,7 @@ func usagePlan() mapped.Kind {
 		if len(stages) == 0 {
 			return err
 		}
-		return r.Do(ctx, c, "UpdateUsagePlan", doc{"patchOperations": patch(stages, nil, stages)})
+		return r.Do(ctx, c, "UpdateUsagePlan", doc{"patchOperations": patch(stages, nil, stages, c.Undoing)})
 	}
 	return k
 }

@@ -214,6 +214,8 @@ func others() map[string]counting {
 		"AWS::Lambda::Version": within("ListVersionsByFunction", function, lambda.NewFromConfig, (*lambda.Client).ListVersionsByFunction, "FunctionName",
 			"Versions/*/Version"),
 		"AWS::Lambda::Alias": within("ListAliases of the function", function, lambda.NewFromConfig, (*lambda.Client).ListAliases, "FunctionName", "Aliases/*/AliasArn"),
+		"AWS::Lambda::EventInvokeConfig": within("ListFunctionEventInvokeConfigs", function, lambda.NewFromConfig, (*lambda.Client).ListFunctionEventInvokeConfigs,
+			"FunctionName", "FunctionEventInvokeConfigs/*/FunctionArn"),
 		"AWS::Lambda::Url": within("ListFunctionUrlConfigs", function, lambda.NewFromConfig, (*lambda.Client).ListFunctionUrlConfigs, "FunctionName",
 			"FunctionUrlConfigs/*/FunctionUrl"),
 		"AWS::Lambda::Permission": within("GetPolicy of the function", function, lambda.NewFromConfig, (*lambda.Client).GetPolicy, "FunctionName",

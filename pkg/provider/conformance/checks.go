@@ -487,7 +487,7 @@ func unimplemented(err error) bool {
 	}
 	said := strings.ToLower(err.Error())
 	return strings.Contains(said, "not been implemented") || strings.Contains(said, "not implemented") || strings.Contains(said, "not yet implemented") ||
-		strings.Contains(said, "unknown action:")
+		strings.Contains(said, "unknown action:") || strings.Contains(said, "nosuchresource: no route for")
 }
 
 // connectionBroken: there is no answer because the connection ended, which an emulator may do to anybody.

@@ -78,6 +78,9 @@ func (l *life) change(r made, to map[string]any) provider.Request {
 		if direct.Text(r.properties[name]) == "true" && to[name] == nil {
 			req.Former = map[string]any{name: false}
 		}
+		if strings.HasPrefix(direct.Text(r.properties[name]), "prevent-") && to[name] == nil {
+			req.Former = map[string]any{name: "none"}
+		}
 	}
 	return req
 }

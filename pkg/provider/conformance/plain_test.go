@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/rds"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -44,6 +45,13 @@ func plain(t *testing.T, cfg aws.Config) map[string]func(map[string]any) (string
 				_, err = client.DeleteBucket(t.Context(), &s3.DeleteBucketInput{Bucket: &bucket})
 			}
 			return err
+		}, err
+	}
+	made["AWS::RDS::DBProxy"] = func(properties map[string]any) (string, func() error, error) {
+		client, name := rds.NewFromConfig(cfg), direct.Text(properties["DBProxyName"])
+		_, err := direct.Submit(t.Context(), client.CreateDBProxy, &rds.CreateDBProxyInput{}, properties, nil)
+		return name, func() error {
+			return direct.Err(client.DeleteDBProxy(t.Context(), &rds.DeleteDBProxyInput{DBProxyName: &name}))
 		}, err
 	}
 	maps.Copy(made, plainNetwork(t, cfg))

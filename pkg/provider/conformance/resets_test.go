@@ -3,6 +3,7 @@ package conformance
 import (
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -80,6 +81,21 @@ func TestTheEvidenceNamesSourcesAndProperties(t *testing.T) {
 				if typ.At(strings.Split(path, ".")) == nil {
 					t.Errorf("%s has no property %s", name, path)
 				}
+			}
+		}
+	}
+}
+
+// A link to the root of a repository does not let a reader check a fact.
+func TestTheEvidenceSaysWhatWasComparedAndWhere(t *testing.T) {
+	specific := regexp.MustCompile(`^https://github.com/[^/]+/[^/]+/(blob|tree|issues|pull)/.+`)
+	for facts := range resourcetype.All() {
+		for _, s := range facts.Sources() {
+			if !specific.MatchString(s.URL) {
+				t.Errorf("%s links to %q, want a file, a folder or a thread", facts.Type, s.URL)
+			}
+			if s.Name == "" || strings.HasPrefix(s.Name, s.Kind.String()) {
+				t.Errorf("the evidence of %s is described as %q, want what was compared", facts.Type, s.Name)
 			}
 		}
 	}

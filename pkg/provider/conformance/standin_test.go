@@ -27,9 +27,9 @@ const standInName = "stand-in"
 // its shape is recorded here.
 var standInCases = map[string]bool{
 	"cloudwatch-anomalydetector": true, "dms-replicationinstance": true, "ec2-clientvpnendpoint": true,
-	"ec2-clientvpntargetnetworkassociation": true, "ec2-networkinterfacepermission": true,
+	"ec2-clientvpntargetnetworkassociation": true, "ec2-networkinterfacepermission": true, "cloudfront-originaccessidentity": true,
 	"dax-cluster": false, "elasticsearch-domain": false, "fsx-filesystem": false, "lakeformation-resource": false,
-	"appscaling-policy-step": false, "ec2-route-endpoint": false, "logs-loggroup-policies": false,
+	"appscaling-policy-step": false, "ec2-route-endpoint": false, "logs-loggroup-policies": false, "glue-job": false, "glue-job-capacity": false,
 }
 
 // TestCasesThatNoEmulatorHas runs every check of the matrix against standIn. That shows that the providers survive lost responses and
@@ -134,11 +134,16 @@ func (s *standIn) intercept(stack *middleware.Stack) error {
 	answer := middleware.DeserializeMiddlewareFunc("StandIn",
 		func(ctx context.Context, _ middleware.DeserializeInput, _ middleware.DeserializeHandler) (middleware.DeserializeOutput, middleware.Metadata, error) {
 			if in, untyped := input.(doc); untyped {
-				out, err := s.scalingPolicies(awsmiddleware.GetOperationName(ctx), in)
+				serve := s.scalingPolicies
+				if awsmiddleware.GetServiceID(ctx) == "Glue" {
+					serve = s.glueJobs
+				}
+				out, err := serve(awsmiddleware.GetOperationName(ctx), direct.Tree(in))
 				return middleware.DeserializeOutput{Result: out}, middleware.Metadata{}, err
 			}
 			for _, service := range []func(any, doc) (any, error){
 				s.clientVPN, s.interfacePermissions, s.anomalyDetectors, s.dms, s.dax, s.elasticsearch, s.fsx, s.lakeFormation, s.routes, s.logGroups,
+				s.originAccessIdentities,
 			} {
 				if out, err := service(input, direct.Filled(direct.Tree(input), nil)); out != nil || err != nil {
 					return middleware.DeserializeOutput{Result: out}, middleware.Metadata{}, err

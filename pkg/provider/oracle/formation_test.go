@@ -161,6 +161,8 @@ func addressed(account, typeName, id string, properties map[string]any) string {
 		return of("UserPoolId") + "|" + last(id)
 	case "AWS::Glue::Table":
 		return of("DatabaseName") + "|" + last(id)
+	case "AWS::Lambda::EventInvokeConfig":
+		return of("FunctionName", "Qualifier")
 	case "AWS::Logs::LogStream":
 		return of("LogGroupName", "LogStreamName")
 	case "AWS::WAFv2::WebACL":

@@ -48,8 +48,9 @@ func TestAnUpdateSendsWhatTheServiceNeeds(t *testing.T) {
 			exchange{"DescribeUserPool", "", `{"UserPool":{"Id":"p"}}`},
 			exchange{"UpdateUserPool", `"AdminCreateUserConfig":{"AllowAdminCreateUserOnly":true}`, jsonRefusal("ValidationException no")})
 	})
-	converse(t, updating("AWS::ElasticLoadBalancingV2::TargetGroup", "g",
-		`{"TargetGroupAttributes": [{"Key": "stickiness.enabled", "Value": "true"}, {"Key": "stickiness.app_cookie.cookie_name", "Value": "c"}]}`, `{}`),
+	converse(t, rollingBack("AWS::ElasticLoadBalancingV2::TargetGroup", "g",
+		`{"TargetGroupAttributes": [{"Key": "stickiness.enabled", "Value": "true"}, {"Key": "stickiness.app_cookie.cookie_name", "Value": "c"}]}`,
+		`{"TargetGroupAttributes": []}`),
 		"ValidationError", exchange{"ModifyTargetGroupAttributes", "stickiness.enabled !cookie_name", xmlRefusal("ValidationError")})
 }
 

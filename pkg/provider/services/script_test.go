@@ -117,6 +117,12 @@ func updating(typeName, id, from, to string) provider.Request {
 	return provider.Request{Type: typeName, PhysicalID: id, Previous: directtest.Object(from), Properties: directtest.Object(to)}
 }
 
+func rollingBack(typeName, id, from, to string) provider.Request {
+	req := updating(typeName, id, from, to)
+	req.Undoing = true
+	return req
+}
+
 // deleting takes the resource's last properties, which may be the empty string.
 func deleting(typeName, id, previous string) provider.Request {
 	req := provider.Request{Type: typeName, PhysicalID: id}

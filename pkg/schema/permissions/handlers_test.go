@@ -96,6 +96,48 @@ func TestEveryWriteOfAHandlerIsMadeOrExplained(t *testing.T) {
 	}
 }
 
+// TestEveryWriteOfAProviderIsAHandlersOrExplained is the opposite comparison. A write that CloudFormation's handlers are not allowed to make
+// can be a side effect that no template expects.
+func TestEveryWriteOfAProviderIsAHandlersOrExplained(t *testing.T) {
+	used := map[int]bool{}
+	for _, name := range coverage.Load().Types() {
+		allowed := Handlers(name)
+		if len(allowed) == 0 {
+			continue // The type has no public handlers.
+		}
+		for _, actions := range direct()[name] {
+			for action := range strings.FieldsSeq(strings.ReplaceAll(actions, "~", "")) {
+				if reads.MatchString(action) || slices.ContainsFunc(allowed, func(a string) bool { return strings.EqualFold(a, action) }) {
+					continue
+				}
+				i := slices.IndexFunc(ownWrites, func(e explanation) bool { return e.covers(name, "", action) })
+				used[i] = true
+				if i < 0 {
+					t.Errorf("%s needs %s, which its handlers lack: want an explanation in ownWrites", name, action)
+				}
+			}
+		}
+	}
+	for i, e := range ownWrites {
+		if !used[i] {
+			t.Errorf("no provider needs the explanation %+v", e)
+		}
+	}
+}
+
+// ownWrites explain the writes that only an SDK provider makes.
+var ownWrites = []explanation{
+	{"", "", "iam:PassRole|codedeploy:RegisterApplicationRevision", checked},
+	{"ApiGateway::Method|ApiGatewayV2::Api", "", "apigateway:(PATCH|TagResource|UntagResource)", otherCall},
+	{"AutoScaling::AutoScalingGroup", "", "ec2:CreateTags", checked},
+	{"AutoScaling::AutoScalingGroup", "", "autoscaling:TerminateInstanceInAutoScalingGroup", "a rolling update replaces instances"},
+	{`EC2::SecurityGroup\w*`, "", "ec2:ModifySecurityGroupRules", otherCall},
+	{"EC2::(SecurityGroup|Subnet)", "", "ec2:DeleteNetworkInterface", "a deleted function leaves network interfaces, which block the delete"},
+	{"EC2::SecurityGroup(Egress|Ingress)|IAM::(InstanceProfile|ManagedPolicy)", "", `ec2:CreateTags|iam:Tag\w+`, "the create sets the mark"},
+	{"Lambda::Version", "", "lambda:DeleteProvisionedConcurrencyConfig", "it removes the provisioned concurrency that the template had"},
+	{"S3::Bucket", "", "s3:DeleteObjectVersion", "it empties a bucket that has autoDeleteObjects"},
+}
+
 // onlyToRead matches what the read handlers need beside their reads.
 var onlyToRead = regexp.MustCompile(`^kms:`)
 
@@ -201,6 +243,7 @@ var explanations = []explanation{
 	{"DocDB::DBCluster", "update", "rds:RemoveFromGlobalCluster", "the SDK provider refuses a change of GlobalClusterIdentifier"},
 	{"DocDB::DBCluster", "delete", "rds:DeleteDBClusterSnapshot", "the SDK provider never deletes a snapshot"},
 	{"EC2::ClientVpnEndpoint", "", `ec2:\w+ClientVpnEndpointAuthorizationPolicy`, "the plan refuses an endpoint with an AuthorizationPolicy"},
-	{"Elasticsearch::Domain", "update", "es:UpgradeElasticsearchDomain", "the SDK provider refuses a change of ElasticsearchVersion"},
+	{"Pipes::Pipe", "", `firehose:TagDeliveryStream|logs:\w+|s3:PutBucketPolicy`, checked},
+	{"Lambda::EventInvokeConfig", "update", "lambda:UpdateFunctionEventInvokeConfig", otherCall},
 	{"LakeFormation::Resource", "", "iam:PutRolePolicy", checked},
 }

@@ -38,8 +38,8 @@ var errorKinds = direct.Codes(map[provider.Kind]string{
 })
 
 var (
-	fixed    = strings.Fields("BackupId FileSystemType FileSystemTypeVersion KmsKeyId SecurityGroupIds SubnetIds")
-	settings = []string{"StorageCapacity", "StorageType", "NetworkType", lustre}
+	fixed    = strings.Fields("BackupId FileSystemType KmsKeyId SecurityGroupIds SubnetIds")
+	settings = []string{"FileSystemTypeVersion", "StorageCapacity", "StorageType", "NetworkType", lustre}
 )
 
 func fileSystem() direct.Kind[*fsx.Client] {
@@ -167,6 +167,9 @@ func put(ctx context.Context, c *call, name string) error {
 	value, live := c.Properties[name], model(c, system).Properties[name]
 	if name == lustre {
 		value = lustreChanges(c)
+	}
+	if name == "FileSystemTypeVersion" && c.Undoing {
+		return nil // Lustre can't be downgraded.
 	}
 	// Storage never shrinks, so a rollback leaves it.
 	size, _ := strconv.Atoi(c.Text("StorageCapacity"))

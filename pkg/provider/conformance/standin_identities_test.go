@@ -1,0 +1,48 @@
+package conformance
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/service/cloudfront"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+// originAccessIdentities serves CloudFront's identities. A write needs the current ETag, and can't change the caller reference.
+func (s *standIn) originAccessIdentities(input any, in doc) (any, error) {
+	const identity, missing = "CloudFrontOriginAccessIdentity", "NoSuchCloudFrontOriginAccessIdentity"
+	sameReference := doc{"Reference": direct.Dig(in, identity+"Config/CallerReference")}
+	differs := func(fields doc) bool {
+		id := direct.Text(in["Id"])
+		return len(s.describe(id, fields)) < len(s.describe(id, doc{}))
+	}
+	switch input.(type) {
+	case *cloudfront.CreateCloudFrontOriginAccessIdentityInput:
+		if len(s.describe("E", sameReference)) == 0 {
+			etag := s.id("etag")
+			id := fmt.Sprintf("E2QWRUHAP%05d", s.ids)
+			s.add(id, in, direct.Filled(sameReference, doc{"Id": id, "ETag": etag, "S3CanonicalUserId": strings.Repeat("0123abcd", 8)}))
+		}
+		return respond[cloudfront.CreateCloudFrontOriginAccessIdentityOutput](doc{identity: s.describe("E", sameReference)[0]})
+	case *cloudfront.GetCloudFrontOriginAccessIdentityInput:
+		return on[cloudfront.GetCloudFrontOriginAccessIdentityOutput](s, in["Id"], missing, func(r *stored) doc {
+			return doc{identity: r.fields, "ETag": r.fields["ETag"]}
+		})
+	case *cloudfront.UpdateCloudFrontOriginAccessIdentityInput:
+		if differs(doc{"ETag": direct.Text(in["IfMatch"])}) {
+			return reject("PreconditionFailed")
+		}
+		if differs(sameReference) {
+			return reject("IllegalUpdate")
+		}
+		in["ETag"] = s.id("etag")
+		return on[cloudfront.UpdateCloudFrontOriginAccessIdentityOutput](s, in["Id"], missing, passing(in))
+	case *cloudfront.DeleteCloudFrontOriginAccessIdentityInput:
+		if differs(doc{"ETag": direct.Text(in["IfMatch"])}) {
+			return reject("PreconditionFailed")
+		}
+		return on[cloudfront.DeleteCloudFrontOriginAccessIdentityOutput](s, in["Id"], missing, s.removing)
+	}
+	return nil, nil
+}

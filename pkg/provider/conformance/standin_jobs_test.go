@@ -1,0 +1,48 @@
+package conformance
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+// glueJobs serves Glue's jobs. Like Glue, it computes the capacity of a job with workers, and rejects a request that has both.
+func (s *standIn) glueJobs(operation string, in doc) (any, error) {
+	_, inARN, _ := strings.Cut(direct.Text(in["ResourceArn"]), ":job/")
+	name := cmp.Or(direct.Text(in["Name"]), direct.Text(in["JobName"]), inARN)
+	i := slices.IndexFunc(s.all, func(r *stored) bool { return r.id == name })
+	switch {
+	case operation == "CreateJob" && i >= 0:
+		return reject("IdempotentParameterMismatchException")
+	case operation == "CreateJob":
+		s.add(name, in, nil)
+		return doc{"Name": name}, nil
+	case operation == "DeleteJob" && i < 0:
+		return doc{}, nil
+	case i < 0:
+		return reject("EntityNotFoundException")
+	}
+	switch job := s.all[i]; operation {
+	case "GetJob":
+		return doc{"Job": direct.Filled(job.fields, doc{"MaxCapacity": job.fields["NumberOfWorkers"]})}, nil
+	case "UpdateJob":
+		definition := direct.Filled(in["JobUpdate"], doc{"Name": name})
+		if definition["WorkerType"] != nil && definition["MaxCapacity"] != nil {
+			return reject("InvalidInputException")
+		}
+		job.fields = definition
+	case "DeleteJob":
+		s.remove(job)
+	case "GetTags":
+		return doc{"Tags": direct.Tree(job.tags)}, nil
+	case "TagResource":
+		tagging(in["TagsToAdd"])(job)
+	case "UntagResource":
+		untagging(direct.Texts(in["TagsToRemove"]))(job)
+	default:
+		panic("the stand-in does not have " + operation)
+	}
+	return doc{}, nil
+}
