@@ -286,9 +286,9 @@ func (e *engine) left(t *testing.T, s, ours Stack, r recorded) []string {
 		if known := r.resources[id]; known != nil {
 			properties, _ = own.Own(plain.Plain(known.Properties)).(map[string]any)
 		}
-		live, err := e.read(t, have.Type, have.ID, properties)
-		// The settings of a region are always there: they are gone when they are empty.
-		if emptied := have.Type == "AWS::ApiGateway::Account" && err == nil && len(live.Properties) == 0; !emptied && !provider.IsNotFound(err) {
+		_, err := e.read(t, have.Type, have.ID, properties)
+		// The logging role of a region stays after a delete, as it does on AWS.
+		if have.Type != "AWS::ApiGateway::Account" && !provider.IsNotFound(err) {
 			out = append(out, fmt.Sprintf("%s (%s)", id, have.Type))
 		}
 	}

@@ -58,9 +58,9 @@ func TestTrialsAreMadeOfDirectTypesAndChange(t *testing.T) {
 		}
 	}
 	// Of these MiniStack's CloudFormation makes an id up, and no resource.
-	tried = append(tried, "AWS::ApiGateway::RequestValidator", "AWS::AppSync::FunctionConfiguration")
-	// The SDK can't parse MiniStack's descriptions of DocumentDB, and a logging option needs an application, which has no direct provider.
-	tried = append(tried, "AWS::DocDB::DBCluster", "AWS::DocDB::DBInstance", "AWS::KinesisAnalyticsV2::ApplicationCloudWatchLoggingOption")
+	tried = append(tried, "AWS::ApiGateway::RequestValidator", "AWS::AppSync::FunctionConfiguration", "AWS::CloudFront::CloudFrontOriginAccessIdentity")
+	// A logging option needs an application, and a target group a proxy. Neither has an SDK provider.
+	tried = append(tried, "AWS::KinesisAnalyticsV2::ApplicationCloudWatchLoggingOption", "AWS::RDS::DBProxyTargetGroup")
 	for _, typeName := range direct {
 		if !slices.Contains(tried, typeName) {
 			t.Errorf("%s is in no trial", typeName)

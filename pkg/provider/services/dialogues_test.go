@@ -211,8 +211,8 @@ func TestWhatAPIGatewayIsSentAndAnswers(t *testing.T) {
 			exchange{"GetMethod", "", `{"httpMethod":"GET"}`})
 	})
 	t.Run("another stack's role stays", func(t *testing.T) {
-		converse(t, deleting("AWS::ApiGateway::Account", "x", `{"CloudWatchRoleArn":"ours"}`), "",
-			exchange{"GetAccount", "", `{"cloudwatchRoleArn":"theirs"}`})
+		converse(t, updating("AWS::ApiGateway::Account", "x", `{"CloudWatchRoleArn":"ours"}`, `{}`), "",
+			times(2, exchange{"GetAccount", "", `{"cloudwatchRoleArn":"theirs"}`})...)
 	})
 	t.Run("what others have added stays, and what has gone is not removed", func(t *testing.T) {
 		req := updating("AWS::ApiGateway::RestApi", "a", `{"BinaryMediaTypes":["a~1b","c/d"],"Tags":{"x":"1"}}`,

@@ -16,6 +16,7 @@ var readOnly = regexp.MustCompile(`^(Describe|Get|GET|List)`)
 // writesOf runs an operation against a service that has one response for every request. It returns the requests that are not reads.
 func writesOf(t *testing.T, req provider.Request, response string) (writes []string) {
 	t.Helper()
+	req.Region = "eu-west-1"
 	_, err := directtest.Operation{Types: setOf(req.Type), Request: req, Answer: func(call, sent string) (int, string) {
 		if !readOnly.MatchString(call) {
 			writes = append(writes, call+" "+sent)
