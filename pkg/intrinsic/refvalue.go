@@ -36,8 +36,8 @@ func refValue(scope *Scope, r Resource) (v any, problem string) {
 			return parts[1], ""
 		}
 	case "AWS::EC2::VPCGatewayAttachment": // gateway|vpc, whose Ref is IGW|vpc or VGW|vpc
-		if gateway, vpc, ok := strings.Cut(id, "|"); ok {
-			kind, _, _ := strings.Cut(gateway, "-")
+		gateway, vpc, _ := strings.Cut(id, "|")
+		if kind, _, ok := strings.Cut(gateway, "-"); ok && vpc != "" {
 			return recorded(r, strings.ToUpper(kind), "AttachmentType") + "|" + vpc, ""
 		}
 	case "AWS::Events::Rule":

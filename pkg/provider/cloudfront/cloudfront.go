@@ -26,7 +26,8 @@ type (
 // errorKinds are the service's own codes.
 // https://docs.aws.amazon.com/cloudfront/latest/APIReference/API_CreateDistribution.html#API_CreateDistribution_Errors
 var errorKinds = direct.Codes(map[provider.Kind]string{
-	provider.KindNotFound:            "NoSuchDistribution NoSuchOriginAccessControl NoSuchCachePolicy NoSuchFunctionExists NoSuchResource NoSuchCloudFrontOriginAccessIdentity",
+	provider.KindNotFound: "NoSuchDistribution NoSuchOriginAccessControl NoSuchCachePolicy NoSuchFunctionExists NoSuchResource " +
+		"NoSuchCloudFrontOriginAccessIdentity",
 	provider.KindAlreadyExists:       "OriginAccessControlAlreadyExists CachePolicyAlreadyExists FunctionAlreadyExists CNAMEAlreadyExists",
 	provider.KindDependencyViolation: "OriginAccessControlInUse CachePolicyInUse FunctionInUse CloudFrontOriginAccessIdentityInUse",
 	provider.KindConflict:            "PreconditionFailed InvalidIfMatchVersion DistributionNotDisabled",

@@ -19,9 +19,7 @@ func eventInvokeConfig() direct.Kind[*client] {
 		Create: func(ctx context.Context, c *call) (string, error) {
 			return invokeConfigID(c), putInvokeConfig(ctx, c)
 		},
-		Find: func(ctx context.Context, c *call) (direct.Found, error) {
-			return direct.LikeAt(ctx, c, invokeConfigID(c), readInvokeConfig)
-		},
+		Find: findInvokeConfig,
 		Facets: []direct.Facet[*client]{{
 			Properties: []string{"DestinationConfig", "MaximumEventAgeInSeconds", "MaximumRetryAttempts"},
 			Created:    true,
@@ -47,6 +45,14 @@ func invokeConfigTarget(c *call) (function, qualifier string) {
 
 func putInvokeConfig(ctx context.Context, c *call) error {
 	return direct.Err(direct.Submit(ctx, c.Client.PutFunctionEventInvokeConfig, &lambda.PutFunctionEventInvokeConfigInput{}, c.Properties, nil))
+}
+
+func findInvokeConfig(ctx context.Context, c *call) (direct.Found, error) {
+	out, err := direct.Submit(ctx, c.Client.GetFunctionEventInvokeConfig, &lambda.GetFunctionEventInvokeConfigInput{}, c.Given("FunctionName", "Qualifier"), nil)
+	if err != nil || out.FunctionArn == nil {
+		return direct.Found{}, err
+	}
+	return direct.Found{ID: invokeConfigID(c), Properties: direct.From(c.Type, out, nil)}, nil
 }
 
 func readInvokeConfig(ctx context.Context, c *call) (direct.Live, error) {

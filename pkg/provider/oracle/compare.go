@@ -98,7 +98,7 @@ var (
 	host   = regexp.MustCompile(`https://[a-z0-9]{10,32}\.(lambda-url|execute-api)\.`)
 	digest = regexp.MustCompile(`^[A-Za-z0-9+/]{43}=$`)
 	// random are the parts that services draw for the hosts, ids and ARNs of balancers, databases, distributions and groups, and our token.
-	random = regexp.MustCompile(`\b[a-z0-9]{8,14}(\.us-east-1\.(?:elb|rds)\.|\.cloudfront\.net)|\b[0-9A-F]{20}$|[0-9a-f-]{36}(:autoScalingGroupName)|^[0-9a-f]{32}$`)
+	random = regexp.MustCompile(`\b[a-z0-9]{8,14}(\.us-east-1\.(?:docdb|elb|rds)\.|\.cloudfront\.net)|\b[0-9A-F]{20}$|[0-9a-f-]{36}(:autoScalingGroupName)|^[0-9a-f]{32}$`)
 	moment = regexp.MustCompile(`\b20\d\d-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|\+\d\d:?\d\d)?`)
 )
 
