@@ -63,6 +63,7 @@ var serviceRules = map[string]struct{ allowed, reserved string }{
 	"AWS::SNS::Topic":                           {`^[A-Za-z0-9_-]{1,256}$|^[A-Za-z0-9_-]{1,251}\.fifo$`, ``},
 	"AWS::DynamoDB::Table":                      {`^[a-zA-Z0-9_.-]{3,255}$`, ``},
 	"AWS::DynamoDB::GlobalTable":                {`^[a-zA-Z0-9_.-]{3,255}$`, ``},
+	"AWS::Glue::Job":                            {`^[ -~]{1,255}$`, ``},
 	"AWS::IAM::ManagedPolicy":                   {`^[\w+=,.@-]{1,128}$`, ``},
 	"AWS::CloudWatch::Alarm":                    {`^[^:].{0,254}$`, ``},
 	"AWS::CloudWatch::Dashboard":                {`^[A-Za-z0-9_-]{1,255}$`, ``},
