@@ -82,6 +82,11 @@ func (p *patcher) value(at []string, was, is, live any, edited bool) {
 	}
 	was = livemodel.Sendable(p.t, was, at)
 	is = livemodel.Sendable(p.t, is, at)
+	if live == nil {
+		// Cloud Control takes any create-only value that its read lacks for a change.
+		was = livemodel.Without(was, at, p.createOnly)
+		is = livemodel.Without(is, at, p.createOnly)
+	}
 	switch {
 	case is == nil && was == nil:
 	case is == nil:
@@ -95,21 +100,23 @@ func (p *patcher) value(at []string, was, is, live any, edited bool) {
 }
 
 // fixed reports whether a patch must not name a path.
-func (p *patcher) fixed(at []string) bool { return p.t.IsReadOnly(at) || livemodel.CreateOnly(p.t, at) }
+func (p *patcher) fixed(at []string) bool { return p.t.IsReadOnly(at) || p.createOnly(at) }
+
+func (p *patcher) createOnly(at []string) bool { return livemodel.CreateOnly(p.t, at) }
 
 // fields patches an object field by field. It returns false if the value has to be patched as a whole.
 func (p *patcher) fields(at []string, was, is, live any, edited bool) bool {
 	previous, wasObject := was.(map[string]any)
 	desired, isObject := is.(map[string]any)
 	current, exists := live.(map[string]any)
-	if !exists || !wasObject && was != nil || !isObject && is != nil || p.t.IsWriteOnly(at) {
+	if !exists || !wasObject && was != nil || !isObject && is != nil {
 		return false
 	}
 	property := p.t.At(at)
 	structured := property != nil && (property.Kind == schema.KindObject || property.Kind == schema.KindMap)
 	// A repeated update finds the new object in the live model, and has to send the same patch as before.
 	repeated := was == nil && jsonvalue.Equal(is, live)
-	if (!structured || is == nil || repeated) && !contains(live, at, p.fixed) {
+	if (!structured || is == nil || repeated || p.t.IsWriteOnly(at)) && !contains(live, at, p.fixed) {
 		return false
 	}
 	for _, key := range collections.UnionKeys(previous, desired) {
@@ -124,13 +131,12 @@ func (p *patcher) items(at []string, was, is, live any, edited bool) bool {
 	previous, _ := was.([]any)
 	desired, _ := is.([]any)
 	current, _ := live.([]any)
-	createOnly := func(path []string) bool { return livemodel.CreateOnly(p.t, path) }
-	if len(current) == 0 || len(previous) != len(current) || len(desired) != len(current) || !contains(live, at, createOnly) {
+	if len(current) == 0 || len(previous) != len(current) || len(desired) != len(current) || !contains(live, at, p.createOnly) {
 		return false
 	}
 	aligned := true
 	jsonvalue.Walk(is, nil, func(path []string, leaf any) {
-		if found, ok := jsonvalue.At(live, path); ok && createOnly(slices.Concat(at, path)) {
+		if found, ok := jsonvalue.At(live, path); ok && p.createOnly(slices.Concat(at, path)) {
 			aligned = aligned && jsonvalue.Equal(found, leaf)
 		}
 	})

@@ -73,7 +73,6 @@ func (p *Provider) finish(ctx context.Context, req provider.Request, ev *types.P
 		done, err = unread(req, h.Identifier, attributesOfEvent(req.Schema(), ev), err)
 	}
 	if failure, ok := errors.AsType[*provider.Error](err); ok {
-		failure.Undecided = false
 		if h.Name != nameTaken {
 			failure.PhysicalID = h.Identifier
 		}

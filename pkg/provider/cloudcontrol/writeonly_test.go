@@ -49,6 +49,11 @@ func TestTheModelThatAHandlerGets(t *testing.T) {
 			`{"MetricsConfigurations":[{"Id":"a"}]}`, `{"MetricsConfigurations":[{"Id":"a"}],"AbacStatus":"Enabled"}`,
 			`{"MetricsConfigurations":[{"Id":"a","TagFilters":[null]}]}`, `{"MetricsConfigurations":[{"Id":"a"}],"AbacStatus":"Enabled"}`,
 		},
+		{
+			"a create-only field that AWS does not return is not sent", "AWS::EKS::Cluster",
+			`{"KubernetesNetworkConfig":{"IpFamily":"ipv4"}}`, `{"KubernetesNetworkConfig":{"IpFamily":"ipv4","ElasticLoadBalancing":{"Enabled":true}}}`,
+			`{}`, `{"KubernetesNetworkConfig":{"ElasticLoadBalancing":{"Enabled":true}}}`,
+		},
 	} {
 		model := func(text string) map[string]any {
 			m, err := decode(text)
