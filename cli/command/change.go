@@ -40,6 +40,7 @@ type changeFlags struct {
 	JSON              bool
 	JSONInto          string
 	CloudControl      []string
+	CloudFormation    []string
 	habits            habitFlags
 	policies          policyFiles
 	instead           lookAhead
@@ -54,6 +55,7 @@ func (f *changeFlags) register(cmd *cobra.Command, verb string) {
 		fs.BoolVar(&f.SkipFinalSnapshot, "skip-final-snapshot", false, "skip the final snapshots that deletion policies require")
 		fs.IntVar(&f.Concurrency, "concurrency", defaultConcurrency, "run at most `N` operations of a stack at once")
 		fs.StringSliceVar(&f.CloudControl, "cloud-control", nil, "use Cloud Control instead of SDK providers for these resource `TYPES`: all, or names such as AWS::RDS::*")
+		fs.StringSliceVar(&f.CloudFormation, "cloudformation", nil, "deploy each resource of these `TYPES` in a CloudFormation stack of its own")
 	})
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		durationFlag(fs, &f.WaitForLock, "wait-for-lock", 0, "wait up to `TIME` (such as 10m) for a locked stack; waiting runs go in order of arrival")
@@ -112,7 +114,7 @@ func (env *environment) change(ctx context.Context, plane Plane, asm *assembly.A
 	if err := env.chooseFormat(&c); err != nil {
 		return err
 	}
-	if err := chooseCloudControl(&c.options, f.CloudControl); err != nil {
+	if err := chooseRoutes(&c.options, f.CloudControl, f.CloudFormation); err != nil {
 		return err
 	}
 	policies, err := f.policies.appendTo(ctx, c.options.Policies)

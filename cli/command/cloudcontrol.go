@@ -1,27 +1,36 @@
 package command
 
 import (
+	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
-// chooseCloudControl sets the types that go through Cloud Control: those of a saved plan, of --cloud-control, or else of cdk.json.
-func chooseCloudControl(o *run.Options, flag []string) error {
-	source := "--cloud-control"
-	if o.CloudControl == nil {
-		o.CloudControl = flag
+// chooseRoutes sets the types that go through Cloud Control and through CloudFormation.
+func chooseRoutes(o *run.Options, cloudControl, cloudFormation []string) error {
+	if err := chooseTypes(&o.CloudControl, "--cloud-control", cloudControl, "cloudControl", synth.CloudControl); err != nil {
+		return err
 	}
-	if o.CloudControl == nil {
+	return chooseTypes(&o.CloudFormation, "--cloudformation", cloudFormation, "cloudFormation", synth.CloudFormation)
+}
+
+// chooseTypes keeps the types of a saved plan. Otherwise it takes those of a flag, or else those of a key in cdk.json.
+func chooseTypes(types *provider.TypePatterns, flag string, given []string, key string, read func(map[string]any) ([]string, error)) error {
+	source := flag
+	if *types == nil {
+		*types = given
+	}
+	if *types == nil {
 		appContext, err := projectContext()
 		if err != nil {
 			return err
 		}
-		if o.CloudControl, err = synth.CloudControl(appContext); err != nil {
+		if *types, err = read(appContext); err != nil {
 			return err
 		}
-		source = `"cloudControl" in cdk.json`
+		source = `"` + key + `" in cdk.json`
 	}
-	if err := o.CloudControl.Check(); err != nil {
+	if err := types.Check(); err != nil {
 		return usage(source+": "+err.Error(), `Name types such as AWS::S3::Bucket or AWS::RDS::*, or "all".`)
 	}
 	return nil

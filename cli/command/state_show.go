@@ -8,6 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/model/ownstack"
+	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
 func newStateShow(env *environment, global *globalFlags) *cobra.Command {
@@ -45,7 +47,11 @@ For a backup use "slipway state pull", and for the outputs alone "slipway output
 				var list []views.RecordResource
 				for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
 					r := rec.Resources[id]
-					list = append(list, views.RecordResource{LogicalID: id, Type: r.ResourceType, PhysicalID: r.PhysicalID, ProvisionedBy: r.ProvisionedBy})
+					route := r.ProvisionedBy
+					if ownstack.Of(r) != nil {
+						route = string(provider.RouteCloudFormation)
+					}
+					list = append(list, views.RecordResource{LogicalID: id, Type: r.ResourceType, PhysicalID: r.PhysicalID, ProvisionedBy: route})
 				}
 				entry := views.StateEntry{Stack: files.Name, Region: files.Region, LastModified: time.UnixMilli(rec.LastModified).UTC()}
 				if files.Account != states.Account() || env.scope.account != "" {

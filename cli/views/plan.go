@@ -198,6 +198,8 @@ func (p planPrinter) heading(c diff.Change) []string {
 		note("stays in AWS: DeletionPolicy")
 	case c.Action == diff.ActionDelete && diff.Retained(c.DeletionPolicy):
 		note("its DeletionPolicy would keep it in AWS; a simulated account keeps nothing")
+	case c.MayReplace && c.Stateful && c.UpdateReplacePolicy != "Retain":
+		notes += "  " + p.red("(stateful: a replacement deletes its data)")
 	case deletesData(c):
 		notes += "  " + p.dataLoss(c)
 	}
@@ -239,7 +241,7 @@ func namesReplacement(c diff.Change) bool {
 
 func (p planPrinter) property(c diff.Change, ch diff.PropertyChange, actions map[string]diff.Action) {
 	reason := ""
-	if c.Action == diff.ActionReplace {
+	if c.Action == diff.ActionReplace || c.MayReplace {
 		switch ch.Replacement {
 		case schema.ReplaceAlways:
 			reason = p.cyan(" (forces replacement)")

@@ -344,6 +344,7 @@ func (a *admitting) request(ctx context.Context, asm *assembly.Assembly, stacks 
 	}
 	sub.Options.Policies = slices.Concat(a.policy.Plans, sub.Options.Policies)
 	sub.Options.CloudControl = slices.Concat(a.policy.CloudControl, sub.Options.CloudControl)
+	sub.Options.CloudFormation = slices.Concat(a.policy.CloudFormation, sub.Options.CloudFormation)
 	req, err := desk.Prepare(ctx, asm, stacks, sub)
 	if err != nil {
 		return req, err

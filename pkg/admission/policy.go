@@ -49,6 +49,8 @@ type Policy struct {
 	Plans []plan.Policy `json:"plans,omitempty"`
 	// CloudControl selects the resource types that every run sends through Cloud Control: "all", "AWS::S3::Bucket" or "AWS::RDS::*".
 	CloudControl provider.TypePatterns `json:"cloudControl,omitempty"`
+	// CloudFormation selects the resource types whose resources every run deploys in CloudFormation stacks of their own.
+	CloudFormation provider.TypePatterns `json:"cloudFormation,omitempty"`
 }
 
 // Rule allows. In its lists "*" stands for any characters, "?" for one.
@@ -180,6 +182,9 @@ func ParsePolicy(b []byte) (Policy, error) {
 	}
 	if err := p.CloudControl.Check(); err != nil {
 		return Policy{}, fmt.Errorf("cloudControl: %w", err)
+	}
+	if err := p.CloudFormation.Check(); err != nil {
+		return Policy{}, fmt.Errorf("cloudFormation: %w", err)
 	}
 	for i, r := range p.Rules {
 		if err := r.check(); err != nil {

@@ -136,6 +136,7 @@ func (d *differ) visit(r *template.Resource) {
 			change.Action, change.Speculative = ActionUpdate, false
 		}
 		d.recreate(&change, was)
+		d.conditional(&change, was, desired)
 		d.spread(&change, r)
 	}
 	if change.Action == ActionReplace {
@@ -364,7 +365,7 @@ func (d *differ) spread(change *Change, r *template.Resource) {
 	case ActionReplace:
 		d.pending(id, replaced)
 	case ActionUpdate:
-		if anythingMayChange(r.Type) {
+		if anythingMayChange(r.Type) || change.MayReplace || d.in.Again[id] {
 			d.pending(id, updated)
 			return
 		}

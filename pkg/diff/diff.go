@@ -39,7 +39,8 @@ type Change struct {
 	// Leftover is the physical ID of a resource that the stack no longer uses and that this change deletes or retains: the old resource
 	// of an earlier replacement, what a failed create left, or an orphan. The logical ID may have another change too.
 	Leftover string `json:"leftover,omitempty"`
-	// MayReplace is true for the update of a custom resource. If its handler returns another physical ID, the old one is deleted.
+	// MayReplace is true for an update that may end with a new resource, and then deletes the old one. That depends on a custom resource's
+	// handler, on the service for a conditionally create-only property, or on another resource that may be replaced.
 	MayReplace bool `json:"mayReplace,omitempty"`
 	// Stateful is true if replacing or deleting the deployed resource loses data.
 	Stateful bool `json:"stateful,omitempty"`

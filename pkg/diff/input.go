@@ -40,7 +40,12 @@ type Input struct {
 	// Recreate lists deployed resources to replace even if they are unchanged. The value is the route that creates the replacement,
 	// "sdk" or "cc-api", as in the state's provisionedBy.
 	Recreate map[string]string
-	// Again lists the nested stacks to update even if their properties are unchanged.
+	// ServiceDecides reports whether the provider of a resource leaves it to the service if a conditionally create-only change needs a
+	// replacement. It may be nil.
+	ServiceDecides func(logicalID string, desired map[string]any) bool
+	// ReplaceStateful allows such an update to replace a stateful resource.
+	ReplaceStateful bool
+	// Again lists the resources to update even if their properties are unchanged.
 	Again map[string]bool
 	// Unvalidated leaves the validation of property values to AWS. A value that the schemas forbid is only a warning.
 	Unvalidated bool

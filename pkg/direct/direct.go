@@ -263,6 +263,7 @@ func wrapped(r *provider.Registry, wrap func(provider.Provider) provider.Provide
 		return r
 	}
 	r.Custom, r.CloudControl = wrap(r.Custom), wrap(r.CloudControl)
+	r.CloudFormation = wrap(r.CloudFormation)
 	for name, p := range r.Direct {
 		r.Direct[name] = wrap(p)
 	}

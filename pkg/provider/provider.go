@@ -86,6 +86,8 @@ type Request struct {
 	// AlsoRead names properties that a Read returns in full although the request does not give them. A provider otherwise skips
 	// the properties that need an API call of their own.
 	AlsoRead []string
+	// OwnStack is set if the resource is deployed in a CloudFormation stack of its own.
+	OwnStack *OwnStack
 	// Release is closed when other work is waiting for the step to return. An operation that continues on its own should then return a
 	// handle. A nil channel never releases.
 	Release <-chan struct{}
@@ -150,6 +152,8 @@ type Progress struct {
 	// Warning is reported at the end of the run. The operation has succeeded in spite of it.
 	Warning string
 
+	// OwnStack names the CloudFormation stack that now has the resource, if the request had one.
+	OwnStack *OwnStack
 	// Handle continues the operation when Done is false.
 	Handle *Handle
 	// Throttled is true if the wait is caused by throttling.

@@ -23,6 +23,8 @@ type Registry struct {
 	// CloudControl serves every type that Provisionable says Cloud Control can.
 	CloudControl  Provider
 	Provisionable func(typeName string) bool
+	// CloudFormation serves RouteCloudFormation. It may be nil.
+	CloudFormation Provider
 	// Unhandled returns those of the properties that the type's SDK provider can't set. Nil means that it can set all.
 	Unhandled func(typeName string, properties []string) []string
 	// Identifier returns Cloud Control's identifier for a resource of an SDK provider, or "" if the request does not determine it.
@@ -38,7 +40,7 @@ func IsCustom(typeName string) bool {
 // For returns the provider of a type and its route. recorded is the route in the resource's state record, ""
 // for a new one; properties are those that are Given, nil for a deletion. A new resource with a
 // property that its direct provider can't set goes to Cloud Control, and so does the update of an existing one. A type that nobody can provision, or
-// a property that nobody can set, is a diagnostic.
+// a property that nobody can set, is a diagnostic. The engine then asks for RouteCloudFormation.
 func (r *Registry) For(typeName string, recorded Route, properties []string) (Provider, Route, error) {
 	var unhandled []string
 	if r.Direct[typeName] != nil && r.Unhandled != nil && recorded != RouteCloudControl {
@@ -50,6 +52,10 @@ func (r *Registry) For(typeName string, recorded Route, properties []string) (Pr
 	case IsCustom(typeName):
 		if r.Custom != nil {
 			return r.Custom, RouteSDK, nil
+		}
+	case recorded == RouteCloudFormation:
+		if r.CloudFormation != nil {
+			return r.CloudFormation, RouteCloudFormation, nil
 		}
 	case recorded == RouteCloudControl && r.CloudControl != nil:
 		return r.CloudControl, RouteCloudControl, nil

@@ -37,6 +37,8 @@ type cloud struct {
 	reported map[string]any
 	// lacks is a property that nobody can set.
 	lacks string
+	// lastResort serves provider.RouteCloudFormation. It may be nil.
+	lastResort provider.Provider
 	// routes are those that a provider was asked for with, by type.
 	routes map[string]provider.Route
 }
@@ -103,6 +105,9 @@ func (c *cloud) For(typeName string, recorded provider.Route, properties []strin
 	c.mu.Lock()
 	c.routes[typeName] = recorded
 	c.mu.Unlock()
+	if recorded == provider.RouteCloudFormation || typeName == meshType {
+		return (&provider.Registry{CloudFormation: c.lastResort}).For(typeName, recorded, properties)
+	}
 	if slices.Contains(properties, c.lacks) {
 		return nil, "", diag.Diagnostic{Severity: diag.Error, Summary: "nobody can set " + c.lacks + " of " + typeName}
 	}

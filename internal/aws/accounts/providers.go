@@ -3,6 +3,10 @@
 package accounts
 
 import (
+	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
+
+	"github.com/slipway-cdk/slipway/internal/aws/cfn/client"
+	"github.com/slipway-cdk/slipway/internal/aws/cfn/lastresort"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/signals"
 	"github.com/slipway-cdk/slipway/pkg/clock"
@@ -14,8 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/services"
 )
 
-// Providers returns the SDK providers, and Cloud Control for every other type that it can provision. There is no fallback:
-// a type that neither can provision is refused before anything is changed.
+// Providers returns the SDK providers, Cloud Control for every other type that it can provision, and CloudFormation as the last resort.
 func (a *Accounts) Providers(clk clock.Clock, responses custom.Responses) *provider.Registry {
 
 	handlers := &custom.Provider{Functions: a.functions, Topics: a.topics, Responses: responses, Clock: clk}
@@ -28,11 +31,17 @@ func (a *Accounts) Providers(clk clock.Clock, responses custom.Responses) *provi
 		}
 	}
 	return &provider.Registry{
-		Custom:        handlers,
-		Direct:        own,
-		Unhandled:     services.Unhandled(),
-		CloudControl:  services.WithSignals(buckets.Wrap(provider.Named{Provider: &cloudcontrol.Provider{Client: a.cloudControl, Clock: clk}}), env),
-		Provisionable: cloudcontrol.Provisionable,
-		Identifier:    physical.CloudControlID,
+		Custom:         handlers,
+		Direct:         own,
+		Unhandled:      services.Unhandled(),
+		CloudControl:   services.WithSignals(buckets.Wrap(provider.Named{Provider: &cloudcontrol.Provider{Client: a.cloudControl, Clock: clk}}), env),
+		CloudFormation: provider.Named{Provider: lastresort.Provider{Connect: a.ownStacks}},
+		Provisionable:  cloudcontrol.Provisionable,
+		Identifier:     physical.CloudControlID,
 	}
+}
+
+// ownStacks returns the client for lastresort.Provider.
+func (a *Accounts) ownStacks(account, region string, creates bool) lastresort.Service {
+	return client.Client{API: cloudformation.NewFromConfig(a.Config(account, region)), Account: account, RetainExceptOnCreate: creates}
 }

@@ -1,4 +1,4 @@
-// Package cfn operates on CloudFormation stacks, to migrate a stack from or to CloudFormation. It reads stacks, changes them with change
+// Package cfn operates on CloudFormation stacks, for migrations and for the last resort. It reads stacks, changes them with change
 // sets that may not remove or replace any resource, and deletes them while retaining their resources.
 //
 // Nothing in this package waits. Each method of Driver reads the current state, takes one step and returns. The caller repeats the call
@@ -57,6 +57,7 @@ type Stack struct {
 	// Parameters are the values that were passed. Resolved has the resolved values of those that name an SSM parameter.
 	Parameters, Resolved map[string]string
 	Tags                 map[string]string
+	Outputs              map[string]string
 	Topics, Exports      []string
 }
 

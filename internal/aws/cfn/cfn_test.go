@@ -44,14 +44,14 @@ func TestAChangeSetIsOnlyExecutedWhereNothingIsLost(t *testing.T) {
 }
 
 func TestRetainingPinsWhatWasReadFromSSMAndKeepsSecretsOut(t *testing.T) {
-	c, needed, err := retainAll(&Stack{Resolved: map[string]string{"Image": "ami-1"}}, []byte(`{"Parameters": {
+	c, needed, err := withPolicy(&Stack{Resolved: map[string]string{"Image": "ami-1"}}, []byte(`{"Parameters": {
 		"Image": {"Type": "AWS::SSM::Parameter::Value<AWS::EC2::Image::Id>", "Default": "/latest"}, "Word": {"Type": "String", "NoEcho": true, "Default": "hush"}},
-		"Resources": {"Jobs": {"Type": "AWS::SQS::Queue", "DeletionPolicy": "Delete"}}}`))
+		"Resources": {"Jobs": {"Type": "AWS::SQS::Queue", "DeletionPolicy": "Delete"}}}`), "Retain")
 	const want = `{"Parameters":{"Image":{"Type":"String"},"Word":{"NoEcho":true,"Type":"String"}},"Resources":{"Jobs":{"DeletionPolicy":"Retain","Type":"AWS::SQS::Queue"}}}`
 	if err != nil || !needed || string(c.Template) != want || c.Parameters["Image"] != "ami-1" || !slices.Equal(c.Kept, []string{"Word"}) {
 		t.Fatalf("%s, %v, %v, %v", c.Template, c.Parameters, c.Kept, err)
 	}
-	if _, needed, _ := retainAll(&Stack{}, c.Template); needed {
+	if _, needed, _ := withPolicy(&Stack{}, c.Template, "Retain"); needed {
 		t.Error("it is needed twice")
 	}
 }

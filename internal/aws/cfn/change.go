@@ -8,6 +8,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
+// WouldReplace begins the error for a change set that is not executed because a resource would be lost.
+const WouldReplace = "CloudFormation would remove or replace resources"
+
 // Driver applies changes to stacks, one step for each call.
 type Driver struct {
 	Service
@@ -36,7 +39,7 @@ func (d Driver) Apply(ctx context.Context, step string, c Change) (done bool, er
 	case p.Status == "CREATE_PENDING", p.Status == "CREATE_IN_PROGRESS", p.Execution == "EXECUTE_IN_PROGRESS":
 		return false, nil
 	case p.Execution == "AVAILABLE" && len(p.Lost) > 0:
-		return false, permanentError(p.Lost[0], "CloudFormation would remove or replace resources of its stack "+Name(c.Stack), strings.Join(p.Lost, ", "))
+		return false, permanentError(p.Lost[0], WouldReplace+" of its stack "+Name(c.Stack), strings.Join(p.Lost, ", "))
 	case p.Execution == "AVAILABLE" && c.PoliciesOnly && len(p.Edited) > 0:
 		// GetTemplate returns "?" in place of characters that are not ASCII.
 		return false, permanentError(p.Edited[0], "retaining the resources of "+Name(c.Stack)+" would change their properties",

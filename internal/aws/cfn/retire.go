@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -14,6 +15,11 @@ import (
 //
 // Call it for parents first, because updating a stack restores the old templates of its nested stacks.
 func (d Driver) Retain(ctx context.Context, step, stack string) (done bool, err error) {
+	return d.SetPolicy(ctx, step, stack, "Retain")
+}
+
+// SetPolicy is like Retain, for any DeletionPolicy.
+func (d Driver) SetPolicy(ctx context.Context, step, stack, policy string) (done bool, err error) {
 	s, err := d.Stack(ctx, stack)
 	if err != nil || s == nil || s.Busy() {
 		return err == nil && s == nil, err
@@ -22,13 +28,13 @@ func (d Driver) Retain(ctx context.Context, step, stack string) (done bool, err 
 	if err != nil {
 		return false, err
 	}
-	c, needed, err := retainAll(s, body)
+	c, needed, err := withPolicy(s, body, policy)
 	if err != nil || !needed {
 		return err == nil, err
 	}
 	applied := d.Attempt + "-" + step + "-applied"
 	if d.Begun[applied] != "" {
-		return false, permanentError("", "CloudFormation does not retain the resources of its stack "+s.Name, "its template is not the one that it was given")
+		return false, permanentError("", "CloudFormation does not "+strings.ToLower(policy)+" the resources of its stack "+s.Name, "its template is not the one that it was given")
 	}
 	if done, err = d.Apply(ctx, step, c); done {
 		d.Begun[applied] = s.ID
@@ -36,16 +42,16 @@ func (d Driver) Retain(ctx context.Context, step, stack string) (done bool, err 
 	return false, err
 }
 
-// retainAll returns the change that sets every DeletionPolicy to Retain and leaves the resources as they are.
-func retainAll(s *Stack, body []byte) (c Change, needed bool, err error) {
+// withPolicy returns the change that sets every DeletionPolicy and leaves the resources as they are.
+func withPolicy(s *Stack, body []byte, policy string) (c Change, needed bool, err error) {
 	t, err := template.Parse(body)
 	if err != nil {
 		return c, false, err
 	}
 	doc := format.Clone(t.Document)
 	for _, r := range Section(doc, "Resources") {
-		if r["DeletionPolicy"] != "Retain" && r["Type"] != MetadataType {
-			r["DeletionPolicy"], needed = "Retain", true
+		if r["DeletionPolicy"] != policy && r["Type"] != MetadataType {
+			r["DeletionPolicy"], needed = policy, true
 		}
 	}
 	c = Change{Stack: s.ID, Parameters: map[string]string{}, PoliciesOnly: true}

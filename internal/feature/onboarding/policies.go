@@ -8,6 +8,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 
 	"github.com/slipway-cdk/slipway/internal/aws/accounts"
+	"github.com/slipway-cdk/slipway/internal/model/ownstack"
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
@@ -139,7 +140,7 @@ func normalized(s iampolicy.Statement) iampolicy.Statement {
 // inlinePolicyName is the name of the role's policy that BasePolicy returns.
 const inlinePolicyName = "slipway"
 
-// BasePolicy returns what Slipway itself needs under the role: to call Cloud Control, which then works with the role's other
+// BasePolicy returns what Slipway itself needs under the role: to call Cloud Control and CloudFormation, which then work with the role's other
 // permissions, to see whether CloudFormation has a stack already, and to publish assets to this account's storage in any region.
 func BasePolicy(partition, account string) iampolicy.Document {
 	var buckets, objects, repositories []string
@@ -153,6 +154,7 @@ func BasePolicy(partition, account string) iampolicy.Document {
 			"cloudformation:CreateResource", "cloudformation:UpdateResource", "cloudformation:DeleteResource",
 			"cloudformation:GetResource", "cloudformation:GetResourceRequestStatus",
 		}, "*"),
+		iampolicy.Allow("OwnStacks", ownstack.Actions(), "arn:"+partition+":cloudformation:*:"+account+":stack/"+ownstack.Prefix+"*"),
 		iampolicy.Allow("FindStacks", []string{"cloudformation:DescribeStacks"}, "arn:"+partition+":cloudformation:*:"+account+":stack/*"),
 		iampolicy.Allow("Zones", []string{"ec2:DescribeAvailabilityZones"}, "*"),
 		iampolicy.Allow("FindAssetBuckets", []string{"s3:ListBucket"}, buckets...).If("StringEquals", "aws:ResourceAccount", account),

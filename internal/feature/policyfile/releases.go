@@ -17,14 +17,15 @@ func ReleasedCommands() []string {
 
 const releasedOptions = "* forceStatefulRecreation replace removeProtection deleteRetained skipFinalSnapshot force recreateVia noRollback"
 
-// unknownTo returns an error if a policy uses what came after 0.2.0, and the control plane is not newer than that.
+// unknownTo returns an error if a policy uses a key or a value that is newer than the control plane.
 func unknownTo(release string, p admission.Policy) diag.Diagnostics {
-	if !version.Older(release, "0.3.0-dev") {
-		return nil
-	}
 	var unknown []string
+	if len(p.CloudFormation) > 0 && version.Older(release, "0.4.0-dev") {
+		unknown = append(unknown, `"cloudFormation"`)
+	}
+	// note records a name that 0.3.0 has added.
 	note := func(used bool, name string) {
-		if used && !slices.Contains(unknown, `"`+name+`"`) {
+		if used && version.Older(release, "0.3.0-dev") && !slices.Contains(unknown, `"`+name+`"`) {
 			unknown = append(unknown, `"`+name+`"`)
 		}
 	}

@@ -20,7 +20,7 @@ import (
 
 // Registry connects the sandbox's Cloud Control, direct API and custom resource handler. The routes are those of AWS: what has a
 // direct provider there goes through the direct API, and with a property that this can't set through Cloud Control. The direct API
-// also takes what neither can provision. If wrap is not nil, it decorates every provider.
+// also stands in for CloudFormation, the last resort. If wrap is not nil, it decorates every provider.
 func Registry(endpoint string, shared *http.Client, clk clock.Clock, wrap func(provider.Provider) provider.Provider) *provider.Registry {
 	if wrap == nil {
 		wrap = func(p provider.Provider) provider.Provider { return p }
@@ -37,10 +37,11 @@ func Registry(endpoint string, shared *http.Client, clk clock.Clock, wrap func(p
 		direct[typeName] = services
 	}
 	return &provider.Registry{
-		Custom:    wrap(&simulated.Custom{Client: client}),
-		Direct:    direct,
-		Unhandled: covered.Unhandled,
-		Fallback:  services,
+		Custom:         wrap(&simulated.Custom{Client: client}),
+		Direct:         direct,
+		Unhandled:      covered.Unhandled,
+		CloudFormation: services,
+		Fallback:       services,
 		CloudControl: wrap(buckets.Wrap(provider.Named{Provider: snapshots(&cc.Provider{
 			Clock: clk, Client: cc.Cached(cloudControl(endpoint, shared)),
 		})})),

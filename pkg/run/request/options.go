@@ -41,6 +41,8 @@ type Options struct {
 	RecreateVia map[string]provider.Route `json:"recreateVia,omitempty"`
 	// CloudControl selects the types that are created, updated and deleted through Cloud Control although they have an SDK provider.
 	CloudControl provider.TypePatterns `json:"cloudControl,omitempty"`
+	// CloudFormation selects the types whose resources each get a CloudFormation stack of their own. It takes precedence over CloudControl.
+	CloudFormation provider.TypePatterns `json:"cloudFormation,omitempty"`
 	// WaitForLock is how many seconds a run waits for a stack's lock. Waiting runs get the lock in the order of their arrival. With 0, the
 	// run is refused at once if the stack is locked. The limit is run.MaxWaitForLock.
 	WaitForLock int `json:"waitForLock,omitempty"`

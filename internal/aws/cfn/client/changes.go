@@ -25,7 +25,7 @@ func (c Client) Propose(ctx context.Context, name string, change cfn.Change) (st
 		StackName: &change.Stack, ChangeSetName: &name, ChangeSetType: types.ChangeSetTypeUpdate, TemplateBody: aws.String(string(change.Template)),
 		Capabilities: types.Capability("").Values(),
 	}
-	if len(change.Template) > maxInlineTemplate {
+	if len(change.Template) > maxInlineTemplate && c.URL != nil {
 		url, err := c.URL(ctx, change.Template)
 		if err != nil {
 			return "", err
@@ -94,7 +94,11 @@ func edits(d types.ResourceChangeDetail) bool {
 
 // Execute implements cfn.Service.
 func (c Client) Execute(ctx context.Context, id string) error {
-	_, err := c.API.ExecuteChangeSet(ctx, &sdk.ExecuteChangeSetInput{ChangeSetName: &id})
+	in := &sdk.ExecuteChangeSetInput{ChangeSetName: &id}
+	if c.RetainExceptOnCreate {
+		in.RetainExceptOnCreate = aws.Bool(true)
+	}
+	_, err := c.API.ExecuteChangeSet(ctx, in)
 	if awscall.Code(err) == "InvalidChangeSetStatus" {
 		return nil // an earlier request succeeded and its response was lost, or the next poll reports the problem
 	}
@@ -111,6 +115,16 @@ func (c Client) Delete(ctx context.Context, stack string) error {
 func (c Client) Protect(ctx context.Context, stack string) error {
 	_, err := c.API.UpdateTerminationProtection(ctx, &sdk.UpdateTerminationProtectionInput{StackName: &stack, EnableTerminationProtection: aws.Bool(true)})
 	return WrapError("cloudformation:UpdateTerminationProtection", err)
+}
+
+// ForbidReplacement sets a stack policy that allows only updates in place
+// (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/protect-stack-resources.html).
+func (c Client) ForbidReplacement(ctx context.Context, stack string) error {
+	const policy = `{"Statement": [
+		{"Effect": "Allow", "Action": "Update:*", "Principal": "*", "Resource": "*"},
+		{"Effect": "Deny", "Action": ["Update:Replace", "Update:Delete"], "Principal": "*", "Resource": "*"}]}`
+	_, err := c.API.SetStackPolicy(ctx, &sdk.SetStackPolicyInput{StackName: &stack, StackPolicyBody: aws.String(policy)})
+	return WrapError("cloudformation:SetStackPolicy", err)
 }
 
 // Publish implements cfn.Service.

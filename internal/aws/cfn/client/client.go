@@ -26,6 +26,8 @@ type Client struct {
 	Account string
 	// URL stores a template that is too large to send inline, and returns a URL from which CloudFormation can read it.
 	URL func(ctx context.Context, body []byte) (string, error)
+	// RetainExceptOnCreate lets the rollback of a change set delete the resources that it has created, whatever their DeletionPolicy.
+	RetainExceptOnCreate bool
 }
 
 var _ cfn.Service = Client{}
@@ -67,7 +69,7 @@ func (c Client) Stack(ctx context.Context, name string) (*cfn.Stack, error) {
 	s := &cfn.Stack{
 		ID: aws.ToString(from.StackId), Name: aws.ToString(from.StackName), Status: string(from.StackStatus), Parent: aws.ToString(from.ParentId),
 		Protected: aws.ToBool(from.EnableTerminationProtection), Topics: from.NotificationARNs,
-		Parameters: map[string]string{}, Resolved: map[string]string{}, Tags: map[string]string{},
+		Parameters: map[string]string{}, Resolved: map[string]string{}, Tags: map[string]string{}, Outputs: map[string]string{},
 	}
 	for _, p := range from.Parameters {
 		if s.Parameters[aws.ToString(p.ParameterKey)] = aws.ToString(p.ParameterValue); p.ResolvedValue != nil {
@@ -78,6 +80,7 @@ func (c Client) Stack(ctx context.Context, name string) (*cfn.Stack, error) {
 		s.Tags[aws.ToString(tag.Key)] = aws.ToString(tag.Value)
 	}
 	for _, o := range from.Outputs {
+		s.Outputs[aws.ToString(o.OutputKey)] = aws.ToString(o.OutputValue)
 		if name := aws.ToString(o.ExportName); name != "" {
 			s.Exports = append(s.Exports, name)
 		}

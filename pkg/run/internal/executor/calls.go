@@ -23,12 +23,17 @@ func (e Executor) callProvider(ctx context.Context, o Invocation, input runstore
 	if err != nil {
 		return op, err
 	}
-	p, route, err := e.providerOf(input, op, before)
+	chosen, err := e.providerOf(input, op, before)
 	if err != nil {
 		return failed(op, &provider.Error{Kind: provider.KindUnsupported, Err: err}), nil
 	}
 	if input.FinalSnapshot != "" && !provider.CanSnapshot(op.Type) {
 		return failed(op, unsupportedSnapshot(op)), nil
+	}
+	p, route := chosen.provider, chosen.route
+	req.OwnStack = chosen.ownStack
+	if perr := lacksSecret(input, req); perr != nil {
+		return failed(op, perr), nil
 	}
 	req.Operation = runstore.IdempotencyToken(o.RunID, op.OpID, op.Action, 0)
 	if p, req, err = e.Sealing.Reveal(ctx, p, input, req); err != nil {
@@ -52,6 +57,7 @@ func (e Executor) callProvider(ctx context.Context, o Invocation, input runstore
 			return op, interrupted(op, err)
 		}
 	}
+	byCloudControl := req.OwnStack == nil && (route == provider.RouteCloudControl || routeOf(input, op, before) == provider.RouteHandOver)
 	var progress provider.Progress
 	switch {
 	case op.Status == runlog.OpRunning && op.Handle != nil:
@@ -63,7 +69,7 @@ func (e Executor) callProvider(ctx context.Context, o Invocation, input runstore
 			op.Drifted, op.Former = readBeforeUpdate(ctx, p, req, before, input.Recordable())
 		}
 		progress, err = start(ctx, p, input.Operation.Action, req)
-		if declined(err) && input.UpdatePolicy == nil && route == provider.RouteSDK && routeOf(input, op) != provider.RouteHandOver {
+		if declined(err) && input.UpdatePolicy == nil && !byCloudControl && req.OwnStack == nil {
 			input.Route = provider.RouteHandOver
 			return e.callProvider(ctx, o, input, op, until)
 		}
@@ -79,6 +85,7 @@ func (e Executor) callProvider(ctx context.Context, o Invocation, input runstore
 			return e.fail(ctx, p, req, failedCall{
 				op: op, route: route, before: before, creates: input.Creates() && !deleting,
 				recorded: input.Recordable(), until: until, newAccess: input.NewAccess, written: input.Written,
+				byCloudControl: byCloudControl, replaceable: input.Replaceable,
 			}, err)
 		}
 		op.Doubts, op.Doubt = 0, ""
@@ -94,7 +101,11 @@ func (e Executor) callProvider(ctx context.Context, o Invocation, input runstore
 			op.PhysicalID = progress.PhysicalID
 		}
 		if progress.Done {
-			return e.succeed(ctx, op, input, route, before, progress)
+			op, err = e.succeed(ctx, op, input, route, before, progress)
+			if err != nil || req.OwnStack == nil {
+				return op, err
+			}
+			return markOwnStack(op, progress.OwnStack)
 		}
 		if progress.Handle == nil {
 			return failed(op, &provider.Error{Kind: provider.KindFailed, Message: "the provider gave neither a result nor a handle to poll"}), nil

@@ -34,6 +34,10 @@ type failedCall struct {
 	// newAccess and written are NewAccess and Written of runstore.OperationInput.
 	newAccess bool
 	written   time.Time
+	// byCloudControl is true if Cloud Control has received the call.
+	byCloudControl bool
+	// replaceable is Replaceable of runstore.OperationInput.
+	replaceable bool
 }
 
 // fail returns the operation as failed, after deleting any resource that a failed create has left behind. If that resource can't be
@@ -54,8 +58,13 @@ func (e Executor) fail(ctx context.Context, p provider.Provider, req provider.Re
 		// Nothing that the operation relies on is new, so eventual consistency is not the cause and a retry would not help.
 		perr.Kind = provider.KindAccessDenied
 	}
-	if perr.Undecided {
+	switch {
+	case perr.Undecided:
 		perr = retry.Unresolved(perr, op.Doubts)
+	case perr.Kind == provider.KindImmutable && call.replaceable:
+		op.Stage = retry.StageNotUpdatable
+	case call.byCloudControl:
+		perr = withWayOut(perr, op.Type)
 	}
 	op.NotBefore = time.Time{}
 	if perr.RetryAfter > 0 {

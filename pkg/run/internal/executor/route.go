@@ -2,7 +2,11 @@ package executor
 
 import (
 	"errors"
+	"slices"
+	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/ownstack"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
@@ -10,28 +14,50 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// providerOf returns the provider for the next step of an operation, and the route to save in the state. A replacement that deletes first
-// calls it once for each step, because the old resource and the replacement may have different providers.
-func (e Executor) providerOf(input runstore.OperationInput, op runlog.Op, before *state.Resource) (provider.Provider, provider.Route, error) {
+// choice is the provider of a step.
+type choice struct {
+	provider provider.Provider
+	// route is what the state saves as provisionedBy.
+	route provider.Route
+	// ownStack is set if the provider is the last resort.
+	ownStack *provider.OwnStack
+}
+
+// providerOf returns the provider for the next step of an operation. A replacement that deletes first calls it once for each step, because
+// the old resource and the replacement may have different providers.
+func (e Executor) providerOf(input runstore.OperationInput, op runlog.Op, before *state.Resource) (choice, error) {
 	if input.Operation.DeleteFirst && op.Stage == "" && before != nil {
 		input.Operation.Action, input.Route, input.Properties = plan.ActionDelete, provider.Route(before.ProvisionedBy), nil
 	}
-	return e.Providers.For(op.Type, routeOf(input, op), provider.Given(op.Type, input.Properties))
+	given := provider.Given(op.Type, input.Properties)
+	p, route, err := e.Providers.For(op.Type, routeOf(input, op, before), given)
+	own := e.ownStackOf(input, op.Type, before, err == nil)
+	if own == nil {
+		return choice{provider: p, route: route}, err
+	}
+	p, _, err = e.Providers.For(op.Type, provider.RouteCloudFormation, given)
+	return choice{provider: p, route: own.Route, ownStack: own}, err
 }
 
-// routeOf returns the route that an operation requests. That is the route in the state, with three exceptions: Cloud Control finishes a
-// request that it has begun, only an SDK provider can take a final snapshot or follow a CreationPolicy or UpdatePolicy, and the user may
-// prefer Cloud Control.
-func routeOf(input runstore.OperationInput, op runlog.Op) provider.Route {
+// routeOf returns the route that an operation requests. That is the route in the state, with these exceptions:
+//
+//   - Cloud Control finishes a request that it has begun.
+//   - Only an SDK provider can pass options to a delete, or follow a CreationPolicy or UpdatePolicy.
+//   - The user may prefer Cloud Control.
+//   - Some types leave Cloud Control, because it can't update or delete them.
+func routeOf(input runstore.OperationInput, op runlog.Op, before *state.Resource) provider.Route {
 	action := input.Operation.Action
 	begun := op.Status == runlog.OpRunning && op.Handle != nil && op.Handle.Provider == provider.CloudControlHandle
-	needsSDK := action == plan.ActionDelete && input.FinalSnapshot != "" || input.UpdatePolicy != nil || input.CreationPolicy != nil
+	deleteOptions := input.FinalSnapshot != "" || before != nil && len(resourcetype.DeleteOptions(op.Type, before.Properties)) > 0
+	needsSDK := action == plan.ActionDelete && deleteOptions || input.UpdatePolicy != nil || input.CreationPolicy != nil
 	switch preferred := input.CloudControl && !needsSDK; {
 	case (begun || preferred) && input.Route == provider.RouteSDK && !input.Creates():
 		return provider.RouteHandOver
 	case begun, preferred && input.Creates():
 		return provider.RouteCloudControl
 	case needsSDK && !input.Creates() && provider.SharesID(op.Type):
+		return provider.RouteSDK
+	case !preferred && input.Route == provider.RouteCloudControl && resourcetype.LeavesCloudControl(op.Type):
 		return provider.RouteSDK
 	case input.Creates() && input.Route == provider.RouteSDK:
 		return "" // a new resource goes to Cloud Control if its SDK provider lacks one of its properties
@@ -43,4 +69,15 @@ func routeOf(input runstore.OperationInput, op runlog.Op) provider.Route {
 func declined(err error) bool {
 	failure, ok := errors.AsType[*provider.Error](err)
 	return ok && (failure.Code == provider.CodeHandOver || failure.Kind == provider.KindImmutable && failure.Code == "NotUpdatable" && failure.NoEffect)
+}
+
+// withWayOut adds advice to the error of a request that Cloud Control has refused.
+func withWayOut(perr *provider.Error, typeName string) *provider.Error {
+	refusals := []provider.Kind{provider.KindFailed, provider.KindInvalid, provider.KindImmutable, provider.KindUnsupported}
+	if !slices.Contains(refusals, perr.Kind) || perr.Message == "" || !ownstack.Eligible(typeName) || strings.Contains(perr.Message, "--cloudformation") {
+		return perr
+	}
+	advised := *perr
+	advised.Message += " (if CloudFormation accepts this change, pass --cloudformation " + typeName + ")"
+	return &advised
 }

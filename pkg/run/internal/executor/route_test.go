@@ -7,6 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 func TestWhichLayerAnOperationAsksFor(t *testing.T) {
@@ -21,11 +22,16 @@ func TestWhichLayerAnOperationAsksFor(t *testing.T) {
 	}{
 		"a create that an earlier release has begun": {runstore.OperationInput{}, runlog.Op{Type: database, Status: runlog.OpRunning, Handle: &provider.Handle{Provider: "cloudcontrol"}}, provider.RouteCloudControl},
 		"an update of what it has made":              {recorded(plan.ActionUpdate, ""), runlog.Op{Type: database}, provider.RouteCloudControl},
-		"its deletion":                               {recorded(plan.ActionDelete, ""), runlog.Op{Type: database}, provider.RouteCloudControl},
-		"its deletion with a snapshot":               {recorded(plan.ActionDelete, "last"), runlog.Op{Type: database}, provider.RouteSDK},
-		"that of a type without a direct provider":   {recorded(plan.ActionDelete, "last"), runlog.Op{Type: "AWS::Redshift::Cluster"}, provider.RouteCloudControl},
+		"a type that leaves Cloud Control":           {recorded(plan.ActionUpdate, ""), runlog.Op{Type: "AWS::Glue::Job"}, provider.RouteSDK},
+		"a deletion with options, although Cloud Control is preferred": {
+			runstore.OperationInput{Operation: plan.Operation{Action: plan.ActionDelete}, Route: provider.RouteSDK, CloudControl: true},
+			runlog.Op{Type: "AWS::ECR::Repository"}, provider.RouteSDK,
+		},
+		"its deletion":                             {recorded(plan.ActionDelete, ""), runlog.Op{Type: database}, provider.RouteCloudControl},
+		"its deletion with a snapshot":             {recorded(plan.ActionDelete, "last"), runlog.Op{Type: database}, provider.RouteSDK},
+		"that of a type without a direct provider": {recorded(plan.ActionDelete, "last"), runlog.Op{Type: "AWS::Redshift::Cluster"}, provider.RouteCloudControl},
 	} {
-		if got := routeOf(c.input, c.op); got != c.want {
+		if got := routeOf(c.input, c.op, &state.Resource{Properties: map[string]any{"EmptyOnDelete": true}}); got != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
 	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/ownstack"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -75,7 +76,11 @@ func (h *handover) plan(ctx context.Context) (*exportPlan, error) {
 		if err != nil {
 			return nil, err
 		}
-		refused = slices.Concat(refused, changes, h.blockers(d))
+		owned, err := h.inOwnStacks(ctx, d)
+		if err != nil {
+			return nil, err
+		}
+		refused = slices.Concat(refused, changes, h.blockers(d), owned)
 	}
 	if len(refused) > 0 {
 		return nil, refused
@@ -86,6 +91,26 @@ func (h *handover) plan(ctx context.Context) (*exportPlan, error) {
 	}
 	p.final, err = h.planStack(ctx, p, root, h.in.Name)
 	return p, err
+}
+
+// inOwnStacks refuses the resources that are still in CloudFormation stacks of their own, because a resource can be in only one stack.
+func (h *handover) inOwnStacks(ctx context.Context, d *stackDraft) (diag.Diagnostics, error) {
+	var refused diag.Diagnostics
+	for _, id := range slices.Sorted(maps.Keys(d.Working.Record.Resources)) {
+		r := d.Working.Record.Resources[id]
+		mark := ownstack.Of(r)
+		if mark == nil || mark.StackID == "" || exportAction(r) == "" {
+			continue
+		}
+		s, err := h.cfn.Stack(ctx, mark.StackID)
+		if err != nil {
+			return nil, err
+		}
+		if s != nil {
+			refused = append(refused, d.Refusal(id, "it is in the CloudFormation stack "+s.Name, "Delete that stack, which keeps the resource, and export again.")...)
+		}
+	}
+	return refused, nil
 }
 
 // undeployed refuses an app that differs from the state, because CloudFormation would assume that the resources match the template.

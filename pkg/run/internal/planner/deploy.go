@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -109,7 +110,8 @@ func (c *comparison) compare(ctx context.Context) error {
 		c.in = diff.Input{
 			Record: ws.Persisted, Template: t, Conditions: c.facts.Conditions, Dependencies: c.deps, Scope: c.places.Scope(), Kept: kept,
 			StackTags: c.stack.Tags, DeleteFirst: o.Replace, Unvalidated: o.DisableValidation, Closed: c.Closed,
-			Schema: c.facts.Types.Lookup, Again: c.mustRun(),
+			Schema: c.facts.Types.Lookup, Again: c.withMissingOutputs(c.mustRun()),
+			ServiceDecides: c.serviceDecides, ReplaceStateful: o.ForceStatefulRecreation,
 		}
 		var found, more diag.Diagnostics
 		if c.in.Recreate, found = c.recreated(o.RecreateVia, t, ws.Persisted); found.HasErrors() {
@@ -169,7 +171,7 @@ func (c *comparison) checkChanges(ctx context.Context) error {
 	for _, change := range changes {
 		marks := c.result.Secrets[change.LogicalID]
 		if !change.Speculative || change.Action != diff.ActionUpdate || followsReplacement(change, changes) {
-			c.plan.needs = append(c.plan.needs, c.places.Needs(change, marks, workingstate.Entry(rec, change.LogicalID))...)
+			c.plan.needs = append(c.plan.needs, c.places.Needs(change, marks, c.entryAsWritten(change))...)
 			continue
 		}
 		// The update may turn out to be a no-op, which only the run can tell. Require only the secrets that it is certain to write.
@@ -197,8 +199,9 @@ func (c *comparison) buildOperations(ctx context.Context) error {
 	if c.earlier != nil {
 		c.plan.recordedAssets = ws.RecordedAssets()
 	}
+	changes := collections.Map(c.result.Changes, worstCase)
 	file.Plan = plan.Build(plan.Input{
-		Changes: c.result.Changes, Dependencies: c.result.Dependencies, Record: ws.Persisted, Unchanged: c.result.Unchanged,
+		Changes: changes, Dependencies: c.result.Dependencies, Record: ws.Persisted, Unchanged: c.result.Unchanged,
 		DeleteEdges: template.DeleteEdges(deployed(ws.Persisted)), Leftovers: deleteConflictingFirst(c.facts.Types, leftovers(c.pending, unused), c.pending, c.result.Changes),
 	})
 	c.protectInUse(ctx)
@@ -214,6 +217,7 @@ func (c *comparison) buildOperations(ctx context.Context) error {
 	c.plan.ownLeftovers = leftByDeployment(c.pending, c.req)
 	c.plan.current, c.plan.wanted = ws.Persisted, c.redacted()
 	c.plan.View.Broadened = diff.Broadened(c.result.Changes, ws.Persisted, c.plan.wanted)
+	c.add(c.checkOwnStackRemovals(c.req.Options, c.plan, c.pending))
 	return nil
 }
 

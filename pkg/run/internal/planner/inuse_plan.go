@@ -67,10 +67,10 @@ func (c *comparison) awaitUsers(ops, cleanup []plan.Operation, earlier map[strin
 	return held
 }
 
-// handlerWaits reports whether an operation goes through Cloud Control, whose handlers wait as CloudFormation does.
+// handlerWaits reports whether an operation goes through CloudFormation, or through Cloud Control, whose handlers wait as long.
 func (c *comparison) handlerWaits(op plan.Operation) bool {
 	route, _ := c.route(c.req.Options, c.working.Persisted, op.LogicalID, op.Type, c.result.Desired[op.LogicalID])
-	return route == provider.RouteCloudControl
+	return route == provider.RouteCloudControl || route == provider.RouteCloudFormation
 }
 
 // postponedEarlier returns the deletes that an earlier deploy has postponed, by user. It omits users that leave the stack.

@@ -18,14 +18,17 @@ import (
 )
 
 // ResolveResourcePolicy resolves the UpdatePolicy or the CreationPolicy of a resource, and splits it as resourcepolicy.Split does. The
-// result is stored with the operation, so a secret in it is an error.
-func ResolveResourcePolicy(resolver *intrinsic.Resolver, res *template.Resource, name string, policy any) (follow map[string]any, ignored []string, err error) {
+// result is stored with the operation, so a secret in it is an error. If ownStack is true, CloudFormation follows the whole policy.
+func ResolveResourcePolicy(resolver *intrinsic.Resolver, res *template.Resource, name string, policy any, ownStack bool) (follow map[string]any, ignored []string, err error) {
 	if policy == nil {
 		return nil, nil, nil
 	}
 	resolved, marks, err := resolver.ResolveMarked(policy, name)
 	keys, _ := resolved.(map[string]any)
 	follow, ignored = resourcepolicy.Split(res.Type, keys)
+	if ownStack {
+		follow, ignored = keys, nil
+	}
 	if err == nil && follow != nil && slices.ContainsFunc(marks, func(m intrinsic.Mark) bool { return !m.Past }) {
 		err = diag.Diagnostics{{Severity: diag.Error, Path: name, Summary: name + " holds a secret", Next: "Give the value plainly, or by a parameter without NoEcho."}}
 	}
@@ -77,8 +80,10 @@ func (c *comparison) resourcePolicy(resolver *intrinsic.Resolver, res *template.
 	report := func(severity diag.Severity, summary, detail, next string) {
 		diags = append(diags, diag.Diagnostic{Severity: severity, LogicalID: res.LogicalID, Path: name, Summary: summary, Detail: detail, Next: next})
 	}
-	follow, ignored, err := ResolveResourcePolicy(resolver, res, name, policy)
-	if err != nil {
+	before := workingstate.Entry(c.working.Persisted, res.LogicalID)
+	ownStack := name == "UpdatePolicy" && PrefersOwnStack(c.req.Options, res.LogicalID, res.Type, before)
+	follow, ignored, err := ResolveResourcePolicy(resolver, res, name, policy, ownStack)
+	if err != nil || ownStack {
 		return diag.From(err)
 	}
 	if len(ignored) > 0 {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -67,6 +68,9 @@ func (planner Planner) routesOf(p *Stack, o request.Options) map[string]string {
 	routes := map[string]string{}
 	for _, op := range p.file.Plan.Operations {
 		if route, err := planner.route(o, p.current, op.LogicalID, op.Type, p.wanted[op.ID]); err == nil {
+			if route == provider.RouteCloudFormation {
+				route = provider.RouteCloudControl // A rehearsal has no other figures for CloudFormation's handlers.
+			}
 			routes[op.ID] = string(route)
 		}
 	}

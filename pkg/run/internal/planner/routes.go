@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/ownstack"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -36,7 +38,7 @@ func (planner Planner) recreated(via map[string]provider.Route, t *template.Temp
 		switch {
 		case provider.IsCustom(res.Type):
 			refuse(id+" can't be recreated with another provider", "only its handler can create a custom resource")
-		case provider.Route(before.ProvisionedBy) == via[id]:
+		case provider.Route(before.ProvisionedBy) == via[id] && ownstack.Of(before) == nil:
 			refuse(id+" already has that provider", "its state says "+before.ProvisionedBy)
 		case err != nil || route != via[id]:
 			refuse(id+" can't be recreated with that provider", "there is no "+routeNames[via[id]]+" for "+res.Type)
@@ -72,7 +74,8 @@ func checkRecreateTargets(via map[string]provider.Route, plans []*Stack) diag.Di
 
 // PrefersCloudControl reports whether the options send a resource through Cloud Control.
 func PrefersCloudControl(o request.Options, logicalID, typeName string) bool {
-	if !o.CloudControl.Match(typeName) || o.RecreateVia[logicalID] == provider.RouteSDK {
+	chosen := o.CloudControl.Match(typeName) || o.RecreateVia[logicalID] == provider.RouteCloudControl && resourcetype.LeavesCloudControl(typeName)
+	if !chosen || o.RecreateVia[logicalID] == provider.RouteSDK {
 		return false
 	}
 	t, known := schema.Lookup(typeName)
@@ -82,18 +85,35 @@ func PrefersCloudControl(o request.Options, logicalID, typeName string) bool {
 // route returns the route through which a resource with the given properties is created or updated.
 func (planner Planner) route(o request.Options, rec *state.Record, id, typeName string, properties map[string]any) (provider.Route, error) {
 	var recorded provider.Route
-	if before := workingstate.Entry(rec, id); before != nil && before.ResourceType == typeName {
+	before := workingstate.Entry(rec, id)
+	if before != nil && before.ResourceType == typeName {
 		recorded = cmp.Or(o.RecreateVia[id], provider.Route(before.ProvisionedBy))
 	}
-	_, route, err := planner.Providers.For(typeName, recorded, provider.Given(typeName, properties))
+	if recorded == provider.RouteCloudControl && resourcetype.LeavesCloudControl(typeName) {
+		recorded = provider.RouteSDK
+	}
+	given := provider.Given(typeName, properties)
+	_, route, err := planner.Providers.For(typeName, recorded, given)
+	unrouted := err != nil || planner.onlySimulated(typeName)
+	if unrouted && ownstack.Eligible(typeName) || PrefersOwnStack(o, id, typeName, before) {
+		if _, _, missing := planner.Providers.For(typeName, provider.RouteCloudFormation, given); missing != nil {
+			return "", cmp.Or(err, missing)
+		}
+		return provider.RouteCloudFormation, nil
+	}
 	if err == nil && PrefersCloudControl(o, id, typeName) {
 		return provider.RouteCloudControl, nil
 	}
 	return route, err
 }
 
-// checkRoutes reports an error for each change that no provider can make, because its type or one of its properties is unsupported. The
-// simulated AWS provisions every type, so an unsupported type is only a warning there.
+// onlySimulated reports whether the sandbox provisions a type that would take the last resort on AWS.
+func (planner Planner) onlySimulated(typeName string) bool {
+	t, embedded := schema.Lookup(typeName)
+	return planner.Closed && embedded && !t.Provisionable && !slices.Contains(coverage.Load().Types(), typeName)
+}
+
+// checkRoutes reports an error for each change that no provider can make, and names the resources that take the last resort.
 func (c *comparison) checkRoutes() diag.Diagnostics {
 	var diags diag.Diagnostics
 	for _, change := range c.result.Changes {
@@ -101,12 +121,11 @@ func (c *comparison) checkRoutes() diag.Diagnostics {
 			continue
 		}
 		route, err := c.route(c.req.Options, c.working.Persisted, change.LogicalID, change.Type, c.result.Desired[change.LogicalID])
-		found := append(diag.From(err), checkImmutableProperties(change, c.req.Options.Severity())...)
-		if c.Closed && route == provider.RouteSDK && !provider.IsCustom(change.Type) && change.Type != nested.Type && coverage.Load()[change.Type] == nil {
-			found = append(found, diag.Diagnostic{
-				Severity: diag.Warning, Summary: change.Type + " is only simulated, and a deploy to AWS will be refused",
-				Detail: "Cloud Control cannot provision this type and Slipway has no SDK provider for it",
-			})
+		found := diag.From(err)
+		if route == provider.RouteCloudFormation {
+			found = append(found, c.checkOwnStack(change)...)
+		} else {
+			found = append(found, checkImmutableProperties(change, c.req.Options.Severity())...)
 		}
 		for _, d := range found {
 			d.LogicalID = change.LogicalID

@@ -36,6 +36,7 @@ func ViewsToStore(req request.Request, plans []*Stack) runstore.PlanViews {
 func (p *Stack) deletions() []runstore.PlannedDeletion {
 	list := []runstore.PlannedDeletion{}
 	for _, c := range p.View.Changes {
+		c = worstCase(c)
 		if c.Retain || c.Action != diff.ActionDelete && c.Action != diff.ActionReplace || slices.Contains(p.ownLeftovers, c.Leftover) {
 			continue
 		}

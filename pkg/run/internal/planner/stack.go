@@ -157,6 +157,7 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 		p.file.Identity.Ends = true
 		ws.AdoptReceiver()
 		diags := append(checkProtection(ws, s, req.Options), p.destroy(ws, req.Options.DeleteRetained)...)
+		diags = append(diags, planner.checkOwnStackRemovals(req.Options, p, ws.Cleanup)...)
 		if earlier != nil {
 			p.nested = p.goneNested()
 		}

@@ -35,6 +35,9 @@ const (
 // StageDeleted is the stage of a replacement that deletes first, once the old resource is deleted.
 const StageDeleted = "deleted"
 
+// StageNotUpdatable is the stage of an update that the service has refused, and whose next attempt is a replacement.
+const StageNotUpdatable = "not-updatable"
+
 // policy says how errors of one kind are retried.
 type policy struct {
 	// tries is the number of errors of this kind at which the operation fails permanently.
@@ -85,6 +88,8 @@ func policyOf(op runlog.Op) (p policy, ok bool) {
 	switch {
 	case op.Status != runlog.OpFailed || op.Error == nil:
 		return policy{}, false
+	case op.Stage == StageNotUpdatable:
+		return policy{tries: maxAttempts, pause: doubling(0, 0)}, true
 	case inUse(op) && resourcetype.Of(op.Type).HoldsInterfaces:
 		return interfacesPolicy, true
 	case inUse(op) && resourcetype.Of(op.Type).HoldsAddresses:

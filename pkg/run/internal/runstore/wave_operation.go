@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/ownstack"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -72,6 +73,10 @@ type OperationInput struct {
 	Route               provider.Route `json:"route,omitempty"`
 	// CloudControl is true if the user prefers Cloud Control for the type, and Cloud Control supports it.
 	CloudControl bool `json:"cloudControl,omitempty"`
+	// OwnStack is true if the resource goes through a CloudFormation stack of its own, even if it has another route.
+	OwnStack bool `json:"ownStack,omitempty"`
+	// Replaceable is true for an update whose plan allows a replacement, should the service refuse to make the change in place.
+	Replaceable bool `json:"replaceable,omitempty"`
 	// WantAttributes names the attributes that the template reads of this resource.
 	WantAttributes []string `json:"wantAttributes,omitempty"`
 	NameSuffix     string   `json:"nameSuffix,omitempty"`
@@ -176,6 +181,7 @@ func (in *OperationInput) Restore(was *state.Resource) {
 	in.Dependencies = was.Dependencies
 	in.DeletionPolicy, in.UpdateReplacePolicy = was.DeletionPolicy, was.UpdateReplacePolicy
 	in.Route = provider.Route(was.ProvisionedBy)
+	in.OwnStack = in.OwnStack || ownstack.Of(was) != nil
 	in.WantAttributes = slices.Sorted(maps.Keys(was.Attributes))
 }
 

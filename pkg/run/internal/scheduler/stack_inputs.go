@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/ownstack"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -20,6 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -95,6 +97,7 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 		in.Before = raw
 		in.Route = provider.Route(before.ProvisionedBy)
 	}
+	in.OwnStack = planner.PrefersOwnStack(s.Request.Options, planned.LogicalID, planned.Type, before)
 	in.CloudControl = planner.PrefersCloudControl(s.Request.Options, planned.LogicalID, planned.Type)
 	switch {
 	case planned.Action == plan.ActionDelete || planned.Action == plan.ActionForget:
@@ -151,9 +154,14 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 		return in, intrinsic.InResource(err, planned.LogicalID)
 	}
 	in.WantAttributes, in.Wait = s.File.Attributes[planned.LogicalID], s.waitFor(planned)
-	if !in.Nested() || !nested.MustRun(s.Request, s.Header.Stack, planned.LogicalID) {
+	mustRun := in.Nested() && nested.MustRun(s.Request, s.Header.Stack, planned.LogicalID)
+	if !mustRun && !mustReplace(s.Ops[planned.ID]) {
 		in.Operation = reassessed(diff.UnderUpdatePolicy(t, res, resolver), planned, before, compared)
 	}
+	if in.Operation.Action == plan.ActionRecord && ownstack.LacksAttributes(t, before, in.WantAttributes) {
+		in.Operation.Action = plan.ActionUpdate
+	}
+	in.Replaceable = planned.Action == plan.ActionReplace && in.Operation.Action == plan.ActionUpdate
 	if err := setResourcePolicy(resolver, res, &in); err != nil {
 		return in, err
 	}
@@ -246,6 +254,11 @@ func nameFor(ws *workingstate.State, in *runstore.OperationInput, planned plan.O
 	}
 	in.NameGeneration = rec.NextGeneration(planned.LogicalID, replaced)
 	in.NameEnd = state.NameSuffix(rec.StackInstanceID, planned.LogicalID, in.NameGeneration)
+}
+
+// mustReplace reports whether an earlier attempt has settled that a speculative replacement is necessary.
+func mustReplace(last runlog.Op) bool {
+	return last.Stage == retry.StageNotUpdatable || last.Action == string(plan.ActionReplace)
 }
 
 // reassessed returns the operation on an existing resource with the action that it needs, now that its properties are resolved. The action

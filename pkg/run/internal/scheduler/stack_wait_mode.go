@@ -51,9 +51,9 @@ func (s *StackTurn) waitInRollback(planned plan.Operation) provider.WaitMode {
 func setResourcePolicy(resolver *intrinsic.Resolver, res *template.Resource, in *runstore.OperationInput) (err error) {
 	switch {
 	case in.Creates():
-		in.CreationPolicy, _, err = planner.ResolveResourcePolicy(resolver, res, "CreationPolicy", res.CreationPolicy)
+		in.CreationPolicy, _, err = planner.ResolveResourcePolicy(resolver, res, "CreationPolicy", res.CreationPolicy, false)
 	case in.Operation.Action == plan.ActionUpdate:
-		in.UpdatePolicy, _, err = planner.ResolveResourcePolicy(resolver, res, "UpdatePolicy", res.UpdatePolicy)
+		in.UpdatePolicy, _, err = planner.ResolveResourcePolicy(resolver, res, "UpdatePolicy", res.UpdatePolicy, in.OwnStack)
 	}
 	return err
 }

@@ -1,0 +1,52 @@
+package lastresort
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/cloudcontrol"
+)
+
+// permanent reports whether an error of the service or the driver would recur in a repeat of the step.
+func permanent(err error) bool {
+	_, ok := errors.AsType[diag.Diagnostics](err)
+	return ok
+}
+
+func failure(code, format string, args ...any) error {
+	return &provider.Error{Kind: provider.KindFailed, Code: code, Message: fmt.Sprintf(format, args...)}
+}
+
+// classify turns the error of a step into a provider's error.
+func (o *operation) classify(err error) error {
+	if _, ok := errors.AsType[*provider.Error](err); ok {
+		return err
+	}
+	if !permanent(err) {
+		return &provider.Error{Kind: provider.KindUnavailable, Undecided: true, Err: err}
+	}
+	verb := "UPDATE"
+	if o.Deletes {
+		verb = "DELETE"
+	}
+	d := diag.From(err)[0]
+	rejected := rejection(verb, d.Summary+": "+d.Detail)
+	if strings.HasPrefix(d.Detail, "AccessDenied") {
+		rejected.Kind = provider.KindAccessDenied
+		rejected.Message += ". " + d.Next
+	}
+	rejected.NoEffect = !o.req.Repeat && (o.Phase == locating || o.Phase == releasing || o.Phase == importing)
+	return rejected
+}
+
+// rejection classifies the reason of a failed resource. If the type has handlers, the reason ends with the handler's error code.
+func rejection(verb, reason string) *provider.Error {
+	code := "CloudFormation"
+	if _, rest, ok := strings.Cut(reason, "HandlerErrorCode: "); ok {
+		code, _, _ = strings.Cut(rest, ")")
+	}
+	return provider.Refined(&provider.Error{Kind: cloudcontrol.HandlerKind(verb, code), Code: code, Message: reason})
+}

@@ -1,0 +1,121 @@
+// Package lastresort provisions a resource through a CloudFormation stack of its own.
+//
+// The engine still decides on replacement, retention and rollback. So both policies of the resource are Retain, except during its delete,
+// and a stack policy forbids its replacement. A replacement is a new resource in a new stack.
+//
+// An operation goes through the phases of phases.go, and takes one step in each call. Every step first reads the stack, so it can be
+// repeated with an older handle or with none. template.go writes the stack's template, and result.go reads the outcome.
+package lastresort
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/aws/cfn"
+	"github.com/slipway-cdk/slipway/internal/model/ownstack"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+)
+
+// Service is CloudFormation in one account and region.
+type Service interface {
+	cfn.Service
+	// ForbidReplacement gives a stack a policy that denies every update which would replace or remove a resource.
+	ForbidReplacement(ctx context.Context, stack string) error
+}
+
+// Provider implements provider.Provider. Its requests must have an OwnStack.
+type Provider struct {
+	// Connect returns the service. If creates is true, the rollback of a failed change set deletes what that change set has created.
+	Connect func(account, region string, creates bool) Service
+}
+
+const handleName = "cloudformation"
+
+// position is the data of a handle.
+type position struct {
+	Phase phase `json:"phase"`
+	// Stack is the stack's name or ID.
+	Stack   string            `json:"stack"`
+	Deletes bool              `json:"deletes,omitempty"`
+	Begun   map[string]string `json:"begun"`
+	// Polls counts the steps of the current phase.
+	Polls int `json:"polls,omitempty"`
+}
+
+// Create implements provider.Provider.
+func (p Provider) Create(ctx context.Context, req provider.Request) (provider.Progress, error) {
+	return p.step(ctx, req, position{Phase: creating, Stack: stackName(req, req.Operation)})
+}
+
+// Update implements provider.Provider.
+func (p Provider) Update(ctx context.Context, req provider.Request) (provider.Progress, error) {
+	return p.step(ctx, req, position{Phase: locating, Stack: req.OwnStack.ID})
+}
+
+// Delete implements provider.Provider.
+func (p Provider) Delete(ctx context.Context, req provider.Request) (provider.Progress, error) {
+	return p.step(ctx, req, position{Phase: locating, Stack: req.OwnStack.ID, Deletes: true})
+}
+
+// Poll implements provider.Provider.
+func (p Provider) Poll(ctx context.Context, req provider.Request, h provider.Handle) (provider.Progress, error) {
+	var at position
+	if h.Provider != handleName || h.Version != provider.HandleVersion || json.Unmarshal(h.Data, &at) != nil {
+		return provider.Progress{}, &provider.Error{Kind: provider.KindFailed, Code: "UnknownHandle", Message: "another provider or release has begun the operation"}
+	}
+	return p.step(ctx, req, at)
+}
+
+// Read implements provider.Provider. A stack does not know the live properties of its resources, so the type's usual provider reads them.
+func (Provider) Read(ctx context.Context, req provider.Request) (provider.Snapshot, error) {
+	if req.OwnStack == nil || req.OwnStack.Reader == nil {
+		return provider.Snapshot{}, &provider.Error{Kind: provider.KindUnsupported, Message: "no provider can read " + req.Type}
+	}
+	return req.OwnStack.Reader.Read(ctx, req)
+}
+
+// step advances an operation, and returns its result or a new handle.
+func (p Provider) step(ctx context.Context, req provider.Request, at position) (provider.Progress, error) {
+	if at.Begun == nil {
+		at.Begun = map[string]string{}
+	}
+	service := p.Connect(req.Account, req.Region, at.Phase == creating)
+	o := &operation{
+		position: at, req: req, service: service,
+		driver: cfn.Driver{Service: service, Attempt: "slipway-" + hash(req.Token), Begun: at.Begun},
+	}
+	if err := o.advance(ctx); err != nil {
+		return provider.Progress{}, o.classify(err)
+	}
+	if o.result.Done {
+		return o.result, nil
+	}
+	var wait time.Duration
+	if o.Phase == at.Phase {
+		wait = provider.AskAgain(o.Polls)
+		o.Polls++
+	} else {
+		o.Polls = 0
+	}
+	data, err := json.Marshal(o.position)
+	if err != nil {
+		return provider.Progress{}, fmt.Errorf("encoding the handle of %s: %w", req.LogicalID, err)
+	}
+	return provider.Progress{Handle: &provider.Handle{Version: provider.HandleVersion, Provider: handleName, Data: data}, RetryAfter: wait}, nil
+}
+
+// stackName returns a name that shows the resource's stack and logical ID, and is unique for the given key.
+func stackName(req provider.Request, key ...string) string {
+	rule := provider.NameRule{Prefix: ownstack.Prefix, MaxLen: 128}
+	return provider.StableName(rule, req.Stack, req.LogicalID, hash(key...), nil)
+}
+
+func hash(parts ...string) string {
+	sum := sha256.Sum256([]byte(strings.Join(parts, "\x00")))
+	return hex.EncodeToString(sum[:8])
+}

@@ -1,0 +1,59 @@
+package diff
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// conditional decides whether an update may become a replacement during the deploy. That needs the same consents as any replacement.
+// Without them the update is still tried, because the service may well make it in place.
+func (d *differ) conditional(change *Change, was *state.Resource, desired map[string]any) {
+	if change.Action != ActionUpdate || d.in.ServiceDecides == nil || anythingMayChange(change.Type) {
+		return
+	}
+	t := d.in.lookup(change.Type)
+	i := slices.IndexFunc(change.Changes, func(pc PropertyChange) bool {
+		if pc.Replacement != schema.ReplaceMaybe || t == nil {
+			return false
+		}
+		if t.Replacement(strings.Split(pc.Path, ".")) == schema.ReplaceAlways || t.Provisionable && !t.Updatable {
+			return d.readsPossibleReplacement(pc)
+		}
+		return d.in.ServiceDecides(change.LogicalID, desired)
+	})
+	if i < 0 {
+		return
+	}
+	retained := change.UpdateReplacePolicy == "Retain" && !t.DeleteBeforeCreate
+	name := collision(t, was.Properties, desired)
+	warning := diag.Diagnostic{
+		Severity: diag.Warning, LogicalID: change.LogicalID, Path: "Properties." + change.Changes[i].Path,
+		Summary: "the update of " + change.LogicalID + " may need a replacement, and would then fail",
+	}
+	switch {
+	case stateful(t, change.Type) && !retained && !d.in.ReplaceStateful:
+		warning.Detail = "a replacement would lose its data"
+		warning.Next = "To allow it, pass --force-stateful-recreation or set UpdateReplacePolicy: Retain."
+	case name != "" && !t.DeleteBeforeCreate && (retained || !d.in.DeleteFirst):
+		warning.Detail = "a replacement can't have the same " + name + " as the old resource"
+		warning.Next = "To allow it, change " + name + ". Unless the old resource is retained, --replace can delete it first."
+	default:
+		change.MayReplace = true
+		change.Stateful = stateful(t, change.Type)
+		change.DeleteFirst = t.DeleteBeforeCreate || name != ""
+		return
+	}
+	d.diags = append(d.diags, warning)
+}
+
+// readsPossibleReplacement reports whether a property's new value comes from a resource that may be replaced.
+func (d *differ) readsPossibleReplacement(pc PropertyChange) bool {
+	return slices.ContainsFunc(pc.NewRefs, func(ref string) bool {
+		id, _, _ := strings.Cut(ref, ".")
+		return d.changes[id].MayReplace
+	})
+}

@@ -1,0 +1,208 @@
+//go:build emulators
+
+package interop
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+	"github.com/aws/aws-sdk-go-v2/service/sqs"
+	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
+
+	"github.com/slipway-cdk/slipway/internal/model/ownstack"
+	"github.com/slipway-cdk/slipway/internal/model/physical"
+)
+
+const deployInOwnStacks = "deploy App --yes --force-stateful-recreation --cloudformation AWS::SQS::Queue,AWS::DynamoDB::Table"
+
+// subject is a resource type that takes the last resort.
+type subject struct {
+	typeName string
+	// properties returns a version of the resource. Another size is an update, and another shape is a replacement.
+	properties func(size int, shape string) object
+	// live returns the size of each resource in the account, by physical ID.
+	live func(w *world) map[string]int
+}
+
+var subjects = map[string]subject{
+	"queue": {
+		typeName:   "AWS::SQS::Queue",
+		properties: func(size int, shape string) object { return object{"DelaySeconds": size, "QueueName": shape} },
+		live: func(w *world) map[string]int {
+			client, sizes := sqs.NewFromConfig(w.cfg), map[string]int{}
+			for _, url := range must(client.ListQueues(w.Context(), &sqs.ListQueuesInput{})).QueueUrls {
+				out := must(client.GetQueueAttributes(w.Context(), &sqs.GetQueueAttributesInput{QueueUrl: &url, AttributeNames: []types.QueueAttributeName{"All"}}))
+				sizes[physical.Last(url)] = must(strconv.Atoi(out.Attributes["DelaySeconds"]))
+			}
+			return sizes
+		},
+	},
+	"table": {
+		typeName: "AWS::DynamoDB::Table",
+		properties: func(size int, shape string) object {
+			return object{
+				"ProvisionedThroughput": object{"ReadCapacityUnits": size, "WriteCapacityUnits": 1},
+				"KeySchema":             []any{object{"AttributeName": shape, "KeyType": "HASH"}},
+				"AttributeDefinitions":  []any{object{"AttributeName": shape, "AttributeType": "S"}},
+			}
+		},
+		live: func(w *world) map[string]int {
+			client, sizes := dynamodb.NewFromConfig(w.cfg), map[string]int{}
+			for _, name := range must(client.ListTables(w.Context(), &dynamodb.ListTablesInput{})).TableNames {
+				table := must(client.DescribeTable(w.Context(), &dynamodb.DescribeTableInput{TableName: &name})).Table
+				sizes[name] = int(*table.ProvisionedThroughput.ReadCapacityUnits)
+			}
+			return sizes
+		},
+	},
+}
+
+// write puts an app with a version of the subject into the folder. If fails is true, a resource fails after the subject.
+func (s subject) write(w *world, size int, shape, policy string, fails bool) {
+	resources := object{"Subject": object{"Type": s.typeName, "Properties": s.properties(size, shape), "DeletionPolicy": policy}}
+	if fails {
+		resources["Taken"] = object{"Type": "AWS::SSM::Parameter", "DependsOn": "Subject", "Properties": object{"Name": "/plain", "Type": "String", "Value": "x"}}
+	}
+	template := object{"Resources": resources, "Outputs": object{"Arn": object{"Value": object{"Fn::GetAtt": []any{"Subject", "Arn"}}}}}
+	stack := object{"type": "aws:cloudformation:stack", "environment": "aws://" + w.account + "/" + region, "properties": object{"templateFile": "App.json"}}
+	w.ok(os.MkdirAll(w.file(""), 0o700))
+	w.ok(os.WriteFile(w.file("App.json"), must(json.Marshal(template)), 0o600))
+	w.ok(os.WriteFile(w.file("manifest.json"), must(json.Marshal(object{"version": "48.0.0", "artifacts": object{"App": stack}})), 0o600))
+}
+
+func (w *world) stackIDs() (ids []string) {
+	for _, s := range must(w.cfn.API.DescribeStacks(w.Context(), &cloudformation.DescribeStacksInput{})).Stacks {
+		if w.await(*s.StackId) != nil {
+			ids = append(ids, *s.StackId)
+		}
+	}
+	return ids
+}
+
+// check expects one resource of the given size, in the one stack that the state names. It returns the resource's name.
+func (s subject) check(w *world, size int) string {
+	w.Helper()
+	entry := w.record("App").Resources["Subject"]
+	name, mark := physical.Last(entry.PhysicalID), ownstack.Of(entry)
+	if live := s.live(w); len(live) != 1 || live[name] != size {
+		w.Fatalf("expected only %s with the size %d, got %v", name, size, live)
+	}
+	if ids := w.stackIDs(); mark == nil || mark.Stale(entry) || !slices.Equal(ids, []string{mark.StackID}) {
+		w.Fatalf("expected only the stack of the mark %+v, got %v", mark, ids)
+	}
+	if body := must(w.cfn.Template(w.Context(), mark.StackID)); strings.Count(string(body), `"Retain"`) != 2 {
+		w.Fatalf("expected both policies to be Retain, got %s", body)
+	}
+	return name
+}
+
+func (s subject) checkKept(w *world, size int, name string) {
+	w.Helper()
+	if got := s.check(w, size); got != name {
+		w.Fatalf("expected the resource %s, got %s", name, got)
+	}
+}
+
+func (s subject) checkCounts(w *world, resources, stacks int) {
+	w.Helper()
+	if live, ids := s.live(w), w.stackIDs(); len(live) != resources || len(ids) != stacks {
+		w.Fatalf("expected %d resources and %d stacks, got %v and %v", resources, stacks, live, ids)
+	}
+}
+
+// killedAtEachWrite kills a command after each request that changes a CloudFormation stack, and repeats it until it ends by itself. The
+// repeat of a request is let through.
+func (w *world) killedAtEachWrite(line string) {
+	w.Helper()
+	last := ""
+	kill := func(request string) bool {
+		if request == last || !slices.Contains([]string{"CreateChangeSet", "ExecuteChangeSet", "DeleteStack"}, request) {
+			return false
+		}
+		last = request
+		return true
+	}
+	for kills := 0; w.interrupted(line, kill); kills++ {
+		if kills == 30 {
+			w.Fatalf("expected %s to end, but it still writes after %d kills", line, kills)
+		}
+	}
+}
+
+func TestAResourceLivesInItsOwnStack(t *testing.T) {
+	for name, s := range subjects {
+		for _, killed := range []bool{false, true} {
+			t.Run(fmt.Sprint(name, "/killed=", killed), func(t *testing.T) {
+				t.Parallel()
+				w := newWorld(t)
+				do := func(line string) { w.does(line) }
+				if killed {
+					do = w.killedAtEachWrite
+				}
+				s.write(w, 1, "a", "Delete", false)
+				do(deployInOwnStacks)
+				first := s.check(w, 1)
+
+				s.write(w, 2, "a", "Delete", false)
+				do("deploy App --yes") // The resource keeps its route without the flag.
+				s.checkKept(w, 2, first)
+				w.does("diff App --fail", "drift App")
+				w.refuses(export, "it is in the CloudFormation stack")
+
+				for _, shape := range []string{"a", "b"} {
+					s.write(w, 3, shape, "Delete", true)
+					if killed {
+						w.refuses(deployInOwnStacks+" --no-rollback", "Taken")
+						do("rollback App --yes")
+					} else {
+						w.refuses(deployInOwnStacks, "Taken")
+					}
+					s.checkKept(w, 2, first)
+				}
+
+				s.write(w, 2, "c", "Delete", false)
+				do(deployInOwnStacks)
+				if s.check(w, 2) == first {
+					t.Fatalf("expected a replacement, got %s again", first)
+				}
+				do("destroy App --yes")
+				s.checkCounts(w, 0, 0)
+
+				// An SDK provider's resource is imported for its delete, or for its update.
+				s.write(w, 1, "d", "Delete", false)
+				w.does("deploy App --yes")
+				do("destroy App --yes --cloudformation " + s.typeName)
+				s.checkCounts(w, 0, 0)
+				s.write(w, 1, "e", "Retain", false)
+				w.does("deploy App --yes")
+				existing := physical.Last(w.record("App").Resources["Subject"].PhysicalID)
+				s.write(w, 2, "e", "Retain", false)
+				do(deployInOwnStacks)
+				s.checkKept(w, 2, existing)
+
+				// The stack is replaced after another tool has changed the resource's entry.
+				stale := w.stackIDs()
+				rec, etag, err := w.states.Load(w.Context(), "App", region)
+				w.ok(err)
+				rec.Resources["Subject"].Properties = s.properties(4, "e")
+				must(w.states.Save(w.Context(), rec, etag))
+				do("deploy App --yes")
+				s.checkKept(w, 2, existing)
+				if slices.Equal(stale, w.stackIDs()) {
+					t.Fatalf("expected a new stack, got %v again", stale)
+				}
+
+				w.does("destroy App --yes")
+				w.ok(w.cfn.Delete(w.Context(), w.stackIDs()[0]))
+				s.checkCounts(w, 1, 0)
+			})
+		}
+	}
+}

@@ -1,0 +1,20 @@
+package provider
+
+// RouteCloudFormation asks Registry.For for the last resort, which deploys a resource in a CloudFormation stack of its own. The state does
+// not store it as provisionedBy.
+const RouteCloudFormation Route = "cloudformation"
+
+// OwnStack describes the CloudFormation stack that has one resource. A Progress has only its ID and Ref.
+type OwnStack struct {
+	// ID is the stack's ID, and Ref is the value that Ref has for the resource there. Both are empty if the resource has no stack yet.
+	ID, Ref string
+	// Stale is true if the resource has been changed without its stack.
+	Stale bool
+	// Identifier is what CloudFormation needs to import the resource. It is nil if the resource can't be imported.
+	Identifier map[string]string
+	// Properties and Previous are those of the request, with their secrets redacted.
+	Properties, Previous map[string]any
+	// Reader is the provider that reads the resource, or nil if none can. Route is its route.
+	Reader Provider
+	Route  Route
+}

@@ -1,0 +1,28 @@
+package planner
+
+import (
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+)
+
+// serviceDecides reports whether a resource is updated by CloudFormation's handlers. Those can answer the change of a conditionally
+// create-only property with NotUpdatable. An SDK provider makes such a change in place.
+func (c *comparison) serviceDecides(id string, desired map[string]any) bool {
+	if c.Providers == nil {
+		return false
+	}
+	route, _ := c.route(c.req.Options, c.working.Persisted, id, c.template.Resources[id].Type, desired)
+	return route == provider.RouteCloudControl || route == provider.RouteCloudFormation
+}
+
+// worstCase turns an update that may need a new resource into a speculative replacement, for which the scheduler tries the update first. It
+// leaves a custom resource as it is, because its handler replaces it within the update.
+func worstCase(c diff.Change) diff.Change {
+	if c.MayReplace && !provider.IsCustom(c.Type) {
+		c.Action = diff.ActionReplace
+		c.MayReplace = false
+		c.Speculative = true
+		c.Retain = c.UpdateReplacePolicy == "Retain" && !c.DeleteFirst
+	}
+	return c
+}
