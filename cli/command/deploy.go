@@ -155,7 +155,7 @@ the Stages of pipelines, and "**" includes them.`,
 					return env.change(ctx, plane, d.asm, d.stacks, f.change, change{
 						command: runlog.CommandDeploy, parameters: d.parameters,
 						options: run.Options{
-							SkipFinalSnapshot: f.change.SkipFinalSnapshot, Tags: merged(d.tags, tags), NoCloudFormation: f.NoCloudFormation,
+							SkipFinalSnapshot: f.change.SkipFinalSnapshot, Tags: merged(d.tags, tags), StackNameTag: d.stackNameTag, NoCloudFormation: f.NoCloudFormation,
 							Concurrency: f.change.Concurrency, NoRollback: f.NoRollback, ForceStatefulRecreation: f.ForceStatefulRecreation,
 							Replace: f.Replace, RelaxVPCRoutes: f.RelaxVPCRoutes, Wait: wait, RecreateVia: via,
 							DisableValidation: f.DisableValidation, BuildImages: f.BuildImages, SkipAssets: f.SkipAssets, Stacks: f.Stacks,

@@ -84,7 +84,7 @@ Use diff for a quick look or as a check in CI. Use "slipway plan" to save the ch
 				}
 				p, err := env.plan(ctx, plane, d.asm, d.stacks, change{command: runlog.CommandDeploy, parameters: d.parameters, options: run.Options{
 					Lenient: true, Recursive: f.Recursive, DisableValidation: f.DisableValidation, NoCloudFormation: f.NoCloudFormation,
-					StateAccount: env.scope.stateAccount, Tags: merged(d.tags, env.settings.tags),
+					StateAccount: env.scope.stateAccount, Tags: merged(d.tags, env.settings.tags), StackNameTag: d.stackNameTag,
 				}})
 				if err != nil {
 					return err

@@ -44,6 +44,7 @@ func (env *environment) changeOwners(ctx context.Context, global *globalFlags, s
 			}
 		}
 		t.asm, t.stacks, t.parameters, t.options.Tags, t.options.SkipAssets = d.asm, d.stacks, d.parameters, d.tags, true
+		t.options.StackNameTag = d.stackNameTag
 		if t.command == tasks.Import {
 			return changeRecords(ctx, env, plane, t, f.task, question, views.Imports)
 		}

@@ -51,7 +51,18 @@ func (a *admitting) inbox(ctx context.Context) (run.Request, error) {
 	if err := readable(stacks, o.Parameters); err != nil {
 		return run.Request{}, err
 	}
-	return a.deploy(ctx, arch, asm, stacks, sub, nil, o.Region, o.Role)
+	warnings, err := checkFindings(stacks, o)
+	if err != nil {
+		return run.Request{}, err
+	}
+	req, err := a.deploy(ctx, arch, asm, stacks, sub, nil, o.Region, o.Role)
+	if err != nil {
+		return req, err
+	}
+	for i := range req.Stacks {
+		req.Stacks[i].Warnings = warnings[i]
+	}
+	return req, nil
 }
 
 // waits reports whether slipway.json says how long to wait for a locked stack. Nobody sits beside an upload who could try

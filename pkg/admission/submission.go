@@ -130,6 +130,10 @@ type Options struct {
 	Region      string                       `json:"region,omitempty"`
 	Role        string                       `json:"role,omitempty"`
 	Parameters  map[string]map[string]string `json:"parameters,omitempty"`
+	// Strict refuses the upload if a construct or a validation plugin reports a warning, like --strict.
+	Strict bool `json:"strict,omitempty"`
+	// IgnoreErrors deploys even if a construct or a validation plugin reports an error, like --ignore-errors.
+	IgnoreErrors bool `json:"ignoreErrors,omitempty"`
 	// Commit is the git commit that the archive was built from, for the audit trail.
 	Commit string `json:"commit,omitempty"`
 }

@@ -60,6 +60,8 @@ type Options struct {
 	AssetsOnly bool `json:"assetsOnly,omitempty"`
 	// Tags are additional tags for all stacks. They override the app's tags.
 	Tags map[string]string `json:"tags,omitempty"`
+	// StackNameTag is the key of a further tag for all stacks, whose value is the stack's name. Any other tag with that key overrides it.
+	StackNameTag string `json:"stackNameTag,omitempty"`
 	// NoCloudFormation refuses an export or output that no stack's state has, without looking in CloudFormation.
 	NoCloudFormation bool `json:"noCfnFallback,omitempty"`
 	// Policies are the plan policies that every stack's plan has to pass.

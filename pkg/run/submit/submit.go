@@ -114,6 +114,9 @@ func (d Desk) request(ctx context.Context, stacks []*assembly.Stack, sub run.Sub
 		if len(sub.Options.Tags) > 0 {
 			r.Tags = collections.Merge(s.Tags, sub.Options.Tags)
 		}
+		if key := sub.Options.StackNameTag; key != "" {
+			r.Tags = collections.Merge(map[string]string{key: s.Name}, r.Tags)
+		}
 		if sub.Deploys() {
 			var err error
 			if r.Parameters, r.NoEcho, err = d.Engine.SealParameters(ctx, req.RunID, s.Template, Values(s, sub)); err != nil {

@@ -63,6 +63,7 @@ func (c *comparison) add(more diag.Diagnostics) (failed bool) {
 // gather looks up the values that the template depends on, and expands its loops.
 func (c *comparison) gather(ctx context.Context) error {
 	t, p := c.template, c.plan
+	c.add(c.stack.Warnings)
 	// A template with loops is validated after they are expanded.
 	if !t.Unexpanded && c.add(template.Validate(t)) {
 		return nil

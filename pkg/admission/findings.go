@@ -1,0 +1,49 @@
+package admission
+
+import (
+	"github.com/slipway-cdk/slipway/internal/model/findings"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/upload"
+)
+
+// The limits keep the findings of an upload well within the size of a run's header.
+const (
+	maxFindings      = 20
+	maxFindingLength = 500
+)
+
+// checkFindings does for an upload to an inbox what the command line does before it uploads. It refuses stacks whose annotations or
+// validation findings stop a deploy. Otherwise it returns the warnings of each stack, in the order of stacks.
+func checkFindings(stacks []*assembly.Stack, o Options) ([]diag.Diagnostics, error) {
+	rules := findings.Rules{
+		Strict: o.Strict, StrictName: `"strict" in ` + upload.OptionsFile,
+		IgnoreErrors: o.IgnoreErrors, IgnoreErrorsName: `"ignoreErrors": true in ` + upload.OptionsFile,
+	}
+	var fatal diag.Diagnostics
+	warnings := make([]diag.Diagnostics, len(stacks))
+	counts := map[diag.Severity]int{}
+	for i, s := range stacks {
+		for _, m := range s.Messages {
+			d := rules.Diagnostic(s, m)
+			if m.Level == assembly.LevelInfo || counts[d.Severity] > maxFindings {
+				continue
+			}
+			d.Stack = clip(d.Stack)
+			d.Path = clip(d.Path)
+			d.Summary = texts.Clip(state.Printable(d.Summary), maxFindingLength)
+			if counts[d.Severity] == maxFindings {
+				d = diag.Diagnostic{Severity: d.Severity, Summary: "the app has more findings", Next: "Run `slipway synth` to see all of them."}
+			}
+			counts[d.Severity]++
+			if d.Severity == diag.Error {
+				fatal = append(fatal, d)
+			} else {
+				warnings[i] = append(warnings[i], d)
+			}
+		}
+	}
+	return warnings, fatal.Err()
+}
