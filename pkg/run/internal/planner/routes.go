@@ -79,7 +79,7 @@ func PrefersCloudControl(o request.Options, logicalID, typeName string) bool {
 		return false
 	}
 	t, known := schema.Lookup(typeName)
-	return known && t.Provisionable && typeName != nested.Type && !provider.IsCustom(typeName)
+	return known && t.Provisionable && typeName != nested.Type && !provider.IsCustom(typeName) && !resourcetype.HandlersOf(typeName).NeedsSDK
 }
 
 // route returns the route through which a resource with the given properties is created or updated.
@@ -126,6 +126,9 @@ func (c *comparison) checkRoutes() diag.Diagnostics {
 			found = append(found, c.checkOwnStack(change)...)
 		} else {
 			found = append(found, checkImmutableProperties(change, c.req.Options.Severity())...)
+		}
+		if route == provider.RouteCloudControl {
+			found = append(found, c.checkCloudControl(change)...)
 		}
 		for _, d := range found {
 			d.LogicalID = change.LogicalID

@@ -152,12 +152,15 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 	p.file = File{Version: runstore.Version, Initial: ws.Persisted == nil, Identity: identity}
 	from := &origins{tree: s.Constructs, record: ws.Persisted}
 	defer p.display(from, req.PlanRun)
+	// The deployment's plan has checked the deletes of a nested stack. Its own run may also be an automatic rollback, which must go on.
+	nestedRun := s.Passed != nil && earlier == nil
 	switch command {
 	case runlog.CommandDestroy:
 		p.file.Identity.Ends = true
 		ws.AdoptReceiver()
 		diags := append(checkProtection(ws, s, req.Options), p.destroy(ws, req.Options.DeleteRetained)...)
 		diags = append(diags, planner.checkOwnStackRemovals(req.Options, p, ws.Cleanup)...)
+		diags = append(diags, planner.checkDeleteOptions(req.Options, ws, p.View.Changes, nestedRun)...)
 		if earlier != nil {
 			p.nested = p.goneNested()
 		}
@@ -195,6 +198,7 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 		p.Binding.Journal = etag
 		p.file.Initial, p.file.Plan, p.file.Replay = false, replay.Plan, &replay
 		p.View.Changes, p.View.Replay = workingstate.ReplayChanges(p.file.Facts.Types, replay, ws.Persisted), replay.Entries
+		diags = append(diags, planner.checkDeleteOptions(req.Options, ws, p.View.Changes, nestedRun)...)
 		if earlier != nil {
 			p.nested = nestedInReplay(replay)
 		}
@@ -224,6 +228,7 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 	if err := c.run(ctx); err != nil {
 		return nil, nil, err
 	}
+	c.add(planner.checkDeleteOptions(req.Options, ws, p.View.Changes, false))
 	from.template, warnings = c.template, append(warnings, c.warnUnmatched()...)
 	p.compared, p.diags = true, append(warnings, from.locate(c.diags)...).InStack(s.Name)
 	return p, slices.Clone(p.diags), nil
