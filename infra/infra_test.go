@@ -201,8 +201,9 @@ func TestEachRoleReachesItsOwnResources(t *testing.T) {
 	const bucket = "arn:[AWS::Partition]:s3:::[StateBucketName]"
 	const states = "arn:[AWS::Partition]:states:[AWS::Region]:[AWS::AccountId]:"
 	all := map[string]string{
-		bucket: " ListBucket", bucket + "/cdkd/*": " GetObject PutObject DeleteObject", bucket + "/slipway/*": " GetObject PutObject DeleteObject",
-		bucket + "/_cdkd-registry/*": " GetObject DeleteObject", bucket + "/custom-resource-responses/*": " GetObject DeleteObject",
+		bucket + "/slipway/runs/*/vault/*": " DeleteObjectVersion",
+		bucket:                             " ListBucket", bucket + "/cdkd/*": " GetObject PutObject DeleteObject", bucket + "/slipway/*": " GetObject PutObject DeleteObject",
+		bucket + "/_cdkd-registry/*": " GetObject DeleteObject", bucket + "/custom-resource-responses/*": " GetObject DeleteObject DeleteObjectVersion",
 	}
 	const uploads = "[Uploads.Arn]"
 	read := map[string]string{uploads + "/uploads/*": " GetObjectVersion", uploads + "/inbox/*": " GetObjectVersion", uploads: " ListBucket"}
@@ -212,7 +213,7 @@ func TestEachRoleReachesItsOwnResources(t *testing.T) {
 		return both
 	}
 	one := map[string]string{
-		bucket: " ListBucket", bucket + "/slipway/runs/*": " GetObject PutObject DeleteObject", bucket + "/custom-resource-responses/*": " GetObject DeleteObject",
+		bucket: " ListBucket ListBucketVersions", bucket + "/slipway/runs/*": " GetObject PutObject DeleteObject", bucket + "/custom-resource-responses/*": " GetObject DeleteObject DeleteObjectVersion",
 	}
 	roles := map[string]string{"arn:[AWS::Partition]:iam::*:role/[ExecutionRoleNames]": " AssumeRole TagSession SetSourceIdentity"}
 	const cdkBucket, ownBucket = "arn:[AWS::Partition]:s3:::cdk-*-assets-[AWS::AccountId]-*", "arn:[AWS::Partition]:s3:::cdkd-assets-[AWS::AccountId]-*"
@@ -244,7 +245,7 @@ func TestEachRoleReachesItsOwnResources(t *testing.T) {
 		{"TriggerRole", "sqs", map[string]string{"[Undelivered.Arn]": " SendMessage"}},
 		{"TriggerRole", "sts", map[string]string{}},
 		{"PlannerRole", "sts", roles}, {"ProvisionerRole", "sts", roles}, {"PublisherRole", "sts", roles}, {"JanitorRole", "sts", roles},
-		{"JanitorRole", "s3", with(all, map[string]string{uploads + "/uploads/*/reports/*": " PutObject"})},
+		{"JanitorRole", "s3", with(all, map[string]string{uploads + "/uploads/*/reports/*": " PutObject", bucket: " ListBucket ListBucketVersions"})},
 		{"ProvisionerRole", "s3", with(one, map[string]string{bucket + "/slipway/keys/digest*": " GetObject PutObject"})},
 		{"ResponsesRole", "s3", map[string]string{bucket + "/custom-resource-responses/*": " PutObject"}},
 		{"ResponsesRole", "kms", map[string]string{"[StateBucketKeyArn]": " GenerateDataKey"}},

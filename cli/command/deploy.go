@@ -26,6 +26,7 @@ type deployFlags struct {
 	Replace                 bool
 	RelaxVPCRoutes          bool
 	ForceStatefulRecreation bool
+	AllowHandlerChange      bool
 	NoWait                  bool
 	FullWait                bool
 	ViaCloudControl         []string
@@ -157,7 +158,7 @@ the Stages of pipelines, and "**" includes them.`,
 						options: run.Options{
 							SkipFinalSnapshot: f.change.SkipFinalSnapshot, Tags: merged(d.tags, tags), StackNameTag: d.stackNameTag, NoCloudFormation: f.NoCloudFormation,
 							Concurrency: f.change.Concurrency, NoRollback: f.NoRollback, ForceStatefulRecreation: f.ForceStatefulRecreation,
-							Replace: f.Replace, RelaxVPCRoutes: f.RelaxVPCRoutes, Wait: wait, RecreateVia: via,
+							Replace: f.Replace, RelaxVPCRoutes: f.RelaxVPCRoutes, Wait: wait, RecreateVia: via, AllowHandlerChange: f.AllowHandlerChange,
 							DisableValidation: f.DisableValidation, BuildImages: f.BuildImages, SkipAssets: f.SkipAssets, Stacks: f.Stacks,
 						},
 					})
@@ -194,6 +195,7 @@ the Stages of pipelines, and "**" includes them.`,
 		fallbackFlag(fs, &f.NoCloudFormation)
 		validationFlag(fs, &f.DisableValidation)
 		fs.BoolVar(&f.ForceStatefulRecreation, "force-stateful-recreation", false, "allow replacing stateful resources")
+		fs.BoolVar(&f.AllowHandlerChange, "allow-handler-change", false, "allow another ServiceToken or type name for custom resources")
 	})
 	grouped(cmd.Flags(), groupOutput, func(fs *pflag.FlagSet) {
 		fs.BoolVar(&f.NoLogs, "no-logs", false, "don't show the logs of the deployed functions while watching with --direct")

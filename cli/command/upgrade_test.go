@@ -360,6 +360,12 @@ func (u *upgrade) stacksAreDestroyed(alsoRetained ...string) {
 			if last := c.CustomRequests[len(c.CustomRequests)-1]; len(c.Streams) > 0 || last.RequestType != "Delete" {
 				u.Errorf("the streams %v are left, and the last request for the custom resource is %+v", c.Streams, last)
 			}
+			created := c.CustomRequests[0]
+			for _, later := range c.CustomRequests[1:] {
+				if later.StackID != created.StackID || later.PhysicalID != "custom" {
+					u.Errorf("the handler got %+v, want the stack ID %s and the physical ID of the release", later, created.StackID)
+				}
+			}
 		})
 	}
 	u.withStores(func(states *state.Store, log runlog.Store) {

@@ -28,12 +28,9 @@ type comparer struct {
 
 // properties compares key by key, sorted: what the record holds is exactly what was sent, so a key on either
 // side alone is a difference, at every level.
-func (c *comparer) properties(old, desired map[string]any, ignored func(key string) bool) []leaf {
+func (c *comparer) properties(old, desired map[string]any) []leaf {
 	c.leaves = nil
 	for _, key := range collections.UnionKeys(old, desired) {
-		if ignored != nil && ignored(key) {
-			continue
-		}
 		c.member([]string{key}, old, desired, key)
 	}
 	return c.leaves

@@ -125,6 +125,12 @@ func (d *differ) visit(r *template.Resource) {
 		change.Action = ActionCreate
 		change.Changes = d.additions(r, desired)
 		d.pending(id, created)
+	case was.ResourceType != r.Type && template.IsCustomResource(was.ResourceType) && template.IsCustomResource(r.Type):
+		d.compare(&change, r, was, desired)
+		change.Action = ActionUpdate
+		change.Speculative = false
+		change.Changes = slices.Insert(change.Changes, 0, PropertyChange{Path: "Type", Old: was.ResourceType, New: r.Type})
+		d.spread(&change, r)
 	case was.ResourceType != r.Type:
 		change.Action, change.OldType = ActionReplace, was.ResourceType
 		change.Changes = []PropertyChange{{Path: "Type", Old: was.ResourceType, New: r.Type, Replacement: schema.ReplaceAlways}}
@@ -222,7 +228,7 @@ func (d *differ) compare(change *Change, r *template.Resource, was *state.Resour
 		return
 	}
 	c := d.comparer(r)
-	change.Action, change.Changes = c.decide(was.Properties, desired, ignoredKey(r.Type), d.causeOf)
+	change.Action, change.Changes = c.decide(was.Properties, desired, d.causeOf)
 	change.Speculative = len(change.Changes) > 0
 	for _, pc := range change.Changes {
 		change.Speculative = change.Speculative && pc.Cause != ""
@@ -260,21 +266,13 @@ func (d *differ) recreate(change *Change, was *state.Resource) {
 	}}, change.Changes...)
 }
 
-// ignoredKey: the Timestamp of a custom resource only makes it run.
-func ignoredKey(typ string) func(string) bool {
-	if !template.IsCustomResource(typ) {
-		return nil
-	}
-	return func(key string) bool { return key == "Timestamp" }
-}
-
 // decide compares properties and chooses between nothing, an update and a replacement. cause tells for an
 // unknown value which resource's change it is propagated from, and whether that one is replaced; nil when
 // there are no unknown values.
-func (c *comparer) decide(old, desired map[string]any, ignored func(string) bool, cause func(refs []string) (string, fate)) (Action, []PropertyChange) {
+func (c *comparer) decide(old, desired map[string]any, cause func(refs []string) (string, fate)) (Action, []PropertyChange) {
 	action := ActionNone
 	var changes []PropertyChange
-	for _, l := range c.properties(old, desired, ignored) {
+	for _, l := range c.properties(old, desired) {
 		pc := c.display(l)
 		pc.Replacement = c.verdict(l)
 		if stated, ok := special(c.t, l.path, old, desired); ok {
@@ -417,7 +415,7 @@ func (d *differ) finish() {
 
 // Reassess compares the properties that the record holds with fully resolved ones, when an operation's turn
 // has come: what a speculative change really is.
-func Reassess(t *schema.Type, typ string, recorded, resolved map[string]any) (Action, []PropertyChange) {
+func Reassess(t *schema.Type, _ string, recorded, resolved map[string]any) (Action, []PropertyChange) {
 	c := &comparer{t: t}
-	return c.decide(recorded, resolved, ignoredKey(typ), nil)
+	return c.decide(recorded, resolved, nil)
 }

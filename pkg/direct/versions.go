@@ -6,6 +6,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
+	"github.com/slipway-cdk/slipway/pkg/internal/erase"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 	"github.com/slipway-cdk/slipway/pkg/statebucket"
@@ -17,10 +18,10 @@ type versionedBucket struct {
 	cfg aws.Config
 
 	once     sync.Once
-	versions objectstore.Versioned
+	versions erase.Bucket
 }
 
-var _ objectstore.Versioned = (*versionedBucket)(nil)
+var _ erase.Bucket = (*versionedBucket)(nil)
 
 func (b *versionedBucket) open(ctx context.Context) error {
 	found, err := b.Found(ctx)
@@ -46,4 +47,20 @@ func (b *versionedBucket) GetVersion(ctx context.Context, key, id string) ([]byt
 		return nil, err
 	}
 	return b.versions.GetVersion(ctx, key, id)
+}
+
+// DeletedKeys implements erase.Bucket.
+func (b *versionedBucket) DeletedKeys(ctx context.Context, prefix string) ([]string, error) {
+	if err := b.open(ctx); err != nil {
+		return nil, err
+	}
+	return b.versions.DeletedKeys(ctx, prefix)
+}
+
+// DeleteVersion implements erase.Bucket.
+func (b *versionedBucket) DeleteVersion(ctx context.Context, key, id string) error {
+	if err := b.open(ctx); err != nil {
+		return err
+	}
+	return b.versions.DeleteVersion(ctx, key, id)
 }

@@ -153,6 +153,9 @@ func (e *evaluation) stated(name, attr string, otherwise any) any {
 	if declared == nil || declared.Properties[attr] == nil || e.stating == maxStated {
 		return otherwise
 	}
+	if template.IsCustomResource(declared.Type) {
+		return otherwise // a handler's response is unrelated to the properties
+	}
 	key := name + "." + attr
 	if v, found := e.known[key]; found {
 		return v

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/customresource"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/graph"
 	"github.com/slipway-cdk/slipway/pkg/schema"
@@ -145,6 +146,9 @@ func OldHalves(j *state.Journal) []*state.Resource {
 // replaced reports whether an update was a replacement. cdkd's journal format records both as updates.
 func replaced(op state.CompletedOperation) bool {
 	was := op.PreviousState
+	if op.Properties != nil && customresource.HandlerChanges(was, op.ResourceType, op.Properties) {
+		return false
+	}
 	return op.PhysicalID != "" && (op.PhysicalID != was.PhysicalID || op.ResourceType != was.ResourceType)
 }
 
@@ -259,7 +263,7 @@ func (r *replay) update(segment int, op state.CompletedOperation, current *state
 	case recordsEqual(current, was):
 		settle(EntryReverted, "its state is unchanged")
 		return
-	case reflect.DeepEqual(current.Properties, was.Properties):
+	case current.ResourceType == was.ResourceType && reflect.DeepEqual(current.Properties, was.Properties):
 		undone.Action = ActionRecord
 	}
 	if old == oldMakesWay && current.UpdateReplacePolicy == "Retain" && diff.Stateful(current) {
@@ -302,7 +306,7 @@ func (r *replay) failed(segment int, op state.FailedOperation) {
 		settle(EntryLost, "the state has another resource under its logical ID: "+current.PhysicalID)
 	case op.AttemptedProperties == nil:
 		settle(EntryReverted, "nothing was sent for it")
-	case op.ResourceType != was.ResourceType || r.replaces(op):
+	case r.replaces(op):
 		settle(EntryReverted, "it was to be replaced, and the old resource is unchanged")
 	case Unrestorable(was) != "" && r.in.Force:
 		settle(EntryLost, withheld(Unrestorable(was)))
@@ -373,6 +377,9 @@ func (r *replay) undo(segment int, undone Undone, policy string, old oldHalf, re
 
 // replaces reports whether a failed update was a replacement, in which case the old resource was not modified.
 func (r *replay) replaces(op state.FailedOperation) bool {
+	if op.ResourceType != op.PreviousState.ResourceType {
+		return !customresource.HandlerChanges(op.PreviousState, op.ResourceType, op.AttemptedProperties)
+	}
 	t, _ := r.in.Types.Lookup(op.ResourceType)
 	action, _ := diff.Reassess(t, op.ResourceType, op.PreviousState.Properties, op.AttemptedProperties)
 	return action == diff.ActionReplace

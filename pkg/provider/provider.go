@@ -37,6 +37,8 @@ type Request struct {
 	LogicalID string
 	Type      string
 
+	// StackID is the StackId for the handler of a custom resource. If it is empty, an ID is derived from Stack, Region and Account.
+	StackID string
 	// Registered is the type's schema if only the account's registry has the type, and nil otherwise.
 	Registered *schema.Type
 	// PhysicalID is empty for a create.

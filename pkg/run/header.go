@@ -152,10 +152,14 @@ func (e *Engine) closeHeader(ctx context.Context, h runlog.Header, result runlog
 		return h, nil // an earlier call has done everything else
 	}
 	var cleaning errgroup.Group
+	var warnings diag.Diagnostics
 	defer cleaning.Wait() //nolint:errcheck // its error is looked at before the run is closed
 	if h.RunID == h.Root {
 		root := h
-		cleaning.Go(func() error { return e.cleanUp(ctx, root) })
+		cleaning.Go(func() (err error) {
+			warnings, err = e.cleanUp(ctx, root)
+			return err
+		})
 	}
 	for range 5 {
 		if h.Status == runlog.StatusClosed {
@@ -172,6 +176,7 @@ func (e *Engine) closeHeader(ctx context.Context, h runlog.Header, result runlog
 		if err := cleaning.Wait(); err != nil {
 			return h, err
 		}
+		h.Diagnostics = append(h.Diagnostics, warnings...)
 		h.Status = runlog.StatusClosed
 		stored, err := e.Log.UpdateHeader(ctx, h)
 		if err == nil {
@@ -188,7 +193,7 @@ func (e *Engine) closeHeader(ctx context.Context, h runlog.Header, result runlog
 }
 
 // cleanUp removes the secrets and macro stacks that a deployment has kept for its steps, frees its slots and writes its audit record.
-func (e *Engine) cleanUp(ctx context.Context, h runlog.Header) error {
+func (e *Engine) cleanUp(ctx context.Context, h runlog.Header) (warnings diag.Diagnostics, err error) {
 	root := h.RunID
 	var steps errgroup.Group
 	if h.Audit != nil && h.Command != runlog.CommandPlan && h.Audit.Principal != Schedule {
@@ -200,10 +205,14 @@ func (e *Engine) cleanUp(ctx context.Context, h runlog.Header) error {
 	})
 	if e.Vault != nil {
 		e.resolvers.Forget(root)
-		steps.Go(func() error { return e.Vault.Purge(ctx, root) })
+		steps.Go(func() (err error) {
+			warnings, err = runstore.PurgeVault(ctx, e.Vault, root)
+			return err
+		})
 	}
 	steps.Go(func() error { return e.macros().Discard(ctx, root) })
-	return steps.Wait()
+	err = steps.Wait()
+	return warnings, err
 }
 
 // writeAudit writes a run's audit record. A user of --direct whose permissions are older than the audit trail gets a warning instead.

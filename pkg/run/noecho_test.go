@@ -370,6 +370,19 @@ func TestAnErrorDoesNotQuoteASecretThatTheRunDoesNotHave(t *testing.T) {
 	}
 }
 
+func TestAnErrorDoesNotQuoteASecretThatIsBeingRemoved(t *testing.T) {
+	w := secretWorld(t)
+	w.succeeded(w.deployWith(hidden(object{"DisplayName": ref("Password")}, object{}), password(firstPassword)))
+	quoting := script{fails: func(int) *provider.Error {
+		return &provider.Error{Kind: provider.KindInvalid, Message: "rejected with " + firstPassword}
+	}}
+	w.cloud.script("update A", quoting)
+	w.cloud.script("delete A", quoting)
+	w.failed(w.deploy(one("A", topic(object{})), noRollback), because("A", "rejected with ***"))
+	w.holds(w.destroy(), because("A", "rejected with ***"))
+	concealed(w)
+}
+
 func TestASecretIsSentAgainAfterItsUpdateHasFailed(t *testing.T) {
 	template := hidden(object{"DisplayName": ref("Password")}, object{})
 	for _, noRollback := range []bool{false, true} {

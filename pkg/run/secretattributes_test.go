@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-func TestTheSecretAnswerOfAHandlerReachesWhoReadsItInTheSameRun(t *testing.T) {
+func TestTheSecretAnswerOfAHandlerReachesItsReaders(t *testing.T) {
 	w := secretWorld(t)
 	// The handlers of custom resources answer with a secret of their own, which changes with their properties.
 	w.cloud.around = func(_ context.Context, _ string, req provider.Request, do try) (provider.Progress, error) {
@@ -45,20 +45,19 @@ func TestTheSecretAnswerOfAHandlerReachesWhoReadsItInTheSameRun(t *testing.T) {
 		name     string
 		template object
 		changed  int
-		needs    string
 		has      string
 	}{
-		{"nothing has changed", template("one", reads(), object{}), 0, "", "has marker-one-token"},
-		{"another resource changes", template("one", reads(), object{"DisplayName": "b"}), 1, "", "has marker-one-token"},
-		{"another resource reads it", template("one", reads(), object{"DisplayName": att("Maker", "Token")}), 0, "attribute Maker.Token is needed", "has marker-one-token"},
-		{"the text around it changes", template("one", object{"DisplayName": object{"Fn::Sub": "had ${Maker.Token}"}}, object{"DisplayName": "b"}), 0, "attribute Maker.Token is needed", "has marker-one-token"},
-		{"the handler is asked again", template("two", reads(), object{"DisplayName": "b"}), 2, "", "has marker-two-token"},
-		{"and another resource reads it", template("three", reads(), object{"DisplayName": att("Maker", "Token")}), 3, "", "has marker-three-token"},
-		{"its reader is replaced", template("three", replaced(), object{"DisplayName": att("Maker", "Token")}), 0, "attribute Maker.Token is needed", "has marker-three-token"},
-		{"and the handler is asked again", template("four", replaced(), object{"DisplayName": att("Maker", "Token")}), 2, "", "has marker-four-token"},
+		{"nothing has changed", template("one", reads(), object{}), 0, "has marker-one-token"},
+		{"another resource changes", template("one", reads(), object{"DisplayName": "b"}), 1, "has marker-one-token"},
+		{"another resource reads it", template("one", reads(), object{"DisplayName": att("Maker", "Token")}), 1, "has marker-one-token"},
+		{"the text around it changes", template("one", object{"DisplayName": object{"Fn::Sub": "had ${Maker.Token}"}}, object{"DisplayName": "b"}), 2, "had marker-one-token"},
+		{"the handler is asked again", template("two", reads(), object{"DisplayName": "b"}), 2, "has marker-two-token"},
+		{"and another resource reads it", template("three", reads(), object{"DisplayName": att("Maker", "Token")}), 3, "has marker-three-token"},
+		{"its reader is replaced", template("three", replaced(), object{"DisplayName": att("Maker", "Token")}), 0, "has marker-three-token"},
+		{"and the handler is asked again", template("four", replaced(), object{"DisplayName": att("Maker", "Token")}), 3, "has marker-four-token"},
 	} {
 		h := w.deploy(c.template)
-		if c.needs != "" && (h.Result != runlog.ResultFailed || !told(h, c.needs)) || c.needs == "" && (h.Result != runlog.ResultSucceeded || h.Counts.Updated != c.changed) {
+		if h.Result != runlog.ResultSucceeded || h.Counts.Updated != c.changed {
 			t.Errorf("%s: %s %+v: %s", c.name, h.Result, h.Counts, w.story(h.RunID))
 		}
 		w.has("A", "DisplayName", c.has)

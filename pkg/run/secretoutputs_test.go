@@ -157,7 +157,8 @@ func TestTheSecretAnswerOfAHandlerReachesOtherStacks(t *testing.T) {
 		w.succeeded(w.deployAll(stacks("1", "R")...))
 		w.has("R", "DisplayName", firstPassword)
 		w.succeeded(w.deployAll(stacks("1", "R")...), calls())
-		w.failed(w.deployAll(stacks("1", "R", "S")...), unbegun, says("attribute Maker.Token is needed", "S of stack App"))
+		w.succeeded(w.deployAll(stacks("1", "R", "S")...), calls("create S"))
+		w.has("S", "DisplayName", firstPassword)
 		w.succeeded(w.deployAll(stacks("2", "R", "S")...))
 		w.has("R", "DisplayName", secondPassword)
 		w.has("S", "DisplayName", secondPassword)
@@ -175,6 +176,13 @@ func TestANestedStackRunsWithoutTheSecretThatItOnceGave(t *testing.T) {
 	}
 	read := func() object { return object{"R": showing(att("Kid", "Outputs.Out")), "S": showing("s")} }
 	w.succeeded(w.deployAll(parent("a", nil, read())))
+	// Release 0.3.0 did not seal the attributes.
+	sidecar, etag, err := w.states.LoadSidecar(t.Context(), "App~Kid", region)
+	if err != nil {
+		t.Fatal(err)
+	}
+	delete(sidecar.Next.Masked, "Maker.@")
+	must(w.states.SaveSidecar(t.Context(), sidecar, etag))(w)
 	w.succeeded(w.deployAll(parent("b", nil, read())), calls("update T"))
 	for _, output := range []string{"Outputs.Out", "Outputs.New"} {
 		more := parent("c", object{"New": object{"Value": att("Maker", "Token")}}, with(read(), object{"S": showing(att("Kid", output))}))

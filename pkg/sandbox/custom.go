@@ -162,7 +162,10 @@ func (c *customCall) link(row *resourceRow) error {
 
 func (c *customCall) update() (CustomResourceResponse, error) {
 	physical := c.event.PhysicalResourceID
-	old, found, err := find(c.tx, c.caller, c.event.ResourceType, physical)
+	// The update may come with another type name.
+	var id int64
+	found, err := c.tx.row(`SELECT id FROM resources WHERE account = ? AND region = ? AND route = ? AND identifier = ?`,
+		[]any{c.caller.Account, c.caller.Region, routeCustom, physical}, &id)
 	if err != nil {
 		return CustomResourceResponse{}, err
 	}
@@ -174,8 +177,8 @@ func (c *customCall) update() (CustomResourceResponse, error) {
 		return c.failed(physical, "the function that ServiceToken names does not exist"), err
 	}
 	row := c.row(physical)
-	row.id = old.id
-	if err := c.tx.exec(`UPDATE resources SET model = ? WHERE id = ?`, encode(row.model), row.id); err != nil {
+	row.id = id
+	if err := c.tx.exec(`UPDATE resources SET type = ?, model = ? WHERE id = ?`, row.typeName, encode(row.model), row.id); err != nil {
 		return CustomResourceResponse{}, err
 	}
 	return c.success(physical), c.link(row)

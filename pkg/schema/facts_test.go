@@ -38,7 +38,7 @@ func TestReplacementOfWellKnownProperties(t *testing.T) {
 			AWS::EKS::Cluster/KubernetesNetworkConfig/ServiceIpv4Cidr AWS::Events::Rule/EventBusName
 			AWS::Events::EventBus/EventSourceName
 			AWS::Lambda::EventSourceMapping/SelfManagedKafkaEventSourceConfig/ConsumerGroupId
-			AWS::CertificateManager::Certificate/ValidationMethod Custom::Anything/ServiceToken`,
+			AWS::CertificateManager::Certificate/ValidationMethod`,
 		ReplaceMaybe: `
 			AWS::EC2::VPC/InstanceTenancy AWS::EC2::Instance/InstanceType AWS::RDS::DBInstance/Engine
 			AWS::ECS::Service/LaunchType AWS::ElastiCache::ReplicationGroup/Engine`,
@@ -51,7 +51,7 @@ func TestReplacementOfWellKnownProperties(t *testing.T) {
 			AWS::ECS::Service/DesiredCount AWS::KMS::Key/KeyPolicy/Statement AWS::Logs::LogGroup/RetentionInDays
 			AWS::CloudFront::Distribution/DistributionConfig/Comment AWS::RDS::DBInstance/Port
 			AWS::ECS::Service/DeploymentController/Type AWS::EKS::Cluster/ResourcesVpcConfig/SubnetIds/0
-			AWS::Batch::JobQueue/Tags/team AWS::Transfer::Server/IdentityProviderType Custom::Anything/Whatever/Deep`,
+			AWS::Batch::JobQueue/Tags/team AWS::Transfer::Server/IdentityProviderType Custom::Anything/Whatever/Deep Custom::Anything/ServiceToken`,
 	} {
 		for _, property := range strings.Fields(properties) {
 			name, path, _ := strings.Cut(property, "/")

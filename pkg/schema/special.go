@@ -27,7 +27,6 @@ func special(name string) (*Type, bool) {
 				Required: []string{"ServiceToken"},
 				Open:     true,
 			},
-			CreateOnly:  []string{"ServiceToken"},
 			RefProperty: "Id",
 			Updatable:   true,
 		}, true

@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"sync"
 
@@ -144,7 +145,7 @@ func (k *KMS) dataKey(ctx context.Context, context string) (key, wrapped []byte,
 		EncryptionContext: map[string]string{contextName: context},
 	})
 	if err != nil {
-		return nil, nil, fmt.Errorf("asking KMS for a data key: %w", err)
+		return nil, nil, fmt.Errorf("asking KMS for a data key: %w", markUnavailable(err))
 	}
 	return out.Plaintext, out.CiphertextBlob, nil
 }
@@ -157,7 +158,15 @@ func (k *KMS) unwrap(ctx context.Context, wrapped []byte, context string) ([]byt
 		return nil, ErrSealed
 	}
 	if err != nil {
-		return nil, fmt.Errorf("decrypting a data key with KMS: %w", err)
+		return nil, fmt.Errorf("decrypting a data key with KMS: %w", markUnavailable(err))
 	}
 	return out.Plaintext, nil
+}
+
+// markUnavailable adds ErrUnavailable to a network error or a server error.
+func markUnavailable(err error) error {
+	if awscall.Code(err) == "" || awscall.Status(err) >= http.StatusInternalServerError {
+		return fmt.Errorf("%w: %w", ErrUnavailable, err)
+	}
+	return err
 }

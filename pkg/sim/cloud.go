@@ -43,6 +43,8 @@ type thing struct {
 	owner string
 	// madeBy is the deployment that has created it.
 	madeBy string
+	// stackID is the StackId with which a custom resource was created.
+	stackID string
 	// foreign: another tool has made it.
 	foreign bool
 }
@@ -163,6 +165,7 @@ func (c *cloud) change(ctx context.Context, t *thing, props map[string]any) {
 
 func (c *cloud) remove(ctx context.Context, t *thing) {
 	c.w.watchChange(ctx)
+	c.w.noteCleanup(t)
 	if t.name != "" {
 		c.freed[t.typ+" "+t.name] = c.w.s.time()
 	}

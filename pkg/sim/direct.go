@@ -3,7 +3,6 @@ package sim
 import (
 	"context"
 	"encoding/json"
-	"maps"
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -16,10 +15,7 @@ type direct struct {
 	c *cloud
 }
 
-var (
-	_ provider.Provider = (*direct)(nil)
-	_ provider.Provider = (*custom)(nil)
-)
+var _ provider.Provider = (*direct)(nil)
 
 var directAnswers = answers{
 	broken:    &provider.Error{Kind: provider.KindUnavailable, Code: "InternalError", Message: "the service did not answer", Undecided: true},
@@ -235,80 +231,4 @@ func plain(props map[string]any) map[string]any {
 		panic(err) // it was encoded just now
 	}
 	return out
-}
-
-// custom is the handler of custom resources: a request id is carried out once, and an update may answer with
-// another physical id, which makes the old one due for deletion.
-type custom struct {
-	p *process
-	c *cloud
-}
-
-func (d *custom) once(ctx context.Context, method string, req provider.Request, do func() (*thing, error)) (provider.Progress, error) {
-	var out provider.Progress
-	err := d.c.write(ctx, d.p, method, "custom "+req.Token, req.LogicalID+" "+req.PhysicalID, func() error {
-		if known := d.c.tokens["custom "+req.Token]; known != nil {
-			out = provider.Progress{Done: true, PhysicalID: known.id, Attributes: map[string]any{"Out": known.id}}
-			return nil
-		}
-		if isBad(req.Properties, req.Type) {
-			return refusal(provider.KindFailed, d.c.rejection(req.Type, req.Properties))
-		}
-		t, err := do()
-		if err != nil {
-			return err
-		}
-		d.c.tokens["custom "+req.Token] = &request{id: t.id}
-		out = provider.Progress{Done: true, PhysicalID: t.id, Attributes: map[string]any{"Out": t.id}}
-		return nil
-	})
-	return orZero(out, err)
-}
-
-// Create implements provider.Provider.
-func (d *custom) Create(ctx context.Context, req provider.Request) (provider.Progress, error) {
-	return d.once(ctx, "custom.Create", req, func() (*thing, error) {
-		t, _ := d.c.make(ctx, req.Type, plain(req.Properties), req.Token)
-		return t, nil
-	})
-}
-
-// Update implements provider.Provider.
-func (d *custom) Update(ctx context.Context, req provider.Request) (provider.Progress, error) {
-	return d.once(ctx, "custom.Update", req, func() (*thing, error) {
-		t := d.c.get(req.Type, req.PhysicalID)
-		if t == nil || hashed(d.c.w.seed, "another id", req.Token)%3 == 0 {
-			// What it does not know it makes anew.
-			t, _ = d.c.make(ctx, req.Type, plain(req.Properties), req.Token)
-			return t, nil
-		}
-		d.c.change(ctx, t, maps.Clone(plain(req.Properties)))
-		return t, nil
-	})
-}
-
-// Delete implements provider.Provider.
-func (d *custom) Delete(ctx context.Context, req provider.Request) (provider.Progress, error) {
-	req.Properties = nil
-	return d.once(ctx, "custom.Delete", req, func() (*thing, error) {
-		t := d.c.get(req.Type, req.PhysicalID)
-		if t == nil {
-			return &thing{id: req.PhysicalID}, nil
-		}
-		if d.c.checkDelete(ctx, t); d.c.protected(t) {
-			return nil, refusal(provider.KindFailed, "it is protected")
-		}
-		d.c.remove(ctx, t)
-		return t, nil
-	})
-}
-
-// Poll implements provider.Provider.
-func (d *custom) Poll(context.Context, provider.Request, provider.Handle) (provider.Progress, error) {
-	return provider.Progress{}, refusal(provider.KindUnsupported, "there is nothing to poll")
-}
-
-// Read implements provider.Provider.
-func (d *custom) Read(context.Context, provider.Request) (provider.Snapshot, error) {
-	return provider.Snapshot{}, refusal(provider.KindUnsupported, "a custom resource can't be read")
 }

@@ -34,6 +34,8 @@ type resource struct {
 	dependsOn   string
 	// policy and replacePolicy are the DeletionPolicy and UpdateReplacePolicy.
 	policy, replacePolicy string
+	// handler counts the changes of a custom resource's ServiceToken.
+	handler int
 	// bad: its service refuses it.
 	bad bool
 	// pinned: it is exported, and stays.
@@ -101,7 +103,7 @@ func (s *stack) mutate(rng *rand.Rand) {
 			s.remove(i)
 		case 7:
 			if !r.pinned && r.policy == "" && r.replacePolicy == "" {
-				r.typ = kinds[rng.IntN(len(kinds))].name
+				r.retype(kinds[rng.IntN(len(kinds))].name)
 			}
 		case 8:
 			s.connect(rng, r, s.resources[:i])
@@ -111,6 +113,15 @@ func (s *stack) mutate(rng *rand.Rand) {
 			}
 		}
 	}
+}
+
+// retype changes the type of a resource. The plan refuses that for a custom resource, which gets another handler instead.
+func (r *resource) retype(typ string) {
+	if kindOf(r.typ).custom {
+		r.handler++
+		return
+	}
+	r.typ = typ
 }
 
 func (s *stack) remove(i int) {
@@ -139,7 +150,7 @@ func (s *stack) failAfterReplacing(rng *rand.Rand) {
 	last := len(s.resources) - 1
 	var can []*resource
 	for _, r := range s.resources[:last] {
-		if k := kindOf(r.typ); k.fixed != "" {
+		if k := kindOf(r.typ); k.fixed != "" || k.custom {
 			can = append(can, r)
 			if k.route == provider.RouteSDK {
 				can = append(can, r, r, r) // there is one such kind among those of Cloud Control
@@ -223,7 +234,8 @@ func (s *stack) render(r *resource) map[string]any {
 	}
 	switch r.typ {
 	case "Custom::Thing":
-		props["ServiceToken"] = "arn:aws:lambda:eu-west-1:111111111111:function:handler"
+		props["ServiceToken"] = "arn:aws:lambda:eu-west-1:111111111111:function:handler" + number(r.handler)
+		props["Revision"] = number(r.fixed)
 	case "AWS::SSM::Parameter":
 		props["Type"] = "String"
 	}
@@ -255,7 +267,7 @@ func (s *stack) render(r *resource) map[string]any {
 
 func (s *stack) attributeOf(id string) string {
 	for _, r := range s.resources {
-		if r.id == id {
+		if r.id == id && !s.returnsSecret(r) {
 			return kindOf(r.typ).attribute
 		}
 	}

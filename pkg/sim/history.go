@@ -34,6 +34,7 @@ func (w *world) direct() {
 	w.recover()
 	w.settled("after recovery")
 	w.next(phaseSettled)
+	w.renewLostSecrets()
 	last := w.redeploy("the last version")
 	w.quiesce()
 	w.recover()
@@ -95,6 +96,7 @@ func (w *world) command(i int) {
 	}
 	o := order{command: runlog.CommandDeploy, stacks: selected}
 	o.options.ForceStatefulRecreation = true
+	o.options.AllowHandlerChange = true
 	o.options.NoRollback = w.rng.IntN(5) < 2 || w.byHand
 	if w.rng.IntN(5) == 0 {
 		o.options.Concurrency = 1 + w.rng.IntN(4)
@@ -254,6 +256,7 @@ func (w *world) redeploy(string) string {
 	}
 	o := order{command: runlog.CommandDeploy, stacks: w.stacks}
 	o.options.ForceStatefulRecreation = true
+	o.options.AllowHandlerChange = true
 	return w.submit(o)
 }
 

@@ -246,6 +246,8 @@ func (w *world) checkStack(s *stack, when string, named map[string]string) {
 		owner := s.id() + "/" + id
 		switch {
 		case w.touched[owner] || w.untold(s, id, r.ResourceType):
+		case t == nil && kindOf(r.ResourceType).custom:
+			w.violate(handlersKeepResources, "%s: the state has %s as %s, which its handler has deleted", when, owner, key)
 		case t == nil:
 			w.violate("everything recorded is live", "%s: %s is recorded as %s and does not exist", when, owner, key)
 		}
@@ -298,7 +300,7 @@ func (w *world) converged(runID string) {
 				w.violate("everything recorded is live", "%s/%s is recorded as %s and does not exist", s.id(), r.id, is.PhysicalID)
 				continue
 			}
-			w.checkLiveSecret(s, r, t)
+			w.checkLiveSecret(s, r, t, rec)
 			recorded, live := textOf(is.ResourceType, is.Properties), textOf(t.typ, t.props)
 			if recorded != live && !w.touched[s.id()+"/"+r.id] {
 				w.violate("what is recorded is what is live", "%s/%s is recorded as %q and is %q", s.id(), r.id, recorded, live)

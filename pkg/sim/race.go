@@ -151,7 +151,7 @@ func raceStage(name string, reverts bool) string {
 		onFailure = `"on_failure":"revert",`
 	}
 	return fmt.Sprintf(`{"type":"com.gitlab.cd.steps.stage","name":%q,%s"steps":[
-		{"type":"com.slipway.steps.deploy","environment":"e","options":{"forceStatefulRecreation":true}},
+		{"type":"com.slipway.steps.deploy","environment":"e","options":{"forceStatefulRecreation":true,"allowHandlerChange":true}},
 		{"type":"com.slipway.steps.smoke","function":"f"}]}`, name, onFailure)
 }
 
@@ -218,7 +218,7 @@ func (w *world) begin(r *racer, o *rollouts.Order) {
 // deployHotfix deploys a version without a rollout.
 func (w *world) deployHotfix(app *stack) {
 	w.revive()
-	options := run.Options{ForceStatefulRecreation: true, WaitForLock: 600 * w.rng.IntN(4), NoRollback: w.rng.IntN(4) == 0}
+	options := run.Options{ForceStatefulRecreation: true, AllowHandlerChange: true, WaitForLock: 600 * w.rng.IntN(4), NoRollback: w.rng.IntN(4) == 0}
 	w.submit(order{command: runlog.CommandDeploy, stacks: []*stack{app}, options: options})
 }
 

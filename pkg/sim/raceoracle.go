@@ -45,6 +45,8 @@ type planned struct {
 // cloudWrite is one change of a resource by a deployment. before describes all resources as they were until then.
 type cloudWrite struct {
 	runID, before string
+	// cleanup is true for the delete of an old resource that the stored state no longer has.
+	cleanup bool
 }
 
 // moment is a point in a history: the number of writes before it, and the deployments that had ended.
@@ -112,7 +114,7 @@ func (w *world) noteOtherTool(p *process) {
 	if w.race != nil {
 		id := otherToolRun + number(p.id)
 		w.race.deployments[id] = deployment{by: w.race.hotfix, requested: w.s.now}
-		w.race.writes = append(w.race.writes, cloudWrite{id, w.clouds[home].describe()})
+		w.race.writes = append(w.race.writes, cloudWrite{runID: id, before: w.clouds[home].describe()})
 	}
 }
 
@@ -138,7 +140,7 @@ func (w *world) judgeWrite(ctx context.Context) {
 		w.violate(keepsNewerWork, "run %q changes a resource, and nobody has requested it", run.ActingOf(ctx).RunID)
 		return
 	}
-	w.race.writes = append(w.race.writes, cloudWrite{runID, w.clouds[home].describe()})
+	w.race.writes = append(w.race.writes, cloudWrite{runID: runID, before: w.clouds[home].describe()})
 	r := d.by
 	if r == w.race.hotfix {
 		return
@@ -171,8 +173,21 @@ func (w *world) judgeWrite(ctx context.Context) {
 	}
 }
 
+// noteCleanup marks the last write if it deletes a resource that awaits deletion.
+func (w *world) noteCleanup(deleted *thing) {
+	if w.race == nil || len(w.race.writes) == 0 {
+		return
+	}
+	name, _, _ := strings.Cut(deleted.owner, "/")
+	rec, _, _ := w.states.Load(context.Background(), name, home.region) // a new stack has neither file
+	sidecar, _, _ := w.states.LoadSidecar(context.Background(), name, home.region)
+	w.race.writes[len(w.race.writes)-1].cleanup = slices.ContainsFunc(sidecar.Pending(rec), func(old state.OldHalf) bool {
+		return old.Resource.ResourceType == deleted.typ && old.Resource.PhysicalID == deleted.id
+	})
+}
+
 // changedBy returns a matching racer that has changed the stack between the write with the index from and the last write, or nil. A
-// deployment that has rolled everything back has changed nothing.
+// deployment that has rolled everything back, or has only finished an earlier cleanup, has changed nothing.
 func (r *race) changedBy(from int, matches func(*racer) bool) *racer {
 	first := 0
 	for next, write := range r.writes {
@@ -180,7 +195,8 @@ func (r *race) changedBy(from int, matches func(*racer) bool) *racer {
 			continue
 		}
 		by := r.deployments[r.writes[first].runID].by
-		if next > from && matches(by) && write.before != r.writes[first].before && write.before != r.writes[max(first, from)].before {
+		changes := slices.ContainsFunc(r.writes[first:next], func(w cloudWrite) bool { return !w.cleanup })
+		if changes && next > from && matches(by) && write.before != r.writes[first].before && write.before != r.writes[max(first, from)].before {
 			return by
 		}
 		first = next

@@ -82,6 +82,7 @@ func (r *Report) Shortfalls(sites []Site) []string {
 	for _, name := range []string{
 		ZombieAfterAbort, DuplicateNext, OtherTool, StaleIndex, LostLock, NewAndUnheardOf,
 		SeveralAccounts, LegacyUpdated, LegacyDestroyed, StateMoved, ShownDelete, FailedDelete,
+		handlerTimeout, handlerReplaces, handlerSecret, handlerChange,
 		sentSecret, quotedSecret, approvedChange, rejectedRun, selfApproval, ignoredRequest, queuedRun, inboxChange, lateUpload,
 	} {
 		if r.Scenarios[name] < often {

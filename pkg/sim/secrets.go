@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // This file gives resources secrets, and checks where the secrets go. vault.go has the services that keep them.
@@ -34,6 +35,8 @@ const (
 	passwordParameter = "Password"
 	// storedSecret is the name of the secret in Secrets Manager.
 	storedSecret = "database"
+	// secretAttribute is the attribute that a handler returns with NoEcho.
+	secretAttribute = "Token"
 )
 
 // secrets follows the secrets of a history.
@@ -54,6 +57,7 @@ const (
 	noSecret secretSource = iota
 	fromParameter
 	fromSecretsManager
+	fromHandler
 )
 
 // addSecrets gives every stack a NoEcho parameter.
@@ -74,16 +78,55 @@ func (w *world) rotateSecrets() {
 }
 
 // secretSourceOf gives half of the resources the password, and a quarter a dynamic reference, if their type has a property for it.
+// A resource that refers to a custom resource with a secret gets that secret.
 func (s *stack) secretSourceOf(r *resource) secretSource {
 	if s.password == 0 || kindOf(r.typ).secret == "" {
 		return noSecret
 	}
+	if s.generatorOf(r) != "" {
+		return fromHandler
+	}
 	return []secretSource{fromParameter, fromSecretsManager, fromParameter, noSecret}[hashed(0, s.name, r.id, r.typ)%4]
+}
+
+// returnsSecret reports whether a resource has a handler that responds with NoEcho.
+func (s *stack) returnsSecret(r *resource) bool {
+	return s.password > 0 && kindOf(r.typ).custom && hashed(0, "returns a secret", s.name, r.id)%4 > 0
+}
+
+// generatorOf returns the first resource that r refers to and that returns a secret, or "".
+func (s *stack) generatorOf(r *resource) string {
+	for _, other := range s.resources {
+		if s.returnsSecret(other) && slices.Contains(r.refs, other.id) {
+			return other.id
+		}
+	}
+	return ""
+}
+
+// renewLostSecrets changes the custom resources that return secrets, if another writer of the state may have made their sealed attributes
+// invalid. The plan asks a user to do the same.
+func (w *world) renewLostSecrets() {
+	if w.s.faults.count[SecondWriter]+w.s.faults.count[ForceUnlock] == 0 {
+		return
+	}
+	for _, s := range w.all() {
+		for _, r := range s.resources {
+			if s.returnsSecret(r) {
+				r.text++
+			}
+		}
+	}
 }
 
 // renderSecret adds a resource's secret to its properties.
 func (s *stack) renderSecret(r *resource, props object) {
+	if s.returnsSecret(r) {
+		props["NoEcho"] = "true"
+	}
 	switch s.secretSourceOf(r) {
+	case fromHandler:
+		props[kindOf(r.typ).secret] = object{"Fn::GetAtt": []any{s.generatorOf(r), secretAttribute}}
 	case fromParameter:
 		props[kindOf(r.typ).secret] = object{"Ref": passwordParameter}
 	case fromSecretsManager:
@@ -135,9 +178,13 @@ func (c *cloud) checkSentSecret(typ string, props object) {
 }
 
 // checkLiveSecret checks a resource after the last version has been deployed.
-func (w *world) checkLiveSecret(s *stack, r *resource, live *thing) {
+func (w *world) checkLiveSecret(s *stack, r *resource, live *thing, rec *state.Record) {
 	var want any
 	switch s.secretSourceOf(r) {
+	case fromHandler:
+		if generator := rec.Resources[s.generatorOf(r)]; generator != nil {
+			want = secretMark + generator.PhysicalID
+		}
 	case fromParameter:
 		want = s.currentPassword()
 	case fromSecretsManager:

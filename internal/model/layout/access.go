@@ -36,8 +36,10 @@ const (
 	Multipart
 	List
 	ListVersions
+	DeleteVersion
 
 	readWriteDelete = Read | Write | Delete
+	readErase       = Read | Delete | DeleteVersion
 )
 
 var iamActions = []struct {
@@ -48,6 +50,7 @@ var iamActions = []struct {
 	{Read, "s3:GetObject"},
 	{Delete, "s3:DeleteObject"},
 	{ReadVersion, "s3:GetObjectVersion"},
+	{DeleteVersion, "s3:DeleteObjectVersion"},
 	{Multipart, "s3:AbortMultipartUpload"},
 	{Multipart, "s3:ListMultipartUploadParts"},
 	{List, "s3:ListBucket"},

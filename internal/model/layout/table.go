@@ -28,7 +28,7 @@ var (
 	// (https://docs.aws.amazon.com/AmazonS3/latest/API/API_GetObject.html).
 	stateRoot = add(Entry{
 		Pattern: "",
-		Access:  Access{Planner: List | ListVersions, Provisioner: List, Janitor: List, Rollout: List},
+		Access:  Access{Planner: List | ListVersions, Provisioner: List | ListVersions, Janitor: List | ListVersions, Rollout: List},
 	})
 	_ = add(Entry{
 		Pattern: DefaultPrefix + "/",
@@ -106,7 +106,7 @@ var (
 	})
 	_ = add(Entry{
 		Pattern: ResponsesPrefix,
-		Access:  Access{Planner: Read | Delete, Provisioner: Read | Delete, Janitor: Read | Delete, Responses: Write},
+		Access:  Access{Planner: readErase, Provisioner: readErase, Janitor: readErase, Responses: Write},
 	})
 	Response = add(Entry{
 		Pattern: ResponsesPrefix + "{request}.json", Retention: WhileNeeded,
@@ -239,6 +239,7 @@ var (
 	})
 	Secret = add(Entry{
 		Pattern: "slipway/runs/{run}/vault/{handle...}", Order: Private, Retention: WithRun,
+		Access:   Access{Planner: DeleteVersion, Janitor: DeleteVersion},
 		Contents: "an encrypted secret; it is normally deleted when the run ends",
 	})
 	LogOverflow = add(Entry{

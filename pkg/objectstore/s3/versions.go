@@ -11,10 +11,11 @@ import (
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/pkg/internal/erase"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-var _ objectstore.Versioned = (*Store)(nil)
+var _ erase.Bucket = (*Store)(nil)
 
 // Versions implements objectstore.Versioned. The store's client must have the method ListObjectVersions, as the SDK's has.
 func (s *Store) Versions(ctx context.Context, key string) ([]objectstore.Version, error) {
@@ -84,6 +85,45 @@ func (s *Store) GetVersion(ctx context.Context, key, id string) ([]byte, error) 
 		return nil, fmt.Errorf("reading version %q of object %q: %w", id, key, denied("s3:GetObjectVersion", translate(err)))
 	}
 	return body, nil
+}
+
+// DeletedKeys returns the keys with a prefix whose latest version is a delete marker, and that still have a version with a body. The
+// store's client must have the method ListObjectVersions.
+func (s *Store) DeletedKeys(ctx context.Context, prefix string) ([]string, error) {
+	client, ok := s.Client.(sdk.ListObjectVersionsAPIClient)
+	if !ok {
+		return nil, fmt.Errorf("listing the versions below %q: %w", prefix, errors.ErrUnsupported)
+	}
+	var keys []string
+	previous := ""
+	pages := sdk.NewListObjectVersionsPaginator(client, &sdk.ListObjectVersionsInput{Bucket: &s.Bucket, Prefix: &prefix, ExpectedBucketOwner: s.owner()})
+	for pages.HasMorePages() {
+		page, err := pages.NextPage(ctx)
+		if err != nil {
+			return nil, fmt.Errorf("listing the versions below %q: %w", prefix, denied("s3:ListBucketVersions", err))
+		}
+		// S3 lists the newest version of each key first. If that is not the latest entry, a delete marker is.
+		for _, v := range page.Versions {
+			key := aws.ToString(v.Key)
+			if key != previous && !aws.ToBool(v.IsLatest) {
+				keys = append(keys, key)
+			}
+			previous = key
+		}
+	}
+	return keys, nil
+}
+
+// DeleteVersion permanently deletes a version or a delete marker. It succeeds if there is none.
+func (s *Store) DeleteVersion(ctx context.Context, key, id string) error {
+	if err := checkKey(key); err != nil {
+		return err
+	}
+	_, err := s.Client.DeleteObject(ctx, &sdk.DeleteObjectInput{Bucket: &s.Bucket, Key: &key, VersionId: &id, ExpectedBucketOwner: s.owner()})
+	if err != nil && awscall.Code(err) != "NoSuchVersion" {
+		return fmt.Errorf("deleting version %q of object %q: %w", id, key, denied("s3:DeleteObjectVersion", err))
+	}
+	return nil
 }
 
 func denied(action string, err error) error {

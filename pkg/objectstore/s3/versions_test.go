@@ -47,3 +47,29 @@ func TestAVersionIsReadByItsIDAndADenialNamesItsAction(t *testing.T) {
 		}
 	}
 }
+
+func TestDeletedKeysLeavesOutCurrentObjects(t *testing.T) {
+	version := func(key string, latest bool) string {
+		return fmt.Sprintf("<Version><Key>%s</Key><IsLatest>%t</IsLatest></Version>", key, latest)
+	}
+	page := func(parts ...string) answer {
+		return answer{status: 200, body: "<ListVersionsResult>" + strings.Join(parts, "") + "</ListVersionsResult>"}
+	}
+	s, _, _ := over(t,
+		page("<IsTruncated>true</IsTruncated><NextKeyMarker>b</NextKeyMarker>", version("a", false), version("a", false), version("b", true)),
+		page(version("b", false), version("c", false), "<DeleteMarker><Key>d</Key><IsLatest>true</IsLatest></DeleteMarker>"))
+	if keys, err := s.DeletedKeys(t.Context(), ""); err != nil || strings.Join(keys, " ") != "a c" {
+		t.Errorf("DeletedKeys = %q, %v, want a and c", keys, err)
+	}
+}
+
+func TestAVersionIsDeletedByItsID(t *testing.T) {
+	s, w, _ := over(t, answer{status: 204}, refusal(403, "AccessDenied"))
+	if err := s.DeleteVersion(t.Context(), "k", "a"); err != nil || w.asked[0].URL.Query().Get("versionId") != "a" {
+		t.Errorf("DeleteVersion requested %s and returned %v, want the version a", w.asked[0].URL, err)
+	}
+	err := s.DeleteVersion(t.Context(), "k", "a")
+	if denied, ok := errors.AsType[*objectstore.DeniedError](err); !ok || denied.Action != "s3:DeleteObjectVersion" {
+		t.Errorf("DeleteVersion = %v, want a denial of s3:DeleteObjectVersion", err)
+	}
+}

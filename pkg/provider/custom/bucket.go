@@ -13,6 +13,9 @@ import (
 	"github.com/aws/smithy-go"
 
 	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/internal/erase"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	s3store "github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 )
 
 // urlValidity is how long a handler may put its response: twice the longest ServiceTimeout, unless the
@@ -98,13 +101,18 @@ func (b *Bucket) Get(ctx context.Context, key string) ([]byte, bool, error) {
 	return body, true, nil
 }
 
-// Delete implements Responses.
+// Delete implements Responses. It deletes all versions of the response. If it can't, it deletes the object in the ordinary way and returns
+// the reason.
 func (b *Bucket) Delete(ctx context.Context, key string) error {
-	_, err := b.Client.DeleteObject(ctx, &s3.DeleteObjectInput{Bucket: aws.String(b.Name), Key: aws.String(key), ExpectedBucketOwner: b.owner()})
-	if err != nil {
+	store := &s3store.Store{Client: b.Client, Bucket: b.Name, Owner: b.Owner, Clock: b.Clock}
+	failure := erase.Versions(ctx, store, key)
+	if failure == nil {
+		return nil
+	}
+	if err := store.Delete(ctx, key, objectstore.Condition{}); err != nil {
 		return fmt.Errorf("deleting a response: %w", err)
 	}
-	return nil
+	return failure
 }
 
 func (b *Bucket) owner() *string {

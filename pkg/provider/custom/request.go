@@ -1,13 +1,14 @@
 package custom
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"strconv"
 
+	"github.com/slipway-cdk/slipway/internal/model/customresource"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/format"
-	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
@@ -55,9 +56,9 @@ type event struct {
 	OldResourceProperties map[string]any `json:"OldResourceProperties,omitempty"`
 }
 
-// stackID is the value of AWS::StackId in the template.
+// stackID returns the StackId of a request.
 func stackID(req provider.Request) string {
-	return intrinsic.PseudoFor(req.Account, req.Region, req.Stack).StackID
+	return cmp.Or(req.StackID, customresource.DerivedStackID(req.Account, req.Region, req.Stack))
 }
 
 // texts turns every scalar into text, at any depth, as CloudFormation does with what it sends to handlers. Absent

@@ -1,11 +1,12 @@
 package simulated
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 
-	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/internal/model/customresource"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
@@ -106,7 +107,7 @@ func eventOf(req provider.Request, requestType string) (sandbox.CustomResourceEv
 	}
 	event := sandbox.CustomResourceEvent{
 		RequestType: requestType, RequestID: req.Token, ServiceToken: serviceToken,
-		StackID:           intrinsic.PseudoFor(req.Account, req.Region, req.Stack).StackID,
+		StackID:           cmp.Or(req.StackID, customresource.DerivedStackID(req.Account, req.Region, req.Stack)),
 		LogicalResourceID: req.LogicalID, PhysicalResourceID: req.PhysicalID, ResourceType: req.Type,
 		ResourceProperties: props, WantAttributes: req.WantAttributes,
 	}

@@ -17,6 +17,8 @@ type Options struct {
 	NoRollback bool `json:"noRollback,omitempty"`
 	// ForceStatefulRecreation allows the replacement of a stateful resource.
 	ForceStatefulRecreation bool `json:"forceStatefulRecreation,omitempty"`
+	// AllowHandlerChange lets a custom resource get another ServiceToken or type name. The new handler gets an Update, and nothing is deleted.
+	AllowHandlerChange bool `json:"allowHandlerChange,omitempty"`
 	// Replace allows a replacement that keeps a custom name: the old resource is deleted first.
 	Replace bool `json:"replace,omitempty"`
 	// DisableValidation leaves the validation of property values to AWS. A value that violates an enumeration, pattern or range of its

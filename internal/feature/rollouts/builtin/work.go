@@ -94,9 +94,9 @@ func (w Work) Locate(a Alarm) (spec.Target, string, error) {
 
 // options lists what a step may set. They are the JSON keys of run.Options, except that stackConcurrency has the name of its flag.
 var options = []string{
-	"buildImages", "cloudControl", "concurrency", "disableValidation", "forceStatefulRecreation", "noCfnFallback", "noRollback", "policies",
-	"recreateVia", "relaxVpcRoutes", "removeProtection", "replace", "skipAssets", "skipFinalSnapshot", "stackConcurrency",
-	"stackNameTag", "tags", "wait", "waitForLock",
+	"allowHandlerChange", "buildImages", "cloudControl", "cloudFormation", "concurrency", "disableValidation", "forceStatefulRecreation",
+	"noCfnFallback", "noRollback", "policies", "recreateVia", "relaxVpcRoutes", "removeProtection", "replace", "skipAssets",
+	"skipFinalSnapshot", "stackConcurrency", "stackNameTag", "tags", "wait", "waitForLock",
 }
 
 func readOptions(given map[string]any, into *run.Options) error {

@@ -109,6 +109,7 @@ func (e *Engine) returnWork(ctx context.Context, o *spec.Order, r spec.Return) (
 	}
 	w, err := builtin.NewWork(o, runlog.CommandDeploy, targets, r.Options)
 	w.Version, w.Returning, w.Inherits, w.Commit, w.Options.Replace = r.To, true, r.Parameters, source.Origin.Commit, r.Replace
+	w.Options.AllowHandlerChange = true // a revert returns to the earlier handlers, as a rollback does
 	return w, err
 }
 

@@ -66,6 +66,7 @@ type CustomRequest struct {
 	StackID           string `json:"StackId"`
 	RequestID         string `json:"RequestId"`
 	LogicalResourceID string `json:"LogicalResourceId"`
+	PhysicalID        string `json:"PhysicalResourceId,omitempty"`
 }
 
 // sns treats every topic as the handler of a custom resource, which responds with success.

@@ -56,6 +56,8 @@ func (c *Contents) s3(w http.ResponseWriter, r *http.Request, body []byte) {
 		w.Header().Set("X-Amz-Bucket-Region", Region)
 	case key == "" && r.URL.Query().Has("list-type"):
 		list(w, bucket, r.URL.Query().Get("prefix"))
+	case key == "" && r.URL.Query().Has("versions"):
+		listVersions(w, bucket, r.URL.Query().Get("prefix"))
 	case key == "" || r.Method == http.MethodPost:
 		fail(http.StatusBadRequest, "NotImplemented")
 	case !exists && (ifMatch != "" || r.Method == http.MethodGet || r.Method == http.MethodHead):
@@ -89,4 +91,15 @@ func list(w http.ResponseWriter, bucket map[string]Object, prefix string) {
 		}
 	}
 	fmt.Fprint(w, "</ListBucketResult>")
+}
+
+// listVersions responds to ListObjectVersions with a single page. Each object has one version.
+func listVersions(w http.ResponseWriter, bucket map[string]Object, prefix string) {
+	fmt.Fprint(w, "<ListVersionsResult>")
+	for _, key := range slices.Sorted(maps.Keys(bucket)) {
+		if strings.HasPrefix(key, prefix) {
+			fmt.Fprintf(w, "<Version><Key>%s</Key><VersionId>%s</VersionId><IsLatest>true</IsLatest></Version>", html.EscapeString(key), bucket[key].Version())
+		}
+	}
+	fmt.Fprint(w, "</ListVersionsResult>")
 }

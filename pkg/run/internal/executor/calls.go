@@ -1,11 +1,13 @@
 package executor
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/customresource"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -165,6 +167,7 @@ func start(ctx context.Context, p provider.Provider, action plan.Action, req pro
 func requestOf(in runstore.OperationInput, op runlog.Op) (provider.Request, *state.Resource, error) {
 	req := provider.Request{
 		Registered: in.Schema,
+		StackID:    in.StackID,
 		Stack:      in.Stack, Region: in.Region, Account: in.Account,
 		LogicalID: op.LogicalID, Type: op.Type,
 		Properties: in.Properties, Token: op.Token, Attempt: op.Attempt, NameSuffix: in.NameSuffix, NameEnd: in.NameEnd,
@@ -190,6 +193,9 @@ func requestOf(in runstore.OperationInput, op runlog.Op) (provider.Request, *sta
 	}
 	if in.Operation.Action != plan.ActionReplace {
 		req.PhysicalID = before.PhysicalID
+	}
+	if req.Undoing && in.Operation.Action == plan.ActionUpdate && customresource.HandlerChanges(before, op.Type, in.Recordable()) {
+		req.PhysicalID = cmp.Or(in.Operation.PhysicalID, req.PhysicalID) // the earlier handler gets the ID that it has returned
 	}
 	return req, before, nil
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/model/customresource"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -78,9 +79,11 @@ func (e Executor) fail(ctx context.Context, p provider.Provider, req provider.Re
 		if ctx.Err() != nil {
 			return op, fmt.Errorf("%s %s: %w", op.Action, op.LogicalID, ctx.Err())
 		}
-		remnant, err := format.Marshal(&state.Resource{
+		entry := &state.Resource{
 			PhysicalID: perr.PhysicalID, ResourceType: op.Type, Properties: call.recorded, ProvisionedBy: string(call.route),
-		})
+		}
+		customresource.SetStackID(entry, req.StackID)
+		remnant, err := format.Marshal(entry)
 		if err != nil {
 			return op, fmt.Errorf("encoding what the failed creation of %s has left: %w", op.LogicalID, err)
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/internal/erase"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/retry"
@@ -131,7 +132,7 @@ func (e Executor) execute(ctx context.Context, o Invocation, input runstore.Oper
 	}
 	if recorded.Status.Ended() {
 		e.release(o.RunID, recorded)
-		e.clean(ctx, input, recorded)
+		e.clean(ctx, o.RunID, input, recorded)
 	}
 	return recorded, nil
 }
@@ -143,8 +144,8 @@ func mayHaveHadEffect(last runlog.Op, attempt int) bool {
 }
 
 // clean lets a provider remove the data that it kept to make an attempt idempotent, once the result is recorded. Nothing uses that data
-// afterwards, so an error is only logged.
-func (e Executor) clean(ctx context.Context, input runstore.OperationInput, op runlog.Op) {
+// afterwards, so an error is only logged. The user gets a warning if the data has secrets.
+func (e Executor) clean(ctx context.Context, runID string, input runstore.OperationInput, op runlog.Op) {
 	p, _, err := e.Providers.For(op.Type, input.Route, provider.Given(op.Type, input.Properties))
 	cleaner := e.Cleaner(op.Type, p)
 	if err != nil || cleaner == nil {
@@ -163,6 +164,10 @@ func (e Executor) clean(ctx context.Context, input runstore.OperationInput, op r
 		})
 		if err != nil {
 			e.Logger.WarnContext(ctx, "the temporary data of an operation could not be removed", "operation", op.OpID, "error", err)
+		}
+		if err != nil && op.Attributes != "" {
+			op.Reason = "the state bucket may keep a NoEcho response: " + err.Error() + ". " + erase.Advice
+			e.Events.Operation(ctx, runID, input, op, runlog.Warned)
 		}
 	}
 }

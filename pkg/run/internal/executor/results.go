@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 
+	"github.com/slipway-cdk/slipway/internal/model/customresource"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -81,7 +82,7 @@ func (e Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.Op
 			after.Attributes = before.Attributes
 		}
 		after.PhysicalID = cmp.Or(after.PhysicalID, before.PhysicalID)
-		if input.Operation.MayReplace && after.PhysicalID != before.PhysicalID {
+		if input.Operation.MayReplace && after.PhysicalID != before.PhysicalID && !customresource.HandlerChanges(before, op.Type, after.Properties) {
 			// The cleanup, the rollback and the counts all go by the recorded action.
 			op.Action = string(plan.ActionReplace)
 		}
@@ -90,6 +91,7 @@ func (e Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.Op
 		// No deploy of this nested stack has resolved its outputs yet, so the next deploy must update it.
 		after.UnsettledProperties = []string{"TemplateURL"}
 	}
+	customresource.SetStackID(after, input.StackID)
 	after.SetConstructPath(input.Origin.ConstructPath)
 	if state.MarksNoEcho(input.Format) {
 		after.MarkNoEcho(input.Secrets != nil, p.NoEcho)

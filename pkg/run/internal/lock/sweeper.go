@@ -118,7 +118,7 @@ func (s Sweeper) Vaults(ctx context.Context) (emptied []string, err error) {
 				// be running, so its vault is kept until the last day.
 				continue
 			}
-			if err := s.Vault.Purge(ctx, root); err != nil {
+			if _, err := runstore.PurgeVault(ctx, s.Vault, root); err != nil {
 				errs = append(errs, err)
 				continue
 			}

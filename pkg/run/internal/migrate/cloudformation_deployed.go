@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
+	"github.com/slipway-cdk/slipway/internal/model/customresource"
 	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -56,6 +57,7 @@ func (h *handover) buildState(ctx context.Context) (family []*statecmd.Stack, er
 			if d.Added[id] == nil {
 				return nil, d.Refusal(id, "CloudFormation has "+id+", and its template does not", "Deploy the stack with cdk once more, so that it is deleted.")
 			}
+			customresource.SetStackID(d.Added[id], from.stacks[d.Name].ID)
 		}
 		if err := adopter.Apply(ctx, d); err != nil {
 			return nil, err

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/customresource"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -21,6 +22,7 @@ func (q *search) entry(f *found) (*state.Resource, error) {
 	r := q.want.Record
 	r.PhysicalID, r.ProvisionedBy, r.Properties = f.PhysicalID, string(q.route), maps.Clone(r.Properties)
 	r.SetResolved(q.plain)
+	customresource.SetStackID(&r, q.draft.Facts.Pseudo.StackID)
 	if provider.IsCustom(r.ResourceType) && len(q.want.Read) > 0 {
 		r.UnsettledProperties = []string{"ServiceToken"}
 		q.warn("", "what "+q.want.LogicalID+" has returned can't be read", "the next deploy sends its handler an Update, and updates the resources that read its response")

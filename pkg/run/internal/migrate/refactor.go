@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/customresource"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -121,6 +122,9 @@ func (r *refactoring) claim(ctx context.Context, d *stackDraft, want *wantedReso
 	}
 	moved := *from.recorded()
 	moved.Dependencies = want.Record.Dependencies
+	if customresource.StackID(&moved) == "" {
+		customresource.SetStackID(&moved, customresource.DerivedStackID(from.stack.Account, from.stack.Region, from.stack.Name))
+	}
 	if provider.IsCustom(want.Type) && secrets.HasMask(moved.Attributes) {
 		// After the move, a diff can't verify that the users of its secret response are unchanged. So the next deploy calls the handler
 		// again.

@@ -2,18 +2,90 @@ package planner
 
 import (
 	"context"
+	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/customresource"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// planCustomResources marks the updates of custom resources as possible replacements, because a handler may return a new physical ID
+// planCustomResources refuses the changes of a custom resource's identity, as CloudFormation does. A replacement would send a Delete for
+// something that stays in the template, and the CDK's handlers then empty a bucket, for example.
+//
+// It marks the other updates as possible replacements, because a handler may return a new physical ID
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/crpg-ref-requesttypes-update.html).
 func (c *comparison) planCustomResources(context.Context) error {
+	options := c.req.Options
 	for i, change := range c.result.Changes {
-		if change.Action == diff.ActionUpdate && provider.IsCustom(change.Type) {
+		was := workingstate.Entry(c.working.Persisted, change.LogicalID)
+		switch {
+		case provider.IsCustom(change.OldType), change.OldType == nested.Type:
+			if !change.Retain {
+				c.add(refuseTypeChange(change, options.Severity()))
+			}
+		case change.Action != diff.ActionUpdate || !provider.IsCustom(change.Type):
+		case !c.changesHandler(change, was):
 			c.result.Changes[i].MayReplace = true
+		case !options.AllowHandlerChange:
+			c.add(RefuseHandlerChange(change.LogicalID, was, change.Type, options.Severity()))
 		}
 	}
 	return nil
+}
+
+// changesHandler reports whether the update of a custom resource is certain to change its handler. The scheduler checks the other updates
+// when their values are known.
+func (c *comparison) changesHandler(change diff.Change, was *state.Resource) bool {
+	if !customresource.HandlerChanges(was, change.Type, c.result.Desired[change.LogicalID]) {
+		return false
+	}
+	return was.ResourceType != change.Type || slices.ContainsFunc(change.Changes, func(pc diff.PropertyChange) bool {
+		return pc.Path == customresource.ServiceToken && c.certain(pc)
+	})
+}
+
+// certain reports whether a property is certain to get another value. A replacement that deletes first keeps its name, and so its ARN.
+func (c *comparison) certain(pc diff.PropertyChange) bool {
+	if pc.Cause == "" {
+		return true
+	}
+	return slices.ContainsFunc(c.result.Changes, func(cause diff.Change) bool {
+		if cause.LogicalID != pc.Cause || cause.Action != diff.ActionReplace || cause.DeleteFirst {
+			return false
+		}
+		return slices.ContainsFunc(cause.Changes, func(reason diff.PropertyChange) bool {
+			return reason.Replacement == schema.ReplaceAlways && c.certain(reason)
+		})
+	})
+}
+
+// RefuseHandlerChange returns the refusal for a custom resource that would get another ServiceToken or type name.
+func RefuseHandlerChange(id string, was *state.Resource, typeName string, severity diag.Severity) diag.Diagnostics {
+	d := diag.Diagnostic{
+		Severity: severity, LogicalID: id, Path: "Properties." + customresource.ServiceToken,
+		Summary: "the custom resource " + id + " would get another handler",
+		Detail:  "the handler may not recognize the existing resource, so this needs --allow-handler-change",
+		Next:    "Revert the change, or pass that flag. The new handler then gets an Update, and no handler gets a Delete.",
+	}
+	if was.ResourceType != typeName {
+		d.Path = "Type"
+		d.Summary = "the type of the custom resource " + id + " would change from " + was.ResourceType + " to " + typeName
+	}
+	return diag.Diagnostics{d}
+}
+
+// refuseTypeChange returns the refusal for a custom resource or a nested stack that becomes another kind of resource. The consent for
+// stateful resources does not cover what their deletion removes.
+func refuseTypeChange(change diff.Change, severity diag.Severity) diag.Diagnostics {
+	return diag.Diagnostics{{
+		Severity: severity, LogicalID: change.LogicalID, Path: "Type",
+		Summary: "the type of " + change.LogicalID + " can't change from " + change.OldType + " to " + change.Type,
+		Detail:  "the old resource would be deleted with everything that it manages",
+		Next:    "To keep the old resource, set UpdateReplacePolicy: Retain. To delete it, give the new resource another logical ID.",
+	}}
 }

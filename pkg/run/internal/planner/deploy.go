@@ -100,6 +100,9 @@ func (c *comparison) compare(ctx context.Context) error {
 		return err
 	}
 	c.places = c.facts.Places(c.Sealing, c.stack, t, ws.Masked)
+	if err := c.places.OpenSealed(ctx); err != nil {
+		return err
+	}
 	var failure error
 	kept := func(id string, m intrinsic.Mark) (any, bool) {
 		value, same, err := c.places.Unchanged(ctx, id, m, ws.Persisted.Resources[id])
@@ -109,7 +112,7 @@ func (c *comparison) compare(ctx context.Context) error {
 	for recorded := ws.Persisted; ; {
 		ws.Persisted = orphans.Into(recorded)
 		c.in = diff.Input{
-			Record: ws.Persisted, Template: t, Conditions: c.facts.Conditions, Dependencies: c.deps, Scope: c.places.Scope(), Kept: kept,
+			Record: c.places.WithOpened(ws.Persisted), Template: t, Conditions: c.facts.Conditions, Dependencies: c.deps, Scope: c.places.Scope(), Kept: kept,
 			StackTags: c.stack.Tags, DeleteFirst: o.Replace, Unvalidated: o.DisableValidation, Closed: c.Closed,
 			Schema: c.facts.Types.Lookup, Again: c.withMissingOutputs(c.mustRun()),
 			ServiceDecides: c.serviceDecides, ReplaceStateful: o.ForceStatefulRecreation,
@@ -163,7 +166,7 @@ func (c *comparison) checkChanges(ctx context.Context) error {
 	c.add(c.resourcePolicies())
 	c.add(c.places.WarnClearText(c.result, rec))
 	c.add(c.places.CheckSSMValueReads(c.result, c.deps))
-	c.places.Available = secrets.Responders(changes)
+	c.places.Available = collections.Merge(c.places.Available, secrets.Responders(changes))
 	if c.earlier != nil {
 		for _, id := range c.nestedStacks() {
 			c.places.Available[id] = true // traceSecrets checks this after all stacks are planned

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/customresource"
 	"github.com/slipway-cdk/slipway/internal/model/ownstack"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -48,6 +49,8 @@ type OperationInput struct {
 	Stack     string         `json:"stack"`
 	// AccountPrefix is copied from the stack's runlog.StateAddress.
 	AccountPrefix bool `json:"accountPrefix,omitempty"`
+	// StackID is passed on in provider.Request.
+	StackID string `json:"stackId,omitempty"`
 	// Salt is copied from the run's request.
 	Salt string `json:"salt,omitempty"`
 	// Role is the role for the calls to AWS. If it is nil, they use the credentials of the process.
@@ -183,6 +186,12 @@ func (in *OperationInput) Restore(was *state.Resource) {
 	in.Route = provider.Route(was.ProvisionedBy)
 	in.OwnStack = in.OwnStack || ownstack.Of(was) != nil
 	in.WantAttributes = slices.Sorted(maps.Keys(was.Attributes))
+	if provider.IsCustom(was.ResourceType) {
+		// A change of the handler may have changed the type name and the physical ID too.
+		in.Operation.Type = was.ResourceType
+		in.Operation.PhysicalID = was.PhysicalID
+		in.StackID = customresource.StackID(was)
+	}
 }
 
 // OperationSecrets tells a provisioner which positions of an operation's properties are secret.

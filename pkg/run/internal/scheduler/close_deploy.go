@@ -32,7 +32,10 @@ func (c Closer) finishDeploy(ctx context.Context, h *runlog.Header, req request.
 		return fmt.Errorf("reading the parameters of run %s: %w", h.RunID, err)
 	}
 	v := file.Facts.Places(c.Sealing, req.Stacks[0], t, ws.Masked)
-	in := diff.Input{Record: ws.Record, Template: t, Conditions: file.Facts.Conditions, Scope: v.Scope()}
+	if err := v.OpenSealed(ctx); err != nil {
+		return err
+	}
+	in := diff.Input{Record: v.WithOpened(ws.Record), Template: t, Conditions: file.Facts.Conditions, Scope: v.Scope()}
 	in.Dependencies = template.Dependencies(t, file.Facts.Conditions)
 	set := diff.EvaluateOutputs(in)
 	hidden, err := v.Outputs(ctx, h.Root, set, workingstate.Readable(ws.Record), ops)
@@ -66,6 +69,9 @@ func (c Closer) finishDeploy(ctx context.Context, h *runlog.Header, req request.
 		ws.Changed = true
 	}
 	file.EndAssets(ws, ops)
+	if passed := req.Stacks[0].Passed; passed == nil || !passed.Hold { // otherwise the parent can still roll this run back
+		ws.DropReplacedSecrets()
+	}
 	if !maps.EqualFunc(ws.Sidecar.InUse, file.InUse, slices.Equal) {
 		ws.Sidecar.InUse, ws.CleanupChanged = file.InUse, true
 	}

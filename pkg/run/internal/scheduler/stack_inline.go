@@ -19,7 +19,7 @@ import (
 func (s *StackTurn) endInline(ctx context.Context, planned plan.Operation) (bool, error) {
 	current := s.before(planned)
 	if planned.Action == plan.ActionDelete {
-		if s.slotStillHeld(planned, current) {
+		if s.slotStillHeld(planned, current) || s.customStillUsed(planned, current) {
 			return true, s.end(ctx, planned, workingstate.ReasonUnchanged, current, nil)
 		}
 		if idle, err := s.nothingToFinish(ctx, planned); err != nil || current != nil && !idle {

@@ -31,6 +31,9 @@ import (
 func (s *StackTurn) before(planned plan.Operation) *state.Resource {
 	if plan.RoleOf(planned.ID).Old && !s.finishes(planned) {
 		for _, old := range s.working.Cleanup {
+			if provider.IsCustom(planned.Type) && old.LogicalID != planned.LogicalID {
+				continue // a handler may return one physical ID for several resources
+			}
 			// Resources of different types can have the same physical ID.
 			named := old.Resource.PhysicalID == planned.PhysicalID && old.Resource.ResourceType == planned.Type
 			if planned.PhysicalID == "" && old.LogicalID == planned.LogicalID || named {
@@ -97,6 +100,7 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 		in.Before = raw
 		in.Route = provider.Route(before.ProvisionedBy)
 	}
+	in.StackID = s.handlerStackID(planned, before)
 	in.OwnStack = planner.PrefersOwnStack(s.Request.Options, planned.LogicalID, planned.Type, before)
 	in.CloudControl = planner.PrefersCloudControl(s.Request.Options, planned.LogicalID, planned.Type)
 	switch {
@@ -145,6 +149,9 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 	}
 	if waits := intrinsic.HasUnknown(in.Properties); len(waits) > 0 && !link {
 		return in, intrinsic.InResource(diag.Errorf("a value it refers to does not exist", strings.Join(waits, ", ")), planned.LogicalID)
+	}
+	if err := s.checkHandler(planned, before, compared); err != nil {
+		return in, err
 	}
 	in.Dependencies = s.File.Dependencies[planned.LogicalID]
 	if in.DeletionPolicy, err = policyOf(resolver, "DeletionPolicy", res.DeletionPolicy); err != nil {

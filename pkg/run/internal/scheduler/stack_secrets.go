@@ -11,7 +11,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // restoreSecrets fills in the secrets of an operation that reverts another one.
@@ -25,7 +27,33 @@ func (s *StackTurn) restoreSecrets(ctx context.Context, undone runlog.Op, in *ru
 	if err != nil && !runstore.IsAbsent(err) && !errors.Is(err, runstore.ErrNotInWave) {
 		return err
 	}
-	return secrets.RestoreForRollback(in, forward, s.File.Masked, undone.Status == runlog.OpSucceeded)
+	if err := secrets.RestoreForRollback(in, forward, s.File.Masked, undone.Status == runlog.OpSucceeded); err != nil {
+		return err
+	}
+	if in.Secrets == nil || in.Nested() || len(s.withSecrets) == 0 {
+		return nil
+	}
+	earlier, err := s.stateBeforeRun()
+	if err != nil {
+		return err
+	}
+	places := s.File.Facts.Places(s.Sealing, s.Request.Stacks[0], s.tmpl, s.File.Masked)
+	return places.RestoreAttributes(ctx, in, earlier.Resources[in.Operation.LogicalID], workingstate.Readable(earlier))
+}
+
+// stateBeforeRun returns the state with the entries that the run's updates and replacements started from.
+func (s *StackTurn) stateBeforeRun() (*state.Record, error) {
+	earlier := workingstate.CopyRecord(s.working.Record, s.Header.Stack)
+	for id := range earlier.Resources {
+		was, err := workingstate.DecodeResource(s.Ops[id].Before)
+		if err != nil {
+			return nil, err
+		}
+		if was != nil {
+			earlier.Resources[id] = was
+		}
+	}
+	return earlier, nil
 }
 
 // nestedUndoInput fills in the input of an operation that reverts what another run of this deployment did to a nested stack. The secrets in

@@ -16,11 +16,16 @@ func (s *StackTurn) slotStillHeld(planned plan.Operation, deleted *state.Resourc
 		return deleted != nil
 	}
 	return deleted != nil && planner.SlotStillHeld(s.Header.Stack.Region, s.working.Record, deleted, func(id string) bool {
-		if planned.Phase == plan.PhaseRollback {
-			id += plan.UndoSuffix
-		}
-		return s.byID[id].Action != plan.ActionDelete
+		return s.stays(id, planned.Phase)
 	})
+}
+
+// stays reports whether a phase of the run keeps the resource with a logical ID.
+func (s *StackTurn) stays(id string, phase plan.Phase) bool {
+	if phase == plan.PhaseRollback {
+		id += plan.UndoSuffix
+	}
+	return s.byID[id].Action != plan.ActionDelete
 }
 
 // joinSlot ends a create without calling a provider if the stack already has an identical resource, such as a security group rule. It

@@ -26,9 +26,12 @@
 //     are redacted. [RedactQuoted] also removes ordinary property values from error messages.
 //  5. Results. [Vault.ConcealAttributes] moves the secret attributes of a response into the vault, and [Places.RevealAttributes] reads
 //     them back for later operations. The state gets "***" for each place and secret attribute, and the sidecar gets its digest.
+//     The sidecar also gets the attributes of a custom resource, encrypted. [Places.OpenSealed] reads them in later runs.
 //  6. Other stacks. [Relay] passes secret outputs through the vault to the other stacks of the deployment.
-//  7. Rollback. [RestoreForRollback] reuses the values that the forward operation was sent. An earlier value can't be restored.
-//  8. The end. When the root run ends, the engine purges its vault and calls [Resolvers.Forget]. Only "***" and the digests remain.
+//  7. Rollback. [RestoreForRollback] reuses the values that the forward operation was sent. An earlier value can't be restored,
+//     except from sealed attributes ([Places.RestoreAttributes]).
+//  8. The end. When the root run ends, the engine purges its vault and calls [Resolvers.Forget]. Only "***", the digests and the
+//     sealed attributes remain.
 //  9. Later reads. Commands such as drift have no vault entry, so a [Redactor] redacts a live resource at the positions where its state
 //     has secrets.
 //
@@ -43,6 +46,7 @@
 //   - reveal.go, redact_provider.go, redact_quotes.go: the provider's request in clear text, and the redaction of what it returns.
 //   - places.go: whether a place has changed. The places_*.go files cover attributes, outputs, missing secrets, rollbacks, moved
 //     resources and two checks of a plan.
+//   - sealed.go: the encrypted attributes in the sidecar.
 //   - relay.go: secret outputs between stacks.
 //   - references.go, references_plain.go, resolvers.go: dynamic references and their cache.
 //   - redactor.go, redactor_reveal.go: reading and updating a live resource outside of a deploy.

@@ -34,6 +34,8 @@ type Places struct {
 	// Available has the secret attributes whose values this run has, as "LogicalID.Attribute". While a stack is planned, it has the logical
 	// IDs of the resources that will return their secret attributes during the run.
 	Available map[string]bool
+	// opened has the attributes that OpenSealed has decrypted, by logical ID.
+	opened map[string]map[string]any
 }
 
 // Scope returns the scope in which the template's values are resolved. It marks secrets, and has no resources yet.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -32,13 +33,18 @@ func Responders(changes []diff.Change) map[string]bool {
 	return responders
 }
 
-func (pl *Places) isAttribute(name string) bool {
-	id, attribute, ok := strings.Cut(name, ".")
-	if !ok {
-		return false
+func (pl *Places) isAttribute(name string) bool { return pl.secretAttribute(name) != "" }
+
+// secretAttribute returns the secret attribute that a name of the form "LogicalID.Attribute" reads, or "". Further dots can select a part
+// of an attribute.
+func (pl *Places) secretAttribute(name string) string {
+	id, attribute, _ := strings.Cut(name, ".")
+	for end := len(attribute); end > 0; end = strings.LastIndexByte(attribute[:end], '.') {
+		if _, secret := pl.Masked[AttributeKey(id, attribute[:end])]; secret {
+			return id + "." + attribute[:end]
+		}
 	}
-	_, secret := pl.Masked[AttributeKey(id, attribute)]
-	return secret
+	return ""
 }
 
 func (pl *Places) isNestedOutput(name string) bool {
@@ -47,18 +53,25 @@ func (pl *Places) isNestedOutput(name string) bool {
 	return r != nil && r.Type == runstore.NestedStack
 }
 
-// RevealAttributes returns the resources with the secret attributes that the run's operations have received, and sets Available to those
-// attributes. The result is in clear text and must not be stored.
+// RevealAttributes returns the resources with their sealed attributes, and with the secret attributes that the run's operations have
+// received. It adds both to Available. The result is in clear text and must not be stored.
 func (pl *Places) RevealAttributes(ctx context.Context, root string, concealed map[string]intrinsic.Resource, ops map[string]runlog.Op) (map[string]intrinsic.Resource, error) {
-	if len(ops) == 0 {
+	if err := pl.OpenSealed(ctx); err != nil {
+		return nil, err
+	}
+	if len(ops)+len(pl.opened) == 0 {
 		return concealed, nil
 	}
 	resources := maps.Clone(concealed)
-	pl.Available = map[string]bool{}
+	for id, attributes := range pl.opened {
+		if r, recorded := resources[id]; recorded {
+			resources[id] = pl.revealed(id, r, attributes)
+		}
+	}
 	for _, id := range slices.Sorted(maps.Keys(ops)) {
 		op := ops[id]
 		r, recorded := resources[op.LogicalID]
-		if op.Attributes == "" || !recorded || r.PhysicalID != op.PhysicalID {
+		if op.Attributes == "" || !recorded || r.PhysicalID != op.PhysicalID || pl.opened[op.LogicalID] != nil {
 			continue
 		}
 		if pl.Vault.Vault == nil {
@@ -69,16 +82,29 @@ func (pl *Places) RevealAttributes(ctx context.Context, root string, concealed m
 		if err := pl.Vault.Vault.Get(ctx, root, op.Attributes, &attributes); err != nil && !errors.Is(err, secret.ErrNotInVault) {
 			return nil, fmt.Errorf("reading the attributes of %s: %w", op.LogicalID, err)
 		}
-		r.Attributes = maps.Clone(r.Attributes)
-		for attribute, value := range attributes {
-			// Only an attribute that has a digest is revealed. Any other would not be marked as secret, and so would not be redacted.
-			if name := op.LogicalID + "." + attribute; pl.isAttribute(name) {
-				r.Attributes[attribute], pl.Available[name] = value, true
-			}
-		}
-		resources[op.LogicalID] = r
+		resources[op.LogicalID] = pl.revealed(op.LogicalID, r, attributes)
 	}
 	return resources, nil
+}
+
+// revealed returns a resource with the values of its secret attributes.
+func (pl *Places) revealed(id string, r intrinsic.Resource, attributes map[string]any) intrinsic.Resource {
+	r.Attributes = collections.Merge(r.Attributes)
+	for attribute, value := range attributes {
+		// Only an attribute that has a digest is revealed. Any other would not be marked as secret, and so would not be redacted.
+		if name := id + "." + attribute; pl.isAttribute(name) {
+			r.Attributes[attribute] = value
+			pl.setAvailable(name)
+		}
+	}
+	return r
+}
+
+func (pl *Places) setAvailable(name string) {
+	if pl.Available == nil {
+		pl.Available = map[string]bool{}
+	}
+	pl.Available[name] = true
 }
 
 func (pl *Places) hasSecretAttributes() bool {
@@ -96,7 +122,7 @@ func (pl *Places) isSecret(name string) bool { return pl.isNoEcho(name) || pl.is
 // digestOf returns the digest of a secret's value.
 func (pl *Places) digestOf(name string) string {
 	if pl.isAttribute(name) {
-		id, attribute, _ := strings.Cut(name, ".")
+		id, attribute, _ := strings.Cut(pl.secretAttribute(name), ".")
 		return pl.Masked[AttributeKey(id, attribute)]
 	}
 	return pl.NoEcho.Digests[name]

@@ -141,7 +141,7 @@ func (pl *Places) needed(name, why string) diag.Diagnostic {
 		id, _, _ := strings.Cut(name, ".")
 		d := diag.Diagnostic{
 			Severity: diag.Error, Summary: "attribute " + name + " is needed and not known",
-			Detail: "the handler of " + id + " returned it with NoEcho, so it was not kept, and " + why,
+			Detail: "the handler of " + id + " returned it with NoEcho, Slipway has no copy that it can decrypt, and " + why,
 			Next:   "Change a property of " + id + " too, so that its handler is invoked again.",
 		}
 		if r := pl.Template.Resources[id]; r != nil && !provider.IsCustom(r.Type) {
@@ -163,7 +163,7 @@ func (pl *Places) needed(name, why string) diag.Diagnostic {
 func (pl *Places) keeps(name string) bool {
 	if pl.isAttribute(name) {
 		id, _, _ := strings.Cut(name, ".")
-		return !pl.Available[id] && !pl.Available[name]
+		return !pl.Available[id] && !pl.Available[pl.secretAttribute(name)]
 	}
 	return pl.NoEcho.Keeps(name)
 }
@@ -172,7 +172,7 @@ func (pl *Places) keeps(name string) bool {
 func SecretWaits(waits []string) error {
 	for _, wait := range waits {
 		if name, ok := strings.CutPrefix(wait, secretPrefix); ok {
-			return diag.Errorf("it reads "+name+", which is secret and is not kept", "refer to the NoEcho parameter that it contains instead; the response of a custom resource is known only in the runs that invoke its handler")
+			return diag.Errorf("it reads "+name+", which is secret and is not kept", "refer to the NoEcho parameter that it contains instead; if it is the response of a custom resource, change a property of that resource, so that its handler is invoked again")
 		}
 		if name, ok := strings.CutPrefix(wait, KeptPrefix); ok {
 			return diag.Errorf("parameter "+name+" is needed and was not given", "it is a NoEcho parameter, so its value was not kept")

@@ -12,9 +12,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// secretsBeforeUpdate returns the stored properties of a resource that an operation updates, or nil if they have no redacted value.
-func secretsBeforeUpdate(input runstore.OperationInput) map[string]any {
-	if input.Operation.Action != plan.ActionUpdate || input.Secrets == nil || input.Nested() {
+// earlierSecrets returns the stored properties of a resource that an operation updates or deletes, or nil if they have no redacted value.
+func earlierSecrets(input runstore.OperationInput) map[string]any {
+	if input.Operation.Action != plan.ActionUpdate && input.Operation.Action != plan.ActionDelete || input.Nested() {
 		return nil
 	}
 	var before state.Resource
@@ -24,9 +24,9 @@ func secretsBeforeUpdate(input runstore.OperationInput) map[string]any {
 	return before.Properties
 }
 
-// updateFailure is failure for a call that may be an update. A resource can have secrets that the run does not have, and the service may
-// quote those too. So updateFailure reads them from the resource, and withholds the message if that fails.
-func (m redactingProvider) updateFailure(ctx context.Context, req provider.Request, cause error) error {
+// changeFailure is failure for a call on an existing resource. A resource can have secrets that the run does not have, and the service may
+// quote those too. So changeFailure reads them from the resource, and withholds the message if that fails.
+func (m redactingProvider) changeFailure(ctx context.Context, req provider.Request, cause error) error {
 	err := m.failure(cause)
 	perr, failed := errors.AsType[*provider.Error](err)
 	if !failed || perr.Undecided || m.before == nil {

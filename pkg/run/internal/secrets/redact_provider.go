@@ -18,7 +18,7 @@ type redactingProvider struct {
 	named       map[string]string
 	// hide names the top-level properties and attributes that are redacted completely when they are read back.
 	hide map[string]bool
-	// before is the result of secretsBeforeUpdate.
+	// before is the result of earlierSecrets.
 	before map[string]any
 }
 
@@ -31,19 +31,19 @@ func (m redactingProvider) Create(ctx context.Context, req provider.Request) (pr
 // Update implements provider.Provider.
 func (m redactingProvider) Update(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	progress, err := m.Provider.Update(ctx, req)
-	return m.progress(progress), m.updateFailure(ctx, req, err)
+	return m.progress(progress), m.changeFailure(ctx, req, err)
 }
 
 // Delete implements provider.Provider.
 func (m redactingProvider) Delete(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	progress, err := m.Provider.Delete(ctx, req)
-	return m.progress(progress), m.failure(err)
+	return m.progress(progress), m.changeFailure(ctx, req, err)
 }
 
 // Poll implements provider.Provider.
 func (m redactingProvider) Poll(ctx context.Context, req provider.Request, h provider.Handle) (provider.Progress, error) {
 	progress, err := m.Provider.Poll(ctx, req, h)
-	return m.progress(progress), m.updateFailure(ctx, req, err)
+	return m.progress(progress), m.changeFailure(ctx, req, err)
 }
 
 // Read implements provider.Provider.
@@ -54,7 +54,11 @@ func (m redactingProvider) Read(ctx context.Context, req provider.Request) (prov
 }
 
 func (m redactingProvider) progress(p provider.Progress) provider.Progress {
-	p.Attributes, p.Effective, p.Observed = m.read(p.Attributes), m.object(p.Effective), m.read(p.Observed)
+	if !p.NoEcho { // the executor seals NoEcho attributes, and their readers need the real values
+		p.Attributes = m.read(p.Attributes)
+	}
+	p.Effective = m.object(p.Effective)
+	p.Observed = m.read(p.Observed)
 	p.Skipped = m.redactor.Text(p.Skipped)
 	return p
 }

@@ -58,10 +58,11 @@ func (vault Vault) Reveal(ctx context.Context, p provider.Provider, input runsto
 	}
 	redactor := secret.NewRedactor(append(known, open.values()...), named)
 	hide := echoes(input, req.Properties)
-	if redactor.Empty() && len(hide) == 0 {
+	before := earlierSecrets(input)
+	if redactor.Empty() && len(hide) == 0 && before == nil {
 		return p, req, nil
 	}
-	return redactingProvider{Provider: p, redactor: redactor, expressions: expressions, named: named, hide: hide, before: secretsBeforeUpdate(input)}, req, nil
+	return redactingProvider{Provider: p, redactor: redactor, expressions: expressions, named: named, hide: hide, before: before}, req, nil
 }
 
 // echoes returns the properties and attributes in which a service may return a secret that can't be redacted by value, because this run

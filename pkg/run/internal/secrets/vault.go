@@ -87,7 +87,8 @@ func (vault Vault) Seal(ctx context.Context, root string, in runstore.OperationI
 }
 
 // ConcealAttributes moves the attributes of a provider's response into the vault before the response is stored. It leaves "***" in p, and
-// drops the observed properties. It returns the handle of the vault entry, and the attributes' digests by path.
+// drops the observed properties. It returns the handle of the vault entry, and the attributes' digests by path. For a custom resource,
+// the digests include the sealed attributes.
 func (vault Vault) ConcealAttributes(ctx context.Context, input runstore.OperationInput, p *provider.Progress) (handle string, digests map[string]string, err error) {
 	ref := runlog.StackRef{Account: input.Account, Region: input.Region, Name: input.Stack}
 	digests = map[string]string{}
@@ -103,6 +104,11 @@ func (vault Vault) ConcealAttributes(ctx context.Context, input runstore.Operati
 	if vault.Vault != nil && len(digests) > 0 {
 		if handle, err = vault.Vault.Put(ctx, input.Root, p.Attributes); err != nil {
 			return "", nil, fmt.Errorf("concealing the attributes of %s: %w", input.Operation.LogicalID, err)
+		}
+	}
+	if handle != "" && provider.IsCustom(input.Operation.Type) {
+		if digests[sealedPath], err = vault.sealAttributes(ctx, ref, p.Attributes); err != nil {
+			return "", nil, fmt.Errorf("encrypting the attributes of %s: %w", input.Operation.LogicalID, err)
 		}
 	}
 	masked := make(map[string]any, len(p.Attributes))

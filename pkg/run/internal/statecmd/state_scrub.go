@@ -64,12 +64,18 @@ func Scrub(ctx context.Context, s *Session) error {
 		}
 		report.Edits = append(report.Edits, edits...)
 	}
-	if s.Report = report; len(report.Edits) > 0 {
+	if len(report.Edits) > 0 {
 		s.Note(diag.Diagnostic{
 			Severity: diag.Warning, Summary: "earlier versions of the state in the bucket, and old runs, still contain these secrets",
 			Next: "Change the secrets. `slipway gc --runs` deletes old runs.",
 		})
 	}
+	erased, err := scrubVersions(ctx, s)
+	if err != nil {
+		return err
+	}
+	report.Edits = append(report.Edits, erased...)
+	s.Report = report
 	return nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/customresource"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -42,7 +43,7 @@ func (ws *State) applyResult(op runlog.Op, planned plan.Operation, ops map[strin
 	}
 	switch {
 	case plan.RoleOf(op.OpID).Old:
-		ws.DropCleanup(before)
+		ws.dropCleanupOf(op.LogicalID, before)
 	case planned.Action == plan.ActionDelete || planned.Action == plan.ActionForget:
 		return ws.applyDelete(op, planned, before, ops[planned.Undoes], again, foreign)
 	default:
@@ -85,6 +86,7 @@ func (ws *State) applyDelete(op runlog.Op, planned plan.Operation, before *state
 		// that the live resource can't be read.
 		orphaned = current
 		ws.set(op, old)
+		ws.restoreReplacedSecrets(op.LogicalID, old)
 	default:
 		ws.resolveConflict(op, planned, before, old)
 	}
@@ -124,11 +126,14 @@ func (ws *State) applyWrite(op runlog.Op, planned plan.Operation, before, after 
 		ws.resolveConflict(op, planned, before, after)
 		return
 	}
-	if before != nil && !SameResource(before, after) && leavesOld(planned, op, after) {
-		ws.AddCleanup(id, before)
+	if before != nil && !SameResource(before, after) {
+		ws.keepReplacedSecrets(id, before)
+		if leavesOld(planned, op, before, after) {
+			ws.AddCleanup(id, before)
+		}
 	}
 	// A resource in use must not be cleaned up. It may have the same name as one that was awaiting deletion.
-	ws.DropCleanup(after)
+	ws.dropCleanupOf(id, after)
 	ws.Record.Resources[id] = after
 	ws.Changed = true
 }
@@ -136,12 +141,13 @@ func (ws *State) applyWrite(op runlog.Op, planned plan.Operation, before, after 
 // leavesOld reports whether an operation that produced a different resource leaves the old one to be cleaned up. An update does so if the
 // service chose to replace the resource, as the handler of a custom resource can
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/crpg-ref-requesttypes-update.html).
-func leavesOld(planned plan.Operation, op runlog.Op, after *state.Resource) bool {
+func leavesOld(planned plan.Operation, op runlog.Op, before, after *state.Resource) bool {
 	switch plan.Action(op.Action) {
 	case plan.ActionReplace:
 		return !planned.Retain && op.Stage != retry.StageDeleted
 	case plan.ActionUpdate:
-		return after.UpdateReplacePolicy != "Retain"
+		// A new handler has taken the resource over, whichever ID it returns.
+		return after.UpdateReplacePolicy != "Retain" && !customresource.HandlerChanges(before, after.ResourceType, after.Properties)
 	case plan.ActionCreate:
 		// The state had no such resource when the create was planned. One that another tool has added since must stay tracked.
 		return true
@@ -213,13 +219,17 @@ func (ws *State) AddCleanup(id string, r *state.Resource) {
 }
 
 // DropCleanup removes a resource from those that await deletion.
-func (ws *State) DropCleanup(r *state.Resource) {
+func (ws *State) DropCleanup(r *state.Resource) { ws.dropCleanupOf("", r) }
+
+// dropCleanupOf is DropCleanup for the resource with a logical ID, or with any if id is empty. The ID matters only for custom resources,
+// because a handler may return one physical ID for several of them.
+func (ws *State) dropCleanupOf(id string, r *state.Resource) {
 	if r == nil {
 		return
 	}
 	n := len(ws.Cleanup)
 	ws.Cleanup = slices.DeleteFunc(ws.Cleanup, func(old state.OldHalf) bool {
-		return SameResource(old.Resource, r)
+		return SameResource(old.Resource, r) && (id == "" || id == old.LogicalID || !provider.IsCustom(r.ResourceType))
 	})
 	ws.CleanupChanged = ws.CleanupChanged || len(ws.Cleanup) != n
 }

@@ -112,7 +112,7 @@ func (ws *State) resolveConflict(op runlog.Op, planned plan.Operation, before, o
 	case oursLive.Exists && theirsLive.Exists && !SameResource(theirs, before):
 		ws.addRemnant(id, ours)
 	case oursLive.Exists:
-		if theirsLive.Exists && leavesOld(planned, op, ours) {
+		if theirsLive.Exists && leavesOld(planned, op, theirs, ours) {
 			ws.AddCleanup(id, theirs)
 		}
 		ws.set(op, ours)
@@ -127,7 +127,7 @@ func (ws *State) set(op runlog.Op, r *state.Resource) {
 	switch {
 	case r != nil:
 		ws.Record.Resources[id] = r
-		ws.DropCleanup(r)
+		ws.dropCleanupOf(id, r)
 	case ws.Record.Resources[id] == nil:
 		return
 	default:

@@ -1,0 +1,51 @@
+// Package customresource has the rules for the identity of a custom resource: its handler, and the stack ID that the handler knows.
+package customresource
+
+import (
+	"encoding/json"
+	"reflect"
+
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/template"
+)
+
+// ServiceToken is the property that names the handler.
+const ServiceToken = "ServiceToken"
+
+// HandlerChanges reports whether was is a custom resource that gets another ServiceToken or another custom type name. Many handlers choose
+// their code by the type name. was may be nil.
+func HandlerChanges(was *state.Resource, typeName string, properties map[string]any) bool {
+	if was == nil || !template.IsCustomResource(was.ResourceType) || !template.IsCustomResource(typeName) {
+		return false
+	}
+	token, known := was.Properties[ServiceToken] // an import may not have known it
+	return was.ResourceType != typeName || known && !reflect.DeepEqual(token, properties[ServiceToken])
+}
+
+// stackIDField is the field of a state entry that has the StackId of the handler's requests.
+const stackIDField = "slipwayStackId"
+
+// StackID returns the StackId that a resource's handler has seen. It returns "" if the entry has none, and DerivedStackID then applies.
+func StackID(r *state.Resource) string {
+	var id string
+	if json.Unmarshal(r.Extra[stackIDField], &id) != nil {
+		return ""
+	}
+	return id
+}
+
+// SetStackID records the StackId of a custom resource. It ignores other resources, and an empty ID.
+func SetStackID(r *state.Resource, id string) {
+	if id == "" || !template.IsCustomResource(r.ResourceType) {
+		return
+	}
+	raw, _ := json.Marshal(id) // a string can always be encoded
+	r.Extra = collections.Merge(r.Extra, map[string]json.RawMessage{stackIDField: raw})
+}
+
+// DerivedStackID returns the StackId that releases up to 0.3.0 sent to every handler.
+func DerivedStackID(account, region, stack string) string {
+	return intrinsic.PseudoFor(account, region, stack).StackID
+}

@@ -1,0 +1,65 @@
+// Package erase deletes objects with secrets permanently. In a versioned bucket, an ordinary delete only hides an object.
+package erase
+
+import (
+	"context"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+)
+
+// Bucket is a store that can delete versions. A missing permission is an *objectstore.DeniedError.
+type Bucket interface {
+	objectstore.Versioned
+	// DeletedKeys returns the keys with a prefix whose latest version is a delete marker, and that still have a version with a body.
+	DeletedKeys(ctx context.Context, prefix string) ([]string, error)
+	// DeleteVersion deletes a version or a delete marker. It succeeds if there is none.
+	DeleteVersion(ctx context.Context, key, id string) error
+}
+
+// BucketOf returns the Bucket behind a store, or nil if the store keeps no versions.
+func BucketOf(store objectstore.Store) Bucket {
+	bucket, _ := objectstore.VersionsOf(store).(Bucket)
+	return bucket
+}
+
+// Versions deletes all versions of a key. It starts with the oldest, so that an interruption does not make an older one current.
+func Versions(ctx context.Context, bucket Bucket, key string) error {
+	versions, err := bucket.Versions(ctx, key)
+	if err != nil {
+		return err
+	}
+	for _, v := range slices.Backward(versions) {
+		if err := bucket.DeleteVersion(ctx, key, v.ID); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Store is a store whose Delete also deletes the object's versions. It is not safe for concurrent use.
+type Store struct {
+	objectstore.Store
+	// Failure says why versions remain. The objects are still deleted in the ordinary way, which older roles allow.
+	Failure error
+}
+
+// Delete implements objectstore.Store, for deletes without a condition. It deletes the versions first, because nothing would list them
+// after a crash.
+func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Condition) error {
+	if bucket := BucketOf(s.Store); bucket != nil && s.Failure == nil {
+		s.Failure = Versions(ctx, bucket, key)
+	}
+	return s.Store.Delete(ctx, key, cond)
+}
+
+// Advice says what to do about versions that could not be deleted.
+const Advice = "Allow s3:ListBucketVersions and s3:DeleteObjectVersion on the state bucket, and run `slipway scrub`."
+
+// Warning returns the warning for versions that remain. what names the objects.
+func Warning(what string, cause error) diag.Diagnostic {
+	return diag.Diagnostic{
+		Severity: diag.Warning, Summary: "the state bucket may keep old versions of " + what, Detail: cause.Error(), Next: Advice,
+	}
+}
