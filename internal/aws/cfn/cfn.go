@@ -24,6 +24,8 @@ type Service interface {
 	Template(ctx context.Context, stack string) ([]byte, error)
 	// Resources returns the physical IDs of the stack's existing resources, by logical ID.
 	Resources(ctx context.Context, stack string) (map[string]string, error)
+	// StackPolicy returns the policy that protects the stack's resources from updates, or "" if it has none.
+	StackPolicy(ctx context.Context, stack string) (string, error)
 	// Importers returns the names of the stacks that import an export.
 	Importers(ctx context.Context, export string) ([]string, error)
 	// Owner returns the name of the stack that manages a resource, or "" if none does.

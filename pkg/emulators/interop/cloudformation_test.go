@@ -4,6 +4,7 @@ package interop
 
 import (
 	"cmp"
+	"encoding/json"
 	"maps"
 	"math/rand/v2"
 	"os"
@@ -20,6 +21,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
+	"github.com/slipway-cdk/slipway/internal/model/customresource"
 )
 
 const (
@@ -283,4 +285,31 @@ func TestStacksThatShareAnExportMoveOneAfterTheOther(t *testing.T) {
 	w.refuses(export, "Export stack Base first")
 	w.does("export Base --yes", "diff App --exclusively --fail", export)
 	w.expect(must(w.cfn.Importers(t.Context(), "jobs")), "App")
+}
+
+// stackIDHandler returns the StackId of its request as the physical ID.
+const stackIDHandler = `import json, urllib.request
+def main(event, context):
+    body = json.dumps({**event, "Status": "SUCCESS", "PhysicalResourceId": event["StackId"]}).encode()
+    urllib.request.urlopen(urllib.request.Request(event["ResponseURL"], body, method="PUT"))`
+
+func TestAMigrationKeepsTheStackIDOfHandlersAndWarnsOfAStackPolicy(t *testing.T) {
+	w := newWorld(t)
+	w.write("plain", 1, 1, nil)
+	w.create("App", must(json.Marshal(object{"Resources": object{
+		"Handler": object{"Type": "AWS::Lambda::Function", "Properties": object{
+			"Runtime": "python3.12", "Handler": "index.main", "Timeout": 30, "Code": object{"ZipFile": stackIDHandler},
+			"Role": "arn:aws:iam::" + w.account + ":role/handler",
+		}},
+		"Thing": object{"Type": "Custom::Thing", "Properties": object{"ServiceToken": object{"Fn::GetAtt": []any{"Handler", "Arn"}}}},
+	}})))
+	policy := `{"Statement": [{"Effect": "Allow", "Action": "Update:Modify", "Principal": "*", "Resource": "*"}]}`
+	must(w.cfn.API.SetStackPolicy(t.Context(), &cloudformation.SetStackPolicyInput{StackName: new("App"), StackPolicyBody: &policy}))
+	if _, said := w.run(0, w.slipway(migrate)); !strings.Contains(said, "the stack policy of App") {
+		t.Errorf("the migration printed this, want a warning about the stack policy:\n%s", said)
+	}
+	thing := w.record("App").Resources["Thing"]
+	if got := customresource.StackID(thing); got != thing.PhysicalID {
+		t.Errorf("the handler will get the stack ID %q, want %q", got, thing.PhysicalID)
+	}
 }

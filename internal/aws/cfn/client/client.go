@@ -129,6 +129,15 @@ func (c Client) Importers(ctx context.Context, export string) ([]string, error) 
 	return all, WrapError("cloudformation:ListImports", err)
 }
 
+// StackPolicy implements cfn.Service.
+func (c Client) StackPolicy(ctx context.Context, stack string) (string, error) {
+	out, err := c.API.GetStackPolicy(ctx, &sdk.GetStackPolicyInput{StackName: &stack})
+	if err != nil {
+		return "", WrapError("cloudformation:GetStackPolicy", err)
+	}
+	return aws.ToString(out.StackPolicyBody), nil
+}
+
 // Owner implements cfn.Service.
 func (c Client) Owner(ctx context.Context, typeName, physicalID string) (string, error) {
 	out, err := c.API.DescribeStackResources(ctx, &sdk.DescribeStackResourcesInput{PhysicalResourceId: &physicalID})

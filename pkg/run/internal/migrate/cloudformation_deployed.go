@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
 	"github.com/slipway-cdk/slipway/internal/model/customresource"
 	"github.com/slipway-cdk/slipway/internal/util/scalar"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -83,6 +84,7 @@ func (from deployed) read(ctx context.Context, d *stackDraft) (resolved map[stri
 	if err := from.check(ctx, d, old); err != nil {
 		return nil, err
 	}
+	from.warnStackPolicy(ctx, d, old)
 	if from.ids[d.Name], err = from.cfn.Resources(ctx, old.ID); err != nil {
 		return nil, err
 	}
@@ -144,4 +146,20 @@ func (from deployed) check(ctx context.Context, d *stackDraft, old *cfn.Stack) e
 		}
 	}
 	return nil
+}
+
+// warnStackPolicy warns that a migration ends the protection of a stack policy. The user sees that before approving the migration.
+func (from deployed) warnStackPolicy(ctx context.Context, d *stackDraft, old *cfn.Stack) {
+	warning := diag.Diagnostic{
+		Severity: diag.Warning, Stack: d.Name, Summary: "the stack policy of " + old.Name + " will no longer protect its resources",
+		Next: "Slipway does not enforce stack policies. Write the rules as a plan policy.",
+	}
+	policy, err := from.cfn.StackPolicy(ctx, old.ID)
+	if err != nil {
+		warning.Summary = "Slipway can't check whether " + old.Name + " has a stack policy"
+		warning.Detail = err.Error()
+	}
+	if err != nil || policy != "" {
+		from.Note(warning)
+	}
 }
