@@ -40,3 +40,22 @@ func TestAHandlerGoesOnWhenItsStepIsReleased(t *testing.T) {
 		t.Errorf("the same request again: %+v, %v", again, err)
 	}
 }
+
+func TestACustomResourceCanGetAnotherTypeName(t *testing.T) {
+	_, client := serve(t, sandbox.Options{})
+	custom := &simulated.Custom{Client: client}
+	req := provider.Request{
+		Account: account, Region: region, Stack: "App", LogicalID: "Thing", Type: "Custom::Thing", Token: "one",
+		Properties: map[string]any{"ServiceToken": "arn:aws:lambda:us-east-1:123456789012:function:outside"},
+	}
+	created, err := custom.Create(t.Context(), req)
+	if err != nil {
+		t.Fatal(err)
+	}
+	req.Type = "Custom::Other"
+	req.Token = "two"
+	req.PhysicalID = created.PhysicalID
+	if updated, err := custom.Update(t.Context(), req); err != nil || !updated.Done || updated.PhysicalID != created.PhysicalID {
+		t.Errorf("Update = %+v, %v, want it done with the ID %s", updated, err, created.PhysicalID)
+	}
+}
