@@ -215,6 +215,7 @@ func (c *comparison) buildOperations(ctx context.Context) error {
 	}
 	if c.req.Cleanup {
 		file.Plan.Unchanged = 0 // the first run has counted them
+		file.FinishesCleanup = true
 	}
 	file.hold(c.stack.Passed, ws.Persisted)
 	c.plan.View.Changes, c.plan.View.Unchanged = slices.Concat(c.result.Changes, unused), c.result.Unchanged

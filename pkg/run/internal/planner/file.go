@@ -54,6 +54,8 @@ type File struct {
 	// cross-stack reads from before this run.
 	Held   []plan.Operation `json:"held,omitempty"`
 	Before *Published       `json:"before,omitempty"`
+	// FinishesCleanup is true if the run performs the cleanup that another run of its deployment has held back or deferred.
+	FinishesCleanup bool `json:"finishesCleanup,omitempty"`
 	// Of is the ID of the nested stack's run that this run rolls back.
 	Of string `json:"of,omitempty"`
 	// Replay describes how a rollback run reverts the rollback journal. It is nil in other runs.

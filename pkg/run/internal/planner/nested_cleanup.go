@@ -110,6 +110,7 @@ func (planner Planner) heldCleanupPlan(ctx context.Context, of string) (File, er
 		return file, err
 	}
 	held := file.Held
+	file.FinishesCleanup = true
 	file.Plan = plan.Plan{Version: plan.Version, Operations: held}
 	file.Held, file.Initial, file.Orphans, file.Slots, file.Warnings = nil, false, nil, nil, nil
 	return file, nil

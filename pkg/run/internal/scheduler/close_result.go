@@ -38,7 +38,7 @@ func (c Closer) Verdict(h *runlog.Header, file planner.File, ops map[string]runl
 		}
 		switch op.Status {
 		case runlog.OpSucceeded:
-			if !plan.RoleOf(planned.ID).Old || deletesLeftover(planned, file.Plan) { // a replacement is counted once
+			if !plan.RoleOf(planned.ID).Old || !file.FinishesCleanup && deletesLeftover(planned, file.Plan) { // a replacement is counted once
 				count(&counts, op)
 			}
 		case runlog.OpFailed:
