@@ -147,7 +147,7 @@ test-everyday: $(DEMO_APP)/node_modules ## deploy, fail, update and destroy CDK 
 	pkg/emulators/python.sh
 	$(SAMPLED) SLIPWAY_TEST_ONLY='$(APP)' $(GO) test -tags emulators,lambda.norpc -vet=off -count=1 -timeout 60m -v ./cli/internal/everyday
 
-test-emulators: $(CONSOLE)/node_modules
+test-emulators: $(CONSOLE)/node_modules $(DEMO_APP)/node_modules
 test-console-plane: $(CONSOLE)/node_modules ## drive the console in Chromium as a caller of a control plane on an emulator
 	PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run ^Test(TheConsoleOfACaller|AFailureIsDiagnosed)' pkg/emulators/run.sh ministack
 

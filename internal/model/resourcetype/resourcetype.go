@@ -1,5 +1,5 @@
-// Package resourcetype holds what Slipway knows about resource types beyond their registry schemas: how they are named, whether they are
-// stateful, what to wait for, their quotas, and so on. It does no I/O and imports no provider, so every layer can use it.
+// Package resourcetype holds what Slipway knows about resource types beyond their registry schemas: how they are named, what protects
+// their data, what to wait for, their quotas, and so on. It does no I/O and imports no provider, so every layer can use it.
 //
 // A type has at most one entry, a [Facts], in the file of its service: types_s3.go, types_iam.go. Services with few entries share the files
 // types_other_*.go, in alphabetical order. A type needs an entry only where it differs from the zero value, and the entry applies whether an
@@ -56,8 +56,6 @@ type Facts struct {
 
 	// Data.
 
-	// Stateful is true if deleting a resource loses data. The list follows cdkd, and adds to the types that the schema calls stateful.
-	Stateful bool
 	// SnapshotNameLen is the longest name of a final snapshot, or 0 if the type has no snapshots
 	// (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-attribute-deletionpolicy.html).
 	SnapshotNameLen int

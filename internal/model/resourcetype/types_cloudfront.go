@@ -19,7 +19,6 @@ var cloudfrontTypes = []Facts{
 		Type:         "AWS::CloudFront::Distribution",
 		Unsent:       []string{"DistributionConfig.Origins.CustomOriginConfig.OriginHttpVersion", "DistributionConfig.Origins.VpcOriginConfig.OriginHttpVersion"},
 		IDAttributes: []string{"Id"},
-		Stateful:     true,
 		ComparedWith: []Source{
 			recorded("4df2823b", "cloudformation__cloudfront/deploy_cloudfront_distribution_and_monitoring_subscription_round_trip_and_delete").
 				about(notFoundError),

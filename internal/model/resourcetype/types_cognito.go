@@ -16,7 +16,6 @@ var cognitoTypes = []Facts{
 		SharesID:     true,
 		IDAttributes: []string{"UserPoolId"},
 		ARN:          ARN{"Arn", "cognito-idp", "userpool/{id}"},
-		Stateful:     true,
 		Safeguards:   []Safeguard{protection("DeletionProtection", "INACTIVE", "ACTIVE")},
 		Removals: []Removal{
 			{Source: replaces("UpdateUserPool", "cognito-user-identity-pools/latest/APIReference"), Resets: values{

@@ -6,7 +6,6 @@ var dynamodbTypes = []Facts{
 		Name:       NameRule{Property: "TableName", MaxLen: 255},
 		SharesID:   true,
 		ARN:        ARN{"Arn", "dynamodb", "table/{id}"},
-		Stateful:   true,
 		Safeguards: append(tableSafeguards("Replicas.*."), part("Replicas.*.Region", "replica in")),
 		ReplacedOnChange: []string{
 			"KeySchema", "LocalSecondaryIndexes", "LocalSecondaryIndexes/*/IndexName", "LocalSecondaryIndexes/*/KeySchema",
@@ -28,7 +27,6 @@ var dynamodbTypes = []Facts{
 		Type:       "AWS::DynamoDB::Table",
 		Name:       NameRule{Property: "TableName", MaxLen: 255},
 		ARN:        ARN{"Arn", "dynamodb", "table/{id}"},
-		Stateful:   true,
 		Safeguards: tableSafeguards(""),
 		ReplacedOnChange: []string{
 			"KeySchema", "LocalSecondaryIndexes", "LocalSecondaryIndexes/*/IndexName", "LocalSecondaryIndexes/*/KeySchema",

@@ -144,7 +144,6 @@ var ec2Types = []Facts{
 		Type:         "AWS::EC2::Volume",
 		SharesID:     true,
 		IDAttributes: []string{"VolumeId"},
-		Stateful:     true,
 		// The limit is that of a tag's value, because EC2 names its snapshots itself.
 		SnapshotNameLen: 255,
 		Removals:        []Removal{{Source: unknown, Kept: "MultiAttachEnabled VolumeType"}},

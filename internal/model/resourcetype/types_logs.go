@@ -6,7 +6,6 @@ var logsTypes = []Facts{
 		Type:       "AWS::Logs::LogGroup",
 		Name:       NameRule{Property: "LogGroupName", MaxLen: 512, Prefix: "/cdkd/"},
 		ARN:        ARN{"Arn", "logs", "log-group:{id}:*"},
-		Stateful:   true,
 		Safeguards: []Safeguard{retention("RetentionInDays", Unlimited), protection("DeletionProtectionEnabled", "false", "true")},
 		Removals: []Removal{
 			{Source: schemaDefault, Resets: values{"BearerTokenAuthenticationEnabled": false, "DeletionProtectionEnabled": false}},

@@ -54,6 +54,7 @@ var otherTypesAToC = []Facts{
 		},
 		UnusableEarly: true,
 	},
+	{Type: "AWS::CloudFormation::TypePolicy", Slots: []Slot{{On: "TypeArn"}}},
 	{Type: "AWS::CloudFormation::WaitCondition", Immutable: []string{"Count", "Handle", "Timeout"}},
 	{Type: "AWS::CloudTrail::ResourcePolicy", Slots: []Slot{{On: "ResourceArn"}}},
 	{Type: "AWS::CloudTrail::Trail", ARN: ARN{"Arn", "cloudtrail", "trail/{id}"}, Quota: 5},

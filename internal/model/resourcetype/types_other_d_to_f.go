@@ -19,7 +19,6 @@ var otherTypesDToF = []Facts{
 	{
 		Type:            "AWS::DocDB::DBCluster",
 		Name:            NameRule{Property: "DBClusterIdentifier", MaxLen: 63, Lower: true, Letter: true},
-		Stateful:        true,
 		SnapshotNameLen: 63,
 		Safeguards:      []Safeguard{retention("BackupRetentionPeriod", "1"), protection("DeletionProtection", "false", "true")},
 		Immutable:       []string{"GlobalClusterIdentifier", "RestoreToTime", "RestoreType", "UseLatestRestorableTime"},
@@ -29,9 +28,8 @@ var otherTypesDToF = []Facts{
 		VpcSecurityGroupIds`}},
 	},
 	{
-		Type:     "AWS::DocDB::DBInstance",
-		Name:     NameRule{Property: "DBInstanceIdentifier", MaxLen: 63, Lower: true, Letter: true},
-		Stateful: true,
+		Type: "AWS::DocDB::DBInstance",
+		Name: NameRule{Property: "DBInstanceIdentifier", MaxLen: 63, Lower: true, Letter: true},
 		Removals: []Removal{
 			{Source: unknown, Kept: "AutoMinorVersionUpgrade CACertificateIdentifier EnablePerformanceInsights PreferredMaintenanceWindow"},
 		},
@@ -41,7 +39,6 @@ var otherTypesDToF = []Facts{
 		Type:     "AWS::ECR::Repository",
 		Name:     NameRule{Property: "RepositoryName", MaxLen: 256, Lower: true},
 		ARN:      ARN{"Arn", "ecr", "repository/{id}"},
-		Stateful: true,
 		Removals: []Removal{{Source: handler("ecr", "aws-ecr-repository"), Kept: "ImageScanningConfiguration ImageTagMutability"}},
 		ComparedWith: []Source{
 			recorded("4df2823b", "ecr/lifecycle_policy_round_trip").about("the error for a missing lifecycle policy"),
@@ -62,7 +59,6 @@ var otherTypesDToF = []Facts{
 		SharesID:     true,
 		IDAttributes: []string{"FileSystemId"},
 		ARN:          ARN{"Arn", "elasticfilesystem", "file-system/{id}"},
-		Stateful:     true,
 		Safeguards:   []Safeguard{protection("BackupPolicy.Status", "DISABLED", "ENABLED")},
 		Removals: []Removal{
 			// It is reset if it was "provisioned", and kept otherwise.
@@ -87,7 +83,6 @@ var otherTypesDToF = []Facts{
 		Type:             "AWS::Elasticsearch::Domain",
 		ReplacedOnChange: []string{"AdvancedSecurityOptions/Enabled", "EncryptionAtRestOptions/KmsKeyId"},
 		Name:             NameRule{Property: "DomainName", MaxLen: 28, Lower: true, Letter: true},
-		Stateful:         true,
 		Removals: []Removal{{Source: unknown, Kept: `AdvancedOptions AdvancedSecurityOptions CognitoOptions DomainEndpointOptions EBSOptions
 			ElasticsearchClusterConfig ElasticsearchVersion
 		EncryptionAtRestOptions NodeToNodeEncryptionOptions SnapshotOptions VPCOptions`}},
@@ -116,7 +111,6 @@ var otherTypesDToF = []Facts{
 	{Type: "AWS::EventsV2::ResourcePolicy", Slots: []Slot{{On: "EventBusArn"}}},
 	{
 		Type:       "AWS::FSx::FileSystem",
-		Stateful:   true,
 		Safeguards: []Safeguard{retention("LustreConfiguration.AutomaticBackupRetentionDays", "0")},
 		Removals:   []Removal{{Source: unknown, Kept: "FileSystemTypeVersion LustreConfiguration NetworkType StorageCapacity StorageType"}},
 	},

@@ -4,7 +4,6 @@ var otherTypesGToR = []Facts{
 	{
 		Type:     "AWS::Glue::Database",
 		SharesID: true,
-		Stateful: true,
 		// The name is how the service finds it: another name is another database.
 		ReplacedOnChange: []string{"DatabaseInput/Name"},
 		UpdatedInPlace:   []string{"CatalogId"},
@@ -27,7 +26,6 @@ var otherTypesGToR = []Facts{
 		Type: "AWS::Glue::Table",
 		// The name is usually inside TableInput. The database alone does not identify a table.
 		UniqueBy: []string{"Name", "DatabaseName", "CatalogId"},
-		Stateful: true,
 	},
 	{Type: "AWS::Kinesis::ResourcePolicy", Slots: []Slot{{On: "ResourceArn"}}},
 	{
@@ -35,7 +33,6 @@ var otherTypesGToR = []Facts{
 		Name:       NameRule{Property: "Name", MaxLen: 128},
 		SharesID:   true,
 		ARN:        ARN{"Arn", "kinesis", "stream/{id}"},
-		Stateful:   true,
 		Safeguards: []Safeguard{retention("RetentionPeriodHours", "24")},
 		Removals: []Removal{
 			{Source: schemaDefault, Resets: values{"StreamModeDetails": values{"StreamMode": "PROVISIONED"}}},
@@ -89,10 +86,8 @@ var otherTypesGToR = []Facts{
 	{Type: "AWS::MediaTailor::ChannelPolicy", Slots: []Slot{{On: "ChannelName"}}},
 	{Type: "AWS::MSK::BatchScramSecret", Slots: []Slot{{On: "ClusterArn"}}},
 	{Type: "AWS::MSK::ClusterPolicy", Slots: []Slot{{On: "ClusterArn"}}},
-	{Type: "AWS::Neptune::DBCluster", Stateful: true, SnapshotNameLen: 63},
-	{Type: "AWS::Neptune::DBInstance", Stateful: true},
+	{Type: "AWS::Neptune::DBCluster", SnapshotNameLen: 63},
 	{Type: "AWS::NetworkFirewall::LoggingConfiguration", Slots: []Slot{{On: "FirewallArn"}}},
-	{Type: "AWS::OpenSearchService::Domain", Stateful: true},
 	{Type: "AWS::Organizations::ResourcePolicy", Slots: []Slot{{Global: true}}},
 	{
 		Type:     "AWS::Pipes::Pipe",

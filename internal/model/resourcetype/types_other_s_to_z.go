@@ -10,6 +10,7 @@ var otherTypesSToZ = []Facts{
 	{Type: "AWS::S3Tables::TablePolicy", Slots: []Slot{{On: "TableARN"}}},
 	{Type: "AWS::S3Vectors::VectorBucketPolicy", Slots: []Slot{{On: "VectorBucketArn"}, {On: "VectorBucketName"}}},
 	{Type: "AWS::SageMaker::Domain", UpdatedInPlace: []string{"SubnetIds"}},
+	{Type: "AWS::SageMaker::EndpointPolicy", Slots: []Slot{{On: "EndpointArn"}}},
 	{
 		Type:   "AWS::Scheduler::Schedule",
 		Unsent: []string{"Target.EventBridgePutEventsV2Parameters", "Target.EventBridgePutRawEventsParameters"},
@@ -25,7 +26,6 @@ var otherTypesSToZ = []Facts{
 		Type:         "AWS::SecretsManager::Secret",
 		Name:         NameRule{Property: "Name", MaxLen: 512},
 		IDAttributes: []string{"Id"},
-		Stateful:     true,
 		Safeguards:   []Safeguard{part("ReplicaRegions.*.Region", "replica in")},
 	},
 	{Type: "AWS::SecretsManager::SecretTargetAttachment", Slots: []Slot{{On: "SecretId"}}},
@@ -48,7 +48,6 @@ var otherTypesSToZ = []Facts{
 			// https://docs.aws.amazon.com/systems-manager/latest/APIReference/API_PutParameter.html
 			Property: "Name", MaxLen: 1011, Reserved: []string{"^aws", "^ssm"},
 		},
-		Stateful: true,
 		Removals: []Removal{
 			{Source: handler("ssm", "aws-ssm-parameter"), Kept: "DataType Tier"},
 			{Source: removal, Resets: values{"Policies": "[{}]"}},
@@ -82,5 +81,6 @@ var otherTypesSToZ = []Facts{
 		},
 		Slots: []Slot{{On: "ResourceArn"}},
 	},
+	{Type: "AWS::WellArchitected::AgentProfilePolicy", Slots: []Slot{{On: "ProfileArn"}}},
 	{Type: "AWS::XRay::ResourcePolicy", Slots: []Slot{{On: "PolicyName"}}},
 }

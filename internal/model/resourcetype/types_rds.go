@@ -6,7 +6,6 @@ var rdsTypes = []Facts{
 		Name:            NameRule{Property: "DBClusterIdentifier", MaxLen: 52, Lower: true, Letter: true},
 		SharesID:        true,
 		ARN:             ARN{"DBClusterArn", "rds", "cluster:{id}"},
-		Stateful:        true,
 		SnapshotNameLen: 63,
 		Safeguards:      databaseSafeguards(retention("BacktrackWindow", "0")),
 		// Translator.modifyDbClusterRequest and modifyDbInstanceRequest send nothing for the settings that are kept.
@@ -42,7 +41,6 @@ var rdsTypes = []Facts{
 		Name:            NameRule{Property: "DBInstanceIdentifier", MaxLen: 63, Lower: true, Letter: true},
 		SharesID:        true,
 		ARN:             ARN{"DBInstanceArn", "rds", "db:{id}"},
-		Stateful:        true,
 		SnapshotNameLen: 255,
 		Safeguards:      databaseSafeguards(),
 		UpdatedInPlace:  []string{"Port", "StorageType"},

@@ -9,7 +9,6 @@ var s3Types = []Facts{
 			Reserved: []string{"^sthree-", "^amzn-s3-demo-", "-s3alias$"},
 		},
 		SharesID:   true,
-		Stateful:   true,
 		Safeguards: []Safeguard{protection("VersioningConfiguration.Status", "Suspended", "Enabled")},
 		Removals: []Removal{
 			{Source: compared("s3-bucket", 4401), Kept: "PublicAccessBlockConfiguration", Resets: values{

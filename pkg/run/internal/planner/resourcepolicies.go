@@ -50,6 +50,7 @@ func (c *comparison) resourcePolicies() (diags diag.Diagnostics) {
 			continue
 		}
 		diags = append(diags, c.checkInit(resolver, res)...)
+		diags = append(diags, suggestUpgrade(resolver, res, change)...)
 		switch {
 		case creates && res.Type == waitCondition:
 			diags = append(diags, c.waitCondition(res)...)
@@ -60,6 +61,24 @@ func (c *comparison) resourcePolicies() (diags diag.Diagnostics) {
 		}
 	}
 	return diags
+}
+
+// suggestUpgrade names the policy with which a search domain would get its new version in place.
+func suggestUpgrade(resolver func() *intrinsic.Resolver, res *template.Resource, change diff.Change) diag.Diagnostics {
+	version := resourcepolicy.VersionProperty(res.Type)
+	isVersion := func(pc diff.PropertyChange) bool { return pc.Path == version }
+	if version == "" || change.Action != diff.ActionReplace || !slices.ContainsFunc(change.Changes, isVersion) {
+		return nil
+	}
+	if policy, err := resolver().Resolve(res.UpdatePolicy, "UpdatePolicy"); err != nil || resourcepolicy.Upgrades(policy) {
+		return nil
+	}
+	return diag.Diagnostics{{
+		Severity: diag.Warning, LogicalID: res.LogicalID, Path: "Properties." + version,
+		Summary: "the new " + version + " replaces " + res.LogicalID + " with an empty domain",
+		Detail:  "only a domain with the UpdatePolicy " + resourcepolicy.VersionUpgrade + " is upgraded in place",
+		Next:    "To keep the domain and its data, set enableVersionUpgrade in the app.",
+	}}
 }
 
 func (c *comparison) waitCondition(res *template.Resource) diag.Diagnostics {
