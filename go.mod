@@ -2,6 +2,9 @@ module github.com/slipway-cdk/slipway
 
 go 1.26.7
 
+// The npm package of the CDK CLI has templates of Go files.
+ignore node_modules
+
 require (
 	cel.dev/cel-go v0.33.4
 	github.com/agext/levenshtein v1.2.3

@@ -31,6 +31,14 @@ func withDocument(t *testing.T, properties object, updatable bool) *world {
 	return w
 }
 
+// hasProperty checks a property of a resource's entry in the state.
+func (w *world) hasProperty(id, property, want string) {
+	w.Helper()
+	if got := w.record("App").Resources[id].Properties[property]; got != want {
+		w.Errorf("%s has the %s %q, want %q", id, property, got, want)
+	}
+}
+
 func notUpdatable(int) *provider.Error {
 	return &provider.Error{Kind: provider.KindImmutable, Code: "NotUpdatable", Message: "the change needs a new resource", NoEffect: true}
 }
@@ -45,7 +53,7 @@ func TestNotUpdatableLeadsToAReplacement(t *testing.T) {
 	w.cloud.script("create Document", script{fails: failsUntil(3, provider.KindThrottled)})
 	w.succeeded(w.deploy(documentStack(object{"Content": "two"}, nil), unforced), did(counts{Updated: 1, Replaced: 2}), lives(3), awaits(0))
 	equal(t, 1, len(w.cloud.steps("update Document")), "the update was tried %d times")
-	w.has("Reader", "DisplayName", w.record("App").Resources["Document"].PhysicalID)
+	w.hasProperty("Reader", "DisplayName", w.record("App").Resources["Document"].PhysicalID)
 }
 
 func TestTheRollbackOfAConditionalReplacementReturnsToTheOldResource(t *testing.T) {
@@ -75,6 +83,14 @@ func TestAConditionalReplacementNeedsTheUsualConsents(t *testing.T) {
 	w.succeeded(w.deploy(domain(false)), did(counts{Replaced: 1}))
 }
 
+func TestAnErrorOfCloudControlNamesTheLastResort(t *testing.T) {
+	w := withDocument(t, object{"Name": "custom", "Content": "one"}, false)
+	h := w.failed(w.deploy(documentStack(object{"Name": "custom", "Content": "two"}, nil)))
+	if want := "--cloudformation AWS::SSM::Document"; !strings.Contains(h.Failure.Detail, want) {
+		t.Errorf("the failure is %q, want it to name %s", h.Failure.Detail, want)
+	}
+}
+
 func TestAConditionalReplacementSurvivesEveryCrash(t *testing.T) {
 	next := documentStack(object{"Content": "two"}, nil)
 	atEveryCrash(t, func() (*world, func() *machine) {
@@ -82,7 +98,7 @@ func TestAConditionalReplacementSurvivesEveryCrash(t *testing.T) {
 		return w, func() *machine { return w.submitDeploy(next) }
 	}, func(w *world, h runlog.Header) {
 		w.succeeded(h, lives(3), awaits(0))
-		w.has("Document", "Content", "two")
+		w.hasProperty("Document", "Content", "two")
 	})
 }
 

@@ -127,7 +127,7 @@ func TestANewReaderGetsAnAttributeOfAnOwnStack(t *testing.T) {
 	w, f := withMesh(t)
 	template := resources(object{"Mesh": mesh("one", "DROP_ALL"), "Reader": topic(object{"DisplayName": att("Mesh", "Uid")})})
 	w.succeeded(w.deploy(template), did(counts{Created: 1, Updated: 1}))
-	w.has("Reader", "DisplayName", "Uid-of-"+f.stacks[0].physicalID)
+	w.hasProperty("Reader", "DisplayName", "Uid-of-"+f.stacks[0].physicalID)
 	w.succeeded(w.deploy(template), did(counts{Unchanged: 2}))
 }
 

@@ -24,8 +24,6 @@ type Service interface {
 	Template(ctx context.Context, stack string) ([]byte, error)
 	// Resources returns the physical IDs of the stack's existing resources, by logical ID.
 	Resources(ctx context.Context, stack string) (map[string]string, error)
-	// StackPolicy returns the policy that protects the stack's resources from updates, or "" if it has none.
-	StackPolicy(ctx context.Context, stack string) (string, error)
 	// Importers returns the names of the stacks that import an export.
 	Importers(ctx context.Context, export string) ([]string, error)
 	// Owner returns the name of the stack that manages a resource, or "" if none does.
@@ -107,4 +105,10 @@ type Proposal struct {
 	Status, Execution, Reason string
 	// Lost are the resources that it removes or replaces, and Edited those whose properties the template changes.
 	Lost, Edited []string
+}
+
+// PolicyReader is a Service that can read stack policies. It is separate, because Service is part of a released API.
+type PolicyReader interface {
+	// StackPolicy returns the policy that protects the stack's resources from updates, or "" if it has none.
+	StackPolicy(ctx context.Context, stack string) (string, error)
 }

@@ -129,7 +129,7 @@ func (c Client) Importers(ctx context.Context, export string) ([]string, error) 
 	return all, WrapError("cloudformation:ListImports", err)
 }
 
-// StackPolicy implements cfn.Service.
+// StackPolicy implements cfn.PolicyReader.
 func (c Client) StackPolicy(ctx context.Context, stack string) (string, error) {
 	out, err := c.API.GetStackPolicy(ctx, &sdk.GetStackPolicyInput{StackName: &stack})
 	if err != nil {

@@ -150,11 +150,15 @@ func (from deployed) check(ctx context.Context, d *stackDraft, old *cfn.Stack) e
 
 // warnStackPolicy warns that a migration ends the protection of a stack policy. The user sees that before approving the migration.
 func (from deployed) warnStackPolicy(ctx context.Context, d *stackDraft, old *cfn.Stack) {
+	reader, ok := from.cfn.Service.(cfn.PolicyReader)
+	if !ok {
+		return
+	}
 	warning := diag.Diagnostic{
 		Severity: diag.Warning, Stack: d.Name, Summary: "the stack policy of " + old.Name + " will no longer protect its resources",
 		Next: "Slipway does not enforce stack policies. Write the rules as a plan policy.",
 	}
-	policy, err := from.cfn.StackPolicy(ctx, old.ID)
+	policy, err := reader.StackPolicy(ctx, old.ID)
 	if err != nil {
 		warning.Summary = "Slipway can't check whether " + old.Name + " has a stack policy"
 		warning.Detail = err.Error()
