@@ -29,7 +29,8 @@ var lookalikes = map[string][]string{
 	"internal/feature/planebuild/build.go":      {"manifest.json"},                 // a cloud assembly
 	"pkg/assembly/manifest.go":                  {"manifest.json"},
 	"pkg/bootstrap/assembly.go":                 {"manifest.json"},
-	"internal/model/resourcetype/types_logs.go": {"/cdkd/"},           // names of log groups
+	"internal/model/resourcetype/types_logs.go": {"/cdkd/"}, // names of log groups
+	"internal/model/resourcetype/sources.go":    {"go-to-k/cdkd/blob/8ee42359/src/provisioning/providers/"},
 	"pkg/direct/keys.go":                        {"/slipway/direct/"}, // an SSM parameter
 	"pkg/image/layout.go":                       {"/index.json"},      // an OCI image layout
 }

@@ -46,7 +46,7 @@ type fields []field
 
 // scalars adds members of an object under a group's path. Each word is "Property", "Property:path" where the path is not the name in
 // lower camel case, and may end in "=default". With "=kept" the value stays when it is removed from the template.
-// With "=undo:default" it stays too, but a rollback sets the default.
+// With "=rollback:default" it stays too, but a rollback sets the default.
 func (fs *fields) scalars(group string, object any, words string) {
 	for word := range strings.FieldsSeq(words) {
 		word, standard, _ := strings.Cut(word, "=")
@@ -107,9 +107,9 @@ func patch(before, desired, live fields, undoing bool) (operations []any) {
 		case f.group != "" && wanted[f.group] == nil:
 			operations = append(operations, doc{"op": "remove", "path": f.group})
 			delete(there, f.group)
-		case f.standard == "kept", strings.HasPrefix(f.standard, "undo:") && !undoing:
+		case f.standard == "kept", strings.HasPrefix(f.standard, "rollback:") && !undoing:
 		case f.manner == scalar || f.manner == limit:
-			operations = append(operations, doc{"op": "replace", "path": f.path, "value": strings.TrimPrefix(f.standard, "undo:")})
+			operations = append(operations, doc{"op": "replace", "path": f.path, "value": strings.TrimPrefix(f.standard, "rollback:")})
 		case f.manner == member:
 			operations = append(operations, doc{"op": "remove", "path": f.path, "value": f.value})
 		default:

@@ -64,9 +64,9 @@ func laterStageFields(p doc) (fs fields) {
 		// The template has escaped the path already, but for the root's.
 		path := cmp.Or(strings.TrimPrefix(cmp.Or(mapped.Text(setting, "ResourcePath"), "*"), "/"), "~1")
 		fs.scalars("/"+path+"/"+cmp.Or(mapped.Text(setting, "HttpMethod"), "*"), setting,
-			"CacheDataEncrypted:caching/dataEncrypted=undo:false CacheTtlInSeconds:caching/ttlInSeconds=undo:300 CachingEnabled:caching/enabled=undo:false "+
-				"DataTraceEnabled:logging/dataTrace=undo:false LoggingLevel:logging/loglevel=undo:OFF MetricsEnabled:metrics/enabled=undo:false "+
-				"ThrottlingBurstLimit:throttling/burstLimit=undo:-1 ThrottlingRateLimit:throttling/rateLimit=undo:-1")
+			"CacheDataEncrypted:caching/dataEncrypted=rollback:false CacheTtlInSeconds:caching/ttlInSeconds=rollback:300 CachingEnabled:caching/enabled=rollback:false "+
+				"DataTraceEnabled:logging/dataTrace=rollback:false LoggingLevel:logging/loglevel=rollback:OFF MetricsEnabled:metrics/enabled=rollback:false "+
+				"ThrottlingBurstLimit:throttling/burstLimit=rollback:-1 ThrottlingRateLimit:throttling/rateLimit=rollback:-1")
 	}
 	return fs
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
 // tags patches a property that holds tags, and keeps the live tags that the template has never had. It returns false if the property
@@ -22,6 +23,10 @@ func (p *patcher) tags(name string, was, is, live any) bool {
 	previous, desired, current := tagsByKey(was), tagsByKey(is), tagsByKey(live)
 	// Other properties with such a name may select resources, so only AWS's own tags are known to be foreign there.
 	own := name == cmp.Or(p.t.TagProperty, "Tags")
+	// The same holds if the previous keys are secret, because any live tag may then be one of them.
+	for key := range previous {
+		own = own && !strings.Contains(key, secret.Mask) && !secret.HasReference(key)
+	}
 	var foreign []any
 	for _, key := range slices.Sorted(maps.Keys(current)) {
 		if desired[key] == nil && (reservedTag(key) || own && previous[key] == nil) {

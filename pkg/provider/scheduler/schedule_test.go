@@ -1,10 +1,12 @@
 package scheduler
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/aws/aws-sdk-go-v2/service/scheduler"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 	"github.com/slipway-cdk/slipway/pkg/provider/providertest"
 	"github.com/slipway-cdk/slipway/pkg/schema"
@@ -14,6 +16,9 @@ func TestEveryMemberOfATargetIsSentAndReadBack(t *testing.T) {
 	typ, _ := schema.Lookup("AWS::Scheduler::Schedule")
 	for _, name := range []string{"Target", "FlexibleTimeWindow"} {
 		given := map[string]any{name: providertest.Sample(typ, name)}
+		for _, path := range resourcetype.Of(typ.Name).Unsent { // A schedule with such a field goes through Cloud Control.
+			delete(given[name].(map[string]any), strings.TrimPrefix(path, name+"."))
+		}
 		var in scheduler.CreateScheduleInput
 		if err := direct.Into(given, &in, nil); err != nil {
 			t.Fatalf("%s: %v", name, err)
