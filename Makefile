@@ -196,7 +196,7 @@ sim: ## play SEEDS whole deployments with faults, from SEED on (a random one); p
 	$(GO) test ./pkg/sim -run '^TestHistories$$' -count 1 -timeout 120m -v -args -seeds $(SEEDS) -seed $(or $(SIM_SEED),$(SEED))
 
 walks: ## take WALKS random walks over edits and commands with --local, from SEED on; WALKS=1 prints its steps
-	$(GO_TEST) ./cli/command -run '^TestRandomWalks$$' -count 1 -timeout 180m $(if $(filter 1,$(WALKS)),-v) -args -walks $(WALKS) -walk-seed $(SEED)
+	$(GO_TEST) ./cli/command -run '^TestRandomWalks' -count 1 -timeout 180m $(if $(filter 1,$(WALKS)),-v) -args -walks $(WALKS) -walk-seed $(SEED)
 
 test-kill: ## kill 50 deploys at random moments, and go on as people would; KILLS=N, SEED=S chooses other moments
 	SLIPWAY_KILLS=$(KILLS) SLIPWAY_KILL_SEED=$(SEED) $(GO) test -count=1 -timeout 30m -v -run 'KilledAtAnyMoment|AfterAKill' ./pkg/local

@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
@@ -90,6 +91,14 @@ func (env *environment) deployedStack(ctx context.Context, plane Plane, address 
 		return nil, err
 	}
 	onlyLog := plane.Capabilities().Reports != nil
+	if !onlyLog && !isAmong(deployed, ref) {
+		// A first deploy that was killed may have created resources without saving any state. The destroy recovers it.
+		locked, err := scope{stateAccount: env.scope.stateAccount}.locks(ctx, statesOf(plane), name)
+		if err != nil {
+			return nil, err
+		}
+		deployed = append(deployed, identities(locked)...)
+	}
 	if isAmong(deployed, ref) || onlyLog && fromState {
 		if unmatched != nil {
 			env.streams.Notice("The app has no stack %s. Using the state of the stack with that name in %s.", name, describePlace(ref))
@@ -162,6 +171,9 @@ func orderByState(ctx context.Context, plane Plane, stacks []*assembly.Stack) (o
 			return nil, err
 		}
 		rec, err := files.Look(ctx)
+		if state.IsNotFound(err) {
+			continue // Its first deploy was killed.
+		}
 		if err != nil {
 			return nil, err
 		}

@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
 // PlanStyle says how much of a plan is shown.
@@ -182,7 +183,11 @@ func (p planPrinter) heading(c diff.Change) []string {
 		note("deletes and rebuilds the index " + Clean(strings.Join(c.RebuiltIndexes, ", ")))
 	}
 	if c.MayReplace {
-		note("may replace: its handler decides")
+		if template.IsCustomResource(c.Type) {
+			note("may replace: its handler decides")
+		} else {
+			note("may replace: the deploy decides")
+		}
 	}
 	if c.Speculative {
 		note("only if its new value differs")
@@ -202,6 +207,9 @@ func (p planPrinter) heading(c diff.Change) []string {
 		notes += "  " + p.red("(stateful: a replacement deletes its data)")
 	case deletesData(c):
 		notes += "  " + p.dataLoss(c)
+	}
+	if c.RetainedID != "" && c.Leftover == "" {
+		note(Clean(c.RetainedID))
 	}
 	if c.DeleteFirst {
 		note("the old one is deleted before the new one is created")

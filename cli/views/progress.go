@@ -119,6 +119,9 @@ func (p *progress) take(e runlog.Event) (l line, ok bool) {
 		return p.opLine(e, toneWarn, "retrying "+e.Action), true
 	case runlog.OpDone, runlog.AssetPublished:
 		p.end(e)
+		if e.ChildRun != "" && plan.RoleOf(e.Subject()) == (plan.Role{Old: true}) { // The nested stack's own lines say what was deleted.
+			return p.opLine(e, toneGood, "cleaned up"), true
+		}
 		return p.opLine(e, toneGood, past(e.Action)), true
 	case runlog.OpFail, runlog.AssetFailed:
 		p.end(e)
@@ -253,7 +256,7 @@ func (p *progress) opLine(e runlog.Event, t tone, verb string) line {
 	if e.ConstructPath != "" || p.oneStack {
 		l.path = p.label(e)
 	}
-	if p.verbose {
+	if p.verbose || e.Type == runlog.OpRetain {
 		l.detail = texts.JoinNonEmpty(", ", l.detail, Clean(e.PhysicalID))
 	}
 	if e.DurationMs > 0 {
@@ -282,6 +285,9 @@ func (p *progress) finished(e runlog.Event) line {
 	}
 	if e.Counts != nil {
 		l.detail = CountsLine(*e.Counts)
+		if *e.Counts == (runlog.Counts{}) && p.run(e).ended > 0 && e.Command == runlog.CommandDeploy {
+			l.detail = "cleaned up" // The stack's first run has counted the replacements.
+		}
 	}
 	if e.Failure != nil && e.Failure.Summary != "" {
 		l.detail = Clean(e.Failure.Summary)

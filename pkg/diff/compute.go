@@ -32,6 +32,7 @@ func Compute(in Input) (Result, diag.Diagnostics) {
 		return Result{}, cycles(g)
 	}
 	d := newDiffer(in)
+	d.result.differ = d
 	d.diags = CheckStackTags(in.StackTags)
 	for _, id := range order {
 		before := len(d.diags)
@@ -60,6 +61,7 @@ type differ struct {
 	resolver *intrinsic.Resolver
 	fates    map[string]fate
 	renewed  map[string]bool // references to attributes whose value changes with an update: "Machine.RevisionId"
+	expected map[string]bool // updated resources whose attributes may really change
 	changes  map[string]Change
 	secrets  map[string][]secretPlace // by resource
 	// readersOf lists who refers to each resource; made when it is first needed.
@@ -84,7 +86,8 @@ func newDiffer(in Input) *differ {
 	}
 	return &differ{
 		in: in, scope: &scope, resolver: intrinsic.NewResolver(&scope),
-		fates: make(map[string]fate, len(live)), renewed: map[string]bool{}, changes: map[string]Change{}, secrets: map[string][]secretPlace{},
+		fates: make(map[string]fate, len(live)), renewed: map[string]bool{}, expected: map[string]bool{},
+		changes: map[string]Change{}, secrets: map[string][]secretPlace{},
 		result: Result{
 			Desired: make(map[string]map[string]any, len(live)), Secrets: map[string][]intrinsic.Mark{}, Dependencies: make(map[string][]string, len(live)), Scope: &scope,
 		},
@@ -145,6 +148,7 @@ func (d *differ) visit(r *template.Resource) {
 		d.conditional(&change, was, desired)
 		d.spread(&change, r)
 	}
+	d.predictNested(change)
 	if change.Action == ActionReplace {
 		d.replacement(&change, was)
 	}
@@ -228,7 +232,7 @@ func (d *differ) compare(change *Change, r *template.Resource, was *state.Resour
 		return
 	}
 	c := d.comparer(r)
-	change.Action, change.Changes = c.decide(was.Properties, desired, d.causeOf)
+	change.Action, change.Changes = c.decide(was.Properties, desired, func(refs []string) (string, fate) { return d.causeOf(r.LogicalID, refs) })
 	change.Speculative = len(change.Changes) > 0
 	for _, pc := range change.Changes {
 		change.Speculative = change.Speculative && pc.Cause != ""
@@ -319,7 +323,7 @@ func (c *comparer) display(l leaf) PropertyChange {
 
 // causeOf names the resource whose change an unknown value is propagated from: "" when one of those it
 // waits for is new, since then the template has changed here.
-func (d *differ) causeOf(refs []string) (string, fate) {
+func (d *differ) causeOf(reader string, refs []string) (string, fate) {
 	var from [updated + 1]string
 	for _, ref := range refs {
 		target, _, _ := strings.Cut(ref, ".")
@@ -332,6 +336,9 @@ func (d *differ) causeOf(refs []string) (string, fate) {
 			f = renewed
 		case !known:
 			f = created
+		}
+		if f == updated && d.outside(reader, ref) == schema.ReplaceAlways {
+			f = renewed
 		}
 		if from[f] == "" {
 			from[f] = target
@@ -363,6 +370,7 @@ func (d *differ) spread(change *Change, r *template.Resource) {
 	case ActionReplace:
 		d.pending(id, replaced)
 	case ActionUpdate:
+		d.expected[id] = d.mayChangeAttributes(*change)
 		if anythingMayChange(r.Type) || change.MayReplace || d.in.Again[id] {
 			d.pending(id, updated)
 			return

@@ -17,11 +17,11 @@ func (d *differ) conditional(change *Change, was *state.Resource, desired map[st
 	}
 	t := d.in.lookup(change.Type)
 	i := slices.IndexFunc(change.Changes, func(pc PropertyChange) bool {
-		if pc.Replacement != schema.ReplaceMaybe || t == nil {
+		if pc.Replacement != schema.ReplaceMaybe || t == nil || !d.mayDiffer(change.LogicalID, pc) {
 			return false
 		}
 		if t.Replacement(strings.Split(pc.Path, ".")) == schema.ReplaceAlways || t.Provisionable && !t.Updatable {
-			return d.readsPossibleReplacement(pc)
+			return len(pc.NewRefs) > 0
 		}
 		return d.in.ServiceDecides(change.LogicalID, desired)
 	})
@@ -48,12 +48,4 @@ func (d *differ) conditional(change *Change, was *state.Resource, desired map[st
 		return
 	}
 	d.diags = append(d.diags, warning)
-}
-
-// readsPossibleReplacement reports whether a property's new value comes from a resource that may be replaced.
-func (d *differ) readsPossibleReplacement(pc PropertyChange) bool {
-	return slices.ContainsFunc(pc.NewRefs, func(ref string) bool {
-		id, _, _ := strings.Cut(ref, ".")
-		return d.changes[id].MayReplace
-	})
 }

@@ -34,6 +34,8 @@ type Change struct {
 	Speculative bool `json:"speculative,omitempty"`
 	// Retain is true if the resource leaves the state and stays in AWS (DeletionPolicy, UpdateReplacePolicy).
 	Retain bool `json:"retain,omitempty"`
+	// RetainedID is the physical ID of that resource. The planner sets it.
+	RetainedID string `json:"retainedId,omitempty"`
 	// Adopted is true if the stack adopts a resource that a rollback or an earlier replacement left in AWS.
 	Adopted bool `json:"adopted,omitempty"`
 	// Leftover is the physical ID of a resource that the stack no longer uses and that this change deletes or retains: the old resource

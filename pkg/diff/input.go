@@ -45,6 +45,11 @@ type Input struct {
 	ServiceDecides func(logicalID string, desired map[string]any) bool
 	// ReplaceStateful allows such an update to replace a stateful resource.
 	ReplaceStateful bool
+	// Outside is Result.Effect for a value that the template alone can't judge, such as an import or the output of a nested stack. reader
+	// is the logical ID that reads it, if any. Without Outside, such a value replaces nothing.
+	Outside func(reader, ref string) schema.Replacement
+	// NestedOutputs predicts the attributes of a nested stack, or returns nil. soFar has its desired properties. NestedOutputs may be nil.
+	NestedOutputs func(logicalID string, soFar Result) map[string]any
 	// Again lists the resources to update even if their properties are unchanged.
 	Again map[string]bool
 	// Unvalidated leaves the validation of property values to AWS. A value that the schemas forbid is only a warning.
@@ -71,6 +76,8 @@ type Result struct {
 	// Scope is the scope after the changes, in which replaced and new resources are Pending. Pass it to Outputs to predict the
 	// outputs.
 	Scope *intrinsic.Scope
+
+	differ *differ
 }
 
 // SecretPaths are the positions in the properties of a resource that derive from secrets.

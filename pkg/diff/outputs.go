@@ -28,6 +28,8 @@ type OutputSet struct {
 	// Diagnostics has the reasons as warnings.
 	Unknown []string
 	Failed  []string
+	// UnknownRefs has what each unknown value depends on, by the keys that it will have in Values.
+	UnknownRefs map[string][]string
 	// Changes compares Values and Unknown with the state, sorted by name.
 	Changes     []OutputChange
 	Diagnostics diag.Diagnostics
@@ -46,6 +48,7 @@ func Outputs(in Input) (changes []OutputChange, values map[string]any, unresolve
 // Result.Scope, those are what the expressions read; else the record is.
 func EvaluateOutputs(in Input) OutputSet {
 	o := &outputs{in: in, set: OutputSet{Values: map[string]any{}, Exports: map[string]bool{}, Sources: map[string]string{}}, withheld: map[string]bool{}, kept: map[string]bool{}}
+	o.set.UnknownRefs = map[string][]string{}
 	scope := intrinsic.Scope{}
 	if in.Scope != nil {
 		scope = *in.Scope
@@ -131,7 +134,8 @@ func (o *outputs) value(out *template.Output) {
 			v = jsonvalue.Replace(v, m.Path, Mask)
 		}
 	}
-	if len(intrinsic.HasUnknown(v)) > 0 {
+	if refs := intrinsic.HasUnknown(v); len(refs) > 0 {
+		o.set.UnknownRefs[out.Name] = refs
 		o.set.Unknown = append(o.set.Unknown, out.Name)
 		o.unknown = append(o.unknown, out.Name)
 		return
@@ -176,6 +180,7 @@ func (o *outputs) export(out *template.Output) {
 		o.warn(out.Name, "the export of "+out.Name+" is left out", fmt.Sprintf("%s is the name of another output", name))
 	case slices.Contains(o.unknown, out.Name):
 		o.set.Exports[name], o.set.Sources[name] = true, out.Name
+		o.set.UnknownRefs[name] = o.set.UnknownRefs[out.Name]
 		o.unknown = append(o.unknown, name)
 	default:
 		if _, twice := o.set.Values[name]; twice {

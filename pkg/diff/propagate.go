@@ -13,7 +13,7 @@ import (
 // included, so everything that is read of it is uncertain
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/crpg-ref-responses.html).
 func anythingMayChange(typ string) bool {
-	return template.IsCustomResource(typ) || typ == "AWS::CloudFormation::Stack"
+	return template.IsCustomResource(typ) || typ == nestedStack
 }
 
 // readers lists, once and sorted, who refers to a resource.

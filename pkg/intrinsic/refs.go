@@ -135,7 +135,7 @@ func (e *evaluation) attribute(name, attr, path string) any {
 	v, ok := Attribute(e.scope, r, attr)
 	if !ok {
 		detail := "it is not recorded and can't be derived"
-		if s := e.suggest(attr, e.attributesOf(r)); s != "" {
+		if s := e.suggest(attr, e.attributesOf(r)); s != "" && !slices.Contains(e.attributesOf(r), attr) {
 			detail += "; " + s
 		}
 		return e.failf(path, r.Type+" "+name+" has no attribute "+attr, "%s", detail)

@@ -112,6 +112,7 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 		s.Unchanged = h.Command == runlog.CommandDeploy && plans[i].Idle() && s.Displaces == ""
 		own, id := req, children[runstore.StackID(s.StackRef)]
 		own.RunID, own.Root, own.Stacks, own.Assets, own.After, own.Audit = id, h.Root, []request.Stack{s}, nil, "", nil
+		own.Forecast = plans[i].Forecast
 		_, own.DeferCleanup = cleanups[s.ID()]
 		if readers[s.ID()] && own.Options.Wait == provider.WaitDefault {
 			own.Options.Wait = provider.WaitFull // its services may use something that a deferred cleanup deletes
@@ -159,6 +160,7 @@ func (e deploymentRun) prepare(ctx context.Context, req request.Request, planned
 		s.Unchanged, s.Displaces, s.AccountPrefix = false, "", s.AccountPrefix || moved
 		second.RunID, second.Stacks, second.DeferCleanup, second.Cleanup = scheduler.CleanupRun(req.SaltedRoot(), s.StackRef), []request.Stack{s}, false, true
 		second.PlanRun, second.ShownIn, second.Again, second.Options.RecreateVia = "", cmp.Or(req.PlanRun, req.ShownIn), planned.NestedWithCleanup(), nil
+		second.Forecast = req.Forecast.ForCleanup()
 		second = second.Versioned()
 		if err := runstore.PutOnce(ctx, e.Objects, runstore.RequestKey(second.RunID), &second); err != nil {
 			return err

@@ -72,7 +72,7 @@ func (e stackRun) makePlan(ctx context.Context, h runlog.Header, req request.Req
 	}
 	var setHead errgroup.Group
 	setHead.Go(func() error { return e.Log.SetHead(ctx, h.Stack, h.RunID) })
-	file, diags, err := e.plannerOf(ctx).Run(ctx, h, req)
+	file, diags, wait, err := e.planAndClaim(ctx, h, req)
 	if err == nil && !diags.HasErrors() {
 		file.Warnings = diags
 		err = runstore.PutOnce(ctx, e.Objects, runstore.PlanKey(h.RunID), &file)
@@ -83,6 +83,8 @@ func (e stackRun) makePlan(ctx context.Context, h runlog.Header, req request.Req
 	switch {
 	case err != nil:
 		return step.Step{}, err
+	case wait > 0:
+		return step.Step{RunID: h.RunID, Kind: step.Wait, Decision: h.Decision + 1, Seconds: wait}, nil
 	case diags.HasErrors():
 		return e.refuse(ctx, h, diags)
 	}

@@ -67,6 +67,11 @@ func (a cloudAssembly) addTemplates(s *stack) string {
 	if s.kid != nil {
 		a.addTemplates(s.kid)
 	}
+	for _, inner := range s.descendants {
+		if inner.given != nil {
+			a.addTemplates(inner)
+		}
+	}
 	body, key := s.template()
 	a.add(path.Base(key), body)
 	return path.Base(key)

@@ -20,6 +20,9 @@ type stack struct {
 	password int
 	// kid is the stack that is nested in it, and outer the one that it is nested in.
 	kid, outer *stack
+	// given is a template that replaces the generated one. descendants are the stacks that it may nest, at any depth.
+	given       []byte
+	descendants []*stack
 	// ever are the resources that a template has ever had a policy for under which AWS keeps them.
 	ever map[string]bool
 }
@@ -175,6 +178,9 @@ func (s *stack) heal() {
 
 // template renders the app as it is now.
 func (s *stack) template() ([]byte, string) {
+	if s.given != nil {
+		return s.given, run.TemplateKey(digestOf(s.given))
+	}
 	resources := map[string]any{}
 	for _, r := range s.resources {
 		resources[r.id] = s.render(r)

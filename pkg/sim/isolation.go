@@ -50,6 +50,8 @@ func (w *world) mayRead(p *process, f stackFile, owner string) bool {
 		return true
 	case r.inAccount(owner) && (f.stack == "" || f.name == stateName):
 		return true // a reference, or a search for exports or importers, within the account
+	case r.inAccount(owner) && (f.name == sidecarName || f.name == lockName || f.name == journalName):
+		return true // the values that an importer has, and whether a run's claims still count
 	case f.isLocking():
 		return f.prefix == "" && f.name == lockName || w.mayLock(p, r, f)
 	case w.mayMove(p, r, f):

@@ -34,6 +34,7 @@ func (w *world) all() []*stack {
 	for _, s := range w.stacks {
 		for ; s != nil; s = s.kid {
 			out = append(out, s)
+			out = append(out, s.descendants...)
 		}
 	}
 	return out

@@ -68,6 +68,8 @@ type Options struct {
 	Rollout bool
 	// Race simulates two rollouts and a hotfix that compete for one stack.
 	Race bool
+	// scenario prepares a world for a test, and returns what its people do.
+	scenario func(*world) func()
 }
 
 // Result is the outcome of one simulation.
@@ -194,7 +196,7 @@ func newWorld(seed uint64, opts Options) *world {
 	w.nest(rand.New(rand.NewPCG(seed, 5)))
 	if opts.Race {
 		w.prepareRace()
-	} else if !opts.Rollout {
+	} else if !opts.Rollout && opts.scenario == nil {
 		w.addEnvironments(rand.New(rand.NewPCG(seed, 6)))
 		w.chooseFeatures(rand.New(rand.NewPCG(seed, 8)))
 	}
@@ -206,10 +208,16 @@ func newWorld(seed uint64, opts Options) *world {
 // Run plays the history of a seed. It must be called in a bubble of testing/synctest.
 func Run(seed uint64, opts Options) Result {
 	w := newWorld(seed, opts)
+	var scenario func()
+	if opts.scenario != nil {
+		scenario = opts.scenario(w)
+	}
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		switch {
+		case scenario != nil:
+			scenario()
 		case opts.Race:
 			w.playRace()
 		case opts.Rollout:

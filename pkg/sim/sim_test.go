@@ -37,10 +37,16 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// play plays one history in a bubble: that of a rollout or of a race, if the test is named so.
+// play plays one history in a bubble: the name of the test says which kind.
 func play(t *testing.T, seed uint64, opts Options) (r Result) {
 	opts.Rollout = strings.HasPrefix(t.Name(), "TestRollouts")
 	opts.Race = strings.HasPrefix(t.Name(), "TestRaces")
+	switch {
+	case strings.HasPrefix(t.Name(), "TestDivisionsWithoutFaults"):
+		opts.scenario = withoutFaults
+	case strings.HasPrefix(t.Name(), "TestDivisionsWithFaults"):
+		opts.scenario = withFaults
+	}
 	synctest.Test(t, func(*testing.T) { r = Run(seed, opts) })
 	return r
 }

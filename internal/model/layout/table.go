@@ -141,6 +141,10 @@ var (
 		Pattern: "slipway/prefixes/{prefix...}/stacks/{stack}/{region}/queue/{time}~{run}.json", Retention: WhileNeeded,
 		Contents: "the same, if the prefix is not `cdkd`",
 	})
+	Claims = add(Entry{
+		Pattern:  "slipway/claims/{prefix...}/{account}.json",
+		Contents: "the [claims](#claims) of an account's runs on exports and slots",
+	})
 	RetainedAssets = add(Entry{
 		Pattern: RetainedAssetsPrefix + "{stack}.{region}.{hash}.json", Keeps: KeepsAssets,
 		Contents: "the assets of resources that outlived the state of their stack",

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/slipway-cdk/slipway/internal/util/fresh"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
@@ -63,7 +64,7 @@ func ask(ctx context.Context, store objectstore.Store, keys []string, named func
 		if q.of[named(key)] != nil {
 			continue
 		}
-		one := &prefetch{done: make(chan struct{})}
+		one := &prefetch{done: make(chan struct{}), fresh: fresh.Required(ctx)}
 		q.of[named(key)] = one
 		go func() {
 			defer close(one.done)
@@ -86,6 +87,7 @@ type prefetches struct {
 // prefetch is one read that was started in advance.
 type prefetch struct {
 	done     chan struct{}
+	fresh    bool
 	answered bool
 	object   objectstore.Object
 	err      error
@@ -117,7 +119,7 @@ func (q *prefetches) forget(key string) {
 
 // Get implements objectstore.Store.
 func (s Store) Get(ctx context.Context, key string) (objectstore.Object, error) {
-	if one := asked(ctx).take(key); one != nil {
+	if one := asked(ctx).take(key); one != nil && (one.fresh || !fresh.Required(ctx)) {
 		// Work that outlives its step may find that the prefetch was cancelled with the step.
 		if o, err := one.answer(ctx); !errors.Is(err, context.Canceled) || ctx.Err() != nil {
 			return o, err

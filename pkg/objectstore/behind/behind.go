@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/internal/util/fresh"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
@@ -378,7 +379,11 @@ func (s *writer) setApart(run string, apart bool) {
 // Get implements objectstore.Store. It returns a cached object if that is known to be current. Otherwise it waits for this process's
 // pending writes to the key and reads the store.
 func (s *Store) Get(ctx context.Context, key string) (objectstore.Object, error) {
-	if k, ok, err := s.cachedOrWait(ctx, key, glance); ok || err != nil {
+	age := glance
+	if fresh.Required(ctx) {
+		age = 0
+	}
+	if k, ok, err := s.cachedOrWait(ctx, key, age); ok || err != nil {
 		return k, err
 	}
 	asked := s.wall()

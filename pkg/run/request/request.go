@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/acting"
 	"github.com/slipway-cdk/slipway/pkg/run/execution"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/crossstack"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -66,6 +67,8 @@ type Request struct {
 	Cleanup      bool `json:"cleanup,omitempty"`
 	// Slots are the holders of the slots that concern several stacks. A deployment sets it for the runs of its stacks.
 	Slots []SlotHolder `json:"slots,omitempty"`
+	// Forecast is what the plan of the deployment knows about the values between stacks. A deployment sets it for the runs of its stacks.
+	Forecast crossstack.Forecast `json:"forecast,omitzero"`
 	// Holder is the submitting process, in the modes that can detect its exit (--local and --direct). If it exits before it has started
 	// the execution, the next process closes the run.
 	Holder string `json:"holder,omitempty"`

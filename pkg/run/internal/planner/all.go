@@ -8,18 +8,72 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// inOrder plans the stacks of a deployment in order. Each stack sees the values that earlier stacks will publish as pending.
-func (planner Planner) inOrder(ctx context.Context, req request.Request) ([]*Stack, diag.Diagnostics, error) {
+// predicting plans the stacks of a deployment and checks the plans together. If a value that crosses a stack's boundary changes more than
+// the plans show, it plans a second time with that knowledge.
+func (planner Planner) predicting(ctx context.Context, req request.Request) ([]*Stack, diag.Diagnostics, error) {
 	command := req.Command
 	if command == runlog.CommandPlan {
 		command = req.Of
 	}
 	destinations := planner.checkDestinations(ctx, req, command)
 	defer destinations.stop()
+	plans, diags, err := planner.inOrder(ctx, req, command)
+	if err != nil {
+		return nil, nil, err
+	}
+	if command == runlog.CommandDeploy && !diags.HasErrors() {
+		if plans, diags, err = planner.acrossStacks(ctx, req, plans, diags); err != nil {
+			return nil, nil, err
+		}
+	}
+	if !diags.HasErrors() {
+		diags = append(diags, suggestMoves(plans)...)
+		diags = append(diags, destinations.problems(plans)...)
+		duplicates, err := planner.checkCloudFormation(ctx, req, plans)
+		if err != nil {
+			return nil, nil, err
+		}
+		diags = append(diags, duplicates...)
+		checks := &preflight{Providers: planner.Providers, Inventory: planner.Facts.Lookups.Inventory}
+		for i, s := range req.Stacks {
+			diags = append(diags, inAccount(s, planner.review(s.Acting(ctx, req.RunID), req, s, plans[i], checks))...)
+		}
+	}
+	return plans, append(diags, checkRecreateTargets(req.Options.RecreateVia, plans)...), nil
+}
+
+// acrossStacks applies the prediction to the plans of a deploy, and gives each its forecast.
+func (planner Planner) acrossStacks(ctx context.Context, req request.Request, plans []*Stack, diags diag.Diagnostics) ([]*Stack, diag.Diagnostics, error) {
+	pr := predict(plans)
+	if len(pr.replacements)+len(pr.again) > 0 {
+		planner.predicted, req.Again = pr.replacements, pr.again
+		var err error
+		if plans, diags, err = planner.inOrder(ctx, req, runlog.CommandDeploy); err != nil || diags.HasErrors() {
+			return plans, diags, err
+		}
+	}
+	all := withNested(plans)
+	for _, p := range all {
+		p.exportChanges = pr.exports[runstore.StackID(p.ref())]
+	}
+	for i, s := range req.Stacks {
+		plans[i].Forecast.Replacements = pr.replacements[familyID(s.StackRef)]
+		more, err := planner.protectExports(ctx, req, s, plans[i], all)
+		if err != nil {
+			return nil, nil, err
+		}
+		diags = append(diags, inAccount(s, more)...)
+	}
+	return plans, diags, nil
+}
+
+// inOrder plans the stacks of a deployment in order. Each stack sees the values that earlier stacks will publish as pending.
+func (planner Planner) inOrder(ctx context.Context, req request.Request, command runlog.Command) ([]*Stack, diag.Diagnostics, error) {
 	earlier := resolver.NoEarlierStacks()
 	var plans []*Stack
 	var diags diag.Diagnostics
@@ -40,6 +94,7 @@ func (planner Planner) inOrder(ctx context.Context, req request.Request) ([]*Sta
 			planner.Facts.MarkPending(ctx, s, earlier)
 			continue
 		}
+		req.Forecast.Replacements = planner.predicted[familyID(s.StackRef)]
 		p, more, err := planner.Stack(ctx, req, s, command, earlier)
 		if running := resolver.MacroStillRunning(err); running != nil {
 			return nil, nil, planner.startOtherMacros(ctx, req, req.Stacks[i+1:], running)
@@ -73,19 +128,8 @@ func (planner Planner) inOrder(ctx context.Context, req request.Request) ([]*Sta
 	if !diags.HasErrors() {
 		diags = append(diags, earlier.OpenClaims()...)
 		diags = append(diags, traceSecrets(plans, earlier)...)
-		diags = append(diags, suggestMoves(plans)...)
-		diags = append(diags, destinations.problems(plans)...)
-		duplicates, err := planner.checkCloudFormation(ctx, req, plans)
-		if err != nil {
-			return nil, nil, err
-		}
-		diags = append(diags, duplicates...)
-		checks := &preflight{Providers: planner.Providers, Inventory: planner.Facts.Lookups.Inventory}
-		for i, s := range req.Stacks {
-			diags = append(diags, inAccount(s, planner.review(s.Acting(ctx, req.RunID), req, s, plans[i], checks))...)
-		}
 	}
-	return plans, append(diags, checkRecreateTargets(req.Options.RecreateVia, plans)...), nil
+	return plans, diags, nil
 }
 
 // inAccount adds the account to the diagnostics of a stack whose name is not unique in its deployment.
@@ -157,7 +201,7 @@ func (planner Planner) checkRole(ctx context.Context, s request.Stack) (diag.Dia
 func notCompared(s request.Stack, p *Stack) (*Stack, diag.Diagnostics) {
 	return &Stack{
 			View:    plan.StackView{Stack: s.Name, Region: s.Region, Account: s.Account, Command: p.View.Command, Undecided: p.undecided},
-			Binding: p.Binding, Occupant: p.Occupant, isNew: p.isNew, undecided: p.undecided, Reads: p.Reads,
+			Binding: p.Binding, Occupant: p.Occupant, isNew: p.isNew, undecided: p.undecided, Reads: p.Reads, stackExports: p.stackExports,
 		}, diag.Diagnostics{{
 			Severity: diag.Warning, Stack: s.Name, Summary: "the stack can't be compared before the deploy", Detail: p.undecided,
 		}}

@@ -1,15 +1,12 @@
 package planner
 
 import (
-	"context"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // If other stacks still use a stack's old resources or exports, that stack is deployed in two runs. The first leaves out the cleanup, so
@@ -20,7 +17,7 @@ import (
 func Exchanges(plans []*Stack) []resolver.ExportExchange {
 	var all []resolver.ExportExchange
 	for _, root := range plans {
-		x, family := resolver.ExportExchange{Reads: root.Reads}, withNested([]*Stack{root})
+		x, family := resolver.ExportExchange{Reads: root.Reads, Rechecks: root.rechecks}, withNested([]*Stack{root})
 		for _, p := range family {
 			x.Importers = append(x.Importers, p.importers...)
 		}
@@ -37,7 +34,8 @@ func Exchanges(plans []*Stack) []resolver.ExportExchange {
 func (p *Stack) NestedWithCleanup() (stacks []string) {
 	dropped := func(c diff.OutputChange) bool { return c.Kind == "remove" }
 	for _, inner := range p.Children {
-		if inner.View.Nested.Gone || !slices.ContainsFunc(inner.file.Plan.Operations, isCleanup) && !slices.ContainsFunc(inner.Outputs.Changes, dropped) {
+		work := inner.file.ReleasesImports || slices.ContainsFunc(inner.file.Plan.Operations, isCleanup) || slices.ContainsFunc(inner.Outputs.Changes, dropped)
+		if inner.View.Nested.Gone || !work {
 			continue
 		}
 		for ; inner.parent != nil; inner = inner.parent {
@@ -48,33 +46,3 @@ func (p *Stack) NestedWithCleanup() (stacks []string) {
 }
 
 func isCleanup(op plan.Operation) bool { return op.Phase == plan.PhaseCleanup }
-
-// keepImported leaves the deletion of a replaced resource out of the plan while an importing stack still uses it. If all such stacks are
-// part of the deployment, the deletion stays in the deployment's plan and the cleanup waits for them.
-func (c *comparison) keepImported(ctx context.Context) error {
-	var ids []string
-	for _, old := range c.pending {
-		if !old.Remnant {
-			ids = append(ids, old.Resource.PhysicalID)
-		}
-	}
-	if len(ids) == 0 || len(c.working.Record.Exports()) == 0 || c.req.DeferCleanup {
-		return nil
-	}
-	users, err := c.Exports.Users(ctx, c.req, c.stack, ids)
-	c.pending = slices.DeleteFunc(c.pending, func(old state.OldHalf) bool {
-		for _, user := range users[old.Resource.PhysicalID] {
-			if user.ID != "" && c.earlier != nil {
-				c.plan.importers = append(c.plan.importers, resolver.Importer{ID: user.ID, UsesLeftover: true})
-				continue
-			}
-			c.add(diag.Diagnostics{{
-				Severity: diag.Warning, LogicalID: old.LogicalID, Summary: "the replaced " + old.Resource.PhysicalID + " is not deleted yet",
-				Detail: "stack " + user.Stack + " imports from this stack and still uses it", Next: "Deploy that stack, together with this one or before it.",
-			}})
-			return true
-		}
-		return false
-	})
-	return err
-}

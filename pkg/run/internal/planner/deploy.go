@@ -12,11 +12,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/crossstack"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -47,7 +49,7 @@ type comparison struct {
 
 // run executes the steps in order, until one adds an error to c.diags. A returned error is the failure of a store.
 func (c *comparison) run(ctx context.Context) error {
-	for _, next := range []func(context.Context) error{c.gather, c.compareWithSlots, c.planCustomResources, c.checkChanges, c.keepImported, c.buildOperations, c.planOutputs} {
+	for _, next := range []func(context.Context) error{c.gather, c.compareWithSlots, c.planCustomResources, c.checkChanges, c.buildOperations, c.planOutputs} {
 		if err := next(ctx); err != nil || c.diags.HasErrors() {
 			return err
 		}
@@ -116,6 +118,9 @@ func (c *comparison) compare(ctx context.Context) error {
 			StackTags: c.stack.Tags, DeleteFirst: o.Replace, Unvalidated: o.DisableValidation, Closed: c.Closed,
 			Schema: c.facts.Types.Lookup, Again: c.withMissingOutputs(c.mustRun()),
 			ServiceDecides: c.serviceDecides, ReplaceStateful: o.ForceStatefulRecreation,
+			Outside: func(id, _ string) schema.Replacement {
+				return c.req.Forecast.Replacements[crossstack.Path(c.stack.Name, id)]
+			},
 		}
 		var found, more diag.Diagnostics
 		if c.in.Recreate, found = c.recreated(o.RecreateVia, t, ws.Persisted); found.HasErrors() {
@@ -203,24 +208,34 @@ func (c *comparison) buildOperations(ctx context.Context) error {
 	if c.earlier != nil {
 		c.plan.recordedAssets = ws.RecordedAssets()
 	}
-	changes := collections.Map(c.result.Changes, worstCase)
-	file.Plan = plan.Build(plan.Input{
-		Changes: changes, Dependencies: c.result.Dependencies, Record: ws.Persisted, Unchanged: c.result.Unchanged,
-		DeleteEdges: template.DeleteEdges(deployed(ws.Persisted)), Leftovers: deleteConflictingFirst(c.facts.Types, leftovers(c.pending, unused), c.pending, c.result.Changes),
-	})
-	c.protectInUse(ctx)
-	file.Plan = withNestedCleanups(c.plan.slots.initial.Order(file.Plan), ws.Persisted)
-	if c.req.DeferCleanup {
-		file.Plan.Operations = slices.DeleteFunc(file.Plan.Operations, isCleanup)
+	c.plan.View.Changes, c.plan.View.Unchanged = slices.Concat(c.result.Changes, unused), c.result.Unchanged
+	c.plan.ownLeftovers = leftByDeployment(c.pending, c.req)
+	c.plan.current, c.plan.wanted = ws.Persisted, c.redacted()
+	file.ReleasesImports = slices.ContainsFunc(c.plan.imported, c.facts.Supersedes)
+	c.plan.dropsImports = slices.ContainsFunc(c.plan.imported, func(v crossstack.Import) bool { return v.Digest != "" && c.facts.Supersedes(v) })
+	importers, err := c.findImporters(ctx)
+	if err != nil {
+		return err
 	}
+	old := deleteConflictingFirst(c.facts.Types, leftovers(c.pending, unused), c.pending, c.result.Changes)
+	for i := range old {
+		path := crossstack.Path(c.stack.Name, old[i].LogicalID)
+		if !c.pending[i].Remnant && slices.ContainsFunc(importers, func(u resolver.ExportUser) bool { return u.Export.Protects(path) }) {
+			old[i].DeleteFirst = false
+		}
+	}
+	file.Plan = c.plan.slots.initial.Order(plan.Build(plan.Input{
+		Changes: collections.Map(c.result.Changes, worstCase), Dependencies: c.result.Dependencies, Record: ws.Persisted, Unchanged: c.result.Unchanged,
+		DeleteEdges: template.DeleteEdges(deployed(ws.Persisted)), Leftovers: old,
+	}))
+	c.postponeDeletions(ctx, importers)
 	if c.req.Cleanup {
 		file.Plan.Unchanged = 0 // the first run has counted them
 		file.FinishesCleanup = true
 	}
-	file.hold(c.stack.Passed, ws.Persisted)
-	c.plan.View.Changes, c.plan.View.Unchanged = slices.Concat(c.result.Changes, unused), c.result.Unchanged
-	c.plan.ownLeftovers = leftByDeployment(c.pending, c.req)
-	c.plan.current, c.plan.wanted = ws.Persisted, c.redacted()
+	if c.stack.Passed != nil {
+		file.Before = publishedBy(ws.Persisted)
+	}
 	c.plan.View.Broadened = diff.Broadened(c.result.Changes, ws.Persisted, c.plan.wanted)
 	c.add(c.checkOwnStackRemovals(c.req.Options, c.plan, c.pending))
 	return nil
@@ -247,7 +262,7 @@ func (c *comparison) planOutputs(ctx context.Context) error {
 		var more diag.Diagnostics
 		p.nested, more = nestedIn(c.places, c.working.Persisted, c.result)
 		p.added, p.removed = moveCandidates(c.facts.Types, c.stack.Name, c.result.Changes, c.working.Persisted, c.result.Desired)
-		p.desired = c.result.Desired
+		p.desired, p.input = c.result.Desired, c.in
 		p.places, p.marks, p.needs = c.places, c.result.Secrets, append(p.needs, c.readsOfNested()...)
 		c.add(more)
 	}
@@ -261,7 +276,9 @@ func (c *comparison) planOutputs(ctx context.Context) error {
 		return err
 	}
 	p.View.Outputs = p.Outputs.Changes
-	importers, more, err := c.Exports.Guard(ctx, c.req, c.stack, p.Outputs, resolver.MovedOutputs(c.template, c.result.Changes))
+	moved := resolver.MovedOutputs(c.template, c.result.Changes)
+	p.guarded = resolver.ChangedExports(p.Outputs, moved)
+	importers, more, err := c.Exports.Guard(ctx, c.req, c.stack, p.Outputs, moved)
 	if err != nil {
 		return err
 	}

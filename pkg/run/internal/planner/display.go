@@ -55,6 +55,18 @@ func (p *Stack) display(from *origins, planRun string) {
 		}
 	}
 	p.file.Display = d
+	p.nameRetained()
+}
+
+// nameRetained adds the physical IDs of the resources that leave the state and stay in AWS.
+func (p *Stack) nameRetained() {
+	for i, c := range p.View.Changes {
+		retains := c.Retain || c.MayReplace && !c.DeleteFirst && c.UpdateReplacePolicy == "Retain"
+		if retains && c.HeldBy == "" && c.Type != "AWS::CDK::Metadata" {
+			p.View.Changes[i].RetainedID = p.physicalID(c)
+			p.file.Retained = append(p.file.Retained, c.LogicalID)
+		}
+	}
 }
 
 // Views returns the redacted plans of a plan run, in stack order. For the run of a stack that changes properties, it returns one view that

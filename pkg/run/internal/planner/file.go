@@ -7,6 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/signals"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/claims"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
@@ -48,6 +49,16 @@ type File struct {
 	SlotsHeld []string `json:"slotsHeld,omitempty"`
 	// Signals are the resources for which instances call cfn-init or cfn-signal.
 	Signals map[string]signals.Use `json:"signals,omitempty"`
+	// Claims are what the run has to claim before it stores this plan.
+	Claims []claims.Claim `json:"-"`
+	// Retained are the logical IDs of which a resource may leave the state and stay in AWS.
+	Retained []string `json:"retained,omitempty"`
+	// ReleasesImports is true if the stack has imported values that its template no longer uses. KeepsImports is true if a pending
+	// deletion may still use them after this run and its held cleanup.
+	ReleasesImports bool `json:"releasesImports,omitempty"`
+	KeepsImports    bool `json:"keepsImports,omitempty"`
+	// Pending are the deletions that are not due. InUse and Held have parts of it, in the forms that all releases read.
+	Pending []PendingDeletion `json:"pending,omitempty"`
 	// InUse is the state.Sidecar.InUse after this deploy.
 	InUse map[string][]string `json:"inUse,omitempty"`
 	// Held is the cleanup of a nested stack, which waits for the parent's cleanup phase. Before has the nested stack's outputs and

@@ -20,10 +20,10 @@ import (
 // not wait for them, but it must not delete a resource that such a "user" may still need. Either the deploy waits for the user's update, or
 // it postpones the delete and records the user in the sidecar. A later deploy then reads the user, and deletes once it is stable.
 
-// protectInUse marks the operations that need a full wait, and removes the deletes that have to wait for a later deploy from the plan.
-func (c *comparison) protectInUse(ctx context.Context) {
+// servicesInUse marks the operations that need a full wait. It returns the deletes that have to wait for a later deploy, by user.
+func (c *comparison) servicesInUse(ctx context.Context) map[string][]plan.Operation {
 	if c.Providers == nil {
-		return
+		return nil
 	}
 	file := &c.plan.file
 	grantFirst(&file.Plan)
@@ -37,7 +37,7 @@ func (c *comparison) protectInUse(ctx context.Context) {
 			c.warnPostponed(user, earlier[user], why)
 		}
 	}
-	file.postpone(held)
+	return held
 }
 
 // awaitUsers marks the operations that need a full wait, and removes the resources that they update from earlier. It returns the deletes
@@ -49,7 +49,8 @@ func (c *comparison) awaitUsers(ops, cleanup []plan.Operation, earlier map[strin
 			continue
 		}
 		deletes := c.deletesUsedBy(op, cleanup, earlier[op.LogicalID])
-		wanted := WorthWaiting(deletes) || mayFailLate(op, c.result.Desired[op.LogicalID])
+		// A postponed delete keeps the old imports, and so would hold up other stacks.
+		wanted := WorthWaiting(deletes) || len(deletes) > 0 && c.plan.dropsImports || mayFailLate(op, c.result.Desired[op.LogicalID])
 		ops[i].Await = wanted && c.req.Options.Wait == provider.WaitDefault
 		switch {
 		case !resourcetype.Of(op.Type).ServesOldConfiguration:
@@ -137,27 +138,4 @@ func (c *comparison) warnPostponed(user string, deletes []plan.Operation, why st
 		Severity: diag.Warning, LogicalID: user, Summary: "this deploy does not delete " + strings.Join(slices.Compact(ids), ", ") + " yet", Detail: why,
 		Next: "Deploy again when " + user + " is stable. That deploy deletes them.",
 	}})
-}
-
-// postpone removes the given deletes and the operations that depend on them from the plan, and records their users in f.InUse.
-func (f *File) postpone(byUser map[string][]plan.Operation) {
-	if len(byUser) == 0 {
-		return
-	}
-	f.InUse = map[string][]string{}
-	dropped := map[string]bool{}
-	for _, user := range slices.Sorted(maps.Keys(byUser)) {
-		var ids []string
-		for _, op := range byUser[user] {
-			ids = append(ids, op.ID)
-		}
-		dependents := f.Plan.WithDependents(ids)
-		maps.Copy(dropped, dependents)
-		for _, op := range f.Plan.Operations {
-			if dependents[op.ID] && !slices.Contains(f.InUse[op.LogicalID], user) {
-				f.InUse[op.LogicalID] = append(f.InUse[op.LogicalID], user)
-			}
-		}
-	}
-	f.Plan.Operations = slices.DeleteFunc(f.Plan.Operations, func(op plan.Operation) bool { return dropped[op.ID] })
 }

@@ -300,10 +300,11 @@ func (planner Planner) planOneNested(ctx context.Context, req request.Request, c
 			why = "its TemplateURL is known after the deploy of its parent"
 		}
 	}
+	var exports stackExports
 	if why == "" {
 		cp, diags, err := planner.Stack(ctx, req, child, runlog.CommandDeploy, earlier)
 		if cp != nil {
-			why = cp.undecided
+			why, exports = cp.undecided, cp.stackExports
 		}
 		if why == "" || err != nil {
 			for i := range diags {
@@ -314,7 +315,7 @@ func (planner Planner) planOneNested(ctx context.Context, req request.Request, c
 			return cp, diags, err
 		}
 	}
-	cp := &Stack{View: viewOf(child)}
+	cp := &Stack{View: viewOf(child), stackExports: exports}
 	cp.View.Nested = &plan.NestedView{Undecided: why}
 	if !req.Options.Lenient {
 		return cp, nil, nil // its own run will compare it
@@ -339,7 +340,7 @@ func (planner Planner) planGone(ctx context.Context, req request.Request, child 
 	if after != nil {
 		assumeReverted(ws, *after)
 	}
-	cp := &Stack{View: viewOf(child)}
+	cp := &Stack{View: viewOf(child), stackExports: storedExports(ws)}
 	if command := cmp.Or(req.Of, req.Command); command == runlog.CommandDestroy || command == runlog.CommandRollback {
 		cp.View.Command = string(command)
 	}
@@ -351,6 +352,7 @@ func (planner Planner) planGone(ctx context.Context, req request.Request, child 
 	}
 	cp.nested = cp.goneNested()
 	more, err := planner.keepHeldSlots(ctx, req, child, cp)
+	cp.nameRetained()
 	return cp, append(warnings, more...).InStack(child.Name), err
 }
 

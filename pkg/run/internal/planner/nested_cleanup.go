@@ -17,23 +17,6 @@ import (
 // The update of a nested stack deletes nothing until its parent has finished all creates and updates, so that it can still be rolled back.
 // The nested stack's run therefore holds back its cleanup, and the parent runs that cleanup during its own.
 
-// hold saves the values that a rollback of a nested stack restores. If the parent will run the cleanup, hold moves it to f.Held.
-func (f *File) hold(passed *request.Passed, rec *state.Record) {
-	if passed == nil {
-		return
-	}
-	f.Before = publishedBy(rec)
-	if !passed.Hold {
-		return
-	}
-	for _, op := range f.Plan.Operations {
-		if isCleanup(op) {
-			f.Held = append(f.Held, op)
-		}
-	}
-	f.Plan.Operations = slices.DeleteFunc(f.Plan.Operations, isCleanup)
-}
-
 // withNestedCleanups adds a cleanup operation for each updated nested stack. It runs after the cleanup of the resources that depended on
 // the nested stack, and before the cleanup of its dependencies. Whether it has anything to do is known only after the update.
 func withNestedCleanups(p plan.Plan, rec *state.Record) plan.Plan {
@@ -87,6 +70,9 @@ func HasHeldCleanup(ctx context.Context, log runstore.Runs, from objectstore.Sto
 			return false, nil
 		}
 		return false, err
+	}
+	if file.ReleasesImports {
+		return true, nil
 	}
 	for _, op := range file.Held {
 		if !nested.RunsHeldCleanup(op) {

@@ -78,7 +78,7 @@ func (p *Stack) hasWork() bool {
 		return false
 	}
 	foreign := func(pc diff.PropertyChange) bool { return slices.ContainsFunc(pc.NewRefs, intrinsic.Foreign) }
-	return p.leftovers ||
+	return p.leftovers || p.dropsImports ||
 		slices.ContainsFunc(p.Outputs.Changes, func(c diff.OutputChange) bool { return !c.Unknown }) ||
 		slices.ContainsFunc(p.View.Changes, func(c diff.Change) bool { return !c.Speculative || slices.ContainsFunc(c.Changes, foreign) })
 }

@@ -39,6 +39,7 @@ func (planner Planner) Run(ctx context.Context, h runlog.Header, req request.Req
 		diags = append(diags, planner.evaluatePolicies(ctx, req, p)...)
 	}
 	if !diags.HasErrors() && p != nil {
+		p.file.Claims = p.claims(req)
 		if err := p.file.Facts.Seal(ctx, planner.Sealing.Vault, req.VaultRun()); err != nil {
 			return File{}, nil, err
 		}

@@ -9,7 +9,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -24,7 +23,7 @@ func ViewsToStore(req request.Request, plans []*Stack) runstore.PlanViews {
 		for _, p := range append([]*Stack{root}, root.Children...) {
 			views.Views = append(views.Views, p.View)
 			// A stack that could not be compared was shown as such, so its run is not limited to a list of deletions.
-			if p.View.Undecided == "" && (p.View.Nested == nil || p.View.Nested.Undecided == "") {
+			if !p.isUndecided() {
 				views.Deletions[runstore.StackID(p.ref())] = p.deletions()
 			}
 		}
@@ -40,11 +39,7 @@ func (p *Stack) deletions() []runstore.PlannedDeletion {
 		if c.Retain || c.Action != diff.ActionDelete && c.Action != diff.ActionReplace || slices.Contains(p.ownLeftovers, c.Leftover) {
 			continue
 		}
-		d := runstore.PlannedDeletion{LogicalID: c.LogicalID, PhysicalID: c.Leftover}
-		if current := workingstate.Entry(p.current, c.LogicalID); current != nil {
-			d.PhysicalID = cmp.Or(c.Leftover, current.PhysicalID)
-		}
-		list = append(list, d)
+		list = append(list, runstore.PlannedDeletion{LogicalID: c.LogicalID, PhysicalID: p.physicalID(c)})
 	}
 	return list
 }

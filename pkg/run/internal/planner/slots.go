@@ -157,9 +157,11 @@ func keyOf(account string, sl slot.Slot) string { return runstore.Digest(account
 // NeedsSearch reports whether the plan depends on the holders in other stacks: it fills or empties a slot of a target that exists before
 // and after it.
 func (s *stackSlots) NeedsSearch() bool {
-	return slices.ContainsFunc(s.holdings, func(h holding) bool {
-		return !h.Inline && !h.slot.Pending && !h.slot.Secret && (h.arrives() || h.leaves() && !s.changes[h.LogicalID].Retain)
-	})
+	return slices.ContainsFunc(s.holdings, s.concernsOthers)
+}
+
+func (s *stackSlots) concernsOthers(h holding) bool {
+	return !h.Inline && !h.slot.Pending && !h.slot.Secret && (h.arrives() || h.leaves() && !s.changes[h.LogicalID].Retain)
 }
 
 // HoldsForeignSlots reports whether the stack has an exclusive slot on a target that is not one of its own resources. Two stacks can

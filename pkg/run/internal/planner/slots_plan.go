@@ -33,7 +33,7 @@ type slotPlan struct {
 // for the others.
 func (planner Planner) All(ctx context.Context, req request.Request) ([]*Stack, diag.Diagnostics, error) {
 	planner.holders, req.Slots = &slotSearch{States: planner.States}, nil
-	plans, diags, err := planner.inOrder(ctx, req)
+	plans, diags, err := planner.predicting(ctx, req)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -45,7 +45,7 @@ func (planner Planner) All(ctx context.Context, req request.Request) ([]*Stack, 
 	}
 	var changing bool
 	if req.Slots, changing = planner.holders.Between(initial); changing {
-		if plans, diags, err = planner.inOrder(ctx, req); err != nil {
+		if plans, diags, err = planner.predicting(ctx, req); err != nil {
 			return nil, nil, err
 		}
 		orderSharers(req, plans)

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/acting"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/crossstack"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
@@ -20,6 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -57,6 +59,8 @@ type Planner struct {
 
 	// holders finds the holders of slots for all stacks of a deployment. It is nil in a stack's own run.
 	holders *slotSearch
+	// predicted has prediction.replacements when a deployment is planned for the second time.
+	predicted map[string]map[string]schema.Replacement
 	// known is the plan to reuse, if any.
 	known *Stack
 }
@@ -93,8 +97,12 @@ type Stack struct {
 	Reads     []string
 	writes    map[string]resolver.Written
 	stackSecrets
-	slots   slotPlan
-	desired map[string]map[string]any
+	stackExports
+	// Forecast is for the runs of this stack and its nested stacks. input is what was compared. Both are set only in the plan of a deployment.
+	Forecast crossstack.Forecast
+	input    diff.Input
+	slots    slotPlan
+	desired  map[string]map[string]any
 	// parent is the plan of a nested stack's parent. mustRun is true if the nested stack has to run even if its resource is unchanged.
 	parent  *Stack
 	mustRun bool
@@ -133,6 +141,7 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 		View:    plan.StackView{Stack: s.Name, Region: s.Region, Account: s.Account, Command: string(command)},
 		Binding: runstore.PlanBinding{StateETag: ws.StateETag, TemplateKey: s.TemplateKey}, leftovers: len(ws.Cleanup) > 0, Occupant: occupant,
 	}
+	p.stackExports = storedExports(ws)
 	warnings = append(warnings, planner.warnOverwritten(ctx, s.State(), ws)...)
 	claimed, err := planner.checkClaims(ctx, s, ws, req.Options)
 	if err != nil {

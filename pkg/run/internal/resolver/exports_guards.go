@@ -34,13 +34,13 @@ type ExportGuard struct {
 // An importer in the same deployment does not block the change, and Guard returns it in together. Its new template is checked against the
 // new exports, and OrderByExports decides when it is deployed.
 func (g ExportGuard) Guard(ctx context.Context, req request.Request, s request.Stack, outputs diff.OutputSet, moved map[string]bool) (together []Importer, _ diag.Diagnostics, _ error) {
-	going, changing := removedExports(outputs), changedExports(outputs, moved)
+	going, changing := removedExports(outputs), ChangedExports(outputs, moved)
 	importers, unread, err := g.importersOf(ctx, s, slices.Concat(going, changing))
 	if err != nil || len(importers)+len(unread) == 0 {
 		return nil, nil, err
 	}
 	severity := req.Options.Severity()
-	inside, err := g.deployedTogether(ctx, req)
+	inside, err := g.DeployedTogether(ctx, req)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -93,9 +93,9 @@ func removedExports(outputs diff.OutputSet) []string {
 	return names
 }
 
-// changedExports returns the exports whose value is certain to change: the new value is known and differs, or the output refers to a
+// ChangedExports returns the exports whose value is certain to change: the new value is known and differs, or the output refers to a
 // resource that is replaced.
-func changedExports(outputs diff.OutputSet, moved map[string]bool) []string {
+func ChangedExports(outputs diff.OutputSet, moved map[string]bool) []string {
 	var names []string
 	for _, c := range outputs.Changes {
 		if c.Export && c.Kind == "modify" && (!c.Unknown || moved[outputs.Sources[c.Name]]) {
@@ -119,8 +119,8 @@ func MovedOutputs(t *template.Template, changes []diff.Change) map[string]bool {
 	return moved
 }
 
-// deployedTogether returns the stacks of the whole deployment that a run belongs to.
-func (g ExportGuard) deployedTogether(ctx context.Context, req request.Request) ([]request.Stack, error) {
+// DeployedTogether returns the stacks of the whole deployment that a run belongs to.
+func (g ExportGuard) DeployedTogether(ctx context.Context, req request.Request) ([]request.Stack, error) {
 	if req.Root == "" || req.Root == req.RunID {
 		return req.Stacks, nil
 	}
@@ -162,7 +162,7 @@ func (g ExportGuard) GuardOwners(ctx context.Context, req request.Request, s req
 	}
 	var inside []request.Stack
 	if len(owners) > 0 && (req.Command == runlog.CommandDeploy || req.Of == runlog.CommandDeploy) {
-		if inside, err = g.deployedTogether(ctx, req); err != nil {
+		if inside, err = g.DeployedTogether(ctx, req); err != nil {
 			return nil, err
 		}
 	}

@@ -11,8 +11,8 @@ import (
 type Importer struct {
 	// ID is the ID of the importer's outermost stack.
 	ID string
-	// LosesExport is true if it imports an export that is dropped. UsesLeftover is true if it still has the ID of a resource that
-	// awaits deletion.
+	// LosesExport is true if it imports an export that is dropped. UsesLeftover is true if it may have a value from a resource
+	// that is deleted.
 	LosesExport, UsesLeftover bool
 }
 
@@ -23,6 +23,8 @@ type ExportExchange struct {
 	Importers []Importer
 	// Retires is true if the plan both changes an output and deletes a resource, which the output may have named.
 	Retires bool
+	// Rechecks is true if a deletion depends on whether an imported export changes, which only the deploy can tell.
+	Rechecks bool
 }
 
 // OrderByExports adds the dependencies that references between stacks require, whether or not the app declares them. A stack is deployed
@@ -50,7 +52,7 @@ func OrderByExports(stacks []request.Stack, plans []ExportExchange) (ordered []r
 	cleanups = map[string][]string{}
 	for k, p := range plans {
 		id := stacks[k].ID()
-		deferred := p.Retires && len(readers[id]) > 0
+		deferred := p.Rechecks || p.Retires && len(readers[id]) > 0
 		for _, i := range p.Importers {
 			if i.ID == id || i.LosesExport && after(k, i.ID) {
 				continue

@@ -108,6 +108,7 @@ func (c Closer) Stack(ctx context.Context, h *runlog.Header) (runlog.Result, err
 		err = c.finishDeploy(ctx, h, req, file, ops, ws)
 	}
 	warnOfOperations(h, ops)
+	nameRetained(h, file, ops, ws)
 	if len(file.Held) == 0 && !(req.DeferCleanup && result == runlog.ResultSucceeded) {
 		warnLeftovers(h, ws, file, ops)
 	}

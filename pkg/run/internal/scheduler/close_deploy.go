@@ -10,7 +10,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
@@ -47,30 +46,33 @@ func (c Closer) finishDeploy(ctx context.Context, h *runlog.Header, req request.
 	}
 	outputs, warnings := diff.Carry(in, set)
 	h.Diagnostics = append(h.Diagnostics, warnings.InStack(h.Stack.Name)...)
+	outputs, lost := withoutDeleted(h, outputs, set, req.Forecast)
 	exports := outputExports(set, ws.Persisted, outputs)
 	dropped := map[string]any{}
 	if req.DeferCleanup {
 		maps.Copy(dropped, ws.Record.Exports())
-		maps.DeleteFunc(dropped, func(name string, _ any) bool { return outputs[name] != nil })
+		maps.DeleteFunc(dropped, func(name string, _ any) bool { return outputs[name] != nil || lost[name] })
 		outputs = maps.Clone(outputs)
 	}
 	for name, value := range dropped {
 		outputs[name], exports[name] = value, true
 	}
 	exported := ws.Record.ExportList(exports)
-	if !reflect.DeepEqual(ws.Record.Outputs, outputs) || !sameImports(ws.Record, file.Facts) || ws.Persisted == nil ||
+	if !reflect.DeepEqual(ws.Record.Outputs, outputs) || !slices.Equal(ws.Record.OutputReads, file.Facts.OutputsFrom) || ws.Persisted == nil ||
 		exported != nil && !slices.Equal(ws.Record.ExportNames, exported) {
 		ws.Record.Outputs, ws.Record.ExportNames = outputs, exported
 		ws.Record.DropOutputDetails()
-		ws.Record.Imports, ws.Record.OutputReads = file.Facts.ImportedFrom, file.Facts.OutputsFrom
+		ws.Record.OutputReads = file.Facts.OutputsFrom
 		ws.Changed = true
 	}
 	if ws.Record.SetResolved(c.Sealing.Plain(ctx, h.Root, req.Stacks[0].Role, secret.Where{Account: h.Stack.Account, Region: h.Stack.Region}, outputs)) {
 		ws.Changed = true
 	}
 	file.EndAssets(ws, ops)
+	recordCrossStack(ws, req, file)
 	if passed := req.Stacks[0].Passed; passed == nil || !passed.Hold { // otherwise the parent can still roll this run back
 		ws.DropReplacedSecrets()
+		releaseImports(ws, file, ops)
 	}
 	if !maps.EqualFunc(ws.Sidecar.InUse, file.InUse, slices.Equal) {
 		ws.Sidecar.InUse, ws.CleanupChanged = file.InUse, true
@@ -114,11 +116,6 @@ func (c Closer) reportOutputs(ctx context.Context, h *runlog.Header, req request
 			Severity: diag.Warning, Stack: h.Stack.Name, Summary: "the outputs could not be reported to the caller", Detail: err.Error(),
 		})
 	}
-}
-
-func sameImports(rec *state.Record, f resolver.FactSet) bool {
-	return (len(rec.Imports) == 0 && len(f.ImportedFrom) == 0 || reflect.DeepEqual(rec.Imports, f.ImportedFrom)) &&
-		(len(rec.OutputReads) == 0 && len(f.OutputsFrom) == 0 || reflect.DeepEqual(rec.OutputReads, f.OutputsFrom))
 }
 
 // outputExports returns the export names of a stack after a deploy. If some outputs could not be resolved, it includes the earlier exports

@@ -5,6 +5,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
@@ -38,7 +39,8 @@ func (c Closer) finishReplay(ctx context.Context, h *runlog.Header, req request.
 		result = runlog.ResultPartial
 	}
 	if result == runlog.ResultSucceeded {
-		if err := c.revertOrphans(ctx, h, file, file.Reverted, ws); err != nil {
+		reverted := collections.Map(file.Replay.Segments, func(id plan.SegmentID) string { return id.RunID })
+		if err := c.completeRollback(ctx, h, file, file.Reverted, ws, append(reverted, file.Of)...); err != nil {
 			return result, err
 		}
 		if err := c.restorePublished(ctx, h, req, file, ws); err != nil {

@@ -21,7 +21,7 @@ func (c Closer) finishFailure(ctx context.Context, h *runlog.Header, file planne
 		if err != nil || !clean {
 			return err
 		}
-		if err := c.revertOrphans(ctx, h, file, file.Orphans, ws); err != nil {
+		if err := c.completeRollback(ctx, h, file, file.Orphans, ws, h.RunID); err != nil {
 			return err
 		}
 		reason = state.ReasonRollbackClean
@@ -49,10 +49,11 @@ func (c Closer) finishFailure(ctx context.Context, h *runlog.Header, file planne
 	return c.States.Of(h.State()).AppendSegment(ctx, seg)
 }
 
-// revertOrphans completes a rollback by reverting the adoption of orphans. An adoption is not an operation, so the rollback's plan has no
-// operation that reverts it.
-func (c Closer) revertOrphans(ctx context.Context, h *runlog.Header, file planner.File, decisions []workingstate.OrphanDecision, ws *workingstate.State) error {
-	if !workingstate.RevertAdoptions(ws, decisions, c.Clock.Now()) {
+// completeRollback reverts the adoption of orphans, and the new imports of the reverted runs. Neither is an operation, so the rollback's
+// plan has no operation for them.
+func (c Closer) completeRollback(ctx context.Context, h *runlog.Header, file planner.File, decisions []workingstate.OrphanDecision, ws *workingstate.State, reverted ...string) error {
+	imported := ws.RevertImports(reverted...)
+	if !workingstate.RevertAdoptions(ws, decisions, c.Clock.Now()) && !imported {
 		return nil
 	}
 	if err := c.Save(ctx, ws, *h, file.Interim(ws)); err != nil {

@@ -45,5 +45,23 @@ func PlanDeployment(req request.Request, command runlog.Command, children map[st
 			p.Operations = append(p.Operations, op)
 		}
 	}
+	orderCleanups(p)
 	return p
+}
+
+// orderCleanups makes a deferred cleanup wait for those of its readers, whose old resources may use what it deletes. If two stacks read from
+// each other, one of them leaves its deletions to the next deploy.
+func orderCleanups(p plan.Plan) {
+	deferred := map[string]bool{}
+	for _, op := range p.Operations {
+		deferred[op.ID] = op.Kind == plan.KindStack && plan.RoleOf(op.ID).Old
+	}
+	for i, op := range p.Operations {
+		for _, reader := range op.DependsOn {
+			cleanup := reader + plan.OldSuffix
+			if deferred[op.ID] && deferred[cleanup] && !p.WithDependents([]string{op.ID})[cleanup] {
+				p.Operations[i].DependsOn = append(p.Operations[i].DependsOn, cleanup)
+			}
+		}
+	}
 }

@@ -56,6 +56,7 @@ func (s *StackTurn) Decide(ctx context.Context) (step.Step, error) {
 	if s.Number == 1 {
 		planner.ApplySlotEdits(s.working, s.File.Slots)
 		workingstate.ApplyOrphanDecisions(s.working, s.File.Orphans)
+		recordCrossStack(s.working, s.Request, s.File)
 	}
 	s.foreign = s.working.StateETag != s.Header.StateETag
 	if err := s.Strike(ctx, s.byID); err != nil {

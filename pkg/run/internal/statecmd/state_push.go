@@ -195,8 +195,22 @@ func replaceEdits(st *Stack, rec *state.Record) []tasks.Edit {
 		}
 		if was != nil && !workingstate.SameResource(was, now) {
 			l.SetDigests(id, nil)
+			if now != nil {
+				edits = append(edits, recordEdit(st, id, was, tasks.Edit{Action: tasks.Forgotten}))
+			}
 		}
 		edits = append(edits, recordEdit(st, id, all[id], e))
+	}
+	return slices.Concat(edits, orphanEdits(st, tasks.Forgotten, l.Record, rec), orphanEdits(st, tasks.Added, rec, l.Record))
+}
+
+// orphanEdits lists the orphans of one state that another state does not track.
+func orphanEdits(st *Stack, action string, from, other *state.Record) (edits []tasks.Edit) {
+	known := tracked(other)
+	for _, o := range from.Orphans {
+		if !slices.ContainsFunc(known, func(r *state.Resource) bool { return workingstate.SameResource(r, o.Resource) }) {
+			edits = append(edits, recordEdit(st, o.LogicalID, o.Resource, tasks.Edit{Action: action}))
+		}
 	}
 	return edits
 }

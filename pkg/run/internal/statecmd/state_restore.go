@@ -209,21 +209,6 @@ func (r *restoration) generation() state.Generation {
 	return restored
 }
 
-// orphanEdits lists the orphans that the version forgets or has again.
-func (r *restoration) orphanEdits() (edits []tasks.Edit) {
-	report := func(action string, from, other *state.Record) {
-		known := tracked(other)
-		for _, o := range from.Orphans {
-			if !slices.ContainsFunc(known, func(res *state.Resource) bool { return workingstate.SameResource(res, o.Resource) }) {
-				edits = append(edits, recordEdit(r.stack, o.LogicalID, o.Resource, tasks.Edit{Action: action}))
-			}
-		}
-	}
-	report(tasks.Forgotten, r.stack.Working.Record, r.Record)
-	report(tasks.Added, r.Record, r.stack.Working.Record)
-	return edits
-}
-
 // tracked returns the resources and the orphans of a state.
 func tracked(rec *state.Record) []*state.Resource {
 	all := slices.Collect(maps.Values(rec.Resources))

@@ -1,6 +1,7 @@
 package workingstate
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/crossstack"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -48,6 +50,8 @@ type State struct {
 	// Record has as "***", and changes together with Record.
 	Generation *state.Generation
 	Masked     map[string]string
+	// CrossStack describes the exports and imports of Record, and is saved with it.
+	CrossStack crossstack.Stored
 	// Unmatched is true if the sidecar does not describe the state. Generation then has only what Inherit keeps.
 	Unmatched bool
 	// Changed is true if Record differs from Persisted. CleanupChanged is true if Cleanup has changed since it was saved.
@@ -102,6 +106,7 @@ func Load(ctx context.Context, files stackstate.Files) (*State, error) {
 	if ws.Generation != nil {
 		maps.Copy(ws.Masked, ws.Generation.Masked)
 	}
+	ws.CrossStack = ws.storedCrossStack()
 	ws.Cleanup = ws.Sidecar.Pending(ws.Persisted)
 	ws.adoptSuperseded()
 	ws.Record = CopyRecord(ws.Persisted, files.StackRef)
@@ -172,6 +177,7 @@ func (ws *State) Save(ctx context.Context, files stackstate.Files, now time.Time
 		ws.keepGenerations()
 	}
 	gen.RunID, gen.Masked = runID, ws.Masked
+	gen.Extra = ws.withCrossStack(gen.Extra)
 	switch {
 	case ws.Changed:
 		was, err := ws.persistedDigest()
@@ -220,7 +226,7 @@ func (ws *State) generationChanged(gen state.Generation) bool {
 		was = *ws.Generation
 	}
 	return gen.Account != "" && gen.Account != was.Account || !maps.Equal(was.Parameters, gen.Parameters) || !maps.Equal(was.NoEcho, gen.NoEcho) || !maps.Equal(was.Masked, gen.Masked) ||
-		!reflect.DeepEqual(was.TerminationProtection, gen.TerminationProtection)
+		!reflect.DeepEqual(was.TerminationProtection, gen.TerminationProtection) || !bytes.Equal(encodeCrossStack(ws.storedCrossStack()), gen.Extra[crossStackKey])
 }
 
 // setGeneration makes gen the sidecar's description of the persisted state, for a save in which the state does not change. account is

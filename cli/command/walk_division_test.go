@@ -1,0 +1,106 @@
+package command
+
+import (
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/division"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// dividedWalk deploys the versions of one graph in one division.
+type dividedWalk struct {
+	*walkWorld
+	graph    *division.Graph
+	division division.Division
+}
+
+// forEachDivision takes a walk for each seed. Two seeds in a row have the same graph and the same edits, and divide them differently.
+func forEachDivision(t *testing.T, take func(*dividedWalk, *rand.Rand)) {
+	for _, seed := range walkSeeds(t) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			t.Parallel()
+			w := &dividedWalk{walkWorld: newWalkWorld(t), graph: division.NewGraph(seed / 2), division: division.Divide(seed)}
+			w.deployAll()
+			take(w, rand.New(rand.NewPCG(seed, 0)))
+		})
+	}
+}
+
+func TestRandomWalksEndTheSameInEveryDivision(t *testing.T) {
+	forEachDivision(t, func(w *dividedWalk, _ *rand.Rand) {
+		for range 3 {
+			w.graph.Edit()
+			w.deployAll()
+		}
+	})
+}
+
+func TestRandomWalksDeleteNothingThatAnotherStackUses(t *testing.T) {
+	forEachDivision(t, func(w *dividedWalk, rng *rand.Rand) {
+		anyStack := func() string { return w.division.Stacks()[rng.IntN(len(w.division.Stacks()))] }
+		for range 3 {
+			w.graph.Edit()
+			if rng.IntN(3) > 0 {
+				w.command(anyStack(), "deploy", "--all", fmt.Sprint("--no-rollback=", rng.IntN(2) == 0))
+			}
+			switch one := state.OutermostStack(anyStack()); rng.IntN(5) {
+			case 0:
+				w.command("", "destroy", one, "--exclusively")
+			case 1:
+				w.change("rollback", one)
+			default:
+				w.command("", "deploy", one, "--exclusively")
+			}
+		}
+		w.deployAll()
+	})
+}
+
+// deployAll must succeed at once, and leave exactly the graph.
+func (w *dividedWalk) deployAll() {
+	if w.command("", "deploy", "--all") != exitDone {
+		w.broken("the app can't be deployed")
+	}
+	if difference := w.graph.Difference(w.topics()); difference != "" {
+		w.broken("%s", difference)
+	}
+}
+
+// command runs a command on the current version, in which one stack may fail. It returns the exit code.
+func (w *dividedWalk) command(failing string, args ...string) int {
+	app := w.division.Synthesize(w.graph, failing)
+	for _, template := range app.Templates {
+		w.must(os.WriteFile(filepath.Join(w.dir, division.FileName(template)), template, 0o600))
+	}
+	artifacts := jsonObject{}
+	for name, dependencies := range app.DependsOn {
+		properties := jsonObject{"templateFile": division.FileName(app.Templates[name])}
+		artifacts[name] = jsonObject{"type": "aws:cloudformation:stack", "dependencies": dependencies, "properties": properties}
+	}
+	manifest, err := json.Marshal(jsonObject{"version": "48.0.0", "artifacts": artifacts})
+	w.must(err)
+	w.must(os.WriteFile(filepath.Join(w.dir, "manifest.json"), manifest, 0o600))
+	return w.change(append(args, "--app", w.dir)...)
+}
+
+// change adds the check of references to walkWorld.change.
+func (w *dividedWalk) change(args ...string) int {
+	code, _ := w.walkWorld.change(args...)
+	if dangling := w.topics().Dangling(); dangling != "" {
+		w.broken("%s", dangling)
+	}
+	return code
+}
+
+func (w *dividedWalk) topics() division.Live {
+	live := division.Live{}
+	for _, properties := range w.live {
+		live[fmt.Sprint(properties["TopicName"])] = fmt.Sprint(properties["DisplayName"])
+	}
+	return live
+}

@@ -1,0 +1,173 @@
+package division
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+)
+
+// Failing is the logical ID of the topic that a test makes fail. Its display name contains "BAD".
+const Failing = "Failing"
+
+// Division assigns a stack to each position of a graph.
+type Division struct {
+	stacks [size]string
+	// direct is true if a nested stack exports its topics itself. The CDK exports them from the outermost stack.
+	direct bool
+}
+
+// Divide draws a division.
+func Divide(seed uint64) Division {
+	// In this order, references to earlier positions never make a cycle of stacks.
+	order := []string{"S1", "S1", "S1~A", "S1~A~C", "S1~A", "S1~B", "S1", "S2", "S2", "S2~A", "S2~B", "S2", "S3", "S3~A"}
+	rng := rand.New(rand.NewPCG(seed, 2))
+	if rng.IntN(4) == 0 {
+		order = []string{"S1", "S2", "S3"}
+	}
+	var chosen [size]int
+	for at := range chosen {
+		chosen[at] = rng.IntN(len(order))
+	}
+	slices.Sort(chosen[:])
+	d := Division{direct: rng.IntN(4) == 0}
+	for at, i := range chosen {
+		d.stacks[at] = order[i]
+	}
+	return d
+}
+
+// Stacks returns the sorted names of all stacks and nested stacks that the division can have.
+func (d Division) Stacks() []string {
+	all := map[string]bool{}
+	for _, name := range d.stacks {
+		for ; name != ""; name, _ = split(name) {
+			all[name] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(all))
+}
+
+// split returns the parent of a nested stack and its logical ID there. The parent of any other stack is "".
+func split(stack string) (parent, logicalID string) {
+	i := strings.LastIndex(stack, "~")
+	return stack[:max(i, 0)], stack[i+1:]
+}
+
+func outermost(stack string) string {
+	name, _, _ := strings.Cut(stack, "~")
+	return name
+}
+
+// App is one version of a divided graph.
+type App struct {
+	// Templates has the template of each stack and nested stack. A parent refers to a nested one by its FileName.
+	Templates map[string][]byte
+	// DependsOn has the dependencies of each outermost stack.
+	DependsOn map[string][]string
+}
+
+// FileName returns the name of a template in a cloud assembly.
+func FileName(template []byte) string { return fmt.Sprintf("%x.json", sha256.Sum256(template)) }
+
+type object = map[string]any
+
+// draft is a template that is being written. passed has the values of its parameters in its parent.
+type draft struct {
+	Parameters, Resources, Outputs object
+	passed                         object
+}
+
+type synthesis struct {
+	Division
+	App
+	graph  *Graph
+	drafts map[string]*draft
+}
+
+// Synthesize divides the current version of a graph. The stack with the name failing, if any, ends with the topic Failing.
+func (d Division) Synthesize(g *Graph, failing string) App {
+	s := synthesis{Division: d, graph: g, drafts: map[string]*draft{}, App: App{Templates: map[string][]byte{}, DependsOn: map[string][]string{}}}
+	for _, name := range d.Stacks() {
+		s.drafts[name] = &draft{Parameters: object{}, Resources: object{}, Outputs: object{}, passed: object{}}
+		if name == outermost(name) {
+			s.DependsOn[name] = []string{}
+			s.drafts[name].Resources["Anchor"] = topicOf(name, name+"/Anchor")
+		}
+	}
+	for at, t := range g.topics {
+		if t != nil {
+			stack := d.stacks[at]
+			name := s.join(stack, "-", fmt.Sprint("t", t.generation), t.inName)
+			text := s.join(stack, " ", fmt.Sprint(stack, "/", t.logicalID, " v", t.revision), t.inText)
+			s.drafts[stack].Resources[t.logicalID] = topicOf(name, text)
+		}
+	}
+	for _, name := range slices.Backward(d.Stacks()) {
+		s.finish(name, name == failing)
+	}
+	return s.App
+}
+
+func topicOf(name, text any) object {
+	return object{"Type": "AWS::SNS::Topic", "Properties": object{"TopicName": name, "DisplayName": text}}
+}
+
+func (s synthesis) join(stack, separator, first string, positions []int) any {
+	parts := []any{first}
+	for _, at := range positions {
+		parts = append(parts, s.reference(stack, at))
+	}
+	return object{"Fn::Join": []any{separator, parts}}
+}
+
+// reference returns the expression for a topic's name in a stack. It adds the exports, outputs and parameters on the way.
+func (s synthesis) reference(stack string, at int) any {
+	owner, key := s.stacks[at], fmt.Sprint("P", at)
+	below, isBelow := strings.CutPrefix(owner, stack+"~")
+	switch {
+	case owner == stack:
+		return object{"Fn::GetAtt": []any{s.graph.topics[at].logicalID, "TopicName"}}
+	case isBelow:
+		child := stack + "~" + outermost(below)
+		s.drafts[child].Outputs[key] = object{"Value": s.reference(child, at)}
+		return object{"Fn::GetAtt": []any{outermost(below), "Outputs." + key}}
+	case outermost(owner) != outermost(stack) && (stack == outermost(stack) || at%2 == 0):
+		if !s.direct {
+			owner = outermost(owner)
+		}
+		s.drafts[owner].Outputs["Export"+key] = object{"Value": s.reference(owner, at), "Export": object{"Name": "export:" + key}}
+		if reader := outermost(stack); !slices.Contains(s.DependsOn[reader], outermost(owner)) {
+			s.DependsOn[reader] = append(s.DependsOn[reader], outermost(owner))
+		}
+		return object{"Fn::ImportValue": "export:" + key}
+	}
+	parent, _ := split(stack)
+	s.drafts[stack].Parameters[key] = object{"Type": "String"}
+	s.drafts[stack].passed[key] = s.reference(parent, at)
+	return object{"Ref": key}
+}
+
+// finish encodes a template, and adds a nested stack to its parent. A nested stack without resources is left out.
+func (s synthesis) finish(name string, fails bool) {
+	d := s.drafts[name]
+	if len(d.Resources) == 0 {
+		return
+	}
+	if fails {
+		failing := topicOf(Failing, name+"/"+Failing+" BAD")
+		failing["DependsOn"] = slices.Sorted(maps.Keys(d.Resources))
+		d.Resources[Failing] = failing
+	}
+	s.Templates[name], _ = json.Marshal(d) // It has only maps, lists and strings.
+	if parent, id := split(name); parent != "" {
+		file := FileName(s.Templates[name])
+		s.drafts[parent].Resources[id] = object{
+			"Type": "AWS::CloudFormation::Stack", "Metadata": object{"aws:asset:path": file},
+			"Properties": object{"TemplateURL": "https://s3.amazonaws.com/assets/" + file, "Parameters": d.passed},
+		}
+	}
+}

@@ -1,0 +1,146 @@
+// Package division generates a graph of resources, edits it, and divides it among stacks and nested stacks as the CDK would. The walks and
+// the simulation use it to check that the division changes nothing.
+//
+// Every resource is a topic. Its name and its display name contain the names of the topics that it refers to, so a list of the live topics
+// shows all references, and the graph predicts that list.
+package division
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+)
+
+// size is the number of positions in a graph.
+const size = 8
+
+// Graph has a topic or nil at each position. A topic refers only to earlier ones.
+type Graph struct {
+	rng    *rand.Rand
+	topics [size]*topic
+	serial int
+}
+
+type topic struct {
+	logicalID string
+	// generation is part of the name, which is create-only. revision is part of the display name.
+	generation, revision int
+	// inName and inText are the positions that the name and the display name refer to.
+	inName, inText []int
+}
+
+// NewGraph returns the first version of a seed's graph.
+func NewGraph(seed uint64) *Graph {
+	g := &Graph{rng: rand.New(rand.NewPCG(seed, 1))}
+	for at := range size {
+		if g.rng.IntN(5) > 0 {
+			g.create(at)
+		}
+	}
+	return g
+}
+
+func (g *Graph) next() int {
+	g.serial++
+	return g.serial
+}
+
+// create puts a new topic at a position. The topics that refer to the position now refer to that one.
+func (g *Graph) create(at int) {
+	n := g.next()
+	g.topics[at] = &topic{logicalID: fmt.Sprint("T", n), generation: n, inName: g.earlier(at, g.rng.IntN(2)), inText: g.earlier(at, g.rng.IntN(3))}
+}
+
+// earlier draws up to n topics before a position.
+func (g *Graph) earlier(at, n int) []int {
+	positions := slices.DeleteFunc(g.rng.Perm(at), func(i int) bool { return g.topics[i] == nil })
+	return positions[:min(n, len(positions))]
+}
+
+// Edit makes the next version: it adds, renames, replaces, updates, reconnects or removes up to three topics.
+func (g *Graph) Edit() {
+	for range 1 + g.rng.IntN(3) {
+		at := g.rng.IntN(size)
+		switch t, kind := g.topics[at], g.rng.IntN(7); {
+		case t == nil, kind == 0:
+			g.create(at)
+		case kind <= 3:
+			t.generation = g.next()
+		case kind == 4:
+			t.revision = g.next()
+		case kind == 5:
+			t.inText = g.earlier(at, g.rng.IntN(3))
+		default:
+			g.remove(at)
+		}
+	}
+}
+
+func (g *Graph) remove(at int) {
+	g.topics[at] = nil
+	for _, t := range g.topics {
+		if t == nil {
+			continue
+		}
+		t.inText = slices.DeleteFunc(t.inText, func(i int) bool { return i == at })
+		if slices.Contains(t.inName, at) {
+			t.inName = nil
+			t.generation = g.next()
+		}
+	}
+}
+
+func (g *Graph) name(at int) string {
+	name := fmt.Sprint("t", g.topics[at].generation)
+	for _, i := range g.topics[at].inName {
+		name += "-" + g.name(i)
+	}
+	return name
+}
+
+// Live has the display names of the existing topics, by name. A display name is "STACK/LOGICAL-ID REVISION NAME…".
+type Live map[string]string
+
+// Dangling describes a topic that refers to a deleted one, or returns "".
+func (live Live) Dangling() string {
+	for _, name := range slices.Sorted(maps.Keys(live)) {
+		if !strings.HasPrefix(name, "t") {
+			continue
+		}
+		words := strings.Fields(live[name])
+		if _, inName, found := strings.Cut(name, "-"); found {
+			words = append(words, inName)
+		}
+		for _, used := range words[2:] {
+			if live[used] == "" {
+				return fmt.Sprintf("%s of %s refers to %s, which does not exist", name, words[0], used)
+			}
+		}
+	}
+	return ""
+}
+
+// Difference describes how the live topics differ from the graph, or returns "". It ignores which stack has a topic.
+func (g *Graph) Difference(live Live) string {
+	got, want := map[string]string{}, map[string]string{}
+	for name, text := range live {
+		if strings.HasPrefix(name, "t") {
+			_, got[name], _ = strings.Cut(text, "/")
+		}
+	}
+	for at, t := range g.topics {
+		if t == nil {
+			continue
+		}
+		want[g.name(at)] = fmt.Sprint(t.logicalID, " v", t.revision)
+		for _, i := range t.inText {
+			want[g.name(at)] += " " + g.name(i)
+		}
+	}
+	if maps.Equal(got, want) {
+		return ""
+	}
+	return fmt.Sprintf("the topics are %q, want %q", got, want)
+}

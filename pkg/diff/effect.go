@@ -1,0 +1,69 @@
+package diff
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/schema"
+)
+
+// nestedStack is the resource type of nested stacks.
+const nestedStack = "AWS::CloudFormation::Stack"
+
+// Effect says what an unknown value does to a create-only property that reads it. refs are its intrinsic.Unknown.Refs. The result is
+// ReplaceAlways if the value comes from a new resource, ReplaceMaybe if an update may change it, and ReplaceNever if nothing suggests that
+// it will differ.
+func (r Result) Effect(refs []string) schema.Replacement {
+	if r.differ == nil {
+		return schema.ReplaceMaybe
+	}
+	return r.differ.effect("", refs)
+}
+
+// effect implements Result.Effect for the resource that reads the value.
+func (d *differ) effect(reader string, refs []string) schema.Replacement {
+	effect := schema.ReplaceNever
+	for _, ref := range refs {
+		id, _, _ := strings.Cut(ref, ".")
+		switch outside := d.outside(reader, ref); {
+		case outside == schema.ReplaceAlways, d.fates[id] == created, d.fates[id] == replaced, d.renewed[ref]:
+			return schema.ReplaceAlways
+		case outside == schema.ReplaceMaybe, d.expected[id]:
+			effect = schema.ReplaceMaybe
+		}
+	}
+	return effect
+}
+
+func (d *differ) outside(reader, ref string) schema.Replacement {
+	if d.in.Outside == nil {
+		return schema.ReplaceNever
+	}
+	return d.in.Outside(reader, ref)
+}
+
+// mayChangeAttributes reports whether an update is expected to reach the resource. Only Input.Outside knows about a nested stack's outputs.
+func (d *differ) mayChangeAttributes(c Change) bool {
+	return c.Type != nestedStack && slices.ContainsFunc(c.Changes, func(pc PropertyChange) bool { return d.mayDiffer(c.LogicalID, pc) })
+}
+
+// mayDiffer reports whether a property's new value is known to differ, or is expected to.
+func (d *differ) mayDiffer(id string, pc PropertyChange) bool {
+	return len(pc.NewRefs) == 0 || d.effect(id, pc.NewRefs) != schema.ReplaceNever
+}
+
+// predictNested puts the outputs from Input.NestedOutputs into the scope.
+func (d *differ) predictNested(c Change) {
+	if c.Type != nestedStack || d.in.NestedOutputs == nil {
+		return
+	}
+	attributes := d.in.NestedOutputs(c.LogicalID, d.result)
+	if attributes == nil || c.Action == ActionCreate || c.Action == ActionReplace {
+		return
+	}
+	r := d.scope.Resources[c.LogicalID]
+	r.Pending = false
+	r.Attributes = attributes
+	d.scope.Resources[c.LogicalID] = r
+	d.fates[c.LogicalID] = updated
+}

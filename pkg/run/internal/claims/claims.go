@@ -1,0 +1,192 @@
+// Package claims keeps the runs of different stacks from taking the same export or slot at once.
+//
+// The saved states say who owns and who uses what, but they lack the work of unfinished runs. A run therefore claims what it is about to
+// change, and then reads the states. Of two runs, one always sees either the other's claim or the other's state.
+//
+// All claims of an account are in one document, so one conditional write takes all that a run needs, or none. Claims are never released.
+// They count while their run holds its stack's lock or can be rolled back, and later runs remove those that no longer count.
+package claims
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// Mode says what a run does with the thing that it claims. A higher mode includes the lower ones. The numbers are stored.
+type Mode int
+
+const (
+	// Use imports a new value. Any number of runs may do that at once.
+	Use Mode = iota + 1
+	// Change changes an export or a slot, or gives it up. It excludes the runs of other deployments. The plan of its own deployment has
+	// put the stacks in order.
+	Change
+	// Own becomes the only owner. It also excludes a second new owner in its own deployment.
+	Own
+)
+
+// Claim is one thing that a run needs.
+type Claim struct {
+	// Key identifies the thing in its account.
+	Key  string
+	Mode Mode
+	// Subject and LogicalID are for messages. LogicalID may be empty.
+	Subject, LogicalID string
+}
+
+// Export returns a claim on an export.
+func Export(region, name string, mode Mode) Claim {
+	return Claim{Key: "export/" + state.Region(region) + "/" + name, Mode: mode, Subject: "the export " + name}
+}
+
+// Holder is the run of an outermost stack. It also holds the claims of its nested stacks, because it can roll them back.
+type Holder struct {
+	Stack         runlog.StackRef `json:"stack"`
+	AccountPrefix bool            `json:"accountPrefix,omitempty"`
+	RunID         string          `json:"runId"`
+	Deployment    string          `json:"deployment"`
+	Claims        map[string]Mode `json:"claims"`
+}
+
+type document struct {
+	Version int      `json:"version"`
+	Holders []Holder `json:"holders"`
+}
+
+// Conflict is a claim that another run prevents.
+type Conflict struct {
+	Claim  Claim
+	Holder Holder
+	// Lock is the lock of that run. It is nil if the run has failed and can still be rolled back.
+	Lock *state.StandingLock
+}
+
+// Store takes claims.
+type Store struct {
+	Objects objectstore.Store
+	States  stackstate.Bucket
+}
+
+const (
+	// maxAttempts limits the conditional writes. Each failed one means that another run has succeeded.
+	maxAttempts = 100
+	// checkedHolders is how many unrelated holders a run checks for removal. A run adds only one, so the document stays small.
+	checkedHolders = 2
+)
+
+// Take gives a holder all the wanted claims, or none if it returns a conflict. It is idempotent. together are the stacks of the holder's
+// deployment, which continues from their failed runs.
+func (s Store) Take(ctx context.Context, self Holder, wanted []Claim, together []runlog.StackRef) (*Conflict, error) {
+	key := layout.Claims.Key(s.States.Prefix(), self.Stack.Account)
+	for attempt := range maxAttempts {
+		doc, condition, err := s.load(ctx, key)
+		if err != nil {
+			return nil, err
+		}
+		self.Claims = map[string]Mode{}
+		var unchecked, checked []Holder
+		for i, other := range doc.Holders {
+			if other.RunID == self.RunID {
+				maps.Copy(self.Claims, other.Claims)
+				continue
+			}
+			blocked := blockedBy(other, self, wanted)
+			if len(blocked) == 0 && (i >= checkedHolders || attempt > 0) {
+				unchecked = append(unchecked, other)
+				continue
+			}
+			lock, counts, err := s.status(ctx, other)
+			if err != nil {
+				return nil, err
+			}
+			if !counts {
+				continue
+			}
+			for _, c := range blocked {
+				// The imports of a failed run are in its stack's state.
+				if lock != nil || other.Claims[c.Key] != Use && !slices.Contains(together, other.Stack) {
+					return &Conflict{Claim: c, Holder: other, Lock: lock}, nil
+				}
+			}
+			checked = append(checked, other)
+		}
+		for _, c := range wanted {
+			self.Claims[c.Key] = max(self.Claims[c.Key], c.Mode)
+		}
+		err = s.save(ctx, key, slices.Concat(unchecked, checked, []Holder{self}), condition)
+		if !errors.Is(err, objectstore.ErrPrecondition) && !runstore.IsAbsent(err) {
+			return nil, err
+		}
+	}
+	return nil, fmt.Errorf("writing %s: other runs have changed it %d times", key, maxAttempts)
+}
+
+// blockedBy returns the wanted claims that another holder's claims exclude, if those still count.
+func blockedBy(other, self Holder, wanted []Claim) []Claim {
+	if other.Stack == self.Stack {
+		return nil // The stack's lock keeps its runs apart.
+	}
+	return slices.DeleteFunc(slices.Clone(wanted), func(c Claim) bool {
+		held, ok := other.Claims[c.Key]
+		if other.Deployment == self.Deployment {
+			return held != Own || c.Mode != Own
+		}
+		return !ok || held == Use && c.Mode == Use
+	})
+}
+
+// status reports whether a holder's claims still count, and returns its lock if it has one. It uses the stack's files and not the run log,
+// because --direct and a control plane can share a bucket. A run writes its rollback journal before it releases its lock.
+func (s Store) status(ctx context.Context, h Holder) (_ *state.StandingLock, counts bool, _ error) {
+	files := s.States.Of(runlog.StateAddress{StackRef: h.Stack, AccountPrefix: h.AccountPrefix})
+	lock, err := files.ReadLock(ctx)
+	if err != nil && !state.IsNotFound(err) {
+		return nil, false, err
+	}
+	if runID, _ := state.RunOfOwner(lock.Owner); runID == h.RunID || lock.Unreadable {
+		return &lock, true, nil
+	}
+	journal, _, err := files.LoadJournal(ctx)
+	if state.IsNotFound(err) {
+		return nil, false, nil
+	}
+	if err != nil {
+		_, transient := runstore.AsDiagnostics(err)
+		return nil, true, transient // A damaged journal may have the run.
+	}
+	return nil, slices.ContainsFunc(journal.Segments, func(seg state.Segment) bool {
+		return seg.RunID == h.RunID && seg.Reason != state.ReasonRollbackClean
+	}), nil
+}
+
+// load returns the document, and the condition for replacing it.
+func (s Store) load(ctx context.Context, key string) (document, objectstore.Condition, error) {
+	var doc document
+	stored, err := s.Objects.Get(ctx, key)
+	if runstore.IsAbsent(err) {
+		return doc, objectstore.Condition{IfNoneMatch: true}, nil
+	}
+	if err == nil {
+		err = runstore.Decode(key, stored.Body, &doc)
+	}
+	return doc, objectstore.Condition{IfMatch: stored.ETag}, err
+}
+
+func (s Store) save(ctx context.Context, key string, holders []Holder, condition objectstore.Condition) error {
+	body, err := runstore.Encode(key, document{Version: runstore.Version, Holders: holders})
+	if err != nil {
+		return err
+	}
+	_, err = s.Objects.Put(ctx, key, body, condition)
+	return err
+}

@@ -1,0 +1,86 @@
+// Package crossstack has the data with which stacks protect each other: the resources that an export comes from, and the values that an
+// importer may still use. It does no I/O.
+//
+// A family is an outermost stack with all its nested stacks. A resource of a family is named by its path, such as "Data~Nested~Table".
+package crossstack
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// Path returns the path of a stack's resource.
+func Path(stack, logicalID string) string { return state.NestedStackName(stack, logicalID) }
+
+// Overlap reports whether two paths are equal, or one names a stack that contains the other.
+func Overlap(a, b string) bool {
+	return a == b || strings.HasPrefix(a, b+"~") || strings.HasPrefix(b, a+"~")
+}
+
+// Forecast is what the plan of a deployment tells the runs of one family. A run sees only its own stack, so it can't find this out.
+type Forecast struct {
+	// Replacements has the resources that a value from another stack will replace or may replace, by path.
+	Replacements map[string]schema.Replacement `json:"replacements,omitempty"`
+	// Exports are the family's present and former exports, sorted by name.
+	Exports []Export `json:"exports,omitempty"`
+}
+
+// Export describes one export in a Forecast.
+type Export struct {
+	Name string `json:"name"`
+	// Sources are the paths of the resources that its value comes from, or that an earlier value came from.
+	Sources []string `json:"sources,omitempty"`
+	// Deletions are the paths of the planned deletions that wait for its importers.
+	Deletions []string `json:"deletions,omitempty"`
+	// Changing is true if the deploy may change its value. Dropped is true if the deploy removes it.
+	Changing bool `json:"changing,omitempty"`
+	Dropped  bool `json:"dropped,omitempty"`
+}
+
+// Protects reports whether the deletion of a resource has to wait for the export's importers.
+func (e Export) Protects(path string) bool {
+	return slices.Contains(e.Deletions, path) || slices.ContainsFunc(e.Sources, func(source string) bool { return Overlap(source, path) })
+}
+
+// ForCleanup returns the forecast for the run of a deferred cleanup, which starts when all new values are known.
+func (f Forecast) ForCleanup() Forecast {
+	exports := slices.Clone(f.Exports)
+	for i := range exports {
+		exports[i].Changing = false
+	}
+	return Forecast{Exports: exports}
+}
+
+// Stored is what the sidecar keeps about a stack's exports and imports.
+type Stored struct {
+	// Sources has Export.Sources by the export's name. Only the outermost stack has it, for its whole family.
+	Sources map[string][]string `json:"sources,omitempty"`
+	// Imports are the imported values that the stack's resources may have, or that a rollback may restore.
+	Imports []Import `json:"imports,omitempty"`
+}
+
+// Import is one value of an export.
+type Import struct {
+	Name string `json:"name"`
+	// Digest identifies the value. It is empty if another tool or an earlier release has imported it.
+	Digest string `json:"digest,omitempty"`
+	// RunID is the first run that has used the value.
+	RunID string `json:"runId,omitempty"`
+}
+
+// ImportOf returns the import of a value as its producer's state has it. That is never a secret in clear text.
+func ImportOf(name string, value any) Import {
+	sum := sha256.Sum256(fmt.Append(nil, value))
+	return Import{Name: name, Digest: hex.EncodeToString(sum[:8])}
+}
+
+// In reports whether a list has the same value of the same export.
+func (i Import) In(list []Import) bool {
+	return slices.ContainsFunc(list, func(other Import) bool { return other.Name == i.Name && other.Digest == i.Digest })
+}

@@ -1,0 +1,219 @@
+package planner
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/crossstack"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/template"
+)
+
+// stackExports is what a plan knows about the exports and imports of its stack.
+type stackExports struct {
+	// exported, exportSources and imported describe the stack before the run.
+	exported      map[string]any
+	exportSources map[string][]string
+	imported      []crossstack.Import
+	// dropsImports is true if the template may no longer use an imported value that the sidecar knows.
+	dropsImports bool
+	// exportChanges has the exports that the prediction expects to change. guarded are those that the stack's own plan has checked.
+	exportChanges map[string]schema.Replacement
+	guarded       []string
+	// rechecks is resolver.ExportExchange.Rechecks.
+	rechecks bool
+}
+
+func storedExports(ws *workingstate.State) stackExports {
+	return stackExports{exported: ws.Record.Exports(), exportSources: ws.CrossStack.Sources, imported: ws.ImportedValues()}
+}
+
+// protectExports completes the forecast of a family with its exports, and finds the importers that its deletions wait for. all are the plans
+// of the whole deployment.
+func (planner Planner) protectExports(ctx context.Context, req request.Request, s request.Stack, root *Stack, all []*Stack) (diag.Diagnostics, error) {
+	family := withNested([]*Stack{root})
+	root.Forecast.Exports = exportsOf(family)
+	diags, undecided, err := planner.guardPredicted(ctx, req, s, family)
+	if err != nil || diags.HasErrors() {
+		return diags, err
+	}
+	users, err := planner.Exports.Users(ctx, req, s, slices.DeleteFunc(slices.Clone(root.Forecast.Exports), func(e crossstack.Export) bool {
+		return len(e.Deletions) == 0 && !undecided[e.Name]
+	}))
+	var outside []resolver.ExportUser
+	for _, user := range users {
+		deletes := len(user.Export.Deletions) > 0
+		switch {
+		case user.ID != "":
+			root.importers = append(root.importers, resolver.Importer{ID: user.ID, UsesLeftover: deletes})
+			if i := slices.IndexFunc(all, func(p *Stack) bool { return p.ref() == user.Stack }); i >= 0 && deletes {
+				for p := all[i]; p.parent != nil; p = p.parent {
+					p.mustRun = true // Only its run records that it has the new value.
+				}
+			}
+		case undecided[user.Export.Name]:
+			root.rechecks = root.rechecks || deletes
+			diags = append(diags, diag.Diagnostic{
+				Severity: diag.Warning, Stack: s.Name, Path: "Outputs", Summary: "the value of the export " + user.Export.Name + " may change, and it is imported",
+				Detail: "stack " + user.Stack.Name + " would keep the old value, and the resources behind it would not be deleted yet",
+				Next:   "Deploy that stack together with this one.",
+			})
+		case !user.Export.Changing && !user.Export.Dropped: // ExportGuard.Guard has reported the others.
+			outside = append(outside, user)
+		}
+	}
+	for _, p := range family {
+		diags = append(diags, p.leaveToImporters(outside)...)
+	}
+	return diags, err
+}
+
+// guardPredicted applies ExportGuard.Guard to the exports whose change only the prediction shows. It also returns the exports for which
+// the deploy will tell.
+func (planner Planner) guardPredicted(ctx context.Context, req request.Request, s request.Stack, family []*Stack) (diag.Diagnostics, map[string]bool, error) {
+	var diags diag.Diagnostics
+	undecided := map[string]bool{}
+	for _, p := range family {
+		var certain diff.OutputSet
+		for _, name := range slices.Sorted(maps.Keys(p.exportChanges)) {
+			switch {
+			case p.exportChanges[name] == schema.ReplaceMaybe:
+				undecided[name] = true
+			case !slices.Contains(p.guarded, name):
+				certain.Changes = append(certain.Changes, diff.OutputChange{Name: name, Export: true, Kind: "modify"})
+			}
+		}
+		s.Name = p.View.Stack
+		importers, more, err := planner.Exports.Guard(ctx, req, s, certain, nil)
+		if err != nil {
+			return nil, nil, err
+		}
+		p.importers = append(p.importers, importers...)
+		diags = append(diags, more.InStack(s.Name)...)
+	}
+	return diags, undecided, nil
+}
+
+// exportsOf describes the exports of a family, whose first plan is that of the outermost stack.
+func exportsOf(family []*Stack) []crossstack.Export {
+	stored := family[0].exportSources
+	planned, changing, dropped := map[string][]string{}, map[string]bool{}, map[string]bool{}
+	tracked := map[string]bool{}
+	var deletions, notCompared []string
+	for _, p := range family {
+		for name, output := range p.Outputs.Sources {
+			planned[name] = p.sourcesOf(p.input.Template.Outputs[output].Value, map[string]bool{})
+		}
+		for name := range p.exportChanges {
+			changing[name] = true
+		}
+		for _, name := range p.droppedExports() {
+			changing[name], dropped[name] = true, true
+		}
+		for _, path := range p.trackedPaths() {
+			tracked[path] = true
+		}
+		deletions = append(deletions, p.deletionPaths()...)
+		if p.isUndecided() {
+			notCompared = append(notCompared, p.View.Stack)
+		}
+	}
+	deletions = append(deletions, notCompared...)
+	gone := func(path string) bool {
+		return !tracked[path] && !slices.ContainsFunc(notCompared, func(stack string) bool { return crossstack.Overlap(stack, path) })
+	}
+	var exports []crossstack.Export
+	for _, name := range collections.UnionKeys(collections.Merge(stored, planned), changing) {
+		sources, stays := planned[name]
+		earlier, known := stored[name]
+		e := crossstack.Export{Name: name, Changing: changing[name], Dropped: dropped[name] && !stays}
+		if e.Changing && (!known || slices.ContainsFunc(earlier, gone)) {
+			// Another tool has deployed the old value, or its resource was renamed. It may come from anything.
+			sources = append(sources, deletions...)
+		}
+		e.Sources = collections.SortUnique(slices.Concat(sources, slices.DeleteFunc(slices.Clone(earlier), gone)))
+		e.Deletions = slices.DeleteFunc(slices.Clone(deletions), func(path string) bool { return !e.Protects(path) })
+		if len(e.Deletions) > 0 && len(family) > 1 {
+			e.Deletions = deletions // The state does not say which resources of other nested stacks an old resource depends on.
+		}
+		if stays || e.Changing || len(e.Sources) > 0 {
+			exports = append(exports, e)
+		}
+	}
+	return exports
+}
+
+// sourcesOf returns the paths of the resources that an expression reads. It follows the outputs and parameters of nested stacks. seen has
+// the references that have been followed.
+func (p *Stack) sourcesOf(expression any, seen map[string]bool) []string {
+	var sources []string
+	template.WalkReferences(expression, "", func(ref template.Reference) {
+		path := crossstack.Path(p.View.Stack, ref.Target)
+		if seen[path+"."+ref.Attribute] {
+			return
+		}
+		seen[path+"."+ref.Attribute] = true
+		child := p.child(ref.Target)
+		output := strings.TrimPrefix(ref.Attribute, nested.OutputPrefix)
+		switch {
+		case child != nil && child.input.Template != nil && child.input.Template.Outputs[output] != nil:
+			sources = append(sources, child.sourcesOf(child.input.Template.Outputs[output].Value, seen)...)
+		case p.desired[ref.Target] != nil:
+			sources = append(sources, path)
+		case p.parent != nil:
+			passed := p.parent.input.Template.Resources[p.View.Nested.LogicalID].Properties["Parameters"]
+			if byName, ok := passed.(map[string]any); ok && byName["Fn::If"] == nil {
+				passed = byName[ref.Target]
+			}
+			sources = append(sources, p.parent.sourcesOf(passed, seen)...)
+		}
+	})
+	return sources
+}
+
+// child returns the plan of a stack that is nested directly in this one, or nil.
+func (p *Stack) child(logicalID string) *Stack {
+	for _, child := range p.Children {
+		if child.parent == p && child.View.Nested.LogicalID == logicalID {
+			return child
+		}
+	}
+	return nil
+}
+
+// isUndecided reports whether the stack can't be compared before the deploy.
+func (p *Stack) isUndecided() bool {
+	return p.View.Undecided != "" || p.View.Nested != nil && p.View.Nested.Undecided != ""
+}
+
+// droppedExports returns the exports that the plan removes.
+func (p *Stack) droppedExports() []string {
+	if p.View.Nested != nil && p.View.Nested.Gone {
+		return slices.Sorted(maps.Keys(p.exported))
+	}
+	var names []string
+	for _, c := range p.Outputs.Changes {
+		if _, had := p.exported[c.Name]; had && c.Kind == "remove" {
+			names = append(names, c.Name)
+		}
+	}
+	return names
+}
+
+// trackedPaths returns the paths of the resources that the stack has, wants or deletes.
+func (p *Stack) trackedPaths() []string {
+	paths := p.deletionPaths()
+	for id := range p.desired {
+		paths = append(paths, crossstack.Path(p.View.Stack, id))
+	}
+	return paths
+}

@@ -1,0 +1,168 @@
+package planner
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/crossstack"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+)
+
+// PendingDeletion is a resource that a run does not delete, because it still has users. The resource stays in the state or on the sidecar's
+// cleanup list, so every later plan finds it and looks for its users again.
+type PendingDeletion struct {
+	LogicalID  string `json:"logicalId"`
+	PhysicalID string `json:"physicalId,omitempty"`
+	Users      []User `json:"users"`
+}
+
+// User is something that a deletion waits for.
+type User struct {
+	Reason Reason `json:"reason"`
+	// Name is the logical ID of a service, or the name of a stack.
+	Name string `json:"name,omitempty"`
+}
+
+// Reason says why a user needs a resource.
+type Reason string
+
+const (
+	// stillServes is an ECS service or a distribution that may serve its old configuration. A later deploy reads it.
+	stillServes Reason = "service"
+	// stillImports is a stack that may have a value from the resource. A later deploy reads its state.
+	stillImports Reason = "importer"
+	// deployedLater stands for the readers in the same deployment. A second run of the stack follows them.
+	deployedLater Reason = "deployment"
+	// mayRollBack is the parent of a nested stack. Its own cleanup performs the deletion.
+	mayRollBack Reason = "parent"
+)
+
+// postponeDeletions decides which deletions are due, and takes the others out of the plan.
+func (c *comparison) postponeDeletions(ctx context.Context, importers []resolver.ExportUser) {
+	file := &c.plan.file
+	services := c.servicesInUse(ctx)
+	users := map[string][]User{}
+	add := func(user User, deletes []plan.Operation) {
+		// The dependencies of a resource have to stay as long as it does.
+		for id := range file.Plan.WithDependents(collections.Map(deletes, func(op plan.Operation) string { return op.ID })) {
+			users[id] = append(users[id], user)
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(services)) {
+		add(User{stillServes, id}, services[id])
+	}
+	for _, importer := range importers {
+		add(User{stillImports, importer.Stack.Name}, slices.DeleteFunc(slices.Clone(file.Plan.Operations), func(op plan.Operation) bool {
+			return !isCleanup(op) || op.Action != plan.ActionDelete || !importer.Export.Protects(crossstack.Path(c.stack.Name, op.LogicalID))
+		}))
+	}
+	file.postpone(func(op plan.Operation) []User { return users[op.ID] })
+
+	// Each nested stack decides on its own deletions, so only a user of the whole stack postpones their cleanups.
+	file.Plan = withNestedCleanups(file.Plan, c.working.Persisted)
+	if c.req.DeferCleanup {
+		file.postpone(func(plan.Operation) []User { return []User{{Reason: deployedLater}} })
+	}
+	file.KeepsImports = len(file.Pending) > 0 || len(importers) > 0
+	if passed := c.stack.Passed; passed != nil && passed.Hold {
+		file.Held = file.postpone(func(plan.Operation) []User { return []User{{mayRollBack, passed.Parent}} })
+	}
+}
+
+// postpone turns the cleanup operations that have users into pending deletions, and returns them.
+func (f *File) postpone(usersOf func(plan.Operation) []User) (postponed []plan.Operation) {
+	var due []plan.Operation
+	for _, op := range f.Plan.Operations {
+		users := usersOf(op)
+		if !isCleanup(op) || len(users) == 0 {
+			due = append(due, op)
+			continue
+		}
+		postponed = append(postponed, op)
+		f.Pending = append(f.Pending, PendingDeletion{LogicalID: op.LogicalID, PhysicalID: op.PhysicalID, Users: users})
+		for _, user := range users {
+			if user.Reason == stillServes && !slices.Contains(f.InUse[op.LogicalID], user.Name) {
+				f.InUse = collections.Merge(f.InUse, map[string][]string{op.LogicalID: append(f.InUse[op.LogicalID], user.Name)})
+			}
+		}
+	}
+	f.Plan.Operations = due
+	return postponed
+}
+
+// Postpones reports whether the plan leaves a resource for a later run on purpose.
+func (f File) Postpones(logicalID string) bool {
+	return f.InUse[logicalID] != nil || slices.ContainsFunc(f.Pending, func(d PendingDeletion) bool {
+		return d.LogicalID == logicalID && d.Users[0].Reason == stillImports
+	})
+}
+
+// findImporters returns the stacks that the deletions of a stack's own run wait for. In the plan of a deployment, protectExports finds them.
+func (c *comparison) findImporters(ctx context.Context) ([]resolver.ExportUser, error) {
+	if c.earlier != nil || c.req.DeferCleanup {
+		return nil, nil
+	}
+	deletions := c.plan.deletionPaths()
+	exports := slices.DeleteFunc(slices.Clone(c.req.Forecast.Exports), func(e crossstack.Export) bool {
+		return len(e.Deletions) == 0 && !slices.ContainsFunc(deletions, e.Protects)
+	})
+	users, err := c.Exports.Users(ctx, c.req, c.stack, exports)
+	c.add(c.plan.leaveToImporters(users))
+	return users, err
+}
+
+// deletionPaths returns the paths of the resources that a plan deletes or may delete.
+func (p *Stack) deletionPaths() []string {
+	var paths []string
+	for _, c := range p.View.Changes {
+		if mayDelete(c) {
+			paths = append(paths, crossstack.Path(p.View.Stack, c.LogicalID))
+		}
+	}
+	return paths
+}
+
+func mayDelete(c diff.Change) bool {
+	return !c.Retain && (c.Action == diff.ActionDelete || c.Action == diff.ActionReplace || c.MayReplace && c.UpdateReplacePolicy != "Retain")
+}
+
+// leaveToImporters takes the deletions that wait for importers out of the plan that is shown, and warns of each.
+func (p *Stack) leaveToImporters(users []resolver.ExportUser) (warnings diag.Diagnostics) {
+	p.View.Changes = slices.DeleteFunc(p.View.Changes, func(c diff.Change) bool {
+		var stacks []string
+		for _, user := range users {
+			if mayDelete(c) && user.Export.Protects(crossstack.Path(p.View.Stack, c.LogicalID)) {
+				stacks = append(stacks, user.Stack.Name)
+			}
+		}
+		if len(stacks) == 0 {
+			return false
+		}
+		name := p.physicalID(c)
+		if c.Leftover != "" {
+			name = "the replaced " + name
+		}
+		warnings = append(warnings, diag.Diagnostic{
+			Severity: diag.Warning, Stack: p.View.Stack, LogicalID: c.LogicalID, Origin: c.Origin, Summary: name + " is not deleted yet",
+			Detail: "stack " + strings.Join(collections.SortUnique(stacks), " or ") + " imports from this stack and may still use it",
+			Next:   "Deploy that stack together with this one.",
+		})
+		return c.Action == diff.ActionDelete
+	})
+	return warnings
+}
+
+// physicalID returns the physical ID of the existing resource that a change concerns, or "".
+func (p *Stack) physicalID(c diff.Change) string {
+	if current := workingstate.Entry(p.current, c.LogicalID); current != nil && c.Leftover == "" {
+		return current.PhysicalID
+	}
+	return c.Leftover
+}

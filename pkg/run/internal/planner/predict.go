@@ -1,0 +1,261 @@
+package planner
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/crossstack"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/secret"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/template"
+)
+
+// prediction follows changed values across the boundaries of stacks.
+//
+// The plan of one stack can't tell whether an unknown value from another stack will differ: all outputs of a nested stack are unknown as
+// soon as anything in it changes. A prediction compares the planned stacks once more, in memory, as if they were one template. It only
+// decides what the plans announce. No run deploys a predicted value.
+type prediction struct {
+	// published has the exports and outputs of the stacks so far, by publishedKey.
+	published map[string]predicted
+	// replacements has crossstack.Forecast.Replacements by the ID of the outermost stack.
+	replacements map[string]map[string]schema.Replacement
+	// again are the nested stacks whose outputs change although their parents pass the same values.
+	again []string
+	// exports has the exports that change or may change, by the ID of their stack.
+	exports map[string]map[string]schema.Replacement
+}
+
+// predicted is a value after the deploy. If it is unknown, value is nil, and effect is what it does to a create-only property.
+type predicted struct {
+	value  any
+	effect schema.Replacement
+}
+
+// predict makes the prediction for the plans of a deployment.
+func predict(plans []*Stack) *prediction {
+	pr := &prediction{
+		published: map[string]predicted{}, replacements: map[string]map[string]schema.Replacement{}, exports: map[string]map[string]schema.Replacement{},
+	}
+	for _, p := range plans {
+		alone := len(plans) == 1 && len(p.Children) == 0 && len(p.exported) == 0
+		idle := len(p.Children)+len(p.Reads)+len(p.View.Changes)+len(p.Outputs.Changes) == 0 && !p.isUndecided()
+		if !alone && !idle {
+			pr.compare(p, nil)
+		}
+	}
+	return pr
+}
+
+// compare predicts a stack and its nested stacks. It returns the outputs that are not secret, or nil if the stack can't be compared.
+func (pr *prediction) compare(p *Stack, parameters map[string]predicted) map[string]predicted {
+	exports := map[string]schema.Replacement{}
+	pr.exports[runstore.StackID(p.ref())] = exports
+	for name := range p.exported {
+		exports[name] = schema.ReplaceMaybe
+	}
+	if p.input.Template == nil {
+		return nil
+	}
+	in := p.input
+	var effects map[string]schema.Replacement
+	in.Scope, effects = pr.scope(p, parameters)
+	in.Outside = func(_, ref string) schema.Replacement { return effects[ref] }
+	in.NestedOutputs = func(id string, soFar diff.Result) map[string]any { return pr.compareNested(p, id, soFar, effects) }
+	result, _ := diff.Compute(in) // The plan reports the problems.
+	if len(result.Desired) < len(p.desired) {
+		return nil
+	}
+	pr.noteReplacements(p, result)
+
+	in.Scope = result.Scope
+	set := diff.EvaluateOutputs(in)
+	outputs := map[string]predicted{}
+	for name, value := range set.Values {
+		if !secrets.HasMask(value) {
+			outputs[name] = predicted{value: value}
+		}
+	}
+	for name, refs := range set.UnknownRefs {
+		outputs[name] = predicted{effect: result.Effect(refs)}
+	}
+	for name, output := range outputs {
+		pr.published[publishedKey(p.ref(), resolver.OutputName(p.View.Stack, p.View.Region, name))] = output
+		if set.Exports[name] {
+			pr.published[publishedKey(p.ref(), intrinsic.ExportPrefix+name)] = output
+		}
+	}
+	// An export that can't be resolved may be dropped.
+	maps.DeleteFunc(exports, func(name string, _ schema.Replacement) bool { return len(set.Failed) == 0 || set.Exports[name] })
+	pr.noteOutputs(p, set.Changes, outputs)
+	return outputs
+}
+
+// noteOutputs records the changes of a stack's outputs.
+func (pr *prediction) noteOutputs(p *Stack, changes []diff.OutputChange, outputs map[string]predicted) {
+	id := runstore.StackID(p.ref())
+	for _, c := range changes {
+		effect := schema.ReplaceAlways
+		if c.Unknown {
+			effect = outputs[c.Name].effect
+		}
+		if c.Kind != "modify" || effect == schema.ReplaceNever || !c.Unknown && secret.HasReference(c.New) {
+			continue // Only the plan can compare a dynamic reference with what cdkd has stored for it.
+		}
+		if c.Export {
+			pr.exports[id][c.Name] = effect
+		}
+		if p.parent != nil && !slices.ContainsFunc(p.parent.View.Changes, func(c diff.Change) bool {
+			return c.LogicalID == p.View.Nested.LogicalID && c.Action != diff.ActionNone
+		}) {
+			pr.again = append(pr.again, id)
+		}
+	}
+}
+
+// noteReplacements records the replacements that the stack's own plan does not show.
+func (pr *prediction) noteReplacements(p *Stack, result diff.Result) {
+	planned := map[string]diff.Change{}
+	for _, c := range p.View.Changes {
+		if c.Leftover == "" {
+			planned[c.LogicalID] = c
+		}
+	}
+	family := familyID(p.ref())
+	for _, c := range result.Changes {
+		effect := schema.ReplaceAlways
+		if c.Action != diff.ActionReplace {
+			effect = schema.ReplaceMaybe
+			possible := c.MayReplace || slices.ContainsFunc(c.Changes, func(pc diff.PropertyChange) bool {
+				return pc.Replacement == schema.ReplaceMaybe && result.Effect(pc.NewRefs) != schema.ReplaceNever
+			})
+			if !possible || planned[c.LogicalID].MayReplace {
+				continue
+			}
+		}
+		if planned[c.LogicalID].Action == diff.ActionReplace {
+			continue
+		}
+		if pr.replacements[family] == nil {
+			pr.replacements[family] = map[string]schema.Replacement{}
+		}
+		pr.replacements[family][crossstack.Path(p.View.Stack, c.LogicalID)] = effect
+	}
+}
+
+// familyID returns the ID of a stack's outermost stack.
+func familyID(ref runlog.StackRef) string {
+	ref.Name = state.OutermostStack(ref.Name)
+	return runstore.StackID(ref)
+}
+
+// compareNested predicts a nested stack from what its parent passes to it. It returns the attributes of the nested stack's resource, and
+// adds the effects of the unknown ones.
+func (pr *prediction) compareNested(parent *Stack, id string, soFar diff.Result, effects map[string]schema.Replacement) map[string]any {
+	child := parent.child(id)
+	if child == nil {
+		return nil
+	}
+	passed, _ := soFar.Desired[id]["Parameters"].(map[string]any)
+	parameters := map[string]predicted{}
+	for name, value := range passed {
+		hidden := slices.ContainsFunc(soFar.SecretPaths(id), func(p secret.Path) bool { return p[0] == "Parameters" && (len(p) == 1 || p[1] == name) })
+		switch refs := intrinsic.HasUnknown(value); {
+		case len(refs) > 0:
+			parameters[name] = predicted{effect: soFar.Effect(refs)}
+		case !hidden && !secrets.HasMask(value):
+			parameters[name] = predicted{value: value}
+		case len(passedAsBefore(id, []string{name}, parent.View.Changes)) == 0:
+			parameters[name] = predicted{effect: schema.ReplaceMaybe}
+		default:
+			parameters[name] = predicted{}
+		}
+	}
+	outputs := pr.compare(child, parameters)
+	if outputs == nil {
+		for _, attribute := range parent.file.Attributes[id] {
+			effects[id+"."+attribute] = schema.ReplaceMaybe
+		}
+		return nil
+	}
+	attributes := map[string]any{}
+	for _, attribute := range parent.file.Attributes[id] {
+		output, ref := outputs[strings.TrimPrefix(attribute, nested.OutputPrefix)], id+"."+attribute
+		attributes[attribute] = output.value
+		if output.value == nil {
+			attributes[attribute] = intrinsic.Unknown{Refs: []string{ref}}
+			effects[ref] = output.effect
+		}
+	}
+	return attributes
+}
+
+// scope returns the scope of a stack with the predicted values from other stacks, and the effects of those that are unknown.
+func (pr *prediction) scope(p *Stack, parameters map[string]predicted) (*intrinsic.Scope, map[string]schema.Replacement) {
+	scope := *p.input.Scope
+	effects := map[string]schema.Replacement{}
+	scope.Parameters = collections.Merge(scope.Parameters)
+	for name, declared := range p.input.Template.Parameters {
+		ref := secrets.KeptPrefix + name
+		passed, isPassed := parameters[name]
+		_, ssm := declared.SSMType()
+		switch {
+		case isPassed && passed.value == nil:
+			scope.Parameters[name] = intrinsic.Unknown{Refs: []string{ref}}
+			effects[ref] = passed.effect
+		case declared.NoEcho:
+		case ssm:
+			effects[ref] = schema.ReplaceMaybe // It is unknown if another stack of the deployment writes it.
+		case isPassed:
+			text, _ := nested.Text(passed.value)
+			one := template.Template{Parameters: map[string]*template.Parameter{name: declared}}
+			bound, _ := one.BindParameters(map[string]string{name: text}, nil) // The nested stack's run reports an invalid value.
+			maps.Copy(scope.Parameters, bound)
+		}
+	}
+	foreign := func(prefix string, values map[string]any, pending map[string]bool) (map[string]any, map[string]bool) {
+		values, pending = collections.Merge(values), collections.Merge(pending)
+		for _, key := range collections.UnionKeys(values, pending) {
+			switch output, found := pr.published[publishedKey(p.ref(), prefix+key)]; {
+			case !found && pending[key]:
+				effects[prefix+key] = schema.ReplaceMaybe
+			case !found:
+			case output.value == nil:
+				delete(values, key)
+				pending[key] = true
+				effects[prefix+key] = output.effect
+			default:
+				delete(pending, key)
+				values[key] = output.value
+			}
+		}
+		return values, pending
+	}
+	scope.Imports, scope.PendingImports = foreign(intrinsic.ExportPrefix, scope.Imports, scope.PendingImports)
+	scope.StackOutputs, scope.PendingStackOutputs = foreign(intrinsic.OutputPrefix, scope.StackOutputs, scope.PendingStackOutputs)
+	return &scope, effects
+}
+
+// publishedKey identifies the value that a stack reads under an intrinsic.Foreign name. The name of an output has its region, and ends with
+// a role if the output is in another account.
+func publishedKey(reader runlog.StackRef, name string) string {
+	if strings.HasPrefix(name, intrinsic.OutputPrefix) {
+		var role string
+		name, role, _ = strings.Cut(name, "|arn:")
+		if parts := strings.Split(role, ":"); len(parts) > 3 {
+			reader.Account = parts[3]
+		}
+		reader.Region = ""
+	}
+	return resolver.NameOf(reader, "", name)
+}

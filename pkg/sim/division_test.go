@@ -1,0 +1,197 @@
+package sim
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/division"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// The invariants of a divided app.
+const (
+	divisionsAgree = "every division of a graph deploys at once, and ends with the same resources and references"
+	nothingDangles = "no live resource refers to one that was deleted"
+	oneOwner       = "no export or slot has two owners"
+)
+
+func TestDivisionsWithoutFaults(t *testing.T) { playScenarios(t, 15, ShownDelete) }
+
+func TestDivisionsWithFaults(t *testing.T) {
+	playScenarios(t, 40, "two runs at once", "a rival has won")
+}
+
+// divided is a history of a graph that is divided among stacks.
+type divided struct {
+	*world
+	graph    *division.Graph
+	division division.Division
+	// app are the outermost stacks of the division. The other stacks of the world are rivals for one export or slot.
+	app []*stack
+}
+
+// divide replaces the app of a world. Nobody forces a lock or uses another tool, because neither obeys claims.
+func divide(w *world) *divided {
+	d := &divided{world: w, graph: division.NewGraph(w.seed / 2), division: division.Divide(w.seed)}
+	for _, name := range d.division.Stacks() {
+		s := &stack{name: name, env: home}
+		if state.OutermostStack(name) == name {
+			d.app = append(d.app, s)
+		} else {
+			d.app[len(d.app)-1].descendants = append(d.app[len(d.app)-1].descendants, s)
+		}
+	}
+	w.stacks = slices.Clone(d.app)
+	w.lagging = w.log
+	w.s.faults.rate[ForceUnlock] = 0
+	w.s.faults.rate[SecondWriter] = 0
+	checked := 0
+	w.s.between = func() {
+		if w.mutations() != checked {
+			checked = w.mutations()
+			if dangling := d.topics().Dangling(); dangling != "" {
+				w.violate(nothingDangles, "%s", dangling)
+			}
+		}
+		w.meanwhile()
+	}
+	return d
+}
+
+// withoutFaults prepares a history in which each version is deployed once, under a plan that was shown.
+func withoutFaults(w *world) func() {
+	d := divide(w)
+	w.calm()
+	return func() {
+		for range 4 {
+			d.deployAll()
+			d.graph.Edit()
+		}
+		d.finish()
+	}
+}
+
+// withFaults prepares a history in which stacks fail, and people deploy, roll back and destroy single stacks, also at the same time.
+func withFaults(w *world) func() {
+	d := divide(w)
+	return func() {
+		for range 3 {
+			d.submitAny(d.app, runlog.CommandDeploy)
+			w.quiesce()
+			for i := range w.rng.IntN(3) {
+				if w.rng.IntN(2) == 0 {
+					d.graph.Edit()
+				}
+				commands := []runlog.Command{runlog.CommandDeploy, runlog.CommandDeploy, runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback}
+				d.submitAny([]*stack{d.app[w.rng.IntN(len(d.app))]}, commands[w.rng.IntN(len(commands))])
+				w.pause(time.Duration(w.rng.IntN(2)*w.rng.IntN(3000)) * time.Millisecond)
+				if i > 0 {
+					w.meet("two runs at once")
+				}
+			}
+			w.quiesce()
+			d.graph.Edit()
+		}
+		d.submitRivals()
+		w.quiesce()
+		w.recover()
+		w.settled("after recovery")
+		w.next(phaseRedeployed)
+		w.quiesce()
+		w.recover()
+		d.checkRivals()
+		d.deployAll()
+		d.finish()
+	}
+}
+
+func (d *divided) finish() {
+	d.settled("at the end")
+	d.s.mu.Lock()
+	defer d.s.mu.Unlock()
+	d.over = true
+}
+
+// write gives the stacks the templates of the current version.
+func (d *divided) write(failing string) {
+	app := d.division.Synthesize(d.graph, failing)
+	for _, root := range d.app {
+		root.dependsOn = app.DependsOn[root.name]
+		for _, s := range append([]*stack{root}, root.descendants...) {
+			s.given = app.Templates[s.name]
+		}
+	}
+}
+
+// submitAny submits a command. Half of the deploys have a failing stack.
+func (d *divided) submitAny(stacks []*stack, command runlog.Command) {
+	d.commands++
+	d.revive()
+	failing, names := "", d.division.Stacks()
+	if d.rng.IntN(2) == 0 {
+		failing = names[d.rng.IntN(len(names))]
+	}
+	d.write(failing)
+	o := order{command: command, stacks: stacks}
+	o.options.NoRollback = d.rng.IntN(2) == 0
+	d.submit(o)
+}
+
+func (d *divided) deployAll() {
+	d.write("")
+	o := order{command: runlog.CommandDeploy, stacks: d.app}
+	d.showPlan(&o)
+	id := d.submit(o)
+	d.quiesce()
+	if h, err := d.log.Header(context.Background(), id); err != nil || h.Result != runlog.ResultSucceeded {
+		d.violate(divisionsAgree, "run %s is %s: %s", id, h.Result, failureOf(h))
+	}
+	if difference := d.graph.Difference(d.topics()); difference != "" {
+		d.violate(divisionsAgree, "%s", difference)
+	}
+}
+
+// submitRivals deploys two stacks at once that want the same export, or the same inline policy of a role.
+func (d *divided) submitRivals() {
+	const template = `{"Outputs": {"Out": {"Value": "x", "Export": {"Name": "export:%s"}}}, "Resources": {"Policy": {"Type": "AWS::IAM::Policy",
+		"Properties": {"PolicyName": %q, "Roles": ["shared"], "PolicyDocument": {"Text": "%s/Policy"}}}}}`
+	for _, name := range []string{"Rival1", "Rival2"} {
+		export, policy := name, "contested"
+		if d.seed%2 == 0 {
+			export, policy = policy, export
+		}
+		s := &stack{name: name, env: home, given: fmt.Appendf(nil, template, export, policy, name)}
+		d.stacks = append(d.stacks, s)
+		d.revive()
+		d.submit(order{command: runlog.CommandDeploy, stacks: []*stack{s}})
+	}
+}
+
+func (d *divided) checkRivals() {
+	owners := 0
+	for _, s := range d.stacks[len(d.app):] {
+		rec, err := d.states.Look(context.Background(), s.name, region)
+		if err != nil {
+			continue // It was refused or rolled back.
+		}
+		if policy := rec.Resources["Policy"]; rec.Outputs["export:contested"] != nil || policy != nil && policy.Properties["PolicyName"] == "contested" {
+			owners++
+			d.meet("a rival has won")
+		}
+	}
+	if owners > 1 {
+		d.violate(oneOwner, "both rivals have the contested %s", []string{"export", "policy"}[d.seed%2])
+	}
+}
+
+func (d *divided) topics() division.Live {
+	live := division.Live{}
+	for _, t := range d.clouds[home].live {
+		live[t.name] = textOf(t.typ, t.props)
+	}
+	return live
+}
