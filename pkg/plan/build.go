@@ -186,12 +186,8 @@ func cleanup(in Input) []Operation {
 			c.add(removal(id, change.Type, change.DeletionPolicy, change.Retain, in.Record))
 		}
 	}
-	c.record(in.Record, in.DeleteEdges)
-	for _, id := range slices.Sorted(maps.Keys(in.Dependencies)) {
-		for _, d := range in.Dependencies[id] {
-			c.before(id, d, true)
-		}
-	}
+	c.record(in.Record, false)
+	ids := make([]string, len(in.Leftovers))
 	for i, l := range in.Leftovers {
 		op := Operation{
 			ID: l.LogicalID + OldSuffix, Action: ActionDelete, LogicalID: l.LogicalID, Type: l.Type,
@@ -204,8 +200,22 @@ func cleanup(in Input) []Operation {
 			op.ID = fmt.Sprintf("%s.%d%s", l.LogicalID, i+1, OldSuffix)
 		}
 		c.add(op)
+		ids[i] = op.ID
+	}
+	for i, l := range in.Leftovers {
 		for _, d := range l.Dependencies {
-			c.beforeOperation(op.ID, d)
+			c.beforeOperation(ids[i], d)
+		}
+	}
+	if len(ids) > 0 {
+		c.record(in.Record, true) // A resource may still refer to a leftover instead of its successor.
+	}
+	for _, e := range in.DeleteEdges {
+		c.before(e.First, e.Then, true)
+	}
+	for _, id := range slices.Sorted(maps.Keys(in.Dependencies)) {
+		for _, d := range in.Dependencies[id] {
+			c.before(id, d, true)
 		}
 	}
 	return c.operations()
@@ -270,17 +280,15 @@ func (c *removals) add(op Operation) {
 
 func (c *removals) has(id string) bool { return c.ids[id] }
 
-// record orders the operations by the dependencies in the state and by the extra delete edges.
-func (c *removals) record(record *state.Record, extra []template.DeleteEdge) {
-	if record != nil {
-		for _, id := range slices.Sorted(maps.Keys(record.Resources)) {
-			for _, d := range record.Resources[id].Dependencies {
-				c.before(id, d, false)
-			}
-		}
+// record orders the operations by the dependencies in the state.
+func (c *removals) record(record *state.Record, soft bool) {
+	if record == nil {
+		return
 	}
-	for _, e := range extra {
-		c.before(e.First, e.Then, true)
+	for _, id := range slices.Sorted(maps.Keys(record.Resources)) {
+		for _, d := range record.Resources[id].Dependencies {
+			c.before(id, d, soft)
+		}
 	}
 }
 

@@ -113,8 +113,7 @@ func (s Store) Take(ctx context.Context, self Holder, wanted []Claim, together [
 				continue
 			}
 			for _, c := range blocked {
-				// The imports of a failed run are in its stack's state.
-				if lock != nil || other.Claims[c.Key] != Use && !slices.Contains(together, other.Stack) {
+				if lock != nil || neededForRollback(other.Claims[c.Key], c.Mode) && !slices.Contains(together, other.Stack) {
 					return &Conflict{Claim: c, Holder: other, Lock: lock}, nil
 				}
 			}
@@ -144,6 +143,10 @@ func blockedBy(other, self Holder, wanted []Claim) []Claim {
 		return !ok || held == Use && c.Mode == Use
 	})
 }
+
+// neededForRollback reports whether a failed run's claim still excludes another one. Its state has what it has imported and acquired, but not
+// what its rollback would restore or remove.
+func neededForRollback(held, wanted Mode) bool { return held == Change || held == Own && wanted == Use }
 
 // status reports whether a holder's claims still count, and returns its lock if it has one. It uses the stack's files and not the run log,
 // because --direct and a control plane can share a bucket. A run writes its rollback journal before it releases its lock.

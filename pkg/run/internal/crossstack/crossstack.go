@@ -63,6 +63,9 @@ type Stored struct {
 	Sources map[string][]string `json:"sources,omitempty"`
 	// Imports are the imported values that the stack's resources may have, or that a rollback may restore.
 	Imports []Import `json:"imports,omitempty"`
+	// Dependencies has the dependencies that a nested stack has had since its last complete cleanup, by its logical ID, if they have
+	// changed. Its old resources may still use them.
+	Dependencies map[string][]string `json:"dependencies,omitempty"`
 }
 
 // Import is one value of an export.

@@ -81,6 +81,7 @@ func (e Executor) fail(ctx context.Context, p provider.Provider, req provider.Re
 		}
 		entry := &state.Resource{
 			PhysicalID: perr.PhysicalID, ResourceType: op.Type, Properties: call.recorded, ProvisionedBy: string(call.route),
+			Dependencies: runstore.InputOf(ctx).Dependencies,
 		}
 		customresource.SetStackID(entry, req.StackID)
 		remnant, err := format.Marshal(entry)

@@ -50,7 +50,7 @@ func (planner Planner) predicting(ctx context.Context, req request.Request) ([]*
 // acrossStacks applies the prediction to the plans of a deploy, and gives each its forecast.
 func (planner Planner) acrossStacks(ctx context.Context, req request.Request, plans []*Stack, diags diag.Diagnostics) ([]*Stack, diag.Diagnostics, error) {
 	pr := predict(plans)
-	if len(pr.replacements)+len(pr.again) > 0 {
+	if pr.unplanned || len(pr.again) > 0 {
 		planner.predicted, req.Again = pr.replacements, pr.again
 		var err error
 		if plans, diags, err = planner.inOrder(ctx, req, runlog.CommandDeploy); err != nil || diags.HasErrors() {

@@ -226,7 +226,7 @@ func (c *comparison) buildOperations(ctx context.Context) error {
 	}
 	file.Plan = c.plan.slots.initial.Order(plan.Build(plan.Input{
 		Changes: collections.Map(c.result.Changes, worstCase), Dependencies: c.result.Dependencies, Record: ws.Persisted, Unchanged: c.result.Unchanged,
-		DeleteEdges: template.DeleteEdges(deployed(ws.Persisted)), Leftovers: old,
+		DeleteEdges: deleteEdges(ws), Leftovers: old,
 	}))
 	c.postponeDeletions(ctx, importers)
 	if c.req.Cleanup {
@@ -318,6 +318,17 @@ func wantedAttributes(t *template.Template, deps map[string][]template.Reference
 		slices.Sort(list)
 	}
 	return out
+}
+
+// deleteEdges returns the order of deletions that the dependencies in the state don't show.
+func deleteEdges(ws *workingstate.State) []template.DeleteEdge {
+	edges := template.DeleteEdges(deployed(ws.Persisted))
+	for _, id := range slices.Sorted(maps.Keys(ws.CrossStack.Dependencies)) {
+		for _, on := range ws.CrossStack.Dependencies[id] {
+			edges = append(edges, template.DeleteEdge{First: id, Then: on})
+		}
+	}
+	return edges
 }
 
 // deployed converts state into the input of template.DeleteEdges.

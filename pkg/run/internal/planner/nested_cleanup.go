@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
@@ -11,7 +12,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // The update of a nested stack deletes nothing until its parent has finished all creates and updates, so that it can still be rolled back.
@@ -19,10 +19,10 @@ import (
 
 // withNestedCleanups adds a cleanup operation for each updated nested stack. It runs after the cleanup of the resources that depended on
 // the nested stack, and before the cleanup of its dependencies. Whether it has anything to do is known only after the update.
-func withNestedCleanups(p plan.Plan, rec *state.Record) plan.Plan {
+func (c *comparison) withNestedCleanups(p plan.Plan) plan.Plan {
 	var out []plan.Operation
 	for _, op := range p.Operations {
-		entry := workingstate.Entry(rec, op.LogicalID)
+		entry := workingstate.Entry(c.working.Persisted, op.LogicalID)
 		if op.Action != plan.ActionUpdate || op.Type != nested.Type || entry == nil {
 			continue
 		}
@@ -31,6 +31,10 @@ func withNestedCleanups(p plan.Plan, rec *state.Record) plan.Plan {
 			LogicalID: op.LogicalID, Type: op.Type, PhysicalID: entry.PhysicalID, Speculative: true,
 		})
 	}
+	if len(out) == 0 {
+		return p
+	}
+	dependencies := c.oldDependencies()
 	all := p
 	all.Operations = slices.Concat(p.Operations, out)
 	ordered := all
@@ -42,9 +46,9 @@ func withNestedCleanups(p plan.Plan, rec *state.Record) plan.Plan {
 			other := &ordered.Operations[j]
 			switch {
 			case other.Phase != plan.PhaseCleanup || i == j:
-			case slices.Contains(dependencies(rec, last.LogicalID), other.LogicalID):
+			case slices.Contains(dependencies[last.LogicalID], other.LogicalID):
 				wait(other, last)
-			case j < len(p.Operations) && slices.Contains(dependencies(rec, other.LogicalID), last.LogicalID):
+			case j < len(p.Operations) && slices.Contains(dependencies[other.LogicalID], last.LogicalID):
 				wait(last, other)
 			}
 		}
@@ -55,11 +59,16 @@ func withNestedCleanups(p plan.Plan, rec *state.Record) plan.Plan {
 	return ordered
 }
 
-func dependencies(rec *state.Record, id string) []string {
-	if r := workingstate.Entry(rec, id); r != nil {
-		return r.Dependencies
+// oldDependencies returns what the existing resources may depend on, by logical ID. It includes those that await deletion.
+func (c *comparison) oldDependencies() map[string][]string {
+	all := collections.Merge(c.working.CrossStack.Dependencies)
+	for id, r := range c.working.Persisted.Resources {
+		all[id] = slices.Concat(all[id], r.Dependencies)
 	}
-	return nil
+	for _, old := range c.pending {
+		all[old.LogicalID] = slices.Concat(all[old.LogicalID], old.Resource.Dependencies)
+	}
+	return all
 }
 
 // HasHeldCleanup reports whether a run of a nested stack, or of a stack nested in it, has held back any cleanup.

@@ -66,7 +66,7 @@ func (c *comparison) postponeDeletions(ctx context.Context, importers []resolver
 	file.postpone(func(op plan.Operation) []User { return users[op.ID] })
 
 	// Each nested stack decides on its own deletions, so only a user of the whole stack postpones their cleanups.
-	file.Plan = withNestedCleanups(file.Plan, c.working.Persisted)
+	file.Plan = c.withNestedCleanups(file.Plan)
 	if c.req.DeferCleanup {
 		file.postpone(func(plan.Operation) []User { return []User{{Reason: deployedLater}} })
 	}

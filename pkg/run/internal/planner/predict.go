@@ -30,6 +30,8 @@ type prediction struct {
 	published map[string]predicted
 	// replacements has crossstack.Forecast.Replacements by the ID of the outermost stack.
 	replacements map[string]map[string]schema.Replacement
+	// unplanned is true if the plans lack one of those replacements.
+	unplanned bool
 	// again are the nested stacks whose outputs change although their parents pass the same values.
 	again []string
 	// exports has the exports that change or may change, by the ID of their stack.
@@ -123,7 +125,8 @@ func (pr *prediction) noteOutputs(p *Stack, changes []diff.OutputChange, outputs
 	}
 }
 
-// noteReplacements records the replacements that the stack's own plan does not show.
+// noteReplacements records the replacements that the stack's own run may not see. It knows less than the plan if a nested stack
+// runs only for its own sake, because that makes its outputs unknown.
 func (pr *prediction) noteReplacements(p *Stack, result diff.Result) {
 	planned := map[string]diff.Change{}
 	for _, c := range p.View.Changes {
@@ -139,13 +142,15 @@ func (pr *prediction) noteReplacements(p *Stack, result diff.Result) {
 			possible := c.MayReplace || slices.ContainsFunc(c.Changes, func(pc diff.PropertyChange) bool {
 				return pc.Replacement == schema.ReplaceMaybe && result.Effect(pc.NewRefs) != schema.ReplaceNever
 			})
-			if !possible || planned[c.LogicalID].MayReplace {
+			if !possible {
 				continue
 			}
 		}
-		if planned[c.LogicalID].Action == diff.ActionReplace {
+		shown := planned[c.LogicalID].Action == diff.ActionReplace || effect == schema.ReplaceMaybe && planned[c.LogicalID].MayReplace
+		if shown && len(p.Children) == 0 {
 			continue
 		}
+		pr.unplanned = pr.unplanned || !shown
 		if pr.replacements[family] == nil {
 			pr.replacements[family] = map[string]schema.Replacement{}
 		}

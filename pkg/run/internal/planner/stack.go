@@ -257,7 +257,7 @@ func (p *Stack) destroy(ws *workingstate.State, deleteRetained bool) diag.Diagno
 		unused[len(ws.Cleanup)+i].DeletionPolicy, unused[len(ws.Cleanup)+i].UpdateReplacePolicy = o.Resource.DeletionPolicy, ""
 	}
 	p.View.Changes = append(p.View.Changes, unused...)
-	p.file.Plan = plan.BuildDestroy(ws.Persisted, template.DeleteEdges(deployed(ws.Persisted)), leftovers(pending, unused)...)
+	p.file.Plan = plan.BuildDestroy(ws.Persisted, deleteEdges(ws), leftovers(pending, unused)...)
 	for i := range p.file.Plan.Operations {
 		op := &p.file.Plan.Operations[i]
 		if op.Action == plan.ActionForget && deleteRetained {

@@ -22,15 +22,17 @@ func recordCrossStack(ws *workingstate.State, req request.Request, file planner.
 		return
 	}
 	ws.AddImports(req.RunID, file.Facts.ImportedFrom, file.Facts.ImportedValues())
+	ws.AddNestedDependencies(file.Dependencies)
 	if req.Stacks[0].Passed == nil && (ws.Changed || len(file.Plan.Operations) > 0) { // A deploy without changes writes nothing for them.
 		ws.SetExportSources(req.Forecast.Exports)
 	}
 }
 
-// releaseImports forgets the imports of earlier deploys, unless a resource that is not deleted yet may use them.
+// releaseImports forgets the imports and dependencies of earlier deploys, unless a resource that is not deleted yet may use them.
 func releaseImports(ws *workingstate.State, file planner.File, ops map[string]runlog.Op) {
 	unfinished := func(op plan.Operation) bool { return ops[op.ID].Status != runlog.OpSucceeded }
 	if !file.KeepsImports && !slices.ContainsFunc(file.Plan.Operations, unfinished) {
+		ws.CrossStack.Dependencies = nil
 		ws.KeepOnlyImports(file.Facts.ImportedFrom, file.Facts.ImportedValues())
 	}
 }

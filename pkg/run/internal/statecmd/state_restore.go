@@ -158,7 +158,7 @@ func (r *restoration) apply() []tasks.Edit {
 		rec.TerminationProtection, gen.TerminationProtection = true, new(true)
 	}
 	l.KeepNames(rec)
-	edits := slices.Concat(replaceEdits(st, rec), r.orphanEdits())
+	edits := replaceEdits(st, rec)
 	// The next deploy must not delete a resource that is in use again.
 	pending := len(l.Cleanup)
 	for _, res := range tracked(rec) {

@@ -5,7 +5,9 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/crossstack"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -24,7 +26,7 @@ func (ws *State) storedCrossStack() crossstack.Stored {
 
 // encodeCrossStack returns nil if there is nothing to store.
 func encodeCrossStack(stored crossstack.Stored) json.RawMessage {
-	if len(stored.Sources)+len(stored.Imports) == 0 {
+	if len(stored.Sources)+len(stored.Imports)+len(stored.Dependencies) == 0 {
 		return nil
 	}
 	raw, _ := json.Marshal(stored) // Strings can always be encoded.
@@ -107,5 +109,19 @@ func (ws *State) SetExportSources(exports []crossstack.Export) {
 	ws.CrossStack.Sources = map[string][]string{}
 	for _, e := range exports {
 		ws.CrossStack.Sources[e.Name] = e.Sources
+	}
+}
+
+// AddNestedDependencies remembers the old and the new dependencies of each nested stack for which they differ.
+func (ws *State) AddNestedDependencies(planned map[string][]string) {
+	for id, r := range ws.Record.Resources {
+		if r.ResourceType != runstore.NestedStack {
+			continue
+		}
+		next, stays := planned[id]
+		all := collections.SortUnique(slices.Concat(r.Dependencies, next, ws.CrossStack.Dependencies[id]))
+		if stays && len(all) > min(len(r.Dependencies), len(next)) {
+			ws.CrossStack.Dependencies = collections.Merge(ws.CrossStack.Dependencies, map[string][]string{id: all})
+		}
 	}
 }
