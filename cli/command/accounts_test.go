@@ -179,9 +179,8 @@ func TestADirectRolloutKeepsTheRolesThatItWasStartedWith(t *testing.T) {
 	o.hasResourcesIn(staging, production)
 }
 
-func TestARunUnderAProfileIsRecoveredOnlyWithCredentialsForItsAccount(t *testing.T) {
-	o := newOrganization(t, production)
-	o.configure(`{"` + production + `": {"profile": "prod"}}`)
+// killFirstDeploy kills a deploy that has created a stream and saved no state. It returns a function that counts the streams.
+func (o *organization) killFirstDeploy(t *testing.T) func() int {
 	o.write("app/web.json", `{"Resources": {"Stream": {"Type": "AWS::Kinesis::Stream"}}}`)
 	o.cloud.With(func(c *fakeaws.Contents) { c.Stalled = true })
 	streams := func() (n int) {
@@ -199,6 +198,22 @@ func TestARunUnderAProfileIsRecoveredOnlyWithCredentialsForItsAccount(t *testing
 	}
 	_, _ = deploy.Process.Kill(), deploy.Wait()
 	o.cloud.With(func(c *fakeaws.Contents) { c.Stalled = false })
+	return streams
+}
+
+func TestADestroyWithoutTheAppFindsAKilledFirstDeploy(t *testing.T) {
+	o := newOrganization(t, "")
+	streams := o.killFirstDeploy(t)
+	o.run(exitDone, "destroy web --from-state --yes --direct")
+	if streams() != 0 {
+		t.Errorf("there are %d streams after the destroy, want none", streams())
+	}
+}
+
+func TestARunUnderAProfileIsRecoveredOnlyWithCredentialsForItsAccount(t *testing.T) {
+	o := newOrganization(t, production)
+	o.configure(`{"` + production + `": {"profile": "prod"}}`)
+	streams := o.killFirstDeploy(t)
 
 	o.configure(`{}`)
 	o.run(exitFailed, "cancel web --direct").has("can't be recovered here: no credentials for account " + production)

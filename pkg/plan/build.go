@@ -15,6 +15,8 @@ import (
 // cdkMetadata is the resource type that the CDK adds for its own statistics. No such resource exists in AWS.
 const cdkMetadata = "AWS::CDK::Metadata"
 
+const nestedStackType = "AWS::CloudFormation::Stack"
+
 // OldSuffix and UndoSuffix end the IDs of cleanup operations and rollback operations.
 const (
 	OldSuffix  = ".old"

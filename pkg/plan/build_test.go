@@ -156,7 +156,7 @@ func TestBuildDestroy(t *testing.T) {
 	rec.Resources["B"].DeletionPolicy = "Retain"
 	rec.Resources["M"].ResourceType = "AWS::CDK::Metadata"
 	p := BuildDestroy(rec, edges("M>A"), Leftover{LogicalID: "A", PhysicalID: "older"})
-	want := "delete A cleanup <B,C,M\nforget B cleanup [retain] <C\ndelete C cleanup\nforget M cleanup [retain]\ndelete A.old cleanup"
+	want := "delete A cleanup <B,C,M\nforget B cleanup [retain] <C\ndelete C cleanup\nforget M cleanup [retain]\ndelete A.old cleanup <B,C,M"
 	if got := list(p); got != want {
 		t.Errorf("got:\n%s\nwant:\n%s", got, want)
 	}

@@ -33,5 +33,5 @@ func Unrestorable(was *state.Resource) string {
 }
 
 func nestedStack(r *state.Resource) bool {
-	return r.ResourceType == "AWS::CloudFormation::Stack" && r.ProvisionedBy != "cc-api"
+	return r.ResourceType == nestedStackType && r.ProvisionedBy != "cc-api"
 }

@@ -188,7 +188,8 @@ func arrange(undos []*undoing, order *graph.Graph) []Operation {
 		}
 		for _, d := range dependents(order, u, byNode) {
 			last := u.last()
-			if last.Action == ActionDelete && !d.spared {
+			deletes := last.Action == ActionDelete || last.Type == nestedStackType // Its own rollback may delete resources.
+			if deletes && !d.spared {
 				last.DependsOn = appendNew(last.DependsOn, d.last().ID)
 			} else if !u.remakes() || len(u.ops) == 2 {
 				last.After = appendNew(last.After, d.last().ID)

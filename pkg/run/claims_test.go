@@ -1,56 +1,101 @@
 package run_test
 
 import (
+	"context"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/aws/smithy-go"
+
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-func TestAStackThatCdkdMovesResourcesOfIsLeftAlone(t *testing.T) {
-	for _, in := range []string{"file", "record"} {
-		w := newWorld(t, in)
-		w.deploy(before())
-		if in == "file" {
-			w.putRaw("cdkd/_refactor/pending.json", `{"moves":[{"fromStack":"Other","fromRegion":"eu-west-1","from":"A","toStack":"App","toRegion":"eu-west-1","to":"B","startedAt":1}]}`)
-		} else {
-			key := w.states.StateKey("App", region)
-			w.putRaw(key, strings.Replace(w.objects.Bodies("")[key], `"region"`, `"pendingMovesOut":[{"from":"Same","toStack":"B","toRegion":"eu-west-1","to":"S","startedAt":1}],"region"`, 1))
+func exporterOfX(text string) object {
+	outputs := object{"Out": object{"Value": ref("Source"), "Export": object{"Name": "X"}}}
+	return with(one("Source", topic(object{"DisplayName": text})), object{"Outputs": outputs})
+}
+
+func importerOfX(more object) object {
+	return resources(with(object{"User": topic(object{"DisplayName": importOf("X")})}, more))
+}
+
+// pausedAt starts a run, and stops it before an operation.
+func (w *world) pausedAt(op string, o order) *machine {
+	m := w.submit(o)
+	m.until(m.atItem(op))
+	return m
+}
+
+func TestTwoRunsCantGetOneExport(t *testing.T) {
+	w := newWorld(t)
+	first := w.pausedAt("Source", order{template: exporterOfX("one")})
+	w.failed(w.finishOnly(w.submit(order{stack: "Other", template: exporterOfX("two")})), says("has claimed the export X"), lives(0))
+	w.succeeded(w.finish(first))
+	w.failed(w.finish(w.submit(order{stack: "Other", template: exporterOfX("two")})), says("already exported"), lives(1))
+}
+
+func TestAnExportCantBeImportedWhileItsStackIsDestroyed(t *testing.T) {
+	w := newWorld(t)
+	w.succeeded(w.deploy(exporterOfX("one")))
+	destroy := w.pausedAt("Source", order{command: runlog.CommandDestroy})
+	w.failed(w.finishOnly(w.submit(order{stack: "Web", template: importerOfX(nil)})), says("has claimed the export X"))
+	w.succeeded(w.finish(destroy), lives(0))
+}
+
+func TestTwoRunsCanImportOneExportAtOnce(t *testing.T) {
+	w := newWorld(t)
+	w.succeeded(w.deploy(exporterOfX("one")))
+	first := w.pausedAt("User", order{stack: "Web", template: importerOfX(nil)})
+	w.failed(w.finishOnly(w.submit(order{command: runlog.CommandDestroy})), says("still imports X"))
+	w.succeeded(w.finishOnly(w.submit(order{stack: "Other", template: importerOfX(nil)})))
+	w.succeeded(w.finish(first), lives(3))
+}
+
+func TestAFailedDeployKeepsItsImportsUntilItIsRolledBack(t *testing.T) {
+	failing := importerOfX(object{"Bad": with(topic(object{}), object{"DependsOn": "User"})})
+	for _, byHand := range []bool{false, true} {
+		w := newWorld(t, "by hand: ", byHand)
+		w.succeeded(w.deploy(exporterOfX("one")))
+		w.succeeded(w.finish(w.submit(order{stack: "Web", template: one("User", topic(object{}))})))
+		w.failed(w.finish(w.submit(order{stack: "Web", template: failing, options: run.Options{NoRollback: byHand}})))
+		if byHand {
+			w.failed(w.destroy(), says("still imports X"))
+			w.succeeded(w.finish(w.submit(order{stack: "Web", command: runlog.CommandRollback})))
 		}
-		w.cloud.forget()
-		for _, h := range []runlog.Header{w.deploy(after()), w.destroy()} {
-			w.failed(h, says("being moved"), calls())
-		}
-		if in == "file" {
-			w.succeeded(w.deployStack("Third", one("A", topic(object{}))))
-		}
+		w.succeeded(w.destroy())
 	}
 }
 
-func TestANameThatIsDeployedUnderAnotherPrefixIsRefused(t *testing.T) {
+func TestADeployThatChangesNoClaimDoesNotReadTheClaims(t *testing.T) {
 	w := newWorld(t)
-	w.putRaw("_cdkd-registry/"+region+"/App.json", `{"prefix":"team-b"}`)
-	w.failed(w.deploy(before()), says("team-b"), lives(0))
-	w.putRaw("_cdkd-registry/"+region+"/App.json", `{"prefix":"cdkd"}`)
-	w.succeeded(w.deploy(before()))
+	usesClaims := func(o order) bool {
+		*w.faults = faults{}
+		w.succeeded(w.finish(w.submit(o)))
+		return slices.ContainsFunc(w.faults.names, func(call string) bool { return strings.Contains(call, "slipway/claims/") })
+	}
+	same(w, "which deploys use the claims", []bool{true, true, false, false}, []bool{
+		usesClaims(order{template: exporterOfX("one")}),
+		usesClaims(order{stack: "Web", template: importerOfX(nil)}),
+		usesClaims(order{template: exporterOfX("two")}),
+		usesClaims(order{stack: "Web", template: importerOfX(object{"More": topic(object{})})}),
+	})
 }
 
-// TestADestroyDeletesWhatReceivesSignals, and nothing else does.
-func TestADestroyDeletesWhatReceivesSignals(t *testing.T) {
-	const receiver = "arn:aws:cloudformation:eu-west-1:111111111111:stack/signals/1"
-	w := newWorld(t)
-	w.strays = true // the receiver is no resource
-	w.deploy(before())
-	w.edit(func(rec *state.Record) { rec.SignalReceiver = receiver })
-	w.cloud.live[receiver] = thing{Type: "AWS::CloudFormation::Stack"}
-	w.cloud.script("delete Gone", script{fails: fails("AccessDenied")})
-	w.partial(w.destroy())
-	w.cloud.live[receiver] = thing{Type: "AWS::CloudFormation::Stack"} // as if that had failed
-	w.edit(func(rec *state.Record) { rec.SignalReceiver = receiver })
-	w.cloud.script("delete Gone", script{})
-	if h := w.deploy(before()); h.Result != runlog.ResultSucceeded || w.cloud.live[receiver].Type == "" || w.record("App").SignalReceiver != receiver {
-		t.Fatalf("%s: %v", h.Result, w.record("App").SignalReceiver)
+// withoutClaims is a state bucket under a policy that lists only the keys of release 0.3.0.
+type withoutClaims struct{ objectstore.Store }
+
+func (s withoutClaims) Get(ctx context.Context, key string) (objectstore.Object, error) {
+	if strings.HasPrefix(key, "slipway/claims/") {
+		return objectstore.Object{}, &smithy.GenericAPIError{Code: "AccessDenied"}
 	}
-	w.succeeded(w.destroy(), lives(0), unrecorded)
+	return s.Store.Get(ctx, key)
+}
+
+func TestADeployWarnsIfItsRoleMayNotClaim(t *testing.T) {
+	w := newWorld(t)
+	w.engine.Objects = withoutClaims{w.engine.Objects}
+	w.succeeded(w.deploy(exporterOfX("one")), says("can't claim its exports"))
 }

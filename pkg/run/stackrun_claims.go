@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/fresh"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -29,6 +31,12 @@ func (e stackRun) planAndClaim(ctx context.Context, h runlog.Header, req request
 		ctx = fresh.Reads(ctx)
 		conflict, wait, err := e.claim(ctx, h, req, file.Claims)
 		switch {
+		case awscall.Code(err) == "AccessDenied":
+			// The plan has checked the saved states, which is all that the roles of earlier releases had to allow.
+			return file, append(diags, diag.Diagnostic{
+				Severity: diag.Warning, Stack: h.Stack.Name, Summary: "the run can't claim its exports and slots, so it does not see concurrent runs",
+				Detail: err.Error(), Next: "Allow s3:GetObject and s3:PutObject on " + layout.Claims.Prefix() + "* in the state bucket.",
+			}), 0, nil
 		case err != nil:
 			diags, err = runstore.AsDiagnostics(err)
 			return file, diags, 0, err

@@ -45,6 +45,8 @@ type thing struct {
 	madeBy string
 	// stackID is the StackId with which a custom resource was created.
 	stackID string
+	// remnant is true if its create has failed, so that it has never worked.
+	remnant bool
 	// foreign: another tool has made it.
 	foreign bool
 }

@@ -69,6 +69,7 @@ func (a ccAPI) CreateResource(ctx context.Context, in *cloudcontrol.CreateResour
 		if bad && r.code == "" {
 			r.code, r.message = "GeneralServiceException", a.c.rejection(r.typ, props)
 		}
+		t.remnant = r.code != ""
 		return nil
 	})
 	if err != nil {

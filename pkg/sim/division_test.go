@@ -191,7 +191,9 @@ func (d *divided) checkRivals() {
 func (d *divided) topics() division.Live {
 	live := division.Live{}
 	for _, t := range d.clouds[home].live {
-		live[t.name] = textOf(t.typ, t.props)
+		if !t.remnant {
+			live[t.name] = textOf(t.typ, t.props)
+		}
 	}
 	return live
 }

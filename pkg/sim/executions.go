@@ -237,6 +237,9 @@ func (pl *plane) handler(e *run.Engine, inv *process, function string) func(cont
 			return durable.Handle(ctx, payload, pl.rollouts(e, inv).Do)
 		}
 	case planner:
+		if inv.action == "admit" && pl.w.outage("Lambda", inv.runID) {
+			return func(context.Context, []byte) ([]byte, error) { return nil, errStore }
+		}
 		return e.HandlePlanner
 	case provisioner:
 		return e.HandleProvisioner

@@ -20,6 +20,8 @@ type stack struct {
 	password int
 	// kid is the stack that is nested in it, and outer the one that it is nested in.
 	kid, outer *stack
+	// badReader is true if the service refuses the resource that reads from the nested stack.
+	badReader bool
 	// given is a template that replaces the generated one. descendants are the stacks that it may nest, at any depth.
 	given       []byte
 	descendants []*stack
@@ -89,9 +91,7 @@ func (s *stack) connect(rng *rand.Rand, r *resource, earlier []*resource) {
 
 // mutate changes the app.
 func (s *stack) mutate(rng *rand.Rand) {
-	for _, r := range s.resources {
-		r.bad = false
-	}
+	s.heal()
 	for range 1 + rng.IntN(4) {
 		i := rng.IntN(len(s.resources))
 		r := s.resources[i]
@@ -171,6 +171,7 @@ func (s *stack) failAfterReplacing(rng *rand.Rand) {
 }
 
 func (s *stack) heal() {
+	s.badReader = false
 	for _, r := range s.resources {
 		r.bad = false
 	}
@@ -264,6 +265,7 @@ func (s *stack) render(r *resource) map[string]any {
 	}
 	if r.policy != "" {
 		out["DeletionPolicy"] = r.policy
+		out["Metadata"] = object{"Asset": "code-" + s.env.artifactID(s.name)} // A retained resource keeps its asset.
 	}
 	if r.replacePolicy != "" {
 		out["UpdateReplacePolicy"] = r.replacePolicy

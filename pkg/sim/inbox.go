@@ -55,6 +55,9 @@ func (w *world) uploadToInbox(id string, at time.Time, o order) {
 	event.Detail.Object.Sequencer = fmt.Sprintf("%X", 13+w.runs) // it gains a digit during the history
 	for i := range 1 + int(hashed(w.seed, "deliveries", id)%3)/2 {
 		delay := time.Millisecond << (hashed(w.seed, "delivery", id, number(i)) % 19)
+		if hashed(w.seed, "overtaken", id)%3 == 0 {
+			delay += 5 * time.Minute
+		}
 		go w.deliver(w.commandLine("trigger-"+number(w.runs)+"."+number(i)), event, delay)
 	}
 }
@@ -71,6 +74,14 @@ func (w *world) deliver(p *process, event trigger.Event, delay time.Duration) {
 		_, err := t.Handle(ctx, []byte(encodeJSON(event)))
 		return err
 	})
+}
+
+// outage reports whether a service is down for the whole of an upload's delivery or admission, so that the janitor has to step in.
+func (w *world) outage(service, runID string) bool {
+	w.s.mu.Lock()
+	defer w.s.mu.Unlock()
+	_, fromInbox := w.inbox.announced[deploymentOf(runID)]
+	return fromInbox && !w.s.faults.off && w.s.faults.limit > 0 && hashed(w.seed, "outage", service, runID)%13 == 0
 }
 
 // watchNotice is called when the trigger stores the notice of a run.

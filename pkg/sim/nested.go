@@ -80,7 +80,11 @@ func (s *stack) renderKid(resources map[string]any) {
 		"Metadata":   object{"aws:asset:path": path.Base(key)},
 		"Properties": object{"TemplateURL": "https://s3.eu-west-1.amazonaws.com/assets/" + path.Base(key), "Parameters": parameters},
 	}
+	text := s.name + "/Reader"
+	if s.badReader {
+		text += " BAD"
+	}
 	resources["Reader"] = map[string]any{"Type": "AWS::SSM::Parameter", "Properties": map[string]any{
-		"Type": "String", "Value": map[string]any{"Fn::Join": []any{" ", []any{s.name + "/Reader", map[string]any{"Fn::GetAtt": []any{"Kid", "Outputs.Out"}}}}},
+		"Type": "String", "Value": map[string]any{"Fn::Join": []any{" ", []any{text, map[string]any{"Fn::GetAtt": []any{"Kid", "Outputs.Out"}}}}},
 	}}
 }

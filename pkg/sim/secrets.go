@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -73,6 +74,22 @@ func (w *world) rotateSecrets() {
 	for _, s := range w.stacks {
 		if w.secrets.used && hashed(w.seed, "rotate", s.id(), number(w.commands))%3 == 0 {
 			s.password = 3 - s.password
+			if hashed(w.seed, "failed rotation", s.id(), number(w.commands))%7 < 4 {
+				s.failRotation()
+			}
+		}
+	}
+}
+
+// failRotation makes the next deploy fail after its nested stack has got the new password, or else in an SDK provider's update of it.
+func (s *stack) failRotation() {
+	if s.kid != nil {
+		s.badReader = true
+		return
+	}
+	for _, r := range s.resources {
+		if kindOf(r.typ).route == provider.RouteSDK && s.secretSourceOf(r) == fromParameter {
+			r.bad = true
 		}
 	}
 }

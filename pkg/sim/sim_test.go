@@ -81,6 +81,7 @@ func playAll(t *testing.T, first uint64, n int) (*Report, *Coverage) {
 					report.Add(r)
 					if r.Violation != "" {
 						failed = append(failed, r)
+						fmt.Printf("violated by seed %d, history %d: %s\n", r.Seed, i+1, r.Violation)
 					}
 					mu.Unlock()
 				}
@@ -89,7 +90,6 @@ func playAll(t *testing.T, first uint64, n int) (*Report, *Coverage) {
 	})
 	for i, r := range failed {
 		if *brief {
-			fmt.Printf("violated by seed %d, history %d: %s\n", r.Seed, r.Seed-first+1, r.Violation)
 			t.Log(r.Why)
 			t.Fail()
 			continue

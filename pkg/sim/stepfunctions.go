@@ -29,6 +29,9 @@ func (s stepFunctions) Start(_ context.Context, name string, input []byte) error
 
 // StartExecution implements trigger.Executions.
 func (s stepFunctions) StartExecution(ctx context.Context, in *sfn.StartExecutionInput, _ ...func(*sfn.Options)) (*sfn.StartExecutionOutput, error) {
+	if s.pl.w.outage("Step Functions", anyRunID.FindString(*in.Input)) {
+		return nil, errStore
+	}
 	return &sfn.StartExecutionOutput{}, s.Start(ctx, *in.Name, []byte(*in.Input))
 }
 

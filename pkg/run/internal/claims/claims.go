@@ -28,6 +28,8 @@ type Mode int
 const (
 	// Use imports a new value. Any number of runs may do that at once.
 	Use Mode = iota + 1
+	// Share fills a slot that may have several holders. It is like Change, but a rollback does not need it.
+	Share
 	// Change changes an export or a slot, or gives it up. It excludes the runs of other deployments. The plan of its own deployment has
 	// put the stacks in order.
 	Change
@@ -152,6 +154,12 @@ func neededForRollback(held, wanted Mode) bool { return held == Change || held =
 // because --direct and a control plane can share a bucket. A run writes its rollback journal before it releases its lock.
 func (s Store) status(ctx context.Context, h Holder) (_ *state.StandingLock, counts bool, _ error) {
 	files := s.States.Of(runlog.StateAddress{StackRef: h.Stack, AccountPrefix: h.AccountPrefix})
+	if !h.AccountPrefix && h.Stack.Account != s.States.Account() { // Its state may have been moved since.
+		var err error
+		if files, err = s.States.Find(ctx, h.Stack); err != nil {
+			return nil, false, err
+		}
+	}
 	lock, err := files.ReadLock(ctx)
 	if err != nil && !state.IsNotFound(err) {
 		return nil, false, err

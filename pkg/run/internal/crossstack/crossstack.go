@@ -1,7 +1,8 @@
 // Package crossstack has the data with which stacks protect each other: the resources that an export comes from, and the values that an
 // importer may still use. It does no I/O.
 //
-// A family is an outermost stack with all its nested stacks. A resource of a family is named by its path, such as "Data~Nested~Table".
+// A family is an outermost stack with all its nested stacks. A resource of a family is named by its path, such as "Data~Nested~Table". The
+// path of a stack stands for all its resources.
 package crossstack
 
 import (
@@ -45,7 +46,8 @@ type Export struct {
 
 // Protects reports whether the deletion of a resource has to wait for the export's importers.
 func (e Export) Protects(path string) bool {
-	return slices.Contains(e.Deletions, path) || slices.ContainsFunc(e.Sources, func(source string) bool { return Overlap(source, path) })
+	overlaps := func(other string) bool { return Overlap(other, path) }
+	return slices.ContainsFunc(e.Sources, overlaps) || slices.ContainsFunc(e.Deletions, overlaps)
 }
 
 // ForCleanup returns the forecast for the run of a deferred cleanup, which starts when all new values are known.

@@ -9,13 +9,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// claims returns what a stack's own run has to claim before its first operation. A rollback needs nothing, because the failed deploy still
-// has its claims.
+// claims returns what a stack's own run has to claim before its first operation. A rollback claims no exports, because the failed deploy
+// still has those claims.
 func (p *Stack) claims(req request.Request) []claims.Claim {
-	if req.Command == runlog.CommandRollback {
-		return nil
-	}
 	var list []claims.Claim
+	if p.slots.initial != nil {
+		list = p.slots.initial.claims()
+	}
+	if req.Command == runlog.CommandRollback {
+		return list
+	}
 	export := func(name string, mode claims.Mode) { list = append(list, claims.Export(p.View.Region, name, mode)) }
 	for _, name := range slices.Sorted(maps.Keys(p.Outputs.Exports)) {
 		if _, had := p.exported[name]; !had {
@@ -44,9 +47,6 @@ func (p *Stack) claims(req request.Request) []claims.Claim {
 			export(v.Name, claims.Use)
 		}
 	}
-	if p.slots.initial != nil {
-		list = append(list, p.slots.initial.claims()...)
-	}
 	return list
 }
 
@@ -58,7 +58,10 @@ func (s *stackSlots) claims() []claims.Claim {
 			continue
 		}
 		c := claims.Claim{Key: "slot/" + h.Key, Mode: claims.Change, Subject: "the " + h.slot.String(), LogicalID: h.LogicalID}
-		if h.arrives() && !h.slot.Shared {
+		switch {
+		case h.arrives() && h.slot.Shared:
+			c.Mode = claims.Share
+		case h.arrives():
 			c.Mode = claims.Own
 		}
 		list = append(list, c)

@@ -128,6 +128,8 @@ func exportsOf(family []*Stack) []crossstack.Export {
 		}
 	}
 	deletions = append(deletions, notCompared...)
+	everything := family[0].View.Stack
+	tracked[everything] = len(deletions) > 0
 	gone := func(path string) bool {
 		return !tracked[path] && !slices.ContainsFunc(notCompared, func(stack string) bool { return crossstack.Overlap(stack, path) })
 	}
@@ -136,14 +138,14 @@ func exportsOf(family []*Stack) []crossstack.Export {
 		sources, stays := planned[name]
 		earlier, known := stored[name]
 		e := crossstack.Export{Name: name, Changing: changing[name], Dropped: dropped[name] && !stays}
-		if e.Changing && (!known || slices.ContainsFunc(earlier, gone)) {
+		if e.Changing && len(deletions) > 0 && (!known || slices.ContainsFunc(earlier, gone)) {
 			// Another tool has deployed the old value, or its resource was renamed. It may come from anything.
-			sources = append(sources, deletions...)
+			sources = append(sources, everything)
 		}
 		e.Sources = collections.SortUnique(slices.Concat(sources, slices.DeleteFunc(slices.Clone(earlier), gone)))
 		e.Deletions = slices.DeleteFunc(slices.Clone(deletions), func(path string) bool { return !e.Protects(path) })
-		if len(e.Deletions) > 0 && len(family) > 1 {
-			e.Deletions = deletions // The state does not say which resources of other nested stacks an old resource depends on.
+		if len(e.Deletions) > 0 && (len(family) > 1 || slices.Contains(e.Sources, everything)) {
+			e.Deletions = []string{everything} // The state does not say which resources of other nested stacks an old resource depends on.
 		}
 		if stays || e.Changing || len(e.Sources) > 0 {
 			exports = append(exports, e)

@@ -50,7 +50,7 @@ func predict(plans []*Stack) *prediction {
 		published: map[string]predicted{}, replacements: map[string]map[string]schema.Replacement{}, exports: map[string]map[string]schema.Replacement{},
 	}
 	for _, p := range plans {
-		alone := len(plans) == 1 && len(p.Children) == 0 && len(p.exported) == 0
+		alone := len(plans) == 1 && len(p.Children) == 0 && (len(p.exported) == 0 || len(p.Outputs.Changes)+len(p.Outputs.Failed) == 0)
 		idle := len(p.Children)+len(p.Reads)+len(p.View.Changes)+len(p.Outputs.Changes) == 0 && !p.isUndecided()
 		if !alone && !idle {
 			pr.compare(p, nil)

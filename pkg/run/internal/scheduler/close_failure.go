@@ -21,7 +21,11 @@ func (c Closer) finishFailure(ctx context.Context, h *runlog.Header, file planne
 		if err != nil || !clean {
 			return err
 		}
-		if err := c.completeRollback(ctx, h, file, file.Orphans, ws, h.RunID); err != nil {
+		var reverted []string
+		if len(unfinishedStacks(ops)) == 0 { // Otherwise a nested stack may still have an imported value.
+			reverted = []string{h.RunID}
+		}
+		if err := c.completeRollback(ctx, h, file, file.Orphans, ws, reverted...); err != nil {
 			return err
 		}
 		reason = state.ReasonRollbackClean

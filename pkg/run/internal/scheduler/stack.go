@@ -35,6 +35,8 @@ type StackTurn struct {
 	resolves *intrinsic.Resolver
 	// dependedOn has the resources that others depend on. It is computed on first use.
 	dependedOn map[string]bool
+	// unfinished has the result of unfinishedStacks during a rollback. It is computed on first use.
+	unfinished []string
 	// places handles the values that the resolver marks as secret.
 	places *secrets.Places
 	inputs map[string]runstore.OperationInput

@@ -17,6 +17,12 @@ import (
 // changing only a DeletionPolicy, an update that turns out to change nothing, and deleting the old resource of a replacement that did not
 // happen. An operation whose values can't be resolved fails here, before any request to AWS.
 func (s *StackTurn) endInline(ctx context.Context, planned plan.Operation) (bool, error) {
+	if user := s.unfinishedUser(planned); user != "" {
+		return true, s.failUnresolvable(ctx, planned, diag.Diagnostics{{
+			Severity: diag.Error, LogicalID: planned.LogicalID, Summary: "the nested stack " + user + " was not rolled back, and may still use it",
+			Next: "Deploy again, or run `slipway rollback`.",
+		}})
+	}
 	current := s.before(planned)
 	if planned.Action == plan.ActionDelete {
 		if s.slotStillHeld(planned, current) || s.customStillUsed(planned, current) {

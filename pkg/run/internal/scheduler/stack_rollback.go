@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
@@ -99,6 +100,35 @@ func (s *StackTurn) createdAnother(planned plan.Operation, current *state.Resour
 	}
 	created, err := workingstate.DecodeResource(undone.After)
 	return err != nil || created != nil && !workingstate.SameResource(created, current)
+}
+
+// unfinishedUser returns a nested stack that has failed without reverting its changes, and that depends on what an operation of the
+// automatic rollback would delete. It returns "" if there is none.
+func (s *StackTurn) unfinishedUser(planned plan.Operation) string {
+	if s.Undo == nil || planned.Action != plan.ActionDelete && planned.Type != runstore.NestedStack {
+		return ""
+	}
+	if s.unfinished == nil {
+		s.unfinished = unfinishedStacks(s.Ops)
+	}
+	for _, id := range s.unfinished {
+		if id != planned.LogicalID && slices.Contains(s.File.Dependencies[id], planned.LogicalID) {
+			return id
+		}
+	}
+	return ""
+}
+
+// unfinishedStacks returns the sorted logical IDs of the nested stacks that have failed without reverting their changes. It is never nil.
+func unfinishedStacks(ops map[string]runlog.Op) []string {
+	ids := []string{}
+	for _, op := range ops {
+		if runstore.NestedUnfinished(op) {
+			ids = append(ids, op.LogicalID)
+		}
+	}
+	slices.Sort(ids)
+	return ids
 }
 
 // mayRollBack reports whether this run has a failure that it should roll back.
