@@ -195,6 +195,10 @@ test-aws: ## run the conformance cases and the comparison with CloudFormation on
 sim: ## play SEEDS whole deployments with faults, from SEED on (a random one); pkg/sim/README.md
 	$(GO) test ./pkg/sim -run '^TestHistories$$' -count 1 -timeout 120m -v -args -seeds $(SEEDS) -seed $(or $(SIM_SEED),$(SEED))
 
+.PHONY: sim-divisions
+sim-divisions: ## play SEEDS apps that are divided among stacks at random, with and without faults, from SEED on
+	$(GO) test ./pkg/sim -run '^TestDivisions' -count 1 -timeout 120m -v -args -seeds $(SEEDS) -seed $(SEED)
+
 walks: ## take WALKS random walks over edits and commands with --local, from SEED on; WALKS=1 prints its steps
 	$(GO_TEST) ./cli/command -run '^TestRandomWalks' -count 1 -timeout 180m $(if $(filter 1,$(WALKS)),-v) -args -walks $(WALKS) -walk-seed $(SEED)
 

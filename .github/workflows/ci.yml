@@ -49,6 +49,7 @@ jobs:
           - test-diff-oracle
           - demo
           - sim SEEDS=20000
+          - sim-divisions
           - walks
           - sim-mutants
           - mutants

@@ -23,6 +23,18 @@ func TestDivisionsWithoutFaults(t *testing.T) { playScenarios(t, 15, ShownDelete
 
 func TestDivisionsWithFaults(t *testing.T) {
 	playScenarios(t, 40, "two runs at once", "a rival has won")
+	if *seeds > 0 {
+		return
+	}
+	for _, seed := range []uint64{
+		52,  // A run missed a replacement, because a nested stack that ran only for its cleanup had unknown outputs.
+		111, // A parent deleted what the old resources of its nested stack still used.
+		245, // A rollback deleted what an interrupted nested stack still used.
+	} {
+		if r := play(t, seed, Options{}); r.Violation != "" {
+			explain(t, r)
+		}
+	}
 }
 
 // divided is a history of a graph that is divided among stacks.

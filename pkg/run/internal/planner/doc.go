@@ -40,7 +40,9 @@
 //   - Checks: refusals.go (data loss, termination protection), routes.go (providers), resourcepolicies.go and signals.go (CreationPolicy,
 //     UpdatePolicy, cfn-init), destinations.go (asset storage), cloudformation.go, moved.go and move_suggestions.go (resources that change
 //     stacks), review.go (plan policies), shown.go (the approved plan), preflight*.go (rehearsals).
-//   - When resources are deleted: leftovers.go, deferred_cleanup.go (importing stacks), inuse*.go (ECS and CloudFront).
+//   - When resources are deleted: pending.go decides. leftovers.go, exports.go, deferred_cleanup.go and inuse*.go find the resources and
+//     their users.
+//   - Between stacks: predict.go follows changed values, and claims.go lists what a run must claim.
 //   - Values that cross stacks: secrets.go, written.go.
 //   - Nested stacks: nested*.go. Slots: slots*.go.
 package planner

@@ -23,7 +23,7 @@
 //     reads secret outputs.
 //   - references_stored.go, placeholder.go: recovering the deployed value of a reference that is out of scope.
 //   - earlier.go: what earlier stacks will publish.
-//   - exports_guards.go, exports_order.go, exports_leftovers.go: which exports may change, the order of stacks, and the importers that
+//   - exports_guards.go, exports_order.go, exports_users.go: which exports may change, the order of stacks, and the importers that
 //     still use a replaced resource.
 //   - macros.go, macros_source.go, macros_expansion.go: expanding macros in CloudFormation.
 package resolver
