@@ -51,6 +51,9 @@ func (p NestedJournals) Write(ctx context.Context, ops map[string]runlog.Op) err
 		if op.Type != nested.Type || op.ChildRun == "" || op.Status != runlog.OpSucceeded || plan.RoleOf(id) != (plan.Role{}) || op.Action == string(plan.ActionDelete) {
 			continue
 		}
+		if undo := ops[id+plan.UndoSuffix]; undo.Status == runlog.OpSucceeded && undo.ChildRun != "" {
+			continue // It was rolled back before the run was interrupted, and may no longer exist.
+		}
 		if err := p.writeRun(ctx, op.ChildRun, true); err != nil {
 			return err
 		}
