@@ -9,6 +9,7 @@ import (
 	"github.com/aws/smithy-go"
 
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -43,6 +44,16 @@ func TestAnExportCantBeImportedWhileItsStackIsDestroyed(t *testing.T) {
 	destroy := w.pausedAt("Source", order{command: runlog.CommandDestroy})
 	w.failed(w.finishOnly(w.submit(order{stack: "Web", template: importerOfX(nil)})), says("has claimed the export X"))
 	w.succeeded(w.finish(destroy), lives(0))
+}
+
+func TestAPartlyDestroyedStackExportsNothing(t *testing.T) {
+	w := newWorld(t)
+	template := exporterOfX("one")
+	template["Resources"].(object)["Stuck"] = topic(object{})
+	w.succeeded(w.deploy(template))
+	w.cloud.script("delete Stuck", script{fails: failsUntil(99, provider.KindInvalid)})
+	w.partial(w.destroy(), recorded("Stuck"))
+	w.failed(w.finish(w.submit(order{stack: "Web", template: importerOfX(nil)})), says("no stack exports X"))
 }
 
 func TestTwoRunsCanImportOneExportAtOnce(t *testing.T) {

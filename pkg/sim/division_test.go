@@ -27,9 +27,10 @@ func TestDivisionsWithFaults(t *testing.T) {
 		return
 	}
 	for _, seed := range []uint64{
-		52,  // A run missed a replacement, because a nested stack that ran only for its cleanup had unknown outputs.
-		111, // A parent deleted what the old resources of its nested stack still used.
-		245, // A rollback deleted what an interrupted nested stack still used.
+		52,   // A run missed a replacement, because a nested stack that ran only for its cleanup had unknown outputs.
+		111,  // A parent deleted what the old resources of its nested stack still used.
+		245,  // A rollback deleted what an interrupted nested stack still used.
+		1012, // An interrupted destroy went on exporting what it had deleted.
 	} {
 		if r := play(t, seed, Options{}); r.Violation != "" {
 			explain(t, r)

@@ -18,6 +18,8 @@ type Division struct {
 	stacks [size]string
 	// direct is true if a nested stack exports its topics itself. The CDK exports them from the outermost stack.
 	direct bool
+	// relays is true if S3 gets the topics of S1 through exports of S2.
+	relays bool
 }
 
 // Divide draws a division.
@@ -37,6 +39,7 @@ func Divide(seed uint64) Division {
 	for at, i := range chosen {
 		d.stacks[at] = order[i]
 	}
+	d.relays = rng.IntN(3) == 0 && slices.Contains(d.Stacks(), "S2")
 	return d
 }
 
@@ -138,6 +141,9 @@ func (s synthesis) reference(stack string, at int) any {
 	case outermost(owner) != outermost(stack) && (stack == outermost(stack) || at%2 == 0):
 		if !s.direct {
 			owner = outermost(owner)
+		}
+		if s.relays && outermost(owner) == "S1" && outermost(stack) == "S3" {
+			owner, key = "S2", "Relayed"+key
 		}
 		s.drafts[owner].Outputs["Export"+key] = object{"Value": s.reference(owner, at), "Export": object{"Name": "export:" + key}}
 		if reader := outermost(stack); !slices.Contains(s.DependsOn[reader], outermost(owner)) {

@@ -79,9 +79,9 @@ type Import struct {
 	RunID string `json:"runId,omitempty"`
 }
 
-// ImportOf returns the import of a value as its producer's state has it. That is never a secret in clear text.
-func ImportOf(name string, value any) Import {
-	sum := sha256.Sum256(fmt.Append(nil, value))
+// ImportOf returns the import of a value as its producer's state has it. A secret is redacted there, and is identified by its keyed digest.
+func ImportOf(name string, value any, secretDigest string) Import {
+	sum := sha256.Sum256(fmt.Append(nil, value, secretDigest))
 	return Import{Name: name, Digest: hex.EncodeToString(sum[:8])}
 }
 

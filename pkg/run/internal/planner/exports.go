@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/crossstack"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/schema"
@@ -42,6 +43,9 @@ func storedExports(ws *workingstate.State) stackExports {
 func (planner Planner) protectExports(ctx context.Context, req request.Request, s request.Stack, root *Stack, all []*Stack) (diag.Diagnostics, error) {
 	family := withNested([]*Stack{root})
 	root.Forecast.Exports = exportsOf(family)
+	for _, p := range family {
+		p.noteSecretChanges(root.Forecast.Exports)
+	}
 	diags, undecided, err := planner.guardPredicted(ctx, req, s, family)
 	if err != nil || diags.HasErrors() {
 		return diags, err
@@ -77,6 +81,18 @@ func (planner Planner) protectExports(ctx context.Context, req request.Request, 
 	return diags, err
 }
 
+// noteSecretChanges marks the secret exports that may change together with a deletion. The prediction sees only their redacted values.
+func (p *Stack) noteSecretChanges(exports []crossstack.Export) {
+	for i, e := range exports {
+		output, hidden := p.hidden[e.Name]
+		same := output.Digest != "" && output.Digest == secrets.OutputDigest(p.file.Masked, e.Name)
+		if hidden && !same && !e.Changing && len(e.Deletions) > 0 {
+			exports[i].Changing = true
+			p.exportChanges = collections.Merge(p.exportChanges, map[string]schema.Replacement{e.Name: schema.ReplaceMaybe})
+		}
+	}
+}
+
 // guardPredicted applies ExportGuard.Guard to the exports whose change only the prediction shows. It also returns the exports for which
 // the deploy will tell.
 func (planner Planner) guardPredicted(ctx context.Context, req request.Request, s request.Stack, family []*Stack) (diag.Diagnostics, map[string]bool, error) {
@@ -108,7 +124,7 @@ func exportsOf(family []*Stack) []crossstack.Export {
 	stored := family[0].exportSources
 	planned, changing, dropped := map[string][]string{}, map[string]bool{}, map[string]bool{}
 	tracked := map[string]bool{}
-	var deletions, notCompared []string
+	var deletions, released, notCompared []string
 	for _, p := range family {
 		for name, output := range p.Outputs.Sources {
 			planned[name] = p.sourcesOf(p.input.Template.Outputs[output].Value, map[string]bool{})
@@ -123,6 +139,10 @@ func exportsOf(family []*Stack) []crossstack.Export {
 			tracked[path] = true
 		}
 		deletions = append(deletions, p.deletionPaths()...)
+		tracked[p.importsPath()] = true
+		if p.dropsImports {
+			released = append(released, p.importsPath())
+		}
 		if p.isUndecided() {
 			notCompared = append(notCompared, p.View.Stack)
 		}
@@ -143,7 +163,7 @@ func exportsOf(family []*Stack) []crossstack.Export {
 			sources = append(sources, everything)
 		}
 		e.Sources = collections.SortUnique(slices.Concat(sources, slices.DeleteFunc(slices.Clone(earlier), gone)))
-		e.Deletions = slices.DeleteFunc(slices.Clone(deletions), func(path string) bool { return !e.Protects(path) })
+		e.Deletions = slices.DeleteFunc(slices.Concat(deletions, released), func(path string) bool { return !e.Protects(path) })
 		if len(e.Deletions) > 0 && (len(family) > 1 || slices.Contains(e.Sources, everything)) {
 			e.Deletions = []string{everything} // The state does not say which resources of other nested stacks an old resource depends on.
 		}
@@ -158,6 +178,9 @@ func exportsOf(family []*Stack) []crossstack.Export {
 // the references that have been followed.
 func (p *Stack) sourcesOf(expression any, seen map[string]bool) []string {
 	var sources []string
+	if hasImport(expression) {
+		sources = append(sources, p.importsPath())
+	}
 	template.WalkReferences(expression, "", func(ref template.Reference) {
 		path := crossstack.Path(p.View.Stack, ref.Target)
 		if seen[path+"."+ref.Attribute] {
@@ -180,6 +203,22 @@ func (p *Stack) sourcesOf(expression any, seen map[string]bool) []string {
 		}
 	})
 	return sources
+}
+
+// importsPath is the source of an export that passes an imported value on. The release of an old value counts as its deletion, so the stack
+// keeps that value, and its producer keeps the resource, until the importers of this stack have the new one.
+func (p *Stack) importsPath() string { return crossstack.Path(p.View.Stack, importFunction) }
+
+const importFunction = "Fn::ImportValue"
+
+func hasImport(expression any) bool {
+	switch e := expression.(type) {
+	case []any:
+		return slices.ContainsFunc(e, hasImport)
+	case map[string]any:
+		return e[importFunction] != nil || slices.ContainsFunc(slices.Collect(maps.Values(e)), hasImport)
+	}
+	return false
 }
 
 // child returns the plan of a stack that is nested directly in this one, or nil.

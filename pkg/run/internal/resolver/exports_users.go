@@ -4,8 +4,11 @@ import (
 	"context"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/crossstack"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -56,7 +59,7 @@ func (g ExportGuard) hasEarlierValue(ctx context.Context, importer runlog.StackR
 	if err != nil {
 		return false, err
 	}
-	export, _, err := files.LookupExport(ctx, name)
+	current, err := g.currentValue(ctx, files, name)
 	if state.IsNotFound(err) {
 		return true, nil
 	}
@@ -68,21 +71,37 @@ func (g ExportGuard) hasEarlierValue(ctx context.Context, importer runlog.StackR
 		_, transient := runstore.AsDiagnostics(err)
 		return true, transient // A damaged state may have any value.
 	}
-	current := crossstack.ImportOf(name, export.Value)
 	return slices.ContainsFunc(ws.ImportedValues(), func(v crossstack.Import) bool { return v.Name == name && v.Digest != current.Digest }), nil
+}
+
+// currentValue returns what a stack would get if it imported an export now.
+func (g ExportGuard) currentValue(ctx context.Context, importer stackstate.Files, name string) (crossstack.Import, error) {
+	export, at, err := importer.LookupExport(ctx, name)
+	if err != nil || !secrets.HasMask(export.Value) {
+		return crossstack.ImportOf(name, export.Value, ""), err
+	}
+	producer, err := workingstate.Load(ctx, g.States.Of(at))
+	if err != nil {
+		return crossstack.Import{}, err
+	}
+	return crossstack.ImportOf(name, export.Value, secrets.OutputDigest(producer.Masked, name)), nil
+}
+
+func (f FactSet) importOf(name string) crossstack.Import {
+	return crossstack.ImportOf(name, f.Imports[name], f.NoEcho.Digests[intrinsic.ExportPrefix+name])
 }
 
 // ImportedValues returns the values that the template imports from the stacks of the state bucket.
 func (f FactSet) ImportedValues() []crossstack.Import {
 	var values []crossstack.Import
 	for _, i := range f.ImportedFrom {
-		values = append(values, crossstack.ImportOf(i.ExportName, f.Imports[i.ExportName]))
+		values = append(values, f.importOf(i.ExportName))
 	}
 	return values
 }
 
 // Supersedes reports whether the template may no longer import a value.
 func (f FactSet) Supersedes(v crossstack.Import) bool {
-	value, known := f.Imports[v.Name]
-	return !known || v.Digest != crossstack.ImportOf(v.Name, value).Digest
+	_, known := f.Imports[v.Name]
+	return !known || v.Digest != f.importOf(v.Name).Digest
 }

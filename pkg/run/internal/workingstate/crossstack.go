@@ -125,3 +125,13 @@ func (ws *State) AddNestedDependencies(planned map[string][]string) {
 		}
 	}
 }
+
+// withdrawExports removes the exports of a stack that is being destroyed. That is saved with the first deletion, so no stack can import a
+// deleted resource from a destroy that has failed halfway.
+func (ws *State) withdrawExports() {
+	if names := slices.Collect(maps.Keys(ws.Record.Exports())); len(names) > 0 {
+		ws.Record.Outputs = collections.Omit(ws.Record.Outputs, names...)
+		ws.Record.ExportNames = ws.Record.ExportList(nil)
+		ws.Record.DropOutputDetails()
+	}
+}

@@ -42,6 +42,7 @@ func (id Identity) Begin(ws *State) {
 	ws.Claimed = id.Claimed
 	if id.Ends {
 		ws.AdoptReceiver()
+		ws.withdrawExports()
 	}
 	if ws.Persisted != nil || id.Version == 0 {
 		return
