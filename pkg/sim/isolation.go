@@ -64,6 +64,8 @@ func (w *world) mayRead(p *process, f stackFile, owner string) bool {
 		return true // it says whose stack is under the shared keys
 	case f.name == journalName && r.inAccount(second.account) && p.id <= w.lastTenancy(f):
 		return true // the holder of a claim was moved after the process had looked up its address
+	case f.name == journalName && r.inAccount(account) && w.lastTenancy(f) == 0:
+		return true // the holder of a claim continues a journal that a legacy stack without state has left
 	case f.name == stateName && r.searching && (r.inAccount(account) || w.legacy && r.inAccount(second.account)):
 		// An account that uses the shared keys searches them, or rebuilds their index. The engine reads the state before it checks the account.
 		return true

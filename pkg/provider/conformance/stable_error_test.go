@@ -21,6 +21,7 @@ var unstable = regexp.MustCompile(strings.Join([]string{
 var generated = regexp.MustCompile(strings.Join([]string{
 	`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`, // a UUID
 	`([Cc]onf)?[0-9a-f]{8,}`,                    // a hexadecimal ID, or the stack's name
+	`prx-tg-\w+`,                                // the target group of an RDS proxy
 	`restapis/\w+`,                              // a REST API
 	`\d{4}-\d\d-\d\dT[\d:.]+`,                   // a time
 	`\d+(\.\d+){3}`,                             // an IP address
