@@ -26,7 +26,7 @@ func newRolloutFunction(s settings, kept stores, undelivered awssqs.CfnQueue, fo
 		"Rollout", "rollout", "Admits rollouts and decisions, and advances rollouts by replay", 1769, longest, 0,
 	}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:Decrypt", "kms:GenerateDataKey")},
 		journal(kept, []string{"dynamodb:GetItem", "dynamodb:PutItem", "dynamodb:Query"}), vault(kept, "kms:GenerateDataKey", "kms:Decrypt"),
-		s.executionRolesMay(), tellFailure(undelivered),
+		s.executionRolesMay(), s.notify(), tellFailure(undelivered),
 		// Bake steps use these for a rule without roles. CloudWatch returns composite alarms only to a policy for all resources
 		// (https://docs.aws.amazon.com/AmazonCloudWatch/latest/APIReference/API_DescribeAlarms.html).
 		statement{Sid: "Alarms", Action: []string{"cloudwatch:DescribeAlarms", "cloudwatch:DescribeAlarmHistory"}, Resource: []any{"*"}},

@@ -3,6 +3,7 @@ package command
 import (
 	"context"
 	"os/exec"
+	"strings"
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/audit"
@@ -14,11 +15,21 @@ const gitTimeout = 2 * time.Second
 // gitCommit returns the commit of the working directory for the audit trail, with "-dirty" if tracked files have changed. It returns ""
 // where there is no git or no repository.
 func gitCommit(ctx context.Context) string {
+	return audit.Commit(git(ctx, "describe", "--always", "--dirty", "--abbrev=64", "--exclude=*"))
+}
+
+// gitSubject returns the first line of that commit's message, or "".
+func gitSubject(ctx context.Context) string {
+	return strings.TrimSpace(git(ctx, "log", "-1", "--no-show-signature", "--format=%s"))
+}
+
+// git returns the output of a git command, or "" if it fails.
+func git(ctx context.Context, args ...string) string {
 	ctx, cancel := context.WithTimeout(ctx, gitTimeout)
 	defer cancel()
-	out, err := exec.CommandContext(ctx, "git", "--no-optional-locks", "describe", "--always", "--dirty", "--abbrev=64", "--exclude=*").Output()
+	out, err := exec.CommandContext(ctx, "git", append([]string{"--no-optional-locks"}, args...)...).Output()
 	if err != nil {
 		return ""
 	}
-	return audit.Commit(string(out))
+	return string(out)
 }

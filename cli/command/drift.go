@@ -128,14 +128,14 @@ func (env *environment) drift(ctx context.Context, plane Plane, stacks []*assemb
 		t.command = tasks.DriftAccept
 		return changeRecords(ctx, env, plane, t, f.taskFlags, "Make these values the baseline?", func(w io.Writer, r tasks.DriftReport) bool {
 			env.streams.DriftToAccept(w, r, refsOf(stacks)...)
-			in.Approved = append(mendable(r), recordable(r)...)
+			in.Approved = append(r.Revertible(), recordable(r)...)
 			return len(in.Approved) > 0
 		})
 	case f.Revert:
 		t.command = tasks.DriftRevert
 		return changeRecords(ctx, env, plane, t, f.taskFlags, "Revert these changes?", func(w io.Writer, r tasks.DriftReport) bool {
 			env.streams.DriftAmong(w, r, refsOf(stacks)...)
-			in.Approved = mendable(r)
+			in.Approved = r.Revertible()
 			return len(in.Approved) > 0
 		})
 	}
@@ -155,18 +155,6 @@ func (env *environment) drift(ctx context.Context, plane Plane, stacks []*assemb
 		return err
 	}
 	return exitError{exitFailed}
-}
-
-// mendable are the fingerprints of what can be accepted or reverted.
-func mendable(r tasks.DriftReport) (fingerprints []string) {
-	for _, stack := range r.Stacks {
-		for _, f := range stack.Resources {
-			if f.Status == tasks.Modified {
-				fingerprints = append(fingerprints, f.Fingerprint())
-			}
-		}
-	}
-	return fingerprints
 }
 
 // recordable returns the fingerprints of the values that --accept would add to baselines.

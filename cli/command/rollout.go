@@ -101,6 +101,14 @@ func (env *environment) readOn(ctx context.Context, p Plane, r *views.RolloutDoc
 	return err
 }
 
+// notePaused finds out whether a running rollout has lost its process.
+func notePaused(ctx context.Context, p Plane, r *views.RolloutDocument) (err error) {
+	if paused := p.Capabilities().RolloutPaused; paused != nil && r.Status == eventlog.Running {
+		r.Paused, err = paused(ctx, r.ID)
+	}
+	return err
+}
+
 // readPlans adds the plans of the approval that a rollout waits for.
 func readPlans(ctx context.Context, p Plane, r *views.RolloutDocument) error {
 	queries := p.Capabilities().RolloutQueries
@@ -109,7 +117,7 @@ func readPlans(ctx context.Context, p Plane, r *views.RolloutDocument) error {
 	}
 	request, err := queries.Plans(ctx, r.ID)
 	if err == nil && request.Reply == r.Approval.Reply {
-		r.Plans = request.Plans
+		r.Plans, r.Reverted = request.Plans, request.Reverted
 	}
 	return err
 }

@@ -34,6 +34,7 @@ fails as stale if anything else changes one of their stacks first.`
 		fs.StringVar(&d.Reply, "reply", "", "decide only the request with this reply `CHANNEL` (default: the open request)")
 		if result == spec.Approve {
 			fs.BoolVarP(&yes, "yes", "y", false, "don't ask in a terminal")
+			fs.BoolVar(&d.AllowStale, "allow-stale", false, "approve although an earlier stage has been reverted")
 		}
 	})
 	return env.aboutRollout(cmd, global, func(ctx context.Context, p Plane, r *views.RolloutDocument) error {
@@ -54,6 +55,7 @@ fails as stale if anything else changes one of their stacks first.`
 			if err := env.reviewPlans(ctx, p, r, asks); err != nil {
 				return err
 			}
+			d.AllowStale = d.AllowStale || asks && len(r.Reverted) > 0
 		}
 		d.Name = caller(env.getenv)
 		d.ID = d.Name
@@ -94,8 +96,11 @@ func (env *environment) reviewPlans(ctx context.Context, p Plane, r *views.Rollo
 	if !env.json {
 		env.streams.RolloutPlans(r)
 	}
-	if !asks || len(r.Plans) == 0 {
+	switch {
+	case !asks || len(r.Plans)+len(r.Reverted) == 0:
 		return nil
+	case len(r.Reverted) > 0:
+		return env.confirm(ctx, "Approve rollout "+r.ID+" although an earlier stage has been reverted?")
 	}
 	return env.confirm(ctx, "Approve rollout "+r.ID+"?")
 }

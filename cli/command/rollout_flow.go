@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
+	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
 // flowFlags say what a rollout is made of, for validate and run.
@@ -108,7 +109,12 @@ func (env *environment) addApp(ctx context.Context, p Plane, g globalFlags, f *f
 	if asm, err = env.synthesize(ctx, p, f.app, g); err != nil {
 		return nil, s, err
 	}
-	o.Stacks = spec.StacksOf(asm)
+	if err := o.Expand(asm); err != nil {
+		return nil, s, err
+	}
+	if o.Settings, err = env.rolloutSettings(); err != nil {
+		return nil, s, err
+	}
 	assignAccount(o, g.Account)
 	stacks := spec.Among(asm, o.Targets()...)
 	if f.VersionSet == "" {
@@ -121,6 +127,25 @@ func (env *environment) addApp(ctx context.Context, p Plane, g globalFlags, f *f
 		}
 	}
 	return asm, s, env.annotations(stacks, f.app)
+}
+
+// rolloutSettings returns the settings of cdk.json that deploy follows, as the options of a step.
+func (env *environment) rolloutSettings() (map[string]any, error) {
+	o := run.Options{Tags: env.settings.tags}
+	var err error
+	if o.StackNameTag, err = stackNameTag(); err != nil {
+		return nil, err
+	}
+	if err := chooseRoutes(&o, nil, nil); err != nil {
+		return nil, err
+	}
+	var settings map[string]any
+	body, err := format.Marshal(o) // It omits the options that are not set.
+	if err != nil {
+		return nil, err
+	}
+	err = format.Unmarshal(body, &settings)
+	return settings, err
 }
 
 // assignAccount puts the environments that name neither an account nor a role into the account of --account.

@@ -83,6 +83,9 @@ func (env *environment) newestRollouts(ctx context.Context, p Plane, limit int) 
 		reading.Go(func() error {
 			r := views.NewRolloutDocument(ids[i])
 			err := env.readOn(ctx, p, r)
+			if err == nil {
+				err = notePaused(ctx, p, r)
+			}
 			list[i] = r.Summary
 			return err
 		})
@@ -98,6 +101,9 @@ func newRolloutShow(env *environment, global *globalFlags) *cobra.Command {
 prints the plans of the steps that the approval releases. To follow it until it ends, use "slipway rollout watch".`,
 		Example: `  slipway rollout show latest --json --local`,
 	}, global, func(ctx context.Context, p Plane, r *views.RolloutDocument) error {
+		if err := notePaused(ctx, p, r); err != nil {
+			return err
+		}
 		env.offerPlans(ctx, p, r)
 		return env.streams.Rollout(r, env.json)
 	})

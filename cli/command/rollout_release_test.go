@@ -80,7 +80,7 @@ func TestProductionReturnsAfterAnAlarmAlthoughTheRolloutIsKilledThirtyTimes(t *t
 		e.must(err)
 		first, _ := e.release(p, 0, draw)
 		e.edit("app/data.json", `"one"`, `"two"`)
-		e.must(e.slipway("sandbox", "set-alarm", "errors", "ALARM", "--account", "222222222222", "--region", "us-east-1").Run())
+		e.must(e.slipway("sandbox", "set-alarm", "errors", "ALARM", "--after-deploy", "--account", "222222222222", "--region", "us-east-1").Run())
 		second, n := e.release(p, 30, draw)
 		kills += n
 		want := []eventlog.Revert{{Environment: "us", Version: first.ID}, {Environment: "eu", Version: first.ID}}

@@ -122,7 +122,8 @@ func (env *environment) runRollout(ctx context.Context, p Plane, g globalFlags, 
 	if err := env.checkRollout(ctx, p, o, asm, secrets); err != nil {
 		return err
 	}
-	o.Origin.Commit, secrets.Token = gitCommit(ctx), token
+	o.Origin.Commit, o.Origin.Subject = gitCommit(ctx), gitSubject(ctx)
+	secrets.Token = token
 	return env.beginRollout(ctx, p, f, o, secrets, asm)
 }
 

@@ -44,6 +44,9 @@ its drivers. It deploys nothing. It reports the first problem and its location, 
 				if err != nil {
 					return err
 				}
+				for _, note := range o.Notes() {
+					env.streams.Diagnostics(diag.Diagnostics{{Severity: diag.Warning, Summary: note}})
+				}
 				problems, err = env.flowProblems(ctx, o, appProblems(ctx, p, o, asm, secrets), all)
 				return err
 			})

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms"
@@ -13,12 +14,15 @@ import (
 )
 
 func newSandboxSetAlarm(env *environment, global *globalFlags) *cobra.Command {
+	afterDeploy := false
 	cmd := &cobra.Command{
 		Use:   "set-alarm NAME STATE",
 		Short: "Set the state of a simulated CloudWatch alarm",
 		Long: `Set-alarm sets the state in which the bake steps of rollouts find an alarm: OK, ALARM or INSUFFICIENT_DATA. The simulated AWS
-has no metrics, so an alarm is OK until you set it, and keeps the state that you set. The alarm need not exist yet.`,
-		Example: `  slipway sandbox set-alarm orders-errors ALARM --account 444455556666 --region us-east-1`,
+has no metrics, so an alarm is OK until you set it, and keeps the state that you set. The alarm need not exist yet.
+
+An alarm that fires before a deploy reverts nothing. To try a revert, pass --after-deploy.`,
+		Example: `  slipway sandbox set-alarm orders-errors ALARM --after-deploy --account 444455556666 --region us-east-1`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 2 || args[0] == "" || !slices.Contains([]string{alarms.OK, alarms.Firing, alarms.NoData}, strings.ToUpper(args[1])) {
 				return usage(cmd.CommandPath()+" needs a NAME and a STATE", "The state is OK, ALARM or INSUFFICIENT_DATA.")
@@ -34,7 +38,7 @@ has no metrics, so an alarm is OK until you set it, and keeps the state that you
 					return err
 				}
 				doc := views.AlarmDocument{Account: cmp.Or(global.Account, account), Region: region, Name: args[0], State: strings.ToUpper(args[1])}
-				to := alarms.Alarm{Name: doc.Name, State: doc.State, Reason: "`slipway sandbox set-alarm` has set it"}
+				to := alarms.Alarm{Name: doc.Name, State: doc.State, Reason: "`slipway sandbox set-alarm` has set it", Raised: afterDeploy}
 				if err := sim.SetAlarm(ctx, doc.Account, doc.Region, to); err != nil {
 					return err
 				}
@@ -46,6 +50,9 @@ has no metrics, so an alarm is OK until you set it, and keeps the state that you
 			})
 		},
 	}
+	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
+		fs.BoolVar(&afterDeploy, "after-deploy", false, "treat the alarm as if each later deploy had made it fire")
+	})
 	jsonFlag(cmd, new(bool), "print a JSON document")
 	return cmd
 }

@@ -24,3 +24,15 @@ func followAdvice(ts *testscript.TestScript, negated bool, args []string) {
 	}
 	ts.Fatalf("the output does not advise `slipway %s`", args[0])
 }
+
+// captureOutput is the script command `capture VARIABLE PATTERN`. It sets the variable to the first match in the last standard output.
+func captureOutput(ts *testscript.TestScript, negated bool, args []string) {
+	if negated || len(args) != 2 {
+		ts.Fatalf("usage: capture VARIABLE PATTERN")
+	}
+	found := regexp.MustCompile(args[1]).FindString(ts.ReadFile("stdout"))
+	if found == "" {
+		ts.Fatalf("the output does not match %s", args[1])
+	}
+	ts.Setenv(args[0], found)
+}

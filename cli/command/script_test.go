@@ -75,7 +75,7 @@ func TestScripts(t *testing.T) {
 	testscript.Run(t, testscript.Params{
 		Dir:           "testdata/script",
 		UpdateScripts: golden.Update(),
-		Cmds:          map[string]func(*testscript.TestScript, bool, []string){"follow": followAdvice},
+		Cmds:          map[string]func(*testscript.TestScript, bool, []string){"follow": followAdvice, "capture": captureOutput},
 		Setup: func(e *testscript.Env) error {
 			e.Setenv("AWS_REGION", "")
 			e.Setenv("GOGC", os.Getenv("GOGC")) // `make test` sets it, and a script starts with an empty environment.

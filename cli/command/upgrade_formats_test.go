@@ -3,6 +3,7 @@
 package command
 
 import (
+	"bytes"
 	"os"
 	"slices"
 	"strings"
@@ -44,6 +45,20 @@ func (u *upgrade) retainedAssetsAreReadable() {
 // auditTrailIsReadable searches for the release's only deploy with --no-rollback.
 func (u *upgrade) auditTrailIsReadable() {
 	u.run("runs list --since 1d --with-option noRollback --json", `"failed"`)
+}
+
+// recordedVersionIsRevertedTo rolls another password out to staging, and returns to the version that the release has recorded there.
+func (u *upgrade) recordedVersionIsRevertedTo() {
+	const flow = `{environments: {staging: {services: {service: {}}}}, steps: [{type: com.slipway.steps.deploy, environment: staging}]}`
+	const staging = releases.StagingAccount + " eu-west-1 service "
+	u.check(os.WriteFile("staging.yaml", []byte(flow), 0o600))
+	environments, err := os.ReadFile("environments.json")
+	u.check(err)
+	u.check(os.WriteFile("rotated.json", bytes.ReplaceAll(environments, []byte(releases.Password), []byte("rotated")), 0o600))
+	u.run("rollout run staging.yaml --environments rotated.json")
+	u.wantResource(staging + "rotated")
+	u.run("rollout revert staging --until-approval", "staging is back at version")
+	u.wantResource(staging + releases.Password)
 }
 
 func (u *upgrade) alarmStillFires() {

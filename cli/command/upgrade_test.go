@@ -44,6 +44,7 @@ func TestUpgradeWithLocal(t *testing.T) {
 		u.change("destroy packaged", runlog.Counts{Deleted: 1})
 		if u.since("0.3.0") {
 			u.alarmStillFires()
+			u.recordedVersionIsRevertedTo()
 		}
 		u.lookupIsNotRepeated()
 		u.stacksAreDestroyed()
@@ -79,6 +80,9 @@ func TestUpgradeOfARolloutWithDirect(t *testing.T) {
 			u.check(os.RemoveAll(filepath.Join(processDir(), "rollouts")))
 		}
 		u.waitingRolloutFinishes()
+		if u.since("0.3.0") {
+			u.recordedVersionIsRevertedTo()
+		}
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -20,8 +21,10 @@ type RolloutDocument struct {
 	// Reverts are the finished returns of environments to an earlier version.
 	Reverts []eventlog.Revert `json:"reverts,omitempty"`
 	// Plans are the plans of the approval that the rollout waits for. In the output of approve, they are those that were approved.
-	Plans  []review.Plan    `json:"plans,omitempty"`
-	Events []eventlog.Event `json:"events"`
+	Plans []review.Plan `json:"plans,omitempty"`
+	// Reverted names the earlier environments that have been reverted while the rollout waits for that approval.
+	Reverted []string         `json:"reverted,omitempty"`
+	Events   []eventlog.Event `json:"events"`
 }
 
 // AlarmDocument is a simulated alarm with the state that it was set to.
@@ -49,10 +52,17 @@ func (s *Streams) Rollouts(list []eventlog.Summary, asJSON bool) error {
 	var rows [][]string
 	for _, r := range list {
 		at := cmp.Or(r.Failure, r.Approval, r.Service, r.Step, r.Stage, &rollout.Data{})
-		rows = append(rows, []string{r.ID, r.Flow, r.Caller, moment(r.StartedAt), r.Status, place(*at)})
+		rows = append(rows, []string{r.ID, r.Flow, r.Caller, moment(r.StartedAt), statusOf(r), place(*at)})
 	}
 	s.table([]string{"rollout", "flow", "by", "started", "status", "at"}, rows)
 	return nil
+}
+
+func statusOf(r eventlog.Summary) string {
+	if r.Paused {
+		return "PAUSED"
+	}
+	return r.Status
 }
 
 // Versions prints which version each environment has.
@@ -76,6 +86,13 @@ func (s *Streams) Versions(list []versions.Deployed, asJSON bool) error {
 		rows = append(rows, []string{d.Environment, d.Account, d.Region, d.Version, shortCommit(d.Commit), d.Status, since, previous, strings.Join(d.Stacks, ", ")})
 	}
 	s.table([]string{"environment", "account", "region", "version", "commit", "status", "since", "previous", "stacks"}, rows)
+	var noted []string
+	for _, d := range list {
+		if len(d.Reverted) > 0 && !slices.Contains(noted, d.Environment) {
+			noted = append(noted, d.Environment)
+			s.Notice("%s was reverted from %s. `slipway rollout revert` returns to such a version with --to.", d.Environment, strings.Join(d.Reverted, ", "))
+		}
+	}
 	return nil
 }
 
@@ -98,6 +115,14 @@ func (s *Streams) RolloutPlans(r *RolloutDocument) {
 		}
 		s.Text("")
 		s.Out.say(s.Out.palette().bold("Plan for "+Clean(title)), 2)
+		if p.Commit != "" {
+			s.Text("Commit %s", texts.JoinNonEmpty(": ", shortCommit(p.Commit), p.Subject))
+		}
+		if p.Error != "" || p.Withheld { // Otherwise the heading of each stack says it.
+			for _, at := range p.Locations {
+				s.Text("Account %s, region %s", at.Account, at.Region)
+			}
+		}
 		warnings := slices.Clone(p.Warnings)
 		switch {
 		case p.Error != "" && p.Version != "":
@@ -119,6 +144,12 @@ func (s *Streams) RolloutPlans(r *RolloutDocument) {
 	}
 	if len(r.Plans) > 0 {
 		s.Text("")
+	}
+	for _, sentence := range r.Reverted {
+		s.Diagnostics(diag.Diagnostics{{
+			Severity: diag.Warning, Summary: strings.TrimSuffix(sentence, "."),
+			Next: "An approval has to confirm that, in a terminal or with --allow-stale. Otherwise the rollout fails as stale.",
+		}})
 	}
 }
 
@@ -219,6 +250,8 @@ func (s *Streams) RolloutResult(r *RolloutDocument, asJSON bool) error {
 		s.Text("Rollout %s: %s after %s.", r.ID, r.Status, Elapsed(r.FinishedAt.Sub(r.StartedAt)))
 	case r.Failure != nil && r.Status == eventlog.Waiting:
 		s.Text("Rollout %s: WAITING for the approval of its revert.", r.ID)
+	case r.Paused:
+		s.Text("Rollout %s: PAUSED, because its process has ended. `slipway rollout watch %s` resumes it.", r.ID, r.ID)
 	default:
 		s.Text("Rollout %s: %s.", r.ID, r.Status)
 	}
@@ -228,5 +261,6 @@ func (s *Streams) RolloutResult(r *RolloutDocument, asJSON bool) error {
 // canBeRetried reports whether a rollout has failed after it began, and for a reason that the same flow may not meet again.
 func (r *RolloutDocument) canBeRetried() bool {
 	return r.Over() && r.Version != "" && r.Failure != nil && !slices.Contains([]string{"stale", "alarm_not_found", "output_not_found"}, lastWord(r.Failure.Reason)) &&
+		!strings.HasSuffix(r.Failure.Error, spec.StartNew) &&
 		slices.ContainsFunc(r.Events, func(e eventlog.Event) bool { return e.Type == rollout.StepStarted })
 }

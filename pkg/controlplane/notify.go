@@ -111,7 +111,23 @@ type bus struct {
 // notifyOfRuns has the plane tell its bus, where it has one.
 func (p *Plane) notifyOfRuns(cfg aws.Config) {
 	if p.env.EventBus != "" {
-		p.Engine.Log = notifying{p.log, bus{eventbridge.NewFromConfig(cfg).PutEvents, p.env.EventBus, p.env.RunStateMachine.String(), p.Engine.Logger}}
+		p.Engine.Log = notifying{p.log, p.bus(cfg)}
+	}
+}
+
+func (p *Plane) bus(cfg aws.Config) bus {
+	return bus{eventbridge.NewFromConfig(cfg).PutEvents, p.env.EventBus, p.env.RunStateMachine.String(), p.Engine.Logger}
+}
+
+// AnnounceApproval sends the event "Approval Requested" for a request that belongs to no run, such as that of a rollout. It does nothing
+// if the plane has no event bus, and only logs an error.
+func (p *Plane) AnnounceApproval(ctx context.Context, cfg aws.Config, detail any) {
+	if p.env.EventBus == "" {
+		return
+	}
+	b := p.bus(cfg)
+	if err := b.send(ctx, noticeTypes[runlog.ApprovalRequested], p.clock.Now(), detail); err != nil && b.logger != nil {
+		b.logger.WarnContext(ctx, "the approval request could not be sent to EventBridge", "error", texts.Clip(err.Error(), maxMessage))
 	}
 }
 
@@ -121,13 +137,13 @@ func (b bus) notify(ctx context.Context, events []runlog.Event) {
 		if noticeTypes[e.Type] == "" || e.Command == runlog.CommandPlan || e.Command == tasks.StateList || e.Command == tasks.StackView || e.Command == tasks.Audit {
 			continue
 		}
-		if err := b.send(ctx, e); err != nil && b.logger != nil {
+		if err := b.send(ctx, noticeTypes[e.Type], e.Time, e); err != nil && b.logger != nil {
 			b.logger.WarnContext(ctx, "the run's event could not be sent to EventBridge", "runId", e.RunID, "error", texts.Clip(err.Error(), maxMessage))
 		}
 	}
 }
 
-func (b bus) send(ctx context.Context, e runlog.Event) error {
+func (b bus) send(ctx context.Context, detailType string, at time.Time, e any) error {
 	ctx, cancel := context.WithTimeout(ctx, noticeTime)
 	defer cancel()
 	detail, err := format.Marshal(e)
@@ -136,8 +152,8 @@ func (b bus) send(ctx context.Context, e runlog.Event) error {
 	}
 	for range noticeTries {
 		out, err := b.put(ctx, &eventbridge.PutEventsInput{Entries: []types.PutEventsRequestEntry{{
-			EventBusName: &b.name, Source: aws.String(noticeSource), DetailType: aws.String(noticeTypes[e.Type]), Detail: aws.String(string(detail)),
-			Resources: []string{b.machine}, Time: &e.Time,
+			EventBusName: &b.name, Source: aws.String(noticeSource), DetailType: &detailType, Detail: aws.String(string(detail)),
+			Resources: []string{b.machine}, Time: &at,
 		}}})
 		if err != nil || out.FailedEntryCount == 0 {
 			return err

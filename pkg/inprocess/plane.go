@@ -142,7 +142,7 @@ func (p *Plane) Capabilities() plane.Capabilities {
 	c.WatchDelays = func(notice func(string)) { p.notice.Store(&notice) }
 	if p.RolloutDir != "" {
 		r := p.rollouts()
-		c.Rollouts, c.RolloutQueries = r, rolloutQueries{r.Engine}
+		c.Rollouts, c.RolloutQueries, c.RolloutPaused = r, rolloutQueries{r.Engine}, r.Paused
 	}
 	return c
 }

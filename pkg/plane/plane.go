@@ -75,6 +75,8 @@ type Capabilities struct {
 	Rollouts Rollouts
 	// RolloutQueries is nil for a control plane of release 0.2.0.
 	RolloutQueries RolloutQueries
+	// RolloutPaused reports whether the process that ran an open rollout has ended. It is nil for a control plane.
+	RolloutPaused func(ctx context.Context, id string) (bool, error)
 	// Ready waits for the lookups that began when the plane was opened, and returns their diagnostics.
 	Ready func(ctx context.Context) (diag.Diagnostics, error)
 	// WatchUploads registers progress callbacks. The plane calls watch before each upload, sent with the uploaded and total bytes, and

@@ -46,7 +46,7 @@ func (q queries) Audit(ctx context.Context, f audit.Filter) ([]runlog.Header, er
 // ask submits a query, waits for its run, and decodes the response.
 func ask[R any](ctx context.Context, p *Plane, command runlog.Command, fill func(*admission.Submission)) (response R, err error) {
 	s := admission.NewSubmission(run.NewRunID(p.Clock.Now()), command)
-	s.Protocol = descriptor.Protocol
+	s.Protocol = min(p.Protocol, descriptor.Protocol)
 	fill(&s)
 	if err := p.begin(ctx, s); err != nil {
 		return response, err

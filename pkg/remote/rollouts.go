@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
@@ -25,7 +26,13 @@ var _ plane.Rollouts = rollouts{}
 // Begin implements plane.Rollouts.
 func (r rollouts) Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets, asm *assembly.Assembly) (err error) {
 	p := r.plane
-	o.Origin = spec.Origin{Account: p.Account, Region: p.Region, Commit: o.Origin.Commit}
+	o.Origin = spec.Origin{Account: p.Account, Region: p.Region, Commit: o.Origin.Commit, Subject: o.Origin.Subject}
+	if p.Protocol < descriptor.RolloutSettings {
+		if len(o.Settings) > 0 && p.notice != nil {
+			p.notice("This control plane does not apply the settings of cdk.json to rollouts. `slipway bootstrap` upgrades it.")
+		}
+		o.Origin.Subject, o.Settings = "", nil
+	}
 	if p.Protocol == 0 {
 		o.Origin.Commit = ""
 	}

@@ -497,7 +497,7 @@ def _walk(actions, run):
 
     for action in actions:
         if action["kind"] == "stage_started":
-            problem = run["gate"](_ADVANCED, action["resource"], action["data"])
+            problem = None if "repeated" in action else run["gate"](_ADVANCED, action["resource"], action["data"])
             if problem != None:
                 _report_failure(emit, action["data"], problem)
                 return False
@@ -505,7 +505,8 @@ def _walk(actions, run):
             print("stage %s %s: %s" % (action["data"]["stage_name"], action["resource"], json.encode(ledger)))
             emit("stage_started", action["data"])
         elif action["kind"] == "stage_succeeded":
-            close("healthy")
+            if "repeated" not in action:
+                close("healthy")
             stage = None
             emit("stage_succeeded", action["data"])
         else:
@@ -520,14 +521,17 @@ def _walk(actions, run):
 def _resume(actions, first, ledger):
     """Returns the actions from the top-level step with the index first. The stages before it have succeeded in an earlier rollout.
 
-    The last approval before that step is repeated, because it was given for other plans.
+    The last approval before that step is repeated, because it was given for other plans. If it is in a stage, the events of that stage
+    surround it, but the policies and the ledger have seen the stage already.
     """
     done = [action for action in actions if action["data"]["position"][0] < first]
     ledger.extend([{"environment": action["data"]["stage_name"], "outcome": "healthy"} for action in done if action["kind"] == "stage_succeeded"])
     rest = actions[len(done):]
     if not done or _steps_of(rest)[0]["step"]["type"] == _APPROVAL_TYPE:
         return rest
-    return [action for action in _steps_of(done) if action["step"]["type"] == _APPROVAL_TYPE][-1:] + rest
+    last = [action for action in _steps_of(done) if action["step"]["type"] == _APPROVAL_TYPE][-1:]
+    stage = [_with(action, {"repeated": True}) for action in done if last and action["kind"] != "step" and action["data"]["position"][0] == last[0]["data"]["position"][0]]
+    return stage[:1] + last + stage[1:] + rest
 
 def _prepare(flow, environments, version_set, rollout, flags, answerable, all_problems):
     """Plans the flow and binds its handlers, or lists why not. Nothing has been done when it refuses."""

@@ -12,9 +12,10 @@ func TestARetrySkipsEarlierStagesAndRepeatsTheirLastApproval(t *testing.T) {
 	w.arguments = object{"first_step": 3, "feature_flags": object{"hitl": true, "governance": true}}
 	w.replies, w.verdicts = []any{object{"result": "approve"}}, []any{object{"verdict": "allow"}, object{"verdict": "allow"}}
 	w.ends(flow(approval, stage("staging", rolls, approval), stage("eu", rolls), stage("us", rolls)),
-		"step_started", "approval_requested", "step_succeeded", "stage_started", "step_started", "step_succeeded", "stage_succeeded", "rollout_succeeded")
-	if at := fmt.Sprint(w.events[1].data["position"], w.events[3].data["position"]); at != "[1 1] [3]" {
-		t.Errorf("the approval and the stage are at %s", at)
+		"stage_started", "step_started", "approval_requested", "step_succeeded", "stage_succeeded",
+		"stage_started", "step_started", "step_succeeded", "stage_succeeded", "rollout_succeeded")
+	if at := fmt.Sprint(w.events[0].data["position"], w.events[2].data["position"], w.events[5].data["position"]); at != "[1] [1 1] [3]" {
+		t.Errorf("the approval's stage, the approval and the next stage are at %s", at)
 	}
 	if !w.said(`[{"environment":"staging","outcome":"healthy"},{"environment":"eu","outcome":"healthy"}]`) {
 		t.Errorf("the ledger lacks the skipped stages:\n%s", strings.Join(w.log, "\n"))

@@ -84,7 +84,8 @@ def _flaw(step, services):
     if len(named) == 0:
         return "has no services"
     for name in named:
-        if type(name) != "string" or name not in services:
+        # A destroy step may also name a stack that the app no longer has. The host checks that name.
+        if type(name) != "string" or name not in services and _kind(step) != "destroy":
             return "names the service %s, which the environment %s does not have" % (name, step["environment"])
     return None
 
@@ -130,7 +131,7 @@ def _call(step, **more):
 
 def _services(step, environment):
     """The services of a step in an environment, dependencies first."""
-    ordered = gl_run("builtin://slipway.services", {"environment": environment})["services"]
+    ordered = gl_run("builtin://slipway.services", {"environment": environment, "services": step.get("services", [])})["services"]
     return [name for name in ordered if name in step.get("services", ordered)]
 
 def _deploy_together(step, environments, report):

@@ -172,7 +172,11 @@ func (e deploymentRun) prepare(ctx context.Context, req request.Request, planned
 
 // openPlan executes a plan run. It stores the redacted plans and closes the run, and changes no stack.
 func (e deploymentRun) openPlan(ctx context.Context, h runlog.Header, req request.Request) (step.Step, error) {
-	plans, diags, err := e.planner().All(ctx, req)
+	planAll := e.planner().All
+	if req.Options.AssetsOnly {
+		planAll = e.planner().Readiness
+	}
+	plans, diags, err := planAll(ctx, req)
 	if err != nil {
 		return step.Step{}, err
 	}

@@ -36,6 +36,17 @@ func (r *Record) SetResolved(list []Resolved) (changed bool) {
 	return !reflect.DeepEqual(was, resolvedAs(r.Outputs, r.Extra, true))
 }
 
+// Resolved returns what SetResolved has recorded.
+func (r *Resource) Resolved() []Resolved { return resolvedIn(r.Extra) }
+
+func resolvedIn(extra map[string]json.RawMessage) []Resolved {
+	var list []Resolved
+	if raw := extra[resolvedMember]; raw == nil || unmarshal(raw, &list) != nil {
+		return nil
+	}
+	return slices.DeleteFunc(list, func(at Resolved) bool { return len(at.Path) == 0 })
+}
+
 // ResolvedProperties are Properties with the values that references to plain SSM parameters had when they were sent.
 func (r *Resource) ResolvedProperties() map[string]any {
 	return resolvedAs(r.Properties, r.Extra, true)
@@ -59,12 +70,8 @@ func withMember(members map[string]json.RawMessage, name string, v any, there bo
 
 // resolvedAs returns properties or outputs with resolved values, as in the file, or with references if values is false.
 func resolvedAs(members map[string]any, extra map[string]json.RawMessage, values bool) map[string]any {
-	var list []Resolved
-	if raw := extra[resolvedMember]; raw == nil || unmarshal(raw, &list) != nil {
-		return members
-	}
 	var all any = members
-	for _, at := range list {
+	for _, at := range resolvedIn(extra) {
 		from, to := at.Value, at.Text
 		if values {
 			from, to = to, from

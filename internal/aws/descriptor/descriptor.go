@@ -64,7 +64,10 @@ type Descriptor struct {
 }
 
 // Protocol is the Descriptor.Protocol of this release. Protocol 1 adds commits, approvals and queries to submissions.
-const Protocol = 1
+const Protocol = RolloutSettings
+
+// RolloutSettings is the protocol that adds the settings of cdk.json and the commit's subject to rollouts.
+const RolloutSettings = 2
 
 // Limit returns how many operations the control plane runs at once, or 0 if it has no limit. Unless ConcurrencyLimit is set, half
 // of the account's concurrency remains for planners, recovery and the account's other functions.

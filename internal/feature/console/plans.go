@@ -20,18 +20,22 @@ import (
 
 // approvalPlans is a review.Request as the page shows it.
 type approvalPlans struct {
-	Reply string     `json:"reply"`
-	Plans []stepPlan `json:"plans"`
+	Reply    string     `json:"reply"`
+	Plans    []stepPlan `json:"plans"`
+	Reverted []string   `json:"reverted,omitempty"`
 }
 
 // stepPlan is a review.Plan whose changes are grouped by their risk instead of by stack.
 type stepPlan struct {
-	Step     rollout.Data `json:"step"`
-	Version  string       `json:"version,omitempty"`
-	Summary  string       `json:"summary"`
-	Withheld bool         `json:"withheld,omitempty"`
-	Error    string       `json:"error,omitempty"`
-	Stale    []string     `json:"stale,omitempty"`
+	Step      rollout.Data      `json:"step"`
+	Version   string            `json:"version,omitempty"`
+	Commit    string            `json:"commit,omitempty"`
+	Subject   string            `json:"subject,omitempty"`
+	Locations []review.Location `json:"locations,omitempty"`
+	Summary   string            `json:"summary"`
+	Withheld  bool              `json:"withheld,omitempty"`
+	Error     string            `json:"error,omitempty"`
+	Stale     []string          `json:"stale,omitempty"`
 	// Warnings include the stacks that can't be compared before the deploy.
 	Warnings []string `json:"warnings,omitempty"`
 	// Destructive has the changes of stateful resources first.
@@ -69,11 +73,14 @@ func (s *Server) plans(ctx context.Context, r *http.Request) (any, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading the plans of rollout %s: %w", r.PathValue("id"), err)
 	}
-	return approvalPlans{request.Reply, append([]stepPlan{}, collections.Map(request.Plans, byRisk)...)}, nil
+	return approvalPlans{request.Reply, append([]stepPlan{}, collections.Map(request.Plans, byRisk)...), request.Reverted}, nil
 }
 
 func byRisk(p review.Plan) stepPlan {
-	out := stepPlan{Step: p.Step, Version: p.Version, Summary: p.Summary, Withheld: p.Withheld, Error: p.Error, Stale: p.Stale}
+	out := stepPlan{
+		Step: p.Step, Version: p.Version, Commit: p.Commit, Subject: p.Subject, Locations: p.Locations, Summary: p.Summary, Withheld: p.Withheld,
+		Error: p.Error, Stale: p.Stale,
+	}
 	for _, n := range planrisk.Of(p.Stacks).NotCompared {
 		out.Warnings = append(out.Warnings, "The changes of "+addrs.Title(n.Stack)+" are not known before the deploy: "+n.Why)
 	}

@@ -113,3 +113,18 @@ func Family(list []plan.StackView, stack runlog.StackRef) []plan.StackView {
 		return runlog.StackRef{Account: v.Account, Region: v.Region, Name: state.OutermostStack(v.Stack)} != stack
 	})
 }
+
+// DataLoss names the destructive changes that lose data or a protection of data. A resource that is retained loses nothing.
+func DataLoss(list []plan.StackView) []string {
+	return Of(list).AtRisk(func(c diff.Change) bool {
+		return c.Stateful && !c.Retain && c.Action != diff.ActionUpdate || c.Stateful && c.MayReplace && c.UpdateReplacePolicy != "Retain" ||
+			len(c.RebuiltIndexes) > 0 || len(c.Losses()) > 0
+	})
+}
+
+// NeedsForce reports whether the deploy needs --force-stateful-recreation to do what its plan shows.
+func NeedsForce(list []plan.StackView) bool {
+	return slices.ContainsFunc(Of(list).Destructive, func(c StackChange) bool {
+		return len(c.RebuiltIndexes) > 0 || c.Stateful && !c.Retain && (c.Action != diff.ActionDelete || c.Leftover != "")
+	})
+}

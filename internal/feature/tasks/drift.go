@@ -133,3 +133,15 @@ func (r DriftReport) Drifted() (n int) {
 	}
 	return n
 }
+
+// Revertible returns the fingerprints of the findings that a revert or an accept can resolve.
+func (r DriftReport) Revertible() (fingerprints []string) {
+	for _, stack := range r.Stacks {
+		for _, f := range stack.Resources {
+			if f.Status == Modified {
+				fingerprints = append(fingerprints, f.Fingerprint())
+			}
+		}
+	}
+	return fingerprints
+}

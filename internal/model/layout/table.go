@@ -341,6 +341,10 @@ var (
 		Pattern: "slipway/rollouts/versions/{account}/{region}/{stack}/versions.json", Retention: WhileNeeded, Keeps: KeepsRuns | KeepsAssets,
 		Contents: "the versions of a stack that rollouts have deployed",
 	})
+	RolloutCounter = add(Entry{
+		Pattern: "slipway/rollouts/order/last.json", Retention: WhileNeeded,
+		Contents: "the counter that orders rollouts",
+	})
 	// KeptFolder has encrypted assemblies, which can be large, so gc does not read it.
 	KeptFolder   = add(Entry{Pattern: "slipway/rollouts/kept/{version}/", Retention: WhileNeeded})
 	KeptManifest = add(Entry{

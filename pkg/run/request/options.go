@@ -57,7 +57,8 @@ type Options struct {
 	Recursive bool `json:"recursive,omitempty"`
 	// BuildImages requires every container image to be built. Without it, a simulated account skips the images that can't be built.
 	BuildImages bool `json:"buildImages,omitempty"`
-	// SkipAssets deploys without publishing assets. AssetsOnly publishes the stacks' assets and deploys nothing.
+	// SkipAssets deploys without publishing assets. AssetsOnly publishes the stacks' assets and deploys nothing. Its plan checks
+	// only the roles and the asset storage.
 	SkipAssets bool `json:"skipAssets,omitempty"`
 	AssetsOnly bool `json:"assetsOnly,omitempty"`
 	// Tags are additional tags for all stacks. They override the app's tags.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/restore"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -168,6 +169,8 @@ type Stack struct {
 	ExpectedState *string `json:"expectedState,omitempty"`
 	// Inherits replaces the last deploy as the source of the parameters that the request has no value for. A revert sets it.
 	Inherits *Inherited `json:"inherits,omitempty"`
+	// Restore has the resources and values of earlier versions. Only a rollout sets it.
+	Restore *restore.Spec `json:"restore,omitempty"`
 }
 
 // Inherited are the parameters that a stack had after a deploy. All others had their default.

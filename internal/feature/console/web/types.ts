@@ -198,11 +198,15 @@ export interface Rollout {
 export interface ApprovalPlans {
   reply: string;
   plans: StepPlan[];
+  reverted?: string[];
 }
 
 export interface StepPlan {
   step: StepData;
   version?: string;
+  commit?: string;
+  subject?: string;
+  locations?: { account: string; region: string }[];
   summary: string;
   withheld?: boolean;
   error?: string;

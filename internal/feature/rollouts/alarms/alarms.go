@@ -29,6 +29,10 @@ type Alarm struct {
 	Reason string `json:"reason,omitempty"`
 	// Fired is true if the alarm is in the state ALARM, or has been at any time since the one that the reader was asked about.
 	Fired bool `json:"-"`
+	// Raised is true if it has entered that state since then. An alarm that is only Fired was firing before.
+	Raised bool `json:"-"`
+	// Assumed is true for a simulated alarm that nobody has set.
+	Assumed bool `json:"-"`
 }
 
 // Reader reads the alarms with these names in one account and region. It leaves out those that don't exist. A denial is diag.Diagnostics.
@@ -40,10 +44,13 @@ type Simulated struct {
 	Clock   clock.Clock
 }
 
-// stored is a simulated alarm. Cleared is when it last left the state ALARM.
+// stored is a simulated alarm. Entered is when it last entered the state ALARM, and Cleared is when it last left it.
 type stored struct {
 	Alarm
+	Entered time.Time `json:"entered,omitzero"`
 	Cleared time.Time `json:"cleared,omitzero"`
+	// AfterDeploy is true if the alarm counts as raised by whichever deploy precedes a bake.
+	AfterDeploy bool `json:"afterDeploy,omitempty"`
 }
 
 func key(account, region, name string) string {
@@ -54,6 +61,7 @@ func (s Simulated) read(ctx context.Context, account, region, name string) (stor
 	a := stored{Alarm: Alarm{Name: name, State: OK}}
 	obj, err := s.Objects.Get(ctx, key(account, region, name))
 	if errors.Is(err, objectstore.ErrNotFound) {
+		a.Assumed = true
 		return a, nil
 	}
 	if err != nil {
@@ -63,7 +71,8 @@ func (s Simulated) read(ctx context.Context, account, region, name string) (stor
 	return a, err
 }
 
-// Set changes the state of an alarm, as CloudWatch's SetAlarmState does.
+// Set changes the state of an alarm, as CloudWatch's SetAlarmState does. If to.Raised is true, a firing alarm counts as raised by every
+// later deploy.
 func (s Simulated) Set(ctx context.Context, account, region string, to Alarm) error {
 	a, err := s.read(ctx, account, region, to.Name)
 	if err != nil {
@@ -71,8 +80,11 @@ func (s Simulated) Set(ctx context.Context, account, region string, to Alarm) er
 	}
 	if a.State == Firing {
 		a.Cleared = s.Clock.Now().UTC()
+	} else if to.State == Firing {
+		a.Entered = s.Clock.Now().UTC()
 	}
-	body, err := spec.Documents.Encode(stored{to, a.Cleared})
+	a.Alarm, a.AfterDeploy = to, to.Raised && to.State == Firing
+	body, err := spec.Documents.Encode(a)
 	if err == nil {
 		_, err = s.Objects.Put(ctx, key(account, region, to.Name), body, objectstore.Condition{})
 	}
@@ -88,6 +100,7 @@ func (s Simulated) In(account, region string) Reader {
 				return nil, err
 			}
 			a.Fired = a.State == Firing || a.Cleared.After(since)
+			a.Raised = a.AfterDeploy || !a.Entered.IsZero() && !a.Entered.Before(since)
 			list = append(list, a.Alarm)
 		}
 		return list, nil

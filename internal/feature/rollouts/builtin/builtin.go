@@ -19,7 +19,7 @@ import (
 const (
 	Prefix   = "builtin://slipway."
 	Check    = Prefix + "check"    // calls → failures, each with the index of a call that would be rejected
-	Services = Prefix + "services" // environment → the services that are stacks, dependencies first
+	Services = Prefix + "services" // environment, services → the services that are stacks, dependencies first
 	Deploy   = Prefix + "deploy"   // environment, service, options → run; the driver of release 0.2.0 deploys one stack at a time
 	Destroy  = Prefix + "destroy"  // same as Deploy
 	Verify   = Prefix + "verify"   // environment, service → run

@@ -2,14 +2,15 @@ package builtin
 
 import (
 	"encoding/json"
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
-	"github.com/slipway-cdk/slipway/pkg/input"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
+	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -25,14 +26,25 @@ type Work struct {
 	Returning bool
 	// Inherits has the parameters that the stacks of a return had in that version, by runlog.StackRef.String.
 	Inherits map[string]*request.Inherited
-	// StepOptions are the options as the step has them.
+	// StepOptions are the options of the step, with the settings of cdk.json.
 	StepOptions map[string]any
+	// Moves and OnDrift are the options that need a state command before the deploy. The moves have no Resource.
+	Moves   []versions.Move
+	OnDrift string
 	run.Submission
 }
 
 // NewWork returns the work of a step with the given options. The error is a *spec.Failure.
 func NewWork(o *spec.Order, command runlog.Command, targets []spec.Target, options map[string]any) (Work, error) {
 	w := Work{Targets: targets, Version: o.Version(), StepOptions: options}
+	if command == runlog.CommandDestroy {
+		w.StepOptions = collections.Merge(collections.Omit(o.Settings, "tags", "stackNameTag"), options)
+	} else if len(o.Settings) > 0 {
+		w.StepOptions = collections.Merge(o.Settings, options)
+	}
+	if i := slices.IndexFunc(targets, func(t spec.Target) bool { return t.Stack.Removed }); i >= 0 && command != runlog.CommandDestroy {
+		return w, spec.Failf("stack_not_found", "the app has no stack %s, so only a destroy step can name it", targets[i].Stack.Name)
+	}
 	w.Command, w.Caller, w.Commit = command, o.Caller+" by rollout "+o.ID, o.Origin.Commit
 	switch command {
 	case runlog.CommandDeploy:
@@ -43,7 +55,7 @@ func NewWork(o *spec.Order, command runlog.Command, targets []spec.Target, optio
 	default:
 		w.Of = runlog.CommandDeploy
 	}
-	err := readOptions(options, &w.Options)
+	err := w.readOptions()
 	return w, err
 }
 
@@ -70,6 +82,27 @@ func (w Work) Preview() Work {
 	return w
 }
 
+// Readiness returns the plan that only checks the roles and the asset storage of a deploy.
+func (w Work) Readiness() Work {
+	w.Command, w.Of = runlog.CommandPlan, w.Command
+	w.Options.AssetsOnly = true
+	return w
+}
+
+// Task returns a state command on the stacks of a deploy.
+func (w Work) Task(command runlog.Command, input any) Work {
+	body, _ := json.Marshal(input) // The inputs have only strings and flags.
+	w.Command, w.Of = command, ""
+	w.Options = run.Options{
+		Task: &request.Task{Input: body, Templates: command == tasks.Refactor}, SkipAssets: true, WaitForLock: w.Options.WaitForLock,
+		StateFormat: w.Options.StateFormat, Tags: w.Options.Tags, StackNameTag: w.Options.StackNameTag, NoCloudFormation: w.Options.NoCloudFormation,
+	}
+	return w
+}
+
+// Changes reports whether the work may write the state of its stacks.
+func (w Work) Changes() bool { return w.Command != runlog.CommandPlan && w.Command != tasks.Drift }
+
 // Locate returns the target under whose role an alarm is read, with the alarm's region in its place, and the alarm's name. For an alarm
 // that an output names, it returns the target of that service. The error is a *spec.Failure.
 func (w Work) Locate(a Alarm) (spec.Target, string, error) {
@@ -90,40 +123,4 @@ func (w Work) Locate(a Alarm) (spec.Target, string, error) {
 		}
 	}
 	return spec.Target{}, "", spec.Failf("step_invalid", "the alarm %s is in account %s, where %s has no stack", name, account, w.Environment())
-}
-
-// options lists what a step may set. They are the JSON keys of run.Options, except that stackConcurrency has the name of its flag.
-var options = []string{
-	"allowHandlerChange", "buildImages", "cloudControl", "cloudFormation", "concurrency", "disableValidation", "forceStatefulRecreation",
-	"noCfnFallback", "noRollback", "policies", "recreateVia", "relaxVpcRoutes", "removeProtection", "replace", "skipAssets",
-	"skipFinalSnapshot", "stackConcurrency", "stackNameTag", "tags", "wait", "waitForLock",
-}
-
-func readOptions(given map[string]any, into *run.Options) error {
-	for _, name := range slices.Sorted(maps.Keys(given)) {
-		if !slices.Contains(options, name) {
-			return spec.Failf("step_invalid", "there is no option %s: a step may have %s", name, strings.Join(options, ", "))
-		}
-		key := name
-		if name == "stackConcurrency" {
-			key = "stacks"
-		}
-		one, err := json.Marshal(map[string]any{key: given[name]})
-		if err != nil || input.DecodeKnown(one, into) != nil || min(into.Concurrency, into.Stacks, into.WaitForLock) < 0 || into.WaitForLock > run.MaxWaitForLock {
-			return spec.Failf("step_invalid", "the option %s can't be %v", name, given[name])
-		}
-	}
-	for id, route := range into.RecreateVia {
-		if route != provider.RouteSDK && route != provider.RouteCloudControl {
-			return spec.Failf("step_invalid", "the option recreateVia can't have %s for %s: it is %s or %s", route, id, provider.RouteSDK, provider.RouteCloudControl)
-		}
-	}
-	switch into.Wait {
-	case provider.WaitDefault, provider.WaitFull, provider.WaitNone:
-	case "default":
-		into.Wait = provider.WaitDefault
-	default:
-		return spec.Failf("step_invalid", "the option wait can't be %s: it is full, default or none", into.Wait)
-	}
-	return nil
 }

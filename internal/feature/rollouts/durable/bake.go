@@ -13,6 +13,8 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/flowcheck"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -44,35 +46,24 @@ func (t *turn) bake(ctx context.Context, c builtin.Call) error {
 	if err := t.checkHeld(ctx, need.Work); err != nil {
 		return err
 	}
-	var noData []string
+	var seen reading
 	for _, w := range need.Work {
 		groups, err := t.alarmsOf(ctx, w, c.Inputs.Alarms)
 		if err != nil {
 			return err
 		}
 		for _, g := range groups {
-			list, err := t.readAlarms(ctx, g, t.j.Pending.Since)
-			if err != nil {
+			if err := t.watch(ctx, w, g, &seen); err != nil {
 				return err
-			}
-			where := fmt.Sprintf("%s (%s/%s)", w.Environment(), g.at.Place.Account, g.at.Place.Region)
-			for _, name := range g.names {
-				switch i := slices.IndexFunc(list, func(a alarms.Alarm) bool { return a.Name == name }); {
-				case i < 0:
-					return spec.Failf("alarm_not_found", "there is no alarm %s in %s", name, where)
-				case list[i].State == alarms.Firing:
-					return spec.Failf("alarm_fired", "%s", texts.JoinNonEmpty(": ", "the alarm "+name+" in "+where+" has fired", list[i].Reason))
-				case list[i].Fired:
-					return spec.Failf("alarm_fired", "the alarm %s in %s has fired during the bake, and is %s now", name, where, list[i].State)
-				case list[i].State != alarms.OK:
-					noData = append(noData, name+" in "+where)
-				}
 			}
 		}
 	}
-	switch {
+	switch noData := seen.noData; {
 	case wait != nil:
 		return wait
+	case len(seen.stillFiring) > 0:
+		return spec.Failf(alarmWasFiring, "the alarm %s was firing before the deploy and still is, so the bake says nothing about this version, and nothing is reverted",
+			strings.Join(seen.stillFiring, ", "))
 	case len(noData) > 0 && !c.Inputs.AllowNoData:
 		return spec.Failf("alarm_no_data", "after %s there is no data for the alarm %s: send traffic during the bake, or set allowNoData", length, strings.Join(noData, ", "))
 	case len(noData) > 0:
@@ -80,6 +71,87 @@ func (t *turn) bake(ctx context.Context, c builtin.Call) error {
 	case t.Simulated:
 		t.warn("the simulated AWS has no metrics, so its alarms are OK unless `slipway sandbox set-alarm` sets them")
 	}
+	return nil
+}
+
+// alarmWasFiring is the code of the failure that is not held against the version.
+const alarmWasFiring = "alarm_was_firing"
+
+// reading has the alarms that are not OK at one reading, and that don't end the bake before its time.
+type reading struct{ noData, stillFiring []string }
+
+// watch reads some alarms once. It returns a *spec.Failure if one has fired or does not exist.
+func (t *turn) watch(ctx context.Context, w builtin.Work, g watched, seen *reading) error {
+	list, err := t.readAlarms(ctx, g, t.j.Pending.Since)
+	if err != nil {
+		return err
+	}
+	where := fmt.Sprintf("%s (%s/%s)", w.Environment(), g.at.Place.Account, g.at.Place.Region)
+	for _, name := range g.names {
+		i := slices.IndexFunc(list, func(a alarms.Alarm) bool { return a.Name == name })
+		if i < 0 {
+			return spec.Failf("alarm_not_found", "there is no alarm %s in %s", name, where)
+		}
+		a := list[i]
+		if a.Assumed {
+			if err := t.checkSimulated(ctx, w, name, where); err != nil {
+				return err
+			}
+		}
+		earlier, err := t.firedBeforeDeploy(ctx, g.at, a)
+		switch {
+		case err != nil:
+			return err
+		case earlier:
+			t.warnOnce("the alarm %s in %s was firing before the deploy; the bake passes if it is OK at the end and has not fired again", name, where)
+		case a.State == alarms.Firing:
+			return spec.Failf("alarm_fired", "%s", texts.JoinNonEmpty(": ", "the alarm "+name+" in "+where+" has fired", a.Reason))
+		case a.Fired:
+			return spec.Failf("alarm_fired", "the alarm %s in %s has fired during the bake, and is %s now", name, where, a.State)
+		}
+		if a.State == alarms.Firing {
+			seen.stillFiring = append(seen.stillFiring, name+" in "+where)
+		} else if a.State != alarms.OK {
+			seen.noData = append(seen.noData, name+" in "+where)
+		}
+	}
+	return nil
+}
+
+// firedBeforeDeploy reports whether an alarm that has fired during the bake was already firing when the rollout first deployed to the
+// environment. ECS does not hold such an alarm against a deployment either
+// (https://docs.aws.amazon.com/AmazonECS/latest/developerguide/deployment-alarm-failure.html).
+func (t *turn) firedBeforeDeploy(ctx context.Context, at spec.Target, a alarms.Alarm) (bool, error) {
+	first := slices.IndexFunc(t.j.Events, func(e eventlog.Event) bool {
+		return e.Type == eventlog.RunStarted && e.Data.Environment == at.Environment
+	})
+	if !a.Fired || a.Raised || first < 0 {
+		return false, nil
+	}
+	list, err := t.readAlarms(ctx, watched{at, []string{a.Name}}, t.j.Events[first].Time)
+	return len(list) == 1 && !list[0].Raised, err
+}
+
+// checkSimulated checks the name of an alarm that the sandbox assumes to be OK. The sandbox does not have the alarms that exist outside the
+// app, so it rejects only a name that resembles one of the app's.
+func (t *turn) checkSimulated(ctx context.Context, w builtin.Work, name, where string) error {
+	var known []string
+	for _, target := range t.order.Targets() {
+		if target.Environment != w.Environment() {
+			continue
+		}
+		if err := t.alarmsIn(ctx, target.Place, func(name string, _ bool) { known = append(known, name) }); err != nil {
+			return err
+		}
+	}
+	if slices.Contains(known, name) {
+		return nil
+	}
+	if meant := flowcheck.Misspelling(name, known); meant != "" {
+		return spec.Failf("alarm_not_found", "there is no alarm %s in %s: did you mean %s? If the alarm exists outside the app, add it with `slipway sandbox set-alarm`",
+			name, where, meant)
+	}
+	t.warnOnce("no stack of %s has the alarm %s; on AWS the bake fails unless it exists", w.Environment(), name)
 	return nil
 }
 
@@ -132,7 +204,12 @@ func (t *turn) alarmsOf(ctx context.Context, w builtin.Work, named []builtin.Ala
 		return groups, nil
 	}
 	for _, target := range w.Targets {
-		if err := t.alarmsIn(ctx, target.Place, func(name string) { add(target, name) }); err != nil {
+		err := t.alarmsIn(ctx, target.Place, func(name string, scales bool) {
+			if !scales {
+				add(target, name)
+			}
+		})
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -142,25 +219,18 @@ func (t *turn) alarmsOf(ctx context.Context, w builtin.Work, named []builtin.Ala
 	return groups, nil
 }
 
-// alarmsIn passes the names of the alarms of a stack and of its nested stacks to found.
-func (t *turn) alarmsIn(ctx context.Context, stack runlog.StackRef, found func(name string)) error {
-	now, err := t.observe(ctx, stack)
-	if err != nil || now.record == nil {
-		return err
-	}
-	for _, id := range slices.Sorted(maps.Keys(now.record.Resources)) {
-		switch r := now.record.Resources[id]; {
-		case slices.Contains(alarmTypes, r.ResourceType) && !scales(now.record, r):
-			found(r.PhysicalID)
-		case r.ResourceType == "AWS::CloudFormation::Stack":
-			nested := stack
-			nested.Name = state.NestedStackName(stack.Name, id)
-			if err := t.alarmsIn(ctx, nested, found); err != nil {
-				return err
+// alarmsIn passes the alarms of a stack and of its nested stacks to found.
+func (t *turn) alarmsIn(ctx context.Context, stack runlog.StackRef, found func(name string, scales bool)) error {
+	f, err := t.readFamily(ctx, stack)
+	for _, name := range slices.Sorted(maps.Keys(f)) {
+		rec := f[name].record
+		for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
+			if r := rec.Resources[id]; slices.Contains(alarmTypes, r.ResourceType) {
+				found(r.PhysicalID, scales(rec, r))
 			}
 		}
 	}
-	return nil
+	return err
 }
 
 // scales reports whether an alarm triggers a scaling policy. Such an alarm fires in normal operation, for example whenever the load is low.

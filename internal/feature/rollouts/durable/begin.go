@@ -6,13 +6,16 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/feature/audit"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/callback"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/kept"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/policy"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
@@ -39,10 +42,13 @@ func (e *Engine) Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets)
 	return e.log().Append(ctx, o.ID, started(stored))
 }
 
+// longestSubject limits the subject of a commit, which every list of rollouts reads.
+const longestSubject = 200
+
 // create completes a spec, and stores it with its version. It returns the spec that is stored.
 func (e *Engine) create(ctx context.Context, o *spec.Order, secrets spec.Secrets) (*spec.Order, error) {
-	o.Start = nil
-	o.Start = &spec.Start{Version: o.ID, Rank: o.Rank()}
+	o.Start = &spec.Start{Version: o.ID}
+	o.Origin.Commit, o.Origin.Subject = audit.Commit(o.Origin.Commit), texts.Clip(o.Origin.Subject, longestSubject)
 	var err error
 	switch {
 	case o.Retry != nil && o.Revert != nil:
@@ -63,6 +69,10 @@ func (e *Engine) create(ctx context.Context, o *spec.Order, secrets spec.Secrets
 	}
 	if err == nil && len(o.Stacks) > 0 {
 		err = e.Site.Keep(ctx, o)
+	}
+	if err == nil {
+		o.Start.Sequence, err = e.takeRank(ctx, o)
+		o.Start.Rank = cmp.Or(o.Start.Rank, o.Start.Sequence)
 	}
 	if err != nil {
 		return nil, err
@@ -97,7 +107,7 @@ func (e *Engine) prepareRetry(ctx context.Context, o *spec.Order) error {
 	}
 	o.Name, o.Drivers, o.Functions, o.Policies, o.Organization = failed.Name, failed.Drivers, failed.Functions, failed.Policies, failed.Organization
 	o.Flow, o.Environments, o.VersionSet, o.Stacks, o.StateFormat = failed.Flow, failed.Environments, failed.VersionSet, failed.Stacks, failed.StateFormat
-	o.PolicyTimeout = failed.PolicyTimeout
+	o.PolicyTimeout, o.Settings = failed.PolicyTimeout, failed.Settings
 	mine := o.Origin
 	o.Origin = failed.Origin
 	o.Origin.Role, o.Origin.Roles, o.Origin.Upload = mine.Role, mine.Roles, mine.Upload
@@ -107,10 +117,15 @@ func (e *Engine) prepareRetry(ctx context.Context, o *spec.Order) error {
 	if at := summary.Failure.Position; len(at) > 0 && hasBegun(j.Events) {
 		o.Start.FirstStep = max(at[0], o.Start.FirstStep)
 	}
-	if !o.Retry.AllowStale {
-		o.Start.Rank, o.Start.Baseline = failed.Start.Rank, failed.Start.Baseline
+	if o.Retry.AllowStale {
+		return nil
 	}
-	return nil
+	o.Start.Rank, o.Start.Baseline = failed.Start.Rank, failed.Start.Baseline
+	reverted, err := e.revertedBefore(ctx, o, []int{o.Start.FirstStep})
+	if err != nil || len(reverted) == 0 {
+		return err
+	}
+	return refusal(what, strings.Join(reverted, " "), "Start a new rollout, or skip that stage nevertheless with `slipway rollout retry "+failed.ID+" --allow-stale`.")
 }
 
 // hasBegun reports whether a rollout has passed its checks and started a stage or a step.
@@ -121,6 +136,7 @@ func hasBegun(events []eventlog.Event) bool {
 // prepareRevert works out the deployments that return the environments of a spec to an earlier version.
 func (e *Engine) prepareRevert(ctx context.Context, o *spec.Order) error {
 	o.Drivers, o.Functions, o.Policies, o.Flow, o.Environments, o.Stacks, o.Callback = nil, nil, nil, nil, nil, nil, ""
+	o.Settings = nil
 	all, err := e.observeRecords(ctx, func(r *versions.Record) bool {
 		return len(r.Versions) > 0 && slices.Contains(o.Revert.Environments, r.Versions[0].Target.Environment)
 	})
@@ -169,7 +185,10 @@ func (e *Engine) checkReturn(ctx context.Context, o *spec.Order, r *spec.Return)
 func started(o *spec.Order) eventlog.Event {
 	e := eventlog.Event{Number: 1, Time: o.CreatedAt, Type: eventlog.Started, Message: o.Name, By: o.Caller, Steps: eventlog.Steps(o)}
 	if o.Revert == nil && len(o.Stacks) > 0 {
-		e.Version = o.Version()
+		e.Version, e.Commit, e.Subject = o.Version(), o.Origin.Commit, o.Origin.Subject
+	}
+	if o.Start != nil {
+		e.Sequence = o.Start.Sequence
 	}
 	return fitted(e)
 }

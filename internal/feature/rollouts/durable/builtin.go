@@ -7,6 +7,7 @@ import (
 	"errors"
 	"maps"
 	"net/http"
+	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
@@ -17,17 +18,11 @@ import (
 func (t *turn) builtin(ctx context.Context, c builtin.Call) (any, error) {
 	switch c.Function {
 	case builtin.Check:
-		return builtin.Checked(c.Inputs.Calls, func(c builtin.Call) error {
-			need, err := t.allowed(ctx, c)
-			if err == nil && c.Function == builtin.Bake {
-				err = t.checkAlarmAccess(ctx, need.Work)
-			}
-			return err
-		})
+		return t.check(ctx, c.Inputs.Calls)
 	case builtin.Services:
 		services := []string{}
 		for _, target := range t.order.Targets() {
-			if target.Environment == c.Inputs.Environment {
+			if target.Environment == c.Inputs.Environment && (!target.Stack.Removed || slices.Contains(c.Inputs.Services, target.Service)) {
 				services = append(services, target.Service)
 			}
 		}

@@ -14,11 +14,13 @@
 //   - turn.go: replaying the program and recording its calls.
 //   - builtin.go, functions.go, bake.go: built-in functions, the user's functions, and watching alarms.
 //   - stacks.go: deploying, destroying and verifying stacks. jobs.go follows their runs, and stale.go keeps them from overwriting newer work.
-//     crashes.go recognizes the runs that are worth repeating.
+//     crashes.go recognizes the runs that are worth repeating. prepare.go runs the drift checks and refactors before a deploy, and
+//     readiness.go checks the environments before the first step.
 //   - gates.go, policies.go: sleeps, approvals and policies. plans.go makes the plans that approvers see.
-//   - revert.go: returning environments to an earlier version. records.go stores which versions each stack has had.
+//   - revert.go: returning environments to an earlier version. records.go stores which versions each stack has had, and restore.go finds
+//     their resources. reverted.go warns a rollout whose earlier stage has been reverted.
 //   - outbox.go: delivering events to the run log and the receiver.
-//   - begin.go, commands.go: starting, approving and cancelling a rollout.
+//   - begin.go, commands.go: starting, approving and cancelling a rollout. rank.go orders rollouts.
 //   - runner.go: assigning, parking and waking executions. executor.go runs them in this process.
 package durable
 
@@ -37,6 +39,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/invoke"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/journal"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/web"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
@@ -56,6 +59,8 @@ type Engine struct {
 	Web        web.Client
 	// Simulated is true with simulated AWS, where deployed resources run no code and serve no requests.
 	Simulated bool
+	// Notify announces an approval request, possibly twice. It may be nil.
+	Notify func(context.Context, review.Notice)
 	// Random is the source of generated names and IDs. If it is nil, the global source is used.
 	Random rand.Source
 }

@@ -95,10 +95,13 @@ func (t *turn) decision(ctx context.Context) (*spec.Decision, error) {
 
 // approval executes the program's wait for a decision. It returns nil if the request has expired.
 func (t *turn) approval(ctx context.Context) (any, error) {
-	position := t.summary.Approval.Position
+	request := *t.summary.Approval
 	d, err := t.decision(ctx)
 	if err != nil || d.Result == expired {
 		return nil, err
 	}
-	return map[string]any{"position": position, "result": d.Result, "actor": map[string]any{"name": d.Name, "id": d.ID}}, nil
+	if err := t.checkConfirmed(ctx, request, d); err != nil {
+		return nil, err
+	}
+	return map[string]any{"position": request.Position, "result": d.Result, "actor": map[string]any{"name": d.Name, "id": d.ID}}, nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/journal"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/model/restore"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -36,10 +37,10 @@ var errAgain = errors.New("the job needs another run")
 
 // progress returns the journal's entry for a job, and creates it if necessary.
 func (t *turn) progress(key string) *journal.Job {
-	p := t.j.Pending
-	if i := slices.IndexFunc(p.Jobs, func(j *journal.Job) bool { return j.Key == key }); i >= 0 {
-		return p.Jobs[i]
+	if job := t.begun(key); job != nil {
+		return job
 	}
+	p := t.j.Pending
 	p.Jobs = append(p.Jobs, &journal.Job{Key: key, Run: p.Run, Execution: p.Execution})
 	p.Run, p.Execution = "", ""
 	return p.Jobs[len(p.Jobs)-1]
@@ -102,7 +103,7 @@ func (t *turn) advanceJob(ctx context.Context, j job, p *journal.Job) error {
 	// Cancel writes the stop signal and then looks for the run. This code creates the run and then looks for the signal, so at least one
 	// of the two cancels the run. The claim of a newer rollout works in the same way.
 	stop, err := t.Stopped(ctx, t.order.ID)
-	if err == nil && stop == nil && j.work.Command != runlog.CommandPlan && (h.Status == runlog.StatusNew || h.Result == runlog.ResultFailed) {
+	if err == nil && stop == nil && j.work.Changes() && (h.Status == runlog.StatusNew || h.Result == runlog.ResultFailed) {
 		stop, err = t.supersededIn(ctx, j.work)
 	}
 	if stop != nil && h.Status != runlog.StatusClosed {
@@ -132,6 +133,8 @@ func (t *turn) advanceJob(ctx context.Context, j job, p *journal.Job) error {
 	case h.Result == runlog.ResultSucceeded:
 	case stop != nil:
 		return stop
+	case h.Result == runlog.ResultPartial && j.work.Options.Task != nil:
+		p.Partial = true
 	case h.Result == runlog.ResultPartial:
 		t.j.Partial = true
 		t.warn("run %s is incomplete: %s", h.RunID, cause(h))
@@ -144,8 +147,10 @@ func (t *turn) advanceJob(ctx context.Context, j job, p *journal.Job) error {
 	case h.Failure != nil && h.Failure.Summary == request.SummaryUnexpectedState && p.Attempts < maxAttempts:
 		p.Attempts++
 		return errAgain // the next attempt finds out whether that change makes the rollout stale
+	case j.approved != nil && strings.Contains(cause(h), restore.HasChanged):
+		return t.freshness().stale(false, "%s", cause(h))
 	default:
-		return spec.Failf("run_failed", "%s; `slipway runs show %s` shows the details", cause(h), h.RunID)
+		return spec.Failf("run_failed", "%s; `slipway runs show %s` shows the details%s", cause(h), h.RunID, adviceFor(j.work, h))
 	}
 	return nil
 }
@@ -218,4 +223,19 @@ func cause(h runlog.Header) string {
 		return d.Error()
 	}
 	return "the run has ended as " + string(h.Result)
+}
+
+// adviceFor returns the sentences that follow the cause of a refused run, or "".
+func adviceFor(w builtin.Work, h runlog.Header) string {
+	i := slices.IndexFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return d.Severity == diag.Error })
+	if i < 0 || w.Returning {
+		return ""
+	}
+	switch advice, changesFlow := builtin.Advice(h.Diagnostics[i].Next); {
+	case changesFlow:
+		return ". " + advice + " " + spec.StartNew
+	case w.Options.AssetsOnly:
+		return ". " + advice
+	}
+	return ""
 }

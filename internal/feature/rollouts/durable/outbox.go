@@ -29,6 +29,13 @@ func (t *turn) flush(ctx context.Context) error {
 		if err := t.log().Append(ctx, t.order.ID, t.j.Events[t.j.Logged:]...); err != nil {
 			return err
 		}
+		for _, e := range t.j.Events[t.j.Logged:] {
+			if open := t.summary.Approval; t.Notify != nil && open != nil && e.Type == rollout.ApprovalRequested && e.Data.Reply == open.Reply {
+				if err := t.announce(ctx, e); err != nil {
+					return err
+				}
+			}
+		}
 		t.j.Logged = len(t.j.Events)
 		if err := t.deliver(ctx); err != nil || t.j.Logged == len(t.j.Events) {
 			return err

@@ -14,7 +14,10 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/journal"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
+	"github.com/slipway-cdk/slipway/internal/model/restore"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -68,11 +71,13 @@ func (t *turn) approvedPlan(ctx context.Context, w builtin.Work) (*journal.Plan,
 	return p, err
 }
 
-// planReleased plans the deploy and destroy steps that an approval request would release. It returns a *step until the plans are made.
+// planReleased plans the deploy and destroy steps that an approval request would release. It returns a *step until the plans are made, and
+// a *spec.Failure if one of the steps is certain to fail.
 func (t *turn) planReleased(ctx context.Context, request rollout.Data) error {
 	var previews []preview
-	earlier := map[string][]spec.Target{}
-	for _, s := range t.order.ReleasedBy(request) {
+	earlier, moves := map[string][]spec.Target{}, map[string][]versions.Move{}
+	released := t.order.ReleasedBy(request)
+	for _, s := range released {
 		command, changes := map[string]runlog.Command{spec.DeployType: runlog.CommandDeploy, spec.DestroyType: runlog.CommandDestroy}[s.Type]
 		for _, environment := range s.Environments {
 			own, err := t.order.Services(environment, s.Services)
@@ -83,8 +88,9 @@ func (t *turn) planReleased(ctx context.Context, request rollout.Data) error {
 			key := string(command) + "/" + environment
 			earlier[key] = append(earlier[key], slices.DeleteFunc(slices.Clone(own), func(t spec.Target) bool { return has(earlier[key], t.Place) })...)
 			if w, err := builtin.NewWork(t.order, command, slices.Clone(earlier[key]), s.Options); err == nil {
-				// With an outline, the deploy also fails if a value that it reads has changed. An earlier step may be meant to change one.
-				w.Options.Outline = len(w.Targets) == len(own)
+				moves[key] = append(moves[key], w.Moves...)
+				w.Moves = slices.Clone(moves[key])
+				w.Options.Outline = true // The deploy then fails if a value that it reads has changed.
 				previews = append(previews, preview{
 					job:  job{key: planKey(s.Position, environment), work: w.Preview(), preview: true},
 					step: rollout.Data{Position: s.Position, Stage: s.Stage, StepType: s.Type, Environment: environment}, own: own,
@@ -95,9 +101,64 @@ func (t *turn) planReleased(ctx context.Context, request rollout.Data) error {
 	if err := t.makePlans(ctx, previews, request.Reply); err != nil {
 		return err
 	}
+	for _, p := range previews {
+		if err := t.checkNotBlocked(ctx, released, p); err != nil {
+			return err
+		}
+	}
 	t.j.Plans = slices.DeleteFunc(t.j.Plans, func(p journal.Plan) bool { return slices.Compare(p.Step.Position, request.Position) < 0 })
 	return nil
 }
+
+// checkNotBlocked returns a *spec.Failure if a planned step would be refused, and none of the released steps before it can change that.
+func (t *turn) checkNotBlocked(ctx context.Context, released []spec.Step, p preview) error {
+	made := t.planOf(p.key)
+	if made.Blocked == nil {
+		return nil
+	}
+	before := slices.DeleteFunc(slices.Clone(released), func(s spec.Step) bool { return slices.Compare(s.Position, p.step.Position) >= 0 })
+	if t.order.MayPrepare(before, p.own) {
+		shown, err := t.show(ctx, *made)
+		replacesData := slices.ContainsFunc(shown.Stacks, func(v plan.StackView) bool { return len(diff.StatefulReplacements(v.Changes)) > 0 })
+		deployedBefore := slices.ContainsFunc(before, func(s spec.Step) bool { return slices.ContainsFunc(p.own, s.Covers) })
+		if err != nil || !replacesData || deployedBefore || p.work.Options.ForceStatefulRecreation {
+			return err
+		}
+	}
+	return spec.Failf("plan_refused", "no approval was requested, because the %s in %s would fail: %s", p.work.Of, p.step.Environment, made.Blocked.Message)
+}
+
+// strictJobs returns a second plan for each of some finished plans that has warnings. It is not lenient, so it fails if the run would be
+// refused.
+func (t *turn) strictJobs(ctx context.Context, previews []preview) ([]job, error) {
+	var jobs []job
+	for _, p := range previews {
+		done := t.progress(p.key)
+		if done.Failure != nil {
+			continue
+		}
+		h, err := t.header(ctx, done.Run)
+		if err != nil {
+			return nil, err
+		}
+		if slices.ContainsFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return d.Summary != restore.SummaryDiffers }) {
+			strict := p.job
+			strict.key = strictKey(p.key)
+			strict.work.Options.Lenient = false
+			if p.work.Returning {
+				views, err := t.Runs.PlanViews(ctx, done.Run)
+				if err != nil {
+					return nil, err
+				}
+				strict.work.Options.ForceStatefulRecreation = planrisk.NeedsForce(views)
+			}
+			jobs = append(jobs, strict)
+		}
+	}
+	return jobs, nil
+}
+
+func strictKey(key string) string { return key + "\nstrict" }
 
 // makePlans runs plans, and adds them to the journal under an approval request. A plan that fails is added with its failure: the approver
 // then sees that the changes are unknown, which they may well be until an earlier step has run.
@@ -113,14 +174,22 @@ func (t *turn) makePlans(ctx context.Context, previews []preview, reply string) 
 	if err := t.runJobs(ctx, jobs, limit); err != nil {
 		return err
 	}
+	strict, err := t.strictJobs(ctx, previews)
+	if err != nil {
+		return err
+	}
+	if err := t.runJobs(ctx, strict, limit); err != nil {
+		return err
+	}
 	if stop, err := t.Stopped(ctx, t.order.ID); err != nil || stop != nil {
 		return cmp.Or[error](err, stop)
 	}
 	for _, p := range previews {
 		done := t.progress(p.key)
 		made := journal.Plan{Key: p.key, Reply: reply, Step: p.step, Run: done.Run, Failure: done.Failure, States: done.States}
-		for _, target := range p.own {
-			made.Stacks = append(made.Stacks, target.Place)
+		made.Stacks = placesOf(p.own)
+		if checked := t.begun(strictKey(p.key)); checked != nil {
+			made.Blocked = checked.Failure
 		}
 		if p.work.Returning {
 			made.Version = p.work.Version
@@ -138,6 +207,11 @@ func (t *turn) makePlans(ctx context.Context, previews []preview, reply string) 
 // show reads the changes and the warnings of a plan.
 func (e *Engine) show(ctx context.Context, p journal.Plan) (review.Plan, error) {
 	shown := review.Plan{Step: p.Step, Version: p.Version, Run: p.Run, Stacks: []plan.StackView{}}
+	for _, stack := range p.Stacks {
+		if at := (review.Location{Account: stack.Account, Region: stack.Region}); !slices.Contains(shown.Locations, at) {
+			shown.Locations = append(shown.Locations, at)
+		}
+	}
 	if p.Failure != nil {
 		shown.Summary, shown.Error = "the changes are not known", p.Failure.Message
 		return shown, nil
@@ -159,10 +233,49 @@ func (e *Engine) show(ctx context.Context, p journal.Plan) (review.Plan, error) 
 	for i, d := range shown.Warnings {
 		if p.Version != "" && strings.Contains(d.Next, "--force-stateful-recreation") {
 			shown.Warnings[i].Next = "Approving the revert accepts that."
+		} else if p.Version == "" {
+			shown.Warnings[i].Next, _ = builtin.Advice(d.Next)
 		}
+	}
+	if p.Version != "" && p.Blocked != nil {
+		shown.Error = p.Blocked.Message
 	}
 	shown.Summary = review.Summarize(shown.Stacks)
 	return shown, err
+}
+
+// showWithCommit is show with the commit that the plan deploys.
+func (e *Engine) showWithCommit(ctx context.Context, o *spec.Order, p journal.Plan) (review.Plan, error) {
+	shown, err := e.show(ctx, p)
+	if err == nil && p.Version != "" {
+		o, err = e.Order(ctx, p.Version)
+	}
+	if err == nil {
+		shown.Commit, shown.Subject = o.Origin.Commit, o.Origin.Subject
+	}
+	return shown, err
+}
+
+// announce passes an approval request to Notify.
+func (t *turn) announce(ctx context.Context, request eventlog.Event) error {
+	notice := review.Notice{
+		Rollout: t.order.ID, Message: request.Data.Reason, Command: "slipway rollout approve " + t.order.ID, Caller: t.order.Caller,
+		Until: request.Until, Plans: []review.NoticePlan{},
+	}
+	for _, p := range t.j.Plans {
+		if p.Reply != request.Data.Reply {
+			continue
+		}
+		shown, err := t.showWithCommit(ctx, t.order, p)
+		if err != nil {
+			return err
+		}
+		notice.Plans = append(notice.Plans, review.NoticePlan{
+			Environment: p.Step.Environment, Locations: shown.Locations, Commit: shown.Commit, Subject: shown.Subject, Summary: shown.Summary,
+		})
+	}
+	t.Notify(ctx, notice)
+	return nil
 }
 
 // Plans returns the plans of the approval that a rollout waits for. It withholds those with a stack that visible does not accept.
@@ -177,8 +290,11 @@ func (e *Engine) Plans(ctx context.Context, id string, visible func(runlog.Stack
 		return request, err
 	}
 	request.Reply = summary.Approval.Reply
+	if request.Reverted, err = e.revertedBeforeApproval(ctx, o, *summary.Approval); err != nil {
+		return request, err
+	}
 	for _, p := range slices.DeleteFunc(j.Plans, func(p journal.Plan) bool { return p.Reply != request.Reply }) {
-		shown, err := e.show(ctx, p)
+		shown, err := e.showWithCommit(ctx, o, p)
 		if err != nil {
 			return request, err
 		}

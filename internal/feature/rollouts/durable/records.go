@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/internal/model/restore"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -84,7 +86,12 @@ func (e *Engine) compare(ctx context.Context, r *versions.Record) (versions.Obse
 		return versions.Observed{Record: *r, Changed: true}, unlessFailure(err)
 	}
 	changed, err := e.changed(ctx, r, now)
-	return versions.Observed{Record: *r, Changed: changed, Content: now.Content}, err
+	o := versions.Observed{Record: *r, Changed: changed, Content: now.Content}
+	if len(r.Versions) > 0 && r.Versions[0].Complete() && now.record != nil {
+		was, recorded := r.Versions[0].Stacks[r.Stack.Name]
+		o.Edited = recorded && !maps.Equal(was.IDs, restore.Take(now.record, nil).IDs)
+	}
+	return o, err
 }
 
 // Versions says which version is where, for the stacks that visible accepts.
@@ -132,17 +139,17 @@ func (e *Engine) forgetVersions(ctx context.Context) error {
 // forgetDestroyed deletes the record of a stack that was destroyed before a time. It returns the versions that the stack still remembers.
 func (e *Engine) forgetDestroyed(ctx context.Context, r *versions.Record, before time.Time) ([]versions.Version, error) {
 	if len(r.Versions) > 0 && r.Versions[0].Began.After(before) {
-		return r.Versions, nil
+		return r.All(), nil
 	}
 	files, err := e.states().Find(ctx, r.Stack)
 	if err != nil {
-		return r.Versions, unlessFailure(unreadable(err))
+		return r.All(), unlessFailure(unreadable(err))
 	}
 	if etag, err := files.ETag(ctx); err != nil || etag != "" {
-		return r.Versions, err
+		return r.All(), err
 	}
 	if last, err := e.lastRun(ctx, r.Stack); err != nil || last.RunID != "" && (last.FinishedAt.IsZero() || last.FinishedAt.After(before)) {
-		return r.Versions, err
+		return r.All(), err
 	}
 	now, etag, err := e.recordOf(ctx, r.Stack)
 	if err == nil && now.Rank == r.Rank && etag != "" {
@@ -150,7 +157,7 @@ func (e *Engine) forgetDestroyed(ctx context.Context, r *versions.Record, before
 			return nil, nil
 		}
 	}
-	return now.Versions, err
+	return now.All(), err
 }
 
 // openVersions returns the versions that the open rollouts deploy.
@@ -172,7 +179,7 @@ func (e *Engine) openVersions(ctx context.Context) (map[string]bool, error) {
 
 // recordsIn returns the records of all stacks that the flow has in an environment.
 func (t *turn) recordsIn(ctx context.Context, environment string) ([]*versions.Record, error) {
-	targets := slices.DeleteFunc(t.order.Targets(), func(target spec.Target) bool { return target.Environment != environment })
+	targets := slices.DeleteFunc(t.order.Targets(), func(target spec.Target) bool { return target.Environment != environment || target.Stack.Removed })
 	return readAll(targets, func(target spec.Target) (*versions.Record, error) {
 		r, _, err := t.recordOf(ctx, target.Place)
 		return r, err
@@ -199,6 +206,9 @@ func (t *turn) forgetRepeated(ctx context.Context) error {
 		records, err := t.recordsIn(ctx, environment)
 		if err != nil {
 			return err
+		}
+		if len(records) == 0 {
+			continue
 		}
 		previous := records[0].Repeats()
 		if previous == "" || slices.ContainsFunc(records, func(r *versions.Record) bool { return r.Index(t.order.Version()) != 0 || r.Repeats() != previous }) {

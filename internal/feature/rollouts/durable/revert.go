@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/feature/planrisk"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/journal"
@@ -28,7 +29,7 @@ import (
 // afterFailure marks the versions that a failed stage has deployed as unhealthy. It returns the revert that the stage asks for, or nil.
 func (t *turn) afterFailure(ctx context.Context) (*journal.Revert, error) {
 	failure := t.summary.Failure
-	if failure == nil || failure.Stage == "" || t.order.Start == nil {
+	if failure == nil || failure.Stage == "" || t.order.Start == nil || strings.HasSuffix(failure.Reason, "."+alarmWasFiring) {
 		return nil, nil
 	}
 	if stop, err := t.Stopped(ctx, t.order.ID); err != nil || stop != nil {
@@ -36,7 +37,7 @@ func (t *turn) afterFailure(ctx context.Context) (*journal.Revert, error) {
 	}
 	stage := failure.Position[:1]
 	deployed := t.begunIn(stage[0], spec.DeployType)
-	err := t.updateRecords(ctx, collections.Map(deployed, func(target spec.Target) runlog.StackRef { return target.Place }), func(r *versions.Record) {
+	err := t.updateRecords(ctx, placesOf(deployed), func(r *versions.Record) {
 		if r.Index(t.order.Version()) == 0 {
 			r.Versions[0].Unhealthy = true
 		}
@@ -107,7 +108,9 @@ func (e *Engine) returnWork(ctx context.Context, o *spec.Order, r spec.Return) (
 	if err != nil {
 		return builtin.Work{}, err
 	}
-	w, err := builtin.NewWork(o, runlog.CommandDeploy, targets, r.Options)
+	asVersion := *o
+	asVersion.Settings = nil // r.Options has those of the version.
+	w, err := builtin.NewWork(&asVersion, runlog.CommandDeploy, targets, r.Options)
 	w.Version, w.Returning, w.Inherits, w.Commit, w.Options.Replace = r.To, true, r.Parameters, source.Origin.Commit, r.Replace
 	w.Options.AllowHandlerChange = true // a revert returns to the earlier handlers, as a rollback does
 	return w, err
@@ -173,7 +176,8 @@ func (t *turn) endReturn(r spec.Return, failed *spec.Failure) {
 	}
 }
 
-// planRevert plans all returns, and requests an approval if one of them may lose data or discards a change that no version has.
+// planRevert plans all returns. It requests an approval if one of them may lose data, discards a change that no version has, or can't
+// restore its version.
 func (t *turn) planRevert(ctx context.Context) error {
 	var previews []preview
 	for i, r := range t.j.Revert.Returns {
@@ -182,6 +186,7 @@ func (t *turn) planRevert(ctx context.Context) error {
 			return err
 		}
 		if err == nil { // otherwise deployReturn reports the failure
+			w.Options.Outline = true
 			previews = append(previews, preview{job{key: returnKey(i), work: w.Preview(), preview: true}, rollout.Data{Environment: r.Environment}, w.Targets})
 		}
 	}
@@ -189,31 +194,47 @@ func (t *turn) planRevert(ctx context.Context) error {
 		return err
 	}
 	var reasons []string
+	deployable := false
 	for i, r := range t.j.Revert.Returns {
 		made := t.planOf(returnKey(i))
-		if made == nil || made.Failure != nil {
+		if made == nil || made.Failure != nil || made.Blocked != nil {
 			continue
 		}
-		shown, err := t.show(ctx, *made)
+		deployable = true
+		more, err := t.reasonsToAsk(ctx, r, *made)
 		if err != nil {
 			return err
 		}
-		lostSecrets, err := t.lostSecrets(ctx, r)
-		if err != nil {
-			return err
-		}
-		if names, _ := review.StatefulAtRisk(shown.Stacks); len(names) > 0 {
-			reasons = append(reasons, "In "+r.Environment+" it deletes or replaces stateful resources: "+strings.Join(names, ", ")+".")
-		}
-		for _, caution := range slices.Concat(r.Cautions, lostSecrets) {
-			reasons = append(reasons, caution+".")
-		}
+		reasons = append(reasons, more...)
 	}
-	if t.j.Revert.Planned = true; len(reasons) > 0 || t.order.Revert != nil && t.order.Revert.Review {
-		reason := strings.Join(append([]string{"Approve the revert."}, reasons...), " ")
+	t.j.Revert.Planned = true
+	if len(reasons) > 0 || deployable && t.order.Revert != nil && t.order.Revert.Review {
+		reason := strings.Join(append([]string{"Approve the revert"}, reasons...), ". ") + "."
 		t.requestApproval(rollout.Data{Position: []int{}, Reply: eventlog.RevertReply, Reason: reason})
 	}
 	return nil
+}
+
+// reasonsToAsk returns a sentence, without its full stop, for each reason why a return needs an approval.
+func (t *turn) reasonsToAsk(ctx context.Context, r spec.Return, made journal.Plan) ([]string, error) {
+	shown, err := t.show(ctx, made)
+	if err != nil {
+		return nil, err
+	}
+	lostSecrets, err := t.lostSecrets(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	w, err := t.returnWork(ctx, t.order, r)
+	if err != nil {
+		return nil, err
+	}
+	restoration, err := t.restoration(ctx, w)
+	var loss []string
+	if names := planrisk.DataLoss(shown.Stacks); len(names) > 0 {
+		loss = []string{"In " + r.Environment + " it may lose data of " + strings.Join(names, ", ")}
+	}
+	return slices.Concat(loss, r.Cautions, restoration.Obstacles, review.Differences(shown), lostSecrets), err
 }
 
 // lostSecrets describes the NoEcho parameters that a return can't restore: the version inherited their value, and it has changed since.
@@ -263,19 +284,22 @@ func (t *turn) deployReturn(ctx context.Context) error {
 	if made == nil {
 		return spec.Failf("version_unavailable", "the version %s could not be planned", r.To)
 	}
-	if made.Failure != nil {
-		return made.Failure
+	if failed := cmp.Or(made.Failure, made.Blocked); failed != nil {
+		return failed
 	}
 	shown, err := t.show(ctx, *made)
 	if err != nil {
 		return err
 	}
-	_, w.Options.ForceStatefulRecreation = review.StatefulAtRisk(shown.Stacks)
+	w.Options.ForceStatefulRecreation = planrisk.NeedsForce(shown.Stacks)
 	if len(t.j.Pending.Jobs) == 0 {
 		t.emit(eventlog.Event{Type: eventlog.RevertStarted, Data: rollout.Data{Environment: r.Environment}, Version: r.To})
 	}
-	if _, err := t.runJob(ctx, job{key: key, work: w, approved: made}); err != nil {
+	if err := t.runDeploys(ctx, []job{{key: key, work: w, approved: made}}); err != nil {
 		return err
+	}
+	if failed := t.progress(key).Failure; failed != nil {
+		return failed
 	}
 	err = t.updateRecords(ctx, r.Left, func(record *versions.Record) {
 		if len(record.Versions) > 0 && record.Rank <= t.order.Rank() {

@@ -182,3 +182,9 @@ func (e *Engine) signaled(ctx context.Context, c *runner) (bool, error) {
 	}
 	return false, nil
 }
+
+// Paused reports whether the process that ran an open rollout has ended. It is for the modes in which an execution ends with its process.
+func (e *Engine) Paused(ctx context.Context, id string) (bool, error) {
+	c, _, err := read[runner](ctx, e, openKey(id))
+	return c != nil && c.Holder != "" && c.Holder != e.Runs.Holder && !e.Runs.Executions.HolderAlive(ctx, c.Holder), err
+}

@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/kept"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
+	"github.com/slipway-cdk/slipway/internal/feature/tasks"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -51,7 +52,7 @@ func (t *turn) deployAll(ctx context.Context, c builtin.Call) (any, error) {
 	}
 	jobs, err := t.stepJobs(ctx, need.Work)
 	if err == nil {
-		err = t.runJobs(ctx, jobs, len(jobs))
+		err = t.runDeploys(ctx, jobs)
 	}
 	if err != nil {
 		return nil, err
@@ -89,7 +90,7 @@ func (t *turn) stepJobs(ctx context.Context, work []builtin.Work) ([]job, error)
 // startingStates returns the current states of a job's stacks. It fails if the job would change a stack for which the rollout is stale.
 func (t *turn) startingStates(ctx context.Context, j job) ([]observed, error) {
 	return readAll(j.work.Targets, func(target spec.Target) (observed, error) {
-		if j.work.Command == runlog.CommandPlan {
+		if !j.work.Changes() {
 			return t.observe(ctx, target.Place)
 		}
 		return t.freshness().check(ctx, target.Place, j.approved)
@@ -102,23 +103,30 @@ func (t *turn) submit(ctx context.Context, j job, p *journal.Job, states []obser
 	if err != nil {
 		return runlog.Header{}, err
 	}
-	asPlanned := true
+	specs, err := t.specsOf(ctx, j)
+	if err != nil {
+		return runlog.Header{}, err
+	}
+	asPlanned, seen := true, map[string]string{}
 	for i := range req.Stacks {
 		s := &req.Stacks[i]
+		s.Restore = specs[s.StackRef]
 		// The ETag is the one that the run's first submission has checked, because an earlier attempt may have stored the request.
 		if was, known := p.States[s.String()]; known {
-			s.ExpectedState = &was.ETag
+			s.ExpectedState, seen[s.String()] = &was.ETag, was.ETag
 			asPlanned = asPlanned && j.approved != nil && j.approved.States[s.String()].ETag == was.ETag
 		}
 	}
 	switch {
-	case j.approved == nil:
+	case req.Options.Task != nil && j.work.Changes():
+		req.Options.Task.Seen = seen
+	case j.approved == nil || req.Options.Task != nil:
 	case asPlanned:
 		req.PlanRun = j.approved.Run
 	case j.work.Command == runlog.CommandDeploy:
 		req.ShownIn = j.approved.Run // the rollout itself has changed a stack since, so the plan limits only what a deploy deletes
 	}
-	if j.work.Command != runlog.CommandPlan {
+	if j.work.Changes() {
 		if req.After, err = t.claimAll(ctx, j.work, req, states); err != nil {
 			return runlog.Header{}, err
 		}
@@ -137,7 +145,7 @@ func (t *turn) request(ctx context.Context, w builtin.Work, runID string) (run.R
 	if err != nil {
 		return req, asFailure("run_failed", unavailable(w.Version, err))
 	}
-	stacks, places := stacksByPlace(req), collections.Set(collections.Map(w.Targets, func(t spec.Target) runlog.StackRef { return t.Place }))
+	stacks, places := stacksByPlace(req), collections.Set(placesOf(w.Targets))
 	byStackID := map[string][]spec.Target{}
 	for _, target := range t.order.Targets() {
 		byStackID[target.Stack.ID] = append(byStackID[target.Stack.ID], target)
@@ -193,7 +201,7 @@ func unavailable(version string, err error) error {
 
 // claimAll claims the stacks of a run, and returns the run of an older rollout that it has to wait for, or "".
 func (t *turn) claimAll(ctx context.Context, w builtin.Work, req run.Request, states []observed) (after string, err error) {
-	pushes, app := w.Command == runlog.CommandDeploy && !w.Returning && t.order.Start != nil, ""
+	pushes, app := (w.Command == runlog.CommandDeploy || w.Command == tasks.Refactor) && !w.Returning && t.order.Start != nil, ""
 	if pushes {
 		if app, err = t.appOf(ctx, w.Environment()); err != nil {
 			return "", err
@@ -202,19 +210,28 @@ func (t *turn) claimAll(ctx context.Context, w builtin.Work, req run.Request, st
 	stacks := stacksByPlace(req)
 	var unfinished []string
 	for i, target := range w.Targets {
+		before, err := t.familyOf(ctx, target.Place, states[i])
+		if err != nil {
+			return "", err
+		}
 		var push func(*versions.Record) error
 		if pushes {
 			push = func(r *versions.Record) error {
+				r.Observe(before.states(), t.order.Rank(), false)
 				changed, err := t.changed(ctx, r, states[i])
 				r.App = app
 				r.Push(versions.Version{
 					ID: w.Version, Commit: audit.Commit(w.Commit), Target: target, Options: w.StepOptions, Began: t.j.Pending.Since,
+					Rank:   t.order.Rank(),
 					Before: states[i].Content, Fingerprint: states[i].fingerprint, Overwrote: changed, Assets: stacks[target.Place].AssetNames,
 				})
 				return err
 			}
 		} else if w.Returning {
-			push = func(r *versions.Record) error { return t.freshness().noteDiscarded(ctx, r, states[i]) }
+			push = func(r *versions.Record) error {
+				r.Observe(before.states(), t.order.Rank(), false)
+				return t.freshness().noteDiscarded(ctx, r, states[i])
+			}
 		}
 		earlier, err := t.claim(ctx, target.Place, req.RunID, w.Command, push)
 		if err != nil {
@@ -234,7 +251,7 @@ func (t *turn) claimAll(ctx context.Context, w builtin.Work, req run.Request, st
 
 // recordResult updates the records of the stacks that a closed run has worked on, and reports the warnings of a plan that nobody has seen.
 func (t *turn) recordResult(ctx context.Context, j job, p *journal.Job, h runlog.Header) error {
-	if j.work.Command == runlog.CommandPlan {
+	if j.work.Command == runlog.CommandPlan || j.work.Options.Task != nil && h.Result != runlog.ResultFailed {
 		return nil
 	}
 	succeeded, err := t.succeededStacks(ctx, j.work, h)
@@ -299,15 +316,24 @@ func (t *turn) recordStack(ctx context.Context, w builtin.Work, stack runlog.Sta
 		return err
 	}
 	left := versions.Result{Fingerprint: now.fingerprint, Content: now.Content, Parameters: now.parameters}
+	var after family
 	if err != nil { // somebody else has changed the stack already
 		left = versions.Result{Fingerprint: "unknown", Content: "unknown"}
+	} else if after, err = t.familyOf(ctx, stack, now); unlessFailure(err) != nil {
+		return err
 	}
+	left.Stacks = after.snapshots()
 	return t.updateRecord(ctx, stack, func(r *versions.Record) error {
+		if r.Rank != t.order.Rank() {
+			return nil
+		}
+		if after != nil {
+			r.Observe(after.states(), t.order.Rank(), w.Returning)
+		}
 		switch {
-		case r.Rank != t.order.Rank():
 		case w.Command == runlog.CommandDestroy && succeeded:
-			r.Versions = nil
-		case w.Command == runlog.CommandDestroy:
+			r.Versions, r.Reverted, r.Entries = nil, nil, nil
+		case w.Command == runlog.CommandDestroy, w.Options.Task != nil && w.Command != tasks.Refactor:
 		case succeeded:
 			r.Deployed(w.Version, left, t.now())
 			r.Discarding = nil

@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/journal"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
+	"github.com/slipway-cdk/slipway/internal/model/restore"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -38,6 +39,8 @@ type observed struct {
 	modified            time.Time
 	record              *state.Record
 	parameters          *request.Inherited
+	// generation is nil if another tool wrote the state.
+	generation *state.Generation
 }
 
 // observe reads the state of a stack. The error is a *spec.Failure if the state is unreadable.
@@ -61,6 +64,7 @@ func (e *Engine) observe(ctx context.Context, stack runlog.StackRef) (observed, 
 	now := observed{fingerprint: digest, modified: time.UnixMilli(rec.LastModified), record: rec}
 	if g := sidecar.For(digest); g != nil {
 		now.writer, now.fingerprint = g.RunID, hash(g.TemplateDigest, g.Parameters, g.NoEcho)
+		now.generation = g
 		now.parameters = &request.Inherited{Parameters: g.Parameters, NoEcho: g.NoEcho}
 	} else if current, err := files.ETag(ctx); err != nil {
 		return observed{}, err
@@ -168,7 +172,7 @@ func (f freshness) superseded(r *versions.Record) error {
 
 // stale returns the failure for a stale stack. newer says that the change which the rollout would overwrite is newer than the rollout.
 func (f freshness) stale(newer bool, format string, args ...any) error {
-	next := "Start a new rollout."
+	next := spec.StartNew
 	switch {
 	case f.j.Revert.Open():
 		return spec.Failf("stale", "the revert is stale: %s", fmt.Sprintf(format, args...))
@@ -235,7 +239,7 @@ type writer struct {
 
 // changed reports whether a stack was deployed or destroyed without a rollout after it got its current version.
 func (e *Engine) changed(ctx context.Context, r *versions.Record, now observed) (bool, error) {
-	if len(r.Versions) == 0 || r.Versions[0].Fingerprint == now.fingerprint {
+	if len(r.Versions) == 0 || r.Versions[0].Fingerprint == now.fingerprint && sameSSMValues(r, now) {
 		return false, nil
 	}
 	if r.Versions[0].Complete() || now.writer == "" {
@@ -243,6 +247,17 @@ func (e *Engine) changed(ctx context.Context, r *versions.Record, now observed) 
 	}
 	h, err := e.deploymentOf(ctx, now.writer) // a rollout that was interrupted has not recorded what its deploy left
 	return h.Audit == nil || h.Audit.Rollout == "", err
+}
+
+// sameSSMValues reports whether a stack has the values from SSM that its current version had, as far as both are known.
+func sameSSMValues(r *versions.Record, now observed) bool {
+	is := restore.OutsideOf(now.generation)
+	for key, was := range r.Versions[0].Stacks[r.Stack.Name].Outside {
+		if value, known := is[key]; known && restore.IsSSMKey(key) && value != was {
+			return false
+		}
+	}
+	return true
 }
 
 // deploymentOf returns the header of the deployment that a run belongs to, or an empty one.

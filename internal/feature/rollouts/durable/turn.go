@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/callback"
@@ -53,6 +54,9 @@ func (e *Engine) advance(ctx context.Context, id string, c *runner) (next *step,
 	}
 	if len(t.j.Events) == 0 {
 		t.emit(started(t.order))
+		for _, note := range t.order.Notes() {
+			t.warn("%s", note)
+		}
 	}
 	if !t.j.ProgramEnded {
 		next, err = t.runProgram(ctx)
@@ -217,6 +221,14 @@ func fitted(e eventlog.Event) eventlog.Event {
 
 func (t *turn) warn(text string, args ...any) {
 	t.emit(eventlog.Event{Type: eventlog.Warned, Message: fmt.Sprintf(text, args...)})
+}
+
+// warnOnce is warn for a pending call that is executed again in each turn.
+func (t *turn) warnOnce(text string, args ...any) {
+	if message := fmt.Sprintf(text, args...); !slices.Contains(t.j.Pending.Warnings, message) {
+		t.j.Pending.Warnings = append(t.j.Pending.Warnings, message)
+		t.warn("%s", message)
+	}
 }
 
 // print emits a line that a driver printed. Lines before a pending call are dropped, because the turn that began the call emitted them.

@@ -43,6 +43,11 @@ type Event struct {
 	Until   time.Time `json:"until,omitzero"`
 	// Steps lists the steps of the flow. Only the first event has it.
 	Steps []rollout.Data `json:"steps,omitempty"`
+	// Sequence is the rollout's place in the list of rollouts. Only the first event has it.
+	Sequence string `json:"sequence,omitempty"`
+	// Commit and Subject describe the git commit of the version. Only the first event has them.
+	Commit  string `json:"commit,omitempty"`
+	Subject string `json:"subject,omitempty"`
 }
 
 // RevertReply is the reply channel of the approval request for a revert.
@@ -79,6 +84,11 @@ type Summary struct {
 	ApprovalUntil time.Time `json:"approvalUntil,omitzero"`
 	// Version is the ID of the rollout whose assembly this one deploys. It differs from ID in a retry, and a revert has none.
 	Version string `json:"version,omitempty"`
+	// Commit is the git commit of that version, and Subject is the first line of its message.
+	Commit  string `json:"commit,omitempty"`
+	Subject string `json:"subject,omitempty"`
+	// Paused is true if the status is RUNNING and the process that ran the rollout has ended. Only --local and --direct set it.
+	Paused bool `json:"paused,omitempty"`
 	// services are all services in progress. It is a pointer because summaries are comparable, as they were in release 0.2.0.
 	services *[]rollout.Data
 	// Complete is true if all steps have succeeded.
@@ -121,6 +131,7 @@ func (s *Summary) Add(events ...Event) {
 		switch e.Type {
 		case Started:
 			s.Flow, s.Caller, s.StartedAt, s.Status, s.Version = e.Message, e.By, e.Time, Running, e.Version
+			s.Commit, s.Subject = e.Commit, e.Subject
 		case rollout.StageStarted:
 			s.Stage = &e.Data
 		case rollout.StageSucceeded, rollout.StageFailed:

@@ -1,6 +1,7 @@
 package eventlog
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"fmt"
@@ -32,7 +33,7 @@ func (l Log) Append(ctx context.Context, id string, events ...Event) error {
 		entry.Type, entry.Time = runlog.EventType(e.Type), e.Time
 		entries = append(entries, entry)
 		if e.Type == Started {
-			entry.RunID, entry.ID = index, e.Time.UTC().Format("20060102T150405.000")+"-"+id
+			entry.RunID, entry.ID = index, cmp.Or(e.Sequence, e.Time.UTC().Format(spec.RankTime)+"-"+id)
 			entry.ChildRun = id
 			e.Steps = nil // keep the entry small: the list is read as a whole
 			listed, err := entryOf(index, entry.ID, e)

@@ -90,7 +90,7 @@ func TestAProblemThatTheEngineDescribesIsNotRepeated(t *testing.T) {
 		{flow: `{steps: []}`},
 		{flow: `{environments: null, steps: [{APPROVAL}]}`},
 		{flow: `{environments: {a: 1}, steps: [{DEPLOY, environment: a}]}`},
-		{flow: `{environments: {a: {}}, steps: [{DEPLOY, environment: a}]}`},
+		{flow: `{environments: {a: {services: []}}, steps: [{DEPLOY, environment: a}]}`},
 		{flow: `{environments: {a: {services: []}}, steps: [{DEPLOY, environment: a}]}`},
 		{flow: `{environments: {a: {services: {web: {parameters: {Size: 1}}}}}, steps: [{DEPLOY, environment: a}]}`},
 		{flow: withSteps(`1`)},

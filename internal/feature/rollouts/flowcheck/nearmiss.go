@@ -41,6 +41,14 @@ func nearMiss(key string, known ...string) string {
 	return ""
 }
 
+// Misspelling returns the one of the known names that a name is almost certainly meant to be, or "".
+func Misspelling(name string, known []string) string {
+	if i := slices.IndexFunc(known, func(candidate string) bool { return nearMiss(name, strings.ToLower(candidate)) != "" }); i >= 0 {
+		return known[i]
+	}
+	return ""
+}
+
 // transposed reports whether a is b with two adjacent letters swapped.
 func transposed(a, b string) bool {
 	for i := 1; i < len(b); i++ {

@@ -36,10 +36,10 @@ func TestTheSchemaAcceptsEveryDocumentedForm(t *testing.T) {
 
 func TestViolationsOfTheSchemaAreExplained(t *testing.T) {
 	for flow, want := range map[string]string{
-		`{step: [{APPROVAL}]}`:                         "[] the flow has the unknown key step: did you mean steps?",
-		`{version: 1, steps: [{APPROVAL}]}`:            "[] the flow has the unknown key version: it may have only environments and steps",
-		`{steps: []}`:                                  "[] steps must be a list that is not empty",
-		`{environments: {a: {}}, steps: [{APPROVAL}]}`: "[] environments.a has no services",
+		`{step: [{APPROVAL}]}`:              "[] the flow has the unknown key step: did you mean steps?",
+		`{version: 1, steps: [{APPROVAL}]}`: "[] the flow has the unknown key version: it may have only environments and steps",
+		`{steps: []}`:                       "[] steps must be a list that is not empty",
+		`{environments: {a: {}}, steps: [{type: com.gitlab.cd.steps.wait}]}`: "[0] steps[0] has no seconds",
 		`{environments: {a: {services: {}, parameters: {Key: marker}}}, steps: [{APPROVAL}]}`: "[] environments.a has the unknown key parameters: " +
 			"parameter values belong in the file of --environments, under the environment's key parameters",
 		withSteps(`{WAIT, seconds: -5}`):                                            "[0] steps[0].seconds must be a whole number of at least 0",

@@ -11,8 +11,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
-const waitType = "com.gitlab.cd.steps.wait"
-
 // step is a stage or a step of a flow that may be malformed. Data has the fields that an event about it would have.
 type step struct {
 	rollout.Data
@@ -46,7 +44,7 @@ func (s step) builtin() bool { return strings.HasPrefix(s.StepType, rollout.Stac
 // environments returns the environments that the step works in.
 func (s step) environments() []string {
 	switch {
-	case s.StepType == spec.StageType || s.StepType == waitType || s.StepType == spec.ApprovalType:
+	case s.StepType == spec.StageType || s.StepType == spec.WaitType || s.StepType == spec.ApprovalType:
 		return nil
 	case s.Environment != "":
 		return []string{s.Environment}

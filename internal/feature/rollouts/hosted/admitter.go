@@ -126,7 +126,7 @@ func (d Admitter) begin(ctx context.Context, grant *admission.Grant, key string,
 	o.ID, o.Caller = m.Rollout, grant.Caller(m.Caller)
 	o.Origin = spec.Origin{
 		Account: d.Admission.Account, Region: cmp.Or(o.Origin.Region, d.Admission.Region), Upload: key, Assembly: o.Origin.Assembly, Images: o.Origin.Images,
-		Commit: o.Origin.Commit,
+		Commit: o.Origin.Commit, Subject: o.Origin.Subject,
 	}
 	return d.Engine.Begin(ctx, o, secrets)
 }

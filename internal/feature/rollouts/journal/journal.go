@@ -53,6 +53,8 @@ type Pending struct {
 	// Run and Execution are those of the only Job, as release 0.2.0 stored it.
 	Run       string `json:"run,omitempty"`
 	Execution string `json:"carrier,omitempty"`
+	// Warnings are the warnings that the call has emitted, and must not emit again.
+	Warnings []string `json:"warnings,omitempty"`
 	// Lease is acquired before a function is called. If the lease has ended, the outcome of the call is unknown.
 	Lease *runlog.Lease `json:"lease,omitempty"`
 }
@@ -75,6 +77,8 @@ type Job struct {
 	Done     bool          `json:"done,omitempty"`
 	Failure  *spec.Failure `json:"failure,omitempty"`
 	Deployed []string      `json:"deployed,omitempty"`
+	// Partial is true if a state command has left something out.
+	Partial bool `json:"partial,omitempty"`
 }
 
 // State identifies the state of a stack. Both fields are "" if there is none. Content stays the same if the state is only rewritten or moved.
@@ -110,6 +114,8 @@ type Plan struct {
 	Run     string        `json:"run,omitempty"`
 	Failure *spec.Failure `json:"failure,omitempty"`
 	Version string        `json:"to,omitempty"`
+	// Blocked is the error that the deploy of this plan would end with. The plan itself has it only as a warning.
+	Blocked *spec.Failure `json:"blocked,omitempty"`
 	// Stacks are the step's stacks, and States are their states when they were planned.
 	Stacks []runlog.StackRef `json:"stacks"`
 	States map[string]State  `json:"states,omitempty"`

@@ -74,7 +74,13 @@ func (s Site) Request(ctx context.Context, o *spec.Order, w builtin.Work, runID 
 	desk.Account, desk.Region = w.Home()
 	w.Options.SkipAssets = w.Options.SkipAssets || !assets
 	w.Options.DeleteRetained = s.Accounts == nil && (w.Command == runlog.CommandDestroy || w.Of == runlog.CommandDestroy)
-	return desk.Prepare(ctx, asm, spec.Among(asm, w.Targets...), w.Submission)
+	stacks := spec.Among(asm, w.Targets...)
+	for _, t := range w.Targets {
+		if t.Stack.Removed {
+			stacks = append(stacks, &assembly.Stack{ID: t.Stack.ID, Name: t.Stack.Name, DisplayName: t.Stack.Path, Account: t.Place.Account, Region: t.Place.Region})
+		}
+	}
+	return desk.Prepare(ctx, asm, stacks, w.Submission)
 }
 
 // Alarms implements durable.Site.

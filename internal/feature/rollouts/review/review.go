@@ -5,8 +5,11 @@ import (
 	"cmp"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/planrisk"
+	"github.com/slipway-cdk/slipway/internal/model/restore"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -18,6 +21,8 @@ type Request struct {
 	// Reply is the reply channel of the request. It is empty if the rollout waits for no approval.
 	Reply string `json:"reply,omitempty"`
 	Plans []Plan `json:"plans"`
+	// Reverted has a sentence for each earlier environment that has been reverted since. The approver has to confirm them.
+	Reverted []string `json:"reverted,omitempty"`
 }
 
 // Plan is what one step, or one revert, will change in one environment.
@@ -26,6 +31,11 @@ type Plan struct {
 	// Version is the version that a revert returns to.
 	Version string `json:"version,omitempty"`
 	Run     string `json:"runId,omitempty"`
+	// Commit and Subject describe the git commit that is deployed.
+	Commit  string `json:"commit,omitempty"`
+	Subject string `json:"subject,omitempty"`
+	// Locations are the accounts and regions of the stacks.
+	Locations []Location `json:"locations,omitempty"`
 	// Summary counts the changes, and Stacks has them.
 	Summary  string           `json:"summary"`
 	Stacks   []plan.StackView `json:"stacks"`
@@ -37,6 +47,32 @@ type Plan struct {
 	Error string `json:"error,omitempty"`
 	// Stale says why the step would fail if it ran now.
 	Stale []string `json:"stale,omitempty"`
+}
+
+// Location is an account and a region.
+type Location struct {
+	Account string `json:"account"`
+	Region  string `json:"region"`
+}
+
+// Notice announces an approval request to people who may not see its plans. It has counts, and no values.
+type Notice struct {
+	Rollout string `json:"rolloutId"`
+	// Message is the reason of the request, and Command is the command that approves it.
+	Message string       `json:"message"`
+	Command string       `json:"command"`
+	Caller  string       `json:"caller"`
+	Until   time.Time    `json:"until"`
+	Plans   []NoticePlan `json:"plans"`
+}
+
+// NoticePlan is the part of a Plan that a Notice has.
+type NoticePlan struct {
+	Environment string     `json:"environment"`
+	Locations   []Location `json:"locations"`
+	Commit      string     `json:"commit,omitempty"`
+	Subject     string     `json:"subject,omitempty"`
+	Summary     string     `json:"summary"`
 }
 
 // Summarize counts the changes of a plan. It names no value, so the result may be in an event.
@@ -64,13 +100,12 @@ func Summarize(stacks []plan.StackView) string {
 	return cmp.Or(strings.Join(parts, ", "), "no changes")
 }
 
-// StatefulAtRisk names the stateful resources that a plan deletes, retains or replaces, and the stacks for which that is not known. It
-// reports whether the deploy needs the option forceStatefulRecreation.
-func StatefulAtRisk(stacks []plan.StackView) (names []string, force bool) {
-	names = planrisk.Of(stacks).AtRisk(func(c diff.Change) bool {
-		atRisk := c.Stateful || len(c.RebuiltIndexes) > 0
-		force = force || atRisk && c.Action != diff.ActionDelete
-		return atRisk
-	})
-	return names, force
+// Differences returns a sentence for each way in which the result of a revert will differ from its version.
+func Differences(p Plan) (sentences []string) {
+	for _, d := range p.Warnings {
+		if d.Summary == restore.SummaryDiffers {
+			sentences = append(sentences, "In "+p.Step.Environment+", "+texts.JoinNonEmpty("/", d.Stack, d.LogicalID)+": "+d.Detail)
+		}
+	}
+	return sentences
 }

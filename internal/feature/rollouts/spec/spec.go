@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"regexp"
+	"strings"
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/rollout"
@@ -48,6 +49,8 @@ type Order struct {
 	Stacks      []Stack `json:"stacks,omitempty"`
 	StateFormat int     `json:"stateFormat,omitempty"`
 	Origin      Origin  `json:"origin"`
+	// Settings are the options that cdk.json gives every deploy. A step's own option of the same name wins.
+	Settings map[string]any `json:"settings,omitempty"`
 
 	// Retry is set for a rollout that runs a failed one again, and Revert for one that returns environments to an earlier version. For
 	// these, the caller leaves out the flow and the stacks, and the engine fills them in.
@@ -80,6 +83,8 @@ type Start struct {
 	Version string `json:"versionId"`
 	// Rank orders rollouts by age. A rollout never overwrites what one with a greater rank has deployed.
 	Rank string `json:"rank"`
+	// Sequence orders the list of rollouts. It differs from Rank only in a retry, and is empty if release 0.3.0 began the rollout.
+	Sequence string `json:"sequence,omitempty"`
 	// Baseline identifies the content of each stack's state when the rollout began, by runlog.StackRef.String. It is "" without state.
 	Baseline map[string]string `json:"baseline,omitempty"`
 	// FirstStep is the index of the top-level step that a retry begins with.
@@ -119,9 +124,25 @@ func (o *Order) Version() string {
 // Rank returns Start.Rank. Without a Start, it returns the rank that follows from the time at which the rollout began.
 func (o *Order) Rank() string {
 	if o.Start == nil {
-		return o.CreatedAt.UTC().Format("20060102T150405.000") + "-" + o.ID
+		return o.RankAfter(nil)
 	}
 	return o.Start.Rank
+}
+
+// RankTime is the format of the time that a rank begins with.
+const RankTime = "20060102T150405.000"
+
+// RankAfter returns a rank for the rollout that is greater than some others. A rank has the form of a time, which is all that earlier
+// releases compare. It is the time at which the rollout began, unless a clock was wrong.
+func (o *Order) RankAfter(others []string) string {
+	at := o.CreatedAt.UTC()
+	for _, rank := range others {
+		text, _, _ := strings.Cut(rank, "-")
+		if taken, err := time.Parse(RankTime, text); err == nil && at.Before(taken.Add(time.Millisecond)) {
+			at = taken.Add(time.Millisecond)
+		}
+	}
+	return at.Format(RankTime) + "-" + o.ID
 }
 
 // Origin is the part of a spec that the plane fills in.
@@ -132,8 +153,9 @@ type Origin struct {
 	Role    string `json:"role,omitempty"`
 	// Roles overrides Role for individual accounts, as in package submit.
 	Roles map[string]string `json:"roles,omitempty"`
-	// Commit is the git commit of the app, for the audit trail.
-	Commit string `json:"commit,omitempty"`
+	// Commit is the git commit of the app, for the audit trail. Subject is the first line of its message. The caller states both.
+	Commit  string `json:"commit,omitempty"`
+	Subject string `json:"subject,omitempty"`
 	// OwnStorage has the same meaning as in package submit.
 	OwnStorage bool `json:"ownStorage,omitempty"`
 	// Upload is the object key that the spec was uploaded to, which proves who sent it. Assembly and Images are digests, as in
@@ -184,6 +206,8 @@ type Decision struct {
 	Name    string `json:"name,omitempty"`
 	ID      string `json:"id,omitempty"`
 	Comment string `json:"comment,omitempty"`
+	// AllowStale confirms an approval although an earlier stage has been reverted.
+	AllowStale bool `json:"allowStale,omitempty"`
 }
 
 // NewID returns a new rollout ID: the time to the second, followed by six random digits. Receivers require an ID that fits in 63 bits.
@@ -223,6 +247,9 @@ type Failure struct {
 	Reason  string `json:"reason"`
 	Message string `json:"message"`
 }
+
+// StartNew is the advice in the message of a failure that a retry would meet again.
+const StartNew = "Start a new rollout."
 
 // Error implements error.
 func (f *Failure) Error() string { return f.Message }

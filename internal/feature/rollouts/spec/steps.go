@@ -11,6 +11,7 @@ import (
 const (
 	StageType    = "com.gitlab.cd.steps.stage"
 	ApprovalType = "com.gitlab.cd.steps.approval"
+	WaitType     = "com.gitlab.cd.steps.wait"
 	DeployType   = rollout.StacksSteps + "deploy"
 	DestroyType  = rollout.StacksSteps + "destroy"
 )
@@ -98,15 +99,47 @@ func (o *Order) ReleasedBy(request rollout.Data) []Step {
 	return released
 }
 
+// Covers reports whether the step works on a target.
+func (s Step) Covers(t Target) bool {
+	return slices.Contains(s.Environments, t.Environment) && (s.Services == nil && !t.Stack.Removed || slices.Contains(s.Services, t.Service))
+}
+
+// MayChange reports whether the step may change something: it deploys, destroys, calls a function, or belongs to a driver.
+func (s Step) MayChange() bool {
+	return !slices.Contains([]string{ApprovalType, WaitType, rollout.StacksSteps + "bake", rollout.StacksSteps + "verify", rollout.StacksSteps + "probe"}, s.Type)
+}
+
 // DeploysBefore reports whether the last step before a position that deploys or destroys a target is a deploy.
 func (o *Order) DeploysBefore(position []int, t Target) (deploys bool) {
 	for _, s := range o.Steps() {
-		changes := (s.Type == DeployType || s.Type == DestroyType) && slices.Contains(s.Environments, t.Environment)
-		if changes && slices.Compare(s.Position, position) < 0 && (s.Services == nil || slices.Contains(s.Services, t.Service)) {
+		if (s.Type == DeployType || s.Type == DestroyType) && slices.Compare(s.Position, position) < 0 && s.Covers(t) {
 			deploys = s.Type == DeployType
 		}
 	}
 	return deploys
+}
+
+// DeploysFrom reports whether a step at or after a position deploys a target.
+func (o *Order) DeploysFrom(position []int, t Target) bool {
+	return slices.ContainsFunc(o.Steps(), func(s Step) bool {
+		return s.Type == DeployType && slices.Compare(s.Position, position) >= 0 && s.Covers(t)
+	})
+}
+
+// MayPrepare reports whether one of some steps may change what the work on some targets depends on. That holds for a deploy or destroy in
+// one of their accounts and regions, and for every step that calls a function or belongs to a driver.
+func (o *Order) MayPrepare(steps []Step, targets []Target) bool {
+	near := slices.DeleteFunc(o.Targets(), func(other Target) bool {
+		return !slices.ContainsFunc(targets, func(t Target) bool {
+			return t.Place.Account == other.Place.Account && t.Place.Region == other.Place.Region
+		})
+	})
+	return slices.ContainsFunc(steps, func(s Step) bool {
+		if s.Type == DeployType || s.Type == DestroyType {
+			return slices.ContainsFunc(near, s.Covers)
+		}
+		return s.MayChange() && (s.Type != rollout.StacksSteps+"smoke" || s.Fields["function"] != nil)
+	})
 }
 
 // Location is an environment with one account and region that it deploys to.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -20,13 +21,15 @@ type Stack struct {
 	Account               string `json:"account,omitempty"`
 	Region                string `json:"region,omitempty"`
 	TerminationProtection bool   `json:"terminationProtection,omitempty"`
+	// Removed is true for a stack that the app no longer has. Only a destroy step can name it.
+	Removed bool `json:"removed,omitempty"`
 }
 
 // StacksOf describes the stacks of an assembly.
 func StacksOf(asm *assembly.Assembly) []Stack {
 	var out []Stack
 	for _, s := range asm.Stacks {
-		out = append(out, Stack{s.ID, s.Name, s.DisplayName, s.Account, s.Region, s.TerminationProtection})
+		out = append(out, Stack{ID: s.ID, Name: s.Name, Path: s.DisplayName, Account: s.Account, Region: s.Region, TerminationProtection: s.TerminationProtection})
 	}
 	return out
 }
@@ -75,7 +78,9 @@ func (o *Order) Target(environment, service string) (Target, error) {
 		Region:  cmp.Or(where["region"], t.Stack.Region, o.Origin.Region),
 	}
 	if made := cmp.Or(t.Stack.Account, t.Place.Account) + "/" + cmp.Or(t.Stack.Region, t.Place.Region); made != t.Place.Account+"/"+t.Place.Region {
-		return t, Failf("environment_invalid", "the stack %s was synthesized for %s, and the environment %s is %s/%s: leave out its env in the app",
+		return t, Failf("environment_invalid", "the stack %s was synthesized for %s, and the environment %s is %s/%s. "+
+			"If its env comes from CDK_DEFAULT_ACCOUNT, put the stacks into one Stage for each environment, with that environment's name and env. "+
+			"A stack without lookups can also leave out its env",
 			t.Stack.Path, made, environment, t.Place.Account, t.Place.Region)
 	}
 	t.Role, t.Placed = cmp.Or(where["role"], o.Origin.roleIn(t.Place.Account)), where["account"]+where["region"] != ""
@@ -139,6 +144,9 @@ func (o Origin) roleIn(account string) string {
 
 // stack returns the stack that a service names with its "stack" key, or else with its own name.
 func (o *Order) stack(environment, service string) (Stack, error) {
+	if s, ok := o.removed(environment, service); ok {
+		return s, nil
+	}
 	settings, there := Members(o.Flow, "environments", environment, "services")[service]
 	if !there {
 		return Stack{}, Failf("stack_not_found", "the environment %s has no service %s", environment, service)
@@ -146,11 +154,13 @@ func (o *Order) stack(environment, service string) (Stack, error) {
 	if Members(settings)["parameters"] != nil {
 		return Stack{}, Failf("step_invalid", "the service %s of %s has parameters: they belong to the environment, whose values are sealed", service, environment)
 	}
-	name, _ := Members(settings)["stack"].(string)
-	name = cmp.Or(name, service)
+	name := stackOfService(service, settings)
 	var named []Stack
 	var paths []string
 	for _, s := range o.Stacks {
+		if s.Removed {
+			continue
+		}
 		if s.Path == name || s.ID == name {
 			return s, nil
 		}
@@ -174,7 +184,13 @@ func (o *Order) Targets() []Target {
 		}
 	}
 	for environment, settings := range Members(o.Flow, "environments") {
-		for service := range Members(settings, "services") {
+		services := slices.Collect(maps.Keys(Members(settings, "services")))
+		for _, s := range o.Stacks {
+			if s.Removed && path.Dir(s.ID) == environment {
+				services = append(services, path.Base(s.ID))
+			}
+		}
+		for _, service := range services {
 			if t, err := o.Target(environment, service); err == nil {
 				out = append(out, t)
 			}

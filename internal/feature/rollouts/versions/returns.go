@@ -7,7 +7,6 @@ import (
 	"reflect"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
@@ -63,14 +62,14 @@ func related(stacks []Observed) (app, rest []Observed) {
 // Latest returns the version that was most recently begun among the current versions of some stacks. It ignores a version from which the
 // other stacks have returned.
 func Latest(stacks []Observed) string {
-	began := func(o Observed) time.Time {
+	rank := func(o Observed) string {
 		if o.Versions[0].Left {
-			return time.Time{}
+			return ""
 		}
-		return o.Versions[0].Began
+		return o.Versions[0].rank()
 	}
 	return slices.MaxFunc(stacks, func(a, b Observed) int {
-		return cmp.Or(began(a).Compare(began(b)), cmp.Compare(a.Versions[0].ID, b.Versions[0].ID))
+		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.Versions[0].ID, b.Versions[0].ID))
 	}).Versions[0].ID
 }
 
@@ -95,12 +94,18 @@ func Undo(stacks []Observed, from string) (returns []spec.Return, left []runlog.
 
 // Restore returns the deployments that take all stacks which remember a version back to it.
 func Restore(stacks []Observed, to string) []spec.Return {
-	var remembering []Observed
-	var left []runlog.StackRef
+	var remembering, others []Observed
+	var rank string
 	for _, s := range stacks {
-		if at := s.Index(to); at >= 0 && s.Versions[at].Complete() {
-			remembering = append(remembering, s)
-		} else if s.Versions[len(s.Versions)-1].ID > to { // an ID begins with its time
+		if v, known := s.Find(to); known && v.Complete() {
+			remembering, rank = append(remembering, s), v.rank()
+		} else {
+			others = append(others, s)
+		}
+	}
+	var left []runlog.StackRef
+	for _, s := range others {
+		if s.Versions[len(s.Versions)-1].rank() > rank {
 			left = append(left, s.Stack)
 		}
 	}
@@ -108,16 +113,20 @@ func Restore(stacks []Observed, to string) []spec.Return {
 }
 
 // oneTime are the options that allowed something for one deploy. A return does not repeat them.
-var oneTime = []string{"forceStatefulRecreation", "noRollback", "recreateVia", "removeProtection", "replace", "skipFinalSnapshot", "waitForLock"}
+var oneTime = []string{"forceStatefulRecreation", "moves", "noRollback", "onDrift", "recreateVia", "removeProtection", "replace", "skipFinalSnapshot", "waitForLock"}
 
 // returnsTo returns one deployment for the stacks, because exports can change only together with their importers. It returns several only
 // if the stacks got different tags, or got the version under different environment names. The stacks that were deployed last then go first.
 func returnsTo(stacks []Observed, to string, left []runlog.StackRef) []spec.Return {
-	slices.SortStableFunc(stacks, func(a, b Observed) int { return b.Versions[b.Index(to)].Began.Compare(a.Versions[a.Index(to)].Began) })
+	slices.SortStableFunc(stacks, func(a, b Observed) int {
+		first, _ := a.Find(to)
+		second, _ := b.Find(to)
+		return second.Began.Compare(first.Began)
+	})
 	var returns []spec.Return
 	for _, s := range stacks {
-		at := s.Index(to)
-		v := s.Versions[at]
+		v, _ := s.Find(to)
+		crossed := s.crossed(v)
 		i := slices.IndexFunc(returns, func(r spec.Return) bool {
 			return r.Environment == v.Target.Environment && reflect.DeepEqual(r.Options["tags"], v.Options["tags"])
 		})
@@ -129,20 +138,28 @@ func returnsTo(stacks []Observed, to string, left []runlog.StackRef) []spec.Retu
 		}
 		r := &returns[i]
 		maps.Copy(r.Options, collections.Omit(v.Options, oneTime...))
-		r.Targets, r.Cautions = append(r.Targets, v.Target), append(r.Cautions, s.cautions(at)...)
+		r.Targets, r.Cautions = append(r.Targets, v.Target), append(r.Cautions, s.cautions(v, crossed)...)
 		r.Baseline[s.Stack.String()], r.Parameters[s.Stack.String()] = s.Content, v.Parameters
-		r.Replace = r.Replace || slices.ContainsFunc(s.Versions[:at], func(later Version) bool { return later.Options["replace"] == true })
+		r.Replace = r.Replace || slices.ContainsFunc(crossed, func(later Version) bool { return later.Options["replace"] == true })
 	}
 	return returns
 }
 
-// cautions returns the reasons to ask a person before the stack returns to the version at an index.
-func (o Observed) cautions(at int) (reasons []string) {
-	to := o.Versions[at]
+// crossed returns the versions whose deploys lie between the current state and a version.
+func (o Observed) crossed(to Version) []Version {
+	if at := o.Index(to.ID); at >= 0 {
+		return o.Versions[:at]
+	}
+	to.Overwrote = false // The change that it has overwritten is gone already.
+	return append(slices.DeleteFunc(slices.Clone(o.Versions), func(v Version) bool { return v.rank() < to.rank() }), to)
+}
+
+// cautions returns the reasons to ask a person before the stack returns to a version.
+func (o Observed) cautions(to Version, crossed []Version) (reasons []string) {
 	switch {
 	case o.Content == "":
 		reasons = append(reasons, fmt.Sprintf("%s was destroyed after version %s, and the revert creates it again", o.Stack, to.ID))
-	case o.Changed || slices.ContainsFunc(o.Versions[:at], func(later Version) bool { return later.Overwrote }):
+	case o.Changed || slices.ContainsFunc(crossed, func(later Version) bool { return later.Overwrote }):
 		reasons = append(reasons, fmt.Sprintf("%s was deployed without a rollout after version %s, and the revert discards that change", o.Stack, to.ID))
 	}
 	if to.Unhealthy {

@@ -1,17 +1,21 @@
 // Package versions records which versions rollouts have deployed to each stack, and works out how an environment returns to an earlier
-// one. A version is the assembly and the parameters of one rollout, and has that rollout's ID. Package kept stores them.
+// one. A version is what one rollout has deployed, and has that rollout's ID. Package kept stores its assembly and its parameters. The
+// record has its physical IDs and the values that it read from outside.
 //
 // The record is kept by stack, because environment names are not unique: two apps can both have a "production". The package does no I/O.
 package versions
 
 import (
+	"bytes"
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"reflect"
 	"slices"
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/model/restore"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -33,6 +37,10 @@ type Record struct {
 	Destroyed bool `json:"destroyed,omitempty"`
 	// Versions has the current version first. Only that one can be incomplete.
 	Versions []Version `json:"versions,omitempty"`
+	// Reverted are the complete versions that reverts have left, the most recently left one first.
+	Reverted []Version `json:"reverted,omitempty"`
+	// Entries are the resources that a later deploy may use again after they have left the state.
+	Entries []Entry `json:"entries,omitempty"`
 	// Discarding is set while the stack has a change without a rollout that a revert has begun to discard.
 	Discarding *Discarding `json:"discarding,omitempty"`
 }
@@ -52,6 +60,8 @@ type Version struct {
 	// Options are those of the deploy step, and Began is when that step began.
 	Options map[string]any `json:"options,omitempty"`
 	Began   time.Time      `json:"began"`
+	// Rank is that of the rollout that began the deploy. Release 0.3.0 did not record it.
+	Rank string `json:"rank,omitempty"`
 	// DeployedAt is when the version was last deployed completely. It is zero while its deploy is running, and if that has failed.
 	DeployedAt time.Time `json:"deployedAt,omitzero"`
 	// Untouched is true if the deploy has failed and left the stack as it was. Before identifies the state at that time.
@@ -67,12 +77,36 @@ type Version struct {
 	Overwrote   bool   `json:"overwrote,omitempty"`
 	// Parameters are those that the stack had after the deploy, including the ones that it inherited from an earlier deploy.
 	Parameters *request.Inherited `json:"parameters,omitempty"`
+	// Stacks has what the deploy left in the stack and its nested stacks, by name. Release 0.3.0 did not record it.
+	Stacks map[string]restore.Snapshot `json:"stacks,omitempty"`
 	// Assets are the names of the version's assets, which gc keeps.
 	Assets []string `json:"assets,omitempty"`
 }
 
 // Complete reports whether the version was deployed successfully.
 func (v Version) Complete() bool { return !v.DeployedAt.IsZero() }
+
+// rank orders versions by age.
+func (v Version) rank() string { return cmp.Or(v.Rank, v.Began.UTC().Format(spec.RankTime)) }
+
+// All returns the versions that the stack remembers, including the reverted ones.
+func (r *Record) All() []Version { return slices.Concat(r.Versions, r.Reverted) }
+
+// Find returns a version that the stack remembers.
+func (r *Record) Find(id string) (Version, bool) {
+	for _, v := range r.All() {
+		if v.ID == id {
+			return v, true
+		}
+	}
+	return Version{}, false
+}
+
+// HasLeft reports whether a revert has taken the stack, or the rest of its app, away from a version.
+func (r *Record) HasLeft(id string) bool {
+	v, known := r.Find(id)
+	return known && (v.Left || r.Index(id) < 0)
+}
 
 // Index returns the position of a version in Versions, or -1.
 func (r *Record) Index(id string) int {
@@ -89,6 +123,7 @@ func (r *Record) Push(v Version) {
 	if len(r.Versions) > 0 && !r.Versions[0].Complete() {
 		v.Overwrote = v.Overwrote || r.Versions[0].Overwrote
 	}
+	r.Reverted = slices.DeleteFunc(r.Reverted, func(old Version) bool { return old.ID == v.ID })
 	earlier := slices.DeleteFunc(r.Versions, func(old Version) bool { return old.ID == v.ID || !old.Complete() })
 	r.Versions = append([]Version{v}, earlier[:min(len(earlier), Remembered-1)]...)
 }
@@ -97,15 +132,27 @@ func (r *Record) Push(v Version) {
 type Result struct {
 	Fingerprint, Content string
 	Parameters           *request.Inherited
+	Stacks               map[string]restore.Snapshot
 }
 
-// Deployed records the successful deploy of a remembered version. After a return, that forgets the versions that came after it.
+// Deployed records the successful deploy of a remembered version. After a return, the versions that came after it count as reverted.
 func (r *Record) Deployed(id string, left Result, now time.Time) {
-	if at := r.Index(id); at >= 0 {
-		r.Versions = r.Versions[at:]
-		v := &r.Versions[0]
-		v.DeployedAt, v.Fingerprint, v.Parameters, v.Unhealthy, v.Left = now, left.Fingerprint, left.Parameters, false, false
+	target, known := r.Find(id)
+	if !known {
+		return
 	}
+	if at := r.Index(id); at < 0 {
+		r.Push(target)
+	} else if at > 0 {
+		later := slices.DeleteFunc(slices.Clone(r.Versions[:at]), func(v Version) bool { return !v.Complete() })
+		r.Reverted = slices.Concat(later, r.Reverted)
+		r.Reverted = r.Reverted[:min(len(r.Reverted), Remembered)]
+		r.Versions = r.Versions[at:]
+	}
+	v := &r.Versions[0]
+	v.DeployedAt = now
+	v.Fingerprint, v.Parameters, v.Stacks = left.Fingerprint, left.Parameters, left.Stacks
+	v.Unhealthy, v.Left = false, false
 }
 
 // Failed records that the deploy of the current version has failed.
@@ -119,10 +166,17 @@ func (r *Record) Failed(id string, left Result) {
 // Repeats returns the previous version if the current one is equal to it, or "".
 func (r *Record) Repeats() string {
 	if len(r.Versions) < 2 || r.Versions[0].Overwrote || r.Versions[0].Fingerprint != r.Versions[1].Fingerprint ||
-		!reflect.DeepEqual(r.Versions[0].Options["tags"], r.Versions[1].Options["tags"]) {
+		!reflect.DeepEqual(r.Versions[0].Options["tags"], r.Versions[1].Options["tags"]) || !sameSnapshots(r.Versions[0].Stacks, r.Versions[1].Stacks) {
 		return ""
 	}
 	return r.Versions[1].ID
+}
+
+// sameSnapshots compares snapshots in the form in which they are stored.
+func sameSnapshots(a, b map[string]restore.Snapshot) bool {
+	first, _ := json.Marshal(a) // They have only strings.
+	second, _ := json.Marshal(b)
+	return bytes.Equal(first, second)
 }
 
 // ForgetRepeated forgets the previous version if it is id, and the current one repeats it. Rollouts without changes thus don't push the
@@ -139,6 +193,8 @@ type Observed struct {
 	Record
 	// Changed is true if the stack was deployed or destroyed without a rollout after it got its current version.
 	Changed bool
+	// Edited is true if a state command, such as refactor, has changed which resources the stack has since then.
+	Edited bool
 	// Content identifies the stack's state.
 	Content string
 }
@@ -148,7 +204,7 @@ const (
 	StatusDeployed   = "DEPLOYED"
 	StatusIncomplete = "INCOMPLETE" // its deploy is running, or has failed
 	StatusUnhealthy  = "UNHEALTHY"  // it was deployed, and then its stage failed
-	StatusChanged    = "CHANGED"    // the stack was deployed or destroyed without a rollout since
+	StatusChanged    = "CHANGED"    // the stack was deployed, destroyed or refactored without a rollout since
 )
 
 // Deployed says which version some stacks of an environment have. They have the same account, region, history and status.
@@ -162,10 +218,12 @@ type Deployed struct {
 	Commit  string    `json:"commit,omitempty"`
 	Since   time.Time `json:"since,omitzero"`
 	// Status is DEPLOYED, INCOMPLETE while the deploy is running or after it has failed, UNHEALTHY if a later step of its stage has failed,
-	// or CHANGED after a deploy or destroy without a rollout.
+	// or CHANGED after a deploy, destroy or refactor without a rollout.
 	Status string `json:"status"`
 	// Earlier are the versions that the stacks can return to, newest first.
 	Earlier []string `json:"earlier"`
+	// Reverted are the versions that reverts have left. `slipway rollout revert --to` accepts them too.
+	Reverted []string `json:"reverted,omitempty"`
 }
 
 // Describe summarizes records for people. It leaves out the stacks without a version.
@@ -184,7 +242,7 @@ func Describe(stacks []Observed) []Deployed {
 			Version: v.ID, Commit: v.Commit, Since: v.DeployedAt, Status: StatusDeployed, Earlier: []string{},
 		}
 		switch {
-		case s.Changed:
+		case s.Changed || s.Edited:
 			d.Status = StatusChanged
 		case !v.Complete():
 			d.Status = StatusIncomplete
@@ -194,7 +252,10 @@ func Describe(stacks []Observed) []Deployed {
 		for _, earlier := range s.Versions[1:] {
 			d.Earlier = append(d.Earlier, earlier.ID)
 		}
-		key := fmt.Sprint(d.Environment, "/", d.Account, "/", d.Region, "/", d.Version, "/", d.Status, d.Earlier)
+		for _, reverted := range s.Reverted {
+			d.Reverted = append(d.Reverted, reverted.ID)
+		}
+		key := fmt.Sprint(d.Environment, "/", d.Account, "/", d.Region, "/", d.Version, "/", d.Status, d.Earlier, d.Reverted)
 		if _, known := index[key]; !known {
 			index[key], out = len(out), append(out, d)
 		}

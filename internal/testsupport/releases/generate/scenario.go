@@ -66,7 +66,7 @@ func (u *user) stopBackgroundProcess() {
 func useLocal(u *user) {
 	u.deployStacks(func() {})
 	u.run("deploy packaged --yes --build")
-	u.run("sandbox set-alarm errors ALARM --region eu-west-1 --account " + releases.StagingAccount)
+	u.run("sandbox set-alarm errors ALARM --after-deploy --region eu-west-1 --account " + releases.StagingAccount)
 
 	u.writeLookupApp()
 	synth := u.command("synth --local-dir ../.slipway")

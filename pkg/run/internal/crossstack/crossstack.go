@@ -30,6 +30,10 @@ type Forecast struct {
 	Replacements map[string]schema.Replacement `json:"replacements,omitempty"`
 	// Exports are the family's present and former exports, sorted by name.
 	Exports []Export `json:"exports,omitempty"`
+	// Written are the SSM parameters that the family reads and an earlier stack of the deployment writes.
+	Written []string `json:"written,omitempty"`
+	// Approved is true if the values from outside have to be those of the plan that was shown.
+	Approved bool `json:"approved,omitempty"`
 }
 
 // Export describes one export in a Forecast.
@@ -56,7 +60,7 @@ func (f Forecast) ForCleanup() Forecast {
 	for i := range exports {
 		exports[i].Changing = false
 	}
-	return Forecast{Exports: exports}
+	return Forecast{Exports: exports, Written: f.Written, Approved: f.Approved}
 }
 
 // Stored is what the sidecar keeps about a stack's exports and imports.

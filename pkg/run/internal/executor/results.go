@@ -99,7 +99,7 @@ func (e Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.Op
 			after.NoEchoAttributeNames = []string{name}
 		}
 	}
-	after.SetResolved(e.Sealing.Plain(ctx, input.Root, input.Role, secret.Where{Account: input.Account, Region: input.Region}, after.Properties))
+	after.SetResolved(e.Sealing.Sent(ctx, input, after.Properties))
 	recordBaseline(after, before, input, op, p)
 	raw, err := format.Marshal(after)
 	if err != nil {

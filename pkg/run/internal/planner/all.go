@@ -63,6 +63,10 @@ func (planner Planner) acrossStacks(ctx context.Context, req request.Request, pl
 	}
 	for i, s := range req.Stacks {
 		plans[i].Forecast.Replacements = pr.replacements[familyID(s.StackRef)]
+		plans[i].Forecast.Approved = isApproved(req, s)
+		for _, p := range withNested(plans[i : i+1]) {
+			plans[i].Forecast.Written = append(plans[i].Forecast.Written, p.file.Facts.WrittenSSM()...)
+		}
 		more, err := planner.protectExports(ctx, req, s, plans[i], all)
 		if err != nil {
 			return nil, nil, err

@@ -45,11 +45,19 @@ type comparison struct {
 	// pending are the resources that await deletion. displaced are those among them that this deploy takes out of use.
 	pending, displaced []state.OldHalf
 	diags              diag.Diagnostics
+	// reusable, rewrites and differences are the results of restore.go.
+	reusable    workingstate.Reusable
+	rewrites    []SlotEdit
+	differences diag.Diagnostics
 }
 
 // run executes the steps in order, until one adds an error to c.diags. A returned error is the failure of a store.
 func (c *comparison) run(ctx context.Context) error {
-	for _, next := range []func(context.Context) error{c.gather, c.compareWithSlots, c.planCustomResources, c.checkChanges, c.buildOperations, c.planOutputs} {
+	steps := []func(context.Context) error{
+		c.gather, c.prepareRestore, c.compareWithSlots, c.reportRestore, c.planCustomResources, c.checkChanges, c.buildOperations, c.readOutside,
+		c.planOutputs,
+	}
+	for _, next := range steps {
 		if err := next(ctx); err != nil || c.diags.HasErrors() {
 			return err
 		}
@@ -97,7 +105,7 @@ func (c *comparison) gather(ctx context.Context) error {
 // replaced immediately.
 func (c *comparison) compare(ctx context.Context) error {
 	t, ws, o := c.template, c.working, c.req.Options
-	orphans, err := c.Live.Adoptable(ctx, c.stack, t, c.facts.Conditions, ws)
+	orphans, err := c.Live.Adoptable(ctx, c.stack, t, c.facts.Conditions, ws, c.reusable)
 	if err != nil {
 		return err
 	}
@@ -112,7 +120,7 @@ func (c *comparison) compare(ctx context.Context) error {
 		return value, same
 	}
 	for recorded := ws.Persisted; ; {
-		ws.Persisted = orphans.Into(recorded)
+		ws.Persisted = orphans.Into(recorded, c.stack.StackRef)
 		c.in = diff.Input{
 			Record: c.places.WithOpened(ws.Persisted), Template: t, Conditions: c.facts.Conditions, Dependencies: c.deps, Scope: c.places.Scope(), Kept: kept,
 			StackTags: c.stack.Tags, DeleteFirst: o.Replace, Unvalidated: o.DisableValidation, Closed: c.Closed,
@@ -134,10 +142,10 @@ func (c *comparison) compare(ctx context.Context) error {
 		if c.result, more = c.Compute(ctx, c.stack.StackRef, c.in); failure != nil {
 			return failure
 		}
-		if recorded != nil && orphans.Release(c.result.Changes, recorded.Orphans) {
+		if orphans.Release(c.result.Changes, ws.Record.Orphans) {
 			continue
 		}
-		if swapped, err := c.Live.Swap(ctx, &orphans, c.stack.StackRef, ws, c.replaceable(recorded)); err != nil {
+		if swapped, err := c.Live.Swap(ctx, &orphans, c.stack.StackRef, ws, c.replaceable()); err != nil {
 			return err
 		} else if swapped {
 			continue
@@ -155,8 +163,8 @@ func (c *comparison) compare(ctx context.Context) error {
 }
 
 // replaceable returns the changes for which an earlier resource may be reused. It returns none if the user asks to recreate resources.
-func (c *comparison) replaceable(recorded *state.Record) []diff.Change {
-	if recorded == nil || len(c.req.Options.RecreateVia) > 0 {
+func (c *comparison) replaceable() []diff.Change {
+	if len(c.req.Options.RecreateVia) > 0 {
 		return nil
 	}
 	return c.result.Changes
@@ -284,6 +292,11 @@ func (c *comparison) planOutputs(ctx context.Context) error {
 	}
 	p.importers = append(p.importers, importers...)
 	c.add(more)
+	if c.stack.Restore.Reverts() {
+		if p.file.KeptExports, err = c.Exports.Imported(ctx, c.req, c.stack, p.Outputs); err != nil {
+			return err
+		}
+	}
 	more, err = c.Exports.GuardOwners(ctx, c.req, c.stack, c.working.Persisted, p.Outputs, c.earlier)
 	c.add(more)
 	return err

@@ -239,3 +239,25 @@ func markPrerequisites(byID map[string]*plan.Operation, id string, marked map[st
 		}
 	}
 }
+
+// Readiness checks only the roles and the asset storage of a deploy. It has the signature of All, and returns no plans.
+func (planner Planner) Readiness(ctx context.Context, req request.Request) ([]*Stack, diag.Diagnostics, error) {
+	var diags diag.Diagnostics
+	for _, s := range req.Stacks {
+		if more, err := planner.checkRole(s.Acting(ctx, req.RunID), s); err != nil || more.HasErrors() {
+			return nil, inAccount(s, more), err
+		}
+	}
+	destinations := planner.checkDestinations(ctx, req, runlog.CommandDeploy)
+	defer destinations.stop()
+	if diags = destinations.problems(nil); !diags.HasErrors() {
+		return nil, diags, nil
+	}
+	// One of the stacks may create what is missing.
+	req.Options.Lenient = true
+	plans, problems, err := planner.inOrder(ctx, req, runlog.CommandDeploy)
+	if err == nil && !problems.HasErrors() {
+		diags = destinations.problems(plans)
+	}
+	return nil, diags, err
+}

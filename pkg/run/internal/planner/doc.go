@@ -43,6 +43,7 @@
 //   - When resources are deleted: pending.go decides. leftovers.go, exports.go, deferred_cleanup.go and inuse*.go find the resources and
 //     their users.
 //   - Between stacks: predict.go follows changed values, and claims.go lists what a run must claim.
-//   - Values that cross stacks: secrets.go, written.go.
+//   - Values that cross stacks: secrets.go, written.go. outside.go binds them to an approval.
+//   - Reverts and the other deploys of rollouts: restore.go.
 //   - Nested stacks: nested*.go. Slots: slots*.go.
 package planner

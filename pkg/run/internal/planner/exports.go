@@ -71,7 +71,7 @@ func (planner Planner) protectExports(ctx context.Context, req request.Request, 
 				Detail: "stack " + user.Stack.Name + " would keep the old value, and the resources behind it would not be deleted yet",
 				Next:   "Deploy that stack together with this one.",
 			})
-		case !user.Export.Changing && !user.Export.Dropped: // ExportGuard.Guard has reported the others.
+		case s.Restore.Reverts() || !user.Export.Changing && !user.Export.Dropped: // ExportGuard.Guard has refused the others.
 			outside = append(outside, user)
 		}
 	}

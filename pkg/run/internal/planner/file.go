@@ -57,6 +57,10 @@ type File struct {
 	// deletion may still use them after this run and its held cleanup.
 	ReleasesImports bool `json:"releasesImports,omitempty"`
 	KeepsImports    bool `json:"keepsImports,omitempty"`
+	// KeptExports are the exports that stay although the template drops them, because a revert leaves their importers as they are.
+	KeptExports []string `json:"keptExports,omitempty"`
+	// Pinned has the values that a revert gives the strings with dynamic references, by logical ID and string.
+	Pinned map[string]map[string]string `json:"pinned,omitempty"`
 	// Pending are the deletions that are not due. InUse and Held have parts of it, in the forms that all releases read.
 	Pending []PendingDeletion `json:"pending,omitempty"`
 	// InUse is the state.Sidecar.InUse after this deploy.

@@ -17,11 +17,16 @@ import (
 
 // ViewsToStore returns what a plan run stores: the plans that users see, and the data against which a later run is checked.
 func ViewsToStore(req request.Request, plans []*Stack) runstore.PlanViews {
-	views := runstore.PlanViews{Bindings: map[string]runstore.PlanBinding{}, Deletions: map[string][]runstore.PlannedDeletion{}}
+	views := runstore.PlanViews{
+		Bindings: map[string]runstore.PlanBinding{}, Deletions: map[string][]runstore.PlannedDeletion{}, Outside: map[string]map[string]string{},
+	}
 	for i, root := range plans {
 		views.Bindings[runstore.StackID(req.Stacks[i].StackRef)] = root.Binding
 		for _, p := range append([]*Stack{root}, root.Children...) {
 			views.Views = append(views.Views, p.View)
+			if p.outside != nil {
+				views.Outside[runstore.StackID(p.ref())] = p.outside
+			}
 			// A stack that could not be compared was shown as such, so its run is not limited to a list of deletions.
 			if !p.isUndecided() {
 				views.Deletions[runstore.StackID(p.ref())] = p.deletions()
@@ -75,13 +80,8 @@ func (planner Planner) checkShown(ctx context.Context, h runlog.Header, req requ
 	if was, ok := views.Bindings[key]; ok && req.PlanRun != "" && was != p.Binding {
 		return changedSince(req, s), nil
 	}
-	// The values that a stack reads must match the approved plan only if no earlier stack of the deployment may have changed them.
-	for _, v := range views.Views {
-		same := v.Stack == s.Name && v.Account == s.Account && v.Region == s.Region && v.Outline != nil && v.Undecided == ""
-		approved := s.Approval != nil || s.ExpectedState != nil // by an admission rule's approver, or in a rollout
-		if same && approved && req.PlanRun != "" && len(s.DependsOn) == 0 && v.Outline.Basis.Outside != p.file.Facts.OutsideDigest() {
-			return notShown(req, s, "", "the plan of stack "+s.Name+" is stale", "an export, output or SSM parameter that it reads has another value"), nil
-		}
+	if stale := checkOutside(req, p, views); stale != nil {
+		return stale, nil
 	}
 	shown, listed := views.Deletions[key]
 	known := make(map[runstore.PlannedDeletion]bool, len(shown))

@@ -110,6 +110,8 @@ type Stack struct {
 	leftovers bool
 	// importers are the stacks of the deployment that use what this plan changes or deletes.
 	importers []resolver.Importer
+	// outside has the digests of the values from outside the stack. It is nil unless an approval concerns the plan.
+	outside map[string]string
 	// ownLeftovers are the physical IDs that leftByDeployment returns.
 	ownLeftovers []string
 	// compared is true if the template was compared with the state. diags are the diagnostics of that, and sidecarETag is the version of the

@@ -29,7 +29,7 @@ type ExportGuard struct {
 // Guard rejects a plan that removes or changes an export which another stack imported in its last deploy, because the importer would be
 // left with a stale value (docs/state-format.md#outputs-and-exports;
 // https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/using-cfn-stack-exports.html). If the plan is only displayed, the error is
-// a warning.
+// a warning. It is one in a revert too, which can't deploy a stack that is newer than its version: see Imported.
 //
 // An importer in the same deployment does not block the change, and Guard returns it in together. Its new template is checked against the
 // new exports, and OrderByExports decides when it is deployed.
@@ -64,9 +64,29 @@ func (g ExportGuard) Guard(ctx context.Context, req request.Request, s request.S
 			d.Summary = "the value of the export " + name + " would change, and it is imported"
 			d.Next = "Deploy those stacks together with this one, or without the import first."
 		}
+		if s.Restore.Reverts() {
+			d.Severity, d.Summary = diag.Warning, "the export "+name+" is imported, so the resources behind its present value are not deleted yet"
+			d.Next = "Destroy those stacks, or deploy them together with this one."
+		}
 		diags = append(diags, d)
 	}
 	return together, diags, nil
+}
+
+// Imported returns the exports that a plan removes although a stack outside its deployment imports them. A revert keeps them.
+func (g ExportGuard) Imported(ctx context.Context, req request.Request, s request.Stack, outputs diff.OutputSet) ([]string, error) {
+	importers, _, err := g.importersOf(ctx, s, removedExports(outputs))
+	if err != nil || len(importers) == 0 {
+		return nil, err
+	}
+	inside, err := g.DeployedTogether(ctx, req)
+	var names []string
+	for _, i := range importers {
+		if importerID(inside, s, i) == "" {
+			names = append(names, i.ExportName)
+		}
+	}
+	return names, err
 }
 
 // importerID returns the ID of the stack that an importer of a producer is, or is nested in. It returns "" if that is none of these stacks.

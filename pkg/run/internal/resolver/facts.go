@@ -9,7 +9,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/restore"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -85,6 +87,8 @@ type FactSet struct {
 	StackOutputs map[string]any      `json:"stackOutputs,omitempty"`
 	OutputsFrom  []state.OutputRead  `json:"outputsFrom,omitempty"`
 	Zones        map[string][]string `json:"zones,omitempty"`
+	// Outside has the known values that were read from outside the stack.
+	Outside restore.Outside `json:"outside,omitempty"`
 	// Types are the resource types that only the registry of the account describes.
 	Types schema.Registered `json:"types,omitempty"`
 
@@ -101,6 +105,8 @@ type FactSet struct {
 	// outside has the current values that were read from other stacks and from SSM parameters. None of them is in clear text if it is
 	// secret.
 	outside []any
+	// planned has the keys of Outside whose values come from the plan of an earlier stack.
+	planned map[string]bool
 	// producers are the outputs in other stacks' state that values come from, by their intrinsic.Foreign names.
 	producers map[string]producer
 
@@ -192,10 +198,16 @@ func (f FactSet) OutsideDigest() string {
 // Generation returns what the sidecar will store about the parameters of each state that the run saves.
 func (f FactSet) Generation(given map[string]string) state.Generation {
 	gen := state.Generation{Account: f.Pseudo.AccountID, Parameters: given, NoEcho: f.NoEcho.Recorded}
-	if len(f.NoEcho.Conditions) > 0 {
-		if raw, err := format.Marshal(f.NoEcho.Conditions); err == nil {
-			gen.Extra = map[string]json.RawMessage{conditionsKey: raw}
+	store := func(key string, value any) {
+		if raw, err := format.Marshal(value); err == nil {
+			gen.Extra = collections.Merge(gen.Extra, map[string]json.RawMessage{key: raw})
 		}
+	}
+	if len(f.NoEcho.Conditions) > 0 {
+		store(conditionsKey, f.NoEcho.Conditions)
+	}
+	if len(f.Outside) > 0 {
+		store(restore.OutsideKey, f.Outside)
 	}
 	return gen
 }
@@ -206,7 +218,7 @@ func (g Gatherer) Gather(ctx context.Context, req request.Request, s request.Sta
 	pseudo.NotificationARNs = s.NotificationARNs
 	former := ws.Record.Former()
 	pseudo.StackName, pseudo.StackID = cmp.Or(former.StackName, pseudo.StackName), cmp.Or(former.StackID, pseudo.StackID)
-	f := FactSet{Pseudo: pseudo}
+	f := FactSet{Pseudo: pseudo, Outside: restore.Outside{}, planned: map[string]bool{}}
 	params, err := g.parameters(ctx, req.VaultRun(), s, t, ws.Generation)
 	if err != nil {
 		diags, err := runstore.AsDiagnostics(err)
@@ -250,6 +262,7 @@ func (g Gatherer) Gather(ctx context.Context, req request.Request, s request.Sta
 		return f, nil, nil, err
 	}
 	diags = append(diags, more...)
+	f.noteOutside(t)
 	f.Types, more = g.Types(ctx, s.StackRef, liveTypes(t, f.Conditions))
 	return f, t, append(diags, more...), nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/slipway-cdk/slipway/internal/model/restore"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
@@ -17,14 +18,14 @@ func (g Gatherer) ssmParameters(ctx context.Context, req request.Request, s requ
 	ssm := map[string]any{}
 	for _, name := range params.needed() {
 		w, planned := earlier.ssmParameter(s, name)
-		var text string
+		text, pinned := versionValue(req, s, name)
 		var err error
 		switch {
 		case planned && w.Gone:
 			err = fmt.Errorf("stack %s, which is deployed before, deletes it", w.By)
 		case planned:
 			text = w.Text
-		default:
+		case !pinned:
 			text, err = g.Account.SSMParameter(ctx, s.Account, s.Region, name)
 			if by := earlier.mayWrite(req, s); err != nil && by != "" {
 				w, planned, err = Written{By: by}, true, nil
@@ -42,8 +43,11 @@ func (g Gatherer) ssmParameters(ctx context.Context, req request.Request, s requ
 		} else if !params.hides(name) {
 			f.outside = append(f.outside, text)
 		}
+		f.planned[restore.SSMKey(name)] = planned
 		if planned && !w.Known {
 			params.await(name, w.By)
+		} else if !params.hides(name) {
+			f.Outside[restore.SSMKey(name)] = text
 		}
 		ssm[template.SSMFact(name)] = text
 	}

@@ -77,6 +77,7 @@ func (r references) export(ctx context.Context, name string) error {
 		return diag.Diagnostics{missing}
 	case planned.known:
 		f.Imports[name] = planned.value
+		f.planned[exportPhrase+name] = true
 		return nil
 	}
 	found, at, err := r.States.Of(r.stack.State()).LookupExport(ctx, name)
@@ -107,6 +108,7 @@ func (r references) output(ctx context.Context, o intrinsic.StackOutput) error {
 	if together {
 		// The deployment may be about to create the role. The stack's own run assumes it.
 		f.Reads = append(f.Reads, planned.by)
+		f.planned[outputKeyOf(o.Key())] = true
 		if _, hidden := r.earlier.Secret(of, OutputName(o.Stack, o.Region, o.Output)); hidden && o.RoleARN != "" {
 			return crossAccountSecretError(o)
 		}

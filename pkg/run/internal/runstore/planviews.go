@@ -21,6 +21,8 @@ type PlanViews struct {
 	Bindings map[string]PlanBinding `json:"bindings"` // by StackID
 	// Deletions lists everything that each stack may delete, including nested stacks, by StackID. Release 0.2.0 did not store it.
 	Deletions map[string][]PlannedDeletion `json:"deletions,omitempty"`
+	// Outside has the digests of the values that each stack has read from outside, by StackID. Only a plan for an approval has them.
+	Outside map[string]map[string]string `json:"outside,omitempty"`
 }
 
 // PlannedDeletion is an existing resource that a plan deletes or may delete.

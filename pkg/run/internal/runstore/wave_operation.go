@@ -57,6 +57,8 @@ type OperationInput struct {
 	Role *acting.Role `json:"role,omitempty"`
 	// Properties are the resolved desired properties.
 	Properties map[string]any `json:"properties,omitempty"`
+	// Pinned has the values that a revert gives the strings with dynamic references to plain SSM parameters.
+	Pinned map[string]string `json:"pinned,omitempty"`
 	// Schema describes a type that only the account knows.
 	Schema *schema.Type `json:"schema,omitempty"`
 	// Before is the resource's current entry in the state. It is absent for a create.

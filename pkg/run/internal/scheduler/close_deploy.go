@@ -49,9 +49,11 @@ func (c Closer) finishDeploy(ctx context.Context, h *runlog.Header, req request.
 	outputs, lost := withoutDeleted(h, outputs, set, req.Forecast)
 	exports := outputExports(set, ws.Persisted, outputs)
 	dropped := map[string]any{}
-	if req.DeferCleanup {
+	if req.DeferCleanup || len(file.KeptExports) > 0 {
 		maps.Copy(dropped, ws.Record.Exports())
-		maps.DeleteFunc(dropped, func(name string, _ any) bool { return outputs[name] != nil || lost[name] })
+		maps.DeleteFunc(dropped, func(name string, _ any) bool {
+			return outputs[name] != nil || lost[name] || !req.DeferCleanup && !slices.Contains(file.KeptExports, name)
+		})
 		outputs = maps.Clone(outputs)
 	}
 	for name, value := range dropped {
@@ -82,7 +84,9 @@ func (c Closer) finishDeploy(ctx context.Context, h *runlog.Header, req request.
 	}
 	h.StateETag, h.SidecarETag = ws.StateETag, ws.SidecarETag
 	indexed := maps.Clone(ws.Record.ResolvedExports())
-	maps.DeleteFunc(indexed, func(name string, _ any) bool { return dropped[name] != nil }) // another stack may have taken the name
+	maps.DeleteFunc(indexed, func(name string, _ any) bool {
+		return dropped[name] != nil && !slices.Contains(file.KeptExports, name) // another stack may have taken the name
+	})
 	c.indexExports(ctx, h, req, indexed)
 	if req.Stacks[0].Passed != nil {
 		return nil // the parent stack deletes both rollback journals once it has succeeded too

@@ -89,6 +89,9 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 	in.Operation, in.Attempt, in.Format = planned, s.Attempt(planned.ID), s.working.Record.Version
 	in.Schema = s.File.Facts.Types[planned.Type]
 	in.Origin = s.File.Display.Origins[planned.LogicalID]
+	if !plan.RoleOf(planned.ID).Undo {
+		in.Pinned = s.File.Pinned[planned.LogicalID]
+	}
 	written := s.writesBefore(planned)
 	in.NewAccess, in.Written, in.Uncounted = written.access, written.at, retry.Freed(s.Ops[planned.ID], s.Ops)
 	before := s.before(planned)

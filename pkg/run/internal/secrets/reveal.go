@@ -46,7 +46,7 @@ func (vault Vault) Reveal(ctx context.Context, p provider.Provider, input runsto
 	}
 	var named map[string]string
 	if secret.HasReference(expressions) && input.Operation.Action != plan.ActionDelete && !input.Nested() {
-		resolved, err := vault.Resolvers.of(vault.Secrets, input.Root, input.Role).Resolve(ctx, secret.Where{Account: input.Account, Region: input.Region}, expressions)
+		resolved, err := vault.Resolvers.of(vault.Secrets, input.Root, input.Role).Resolve(ctx, secret.Where{Account: input.Account, Region: input.Region}, withPinned(expressions, input.Pinned))
 		if err != nil {
 			return nil, req, err
 		}

@@ -2,25 +2,17 @@ package statecmd
 
 import (
 	"context"
-	"maps"
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // OwnedResource names a resource and the stack that owns it.
-type OwnedResource struct {
-	state.Ref
-	// Label is the logical ID for use in messages. It also says if the resource was replaced, or if an open run has it.
-	Label string
-	// Unused is true if a rollback or a replacement has left the resource behind, so that its stack may use it again.
-	Unused bool
-}
+type OwnedResource = workingstate.Owner
 
 // VisitOwned calls visit for each resource that the stacks of an account own. That includes orphans, pending deletions, and resources that
 // a running or interrupted run has created but not yet saved. It reads the state of every stack in the account. If a state can't be read,
@@ -30,36 +22,19 @@ func (s *Session) VisitOwned(ctx context.Context, account string, visit func(Own
 	if err := s.visitUnsaved(ctx, account, visit); err != nil {
 		return false, err
 	}
-	stacks, err := s.Planner.States.ListAccount(ctx, account)
+	unread, err := workingstate.VisitTracked(ctx, s.Planner.States, account, visit)
 	if err != nil {
 		return false, err
 	}
 	complete = true
-	for _, at := range stacks {
-		ref := state.Ref{Stack: at.Name, Region: at.Region}
-		l, err := workingstate.Load(ctx, s.Planner.States.Of(at))
-		if _, failed := runstore.AsDiagnostics(err); failed != nil {
-			return false, failed
+	for _, ref := range unread {
+		if slices.ContainsFunc(s.opened, func(st *Stack) bool {
+			return st.Account == account && st.Name == ref.Stack && state.Region(st.Region) == ref.Region
+		}) {
+			continue // The task has opened this stack, and handles the damage itself.
 		}
-		if err != nil {
-			if slices.ContainsFunc(s.opened, func(st *Stack) bool {
-				return st.Account == account && st.Name == ref.Stack && state.Region(st.Region) == ref.Region
-			}) {
-				continue // The task has opened this stack, and handles the damage itself.
-			}
-			s.Note(diag.Diagnostic{Severity: diag.Warning, Summary: "it could not be checked whether stack " + ref.Stack + " has these resources too", Detail: "its state can't be read"})
-			complete = false
-			continue
-		}
-		for _, id := range slices.Sorted(maps.Keys(l.Record.Resources)) {
-			visit(OwnedResource{Ref: ref, Label: id}, l.Record.Resources[id])
-		}
-		for _, old := range l.Cleanup {
-			visit(OwnedResource{Ref: ref, Label: "the replaced " + old.LogicalID, Unused: true}, old.Resource)
-		}
-		for _, o := range l.Record.Orphans {
-			visit(OwnedResource{Ref: ref, Label: o.LogicalID, Unused: true}, o.Resource)
-		}
+		s.Note(diag.Diagnostic{Severity: diag.Warning, Summary: "it could not be checked whether stack " + ref.Stack + " has these resources too", Detail: "its state can't be read"})
+		complete = false
 	}
 	return complete, nil
 }

@@ -225,7 +225,8 @@ func (s *Session) report(ctx context.Context) (err error) {
 }
 
 func (s *Session) deliver(ctx context.Context) error {
-	if s.runner.Reports == nil || s.Request.From == "" || s.file.Delivered {
+	ofRollout := s.Request.Audit != nil && s.Request.Audit.Rollout != "" // A rollout reads the report from the task's file.
+	if s.runner.Reports == nil || s.Request.From == "" || s.file.Delivered || ofRollout {
 		return nil
 	}
 	if err := s.runner.Reports.Finished(ctx, s.Request, s.file.Report); err != nil {

@@ -20,6 +20,17 @@ func (ws *State) Leftovers() []plan.Leftover {
 	return out
 }
 
+// AllUnused returns the orphans, and the resources that await deletion and were once in use.
+func (ws *State) AllUnused() []state.Orphan {
+	all := slices.Clone(ws.Record.Orphans)
+	for _, old := range ws.Cleanup {
+		if !old.Remnant {
+			all = append(all, state.Orphan{LogicalID: old.LogicalID, Resource: old.Resource})
+		}
+	}
+	return all
+}
+
 // Unused returns the resources that the stack still tracks and no longer uses: orphans, and those that await deletion. name selects them
 // by physical ID, or by a logical ID that no resource in use has.
 func (ws *State) Unused(name string) []state.Orphan {

@@ -1,13 +1,14 @@
 package workingstate
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
 	"slices"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/template"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -30,6 +31,10 @@ type OrphanDecision struct {
 	Type       string `json:"type"`
 	PhysicalID string `json:"physicalId"`
 	Action     string `json:"fate"`
+	// Resource is the entry of a Reusable resource, which the state may not have. Displaces is the physical ID of the resource that a
+	// rollback switches back to.
+	Resource  *state.Resource `json:"resource,omitempty"`
+	Displaces string          `json:"displaces,omitempty"`
 }
 
 func (f OrphanDecision) matches(o state.Orphan) bool {
@@ -47,6 +52,8 @@ type OrphanAdoption struct {
 	adopted   map[string]*state.Resource // by logical ID
 	// tried are the resources that Swap has considered.
 	tried map[*state.Resource]bool
+	// spare are the further resources that Swap may consider.
+	spare map[string]*state.Resource
 	Diags diag.Diagnostics
 }
 
@@ -56,13 +63,13 @@ func (a *OrphanAdoption) keep(o state.Orphan, why string) {
 }
 
 // Into returns a state that also has the adopted resources. It does not change rec.
-func (a *OrphanAdoption) Into(rec *state.Record) *state.Record {
+func (a *OrphanAdoption) Into(rec *state.Record, stack runlog.StackRef) *state.Record {
 	if len(a.adopted) == 0 {
 		return rec
 	}
-	with := *rec
-	with.Resources = collections.Merge(rec.Resources, a.adopted)
-	return &with
+	with := CopyRecord(rec, stack)
+	maps.Copy(with.Resources, a.adopted)
+	return with
 }
 
 // Release cancels the adoption of each resource that the changes would replace, because that would delete a resource which was meant to be
@@ -75,7 +82,9 @@ func (a *OrphanAdoption) Release(changes []diff.Change, orphans []state.Orphan) 
 		}
 		released = true
 		delete(a.adopted, c.LogicalID)
-		swapped := func(f OrphanDecision) bool { return f.LogicalID == c.LogicalID && f.Action == orphanSwap }
+		swapped := func(f OrphanDecision) bool {
+			return f.LogicalID == c.LogicalID && (f.Action == orphanSwap || f.Resource != nil)
+		}
 		if slices.ContainsFunc(a.Decisions, swapped) {
 			a.Decisions = slices.DeleteFunc(a.Decisions, swapped)
 			continue
@@ -116,14 +125,23 @@ func (a *OrphanAdoption) Show(result *diff.Result, t *template.Template) {
 // Adoptable finds the orphans that a deploy adopts: those that still exist, and whose logical ID is in the template with the same type. The
 // plan then starts from their entries as if they had never left the state, because creating them again would collide with their names. An
 // orphan that no longer exists is dropped, and the resource is created.
-func (live LiveReader) Adoptable(ctx context.Context, s request.Stack, t *template.Template, conditions map[string]bool, ws *State) (OrphanAdoption, error) {
+func (live LiveReader) Adoptable(ctx context.Context, s request.Stack, t *template.Template, conditions map[string]bool, ws *State, reusable Reusable) (OrphanAdoption, error) {
 	a := OrphanAdoption{stack: s.Name, adopted: map[string]*state.Resource{}, tried: map[*state.Resource]bool{}}
+	if reusable.Required {
+		for _, id := range slices.Sorted(maps.Keys(reusable.Entries)) {
+			a.require(ws, id, reusable.Entries[id])
+		}
+	} else {
+		a.spare = reusable.Entries
+	}
 	if ws.Persisted == nil {
 		return a, nil
 	}
 	for _, o := range ws.Persisted.Orphans {
-		wanted, recorded := t.Resources[o.LogicalID], ws.Persisted.Resources[o.LogicalID]
+		wanted, recorded := t.Resources[o.LogicalID], cmp.Or(ws.Persisted.Resources[o.LogicalID], a.adopted[o.LogicalID])
 		switch {
+		case SameResource(a.adopted[o.LogicalID], o.Resource):
+			continue
 		case SameResource(recorded, o.Resource):
 			a.Decisions = append(a.Decisions, decisionFor(o, orphanDrop))
 			continue
@@ -164,6 +182,7 @@ func orphanWarning(stack string, o state.Orphan, why string) diag.Diagnostic {
 // ApplyOrphanDecisions applies a plan's decisions about orphans. It must be called before any result is applied, and is idempotent.
 func ApplyOrphanDecisions(ws *State, decisions []OrphanDecision) {
 	for _, f := range decisions {
+		ws.track(f)
 		if f.Action == orphanSwap {
 			swap(ws, f)
 			continue
@@ -192,10 +211,16 @@ func ApplyOrphanDecisions(ws *State, decisions []OrphanDecision) {
 func RevertAdoptions(ws *State, decisions []OrphanDecision, now time.Time) (changed bool) {
 	for _, f := range decisions {
 		r := ws.Record.Resources[f.LogicalID]
-		if f.Action == orphanAdopt && r != nil && f.matches(state.Orphan{LogicalID: f.LogicalID, Resource: r}) {
-			ws.Orphan(f.LogicalID, now)
-			changed = true
+		if r == nil || !f.matches(state.Orphan{LogicalID: f.LogicalID, Resource: r}) || f.Action != orphanAdopt && f.Displaces == "" {
+			continue
 		}
+		ws.Orphan(f.LogicalID, now)
+		for _, displaced := range ws.Cleanup {
+			if displaced.LogicalID == f.LogicalID && displaced.Resource.PhysicalID == f.Displaces {
+				swap(ws, decisionFor(state.Orphan{LogicalID: f.LogicalID, Resource: displaced.Resource}, orphanSwap))
+			}
+		}
+		changed = true
 	}
 	return changed
 }

@@ -2,6 +2,7 @@ package workingstate
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -15,11 +16,9 @@ import (
 // replacement that a rollback retained. It adopts one candidate for each such change, and reports whether there was any. The caller
 // compares again, and Release gives up the candidates that would have to be replaced too.
 func (live LiveReader) Swap(ctx context.Context, a *OrphanAdoption, stack runlog.StackRef, ws *State, changes []diff.Change) (bool, error) {
-	candidates := slices.Clone(ws.Record.Orphans)
-	for _, old := range ws.Cleanup {
-		if !old.Remnant {
-			candidates = append(candidates, state.Orphan{LogicalID: old.LogicalID, Resource: old.Resource})
-		}
+	candidates := ws.AllUnused()
+	for _, id := range slices.Sorted(maps.Keys(a.spare)) {
+		candidates = append(candidates, state.Orphan{LogicalID: id, Resource: a.spare[id]})
 	}
 	swapped := false
 	for _, o := range candidates {
@@ -36,9 +35,16 @@ func (live LiveReader) Swap(ctx context.Context, a *OrphanAdoption, stack runlog
 		if err != nil {
 			return false, err
 		}
-		if now.Exists && !now.Unreadable {
-			a.adopted[o.LogicalID], a.Decisions, swapped = o.Resource, append(a.Decisions, decisionFor(o, orphanSwap)), true
+		if !now.Exists || now.Unreadable {
+			continue
 		}
+		swapped = true
+		if a.spare[o.LogicalID] == o.Resource {
+			a.require(ws, o.LogicalID, o.Resource)
+			continue
+		}
+		a.adopted[o.LogicalID] = o.Resource
+		a.Decisions = append(a.Decisions, decisionFor(o, orphanSwap))
 	}
 	return swapped, nil
 }

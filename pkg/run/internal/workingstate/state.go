@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/restore"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -224,6 +225,9 @@ func (ws *State) generationChanged(gen state.Generation) bool {
 	was := state.Generation{}
 	if ws.Generation != nil && !ws.Unmatched {
 		was = *ws.Generation
+	}
+	if outside := restore.OutsideOf(&gen); outside != nil && !maps.Equal(outside, restore.OutsideOf(&was)) {
+		return true
 	}
 	return gen.Account != "" && gen.Account != was.Account || !maps.Equal(was.Parameters, gen.Parameters) || !maps.Equal(was.NoEcho, gen.NoEcho) || !maps.Equal(was.Masked, gen.Masked) ||
 		!reflect.DeepEqual(was.TerminationProtection, gen.TerminationProtection) || !bytes.Equal(encodeCrossStack(ws.storedCrossStack()), gen.Extra[crossStackKey])

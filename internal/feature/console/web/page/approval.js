@@ -23,10 +23,10 @@ export function DecisionBar({ title, until, path, body, ends, ready, decided, qu
 
 /**
  * Both buttons name the request's reply channel, so they never decide a later request.
- * @param {{ rollout: Rollout, ready: boolean, question?: string, children?: unknown }} props
+ * @param {{ rollout: Rollout, ready: boolean, question?: string, allowStale?: boolean, children?: unknown }} props
  */
-function Decision({ rollout: { id, approval, approvalUntil }, ...rest }) {
-  const body = (/** @type {string} */ result) => ({ reply: approval?.reply, result });
+function Decision({ rollout: { id, approval, approvalUntil }, allowStale, ...rest }) {
+  const body = (/** @type {string} */ result) => ({ reply: approval?.reply, result, allowStale });
   return html`<${DecisionBar} title=${approval?.reason ?? "Go on?"} until=${approvalUntil} path="rollouts/${id}/decision" body=${body} ends="rollout" ...${rest} />`;
 }
 
@@ -42,8 +42,11 @@ function DecisionOnPlans({ rollout }) {
     if (overtaken) return "The rollout no longer waits for this request.";
     return plans && heard && joined(" ", plans.length ? "" : "This request has no plans.", `Checked at ${clock(heard)}.`);
   }
-  const question = plans?.some((p) => p.stale) ? "A plan is stale, so its step will fail. Approve anyway?" : undefined;
-  return html`<${Decision} rollout=${rollout} ready=${!loading && Boolean(plans)} question=${question}>
+  const reverted = plans && value?.reverted;
+  const doubts = [...(reverted ?? []), ...(plans?.some((p) => p.stale) ? ["A plan is stale, so its step will fail."] : [])];
+  const question = doubts.length ? `${doubts.join(" ")} Approve anyway?` : undefined;
+  return html`<${Decision} rollout=${rollout} ready=${!loading && Boolean(plans)} question=${question} allowStale=${reverted && true}>
+      ${reverted?.map((sentence) => html`<p class="notice bad">${sentence}</p>`)}
       <div class="title">${plans && risks(plans)}<small aria-live="polite">${state()}</small>
         <button aria-disabled=${loading} onClick=${() => loading || setRefreshes(refreshes + 1)}>Refresh plans</button></div>
       ${problem && !loading && html`<p class="notice bad" role="alert"><b>The plans could not be ${plans ? "refreshed" : "loaded, so they can't be approved here"}.</b> ${problem}</p>`}

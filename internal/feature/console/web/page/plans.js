@@ -51,6 +51,8 @@ export function Plan({ plan, subject = subjectOfStep(plan) }) {
   const shown = all ? plan.others : plan.others?.slice(0, othersShown);
   return html`<section class="card plan" aria-label="Plan for ${subject}">
     <div class="title"><h2>Plan for ${subject}</h2><small>${plan.summary}</small></div>
+    ${plan.commit && html`<p>Commit <code>${plan.commit.replace(/^(\w{8})\w*/, "$1")}</code> ${plan.subject}</p>`}
+    ${plan.locations?.map((at) => html`<p>Account <code>${at.account}</code>, region <code>${at.region}</code></p>`)}
     ${plan.stale?.map((why) => html`<p class="notice bad"><b>Stale: this step will fail even if it is approved.</b> ${why}</p>`)}
     ${plan.error && html`<p class="notice bad"><b>The plan has failed, so ${consequence}.</b> ${plan.error}</p>`}
     ${plan.withheld && html`<p class="notice idle">The admission policy lets you neither plan nor approve these stacks, so the details are not shown.</p>`}

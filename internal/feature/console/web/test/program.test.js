@@ -252,7 +252,7 @@ test("the plans of two regions, an alarm, the approval of the revert, a retry, a
   synthesize(dir, 3);
   const approval = { type: "com.gitlab.cd.steps.approval", reason: "Release the shop to production?" };
   const second = begin(stage("staging", ["staging"]), approval, stage("production", ["eu", "us"], { on_failure: "revert" }));
-  slipway("sandbox set-alarm errors ALARM --region us-east-2");
+  slipway("sandbox set-alarm errors ALARM --after-deploy --region us-east-2");
   await look(["--allow-actions"], async (page) => {
     /** @param {string} name */
     const plan = (name) => page.getByRole("region", { name: `Plan for ${name}` });

@@ -2,6 +2,7 @@
 package cloudwatch
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -56,8 +57,11 @@ func Read(ctx context.Context, api API, names []string, since time.Time) ([]alar
 	var list []alarms.Alarm
 	add := func(name *string, state types.StateValue, reason *string, updated *time.Time) (err error) {
 		a := alarms.Alarm{Name: aws.ToString(name), State: string(state), Reason: aws.ToString(reason), Fired: state == types.StateValueAlarm}
-		if !a.Fired && (updated == nil || !updated.Before(since)) {
-			a.Fired, err = firedSince(ctx, api, a.Name, since)
+		switch changed := updated == nil || !updated.Before(since); {
+		case a.Fired:
+			a.Raised = changed
+		case changed:
+			a.Fired, a.Raised, err = firedSince(ctx, api, a.Name, since)
 		}
 		list = append(list, a)
 		return err
@@ -69,12 +73,12 @@ func Read(ctx context.Context, api API, names []string, since time.Time) ([]alar
 				return nil, fmt.Errorf("describing alarms: %w", err)
 			}
 			for _, a := range page.MetricAlarms {
-				if err := add(a.AlarmName, a.StateValue, a.StateReason, a.StateUpdatedTimestamp); err != nil {
+				if err := add(a.AlarmName, a.StateValue, a.StateReason, cmp.Or(a.StateTransitionedTimestamp, a.StateUpdatedTimestamp)); err != nil {
 					return nil, err
 				}
 			}
 			for _, a := range page.CompositeAlarms {
-				if err := add(a.AlarmName, a.StateValue, a.StateReason, a.StateUpdatedTimestamp); err != nil {
+				if err := add(a.AlarmName, a.StateValue, a.StateReason, cmp.Or(a.StateTransitionedTimestamp, a.StateUpdatedTimestamp)); err != nil {
 					return nil, err
 				}
 			}
@@ -83,23 +87,28 @@ func Read(ctx context.Context, api API, names []string, since time.Time) ([]alar
 	return list, nil
 }
 
-// firedSince reports whether an alarm has entered or left the state ALARM since a time.
-func firedSince(ctx context.Context, api API, name string, since time.Time) (bool, error) {
+// firedSince reports whether an alarm has entered or left the state ALARM since a time, and whether it has entered it.
+func firedSince(ctx context.Context, api API, name string, since time.Time) (fired, raised bool, _ error) {
 	in := &sdk.DescribeAlarmHistoryInput{AlarmName: &name, AlarmTypes: bothTypes, HistoryItemType: types.HistoryItemTypeStateUpdate, StartDate: &since}
 	items, err := awscall.All(ctx, sdk.NewDescribeAlarmHistoryPaginator(api, in), func(page *sdk.DescribeAlarmHistoryOutput) []types.AlarmHistoryItem {
 		return page.AlarmHistoryItems
 	})
 	if err != nil {
-		return false, fmt.Errorf("reading the history of alarm %s: %w", name, err)
+		return false, false, fmt.Errorf("reading the history of alarm %s: %w", name, err)
 	}
-	return slices.ContainsFunc(items, func(item types.AlarmHistoryItem) bool {
+	for _, item := range items {
 		if item.Timestamp != nil && item.Timestamp.Before(since) {
-			return false
+			continue
 		}
 		var change struct{ OldState, NewState struct{ StateValue string } }
 		if json.Unmarshal([]byte(aws.ToString(item.HistoryData)), &change) != nil || change.NewState.StateValue == "" {
-			return strings.Contains(aws.ToString(item.HistorySummary), alarms.Firing) // "Alarm updated from OK to ALARM"
+			summary := aws.ToString(item.HistorySummary) // "Alarm updated from OK to ALARM"
+			fired = fired || strings.Contains(summary, alarms.Firing)
+			raised = raised || strings.HasSuffix(summary, alarms.Firing)
+			continue
 		}
-		return change.OldState.StateValue == alarms.Firing || change.NewState.StateValue == alarms.Firing
-	}), nil
+		raised = raised || change.NewState.StateValue == alarms.Firing
+		fired = fired || raised || change.OldState.StateValue == alarms.Firing
+	}
+	return fired, raised, nil
 }

@@ -1,0 +1,268 @@
+package command
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+)
+
+// TestRandomWalksOfReverts rolls out random edits, with renames, retained resources, SSM values, new stacks and hotfixes, and reverts to
+// random versions. After a revert, every resource of the version that still existed has its old physical ID and properties, and no table is
+// empty that had data. Otherwise the revert has asked first, and has named the resource.
+func TestRandomWalksOfReverts(t *testing.T) {
+	const steps = 12
+	for _, seed := range walkSeeds(t) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			t.Parallel()
+			w := &revertWalk{walkWorld: newWalkWorld(t), rng: rand.New(rand.NewPCG(seed, 2)), app: map[int]revertResource{}, versions: map[string]revertVersion{}}
+			w.changeSetting()
+			for range 4 {
+				w.add()
+			}
+			w.release()
+			for range steps {
+				choices := []func(){w.release, w.release, w.release, w.revert, w.revert, w.changeSetting, w.hotfix}
+				choices[w.rng.IntN(len(choices))]()
+			}
+			w.revert()
+		})
+	}
+}
+
+// revertResource is a resource of the walk's app. Its key in the app stays the same when it is renamed.
+type revertResource struct {
+	stack, id     string
+	table, retain bool
+	// shape is in a property that replaces the resource, and size in one that updates it.
+	shape, size int
+	// reads is how a topic reads the SSM parameter: not at all, through a template parameter, or with a dynamic reference.
+	reads int
+}
+
+// revertVersion is what a rollout has left.
+type revertVersion struct {
+	app      map[int]revertResource
+	physical map[walkPlace]string
+	live     map[walkPlace]jsonObject
+}
+
+type revertWalk struct {
+	*walkWorld
+	rng      *rand.Rand
+	counter  int
+	app      map[int]revertResource
+	versions map[string]revertVersion
+	// hasExtra is true once the app has its third stack, which imports an export that only then exists.
+	hasExtra bool
+}
+
+func (w *revertWalk) next() int {
+	w.counter++
+	return w.counter
+}
+
+func (w *revertWalk) pickStack() string { return []string{"A", "A~N", "B"}[w.rng.IntN(3)] }
+
+func (w *revertWalk) add() {
+	n := w.next()
+	w.app[n] = revertResource{stack: w.pickStack(), id: fmt.Sprint("R", n), table: w.rng.IntN(2) == 0, retain: w.rng.IntN(3) > 0, shape: n, reads: w.rng.IntN(3)}
+}
+
+// edit makes a few random edits, and returns the renames among them.
+func (w *revertWalk) edit() (moves map[string]string) {
+	moves = map[string]string{}
+	keys := slices.Sorted(maps.Keys(w.app))
+	w.rng.Shuffle(len(keys), func(i, j int) { keys[i], keys[j] = keys[j], keys[i] })
+	for _, key := range keys[:min(len(keys), 2)] {
+		r := w.app[key]
+		switch w.rng.IntN(5) {
+		case 0:
+			delete(w.app, key)
+			continue
+		case 1:
+			r.shape = w.next()
+		case 2:
+			from := r.stack + "." + r.id
+			r.stack, r.id = w.pickStack(), fmt.Sprint("R", w.next())
+			moves[from] = r.stack + "." + r.id
+		default:
+			r.size = w.next()
+		}
+		w.app[key] = r
+	}
+	if w.rng.IntN(2) == 0 {
+		w.add()
+	}
+	w.hasExtra = w.hasExtra || w.rng.IntN(6) == 0
+	return moves
+}
+
+func (r revertResource) template() jsonObject {
+	out := jsonObject{"Type": "AWS::SNS::Topic"}
+	if r.retain {
+		out["DeletionPolicy"], out["UpdateReplacePolicy"] = "Retain", "Retain"
+	}
+	if r.table {
+		key := fmt.Sprint("key", r.shape)
+		out["Type"], out["Properties"] = "AWS::DynamoDB::Table", jsonObject{
+			"KeySchema":             []any{jsonObject{"AttributeName": key, "KeyType": "HASH"}},
+			"AttributeDefinitions":  []any{jsonObject{"AttributeName": key, "AttributeType": "S"}},
+			"ProvisionedThroughput": jsonObject{"ReadCapacityUnits": r.size + 1, "WriteCapacityUnits": 1},
+		}
+		return out
+	}
+	name := fmt.Sprint("size", r.size) + []string{"", "-${Setting}", "-{{resolve:ssm:/setting}}"}[r.reads]
+	out["Properties"] = jsonObject{"TopicName": fmt.Sprint("topic", r.shape), "DisplayName": jsonObject{"Fn::Sub": name}}
+	return out
+}
+
+func (w *revertWalk) writeJSON(name string, document any) string {
+	body, err := json.Marshal(document)
+	w.must(err)
+	file := filepath.Join(w.dir, name)
+	w.must(os.MkdirAll(filepath.Dir(file), 0o700))
+	w.must(os.WriteFile(file, body, 0o600))
+	return file
+}
+
+func (w *revertWalk) writeAssembly(folder string, templates map[string]jsonObject) string {
+	artifacts := jsonObject{}
+	for name, template := range templates {
+		w.writeJSON(filepath.Join(folder, name+".json"), template)
+		if !strings.Contains(name, "~") {
+			artifacts[name] = jsonObject{"type": "aws:cloudformation:stack", "properties": jsonObject{"templateFile": name + ".json"}}
+		}
+	}
+	if artifacts["Extra"] != nil {
+		artifacts["Extra"].(jsonObject)["dependencies"] = []string{"B"}
+	}
+	return filepath.Dir(w.writeJSON(filepath.Join(folder, "manifest.json"), jsonObject{"version": "48.0.0", "artifacts": artifacts}))
+}
+
+func (w *revertWalk) writeApp() string {
+	templates := map[string]jsonObject{}
+	for _, name := range []string{"A", "A~N", "B"} {
+		templates[name] = jsonObject{
+			"Parameters": jsonObject{"Setting": jsonObject{"Type": "AWS::SSM::Parameter::Value<String>", "Default": "/setting"}},
+			"Resources":  jsonObject{"Always": jsonObject{"Type": "AWS::SQS::Queue"}},
+		}
+	}
+	for _, r := range w.app {
+		templates[r.stack]["Resources"].(jsonObject)[r.id] = r.template()
+	}
+	if w.hasExtra {
+		templates["B"]["Resources"].(jsonObject)["Shared"] = jsonObject{"Type": "AWS::SNS::Topic"}
+		templates["B"]["Outputs"] = jsonObject{"Shared": jsonObject{"Value": jsonObject{"Ref": "Shared"}, "Export": jsonObject{"Name": "Shared"}}}
+		user := jsonObject{"Type": "AWS::SSM::Parameter", "Properties": jsonObject{"Type": "String", "Value": jsonObject{"Fn::ImportValue": "Shared"}}}
+		templates["Extra"] = jsonObject{"Resources": jsonObject{"User": user}}
+	}
+	templates["A"]["Resources"].(jsonObject)["N"] = jsonObject{
+		"Type": "AWS::CloudFormation::Stack", "Metadata": jsonObject{"aws:asset:path": "A~N.json", "aws:asset:property": "TemplateURL"},
+		"Properties": jsonObject{"TemplateURL": fmt.Sprintf("https://s3.amazonaws.com/assets/%d.json", w.next())},
+	}
+	w.log = append(w.log, fmt.Sprintf("the app is %+v", w.app))
+	return w.writeAssembly("app", templates)
+}
+
+func (w *revertWalk) succeed(args ...string) string {
+	code, stdout, _ := w.run(args...)
+	if code != exitDone {
+		w.broken("the command has failed")
+	}
+	return stdout
+}
+
+func (w *revertWalk) rollout(args ...string) (r views.RolloutDocument) {
+	w.must(json.Unmarshal([]byte(w.succeed(append([]string{"rollout"}, append(args, "--json")...)...)), &r))
+	return r
+}
+
+func (w *revertWalk) changeSetting() {
+	parameter := jsonObject{"Type": "AWS::SSM::Parameter", "Properties": jsonObject{"Name": "/setting", "Type": "String", "Value": fmt.Sprint("value", w.next())}}
+	w.succeed("deploy", "--yes", "--app", w.writeAssembly("settings", map[string]jsonObject{"Settings": {"Resources": jsonObject{"Setting": parameter}}}))
+}
+
+func (w *revertWalk) release() {
+	options := jsonObject{"forceStatefulRecreation": true, "moves": w.edit()}
+	flow := w.writeJSON("flow.json", jsonObject{
+		"environments": jsonObject{"prod": nil},
+		"steps":        []any{jsonObject{"type": "com.slipway.steps.deploy", "environment": "prod", "options": options}},
+	})
+	id := w.rollout("run", flow, "--app", w.writeApp()).ID
+	w.versions[id] = revertVersion{app: maps.Clone(w.app), physical: w.current, live: w.live}
+	w.log = append(w.log, "that is version "+id)
+}
+
+// hotfix makes the same kinds of edit without a rollout.
+func (w *revertWalk) hotfix() {
+	moves := w.edit()
+	app := w.writeApp()
+	for _, from := range slices.Sorted(maps.Keys(moves)) {
+		w.succeed("refactor", "--app", app, "--yes", "--move", from+"="+moves[from])
+	}
+	w.succeed("deploy", "--app", app, "--all", "--yes", "--force-stateful-recreation")
+}
+
+// remembered returns the versions that all stacks of the first version can return to.
+func (w *revertWalk) remembered() []string {
+	deployed, err := w.plane.Capabilities().RolloutQueries.Versions(w.Context())
+	w.must(err)
+	count := map[string]int{}
+	for _, d := range deployed {
+		for _, id := range slices.Concat([]string{d.Version}, d.Earlier, d.Reverted) {
+			count[id] += len(slices.DeleteFunc(slices.Clone(d.Stacks), func(name string) bool { return name == "Extra" }))
+		}
+	}
+	// The IDs of one second are in random order, so the log of the walk orders them.
+	ids := slices.DeleteFunc(slices.Collect(maps.Keys(count)), func(id string) bool { return count[id] < 2 })
+	position := func(id string) int { return slices.Index(w.log, "that is version "+id) }
+	slices.SortFunc(ids, func(a, b string) int { return position(a) - position(b) })
+	return ids
+}
+
+func (w *revertWalk) revert() {
+	ids := w.remembered()
+	id := ids[w.rng.IntN(len(ids))]
+	existed, asked := w.live, ""
+	r := w.rollout("revert", "prod", "--to", id, "--until-approval")
+	if r.Status == eventlog.Waiting {
+		asked = r.Approval.Reason
+		w.log = append(w.log, "it asks: "+asked)
+		w.must(w.plane.Capabilities().Rollouts.Decide(w.Context(), r.ID, spec.Decision{Reply: r.Approval.Reply, Result: spec.Approve}))
+		w.rollout("watch", r.ID)
+	}
+	account, _, err := w.plane.Identity(w.Context())
+	w.must(err)
+	v := w.versions[id]
+	for _, resource := range v.app {
+		at := walkPlace{account, resource.stack, resource.id}
+		was := walkPlace{account: at.account, id: v.physical[at]}
+		switch {
+		case v.live[was] == nil:
+			w.broken("the walk does not know %s of version %s", resource.id, id)
+		case strings.Contains(asked, resource.stack+"/"+resource.id+":") || strings.Contains(asked, resource.stack+"."+resource.id+" "):
+		case existed[was] == nil && resource.table && existed[walkPlace{account: account, id: w.current[at]}] == nil:
+			w.broken("%s is an empty table, and the revert did not say so", resource.id)
+		case existed[was] != nil && w.current[at] != was.id:
+			w.broken("%s is %s, although %s still existed", resource.id, w.current[at], was.id)
+		case existed[was] != nil && !reflect.DeepEqual(w.live[was], v.live[was]):
+			w.broken("%s has the properties %v, and had %v", resource.id, w.live[was], v.live[was])
+		}
+	}
+	if w.hasExtra && w.current[walkPlace{account, "B", "Shared"}] == "" {
+		w.broken("the topic that Extra imports is gone")
+	}
+	w.app = maps.Clone(v.app)
+	w.versions[id] = revertVersion{app: v.app, physical: w.current, live: w.live}
+}

@@ -1,0 +1,142 @@
+package builtin
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
+	"github.com/slipway-cdk/slipway/pkg/input"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// options lists what a step may set. They are the JSON keys of run.Options, except for moves, onDrift and stackConcurrency.
+var options = []string{
+	"allowHandlerChange", "buildImages", "cloudControl", "cloudFormation", "concurrency", "disableValidation", "forceStatefulRecreation",
+	"moves", "noCfnFallback", "noRollback", "onDrift", "policies", "recreateVia", "relaxVpcRoutes", "removeProtection", "replace", "skipAssets",
+	"skipFinalSnapshot", "stackConcurrency", "stackNameTag", "tags", "wait", "waitForLock",
+}
+
+// The values of the option onDrift.
+const (
+	WarnOfDrift = "warn"
+	FailOnDrift = "fail"
+	RevertDrift = "revert"
+)
+
+// readOptions applies StepOptions. The error is a *spec.Failure.
+func (w *Work) readOptions() error {
+	for _, name := range slices.Sorted(maps.Keys(w.StepOptions)) {
+		var err error
+		switch value := w.StepOptions[name]; {
+		case !slices.Contains(options, name):
+			err = spec.Failf("step_invalid", "there is no option %s: a step may have %s", name, strings.Join(options, ", "))
+		case name != "moves" && name != "onDrift":
+			err = readRunOption(name, value, &w.Options)
+		case w.Command != runlog.CommandDeploy:
+			err = spec.Failf("step_invalid", "only a deploy step can have the option %s", name)
+		case name == "moves":
+			err = w.readMoves(value)
+		case value == WarnOfDrift || value == FailOnDrift || value == RevertDrift:
+			w.OnDrift = value.(string)
+		default:
+			err = spec.Failf("step_invalid", "the option onDrift can't be %v: it is warn, fail or revert", value)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return checkRunOptions(&w.Options)
+}
+
+func readRunOption(name string, value any, into *run.Options) error {
+	key := name
+	if name == "stackConcurrency" {
+		key = "stacks"
+	}
+	one, err := json.Marshal(map[string]any{key: value})
+	if err != nil || input.DecodeKnown(one, into) != nil || min(into.Concurrency, into.Stacks, into.WaitForLock) < 0 || into.WaitForLock > run.MaxWaitForLock {
+		return spec.Failf("step_invalid", "the option %s can't be %v", name, value)
+	}
+	return nil
+}
+
+func checkRunOptions(o *run.Options) error {
+	for id, route := range o.RecreateVia {
+		if route != provider.RouteSDK && route != provider.RouteCloudControl {
+			return spec.Failf("step_invalid", "the option recreateVia can't have %s for %s: it is %s or %s", route, id, provider.RouteSDK, provider.RouteCloudControl)
+		}
+	}
+	switch o.Wait {
+	case provider.WaitDefault, provider.WaitFull, provider.WaitNone:
+	case "default":
+		o.Wait = provider.WaitDefault
+	default:
+		return spec.Failf("step_invalid", "the option wait can't be %s: it is full, default or none", o.Wait)
+	}
+	return nil
+}
+
+// readMoves reads {"Service.OldId": "Service.NewId"}.
+func (w *Work) readMoves(value any) error {
+	pairs, ok := value.(map[string]any)
+	if !ok {
+		return spec.Failf("step_invalid", `the option moves can't be %v: it is an object such as {"Data.OldId": "Data.NewId"}`, value)
+	}
+	for _, old := range slices.Sorted(maps.Keys(pairs)) {
+		text, _ := pairs[old].(string)
+		from, knownFrom := w.address(old)
+		to, knownTo := w.address(text)
+		if !knownFrom || !knownTo || from.Account != to.Account || from.Region != to.Region {
+			return spec.Failf("step_invalid", "the option moves can't move %s to %v: each is SERVICE.LOGICALID, with services that the step deploys to one account and region of %s",
+				old, pairs[old], w.Environment())
+		}
+		w.Moves = append(w.Moves, versions.Move{From: from, To: to})
+	}
+	return nil
+}
+
+// address resolves "Service.LogicalID" or "Service~Nested.LogicalID". The stack's name can stand for the service.
+func (w *Work) address(text string) (versions.Address, bool) {
+	dot := strings.LastIndexByte(text, '.')
+	if dot < 0 || dot == len(text)-1 {
+		return versions.Address{}, false
+	}
+	outermost, _, _ := strings.Cut(text[:dot], "~")
+	i := slices.IndexFunc(w.Targets, func(t spec.Target) bool { return t.Service == outermost })
+	if i < 0 {
+		i = slices.IndexFunc(w.Targets, func(t spec.Target) bool { return t.Place.Name == outermost })
+	}
+	if i < 0 {
+		return versions.Address{}, false
+	}
+	at := versions.Address{StackRef: w.Targets[i].Place, LogicalID: text[dot+1:]}
+	at.Name += text[len(outermost):dot]
+	return at, true
+}
+
+// commandOrFlag matches a command in backquotes, or a flag with the verb before it.
+var commandOrFlag = lazy.Regexp("`[^`]*`|(?:[Pp]ass )?--[a-z-]+")
+
+// Advice rewrites the advice of a deploy or destroy for the user of a rollout, who has a step's options in place of flags. It reports
+// whether the advice needs a changed flow.
+func Advice(next string) (advice string, changesFlow bool) {
+	advice = commandOrFlag().ReplaceAllStringFunc(next, func(match string) string {
+		verb, flag, _ := strings.Cut(match, "--")
+		i := slices.IndexFunc(options, func(name string) bool { return strings.EqualFold(name, strings.ReplaceAll(flag, "-", "")) })
+		if i < 0 || strings.HasPrefix(match, "`") {
+			return match
+		}
+		changesFlow = true
+		return map[string]string{"Pass ": "Set ", "pass ": "set "}[verb] + "the step's option " + options[i]
+	})
+	if strings.Contains(next, "slipway refactor") {
+		return "If the resource was renamed or moved, give the step the option moves.", true
+	}
+	return advice, changesFlow
+}

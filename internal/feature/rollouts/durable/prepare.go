@@ -1,0 +1,158 @@
+package durable
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/journal"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// runDeploys is runJobs for deploys. Each is preceded by the state commands that it needs: a drift check, a revert of drift, and a refactor.
+// If one of those fails, the deploy has its failure.
+func (t *turn) runDeploys(ctx context.Context, deploys []job) error {
+	var next []job
+	for _, j := range deploys {
+		first, err := t.nextOf(ctx, j)
+		if failed, ok := errors.AsType[*spec.Failure](err); ok {
+			p := t.progress(j.key)
+			p.Done, p.Failure = true, failed
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		next = append(next, first)
+	}
+	if err := t.runJobs(ctx, next, len(next)); err != nil {
+		return err
+	}
+	if slices.ContainsFunc(next, func(j job) bool { return j.work.Command != runlog.CommandDeploy }) {
+		return t.runDeploys(ctx, deploys)
+	}
+	return nil
+}
+
+// begun returns the progress of a job, or nil if it has not begun.
+func (t *turn) begun(key string) *journal.Job {
+	if i := slices.IndexFunc(t.j.Pending.Jobs, func(j *journal.Job) bool { return j.Key == key }); i >= 0 {
+		return t.j.Pending.Jobs[i]
+	}
+	return nil
+}
+
+// nextOf returns the first state command of a deploy that is not done, or else the deploy itself.
+func (t *turn) nextOf(ctx context.Context, deploy job) (job, error) {
+	if t.begun(deploy.key) != nil {
+		return deploy, nil
+	}
+	for _, needed := range []func(context.Context, job) (*job, error){t.driftJob, t.refactorJob} {
+		switch task, err := needed(ctx, deploy); {
+		case err != nil:
+			return job{}, err
+		case task != nil:
+			return *task, nil
+		}
+	}
+	return deploy, nil
+}
+
+// taskJob returns the job of a state command that precedes a deploy.
+func taskJob(deploy job, command runlog.Command, input any) *job {
+	return &job{key: deploy.key + "\n" + string(command), work: deploy.work.Task(command, input), approved: deploy.approved}
+}
+
+// refactorJob returns the refactor that a deploy still needs, or nil.
+func (t *turn) refactorJob(ctx context.Context, deploy job) (*job, error) {
+	if !deploy.work.Returning && len(deploy.work.Moves) == 0 {
+		return nil, nil
+	}
+	r, err := t.restoration(ctx, deploy.work)
+	if err != nil {
+		return nil, err
+	}
+	in := tasks.RefactorInput{Only: true}
+	for _, m := range r.Moves {
+		in.Moves = append(in.Moves, tasks.Move{From: m.From.String(), To: m.To.String(), Account: m.To.Account, Region: m.To.Region})
+	}
+	task := taskJob(deploy, tasks.Refactor, in)
+	switch p := t.begun(task.key); {
+	case p != nil && p.Failure != nil:
+		return nil, p.Failure
+	case p != nil && p.Done, p == nil && len(in.Moves) == 0:
+		return nil, nil
+	}
+	return task, nil
+}
+
+// driftJob returns the drift check or the revert of drift that a deploy still needs, or nil. It applies the rules of deploy --on-drift.
+func (t *turn) driftJob(ctx context.Context, deploy job) (*job, error) {
+	policy := deploy.work.OnDrift
+	if policy == "" {
+		return nil, nil
+	}
+	task := taskJob(deploy, tasks.Drift, tasks.DriftInput{SkipAbsent: true})
+	p, report, err := t.driftReport(ctx, task.key)
+	if p == nil || err != nil {
+		return task, err
+	}
+	if revertible := report.Revertible(); policy == builtin.RevertDrift && !p.Partial && len(revertible) > 0 && len(revertible) == report.Drifted() {
+		task = taskJob(deploy, tasks.DriftRevert, tasks.DriftInput{SkipAbsent: true, Approved: revertible})
+		if p, report, err = t.driftReport(ctx, task.key); p == nil || err != nil {
+			return task, err
+		}
+	}
+	problem := "it is not known whether there is drift in " + deploy.work.Environment()
+	if drifted := driftedResources(report); len(drifted) > 0 {
+		problem = "there is drift in " + deploy.work.Environment() + ": " + strings.Join(drifted, ", ")
+	} else if !p.Partial {
+		return nil, nil
+	}
+	if policy != builtin.WarnOfDrift {
+		return nil, spec.Failf("drift_found", "%s. `slipway drift STACK` shows it, and can revert or accept it", problem)
+	}
+	t.warnOnce("%s", problem)
+	return nil, nil
+}
+
+// driftReport returns the progress and the report of a job about drift. The progress is nil until the job is done.
+func (t *turn) driftReport(ctx context.Context, key string) (*journal.Job, tasks.DriftReport, error) {
+	var report tasks.DriftReport
+	p := t.begun(key)
+	switch {
+	case p == nil || !p.Done:
+		return nil, report, nil
+	case p.Failure != nil:
+		return nil, report, p.Failure
+	}
+	stored, err := run.TaskReport(ctx, t.Runs, p.Run)
+	if err == nil && len(stored.Body) == 0 {
+		return nil, report, spec.Failf("run_failed", "run %s has left no drift report", p.Run)
+	}
+	if err == nil {
+		err = format.Unmarshal(stored.Body, &report)
+	}
+	if err != nil {
+		return nil, report, fmt.Errorf("reading the drift report of run %s: %w", p.Run, err)
+	}
+	return p, report, nil
+}
+
+func driftedResources(report tasks.DriftReport) (names []string) {
+	for _, stack := range report.Stacks {
+		for _, f := range stack.Resources {
+			if f.Status == tasks.Modified || f.Status == tasks.Deleted {
+				names = append(names, stack.Stack+"/"+f.LogicalID+" was "+f.Status)
+			}
+		}
+	}
+	return names
+}

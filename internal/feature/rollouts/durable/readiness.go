@@ -1,0 +1,78 @@
+package durable
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// check executes the call with which the built-in driver checks its steps before the first one.
+func (t *turn) check(ctx context.Context, calls []builtin.Call) (any, error) {
+	refused := false
+	result, err := builtin.Checked(calls, func(c builtin.Call) error {
+		need, err := t.allowed(ctx, c)
+		if err == nil && c.Function == builtin.Bake {
+			err = t.checkAlarmAccess(ctx, need.Work)
+		}
+		refused = refused || err != nil
+		return err
+	})
+	if err != nil || refused {
+		return result, err
+	}
+	unready, err := t.checkEnvironments(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return builtin.Checked(calls, func(c builtin.Call) error {
+		if c.Function != builtin.DeployAll || unready[c.Inputs.Environments[0]] == nil {
+			return nil
+		}
+		return unready[c.Inputs.Environments[0]]
+	})
+}
+
+// checkEnvironments finds the environments whose role can't be assumed, or whose asset storage is missing. It returns a *step until it
+// knows. A flow with one deploy in one environment needs no check, because that deploy makes it before any change.
+func (t *turn) checkEnvironments(ctx context.Context) (map[string]*spec.Failure, error) {
+	var jobs []job
+	var positions [][]int
+	for _, s := range t.order.Steps() {
+		for _, environment := range s.Environments {
+			targets, err := t.order.Services(environment, s.Services)
+			if s.Type != spec.DeployType || err != nil {
+				continue
+			}
+			if w, err := builtin.NewWork(t.order, runlog.CommandDeploy, targets, s.Options); err == nil {
+				jobs = append(jobs, job{key: "ready" + planKey(s.Position, environment), work: w.Readiness(), preview: true})
+				positions = append(positions, s.Position)
+			}
+		}
+	}
+	if t.Simulated || t.order.Start == nil || len(jobs) < 2 {
+		return nil, nil
+	}
+	if err := t.runJobs(ctx, jobs, plansAtOnce); err != nil {
+		return nil, err
+	}
+	if stop, err := t.Stopped(ctx, t.order.ID); err != nil || stop != nil {
+		return nil, cmp.Or[error](err, stop)
+	}
+	unready := map[string]*spec.Failure{}
+	for i, j := range jobs {
+		p, environment := t.progress(j.key), j.work.Environment()
+		earlier := slices.DeleteFunc(t.order.Steps(), func(s spec.Step) bool { return slices.Compare(s.Position, positions[i]) >= 0 })
+		switch {
+		case p.Failure == nil:
+		case p.Run == "" || t.order.MayPrepare(earlier, j.work.Targets): // The admission policy may allow a deploy and no plan.
+			t.warn("%s may not be ready for its deploy: %s", environment, p.Failure.Message)
+		default:
+			unready[environment] = spec.Failf("environment_invalid", "%s is not ready for its deploy: %s", environment, p.Failure.Message)
+		}
+	}
+	return unready, nil
+}

@@ -1,0 +1,174 @@
+package durable
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/aws/cfn"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
+	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/restore"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// family has the states of a stack and of its nested stacks, by name. It lacks a stack that has no state.
+type family map[string]observed
+
+// familyOf reads the nested stacks of a stack whose own state is now.
+func (e *Engine) familyOf(ctx context.Context, stack runlog.StackRef, now observed) (family, error) {
+	if now.record == nil {
+		return family{}, nil
+	}
+	all := family{stack.Name: now}
+	for id, r := range now.record.Resources {
+		if r.ResourceType != cfn.NestedType {
+			continue
+		}
+		nested := stack
+		nested.Name = state.NestedStackName(stack.Name, id)
+		below, err := e.readFamily(ctx, nested)
+		if err != nil {
+			return nil, err
+		}
+		maps.Copy(all, below)
+	}
+	return all, nil
+}
+
+func (e *Engine) readFamily(ctx context.Context, stack runlog.StackRef) (family, error) {
+	now, err := e.observe(ctx, stack)
+	if err != nil {
+		return nil, err
+	}
+	return e.familyOf(ctx, stack, now)
+}
+
+func (f family) states() versions.Family {
+	states := versions.Family{}
+	for name, now := range f {
+		states[name] = now.record
+	}
+	return states
+}
+
+func (f family) snapshots() map[string]restore.Snapshot {
+	snapshots := map[string]restore.Snapshot{}
+	for name, now := range f {
+		snapshots[name] = restore.Take(now.record, now.generation)
+	}
+	return snapshots
+}
+
+func (e *Engine) current(ctx context.Context, stacks []runlog.StackRef) ([]versions.Current, error) {
+	return readAll(stacks, func(stack runlog.StackRef) (versions.Current, error) {
+		record, _, err := e.recordOf(ctx, stack)
+		if err != nil {
+			return versions.Current{}, err
+		}
+		f, err := e.readFamily(ctx, stack)
+		return versions.Current{Record: record, Family: f.states()}, err
+	})
+}
+
+func placesOf(targets []spec.Target) []runlog.StackRef {
+	return collections.Map(targets, func(target spec.Target) runlog.StackRef { return target.Place })
+}
+
+// restoration returns what the deploy of some work, or its plan, has to know about earlier versions and about moves.
+func (t *turn) restoration(ctx context.Context, w builtin.Work) (versions.Restoration, error) {
+	if w.Returning {
+		return t.restorationOfReturn(ctx, w)
+	}
+	out := versions.Restoration{Specs: map[runlog.StackRef]*restore.Spec{}}
+	records, err := readAll(w.Targets, func(target spec.Target) (*versions.Record, error) {
+		r, _, err := t.recordOf(ctx, target.Place)
+		return r, err
+	})
+	if err != nil {
+		return out, err
+	}
+	for _, r := range records {
+		out.Specs[r.Stack] = r.LeftByReverts()
+	}
+	out.Moves, err = t.pendingMoves(ctx, w)
+	return out, err
+}
+
+func (t *turn) restorationOfReturn(ctx context.Context, w builtin.Work) (versions.Restoration, error) {
+	returning := placesOf(w.Targets)
+	var others []runlog.StackRef
+	for _, r := range t.j.Revert.Returns {
+		for _, stack := range slices.Concat(r.Left, placesOf(r.Targets)) {
+			if r.Environment == w.Environment() && !slices.Contains(returning, stack) && !slices.Contains(others, stack) {
+				others = append(others, stack)
+			}
+		}
+	}
+	all, err := t.current(ctx, slices.Concat(returning, others))
+	if err != nil {
+		return versions.Restoration{}, err
+	}
+	out := versions.Restoring(w.Version, all[:len(returning)], all[len(returning):])
+	if len(out.Moves) == 0 {
+		return out, nil
+	}
+	denied := t.mayWork(ctx, w.Task(tasks.Refactor, nil))
+	if denied != nil && unlessFailure(denied) == nil {
+		for _, m := range out.Moves {
+			out.Obstacles = append(out.Obstacles, m.To.String()+" has moved to "+m.From.String()+", and the admission policy does not allow the refactor that moves it back")
+		}
+		out.Moves = nil
+	}
+	return out, unlessFailure(denied)
+}
+
+// pendingMoves returns those moves of a step whose resource still has its old address. The others have been made, or concern an environment
+// that never had the resource.
+func (t *turn) pendingMoves(ctx context.Context, w builtin.Work) ([]versions.Move, error) {
+	var pending []versions.Move
+	for _, m := range w.Moves {
+		var entries [2]*state.Resource
+		for i, at := range []versions.Address{m.From, m.To} {
+			now, err := t.observe(ctx, at.StackRef)
+			if err != nil {
+				return nil, err
+			}
+			if now.record != nil {
+				entries[i] = now.record.Resources[at.LogicalID]
+			}
+		}
+		if entries[0] != nil && entries[1] == nil {
+			pending = append(pending, versions.Move{From: m.From, To: m.To, Resource: entries[0]})
+		}
+	}
+	return pending, nil
+}
+
+// specsOf returns the restore.Spec of each stack of a job. A plan shows the stacks as they will be after their moves.
+func (t *turn) specsOf(ctx context.Context, j job) (map[runlog.StackRef]*restore.Spec, error) {
+	if j.work.Command != runlog.CommandDeploy && (!j.preview || j.work.Of != runlog.CommandDeploy) {
+		return nil, nil
+	}
+	r, err := t.restoration(ctx, j.work)
+	if err != nil || !j.preview {
+		return r.Specs, err
+	}
+	specOf := func(at versions.Address) *restore.Spec {
+		if r.Specs[at.Outermost()] == nil {
+			r.Specs[at.Outermost()] = &restore.Spec{Stacks: map[string]restore.Stack{}}
+		}
+		return r.Specs[at.Outermost()]
+	}
+	for _, m := range r.Moves {
+		specOf(m.To).Arrive(m.To.Name, restore.Arrival{LogicalID: m.To.LogicalID, FromStack: m.From.Name, FromID: m.From.LogicalID, Resource: m.Resource})
+		if m.From.Name != m.To.Name {
+			specOf(m.From).Depart(m.From.Name, m.From.LogicalID)
+		}
+	}
+	return r.Specs, nil
+}

@@ -1,0 +1,50 @@
+package durable
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/pkg/rollout"
+)
+
+// revertedBefore describes the environments that steps before a position have deployed, and that have been reverted from the rollout's
+// version since. It leaves out the stacks that a later step deploys again.
+func (e *Engine) revertedBefore(ctx context.Context, o *spec.Order, position []int) ([]string, error) {
+	if o.Start == nil {
+		return nil, nil
+	}
+	deployed := slices.DeleteFunc(o.Targets(), func(t spec.Target) bool { return !o.DeploysBefore(position, t) || o.DeploysFrom(position, t) })
+	found, err := readAll(deployed, func(t spec.Target) (string, error) {
+		r, _, err := e.recordOf(ctx, t.Place)
+		if err != nil || !r.HasLeft(o.Version()) {
+			return "", err
+		}
+		return t.Environment + " has been reverted from this version since it was deployed there.", nil
+	})
+	slices.Sort(found)
+	return slices.DeleteFunc(slices.Compact(found), func(sentence string) bool { return sentence == "" }), err
+}
+
+// revertedBeforeApproval is revertedBefore for an approval request.
+func (e *Engine) revertedBeforeApproval(ctx context.Context, o *spec.Order, request rollout.Data) ([]string, error) {
+	if request.Reply == eventlog.RevertReply {
+		return nil, nil
+	}
+	return e.revertedBefore(ctx, o, request.Position)
+}
+
+// checkConfirmed returns a *spec.Failure for an approval whose approver has not confirmed that an earlier stage was reverted.
+func (t *turn) checkConfirmed(ctx context.Context, request rollout.Data, d *spec.Decision) error {
+	if d.Result != spec.Approve || d.AllowStale {
+		return nil
+	}
+	reverted, err := t.revertedBeforeApproval(ctx, t.order, request)
+	if err != nil || len(reverted) == 0 {
+		return err
+	}
+	return spec.Failf("stale", "the rollout is stale: %s Start a new rollout, or run `slipway rollout retry %s --allow-stale` and approve that with --allow-stale.",
+		strings.Join(reverted, " "), t.order.ID)
+}

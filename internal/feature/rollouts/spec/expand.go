@@ -1,0 +1,219 @@
+package spec
+
+import (
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/rollout"
+)
+
+// Expand sets the stacks of the spec from an assembly, and writes out what its flow leaves to the app. Afterwards each environment of a
+// built-in step lists its services by name, as the program and all drivers expect:
+//   - An environment without services gets the stacks of the Stage of its name, or else all stacks.
+//   - A pattern becomes one service for each stack that it matches.
+//   - A service that a destroy step names and the app lacks becomes a Stack that is Removed.
+//
+// Expand ignores whatever is malformed, because the program reports that. The error is diag.Diagnostics, for a pattern without a match.
+func (o *Order) Expand(asm *assembly.Assembly) error {
+	o.Stacks = StacksOf(asm)
+	flow := Members(o.Flow)
+	implied := flow["environments"] == nil
+	for _, s := range o.Steps() {
+		if !strings.HasPrefix(s.Type, rollout.StacksSteps) {
+			continue
+		}
+		for _, name := range s.Environments {
+			if implied {
+				o.declare(name, len(stacksOfStage(asm, name)) > 0)
+			}
+			if err := expandServices(asm, Members(flow, "environments"), name); err != nil {
+				return err
+			}
+		}
+	}
+	for _, s := range o.Steps() {
+		if s.Type == DestroyType && len(s.Environments) == 1 {
+			for _, service := range slices.Backward(s.Services) { // A destroy takes the stacks in reverse order.
+				o.addRemoved(s.Environments[0], service)
+			}
+		}
+	}
+	return nil
+}
+
+// declare adds an environment to a flow that lists none, if the environments have it. Without any environments, a Stage is enough.
+func (o *Order) declare(name string, isStage bool) {
+	given := Members(o.Environments)
+	if _, ok := given[name]; !ok {
+		if !isStage || given == nil || o.environmentsGiven() {
+			return
+		}
+		given[name] = map[string]any{}
+	}
+	flow := Members(o.Flow)
+	if flow["environments"] == nil {
+		flow["environments"] = map[string]any{}
+	}
+	if declared := Members(flow, "environments"); declared[name] == nil {
+		declared[name] = map[string]any{}
+	}
+}
+
+// environmentsGiven reports whether one of the environments has a setting. A name that they lack is then probably a mistake.
+func (o *Order) environmentsGiven() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(Members(o.Environments))), func(settings any) bool { return len(Members(settings)) > 0 })
+}
+
+func expandServices(asm *assembly.Assembly, environments map[string]any, name string) error {
+	written, declared := environments[name]
+	if !declared || written != nil && Members(written) == nil {
+		return nil
+	}
+	// YAML anchors can give several environments the same objects, so the result is a copy.
+	environment, services := map[string]any{}, map[string]any{}
+	maps.Copy(environment, Members(written))
+	stacks := stacksOfStage(asm, name)
+	if len(stacks) == 0 {
+		stacks = asm.Stacks
+	}
+	if environment["services"] != nil {
+		var patterns []string
+		for _, service := range slices.Sorted(maps.Keys(Members(environment, "services"))) {
+			settings := Members(environment, "services")[service]
+			if stack := stackOfService(service, settings); isPattern(stack) {
+				patterns = append(patterns, stack)
+			} else {
+				services[service] = settings
+			}
+		}
+		if len(patterns) == 0 {
+			return nil
+		}
+		var err error
+		if stacks, _, err = assembly.Select(asm, patterns, assembly.SelectOptions{Exclusively: true}); err != nil {
+			return err
+		}
+	}
+	addServices(services, stacks)
+	environment["services"] = services
+	environments[name] = environment
+	return nil
+}
+
+func isPattern(stack string) bool {
+	return strings.ContainsAny(stack, "*?[") || strings.HasPrefix(stack, "!")
+}
+
+// stackOfService returns the stack or the pattern that a service names.
+func stackOfService(service string, settings any) string {
+	if stack, _ := Members(settings)["stack"].(string); stack != "" {
+		return stack
+	}
+	return service
+}
+
+// addServices adds a service for each stack that has none yet. Its name is the stack's own ID in the app, so that it is the same in every
+// Stage. If that is ambiguous, it is the stack's path.
+func addServices(services map[string]any, stacks []*assembly.Stack) {
+	named, count := map[string]bool{}, map[string]int{}
+	for service, settings := range services {
+		named[stackOfService(service, settings)] = true
+		count[service]++
+	}
+	stacks = slices.DeleteFunc(slices.Clone(stacks), func(s *assembly.Stack) bool { return named[s.DisplayName] || named[s.ID] || named[s.Name] })
+	for _, s := range stacks {
+		count[path.Base(s.DisplayName)]++
+	}
+	for _, s := range stacks {
+		service := path.Base(s.DisplayName)
+		if count[service] > 1 {
+			service = s.DisplayName
+		}
+		services[service] = map[string]any{"stack": s.DisplayName}
+	}
+}
+
+var punctuation = strings.NewReplacer("-", "", "_", "", " ", "")
+
+// stacksOfStage returns the stacks below the construct that has an environment's name. It ignores letter case and punctuation, so the
+// environment prod-eu finds the Stage ProdEu.
+func stacksOfStage(asm *assembly.Assembly, environment string) []*assembly.Stack {
+	return slices.DeleteFunc(slices.Clone(asm.Stacks), func(s *assembly.Stack) bool {
+		scopes := strings.Split(s.DisplayName, "/")
+		return !slices.ContainsFunc(scopes[:len(scopes)-1], func(id string) bool {
+			return strings.EqualFold(punctuation.Replace(id), punctuation.Replace(environment))
+		})
+	})
+}
+
+var stackName = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9-]*$`)
+
+// addRemoved lets a destroy step name a deployed stack that the app no longer has.
+func (o *Order) addRemoved(environment, service string) {
+	written := Members(o.Flow, "environments", environment)
+	name := stackOfService(service, Members(written, "services")[service])
+	inApp := slices.ContainsFunc(o.Stacks, func(s Stack) bool { return !s.Removed && (s.Path == name || s.ID == name || s.Name == name) })
+	if _, added := o.removed(environment, service); added || inApp || !stackName.MatchString(name) || Members(written, "services") == nil {
+		return
+	}
+	written = maps.Clone(written)
+	services := maps.Clone(Members(written, "services"))
+	delete(services, service)
+	written["services"] = services
+	Members(o.Flow, "environments")[environment] = written
+	removed := Stack{ID: removedID(environment, service), Name: name, Path: name, Removed: true}
+	// The app may be all that says where the environment is.
+	if others, err := o.Services(environment, nil); err == nil && !others[0].Placed && !slices.ContainsFunc(others, func(t Target) bool {
+		return t.Stack.Account != others[0].Stack.Account || t.Stack.Region != others[0].Stack.Region
+	}) {
+		removed.Account, removed.Region = others[0].Stack.Account, others[0].Stack.Region
+	}
+	o.Stacks = append(o.Stacks, removed)
+}
+
+func removedID(environment, service string) string { return environment + "/" + service }
+
+// removed returns the stack that addRemoved has added for a service.
+func (o *Order) removed(environment, service string) (Stack, bool) {
+	if i := slices.IndexFunc(o.Stacks, func(s Stack) bool { return s.Removed && s.ID == removedID(environment, service) }); i >= 0 {
+		return o.Stacks[i], true
+	}
+	return Stack{}, false
+}
+
+// LeftOut returns the paths of the app's stacks that no step works on. It returns none if the flow has no deploy step.
+func (o *Order) LeftOut() []string {
+	steps := o.Steps()
+	if !slices.ContainsFunc(steps, func(s Step) bool { return s.Type == DeployType }) {
+		return nil
+	}
+	covered := map[string]bool{}
+	for _, t := range o.Targets() {
+		covered[t.Stack.ID] = covered[t.Stack.ID] || slices.ContainsFunc(steps, func(s Step) bool { return s.MayChange() && s.Covers(t) })
+	}
+	var paths []string
+	for _, s := range o.Stacks {
+		if !covered[s.ID] && !s.Removed {
+			paths = append(paths, s.Path)
+		}
+	}
+	return paths
+}
+
+// Notes returns the warnings about the stacks of the flow, for validate and for the start of the rollout.
+func (o *Order) Notes() []string {
+	var notes []string
+	if paths := o.LeftOut(); len(paths) > 0 {
+		notes = append(notes, "no step of the flow deploys these stacks of the app: "+strings.Join(paths, ", "))
+	}
+	for _, t := range o.Targets() {
+		if t.Stack.Removed {
+			notes = append(notes, "the app has no stack "+t.Stack.Name+", so the destroy step in "+t.Environment+" destroys the deployed stack of that name")
+		}
+	}
+	return notes
+}

@@ -1,0 +1,97 @@
+package versions
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/model/restore"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// Family has the states of a stack and of its nested stacks, by name.
+type Family map[string]*state.Record
+
+// Entry is the last known state entry of a resource that may outlive its place in the state.
+type Entry struct {
+	Stack     string          `json:"stack"`
+	LogicalID string          `json:"logicalId"`
+	Resource  *state.Resource `json:"resource"`
+	// Rank is that of the last rollout that has seen the resource in the state.
+	Rank string `json:"rank"`
+	// Left is true once the resource has left the state, and ByRevert if a revert has taken it out.
+	Left     bool `json:"left,omitempty"`
+	ByRevert bool `json:"byRevert,omitempty"`
+}
+
+// retains reports whether a policy of a resource can keep it in AWS. Only such a resource is ever used again: another one was deleted, and
+// a resource that has its name now belongs to somebody else.
+func retains(r *state.Resource) bool {
+	return diff.Retained(r.DeletionPolicy) || r.UpdateReplacePolicy == "Retain"
+}
+
+// Observe updates Entries from the present states. It is called before and after each run of a rollout, and is idempotent. reverted is true
+// after the run of a revert.
+func (r *Record) Observe(family Family, rank string, reverted bool) {
+	present := map[string]bool{}
+	var entries []Entry
+	for _, stack := range slices.Sorted(maps.Keys(family)) {
+		for _, id := range slices.Sorted(maps.Keys(family[stack].Resources)) {
+			resource := family[stack].Resources[id]
+			present[restore.ID(resource)] = true
+			// The change that replaces a stateful resource often brings the policy that retains it.
+			if retains(resource) || diff.Stateful(resource) {
+				entries = append(entries, Entry{Stack: stack, LogicalID: id, Resource: resource, Rank: rank})
+			}
+		}
+	}
+	remembered := r.rememberedResources()
+	for _, e := range r.Entries {
+		if !e.Left && family[e.Stack] != nil {
+			if successor := family[e.Stack].Resources[e.LogicalID]; successor != nil {
+				replaced := *e.Resource
+				replaced.UpdateReplacePolicy = successor.UpdateReplacePolicy
+				if successor.UpdateReplacePolicy != "Retain" {
+					replaced.DeletionPolicy = "" // It does not apply to a replacement.
+				}
+				e.Resource = &replaced
+			}
+		}
+		e.ByRevert = e.ByRevert || reverted && !e.Left
+		e.Left = true
+		if id := restore.ID(e.Resource); !present[id] && retains(e.Resource) && (e.ByRevert || remembered[id]) {
+			entries = append(entries, e)
+		}
+	}
+	r.Entries = entries
+}
+
+// rememberedResources returns the restore.ID of each resource that a remembered version has had.
+func (r *Record) rememberedResources() map[string]bool {
+	ids := map[string]bool{}
+	for _, v := range r.All() {
+		for _, snapshot := range v.Stacks {
+			for _, id := range snapshot.IDs {
+				ids[id] = true
+			}
+		}
+	}
+	return ids
+}
+
+// LeftByReverts returns the spec for a deploy that is not a revert. It offers the resources that reverts have retained, because the deploy of
+// a corrected version would otherwise collide with their names. It returns nil if there are none.
+func (r *Record) LeftByReverts() *restore.Spec {
+	spec := &restore.Spec{Stacks: map[string]restore.Stack{}}
+	byAge := slices.SortedStableFunc(slices.Values(r.Entries), func(a, b Entry) int { return cmp.Compare(a.Rank, b.Rank) })
+	for _, e := range byAge {
+		if e.ByRevert {
+			spec.Retain(e.Stack, e.LogicalID, e.Resource)
+		}
+	}
+	if len(spec.Stacks) == 0 {
+		return nil
+	}
+	return spec
+}

@@ -1,0 +1,113 @@
+package versions
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/model/restore"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// Current is the record of a stack with its present states.
+type Current struct {
+	Record *Record
+	Family Family
+}
+
+// Address is a logical ID in a stack or a nested stack.
+type Address struct {
+	runlog.StackRef
+	LogicalID string
+}
+
+func (a Address) String() string { return a.Name + "." + a.LogicalID }
+
+// Outermost returns the stack that the address's stack is, or is nested in.
+func (a Address) Outermost() runlog.StackRef {
+	return runlog.StackRef{Account: a.Account, Region: a.Region, Name: state.OutermostStack(a.Name)}
+}
+
+// Move is a resource that gets another address.
+type Move struct {
+	From, To Address
+	Resource *state.Resource
+}
+
+// Restoration says how the stacks of a return get the resources of their version back.
+type Restoration struct {
+	// Specs are for the requests of the stacks.
+	Specs map[runlog.StackRef]*restore.Spec
+	// Moves are the resources that have another address now. A refactor moves them back before the deploy.
+	Moves []Move
+	// Obstacles describes the resources that have another address now and can't be moved back.
+	Obstacles []string
+}
+
+// placed is a restore.ID in an account and region.
+type placed struct{ account, region, id string }
+
+// Restoring works out the restoration of a version. returning are the stacks that remember it, and others are those that stay as they are.
+func Restoring(id string, returning, others []Current) Restoration {
+	now, had, retained := map[placed][]Address{}, map[placed]int{}, map[placed]Entry{}
+	resources, wanted := map[Address]*state.Resource{}, map[Address]string{}
+	for _, s := range slices.Concat(returning, others) {
+		for name, rec := range s.Family {
+			for logicalID, r := range rec.Resources {
+				at, key := s.address(name, logicalID), s.place(restore.ID(r))
+				resources[at] = r
+				now[key] = append(now[key], at)
+			}
+		}
+		for _, e := range s.Record.Entries {
+			if key := s.place(restore.ID(e.Resource)); retains(e.Resource) && e.Rank >= retained[key].Rank {
+				retained[key] = e
+			}
+		}
+	}
+	out := Restoration{Specs: map[runlog.StackRef]*restore.Spec{}}
+	var addresses []Address
+	for _, s := range returning {
+		spec := &restore.Spec{Revert: true, Stacks: map[string]restore.Stack{}}
+		out.Specs[s.Record.Stack] = spec
+		v, _ := s.Record.Find(id)
+		for _, name := range slices.Sorted(maps.Keys(v.Stacks)) {
+			snapshot := v.Stacks[name]
+			spec.Stacks[name] = restore.Stack{Version: &snapshot}
+			for _, logicalID := range slices.Sorted(maps.Keys(snapshot.IDs)) {
+				at := s.address(name, logicalID)
+				addresses, wanted[at] = append(addresses, at), snapshot.IDs[logicalID]
+				had[s.place(wanted[at])]++
+			}
+		}
+	}
+	for _, to := range addresses {
+		key := placed{to.Account, to.Region, wanted[to]}
+		found := now[key]
+		switch {
+		case len(found) == 0 && retained[key].Resource != nil:
+			out.Specs[to.Outermost()].Retain(to.Name, to.LogicalID, retained[key].Resource)
+		case len(found) != 1 || had[key] != 1 || found[0] == to || !movable(resources[found[0]]):
+		case out.Specs[found[0].Outermost()] == nil:
+			out.Obstacles = append(out.Obstacles, fmt.Sprintf("%s has moved to %s, whose stack stays as it is, so the revert creates another", to, found[0]))
+		case resources[to] != nil || wanted[found[0]] != "":
+			out.Obstacles = append(out.Obstacles, fmt.Sprintf("%s has moved to %s and can't move back, because another resource needs one of these logical IDs", to, found[0]))
+		default:
+			out.Moves = append(out.Moves, Move{From: found[0], To: to, Resource: resources[found[0]]})
+		}
+	}
+	return out
+}
+
+func (s Current) address(stack, logicalID string) Address {
+	return Address{runlog.StackRef{Account: s.Record.Stack.Account, Region: s.Record.Stack.Region, Name: stack}, logicalID}
+}
+
+func (s Current) place(id string) placed {
+	return placed{s.Record.Stack.Account, s.Record.Stack.Region, id}
+}
+
+// movable reports whether a resource needs a refactor to get another address. A deploy itself hands a slot to its new holder.
+func movable(r *state.Resource) bool { return len(resourcetype.Of(r.ResourceType).Slots) == 0 }

@@ -1,0 +1,74 @@
+package planner
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/model/restore"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/secret"
+)
+
+// An approval covers the values that the plan has read from outside its stacks. Each stack's own run reads them again, and is refused if
+// one differs. A value that the plan showed as known after deploy is not among them.
+
+// readOutside sets the digests of the values from outside, if the plan is for an approval or has to match one. Only then are the dynamic
+// references to plain SSM parameters read before the operations that send them.
+func (c *comparison) readOutside(ctx context.Context) error {
+	if !c.req.Options.Outline && !isApproved(c.req, c.stack) {
+		return nil
+	}
+	digests := map[string]string{}
+	for key, value := range c.facts.Outside {
+		digests[key] = runstore.Digest(value)
+	}
+	where := secret.Where{Account: c.stack.Account, Region: c.stack.Region}
+	for _, change := range c.result.Changes {
+		id := change.LogicalID
+		wanted := c.plan.wanted[id]
+		if change.Action == diff.ActionNone || c.plan.file.Pinned[id] != nil || len(c.earlier.ReferredTo(c.stack, map[string]map[string]any{id: wanted})) > 0 {
+			continue
+		}
+		for _, resolved := range c.Sealing.Plain(ctx, c.req.VaultRun(), c.stack.Role, where, wanted) {
+			digests["the dynamic reference in "+resolved.Text] = runstore.Digest(resolved.Value)
+		}
+	}
+	c.plan.outside = digests
+	return nil
+}
+
+// isApproved reports whether a stack is deployed under an admission rule's approval, or by a rollout.
+func isApproved(req request.Request, s request.Stack) bool {
+	return s.Approval != nil || s.ExpectedState != nil || req.Forecast.Approved
+}
+
+// checkOutside refuses an approved run that has read another value than its plan.
+func checkOutside(req request.Request, p *Stack, views runstore.PlanViews) diag.Diagnostics {
+	s := req.Stacks[0]
+	if !isApproved(req, s) {
+		return nil
+	}
+	stale := func(what string) diag.Diagnostics {
+		return notShown(req, s, "", "the plan of stack "+s.Name+" is stale", what+restore.HasChanged)
+	}
+	if shown, stored := views.Outside[runstore.StackID(s.StackRef)]; stored {
+		for _, key := range slices.Sorted(maps.Keys(shown)) {
+			if now, read := p.outside[key]; read && now != shown[key] {
+				return stale(key)
+			}
+		}
+		return nil
+	}
+	// Release 0.3.0 stored one digest of all values. It is useful only if no earlier stack of the deployment may have changed one.
+	for _, v := range views.Views {
+		same := v.Stack == s.Name && v.Account == s.Account && v.Region == s.Region && v.Outline != nil && v.Undecided == ""
+		if same && req.PlanRun != "" && len(s.DependsOn) == 0 && v.Outline.Basis.Outside != p.file.Facts.OutsideDigest() {
+			return stale("an export, output or SSM parameter that it reads")
+		}
+	}
+	return nil
+}

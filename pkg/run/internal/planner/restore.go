@@ -1,0 +1,235 @@
+package planner
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/model/physical"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/model/restore"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/secret"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// This file applies the restore.Spec of a request. It has no effect on a deploy without one.
+
+// edit changes the state that the plan starts from, in memory.
+func (c *comparison) edit(change func(*workingstate.State)) {
+	ws := c.working
+	ws.Record, ws.Masked = workingstate.CopyRecord(ws.Persisted, c.stack.StackRef), maps.Clone(ws.Masked)
+	change(ws)
+	ws.Persisted = ws.Record
+}
+
+// prepareRestore finds the retained resources that can be used again, and makes the state look as it will when the deploy begins.
+func (c *comparison) prepareRestore(ctx context.Context) error {
+	part := c.stack.Restore.Of(c.stack.Name)
+	if len(part.Arrivals)+len(part.Departures) > 0 {
+		c.edit(func(ws *workingstate.State) {
+			ApplySlotEdits(ws, c.arrivals())
+			for _, id := range part.Departures {
+				ws.Forget(id)
+			}
+		})
+	}
+	c.reusable = workingstate.Reusable{Entries: map[string]*state.Resource{}, Required: c.stack.Restore.Reverts()}
+	if err := c.findReusable(ctx, part); err != nil {
+		return err
+	}
+	if part.Version != nil {
+		c.pinReferences(part.Version.References)
+	}
+	return nil
+}
+
+// arrivals returns the edits that a refactor will make.
+func (c *comparison) arrivals() []SlotEdit {
+	var edits []SlotEdit
+	for _, a := range c.stack.Restore.Of(c.stack.Name).Arrivals {
+		edit := SlotEdit{LogicalID: a.LogicalID, From: a.FromID, Replaces: a.FromID}
+		if a.FromStack != c.stack.Name {
+			edit = SlotEdit{LogicalID: a.LogicalID, Resource: a.Resource, Replaces: a.FromStack + "." + a.FromID}
+		}
+		edits = append(edits, edit)
+	}
+	return edits
+}
+
+// findReusable fills c.reusable with the resources that still exist and have no other owner.
+func (c *comparison) findReusable(ctx context.Context, part restore.Stack) error {
+	candidates := map[string]*state.Resource{}
+	maps.Copy(candidates, part.Retained)
+	tracked := map[string]bool{}
+	if part.Version != nil {
+		for _, o := range c.working.AllUnused() {
+			if part.Version.IDs[o.LogicalID] == restore.ID(o.Resource) {
+				candidates[o.LogicalID], tracked[o.LogicalID] = o.Resource, true
+			}
+		}
+	}
+	owners := &ownerSearch{comparison: c}
+	for _, id := range slices.Sorted(maps.Keys(candidates)) {
+		r := candidates[id]
+		wanted := c.template.Live(id, c.facts.Conditions) && c.template.Resources[id].Type == r.ResourceType
+		if !wanted || r.ResourceType == runstore.NestedStack || workingstate.SameResource(c.working.Record.Resources[id], r) {
+			continue
+		}
+		live, err := c.Live.Probe(ctx, c.stack.StackRef, r)
+		if err != nil {
+			return err
+		}
+		if !live.Exists || live.Unreadable {
+			continue
+		}
+		if !tracked[id] {
+			obstacle, err := owners.obstacle(ctx, r)
+			if err != nil {
+				return err
+			}
+			if obstacle != "" {
+				c.differs(id, "%s is not used again, because %s", r.PhysicalID, obstacle)
+				continue
+			}
+			r = workingstate.Refreshed(r, live.Properties)
+		}
+		c.reusable.Entries[id] = r
+	}
+	return nil
+}
+
+// ownerSearch finds out whether somebody has taken over a retained resource. It reads the states of the account once.
+type ownerSearch struct {
+	*comparison
+	byKey  map[string]workingstate.Owner
+	unread []state.Ref
+}
+
+// obstacle says why a resource may have another owner. It returns "" if it has none.
+func (s *ownerSearch) obstacle(ctx context.Context, r *state.Resource) (string, error) {
+	if s.byKey == nil {
+		s.byKey = map[string]workingstate.Owner{}
+		var err error
+		s.unread, err = workingstate.VisitTracked(ctx, s.States, s.stack.Account, func(o workingstate.Owner, owned *state.Resource) {
+			for _, key := range physical.Keys(o.Region, owned) {
+				s.byKey[key] = o
+			}
+		})
+		if err != nil {
+			return "", err
+		}
+	}
+	for _, key := range physical.Keys(s.stack.Region, r) {
+		if o, owned := s.byKey[key]; owned {
+			return "it is " + o.Label + " of stack " + o.Stack + " now", nil
+		}
+	}
+	if len(s.unread) > 0 {
+		return "the state of stack " + s.unread[0].Stack + " can't be read, and may have it", nil
+	}
+	ref, known := intrinsic.Ref(s.facts.Scope(s.template), diff.Readable(r))
+	if s.CloudFormation == nil || !known {
+		return "", nil
+	}
+	stack, err := s.CloudFormation.CloudFormation(ctx, nil).Owner(ctx, r.ResourceType, physical.Text(ref))
+	refused, err := runstore.AsDiagnostics(err)
+	switch {
+	case len(refused) > 0:
+		return "it is not known whether a CloudFormation stack has it: " + refused[0].Summary, nil
+	case stack != "":
+		return "the CloudFormation stack " + stack + " has it now", nil
+	}
+	return "", err
+}
+
+// pinReferences gives the dynamic references to plain SSM parameters the values of a version. A property whose reference has had another
+// value since is sent again, although its text is the same.
+func (c *comparison) pinReferences(version map[string][]state.Resolved) {
+	for _, id := range slices.Sorted(maps.Keys(version)) {
+		pinned := map[string]string{}
+		for _, was := range version[id] {
+			pinned[was.Text] = was.Value
+		}
+		if c.plan.file.Pinned == nil {
+			c.plan.file.Pinned = map[string]map[string]string{}
+		}
+		c.plan.file.Pinned[id] = pinned
+		current := c.working.Record.Resources[id]
+		if current == nil || c.reusable.Entries[id] != nil {
+			continue
+		}
+		for _, now := range current.Resolved() {
+			if was, ok := pinned[now.Text]; ok && was != now.Value {
+				c.rewrites = append(c.rewrites, SlotEdit{LogicalID: id, Rewrite: now.Path[0]})
+			}
+		}
+	}
+	if len(c.rewrites) > 0 {
+		c.edit(func(ws *workingstate.State) { ApplySlotEdits(ws, c.rewrites) })
+	}
+}
+
+// reportRestore shows the planned moves, and warns of each way in which the result of a revert will differ from its version.
+func (c *comparison) reportRestore(context.Context) error {
+	c.plan.file.Slots = slices.Concat(c.rewrites, c.plan.file.Slots)
+	showSlotEdits(&c.result, c.working.Persisted, c.arrivals(), nil)
+	if !c.stack.Restore.Reverts() {
+		return nil
+	}
+	c.add(c.differences)
+	c.differences = nil
+	version := c.stack.Restore.Of(c.stack.Name).Version
+	for _, change := range c.result.Changes {
+		if change.Action == diff.ActionCreate || change.Action == diff.ActionReplace {
+			c.checkRecreated(change, version)
+		} else if version == nil && change.Action == diff.ActionUpdate && secret.HasReference(c.result.Desired[change.LogicalID]) {
+			c.differs(change.LogicalID, "the version has no record of the values of its dynamic references, so it gets the present ones")
+		}
+	}
+	for _, key := range c.facts.Unplanned() {
+		var was string
+		var recorded bool
+		if version != nil {
+			was, recorded = version.Outside[key]
+		}
+		switch {
+		case recorded && was != c.facts.Outside[key]:
+			c.differs("", "%s has changed since that version, and the stack gets its present value", key)
+		case !recorded && restore.IsSSMKey(key):
+			c.differs("", "the version has no record of %s, so the stack gets its present value", key)
+		}
+	}
+	c.add(c.differences)
+	return nil
+}
+
+// checkRecreated warns if a resource that a revert creates takes the place of one that had data, or that still exists.
+func (c *comparison) checkRecreated(change diff.Change, version *restore.Snapshot) {
+	id := change.LogicalID
+	// The template has the whole content of an SSM parameter, so a new one is not empty.
+	stateful := diff.Stateful(&state.Resource{ResourceType: change.Type}) && change.Type != resourcetype.SSMParameter
+	switch {
+	case stateful && version == nil:
+		c.differs(id, "it is created empty, because the version has no record of its resources; `slipway import` can bring a retained one back")
+	case version == nil && (diff.Retained(change.DeletionPolicy) || change.UpdateReplacePolicy == "Retain"):
+		c.differs(id, "it is created again, although the resource of that version may have been retained")
+	case version == nil:
+	case stateful:
+		c.differs(id, "it is created empty, without the data of %s", version.IDs[id])
+	case c.reusable.Entries[id] != nil || !change.DeleteFirst && !change.Speculative && version.IDs[id] == restore.ID(c.working.Record.Resources[id]):
+		c.differs(id, "%s still exists, but it can't be updated to match that version, so a new resource takes its place", version.IDs[id])
+	}
+}
+
+// differs notes a difference between the result of a revert and its version.
+func (c *comparison) differs(logicalID, format string, args ...any) {
+	c.differences = append(c.differences, diag.Diagnostic{
+		Severity: diag.Warning, LogicalID: logicalID, Summary: restore.SummaryDiffers, Detail: fmt.Sprintf(format, args...),
+	})
+}

@@ -1,0 +1,50 @@
+package workingstate
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// Owner names a resource and the stack that owns it.
+type Owner struct {
+	state.Ref
+	// Label is the logical ID for use in messages. It also says if the resource was replaced, or if an open run has it.
+	Label string
+	// Unused is true if a rollback or a replacement has left the resource behind, so that its stack may use it again.
+	Unused bool
+}
+
+// VisitTracked calls visit for each resource in the saved states of an account, including orphans and pending deletions. It returns the
+// stacks whose state can't be read.
+func VisitTracked(ctx context.Context, states stackstate.Bucket, account string, visit func(Owner, *state.Resource)) (unread []state.Ref, _ error) {
+	stacks, err := states.ListAccount(ctx, account)
+	if err != nil {
+		return nil, err
+	}
+	for _, at := range stacks {
+		ref := state.Ref{Stack: at.Name, Region: at.Region}
+		ws, err := Load(ctx, states.Of(at))
+		if _, failed := runstore.AsDiagnostics(err); failed != nil {
+			return nil, failed
+		}
+		if err != nil {
+			unread = append(unread, ref)
+			continue
+		}
+		for _, id := range slices.Sorted(maps.Keys(ws.Record.Resources)) {
+			visit(Owner{Ref: ref, Label: id}, ws.Record.Resources[id])
+		}
+		for _, old := range ws.Cleanup {
+			visit(Owner{Ref: ref, Label: "the replaced " + old.LogicalID, Unused: true}, old.Resource)
+		}
+		for _, o := range ws.Record.Orphans {
+			visit(Owner{Ref: ref, Label: o.LogicalID, Unused: true}, o.Resource)
+		}
+	}
+	return unread, nil
+}
