@@ -11,8 +11,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+	tabletypes "github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
 
@@ -29,6 +31,8 @@ type subject struct {
 	properties func(size int, shape string) object
 	// live returns the size of each resource in the account, by physical ID.
 	live func(w *world) map[string]int
+	// resize changes the size of a resource, as another tool would.
+	resize func(w *world, physicalID string, size int)
 }
 
 var subjects = map[string]subject{
@@ -42,6 +46,10 @@ var subjects = map[string]subject{
 				sizes[physical.Last(url)] = must(strconv.Atoi(out.Attributes["DelaySeconds"]))
 			}
 			return sizes
+		},
+		resize: func(w *world, url string, size int) {
+			in := &sqs.SetQueueAttributesInput{QueueUrl: &url, Attributes: map[string]string{"DelaySeconds": strconv.Itoa(size)}}
+			must(sqs.NewFromConfig(w.cfg).SetQueueAttributes(w.Context(), in))
 		},
 	},
 	"table": {
@@ -60,6 +68,10 @@ var subjects = map[string]subject{
 				sizes[name] = int(*table.ProvisionedThroughput.ReadCapacityUnits)
 			}
 			return sizes
+		},
+		resize: func(w *world, name string, size int) {
+			capacity := &tabletypes.ProvisionedThroughput{ReadCapacityUnits: aws.Int64(int64(size)), WriteCapacityUnits: aws.Int64(1)}
+			must(dynamodb.NewFromConfig(w.cfg).UpdateTable(w.Context(), &dynamodb.UpdateTableInput{TableName: &name, ProvisionedThroughput: capacity}))
 		},
 	},
 }
@@ -187,10 +199,11 @@ func TestAResourceLivesInItsOwnStack(t *testing.T) {
 				do(deployInOwnStacks)
 				s.checkKept(w, 2, existing)
 
-				// The stack is replaced after another tool has changed the resource's entry.
+				// The stack is replaced after another tool has changed the resource and its entry.
 				stale := w.stackIDs()
 				rec, etag, err := w.states.Load(w.Context(), "App", region)
 				w.ok(err)
+				s.resize(w, rec.Resources["Subject"].PhysicalID, 4)
 				rec.Resources["Subject"].Properties = s.properties(4, "e")
 				must(w.states.Save(w.Context(), rec, etag))
 				do("deploy App --yes")
