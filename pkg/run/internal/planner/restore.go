@@ -148,8 +148,8 @@ func (s *ownerSearch) obstacle(ctx context.Context, r *state.Resource) (string, 
 	return "", err
 }
 
-// pinReferences gives the dynamic references to plain SSM parameters the values of a version. A property whose reference has had another
-// value since is sent again, although its text is the same.
+// pinReferences gives the dynamic references to plain SSM parameters the values of a version. A property that has another value now is
+// sent again, even if the comparison finds no change.
 func (c *comparison) pinReferences(version map[string][]state.Resolved) {
 	for _, id := range slices.Sorted(maps.Keys(version)) {
 		pinned := map[string]string{}
@@ -164,9 +164,10 @@ func (c *comparison) pinReferences(version map[string][]state.Resolved) {
 		if current == nil || c.reusable.Entries[id] != nil {
 			continue
 		}
-		for _, now := range current.Resolved() {
-			if was, ok := pinned[now.Text]; ok && was != now.Value {
-				c.rewrites = append(c.rewrites, SlotEdit{LogicalID: id, Rewrite: now.Path[0]})
+		sent := current.ResolvedProperties()
+		for _, was := range version[id] {
+			if now, _ := secret.At(sent, was.Path); now != was.Value {
+				c.rewrites = append(c.rewrites, SlotEdit{LogicalID: id, Rewrite: was.Path[0]})
 			}
 		}
 	}
