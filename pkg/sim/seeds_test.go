@@ -13,6 +13,7 @@ var bugSeeds = []uint64{
 	1798500047, 1798500291, 1798501336,
 	1798600059, // A recovery wrote a rollback journal for a nested stack that had been rolled back and deleted.
 	1798603551,
+	1798700862, // After a force-unlock, a save dropped the pending deletion that a recovery had just written to the sidecar.
 }
 
 func TestSeedsThatHaveFoundABug(t *testing.T) {

@@ -107,6 +107,9 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 	in.OwnStack = planner.PrefersOwnStack(s.Request.Options, planned.LogicalID, planned.Type, before)
 	in.CloudControl = planner.PrefersCloudControl(s.Request.Options, planned.LogicalID, planned.Type)
 	switch {
+	case planned.Action == plan.ActionDelete && before != nil && before.ResourceType != planned.Type && plan.RoleOf(planned.ID) == (plan.Role{}):
+		why := fmt.Sprintf("it is %s (%s) now, and the plan deletes a resource of type %s", before.PhysicalID, before.ResourceType, planned.Type)
+		return in, intrinsic.InResource(diag.Errorf("another process has replaced the resource during the run", why), planned.LogicalID)
 	case planned.Action == plan.ActionDelete || planned.Action == plan.ActionForget:
 		in.FinalSnapshot, in.Signals = s.finalSnapshot(planned, before, ""), s.signalsAfterUndo(planned, before)
 		return in, nil

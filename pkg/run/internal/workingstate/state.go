@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"reflect"
@@ -173,6 +174,7 @@ func (ws *State) Save(ctx context.Context, files stackstate.Files, now time.Time
 			old.RunID, old.Since = runID, now.UnixMilli()
 		}
 	}
+	announced := ws.announcedCleanup()
 	ws.Sidecar.Cleanup = ws.dropReceiver()
 	if ws.Changed {
 		ws.keepGenerations()
@@ -190,7 +192,14 @@ func (ws *State) Save(ctx context.Context, files stackstate.Files, now time.Time
 			Record: ws.Record, StateETag: ws.StateETag, Was: was,
 			Sidecar: ws.Sidecar, SidecarETag: ws.SidecarETag, Next: gen,
 		})
+		sidecarWritten := saved.SidecarETag != ws.SidecarETag
 		ws.Sidecar, ws.SidecarETag = saved.Sidecar, saved.SidecarETag
+		if errors.Is(err, state.ErrModified) && sidecarWritten && len(announced) > 0 {
+			// The other process has saved its state after all, so the resources that it has replaced do await deletion.
+			ws.Sidecar.Cleanup = slices.Concat(ws.Sidecar.Cleanup, announced)
+			_, failed := files.SaveSidecar(ctx, ws.Sidecar, ws.SidecarETag)
+			err = errors.Join(err, failed)
+		}
 		if err != nil {
 			return done, err
 		}
@@ -215,6 +224,15 @@ func (ws *State) Save(ctx context.Context, files stackstate.Files, now time.Time
 	ws.Assets.deleted, ws.Assets.forgotten = nil, nil
 	ws.Results.recorded()
 	return done, nil
+}
+
+// announcedCleanup returns the resources that the sidecar lists for deletion although the state still has them. Another process has then
+// written the sidecar, and has crashed or is about to write the state.
+func (ws *State) announcedCleanup() []state.OldHalf {
+	return slices.DeleteFunc(slices.Clone(ws.Sidecar.Cleanup), func(old state.OldHalf) bool {
+		kept := func(own state.OldHalf) bool { return SameResource(own.Resource, old.Resource) }
+		return ws.Persisted == nil || !SameResource(ws.Persisted.Resources[old.LogicalID], old.Resource) || slices.ContainsFunc(ws.Cleanup, kept)
+	})
 }
 
 // generationChanged reports whether gen differs from what the sidecar has about the persisted state.
