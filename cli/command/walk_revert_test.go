@@ -193,8 +193,10 @@ func (w *revertWalk) changeSetting() {
 	w.succeed("deploy", "--yes", "--app", w.writeAssembly("settings", map[string]jsonObject{"Settings": {"Resources": jsonObject{"Setting": parameter}}}))
 }
 
-func (w *revertWalk) release() {
-	options := jsonObject{"forceStatefulRecreation": true, "moves": w.edit()}
+func (w *revertWalk) release() { w.rollOut(w.edit()) }
+
+func (w *revertWalk) rollOut(moves map[string]string) {
+	options := jsonObject{"forceStatefulRecreation": true, "moves": moves}
 	flow := w.writeJSON("flow.json", jsonObject{
 		"environments": jsonObject{"prod": nil},
 		"steps":        []any{jsonObject{"type": "com.slipway.steps.deploy", "environment": "prod", "options": options}},

@@ -81,7 +81,7 @@ func (r *race) since(m moment) int {
 
 // noteRequest remembers a run that a rollout is about to submit. A retried turn requests the same run again.
 func (w *world) noteRequest(r *racer, work builtin.Work, runID string) {
-	if w.race.requested[runID] {
+	if w.race.requested[runID] || work.Options.AssetsOnly { // The check of an environment shows no changes, and makes none.
 		return
 	}
 	w.race.requested[runID] = true

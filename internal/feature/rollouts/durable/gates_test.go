@@ -1,6 +1,7 @@
 package durable
 
 import (
+	"context"
 	"errors"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 )
 
@@ -110,5 +112,17 @@ func TestAnApprovalExpiresWhileNoProcessRuns(t *testing.T) {
 			t.Errorf("it is %s", s.Status)
 		}
 		refused(t, w.decide("reply-1", spec.Approve), "has expired")
+	})
+}
+
+func TestAnApprovalRequestIsAnnouncedWithItsCommand(t *testing.T) {
+	play(t, func(w *world) {
+		var notices []review.Notice
+		w.engine.Notify = func(_ context.Context, n review.Notice) { notices = append(notices, n) }
+		w.begin(`{"type":"com.gitlab.cd.steps.approval","reason":"Go on?"}`)
+		w.ends("approval_unavailable", "nobody has answered")
+		if len(notices) != 1 || notices[0].Message != "Go on?" || notices[0].Command != "slipway rollout approve "+id || notices[0].Until.IsZero() {
+			t.Errorf("the notices are %+v", notices)
+		}
 	})
 }

@@ -84,7 +84,13 @@ func (t *turn) runJobs(ctx context.Context, jobs []job, limit int) error {
 
 // runJob is runJobs for one job. It returns the job's failure as its error.
 func (t *turn) runJob(ctx context.Context, j job) (*journal.Job, error) {
-	if err := t.runJobs(ctx, []job{j}, 1); err != nil {
+	var err error
+	if j.work.Command == runlog.CommandDeploy {
+		err = t.runDeploys(ctx, []job{j})
+	} else {
+		err = t.runJobs(ctx, []job{j}, 1)
+	}
+	if err != nil {
 		return nil, err
 	}
 	p := t.progress(j.key)

@@ -66,13 +66,24 @@ func (t *turn) checkEnvironments(ctx context.Context) (map[string]*spec.Failure,
 	for i, j := range jobs {
 		p, environment := t.progress(j.key), j.work.Environment()
 		earlier := slices.DeleteFunc(t.order.Steps(), func(s spec.Step) bool { return slices.Compare(s.Position, positions[i]) >= 0 })
-		switch {
-		case p.Failure == nil:
-		case p.Run == "" || t.order.MayPrepare(earlier, j.work.Targets): // The admission policy may allow a deploy and no plan.
-			t.warn("%s may not be ready for its deploy: %s", environment, p.Failure.Message)
-		default:
-			unready[environment] = spec.Failf("environment_invalid", "%s is not ready for its deploy: %s", environment, p.Failure.Message)
+		if p.Failure == nil {
+			continue
 		}
+		// A check that was interrupted says nothing about the environment. Neither does one that was not submitted: the admission policy may
+		// allow a deploy and no plan.
+		checked := false
+		if p.Run != "" {
+			h, err := t.header(ctx, p.Run)
+			if err != nil {
+				return nil, err
+			}
+			checked = h.Epoch == 0
+		}
+		if !checked || t.order.MayPrepare(earlier, j.work.Targets) {
+			t.warn("%s may not be ready for its deploy: %s", environment, p.Failure.Message)
+			continue
+		}
+		unready[environment] = spec.Failf("environment_invalid", "%s is not ready for its deploy: %s", environment, p.Failure.Message)
 	}
 	return unready, nil
 }

@@ -295,11 +295,8 @@ func (t *turn) deployReturn(ctx context.Context) error {
 	if len(t.j.Pending.Jobs) == 0 {
 		t.emit(eventlog.Event{Type: eventlog.RevertStarted, Data: rollout.Data{Environment: r.Environment}, Version: r.To})
 	}
-	if err := t.runDeploys(ctx, []job{{key: key, work: w, approved: made}}); err != nil {
+	if _, err := t.runJob(ctx, job{key: key, work: w, approved: made}); err != nil {
 		return err
-	}
-	if failed := t.progress(key).Failure; failed != nil {
-		return failed
 	}
 	err = t.updateRecords(ctx, r.Left, func(record *versions.Record) {
 		if len(record.Versions) > 0 && record.Rank <= t.order.Rank() {

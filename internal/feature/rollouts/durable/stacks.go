@@ -230,7 +230,9 @@ func (t *turn) claimAll(ctx context.Context, w builtin.Work, req run.Request, st
 		} else if w.Returning {
 			push = func(r *versions.Record) error {
 				r.Observe(before.states(), t.order.Rank(), false)
-				return t.freshness().noteDiscarded(ctx, r, states[i])
+				changed, err := t.changed(ctx, r, states[i])
+				r.Reverting = !changed
+				return errors.Join(err, t.freshness().noteDiscarded(ctx, r, states[i]))
 			}
 		}
 		earlier, err := t.claim(ctx, target.Place, req.RunID, w.Command, push)

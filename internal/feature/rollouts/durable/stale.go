@@ -242,7 +242,7 @@ func (e *Engine) changed(ctx context.Context, r *versions.Record, now observed) 
 	if len(r.Versions) == 0 || r.Versions[0].Fingerprint == now.fingerprint && sameSSMValues(r, now) {
 		return false, nil
 	}
-	if r.Versions[0].Complete() || now.writer == "" {
+	if r.Versions[0].Complete() && !r.Reverting || now.writer == "" {
 		return true, nil
 	}
 	h, err := e.deploymentOf(ctx, now.writer) // a rollout that was interrupted has not recorded what its deploy left

@@ -41,6 +41,8 @@ type Record struct {
 	Reverted []Version `json:"reverted,omitempty"`
 	// Entries are the resources that a later deploy may use again after they have left the state.
 	Entries []Entry `json:"entries,omitempty"`
+	// Reverting is true if a revert has begun to change the stack while it had its current version, and has not succeeded.
+	Reverting bool `json:"reverting,omitempty"`
 	// Discarding is set while the stack has a change without a rollout that a revert has begun to discard.
 	Discarding *Discarding `json:"discarding,omitempty"`
 }
@@ -116,6 +118,7 @@ func (r *Record) Index(id string) int {
 // Push makes v the current version before its deploy begins. An incomplete version is forgotten, because nobody wants to return to it. Push
 // is idempotent.
 func (r *Record) Push(v Version) {
+	r.Reverting = false
 	if r.Index(v.ID) == 0 {
 		r.Versions[0].Untouched = false
 		return
@@ -152,7 +155,7 @@ func (r *Record) Deployed(id string, left Result, now time.Time) {
 	v := &r.Versions[0]
 	v.DeployedAt = now
 	v.Fingerprint, v.Parameters, v.Stacks = left.Fingerprint, left.Parameters, left.Stacks
-	v.Unhealthy, v.Left = false, false
+	v.Unhealthy, v.Left, r.Reverting = false, false, false
 }
 
 // Failed records that the deploy of the current version has failed.
@@ -202,7 +205,7 @@ type Observed struct {
 // The values of Deployed.Status.
 const (
 	StatusDeployed   = "DEPLOYED"
-	StatusIncomplete = "INCOMPLETE" // its deploy is running, or has failed
+	StatusIncomplete = "INCOMPLETE" // its deploy or its revert is running, or has failed
 	StatusUnhealthy  = "UNHEALTHY"  // it was deployed, and then its stage failed
 	StatusChanged    = "CHANGED"    // the stack was deployed, destroyed or refactored without a rollout since
 )
@@ -242,9 +245,9 @@ func Describe(stacks []Observed) []Deployed {
 			Version: v.ID, Commit: v.Commit, Since: v.DeployedAt, Status: StatusDeployed, Earlier: []string{},
 		}
 		switch {
-		case s.Changed || s.Edited:
+		case s.Changed || s.Edited && !s.Reverting:
 			d.Status = StatusChanged
-		case !v.Complete():
+		case !v.Complete() || s.Reverting:
 			d.Status = StatusIncomplete
 		case v.Unhealthy:
 			d.Status = StatusUnhealthy

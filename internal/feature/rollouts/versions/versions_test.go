@@ -107,3 +107,16 @@ func TestStacksAreDescribedTogetherUnlessTheyDiffer(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestARevertedVersionCanBeChosenAgain(t *testing.T) {
+	web := history("web", "a", "b", "c?", "<b", "<a")
+	for to, want := range map[string]string{"b": "web>b", "c": "web>c approval"} {
+		if got := describe(Restore([]Observed{web}, to)); got != want || !web.HasLeft(to) {
+			t.Errorf("the return to %s is %q, want %q", to, got, want)
+		}
+	}
+	web.Deployed("b", Result{}, epoch)
+	if returns, _ := Undo([]Observed{web}, "b"); web.HasLeft("b") || describe(returns) != "web>a" {
+		t.Errorf("after the return to b, the versions are %+v", web.All())
+	}
+}

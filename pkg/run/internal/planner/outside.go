@@ -4,11 +4,13 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strconv"
 
 	"github.com/slipway-cdk/slipway/internal/model/restore"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
@@ -25,6 +27,13 @@ func (c *comparison) readOutside(ctx context.Context) error {
 	digests := map[string]string{}
 	for key, value := range c.facts.Outside {
 		digests[key] = runstore.Digest(value)
+	}
+	if part := c.stack.Restore.Of(c.stack.Name); part.Version != nil && !c.req.Cleanup {
+		// Without this, a revert would create an empty resource if the one that its plan uses again has been deleted since.
+		for id, r := range part.Retained {
+			usable := c.reusable.Entries[id] != nil || workingstate.SameResource(c.working.Record.Resources[id], r)
+			digests["the availability of "+r.PhysicalID] = strconv.FormatBool(usable)
+		}
 	}
 	where := secret.Where{Account: c.stack.Account, Region: c.stack.Region}
 	for _, change := range c.result.Changes {

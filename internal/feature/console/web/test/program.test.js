@@ -273,6 +273,7 @@ test("the plans of two regions, an alarm, the approval of the revert, a retry, a
       await plan("production / deploy in us").innerText(),
       /Destructive.*delete\s+Receipts.*its data is deleted.*IAM.*Checkout\/Policy.*kms:Decrypt.*Other.*MemorySize\s+256\s+768/s,
     );
+    assert.match(await plan("production / deploy in us").innerText(), /Account \d{12}, region us-east-2/);
     await examine(page, "rollout");
     await page.getByRole("button", { name: "Approve" }).press("Enter");
 

@@ -91,17 +91,18 @@ func (a account) DescribeAlarmHistory(_ context.Context, in *sdk.DescribeAlarmHi
 func TestRead(t *testing.T) {
 	const ok, alarm, noData = types.StateValueOk, types.StateValueAlarm, types.StateValueInsufficientData
 	for name, test := range map[string]struct {
-		changes []change
-		fired   bool
+		changes       []change
+		fired, raised bool
 	}{
-		"it has been OK all the time":           {[]change{{-5, ok}}, false},
-		"it has had no data":                    {[]change{{-5, noData}}, false},
-		"it has got its first data":             {[]change{{1, ok}}, false},
-		"it has been firing since before":       {[]change{{-5, alarm}}, true},
-		"it was cleared before":                 {[]change{{-5, alarm}, {-4, ok}, {1, noData}, {2, ok}}, false},
-		"it was firing at the start":            {[]change{{-5, alarm}, {1, ok}}, true},
-		"it fired and cleared between polls":    {[]change{{-5, ok}, {1, alarm}, {2, ok}}, true},
-		"it fired on a later page of a history": {[]change{{1, alarm}, {2, noData}, {3, ok}, {4, noData}, {5, ok}}, true},
+		"it has been OK all the time":           {[]change{{-5, ok}}, false, false},
+		"it has had no data":                    {[]change{{-5, noData}}, false, false},
+		"it has got its first data":             {[]change{{1, ok}}, false, false},
+		"it has been firing since before":       {[]change{{-5, alarm}}, true, false},
+		"it was cleared before":                 {[]change{{-5, alarm}, {-4, ok}, {1, noData}, {2, ok}}, false, false},
+		"it was firing at the start":            {[]change{{-5, alarm}, {1, ok}}, true, false},
+		"it has begun to fire":                  {[]change{{-5, ok}, {1, alarm}}, true, true},
+		"it fired and cleared between polls":    {[]change{{-5, ok}, {1, alarm}, {2, ok}}, true, true},
+		"it fired on a later page of a history": {[]change{{1, alarm}, {2, noData}, {3, ok}, {4, noData}, {5, ok}}, true, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, summariesOnly := range []bool{false, true} {
@@ -111,7 +112,7 @@ func TestRead(t *testing.T) {
 					t.Fatalf("got %+v: %v", list, err)
 				}
 				for _, a := range list {
-					if a.Fired != test.fired || a.State != string(test.changes[len(test.changes)-1].to) {
+					if a.Fired != test.fired || a.Raised != test.raised || a.State != string(test.changes[len(test.changes)-1].to) {
 						t.Errorf("with summaries only %t: got %+v", summariesOnly, a)
 					}
 				}
