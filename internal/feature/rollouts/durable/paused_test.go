@@ -1,0 +1,27 @@
+package durable
+
+import (
+	"context"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/run"
+)
+
+// oneDead knows of one process that has ended.
+type oneDead struct{ run.Executions }
+
+func (oneDead) HolderAlive(_ context.Context, holder string) bool { return holder != "dead" }
+
+func TestARolloutIsPausedOnlyIfItsProcessHasEnded(t *testing.T) {
+	play(t, func(w *world) {
+		w.engine.Runs.Executions = oneDead{w.engine.Runs.Executions}
+		for holder, want := range map[string]bool{"dead": true, "alive": false, "": false} {
+			_, err := w.engine.Runs.Objects.Put(t.Context(), openKey(w.order.ID), []byte(`{"holder":"`+holder+`"}`), objectstore.Condition{})
+			w.must(err)
+			if paused, err := w.engine.Paused(t.Context(), w.order.ID); paused != want || err != nil {
+				t.Errorf("with the holder %q, Paused returns %t, %v", holder, paused, err)
+			}
+		}
+	})
+}
