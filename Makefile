@@ -6,6 +6,7 @@ ASL_VALIDATOR_VERSION := 4.0.0
 TOOLS := $(CURDIR)/.cache/tools
 GOLANGCI := $(TOOLS)/v2.15.0/golangci-lint
 ACTIONLINT := $(TOOLS)/v1.7.12/actionlint
+FREEZE := $(TOOLS)/v0.2.2/freeze
 GOVULNCHECK := $(TOOLS)/v1.11.0/govulncheck
 # VERSION=… replaces the version number of internal/util/version in the programs.
 LDFLAGS := -X main.release=$(VERSION) -X github.com/slipway-cdk/slipway/cli/command.release=$(VERSION)
@@ -100,6 +101,8 @@ $(GOLANGCI):
 	$(call install_tool,github.com/golangci/golangci-lint/v2/cmd/golangci-lint)
 $(ACTIONLINT):
 	$(call install_tool,github.com/rhysd/actionlint/cmd/actionlint)
+$(FREEZE):
+	$(call install_tool,github.com/charmbracelet/freeze)
 $(GOVULNCHECK):
 	$(call install_tool,golang.org/x/vuln/cmd/govulncheck)
 
@@ -257,3 +260,7 @@ screenshots: export SCREENSHOTS = all
 screenshots: test-console ## take pictures at two widths in both themes, and put some into the manual; needs pngquant
 	for name in timeline dark rollout stacks-1366-light stack-1366-light history-1366-dark; do \
 		pngquant --force --nofs --strip 64 -o docs/images/console-$${name%%-*}.png .cache/screenshots/console-$$name.png || exit; done
+
+.PHONY: picture
+picture: $(FREEZE) $(DEMO_DIR)/bin/slipway $(DEMO_APP)/node_modules ## draw the README's picture from a deploy to the simulated AWS; needs script of util-linux
+	sh examples/picture.sh '$(CURDIR)/$(DEMO_DIR)/bin' | $(FREEZE) --language ansi --window --font.family monospace --output docs/images/deploy.svg

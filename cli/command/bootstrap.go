@@ -84,6 +84,9 @@ caller policy from its users, groups and roles first.`,
 			if f.Assets && (f.Destroy || global.Local) {
 				return usage("--assets creates storage in AWS, so it can't be combined with --destroy or --local", "")
 			}
+			if f.BucketOnly && global.Local {
+				return usage("--bucket-only creates a bucket in AWS, so it can't be combined with --local", "The simulated AWS needs no state bucket.")
+			}
 			if f.NoRole && len(f.Policies) > 0 {
 				return usage("--no-execution-role and --execution-policy exclude each other", "")
 			}

@@ -19,10 +19,10 @@ func newCancel(env *environment, global *globalFlags, name string) *cobra.Comman
 	asJSON := false
 	cmd := &cobra.Command{
 		Use:   "cancel RUN",
-		Short: "Stop a run after its current operations",
+		Short: "Stop a run or a rollout after its current operations",
 		Long: `Cancel stops a run. Operations in progress finish and are saved, and no new ones start. Nothing is rolled back:
 deploy again to continue, or use "slipway rollback" to revert. The command returns at once, and
-"slipway runs watch" shows the result. To stop a rollout, use "slipway rollout cancel".
+"slipway runs watch" shows the result. A cancelled rollout reports its step and stage as failed.
 
 RUN is a run ID, a prefix or suffix of one, or a stack, which means its current run. Cancelling a deployment
 cancels the runs of all its stacks. Cancelling a stack's run does not stop the other stacks of its deployment, so

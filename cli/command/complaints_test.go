@@ -95,7 +95,7 @@ func TestComplaintASecurityRuleWithoutItsOwner(t *testing.T) {
 	p.piped(exitDone, "deploy --yes --app app")
 	p.write("line.template.json", fmt.Sprintf(groups, "Bastion", "Database")) // the same rule, moved
 	_, errs := p.piped(exitFailed, "deploy --require-approval broadening --app app")
-	errs.has("Database  ingress tcp 22", "0.0.0.0/0", "approval is needed").lacks("Bastion")
+	errs.has("    Database\n      ＋ allows  ingress tcp 22", "0.0.0.0/0", "approval is needed").lacks("Bastion")
 }
 
 // withPassword is a project that was deployed with the NoEcho value old-hunter2.

@@ -1,19 +1,15 @@
 package command
 
 import (
-	"errors"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/spf13/pflag"
+
+	"github.com/slipway-cdk/slipway/internal/util/userfile"
 )
 
-const (
-	oneDay = 24 * time.Hour
-	// mostDays keeps a number of days within what a time.Duration holds.
-	mostDays = 36500
-)
+const oneDay = 24 * time.Hour
 
 // duration is the value of every flag that takes a length of time: Go's syntax with days added, such as 30d, 1d12h or 10m.
 type duration struct {
@@ -24,11 +20,7 @@ type duration struct {
 	inDays bool
 }
 
-var (
-	_ pflag.Value = duration{}
-
-	errNotADuration = errors.New("must be a duration such as 30d, 12h or 10m")
-)
+var _ pflag.Value = duration{}
 
 // durationFlag is pflag's DurationVar with the syntax of duration.
 func durationFlag(fs *pflag.FlagSet, into *time.Duration, name string, value time.Duration, usage string) {
@@ -38,27 +30,15 @@ func durationFlag(fs *pflag.FlagSet, into *time.Duration, name string, value tim
 
 // Set implements pflag.Value.
 func (d duration) Set(text string) error {
-	days := func(n int64) time.Duration { return time.Duration(max(-mostDays, min(n, mostDays))) * oneDay }
 	if n, err := strconv.ParseInt(text, 0, 64); err == nil && d.bareDays {
-		*d.value = days(n)
+		*d.value = userfile.Days(n)
 		return nil
 	}
-	number, rest, hasDays := strings.Cut(text, "d")
-	if !hasDays {
-		number, rest = "0", text
-	} else if rest == "" {
-		rest = "0"
+	value, err := userfile.ParseDuration(text)
+	if err == nil {
+		*d.value = value
 	}
-	n, notDays := strconv.ParseInt(number, 10, 64)
-	more, notTime := time.ParseDuration(rest)
-	if notDays != nil || notTime != nil || hasDays && (more < 0 || more > days(mostDays)) {
-		return errNotADuration
-	}
-	if strings.HasPrefix(number, "-") {
-		more = -more
-	}
-	*d.value = days(n) + more
-	return nil
+	return err
 }
 
 // String implements pflag.Value.

@@ -11,7 +11,7 @@ import (
 func TestDurationsTakeDays(t *testing.T) {
 	const invalid = time.Duration(-1)
 	for text, want := range map[string]time.Duration{
-		"30d": 30 * oneDay, "1d12h": 36 * time.Hour, "-1d12h": -36 * time.Hour, "10m": 10 * time.Minute, "0": 0, "999999d": mostDays * oneDay,
+		"30d": 30 * oneDay, "1d12h": 36 * time.Hour, "-1d12h": -36 * time.Hour, "10m": 10 * time.Minute, "0": 0, "999999d": 36500 * oneDay,
 		"30": invalid, "d": invalid, "": invalid, "1d-2h": invalid, "1.5d": invalid, "1d2d": invalid, "36500d2000000h": invalid,
 	} {
 		got := invalid

@@ -203,7 +203,7 @@ func TestGCKeepsTheAssetsOfASavedPlanUntilItIsOutdated(t *testing.T) {
 
 func TestAnAgeIsDaysOrADuration(t *testing.T) {
 	for text, want := range map[string]time.Duration{
-		"30": 30 * oneDay, "30d": 30 * oneDay, "720h": 30 * oneDay, "1h30m": 90 * time.Minute, "0": 0, "-1": -oneDay, "9999999999": mostDays * oneDay,
+		"30": 30 * oneDay, "30d": 30 * oneDay, "720h": 30 * oneDay, "1h30m": 90 * time.Minute, "0": 0, "-1": -oneDay, "9999999999": 36500 * oneDay,
 	} {
 		var got time.Duration
 		if err := (duration{bareDays: true, value: &got}).Set(text); err != nil || got != want {

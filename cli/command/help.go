@@ -39,14 +39,14 @@ func helpText(cmd *cobra.Command) string {
 func commandsHelp(b *strings.Builder, cmd *cobra.Command) {
 	width := 0
 	for _, c := range cmd.Commands() {
-		if c.IsAvailableCommand() {
+		if isListed(c) {
 			width = max(width, len(c.Name()))
 		}
 	}
 	section := func(title string, belongs func(*cobra.Command) bool) {
 		first := true
 		for _, c := range cmd.Commands() {
-			if !c.IsAvailableCommand() || !belongs(c) {
+			if !isListed(c) || !belongs(c) {
 				continue
 			}
 			if first {
@@ -66,7 +66,7 @@ func flagsHelp(b *strings.Builder, cmd *cobra.Command) {
 	headings := []string{groupSelection, groupRun, groupApp, groupOutput, groupWhere, ""}
 	sets := map[string]*pflag.FlagSet{}
 	collect := func(f *pflag.Flag) {
-		if f.Hidden {
+		if f.Hidden || f.Annotations[unlisted] != nil {
 			return
 		}
 		heading := ""

@@ -19,7 +19,7 @@ func modeFlagsOf(cmd *cobra.Command) (flags modeFlags) {
 	if cmd.Name() == "onboard" {
 		return nil // it runs with the credentials of another account than the commands that it suggests
 	}
-	for _, name := range []string{"local", "local-dir", "direct", "plane", "plane-region", "profile", "account", "region", "role-arn", "state-bucket", "state-prefix", "context"} {
+	for _, name := range []string{"local", "local-dir", "direct", "plane", "plane-region", "profile", "account", "region", "role-arn", "state-bucket", "state-prefix"} {
 		switch f := cmd.Flags().Lookup(name); {
 		case f == nil || !f.Changed:
 		case f.NoOptDefVal != "" && f.Value.String() == f.NoOptDefVal:
@@ -59,15 +59,10 @@ func (flags modeFlags) complete(message string) string {
 
 // takesFlag reports whether a mode flag is added to the command with these words.
 func takesFlag(words []string, name string) bool {
-	has := func(name string) bool {
-		return slices.ContainsFunc(words, func(word string) bool { return word == "--"+name || strings.HasPrefix(word, "--"+name+"=") })
-	}
+	has := func(name string) bool { return hasFlag(words, name) }
 	switch {
 	case has(name) || has("help") || slices.Contains([]string{"onboard", "schema", "show", "version"}, words[0]):
 		return false
-	case name == "context":
-		// With other context, these commands would compare the state with another app, and find nothing to do.
-		return slices.Contains([]string{"import", "orphan", "refactor"}, words[0])
 	case name == "local" && has("direct"), name == "direct" && has("local"):
 		return false
 	case words[0] == "sandbox":
@@ -79,4 +74,59 @@ func takesFlag(words []string, name string) bool {
 		return name != "account" // a list is suggested to show what the command has not found
 	}
 	return true
+}
+
+// appRequest is what the current command was told about the app. A suggested command that runs the app needs the same, or it would be about
+// other templates or stacks.
+type appRequest struct{ cmd *cobra.Command }
+
+// complete adds the stacks, the app, the context and the parameters to each command that a message quotes, as far as it takes them.
+func (r appRequest) complete(message string) string {
+	return suggestedCommand.ReplaceAllStringFunc(message, func(quoted string) string {
+		words := strings.Fields(strings.Trim(quoted, "`"))[1:]
+		target, rest, err := r.cmd.Root().Find(words)
+		// A saved plan has its own app.
+		if err != nil || target.Flags().Lookup("app") == nil || hasFlag(rest, "help") || hasFlag(rest, "plan") {
+			return quoted
+		}
+		added := r.stacksFor(target, rest)
+		for _, name := range []string{"app", "context", "parameters", "parameters-file"} {
+			f := r.cmd.Flags().Lookup(name)
+			if f == nil || !f.Changed || target.Flags().Lookup(name) == nil || hasFlag(rest, name) {
+				continue
+			}
+			for _, value := range flagValues(f) {
+				if key, _, _ := strings.Cut(value, "="); name == "parameters" {
+					added = append(added, "--parameters="+forShell(key)+"=<value>") // The value may be a secret.
+				} else {
+					added = append(added, "--"+name+"="+forShell(value))
+				}
+			}
+		}
+		return "`" + strings.Join(append([]string{strings.Trim(quoted, "`")}, added...), " ") + "`"
+	})
+}
+
+// stacksFor returns the current selection of stacks for a command that plans a deploy and has no arguments of its own.
+func (r appRequest) stacksFor(target *cobra.Command, given []string) (words []string) {
+	plans := func(cmd *cobra.Command) bool {
+		return slices.Contains([]string{"deploy", "diff", "plan", "rehearse", "watch"}, cmd.Name()) && cmd.Parent() == cmd.Root()
+	}
+	isArgument := func(word string) bool { return !strings.HasPrefix(word, "--") || word == "--all" }
+	if !plans(r.cmd) || !plans(target) || slices.ContainsFunc(given, isArgument) {
+		return nil
+	}
+	for _, stack := range r.cmd.Flags().Args() {
+		words = append(words, forShell(stack))
+	}
+	for _, name := range []string{"all", "exclusively"} {
+		if on, _ := r.cmd.Flags().GetBool(name); on {
+			words = append(words, "--"+name)
+		}
+	}
+	return words
+}
+
+func hasFlag(words []string, name string) bool {
+	return slices.ContainsFunc(words, func(word string) bool { return word == "--"+name || strings.HasPrefix(word, "--"+name+"=") })
 }

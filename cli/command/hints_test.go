@@ -33,20 +33,6 @@ func TestASuggestedCommandGetsTheModeFlags(t *testing.T) {
 	}
 }
 
-func TestASuggestedRefactorGetsTheContext(t *testing.T) {
-	diff, _, err := newRoot(commandTree(func(string) string { return "" })).Find([]string{"diff"})
-	if err == nil {
-		err = diff.ParseFlags([]string{"-c", "queue=orders"})
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	const want = "Run `slipway refactor --context=queue=orders`, or `slipway runs list`."
-	if got := modeFlagsOf(diff).complete("Run `slipway refactor`, or `slipway runs list`."); got != want {
-		t.Errorf("the hint is %s", got)
-	}
-}
-
 func TestHintsStayInTheSandbox(t *testing.T) {
 	t.Parallel()
 	p := newProject(t)
@@ -63,5 +49,26 @@ func TestHintsStayInTheSandbox(t *testing.T) {
 	} {
 		out, errs := p.piped(c.code, c.line)
 		printed{t, out.text + errs.text}.has(c.hint)
+	}
+}
+
+func TestASuggestedCommandIsAboutTheSameAppAndStacks(t *testing.T) {
+	for _, c := range []struct{ given, suggested, added string }{
+		{"deploy Prod/* -e -c a=1 --app out", "diff", " 'Prod/*' --exclusively --app=out --context=a=1"},
+		{"diff --all --parameters-file v.json", "deploy --yes", " --all --parameters-file=v.json"},
+		{"deploy web --parameters Password=hunter2", "deploy", " web --parameters=Password=<value>"},
+		{"deploy web -c a=1", "deploy other", " --context=a=1"},
+		{"deploy web -c a=1", "refactor", " --context=a=1"},
+		{"plan web --app out", "deploy --plan plan.json", ""},
+		{"destroy web", "deploy", ""},
+		{"deploy web --app out", "runs list", ""},
+	} {
+		cmd, rest, err := newRoot(commandTree(func(string) string { return "" })).Find(strings.Fields(c.given))
+		if err == nil {
+			err = cmd.ParseFlags(rest)
+		}
+		if got, want := (appRequest{cmd}).complete("`slipway "+c.suggested+"`"), "`slipway "+c.suggested+c.added+"`"; got != want || err != nil {
+			t.Errorf("after %q: %s, %v\nwant %s", c.given, got, err, want)
+		}
 	}
 }

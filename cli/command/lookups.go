@@ -3,6 +3,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lookup"
 	"github.com/slipway-cdk/slipway/pkg/lookup/cloud"
+	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
@@ -24,8 +26,8 @@ const (
 // caller's own credentials, also where the deploy will run in a control plane. AWS is not asked before the app asks,
 // except for the account of the credentials where the mode has not returned it.
 func (env *environment) lookups(opts *synth.Options, plane Plane, g globalFlags) {
-	if plane != nil && plane.Capabilities().Simulation != nil {
-		opts.Lookup = lookup.Local()
+	if g.Local || plane != nil && plane.Capabilities().Simulation != nil {
+		opts.Lookup, opts.Account = lookup.Local(), cmp.Or(opts.Account, sandbox.DefaultAccount)
 		return
 	}
 	config := func(ctx context.Context) (aws.Config, error) { return awsConfig(ctx, g) }

@@ -74,7 +74,34 @@ func manualTables(root *cobra.Command) string {
 	for _, f := range flags {
 		fmt.Fprintf(&b, "%s%s|\n", f.cells(), strings.Join(f.commands, ", "))
 	}
-	return b.String() + "\n"
+	return b.String() + unlistedTable(root) + "\n"
+}
+
+func unlistedTable(root *cobra.Command) string {
+	var rows []string
+	var visit func(*cobra.Command)
+	visit = func(cmd *cobra.Command) {
+		name := strings.TrimPrefix(cmd.CommandPath(), "slipway ")
+		if why := cmd.Annotations[unlisted]; why != "" {
+			rows = append(rows, fmt.Sprintf("|`%s`|%s|\n", name, why))
+		}
+		cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
+			for _, why := range f.Annotations[unlisted] {
+				if f.Name == "state-account" { // It is the same in all its commands.
+					rows = append(rows, fmt.Sprintf("|`--%s`|%s|\n", f.Name, why))
+				} else {
+					rows = append(rows, fmt.Sprintf("|`%s --%s`|%s|\n", name, f.Name, why))
+				}
+			}
+		})
+		for _, sub := range cmd.Commands() {
+			visit(sub)
+		}
+	}
+	visit(root)
+	slices.Sort(rows)
+	return "\n### Unlisted commands and flags\n\nThese work, but the help leaves them out. The `rollout` commands also accept `latest`, or the end of an ID.\n\n" +
+		"|Command or flag|Note|\n|-|-|\n" + strings.Join(slices.Compact(rows), "")
 }
 
 func inCell(text string) string { return strings.ReplaceAll(text, "|", `\|`) }
@@ -83,7 +110,7 @@ func inCell(text string) string { return strings.ReplaceAll(text, "|", `\|`) }
 func visitCommands(cmd *cobra.Command, visit func(*cobra.Command)) {
 	for _, sub := range cmd.Commands() {
 		switch {
-		case !sub.IsAvailableCommand() || sub.Name() == "help":
+		case !isListed(sub) || sub.Name() == "help":
 		case sub.HasAvailableSubCommands():
 			if sub.Use != sub.Name() { // it takes arguments of its own
 				visit(sub)
@@ -97,7 +124,7 @@ func visitCommands(cmd *cobra.Command, visit func(*cobra.Command)) {
 
 func addManualFlag(flags []*manualFlag, f *pflag.Flag, command string) []*manualFlag {
 	// --json is of every command that prints something, and the page tells what it prints.
-	if f.Hidden || f.Name == "help" || f.Name == "json" {
+	if f.Hidden || f.Annotations[unlisted] != nil || f.Name == "help" || f.Name == "json" {
 		return flags
 	}
 	i := slices.IndexFunc(flags, func(have *manualFlag) bool { return have.flag.Name == f.Name && have.flag.Usage == f.Usage })

@@ -80,6 +80,10 @@ func prepareInstallation(cmd *cobra.Command, g *globalFlags) error {
 
 // awsConfig is the caller's configuration of AWS: environment, profile, instance, as every tool for AWS finds it.
 func awsConfig(ctx context.Context, g globalFlags) (aws.Config, error) {
+	if g.Local {
+		return aws.Config{}, usage("this command works on a real AWS account, so it can't be used with --local",
+			"Leave out --local, or add --local=false if SLIPWAY_LOCAL or cdk.json sets it.")
+	}
 	// The SDK would print its own warnings, such as one about a response body that it could not drain, between the progress lines.
 	opts := []func(*config.LoadOptions) error{config.WithLogger(logging.Nop{})}
 	if g.Region != "" {

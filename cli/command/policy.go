@@ -92,6 +92,7 @@ It exits with 1 if the policy can't be used. Warnings alone are not a failure.`,
 
 // reportPolicy checks a policy and prints the result.
 func (env *environment) reportPolicy(location string, body []byte, target policyfile.Target, warnings diag.Diagnostics) error {
+	target.Strict = true
 	_, found := policyfile.Check(body, target)
 	if found = append(warnings, found...); found.HasErrors() {
 		return found

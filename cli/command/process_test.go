@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -75,7 +76,10 @@ func (p project) begin(args ...string) *process {
 	if err != nil {
 		p.Fatal(err)
 	}
-	x := &process{project: p, cmd: exec.Command(exe, append(args, "--local")...), done: make(chan struct{})}
+	if !slices.Contains(args, "--local=false") {
+		args = append(args, "--local")
+	}
+	x := &process{project: p, cmd: exec.Command(exe, args...), done: make(chan struct{})}
 	x.wrote = sync.NewCond(&x.mu)
 	x.cmd.Dir, x.cmd.Stdout = p.dir, &x.stdout
 	x.cmd.Env = append(os.Environ(), processTest+"=1", "HOME="+p.dir)

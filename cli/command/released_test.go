@@ -214,12 +214,13 @@ var documents = map[string]struct {
 	"flow":      {views.FlowDocument{}, []string{"rollout validate"}},
 	"program":   {views.ProgramDocument{}, []string{"rollout assemble"}},
 	"rollouts":  {[]eventlog.Summary{}, []string{"rollout list"}},
-	"rollout":   {views.RolloutDocument{}, []string{"rollout run", "rollout show", "rollout watch", "rollout approve", "rollout reject", "rollout cancel", "rollout retry", "rollout revert"}},
-	"deployed":  {[]versions.Deployed{}, []string{"rollout list"}}, // with --versions
-	"alarm":     {views.AlarmDocument{}, []string{"sandbox set-alarm"}},
-	"schemas":   {[]views.SchemaEntry{}, []string{"schema"}},
-	"outputs":   {map[string]map[string]any{}, []string{"outputs"}}, // and --outputs-file
-	"version":   {version{}, []string{"version"}},
+	"rollout": {views.RolloutDocument{}, []string{"rollout run", "rollout show", "rollout watch", "rollout approve", "rollout reject", "rollout cancel", "rollout retry", "rollout revert",
+		"runs show", "runs watch", "runs approve", "runs reject", "cancel"}},
+	"deployed": {[]versions.Deployed{}, []string{"rollout list"}}, // with --versions
+	"alarm":    {views.AlarmDocument{}, []string{"sandbox set-alarm"}},
+	"schemas":  {[]views.SchemaEntry{}, []string{"schema"}},
+	"outputs":  {map[string]map[string]any{}, []string{"outputs"}}, // and --outputs-file
+	"version":  {version{}, []string{"version"}},
 }
 
 func documentLines() []string {

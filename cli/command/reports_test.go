@@ -106,7 +106,8 @@ func pipelineExample(t *testing.T, name string) []byte {
 func runner(t *testing.T) (p project, script func(lines ...string)) {
 	p, bin := newProject(t), t.TempDir()
 	exe, _ := os.Executable()
-	for name, text := range map[string]string{"slipway": "exec " + forShell(exe) + ` "$@"`, "npm": "", "go": ""} {
+	download := "tar -czf slipway_1.2.3_linux_amd64.tar.gz -C " + forShell(bin) + " slipway && sha256sum *.tar.gz >checksums.txt"
+	for name, text := range map[string]string{"slipway": "exec " + forShell(exe) + ` "$@"`, "npm": "", "curl": download} {
 		if err := os.WriteFile(filepath.Join(bin, name), []byte("#!/bin/sh\n"+text), 0o700); err != nil {
 			t.Fatal(err)
 		}
@@ -114,7 +115,8 @@ func runner(t *testing.T) (p project, script func(lines ...string)) {
 	return p, func(lines ...string) {
 		cmd := exec.Command("sh", "-ec", strings.Join(lines, "\n"))
 		cmd.Dir = p.dir
-		cmd.Env = append(os.Environ(), processTest+"=1", "SLIPWAY_LOCAL=1", "SLIPWAY_APP=app", "HOME="+p.dir, "TMPDIR="+p.dir, "PATH="+bin+":"+os.Getenv("PATH"))
+		cmd.Env = append(os.Environ(), processTest+"=1", "SLIPWAY_LOCAL=1", "SLIPWAY_APP=app", "HOME="+p.dir, "TMPDIR="+p.dir, "PATH="+bin+":"+os.Getenv("PATH"),
+			"SLIPWAY_VERSION=v1.2.3", "CI_PROJECT_DIR="+p.dir, "GITHUB_PATH="+filepath.Join(bin, "path"))
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Fatalf("%q: %v\n%s", lines, err, out)
 		}

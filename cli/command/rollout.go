@@ -22,9 +22,10 @@ func newRollout(env *environment, global *globalFlags) *cobra.Command {
 		Long: `A rollout deploys one version of an app to several environments. A flow file defines its stages, steps and approvals.
 Steps that deploy stacks are built in, and Starlark drivers add others. For a single environment, use "slipway deploy".
 
-ROLLOUT is a rollout ID, its last digits, or "latest".`,
+To look at a rollout, follow it, decide its approval or stop it, give its whole ID to "slipway runs show", "runs watch",
+"runs approve", "runs reject" or "slipway cancel". "rollout retry" also takes the last digits of an ID, or "latest".`,
 		Example: `  slipway rollout run flow.yaml --environments environments.yaml --local
-  slipway rollout approve latest --local`,
+  slipway rollout list --local`,
 	}
 	subcommandsOnly(cmd)
 	cmd.AddCommand(newRolloutValidate(env, global), newRolloutAssemble(env), newRolloutRun(env, global), newRolloutRetry(env, global), newRolloutRevert(env, global),

@@ -47,7 +47,7 @@ fails as stale if anything else changes one of their stacks first.`
 		switch {
 		case d.Reply != "":
 		case r.Approval == nil:
-			return usage("rollout "+r.ID+" is not waiting for approval: it is "+r.Status, "`slipway rollout watch "+r.ID+" --until-approval` returns when it does.")
+			return usage("rollout "+r.ID+" is not waiting for approval: it is "+r.Status, "`slipway runs watch "+r.ID+" --until-approval` returns when it does.")
 		default:
 			d.Reply = r.Approval.Reply
 		}
@@ -85,7 +85,7 @@ func (env *environment) checkOnlyWaiting(ctx context.Context, p Plane, command s
 		return nil
 	}
 	return usage(fmt.Sprintf("%d rollouts are waiting for approval: %s", len(waiting), strings.Join(waiting, ", ")),
-		"Name one: `slipway rollout "+command+" ROLLOUT`. `slipway rollout show ROLLOUT` prints its plans.")
+		"Name one: `slipway runs "+command+" ROLLOUT`. `slipway runs show ROLLOUT` prints its plans.")
 }
 
 // reviewPlans prints the plans that an approval is for, and asks if there are any.

@@ -2,6 +2,7 @@ package command
 
 import (
 	"context"
+	"fmt"
 	"path/filepath"
 	"strings"
 
@@ -9,6 +10,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/util/userfile"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/input"
@@ -85,6 +87,9 @@ func readDocument(ctx context.Context, path string, into *any) error {
 		body, err = yamlAsJSON(body)
 	}
 	if err == nil {
+		err = userfile.DuplicateKey(body)
+	}
+	if err == nil {
 		body, err = input.JSON(body)
 	}
 	if err == nil {
@@ -98,12 +103,30 @@ func yamlAsJSON(body []byte) ([]byte, error) {
 	if err := yaml.Unmarshal(body, &root); err != nil || root.IsZero() {
 		return []byte("null"), err
 	}
+	if expandedSize(&root, map[*yaml.Node]int{}) > limits.Settings {
+		return nil, fmt.Errorf("with its aliases written out, it has more than %d bytes", limits.Settings)
+	}
 	keepTexts(&root, false)
 	var value any
 	if err := root.Decode(&value); err != nil {
 		return nil, err
 	}
 	return format.Marshal(value)
+}
+
+// expandedSize estimates the size of a value with its aliases written out, up to just above the limit of a file. known has the anchors' sizes.
+func expandedSize(n *yaml.Node, known map[*yaml.Node]int) int {
+	if n.Kind == yaml.AliasNode {
+		return known[n.Alias] // It is 0 for an anchor that contains itself, which the decoder refuses.
+	}
+	size := len(n.Value) + 1
+	for _, child := range n.Content {
+		size = min(size+expandedSize(child, known), limits.Settings+1)
+	}
+	if n.Anchor != "" {
+		known[n] = size
+	}
+	return size
 }
 
 // keepTexts has as text what would not come through as it is written: keys, dates, the account 012345678901, the version 1.10.

@@ -98,7 +98,7 @@ func newRolloutShow(env *environment, global *globalFlags) *cobra.Command {
 		Use:   "show ROLLOUT",
 		Short: "Show the events and the status of a rollout",
 		Long: `Show prints the events of a rollout, with its runs and decisions, and what it is waiting for. For an approval, it
-prints the plans of the steps that the approval releases. To follow it until it ends, use "slipway rollout watch".`,
+prints the plans of the steps that the approval releases. To follow it until it ends, use "slipway runs watch".`,
 		Example: `  slipway rollout show latest --json --local`,
 	}, global, func(ctx context.Context, p Plane, r *views.RolloutDocument) error {
 		if err := notePaused(ctx, p, r); err != nil {

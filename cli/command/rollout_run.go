@@ -54,7 +54,7 @@ func newRolloutRun(env *environment, global *globalFlags) *cobra.Command {
 prompt. Add an approval step to the flow wherever a person has to agree.
 
 Ctrl-C stops following the rollout, and does not cancel it. A control plane continues it. With --local and --direct it
-pauses until "slipway rollout watch" or a decision resumes it, as it does after a crash.`,
+pauses until "slipway runs watch" or a decision resumes it, as it does after a crash.`,
 		Example: `  slipway rollout run flow.yaml --environments environments.yaml --local
 
   # With a policy, in a job that ends when a person is needed

@@ -54,7 +54,7 @@ func (env *environment) followRollout(ctx context.Context, p Plane, r *views.Rol
 			err = env.clock.Sleep(ctx, lookEvery(p))
 		}
 		if err != nil {
-			env.streams.Notice("No longer following rollout %s, which has not ended. Resume with `slipway rollout watch %s`.", r.ID, r.ID)
+			env.streams.Notice("No longer following rollout %s, which has not ended. Resume with `slipway runs watch %s`.", r.ID, r.ID)
 			return err
 		}
 	}
@@ -98,6 +98,6 @@ func (env *environment) leaveRollout(ctx context.Context, p Plane, r *views.Roll
 	if env.json {
 		return views.WriteJSON(env.streams.Out, r)
 	}
-	env.streams.Notice("`slipway rollout watch %s` follows it.", r.ID)
+	env.streams.Notice("`slipway runs watch %s` follows it.", r.ID)
 	return nil
 }

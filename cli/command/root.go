@@ -3,6 +3,7 @@ package command
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -35,9 +36,8 @@ or its construct path. Durations are written as 30d, 12h, 10m or 45s.`,
 		PersistentPreRunE: func(cmd *cobra.Command, _ []string) error {
 			env.streams.Verbose, env.json = global.Verbose, wantsJSON(cmd)
 			env.streams.Quiet, _ = cmd.Flags().GetBool("quiet") // diff and synth have their own, which say more
-			env.streams.WithoutApp = cmd.Name() == "bootstrap" || cmd.Name() == "rollback"
 			env.mode = modeFlagsOf(cmd)
-			env.streams.CompleteCommands = func(message string) string { return env.mode.complete(message) }
+			env.streams.CompleteCommands = func(message string) string { return env.mode.complete(appRequest{cmd}.complete(message)) }
 			if err := global.choose(cmd.Flags()); err != nil {
 				return err
 			}
@@ -62,7 +62,7 @@ or its construct path. Durations are written as 30d, 12h, 10m or 45s.`,
 	}
 	group("Preview (changes nothing)", newSynth(env, global), newList(env, global), newDiff(env, global), newPlan(env, global), newShow(env), newRehearse(env, global))
 	group("Deploy and delete", newDeploy(env, global), newWatch(env, global), newRollout(env, global), newPublishAssets(env, global), newRollback(env, global), newDestroy(env, global))
-	group("Manage runs", newRuns(env, global), newEvents(env, global), newDiagnose(env, global), newConsole(env, global), newCancel(env, global, "cancel"))
+	group("Manage runs and rollouts", newRuns(env, global), newEvents(env, global), newDiagnose(env, global), newConsole(env, global), newCancel(env, global, "cancel"))
 	group("Manage deployed stacks", newOutputs(env, global), newDrift(env, global), newState(env, global),
 		newImport(env, global), newOrphan(env, global), newRefactor(env, global), newExport(env, global))
 	group("Clean up and repair", newGC(env, global), newScrub(env, global), newForceUnlock(env, global))
@@ -72,6 +72,7 @@ or its construct path. Durations are written as 30d, 12h, 10m or 45s.`,
 	takeHabits(root, env.streams)
 	takeReports(root, env)
 	takeStateAccount(root, global)
+	mergeCommands(root)
 	root.SetHelpCommandGroupID(other)
 	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) { env.streams.Help(helpText(cmd)) })
 	root.SetUsageFunc(func(cmd *cobra.Command) error { env.streams.Help(helpText(cmd)); return nil })
@@ -100,7 +101,9 @@ func subcommandsOnly(cmd *cobra.Command) {
 		}
 		// cobra's own default distance, which it sets only where it writes the message itself.
 		cmd.SuggestionsMinimumDistance = 2
-		if near := cmd.SuggestionsFor(args[0]); len(near) > 0 {
+		if !cmd.HasParent() && slices.Contains([]string{"init", "context", "docs", "notices", "acknowledge", "flags"}, args[0]) {
+			d.Next = "Use `cdk " + args[0] + "`. Slipway deploys the same projects as the CDK CLI."
+		} else if near := cmd.SuggestionsFor(args[0]); len(near) > 0 {
 			d.Next = "Did you mean " + strings.Join(near, " or ") + "?"
 		}
 		return diag.Diagnostics{d}

@@ -22,7 +22,7 @@ import (
 func newRuns(env *environment, global *globalFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "runs",
-		Short: "List, show, follow, approve and cancel runs",
+		Short: "List runs, and show, follow or approve a run or a rollout",
 		Long: `Runs shows current and past deploys, destroys and other commands. A deploy is one run, and each of its stacks has a
 run of its own.`,
 		Example: `  slipway runs list --local
@@ -101,7 +101,7 @@ func (s scope) resolveRun(ctx context.Context, log runlog.Store, word string) (r
 		return runlog.Header{}, fmt.Errorf("%w: %w", errNoRun, diag.Diagnostics{{
 			Severity: diag.Error, Summary: fmt.Sprintf("run %q was not found", word),
 			Detail: "there is no run with that ID, and no run of a stack with that name" + scope{account: s.account}.String(),
-			Next:   "`slipway runs list` shows the runs.",
+			Next:   "`slipway runs list` shows the runs. For a rollout, give its whole ID, which `slipway rollout list` shows.",
 		}})
 	}
 	var ids []string

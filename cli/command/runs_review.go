@@ -19,9 +19,11 @@ func newRunsReview(env *environment, global *globalFlags, verdict string) *cobra
 	f, decision := &taskFlags{}, approval.Decision{Verdict: verdict}
 	cmd := &cobra.Command{
 		Use:   "reject RUN",
-		Short: "Reject a run that waits for approval",
+		Short: "Reject a run or a rollout that waits for approval",
 		Long: `Reject shows the plan of a run that waits for the approval which an admission rule demands, and ends the run without a
-change. Only the rule's approvers may do that. To withdraw your own run, use "slipway cancel".`,
+change. Only the rule's approvers may do that. To withdraw your own run, use "slipway cancel".
+
+With the ID of a rollout, it ends the rollout at the step that it waits at.`,
 		Example:           `  slipway runs reject 20261129T213124236Z-9d519276 --comment "this replaces the database"`,
 		Args:              oneArgument("a RUN"),
 		ValidArgsFunction: completeRuns(env, global),
@@ -31,10 +33,13 @@ change. Only the rule's approvers may do that. To withdraw your own run, use "sl
 		},
 	}
 	if verdict == approval.Approve {
-		cmd.Use, cmd.Short = "approve RUN", "Approve a run that waits for approval"
+		cmd.Use, cmd.Short = "approve RUN", "Approve a run or a rollout that waits for approval"
 		cmd.Long = `Approve shows the plan of a run that waits for the approval which an admission rule demands, and approves it. The control
 plane then deploys exactly that plan, or refuses the run as stale. Only the rule's approvers may approve, and never the
-principal who requested the run. For the approval step of a rollout's flow, use "slipway rollout approve".`
+principal who requested the run.
+
+With the ID of a rollout, it approves the step that the rollout waits at. It prints the plans of the steps up to the next
+approval, and asks in a terminal. The rollout fails as stale if anything else changes one of their stacks first.`
 		cmd.Example = `  # Read the plan, then decide
   slipway runs approve 20261129T213124236Z-9d519276
   # Only read it
@@ -55,7 +60,7 @@ func (env *environment) review(ctx context.Context, plane Plane, h runlog.Header
 	if queries == nil {
 		return diag.Diagnostics{{
 			Severity: diag.Error, Summary: "run " + h.RunID + " is not waiting for approval", Detail: "only a control plane newer than 0.2.0 demands approvals",
-			Next: "For the approval step of a rollout's flow, use `slipway rollout approve`.",
+			Next: "To approve a step of a rollout, give the rollout's ID. `slipway rollout list` shows it.",
 		}}
 	}
 	first := decision

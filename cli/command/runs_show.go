@@ -19,11 +19,12 @@ func newRunsShow(env *environment, global *globalFlags) *cobra.Command {
 	asJSON := false
 	cmd := &cobra.Command{
 		Use:   "show RUN",
-		Short: "Show a run's stacks, operations and result",
+		Short: "Show the progress or the result of a run or a rollout",
 		Long: `Show prints who requested and approved a run, and its progress or result: every stack with its operations and failures.
 For the root cause of a failure, use "slipway diagnose". To follow a run in progress, use "slipway runs watch".
 
-RUN is a run ID, a prefix or suffix of one, or a stack, which means its latest run.`,
+RUN is a run ID, a prefix or suffix of one, or a stack, which means its latest run. For a rollout, it prints the
+events, what the rollout is waiting for, and the plans that an approval would release.`,
 		Example: `  slipway runs show guestbook-web --local
   slipway runs show 20261129T213124236Z-9d519276 --json --local`,
 		Args:              oneArgument("a RUN"),

@@ -16,11 +16,12 @@ func newRunsWatch(env *environment, global *globalFlags) *cobra.Command {
 	asJSON := false
 	cmd := &cobra.Command{
 		Use:   "watch RUN",
-		Short: "Follow a run until it ends",
+		Short: "Follow a run or a rollout until it ends",
 		Long: `Watch shows the progress of a run as "slipway deploy" does, and then its result. For a finished run it replays the
 events. Ctrl-C stops watching, and the run continues.
 
-RUN is a run ID, a prefix or suffix of one, or a stack, which means its current run.`,
+RUN is a run ID, a prefix or suffix of one, or a stack, which means its current run. With --local and --direct, it
+also resumes a rollout whose process has ended.`,
 		Example: `  slipway runs watch guestbook-web --local
 
   # Wait for the end of a deploy that was started with --detach

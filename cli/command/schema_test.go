@@ -154,7 +154,7 @@ func documentOf(args []string, code int, stdout []byte) (name string, err error)
 
 // tour has every document printed on the simulated AWS, in this order.
 var tour = []struct{ document, line string }{
-	{"version", "version"}, {"schemas", "schema"}, {"failure", "schema none"}, {"checks", "doctor"},
+	{"version", "version"}, {"schemas", "schema"}, {"failure", "schema none"}, {"checks", "doctor --local=false"},
 	{"policy", "policy check"}, {"explained", "policy explain AIDA deploy line"},
 	{"runs", "runs list"}, {"records", "state list"}, {"resources", "sandbox list"}, {"rollouts", "rollout list"},
 	{"stacks", "list"}, {"synth", "synth"}, {"diff", "diff"}, {"plan", "plan -o plan.json"}, {"plan", "show plan.json"}, {"rehearsal", "rehearse"}, {"rehearsal", "rehearse --fail-at Behind"},

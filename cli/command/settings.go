@@ -5,13 +5,17 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/slipway-cdk/slipway/internal/util/userfile"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/input"
+	"github.com/slipway-cdk/slipway/pkg/limits"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
@@ -46,8 +50,14 @@ func (env *environment) applySettings(cmd *cobra.Command, g *globalFlags) error 
 		}
 		return err
 	}
+	if err := env.applyMode(cmd, g, settings); err != nil {
+		return err
+	}
 	if err := env.applyPlace(cmd, g, settings); err != nil {
 		return err
+	}
+	if hasApp {
+		env.warnOfDuplicateKeys(home)
 	}
 	if slices.Contains([]string{"deploy", "watch", "plan", "rehearse"}, command) {
 		if err := env.applyDeploySettings(cmd, &settings); err != nil {
@@ -62,6 +72,41 @@ func (env *environment) applySettings(cmd *cobra.Command, g *globalFlags) error 
 		env.streams.Notice("Slipway ignores %s.", strings.Join(settings.Ignored, ", "))
 	}
 	return nil
+}
+
+// applyMode takes the mode from cdk.json, unless a flag or an environment variable names a mode or a control plane.
+func (env *environment) applyMode(cmd *cobra.Command, g *globalFlags, settings synth.Settings) error {
+	s, ok := settings.Flags["mode"]
+	if !ok {
+		return nil
+	}
+	mode := strings.ToLower(s.Values[0])
+	if !slices.Contains([]string{"local", "direct", "control-plane"}, mode) {
+		return usage(describeSetting("mode", s)+" is not a valid mode", `Set it to "local", "direct" or "control-plane".`)
+	}
+	for _, name := range []string{"local", "direct", "plane"} {
+		named := cmd.Flags().Changed(name) || env.getenv("SLIPWAY_"+strings.ToUpper(name)) != ""
+		// SLIPWAY_DIRECT=0, for example, must not send the deploy of a project in the sandbox to AWS.
+		turnsOffAnother := name != mode && (name == "local" && !g.Local || name == "direct" && !g.Direct)
+		if named && !turnsOffAnother {
+			return nil
+		}
+	}
+	g.Local, g.Direct = mode == "local", mode == "direct"
+	env.streams.Notice("Using %s.", describeSetting("mode", s))
+	return nil
+}
+
+// warnOfDuplicateKeys warns of a key that the CDK's files have twice. The last one counts, as in the CDK CLI.
+func (env *environment) warnOfDuplicateKeys(home string) {
+	for _, path := range []string{"cdk.json", "cdk.context.json", filepath.Join(home, ".cdk.json")} {
+		body, _ := input.File(path, limits.Settings) // The readers of the files report their errors.
+		if err := userfile.DuplicateKey(body); err != nil {
+			env.streams.Diagnostics(diag.Diagnostics{{
+				Severity: diag.Warning, Summary: path + " has a duplicate key", Detail: err.Error(), Next: "Merge the two values into one.",
+			}})
+		}
+	}
 }
 
 func (env *environment) applyPlace(cmd *cobra.Command, g *globalFlags, settings synth.Settings) error {

@@ -2,6 +2,7 @@ package command
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -29,6 +30,10 @@ func argumentsBetween(least, most int) cobra.PositionalArgs {
 			return nil
 		}
 		_, wanted, _ := strings.Cut(cmd.Use, " ")
-		return usage(fmt.Sprintf("%s takes %s, but got %q", cmd.CommandPath(), wanted, args), "`"+cmd.CommandPath()+" --help` shows an example.")
+		got := "no arguments"
+		if len(args) > 0 {
+			got = strconv.Quote(strings.Join(args, " "))
+		}
+		return usage(fmt.Sprintf("%s takes %s, but got %s", cmd.CommandPath(), wanted, got), "`"+cmd.CommandPath()+" --help` shows an example.")
 	}
 }

@@ -103,7 +103,7 @@ func TestUpgradeOfAStaleRollout(t *testing.T) {
 				u.destroyService(releases.PartnerAccount, "eu-central-1")
 			}
 			if destroyed && u.since("0.3.0") {
-				// The stack is absent again, as in the baseline, so the rollout misses the change: docs/testing.md#known-bugs.
+				// The stack is absent again, as in the baseline, so the rollout misses the change: docs/known-bugs.md.
 				u.backgroundExit = exitDone
 				u.waitingRolloutFinishes()
 				return

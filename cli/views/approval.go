@@ -2,7 +2,10 @@ package views
 
 import (
 	"cmp"
+	"fmt"
 	"strings"
+
+	"github.com/charmbracelet/x/ansi"
 
 	"github.com/slipway-cdk/slipway/internal/feature/planrisk"
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
@@ -63,7 +66,7 @@ func (s *Streams) Security(to Stream, list []plan.StackView) {
 				heading += p.dim(" (" + Clean(among.Environment(planaddrs.Stack(v))) + ")")
 			}
 			p.line(heading)
-			p.broadened(v.Broadened)
+			p.broadened(v)
 			p.line("")
 		}
 	}
@@ -82,7 +85,7 @@ func (s *Streams) Security(to Stream, list []plan.StackView) {
 
 // Destructive prints one line for each destructive change, and for each stack that may have some and was not compared.
 func (s *Streams) Destructive(to Stream, r Risks) {
-	p := planPrinter{to: to, palette: to.palette(), width: to.Width(), listsPermissions: s.listsPermissions()}
+	p := planPrinter{to: to, palette: to.palette(), width: to.Width()}
 	p.line(p.bold("Destructive changes"))
 	for _, c := range r.Destructive {
 		impact := "will be deleted"
@@ -126,30 +129,33 @@ func (p planPrinter) dataLoss(c diff.Change) string {
 	return p.red("(stateful: its data is deleted)")
 }
 
-func (s *Streams) listsPermissions() string {
-	if s.WithoutApp {
-		return "--verbose"
-	}
-	return s.hint("`slipway diff --security-only`")
-}
-
-// broadened prints the IAM and security group changes of a stack where details are wanted, and otherwise their number.
-func (p planPrinter) broadened(list []diff.Broadening) {
-	if len(list) == 0 {
-		return
-	}
-	if p.style != Detail && !p.verbose {
-		p.line("  " + p.yellow("!") + " " + plural(len(list), "new permission") + p.dim(": "+p.listsPermissions+" lists them"))
-		return
-	}
-	p.line("  IAM and security group changes")
-	for _, b := range list {
-		line := "    " + p.yellow("＋") + " " + p.bold(Clean(b.LogicalID)) + "  " + Clean(b.Allows)
-		for _, part := range []struct{ word, text string }{{"to", b.To}, {"on", b.On}, {"if", b.If}, {"for", b.Holder}} {
-			if part.text != "" {
-				line += "  " + p.dim(part.word) + " " + Clean(part.text)
+// broadened prints the IAM and security group changes of a stack, as a table for each resource that has some.
+func (p planPrinter) broadened(v plan.StackView) {
+	resource := ""
+	for i, g := range planrisk.Grants(v) {
+		if i == 0 {
+			p.line("  " + p.yellow("!") + " IAM and security group changes: " + plural(len(v.Broadened), "new permission"))
+		}
+		if g.LogicalID != resource {
+			resource = g.LogicalID
+			p.line("    " + p.bold(Clean(g.Resource)))
+		}
+		mark := p.yellow("＋")
+		for _, row := range [][2]string{{"allows", g.Allows}, {"to", g.To}, {"on", g.On}, {"if", g.If}, {"for", g.Holder}} {
+			if row[1] != "" {
+				head := "      " + mark + " " + p.dim(pad(row[0], 8))
+				_, _ = fmt.Fprintln(p.to, hanging(head, Clean(row[1]), p.width))
+				mark = "  "
 			}
 		}
-		p.line(line)
 	}
+}
+
+// hanging puts a text beside a heading, and wraps it within its own column. A width of 0 means no limit.
+func hanging(head, text string, width int) string {
+	indent := ansi.StringWidth(head)
+	if width > indent {
+		text = wrap(text, width-indent, 0)
+	}
+	return head + strings.ReplaceAll(text, "\n", "\n"+pad("", indent))
 }

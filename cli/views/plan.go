@@ -14,7 +14,6 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diff"
-	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -41,7 +40,7 @@ const namedUnchanged = 3
 
 // Plan prints plan views for people and returns what they add up to.
 func (s *Streams) Plan(to Stream, list []plan.StackView, style PlanStyle) PlanCounts {
-	p := planPrinter{to: to, palette: to.palette(), width: to.Width(), style: style, verbose: s.Verbose, listsPermissions: s.listsPermissions()}
+	p := planPrinter{to: to, palette: to.palette(), width: to.Width(), style: style, verbose: s.Verbose}
 	shown := slices.DeleteFunc(slices.Clone(list), Unchanged)
 	if s.Verbose || len(list)-len(shown) <= namedUnchanged {
 		shown = list
@@ -70,8 +69,6 @@ type planPrinter struct {
 	width   int
 	style   PlanStyle
 	verbose bool
-	// listsPermissions names what shows the new permissions that a short plan only counts.
-	listsPermissions string
 }
 
 func (p planPrinter) line(s string) { p.to.say(s, tailHang) }
@@ -103,7 +100,7 @@ func (p planPrinter) stack(v plan.StackView) {
 		p.change(changes[i], actions)
 	}
 	shown := p.outputs(slices.DeleteFunc(slices.Clone(v.Outputs), func(o diff.OutputChange) bool { return !outputDiffers(o, len(changes)) }))
-	p.broadened(v.Broadened)
+	p.broadened(v)
 	printed := map[[2]string]bool{}
 	for _, e := range v.Replay {
 		// Each failed deploy has its own entry for a resource.
@@ -371,18 +368,7 @@ func (p planPrinter) outputs(list []diff.OutputChange) bool {
 	return true
 }
 
-// valueSource names what a value comes from. The plan has another stack's value as "export:Name" or "output:Stack|Region|Name".
-func valueSource(ref string) string {
-	if name, ok := strings.CutPrefix(ref, intrinsic.ExportPrefix); ok {
-		return "export " + Clean(name)
-	}
-	if key, ok := strings.CutPrefix(ref, intrinsic.OutputPrefix); ok {
-		if parts := strings.Split(key, "|"); len(parts) >= 3 {
-			return Clean("output " + parts[2] + " of stack " + parts[0])
-		}
-	}
-	return Clean(ref)
-}
+func valueSource(ref string) string { return Clean(planrisk.ValueSource(ref)) }
 
 func (p planPrinter) output(o diff.OutputChange) {
 	mark, word := p.symbol(o.Kind)

@@ -18,7 +18,7 @@ func (s *Streams) Ask(ctx context.Context, question string) (bool, error) {
 
 func isYes(line string) bool { return strings.EqualFold(line, "y") || strings.EqualFold(line, "yes") }
 
-// Approve is Ask about plans: "d" shows them with all values and new permissions, and asks again. The question starts with the number of
+// Approve is Ask about plans: "d" shows them with all values, and asks again. The question starts with the number of
 // stateful resources that are deleted, because the plan may have gone to a file or scrolled away.
 func (s *Streams) Approve(ctx context.Context, question string, plans []plan.StackView) (bool, error) {
 	if lost := RisksOf(plans).losses(); len(lost) > 0 {

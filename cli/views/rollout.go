@@ -182,7 +182,7 @@ func (s *Streams) rolloutEvents(to Stream, r *RolloutDocument, shown int, quiet 
 		}
 		to.say(strings.TrimSpace(e.Time.Local().Format(time.TimeOnly)+"  "+pad(paint(Clean(what)), 20)+Clean(rolloutEvent(r.ID, e))), 10)
 		if e.Type == rollout.ApprovalRequested && r.Approval != nil && r.Approval.Reply == e.Data.Reply {
-			s.Notice("Approve it with `slipway rollout approve %s`, or stop it with `reject`.", r.ID)
+			s.Notice("Approve it with `slipway runs approve %s`, or stop it with `reject`.", r.ID)
 		}
 	}
 }
@@ -200,7 +200,7 @@ func rolloutEvent(id string, e eventlog.Event) string {
 	case eventlog.RevertStarted, eventlog.RevertSucceeded, eventlog.RevertFailed:
 		return texts.JoinNonEmpty(": ", e.Data.Environment+" to version "+e.Version, e.Data.Error)
 	case eventlog.PolicyDecided:
-		return texts.JoinNonEmpty(": ", texts.JoinNonEmpty(" ", lastWord(e.Trigger), cmp.Or(e.Data.Stage, e.Data.Environment)), e.Result+" by "+e.By, e.Message)
+		return texts.JoinNonEmpty(": ", texts.JoinNonEmpty(" ", lastWord(e.Trigger), cmp.Or(e.Data.Stage, e.Data.Environment)), decided(e.Result)+" by "+e.By, e.Message)
 	case eventlog.ApprovalDecided:
 		return texts.JoinNonEmpty(": ", texts.JoinNonEmpty(" by ", e.Result, e.By), e.Message)
 	}
@@ -251,7 +251,7 @@ func (s *Streams) RolloutResult(r *RolloutDocument, asJSON bool) error {
 	case r.Failure != nil && r.Status == eventlog.Waiting:
 		s.Text("Rollout %s: WAITING for the approval of its revert.", r.ID)
 	case r.Paused:
-		s.Text("Rollout %s: PAUSED, because its process has ended. `slipway rollout watch %s` resumes it.", r.ID, r.ID)
+		s.Text("Rollout %s: PAUSED, because its process has ended. `slipway runs watch %s` resumes it.", r.ID, r.ID)
 	default:
 		s.Text("Rollout %s: %s.", r.ID, r.Status)
 	}
@@ -263,4 +263,12 @@ func (r *RolloutDocument) canBeRetried() bool {
 	return r.Over() && r.Version != "" && r.Failure != nil && !slices.Contains([]string{"stale", "alarm_not_found", "output_not_found"}, lastWord(r.Failure.Reason)) &&
 		!strings.HasSuffix(r.Failure.Error, spec.StartNew) &&
 		slices.ContainsFunc(r.Events, func(e eventlog.Event) bool { return e.Type == rollout.StepStarted })
+}
+
+// decided returns the result of a decision as a participle.
+func decided(result string) string {
+	if result == "approve" || result == "reject" {
+		return strings.TrimSuffix(result, "e") + "ed"
+	}
+	return result
 }

@@ -75,6 +75,8 @@ type Streams struct {
 	// CompleteCommands, when set, adds flags to the commands that a message suggests in backquotes.
 	CompleteCommands func(message string) string
 	// WithoutApp says that plans are not of the user's app, so `slipway diff` would not show them.
+	//
+	// Deprecated: It has no effect, because every plan shows its IAM and security group changes.
 	WithoutApp bool
 
 	// log is Err where nothing is drawn on it.

@@ -1,5 +1,5 @@
 # .github/workflows/deploy.yml: the differences of every pull request, and a deploy of main, through a control plane.
-# Variables of the repository: AWS_REGION, PLAN_ROLE and DEPLOY_ROLE (outputs of roles.yaml), SLIPWAY_VERSION.
+# Variables of the repository: AWS_REGION, PLAN_ROLE and DEPLOY_ROLE (outputs of roles.yaml), SLIPWAY_VERSION (a tag such as v0.4.0).
 name: deploy
 
 on:
@@ -21,9 +21,14 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with: {persist-credentials: false}
-      - uses: actions/setup-go@v6
-        with: {go-version: stable, cache: false}
-      - run: go install -tags lambda.norpc "github.com/slipway-cdk/slipway/cli/slipway@$SLIPWAY_VERSION"
+      - name: Install Slipway
+        run: |
+          cd "$(mktemp -d)"
+          package="slipway_${SLIPWAY_VERSION#v}_linux_amd64.tar.gz"
+          curl -fsSL --remote-name-all "https://github.com/slipway-cdk/slipway/releases/download/$SLIPWAY_VERSION/{$package,checksums.txt}"
+          sha256sum --check --ignore-missing checksums.txt
+          tar -xzf "$package"
+          echo "$PWD" >>"$GITHUB_PATH"
       - run: npm ci
       - uses: aws-actions/configure-aws-credentials@v5
         with:
@@ -41,9 +46,14 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with: {persist-credentials: false}
-      - uses: actions/setup-go@v6
-        with: {go-version: stable, cache: false}
-      - run: go install -tags lambda.norpc "github.com/slipway-cdk/slipway/cli/slipway@$SLIPWAY_VERSION"
+      - name: Install Slipway
+        run: |
+          cd "$(mktemp -d)"
+          package="slipway_${SLIPWAY_VERSION#v}_linux_amd64.tar.gz"
+          curl -fsSL --remote-name-all "https://github.com/slipway-cdk/slipway/releases/download/$SLIPWAY_VERSION/{$package,checksums.txt}"
+          sha256sum --check --ignore-missing checksums.txt
+          tar -xzf "$package"
+          echo "$PWD" >>"$GITHUB_PATH"
       - run: npm ci
       - uses: aws-actions/configure-aws-credentials@v5
         with:

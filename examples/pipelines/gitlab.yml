@@ -1,16 +1,9 @@
 # .gitlab-ci.yml: the differences of every merge request, and a deploy of the default branch, through a control plane.
-# Variables of the project: AWS_REGION, PLAN_ROLE and DEPLOY_ROLE (outputs of roles.yaml), SLIPWAY_VERSION.
+# Variables of the project: AWS_REGION, PLAN_ROLE and DEPLOY_ROLE (outputs of roles.yaml), SLIPWAY_VERSION (a tag such as v0.4.0).
 workflow:
   rules:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
     - if: $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
-
-install:
-  stage: build
-  image: golang:1.26
-  script:
-    - CGO_ENABLED=0 GOBIN="$PWD/.bin" go install -tags lambda.norpc "github.com/slipway-cdk/slipway/cli/slipway@$SLIPWAY_VERSION"
-  artifacts: {paths: [.bin], expire_in: 1 day}
 
 .slipway: &slipway
   stage: deploy
@@ -18,8 +11,16 @@ install:
   id_tokens:
     ID_TOKEN: {aud: sts.amazonaws.com}
   before_script:
+    - |
+      cd "$(mktemp -d)"
+      package="slipway_${SLIPWAY_VERSION#v}_linux_amd64.tar.gz"
+      curl -fsSL --remote-name-all "https://github.com/slipway-cdk/slipway/releases/download/$SLIPWAY_VERSION/{$package,checksums.txt}"
+      sha256sum --check --ignore-missing checksums.txt
+      tar -xzf "$package"
+      export PATH="$PWD:$PATH"
+      cd "$CI_PROJECT_DIR"
     - npm ci
-    - export PATH="$PWD/.bin:$PATH" AWS_ROLE_SESSION_NAME=gitlab AWS_WEB_IDENTITY_TOKEN_FILE="$(mktemp)"
+    - export AWS_ROLE_SESSION_NAME=gitlab AWS_WEB_IDENTITY_TOKEN_FILE="$(mktemp)"
     - printf %s "$ID_TOKEN" > "$AWS_WEB_IDENTITY_TOKEN_FILE"
 
 diff:

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/util/userfile"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 )
 
@@ -44,7 +45,7 @@ func (a Approval) check() error {
 		}
 	}
 	if life := a.life(); life < time.Minute || life > maxApprovalLife {
-		return fmt.Errorf(`"expires" is %q, and must be a duration from 1m to 168h`, a.Expires)
+		return fmt.Errorf(`"expires" is %q, and must be a duration from 1m to 7d`, a.Expires)
 	}
 	return checkPatterns(a.By)
 }
@@ -54,7 +55,7 @@ func (a Approval) life() time.Duration {
 	if a.Expires == "" {
 		return defaultApprovalLife
 	}
-	life, _ := time.ParseDuration(a.Expires) // it returns 0 with its errors
+	life, _ := userfile.ParseDuration(a.Expires)
 	return life
 }
 

@@ -7,7 +7,9 @@ import (
 	"io/fs"
 
 	"github.com/slipway-cdk/slipway/internal/feature/audit"
+	"github.com/slipway-cdk/slipway/internal/util/userfile"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/upload"
@@ -61,6 +63,13 @@ func (a *admitting) inbox(ctx context.Context) (run.Request, error) {
 	}
 	for i := range req.Stacks {
 		req.Stacks[i].Warnings = warnings[i]
+	}
+	if body, err := fs.ReadFile(arch.reader.FS(), upload.OptionsFile); err == nil && len(req.Stacks) > 0 {
+		if twice := userfile.DuplicateKey(body); twice != nil {
+			req.Stacks[0].Warnings = append(req.Stacks[0].Warnings, diag.Diagnostic{
+				Severity: diag.Warning, Summary: upload.OptionsFile + " in the upload has a duplicate key", Detail: twice.Error(), Next: "Merge the two values into one.",
+			})
+		}
 	}
 	return req, nil
 }

@@ -58,7 +58,7 @@ func (r rollouts) handle(ctx context.Context, payload []byte) ([]byte, error) {
 }
 
 func rests(why error) error {
-	return diag.Diagnostics{{Severity: diag.Error, Summary: "the rollout is paused", Detail: why.Error(), Next: "Resume it with `slipway rollout watch`."}}
+	return diag.Diagnostics{{Severity: diag.Error, Summary: "the rollout is paused", Detail: why.Error(), Next: "Resume it with `slipway runs watch`."}}
 }
 
 // Begin implements plane.Rollouts.
@@ -140,7 +140,7 @@ func (r rollouts) here(ctx context.Context, id string) error {
 	}
 	return diag.Diagnostics{{
 		Severity: diag.Error, Summary: "rollout " + id + " is paused, and can't be resumed here", Detail: why,
-		Next: "Run `slipway rollout watch " + id + "` on a machine that has this, or end it with `slipway rollout cancel " + id + "`.",
+		Next: "Run `slipway runs watch " + id + "` on a machine that has this, or end it with `slipway cancel " + id + "`.",
 	}}
 }
 
@@ -170,7 +170,7 @@ func (r rollouts) Detach(ctx context.Context, id string) error {
 		}
 	}
 	if err == nil {
-		err = errors.New("it has ended; `slipway rollout watch " + id + "` shows why")
+		err = errors.New("it has ended; `slipway runs watch " + id + "` shows why")
 	}
 	return fmt.Errorf("starting a process for rollout %s: %w", id, err)
 }

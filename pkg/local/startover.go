@@ -29,7 +29,7 @@ func (p *Plane) StartOver(ctx context.Context) error {
 		if err := json.Unmarshal(x.Input, &of); err != nil {
 			return fmt.Errorf("reading the input of execution %s: %w", x.ARN, err)
 		}
-		what, cancel := "rollout "+of.Rollout, "rollout cancel "+of.Rollout
+		what, cancel := "rollout "+of.Rollout, "cancel "+of.Rollout
 		if of.Rollout == "" {
 			h, err := p.Log().Header(ctx, of.RunID)
 			if err != nil {

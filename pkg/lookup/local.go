@@ -12,9 +12,8 @@ import (
 // ForThisRun wraps a lookup result that is valid for one run only and must not be cached.
 type ForThisRun struct{ Value any }
 
-// Local is the registry for runs without an AWS account. It answers availability-zones with the zones that
-// the sandbox has, {region}a, {region}b and {region}c, and ssm with the public parameters that every account has, made up and so
-// ForThisRun. Any other lookup fails and says why.
+// Local is the registry for runs without an AWS account. It answers availability-zones with the sandbox's zones, {region}a to {region}c,
+// and ssm with the public parameters that every account has. Both are made up, and therefore ForThisRun. Any other lookup fails and says why.
 func Local() *Registry {
 	r := &Registry{why: func(kind string) error {
 		return &UnavailableError{Kind: kind, Local: slices.Contains(Kinds(), kind)}
@@ -28,7 +27,7 @@ func localZones(_ context.Context, q Query) (any, error) {
 	if q.Region == "" {
 		return nil, errors.New("no region is known; give --region or set AWS_REGION")
 	}
-	return []any{q.Region + "a", q.Region + "b", q.Region + "c"}, nil
+	return ForThisRun{[]any{q.Region + "a", q.Region + "b", q.Region + "c"}}, nil
 }
 
 func publicParameter(_ context.Context, q Query) (any, error) {

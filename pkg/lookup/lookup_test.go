@@ -15,7 +15,7 @@ func TestLocalAnswersAvailabilityZones(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if d := cmp.Diff([]any{"eu-north-1a", "eu-north-1b", "eu-north-1c"}, got); d != "" {
+	if d := cmp.Diff(ForThisRun{[]any{"eu-north-1a", "eu-north-1b", "eu-north-1c"}}, got); d != "" {
 		t.Error(d)
 	}
 }

@@ -123,7 +123,7 @@ func (r rollouts) sendAs(ctx context.Context, id string, m spec.Message, secrets
 	input, _ := format.Marshal(map[string]string{"upload": key}) // it is made of texts
 	late := diag.Diagnostics{{
 		Severity: diag.Error, Summary: "the control plane has not responded", Detail: "its execution is message-" + id,
-		Next: "Run `slipway doctor`. The request may still succeed: `slipway rollout show " + m.Rollout + "` shows whether it has.",
+		Next: "Run `slipway doctor`. The request may still succeed: `slipway runs show " + m.Rollout + "` shows whether it has.",
 	}}
 	if m.Query != "" {
 		late[0].Next = "Run `slipway doctor`."

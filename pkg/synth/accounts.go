@@ -23,6 +23,8 @@ type AccountCredentials struct {
 
 // section is the key "slipway" in the context of cdk.json.
 type section struct {
+	// Mode is "local", "direct" or "control-plane". A flag or an environment variable overrides it.
+	Mode string `json:"mode,omitempty"`
 	// StateBucket is the name of the state bucket.
 	StateBucket string `json:"stateBucket,omitempty"`
 	// Accounts has the credentials that --direct uses, by account ID.
@@ -38,7 +40,7 @@ type section struct {
 func invalidSection(detail string) error {
 	return diag.Diagnostics{{
 		Severity: diag.Error, Summary: `"slipway" in the context of cdk.json is not valid`, Detail: detail,
-		Next: `It may have "stateBucket", "stackNameTag", the lists "cloudControl" and "cloudFormation", ` +
+		Next: `It may have "mode", "stateBucket", "stackNameTag", the lists "cloudControl" and "cloudFormation", ` +
 			`and "accounts" such as {"111122223333": {"roleArn": "ARN"}, "444455556666": {"profile": "prod"}}.`,
 	}}
 }

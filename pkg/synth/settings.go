@@ -22,7 +22,8 @@ type Setting struct {
 
 // Settings are the settings of cdk.json and ~/.cdk.json that are not about running the app.
 type Settings struct {
-	// Flags has "profile", "region", "tags", "outputsFile", "requireApproval" and "progress", as far as they are set.
+	// Flags has "profile", "region", "tags", "outputsFile", "requireApproval" and "progress", as far as they are set. It also has
+	// "mode", which is context.slipway.mode.
 	Flags map[string]Setting
 	// Ignored describes each setting that has no effect in Slipway, such as `"roleArn" in cdk.json`.
 	Ignored []string
@@ -53,6 +54,11 @@ func (s *Settings) read(path, name string, readElsewhere []string) error {
 	}
 	for _, key := range slices.Sorted(maps.Keys(file)) {
 		switch {
+		case key == "context":
+			var context struct{ Slipway struct{ Mode string } }
+			if json.Unmarshal(file[key], &context) == nil && context.Slipway.Mode != "" { // The readers of the context report its errors.
+				s.Flags["mode"] = Setting{Values: []string{context.Slipway.Mode}, File: name}
+			}
 		case slices.Contains(readElsewhere, key), key == "$schema", strings.HasPrefix(key, "//"):
 		case slices.Contains(flagSettings, key):
 			values, err := settingValues(key, file[key])

@@ -238,7 +238,9 @@ echo run >> runs
 case "$CDK_CONTEXT_JSON" in *ap-south-1c*) ;; *) MISSING='[{"key": "zones:1", "provider": "availability-zones", "props": {"account": "1", "region": "ap-south-1"}}]' ;; esac
 `+assemblyScript, map[string]string{"cdk.context.json": `{"kept": 1.50}`})
 	opts.Region = "eu-west-1"
-	opts.Lookup = lookup.Local()
+	opts.Lookup = lookup.Func(func(context.Context, lookup.Query) (any, error) {
+		return []any{"ap-south-1a", "ap-south-1b", "ap-south-1c"}, nil
+	})
 	for range 2 {
 		if _, err := Run(context.Background(), opts); err != nil {
 			t.Fatal(err)

@@ -9,7 +9,7 @@ runs:
         check-latest: true
     - uses: actions/setup-node@v5
       with:
-        node-version: 20
+        node-version: 22
     - uses: actions/setup-python@v6
       with:
         python-version: "3.11"

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/feature/planrisk"
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -57,8 +58,8 @@ func (r *Report) Summary(room int) string {
 		}
 	}
 	for _, v := range r.Plans {
-		for _, b := range v.Broadened {
-			allowed = append(allowed, row(code(names.Label(planaddrs.Stack(v))+"/"+b.LogicalID), code(b.Allows), code(b.To), code(b.On), code(b.If), code(b.Holder)))
+		for _, b := range planrisk.Grants(v) {
+			allowed = append(allowed, row(code(names.Label(planaddrs.Stack(v))+"/"+b.Resource), code(b.Allows), code(b.To), code(b.On), code(b.If), code(b.Holder)))
 		}
 	}
 	for _, n := range views.RisksOf(r.Plans).NotCompared {

@@ -1,7 +1,6 @@
 package console
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -90,9 +89,8 @@ func byRisk(p review.Plan) stepPlan {
 	var stateful, stateless []change
 	among := planaddrs.Set(p.Stacks)
 	for _, v := range p.Stacks {
-		stack, names := addrs.Title(among.Label(planaddrs.Stack(v))), map[string]string{}
+		stack := addrs.Title(among.Label(planaddrs.Stack(v)))
 		for _, c := range v.Changes {
-			names[c.LogicalID] = c.Label(c.LogicalID)
 			switch shown := resourceChange(stack, c); {
 			case shown.Data != "":
 				stateful = append(stateful, shown)
@@ -102,8 +100,8 @@ func byRisk(p review.Plan) stepPlan {
 				out.Others = append(out.Others, shown)
 			}
 		}
-		for _, b := range v.Broadened {
-			out.Permissions = append(out.Permissions, permission{stack, cmp.Or(names[b.LogicalID], b.LogicalID), b})
+		for _, g := range planrisk.Grants(v) {
+			out.Permissions = append(out.Permissions, permission{stack, g.Resource, g.Broadening})
 		}
 		resourcesChange := slices.ContainsFunc(v.Changes, func(c diff.Change) bool { return c.Action != diff.ActionNone || c.RecordOnly })
 		for _, o := range v.Outputs {

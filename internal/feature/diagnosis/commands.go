@@ -16,7 +16,7 @@ var byRollout = regexp.MustCompile(` by rollout (\d+)`)
 // again returns the command that retries or continues a run.
 func (rd Reader) again(h runlog.Header, flags ...string) string {
 	if m := byRollout.FindStringSubmatch(h.Owner); m != nil {
-		return rd.slipway("rollout", "show", m[1]) // a manual deploy would bypass the gates and go to another environment
+		return rd.slipway("runs", "show", m[1]) // a manual deploy would bypass the gates and go to another environment
 	}
 	stack := state.OutermostStack(h.Stack.Name)
 	switch {

@@ -148,10 +148,10 @@ func TestWhatHasFailedComesBeforeWhatIsStillTried(t *testing.T) {
 
 func TestARunThatWasCutShort(t *testing.T) {
 	for want, end := range map[string]func(*timeline.Run){
-		"cancelled [slipway deploy Shop]":      func(r *timeline.Run) { r.Failure = &runlog.Failure{Summary: runlog.SummaryCancelled} },
-		"interrupted [slipway deploy Shop]":    func(r *timeline.Run) { r.Abandoned = true },
-		"interrupted [slipway rollout show 7]": func(r *timeline.Run) { r.Abandoned, r.Owner = true, "me by rollout 7" },
-		"interrupted [slipway runs show r]":    func(r *timeline.Run) { r.Abandoned, r.Command = true, runlog.CommandDestroy },
+		"cancelled [slipway deploy Shop]":   func(r *timeline.Run) { r.Failure = &runlog.Failure{Summary: runlog.SummaryCancelled} },
+		"interrupted [slipway deploy Shop]": func(r *timeline.Run) { r.Abandoned = true },
+		"interrupted [slipway runs show 7]": func(r *timeline.Run) { r.Abandoned, r.Owner = true, "me by rollout 7" },
+		"interrupted [slipway runs show r]": func(r *timeline.Run) { r.Abandoned, r.Command = true, runlog.CommandDestroy },
 	} {
 		c := timeline.New("r")
 		c.Runs[0].Header = runlog.Header{RunID: "r", Root: "r", Command: runlog.CommandDeploy, Stack: runlog.StackRef{Name: "Shop~In"}}

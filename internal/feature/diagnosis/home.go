@@ -5,6 +5,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // Home is where the reader's commands look for a stack unless a flag says otherwise. A suggested command gets the flags that lead to the
@@ -16,7 +17,28 @@ type Home struct {
 }
 
 // AppFlags returns the flags for a command that takes the stack from the app, such as deploy. among are the stacks of the same run.
+//
+// If all of them are in one other region, they may have got it from --region, so the command needs that flag too. It must not move their
+// dependencies, so a stack that was deployed alone is selected alone.
 func (h Home) AppFlags(stack runlog.StackRef, among *addrs.Set) []string {
+	flags, all := h.accountFlags(stack, among), among.All()
+	otherRegion := func(other runlog.StackRef) bool { return other.Region != stack.Region }
+	if h.Region == "" || stack.Region == "" || stack.Region == h.Region || slices.ContainsFunc(all, otherRegion) {
+		return flags
+	}
+	if flags = append(flags, "--region="+stack.Region); h.PlaneRegion != "" {
+		flags = append(flags, "--plane-region="+h.PlaneRegion)
+	}
+	otherStack := func(other runlog.StackRef) bool {
+		return state.OutermostStack(other.Name) != state.OutermostStack(stack.Name)
+	}
+	if !slices.ContainsFunc(all, otherStack) {
+		flags = append(flags, "--exclusively")
+	}
+	return flags
+}
+
+func (h Home) accountFlags(stack runlog.StackRef, among *addrs.Set) []string {
 	if h.Account == "" || stack.Account == "" || stack.Account == h.Account && !among.SeveralAccounts() {
 		return nil
 	}
@@ -26,7 +48,7 @@ func (h Home) AppFlags(stack runlog.StackRef, among *addrs.Set) []string {
 // StateFlags returns the flags for a command that finds the stack by its name, such as rollback. Callers of a control plane can't search
 // the state, so they have to name every region but the default one.
 func (h Home) StateFlags(stack runlog.StackRef, among *addrs.Set) []string {
-	flags := h.AppFlags(stack, among)
+	flags := h.accountFlags(stack, among)
 	otherRegion := func(other runlog.StackRef) bool {
 		return other.Account == stack.Account && other.Region != stack.Region
 	}

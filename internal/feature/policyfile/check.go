@@ -8,12 +8,17 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/feature/planpolicy"
+	"github.com/slipway-cdk/slipway/internal/util/userfile"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
 // Target is the control plane that a policy is for. A field that is not known is empty.
-type Target struct{ Account, Release string }
+type Target struct {
+	Account, Release string
+	// Strict makes a duplicate key an error. A control plane goes on using a stored policy that has one.
+	Strict bool
+}
 
 // Check parses a policy. It returns an error for each problem that would make the control plane refuse every deploy, and a warning for
 // each likely mistake.
@@ -23,6 +28,13 @@ func Check(body []byte, t Target) (admission.Policy, diag.Diagnostics) {
 		return p, diag.Diagnostics{{Severity: diag.Error, Summary: "the admission policy can't be used", Detail: err.Error()}}
 	}
 	found := unknownTo(t.Release, p)
+	if err := userfile.DuplicateField(body); err != nil {
+		d := warning("the admission policy has a duplicate key", err.Error()+", so the first value may be lost", "Merge the two values into one.")
+		if t.Strict {
+			d.Severity = diag.Error
+		}
+		found = append(found, d)
+	}
 	for _, plan := range p.Plans {
 		found = append(found, diag.From(planpolicy.Check(plan))...)
 	}
@@ -63,6 +75,9 @@ func principalWarnings(p admission.Policy, i int) (found diag.Diagnostics) {
 		case isARN(principal):
 			found = append(found, warning(name+" names "+principal+" by its ARN", "the control plane knows principals only by their IDs, so an ARN matches no caller",
 				"Store the file with `slipway policy put FILE`, which replaces ARNs with IDs."))
+		case isName(principal):
+			found = append(found, warning(name+" names "+principal+", which is not the ID of a principal", "callers have IDs such as AIDA… or AROA…:SESSION, so it matches none",
+				"Write the ARN of the user or role, and store the file with `slipway policy put FILE`. For a session name, write ROLE_ID:"+principal+"."))
 		case isRoleID(principal):
 			found = append(found, warning(name+" names the role "+principal+" without a session", "a role's callers have IDs such as "+principal+":SESSION, so it matches none",
 				"Write "+principal+":* for all sessions of the role."))

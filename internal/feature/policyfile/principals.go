@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -18,6 +19,12 @@ import (
 )
 
 func isARN(principal string) bool { return strings.HasPrefix(principal, "arn:") }
+
+// principalID matches the beginning of an aws:userid, or of a pattern for some: that of a user, a role or an account.
+var principalID = regexp.MustCompile(`^(A[A-Z0-9]*|[0-9]*)($|[:*?[])`)
+
+// isName reports whether a principal is something else than an ID or a pattern for IDs, such as the name of a user.
+func isName(principal string) bool { return !principalID.MatchString(principal) }
 
 // isRoleID reports whether a principal is the ID of a role, without a session or a wildcard.
 func isRoleID(principal string) bool {

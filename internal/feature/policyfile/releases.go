@@ -23,6 +23,10 @@ func unknownTo(release string, p admission.Policy) diag.Diagnostics {
 	if len(p.CloudFormation) > 0 && version.Older(release, "0.4.0-dev") {
 		unknown = append(unknown, `"cloudFormation"`)
 	}
+	inDays := func(r admission.Rule) bool { return r.Approval != nil && strings.Contains(r.Approval.Expires, "d") }
+	if slices.ContainsFunc(p.Rules, inDays) && version.Older(release, "0.4.0-dev") {
+		unknown = append(unknown, `days in "expires"`)
+	}
 	// note records a name that 0.3.0 has added.
 	note := func(used bool, name string) {
 		if used && version.Older(release, "0.3.0-dev") && !slices.Contains(unknown, `"`+name+`"`) {

@@ -1,6 +1,7 @@
 package addrs
 
 import (
+	"maps"
 	"regexp"
 	"slices"
 
@@ -102,3 +103,6 @@ func (s *Set) Key(ref runlog.StackRef) string {
 
 // Named returns the stacks that have a name, in the order in which they were added.
 func (s *Set) Named(name string) []runlog.StackRef { return slices.Clone(s.byName[name]) }
+
+// All returns the stacks of the set, in no particular order.
+func (s *Set) All() []runlog.StackRef { return slices.Concat(slices.Collect(maps.Values(s.byName))...) }

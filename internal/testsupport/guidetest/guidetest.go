@@ -3,7 +3,7 @@
 //
 //   - A console block belongs to the sandbox if its first command has --local or is a sandbox command, and to AWS otherwise. Every
 //     line that it shows must be in the command's output, apart from times and generated IDs. "…" matches anything. A command
-//     must exit with 0, unless "echo $?" follows it and shows another code. A run ID that the page has shown is replaced by the real
+//     must exit with 0, unless "echo $?" follows it and shows another code. A run or rollout ID that the page has shown is replaced by the real
 //     one in later commands.
 //   - An sh block is run on AWS as one script, which must succeed.
 //   - A diff block edits app.ts.
@@ -53,10 +53,10 @@ const commandTimeout = 8 * time.Minute
 
 var (
 	stepPattern = regexp.MustCompile("(?ms)<!-- (\\w+): (.*?) -->|(?:as `([\\w.-]+)`:\n\n)?^( *)```(\\w*)\n(.*?)^ *```$")
-	runID       = regexp.MustCompile(`\d{8}T\d{9}Z-[0-9a-f]{8}`)
+	runID       = regexp.MustCompile(`\d{8}T\d{9}Z-[0-9a-f]{8}|\b\d{18}\b`) // or the ID of a rollout
 	// volatile matches what differs from run to run: run IDs, rollout IDs, UUIDs, the suffixes of Slipway's and CloudFormation's
 	// names, dates, times and durations.
-	volatile = regexp.MustCompile(runID.String() + `|\b\d{18}\b|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|-[0-9a-f]{12}\b|` +
+	volatile = regexp.MustCompile(runID.String() + `|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|-[0-9a-f]{12}\b|` +
 		`-[0-9A-F]{13}\b|\d{4}-\d\d-\d\d|\d\d:\d\d:\d\d(\.\d+)?|\b\d+m \d\ds\b|\b\d+(\.\d+)? s\b`)
 )
 

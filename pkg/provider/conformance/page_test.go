@@ -78,7 +78,7 @@ Slipway provisions %d resource types through their services' own APIs, with SDK 
 [through Cloud Control](templates.md#resource-types), which runs CloudFormation's own handler. This page lists the types with an SDK
 provider, what happens to [removed settings](#removed-settings), and the [laws](#laws) that the providers obey.
 
-This page is generated: ´SLIPWAY_TEST_UPDATE=1 go test ./pkg/provider/conformance´.
+<!-- written by SLIPWAY_TEST_UPDATE=1 go test ./pkg/provider/conformance -->
 
 ## Routes and evidence
 

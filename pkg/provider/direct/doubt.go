@@ -31,7 +31,7 @@ func (m *machine[C]) doubt(ctx context.Context, c *Call[C], pos *position) (time
 	case found.ID != "":
 		return 0, &provider.Error{
 			Kind: provider.KindAlreadyExists, Code: "AlreadyExists",
-			Message: fmt.Sprintf("there is a %s with this name, and this operation has not created it", c.Type),
+			Message: fmt.Sprintf("a resource of type %s with this name exists, and this operation has not created it", c.Type),
 		}
 	case pos.Unsent:
 		pos.Phase, pos.Unsent = phaseCreate, false

@@ -84,7 +84,7 @@ func (r Receiver) Send(ctx context.Context, key string, e rollout.Event) error {
 type object = map[string]any
 
 // encode returns the request body for an event. An approval request is sent as a typed value with a token for its reply channel. That
-// token is not a secret: it is the value that `slipway rollout approve --reply` takes.
+// token is not a secret: it is the value that `slipway runs approve --reply` takes.
 func encode(e rollout.Event) ([]byte, error) {
 	flat, err := format.Marshal(object{"topic": rollout.Topic, "type": e.Type, "data": e.Data})
 	if err != nil || e.Type != rollout.ApprovalRequested {

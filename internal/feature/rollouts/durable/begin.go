@@ -97,11 +97,11 @@ func (e *Engine) prepareRetry(ctx context.Context, o *spec.Order) error {
 	case err != nil:
 		return err
 	case !summary.Over() && summary.Failure != nil:
-		return refusal(what, "its revert has not ended", "`slipway rollout show "+failed.ID+"` shows what it waits for.")
+		return refusal(what, "its revert has not ended", "`slipway runs show "+failed.ID+"` shows what it waits for.")
 	case summary.Failure == nil:
 		return refusal(what, "it is "+cmp.Or(summary.Status, eventlog.Running), "Only a rollout that has failed can be run again.")
 	case failed.Revert != nil:
-		return refusal(what, "it is a revert", "`slipway rollout show "+failed.ID+"` prints the commands that repeat it.")
+		return refusal(what, "it is a revert", "`slipway runs show "+failed.ID+"` prints the commands that repeat it.")
 	case failed.Start == nil:
 		return refusal(what, "release 0.2.0 began it, and did not keep its assembly", "Start a new rollout.")
 	}

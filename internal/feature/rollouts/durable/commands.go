@@ -33,7 +33,7 @@ func (e *Engine) Decide(ctx context.Context, id string, d spec.Decision) error {
 	if err != nil {
 		return err
 	}
-	next := "`slipway rollout show " + id + "` shows its status."
+	next := "`slipway runs show " + id + "` shows its status."
 	var stored *spec.Decision
 	switch {
 	case d.Result != spec.Approve && d.Result != spec.Reject:
@@ -50,7 +50,7 @@ func (e *Engine) Decide(ctx context.Context, id string, d spec.Decision) error {
 		return refusal("rollout "+id+" does not wait for this approval", "", next)
 	case stored.Result == expired:
 		return refusal("the approval request of rollout "+id+" has expired", "nobody decided within --approval-timeout",
-			"`slipway rollout watch "+id+"` ends the rollout, and prints the command that asks again.")
+			"`slipway runs watch "+id+"` ends the rollout, and prints the command that asks again.")
 	case stored.Result != d.Result:
 		return refusal("the approval is decided already", strings.TrimSpace(stored.Name+" "+stored.Result), next)
 	}
@@ -82,7 +82,7 @@ func (e *Engine) Cancel(ctx context.Context, id, by string) error {
 	case err != nil:
 		return err
 	case j.ProgramEnded && !j.Revert.Open() && !wasStopped(j, stop):
-		return refusal("rollout "+id+" can't be cancelled any more", "it has no step left", "`slipway rollout show "+id+"` shows its result.")
+		return refusal("rollout "+id+" can't be cancelled any more", "it has no step left", "`slipway runs show "+id+"` shows its result.")
 	}
 	for _, runID := range j.Pending.Running() {
 		err = errors.Join(err, e.cancelRun(ctx, runID, by))

@@ -255,6 +255,8 @@ func (t *Turn) Skip(ctx context.Context, next plan.Wave, byID map[string]plan.Op
 		switch failed, known := byID[next.Because[id]]; {
 		case known && next.Stopped[id]:
 			reason = "the run had stopped: " + failed.LogicalID + " failed"
+		case known && t.Stop != nil:
+			reason = "it depends on " + failed.LogicalID + ", which did not finish before the run was cancelled"
 		case known:
 			reason = "it depends on " + failed.LogicalID + ", which failed"
 		case t.Stop != nil:

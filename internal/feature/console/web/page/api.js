@@ -12,6 +12,9 @@ const afterFailure = 1000;
 /** A list costs more to read than the news of a run, and is polled this many times less often. */
 export const listsAreSlower = 6;
 
+// These characters in a user's text would reverse the text around it. The server writes them unescaped.
+const directionControls = /[\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069]/g;
+
 /**
  * @template T
  * @param {string} path
@@ -23,7 +26,10 @@ export async function ask(path, body) {
   const response = await fetch(`api/${path}`, { method: body ? "POST" : "GET", headers, body: JSON.stringify(body) }).catch(() => {
     throw new Error("`slipway console` does not respond. Has it been stopped?");
   });
-  const answer = await response.json().catch(() => ({ problem: response.statusText }));
+  const answer = await response
+    .text()
+    .then((text) => JSON.parse(text.replace(directionControls, "")))
+    .catch(() => ({ problem: response.statusText }));
   if (!response.ok) throw new Error(answer.problem);
   return answer;
 }

@@ -116,7 +116,7 @@ function stagesOf(rollout) {
 function note(e) {
   if (e.runId) return html`<a href=${href({ run: e.runId })}>${e.data.service ?? `run ${e.runId.slice(-8)}`}</a>`;
   if (!e.result) return html`<small class="toned warn">${e.message}</small>`;
-  return html`<small>${joined(": ", joined(" by ", e.result, e.by), e.message)}</small>`;
+  return html`<small>${joined(": ", joined(" by ", e.result?.replace(/^(approv|reject)e?$/, "$1ed"), e.by), e.message)}</small>`;
 }
 
 /** @param {[string, Service]} entry */

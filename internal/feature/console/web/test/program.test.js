@@ -217,7 +217,7 @@ test("a rollout is approved and another rejected, but only with --allow-actions"
     await page.getByRole("status").getByText("succeeded").waitFor();
     await page
       .getByLabel("Stages")
-      .getByText(/approve by .*<b>fine<\/b>/)
+      .getByText(/approved by .*<b>fine<\/b>/)
       .waitFor();
     await page.getByLabel("Stages").getByRole("link").last().click();
     await openTab(page, "Timeline");
@@ -285,7 +285,7 @@ test("the plans of two regions, an alarm, the approval of the revert, a retry, a
     await page.getByRole("button", { name: "Approve" }).press("Enter");
     await page.getByRole("status").getByText("failed").waitFor();
     await page.getByText(`eu is back at version ${first}.`).waitFor();
-    assert.match(await stages(), /revert\W+succeeded.*approve by/s);
+    assert.match(await stages(), /revert\W+succeeded.*approved by/s);
     await screenshot(page, "reverted");
 
     slipway(`rollout retry ${second} --until-approval`);

@@ -148,7 +148,7 @@ test("a request that expires without an event can't be decided any more", async 
     await page.getByRole("link", { name: "Rollouts" }).click();
     await page.getByRole("row", { name: "expired" }).getByRole("link").click();
     await page.getByRole("status").getByText("expired").waitFor();
-    await page.getByText("slipway rollout watch 3").waitFor();
+    await page.getByText("slipway runs watch 3").waitFor();
     assert.match(await page.getByLabel("Stages").innerText(), /approval\W+expired/);
     assert.equal(await button(page, "Approve").count(), 0);
     await accessible(page);
@@ -197,5 +197,15 @@ test("services run at once in several environments, and the versions are loaded 
     await button(page, "Try again").press("Enter");
     await page.getByLabel("Versions").getByText("deployed").waitFor();
     assert.equal(queries.requests, 3);
+  });
+});
+
+test("what needs attention is readable on a phone, and a user's text can't reverse it", async () => {
+  const link = await plane.tell(log("4")(started, requested("\u202eon a phone")));
+  await visit(browser, link, async (page) => {
+    await page.setViewportSize({ width: 390, height: 800 });
+    const item = page.getByLabel("Needs attention").getByRole("listitem").filter({ hasText: "Request on a phone" });
+    const box = await item.getByRole("link").boundingBox();
+    assert.ok(box && box.width > 40 && box.x + box.width <= 390, `the link is at ${JSON.stringify(box)}`);
   });
 });

@@ -1,0 +1,86 @@
+package command
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+)
+
+// unlisted is the annotation of a released command or flag that the help leaves out. It works as before. The value says what to use instead,
+// or what the flag is for.
+const unlisted = "slipway/unlisted"
+
+func commandAt(root *cobra.Command, path string) *cobra.Command {
+	cmd, _, _ := root.Find(strings.Fields(path))
+	return cmd
+}
+
+// isListed reports whether the help shows a command.
+func isListed(cmd *cobra.Command) bool {
+	return cmd.IsAvailableCommand() && cmd.Annotations[unlisted] == ""
+}
+
+func unlistFlag(f *pflag.Flag, why string) {
+	if f.Annotations == nil {
+		f.Annotations = map[string][]string{}
+	}
+	f.Annotations[unlisted] = []string{why}
+}
+
+// mergeCommands leaves one listed command for each job.
+func mergeCommands(root *cobra.Command) {
+	unlist := func(path, instead string) *cobra.Command {
+		cmd := commandAt(root, path)
+		cmd.Annotations = merged(cmd.Annotations, map[string]string{unlisted: "Use `slipway " + instead + "`."})
+		return cmd
+	}
+	unlist("runs cancel", "cancel")
+	for _, verb := range []string{"show", "watch", "approve", "reject"} {
+		takeRollouts(commandAt(root, "runs "+verb), unlist("rollout "+verb, "runs "+verb))
+	}
+	takeRollouts(commandAt(root, "cancel"), unlist("rollout cancel", "cancel"))
+	for _, name := range []string{"detach", "plan", "watch"} {
+		unlistFlag(commandAt(root, "watch").Flags().Lookup(name), "It is a flag of `deploy`.")
+	}
+}
+
+// takeRollouts makes a command for runs pass the ID of a rollout on to the command for rollouts, and gives it that command's flags.
+func takeRollouts(cmd, forRollouts *cobra.Command) {
+	cmd.Use += "|ROLLOUT"
+	var borrowed []*pflag.Flag
+	forRollouts.Flags().VisitAll(func(f *pflag.Flag) {
+		if cmd.Flags().Lookup(f.Name) == nil {
+			own := *f
+			own.Usage = "for a rollout: " + f.Usage
+			cmd.Flags().AddFlag(&own)
+			borrowed = append(borrowed, &own)
+		}
+	})
+	forRuns := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
+		if !spec.ValidID(args[0]) {
+			if i := slices.IndexFunc(borrowed, func(f *pflag.Flag) bool { return f.Changed }); i >= 0 {
+				return usage(fmt.Sprintf("--%s is for a rollout, and %s is not the ID of one", borrowed[i].Name, args[0]), "`slipway rollout list` shows the IDs.")
+			}
+			return forRuns(cmd, args)
+		}
+		cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
+			switch theirs := forRollouts.Flags().Lookup(f.Name); {
+			case !f.Changed || err != nil:
+			case theirs != nil:
+				err = theirs.Value.Set(f.Value.String())
+			case f.Name != "yes": // A rollout is rejected without a question.
+				err = usage("--"+f.Name+" can't be used for a rollout", "`slipway runs show "+args[0]+"` shows the rollout and its plans.")
+			}
+		})
+		if err != nil {
+			return err
+		}
+		return forRollouts.RunE(cmd, args)
+	}
+}

@@ -1,0 +1,65 @@
+package planrisk
+
+import (
+	"cmp"
+	"regexp"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+)
+
+// Grant is an IAM or security group change as people read it. Its values name resources by their construct paths.
+type Grant struct {
+	// Resource is the construct path of the resource that allows it, or its logical ID.
+	Resource string
+	diff.Broadening
+}
+
+// unknownValue matches what diff.Redact writes for a value that the plan does not know.
+var unknownValue = regexp.MustCompile(`\(known after deploy: ([^()]*)\)`)
+
+// Grants returns the IAM and security group changes of a stack. A value that is known after the deploy is written as the CDK writes it,
+// such as ${Orders.Arn}.
+func Grants(v plan.StackView) []Grant {
+	if len(v.Broadened) == 0 {
+		return nil
+	}
+	labels := map[string]string{}
+	for _, c := range v.Changes {
+		labels[c.LogicalID] = c.Label(c.LogicalID)
+	}
+	name := func(unknown string) string {
+		refs := strings.Split(unknownValue.FindStringSubmatch(unknown)[1], ", ")
+		for i, ref := range refs {
+			if id, _, _ := strings.Cut(ref, "."); labels[id] != "" {
+				refs[i] = labels[id] + ref[len(id):]
+			} else {
+				refs[i] = ValueSource(ref)
+			}
+		}
+		return "${" + strings.Join(refs, ", ") + "}"
+	}
+	var grants []Grant
+	for _, b := range v.Broadened {
+		for _, text := range []*string{&b.Allows, &b.To, &b.On, &b.If, &b.Holder} {
+			*text = unknownValue.ReplaceAllStringFunc(*text, name)
+		}
+		grants = append(grants, Grant{cmp.Or(labels[b.LogicalID], b.LogicalID), b})
+	}
+	return grants
+}
+
+// ValueSource names what a value comes from. The plan has another stack's value as "export:Name" or "output:Stack|Region|Name".
+func ValueSource(ref string) string {
+	if name, ok := strings.CutPrefix(ref, intrinsic.ExportPrefix); ok {
+		return "export " + name
+	}
+	if key, ok := strings.CutPrefix(ref, intrinsic.OutputPrefix); ok {
+		if parts := strings.Split(key, "|"); len(parts) >= 3 {
+			return "output " + parts[2] + " of stack " + parts[0]
+		}
+	}
+	return ref
+}
