@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
+	"sync"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -36,6 +37,16 @@ type globalFlags struct {
 	// PlaneRegion is the control plane's region; "" is Region.
 	PlaneRegion string
 	Verbose     bool
+	// login may be nil.
+	login *login
+}
+
+// login lets one command ask for the MFA code of a profile only once.
+type login struct {
+	// ask is nil without a terminal.
+	ask func(question string) (string, error)
+	// credentials has the credentials of the profiles that need a code, by name.
+	credentials sync.Map
 }
 
 // askedRegion is the region that the command was asked for, or "". Only that narrows a search: a stack may name its own.

@@ -68,7 +68,7 @@ func chooseCredentials(opts *direct.Options, g globalFlags, appContext map[strin
 		opts.Role = g.RoleARN
 	}
 	opts.LoadProfile = func(ctx context.Context, name string) (aws.Config, error) {
-		return awsConfig(ctx, globalFlags{Profile: name, Region: g.Region})
+		return awsConfig(ctx, globalFlags{Profile: name, Region: g.Region, login: g.login})
 	}
 	return nil
 }

@@ -11,9 +11,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/config"
-	"github.com/aws/smithy-go/logging"
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
@@ -76,44 +73,6 @@ func prepareInstallation(cmd *cobra.Command, g *globalFlags) error {
 		return err
 	}
 	return onlyOwnAccount(name, g.Account, own)
-}
-
-// awsConfig is the caller's configuration of AWS: environment, profile, instance, as every tool for AWS finds it.
-func awsConfig(ctx context.Context, g globalFlags) (aws.Config, error) {
-	if g.Local {
-		return aws.Config{}, usage("this command works on a real AWS account, so it can't be used with --local",
-			"Leave out --local, or add --local=false if SLIPWAY_LOCAL or cdk.json sets it.")
-	}
-	// The SDK would print its own warnings, such as one about a response body that it could not drain, between the progress lines.
-	opts := []func(*config.LoadOptions) error{config.WithLogger(logging.Nop{})}
-	if g.Region != "" {
-		opts = append(opts, config.WithRegion(g.Region))
-	}
-	if g.Profile != "" {
-		opts = append(opts, config.WithSharedConfigProfile(g.Profile))
-	}
-	cfg, err := config.LoadDefaultConfig(ctx, opts...)
-	if err != nil {
-		return aws.Config{}, fmt.Errorf("reading the AWS configuration: %w", err)
-	}
-	return cfg, nil
-}
-
-// reachable tells whether there is an account to look for a control plane in.
-func reachable(ctx context.Context, cfg aws.Config) error {
-	if cfg.Region == "" {
-		return noControlPlane("no AWS region is configured")
-	}
-	if cfg.Credentials == nil {
-		return noControlPlane("no AWS credentials are configured")
-	}
-	if _, err := cfg.Credentials.Retrieve(ctx); err != nil {
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
-		return noControlPlane("no AWS credentials could be loaded")
-	}
-	return nil
 }
 
 // noControlPlane is the error of a command that has no mode and finds no control plane.

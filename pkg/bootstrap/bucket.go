@@ -3,7 +3,9 @@ package bootstrap
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
@@ -50,8 +52,9 @@ func (b Bucket) Make(ctx context.Context, cfg aws.Config) (made bool, err error)
 		what string
 		do   func(context.Context, *s3.Client) error
 	}{
-		{"blocking public access", b.blockPublicAccess}, {"its policy", b.policy}, {"its encryption", b.encryption},
-		{"its versioning", b.versioning}, {"its lifecycle", b.lifecycle},
+		{"blocking public access", func(ctx context.Context, c *s3.Client) error { return b.blockPublicAccess(ctx, c, made) }},
+		{"its policy", b.policy}, {"its encryption", b.encryption}, {"its versioning", b.versioning},
+		{"its lifecycle", func(ctx context.Context, c *s3.Client) error { return b.lifecycle(ctx, c, made) }},
 	} {
 		if err := step.do(ctx, client); err != nil {
 			return made, fmt.Errorf("setting up bucket %s: %s: %w", b.Name, step.what, err)
@@ -79,13 +82,28 @@ func (b Bucket) create(ctx context.Context, client *s3.Client) (bool, error) {
 	return err == nil, err
 }
 
-func (b Bucket) blockPublicAccess(ctx context.Context, client *s3.Client) error {
+// blockPublicAccess accepts a denial if the bucket blocks all public access already, as every new bucket does. Organizations often lock that setting.
+func (b Bucket) blockPublicAccess(ctx context.Context, client *s3.Client, created bool) error {
 	_, err := client.PutPublicAccessBlock(ctx, &s3.PutPublicAccessBlockInput{
 		Bucket: &b.Name, ExpectedBucketOwner: &b.Account, PublicAccessBlockConfiguration: &types.PublicAccessBlockConfiguration{
 			BlockPublicAcls: aws.Bool(true), BlockPublicPolicy: aws.Bool(true), IgnorePublicAcls: aws.Bool(true), RestrictPublicBuckets: aws.Bool(true),
 		},
 	})
-	return err
+	if awscall.Code(err) != "AccessDenied" {
+		return err
+	}
+	if created {
+		return nil
+	}
+	out, unread := client.GetPublicAccessBlock(ctx, &s3.GetPublicAccessBlockInput{Bucket: &b.Name, ExpectedBucketOwner: &b.Account})
+	if unread != nil || out.PublicAccessBlockConfiguration == nil {
+		return errors.Join(err, unread)
+	}
+	c := out.PublicAccessBlockConfiguration
+	if slices.Contains(aws.ToBoolSlice([]*bool{c.BlockPublicAcls, c.BlockPublicPolicy, c.IgnorePublicAcls, c.RestrictPublicBuckets}), false) {
+		return err
+	}
+	return nil
 }
 
 func (b Bucket) policy(ctx context.Context, client *s3.Client) error {
@@ -144,31 +162,6 @@ func (b Bucket) versioning(ctx context.Context, client *s3.Client) error {
 	_, err := client.PutBucketVersioning(ctx, &s3.PutBucketVersioningInput{
 		Bucket: &b.Name, ExpectedBucketOwner: &b.Account,
 		VersioningConfiguration: &types.VersioningConfiguration{Status: types.BucketVersioningStatusEnabled},
-	})
-	return err
-}
-
-func (b Bucket) lifecycle(ctx context.Context, client *s3.Client) error {
-	if len(b.Expires) == 0 {
-		return nil
-	}
-	_, err := client.GetBucketLifecycleConfiguration(ctx, &s3.GetBucketLifecycleConfigurationInput{Bucket: &b.Name, ExpectedBucketOwner: &b.Account})
-	if awscall.Code(err) != "NoSuchLifecycleConfiguration" {
-		return err
-	}
-	rules := []types.LifecycleRule{{
-		ID: aws.String("slipway-overwritten"), Status: types.ExpirationStatusEnabled, Filter: &types.LifecycleRuleFilter{Prefix: aws.String("")},
-		NoncurrentVersionExpiration:    &types.NoncurrentVersionExpiration{NoncurrentDays: &b.Days},
-		AbortIncompleteMultipartUpload: &types.AbortIncompleteMultipartUpload{DaysAfterInitiation: aws.Int32(7)},
-	}}
-	for i, prefix := range b.Expires {
-		rules = append(rules, types.LifecycleRule{
-			ID: aws.String(fmt.Sprintf("slipway-runs-%d", i+1)), Status: types.ExpirationStatusEnabled,
-			Filter: &types.LifecycleRuleFilter{Prefix: aws.String(prefix)}, Expiration: &types.LifecycleExpiration{Days: &b.Days},
-		})
-	}
-	_, err = client.PutBucketLifecycleConfiguration(ctx, &s3.PutBucketLifecycleConfigurationInput{
-		Bucket: &b.Name, ExpectedBucketOwner: &b.Account, LifecycleConfiguration: &types.BucketLifecycleConfiguration{Rules: rules},
 	})
 	return err
 }

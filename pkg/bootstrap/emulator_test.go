@@ -42,7 +42,7 @@ func TestABucketIsMadeOnceAndWhatIsSetOtherwiseStays(t *testing.T) {
 		t.Errorf("the versioning is %v, %v", versioning, err)
 	}
 	lifecycle, err := client.GetBucketLifecycleConfiguration(t.Context(), &s3.GetBucketLifecycleConfigurationInput{Bucket: &b.Name})
-	if err != nil || len(lifecycle.Rules) != 3 {
+	if err != nil || len(lifecycle.Rules) != 5 {
 		t.Errorf("the lifecycle is %v, %v", lifecycle, err)
 	}
 	own := `{"Version":"2012-10-17","Statement":[{"Sid":"Own","Effect":"Deny","Principal":"*","Action":"s3:DeleteBucket","Resource":"arn:aws:s3:::` + b.Name + `"}]}`
