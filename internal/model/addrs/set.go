@@ -104,5 +104,5 @@ func (s *Set) Key(ref runlog.StackRef) string {
 // Named returns the stacks that have a name, in the order in which they were added.
 func (s *Set) Named(name string) []runlog.StackRef { return slices.Clone(s.byName[name]) }
 
-// All returns the stacks of the set, in no particular order.
-func (s *Set) All() []runlog.StackRef { return slices.Concat(slices.Collect(maps.Values(s.byName))...) }
+// All returns the stacks of a set, in no particular order.
+func All(s *Set) []runlog.StackRef { return slices.Concat(slices.Collect(maps.Values(s.byName))...) }
