@@ -201,7 +201,7 @@ test("services run at once in several environments, and the versions are loaded 
 });
 
 test("what needs attention is readable on a phone, and a user's text can't reverse it", async () => {
-  const link = await plane.tell(log("4")(started, requested("\u202eon a phone")));
+  const link = await plane.tell(log("9")(started, requested("\u202eon a phone")));
   await visit(browser, link, async (page) => {
     await page.setViewportSize({ width: 390, height: 800 });
     const item = page.getByLabel("Needs attention").getByRole("listitem").filter({ hasText: "Request on a phone" });
