@@ -33,7 +33,11 @@ func (v *Vault) Put(ctx context.Context, root string, value any) (handle string,
 		return "", fmt.Errorf("drawing a handle: %w", err)
 	}
 	handle = hex.EncodeToString(random[:])
-	if err := v.PutAt(ctx, root, handle, value); err != nil {
+	if err = v.create(ctx, root, handle, value); errors.Is(err, objectstore.ErrPrecondition) {
+		// The handle is new, so the response was lost, or a write-behind store has reported the failure of another write instead of writing.
+		err = v.PutAt(ctx, root, handle, value)
+	}
+	if err != nil {
 		return "", err
 	}
 	return handle, nil
@@ -41,6 +45,14 @@ func (v *Vault) Put(ctx context.Context, root string, value any) (handle string,
 
 // PutAt seals a JSON value under a handle that its readers can work out. It may be repeated: what is there stays.
 func (v *Vault) PutAt(ctx context.Context, root, handle string, value any) error {
+	if err := v.create(ctx, root, handle, value); !errors.Is(err, objectstore.ErrPrecondition) {
+		return err
+	}
+	return nil
+}
+
+// create seals a value under a handle that has none.
+func (v *Vault) create(ctx context.Context, root, handle string, value any) error {
 	plain, err := format.Marshal(value)
 	if err != nil {
 		return fmt.Errorf("encoding for the vault of run %s: %w", root, err)
@@ -50,7 +62,7 @@ func (v *Vault) PutAt(ctx context.Context, root, handle string, value any) error
 		return fmt.Errorf("sealing for the vault of run %s: %w", root, err)
 	}
 	_, err = v.Objects.Put(ctx, key(root, handle), sealed, objectstore.Condition{IfNoneMatch: true})
-	if err != nil && !errors.Is(err, objectstore.ErrPrecondition) {
+	if err != nil {
 		return fmt.Errorf("writing to the vault of run %s: %w", root, err)
 	}
 	return nil

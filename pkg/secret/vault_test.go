@@ -204,3 +204,31 @@ func TestAVaultKeepsSecretsOfItsRunAndIsEmptied(t *testing.T) {
 		}
 	}
 }
+
+// conflictsOnce answers its first Put with the conflict of another write, as a write-behind store may.
+type conflictsOnce struct {
+	objectstore.Store
+	done bool
+}
+
+func (s *conflictsOnce) Put(ctx context.Context, key string, body []byte, cond objectstore.Condition) (string, error) {
+	if !s.done {
+		s.done = true
+		return "", objectstore.ErrPrecondition
+	}
+	return s.Store.Put(ctx, key, body, cond)
+}
+
+func TestAValueIsStoredAfterTheConflictOfAnotherWrite(t *testing.T) {
+	for _, open := range sealers(t) {
+		v := &Vault{Objects: &conflictsOnce{Store: &memory.Objects{}}, Sealer: open()}
+		handle, err := v.Put(t.Context(), "run", "value")
+		var got string
+		if err == nil {
+			err = v.Get(t.Context(), "run", handle, &got)
+		}
+		if got != "value" || err != nil {
+			t.Errorf("the vault has %q, %v", got, err)
+		}
+	}
+}
