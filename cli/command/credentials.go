@@ -12,6 +12,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/config"
+	"github.com/aws/aws-sdk-go-v2/credentials/processcreds"
 	"github.com/aws/aws-sdk-go-v2/credentials/stscreds"
 	"github.com/aws/smithy-go/logging"
 
@@ -82,8 +83,12 @@ func reachable(ctx context.Context, cfg aws.Config) error {
 	case cloud.OfInstance(cfg.Credentials):
 		return noControlPlane("no AWS credentials could be loaded")
 	default:
+		why := err.Error()
+		if _, ofProcess := errors.AsType[*processcreds.ProviderError](err); ofProcess {
+			why = "the profile's credential_process has failed" // The error may quote the keys that the process has printed.
+		}
 		return diag.Diagnostics{{
-			Severity: diag.Error, Summary: "your AWS credentials could not be loaded", Detail: err.Error(),
+			Severity: diag.Error, Summary: "your AWS credentials could not be loaded", Detail: why,
 			Next: "Log in again, for example with `aws sso login`. `aws sts get-caller-identity` checks the same credentials.",
 		}}
 	}

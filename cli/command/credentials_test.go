@@ -20,6 +20,7 @@ func TestProfilesWorkAsInTheAWSCLI(t *testing.T) {
 	const role = "source_profile = base\nrole_arn = arn:aws:iam::111122223333:role/deployer\n"
 	dir := projectWith(t, map[string]string{"config": "[profile base]\naws_access_key_id = a\naws_secret_access_key = b\n" +
 		"[profile mfa]\nmfa_serial = device\n" + role + "[profile long]\nduration_seconds = 7200\n" + role +
+		"[profile process]\ncredential_process = echo hunter2\n" +
 		"[profile sso]\nsso_start_url = https://example.invalid\nsso_region = us-east-1\nsso_account_id = 111122223333\nsso_role_name = Deployer\n",
 	})
 	for name, value := range map[string]string{
@@ -43,8 +44,10 @@ func TestProfilesWorkAsInTheAWSCLI(t *testing.T) {
 	if got, want := strings.Join(requests, ","), "3600 123456,7200 "; got != want {
 		t.Errorf("STS got the durations and codes %q, want %q", got, want)
 	}
-	for profile, want := range map[string]string{"mfa": "no terminal to ask in", "sso": "your AWS credentials could not be loaded"} {
-		if err := signIn(profile, &login{}); err == nil || !strings.Contains(err.Error(), want) {
+	for profile, want := range map[string]string{
+		"mfa": "no terminal to ask in", "sso": "your AWS credentials could not be loaded", "process": "your AWS credentials could not be loaded",
+	} {
+		if err := signIn(profile, &login{}); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("the profile %s gives %v, want %q", profile, err, want)
 		}
 	}

@@ -218,8 +218,8 @@ func TestCtrlCOnceSavesAndTheNextDeployGoesOn(t *testing.T) {
 func TestCtrlCTwiceLeavesAndTheNextDeploySettles(t *testing.T) {
 	t.Parallel()
 	p := newProject(t)
-	x := p.begin(slow("deploy")...)
-	x.until("created line/A")
+	x := p.begin(slow("deploy", "--verbose")...)
+	x.until("creating line/B") // Without an operation in progress, the first interrupt would end the run at once.
 	x.interrupt()
 	x.until("Press Ctrl-C again")
 	x.interrupt()

@@ -9,6 +9,8 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
+	"github.com/aws/aws-sdk-go-v2/credentials/ec2rolecreds"
+	"github.com/aws/aws-sdk-go-v2/feature/ec2/imds"
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
@@ -112,13 +114,13 @@ func TestRunsThatOnlyCancelAreNotListed(t *testing.T) {
 }
 
 func TestWithoutRegionOrCredentialsThereIsNowhereToLook(t *testing.T) {
-	failing := aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) {
-		return aws.Credentials{}, errors.New("secret reasons")
+	noInstance := ec2rolecreds.New(func(o *ec2rolecreds.Options) {
+		o.Client = imds.New(imds.Options{ClientEnableState: imds.ClientDisabled})
 	})
 	for name, cfg := range map[string]aws.Config{
-		"no region":          {Credentials: credentials.NewStaticCredentialsProvider("a", "b", "")},
-		"no credentials":     {Region: "eu-west-1"},
-		"failed credentials": {Region: "eu-west-1", Credentials: failing},
+		"no region":        {Credentials: credentials.NewStaticCredentialsProvider("a", "b", "")},
+		"no credentials":   {Region: "eu-west-1"},
+		"no instance role": {Region: "eu-west-1", Credentials: noInstance},
 	} {
 		err := reachable(context.Background(), cfg)
 		var list diag.Diagnostics

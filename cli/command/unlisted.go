@@ -13,7 +13,7 @@ import (
 
 // unlisted is the annotation of a released command or flag that the help leaves out. It works as before. The value says what to use instead,
 // or what the flag is for.
-const unlisted = "slipway/unlisted"
+const unlisted = "unlisted"
 
 func commandAt(root *cobra.Command, path string) *cobra.Command {
 	cmd, _, _ := root.Find(strings.Fields(path))
