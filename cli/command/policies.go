@@ -3,6 +3,7 @@ package command
 import (
 	"context"
 	"path/filepath"
+	"strings"
 
 	"github.com/spf13/pflag"
 
@@ -32,7 +33,8 @@ func (p *policyFiles) appendTo(ctx context.Context, list []plan.Policy) ([]plan.
 		if err != nil {
 			return nil, diag.Diagnostics{{Severity: diag.Error, Summary: "the policy " + path + " can't be read", Detail: err.Error(), Next: "Give --policy a file with an expression in CEL."}}
 		}
-		policy := plan.Policy{Name: filepath.Base(path), CEL: string(body)}
+		// In CEL, a carriage return alone does not end a comment, which would then hide the rest of the policy.
+		policy := plan.Policy{Name: filepath.Base(path), CEL: strings.NewReplacer("\r\n", "\r\n", "\r", "\n").Replace(string(body))}
 		if err := planpolicy.Check(policy); err != nil {
 			return nil, err
 		}
