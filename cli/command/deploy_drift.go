@@ -44,7 +44,8 @@ func (o onDrift) beforeDeploy(ctx context.Context, env *environment, plane Plane
 		return err
 	}
 	left := report.Drifted()
-	if in.Approved = report.Revertible(); o == driftReverts && sure && left > 0 && left == len(in.Approved) {
+	in.Approved = report.Revertible()
+	if o == driftReverts && sure && left > 0 && left == len(in.Approved) {
 		if f.DryRun {
 			env.streams.Notice("The deploy would revert this drift first.")
 			return nil

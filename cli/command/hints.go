@@ -76,7 +76,7 @@ func takesFlag(words []string, name string) bool {
 	return true
 }
 
-// appRequest is what the current command was told about the app. A suggested command that runs the app needs the same, or it would be about
+// appRequest has the stacks and the app flags of the current command. A suggested command that runs the app needs the same, or it would be about
 // other templates or stacks.
 type appRequest struct{ cmd *cobra.Command }
 
@@ -96,7 +96,8 @@ func (r appRequest) complete(message string) string {
 				continue
 			}
 			for _, value := range flagValues(f) {
-				if key, _, _ := strings.Cut(value, "="); name == "parameters" {
+				if name == "parameters" {
+					key, _, _ := strings.Cut(value, "=")
 					added = append(added, "--parameters="+forShell(key)+"=<value>") // The value may be a secret.
 				} else {
 					added = append(added, "--"+name+"="+forShell(value))

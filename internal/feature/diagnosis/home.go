@@ -26,7 +26,8 @@ func (h Home) AppFlags(stack runlog.StackRef, among *addrs.Set) []string {
 	if h.Region == "" || stack.Region == "" || stack.Region == h.Region || slices.ContainsFunc(all, otherRegion) {
 		return flags
 	}
-	if flags = append(flags, "--region="+stack.Region); h.PlaneRegion != "" {
+	flags = append(flags, "--region="+stack.Region)
+	if h.PlaneRegion != "" {
 		flags = append(flags, "--plane-region="+h.PlaneRegion)
 	}
 	otherStack := func(other runlog.StackRef) bool {
