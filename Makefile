@@ -236,6 +236,10 @@ bench-peer: build ## measure deploys and edits on an emulator, beside CDKD=FILE 
 bench-plane: ## measure deploys through a model of the control plane, in virtual time; ROUNDS=N; ONLY=REGEXP; docs/performance.md
 	$(GO) run -tags lambda.norpc ./internal/tools/benchplane -rounds $(ROUNDS) -only '$(ONLY)'
 
+.PHONY: bench-company
+bench-company: ## play a day of 5,000 stacks in 200 accounts in virtual time, and compare its requests with those of 500 stacks
+	$(GO_TEST) ./pkg/run -run '^TestADayOfACompany$$' -count 1 -v -args -accounts 200
+
 bench-waves: ## measure deploys against the ideal schedule of what AWS takes, 4 minutes a round; ROUNDS=N; TYPICAL=1 against their rehearsals
 	$(GO) run ./internal/tools/benchwaves -rounds $(ROUNDS) $(if $(TYPICAL),-typical)
 

@@ -70,7 +70,7 @@ func isKnownStack(ctx context.Context, plane Plane, name string) bool {
 		return false
 	}
 	states := statesOf(plane)
-	found, err := scope{}.list(ctx, states, states.List, name)
+	found, err := scope{}.deployed(ctx, states, name)
 	if err == nil && len(found) == 0 {
 		found, err = scope{}.locks(ctx, states, name)
 	}

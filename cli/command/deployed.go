@@ -22,7 +22,7 @@ func (env *environment) deployedWithNames(ctx context.Context, plane Plane, stac
 	}
 	if plane.Capabilities().Reports == nil {
 		states := statesOf(plane)
-		all, err := scope{stateAccount: env.scope.stateAccount}.list(ctx, states, states.List, "")
+		all, err := scope{stateAccount: env.scope.stateAccount}.deployed(ctx, states, "")
 		return slices.DeleteFunc(identities(all), func(ref runlog.StackRef) bool { return !slices.Contains(names, ref.Name) }), err
 	}
 	for _, name := range collections.SortUnique(names) {

@@ -101,7 +101,7 @@ func (env *environment) unnamedStacks(ctx context.Context, plane Plane, global g
 		return env.chooseStacks(ctx, plane, asm, nil, assembly.SelectOptions{All: f.All})
 	}
 	states := statesOf(plane)
-	refs, err := env.scope.list(ctx, states, states.List, "")
+	refs, err := env.scope.deployed(ctx, states, "")
 	if err != nil {
 		return nil, err
 	}

@@ -85,7 +85,7 @@ func (l sharedLog) find(ctx context.Context, objects objectstore.Store, stack st
 // histories returns the stacks with a name that may have a history: those with state, and the destroyed ones that have left a history under
 // cdkd's keys.
 func (l sharedLog) histories(ctx context.Context, objects objectstore.Store, stack string) ([]runlog.StateAddress, error) {
-	found, err := scope{}.list(ctx, l.states, l.states.List, stack)
+	found, err := scope{}.deployed(ctx, l.states, stack)
 	if err != nil {
 		return nil, err
 	}

@@ -80,6 +80,11 @@ func (s scope) list(ctx context.Context, states stackstate.Bucket, list func(con
 	return found, nil
 }
 
+// deployed returns the stacks in the scope that have state and the given name. An empty name is any.
+func (s scope) deployed(ctx context.Context, states stackstate.Bucket, name string) ([]runlog.StateAddress, error) {
+	return s.list(ctx, states, func(ctx context.Context) ([]runlog.StateAddress, error) { return states.Search(ctx, s.account, name) }, name)
+}
+
 // locks returns the locked stacks of a name. They may have no state yet.
 func (s scope) locks(ctx context.Context, states stackstate.Bucket, name string) ([]runlog.StateAddress, error) {
 	return s.list(ctx, states, func(ctx context.Context) ([]runlog.StateAddress, error) { return states.ListLocks(ctx, name) }, name)
@@ -87,7 +92,7 @@ func (s scope) locks(ctx context.Context, states stackstate.Bucket, name string)
 
 // oneAccount returns an error if a name means one of the given stacks, and also a deployed stack of another account.
 func (s scope) oneAccount(ctx context.Context, states stackstate.Bucket, name string, found []runlog.StateAddress) error {
-	deployed, err := s.list(ctx, states, states.List, name)
+	deployed, err := s.deployed(ctx, states, name)
 	if all := identities(slices.Concat(found, deployed)); err != nil || addrs.Of(all...).SeveralAccounts() {
 		return cmp.Or(err, unambiguous(name, all))
 	}
@@ -99,7 +104,7 @@ var errNoState = errors.New("no state")
 
 // find returns the state of the stack with a name. It is an error if the scope has none, or several.
 func (s scope) find(ctx context.Context, states stackstate.Bucket, name string) (stackstate.Files, error) {
-	found, err := s.list(ctx, states, states.List, name)
+	found, err := s.deployed(ctx, states, name)
 	if err != nil {
 		return stackstate.Files{}, err
 	}
@@ -116,7 +121,7 @@ func (s scope) noState(ctx context.Context, states stackstate.Bucket, name strin
 		Next: "`slipway state list` shows the stacks that have been deployed.",
 	}
 	if s.account != "" && name != "" {
-		elsewhere, err := scope{region: s.region}.list(ctx, states, states.List, name)
+		elsewhere, err := scope{region: s.region}.deployed(ctx, states, name)
 		if err != nil {
 			return err
 		}

@@ -50,7 +50,7 @@ func (env *environment) listStacks(ctx context.Context, plane Plane) ([]stacklis
 		return slices.DeleteFunc(list, func(e stacklist.Entry) bool { return cmp.Or(env.scope.account, e.Account) != e.Account }), err
 	}
 	states := statesOf(plane)
-	refs, err := scope{account: env.scope.account, stateAccount: env.scope.stateAccount}.list(ctx, states, states.List, "")
+	refs, err := scope{account: env.scope.account, stateAccount: env.scope.stateAccount}.deployed(ctx, states, "")
 	if err != nil {
 		return nil, err
 	}

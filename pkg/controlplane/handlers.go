@@ -31,6 +31,8 @@ func (p *Plane) Publisher(ctx context.Context, payload []byte) ([]byte, error) {
 // Janitor settles a run whose execution has died, sweeps for all of those, or does what a schedule asks for.
 func (p *Plane) Janitor(ctx context.Context, payload []byte) ([]byte, error) {
 	switch aboutOf(payload).Action {
+	case run.ActionSweep:
+		return p.sweep(ctx, payload)
 	case ActionDrift:
 		return p.checkDrift(ctx)
 	case ActionCollect:

@@ -7,13 +7,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
-	"github.com/slipway-cdk/slipway/internal/feature/retention"
 	"github.com/slipway-cdk/slipway/internal/feature/schedule"
 	"github.com/slipway-cdk/slipway/internal/feature/tasks"
-	"github.com/slipway-cdk/slipway/internal/model/layout"
-	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
@@ -23,22 +19,24 @@ const (
 	ActionCollect = "gc"
 )
 
-const (
-	// collectTime leaves the rest of a collection to the next one, before Lambda ends the invocation.
-	collectTime = 12 * time.Minute
-)
-
-// scheduled is the janitor's answer to both.
-type scheduled struct {
-	Started []string `json:"started,omitempty"`
-	Runs    int      `json:"runs,omitempty"`
+// checkDrift begins the scheduled drift checks.
+func (p *Plane) checkDrift(ctx context.Context) ([]byte, error) {
+	started, err := schedule.Drift(ctx, p.Engine, p.env.Account())
+	if err != nil {
+		return nil, err
+	}
+	more, err := schedule.ContinueDrift(ctx, p.Engine, p.env.Account())
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(schedule.Result{Started: slices.Concat(started, more)})
 }
 
-// checkDrift starts the scheduled drift checks.
-func (p *Plane) checkDrift(ctx context.Context) ([]byte, error) {
-	started, failed := schedule.Drift(ctx, p.Engine, p.env.Account())
-	out, err := json.Marshal(scheduled{Started: started})
-	return out, errors.Join(failed, err)
+// sweep runs the engine's sweep, and then continues the scheduled jobs that are unfinished.
+func (p *Plane) sweep(ctx context.Context, payload []byte) ([]byte, error) {
+	out, sweepErr := p.expire(ctx, p.Engine.HandleJanitor, payload)
+	_, err := schedule.Continue(ctx, p.Engine, p.env.Account(), p.env.JournalRetention)
+	return out, errors.Join(sweepErr, err)
 }
 
 // withDrift adds to the planner's last answer for a scheduled run how many resources have drifted, which becomes a metric. The runs of
@@ -63,31 +61,11 @@ func (p *Plane) withDrift(ctx context.Context, payload, answer []byte) ([]byte, 
 	return json.Marshal(told)
 }
 
-// collect deletes the runs whose events have expired. The bucket of uploads has a lifecycle of its own.
+// collect begins to delete the runs whose events have expired. The bucket of uploads has a lifecycle of its own.
 func (p *Plane) collect(ctx context.Context) ([]byte, error) {
-	if p.env.JournalRetention == 0 {
-		return json.Marshal(scheduled{})
-	}
-	ctx, cancel := context.WithTimeout(ctx, collectTime)
-	defer cancel()
-	old, err := retention.Find(ctx, readable{p.Engine.Objects}, p.log, p.clock.Now(), p.env.JournalRetention)
+	deleted, err := schedule.Collect(ctx, p.Engine, p.env.JournalRetention)
 	if err != nil {
 		return nil, err
 	}
-	if err := old.Delete(ctx); err != nil && ctx.Err() == nil {
-		return nil, err
-	}
-	return json.Marshal(scheduled{Runs: len(old.Runs)})
-}
-
-// readable is the state bucket without the records under other prefixes: the functions may not read those, and no run of theirs is
-// named there.
-type readable struct{ objectstore.Store }
-
-// List implements objectstore.Store.
-func (r readable) List(ctx context.Context, prefix string) ([]objectstore.Info, error) {
-	infos, err := r.Store.List(ctx, prefix)
-	return slices.DeleteFunc(infos, func(info objectstore.Info) bool {
-		return !layout.Janitor.MayRead(info.Key)
-	}), err
+	return json.Marshal(schedule.Result{Runs: deleted})
 }

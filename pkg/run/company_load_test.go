@@ -51,7 +51,13 @@ func TestABacklogIsWorkedOffAndASmallDeployDoesNotWaitForIt(t *testing.T) {
 					dropped = append(dropped, c.drop(fmt.Sprintf("inbox/ci/%d.zip", i), app(fmt.Sprint("inbox", i), 2, slow), c.StartExecution))
 				}
 				checks := must(schedule.Drift(c.Context(), c.engine, account))(c)
-				equal(c, drifting, len(checks), "drift checks: %v")
+				var sweeps sync.WaitGroup
+				sweeps.Go(func() {
+					for range 24 {
+						checks = append(checks, must(schedule.ContinueDrift(c.Context(), c.engine, account))(c)...)
+						time.Sleep(5 * time.Minute)
+					}
+				})
 				callers.Wait()
 
 				time.Sleep(10 * time.Second)
@@ -64,6 +70,14 @@ func TestABacklogIsWorkedOffAndASmallDeployDoesNotWaitForIt(t *testing.T) {
 					h := c.succeeds(id)
 					waits, last, lastBegun = append(waits, h.StartedAt.Sub(began)), later(last, h.FinishedAt), later(lastBegun, h.StartedAt)
 				}
+				sweeps.Wait()
+				old := 0 // the round also checks stacks that are deployed before their turn
+				for _, id := range checks {
+					if strings.HasPrefix(c.header(id).Audit.Stacks[0].Name, "old-") {
+						old++
+					}
+				}
+				equal(c, drifting, old, "drift checks of the old stacks: %v")
 				var lastCheck time.Time
 				for _, id := range checks {
 					h := c.outcome(id)

@@ -131,8 +131,12 @@ func filesOf(templates map[string]object) map[string][]byte {
 }
 
 func (c *company) synthesize(templates map[string]object) *assembly.Assembly {
+	return c.assemblyOf(filesOf(templates))
+}
+
+func (c *company) assemblyOf(files map[string][]byte) *assembly.Assembly {
 	dir := c.TempDir()
-	for name, body := range filesOf(templates) {
+	for name, body := range files {
 		equal(c, nil, os.WriteFile(filepath.Join(dir, name), body, 0o600), "writing the assembly: %v")
 	}
 	return must(assembly.Read(dir))(c)

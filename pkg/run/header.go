@@ -219,7 +219,7 @@ func (e *Engine) cleanUp(ctx context.Context, h runlog.Header) (warnings diag.Di
 func (e *Engine) writeAudit(ctx context.Context, h runlog.Header) error {
 	err := audit.Write(ctx, e.Objects, h)
 	if !e.mode().Admits && awscall.Code(err) == "AccessDenied" {
-		e.logger().WarnContext(ctx, "the run has no audit record, because s3:PutObject is denied for slipway/audit/*", "run", h.RunID)
+		e.logger().WarnContext(ctx, "the run has no audit record, because s3:PutObject is denied for "+audit.FileOf(h.Command).Prefix()+"*", "run", h.RunID)
 		return nil
 	}
 	return err

@@ -20,6 +20,10 @@ const (
 	// call of Settle together fit into one invocation.
 	sweepMaxRuns = 20
 	sweepTime    = 5 * time.Minute
+	// sweepMaxChecks is how many open runs one sweep of a control plane checks. A check calls DescribeExecution once, or twice if the run is
+	// dead. That API allows a burst of 250 calls and then 10 a second, and deploys need it too
+	// (https://docs.aws.amazon.com/step-functions/latest/dg/service-quotas.html).
+	sweepMaxChecks = 80
 	// sweepEvery is the interval between sweeps.
 	sweepEvery = 5 * time.Minute
 	// unstartedGrace is how long a submitted run may have no execution, because its caller may be about to start one.
@@ -42,13 +46,18 @@ type Swept struct {
 // ones. The listing of runs is eventually consistent, so Dead reads each header again. The caller passes the runs to Settle. A run that
 // can't be checked is left out and reported in the error.
 func (e *Engine) Dead(ctx context.Context) ([]runlog.Header, error) {
+	return e.deadAmong(ctx, func(open []runlog.Header) []runlog.Header { return open })
+}
+
+// deadAmong is Dead for the open runs that choose returns.
+func (e *Engine) deadAmong(ctx context.Context, choose func(open []runlog.Header) []runlog.Header) ([]runlog.Header, error) {
 	listed, err := e.Log.ListRuns(ctx, runlog.Filter{Open: true})
 	if err != nil {
 		return nil, fmt.Errorf("looking for interrupted runs: %w", err)
 	}
 	var dead []runlog.Header
 	var errs []error
-	for _, h := range listed {
+	for _, h := range choose(listed) {
 		// Check the execution before reading the header. An execution that has ended writes nothing more, so the header is then final.
 		running, err := e.runs().Running(ctx, h)
 		if err == nil && running {
@@ -122,10 +131,17 @@ func (e *Engine) Sweep(ctx context.Context) (Swept, error) {
 			errs = append(errs, err)
 		}
 	}
-	dead, err := e.Dead(ctx)
+	turn := int(e.Clock.Now().Unix() / int64(sweepEvery.Seconds()))
+	dead, err := e.deadAmong(ctx, func(open []runlog.Header) []runlog.Header {
+		if e.mode().Distributed {
+			open, turn = sweepBatch(open, sweepMaxChecks, turn)
+		}
+		return open
+	})
 	failed(err)
 	began := e.Clock.Now()
-	for _, h := range sweepBatch(dead, began) {
+	dead, _ = sweepBatch(dead, sweepMaxRuns, turn)
+	for _, h := range dead {
 		if ctx.Err() != nil || e.Clock.Now().Sub(began) > sweepTime {
 			break
 		}
@@ -149,12 +165,12 @@ func (e *Engine) Sweep(ctx context.Context) (Swept, error) {
 	return out, errors.Join(errs...)
 }
 
-// sweepBatch chooses the runs of one sweep. If there are too many, each sweep starts at a later offset, so that runs which can't be
-// recovered don't starve the others.
-func sweepBatch(dead []runlog.Header, now time.Time) []runlog.Header {
-	if len(dead) <= sweepMaxRuns {
-		return dead
+// sweepBatch chooses at most size runs. If there are more, each turn starts at a later offset, so that runs which stay open don't starve
+// the others. cycle is how often the turns have gone through all runs, and serves as the turn for a choice among the batch.
+func sweepBatch(runs []runlog.Header, size, turn int) (batch []runlog.Header, cycle int) {
+	if len(runs) <= size {
+		return runs, turn
 	}
-	first := int(now.Unix()/int64(sweepEvery.Seconds())*sweepMaxRuns) % len(dead)
-	return slices.Concat(dead[first:], dead[:first])[:sweepMaxRuns]
+	first := turn * size % len(runs)
+	return slices.Concat(runs[first:], runs[:first])[:size], turn * size / len(runs)
 }

@@ -2,7 +2,6 @@ package run
 
 import (
 	"testing"
-	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/run/step"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -28,7 +27,7 @@ func TestEverySweepGoesOnWhereTheLastHasStopped(t *testing.T) {
 		dead[i].Epoch = i
 	}
 	for sweep, first := range []int{0, 20, 40, 60, 19} {
-		if got := sweepBatch(dead, time.Unix(int64(sweep)*300, 0)); len(got) != 20 || got[0].Epoch != first {
+		if got, _ := sweepBatch(dead, sweepMaxRuns, sweep); len(got) != 20 || got[0].Epoch != first {
 			t.Errorf("sweep %d takes %d from %d on, want from %d", sweep, len(got), got[0].Epoch, first)
 		}
 	}

@@ -250,6 +250,8 @@ type Filter struct {
 	// Open excludes CLOSED runs. The cost of such a listing does not grow with the number of closed runs.
 	Open  bool
 	Limit int
+	// Since and Before select the runs that were created at or after Since, and before Before. A zero time is no bound.
+	Since, Before time.Time
 }
 
 // Store keeps the run log. Reads of one run are strongly consistent; ListRuns may lag.

@@ -192,7 +192,7 @@ func (s *Store) LoadJournal(ctx context.Context, stack, region string) (*Journal
 
 // ListJournals names every stack that has a rollback journal, ordered by name, then region.
 func (s *Store) ListJournals(ctx context.Context) ([]Ref, error) {
-	infos, err := s.Objects.List(ctx, s.prefix()+"/")
+	infos, err := s.listFiles(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("listing the rollback journals: %w", err)
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/internal/util/listing"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -271,7 +272,7 @@ func (s *Store) remove(ctx context.Context, key, etag string) error {
 // List returns every stack that has state, ordered by name and then region. For version 1 state, it reads the region from the body, which
 // may have none.
 func (s *Store) List(ctx context.Context) ([]Ref, error) {
-	infos, err := s.Objects.List(ctx, s.prefix()+"/")
+	infos, err := s.listFiles(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("listing the state files: %w", err)
 	}
@@ -311,4 +312,10 @@ func (s *Store) List(ctx context.Context) ([]Ref, error) {
 		return refs[i].Region < refs[j].Region
 	})
 	return refs, nil
+}
+
+// listFiles lists the files of the store's stacks, without their histories and without the stacks of other accounts.
+func (s *Store) listFiles(ctx context.Context) ([]objectstore.Info, error) {
+	base := s.prefix() + "/"
+	return listing.List(ctx, s.Objects, base, listing.Bounds{Folders: []string{base + AccountsFolder + "/"}, Delimiter: layout.HistoryDelimiter})
 }

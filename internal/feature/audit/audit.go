@@ -1,5 +1,7 @@
 // Package audit keeps the audit trail: one record for each finished run, in the state bucket. A record is the run's header without its
 // diagnostics. It is written once, nothing deletes it, and the callers of a control plane can't reach it.
+//
+// Commands that only read have their own part of the trail, because the console sends thousands of them a day.
 package audit
 
 import (
@@ -7,10 +9,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/internal/feature/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -18,8 +22,19 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Prefix is where the records are stored.
+// Prefix is where the records are stored, apart from those of reads.
 var Prefix = layout.Audit.Prefix()
+
+// reads are the commands that can't change anything.
+var reads = []runlog.Command{tasks.StatePull, tasks.StateVersions, tasks.StateList, tasks.StackView, tasks.Audit}
+
+// FileOf returns the kind of file that records a command.
+func FileOf(command runlog.Command) *layout.Entry {
+	if slices.Contains(reads, command) {
+		return layout.AuditOfRead
+	}
+	return layout.Audit
+}
 
 const (
 	// keyTime sorts the records by the time at which their runs were admitted. A caller chooses a run's ID, but not that time.
@@ -38,7 +53,7 @@ func Write(ctx context.Context, objects objectstore.Store, h runlog.Header) erro
 	h.Status, h.Diagnostics = runlog.StatusClosed, nil
 	body, err := document.Encode(h)
 	if err == nil {
-		key := layout.Audit.Key(h.CreatedAt.UTC().Format(keyTime), h.RunID)
+		key := FileOf(h.Command).Key(h.CreatedAt.UTC().Format(keyTime), h.RunID)
 		_, err = objects.Put(ctx, key, body, objectstore.Condition{IfNoneMatch: true})
 	}
 	if err != nil && !errors.Is(err, objectstore.ErrPrecondition) {
@@ -51,12 +66,10 @@ func Write(ctx context.Context, objects objectstore.Store, h runlog.Header) erro
 func Search(ctx context.Context, objects objectstore.Store, f Filter, now time.Time) ([]runlog.Header, error) {
 	found, read := []runlog.Header{}, 0
 	for _, folder := range f.folders(now) {
-		infos, err := objects.List(ctx, folder)
+		infos, err := f.list(ctx, objects, folder)
 		if err != nil {
 			return nil, fmt.Errorf("listing the audit trail: %w", err)
 		}
-		infos = slices.DeleteFunc(infos, func(info objectstore.Info) bool { return !f.matchesKey(info.Key) })
-		slices.Reverse(infos)
 		for some := range slices.Chunk(infos, batch) {
 			if read += len(some); read > maxRead {
 				return nil, diag.Diagnostics{{
@@ -74,6 +87,30 @@ func Search(ctx context.Context, objects objectstore.Store, f Filter, now time.T
 			}
 		}
 	}
+	return found, nil
+}
+
+// list returns the records in a folder that can match, newest first. It lists the reads only if the filter wants some.
+func (f Filter) list(ctx context.Context, objects objectstore.Store, folder string) ([]objectstore.Info, error) {
+	files := []*layout.Entry{layout.Audit}
+	if slices.ContainsFunc(reads, func(c runlog.Command) bool { return !slices.Contains(f.Except, c) }) {
+		files = append(files, layout.AuditOfRead)
+	}
+	var found []objectstore.Info
+	names := map[string]string{} // the keys without their prefixes, which sort by time
+	for _, file := range files {
+		infos, err := objects.List(ctx, file.Prefix()+folder)
+		if err != nil {
+			return nil, err
+		}
+		for _, info := range infos {
+			if f.matchesKey(file, info.Key) {
+				found = append(found, info)
+				names[info.Key] = strings.TrimPrefix(info.Key, file.Prefix())
+			}
+		}
+	}
+	slices.SortFunc(found, func(a, b objectstore.Info) int { return strings.Compare(names[b.Key], names[a.Key]) })
 	return found, nil
 }
 

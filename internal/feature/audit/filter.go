@@ -57,7 +57,7 @@ func (f Filter) Matches(h runlog.Header) bool {
 // firstRecord is a time before every record.
 var firstRecord = time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)
 
-// folders returns the prefixes that can have matching records, newest first.
+// folders returns the folders of the trail that can have matching records, newest first.
 func (f Filter) folders(now time.Time) (list []string) {
 	if f.RunID != "" {
 		// A run is admitted within a day of the time in its ID.
@@ -66,7 +66,7 @@ func (f Filter) folders(now time.Time) (list []string) {
 			return nil
 		}
 		for offset := 1; offset >= -1; offset-- {
-			list = append(list, Prefix+day.AddDate(0, 0, offset).Format(dayTime))
+			list = append(list, day.AddDate(0, 0, offset).Format(dayTime))
 		}
 		return list
 	}
@@ -75,16 +75,16 @@ func (f Filter) folders(now time.Time) (list []string) {
 		last = f.Until.UTC()
 	}
 	for month := time.Date(last.Year(), last.Month(), 1, 0, 0, 0, 0, time.UTC); ; month = month.AddDate(0, -1, 0) {
-		if list = append(list, Prefix+month.Format(monthTime)); !month.After(f.Since) || !month.After(firstRecord) {
+		if list = append(list, month.Format(monthTime)); !month.After(f.Since) || !month.After(firstRecord) {
 			return list
 		}
 	}
 }
 
 // matchesKey reports whether a record can match, so that the others need not be read.
-func (f Filter) matchesKey(key string) bool {
-	stamp := layout.Audit.Value(key, "time")
-	runID := layout.Audit.Value(key, "run")
+func (f Filter) matchesKey(file *layout.Entry, key string) bool {
+	stamp := file.Value(key, "time")
+	runID := file.Value(key, "run")
 	at, err := time.Parse(keyTime, stamp)
 	return err == nil && (f.RunID == "" || f.RunID == runID) && !at.Before(f.Since.Truncate(time.Millisecond)) && (f.Until.IsZero() || !at.After(f.Until))
 }

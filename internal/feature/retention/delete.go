@@ -12,34 +12,17 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Delete deletes what Find found. It deletes a run's documents before its entry in the run log, so after an interruption the next search
-// finds the rest.
+// templatesAtOnce is how many templates are kept in memory while they are deleted.
+const templatesAtOnce = 4 * concurrency
+
+// Delete deletes what Find found.
 func (c *Collection) Delete(ctx context.Context) error {
-	log, err := runlog.ForgetterOf(c.log)
-	if err != nil {
-		return err
-	}
-	drop := func(key string) error { return c.objects.Delete(ctx, key, objectstore.Condition{}) }
 	for _, id := range c.Runs {
-		var documents, overflow []string
-		for _, key := range c.keys[id] {
-			if layout.Lookup(key).Retention == layout.AfterLog {
-				overflow = append(overflow, key)
-			} else {
-				documents = append(documents, key)
-			}
-		}
-		if err := each(documents, drop); err != nil {
-			return err
-		}
-		if err := log.Forget(ctx, c.expired[id]); err != nil {
-			return err
-		}
-		if err := each(overflow, drop); err != nil {
+		if err := c.deleteRun(ctx, c.expired[id], c.keys[id]); err != nil {
 			return err
 		}
 	}
-	for some := range slices.Chunk(c.Templates, 4*concurrency) {
+	for some := range slices.Chunk(c.Templates, templatesAtOnce) {
 		if err := c.deleteTemplates(ctx, some); err != nil {
 			return err
 		}
@@ -48,11 +31,36 @@ func (c *Collection) Delete(ctx context.Context) error {
 	return nil
 }
 
+// deleteRun deletes a run and the objects with the given keys. It deletes the documents before the entry in the run log, so after an
+// interruption the next search finds the rest.
+func (c *Collection) deleteRun(ctx context.Context, h runlog.Header, keys []string) error {
+	log, err := runlog.ForgetterOf(c.log)
+	if err != nil {
+		return err
+	}
+	var documents, overflow []string
+	for _, key := range keys {
+		if layout.Lookup(key).Retention == layout.AfterLog {
+			overflow = append(overflow, key)
+		} else {
+			documents = append(documents, key)
+		}
+	}
+	drop := func(key string) error { return c.objects.Delete(ctx, key, objectstore.Condition{}) }
+	if err := each(documents, drop); err != nil {
+		return err
+	}
+	if err := log.Forget(ctx, h); err != nil {
+		return err
+	}
+	return each(overflow, drop)
+}
+
 // deleteTemplates deletes templates, and checks for new runs both before and after. A submitter doesn't upload a template that already
 // exists, so a new run may start to depend on one in between. Such a template is restored.
 func (c *Collection) deleteTemplates(ctx context.Context, keys []string) error {
 	rescan := func() error {
-		infos, err := c.objects.List(ctx, layout.RunFolder.Prefix())
+		infos, err := c.listNewRuns(ctx)
 		return cmp.Or(err, c.scan(ctx, infos, c.keepsTemplates))
 	}
 	if err := rescan(); err != nil {

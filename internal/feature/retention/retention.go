@@ -4,6 +4,8 @@
 // A deployment is deleted as a whole, once all its runs ended before the cutoff and no lock, rollback journal, sidecar or rollout refers
 // to any of them. The last change of every stack is therefore kept. The runs of another plane that shares the bucket are left to that
 // plane.
+//
+// Find searches everything at once, so that a user can confirm the result. A Pass works in pieces, for a function with a time limit.
 package retention
 
 import (
@@ -59,14 +61,23 @@ type Collection struct {
 	// needed has the runs and templates that documents refer to. read has the ETags of the documents that have been scanned.
 	needed map[string]bool
 	read   map[string]string
+	// listNewRuns lists the files of the runs that may have begun to refer to a template since the search.
+	listNewRuns func(context.Context) ([]objectstore.Info, error)
+}
+
+func newCollection(objects objectstore.Store, log runlog.Store) *Collection {
+	return &Collection{
+		Found: Found{Runs: []string{}, Templates: []string{}}, objects: objects, log: log,
+		expired: map[string]runlog.Header{}, keys: map[string][]string{}, needed: map[string]bool{}, read: map[string]string{},
+		listNewRuns: func(ctx context.Context) ([]objectstore.Info, error) {
+			return objects.List(ctx, layout.RunFolder.Prefix())
+		},
+	}
 }
 
 // Find finds what is older than age and can be deleted. An age below MinAge is raised to MinAge. Find lists the whole bucket.
 func Find(ctx context.Context, objects objectstore.Store, log runlog.Store, now time.Time, age time.Duration) (*Collection, error) {
-	c := &Collection{
-		Found: Found{Runs: []string{}, Templates: []string{}}, objects: objects, log: log,
-		expired: map[string]runlog.Header{}, keys: map[string][]string{}, needed: map[string]bool{}, read: map[string]string{},
-	}
+	c := newCollection(objects, log)
 	before := now.Add(-max(age, MinAge))
 	headers, err := log.ListRuns(ctx, runlog.Filter{})
 	if err != nil {
@@ -85,7 +96,7 @@ func Find(ctx context.Context, objects objectstore.Store, log runlog.Store, now 
 		if id := runOf(info.Key); c.expired[id].RunID != "" {
 			c.keys[id], c.Bytes = append(c.keys[id], info.Key), c.Bytes+info.Size
 		}
-		if layout.Lookup(info.Key).Retention == layout.WhileReferenced && info.LastModified.Before(before) && !c.needsTemplate(info.Key) {
+		if c.isOldTemplate(info, before) {
 			old = append(old, info)
 		}
 	}
@@ -128,6 +139,11 @@ func keepsRuns(key string) bool { return layout.Lookup(key).Keeps.Has(layout.Kee
 
 func (c *Collection) keepsTemplates(key string) bool {
 	return layout.Lookup(key).Keeps.Has(layout.KeepsTemplates) && c.expired[runOf(key)].RunID == ""
+}
+
+// isOldTemplate reports whether an object is an old template to which no scanned document refers.
+func (c *Collection) isOldTemplate(info objectstore.Info, before time.Time) bool {
+	return layout.Lookup(info.Key).Retention == layout.WhileReferenced && info.LastModified.Before(before) && !c.needsTemplate(info.Key)
 }
 
 func (c *Collection) needsTemplate(key string) bool {

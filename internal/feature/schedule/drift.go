@@ -1,14 +1,17 @@
-// Package schedule starts the runs that a control plane performs on a schedule.
 package schedule
 
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/feature/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/admission"
@@ -20,14 +23,82 @@ import (
 const (
 	// period is the deduplication window: requests within one period get the same runs, because EventBridge delivers at least once.
 	period = time.Hour
-	// The checks begin spacing apart, or closer if they would not all begin within spread.
-	spacing = 5 * time.Second
-	spread  = 50 * time.Minute
+	// mostChecks is how many checks are open at once, unless a tenth of the concurrency limit is less.
+	mostChecks = 20
+	// pollEvery is the interval at which the open checks are read. If none has ended for patience, they probably wait behind deploys, and
+	// the invocation leaves the round to the next sweep.
+	pollEvery = 2 * time.Second
+	patience  = 30 * time.Second
 )
 
-// Drift starts a drift check for each deployed stack that the admission policy has a rule for, and returns their run IDs. own is the control
-// plane's account. A check that can't be started does not keep the others from starting.
+// round is the progress of one check of all stacks.
+type round struct {
+	// Hour is when the round began. The IDs of its runs derive from it.
+	Hour       time.Time `json:"hour,omitzero"`
+	Unfinished bool      `json:"unfinished,omitempty"`
+	// After is the position of the last stack whose turn has come.
+	After string `json:"after,omitempty"`
+	// Open has the IDs of the checks that are not known to have ended.
+	Open []string `json:"open,omitempty"`
+}
+
+// Drift begins a round of drift checks, unless one is unfinished. The round has each deployed stack that the admission policy has a rule
+// for. Drift starts as many checks as there are free slots, and returns their run IDs. own is the control plane's account.
 func Drift(ctx context.Context, e *run.Engine, own string) (started []string, err error) {
+	err = advance(ctx, e, "drift", func(r *round) (err error) {
+		if hour := e.Clock.Now().UTC().Truncate(period); !r.Unfinished && hour.After(r.Hour) {
+			*r = round{Hour: hour, Unfinished: true}
+		}
+		started, err = r.startChecks(ctx, e, own, e.Clock.Now())
+		return err
+	})
+	return started, err
+}
+
+// ContinueDrift starts the further checks of an unfinished round as slots become free, for a few minutes.
+func ContinueDrift(ctx context.Context, e *run.Engine, own string) (started []string, err error) {
+	err = advance(ctx, e, "drift", func(r *round) (err error) {
+		started, err = r.startChecks(ctx, e, own, endOfSlice(ctx, e))
+		return err
+	})
+	return started, err
+}
+
+// startChecks starts checks, and waits for free slots until the given time. After a temporary error, the next invocation continues with
+// the same stack. A check that can't be started for another reason does not keep the others from starting.
+func (r *round) startChecks(ctx context.Context, e *run.Engine, own string, until time.Time) (started []string, failures error) {
+	if !r.Unfinished {
+		return nil, nil
+	}
+	stacks, err := r.remaining(ctx, e, own)
+	if err != nil {
+		return nil, err
+	}
+	for n, stack := range stacks {
+		if n >= mostChecks && e.Clock.Now().After(until) {
+			return started, failures
+		}
+		if free, err := r.awaitSlot(ctx, e, until); err != nil || !free {
+			return started, errors.Join(failures, err)
+		}
+		id, err := start(ctx, e, stack, r.Hour)
+		if err == nil {
+			started = append(started, id)
+			r.Open = append(r.Open, id)
+		} else {
+			failures = errors.Join(failures, fmt.Errorf("starting the drift check of stack %s: %w", stack.Name, err))
+		}
+		if awscall.Throttled(err) || awscall.Status(err) >= 500 {
+			return started, failures
+		}
+		r.After = position(stack.StackRef)
+	}
+	r.Unfinished = false
+	return started, failures
+}
+
+// remaining returns the stacks whose turn has not come, in order.
+func (r *round) remaining(ctx context.Context, e *run.Engine, own string) ([]run.StackRequest, error) {
 	policy, err := admission.ReadPolicy(ctx, e.Objects)
 	if err != nil {
 		return nil, err
@@ -36,25 +107,54 @@ func Drift(ctx context.Context, e *run.Engine, own string) (started []string, er
 	if err != nil {
 		return nil, err
 	}
-	var failures []error
-	now, gap := e.Clock.Now().UTC(), min(spacing, spread/time.Duration(max(len(refs), 1)))
+	var stacks []run.StackRequest
 	for _, ref := range refs {
-		role, allowed := policy.Scheduled(ref.StackRef, own)
-		if !allowed || state.OutermostStack(ref.Name) != ref.Name || ref.Region == "" {
+		if position(ref.StackRef) <= r.After || state.OutermostStack(ref.Name) != ref.Name || ref.Region == "" {
 			continue
 		}
-		id, err := start(ctx, e, run.StackRequest{StackRef: ref.StackRef, DisplayName: ref.Name, Role: role}, now, gap*time.Duration(len(started)))
-		if err != nil {
-			failures = append(failures, fmt.Errorf("starting the drift check of stack %s: %w", ref.Name, err))
-			continue
+		if role, allowed := policy.Scheduled(ref.StackRef, own); allowed {
+			stacks = append(stacks, run.StackRequest{StackRef: ref.StackRef, DisplayName: ref.Name, Role: role})
 		}
-		started = append(started, id)
 	}
-	return started, errors.Join(failures...)
+	slices.SortFunc(stacks, func(a, b run.StackRequest) int { return cmp.Compare(position(a.StackRef), position(b.StackRef)) })
+	return stacks, nil
 }
 
-func start(ctx context.Context, e *run.Engine, stack run.StackRequest, now time.Time, delay time.Duration) (string, error) {
-	hour := now.Truncate(period)
+// position orders the stacks of a round. It mixes the accounts, so that the checks which are open together seldom share an API's quota.
+func position(stack runlog.StackRef) string {
+	return fmt.Sprintf("%08x %s", crc32.ChecksumIEEE([]byte(stack.String())), stack)
+}
+
+// awaitSlot waits until another check may be open. It reports false if it has given up.
+func (r *round) awaitSlot(ctx context.Context, e *run.Engine, until time.Time) (bool, error) {
+	slots := mostChecks
+	if e.Limit > 0 {
+		slots = min(slots, max(e.Limit/10, 1))
+	}
+	began := e.Clock.Now()
+	for len(r.Open) >= slots {
+		if now := e.Clock.Now(); !now.Before(until) || now.Sub(began) > patience {
+			return false, nil
+		}
+		if err := e.Clock.Sleep(ctx, pollEvery); err != nil {
+			return false, err
+		}
+		var open []string
+		for _, id := range r.Open {
+			h, err := e.Log.Header(ctx, id)
+			if err != nil && !errors.Is(err, runlog.ErrNotFound) {
+				return false, fmt.Errorf("reading the header of run %s: %w", id, err)
+			}
+			if err == nil && h.Status != runlog.StatusClosed {
+				open = append(open, id)
+			}
+		}
+		r.Open = open
+	}
+	return true, nil
+}
+
+func start(ctx context.Context, e *run.Engine, stack run.StackRequest, hour time.Time) (string, error) {
 	seed := e.Plane + "/" + stack.String()
 	if e.Vault != nil { // callers must not be able to compute the ID
 		var err error
@@ -62,11 +162,13 @@ func start(ctx context.Context, e *run.Engine, stack run.StackRequest, now time.
 			return "", err
 		}
 	}
-	id := state.DeploymentRunID(hour, crc32.ChecksumIEEE([]byte(seed)))
+	// The 32 random bits of an ID would collide about once a year among 5,000 daily checks, so its milliseconds are random too.
+	sum := sha256.Sum256([]byte(seed))
+	id := state.DeploymentRunID(hour.Add(time.Duration(binary.BigEndian.Uint16(sum[4:]))*time.Millisecond), binary.BigEndian.Uint32(sum[:]))
 	h, err := e.Submit(ctx, run.Request{
 		Version: run.RequestVersion, RunID: id, Command: tasks.Drift, Caller: run.Schedule, Region: stack.Region, Stacks: []run.StackRequest{stack},
-		CreatedAt: now, NotBefore: now.Add(delay),
-		Audit: &runlog.Audit{Principal: run.Schedule, Stacks: []runlog.AuditedStack{{StackRef: stack.StackRef, Role: cmp.Or(stack.Role, &run.Role{}).ARN}}},
+		CreatedAt: e.Clock.Now().UTC(),
+		Audit:     &runlog.Audit{Principal: run.Schedule, Stacks: []runlog.AuditedStack{{StackRef: stack.StackRef, Role: cmp.Or(stack.Role, &run.Role{}).ARN}}},
 	})
 	if err != nil || h.Status != runlog.StatusNew {
 		return id, err

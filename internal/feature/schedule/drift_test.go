@@ -28,19 +28,19 @@ func TestDriftListsOnlyTheChecksThatHaveStarted(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	throttled := errors.New("throttled")
+	denied := errors.New("denied")
 	var inputs []string
 	e := &run.Engine{Objects: objects, States: states, Log: &memory.RunLog{}, Clock: clock.NewFake(time.Unix(1e9, 0))}
 	e.Start = func(_ context.Context, _ string, input []byte) error {
 		inputs = append(inputs, string(input))
 		if len(inputs) == 1 {
-			return throttled
+			return denied
 		}
 		return nil
 	}
 
 	started, err := Drift(t.Context(), e, account)
-	if !errors.Is(err, throttled) || len(inputs) != 2 {
+	if !errors.Is(err, denied) || len(inputs) != 2 {
 		t.Fatalf("Drift tried %d starts and returned %v, want 2 starts and the error of the first", len(inputs), err)
 	}
 	if len(started) != 1 || !strings.Contains(inputs[1], started[0]) {

@@ -6,6 +6,9 @@ const (
 	DefaultPrefix = "cdkd"
 	// AccountsFolder follows the prefix for the stacks of other accounts, and precedes the account's ID.
 	AccountsFolder = "_accounts"
+	// HistoryDelimiter is in the key of every DeploymentEvents file, and in no other key of a stack. It ends with the first digit of the
+	// year in a run's ID, because a stack may be named "deployments".
+	HistoryDelimiter = "/deployments/2"
 	// RemovedPlanePrefix takes the place of the prefix in RemovedPlaneState.
 	RemovedPlanePrefix = "slipway/kept"
 	// OwnersStack and OwnersRegion name the StackLock that imports and moves take.
@@ -262,6 +265,10 @@ var (
 		Pattern: "slipway/audit/{time...}-{run}.json", Order: Note,
 		Contents: "an audit record, in folders by year, month and day",
 	})
+	AuditOfRead = add(Entry{
+		Pattern: "slipway/audit-reads/{time...}-{run}.json", Order: Note,
+		Contents: "the same, for a command that only reads",
+	})
 )
 
 // The run log and the executions of --direct.
@@ -393,6 +400,10 @@ var (
 	Queue = add(Entry{
 		Pattern:  "slipway/queues/{name}.json",
 		Contents: "the [queue](load.md) of a control plane",
+	})
+	Schedule = add(Entry{
+		Pattern:  "slipway/schedules/{name}/{job}.json",
+		Contents: "how far a control plane's drift checks or its collection of old runs have got",
 	})
 	Paces = add(Entry{
 		Pattern:  "slipway/paces/{account}.json",

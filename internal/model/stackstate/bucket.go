@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/internal/util/listing"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -74,38 +75,44 @@ func keyBase(store *state.Store, key func(store *state.Store, stack, region stri
 // List returns the addresses of all stacks that have state, ordered by name, account and region. State that names no account is listed
 // for the own account.
 func (b Bucket) List(ctx context.Context) ([]runlog.StateAddress, error) {
-	return b.list(ctx, layout.State.Name(), b.shared.List)
+	return b.Search(ctx, "", "")
+}
+
+// Search is List for the stacks of one name. It looks under the shared keys, where a stack of any account can be, and below the prefix of
+// one account. An empty name or account means all.
+func (b Bucket) Search(ctx context.Context, account, name string) ([]runlog.StateAddress, error) {
+	return b.list(ctx, account, name, layout.State.Name(), b.shared.List)
 }
 
 // ListJournals is List for the stacks that have a rollback journal.
 func (b Bucket) ListJournals(ctx context.Context) ([]runlog.StateAddress, error) {
-	return b.list(ctx, layout.RollbackJournal.Name(), b.shared.ListJournals)
+	return b.list(ctx, "", "", layout.RollbackJournal.Name(), b.shared.ListJournals)
 }
 
 // ListLocks is List for the locked stacks of one name. It includes stacks whose first deploy has not saved any state.
 func (b Bucket) ListLocks(ctx context.Context, name string) ([]runlog.StateAddress, error) {
-	all, err := b.list(ctx, layout.StackLock.Name(), func(ctx context.Context) (refs []state.Ref, err error) {
+	return b.list(ctx, "", name, layout.StackLock.Name(), func(ctx context.Context) (refs []state.Ref, err error) {
 		regions, err := b.shared.LockedRegions(ctx, name)
 		for _, region := range regions {
 			refs = append(refs, state.Ref{Stack: name, Region: region})
 		}
 		return refs, err
 	})
-	return slices.DeleteFunc(all, func(at runlog.StateAddress) bool { return at.Name != name }), err
 }
 
 // list returns the stacks that have a file below an account's prefix, and those that listShared finds under the shared keys.
-func (b Bucket) list(ctx context.Context, file string, listShared func(context.Context) ([]state.Ref, error)) ([]runlog.StateAddress, error) {
+func (b Bucket) list(ctx context.Context, account, name, file string, listShared func(context.Context) ([]state.Ref, error)) ([]runlog.StateAddress, error) {
 	refs, err := listShared(ctx)
 	if err != nil {
 		return nil, err
 	}
+	refs = slices.DeleteFunc(refs, func(ref state.Ref) bool { return name != "" && ref.Stack != name })
 	all := make([]runlog.StateAddress, len(refs))
 	var prefixed []runlog.StateAddress
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(concurrentReads)
 	group.Go(func() (err error) {
-		prefixed, err = b.listPrefixed(ctx, file)
+		prefixed, err = b.listPrefixed(ctx, account, name, file)
 		return err
 	})
 	for i, ref := range refs {
@@ -126,15 +133,19 @@ func (b Bucket) list(ctx context.Context, file string, listShared func(context.C
 	return slices.CompactFunc(all, func(x, y runlog.StateAddress) bool { return x.StackRef == y.StackRef }), nil
 }
 
-func (b Bucket) listPrefixed(ctx context.Context, file string) ([]runlog.StateAddress, error) {
+func (b Bucket) listPrefixed(ctx context.Context, account, name, file string) ([]runlog.StateAddress, error) {
 	base := b.Prefix() + "/" + state.AccountsFolder + "/"
-	infos, err := b.shared.Objects.List(ctx, base)
+	prefix := base
+	if account != "" {
+		prefix += account + "/" + name
+	}
+	infos, err := listing.List(ctx, b.shared.Objects, prefix, listing.Bounds{Delimiter: layout.HistoryDelimiter})
 	if err != nil {
 		return nil, fmt.Errorf("listing the stacks of other accounts: %w", err)
 	}
 	var all []runlog.StateAddress
 	for _, info := range infos {
-		if parts := strings.Split(strings.TrimPrefix(info.Key, base), "/"); len(parts) == 4 && parts[3] == file {
+		if parts := strings.Split(strings.TrimPrefix(info.Key, base), "/"); len(parts) == 4 && parts[3] == file && (name == "" || parts[1] == name) {
 			all = append(all, runlog.StateAddress{StackRef: runlog.StackRef{Account: parts[0], Name: parts[1], Region: parts[2]}, AccountPrefix: true})
 		}
 	}
@@ -143,6 +154,6 @@ func (b Bucket) listPrefixed(ctx context.Context, file string) ([]runlog.StateAd
 
 // ListAccount is List for the stacks of one account.
 func (b Bucket) ListAccount(ctx context.Context, account string) ([]runlog.StateAddress, error) {
-	all, err := b.List(ctx)
+	all, err := b.Search(ctx, account, "")
 	return slices.DeleteFunc(all, func(at runlog.StateAddress) bool { return cmp.Or(at.Account, account) != account }), err
 }

@@ -7,6 +7,7 @@ import (
 	"crypto/md5"
 	"encoding/hex"
 	"errors"
+	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -23,13 +24,15 @@ type Objects struct {
 	Now     func() time.Time
 	mu      sync.Mutex
 	objects map[string]objectstore.Object
+	// keys are the keys of objects, sorted.
+	keys []string
 }
 
 // Clone returns an independent copy of the store.
 func (m *Objects) Clone() *Objects {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return &Objects{Now: m.Now, objects: maps.Clone(m.objects)}
+	return &Objects{Now: m.Now, objects: maps.Clone(m.objects), keys: slices.Clone(m.keys)}
 }
 
 // Bodies returns the bodies of all objects below a prefix by key, so that a test can inspect what was written.
@@ -101,6 +104,9 @@ func (m *Objects) Put(ctx context.Context, key string, body []byte, cond objects
 	sum := md5.Sum(body)
 	info := objectstore.Info{Key: key, ETag: `"` + hex.EncodeToString(sum[:]) + `"`, Size: int64(len(body)), LastModified: now()}
 	m.objects[key] = objectstore.Object{Info: info, Body: slices.Clone(body)}
+	if i, found := slices.BinarySearch(m.keys, key); !found {
+		m.keys = slices.Insert(m.keys, i, key)
+	}
 	return info.ETag, nil
 }
 
@@ -115,19 +121,27 @@ func (m *Objects) Delete(ctx context.Context, key string, cond objectstore.Condi
 		return err
 	}
 	delete(m.objects, key)
+	if i, found := slices.BinarySearch(m.keys, key); found {
+		m.keys = slices.Delete(m.keys, i, i+1)
+	}
 	return nil
 }
 
 // List implements objectstore.Store.
 func (m *Objects) List(ctx context.Context, prefix string) ([]objectstore.Info, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	var out []objectstore.Info
-	for key, o := range m.objects {
-		if strings.HasPrefix(key, prefix) {
-			out = append(out, o.Info)
+	return slices.Collect(m.Scan(prefix, "")), ctx.Err()
+}
+
+// Scan yields the objects below a prefix whose keys follow after, in order. The store is locked meanwhile.
+func (m *Objects) Scan(prefix, after string) iter.Seq[objectstore.Info] {
+	return func(yield func(objectstore.Info) bool) {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		first, _ := slices.BinarySearch(m.keys, max(prefix, after+"\x00"))
+		for _, key := range m.keys[first:] {
+			if !strings.HasPrefix(key, prefix) || !yield(m.objects[key].Info) {
+				return
+			}
 		}
 	}
-	slices.SortFunc(out, func(a, b objectstore.Info) int { return strings.Compare(a.Key, b.Key) })
-	return out, ctx.Err()
 }

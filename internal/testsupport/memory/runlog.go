@@ -107,10 +107,13 @@ func (m *RunLog) ListRuns(_ context.Context, f runlog.Filter) ([]runlog.Header, 
 	var out []runlog.Header
 	matches := func(want, is string) bool { return want == "" || want == is }
 	for _, e := range m.runs {
-		h := e.header
+		h := &e.header
+		if h.CreatedAt.Before(f.Since) || !f.Before.IsZero() && !h.CreatedAt.Before(f.Before) {
+			continue
+		}
 		if h.Version != 0 && matches(f.Root, h.Root) && matches(f.Stack.Account, h.Stack.Account) && matches(f.Stack.Region, h.Stack.Region) &&
 			matches(f.Stack.Name, h.Stack.Name) && (!f.Open || h.Status != runlog.StatusClosed) {
-			out = append(out, cloneHeader(h))
+			out = append(out, cloneHeader(*h))
 		}
 	}
 	slices.SortFunc(out, func(a, b runlog.Header) int {
@@ -233,4 +236,20 @@ func decoded[T any](bodies map[string][]byte, after string) ([]T, error) {
 		out = append(out, entry)
 	}
 	return out, nil
+}
+
+// ForgetEvents implements runlog.Forgetter.
+func (m *RunLog) ForgetEvents(_ context.Context, runID string) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	maps.DeleteFunc(m.of(runID).events, func(id string, _ []byte) bool { return id != runlog.EndID() })
+	return nil
+}
+
+// Forget implements runlog.Forgetter.
+func (m *RunLog) Forget(_ context.Context, h runlog.Header) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	delete(m.runs, h.RunID)
+	return nil
 }

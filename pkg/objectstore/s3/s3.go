@@ -11,7 +11,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -160,41 +159,6 @@ func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Conditi
 		return nil
 	}
 	return fmt.Errorf("deleting object %q: %w", key, s.refused(ctx, key, cond, err))
-}
-
-// List implements objectstore.Store.
-func (s *Store) List(ctx context.Context, prefix string) ([]objectstore.Info, error) {
-	// Keys cross as URL-encoded text: XML cannot hold every character of a key.
-	in := &sdk.ListObjectsV2Input{Bucket: &s.Bucket, ExpectedBucketOwner: s.owner(), EncodingType: "url"}
-	if prefix != "" {
-		in.Prefix = &prefix
-	}
-	var out []objectstore.Info
-	for {
-		page, err := s.Client.ListObjectsV2(ctx, in)
-		if err != nil {
-			return nil, fmt.Errorf("listing objects below %q: %w", prefix, err)
-		}
-		for _, o := range page.Contents {
-			key, err := decodeKey(aws.ToString(o.Key), page.EncodingType)
-			if err != nil {
-				return nil, fmt.Errorf("listing objects below %q: %w", prefix, err)
-			}
-			out = append(out, objectstore.Info{
-				Key: key, ETag: aws.ToString(o.ETag), Size: aws.ToInt64(o.Size), LastModified: utc(o.LastModified),
-			})
-		}
-		if !aws.ToBool(page.IsTruncated) {
-			break
-		}
-		if aws.ToString(page.NextContinuationToken) == "" {
-			return nil, fmt.Errorf("listing objects below %q: a page is said to be followed by another and does not say by which", prefix)
-		}
-		in.ContinuationToken = page.NextContinuationToken
-	}
-	// S3 lists a general purpose bucket in this order already.
-	slices.SortFunc(out, func(a, b objectstore.Info) int { return strings.Compare(a.Key, b.Key) })
-	return out, nil
 }
 
 // refused distinguishes the two failures of IfMatch. S3 also returns 412 for a delete marker, which must be reported as ErrNotFound.

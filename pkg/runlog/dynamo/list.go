@@ -82,6 +82,11 @@ func (s *Store) queriesFor(ctx context.Context, f runlog.Filter) ([]*dynamodb.Qu
 	from, to := firstSort, lastSort
 	var queries []*dynamodb.QueryInput
 	switch {
+	case !f.Since.IsZero() || !f.Before.IsZero():
+		from = timeSort(f.Since)
+		if !f.Before.IsZero() {
+			to = max(from, timeSort(f.Before))
+		}
 	case f.Open: // its index has only the open runs
 	case f.Root != "":
 		root, err := s.Header(ctx, f.Root)

@@ -134,6 +134,14 @@ func (s *Store) ListRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header,
 		where = append(where, "status <> ?")
 		args = append(args, string(runlog.StatusClosed))
 	}
+	if !f.Since.IsZero() {
+		where = append(where, "created >= ?")
+		args = append(args, f.Since.UnixNano())
+	}
+	if !f.Before.IsZero() {
+		where = append(where, "created < ?")
+		args = append(args, f.Before.UnixNano())
+	}
 	query := "SELECT version, body FROM runs"
 	if len(where) > 0 {
 		query += " WHERE " + strings.Join(where, " AND ")

@@ -21,16 +21,20 @@ const lastSecond = 9_999_999_999
 
 // entryOf returns a run's name in the lists. It has every field of a filter, so filtering needs no reads.
 func entryOf(h runlog.Header) string {
-	left := time.Unix(lastSecond, 0).Sub(h.CreatedAt)
-	parts := []string{fmt.Sprintf("%019d", max(left, 0)), h.RunID, h.Root, h.Stack.Account, h.Stack.Region, h.Stack.Name}
+	parts := []string{countdown(h.CreatedAt), h.RunID, h.Root, h.Stack.Account, h.Stack.Region, h.Stack.Name}
 	for i, p := range parts {
 		parts[i] = escape(p)
 	}
 	return strings.Join(parts, "~")
 }
 
+func countdown(t time.Time) string {
+	return fmt.Sprintf("%019d", max(time.Unix(lastSecond, 0).Sub(t), 0))
+}
+
 // listed is a parsed list entry.
 type listed struct {
+	countdown   string
 	runID, root string
 	stack       runlog.StackRef
 	key         string
@@ -48,12 +52,15 @@ func readEntry(prefix, key string) (listed, error) {
 		}
 	}
 	return listed{
-		runID: parts[1], root: parts[2], key: key,
+		countdown: parts[0], runID: parts[1], root: parts[2], key: key,
 		stack: runlog.StackRef{Account: parts[3], Region: parts[4], Name: parts[5]},
 	}, nil
 }
 
 func (l listed) matches(f runlog.Filter) bool {
+	if !f.Since.IsZero() && l.countdown > countdown(f.Since) || !f.Before.IsZero() && l.countdown <= countdown(f.Before) {
+		return false
+	}
 	is := func(want, got string) bool { return want == "" || want == got }
 	return is(f.Root, l.root) && is(f.Stack.Account, l.stack.Account) && is(f.Stack.Region, l.stack.Region) && is(f.Stack.Name, l.stack.Name)
 }

@@ -42,6 +42,9 @@ func listOrder(t *testing.T, s runlog.Store) {
 	wantRuns(t, s, runlog.Filter{}, "c", "a", "b", "d")
 	wantRuns(t, s, runlog.Filter{Limit: 2}, "c", "a")
 	wantRuns(t, s, runlog.Filter{Limit: 10}, "c", "a", "b", "d")
+	wantRuns(t, s, runlog.Filter{Since: at(2), Before: at(4)}, "a", "b")
+	wantRuns(t, s, runlog.Filter{Before: at(3), Limit: 1}, "b")
+	wantRuns(t, s, runlog.Filter{Since: at(3), Open: true}, "c", "a")
 	// An update does not make a run newer, and the list shows it as it stands.
 	h, err := s.Header(ctx(), "d")
 	if err != nil {

@@ -1,0 +1,245 @@
+package retention
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/internal/util/listing"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+const (
+	// runsOfAPiece and filesOfAPiece bound one piece of a pass.
+	runsOfAPiece  = 1000
+	filesOfAPiece = 5000
+	// templatesEvery is the least time between two passes that delete templates. Such a pass reads the documents of all runs.
+	templatesEvery = 7 * 24 * time.Hour
+	// clockSkew allows for processes whose clocks differ. outliving also allows for a stack's run that starts nested stacks after its
+	// deployment was closed as interrupted.
+	clockSkew = time.Hour
+	outliving = 24 * time.Hour
+)
+
+// The phases of a pass, in their order.
+const (
+	deletingRuns      = "runs"
+	findingTemplates  = "references"
+	deletingTemplates = "templates"
+)
+
+// Pass is the progress of a control plane's collection, which the caller stores between invocations. Every piece is idempotent, so
+// progress that was not stored is only repeated. The zero value has nothing to do.
+type Pass struct {
+	Phase string `json:"phase,omitempty"`
+	// Cutoff is the time before which a run must have ended, and a template must have been written.
+	Cutoff time.Time `json:"cutoff,omitzero"`
+	// Before moves back through the run log. The runs that were created before it have not been looked at.
+	Before time.Time `json:"before,omitzero"`
+	// TemplatesAt is when the latest search for templates began.
+	TemplatesAt time.Time `json:"templatesAt,omitzero"`
+	// Templates are the keys of the old templates to which no run's document up to the key After refers.
+	Templates []string `json:"templates,omitempty"`
+	After     string   `json:"after,omitempty"`
+}
+
+// Done reports whether the pass has nothing left to do.
+func (p *Pass) Done() bool { return p.Phase == "" }
+
+// Begin starts a pass over what is older than age. An unfinished pass continues instead.
+func (p *Pass) Begin(now time.Time, age time.Duration) {
+	if p.Done() {
+		cutoff := now.Add(-max(age, MinAge))
+		*p = Pass{Phase: deletingRuns, Cutoff: cutoff, Before: cutoff, TemplatesAt: p.TemplatesAt}
+	}
+}
+
+// Continue does one piece of the pass, and then more until the given time. It returns how many runs it has deleted.
+func (p *Pass) Continue(ctx context.Context, objects objectstore.Store, log runlog.Store, now func() time.Time, until time.Time) (deleted int, err error) {
+	c := newCollection(objects, log)
+	c.listNewRuns = func(ctx context.Context) ([]objectstore.Info, error) { return c.listRunsSince(ctx, p.TemplatesAt) }
+	if err := c.scanStacks(ctx); err != nil {
+		return 0, err
+	}
+	for !p.Done() {
+		switch p.Phase {
+		case deletingRuns:
+			err = p.deleteRuns(ctx, c, now())
+		case findingTemplates:
+			err = p.findReferences(ctx, c)
+		default:
+			err = p.deleteTemplates(ctx, c)
+		}
+		if err != nil || now().After(until) {
+			break
+		}
+	}
+	return len(c.Runs), err
+}
+
+// scanStacks reads the documents of stacks and rollouts that keep runs. It leaves out the state under other prefixes: the janitor may not
+// read it, and it names no run of a control plane.
+func (c *Collection) scanStacks(ctx context.Context) error {
+	bounds := listing.Bounds{Delimiter: layout.HistoryDelimiter, Folders: []string{
+		layout.RunFolder.Prefix(), layout.LogPrefix, layout.Template.Prefix(), layout.Audit.Prefix(), layout.AuditOfRead.Prefix(),
+	}}
+	for _, prefix := range []string{layout.DefaultPrefix + "/", layout.SlipwayPrefix} {
+		infos, err := listing.List(ctx, c.objects, prefix, bounds)
+		if err != nil {
+			return fmt.Errorf("listing the state bucket: %w", err)
+		}
+		if err := c.scan(ctx, infos, keepsRuns); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// deleteRuns deletes the expired deployments of the next period.
+func (p *Pass) deleteRuns(ctx context.Context, c *Collection, now time.Time) error {
+	piece, err := c.log.ListRuns(ctx, runlog.Filter{Before: p.Before, Limit: runsOfAPiece})
+	if err != nil {
+		return err
+	}
+	if len(piece) == 0 {
+		return p.findOldTemplates(ctx, c, now)
+	}
+	since := piece[len(piece)-1].CreatedAt
+	headers, err := c.deployments(ctx, since, p.Before, p.Cutoff)
+	if err != nil {
+		return err
+	}
+	earlier := len(c.Runs)
+	c.chooseRuns(headers, p.Cutoff)
+	err = each(c.Runs[earlier:], func(id string) error {
+		infos, err := c.objects.List(ctx, layout.RunFolder.Key(id))
+		if err != nil {
+			return err
+		}
+		var keys []string
+		for _, info := range infos {
+			keys = append(keys, info.Key)
+		}
+		return c.deleteRun(ctx, c.expired[id], keys)
+	})
+	if err == nil {
+		p.Before = since
+	}
+	return err
+}
+
+// deployments returns all runs of the deployments that were created in a period and may have expired, newest first. That includes
+// the runs of the period whose deployment an interrupted collection has deleted.
+func (c *Collection) deployments(ctx context.Context, since, before, cutoff time.Time) ([]runlog.Header, error) {
+	period, err := c.log.ListRuns(ctx, runlog.Filter{Since: since, Before: before})
+	if err != nil {
+		return nil, err
+	}
+	chosen := map[string]bool{} // by root
+	end := before
+	for _, h := range period {
+		if h.RunID == h.Root {
+			chosen[h.Root] = h.Status == runlog.StatusClosed && h.FinishedAt.Before(cutoff)
+		}
+		if chosen[h.Root] && h.FinishedAt.After(end) {
+			end = h.FinishedAt
+		}
+	}
+	for _, h := range period {
+		if _, known := chosen[h.Root]; known {
+			continue
+		}
+		_, err := c.log.Header(ctx, h.Root)
+		if err != nil && !errors.Is(err, runlog.ErrNotFound) {
+			return nil, err
+		}
+		chosen[h.Root] = err != nil
+	}
+	around, err := c.log.ListRuns(ctx, runlog.Filter{Since: since.Add(-clockSkew), Before: end.Add(outliving)})
+	return slices.DeleteFunc(around, func(h runlog.Header) bool { return !chosen[h.Root] }), err
+}
+
+// findOldTemplates begins the search for templates, or ends the pass if none is due.
+func (p *Pass) findOldTemplates(ctx context.Context, c *Collection, now time.Time) error {
+	if now.Sub(p.TemplatesAt) < templatesEvery {
+		p.Phase = ""
+		return nil
+	}
+	infos, err := c.objects.List(ctx, layout.Template.Prefix())
+	if err != nil {
+		return fmt.Errorf("listing the templates: %w", err)
+	}
+	for _, info := range infos {
+		if c.isOldTemplate(info, p.Cutoff) {
+			p.Templates = append(p.Templates, info.Key)
+		}
+	}
+	p.TemplatesAt = now
+	p.Phase = findingTemplates
+	return nil
+}
+
+// findReferences reads the next documents of runs, and keeps the templates that they refer to.
+func (p *Pass) findReferences(ctx context.Context, c *Collection) error {
+	if len(p.Templates) == 0 {
+		p.Phase = ""
+		return nil
+	}
+	infos, err := listing.List(ctx, c.objects, layout.RunFolder.Prefix(), listing.Bounds{After: p.After, Limit: filesOfAPiece})
+	if err != nil {
+		return fmt.Errorf("listing the documents of runs: %w", err)
+	}
+	if len(infos) == 0 {
+		p.Phase = deletingTemplates
+		return nil
+	}
+	if err := c.scan(ctx, infos, c.keepsTemplates); err != nil {
+		return err
+	}
+	p.Templates = slices.DeleteFunc(p.Templates, c.needsTemplate)
+	p.After = infos[len(infos)-1].Key
+	return nil
+}
+
+func (p *Pass) deleteTemplates(ctx context.Context, c *Collection) error {
+	n := min(len(p.Templates), templatesAtOnce)
+	if err := c.deleteTemplates(ctx, p.Templates[:n]); err != nil {
+		return err
+	}
+	p.Templates = p.Templates[n:]
+	if len(p.Templates) == 0 {
+		p.Phase = ""
+	}
+	return nil
+}
+
+// listRunsSince lists the files that runs can have written since a time. A run is admitted within a day of the time in its ID, so only
+// an open run needs a listing of its own.
+func (c *Collection) listRunsSince(ctx context.Context, since time.Time) ([]objectstore.Info, error) {
+	open, err := c.log.ListRuns(ctx, runlog.Filter{Open: true})
+	if err != nil {
+		return nil, err
+	}
+	first := state.DeploymentRunID(since.Add(-MinAge), 0)
+	infos, err := listing.List(ctx, c.objects, layout.RunFolder.Prefix(), listing.Bounds{After: layout.RunFolder.Key(first)})
+	if err != nil {
+		return nil, err
+	}
+	infos = slices.DeleteFunc(infos, func(info objectstore.Info) bool { return info.LastModified.Before(since.Add(-clockSkew)) })
+	for _, h := range open {
+		if h.RunID >= first {
+			continue
+		}
+		files, err := c.objects.List(ctx, layout.RunFolder.Key(h.RunID))
+		if err != nil {
+			return nil, err
+		}
+		infos = append(infos, files...)
+	}
+	return infos, nil
+}

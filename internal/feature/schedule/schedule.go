@@ -1,0 +1,83 @@
+// Package schedule does the jobs that a control plane performs on a schedule: the drift checks and the collection of old runs.
+//
+// A job can take longer than one invocation of the janitor. So its schedule only begins it, its progress is stored in the state bucket,
+// and every sweep continues it. The work is idempotent. If an invocation dies or two of them overlap, some of it is only repeated.
+package schedule
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/run"
+)
+
+// slice is how long an invocation works on a job. It is shorter than the interval between sweeps.
+const slice = 4 * time.Minute
+
+// Result says what an invocation has done.
+type Result struct {
+	// Started has the run IDs of the drift checks that were started.
+	Started []string `json:"started,omitempty"`
+	// Runs is the number of old runs that were deleted.
+	Runs int `json:"runs,omitempty"`
+}
+
+// Continue works on the unfinished jobs for a few minutes. own is the control plane's account, and age is as for Collect.
+func Continue(ctx context.Context, e *run.Engine, own string, age time.Duration) (Result, error) {
+	var result Result
+	collected := make(chan error)
+	go func() {
+		var err error
+		result.Runs, err = collect(ctx, e, age, false)
+		collected <- err
+	}()
+	started, err := ContinueDrift(ctx, e, own)
+	err = errors.Join(err, <-collected)
+	result.Started = started
+	return result, err
+}
+
+// endOfSlice returns when to stop beginning new work. It leaves half of the invocation's remaining time to finish that work.
+func endOfSlice(ctx context.Context, e *run.Engine) time.Time {
+	now := e.Clock.Now()
+	if deadline, ok := ctx.Deadline(); ok {
+		return now.Add(min(slice, deadline.Sub(now)/2))
+	}
+	return now.Add(slice)
+}
+
+var document = format.Document{Member: "version", Newest: 1}
+
+// advance reads a job's progress, calls work, and stores the progress if it has changed, also after an error of work. If another
+// invocation has stored its progress meanwhile, that one counts.
+func advance[Progress any](ctx context.Context, e *run.Engine, job string, work func(*Progress) error) error {
+	key := layout.Schedule.Key(fmt.Sprintf("%.8x", sha256.Sum256([]byte(e.Plane))), job)
+	var progress Progress
+	obj, err := e.Objects.Get(ctx, key)
+	if err == nil {
+		err = document.Decode(key, obj.Body, &progress)
+	}
+	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
+		return fmt.Errorf("reading %s: %w", key, err)
+	}
+	before, err := document.Encode(progress)
+	if err != nil {
+		return err
+	}
+	failure := work(&progress)
+	after, err := document.Encode(progress)
+	if err == nil && !bytes.Equal(after, before) {
+		_, err = e.Objects.Put(ctx, key, after, objectstore.Condition{IfMatch: obj.ETag, IfNoneMatch: obj.ETag == ""})
+	}
+	if err != nil && !errors.Is(err, objectstore.ErrPrecondition) {
+		return errors.Join(failure, fmt.Errorf("writing %s: %w", key, err))
+	}
+	return failure
+}

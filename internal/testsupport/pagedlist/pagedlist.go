@@ -1,0 +1,61 @@
+// Package pagedlist lists a store in memory as S3 would, so that a test can count the pages of a listing.
+package pagedlist
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
+)
+
+const pageSize = 1000
+
+// Objects is a store whose listings go through the real S3 store.
+type Objects struct {
+	*memory.Objects
+	// OnPage is called for each request of a page.
+	OnPage func()
+}
+
+// List implements objectstore.Store.
+func (o Objects) List(ctx context.Context, prefix string) ([]objectstore.Info, error) {
+	return (&s3.Store{Client: client{objects: o}}).List(ctx, prefix)
+}
+
+type client struct {
+	s3.API
+	objects Objects
+}
+
+// ListObjectsV2 implements s3.API. Its continuation token is the last key that the page covers.
+func (c client) ListObjectsV2(ctx context.Context, in *sdk.ListObjectsV2Input, _ ...func(*sdk.Options)) (*sdk.ListObjectsV2Output, error) {
+	c.objects.OnPage()
+	prefix := aws.ToString(in.Prefix)
+	last := aws.ToString(cmp.Or(in.ContinuationToken, in.StartAfter))
+	out := &sdk.ListObjectsV2Output{}
+	common := ""
+	for info := range c.objects.Scan(prefix, last) {
+		before, _, delimited := strings.Cut(info.Key[len(prefix):], aws.ToString(in.Delimiter))
+		switch {
+		case common != "" && strings.HasPrefix(info.Key, common):
+		case len(out.Contents)+len(out.CommonPrefixes) == pageSize:
+			out.IsTruncated = aws.Bool(true)
+			out.NextContinuationToken = &last
+			return out, ctx.Err()
+		case in.Delimiter != nil && delimited:
+			common = prefix + before + *in.Delimiter
+			out.CommonPrefixes = append(out.CommonPrefixes, types.CommonPrefix{Prefix: aws.String(common)})
+		default:
+			out.Contents = append(out.Contents, types.Object{Key: new(info.Key), ETag: new(info.ETag), Size: new(info.Size), LastModified: new(info.LastModified)})
+		}
+		last = info.Key
+	}
+	return out, ctx.Err()
+}

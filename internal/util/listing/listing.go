@@ -1,0 +1,58 @@
+// Package listing lists a part of the keys below a prefix.
+//
+// The released interface of the object store has only a prefix, and its wrappers pass nothing else on. So the bounds of a listing travel
+// in the context. The S3 store uses them to request fewer pages. A store may ignore them, because List applies them to its result.
+package listing
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+)
+
+// Bounds say which keys a listing leaves out. The zero value leaves out none.
+type Bounds struct {
+	// Folders are prefixes whose keys are left out. However many keys a folder has, they cost at most one page.
+	Folders []string
+	// Delimiter leaves out the keys that contain it after the prefix. In S3, keys that are equal up to it take one entry of a page.
+	Delimiter string
+	// After leaves out the keys up to and including it.
+	After string
+	// Limit is the most keys to return, or 0 for all.
+	Limit int
+}
+
+type boundsKey struct{}
+
+// List returns the objects below a prefix that are within the bounds, in the order of their keys.
+func List(ctx context.Context, store objectstore.Store, prefix string, b Bounds) ([]objectstore.Info, error) {
+	infos, err := store.List(context.WithValue(ctx, boundsKey{}, b), prefix)
+	if err != nil {
+		return nil, err
+	}
+	infos = slices.DeleteFunc(infos, func(info objectstore.Info) bool {
+		return info.Key <= b.After || b.FolderOf(info.Key) != "" || b.Delimiter != "" && strings.Contains(info.Key[len(prefix):], b.Delimiter)
+	})
+	if b.Limit > 0 && len(infos) > b.Limit {
+		infos = infos[:b.Limit]
+	}
+	return infos, nil
+}
+
+// BoundsOf returns the bounds of a call to a store's List method.
+func BoundsOf(ctx context.Context) Bounds {
+	b, _ := ctx.Value(boundsKey{}).(Bounds)
+	return b
+}
+
+// FolderOf returns the one of b.Folders that has a key, or "".
+func (b Bounds) FolderOf(key string) string {
+	for _, folder := range b.Folders {
+		if strings.HasPrefix(key, folder) {
+			return folder
+		}
+	}
+	return ""
+}
