@@ -14,6 +14,7 @@ var bugSeeds = []uint64{
 	1798600059, // A recovery wrote a rollback journal for a nested stack that had been rolled back and deleted.
 	1798603551,
 	1798700862, // After a force-unlock, a save dropped the pending deletion that a recovery had just written to the sidecar.
+	1798711159, // AWS rejected the later of two invocations of a create, and then accepted the earlier one.
 	1798712726, // The vault took the conflict of an earlier background write for its own, and did not store a secret.
 }
 

@@ -81,7 +81,8 @@ func (e Executor) callProvider(ctx context.Context, o Invocation, input runstore
 			if ctx.Err() != nil {
 				return op, fmt.Errorf("%s %s: %w", op.Action, op.LogicalID, ctx.Err())
 			}
-			if provider.IsUndecided(err) && op.Doubts < retry.MaxUnknownOutcomes {
+			unknown := provider.IsUndecided(err) || input.Creates() && !deleting && o.mayYetSucceed(op, err)
+			if unknown && op.Doubts < retry.MaxUnknownOutcomes {
 				return retry.UnknownOutcome(op, err, e.Clock.Now(), clock.Wall(e.Clock)), nil
 			}
 			return e.fail(ctx, p, req, failedCall{

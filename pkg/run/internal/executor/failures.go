@@ -110,6 +110,13 @@ func (e Executor) withoutSecrets(ctx context.Context, o Invocation, op runlog.Op
 	return failed(op, retry.Unresolved(perr, op.Doubts)), nil
 }
 
+// mayYetSucceed reports whether AWS has rejected a create, but may still accept the same request from an overtaken invocation. Lambda can
+// run two invocations of one operation at once. The attempt must then stay open, because only its idempotency token finds that resource.
+func (o Invocation) mayYetSucceed(op runlog.Op, cause error) bool {
+	perr, ok := errors.AsType[*provider.Error](cause)
+	return ok && perr.PhysicalID == "" && op.Status == runlog.OpIntent && !o.overtaken.Until.IsZero()
+}
+
 // failed returns op with the status FAILED and the given error.
 func failed(op runlog.Op, perr *provider.Error) runlog.Op {
 	op.Status, op.Handle, op.NoEffect = runlog.OpFailed, nil, perr.NoEffect

@@ -64,6 +64,8 @@ type Invocation struct {
 	link bool
 	// resumed is true if an earlier invocation has begun the attempt, and so may have sent its request.
 	resumed bool
+	// overtaken is the lease of such an invocation if it may still be about to send its request, and otherwise zero.
+	overtaken runlog.Lease
 }
 
 // Execute advances one operation: it records the intent, calls the provider, and records the result. If the slice ends first, it returns an
@@ -96,6 +98,9 @@ func (e Executor) execute(ctx context.Context, o Invocation, input runstore.Oper
 	defer release()
 	fresh := op.Version == 0 || op.Attempt < input.Attempt
 	o.resumed = !fresh
+	if o.resumed && op.Status == runlog.OpIntent && op.Lease.Holder != e.Holder && e.leaseLeft(ctx, o.RunID, op) > 0 {
+		o.overtaken = op.Lease
+	}
 	var event runlog.EventType
 	if fresh || op.Status == runlog.OpIntent && op.Wave == o.Wave {
 		event = runlog.OpStarted
@@ -123,6 +128,9 @@ func (e Executor) execute(ctx context.Context, o Invocation, input runstore.Oper
 		op.Masked = input.Secrets.Changed()
 	}
 	op.Lease = runlog.Lease{}
+	if op.Status == runlog.OpIntent {
+		op.Lease = o.overtaken
+	}
 	if op.Status.Ended() {
 		op.FinishedAt = e.Clock.Now()
 	}
