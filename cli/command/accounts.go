@@ -96,7 +96,7 @@ var (
 // takeStateAccount adds --state-account to the commands that read the state of stacks.
 func takeStateAccount(root *cobra.Command, global *globalFlags) {
 	for _, name := range slices.Concat(stateAccountImplied, stateAccountOthers) {
-		cmd, _, _ := root.Find(strings.Fields(name))
+		cmd := commandAt(root, name)
 		grouped(cmd.Flags(), groupSelection, func(fs *pflag.FlagSet) {
 			fs.StringVar(&global.StateAccount, "state-account", "", "`ID` of the account that owns state which does not name its account")
 		})

@@ -188,6 +188,7 @@ func (env *environment) carryOut(ctx context.Context, plane Plane, asm *assembly
 		if runID, err = plane.Submit(ctx, asm, stacks, sub); err != nil {
 			return err
 		}
+		env.requests.save(runID)
 	}
 	if reports := plane.Capabilities().Reports; reports != nil {
 		if link := reports.Link(runID, c.command); link != "" {
@@ -281,6 +282,7 @@ func (env *environment) plan(ctx context.Context, plane Plane, asm *assembly.Ass
 		return planned{}, err
 	}
 	if header.Result != runlog.ResultSucceeded {
+		env.requests.save(runID)
 		return planned{}, planRefusal(header, stacks, c.parameters)
 	}
 	found := withValues(planDiagnostics(header), stacks, c.parameters)

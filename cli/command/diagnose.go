@@ -71,6 +71,7 @@ func optionalRun(cmd *cobra.Command, args []string) error {
 // diagnosisReader describes the caller, so that the commands that a diagnosis suggests use the same mode.
 func (env *environment) diagnosisReader(cmd *cobra.Command, global *globalFlags) diagnosis.Reader {
 	r := diagnosis.Reader{Home: env.home, Profile: global.Profile, Simulated: global.Local, Checkout: os.DirFS(".")}
+	r.WithRequest = env.requests.completeCommand
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		switch {
 		case !slices.Contains(f.Annotations[flagGroup], groupWhere):

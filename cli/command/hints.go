@@ -76,56 +76,82 @@ func takesFlag(words []string, name string) bool {
 	return true
 }
 
-// appRequest has the stacks and the app flags of the current command. A suggested command that runs the app needs the same, or it would be about
-// other templates or stacks.
-type appRequest struct{ cmd *cobra.Command }
+// appRequest has the stacks and the app flags of a command, quoted for a shell. A suggested command that runs the app needs the same, or it
+// would be about other templates or stacks.
+type appRequest struct {
+	// Command is the command without the program's name, such as "deploy".
+	Command string `json:"command"`
+	// Stacks has the arguments and flags that select stacks.
+	Stacks []string `json:"stacks,omitempty"`
+	// Flags have the form --name=value.
+	Flags []string `json:"flags,omitempty"`
+}
 
-// complete adds the stacks, the app, the context and the parameters to each command that a message quotes, as far as it takes them.
-func (r appRequest) complete(message string) string {
+func commandName(cmd *cobra.Command) string { return strings.TrimPrefix(cmd.CommandPath(), "slipway ") }
+
+// requestOf returns the request of a command. more names further flags to include.
+func requestOf(cmd *cobra.Command, more ...string) appRequest {
+	r := appRequest{Command: commandName(cmd)}
+	for _, stack := range cmd.Flags().Args() {
+		r.Stacks = append(r.Stacks, forShell(stack))
+	}
+	for _, name := range []string{"all", "exclusively"} {
+		if on, _ := cmd.Flags().GetBool(name); on {
+			r.Stacks = append(r.Stacks, "--"+name)
+		}
+	}
+	for _, name := range append([]string{"app", "context", "parameters", "parameters-file"}, more...) {
+		f := cmd.Flags().Lookup(name)
+		if f == nil || !f.Changed {
+			continue
+		}
+		for _, value := range flagValues(f) {
+			if name == "parameters" {
+				key, _, _ := strings.Cut(value, "=")
+				r.Flags = append(r.Flags, "--parameters="+forShell(key)+"=<value>") // The value may be a secret.
+			} else {
+				r.Flags = append(r.Flags, "--"+name+"="+forShell(value))
+			}
+		}
+	}
+	return r
+}
+
+// complete adds the request to each command that a message quotes.
+func (r appRequest) complete(root *cobra.Command, message string) string {
 	return suggestedCommand.ReplaceAllStringFunc(message, func(quoted string) string {
-		words := strings.Fields(strings.Trim(quoted, "`"))[1:]
-		target, rest, err := r.cmd.Root().Find(words)
-		// A saved plan has its own app.
-		if err != nil || target.Flags().Lookup("app") == nil || hasFlag(rest, "help") || hasFlag(rest, "plan") {
-			return quoted
-		}
-		added := r.stacksFor(target, rest)
-		for _, name := range []string{"app", "context", "parameters", "parameters-file"} {
-			f := r.cmd.Flags().Lookup(name)
-			if f == nil || !f.Changed || target.Flags().Lookup(name) == nil || hasFlag(rest, name) {
-				continue
-			}
-			for _, value := range flagValues(f) {
-				if name == "parameters" {
-					key, _, _ := strings.Cut(value, "=")
-					added = append(added, "--parameters="+forShell(key)+"=<value>") // The value may be a secret.
-				} else {
-					added = append(added, "--"+name+"="+forShell(value))
-				}
-			}
-		}
-		return "`" + strings.Join(append([]string{strings.Trim(quoted, "`")}, added...), " ") + "`"
+		return "`" + r.completeCommand(root, strings.Trim(quoted, "`")) + "`"
 	})
 }
 
-// stacksFor returns the current selection of stacks for a command that plans a deploy and has no arguments of its own.
-func (r appRequest) stacksFor(target *cobra.Command, given []string) (words []string) {
-	plans := func(cmd *cobra.Command) bool {
-		return slices.Contains([]string{"deploy", "diff", "plan", "rehearse", "watch"}, cmd.Name()) && cmd.Parent() == cmd.Root()
+// completeCommand adds the stacks and the flags to a command line, as far as it takes them and has none of its own.
+func (r appRequest) completeCommand(root *cobra.Command, line string) string {
+	target, rest, err := root.Find(strings.Fields(line)[1:])
+	// A saved plan has its own app.
+	if err != nil || target.Flags().Lookup("app") == nil || hasFlag(rest, "help") || hasFlag(rest, "plan") {
+		return line
 	}
-	isArgument := func(word string) bool { return !strings.HasPrefix(word, "--") || word == "--all" }
-	if !plans(r.cmd) || !plans(target) || slices.ContainsFunc(given, isArgument) {
-		return nil
-	}
-	for _, stack := range r.cmd.Flags().Args() {
-		words = append(words, forShell(stack))
-	}
-	for _, name := range []string{"all", "exclusively"} {
-		if on, _ := r.cmd.Flags().GetBool(name); on {
-			words = append(words, "--"+name)
+	words := append([]string{line}, r.stacksFor(commandName(target), rest)...)
+	for _, flag := range r.Flags {
+		name, _, _ := strings.Cut(strings.TrimPrefix(flag, "--"), "=")
+		if target.Flag(name) != nil && !hasFlag(rest, name) {
+			words = append(words, flag)
 		}
 	}
-	return words
+	return strings.Join(words, " ")
+}
+
+// stacksFor returns the selection of stacks for a command of the same kind. One with arguments of its own only keeps --exclusively.
+func (r appRequest) stacksFor(command string, given []string) []string {
+	deploys := []string{"deploy", "diff", "plan", "rehearse", "watch"}
+	sameKind := slices.Contains(deploys, r.Command) && slices.Contains(deploys, command) || r.Command == "destroy" && command == "destroy"
+	if !sameKind {
+		return nil
+	}
+	selects := slices.ContainsFunc(given, func(word string) bool { return !strings.HasPrefix(word, "--") || word == "--all" })
+	return slices.DeleteFunc(slices.Clone(r.Stacks), func(word string) bool {
+		return slices.Contains(given, word) || selects && word != "--exclusively"
+	})
 }
 
 func hasFlag(words []string, name string) bool {

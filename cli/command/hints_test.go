@@ -1,6 +1,10 @@
 package command
 
 import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -43,7 +47,7 @@ func TestHintsStayInTheSandbox(t *testing.T) {
 	}{
 		{exitDone, "plan --app app -o plan.json", "`slipway deploy --plan plan.json --local`"},
 		{exitFailed, "deploy --yes --app app", " --local`"},
-		{exitDone, "runs show line", "`slipway deploy --local` again"},
+		{exitDone, "runs show line", "`slipway deploy --app=app --local` again"},
 		{exitFailed, "runs show nothing", "`slipway runs list --local`"},
 		{exitFailed, "force-unlock line", "`slipway state list --local`"},
 	} {
@@ -67,8 +71,96 @@ func TestASuggestedCommandIsAboutTheSameAppAndStacks(t *testing.T) {
 		if err == nil {
 			err = cmd.ParseFlags(rest)
 		}
-		if got, want := (appRequest{cmd}).complete("`slipway "+c.suggested+"`"), "`slipway "+c.suggested+c.added+"`"; got != want || err != nil {
+		if got, want := requestOf(cmd).complete(cmd.Root(), "`slipway "+c.suggested+"`"), "`slipway "+c.suggested+c.added+"`"; got != want || err != nil {
 			t.Errorf("after %q: %s, %v\nwant %s", c.given, got, err, want)
 		}
+	}
+}
+
+// The app has the stacks "line" and "other", and only runs with the right context. Each suggested command is run as it is printed.
+func TestSuggestedCommandsConcernTheSameStacks(t *testing.T) {
+	t.Parallel()
+	p := newProject(t)
+	artifact := `{"type": "aws:cloudformation:stack", "environment": "aws://unknown-account/unknown-region", "properties": {"templateFile": "line.template.json"}}`
+	p.write("manifest.json", `{"version": "48.0.0", "artifacts": {"line": `+artifact+`, "other": `+artifact+`}}`)
+	p.write("synth", "#!/bin/sh\ncase $CDK_CONTEXT_JSON in *blue*) mkdir -p \"$CDK_OUTDIR\" && cp app/*.json \"$CDK_OUTDIR\";; *) exit 1;; esac\n")
+	if err := os.Chmod(filepath.Join(p.dir, "app", "synth"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	const request = " line --app app/synth -c stage=blue --parameters-file app/values --account 444455556666 --region ap-south-1"
+	const stack = "Stack line (444455556666, ap-south-1)"
+	p.write("values", `{"Name": "given"}`)
+	template := func(resources string) {
+		p.write("line.template.json", `{"Parameters": {"Name": {"Type": "String"}}, `+resources[1:])
+	}
+	queue := func(id, name string) string {
+		return `{"Resources": {"` + id + `": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": ` + name + `}}}}`
+	}
+	run := func(code int, line string) printed {
+		t.Helper()
+		out, errs := p.piped(code, line)
+		return printed{t, out.text + errs.text}
+	}
+	suggested := func(output printed, command string) string {
+		t.Helper()
+		found := regexp.MustCompile("slipway (" + command + " [^`\n]*--local[^`\n]*)").FindStringSubmatch(output.text)
+		if found == nil {
+			t.Fatalf("want a suggestion of `slipway %s` with --local, got:\n%s", command, output.text)
+		}
+		return found[1]
+	}
+
+	template(failingLine)
+	failed := run(exitFailed, "deploy --yes"+request)
+	reports := []printed{run(exitDone, suggested(failed, "diagnose")), run(exitDone, "diagnose"), run(exitDone, "runs show line")}
+	template(queue("Old", `{"Ref": "Name"}`))
+	for _, report := range reports {
+		run(exitDone, suggested(report, "deploy")+" --dry-run").has(stack).lacks("Stack other")
+	}
+	run(exitDone, suggested(run(exitDone, "plan -o plan.json"+request), "deploy")).has(stack).lacks("Stack other")
+
+	template(queue("Old", `"renamed"`))
+	run(exitFailed, "deploy --yes"+request).has("--force-stateful-recreation")
+	run(exitDone, suggested(run(exitDone, "diagnose"), "diff")).has(stack).lacks("Stack other")
+
+	template(queue("New", `{"Ref": "Name"}`))
+	run(exitDone, suggested(run(exitFailed, "deploy --yes"+request), "refactor")+" --move line.Old=line.New --yes").has("line/Old", "line.New")
+	run(exitDone, "state list --json").has("line", "444455556666", "ap-south-1").lacks("other", localRegion)
+}
+
+func TestEveryCommandThatAMessageQuotesExists(t *testing.T) {
+	root := newRoot(commandTree(func(string) string { return "" }))
+	flag := regexp.MustCompile(` --([a-z][a-z-]*)`)
+	quoted := 0
+	check := func(path string, entry fs.DirEntry, err error) error {
+		if err == nil && (entry.Name() == "node_modules" || entry.Name() == ".venv") && entry.IsDir() {
+			return fs.SkipDir
+		}
+		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
+			return err
+		}
+		source, err := os.ReadFile(path)
+		for _, line := range suggestedCommand.FindAllString(string(source), -1) {
+			quoted++
+			literal, _, _ := strings.Cut(strings.Trim(line, "`"), `"`)
+			cmd, rest, _ := root.Find(strings.Fields(literal)[1:])
+			if cmd == root || cmd.HasSubCommands() && !strings.Contains(cmd.Use, " ") && len(rest) > 0 && rest[0] != "--help" {
+				t.Errorf("%s suggests %s, which is not a command", path, line)
+			}
+			for _, name := range flag.FindAllStringSubmatch(line, -1) {
+				if name[1] != "help" && cmd.Flag(name[1]) == nil {
+					t.Errorf("%s suggests %s, which has no flag --%s", path, line, name[1])
+				}
+			}
+		}
+		return err
+	}
+	for _, dir := range []string{"..", "../../pkg", "../../internal"} {
+		if err := filepath.WalkDir(dir, check); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if quoted < 100 {
+		t.Errorf("found %d quoted commands, want more than 100", quoted)
 	}
 }

@@ -53,6 +53,8 @@ type environment struct {
 	json bool
 	// mode are the flags that are added to suggested commands.
 	mode modeFlags
+	// requests has the app flags of earlier runs, for the commands that are suggested about them.
+	requests savedRequests
 	// scope narrows the stacks that the command is about.
 	scope scope
 	// home is where a command with the same flags looks for a stack. It is known once the plane is open.

@@ -28,6 +28,7 @@ func (env *environment) submitAndPlan(ctx context.Context, plane Plane, asm *ass
 	if err != nil {
 		return planned{}, err
 	}
+	env.requests.save(runID)
 	header, list, err := plane.Capabilities().OwnPlan(ctx, runID)
 	switch {
 	case ctx.Err() != nil:

@@ -40,7 +40,7 @@ or its construct path. Durations are written as 30d, 12h, 10m or 45s.`,
 			if env.streams.InTerminal {
 				global.login.ask = func(question string) (string, error) { return env.streams.AskText(cmd.Context(), question) }
 			}
-			env.streams.CompleteCommands = func(message string) string { return env.mode.complete(appRequest{cmd}.complete(message)) }
+			env.streams.CompleteCommands = func(message string) string { return env.mode.complete(requestOf(cmd).complete(cmd.Root(), message)) }
 			if err := global.choose(cmd.Flags()); err != nil {
 				return err
 			}
@@ -51,6 +51,7 @@ or its construct path. Durations are written as 30d, 12h, 10m or 45s.`,
 				return err
 			}
 			env.scope = scopeOf(cmd, global)
+			env.requests = savedRequestsOf(cmd, global)
 			return prepareInstallation(cmd, global)
 		},
 	}

@@ -43,6 +43,9 @@ events, what the rollout is waiting for, and the plans that an approval would re
 				if err != nil {
 					return err
 				}
+				if request, known := env.requests.load(h.Root); known {
+					doc.Next = request.complete(cmd.Root(), doc.Next)
+				}
 				if asJSON {
 					return views.WriteJSON(env.streams.Out, doc)
 				}

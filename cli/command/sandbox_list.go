@@ -27,6 +27,10 @@ func newSandboxList(env *environment, global *globalFlags) *cobra.Command {
 				if asJSON {
 					return views.WriteJSON(env.streams.Out, sandboxEntries(list))
 				}
+				if len(list) == 0 && global.Account != "" {
+					env.streams.Notice("The sandbox has no resources in account %s.", global.Account)
+					return nil
+				}
 				env.streams.SandboxTable(sandboxEntries(list))
 				return nil
 			})

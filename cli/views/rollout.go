@@ -62,7 +62,14 @@ func statusOf(r eventlog.Summary) string {
 	if r.Paused {
 		return "PAUSED"
 	}
+	if wasCancelled(r) {
+		return "CANCELLED"
+	}
 	return r.Status
+}
+
+func wasCancelled(r eventlog.Summary) bool {
+	return r.Over() && r.Failure != nil && lastWord(r.Failure.Reason) == "cancelled"
 }
 
 // Versions prints which version each environment has.
@@ -239,7 +246,7 @@ func (s *Streams) RolloutResult(r *RolloutDocument, asJSON bool) error {
 			Next: texts.JoinNonEmpty(" ", revert.Note, "To try again, run `slipway rollout revert "+revert.Environment+" --to "+revert.Version+"`."),
 		}})
 	}
-	if r.Over() && r.Failure != nil && lastWord(r.Failure.Reason) == "cancelled" && lastWord(r.Failure.StepType) == "deploy" {
+	if wasCancelled(r.Summary) && lastWord(r.Failure.StepType) == "deploy" {
 		s.Notice("The cancelled deploy may have updated a stack in part. `slipway rollback STACK` rolls that back, and `slipway rollout revert ENVIRONMENT` returns all stacks.")
 	}
 	if reverted && r.canBeRetried() {
@@ -247,7 +254,7 @@ func (s *Streams) RolloutResult(r *RolloutDocument, asJSON bool) error {
 	}
 	switch {
 	case r.Over():
-		s.Text("Rollout %s: %s after %s.", r.ID, r.Status, Elapsed(r.FinishedAt.Sub(r.StartedAt)))
+		s.Text("Rollout %s: %s after %s.", r.ID, statusOf(r.Summary), Elapsed(r.FinishedAt.Sub(r.StartedAt)))
 	case r.Failure != nil && r.Status == eventlog.Waiting:
 		s.Text("Rollout %s: WAITING for the approval of its revert.", r.ID)
 	case r.Paused:

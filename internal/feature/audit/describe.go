@@ -18,6 +18,7 @@ func OptionNames(o request.Options) []string {
 		names = append(names, "dryRun")
 	}
 	o.Task = nil
+	o.Outline = false // the command line sets it by itself
 	if o.Concurrency == plan.MapWidth {
 		o.Concurrency = 0 // the command line always sends the default
 	}

@@ -21,12 +21,12 @@ func (rd Reader) again(h runlog.Header, flags ...string) string {
 	stack := state.OutermostStack(h.Stack.Name)
 	switch {
 	case h.Command == runlog.CommandPlan, h.Command == runlog.CommandDeploy && stack == "":
-		return rd.command([]string{"diff", cmp.Or(stack, "--all")}, rd.Home.AppFlags(h.Stack, &rd.stacks))
+		return rd.onApp("diff", h)
 	case stack == "", h.Command != runlog.CommandDeploy && stack != h.Stack.Name:
 		// A deploy can also destroy a nested stack. Never suggest destroying the parent stack in that case.
 		return rd.slipway("runs", "show", h.Root)
 	case h.Command == runlog.CommandDeploy, h.Command == runlog.CommandDestroy:
-		return rd.command(append([]string{string(h.Command), stack}, flags...), rd.Home.AppFlags(h.Stack, &rd.stacks))
+		return rd.onApp(string(h.Command), h, flags...)
 	case h.Command == runlog.CommandRollback:
 		return rd.onState("rollback", h.Stack, flags...)
 	}
@@ -34,6 +34,21 @@ func (rd Reader) again(h runlog.Header, flags ...string) string {
 }
 
 func (rd Reader) slipway(args ...string) string { return rd.command(args, nil) }
+
+// onApp returns a command that takes a run's stacks from the app.
+func (rd Reader) onApp(command string, h runlog.Header, flags ...string) string {
+	line := func(stack string) string {
+		return rd.command(slices.Concat([]string{command}, strings.Fields(stack), flags), rd.Home.AppFlags(h.Stack, &rd.stacks))
+	}
+	stack := state.OutermostStack(h.Stack.Name)
+	if rd.WithRequest == nil {
+		return line(cmp.Or(stack, "--all"))
+	}
+	if completed, known := rd.WithRequest(h.Root, line(stack)); known {
+		return completed
+	}
+	return line(cmp.Or(stack, "--all")) + "  # add the app, context and parameters of the run"
+}
 
 // onState returns a command that finds the stack by its name in the state.
 func (rd Reader) onState(command string, stack runlog.StackRef, flags ...string) string {

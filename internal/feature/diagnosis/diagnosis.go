@@ -78,6 +78,9 @@ type Reader struct {
 	Checkout fs.FS
 	// Home is where commands with Flags look for a stack.
 	Home Home
+	// WithRequest adds the app, the context and the parameters of a deployment to a command line, and its stacks if the line has none.
+	// It reports whether it knows them. It may be nil.
+	WithRequest func(runID, line string) (string, bool)
 
 	// stacks are those of the run that is being diagnosed.
 	stacks addrs.Set

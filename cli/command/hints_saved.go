@@ -1,0 +1,68 @@
+package command
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"github.com/slipway-cdk/slipway/pkg/localdir"
+	"github.com/slipway-cdk/slipway/pkg/run"
+)
+
+// keptRequests is the number of runs whose requests are kept.
+const keptRequests = 200
+
+// savedRequests keeps the requests of the latest runs on the user's machine, so that a later command can suggest how to repeat one.
+// They are not in the run log, because every caller of a control plane can read that, and context values may be confidential.
+// The files only improve hints, so their errors are ignored. The zero value keeps nothing.
+type savedRequests struct {
+	dir string
+	cmd *cobra.Command
+}
+
+func savedRequestsOf(cmd *cobra.Command, global *globalFlags) savedRequests {
+	dir := processDir()
+	if global.Local {
+		dir = global.LocalDir
+	}
+	return savedRequests{dir: dir, cmd: cmd}
+}
+
+func (s savedRequests) folder() string { return filepath.Join(s.dir, localdir.Logs, "requests") }
+
+// save stores the current command as the request of a run.
+func (s savedRequests) save(runID string) {
+	if s.cmd == nil {
+		return
+	}
+	body, err := json.Marshal(requestOf(s.cmd, "account", "region", "plane-region"))
+	if err != nil || os.MkdirAll(s.folder(), 0o700) != nil {
+		return
+	}
+	files, _ := os.ReadDir(s.folder())
+	for _, oldest := range files[:max(len(files)-keptRequests+1, 0)] { // an ID begins with its time
+		os.Remove(filepath.Join(s.folder(), oldest.Name()))
+	}
+	_ = os.WriteFile(filepath.Join(s.folder(), runID+".json"), body, 0o600)
+}
+
+// load returns the request of a deployment, and whether it is known.
+func (s savedRequests) load(runID string) (r appRequest, known bool) {
+	if s.cmd == nil || !run.ValidRunID(runID) {
+		return r, false
+	}
+	body, err := os.ReadFile(filepath.Join(s.folder(), runID+".json"))
+	known = err == nil && json.Unmarshal(body, &r) == nil
+	return r, known
+}
+
+// completeCommand implements diagnosis.Reader.WithRequest.
+func (s savedRequests) completeCommand(runID, line string) (string, bool) {
+	r, known := s.load(runID)
+	if !known {
+		return line, false
+	}
+	return r.completeCommand(s.cmd.Root(), line), true
+}
