@@ -114,6 +114,12 @@ func summary(w io.Writer, deploys []counted) {
 		fmt.Fprintf(w, "| a %s, of %d resources in one stack | %.4f |\n", c.What, c.Resources, total(c.bill()))
 	}
 	fmt.Fprintf(w, "| a month in which nothing is deployed | %.2f |\n", total(atRest()))
+	// A drift check is one execution with one invocation of the planner, as a deploy without changes is.
+	for _, c := range deploys {
+		if c.What == "deploy without changes" {
+			fmt.Fprintf(w, "| plus a month of daily drift checks, for each 100 stacks | %.2f |\n", 30*100*total(c.bill()))
+		}
+	}
 }
 
 // report prints how the sums come about.

@@ -177,7 +177,11 @@ func (m *meteredCompany) day(stacks int, version string) (checks []string, delet
 	checked := map[runlog.StackRef]bool{}
 	var last time.Time
 	for _, id := range checks {
-		h := m.succeeds(id)
+		h := m.outcome(id)
+		// A check reports a stack as locked if it is being deployed.
+		if h.Result != runlog.ResultPartial || !strings.Contains(string(must(run.TaskReport(m.Context(), m.engine, id))(m).Body), "lock") {
+			m.succeeds(id)
+		}
 		checked[h.Audit.Stacks[0].StackRef] = true
 		last = later(last, h.FinishedAt)
 	}
@@ -273,6 +277,6 @@ func TestReadsHaveTheirOwnPartOfTheAuditTrail(t *testing.T) {
 		for _, h := range must(audit.Search(c.Context(), c.objects, audit.Filter{}, time.Now()))(c) {
 			commands = append(commands, h.Command)
 		}
-		equal(c, []runlog.Command{tasks.StackView, runlog.CommandDeploy, tasks.StackView, runlog.CommandDeploy}, commands, "the whole trail: %v")
+		equal(c, fmt.Sprintf("[%[1]s deploy %[1]s deploy]", tasks.StackView), fmt.Sprint(commands), "the whole trail: %v")
 	})
 }
