@@ -10,16 +10,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// Attribute returns what Fn::GetAtt of a resource gives, looked for in this order (docs/state-format.md#physical-ids):
+// Attribute returns the value of Fn::GetAtt for a resource. It tries these sources in order (docs/state-format.md#physical-ids):
 //
-//  1. the recorded attribute of that very name, also "Outputs.Name" of a nested stack;
-//  2. the recorded attributes walked by the dots of the name;
-//  3. what the type's rules derive from the physical id, the account and the region (constructed);
-//  4. what the type's schema says: a property where Fn::GetAtt reads those too, a part of the identifier, or
-//     its template of the ARN.
+//  1. the attribute with exactly that name in the state, which includes "Outputs.Name" of a nested stack;
+//  2. the attributes in the state, with the name read as a dotted path;
+//  3. the type's rules, which derive the value from the physical ID, the account and the region (see construct);
+//  4. the type's schema: a property that Fn::GetAtt may read, a part of the identifier, or the ARN template.
 //
-// There is no falling back to the physical id: a value that merely looks right would reach AWS. ok is false
-// when nothing gives the attribute.
+// Attribute never falls back to the physical ID, because a plausible but wrong value would reach AWS. ok is false if no source has the
+// attribute.
 func Attribute(scope *Scope, r Resource, name string) (value any, ok bool) {
 	if v, ok := r.Attributes[name]; ok && v != nil {
 		return recordedShape(r.Type, name, v), true
@@ -36,8 +35,8 @@ func Attribute(scope *Scope, r Resource, name string) (value any, ok bool) {
 	return schemaAttribute(scope, r, name)
 }
 
-// recordedShape turns what older records hold into the documented shape: NameServers of a hosted zone is a list,
-// and was recorded as text with commas.
+// recordedShape converts a value from an older state to its documented shape. A hosted zone's NameServers is a list, but used to be
+// stored as a comma-separated string.
 func recordedShape(typ, name string, v any) any {
 	if s, ok := v.(string); ok && typ == "AWS::Route53::HostedZone" && name == "NameServers" {
 		var out []any
@@ -49,8 +48,7 @@ func recordedShape(typ, name string, v any) any {
 	return v
 }
 
-// nested walks objects by the dots of a name. A key may itself hold dots, so every split is tried, the
-// longest key first.
+// nested looks up a dotted name in nested objects. A key may itself contain dots, so it tries every split, longest key first.
 func nested(m map[string]any, name string) (any, bool) {
 	for i := len(name); i > 0; i = strings.LastIndexByte(name[:i], '.') {
 		v, ok := m[name[:i]]
@@ -97,8 +95,8 @@ func schemaAttribute(scope *Scope, r Resource, name string) (any, bool) {
 	return nil, false
 }
 
-// plausible refuses a part whose shape can't be that of the attribute: records by different providers hold
-// differently shaped ids for the same type.
+// plausible reports whether a part of the physical ID has the format that the attribute's name implies. Different providers store
+// different ID formats for the same type.
 func plausible(name, part string) bool {
 	switch {
 	case strings.HasSuffix(name, "Arn") || strings.HasSuffix(name, "ARN"):
@@ -159,9 +157,9 @@ func fillTemplate(p Pseudo, pattern string, value func(field string) string) (fi
 	return out.String(), true
 }
 
-// CheckAttributes reports every Fn::GetAtt and ${Resource.Attribute} of an attribute that the resource's type
-// does not have, as CloudFormation does when it validates a template. lookup is schema.Lookup; types that it does
-// not know, or knows no attributes of, are left out.
+// CheckAttributes reports every Fn::GetAtt and ${Resource.Attribute} of an attribute that the resource's type does not have, as
+// CloudFormation does when it validates a template. lookup is schema.Lookup; unknown types and types without known attributes are
+// skipped.
 //
 // Deprecated: Use Check in package diff, which also reports unknown attributes.
 func CheckAttributes(t *template.Template, lookup func(string) (*schema.Type, bool)) diag.Diagnostics {

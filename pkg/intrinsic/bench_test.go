@@ -33,12 +33,12 @@ func planLarge(tb testing.TB, data []byte) int {
 		tb.Fatal(err)
 	}
 	if ds := template.Validate(tmpl); ds.HasErrors() {
-		tb.Fatal(ds)
+		tb.Fatalf("unexpected diagnostics: %v", ds)
 	}
 	pseudo := intrinsic.PseudoFor("123456789012", "eu-west-1", "Large")
 	conditions, ds := intrinsic.EvaluateConditions(tmpl, nil, pseudo)
 	if ds.HasErrors() {
-		tb.Fatal(ds)
+		tb.Fatalf("unexpected diagnostics: %v", ds)
 	}
 	edges := 0
 	for _, refs := range template.Dependencies(tmpl, conditions) {

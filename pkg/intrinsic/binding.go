@@ -9,13 +9,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// bindings are the values of the identifiers of the loops around a value.
+// bindings maps the identifiers of the enclosing loops to their current items.
 type bindings struct {
 	values map[string]string
 	// longest is the length of the longest identifier.
 	longest int
-	// resource: the value is a resource. properties: the value stands in the properties of one. Loops inside of a
-	// value may stand in properties only.
+	// resource is true if the value is a resource, and properties is true if it is inside a resource's properties. Within a resource,
+	// loops are allowed only in the properties.
 	resource, properties bool
 }
 
@@ -24,7 +24,7 @@ func (b bindings) has(name string) bool {
 	return ok
 }
 
-// with is the bindings with one more identifier, whose value is to be set.
+// with returns a copy of the bindings with room for one more identifier. The caller sets its value.
 func (b bindings) with(name string) bindings {
 	out := b
 	out.values = make(map[string]string, len(b.values)+1)
@@ -33,24 +33,25 @@ func (b bindings) with(name string) bindings {
 	return out
 }
 
-// below is the bindings for a member of an object.
+// below returns the bindings for the value under an object's key.
 func (b bindings) below(key string) bindings {
 	if b.resource {
-		b.resource, b.properties = false, key == "Properties"
+		b.resource = false
+		b.properties = key == "Properties"
 	}
 	return b
 }
 
-// mentions tells whether a key holds an identifier in either form.
+// mentions reports whether a key contains ${identifier} or &{identifier}.
 func mentions(key, identifier string) bool {
 	return strings.Contains(key, "${"+identifier+"}") || strings.Contains(key, "&{"+identifier+"}")
 }
 
-// text fills the identifiers into a text: ${X} is replaced by the item as it is, &{X} by its letters and digits.
-// What has been filled in is not looked at again.
+// text substitutes the identifiers in s: ${X} becomes the item, and &{X} becomes the item's letters and digits. Substituted text is not
+// scanned again.
 func (b bindings) text(s string) string { return b.fill(s, func(v string) string { return v }) }
 
-// length is the length of a text with its identifiers filled in. It counts the whole item for &{X} too, which has to be read.
+// length returns the length of s after substitution. It counts the whole item for &{X} too, because all of it has to be read.
 func (b bindings) length(s string) int {
 	n := len(s)
 	for len(b.values) > 0 {
@@ -66,7 +67,7 @@ func (b bindings) length(s string) int {
 	return n
 }
 
-// text fills the identifiers into a text, once it has counted the result.
+// text counts the result against the size limit, and then substitutes the identifiers in s.
 func (x *expansion) text(s, path string, b bindings) (string, error) {
 	if err := x.grow(b.length(s), path); err != nil {
 		return "", err
@@ -74,7 +75,7 @@ func (x *expansion) text(s, path string, b bindings) (string, error) {
 	return b.text(s), nil
 }
 
-// sub fills the identifiers into the body of Fn::Sub, where an item may not begin a placeholder of its own.
+// sub substitutes the identifiers in the body of Fn::Sub. It escapes "${", so that an item can't introduce a placeholder.
 func (b bindings) sub(s string) string {
 	return b.fill(s, func(v string) string { return strings.ReplaceAll(v, "${", "${!") })
 }
@@ -107,7 +108,7 @@ func (b bindings) fill(s string, escape func(string) string) string {
 	return out.String()
 }
 
-// identifierAt reads "{identifier}" at the beginning of a text.
+// identifierAt parses "{identifier}" at the start of s.
 func (b bindings) identifierAt(s string) (string, bool) {
 	if !strings.HasPrefix(s, "{") {
 		return "", false
@@ -126,8 +127,7 @@ func alphanumeric(s string) string {
 	}, s)
 }
 
-// substitute copies a value with the identifiers filled into its texts, its keys and its Refs, and expands the loops
-// inside of it.
+// substitute copies a value, substitutes the identifiers in its strings, keys and Refs, and expands its loops.
 func (x *expansion) substitute(v any, path string, b bindings) (any, error) {
 	if err := x.grow(valueSize+max(0, len(path)-longPath), path); err != nil {
 		return nil, err
@@ -160,7 +160,7 @@ func (x *expansion) substitute(v any, path string, b bindings) (any, error) {
 }
 
 func (x *expansion) substituteObject(m map[string]any, path string, b bindings) (any, error) {
-	out := expanded{members: make(map[string]any, len(m))}
+	out := expanded{entries: make(map[string]any, len(m))}
 	for _, k := range template.Keys(m) {
 		here := child(path, k)
 		if isLoop(k) {
@@ -176,18 +176,18 @@ func (x *expansion) substituteObject(m map[string]any, path string, b bindings) 
 		if err != nil {
 			return nil, err
 		}
-		if _, double := out.members[key]; double {
+		if _, duplicate := out.entries[key]; duplicate {
 			return nil, x.collision(here, key)
 		}
 		v, err := x.substitute(m[k], here, b.below(k))
 		if err != nil {
 			return nil, err
 		}
-		out.members[key] = v
+		out.entries[key] = v
 		out.order = append(out.order, key)
 	}
-	template.KeepOrder(out.members, m, out.order)
-	return out.members, nil
+	template.KeepOrder(out.entries, m, out.order)
+	return out.entries, nil
 }
 
 func (x *expansion) substituteFunction(name string, arg any, path string, b bindings) (any, error) {
@@ -200,17 +200,17 @@ func (x *expansion) substituteFunction(name string, arg any, path string, b bind
 	}
 	switch name {
 	case "Ref":
-		if target, written := v.(string); written && b.has(target) {
+		if target, isString := v.(string); isString && b.has(target) {
 			return b.values[target], x.grow(len(b.values[target]), path)
 		}
 	case "Fn::Sub":
-		// The body again: an item may not begin a placeholder of its own.
+		// Substitute the body again with escaping, so that an item can't introduce a placeholder.
 		switch body := arg.(type) {
 		case string:
 			v = b.sub(body)
 		case []any:
 			if len(body) > 0 {
-				if first, written := body[0].(string); written {
+				if first, isString := body[0].(string); isString {
 					v.([]any)[0] = b.sub(first)
 				}
 			}

@@ -29,7 +29,7 @@ type sized struct {
 	size  budget.Size
 }
 
-// atLeast is the result of a function whose operands are blocked, and whose string will have at least n bytes.
+// atLeast returns the result of a function that has an unknown or failed operand, and whose string will have at least n bytes.
 func atLeast(n int, blocked any) any {
 	u, ok := blocked.(Unknown)
 	if !ok {
@@ -56,7 +56,8 @@ func (e *evaluation) admit(size budget.Size, path string) bool {
 
 // stop reports an exceeded limit. From then on every expression evaluates to failed, and nothing more is reported.
 func (e *evaluation) stop(d diag.Diagnostic) {
-	e.diags, e.stopped = append(e.diags[:min(len(e.diags), keptDiagnostics)], d), true
+	e.diags = append(e.diags[:min(len(e.diags), keptDiagnostics)], d)
+	e.stopped = true
 }
 
 // property cuts a path before its first function. The rest can be thousands of functions long.

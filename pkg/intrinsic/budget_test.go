@@ -15,7 +15,7 @@ const (
 	tooMuchWork   = "the template takes too much work to evaluate: the values computed up to this point exceed the limit of 128 MiB for one template"
 )
 
-// wrapped puts an expression n times into the place of @ in another one.
+// wrapped nests inner n times in the expression around, at the position of @.
 func wrapped(n int, around, inner string) string {
 	for range n {
 		inner = strings.ReplaceAll(around, "@", inner)
@@ -44,7 +44,8 @@ func evaluateAll(t *testing.T, sections string) diag.Diagnostics {
 	if err != nil {
 		t.Fatal(err)
 	}
-	params, pseudo := map[string]any{"Secret": "hunter2"}, intrinsic.PseudoFor("123456789012", "eu-west-1", "S")
+	params := map[string]any{"Secret": "hunter2"}
+	pseudo := intrinsic.PseudoFor("123456789012", "eu-west-1", "S")
 	tmpl, ds := intrinsic.Expand(tmpl, params, pseudo)
 	if ds != nil {
 		return ds
@@ -78,7 +79,8 @@ func TestValuesThatGrowAreRefused(t *testing.T) {
 		previous  = `{"Fn::FindInMap": ["M", "k", "v^"]}`
 		equalsBig = `{"Fn::Equals": [@, "x"]}`
 	)
-	huge, eightMiB := doubled(40, `"x"`), doubled(23, `"x"`)
+	huge := doubled(40, `"x"`)
+	eightMiB := doubled(23, `"x"`)
 	mapped := func(each string) string {
 		return `"Mappings": {"M": {"k": {"v0": "x", ` + numbered(60, `"v#": `+strings.ReplaceAll(each, "@", previous)) + `}}}, ` +
 			withProperty(`{"Fn::FindInMap": ["M", "k", "v60"]}`)
@@ -137,7 +139,7 @@ func TestLargeButReasonableTemplatesAreEvaluated(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			if ds := evaluateAll(t, sections); ds != nil {
-				t.Errorf("%.500s", ds.Error())
+				t.Errorf("unexpected diagnostics: %.500s", ds.Error())
 			}
 		})
 	}

@@ -9,15 +9,17 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/scalar"
 )
 
-// cidr evaluates Fn::Cidr [ipBlock, count, cidrBits]: count networks with cidrBits host bits, from the start of
-// the block. The networks of a block that is yet to be known are unknown, but their number is not
+// cidr evaluates Fn::Cidr [ipBlock, count, cidrBits]: count networks with cidrBits host bits, from the start of the block. If the block
+// is unknown, the result is a list of count unknown values
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/intrinsic-function-reference-cidr.html).
 func (e *evaluation) cidr(arg any, path string) any {
 	list, ok := e.arguments(arg, path, 3, 3, "an IP block, a count and the number of host bits")
 	if !ok {
 		return failed{}
 	}
-	block, count, bits := e.value(list[0], item(path, 0)), e.value(list[1], item(path, 1)), e.value(list[2], item(path, 2))
+	block := e.value(list[0], item(path, 0))
+	count := e.value(list[1], item(path, 1))
+	bits := e.value(list[2], item(path, 2))
 	if b, stop := blocked(count, bits); stop {
 		return b
 	}
@@ -46,15 +48,15 @@ func (e *evaluation) cidr(arg any, path string) any {
 	return networks(prefix.Masked().Addr(), int(n), prefix.Addr().BitLen()-int(hostBits))
 }
 
-// foundNumber quotes a number, and nothing that is none.
-func foundNumber(n int64, is bool) string {
-	if !is {
+// foundNumber returns "found n" for an error message, or "" if the value is not a number.
+func foundNumber(n int64, isNumber bool) string {
+	if !isNumber {
 		return ""
 	}
 	return fmt.Sprintf("found %d", n)
 }
 
-// fits reports whether a block has room for n networks, and why not.
+// fits reports whether a block has room for n networks. If not, it adds a diagnostic.
 func (e *evaluation) fits(block netip.Prefix, n, hostBits int64, path string) bool {
 	size := block.Addr().BitLen()
 	room := size - int(hostBits) - block.Bits()
@@ -85,8 +87,7 @@ func networks(start netip.Addr, n, bits int) []any {
 	return out
 }
 
-// notation writes an IPv6 address without "::", eight groups without leading zeros, as CloudFormation does and
-// cdkd records it.
+// notation formats an address as CloudFormation and cdkd do. An IPv6 address has eight groups without leading zeros, and no "::".
 func notation(a netip.Addr) string {
 	if a.Is4() {
 		return a.String()

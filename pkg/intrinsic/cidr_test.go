@@ -7,9 +7,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// TestCidrKnowsTheSizeOfABlockThatIsYetToBeMade: a block that a resource of the template will have is not known before the
-// deploy, but how large it will be is.
-func TestCidrKnowsTheSizeOfABlockThatIsYetToBeMade(t *testing.T) {
+// The CIDR block of a new resource is unknown before the deploy, but its size is known.
+func TestCidrKnowsTheSizeOfAnUnknownBlock(t *testing.T) {
 	source := `{"Parameters":{"Net":{"Type":"String","Default":"10.0.0.0/26"}},"Resources":{
 		"Vpc":{"Type":"AWS::EC2::VPC","Properties":{"CidrBlock":{"Ref":"Net"}}},
 		"A":{"Type":"AWS::EC2::VPC","Properties":{"CidrBlock":{"Fn::Select":[0,{"Fn::Cidr":[{"Fn::GetAtt":["B","CidrBlock"]},1,8]}]}}},

@@ -9,10 +9,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
 
-// construct derives an attribute from the physical id, the account and the region, or returns nil. Only what
-// AWS documents to be so composed is here (the "Resource types defined by" tables of
-// https://docs.aws.amazon.com/service-authorization/latest/reference/). Physical ids are those of services and of
-// Cloud Control alike (docs/state-format.md#physical-ids).
+// construct derives an attribute from the physical ID, the account and the region, or returns nil. It covers only formats that AWS
+// documents (the "Resource types defined by" tables of https://docs.aws.amazon.com/service-authorization/latest/reference/). It accepts
+// both the services' own IDs and Cloud Control identifiers (docs/state-format.md#physical-ids).
 func construct(p Pseudo, r Resource, name string) any {
 	switch r.Type {
 	case "AWS::S3::Bucket":
@@ -37,7 +36,7 @@ func construct(p Pseudo, r Resource, name string) any {
 	return otherAttribute(p, r, name)
 }
 
-// arn builds a regional ARN. An id that already is an ARN is returned as it is; one of several parts is no name.
+// arn builds a regional ARN. It returns an ID that is already an ARN unchanged, and nil for a composite ID.
 func (p Pseudo) arn(service, resource, id string) any {
 	if strings.HasPrefix(id, "arn:") {
 		return id
@@ -53,7 +52,7 @@ func first(id string) string {
 	return s
 }
 
-// iamAttribute builds arn:aws:iam::account:role/path/name. The path counts: cdkd leaves it out.
+// iamAttribute builds arn:aws:iam::account:role/path/name. Unlike cdkd, it includes the path.
 func iamAttribute(p Pseudo, r Resource, prefix string) any {
 	if p.AccountID == "" || strings.Contains(r.PhysicalID, "|") {
 		return nil
@@ -69,9 +68,8 @@ func iamAttribute(p Pseudo, r Resource, prefix string) any {
 	return fmt.Sprintf("arn:%s:iam::%s:%s/%s%s", p.Partition, p.AccountID, prefix, path, r.PhysicalID)
 }
 
-// bucketAttribute builds the names of a bucket
-// (https://docs.aws.amazon.com/AmazonS3/latest/userguide/WebsiteEndpoints.html,
-// https://docs.aws.amazon.com/general/latest/gr/s3.html).
+// bucketAttribute builds a bucket's ARN, domain names and website URL
+// (https://docs.aws.amazon.com/AmazonS3/latest/userguide/WebsiteEndpoints.html, https://docs.aws.amazon.com/general/latest/gr/s3.html).
 func bucketAttribute(p Pseudo, bucket, name string) any {
 	switch name {
 	case "Arn":
@@ -95,15 +93,18 @@ func bucketAttribute(p Pseudo, bucket, name string) any {
 
 var queueURL = lazy.Regexp(`^https?://[^/]+/(\d{12})/([^/]+)$`)
 
-// queueAttribute reads a queue's attributes off its URL, which is its physical id.
+// queueAttribute derives a queue's attribute from its URL, which is its physical ID.
 func queueAttribute(p Pseudo, r Resource, name string) any {
 	if strings.HasPrefix(r.PhysicalID, "arn:") {
 		return nil
 	}
-	account, queue := p.AccountID, r.PhysicalID
+	account := p.AccountID
+	queue := r.PhysicalID
 	isURL := false
 	if m := queueURL().FindStringSubmatch(r.PhysicalID); m != nil {
-		account, queue, isURL = m[1], m[2], true
+		account = m[1]
+		queue = m[2]
+		isURL = true
 	} else if strings.Contains(r.PhysicalID, "/") {
 		return nil
 	}
@@ -121,13 +122,13 @@ func queueAttribute(p Pseudo, r Resource, name string) any {
 	return nil
 }
 
-// ruleARN is arn:…:rule/name, with the bus between when it is not the default one.
+// ruleARN returns arn:…:rule/name, or arn:…:rule/bus/name for a rule that is not on the default event bus.
 func ruleARN(p Pseudo, r Resource) any {
 	id := r.PhysicalID
 	if strings.HasPrefix(id, "arn:") {
 		return id
 	}
-	if bus, rule, ok := strings.Cut(id, "|"); ok { // CloudFormation's own physical id
+	if bus, rule, ok := strings.Cut(id, "|"); ok { // CloudFormation's own physical ID
 		return p.arn("events", "rule/"+bus+"/"+rule, bus)
 	}
 	bus, _ := r.Properties["EventBusName"].(string)
@@ -140,7 +141,7 @@ func ruleARN(p Pseudo, r Resource) any {
 	return p.arn("events", "rule/"+id, r.PhysicalID)
 }
 
-// otherAttribute holds what fits no table.
+// otherAttribute derives the attributes that the table in package resourcetype can't describe.
 func otherAttribute(p Pseudo, r Resource, name string) any {
 	id := r.PhysicalID
 	switch r.Type + "." + name {

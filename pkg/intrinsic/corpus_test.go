@@ -41,7 +41,7 @@ func corpusFiles(t *testing.T) []string {
 	return files
 }
 
-// refusals are the templates that must be refused, and a part of the true reason.
+// refusals maps the templates that must be rejected to a part of the expected error.
 func refusals() map[string]string {
 	const (
 		null   = "Fn::GetAZs: null is not allowed here"                    // CloudFormation: "'null' values are not allowed in templates"
@@ -77,7 +77,8 @@ func TestEveryTemplateOfTheCorpusResolvesOrIsRefusedForATrueReason(t *testing.T)
 		if took := time.Since(start); took > 10*time.Second {
 			t.Errorf("%s took %s", name, took)
 		}
-		resources, values = resources+n, values+m
+		resources = resources + n
+		values = values + m
 		reason, expected := want[name]
 		switch {
 		case err == nil && expected:
@@ -179,7 +180,7 @@ func resolveWhole(t *testing.T, file string) (resources, values int, err error) 
 	return resources, values, problems.Err()
 }
 
-// fakeResources gives every resource a physical id, and every attribute that the template reads.
+// fakeResources gives every resource a physical ID, and every attribute that the template reads.
 func fakeResources(tmpl *template.Template) map[string]intrinsic.Resource {
 	out := map[string]intrinsic.Resource{}
 	for id, r := range tmpl.Resources {
@@ -319,7 +320,7 @@ func TestAttributesThatTheCorpusReadsAreAccepted(t *testing.T) {
 			}
 		}
 		if err := intrinsic.CheckAttributes(tmpl, schema.Lookup).Err(); err != nil {
-			t.Errorf("%s: %v", file, err)
+			t.Errorf("%s: unexpected error: %v", file, err)
 		}
 	}
 	t.Logf("%d attributes are read", read)

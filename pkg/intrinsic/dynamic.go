@@ -21,7 +21,7 @@ type DynamicReference struct {
 	Service string
 	// Name is the name of an SSM parameter, or the name or ARN of a secret.
 	Name string
-	// Version is the version of an SSM parameter, or the version id of a secret; "" for the latest.
+	// Version is the version of an SSM parameter, or the version ID of a secret; "" for the latest.
 	Version string
 	// JSONKey and Stage belong to secrets: the key in the secret's JSON ("" for the whole text) and the staging
 	// label ("" for AWSCURRENT).
@@ -33,8 +33,8 @@ const (
 	dynamicClose = "}}"
 )
 
-// DynamicReferences finds and parses every dynamic reference in a value, keys of objects sorted. A malformed
-// one is an error with its path; the text is not quoted.
+// DynamicReferences finds and parses every dynamic reference in a value, visiting object keys in sorted order. The error for a
+// malformed reference has its path, but not its text.
 func DynamicReferences(v any, path string) ([]DynamicReference, diag.Diagnostics) {
 	var out []DynamicReference
 	var ds diag.Diagnostics
@@ -43,7 +43,8 @@ func DynamicReferences(v any, path string) ([]DynamicReference, diag.Diagnostics
 		switch v := v.(type) {
 		case string:
 			refs, problems := dynamicIn(v, path)
-			out, ds = append(out, refs...), append(ds, problems...)
+			out = append(out, refs...)
+			ds = append(ds, problems...)
 		case map[string]any:
 			for _, k := range slices.Sorted(maps.Keys(v)) {
 				walk(v[k], child(path, k))
@@ -103,7 +104,8 @@ func ParseDynamicReference(text string) (DynamicReference, error) {
 func (ref *DynamicReference) parameter(rest string) error {
 	ref.Name = rest
 	if i := strings.LastIndexByte(rest, ':'); i >= 0 && texts.IsDigits(rest[i+1:]) && !(strings.HasPrefix(rest, "arn:") && strings.Count(rest, ":") == 4) {
-		ref.Name, ref.Version = rest[:i], rest[i+1:]
+		ref.Name = rest[:i]
+		ref.Version = rest[i+1:]
 	} else if !strings.HasPrefix(rest, "arn:") && strings.Contains(rest, ":") {
 		return fmt.Errorf("the version of an SSM parameter is a whole number")
 	}
@@ -128,7 +130,8 @@ func (ref *DynamicReference) secret(rest string) error {
 		}
 	} else {
 		fields := strings.Split(rest, ":")
-		ref.Name, parts = fields[0], fields[1:]
+		ref.Name = fields[0]
+		parts = fields[1:]
 	}
 	if ref.Name == "" {
 		return fmt.Errorf("the secret's name is empty")

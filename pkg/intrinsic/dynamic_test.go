@@ -47,7 +47,8 @@ func TestDynamicReferencesAreParsed(t *testing.T) {
 				}
 				return
 			}
-			c.want.Text, c.want.Path = c.text, "Properties.A.0"
+			c.want.Text = c.text
+			c.want.Path = "Properties.A.0"
 			if diff := cmp.Diff([]intrinsic.DynamicReference{c.want}, refs); diff != "" || ds.HasErrors() {
 				t.Fatalf("%v (-want +got):\n%s", ds, diff)
 			}

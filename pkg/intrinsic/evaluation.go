@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// place is where a value stands: which functions are allowed depends on it
+// place is the part of the template that contains a value. It determines which functions are allowed
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/intrinsic-function-reference.html).
 type place int
 
@@ -22,10 +22,10 @@ const (
 	inProperties place = iota // Resources and Outputs
 	inConditions
 	inRules
-	inExpansion // what Expand evaluates: before there are resources
+	inExpansion // expressions that Expand evaluates, before any resource exists
 )
 
-// failed stands for a value whose problem is already reported. It spreads like an Unknown, silently.
+// failed replaces a value whose error has been reported. It propagates like an Unknown and causes no further errors.
 type failed struct{}
 
 // evaluation is one walk over one value.
@@ -33,26 +33,25 @@ type evaluation struct {
 	scope *Scope
 	place place
 	diags diag.Diagnostics
-	// condition gives the value of a named condition.
+	// condition returns the value of a named condition.
 	condition func(name, path string) any
-	// facts, set in Rules, answers Fn::ValueOf.
+	// facts has the values for Fn::ValueOf. It is set only in Rules.
 	facts map[string]any
-	// document: the value is inside of Fn::ToJsonString. There the order of keys shows, and the type of a Number parameter,
-	// which elsewhere is what the schema of the property says.
+	// document is true inside Fn::ToJsonString, where key order and the JSON type of a Number parameter affect the result. Elsewhere the
+	// property's schema determines that type.
 	document bool
-	// stating is how many attributes deep the walk is in what the template states of other resources, and known what it has
-	// found there.
-	stating int
-	known   map[string]any
-	// statedBefore holds the stated attributes that earlier evaluations of the same resolver have found.
+	// statedDepth is the recursion depth of the method stated, and known caches its results.
+	statedDepth int
+	known       map[string]any
+	// statedBefore caches the results of the method stated across all evaluations of one resolver.
 	statedBefore *sync.Map
-	// marking, when set, marks the values that are made from secrets.
+	// marking, if set, marks the values that derive from secrets.
 	marking *marking
 	// needs, when set, collects the facts that are missing instead of reporting them.
 	needs *collector
 	// work counts the work of the whole pass over the template, of which this evaluation is a part.
 	work *budget.Work
-	// size is the size of what value has returned last. For a value with unknown parts it is a lower bound.
+	// size is the size of the last result of the method value. For a value with unknown parts it is a lower bound.
 	size budget.Size
 	// stopped is set once a limit is exceeded and reported.
 	stopped bool
@@ -142,7 +141,8 @@ func (e *evaluation) list(items []any, path string) any {
 		if x == (NoValue{}) {
 			continue
 		}
-		if size.Add(e.size); !e.admit(size, path) {
+		size.Add(e.size)
+		if !e.admit(size, path) {
 			return failed{}
 		}
 		out = append(out, x)
@@ -153,7 +153,7 @@ func (e *evaluation) list(items []any, path string) any {
 
 func (e *evaluation) object(m map[string]any, path string) any {
 	out := make(map[string]any, len(m))
-	var kept []string // where their order shows
+	var kept []string // the key order, inside Fn::ToJsonString
 	size := budget.Size{Values: 1}
 	for _, k := range template.Keys(m) {
 		e.marking.key(k)
@@ -163,7 +163,8 @@ func (e *evaluation) object(m map[string]any, path string) any {
 			continue
 		}
 		size.Bytes += len(k)
-		if size.Add(e.size); !e.admit(size, path) {
+		size.Add(e.size)
+		if !e.admit(size, path) {
 			return failed{}
 		}
 		out[k] = x
@@ -178,7 +179,7 @@ func (e *evaluation) object(m map[string]any, path string) any {
 	return out
 }
 
-// intrinsic also takes {"Condition": name} for a function where conditions are evaluated.
+// intrinsic is like template.Intrinsic, but in Conditions and Rules it also accepts {"Condition": name} as a function.
 func (e *evaluation) intrinsic(m map[string]any) (string, any, bool) {
 	if name, arg, ok := template.Intrinsic(m); ok {
 		return name, arg, true
@@ -193,11 +194,12 @@ func (e *evaluation) intrinsic(m map[string]any) (string, any, bool) {
 
 type function func(e *evaluation, arg any, path string) any
 
-// function evaluates one intrinsic function, and holds its result to the limits.
+// function evaluates one intrinsic function, and checks its result against the limits.
 func (e *evaluation) function(name string, arg any, path string) any {
 	out := e.call(name, arg, path)
 	if s, ok := out.(sized); ok {
-		out, e.size = s.value, s.size
+		out = s.value
+		e.size = s.size
 	} else {
 		e.size = budget.Measure(out)
 	}
@@ -229,8 +231,8 @@ func functionNames() []string { return template.FunctionNames() }
 
 // --- values ---------------------------------------------------------------------------------------------
 
-// blocked tells whether a resolved operand can't be worked with: it is, or deep inside holds, an Unknown or
-// a failure. It returns what the function then evaluates to.
+// blocked reports whether any resolved operand is or contains an Unknown or a failure. If so, it also returns the value that the
+// calling function should return.
 func blocked(operands ...any) (any, bool) {
 	var refs []string
 	bad := false
@@ -268,7 +270,7 @@ func gather(v any, refs *[]string) (bad bool) {
 	return bad
 }
 
-// unknown is an Unknown with sorted, distinct refs.
+// unknown returns an Unknown with sorted, distinct refs.
 func unknown(refs []string) Unknown {
 	sort.Strings(refs)
 	out := refs[:0:0]
@@ -280,7 +282,7 @@ func unknown(refs []string) Unknown {
 	return Unknown{Refs: out}
 }
 
-// kindOf names the kind of a value for messages, which never quote it.
+// kindOf describes the type of a value for an error message. Messages never include the value itself.
 func kindOf(v any) string {
 	if _, ok := v.(NoValue); ok {
 		return "AWS::NoValue"

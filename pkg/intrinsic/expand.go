@@ -16,24 +16,22 @@ const (
 	// MaxLoopDepth is how deeply loops may nest
 	// (https://github.com/aws-cloudformation/cfn-language-discussion/blob/main/RFCs/0009-Fn%3A%3AForEach.md).
 	MaxLoopDepth = 5
-	// MaxExpandedBytes is how much loops may produce: the bytes of all keys and texts, and 64 for every value.
-	// CloudFormation's own bound, 1 MB of JSON, is not ours; without any, a few nested loops fill every memory.
+	// MaxExpandedBytes limits the output of loops: the bytes of all keys and strings, plus 64 for every value. Slipway does not apply
+	// CloudFormation's limit of 1 MB of JSON, but without any limit a few nested loops would exhaust memory.
 	MaxExpandedBytes = 64 << 20
 	valueSize        = 64
 	// maxObjects is how many objects loops may produce. A small object takes five times valueSize in memory.
 	maxObjects = 400_000
 )
 
-// Expand evaluates what AWS::LanguageExtensions adds to the language and what has to be known before there are
-// resources to speak of: loops, computed names in Ref, Fn::GetAtt and DependsOn, functions in Condition,
-// DeletionPolicy and UpdateReplacePolicy
-// (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/transform-aws-languageextensions.html).
-// The result is a plain template: everything it creates has its logical ID, and every reference gives its edge in
-// the graph. Fn::Length, Fn::ToJsonString and the DefaultValue of Fn::FindInMap are left to Resolve.
+// Expand evaluates the parts of AWS::LanguageExtensions that must be known before the dependency graph is built: loops, computed names
+// in Ref, Fn::GetAtt and DependsOn, functions in Condition, DeletionPolicy and UpdateReplacePolicy
+// (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/transform-aws-languageextensions.html). The result is a plain
+// template: every resource has a literal logical ID, and every reference has a literal target. Fn::Length, Fn::ToJsonString and the
+// DefaultValue of Fn::FindInMap are left to Resolve.
 //
-// The parameters are those that BindParameters gives. A template that does not declare the transform is returned as
-// it is, and so is one that is expanded already. The source is not changed. The same input gives the same template.
-// Values of NoEcho parameters are refused wherever they would become part of a name.
+// params is the result of BindParameters. A template that does not declare the transform, or is already expanded, is returned
+// unchanged. Expand is deterministic and does not modify t. It is an error to use a NoEcho parameter in a name.
 func Expand(t *template.Template, params map[string]any, pseudo Pseudo) (*template.Template, diag.Diagnostics) {
 	if !t.Unexpanded {
 		return t, nil
@@ -41,18 +39,19 @@ func Expand(t *template.Template, params map[string]any, pseudo Pseudo) (*templa
 	x := &expansion{source: t, resolver: NewResolver(&Scope{Template: t, Parameters: params, Pseudo: pseudo}), loops: map[string]string{}}
 	root := collections.Merge(t.Document)
 	order := map[string][]string{"Parameters": t.SectionOrder["Parameters"]}
-	section := func(name string, one func(v any, path string) any) bool {
+	section := func(name string, transform func(v any, path string) any) bool {
 		if m, ok := t.Document[name].(map[string]any); ok {
-			s, err := x.section(name, m, t.SectionOrder[name], one)
+			s, err := x.section(name, m, t.SectionOrder[name], transform)
 			if err != nil {
 				return false
 			}
-			root[name], order[name] = s.members, s.order
+			root[name] = s.entries
+			order[name] = s.order
 		}
 		return !x.diags.HasErrors()
 	}
-	// Conditions first: the collection of a loop may depend on one. Only those are evaluated that something here
-	// depends on: the others may need what is not known yet.
+	// Expand Conditions first, because a loop's collection may depend on one. A condition is evaluated only if the expansion uses it,
+	// because the others may need values that are not known yet.
 	if !section("Conditions", x.computeNames) {
 		return nil, x.diags
 	}
@@ -77,16 +76,16 @@ type expansion struct {
 	exceeded bool
 	// conditions evaluates the expanded Conditions; nil while they are being expanded.
 	conditions *conditions
-	// loops holds where each loop stands, by its name.
+	// loops maps each loop's name to its path.
 	loops map[string]string
-	size  int // of what loops have produced, in bytes
+	size  int // the bytes that loops have produced
 	// objects counts the objects that loops have produced.
 	objects int
 }
 
 // expanded is an object after the expansion of its loops.
 type expanded struct {
-	members map[string]any
+	entries map[string]any
 	order   []string
 	// resources is set if the object is the Resources section.
 	resources bool
@@ -102,16 +101,17 @@ func (x *expansion) prepareConditions(section any) {
 	x.conditions = newConditions(&t, x.resolver.scope, x.resolver.work)
 }
 
-// section expands the loops among the members of a section, each at its place, and applies one to every member.
-func (x *expansion) section(name string, m map[string]any, order []string, one func(v any, path string) any) (expanded, error) {
+// section expands the top-level loops of a section, keeping the order, and applies transform to every entry.
+func (x *expansion) section(name string, m map[string]any, order []string, transform func(v any, path string) any) (expanded, error) {
 	b := bindings{resource: name == "Resources"}
-	out, err := x.members(m, order, name, b)
+	out, err := x.entries(m, order, name, b)
 	if err != nil {
 		return out, err
 	}
 	for _, key := range out.order {
-		path, v := child(name, key), out.members[key]
-		if _, stood := m[key]; stood {
+		path := child(name, key)
+		v := out.entries[key]
+		if _, inSource := m[key]; inSource {
 			if v, err = x.propertyLoops(v, path, b); err != nil {
 				return out, err
 			}
@@ -121,13 +121,12 @@ func (x *expansion) section(name string, m map[string]any, order []string, one f
 			x.diags = append(x.diags, budget.TooLarge(path))
 			return out, errStopped
 		}
-		out.members[key] = one(v, path)
+		out.entries[key] = transform(v, path)
 	}
 	return out, nil
 }
 
-// resource evaluates what has to be known of a resource. Functions in its attributes are those that
-// AWS::LanguageExtensions allows there.
+// resource evaluates a resource's computed names, and the functions that AWS::LanguageExtensions allows in its attributes.
 func (x *expansion) resource(v any, path string) any {
 	r, ok := v.(map[string]any)
 	if !ok {
@@ -151,8 +150,8 @@ func (x *expansion) output(v any, path string) any {
 	return out
 }
 
-// computeAttribute evaluates an attribute that is a function. AWS::NoValue removes it. Whether the text is a policy
-// or the name of a condition is the parser's and the validator's question
+// computeAttribute evaluates an attribute that is a function. AWS::NoValue removes it. The parser and the validator later check that
+// the result is a valid policy or condition name
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/function-refs-in-policy-attributes.html).
 func (x *expansion) computeAttribute(m map[string]any, name, path string) {
 	if _, _, function := template.Intrinsic(m[name]); !function {
@@ -175,7 +174,7 @@ func (x *expansion) computeAttribute(m map[string]any, name, path string) {
 
 func (x *expansion) computeDependsOn(r map[string]any, path string) {
 	path = child(path, "DependsOn")
-	one := func(v any, path string) (any, bool) {
+	transform := func(v any, path string) (any, bool) {
 		if _, _, function := template.Intrinsic(v); !function {
 			return v, true
 		}
@@ -183,7 +182,7 @@ func (x *expansion) computeDependsOn(r map[string]any, path string) {
 	}
 	switch deps := r["DependsOn"].(type) {
 	case map[string]any:
-		v, ok := one(deps, path)
+		v, ok := transform(deps, path)
 		if !ok {
 			return
 		}
@@ -195,7 +194,7 @@ func (x *expansion) computeDependsOn(r map[string]any, path string) {
 	case []any:
 		out := make([]any, 0, len(deps))
 		for i, d := range deps {
-			v, ok := one(d, item(path, i))
+			v, ok := transform(d, item(path, i))
 			if _, none := v.(NoValue); ok && !none {
 				out = append(out, v)
 			}
@@ -204,8 +203,7 @@ func (x *expansion) computeDependsOn(r map[string]any, path string) {
 	}
 }
 
-// computeNames writes out the computed names of Ref and Fn::GetAtt inside a value: a graph can't have edges to what
-// has no name yet.
+// computeNames replaces the computed names in Ref and Fn::GetAtt with literals, which the dependency graph needs for its edges.
 func (x *expansion) computeNames(v any, path string) any {
 	switch v := v.(type) {
 	case map[string]any:
@@ -266,7 +264,8 @@ func (x *expansion) evaluate(v any, path string) (any, bool) {
 	if c := x.conditions; c != nil {
 		e.condition = func(name, path string) any {
 			out := c.named(name, path)
-			e.diags, c.e.diags = append(e.diags, c.e.diags...), nil
+			e.diags = append(e.diags, c.e.diags...)
+			c.e.diags = nil
 			e.stopped = e.stopped || c.e.stopped
 			return out
 		}
@@ -289,7 +288,7 @@ func (x *expansion) noEcho(v any) (name string) {
 	return name
 }
 
-// errStopped ends an expansion whose problem is reported.
+// errStopped ends an expansion whose error is already in the diagnostics.
 var errStopped = errors.New("the template can't be expanded")
 
 // stop reports a problem after which the expansion does not go on.
@@ -298,7 +297,7 @@ func (x *expansion) stop(path, summary, detail, next string) error {
 	return errStopped
 }
 
-// grow counts what loops produce.
+// grow adds n bytes to the output of loops, and fails above MaxExpandedBytes.
 func (x *expansion) grow(n int, path string) error {
 	if x.size += n; x.size <= MaxExpandedBytes {
 		return nil

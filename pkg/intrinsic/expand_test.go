@@ -135,7 +135,7 @@ func TestLoopsKeepTheOrderOfTheTemplate(t *testing.T) {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff([]string{"Zebra", "Q9", "T9", "Q1", "T1", "Q5", "T5", "Alpha"}, tmpl.Order); diff != "" {
-		t.Fatal(diff)
+		t.Fatalf("order mismatch (-want +got):\n%s", diff)
 	}
 }
 
@@ -162,7 +162,7 @@ func TestComputedLogicalIDsGiveEdges(t *testing.T) {
 	}
 	want = append(want, "Last DependsOn Topicprod", "Last DependsOn TopicRed", "Last Ref TopicGreen")
 	if diff := cmp.Diff(want, got); diff != "" {
-		t.Fatal(diff)
+		t.Fatalf("dependencies mismatch (-want +got):\n%s", diff)
 	}
 }
 
@@ -193,7 +193,7 @@ func TestExpansionIsDeterministicAndIdempotent(t *testing.T) {
 		params, _ := reread.BindParameters(nil, nil)
 		twice, ds := intrinsic.Expand(reread, params, intrinsic.PseudoFor("123456789012", "eu-west-1", "Shop"))
 		if ds.HasErrors() {
-			t.Fatal(ds)
+			t.Fatalf("unexpected diagnostics: %v", ds)
 		}
 		if diff := cmp.Diff(first.Document, twice.Document); diff != "" {
 			t.Errorf("%s: expanding twice changes it:\n%s", c.name, diff)
@@ -217,17 +217,17 @@ func TestAnExpandedTemplateKeepsItsOrderWhenItIsStored(t *testing.T) {
 	if diff := cmp.Diff(first.Order, stored.Order); diff != "" {
 		t.Errorf("the order (-before +after):\n%s", diff)
 	}
-	// Nothing is left that a parameter or a condition would have to be known for.
+	// The expanded template needs no parameter or condition to be expanded again.
 	again, ds := intrinsic.Expand(stored, nil, intrinsic.Pseudo{})
 	if ds.HasErrors() {
-		t.Fatal(ds)
+		t.Fatalf("unexpected diagnostics: %v", ds)
 	}
 	if diff := cmp.Diff(first, again); diff != "" {
 		t.Errorf("(-before +after):\n%s", diff)
 	}
 }
 
-func TestConditionsThatNothingHereDependsOnAreNotEvaluated(t *testing.T) {
+func TestExpansionDoesNotEvaluateUnusedConditions(t *testing.T) {
 	source := func(collection string) *template.Template {
 		tmpl, err := template.Parse([]byte(`{"Transform": "AWS::LanguageExtensions", "Parameters": {"Later": {"Type": "String"}, "Now": {"Type": "String"}},
 		 "Conditions": {"OnLater": {"Fn::Equals": [{"Ref": "Later"}, "x"]}, "OnNow": {"Fn::Equals": [{"Ref": "Now"}, "x"]}, "Both": {"Fn::And": [{"Condition": "OnNow"}, {"Condition": "OnLater"}]}},
@@ -266,7 +266,7 @@ func TestEndlessLoopsAreStopped(t *testing.T) {
 		}
 		return "[" + strings.Join(list, ",") + "]"
 	}
-	// Five loops of 200 items: 3.2e11 resources, or nothing at all 3.2e11 times.
+	// Five nested loops of 200 items run 3.2e11 times, whether or not they produce resources.
 	nest := func(innermost string) string {
 		s := innermost
 		for level := 4; level >= 1; level-- {

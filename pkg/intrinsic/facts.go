@@ -72,7 +72,7 @@ func (e *evaluation) lookupMapping(names [3]string) (v any, problem, missing str
 	return v, "", "", nil
 }
 
-// getAZs evaluates Fn::GetAZs: the zones of a region, of the stack's own for ""
+// getAZs evaluates Fn::GetAZs. An empty string means the stack's region
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/intrinsic-function-reference-getavailabilityzones.html).
 func (e *evaluation) getAZs(arg any, path string) any {
 	v := e.value(arg, path)
@@ -95,13 +95,13 @@ func (e *evaluation) getAZs(arg any, path string) any {
 	return collections.AnyList(zones)
 }
 
-// What another stack publishes is named, in Unknown.Refs and Mark.Secrets, by one of these and the export's name or StackOutput.Key.
+// These prefixes identify another stack's value in Unknown.Refs and Mark.Secrets. The export name or StackOutput.Key follows them.
 const (
 	ExportPrefix = "export:"
 	OutputPrefix = "output:"
 )
 
-// Foreign reports whether a name is that of a value of another stack.
+// Foreign reports whether name identifies an export or an output of another stack.
 func Foreign(name string) bool {
 	return strings.HasPrefix(name, ExportPrefix) || strings.HasPrefix(name, OutputPrefix)
 }
@@ -208,7 +208,7 @@ func (e *evaluation) getStackOutput(arg any, path string) any {
 	return e.fail(path, "the stack "+o.Stack+" in "+o.Region+" has no output "+o.Output, "")
 }
 
-// whole reads a whole number that may be written as a string.
+// whole parses an integer that may be written as a string.
 func whole(v any) (int64, bool) {
 	s, ok := scalar.Format(v)
 	if !ok {

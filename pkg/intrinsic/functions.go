@@ -2,7 +2,8 @@ package intrinsic
 
 import "maps"
 
-// functions are those that may stand at each place. They evaluate their arguments, and so lead back here: init breaks the circle.
+// functions has the functions that are allowed in each place. They use this table to evaluate their arguments, so init fills it to
+// avoid an initialization cycle.
 var functions [inExpansion + 1]map[string]function
 
 func init() {

@@ -28,7 +28,7 @@ func (e *evaluation) ipv6Blocks(name string, r Resource) (value any, ok bool) {
 	for _, id := range t.Order {
 		declared := t.Resources[id]
 		if declared.Type != association.typeName || !refersTo(declared.Properties[association.target], name) ||
-			!asksForIPv6(declared) || !t.Live(id, e.scope.Conditions) {
+			!requestsIPv6(declared) || !t.Live(id, e.scope.Conditions) {
 			continue
 		}
 		associated, exists := e.scope.Resources[id]
@@ -51,7 +51,7 @@ func refersTo(expression any, name string) bool {
 	return call["Ref"] == name || target == name
 }
 
-func asksForIPv6(association *template.Resource) bool {
+func requestsIPv6(association *template.Resource) bool {
 	return slices.ContainsFunc([]string{"AmazonProvidedIpv6CidrBlock", "Ipv6CidrBlock", "Ipv6IpamPoolId", "Ipv6Pool"}, func(property string) bool {
 		v := association.Properties[property]
 		return v != nil && v != false && v != "false"

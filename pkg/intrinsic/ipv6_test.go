@@ -39,7 +39,7 @@ func TestAVPCHasTheIPv6BlocksThatOtherResourcesAssociate(t *testing.T) {
 		}}
 		got, err := intrinsic.NewResolver(scope).Resolve(map[string]any{"Fn::GetAtt": []any{"Vpc", "Ipv6CidrBlocks"}}, "")
 		if difference := cmp.Diff(c.want, got); err != nil || difference != "" {
-			t.Errorf("%s: %v\n%s", c.name, err, difference)
+			t.Errorf("%s: error %v, mismatch (-want +got):\n%s", c.name, err, difference)
 		}
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// TestDocumentsKeepTheOrderOfTheTemplate takes templates the way of a deploy: parsed, expanded, stored and read again.
+// The templates are parsed, expanded, stored and read again, as in a deploy.
 func TestDocumentsKeepTheOrderOfTheTemplate(t *testing.T) {
 	const head = `{"Transform": "AWS::LanguageExtensions", "Parameters": {"Port": {"Type": "Number", "Default": 8080}},
 	 "Conditions": {"Yes": {"Fn::Equals": ["a", "a"]}}, "Resources": {"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Value": {"Fn::ToJsonString": `

@@ -36,8 +36,8 @@ const (
 	docOutput     = docGuide + "outputs-section-structure.html"
 )
 
-// A languageCase is one rule of the template language: a value, and what CloudFormation makes of it. want is JSON,
-// fails a part of the expected problem, waits what an unknown result waits for. Exactly one of them is set.
+// A languageCase is one rule of the template language: a value, and CloudFormation's result. want is JSON, fails is a part of the
+// expected error, and waits has the references of an unknown result. Exactly one of them is set.
 type languageCase struct {
 	name  string
 	doc   string
@@ -114,7 +114,7 @@ func parseJSON(t testing.TB, text string) any {
 	t.Helper()
 	var v any
 	if err := format.Unmarshal([]byte(text), &v); err != nil {
-		t.Fatalf("%s: %v", text, err)
+		t.Fatalf("%s: unexpected error: %v", text, err)
 	}
 	return v
 }

@@ -19,7 +19,7 @@ const (
 	foreignEscaped = `Größe 日本語 кириллица e\u0301 👩‍👩‍👧‍👦 \u200f \u2028 \ufffd <&> \u0000 \ud83d\ude00`
 )
 
-// largeTemplate has 2,000 resources and 5 MB, half of it made by hand and half by a loop.
+// largeTemplate has 2,000 resources and 5 MB, half of it literal and half from a loop.
 func largeTemplate() string {
 	var b strings.Builder
 	filler := strings.Repeat("x", 4_800)
@@ -35,7 +35,7 @@ func largeTemplate() string {
 	return b.String()
 }
 
-func TestTwoThousandResourcesAndFiveMegabytesAreNoLimit(t *testing.T) {
+func TestTwoThousandResourcesAndFiveMegabytesAreAccepted(t *testing.T) {
 	data := []byte(largeTemplate())
 	if len(data) < 5_000_000 {
 		t.Fatalf("the template has %d bytes", len(data))
@@ -47,15 +47,15 @@ func TestTwoThousandResourcesAndFiveMegabytesAreNoLimit(t *testing.T) {
 	}
 	params, ds := tmpl.BindParameters(nil, nil)
 	if ds.HasErrors() {
-		t.Fatal(ds)
+		t.Fatalf("unexpected diagnostics: %v", ds)
 	}
 	pseudo := intrinsic.PseudoFor("123456789012", "eu-west-1", "Shop")
 	out, ds := intrinsic.Expand(tmpl, params, pseudo)
 	if ds.HasErrors() {
-		t.Fatal(ds)
+		t.Fatalf("unexpected diagnostics: %v", ds)
 	}
 	if ds := template.Validate(out); ds.HasErrors() {
-		t.Fatal(ds)
+		t.Fatalf("unexpected diagnostics: %v", ds)
 	}
 	if len(out.Order) != 2000 {
 		t.Fatalf("it has %d resources", len(out.Order))
@@ -101,7 +101,7 @@ func TestForeignTextSurvivesByteForByte(t *testing.T) {
 	}
 	out, ds := intrinsic.Expand(tmpl, nil, intrinsic.Pseudo{})
 	if ds.HasErrors() {
-		t.Fatal(ds)
+		t.Fatalf("unexpected diagnostics: %v", ds)
 	}
 	props, err := intrinsic.NewResolver(&intrinsic.Scope{Template: out}).ResolveProperties(out.Resources["R"].Properties, "Properties")
 	if err != nil {
@@ -139,7 +139,7 @@ func TestDeepFunctionsResolveUpToTheLimitOfTheTemplate(t *testing.T) {
 	}
 	out, ds := intrinsic.Expand(tmpl, nil, intrinsic.Pseudo{})
 	if ds.HasErrors() {
-		t.Fatal(ds)
+		t.Fatalf("unexpected diagnostics: %v", ds)
 	}
 	if v, err := intrinsic.NewResolver(&intrinsic.Scope{Template: out}).Resolve(out.Resources["R"].Properties["P"], "P"); err != nil || v != "x" {
 		t.Fatalf("got %v, %v", v, err)

@@ -69,7 +69,8 @@ func (e *evaluation) equals(arg any, path string) any {
 	if !ok {
 		return failed{}
 	}
-	a, b := e.value(list[0], item(path, 0)), e.value(list[1], item(path, 1))
+	a := e.value(list[0], item(path, 0))
+	b := e.value(list[1], item(path, 1))
 	if x, stop := blocked(a, b); stop {
 		return x
 	}
@@ -97,8 +98,8 @@ func sameValue(a, b any) bool {
 	return false
 }
 
-// anyIs evaluates Fn::Or, and Fn::And but for its sense: whether one of the operands is decisive. As in CloudFormation all of
-// them are evaluated, and a problem in any is a problem. One that is not known counts only where no other decides.
+// anyIs implements Fn::Or and Fn::And: it reports whether any operand equals decisive. As in CloudFormation, all operands are
+// evaluated, and an error in any of them fails the function. An unknown operand matters only if no other operand is decisive.
 func (e *evaluation) anyIs(decisive bool, arg any, path string) any {
 	list, ok := e.arguments(arg, path, 2, 10, "2 to 10 conditions")
 	if !ok {

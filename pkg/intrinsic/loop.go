@@ -20,10 +20,10 @@ type loop struct {
 
 var identifierName = lazy.Regexp(`^[A-Za-z0-9]+$`)
 
-// members expands the loops among the members of an object that stands at path. The order is that given, with what a
-// loop produces in its place: by item of the collection, then by key.
-func (x *expansion) members(m map[string]any, order []string, path string, b bindings) (expanded, error) {
-	out := expanded{members: make(map[string]any, len(m)), resources: path == "Resources"}
+// entries expands the top-level loops of the object at path. The keys keep the given order. Each loop is replaced by its output,
+// ordered by collection item and then by key.
+func (x *expansion) entries(m map[string]any, order []string, path string, b bindings) (expanded, error) {
+	out := expanded{entries: make(map[string]any, len(m)), resources: path == "Resources"}
 	for _, key := range order {
 		here := child(path, key)
 		if isLoop(key) {
@@ -32,10 +32,10 @@ func (x *expansion) members(m map[string]any, order []string, path string, b bin
 			}
 			continue
 		}
-		if _, double := out.members[key]; double {
+		if _, duplicate := out.entries[key]; duplicate {
 			return out, x.collision(here, key)
 		}
-		out.members[key] = m[key]
+		out.entries[key] = m[key]
 		out.order = append(out.order, key)
 	}
 	return out, nil
@@ -50,9 +50,9 @@ func (x *expansion) misplaced(path string) error {
 	return x.stop(path, "Fn::ForEach can't be used here", "loops are allowed in Resources, Outputs, Conditions and in properties", "")
 }
 
-// loop expands one loop into an object, and the loops inside of its body with it.
+// loop expands one loop, including its nested loops, and adds the output to into.
 func (x *expansion) loop(key string, v any, path string, b bindings, into *expanded) error {
-	if err := x.named(key, path, b); err != nil {
+	if err := x.checkName(key, path, b); err != nil {
 		return err
 	}
 	// Starting a loop is work even if its collection is empty.
@@ -84,14 +84,14 @@ func (x *expansion) loop(key string, v any, path string, b bindings, into *expan
 			if err != nil {
 				return err
 			}
-			if _, double := into.members[name]; double {
+			if _, duplicate := into.entries[name]; duplicate {
 				return x.collision(here, name)
 			}
 			body, err := x.substitute(l.body[k], here, inner)
 			if err != nil {
 				return err
 			}
-			into.members[name] = body
+			into.entries[name] = body
 			into.order = append(into.order, name)
 			if into.resources && len(into.order) > limits.Resources {
 				return x.stop(here, "the template has too many resources", fmt.Sprintf("its loops produce more than the limit of %d", limits.Resources),
@@ -102,8 +102,8 @@ func (x *expansion) loop(key string, v any, path string, b bindings, into *expan
 	return nil
 }
 
-// named checks the name of a loop: it is unique in the template, and no resource's.
-func (x *expansion) named(key, path string, b bindings) error {
+// checkName checks that a loop's name is valid and differs from every other loop, parameter and resource.
+func (x *expansion) checkName(key, path string, b bindings) error {
 	name := strings.TrimPrefix(key, template.LoopPrefix)
 	resources, _ := x.source.Document["Resources"].(map[string]any)
 	_, isResource := resources[name]
@@ -145,7 +145,7 @@ func (x *expansion) readLoop(v any, path string, b bindings) (loop, error) {
 	return l, err
 }
 
-// collection evaluates what a loop runs over: a list, or a function that gives one.
+// collection evaluates a loop's collection, which is a list or a function that returns one.
 func (x *expansion) collection(v any, path string, b bindings) ([]string, error) {
 	v, err := x.substitute(v, path, b)
 	if err != nil {
@@ -173,8 +173,7 @@ func (x *expansion) collection(v any, path string, b bindings) ([]string, error)
 	return items, x.grow(8*len(items), path)
 }
 
-// propertyLoops expands the loops inside a value that stands outside of any other loop: loops may stand in the
-// properties of a resource.
+// propertyLoops expands the loops in a value that is not itself inside a loop. They are allowed only in a resource's properties.
 func (x *expansion) propertyLoops(v any, path string, b bindings) (any, error) {
 	switch v := v.(type) {
 	case map[string]any:
@@ -184,20 +183,20 @@ func (x *expansion) propertyLoops(v any, path string, b bindings) (any, error) {
 				return nil, x.misplaced(child(path, k))
 			}
 		}
-		out, err := x.members(v, keys, path, b)
+		out, err := x.entries(v, keys, path, b)
 		if err != nil {
 			return nil, err
 		}
-		for k, e := range out.members {
-			if _, stood := v[k]; !stood {
+		for k, e := range out.entries {
+			if _, inSource := v[k]; !inSource {
 				continue // a loop has produced it
 			}
-			if out.members[k], err = x.propertyLoops(e, child(path, k), b.below(k)); err != nil {
+			if out.entries[k], err = x.propertyLoops(e, child(path, k), b.below(k)); err != nil {
 				return nil, err
 			}
 		}
-		template.KeepOrder(out.members, v, out.order)
-		return out.members, nil
+		template.KeepOrder(out.entries, v, out.order)
+		return out.entries, nil
 	case []any:
 		out := make([]any, len(v))
 		for i, e := range v {

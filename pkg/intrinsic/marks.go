@@ -20,14 +20,14 @@ type Mark struct {
 	// Origin is the expression with everything but the secrets resolved. The value is unchanged if Origin and the secrets are
 	// unchanged.
 	Origin any
-	// Waits names what has to exist before the value can be known, sorted.
+	// Waits lists, sorted, the unknown references that the value depends on.
 	Waits []string
 	// Past is true if the value is not secret now, but another branch of an Fn::If is, so the previously deployed value may be. The
 	// fields that describe the secret are then empty.
 	Past bool
 }
 
-// marking is what the resolver's evaluations mark with; nil where the scope has no secrets.
+// marking returns a new marking for one evaluation, or nil if the scope has no secrets.
 func (r *Resolver) marking() *marking {
 	if r.scope.Secret == nil {
 		return nil
@@ -40,10 +40,10 @@ func (r *Resolver) marking() *marking {
 	return m
 }
 
-// importedSecrets names the secrets of other stacks that a value reads. Their names may be computed, so only an evaluation tells.
+// importedSecrets returns the secrets of other stacks that a value reads. It evaluates the value, because their names may be computed.
 func (r *Resolver) importedSecrets(v any) (names []string) {
 	if !mayImport(v) {
-		return nil // this is asked for every level of an expression, and each evaluation counts against the limit
+		return nil // this runs for every level of an expression, and each evaluation counts against the limit
 	}
 	note := func(name string) bool {
 		if Foreign(name) && r.scope.Secret(name) {
@@ -51,7 +51,7 @@ func (r *Resolver) importedSecrets(v any) (names []string) {
 		}
 		return false
 	}
-	_, _ = r.resolve(v, "", &marking{inside: true, origins: Origins{Secret: note}}) // the value's own evaluation tells what is wrong
+	_, _ = r.resolve(v, "", &marking{inside: true, origins: Origins{Secret: note}}) // the main evaluation reports any error
 	return names
 }
 
@@ -70,12 +70,12 @@ func mayImport(v any) bool {
 	return false
 }
 
-// marking notes which functions have read a secret. All its methods may be called on nil, which notes nothing.
+// marking records which functions have read a secret. Its recording methods do nothing on a nil receiver.
 type marking struct {
 	origins Origins
 	marks   []Mark
 	at      []string // the position in the resolved value
-	inside  bool     // of a function
+	inside  bool     // the evaluation is inside a function
 	read    bool     // that function has read a secret
 }
 
@@ -111,22 +111,22 @@ func (m *marking) refers(v any) bool {
 	return found
 }
 
-// mark describes what an expression has come to.
+// mark records and returns the Mark of the expression at the current position.
 func (m *marking) mark(expression any) Mark {
 	mark := m.origins.Of(expression)
 	for _, name := range mark.Secrets {
 		if id, _, attribute := strings.Cut(name, "."); attribute && !Foreign(name) {
-			// The secret may be another one as soon as its resource is.
+			// Replacing the resource may change the secret.
 			m.origins.resolved(map[string]any{"Ref": id}, &mark.Waits)
 		}
 	}
-	mark.Path, mark.Waits = slices.Clone(m.at), collections.SortUnique(mark.Waits)
+	mark.Path = slices.Clone(m.at)
+	mark.Waits = collections.SortUnique(mark.Waits)
 	m.marks = append(m.marks, mark)
 	return mark
 }
 
-// marked evaluates a function, and marks its value where that is made from a secret. An Fn::If is no more than the branch that
-// it comes to.
+// marked evaluates a function, and marks the result if it derives from a secret. Fn::If is treated as its selected branch.
 func (e *evaluation) marked(expression any, name string, arg any, path string) any {
 	m := e.marking
 	switch {
@@ -140,7 +140,8 @@ func (e *evaluation) marked(expression any, name string, arg any, path string) a
 		}
 		return out
 	}
-	m.inside, m.read = true, false
+	m.inside = true
+	m.read = false
 	out := e.function(name, arg, path)
 	m.inside = false
 	if m.read {

@@ -11,8 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// markedIn resolves properties written as JSON. Password and Other are secret parameters, and so is the Token of Maker; the
-// topic New is yet to be made.
+// markedIn resolves properties written as JSON. Password and Other are secret parameters, and so is the Token of Maker; the topic New
+// does not exist yet.
 func markedIn(t *testing.T, properties string) (any, []Mark) {
 	t.Helper()
 	tmpl, err := template.Parse([]byte(`{
@@ -73,7 +73,7 @@ func TestAValueCarriesItsMarkThroughFunctions(t *testing.T) {
 	}
 }
 
-// TestTheOriginOfASecretValue: digests of it are stored, so its form must stay.
+// Digests of the origin are stored, so its format must not change.
 func TestTheOriginOfASecretValue(t *testing.T) {
 	for expression, want := range map[string]string{
 		`{"Ref":"Password"}`: `[{"Ref":"Password"},["Password"]]`,

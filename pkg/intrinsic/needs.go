@@ -19,9 +19,9 @@ type Needs struct {
 	Zones []string
 }
 
-// Needed lists the facts that the live resources and outputs of the scope's template need and the scope does
-// not have. Branches of Fn::If that are not chosen need nothing. Conditions must be evaluated before. SSM
-// parameters are template.SSMParameters' matter.
+// Needed lists the external values that the template's resources and outputs need and that the scope lacks. It skips everything that a
+// condition excludes, including branches of Fn::If, so conditions must be evaluated first. For SSM parameters, see
+// template.SSMParameters.
 //
 // An export or an output whose name depends on a resource, which may not exist yet, is an error: CloudFormation
 // does not allow it either. So is a value that exceeds a limit. Problems of other kinds are left for Resolve to report.

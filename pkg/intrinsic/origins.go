@@ -13,12 +13,12 @@ type Origins struct {
 	Secret func(name string) bool
 	// Conditions are the evaluated conditions: only the chosen branch of an Fn::If counts.
 	Conditions map[string]bool
-	// Mappings are the template's.
+	// Mappings is the template's Mappings section.
 	Mappings map[string]any
 	// Resolve resolves an expression that refers to no secret.
 	Resolve func(v any, path string) (any, error)
 
-	// imported names the secrets of other stacks that a value reads; nil: none.
+	// imported returns the secrets of other stacks that a value reads. It may be nil.
 	imported func(v any) []string
 }
 
@@ -30,7 +30,7 @@ func NameOf(ref template.Reference) string {
 	return ref.Target + "." + ref.Attribute
 }
 
-// Of describes the value of an expression: all but the Path of its Mark.
+// Of returns the Mark of an expression, without its Path.
 func (o Origins) Of(expression any) Mark {
 	m := Mark{Secrets: o.secrets(expression)}
 	m.Origin = o.origin(expression, &m.Waits)
@@ -43,7 +43,7 @@ func (o Origins) References(v any, visit func(template.Reference)) {
 	template.WalkReferences(o.choose(v), "", visit)
 }
 
-// secrets names, sorted, those that a value refers to.
+// secrets returns the sorted names of the secrets that a value refers to.
 func (o Origins) secrets(v any) (names []string) {
 	if o.imported != nil {
 		names = o.imported(v)
@@ -56,7 +56,7 @@ func (o Origins) secrets(v any) (names []string) {
 	return collections.SortUnique(names)
 }
 
-// Branch is what an Fn::If comes to; any other value is returned as it is.
+// Branch returns the selected branch of an Fn::If, and any other value unchanged.
 func (o Origins) Branch(v any) any {
 	for {
 		name, arg, _ := template.Intrinsic(v)
@@ -69,19 +69,20 @@ func (o Origins) Branch(v any) any {
 		if !ok || !known {
 			return v
 		}
-		if v = list[2]; holds {
+		v = list[2]
+		if holds {
 			v = list[1]
 		}
 	}
 }
 
-// choose replaces every Fn::If by the branch that it comes to.
+// choose replaces every Fn::If with its selected branch.
 func (o Origins) choose(v any) any {
 	switch v := o.Branch(v).(type) {
 	case map[string]any:
 		out := make(map[string]any, len(v))
-		for k, member := range v {
-			out[k] = o.choose(member)
+		for k, field := range v {
+			out[k] = o.choose(field)
 		}
 		return out
 	case []any:
@@ -91,13 +92,13 @@ func (o Origins) choose(v any) any {
 	}
 }
 
-// Vanishes reports whether a value comes to AWS::NoValue: as an item of a list it leaves no position behind.
+// Vanishes reports whether a value evaluates to AWS::NoValue. Such a list item takes no index in the resolved list.
 func (o Origins) Vanishes(v any) bool {
 	name, arg, _ := template.Intrinsic(o.Branch(v))
 	return name == "Ref" && arg == "AWS::NoValue"
 }
 
-// origin is an expression with everything resolved that refers to no secret. Digests of it are stored, so its form stays.
+// origin returns the expression with all non-secret parts resolved. Digests of the result are stored, so its format must not change.
 func (o Origins) origin(v any, waits *[]string) any {
 	v = o.Branch(v)
 	if len(o.secrets(v)) == 0 {
@@ -134,13 +135,13 @@ func (o Origins) function(v any, name string, arg any, waits *[]string) any {
 			return o.sub(body, vars, waits)
 		}
 	case "Fn::FindInMap":
-		// The secret chooses from the mapping, so all of the mapping counts.
+		// The secret is a lookup key, so the value may depend on any entry of the mappings.
 		return []any{name, o.origin(arg, waits), o.Mappings}
 	}
 	return []any{name, o.origin(arg, waits)}
 }
 
-// sub is the origin of Fn::Sub: the body, and what its placeholders come to.
+// sub returns the origin of Fn::Sub: the body and the values of its placeholders.
 func (o Origins) sub(body string, vars map[string]any, waits *[]string) any {
 	values := map[string]any{}
 	for _, k := range template.Keys(vars) {

@@ -70,9 +70,9 @@ func TestResolvingIsDeterministicIdempotentAndLeavesNoFunction(t *testing.T) {
 		before := encodePlain(t, value)
 		once, err := resolver.Resolve(value, "P")
 		if err != nil {
-			// Select of an item that NoValue has shifted away is the only way that these go wrong.
+			// The only expected error is an Fn::Select from a list that AWS::NoValue has shortened.
 			if !strings.Contains(err.Error(), "the index is out of range") {
-				t.Fatalf("%v", err)
+				t.Fatalf("got %v, want no error or an index that is out of range", err)
 			}
 			return
 		}
@@ -100,7 +100,8 @@ func TestResolvingIsDeterministicIdempotentAndLeavesNoFunction(t *testing.T) {
 }
 
 func TestAValueWithoutUnknownsDoesNotDependOnWhatIsPending(t *testing.T) {
-	now, later := languageScope(t), languageScope(t)
+	now := languageScope(t)
+	later := languageScope(t)
 	later.Resources["Later"] = intrinsic.Resource{Type: "AWS::SNS::Topic", PhysicalID: "arn:later"}
 	later.Resources["Replaced"] = intrinsic.Resource{Type: "AWS::SQS::Queue", PhysicalID: "https://sqs.eu-west-1.amazonaws.com/123456789012/new"}
 	later.Imports["Soon"] = "here"

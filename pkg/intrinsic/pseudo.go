@@ -27,10 +27,9 @@ func PartitionOf(region string) string { return findPartition(region).Name }
 // URLSuffixOf is the domain of a region's services ("amazonaws.com"), or "" when it is not a region's name.
 func URLSuffixOf(region string) string { return findPartition(region).URLSuffix }
 
-// PseudoFor gives the pseudo parameters of a stack. The StackID ends in a UUID that is derived from account,
-// region and name: it stays the same from deploy to deploy, and templates that cut a unique suffix out of it
-// (its last part, or the part after the UUID's fourth "-") get one. cdkd ends it in the word cdkd
-// (docs/state-format.md#names), on which such templates fail; WithRecordedStackID keeps that where it is already in use.
+// PseudoFor returns the pseudo parameters of a stack. StackID ends in a UUID that is derived from the account, region and name, so it
+// is stable across deploys. Some templates take a unique suffix from it: the UUID, or the part after its fourth "-". They fail with
+// cdkd's stack ID, which ends in "cdkd" (docs/state-format.md#names). WithRecordedStackID keeps that ID for stacks that already use it.
 func PseudoFor(account, region, stack string) Pseudo {
 	p := Pseudo{AccountID: account, Region: region, Partition: PartitionOf(region), URLSuffix: URLSuffixOf(region), StackName: stack}
 	prefix := p.stackIDPrefix()
@@ -42,8 +41,8 @@ func (p Pseudo) stackIDPrefix() string {
 	return fmt.Sprintf("arn:%s:cloudformation:%s:%s:stack/%s/", p.Partition, p.Region, p.AccountID, p.StackName)
 }
 
-// WithRecordedStackID returns the pseudo parameters with the StackID that cdkd gives the stack, if any of the
-// recorded values (properties, outputs) holds it: a stack that cdkd has deployed keeps the names made from it.
+// WithRecordedStackID switches to cdkd's stack ID if any of the stored properties or outputs contains it. A stack that cdkd deployed
+// thus keeps the names that derive from that ID.
 func (p Pseudo) WithRecordedStackID(recorded ...any) Pseudo {
 	id := p.stackIDPrefix() + "cdkd"
 	for _, v := range recorded {

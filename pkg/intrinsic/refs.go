@@ -70,8 +70,8 @@ func (e *evaluation) refersOutside(name string) string {
 	return ""
 }
 
-// resource finds a resource that can be read. Otherwise problem is what the reference evaluates to: an
-// Unknown named waitsFor, or a failure.
+// resource looks up an existing resource. If there is none, problem is the result of the reference: a failure, or an Unknown that
+// refers to waitsFor.
 func (e *evaluation) resource(name, path, waitsFor string) (r Resource, problem any) {
 	r, recorded := e.scope.Resources[name]
 	t := e.scope.Template
@@ -143,18 +143,18 @@ func (e *evaluation) attribute(name, attr, path string) any {
 	return v
 }
 
-// maxStated ends the walk from one resource's property to that of another.
+// maxStated limits how many references the method stated follows from one resource's property to another's.
 const maxStated = 8
 
-// stated is an attribute of a resource that is yet to be made, as the template states the property of that name; else
-// what is given.
-func (e *evaluation) stated(name, attr string, otherwise any) any {
+// stated predicts an attribute of a resource that does not exist yet from the template's property of the same name. If it can't, it
+// returns fallback.
+func (e *evaluation) stated(name, attr string, fallback any) any {
 	declared := e.scope.Template.Resources[name]
-	if declared == nil || declared.Properties[attr] == nil || e.stating == maxStated {
-		return otherwise
+	if declared == nil || declared.Properties[attr] == nil || e.statedDepth == maxStated {
+		return fallback
 	}
 	if template.IsCustomResource(declared.Type) {
-		return otherwise // a handler's response is unrelated to the properties
+		return fallback // a handler's response is unrelated to the properties
 	}
 	key := name + "." + attr
 	if v, found := e.known[key]; found {
@@ -166,10 +166,11 @@ func (e *evaluation) stated(name, attr string, otherwise any) any {
 	if e.known == nil {
 		e.known = map[string]any{}
 	}
-	e.known[key] = otherwise // for those that state each other's in a circle
-	aside := *e
-	aside.diags, aside.stating = nil, e.stating+1 // its own resource reports what is wrong there
-	if v := aside.value(declared.Properties[attr], ""); v != (NoValue{}) {
+	e.known[key] = fallback // ends the recursion if the references form a cycle
+	inner := *e
+	inner.diags = nil // errors are reported when that resource is resolved
+	inner.statedDepth = e.statedDepth + 1
+	if v := inner.value(declared.Properties[attr], ""); v != (NoValue{}) {
 		if _, stop := blocked(v); !stop {
 			e.known[key] = v
 			if !e.document {
@@ -210,15 +211,18 @@ func (e *evaluation) sub(arg any, path string) any {
 	for _, k := range template.Keys(vars) {
 		v := e.value(vars[k], child(item(path, 1), k))
 		values[k] = sized{v, e.size}
-		if all.Add(e.size); !e.admit(all, path) {
+		all.Add(e.size)
+		if !e.admit(all, path) {
 			return failed{}
 		}
 	}
-	texts, length := make([]string, 0, len(parts)), 0
+	texts := make([]string, 0, len(parts))
+	length := 0
 	var operands []any
 	for _, part := range parts {
 		if part.Name == "" {
-			texts, length = append(texts, part.Text), length+len(part.Text)
+			texts = append(texts, part.Text)
+			length = length + len(part.Text)
 			continue
 		}
 		filled, own := values[part.Name]
@@ -259,7 +263,7 @@ func (e *evaluation) placeholder(part template.SubPart, path string) any {
 	return e.attribute(part.Target, part.Attribute, path)
 }
 
-// numbersAsText is the value of a parameter as it is where nothing gives it a type: its numbers are text.
+// numbersAsText converts the numbers in a parameter's value to strings, for contexts where no schema determines their type.
 func numbersAsText(v any) any {
 	switch v := v.(type) {
 	case json.Number:

@@ -9,10 +9,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// Ref returns what Ref of a resource gives: its physical id, or the part or attribute that CloudFormation
-// documents for the type (docs/state-format.md#physical-ids; "Return values" of each type's page in
-// https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-template-resource-type-ref.html).
-// ok is false when the record does not hold it.
+// Ref returns the value of Ref for a resource: its physical ID, or the part or attribute that CloudFormation documents for the type
+// (docs/state-format.md#physical-ids; "Return values" of each type's page in
+// https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-template-resource-type-ref.html). ok is false if the state
+// lacks the value.
 func Ref(scope *Scope, r Resource) (value any, ok bool) {
 	v, problem := refValue(scope, r)
 	return v, problem == ""
@@ -71,8 +71,8 @@ func refValue(scope *Scope, r Resource) (v any, problem string) {
 	return schemaRef(scope, r)
 }
 
-// refFromAttribute reads the attribute that Ref of the type gives. Without it the physical id will do only
-// when it has the shape of one: an id in several parts is never a Ref.
+// refFromAttribute returns the attribute that is the type's Ref value. If the state lacks it, the physical ID is used. Of a composite
+// ID only the first part is used, and never in place of an ARN.
 func refFromAttribute(r Resource, attribute string) (any, string) {
 	if v, ok := r.Attributes[attribute]; ok && v != nil {
 		return v, ""
@@ -86,7 +86,7 @@ func refFromAttribute(r Resource, attribute string) (any, string) {
 	return r.PhysicalID, ""
 }
 
-// glueTable is the table's name, which may hold a "|": what follows the database, and the catalog where the id begins with one.
+// glueTable returns the table name from the ID database|table or catalog|database|table. The name may itself contain "|".
 func glueTable(r Resource) string {
 	first, rest, several := strings.Cut(r.PhysicalID, "|")
 	if !several {
@@ -98,7 +98,7 @@ func glueTable(r Resource) string {
 	return rest
 }
 
-// accountID is the shape of an account's id, which is its default catalog's, too.
+// accountID matches an account ID, which is also the ID of the account's default Glue catalog.
 var accountID = lazy.Regexp(`^[0-9]{12}$`)
 
 // webACLRef turns arn:aws:wafv2:region:account:regional/webacl/name/id into name|id|REGIONAL.
@@ -114,7 +114,7 @@ func webACLRef(id string) string {
 	return parts[2] + "|" + parts[3] + "|" + scope
 }
 
-// recorded is the first of the names that is recorded as text, else the fallback.
+// recorded returns the first non-empty string that the resource's state has under one of the names, or fallback.
 func recorded(r Resource, fallback string, names ...string) string {
 	for _, name := range names {
 		for _, from := range []map[string]any{r.Attributes, r.Properties, r.Observed} {
@@ -126,8 +126,8 @@ func recorded(r Resource, fallback string, names ...string) string {
 	return fallback
 }
 
-// schemaRef is what the type's schema says that Ref returns: values of a Cloud Control identifier, or recorded ones, joined
-// by "|" or as the schema's template has them; else the whole id.
+// schemaRef builds the Ref value that the type's schema describes. It takes the parts from the Cloud Control identifier or the state,
+// and joins them with "|" or fills them into the schema's template. The fallback is the physical ID.
 func schemaRef(scope *Scope, r Resource) (any, string) {
 	t, ok := scope.lookupSchema(r.Type)
 	if !ok {
@@ -163,12 +163,12 @@ func schemaRef(scope *Scope, r Resource) (any, string) {
 	return strings.Join(parts, "|"), ""
 }
 
-// refPart is the value at one of the paths that Ref consists of, "" when nothing holds it.
+// refPart returns one part of the Ref value, or "" if it is not available.
 func refPart(scope *Scope, t *schema.Type, r Resource, path string) string {
 	if part, ok := identifierPart(t, r.PhysicalID, path); ok {
 		return part
 	}
-	// A recorded attribute counts; a property of the template would only be what was asked for.
+	// Prefer the attribute, which AWS returned. A property is only the requested value.
 	if v, _ := r.Attributes[path].(string); v != "" {
 		return v
 	}
@@ -181,7 +181,7 @@ func refPart(scope *Scope, t *schema.Type, r Resource, path string) string {
 	if len(t.RefPaths()) > 1 || len(t.PrimaryIdentifier) < 2 {
 		return ""
 	}
-	// A shorter id than the identifier begins or ends as that does.
+	// An ID with fewer parts than the primary identifier still has the same first or last part.
 	switch at := slices.Index(t.PrimaryIdentifier, path); at {
 	case -1:
 		v, _ := schemaAttribute(scope, r, path)
@@ -197,7 +197,7 @@ func refPart(scope *Scope, t *schema.Type, r Resource, path string) string {
 }
 
 // identifierPart is the part of a Cloud Control identifier that holds a property or attribute. It only
-// applies to an id with as many parts as the type's primary identifier.
+// applies to an ID with as many parts as the type's primary identifier.
 func identifierPart(t *schema.Type, id, name string) (string, bool) {
 	parts := strings.Split(id, "|")
 	if len(parts) != len(t.PrimaryIdentifier) {

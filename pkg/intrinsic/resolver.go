@@ -15,8 +15,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// Unknown stands for a value that only exists after a deploy: a Ref or GetAtt of a resource that is yet to
-// be created or replaced. A function over an unknown is unknown.
+// Unknown is a value that is known only after a deploy: a Ref or Fn::GetAtt of a resource that will be created or replaced. A function
+// with an unknown argument is also unknown.
 type Unknown struct {
 	// Refs lists what it waits for, sorted: "Bucket", "Role.Arn"; "export:Name" for a pending import,
 	// "output:Stack|Region|Name" for a pending stack output.
@@ -57,8 +57,7 @@ type Scope struct {
 	// Conditions holds the evaluated conditions.
 	Conditions map[string]bool
 	Pseudo     Pseudo
-	// Resources holds every resource of the stack, by logical id. A resource of the template that is not in
-	// it does not exist yet: as if Pending.
+	// Resources holds every resource of the stack, by logical ID. A resource that is only in the template is treated as Pending.
 	Resources map[string]Resource
 	// Stated makes Fn::GetAtt of a resource that does not exist yet return the template's property of that name. AWS may normalize the
 	// value, so use this only for validation, never for values that are compared or sent.
@@ -75,8 +74,8 @@ type Scope struct {
 	// Secret reports whether a parameter or attribute (NameOf), or a value of another stack (Foreign), is secret. ResolveMarked uses
 	// it. Nil means that nothing is secret.
 	Secret func(name string) bool
-	// Schema looks a resource type up (schema.Lookup): what Ref returns and which attributes are parts of
-	// the identifier. nil: schema.Lookup.
+	// Schema returns a type's schema, which says what Ref returns and which attributes are parts of the identifier. The default is
+	// schema.Lookup.
 	Schema func(typ string) (*schema.Type, bool)
 }
 
@@ -87,7 +86,7 @@ type Scope struct {
 type Resolver struct {
 	scope *Scope
 	work  *budget.Work
-	// stated holds the attributes that Scope.Stated has given a value, by "LogicalID.Attribute".
+	// stated caches the attributes that were predicted because of Scope.Stated, by "LogicalID.Attribute".
 	stated *sync.Map
 }
 
@@ -96,9 +95,9 @@ func NewResolver(scope *Scope) *Resolver {
 	return &Resolver{scope: scope, work: new(budget.Work), stated: new(sync.Map)}
 }
 
-// Resolve replaces every intrinsic function in a value. What depends on something that does not exist yet
-// becomes Unknown at its place; its known siblings stay. A value that is AWS::NoValue becomes NoValue. The
-// path ("Properties.Role") is where the value stands and starts the path of every problem.
+// Resolve evaluates every intrinsic function in a value. A part that depends on something that does not exist yet becomes Unknown, and
+// the other parts are still resolved. AWS::NoValue becomes NoValue. path is the value's position, such as "Properties.Role", and
+// prefixes the path of every diagnostic.
 //
 // The error is diag.Diagnostics with all problems found, not just the first. Values are not quoted in it.
 // An exceeded limit ends the evaluation, and is the last of them.
@@ -148,7 +147,7 @@ func (r *Resolver) ResolvePropertiesMarked(props map[string]any, path string) (m
 	return m, marks, nil
 }
 
-// InResource returns the error with the logical id filled in where a diagnostic names none.
+// InResource returns the error with the logical ID filled in where a diagnostic names none.
 func InResource(err error, logicalID string) error {
 	var ds diag.Diagnostics
 	if !errors.As(err, &ds) {

@@ -11,10 +11,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// returnsFile says what Ref of each type returns and which page tells so.
+// returnsFile lists the Ref value of each type, with its documentation page.
 const returnsFile = "../../internal/tools/schemagen/returns.tsv"
 
-// Each value of a resource has a text of its own here, so that the Ref that is expected can be written from the table alone.
+// Every value of a resource is distinct here, so the expected Ref follows from the table alone.
 func TestRefAndGetAttGiveWhatTheTableSays(t *testing.T) {
 	body, err := os.ReadFile(returnsFile)
 	if err != nil {
@@ -69,7 +69,7 @@ func TestRefAndGetAttGiveWhatTheTableSays(t *testing.T) {
 	}
 }
 
-// valueOf makes a text of the shape that a value of that name has.
+// valueOf returns a string in the format that the property's name implies.
 func valueOf(path string, i int) string {
 	switch {
 	case strings.HasSuffix(strings.ToUpper(path), "ARN"):
@@ -82,7 +82,7 @@ func valueOf(path string, i int) string {
 	return fmt.Sprintf("value%d", i)
 }
 
-// expected writes a Ref of the table with values.
+// expected fills values into a Ref pattern from the table.
 func expected(ref string, values map[string]string) string {
 	if strings.Contains(ref, "${") {
 		for path, value := range values {
@@ -97,7 +97,7 @@ func expected(ref string, values map[string]string) string {
 	return strings.Join(paths, "|")
 }
 
-func TestWhatIsOnlyWrittenIsNoAttribute(t *testing.T) {
+func TestAWriteOnlyPropertyIsNotAnAttribute(t *testing.T) {
 	tmpl := mustParse(t, `{"Resources": {"Db": {"Type": "AWS::RDS::DBInstance", "Properties": {"MasterUserPassword": "x"}},
 	 "P": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Fn::GetAtt": ["Db", "MasterUserPassword"]}}}}}`)
 	got := intrinsic.CheckAttributes(tmpl, schema.Lookup).Err()

@@ -16,13 +16,13 @@ type RuleAttribute struct {
 	Parameter string
 	IDs       []string
 	List      bool
-	// Type is the type of one of these, "AWS::EC2::VPC::Id", and Name one of its attributes: "VpcId", "Tags.Department".
+	// Type is the type of each ID, such as "AWS::EC2::VPC::Id". Name is the attribute, such as "VpcId" or "Tags.Department".
 	Type, Name string
 }
 
-// RuleAttributes lists the attributes that CheckRules will want, each once, for the facts that are called ValueOfFact: a text, or
-// a list ([]any) where the parameter is one. An Unknown for a fact lets the rule pass. An attribute that its type does not have
-// (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/intrinsic-function-reference-rules.html) is left out.
+// RuleAttributes lists the distinct attributes that CheckRules needs. The caller passes each value under its ValueOfFact key, as a
+// string, or as []any for a list parameter. An Unknown value lets the rule pass. Attributes that the parameter's type does not support
+// are omitted (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/intrinsic-function-reference-rules.html).
 func RuleAttributes(t *template.Template, params map[string]any) []RuleAttribute {
 	var out []RuleAttribute
 	add := func(name, attribute string) {
@@ -77,7 +77,7 @@ func RuleAttributes(t *template.Template, params map[string]any) []RuleAttribute
 	return out
 }
 
-// elementType is the type of what a parameter names, or of each where it names several.
+// elementType returns a parameter's type without the SSM and List<…> wrappers.
 func elementType(p *template.Parameter) string {
 	typ := p.Type
 	if inner, ssm := p.SSMType(); ssm {

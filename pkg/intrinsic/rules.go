@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// ValueOfFact is the key under which CheckRules finds an attribute of what a parameter names, for Fn::ValueOf
-// and Fn::ValueOfAll: "value-of:VpcId.Tags.Department". RuleAttributes lists those that a template needs.
+// ValueOfFact is the key under which CheckRules finds an attribute of the resource that a parameter identifies, for Fn::ValueOf and
+// Fn::ValueOfAll: "value-of:VpcId.Tags.Department". RuleAttributes lists those that a template needs.
 func ValueOfFact(parameter, attribute string) string {
 	return "value-of:" + parameter + "." + attribute
 }
@@ -20,28 +20,29 @@ func ValueOfFact(parameter, attribute string) string {
 // must hold (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/rules-section-structure.html). One that depends on
 // an Unknown passes.
 //
-// A rule that refers to a parameter of an AWS::SSM::Parameter::Value<…> type that has no bound value is left
-// out: BindParameters does not read what nothing but Rules refers to. That is the case of the CDK's
-// CheckBootstrapVersion, whose bootstrap stack a deploy without CloudFormation does not need.
+// A rule is skipped if it refers to an AWS::SSM::Parameter::Value<…> parameter that BindParameters left unbound. This applies to the
+// CDK's CheckBootstrapVersion, because a deploy without CloudFormation does not need the bootstrap stack.
 //
-// Facts (ValueOfFact) answer Fn::ValueOf and Fn::ValueOfAll; an assertion that needs one that is in none of
-// them is an error.
+// facts has the values for Fn::ValueOf and Fn::ValueOfAll, keyed by ValueOfFact. A missing value is an error.
 func CheckRules(t *template.Template, params map[string]any, pseudo Pseudo, facts ...map[string]any) diag.Diagnostics {
 	known := map[string]any{}
 	for _, f := range facts {
 		maps.Copy(known, f)
 	}
 	var ds diag.Diagnostics
-	scope, work := &Scope{Template: t, Parameters: params, Pseudo: pseudo}, new(budget.Work)
+	scope := &Scope{Template: t, Parameters: params, Pseudo: pseudo}
+	work := new(budget.Work)
 	for _, name := range slices.Sorted(maps.Keys(t.Rules)) {
 		rule, ok := t.Rules[name].(map[string]any)
 		if !ok || unboundSSM(t, rule, params) {
 			continue
 		}
 		e := newConditions(t, scope, work).e
-		e.place, e.facts = inRules, known
+		e.place = inRules
+		e.facts = known
 		e.checkRule(name, rule)
-		if ds = append(ds, e.diags...); e.stopped {
+		ds = append(ds, e.diags...)
+		if e.stopped {
 			break
 		}
 	}
@@ -106,8 +107,8 @@ func (e *evaluation) texts(v any, path string) ([]string, any) {
 	return out, nil
 }
 
-// textsAndText evaluates [[strings], string]; purpose says in a message what the string is for. stop is what the
-// function comes to when they can't be had, nil when they can.
+// textsAndText evaluates the arguments [[strings], string]. purpose describes the string in an error message. If an argument is unknown
+// or invalid, stop is not nil, and the caller returns it.
 func (e *evaluation) textsAndText(arg any, path, purpose string) (values []string, s string, stop any) {
 	list, ok := e.arguments(arg, path, 2, 2, "a list of strings and a string")
 	if !ok {

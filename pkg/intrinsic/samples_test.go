@@ -52,12 +52,13 @@ func TestTemplatesOfCdkdsSamplesResolveToWhatCdkdRecorded(t *testing.T) {
 		decodeNumbers(t, file, &state)
 		tmpl, err := template.Parse(data)
 		if err != nil {
-			t.Errorf("%s: %v", rel, err)
+			t.Errorf("%s: unexpected error: %v", rel, err)
 			continue
 		}
 		steps++
 		n, m := compareSample(t, rel+" "+stack, tmpl, state, states)
-		resources, outputs = resources+n, outputs+m
+		resources = resources + n
+		outputs = outputs + m
 	}
 	if resources == 0 {
 		t.Fatal("nothing was compared")
@@ -65,8 +66,7 @@ func TestTemplatesOfCdkdsSamplesResolveToWhatCdkdRecorded(t *testing.T) {
 	t.Logf("%d deploys compared: %d resources, %d outputs", steps, resources, outputs)
 }
 
-// withPlainParameters does what a later step does with dynamic references to SSM parameters that are no secrets,
-// and which cdkd records by value.
+// withPlainParameters resolves the dynamic references to non-secret SSM parameters, because cdkd stores their values.
 func withPlainParameters(v any) any {
 	switch v := v.(type) {
 	case string:
@@ -93,7 +93,7 @@ func explained(err error) bool {
 	return strings.Contains(err.Error(), "Fn::Split splits a string: found a list")
 }
 
-// comparable leaves out the steps after which state and template differ by intention.
+// comparable returns false for the steps after which state and template differ on purpose.
 func comparable(step string) bool {
 	name := filepath.Base(step)
 	for _, word := range []string{"rollback", "refused", "fails", "reversed", "drift", "SIG", "kill", "interrupt", "blocked", "import", "orphan", "refresh", "synth", "prune", "diff"} {
@@ -111,7 +111,7 @@ func decodeNumbers(t *testing.T, file string, into any) {
 		t.Fatal(err)
 	}
 	if err := format.Unmarshal(data, into); err != nil {
-		t.Fatalf("%s: %v", file, err)
+		t.Fatalf("%s: unexpected error: %v", file, err)
 	}
 }
 
@@ -119,7 +119,7 @@ func compareSample(t *testing.T, label string, tmpl *template.Template, state sa
 	t.Helper()
 	params, ds := tmpl.BindParameters(nil, map[string]any{template.SSMFact("/golden/pre/existing"): "preval"})
 	if err := ds.Err(); err != nil {
-		t.Errorf("%s: %v", label, err)
+		t.Errorf("%s: unexpected error: %v", label, err)
 		return
 	}
 	var recorded []any
@@ -129,7 +129,7 @@ func compareSample(t *testing.T, label string, tmpl *template.Template, state sa
 	pseudo := intrinsic.PseudoFor("000000000000", state.Region, state.StackName).WithRecordedStackID(append(recorded, state.Outputs)...)
 	conditions, ds := intrinsic.EvaluateConditions(tmpl, params, pseudo)
 	if err := ds.Err(); err != nil {
-		t.Errorf("%s: %v", label, err)
+		t.Errorf("%s: unexpected error: %v", label, err)
 		return
 	}
 	scope := &intrinsic.Scope{Template: tmpl, Parameters: params, Conditions: conditions, Pseudo: pseudo,
@@ -148,7 +148,7 @@ func compareSample(t *testing.T, label string, tmpl *template.Template, state sa
 		got, err := r.ResolveProperties(declared.Properties, "Properties")
 		if err != nil {
 			if !explained(err) {
-				t.Errorf("%s %s: %v", label, id, err)
+				t.Errorf("%s %s: unexpected error: %v", label, id, err)
 			}
 			continue
 		}
@@ -168,7 +168,7 @@ func compareSample(t *testing.T, label string, tmpl *template.Template, state sa
 		}
 		got, err := r.Resolve(o.Value, "Outputs."+name+".Value")
 		if err != nil {
-			t.Errorf("%s: %v", label, err)
+			t.Errorf("%s: unexpected error: %v", label, err)
 			continue
 		}
 		outputs++
@@ -179,7 +179,7 @@ func compareSample(t *testing.T, label string, tmpl *template.Template, state sa
 	return resources, outputs
 }
 
-// publish makes the outputs of the other stacks of the same step, which hold the export names too, readable.
+// publish adds the outputs and exports of the step's other stacks to the scope.
 func publish(t *testing.T, scope *intrinsic.Scope, states []string, label string) {
 	t.Helper()
 	step, _, _ := strings.Cut(label, " ")

@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// What the tables derive has to be an attribute of the type.
+// Every derived attribute must exist in the type's schema.
 func TestDerivedAttributesExist(t *testing.T) {
 	scope := &intrinsic.Scope{Pseudo: intrinsic.PseudoFor("123456789012", "eu-west-1", "S")}
 	derived := 0

@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// arguments resolves a function's list of arguments, whose number is bounded.
+// arguments checks that arg is a list of atLeast to atMost arguments, and returns it.
 func (e *evaluation) arguments(arg any, path string, atLeast, atMost int, shape string) ([]any, bool) {
 	list, ok := arg.([]any)
 	if !ok || len(list) < atLeast || len(list) > atMost {
@@ -63,7 +63,8 @@ func (e *evaluation) split(arg any, path string) any {
 	if !ok {
 		return failed{}
 	}
-	delimiter, source := e.value(list[0], item(path, 0)), e.value(list[1], item(path, 1))
+	delimiter := e.value(list[0], item(path, 0))
+	source := e.value(list[1], item(path, 1))
 	if b, stop := blocked(delimiter, source); stop {
 		return b
 	}
@@ -90,7 +91,8 @@ func (e *evaluation) selectItem(arg any, path string) any {
 	if !ok {
 		return failed{}
 	}
-	index, values := e.value(list[0], item(path, 0)), e.value(list[1], item(path, 1))
+	index := e.value(list[0], item(path, 0))
+	values := e.value(list[1], item(path, 1))
 	if b, stop := blocked(index); stop {
 		if _, bad := b.(failed); bad {
 			return b
@@ -120,7 +122,7 @@ func (e *evaluation) selectItem(arg any, path string) any {
 	return items[n]
 }
 
-// base64 evaluates Fn::Base64: of the UTF-8 bytes of the string
+// base64 evaluates Fn::Base64, which encodes the UTF-8 bytes of the string
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/intrinsic-function-reference-base64.html).
 func (e *evaluation) base64(arg any, path string) any {
 	v := e.value(arg, path)
@@ -138,7 +140,7 @@ func (e *evaluation) base64(arg any, path string) any {
 	return base64.StdEncoding.EncodeToString([]byte(s))
 }
 
-// length evaluates Fn::Length: of a list, whose items may be unknown
+// length evaluates Fn::Length. The list's items may be unknown
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/intrinsic-function-reference-length.html).
 func (e *evaluation) length(arg any, path string) any {
 	switch v := e.value(arg, path).(type) {
@@ -151,8 +153,8 @@ func (e *evaluation) length(arg any, path string) any {
 	}
 }
 
-// toJSONString evaluates Fn::ToJsonString: compact, keys in the template's order; those of a value that is read from a
-// resource are sorted. A Number parameter becomes text, as wherever it is used
+// toJSONString evaluates Fn::ToJsonString. The JSON is compact and keeps the template's key order, but the keys of a value from a
+// resource are sorted. A Number parameter becomes a string
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/intrinsic-function-reference-ToJsonString.html).
 func (e *evaluation) toJSONString(arg any, path string) any {
 	inside := e.document

@@ -2,8 +2,7 @@ package intrinsic
 
 import "github.com/slipway-cdk/slipway/pkg/template"
 
-// HasUnknown lists, sorted and distinct, what the Unknowns inside a value wait for. It is nil for a value
-// that is known throughout.
+// HasUnknown returns the sorted, distinct Refs of all Unknowns in a value, or nil if the value is fully known.
 func HasUnknown(v any) []string {
 	var refs []string
 	gather(v, &refs)
