@@ -10,14 +10,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// awsValue is what a value of an AWS-specific parameter type looks like. CloudFormation asks the account whether there is such
-// a thing; what does not look like one can't exist anywhere.
+// awsValue is the format of an AWS-specific parameter type. CloudFormation checks that the value exists in the account. A value in the
+// wrong format can't exist in any account.
 type awsValue struct {
-	pattern func() *regexp.Regexp
-	is      string
+	pattern     func() *regexp.Regexp
+	description string
 }
 
-// resourceID is the form of EC2's ids, with 8 or, since 2016, 17 digits
+// resourceID returns the format of an EC2 resource ID, which has 8 or, since 2016, 17 digits
 // (https://docs.aws.amazon.com/AWSEC2/latest/UserGuide/resource-ids.html).
 func resourceID(prefix, what string) awsValue {
 	return awsValue{lazy.Regexp(`^` + prefix + `-([0-9a-f]{8}|[0-9a-f]{17})$`), "the id of " + what + ": " + prefix + "- and 8 or 17 hexadecimal digits"}
@@ -49,23 +49,24 @@ var awsValues = map[string]awsValue{
 	},
 }
 
-// exists refuses a value that nothing of the parameter's AWS-specific type can have.
-func (p *Parameter) exists(text string) (diag.Diagnostic, bool) {
+// checkFormat returns a diagnostic and true if text does not have the format of the parameter's AWS-specific type.
+func (p *Parameter) checkFormat(text string) (diag.Diagnostic, bool) {
 	v, special := awsValues[itemType(p.Type)]
 	if !special || v.pattern().MatchString(text) {
 		return diag.Diagnostic{}, false
 	}
-	return p.nothing("it is not " + v.is), true
+	return p.impossibleValue("it is not " + v.description), true
 }
 
-// nothing says that there can't be what the parameter names.
-func (p *Parameter) nothing(why string) diag.Diagnostic {
+// impossibleValue returns the diagnostic for a value that can't identify an existing resource.
+func (p *Parameter) impossibleValue(why string) diag.Diagnostic {
 	d := p.problem("there can't be such a value", "the type is "+p.Type+", and "+why, "Supply one that exists in the stack's account and region.")
 	d.ShowValue = !p.NoEcho
 	return d
 }
 
-// ZonesElsewhere refuses availability zones of other regions, for a stack in this one. values are those that BindParameters gives.
+// ZonesElsewhere reports the parameters that name an Availability Zone outside the stack's region. values is the result of
+// BindParameters.
 func (t *Template) ZonesElsewhere(region string, values map[string]any) diag.Diagnostics {
 	var ds diag.Diagnostics
 	for _, name := range slices.Sorted(maps.Keys(t.Parameters)) {
@@ -79,7 +80,7 @@ func (t *Template) ZonesElsewhere(region string, values map[string]any) diag.Dia
 		}
 		for _, item := range items {
 			if zone, ok := item.(string); ok && !strings.HasPrefix(zone, region) {
-				ds = append(ds, p.nothing("the stack is in "+region))
+				ds = append(ds, p.impossibleValue("the stack is in "+region))
 			}
 		}
 	}
@@ -88,5 +89,5 @@ func (t *Template) ZonesElsewhere(region string, values map[string]any) diag.Dia
 
 const zoneName = "AWS::EC2::AvailabilityZone::Name"
 
-// itemType is what a list type is a list of, and any other type itself.
+// itemType returns T for List<T>, and any other type unchanged.
 func itemType(typ string) string { return strings.TrimSuffix(strings.TrimPrefix(typ, "List<"), ">") }

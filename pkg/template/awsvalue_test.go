@@ -14,7 +14,7 @@ func typed(t *testing.T, parameter string) *Template {
 	return parsed
 }
 
-func TestAnAWSTypeTakesOnlyWhatCanExist(t *testing.T) {
+func TestAnAWSTypeAcceptsOnlyWellFormedValues(t *testing.T) {
 	for _, tt := range []struct {
 		typ        string
 		good, none []string
@@ -31,10 +31,11 @@ func TestAnAWSTypeTakesOnlyWhatCanExist(t *testing.T) {
 		{"AWS::Route53::HostedZone::Id", []string{"Z23YXV4OVPL04A", "/hostedzone/Z23YXV4OVPL04A"}, []string{"example.com", ""}},
 		{"AWS::SSM::Parameter::Name", []string{"one", "/a/b.c_d-e", "arn:aws:ssm:eu-west-1:123456789012:parameter/a"}, []string{"", "a b", "a/b", "/a//b"}},
 	} {
-		plain, list := typed(t, `{"Type":"`+tt.typ+`"}`), typed(t, `{"Type":"List<`+tt.typ+`>"}`)
+		plain := typed(t, `{"Type":"`+tt.typ+`"}`)
+		list := typed(t, `{"Type":"List<`+tt.typ+`>"}`)
 		for _, value := range tt.good {
 			if _, diags := plain.BindParameters(map[string]string{"P": value}, nil); len(diags) > 0 {
-				t.Errorf("%s %q: %v", tt.typ, value, diags)
+				t.Errorf("%s %q: unexpected diagnostics: %v", tt.typ, value, diags)
 			}
 		}
 		for _, value := range tt.none {
@@ -53,7 +54,7 @@ func TestAHiddenParameterIsNotShown(t *testing.T) {
 	for declaration, shown := range map[string]bool{`{"Type":"AWS::EC2::VPC::Id"}`: true, `{"Type":"AWS::EC2::VPC::Id","NoEcho":true}`: false} {
 		_, diags := typed(t, declaration).BindParameters(map[string]string{"P": "mine"}, nil)
 		if len(diags) != 1 || diags[0].ShowValue != shown || strings.Contains(diags.Error(), "mine") {
-			t.Errorf("%s: %+v", declaration, diags)
+			t.Errorf("%s: got %+v, want one diagnostic without the value and with ShowValue %v", declaration, diags, shown)
 		}
 	}
 }
@@ -61,9 +62,9 @@ func TestAHiddenParameterIsNotShown(t *testing.T) {
 func TestAZoneOfAnotherRegionDoesNotExistHere(t *testing.T) {
 	parsed := typed(t, `{"Type":"List<AWS::EC2::AvailabilityZone::Name>"}`)
 	if diags := parsed.ZonesElsewhere("eu-west-1", map[string]any{"P": []any{"eu-west-1a", "eu-west-1b"}}); len(diags) > 0 {
-		t.Error(diags)
+		t.Errorf("unexpected diagnostics: %v", diags)
 	}
 	if diags := parsed.ZonesElsewhere("eu-west-1", map[string]any{"P": []any{"eu-west-1a", "us-east-1b"}}); len(diags) != 1 || !strings.Contains(diags.Error(), "the stack is in eu-west-1") {
-		t.Error(diags)
+		t.Errorf("got %v, want one error that names the stack's region", diags)
 	}
 }

@@ -42,12 +42,13 @@ func (t *Template) BindParameters(supplied map[string]string, facts map[string]a
 				Next: "Supply only parameters that the template declares."})
 		}
 	}
-	used, ruled := t.usedParameters("Resources", "Outputs", "Conditions"), t.usedParameters("Rules")
+	used := t.usedParameters("Resources", "Outputs", "Conditions")
+	usedInRules := t.usedParameters("Rules")
 	bound := map[string]any{}
 	for _, name := range names {
 		p := t.Parameters[name]
 		_, ssm := p.SSMType()
-		if ssm && !used[name] && !ruled[name] {
+		if ssm && !used[name] && !usedInRules[name] {
 			continue
 		}
 		text, ok := supplied[name]
@@ -62,21 +63,23 @@ func (t *Template) BindParameters(supplied map[string]string, facts map[string]a
 			continue
 		}
 		v, problems := p.bind(text, facts)
-		if ds = append(ds, problems...); !problems.HasErrors() {
+		ds = append(ds, problems...)
+		if !problems.HasErrors() {
 			bound[name] = v
 		}
 	}
 	return bound, ds
 }
 
-// SSMParameters lists, sorted, the names of the SSM parameters whose values BindParameters will need: those
-// of the AWS::SSM::Parameter::Value<…> parameters that the template refers to. The version of the CDK's bootstrap stack
-// is not among them where only Rules ask for it: a deploy without CloudFormation does not need that stack.
+// SSMParameters lists, sorted, the names of the SSM parameters whose values BindParameters will need: those of the
+// AWS::SSM::Parameter::Value<…> parameters that the template refers to. It omits the version of the CDK's bootstrap stack if only Rules
+// refer to it, because a deploy without CloudFormation does not need that stack.
 func SSMParameters(t *Template, supplied map[string]string) []string {
-	used, ruled := t.usedParameters("Resources", "Outputs", "Conditions"), t.usedParameters("Rules")
+	used := t.usedParameters("Resources", "Outputs", "Conditions")
+	usedInRules := t.usedParameters("Rules")
 	set := map[string]bool{}
 	for name, p := range t.Parameters {
-		if _, ssm := p.SSMType(); !ssm || !used[name] && !ruled[name] {
+		if _, ssm := p.SSMType(); !ssm || !used[name] && !usedInRules[name] {
 			continue
 		}
 		text, ok := supplied[name]
@@ -90,11 +93,11 @@ func SSMParameters(t *Template, supplied map[string]string) []string {
 	return slices.Sorted(maps.Keys(set))
 }
 
-// bootstrapVersion is where the CDK's bootstrap stack keeps its version.
+// bootstrapVersion matches the SSM parameter that stores the version of the CDK's bootstrap stack.
 var bootstrapVersion = lazy.Regexp(`^/cdk-bootstrap/[^/]+/version$`)
 
-// usedParameters is the set of parameters that these sections refer to. The whole document is read, not the model: what is
-// yet to be expanded uses parameters too.
+// usedParameters returns the parameters that the given sections refer to. It reads the raw document, because unexpanded loops use
+// parameters too.
 func (t *Template) usedParameters(sections ...string) map[string]bool {
 	used := map[string]bool{}
 	for _, section := range sections {
@@ -115,7 +118,7 @@ func (p *Parameter) bind(text string, facts map[string]any) (any, diag.Diagnosti
 	inner, ssm := p.SSMType()
 	typ := p.Type
 	if ssm {
-		typ = "String" // what is written is a name; constraints are on the name
+		typ = "String" // the constraints apply to the SSM parameter's name
 	}
 	items := []string{text}
 	if isListType(typ) {
@@ -137,7 +140,7 @@ func (p *Parameter) bind(text string, facts map[string]any) (any, diag.Diagnosti
 		}
 		if d, bad := p.check(s, typ); bad {
 			ds = append(ds, d)
-		} else if d, bad := p.exists(s); bad && !ssm {
+		} else if d, bad := p.checkFormat(s); bad && !ssm {
 			ds = append(ds, d)
 		}
 	}
@@ -231,8 +234,9 @@ func (p *Parameter) check(text, typ string) (diag.Diagnostic, bool) {
 			return violated("AllowedPattern: " + p.AllowedPattern)
 		}
 	}
-	// Java, which CloudFormation counts in, counts UTF-16 units.
-	if length := len(utf16.Encode([]rune(text))); typ == "String" {
+	// CloudFormation measures length in UTF-16 code units, as Java does.
+	length := len(utf16.Encode([]rune(text)))
+	if typ == "String" {
 		if p.MinLength != nil && length < *p.MinLength {
 			return violated(fmt.Sprintf("MinLength: %d", *p.MinLength))
 		}

@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 )
 
-// checker walks one value and reports its malformed functions and references to nothing.
+// checker walks one value and reports its malformed functions and undefined references.
 type checker struct {
 	v           *validator
 	id          string
@@ -121,8 +121,8 @@ func (c *checker) function(name string, arg any, path string) {
 	c.value(arg, path)
 }
 
-// computed reports a name that is not written out: it would give no edge in the graph. Under
-// AWS::LanguageExtensions it is computed when the template is expanded, before it is checked.
+// computed reports a name that is not a literal, because the dependency graph would lack its edge. With AWS::LanguageExtensions,
+// expansion replaces such names before validation.
 func (c *checker) computed(arg any, path, summary string) {
 	if c.v.t.Unexpanded {
 		c.add(path, "the name is not computed", "names are computed when the template is expanded, before it is checked", "")
@@ -142,7 +142,7 @@ func (v *validator) noResources(id string, value any, path, summary string) {
 	})
 }
 
-// allowed tells whether a function may stand in the section
+// allowed reports whether a function may be used in the section
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/intrinsic-function-reference-conditions.html and
 // …/intrinsic-function-reference-rules.html).
 func (c *checker) allowed(name string) bool {
@@ -182,7 +182,7 @@ func (c *checker) sub(arg any, path string) {
 	}
 }
 
-// findInMap checks what is written out: the mapping and its keys, unless a DefaultValue stands by.
+// findInMap checks that a literal mapping name and top-level key exist, unless there is a DefaultValue.
 func (c *checker) findInMap(arg any, path string) {
 	list, ok := arg.([]any)
 	if !ok || len(list) < 3 || len(list) > 4 {
@@ -190,7 +190,7 @@ func (c *checker) findInMap(arg any, path string) {
 		return
 	}
 	if len(list) == 4 {
-		return // AWS takes a DefaultValue without the language extensions, too
+		return // CloudFormation accepts a DefaultValue even without AWS::LanguageExtensions
 	}
 	name, ok := list[0].(string)
 	if !ok {
@@ -217,7 +217,8 @@ func (c *checker) target(target, attribute, path string) {
 		}
 		return
 	}
-	isParameter, isResource := t.Parameters[target] != nil, t.Resources[target] != nil
+	isParameter := t.Parameters[target] != nil
+	isResource := t.Resources[target] != nil
 	switch {
 	case !isParameter && !isResource:
 		candidates := slices.Sorted(maps.Keys(t.Parameters))

@@ -15,25 +15,25 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/limits"
 )
 
-// MaxDepth is a depth of nesting that every release reads.
+// MaxDepth is a nesting depth that every release supports.
 //
-// Deprecated: this one reads limits.Depth levels.
+// Deprecated: Use limits.Depth, which is the current limit.
 const MaxDepth = 200
 
-// document is decoded JSON together with the order of the members of every top-level section, which Go's
-// maps lose and which ties in the graph are broken by.
+// document is decoded JSON with the key order of each top-level section. Go's maps lose that order, and the dependency graph uses it to
+// break ties.
 type document struct {
 	root  map[string]any
 	order map[string][]string
 }
 
-// decoder reads JSON into values with json.Number, refusing what encoding/json lets pass: duplicate keys,
-// text that is not UTF-8, unbounded nesting and anything after the value.
+// decoder reads JSON into values with json.Number, and rejects some input that encoding/json accepts: duplicate keys, text that is not
+// UTF-8, unbounded nesting and anything after the value.
 type decoder struct {
 	data  []byte
 	json  *json.Decoder
 	order map[string][]string
-	// documents counts the Fn::ToJsonString around the value that is being read.
+	// documents is the number of Fn::ToJsonString calls that enclose the current value.
 	documents int
 }
 
@@ -102,7 +102,7 @@ func (d *decoder) value(path []string) (any, error) {
 
 func (d *decoder) object(path []string) (any, error) {
 	m := map[string]any{}
-	var keys []string // where their order has a meaning
+	var keys []string // the key order, inside Fn::ToJsonString
 	for d.json.More() {
 		tok, err := d.json.Token()
 		if err != nil {
@@ -117,10 +117,10 @@ func (d *decoder) object(path []string) (any, error) {
 			return nil, diag.Diagnostics{{Severity: diag.Error, Summary: "the key occurs twice in the same object", Path: joinPath(here),
 				Next: "Remove one of the two: JSON does not say which would count."}}
 		}
-		if key == orderMember {
+		if key == orderKey {
 			return nil, diag.Diagnostics{{Severity: diag.Error, Summary: "a key begins with the character NUL", Path: joinPath(path)}}
 		}
-		v, err := d.member(key, here)
+		v, err := d.field(key, here)
 		if err != nil {
 			return nil, err
 		}
@@ -133,14 +133,14 @@ func (d *decoder) object(path []string) (any, error) {
 		}
 	}
 	if len(keys) > 0 && !isFunction(keys) {
-		m[orderMember] = keyOrder(keys)
+		m[orderKey] = keyOrder(keys)
 	}
 	_, err := d.json.Token()
 	return m, err
 }
 
-// member reads what stands under a key.
-func (d *decoder) member(key string, path []string) (any, error) {
+// field decodes the value of an object's key.
+func (d *decoder) field(key string, path []string) (any, error) {
 	if key == "Fn::ToJsonString" {
 		d.documents++
 		defer func() { d.documents-- }()
@@ -167,8 +167,8 @@ func position(data []byte, offset int) (line, column int) {
 	return bytes.Count(before, []byte("\n")) + 1, utf8.RuneCount(before[bytes.LastIndexByte(before, '\n')+1:])
 }
 
-// loneSurrogate finds a \u escape that is half of a surrogate pair, which encoding/json would silently replace by
-// another character, or -1.
+// loneSurrogate returns the offset after the first \u escape that is an unpaired surrogate, or -1. encoding/json would silently replace
+// it with another character.
 func loneSurrogate(data []byte) int {
 	for i := 0; i+1 < len(data); {
 		next := bytes.IndexByte(data[i:], '\\')

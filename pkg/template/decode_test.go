@@ -22,7 +22,7 @@ func TestHalvesOfSurrogatePairsAreRefusedAndWholeOnesKept(t *testing.T) {
 	for text, want := range map[string]string{`\ud83d\ude00`: "😀", `\uD83D\uDE00x`: "😀x", `\\ud83d`: `\ud83d`, `\\\ud83d\ude00`: `\😀`, `\u00e9\\`: `é\`, `😀`: "😀", `\ufffd`: "\ufffd"} {
 		tmpl, err := parse(text)
 		if err != nil {
-			t.Errorf("%s: %v", text, err)
+			t.Errorf("%s: unexpected error: %v", text, err)
 		} else if got := tmpl.Resources["R"].Properties["P"]; got != want {
 			t.Errorf("%s is read as %q", text, got)
 		}
@@ -53,7 +53,7 @@ func TestUsesOfMacrosAreFoundWhereverTheyAreRun(t *testing.T) {
 	}
 }
 
-func TestAMisshapenTemplateWithMacrosIsRefusedForThem(t *testing.T) {
+func TestAMalformedTemplateWithMacrosReportsTheMacros(t *testing.T) {
 	for _, body := range []string{
 		`{"Transform": "Explode", "Resources": {"R": {"ExplodeMap": "M"}}}`,
 		`{"Resources": {"Fn::Transform": {"Name": "Explode"}, "R": "text"}}`,
@@ -75,12 +75,12 @@ func TestTemplatesOverTheLimitsAreRefused(t *testing.T) {
 		return []byte(`{"Resources":{` + b.String()[1:] + `}}`)
 	}
 	if tmpl, err := template.Parse(resources(limits.Resources)); err != nil || len(tmpl.Resources) != limits.Resources {
-		t.Fatal(err)
+		t.Fatalf("got error %v, want a template with %d resources", err, limits.Resources)
 	}
 	if _, err := template.Parse(resources(limits.Resources + 1)); err == nil || !strings.Contains(err.Error(), "it declares 12001, and the limit is 12000") {
-		t.Fatal(err)
+		t.Fatalf("got %v, want an error about too many resources", err)
 	}
 	if _, err := template.Parse(make([]byte, limits.Template+1)); err == nil || !strings.Contains(err.Error(), "the template is too large") {
-		t.Fatal(err)
+		t.Fatalf("got %v, want an error about the template's size", err)
 	}
 }

@@ -18,16 +18,16 @@ type Deployed struct {
 	Dependencies []string
 }
 
-// DeleteEdge says that First has to be gone before Then is deleted. Both are logical ids.
+// DeleteEdge says that First has to be gone before Then is deleted. Both are logical IDs.
 type DeleteEdge struct{ First, Then string }
 
-// DeleteEdges gives the order of deletion that AWS demands between recorded resources beyond their recorded
-// dependencies: a VPC goes after what is in it, an internet gateway after the NAT gateways of
-// its VPC, a security group after the functions that use it, an alarm after the composite alarms that name it.
+// DeleteEdges returns the deletion order that AWS requires in addition to the dependencies in the state. For example, a VPC is deleted
+// after its contents, an internet gateway after the NAT gateways of its VPC, a security group after the functions that use it, and an
+// alarm after the composite alarms that name it.
 //
-// Unlike in the reference, an edge is only made between resources that are related: one refers to the other
-// (recorded dependency, or its physical id in a property), or, for what reaches the network through a gateway, both belong to
-// the same VPC. The edges come sorted and work without a template.
+// Unlike cdkd, it adds an edge only between related resources. Two resources are related if one depends on the other or has its
+// physical ID in a property. For gateways it is enough that both belong to the same VPC. The edges are sorted, and no template is
+// needed.
 func DeleteEdges(records map[string]Deployed) []DeleteEdge {
 	d := &deletion{records: records, byType: map[string][]string{}}
 	d.index()
@@ -47,9 +47,9 @@ func DeleteEdges(records map[string]Deployed) []DeleteEdge {
 type deletion struct {
 	records map[string]Deployed
 	byType  map[string][]string
-	// refers[a][b]: a refers to b.
+	// refers[a][b] is true if a refers to b.
 	refers map[string]map[string]bool
-	// networks are the VPCs that a resource belongs to, by logical id of the VPC.
+	// networks are the VPCs that a resource belongs to, by logical ID of the VPC.
 	networks map[string]map[string]bool
 }
 
@@ -81,13 +81,12 @@ func (d *deletion) index() {
 	}
 	d.networks = map[string]map[string]bool{}
 	for _, vpc := range d.byType["AWS::EC2::VPC"] {
-		d.enclose(vpc)
+		d.assignToVPC(vpc)
 	}
 }
 
-// enclose marks everything that refers to the VPC, directly or over other resources, as belonging to it, and
-// the gateways that an attachment ties to it.
-func (d *deletion) enclose(vpc string) {
+// assignToVPC records which resources belong to a VPC: those that refer to it directly or indirectly, and its attached gateways.
+func (d *deletion) assignToVPC(vpc string) {
 	referrers := map[string][]string{}
 	for from, to := range d.refers {
 		for target := range to {
@@ -126,7 +125,7 @@ func (d *deletion) related(first, then string) bool {
 	if d.refers[first][then] || d.refers[then][first] {
 		return true
 	}
-	// Gateways have no reference between them: what ties them is the VPC.
+	// Gateways don't refer to each other. They are related through their VPC.
 	switch d.records[then].Type {
 	case "AWS::EC2::InternetGateway", "AWS::EC2::VPCGatewayAttachment", "AWS::EC2::VPC":
 		for vpc := range d.networks[first] {
@@ -202,8 +201,8 @@ func alarmName(s string) string {
 	return s
 }
 
-// physicalNames are the texts that another resource's properties may know a resource by: its physical id and
-// its recorded ids and ARN. The parts of a composite id are not among them: they name other resources.
+// physicalNames returns the strings by which other resources may refer to r: its physical ID, and its ID and ARN attributes. It omits
+// the parts of a composite ID, because they identify other resources.
 func physicalNames(r Deployed) []string {
 	seen := map[string]bool{}
 	var out []string

@@ -9,7 +9,9 @@ import (
 )
 
 func network(prefix string) map[string]template.Deployed {
-	vpc, subnet, igw := prefix+"vpc-1", prefix+"subnet-1", prefix+"igw-1"
+	vpc := prefix + "vpc-1"
+	subnet := prefix + "subnet-1"
+	igw := prefix + "igw-1"
 	return map[string]template.Deployed{
 		prefix + "Vpc":        {Type: "AWS::EC2::VPC", PhysicalID: vpc},
 		prefix + "Subnet":     {Type: "AWS::EC2::Subnet", PhysicalID: subnet, Properties: map[string]any{"VpcId": vpc}},
@@ -19,7 +21,7 @@ func network(prefix string) map[string]template.Deployed {
 	}
 }
 
-func TestDeleteEdgesTieWhatIsRelated(t *testing.T) {
+func TestDeleteEdgesConnectRelatedResources(t *testing.T) {
 	want := []template.DeleteEdge{
 		{First: "Nat", Then: "Attachment"},
 		{First: "Attachment", Then: "Gateway"}, {First: "Nat", Then: "Gateway"},
@@ -30,7 +32,7 @@ func TestDeleteEdgesTieWhatIsRelated(t *testing.T) {
 	}
 }
 
-func TestDeleteEdgesDoNotTieTwoNetworks(t *testing.T) {
+func TestDeleteEdgesDoNotConnectTwoVPCs(t *testing.T) {
 	both := network("A")
 	for id, r := range network("B") {
 		both[id] = r

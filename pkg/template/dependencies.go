@@ -11,12 +11,11 @@ func (t *Template) Live(id string, conditions map[string]bool) bool {
 	return r != nil && (r.Condition == "" || conditions[r.Condition])
 }
 
-// Dependencies gives, for every resource that exists under the conditions, the edges to the resources that it
-// waits for, with their reason: what it states (DependsOn; one to a resource that its condition drops is
-// dropped too), what it refers to (in the branch of each Fn::If that is chosen), and for a custom
-// resource the policies of its handler. A resource that refers to itself keeps the edge: it is a cycle.
+// Dependencies returns the dependencies of every resource that exists under the conditions, each with its reason. They come from
+// DependsOn, from references (only in the selected branch of an Fn::If), and for a custom resource from its handler's policies. A
+// dependency on a resource whose condition is false is dropped. A self-reference is kept, because it is a cycle.
 //
-// Of a template that is not expanded, what its loops would produce is not there; Validate refuses it.
+// For an unexpanded template, the result lacks the resources that loops would produce. Validate rejects such a template.
 func Dependencies(t *Template, conditions map[string]bool, options ...DependencyOption) map[string][]Reference {
 	var o dependencyOptions
 	for _, set := range options {
@@ -42,15 +41,14 @@ func Dependencies(t *Template, conditions map[string]bool, options ...Dependency
 	return out
 }
 
-// DependencyOption changes what Dependencies gives.
+// DependencyOption is an option of Dependencies.
 type DependencyOption func(*dependencyOptions)
 
 type dependencyOptions struct{ relaxVPCRoutes bool }
 
-// RelaxVPCRoutes drops the stated dependencies (DependsOn) of roles, policies and Lambda functions on routes and route
-// table associations. The CDK states them for everything in a VPC, so that nothing runs before it
-// can reach the network; these types do not use the network while they are created, and waiting for a NAT gateway
-// takes minutes. An edge that is also a reference stays, which cdkd drops as well.
+// RelaxVPCRoutes drops the DependsOn entries of roles, policies and Lambda functions on routes and route table associations. The CDK
+// adds them to everything in a VPC, so that nothing runs before it can reach the network. But these types don't use the network during
+// creation, and waiting for a NAT gateway takes minutes. Unlike cdkd, it keeps a dependency that is also a reference.
 func RelaxVPCRoutes() DependencyOption {
 	return func(o *dependencyOptions) { o.relaxVPCRoutes = true }
 }
@@ -101,13 +99,13 @@ func addHandlerPolicies(t *Template, edges map[string][]Reference) {
 				continue
 			}
 			edges[id] = append(edges[id], Reference{Target: policy, Kind: RefImplicit, Path: "Properties.ServiceToken"})
-			// What was reachable before may reach more now.
+			// The new edge invalidates the cached closures.
 			clear(reach)
 		}
 	}
 }
 
-// IsCustomResource reports whether the type is handled by a function or topic of the app's own.
+// IsCustomResource reports whether typ is a custom resource type, which a Lambda function or an SNS topic implements.
 func IsCustomResource(typ string) bool {
 	return strings.HasPrefix(typ, "Custom::") || typ == "AWS::CloudFormation::CustomResource"
 }
@@ -154,7 +152,7 @@ func refersTo(edges []Reference, target string) bool {
 	return slices.ContainsFunc(edges, func(e Reference) bool { return e.Target == target })
 }
 
-// closure is everything that a resource waits for, directly or not.
+// closure returns the transitive dependencies of a resource.
 func closure(edges map[string][]Reference, from string) map[string]bool {
 	seen := map[string]bool{}
 	stack := []string{from}

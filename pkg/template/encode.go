@@ -8,9 +8,8 @@ import (
 	"slices"
 )
 
-// Encode writes the template as JSON that Parse reads as the same template: Parameters, Conditions, Resources and
-// Outputs keep the order of their names, objects inside of Fn::ToJsonString that of their keys, every other object has its
-// keys sorted, and numbers stay as they were written. It is for templates that are the result of an expansion and are kept for later.
+// Encode returns JSON from which Parse reads the same template. It is used to store expanded templates. Parameters, Resources, Outputs
+// and the objects inside Fn::ToJsonString keep their key order, and all other keys are sorted. Numbers keep their original notation.
 func (t *Template) Encode() ([]byte, error) {
 	order := map[string][]string{"Parameters": t.ParameterOrder, "Resources": t.Order, "Outputs": t.OutputOrder}
 	w := newWriter()
@@ -33,7 +32,7 @@ func (t *Template) Encode() ([]byte, error) {
 	return w.out.Bytes(), nil
 }
 
-// EncodeValue writes a value of a template as compact JSON, the keys of its objects as Keys has them.
+// EncodeValue returns a template value as compact JSON, with object keys in the order of Keys.
 func EncodeValue(v any) (string, error) {
 	w := newWriter()
 	if err := w.value(v); err != nil {
@@ -42,7 +41,7 @@ func EncodeValue(v any) (string, error) {
 	return w.out.String(), nil
 }
 
-// complete is an order with the keys that it lacks behind it, and without those that the object lacks.
+// complete returns all keys of m: first those that order lists, then the rest.
 func complete(order []string, m map[string]any) []string {
 	seen := make(map[string]bool, len(m))
 	keys := make([]string, 0, len(m))

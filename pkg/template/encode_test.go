@@ -16,7 +16,7 @@ func encoded(t *testing.T, tmpl *template.Template) *template.Template {
 	}
 	again, err := template.Parse(data)
 	if err != nil {
-		t.Fatalf("%s: %v", data, err)
+		t.Fatalf("%s: unexpected error: %v", data, err)
 	}
 	return again
 }

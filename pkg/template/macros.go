@@ -8,26 +8,26 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// MacroUse is one place where a template asks for a macro
+// MacroUse is one place where a template uses a macro
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/template-macros.html).
 type MacroUse struct {
 	// Name is the macro's name, "AWS::Serverless-2016-10-31"; "" when the template does not say it.
 	Name string
-	// Path is where it is asked for: "Transform", "Resources.Bucket.Properties.Fn::Transform".
+	// Path is the position of the use: "Transform", "Resources.Bucket.Properties.Fn::Transform".
 	Path string
 }
 
-// macroSections are where a macro inside a template is run; one in Metadata is not.
+// macroSections are the sections in which Fn::Transform runs. It does not run in Metadata.
 var macroSections = []string{"Conditions", "Mappings", "Outputs", "Parameters", "Resources", "Rules"}
 
-// MacroUses lists every use of a macro that only CloudFormation can run: the names in Transform but
-// AWS::LanguageExtensions, then every Fn::Transform, by section and path.
+// MacroUses lists every use of a macro that only CloudFormation can run: the names in Transform other than AWS::LanguageExtensions,
+// then every Fn::Transform, by section and path.
 func (t *Template) MacroUses() []MacroUse {
 	return macroUses(t.Document)
 }
 
-// FindMacros is MacroUses of a template that may not have the shape of one yet: macros consume sections and
-// attributes of their own. The error tells why it can't be read as JSON.
+// FindMacros is like MacroUses for a document that may not be a valid template yet, because macros can define their own sections and
+// attributes. It returns an error if the JSON can't be decoded.
 func FindMacros(data []byte) ([]MacroUse, error) {
 	doc, err := decode(data)
 	if err != nil {
@@ -91,7 +91,7 @@ func transformCalls(arg any) []string {
 	return names
 }
 
-// macroDiagnostics refuses the uses of macros, each macro once, at its first place.
+// macroDiagnostics returns one error for each macro, at its first use.
 func macroDiagnostics(uses []MacroUse) diag.Diagnostics {
 	var ds diag.Diagnostics
 	var seen []string

@@ -10,11 +10,11 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/scalar"
 )
 
-// parameterMembers are the members of a parameter declaration
+// parameterFields are the fields of a parameter declaration
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/parameters-section-structure.html).
-var parameterMembers = []string{"Type", "Default", "AllowedValues", "AllowedPattern", "ConstraintDescription", "Description", "MaxLength", "MaxValue", "MinLength", "MinValue", "NoEcho"}
+var parameterFields = []string{"Type", "Default", "AllowedValues", "AllowedPattern", "ConstraintDescription", "Description", "MaxLength", "MaxValue", "MinLength", "MinValue", "NoEcho"}
 
-// awsType matches the AWS-specific parameter types, AWS::EC2::VPC::Id and its like
+// awsType matches the AWS-specific parameter types, such as AWS::EC2::VPC::Id
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/cloudformation-supplied-parameter-types.html).
 var awsType = lazy.Regexp(`^AWS::[A-Za-z0-9]+::[A-Za-z0-9]+(::[A-Za-z0-9]+)*$`)
 
@@ -72,7 +72,8 @@ func (p *parser) parameter(name string, v any) *Parameter {
 		p.fail(path+".Type", "the parameter has no Type", "")
 	}
 	for _, key := range slices.Sorted(maps.Keys(m)) {
-		v, path := m[key], path+"."+key
+		v := m[key]
+		path := path + "." + key
 		switch key {
 		case "Type":
 			if param.Type = p.str(v, path); param.Type != "" && !knownType(param.Type) {
@@ -118,8 +119,8 @@ func (p *parser) parameter(name string, v any) *Parameter {
 			}
 			param.NoEcho = text == "true"
 		default:
-			if !slices.Contains(parameterMembers, key) {
-				p.fail(path, "unknown field in a parameter", didYouMean(key, parameterMembers))
+			if !slices.Contains(parameterFields, key) {
+				p.fail(path, "unknown field in a parameter", didYouMean(key, parameterFields))
 			}
 		}
 	}

@@ -17,23 +17,21 @@ import (
 // LanguageExtensions is the transform that Slipway evaluates itself.
 const LanguageExtensions = "AWS::LanguageExtensions"
 
-// sections are the top-level members of a template
-// (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/template-anatomy.html).
+// sections are the top-level keys of a template (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/template-anatomy.html).
 var sections = []string{"AWSTemplateFormatVersion", "Description", "Metadata", "Parameters", "Mappings", "Conditions", "Rules", "Transform", "Resources", "Outputs", "Hooks"}
 
-// attributes are the members of a resource
-// (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/aws-product-attribute-reference.html).
-// Version is written by the CDK on custom resources, Description by hand; CloudFormation accepts both.
+// attributes are the keys of a resource
+// (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/aws-product-attribute-reference.html). CloudFormation also accepts
+// Version, which the CDK writes on custom resources, and Description, which appears in handwritten templates.
 var attributes = []string{"Type", "Properties", "DependsOn", "Condition", "DeletionPolicy", "UpdateReplacePolicy", "UpdatePolicy", "CreationPolicy", "Metadata", "Version", "Description"}
 
 var logicalName = lazy.Regexp(`^[A-Za-z0-9]+$`)
 
-// Parse reads a template in JSON. The error is diag.Diagnostics: every bad shape with its path. Whether
-// names refer to something is Validate's question.
+// Parse parses a JSON template. The error is a diag.Diagnostics with the path of every malformed value. Parse does not check
+// references; Validate does.
 //
-// Under AWS::LanguageExtensions what is yet to be expanded (loops, computed conditions and dependencies) stays in
-// Document only: intrinsic.Expand makes a plain template of it. A template that is misshapen and uses macros is
-// refused for the macros, which may have shapes of their own.
+// With AWS::LanguageExtensions, loops and computed conditions and dependencies appear only in Document until intrinsic.Expand expands
+// them. If a malformed template uses macros, the error is about the macros, because they may define their own syntax.
 func Parse(data []byte) (*Template, error) {
 	doc, err := decode(data)
 	if err != nil {
@@ -42,15 +40,13 @@ func Parse(data []byte) (*Template, error) {
 	return parse(doc, true)
 }
 
-// FromDocument builds the model of an already decoded template, such as the result of an expansion: nothing may
-// be left to expand. Its objects have no order: Order is sorted, with the names of the first list in front, in
-// their order.
+// FromDocument builds a Template from a decoded, fully expanded document. Order starts with the resources that order lists, and the
+// remaining resources follow in sorted order.
 func FromDocument(root map[string]any, order []string) (*Template, error) {
 	return FromSections(root, map[string][]string{"Resources": order})
 }
 
-// FromSections is FromDocument with the order of the names in each of the sections Parameters, Conditions,
-// Resources and Outputs.
+// FromSections is like FromDocument, but takes a key order for each of Parameters, Conditions, Resources and Outputs.
 func FromSections(root map[string]any, order map[string][]string) (*Template, error) {
 	doc := &document{root: root, order: map[string][]string{}}
 	for _, section := range orderedSections {
@@ -73,7 +69,7 @@ func FromSections(root map[string]any, order map[string][]string) (*Template, er
 	return parse(doc, false)
 }
 
-// orderedSections are the sections whose order of names the model keeps.
+// orderedSections are the sections whose key order a Template keeps.
 var orderedSections = []string{"Parameters", "Conditions", "Resources", "Outputs"}
 
 func parse(doc *document, source bool) (*Template, error) {
@@ -88,7 +84,8 @@ func parse(doc *document, source bool) (*Template, error) {
 		return nil, p.diags.Err()
 	}
 	if p.raw {
-		t.Unexpanded, t.SectionOrder = true, doc.order
+		t.Unexpanded = true
+		t.SectionOrder = doc.order
 	}
 	return t, nil
 }
@@ -115,11 +112,11 @@ func (t *Template) HasLanguageExtensions() bool {
 type parser struct {
 	doc   *document
 	diags diag.Diagnostics
-	// raw: what AWS::LanguageExtensions expands is skipped, not refused.
+	// raw makes the parser skip the syntax of AWS::LanguageExtensions instead of rejecting it.
 	raw bool
 }
 
-// skips tells whether a key is a loop that is yet to be expanded, or a macro.
+// skips reports whether a key is an unexpanded loop or a macro.
 func (p *parser) skips(key string) bool {
 	return key == "Fn::Transform" || (p.raw && strings.HasPrefix(key, LoopPrefix))
 }
@@ -136,7 +133,7 @@ func (p *parser) template() *Template {
 	root := p.doc.root
 	t := &Template{Document: root}
 	t.Transform = p.transform(root["Transform"])
-	// A macro may define sections and attributes of its own; it consumes them before CloudFormation looks.
+	// A macro may define its own sections and attributes, and removes them before CloudFormation validates the template.
 	if len(t.Macros()) == 0 {
 		for _, name := range slices.Sorted(maps.Keys(root)) {
 			if !slices.Contains(sections, name) {
@@ -178,7 +175,7 @@ func (p *parser) template() *Template {
 	resources := p.section("Resources")
 	for _, id := range p.doc.order["Resources"] {
 		if p.skips(id) {
-			continue // Validate refuses what is left of these.
+			continue // Validate rejects any that remain after expansion.
 		}
 		if r := p.resource(id, resources[id]); r != nil {
 			t.Resources[id] = r
@@ -393,7 +390,7 @@ func (p *parser) misplacedLoop(section, key string) bool {
 	return true
 }
 
-// computed tells whether a value is a function that is yet to be expanded.
+// computed reports whether a value is a function that is yet to be expanded.
 func (p *parser) computed(v any) bool {
 	_, _, function := Intrinsic(v)
 	return p.raw && function
@@ -403,7 +400,7 @@ func (p *parser) computed(v any) bool {
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/aws-attribute-deletionpolicy.html).
 var policies = []string{"Delete", "Retain", "Snapshot", "RetainExceptOnCreate"}
 
-// IsPolicy reports whether the DeletionPolicy or UpdateReplacePolicy, as name says, can have this value.
+// IsPolicy reports whether value is valid for the attribute name, which is DeletionPolicy or UpdateReplacePolicy.
 func IsPolicy(name, value string) bool {
 	return slices.Contains(policies, value) && (value != "RetainExceptOnCreate" || name != "UpdateReplacePolicy")
 }
@@ -469,7 +466,7 @@ func (p *parser) str(v any, path string) string {
 	return s
 }
 
-// wholeNumber reads an integer that may be written as a string, as the CDK and people do.
+// wholeNumber parses an integer. Both the CDK and handwritten templates may write it as a string.
 func (p *parser) wholeNumber(v any, path string) *int {
 	text, ok := scalar.Text(v)
 	if n, err := strconv.Atoi(text); ok && err == nil {
@@ -488,7 +485,7 @@ func (p *parser) number(v any, path string) *float64 {
 	return nil
 }
 
-// isNumber reports whether the text is a decimal number, whole or not, and whether it is one in JSON's notation.
+// isNumber reports whether text is a decimal number, and whether it is also a valid JSON number.
 func isNumber(text string) (number, inJSON bool) {
 	if _, _, err := big.ParseFloat(text, 10, 64, big.ToNearestEven); err != nil || strings.ContainsAny(text, "xXpP_iI") {
 		return false, false

@@ -137,7 +137,7 @@ func TestParseReadsEveryPartAndKeepsTheOrder(t *testing.T) {
 	}
 }
 
-func TestParseKeepsAByteOrderMarkOut(t *testing.T) {
+func TestParseIgnoresAByteOrderMark(t *testing.T) {
 	mustParse(t, "\xef\xbb\xbf"+`{"Resources": {`+topic+`}}`)
 }
 

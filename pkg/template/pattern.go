@@ -25,10 +25,10 @@ type backtrackingPattern struct{ *regexp2.Regexp }
 
 func (p backtrackingPattern) match(text string) (bool, error) { return p.MatchString(text) }
 
-// compilePattern compiles an AllowedPattern, which is a Java regular expression that must match the whole
-// value (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/cloudformation-template-regexes.html).
-// Go's engine, which can't be made to hang, does it where it can; look-around and back references, usual in
-// password rules, need a backtracking engine, which is given a time limit.
+// compilePattern compiles an AllowedPattern, which is a Java regular expression that must match the whole value
+// (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/cloudformation-template-regexes.html). It prefers Go's engine, which
+// runs in linear time. Lookaround and backreferences, which are common in password rules, need a backtracking engine, which gets a time
+// limit.
 func compilePattern(source string) (pattern, error) {
 	if re, err := regexp.Compile(`\A(?:` + source + `)\z`); err == nil {
 		return linearPattern{re}, nil

@@ -82,7 +82,7 @@ func parseDrawn(t *rapid.T, doc map[string]any) *template.Template {
 	return tmpl
 }
 
-// rename gives every logical ID of a document another name, wherever it is spoken of.
+// rename changes every occurrence of every logical ID in a document.
 func rename(v any, name func(string) string) any {
 	switch v := v.(type) {
 	case map[string]any:
@@ -108,7 +108,7 @@ func TestNoEdgeIsLostWhenLogicalIDsAreRenamed(t *testing.T) {
 		doc := drawTemplate(t)
 		before := parseDrawn(t, doc)
 		ids := slices.Clone(before.Order)
-		// Longer names first: one may begin another.
+		// Replace longer names first, because one name may be a prefix of another.
 		slices.SortFunc(ids, func(a, b string) int { return len(b) - len(a) })
 		var pairs []string
 		names := map[string]string{}
@@ -135,7 +135,7 @@ func TestNoEdgeIsLostWhenLogicalIDsAreRenamed(t *testing.T) {
 		want := edges(before, func(id string) string { return names[id] })
 		got := edges(after, func(id string) string { return id })
 		for e := range want {
-			// An edge that the template does not state is drawn unless it would close a circle, which depends on what was drawn before.
+			// An implicit edge is skipped if it would close a cycle, which depends on the order in which edges are added.
 			if e.Kind != string(template.RefImplicit) && got[e] != want[e] {
 				t.Fatalf("the edge %v was there %d times, and is there %d times", e, want[e], got[e])
 			}
@@ -178,12 +178,13 @@ func TestEveryOrderRespectsEveryEdge(t *testing.T) {
 func TestParsingIsDeterministic(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		doc := drawTemplate(t)
-		a, b := parseDrawn(t, doc), parseDrawn(t, doc)
+		a := parseDrawn(t, doc)
+		b := parseDrawn(t, doc)
 		if diff := cmp.Diff(a, b); diff != "" {
-			t.Fatal(diff)
+			t.Fatalf("two parses differ (-first +second):\n%s", diff)
 		}
 		if diff := cmp.Diff(template.Dependencies(a, nil), template.Dependencies(b, nil)); diff != "" {
-			t.Fatal(diff)
+			t.Fatalf("the dependencies of two parses differ (-first +second):\n%s", diff)
 		}
 	})
 }

@@ -18,13 +18,12 @@ func Intrinsic(v any) (name string, arg any, ok bool) {
 	return name, arg, name == "Ref" || strings.HasPrefix(name, "Fn::")
 }
 
-// IsPseudo reports whether a name is that of a pseudo parameter: AWS::Region and its like.
+// IsPseudo reports whether name is a pseudo parameter, such as AWS::Region.
 func IsPseudo(name string) bool { return strings.HasPrefix(name, "AWS::") }
 
-// References lists every place where a resource refers to something of its template: DependsOn first, as
-// cdkd records them, then Properties, Metadata, UpdatePolicy, CreationPolicy and the policies, keys sorted.
-// Targets are resources, parameters (IsParameter) or nothing at all (Validate). Both branches of every
-// Fn::If are walked.
+// References lists the references of a resource: DependsOn first, as cdkd records them, then Properties, Metadata, UpdatePolicy,
+// CreationPolicy and the policies, keys sorted. A target is a resource, a parameter (see IsParameter) or an undefined name (see
+// Validate). Both branches of every Fn::If are walked.
 func (t *Template) References(id string) []Reference {
 	r := t.Resources[id]
 	if r == nil {
@@ -63,8 +62,8 @@ func (t *Template) OutputReferences() []Reference {
 // IsParameter reports whether a reference's target is a parameter of the template.
 func (t *Template) IsParameter(target string) bool { return t.Parameters[target] != nil }
 
-// WalkReferences calls visit for every reference in a value. Pseudo parameters and what Fn::Sub's own map
-// defines are no references. Malformed functions are walked like plain values: Validate reports them.
+// WalkReferences calls visit for every reference in a value. Pseudo parameters and the variables of an Fn::Sub are not references.
+// Malformed functions are walked like plain values: Validate reports them.
 func WalkReferences(v any, path string, visit func(Reference)) {
 	w := walker{visit: visit}
 	w.value(v, path)

@@ -57,7 +57,7 @@ func TestEveryKindOfReferenceIsFound(t *testing.T) {
 	}
 }
 
-func TestOutputsReferToo(t *testing.T) {
+func TestReferencesInOutputsAreFound(t *testing.T) {
 	tmpl := mustParse(t, `{"Resources": {`+topic+`}, "Outputs": {"B": {"Value": {"Ref": "T"}, "Export": {"Name": {"Fn::Sub": "${AWS::StackName}-${P}"}}}, "A": {"Value": {"Fn::GetAtt": ["T", "TopicArn"]}}}}`)
 	want := []string{"Fn::GetAtt T TopicArn @Outputs.A.Value.Fn::GetAtt", "Ref T  @Outputs.B.Value.Ref", "Fn::Sub P  @Outputs.B.Export.Name.Fn::Sub"}
 	if diff := cmp.Diff(want, show(tmpl.OutputReferences())); diff != "" {
@@ -77,7 +77,7 @@ func TestDependenciesFollowTheConditions(t *testing.T) {
 	want := map[string][]string{
 		"A": {"DependsOn B  @DependsOn", "Ref C  @Properties.V.Fn::If.2.Ref"},
 		"B": nil,
-		"C": {"Ref C  @Properties.Self.Ref"}, // a circle of one, for the graph to report
+		"C": {"Ref C  @Properties.Self.Ref"}, // a self-reference, which the graph reports as a cycle
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Fatalf("(-want +got):\n%s", diff)

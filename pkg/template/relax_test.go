@@ -29,7 +29,7 @@ func targets(edges map[string][]template.Reference) map[string][]string {
 	return out
 }
 
-func TestStatedDependenciesOnRoutesAreDroppedOnlyWhenAskedFor(t *testing.T) {
+func TestDependsOnRoutesIsDroppedOnlyOnRequest(t *testing.T) {
 	tmpl, err := template.Parse([]byte(vpcTemplate))
 	if err != nil {
 		t.Fatal(err)

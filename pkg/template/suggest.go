@@ -6,7 +6,7 @@ import (
 	"github.com/agext/levenshtein"
 )
 
-// didYouMean names the candidate that a misspelt name most probably stands for, as a sentence, or "".
+// didYouMean returns "did you mean X?" for the candidate closest to a misspelled name, or "".
 func didYouMean(name string, candidates []string) string {
 	if best := Closest(name, candidates); best != "" {
 		return "did you mean " + best + "?"
@@ -18,18 +18,20 @@ func didYouMean(name string, candidates []string) string {
 // comparing two names takes the product of their lengths.
 const longestName = 255
 
-// Closest returns the candidate nearest to the name, or "" when none is near enough to be meant.
+// Closest returns the candidate most similar to name, or "" if none is similar enough.
 func Closest(name string, candidates []string) string {
 	if len(name) > longestName {
 		return ""
 	}
-	best, bestDistance := "", (len(name)+1)/3+1
+	best := ""
+	bestDistance := (len(name)+1)/3 + 1
 	for _, c := range candidates {
 		if strings.EqualFold(c, name) {
 			return c
 		}
 		if d := levenshtein.Distance(name, c, nil); d < bestDistance || (d == bestDistance && best != "" && c < best) {
-			best, bestDistance = c, d
+			best = c
+			bestDistance = d
 		}
 	}
 	return best

@@ -15,7 +15,7 @@ type Template struct {
 	Resources  map[string]*Resource
 	Outputs    map[string]*Output
 	Metadata   map[string]any
-	// Order lists the logical ids of Resources in template order: ties are broken by it.
+	// Order lists the logical IDs of Resources in template order, which breaks ties in the dependency graph.
 	Order []string
 	// ParameterOrder and OutputOrder list the names of Parameters and Outputs in template order.
 	ParameterOrder, OutputOrder []string
@@ -82,7 +82,7 @@ const (
 
 // Reference is one place where a resource refers to another resource or a parameter.
 type Reference struct {
-	Target    string // logical id or parameter name; never a pseudo parameter
+	Target    string // logical ID or parameter name; never a pseudo parameter
 	Attribute string // GetAtt and Sub with a dot: everything after the first dot
 	Kind      RefKind
 	// Path is the position of the reference: "Properties.Role", "Metadata.X", "DependsOn".

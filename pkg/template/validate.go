@@ -8,10 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// Validate reports what is wrong in a template that Parse accepts, before anything is resolved: references to
-// nothing, unknown conditions and circles of them, unknown or misspelt functions and functions at a place
-// where they can't stand, members that CloudFormation doesn't know, and what only CloudFormation itself can
-// expand. It reports everything it finds.
+// Validate reports all errors in a parsed template that can be found without resolving it: undefined references, unknown or circular
+// conditions, unknown or misplaced functions, unknown resource attributes, and macros that only CloudFormation can run.
 func Validate(t *Template) diag.Diagnostics {
 	v := &validator{t: t}
 	v.diags = append(v.diags, macroDiagnostics(t.MacroUses())...)
@@ -30,7 +28,7 @@ func Validate(t *Template) diag.Diagnostics {
 	return v.diags
 }
 
-// loops refuses loops that are not expanded: the model does not have what they produce.
+// loops rejects unexpanded loops, because the Template lacks the entries that they would produce.
 func (v *validator) loops() {
 	for _, section := range []string{"Conditions", "Resources", "Outputs"} {
 		m, _ := v.t.Document[section].(map[string]any)
@@ -42,7 +40,7 @@ func (v *validator) loops() {
 	}
 }
 
-// section is the part of a template that a value stands in: which functions it may use depends on it.
+// section is the part of a template that contains a value. It determines which functions are allowed.
 type section int
 
 const (
@@ -78,8 +76,8 @@ func (v *validator) resource(r *Resource) {
 	}
 	c := checker{v: v, id: id, section: inResources}
 	for _, name := range slices.Sorted(maps.Keys(r.Properties)) {
-		// CloudFormation refuses null. Deeper inside it may be part of a JSON document (a state machine's
-		// definition), which only the type's schema can tell.
+		// CloudFormation rejects a null property. A nested null may be valid in a JSON document, such as a state machine definition, and
+		// deciding that needs the type's schema.
 		if r.Properties[name] == nil {
 			v.add(id, "Properties."+name, "null is not allowed here", "a property without a value is left out", "Remove the property, or use AWS::NoValue.")
 		}
@@ -97,7 +95,7 @@ func (v *validator) resource(r *Resource) {
 		if name == "UpdateReplacePolicy" {
 			p = r.UpdateReplacePolicy
 		}
-		c.value(p, name) // AWS takes functions without the language extensions, too
+		c.value(p, name) // CloudFormation accepts functions here even without AWS::LanguageExtensions
 	}
 }
 
@@ -133,7 +131,7 @@ func (v *validator) conditionExists(id, path, name string) {
 	}
 }
 
-// conditions checks the expressions and finds circles: each circle is reported once, by the names on it.
+// conditions checks the condition expressions, and reports each cycle once with the names in it.
 func (v *validator) conditions() {
 	uses := map[string][]string{}
 	for _, name := range slices.Sorted(maps.Keys(v.t.Conditions)) {
@@ -155,8 +153,8 @@ func (v *validator) conditions() {
 		case done:
 			return
 		case visiting:
-			circle := append(slices.Clone(path[slices.Index(path, name):]), name)
-			v.add("", "Conditions."+name, "conditions have a circular reference", strings.Join(circle, " → "), "")
+			cycle := append(slices.Clone(path[slices.Index(path, name):]), name)
+			v.add("", "Conditions."+name, "conditions have a circular reference", strings.Join(cycle, " → "), "")
 			return
 		}
 		state[name] = visiting

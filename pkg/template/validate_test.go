@@ -78,7 +78,7 @@ func TestValidateAcceptsWhatWorks(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			if ds := template.Validate(mustParse(t, `{`+text+`}`)); len(ds) > 0 {
-				t.Fatal(ds)
+				t.Fatalf("unexpected diagnostics: %v", ds)
 			}
 		})
 	}

@@ -14,12 +14,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/limits"
 )
 
-// FromYAML makes JSON of a template in YAML 1.1, which is what CloudFormation reads
-// (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/template-formats.html). Short forms of functions are
-// written out, aliases are replaced by what they stand for, and names keep their order. The text is UTF-8.
+// FromYAML converts a UTF-8 template from YAML 1.1, the version that CloudFormation reads, to JSON
+// (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/template-formats.html). It expands short-form functions and aliases,
+// and keeps the key order.
 //
-// The error is diag.Diagnostics with line and column. A number that YAML 1.1 reads as another one than people see, such as
-// an account ID that begins with 0, is refused and not converted.
+// The error is a diag.Diagnostics with line and column. FromYAML rejects a number that YAML 1.1 reads differently from how it looks,
+// such as an account ID that begins with 0.
 func FromYAML(text []byte) ([]byte, error) {
 	var doc yaml.Node
 	if err := yaml.Load(text, &doc); err != nil {
@@ -54,7 +54,7 @@ func notYAML(err error) error {
 // yamlWriter writes nodes as JSON.
 type yamlWriter struct {
 	writer
-	// aliases is how many aliases lead to the node that is being written, and aliased counts the nodes that were written for one.
+	// aliases is the current depth of alias expansion. aliased counts the nodes that aliases have produced.
 	aliases, aliased int
 }
 
@@ -89,7 +89,7 @@ func (w *yamlWriter) value(n *yaml.Node, depth int) error {
 	return w.plain(n, depth)
 }
 
-// shortForms are the functions that have one, without its exclamation mark.
+// shortForms returns the names of the short-form functions, without the exclamation mark.
 func shortForms() []string {
 	names := []string{"Condition", "Transform"}
 	for _, name := range FunctionNames() {
@@ -98,7 +98,7 @@ func shortForms() []string {
 	return names
 }
 
-// function writes a short form as the object that it stands for.
+// function writes a short-form function in its full form.
 func (w *yamlWriter) function(n *yaml.Node, name string, depth int) error {
 	if known := shortForms(); !slices.Contains(known, name) {
 		why := "there is no function !" + name
@@ -120,7 +120,7 @@ func (w *yamlWriter) function(n *yaml.Node, name string, depth int) error {
 	case n.Kind == yaml.ScalarNode && name == "Fn::GetAtt" && dotted:
 		err = w.writer.value([]string{resource, attribute})
 	case n.Kind == yaml.ScalarNode:
-		// The tag takes the place of the one that would make a number of it.
+		// The function's tag replaces the implicit type tag, so the scalar is always a string.
 		err = w.writer.value(n.Value)
 	default:
 		err = w.plain(n, depth+1)
@@ -186,13 +186,13 @@ func yamlKey(n *yaml.Node) (string, error) {
 
 var (
 	jsonNumber = lazy.Regexp(`^-?(0|[1-9][0-9]*)(\.[0-9]+)?([eE][-+]?[0-9]+)?$`)
-	// sexagesimal numbers of YAML 1.1 (https://yaml.org/type/int.html): 22:22 is 1342.
+	// sexagesimal matches the base-60 numbers of YAML 1.1 (https://yaml.org/type/int.html): 22:22 is 1342.
 	sexagesimal = lazy.Regexp(`^[-+]?[0-9][0-9_]*(:[0-5]?[0-9])+(\.[0-9_]*)?$`)
-	// digits with zeros in front, which are octal unless there is an 8 or a 9.
+	// zeros matches digits with leading zeros, which are octal unless they include an 8 or a 9.
 	zeros = lazy.Regexp(`^[-+]?0[0-9_]+$`)
 )
 
-// checkNumber refuses a number that is not what it looks like.
+// checkNumber rejects an unquoted number that is not in plain decimal notation, such as an octal or base-60 number.
 func checkNumber(n *yaml.Node) error {
 	if n.Style&(yaml.SingleQuotedStyle|yaml.DoubleQuotedStyle|yaml.LiteralStyle|yaml.FoldedStyle) != 0 || n.Style&yaml.TaggedStyle != 0 && n.ShortTag() == "!!str" {
 		return nil

@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-func TestYAMLBecomesTheJSONThatItStandsFor(t *testing.T) {
+func TestYAMLBecomesEquivalentJSON(t *testing.T) {
 	for _, c := range []struct{ name, text, want string }{
 		{"names in their order", "b: 1\na: {d: x, c: [1, 2.50]}\n", `{"b":1,"a":{"d":"x","c":[1,2.50]}}`},
 		{"short forms", "a: !Ref X\nb: !GetAtt Web.Outputs.Url\nc: !GetAtt [X, Arn]\nd: !Sub '${A}:<b>'\ne: !If [Big, !Ref A, !Ref 'AWS::NoValue']\nf: !Condition Big\ng: !GetAZs ''\nh: !Join\n  - ','\n  - [x]\n",
@@ -32,7 +32,7 @@ func TestYAMLBecomesTheJSONThatItStandsFor(t *testing.T) {
 	}
 }
 
-func TestYAMLThatIsRefusedIsNamedWithItsPlace(t *testing.T) {
+func TestYAMLErrorsNameTheirPosition(t *testing.T) {
 	bomb := "a0: &a0 [x, x, x, x, x, x, x, x, x, x]\n"
 	for i := range 9 {
 		bomb += fmt.Sprintf("a%d: &a%d [%s*a%d]\n", i+1, i+1, strings.Repeat(fmt.Sprintf("*a%d, ", i), 9), i)
@@ -67,7 +67,7 @@ func TestYAMLThatIsRefusedIsNamedWithItsPlace(t *testing.T) {
 		})
 	}
 	if _, err := template.FromYAML([]byte(strings.Repeat("[", limits.Depth+5) + strings.Repeat("]", limits.Depth+5))); err == nil || !strings.Contains(err.Error(), "deeper than 512 levels") {
-		t.Error(err)
+		t.Errorf("got %v, want an error about more than 512 levels", err)
 	}
 }
 
