@@ -36,16 +36,15 @@ func large(n int) string {
 	return b.String()
 }
 
-// planned is what a plan does between reading the template and ordering operations: dependencies, check, diff
-// (which makes the graph), outputs.
+// planned runs the planning steps between parsing the template and ordering the operations: dependencies, Check, Compute and outputs.
 func planned(tb testing.TB, in Input) Result {
 	in.Dependencies = template.Dependencies(in.Template, in.Conditions)
 	if diags := Check(in); diags.HasErrors() {
-		tb.Fatal(diags[0])
+		tb.Fatalf("unexpected diagnostics: %v", diags[0])
 	}
 	result, diags := Compute(in)
 	if diags.HasErrors() {
-		tb.Fatal(diags[0])
+		tb.Fatalf("unexpected diagnostics: %v", diags[0])
 	}
 	in.Scope = result.Scope
 	EvaluateOutputs(in)
@@ -66,7 +65,7 @@ func deployedLarge(tb testing.TB, n int) Input {
 	return changed
 }
 
-// BenchmarkPlan: run it with -cpu 1. 500 resources are to take 50 ms at most, 10,000 two seconds.
+// Run BenchmarkPlan with -cpu 1. The targets are 50 ms for 500 resources and two seconds for 10,000.
 func BenchmarkPlan(b *testing.B) {
 	for _, n := range []int{500, 1000, 2000, 5000, 10_000} {
 		in := deployedLarge(b, n)
@@ -80,8 +79,7 @@ func BenchmarkPlan(b *testing.B) {
 	}
 }
 
-// TestPlanningGrowsWithTheTemplate holds planning to its limits: what is allocated grows with the number of
-// resources and no faster, and 10,000 of them fit into 512 MB and two seconds of one core.
+// Allocations must grow linearly with the number of resources. Planning 10,000 must fit in 512 MB and two seconds of one core.
 func TestPlanningGrowsWithTheTemplate(t *testing.T) {
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(512 << 20))
 	var first float64
@@ -111,7 +109,7 @@ func TestPlanningGrowsWithTheTemplate(t *testing.T) {
 	}
 }
 
-// TestALargeStackThatIsRenamedPlans: every resource has another logical ID, so all are compared with all that leave.
+// Every logical ID changes, so every new resource is a rename candidate for every removed one.
 func TestALargeStackThatIsRenamedPlans(t *testing.T) {
 	const n = 5000
 	in := deployedLarge(t, n)
@@ -126,8 +124,8 @@ func TestALargeStackThatIsRenamedPlans(t *testing.T) {
 	if len(result.Changes) != 2*n || diags.HasErrors() {
 		t.Errorf("%d changes, %v", len(result.Changes), diags)
 	}
-	want := fmt.Sprintf("%d more resources", n-mostWarnings)
-	if last := diags[len(diags)-1].Summary; len(diags) != mostWarnings+1 || !strings.Contains(last, want) {
+	want := fmt.Sprintf("%d more resources", n-maxWarnings)
+	if last := diags[len(diags)-1].Summary; len(diags) != maxWarnings+1 || !strings.Contains(last, want) {
 		t.Errorf("%d warnings, the last is %q, want %q", len(diags), last, want)
 	}
 	if took > 5*time.Second {
@@ -136,7 +134,7 @@ func TestALargeStackThatIsRenamedPlans(t *testing.T) {
 	t.Logf("%d resources renamed: %v", n, took.Round(time.Millisecond))
 }
 
-// TestALargeTemplatePlans: five times the size that CloudFormation takes, with text in every script.
+// The template is five times CloudFormation's size limit, and has text in many scripts.
 func TestALargeTemplatePlans(t *testing.T) {
 	const n, text = 2000, "Grüße, 你好, \U0001F680 "
 	var source bytes.Buffer
@@ -184,7 +182,7 @@ func BenchmarkCompute(b *testing.B) {
 		}
 		rec, diags := deploy(in)
 		if diags.HasErrors() {
-			b.Fatal(diags)
+			b.Fatalf("unexpected diagnostics: %v", diags)
 		}
 		changed, err := inputOf([]byte(strings.ReplaceAll(large(n), `"DelaySeconds":5`, `"DelaySeconds":6`)), nil)
 		if err != nil {
@@ -203,7 +201,7 @@ func BenchmarkCompute(b *testing.B) {
 				b.ReportAllocs()
 				for b.Loop() {
 					if _, diags := Compute(in); diags.HasErrors() {
-						b.Fatal(diags)
+						b.Fatalf("unexpected diagnostics: %v", diags)
 					}
 				}
 			})
@@ -220,7 +218,7 @@ func BenchmarkCheck(b *testing.B) {
 		b.Run(fmt.Sprint(n), func(b *testing.B) {
 			for b.Loop() {
 				if diags := Check(in); diags.HasErrors() {
-					b.Fatal(diags[0])
+					b.Fatalf("unexpected diagnostics: %v", diags[0])
 				}
 			}
 		})

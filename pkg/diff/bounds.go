@@ -8,9 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// outOfBounds tells of a value that breaks an enumeration, a pattern or a range of its type: AWS refuses it, and would do
-// so in the middle of the run. What AWS has accepted already says nothing against a deploy: then the schema is stricter
-// than the service, and there is no diagnostic.
+// outOfBounds reports a value that violates an enumeration, a pattern or a range in the schema, which AWS would reject in the middle of
+// the run. It reports nothing if the same value is already deployed, because the schema is then stricter than the service.
 func outOfBounds(in *Input, r *template.Resource, t *schema.Type, properties map[string]any, p schema.Problem) diag.Diagnostics {
 	value, _ := jsonvalue.At(properties, p.Path)
 	if in.Closed && madeup.Is(value) { // it has arrived through a parameter or an import

@@ -16,7 +16,7 @@ func function(properties string) string {
 	return `{"F":{"Type":"AWS::Lambda::Function","Properties":{"Code":{"ZipFile":"x"},"Role":"arn:aws:iam::123456789012:role/x",` + properties + `}}}`
 }
 
-func TestWhatAWSIsKnownToRefuseIsAnErrorThatNamesValueAndRule(t *testing.T) {
+func TestAnInvalidValueIsAnErrorThatNamesValueAndRule(t *testing.T) {
 	for _, tt := range []struct{ name, source, want string }{
 		{"a number below its range", queue(`{"MessageRetentionPeriod":4}`), "Q Properties.MessageRetentionPeriod: must be from 60 to 1209600"},
 		{"a number above its range, as text", queue(`{"DelaySeconds":"901"}`), `Q Properties.DelaySeconds: must be from 0 to 900`},
@@ -50,7 +50,7 @@ func TestWhatAWSIsKnownToRefuseIsAnErrorThatNamesValueAndRule(t *testing.T) {
 	}
 }
 
-func TestAValueThatAWSHasTakenIsNotRefused(t *testing.T) {
+func TestADeployedValueIsNotRejected(t *testing.T) {
 	in := resources(t, queue(`{"DelaySeconds":1000}`))
 	in.Record = &state.Record{Resources: map[string]*state.Resource{"Q": {ResourceType: "AWS::SQS::Queue", Properties: map[string]any{"DelaySeconds": "1000"}}}}
 	if diags := Check(in); len(diags) > 0 {
@@ -62,7 +62,7 @@ func TestAValueThatAWSHasTakenIsNotRefused(t *testing.T) {
 	}
 }
 
-func TestAWSMayTakeWhatIsDoubtful(t *testing.T) {
+func TestAValueThatAWSMayAcceptIsOnlyAWarning(t *testing.T) {
 	for name, source := range map[string]string{
 		"a newer runtime": function(`"Runtime":"python9.9"`), "an odd tag": queue(`{"Tags":[{"Key":"team","Value":"web (old)"}]}`),
 	} {

@@ -8,7 +8,7 @@ import (
 )
 
 // Broadening is an IAM or security group change that may allow more than before: a new statement, managed policy, group membership or
-// security group rule, one of these for another holder, or a Deny or permissions boundary that is removed.
+// security group rule, a new attachment of one of these, or a Deny or permissions boundary that is removed.
 type Broadening struct {
 	// LogicalID is the resource that allows it.
 	LogicalID string `json:"logicalId"`
@@ -25,8 +25,8 @@ type Broadening struct {
 	Holder string `json:"holder,omitempty"`
 }
 
-// Broadened lists what changes allow beyond what the stack's state does, in the order of the changes. desired has the properties that are
-// wanted, by logical ID, with secrets masked.
+// Broadened lists the permissions that the changes add to those in the stack's state, in the order of the changes. desired has the
+// desired properties by logical ID, with secrets masked.
 //
 // It does not evaluate policies. Like the CDK, it compares whole statements and rules, so a statement that loses one of its actions is a new
 // statement. A grant that can't be compared before the deploy counts as new.
@@ -53,8 +53,8 @@ func Broadened(changes []Change, rec *state.Record, desired map[string]map[strin
 			after = reader.read(c.Type, desired[c.LogicalID])
 		}
 		if c.Action == ActionReplace {
-			// The replacement is another holder of the grants that the resource holds itself.
-			before.grants = slices.DeleteFunc(before.grants, func(e accessEntry) bool { return len(e.holders) == 0 })
+			// The replacement is a different resource, so its inline grants count as new.
+			before.grants = slices.DeleteFunc(before.grants, func(e accessEntry) bool { return len(e.targets) == 0 })
 		}
 		secretChanged := slices.ContainsFunc(c.Changes, func(pc PropertyChange) bool { return hasMask(pc.Old) || hasMask(pc.New) })
 		for _, b := range slices.Concat(
@@ -62,34 +62,36 @@ func Broadened(changes []Change, rec *state.Record, desired map[string]map[strin
 			unmatched(before.limits, after.limits, secretChanged),
 			unmatched(before.boundaries, after.boundaries, secretChanged),
 		) {
-			b.LogicalID, b.Type = c.LogicalID, c.Type
+			b.LogicalID = c.LogicalID
+			b.Type = c.Type
 			out = append(out, b)
 		}
 	}
 	return out
 }
 
-// unmatched returns the entries that others lacks, or has for fewer holders. Two masked values look the same, so they match only if no
+// unmatched returns the entries that others lacks, or has for fewer targets. Two masked values look the same, so they match only if no
 // secret of the resource changes.
 func unmatched(entries, others []accessEntry, secretChanged bool) []Broadening {
 	comparable := func(text string) bool {
 		return !strings.Contains(text, dynamicReference) && !(secretChanged && strings.Contains(text, Mask))
 	}
-	// All entries of a resource have the same holders.
-	keys, holders := map[string]bool{}, map[string]bool{}
+	// All entries of a resource have the same targets.
+	keys := map[string]bool{}
+	targets := map[string]bool{}
 	for _, e := range others {
 		keys[e.key] = comparable(e.key)
 	}
 	if len(others) > 0 {
-		for _, h := range others[0].holders {
-			holders[h] = comparable(h)
+		for _, target := range others[0].targets {
+			targets[target] = comparable(target)
 		}
 	}
 	var out []Broadening
 	for _, e := range entries {
-		affected := e.holders
+		affected := e.targets
 		if keys[e.key] {
-			if affected = slices.DeleteFunc(slices.Clone(affected), func(h string) bool { return holders[h] }); len(affected) == 0 {
+			if affected = slices.DeleteFunc(slices.Clone(affected), func(target string) bool { return targets[target] }); len(affected) == 0 {
 				continue
 			}
 		}

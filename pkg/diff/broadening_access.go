@@ -16,7 +16,7 @@ import (
 
 // access is what the properties of one resource say about permissions and network access.
 type access struct {
-	// grants broaden when they are added, limits when they are removed.
+	// Adding a grant or removing a limit broadens access.
 	grants, limits []accessEntry
 	// boundaries are limits that don't matter any more when their resource is deleted.
 	boundaries []accessEntry
@@ -26,10 +26,10 @@ type access struct {
 type accessEntry struct {
 	// Broadening is how the entry is reported.
 	Broadening
-	// key is what is compared. It has everything that decides what the entry allows, also what the report leaves out.
+	// key is used to compare entries. It includes everything that affects what the entry allows, even details that the report omits.
 	key string
-	// holders are what the entry is attached to. There are none where that is the resource itself.
-	holders []string
+	// targets are the identities or resources that the entry is attached to. It is empty if the entry applies to its own resource.
+	targets []string
 }
 
 // accessReader finds the access entries in the properties of a stack's resources.
@@ -72,10 +72,10 @@ func accessOf(typ string, properties map[string]any) access {
 	if len(a.grants)+len(a.limits) == 0 {
 		return a
 	}
-	holders := holdersOf(typ, properties)
+	targets := attachmentTargets(typ, properties)
 	for _, entries := range [][]accessEntry{a.grants, a.limits} {
 		for i := range entries {
-			entries[i].holders = holders
+			entries[i].targets = targets
 		}
 	}
 	return a
@@ -89,8 +89,8 @@ func (a *access) limit(b Broadening, compared ...any) {
 	a.limits = append(a.limits, entryOf(b, compared...))
 }
 
-// walk finds policies wherever a type has them: a document is known by its statements. property is the top-level property that v is
-// part of, name the key that it has or that its list has. policy says that the name announces a policy.
+// walk finds policies at any depth, and recognizes a policy document by its Statement key. property is the top-level property that
+// contains v. name is the key of v, or of the list that contains v. policy is true if that name suggests a policy.
 func (a *access) walk(property, name string, v any, policy bool) {
 	switch name {
 	case "Statement":
@@ -134,8 +134,8 @@ func (a *access) walk(property, name string, v any, policy bool) {
 	}
 }
 
-// unreadable adds a policy or rule that is not known before the deploy, is secret, or is written in another language than IAM's. It may
-// allow or deny anything, so that every change of it counts.
+// unreadable adds a policy or rule that is not known before the deploy, is secret, or is written in a language other than IAM's. It may
+// allow or deny anything, so every change to it counts.
 func (a *access) unreadable(property string, v any) {
 	what := property
 	if _, unknown := v.(intrinsic.Unknown); unknown {
@@ -157,13 +157,15 @@ func (a *access) statement(property string, v any) {
 		with.Allows = label + b.Allows
 		return with
 	}
-	compared, exception := maps.Clone(s), false
+	compared := maps.Clone(s)
+	exception := false
 	for _, name := range []string{"Action", "Principal", "Resource"} {
-		compared[name], compared["Not"+name] = asSet(s[name]), asSet(s["Not"+name])
+		compared[name] = asSet(s[name])
+		compared["Not"+name] = asSet(s["Not"+name])
 		exception = exception || s["Not"+name] != nil
 	}
-	// NotAction, NotPrincipal and NotResource reverse a statement for the CDK. Slipway counts such a statement in both directions, so that
-	// it asks wherever the CDK does.
+	// The CDK treats NotAction, NotPrincipal and NotResource as inverting a statement. Slipway reports both adding and removing such a
+	// statement, so that it asks for approval whenever the CDK does.
 	if s["Effect"] == "Deny" {
 		a.limit(labelled("no longer denied: "), property, compared)
 		if exception {
@@ -177,7 +179,7 @@ func (a *access) statement(property string, v any) {
 	}
 }
 
-// element is an element of a statement, or its opposite.
+// element formats a statement element, such as Action, or its negated form, such as NotAction.
 func element(s map[string]any, name string) string {
 	if v, not := s["Not"+name]; not {
 		return "not: " + readable(v)
@@ -198,7 +200,8 @@ func (a *access) rule(direction string, v any) {
 	}
 	protocol := readable(rule["IpProtocol"])
 	if protocol == "-1" {
-		protocol, ports = "everything", ""
+		protocol = "everything"
+		ports = ""
 	}
 	peer := ""
 	for _, name := range []string{"CidrIp", "CidrIpv6", "SourceSecurityGroupId", "SourceSecurityGroupName", "DestinationSecurityGroupId", "SourcePrefixListId", "DestinationPrefixListId"} {
@@ -207,12 +210,13 @@ func (a *access) rule(direction string, v any) {
 	a.grant(Broadening{Allows: strings.TrimSpace(direction + " " + protocol + " " + ports), To: peer}, direction, collections.Omit(rule, "Description", "GroupId", "GroupName"))
 }
 
-// entryOf makes an entry that is equal to another if the compared values are.
+// entryOf returns an entry whose comparison key is built from the compared values.
 func entryOf(b Broadening, compared ...any) accessEntry {
 	return accessEntry{Broadening: b, key: comparisonKey(compared)}
 }
 
-// comparisonKey is the same for values that mean the same: 443 and "443". An unknown value has a key that no value in a state has.
+// comparisonKey returns the same key for equivalent values, such as 443 and "443". The key of an unknown value never matches a value in
+// the state.
 func comparisonKey(v any) string {
 	var parts []string
 	switch v := v.(type) {
@@ -235,7 +239,7 @@ func comparisonKey(v any) string {
 	return `"` + strings.ReplaceAll(s, `"`, `""`) + `"`
 }
 
-// asSet removes from an element of a statement what IAM ignores: the order of a list, and whether one value is written as a list.
+// asSet normalizes a statement element to a sorted list. IAM ignores the order, and treats a single value like a list of one.
 func asSet(v any) any {
 	if principals, ok := v.(map[string]any); ok {
 		out := make(map[string]any, len(principals))
@@ -247,7 +251,7 @@ func asSet(v any) any {
 	return slices.SortedFunc(slices.Values(jsonvalue.Items(v)), func(a, b any) int { return cmp.Compare(readable(a), readable(b)) })
 }
 
-// readable writes a value for people: a list by its items, and an unknown value as "(known after deploy: …)".
+// readable formats a value for display. List items are separated by commas, and an unknown value is "(known after deploy: …)".
 func readable(v any) string {
 	var parts []string
 	switch v := v.(type) {

@@ -37,10 +37,11 @@ func TestWhateverTheCDKCallsBroadeningSlipwayDoesToo(t *testing.T) {
 	for _, pair := range file.Pairs {
 		rec, diags := deploy(input(pair.Before))
 		in := input(pair.After)
-		in.Record, in.DeleteFirst = rec, true
+		in.Record = rec
+		in.DeleteFirst = true
 		result, more := Compute(in)
 		if diags = append(diags, more...); diags.HasErrors() {
-			t.Errorf("%s: %v", pair.Name, diags)
+			t.Errorf("%s: unexpected diagnostics: %v", pair.Name, diags)
 			continue
 		}
 		found := Broadened(result.Changes, rec, result.Desired)

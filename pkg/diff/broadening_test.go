@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-func TestWhatAChangeAllowsBeyondTheRecord(t *testing.T) {
+func TestBroadenedListsNewPermissions(t *testing.T) {
 	document := func(statements string) string { return `{"PolicyDocument":{"Statement":` + statements + `}}` }
 	const read, write = `{"Effect":"Allow","Action":"s3:GetObject","Resource":"*"}`, `{"Effect":"Allow","Action":["s3:PutObject","s3:DeleteObject"],"Resource":"arn:b"}`
 	const denied = `{"Effect":"Deny","NotAction":"s3:GetObject","Principal":{"AWS":"*"},"Resource":"*"}`
@@ -49,7 +49,7 @@ func TestWhatAChangeAllowsBeyondTheRecord(t *testing.T) {
 		properties := func(text string) (p map[string]any) {
 			if text != "" {
 				if err := json.Unmarshal([]byte(text), &p); err != nil {
-					t.Fatal(c.name, err)
+					t.Fatalf("%s: invalid JSON: %v", c.name, err)
 				}
 			}
 			return p
@@ -58,12 +58,14 @@ func TestWhatAChangeAllowsBeyondTheRecord(t *testing.T) {
 		rec := &state.Record{Resources: map[string]*state.Resource{"A": {ResourceType: c.typ, Properties: properties(c.before)}}}
 		switch {
 		case c.before == "":
-			change.Action, rec = ActionCreate, nil
+			change.Action = ActionCreate
+			rec = nil
 		case c.after == "":
 			change.Action = ActionDelete
 		}
 		for i := range c.want {
-			c.want[i].LogicalID, c.want[i].Type = "A", c.typ
+			c.want[i].LogicalID = "A"
+			c.want[i].Type = c.typ
 		}
 		if d := cmp.Diff(c.want, Broadened([]Change{change}, rec, map[string]map[string]any{"A": properties(c.after)})); d != "" {
 			t.Errorf("%s (-want +got):\n%s", c.name, d)
@@ -71,7 +73,7 @@ func TestWhatAChangeAllowsBeyondTheRecord(t *testing.T) {
 	}
 	later := map[string]map[string]any{"A": {"ManagedPolicyArns": []any{intrinsic.Unknown{Refs: []string{"P"}}}}}
 	if got := Broadened([]Change{{LogicalID: "A", Type: "AWS::IAM::User", Action: ActionCreate}}, nil, later); len(got) != 1 || got[0].Allows != "policy (known after deploy: P)" {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want one grant of a policy that is known after deploy", got)
 	}
 }
 
@@ -79,7 +81,8 @@ func TestGrantsThatCannotBeComparedCount(t *testing.T) {
 	trusting := func(principal string) map[string]any {
 		return map[string]any{"AssumeRolePolicyDocument": map[string]any{"Statement": map[string]any{"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": principal}}}
 	}
-	secret, other := PropertyChange{Old: Mask, New: Mask}, PropertyChange{Path: "Description", New: "d"}
+	secret := PropertyChange{Old: Mask, New: Mask}
+	other := PropertyChange{Path: "Description", New: "d"}
 	for _, c := range []struct {
 		name       string
 		properties map[string]any
@@ -108,7 +111,7 @@ func TestDeletingAnOldResourceLiftsNoDenyOfItsReplacement(t *testing.T) {
 	denying := map[string]any{"PolicyDocument": map[string]any{"Statement": map[string]any{"Effect": "Deny", "Action": "*"}}}
 	rec := &state.Record{Resources: map[string]*state.Resource{"A": {ResourceType: "AWS::IAM::ManagedPolicy", Properties: denying}}}
 	if found := Broadened([]Change{{LogicalID: "A", Type: "AWS::IAM::ManagedPolicy", Action: ActionDelete, Leftover: "old"}}, rec, map[string]map[string]any{"A": denying}); found != nil {
-		t.Errorf("%+v", found)
+		t.Errorf("got %+v, want no broadening", found)
 	}
 }
 

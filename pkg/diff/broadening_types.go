@@ -85,9 +85,9 @@ func (a *access) ofType(typ string, p map[string]any) {
 	}
 }
 
-// holdersOf lists what a resource attaches its policy or rule to. For the many types that are named "…Policy", every property says so
-// unless it is the policy or describes it.
-func holdersOf(typ string, properties map[string]any) []string {
+// attachmentTargets lists what a resource attaches its policy or rule to. For the many types named "…Policy", every property counts as
+// a target unless it contains or describes the policy.
+func attachmentTargets(typ string, properties map[string]any) []string {
 	var names []string
 	switch {
 	case typ == "AWS::EC2::SecurityGroupIngress", typ == "AWS::EC2::SecurityGroupEgress":
@@ -103,16 +103,16 @@ func holdersOf(typ string, properties map[string]any) []string {
 			return strings.Contains(name, "Policy") || slices.Contains([]string{"Content", "Definition", "Description", "Path", "RevisionId", "Tags"}, name)
 		})
 	}
-	var holders []string
+	var targets []string
 	for _, name := range names {
-		for _, holder := range jsonvalue.Items(properties[name]) {
-			holders = append(holders, name+": "+readable(holder))
+		for _, target := range jsonvalue.Items(properties[name]) {
+			targets = append(targets, name+": "+readable(target))
 		}
 	}
-	return holders
+	return targets
 }
 
-// otherPolicies are parts of the names of properties that are called a policy and are not about access.
+// otherPolicies are substrings of property names, such as RedrivePolicy, that identify a policy unrelated to access.
 var otherPolicies = []string{
 	"Alpn", "Archive", "Browser", "Deletion", "Delivery", "FieldIndex", "Filter", "Lifecycle", "Protocol", "Redrive", "Replay", "Retention", "Retry",
 	"Routing", "Scaling", "Security", "Ssl", "Termination", "Tls",

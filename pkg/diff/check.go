@@ -14,9 +14,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// Check validates what is wanted before anything is touched: resource types, their properties, the
-// attributes that are read of them, and that nothing depends on itself. Values that only the deploy knows are
-// accepted anywhere.
+// Check validates a template before anything changes. It checks resource types, properties and referenced attributes, and looks for
+// circular dependencies. Values that are known only during the deploy are accepted anywhere.
 func Check(in Input) diag.Diagnostics {
 	g := Graph(in)
 	diags := cycles(g)
@@ -24,7 +23,10 @@ func Check(in Input) diag.Diagnostics {
 	if in.Scope != nil {
 		scope = *in.Scope
 	}
-	scope.Template, scope.Conditions, scope.Resources, scope.Stated = in.Template, in.Conditions, nil, true
+	scope.Template = in.Template
+	scope.Conditions = in.Conditions
+	scope.Resources = nil
+	scope.Stated = true
 	resolver := intrinsic.NewResolver(&scope)
 	resolved, exceeded := resolveAll(in, g, resolver)
 	if exceeded != nil {
@@ -65,9 +67,10 @@ func Check(in Input) diag.Diagnostics {
 			value any
 			path  string
 		}{{o.Value, ".Value"}, {o.ExportName, ".Export.Name"}} {
-			// A value that waits for a resource is no error here, so what is wrong is wrong for good.
+			// A value that depends on a resource resolves to Unknown, so an error here would also occur in the deploy.
 			if _, err := resolver.Resolve(expr.value, "Outputs."+name+expr.path); err != nil {
-				if diags = append(diags, diag.From(err)...); budget.Exceeded(diag.From(err)) != nil {
+				diags = append(diags, diag.From(err)...)
+				if budget.Exceeded(diag.From(err)) != nil {
 					return diags
 				}
 			}
@@ -82,7 +85,7 @@ func Check(in Input) diag.Diagnostics {
 	return diags
 }
 
-// resolution is the properties of a resource as they are checked. If they can't be resolved, they are checked as they are written.
+// resolution has the resolved properties of a resource, or its unresolved properties and the errors if resolving failed.
 type resolution struct {
 	properties map[string]any
 	problems   diag.Diagnostics
@@ -142,7 +145,7 @@ func problem(r *template.Resource, t *schema.Type, p schema.Problem) diag.Diagno
 	}
 	switch p.Kind {
 	case schema.ProblemType, schema.ProblemEnum, schema.ProblemPattern, schema.ProblemRange:
-		d.ShowValue = !t.IsWriteOnly(p.Path) // what AWS never gives back may be a secret
+		d.ShowValue = !t.IsWriteOnly(p.Path) // a write-only value may be a secret
 	}
 	if p.Suggestion != "" {
 		d.Detail = "did you mean " + p.Suggestion + "?"
@@ -150,8 +153,7 @@ func problem(r *template.Resource, t *schema.Type, p schema.Problem) diag.Diagno
 	return d
 }
 
-// overridden warns of properties that a template may set although the registry says that AWS sets them: AWS may
-// well choose its own value.
+// overridden warns about properties that a template may set although the registry marks them read-only. AWS may ignore their values.
 func overridden(r *template.Resource, t *schema.Type, properties map[string]any) diag.Diagnostics {
 	var diags diag.Diagnostics
 	for _, name := range t.ReadOnly {
@@ -166,7 +168,7 @@ func overridden(r *template.Resource, t *schema.Type, properties map[string]any)
 	return diags
 }
 
-// attribute checks that the type of what is referred to has the attribute.
+// attribute checks that the referenced resource's type has the attribute.
 func attribute(in Input, ref template.Reference, reader string) diag.Diagnostics {
 	target := in.Template.Resources[ref.Target]
 	if ref.Attribute == "" || target == nil {
@@ -186,12 +188,12 @@ func attribute(in Input, ref template.Reference, reader string) diag.Diagnostics
 	return diag.Diagnostics{d}
 }
 
-// cycles reports the shortest cycles with what makes them: "A.Properties.X → B" reads "X of A refers to B".
+// cycles reports the shortest cycles and the references that cause them. "A.Properties.X → B" means that property X of A refers to B.
 func cycles(g *graph.Graph) diag.Diagnostics {
 	var diags diag.Diagnostics
 	for _, c := range g.Cycles() {
 		var members, reasons []string
-		// Edges lead from dependency to dependent; people read the other way, from what refers to its target.
+		// Edges lead from dependency to dependent. Reverse them, so that each arrow leads from a reference to its target.
 		for i := len(c.Edges) - 1; i >= 0; i-- {
 			e := c.Edges[i]
 			members = append(members, e.To)

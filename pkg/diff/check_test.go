@@ -73,10 +73,10 @@ func TestAnOutputThatCanNeverBeResolvedIsRefused(t *testing.T) {
 	}
 }
 
-func TestComputeOfACircleIsThatError(t *testing.T) {
+func TestComputeReportsACycle(t *testing.T) {
 	in := resources(t, `{"A":{"Type":"AWS::SQS::Queue","DependsOn":"B"},"B":{"Type":"AWS::SQS::Queue","DependsOn":"A"}}`)
 	result, diags := Compute(in)
 	if !diags.HasErrors() || len(result.Changes) > 0 {
-		t.Errorf("%v, %v", result.Changes, diags)
+		t.Errorf("got %v, %v, want no changes and an error", result.Changes, diags)
 	}
 }

@@ -21,22 +21,22 @@ type leaf struct {
 // comparer compares the properties of one resource.
 type comparer struct {
 	t *schema.Type // nil when the type is not known
-	// secrets are the places whose expressions refer to NoEcho parameters.
+	// secrets are the positions whose values derive from secrets.
 	secrets []secretPlace
 	leaves  []leaf
 }
 
-// properties compares key by key, sorted: what the record holds is exactly what was sent, so a key on either
-// side alone is a difference, at every level.
+// properties compares the properties in sorted key order. The state stores exactly what was sent to AWS, so a key that only one side
+// has is a difference, at any depth.
 func (c *comparer) properties(old, desired map[string]any) []leaf {
 	c.leaves = nil
 	for _, key := range collections.UnionKeys(old, desired) {
-		c.member([]string{key}, old, desired, key)
+		c.field([]string{key}, old, desired, key)
 	}
 	return c.leaves
 }
 
-func (c *comparer) member(path []string, old, desired map[string]any, key string) {
+func (c *comparer) field(path []string, old, desired map[string]any, key string) {
 	was, had := old[key]
 	is, has := desired[key]
 	switch {
@@ -58,7 +58,7 @@ func (c *comparer) value(path []string, old, desired any) {
 	case map[string]any:
 		if is, ok := desired.(map[string]any); ok {
 			for _, key := range collections.UnionKeys(was, is) {
-				c.member(join(path, key), was, is, key)
+				c.field(join(path, key), was, is, key)
 			}
 			return
 		}
@@ -75,7 +75,7 @@ func (c *comparer) value(path []string, old, desired any) {
 	c.leaves = append(c.leaves, leaf{path: path, old: old, new: desired, hadOld: true})
 }
 
-// sequence compares ordered lists: without their common start and end, position by position.
+// sequence compares ordered lists. It skips their common prefix and suffix, and compares the rest by position.
 func (c *comparer) sequence(path []string, old, desired []any) {
 	start := 0
 	for start < len(old) && start < len(desired) && c.equal(join(path, strconv.Itoa(start)), old[start], desired[start]) {
@@ -96,7 +96,7 @@ func (c *comparer) sequence(path []string, old, desired []any) {
 	c.pairs(path, old, desired, was, is)
 }
 
-// set compares lists whose order has no meaning: equal items are paired off, then those of one identity.
+// set compares unordered lists. It pairs equal items first, then items with the same identity, and the rest by position.
 func (c *comparer) set(path []string, old, desired []any) {
 	was, is := c.unmatched(path, old, desired)
 	var restWas []int
@@ -112,7 +112,7 @@ func (c *comparer) set(path []string, old, desired []any) {
 	c.pairs(path, old, desired, restWas, is)
 }
 
-// pairs compares the items at the positions; the longer list's rest is added or removed.
+// pairs compares old[was[n]] with desired[is[n]] for each n. Items without a counterpart are additions or removals.
 func (c *comparer) pairs(path []string, old, desired []any, was, is []int) {
 	for n := range max(len(was), len(is)) {
 		switch {
@@ -126,7 +126,7 @@ func (c *comparer) pairs(path []string, old, desired []any, was, is []int) {
 	}
 }
 
-// sameIdentity reports whether two items are versions of one thing, by the member that usually names it.
+// sameIdentity reports whether two list items have the same value in a common identifying field, such as Key or Name.
 func sameIdentity(a, b any) bool {
 	m, okA := a.(map[string]any)
 	n, okB := b.(map[string]any)
@@ -143,8 +143,8 @@ func sameIdentity(a, b any) bool {
 	return false
 }
 
-// verdict says what the difference does to the resource: the hardest verdict of any value in it. A value
-// that is not known yet may or may not change the members of an object, so those count as maybe.
+// verdict returns the most severe replacement behavior of any value inside the difference. If the new value is unknown, the create-only
+// fields of the old object may stay the same, so they count as ReplaceMaybe.
 func (c *comparer) verdict(l leaf) schema.Replacement {
 	if c.t == nil {
 		return schema.ReplaceNever
@@ -159,13 +159,13 @@ func (c *comparer) verdict(l leaf) schema.Replacement {
 		if unknown && found == schema.ReplaceAlways {
 			found = schema.ReplaceMaybe
 		}
-		verdict = harder(verdict, found)
+		verdict = moreSevere(verdict, found)
 	})
-	jsonvalue.Walk(l.new, slices.Clip(l.path), func(path []string, _ any) { verdict = harder(verdict, c.t.Replacement(path)) })
+	jsonvalue.Walk(l.new, slices.Clip(l.path), func(path []string, _ any) { verdict = moreSevere(verdict, c.t.Replacement(path)) })
 	return verdict
 }
 
-func harder(a, b schema.Replacement) schema.Replacement {
+func moreSevere(a, b schema.Replacement) schema.Replacement {
 	switch {
 	case a == schema.ReplaceAlways || b == schema.ReplaceAlways:
 		return schema.ReplaceAlways

@@ -17,14 +17,13 @@ import (
 
 // Compute decides what has to happen to every resource.
 //
-// Resources are visited in dependency order, so that each one is compared when it is known what becomes of
-// everything it refers to: what is created or replaced has no Ref and no attributes yet, and a property that
-// reads them is a change whose value is unknown. If that property is create-only the resource is replaced
-// itself, and so on. An update spreads only to what reads a changed property of it through Fn::GetAtt.
-// DependsOn spreads nothing.
+// It visits resources in dependency order, so the actions on a resource's dependencies are known when the resource is compared. A new
+// or replaced resource has no Ref value or attributes yet, so a property that reads them changes to an unknown value. If that property
+// is create-only, its resource is replaced too, and so on. An update propagates only to resources that read a changed attribute through
+// Fn::GetAtt. DependsOn propagates nothing.
 //
-// The diagnostics are errors of values that can't be resolved, replacements that must fail, exceeded limits and cycles.
-// For the last two there is no result. O(size of the properties) plus the graph.
+// The diagnostics report unresolvable values, replacements that would fail, exceeded limits and cycles. For the last two the result is
+// empty. Apart from sorting the graph, the time is linear in the size of the properties.
 func Compute(in Input) (Result, diag.Diagnostics) {
 	g := Graph(in)
 	order, err := g.TopologicalOrder()
@@ -36,7 +35,8 @@ func Compute(in Input) (Result, diag.Diagnostics) {
 	d.diags = CheckStackTags(in.StackTags)
 	for _, id := range order {
 		before := len(d.diags)
-		if d.visit(in.Template.Resources[id]); budget.Exceeded(d.diags[before:]) != nil {
+		d.visit(in.Template.Resources[id])
+		if budget.Exceeded(d.diags[before:]) != nil {
 			return Result{}, d.diags
 		}
 	}
@@ -44,15 +44,15 @@ func Compute(in Input) (Result, diag.Diagnostics) {
 	return d.result, d.diags
 }
 
-// fate is what becomes of a resource, as far as those who refer to it are concerned.
+// fate is how a resource changes, from the point of view of a resource that refers to it.
 type fate int
 
 const (
 	stays fate = iota
 	created
 	replaced
-	renewed // an update gives it another value of the attribute that is read
-	updated // an update may do so
+	renewed // an update changes the referenced attribute
+	updated // an update may change it
 )
 
 type differ struct {
@@ -64,7 +64,7 @@ type differ struct {
 	expected map[string]bool // updated resources whose attributes may really change
 	changes  map[string]Change
 	secrets  map[string][]secretPlace // by resource
-	// readersOf lists who refers to each resource; made when it is first needed.
+	// readersOf maps each resource to the resources that refer to it. It is built on first use.
 	readersOf map[string][]string
 	result    Result
 	diags     diag.Diagnostics
@@ -75,7 +75,8 @@ func newDiffer(in Input) *differ {
 	if in.Scope != nil {
 		scope = *in.Scope
 	}
-	scope.Template, scope.Conditions = in.Template, in.Conditions
+	scope.Template = in.Template
+	scope.Conditions = in.Conditions
 	scope.Secret = secretNames(&scope)
 	scope.Resources = map[string]intrinsic.Resource{}
 	live := in.live()
@@ -94,14 +95,14 @@ func newDiffer(in Input) *differ {
 	}
 }
 
-// Readable is what expressions read of a recorded resource.
+// Readable converts a resource's state to the form that Ref and Fn::GetAtt read.
 func Readable(r *state.Resource) intrinsic.Resource {
 	return intrinsic.Resource{
 		Type: r.ResourceType, PhysicalID: r.PhysicalID, Properties: r.Properties, Attributes: r.Attributes, Observed: r.ObservedProperties,
 	}
 }
 
-// visit decides on one resource and tells the scope what becomes of it.
+// visit chooses the action for one resource, and updates the scope for its dependents.
 func (d *differ) visit(r *template.Resource) {
 	id := r.LogicalID
 	deps := d.in.recordedDependencies(id)
@@ -133,20 +134,22 @@ func (d *differ) visit(r *template.Resource) {
 		change.Action = ActionUpdate
 		change.Speculative = false
 		change.Changes = slices.Insert(change.Changes, 0, PropertyChange{Path: "Type", Old: was.ResourceType, New: r.Type})
-		d.spread(&change, r)
+		d.propagate(&change, r)
 	case was.ResourceType != r.Type:
-		change.Action, change.OldType = ActionReplace, was.ResourceType
+		change.Action = ActionReplace
+		change.OldType = was.ResourceType
 		change.Changes = []PropertyChange{{Path: "Type", Old: was.ResourceType, New: r.Type, Replacement: schema.ReplaceAlways}}
 		d.pending(id, replaced)
 	default:
 		d.compare(&change, r, was, desired)
-		d.unsettled(&change, r, was, desired)
+		d.addUncertain(&change, r, was, desired)
 		if d.in.Again[id] && change.Action != ActionReplace {
-			change.Action, change.Speculative = ActionUpdate, false
+			change.Action = ActionUpdate
+			change.Speculative = false
 		}
 		d.recreate(&change, was)
 		d.conditional(&change, was, desired)
-		d.spread(&change, r)
+		d.propagate(&change, r)
 	}
 	d.predictNested(change)
 	if change.Action == ActionReplace {
@@ -166,14 +169,15 @@ func (d *differ) visit(r *template.Resource) {
 	d.changes[id] = change
 }
 
-// recordDiffers reports whether the policies or dependencies in the record are not the template's.
+// recordDiffers reports whether the policies or dependencies in the state differ from the template's.
 func recordDiffers(was *state.Resource, change Change, deps []string) bool {
 	return !samePolicy(change.Type, was.DeletionPolicy, change.DeletionPolicy) ||
 		!samePolicy(change.Type, was.UpdateReplacePolicy, change.UpdateReplacePolicy) ||
 		!sameSet(was.Dependencies, deps)
 }
 
-// samePolicy: stating Delete is stating nothing, except where the default is Snapshot (RDS).
+// samePolicy reports whether two policies are equivalent. An omitted policy equals Delete, except for RDS, where the default can be
+// Snapshot.
 func samePolicy(typ, a, b string) bool {
 	if a == b {
 		return true
@@ -215,7 +219,7 @@ func (d *differ) comparer(r *template.Resource) *comparer {
 	return &comparer{t: UnderUpdatePolicy(d.in.lookup(r.Type), r, d.resolver), secrets: d.secrets[r.LogicalID]}
 }
 
-// additions are the properties of a new resource, one change per top-level property.
+// additions returns one change for each top-level property of a new resource.
 func (d *differ) additions(r *template.Resource, desired map[string]any) []PropertyChange {
 	c := d.comparer(r)
 	var out []PropertyChange
@@ -225,7 +229,7 @@ func (d *differ) additions(r *template.Resource, desired map[string]any) []Prope
 	return out
 }
 
-// compare fills in what differs between the record and what is wanted.
+// compare fills in the differences between the state and the desired properties.
 func (d *differ) compare(change *Change, r *template.Resource, was *state.Resource, desired map[string]any) {
 	change.Action = ActionNone
 	if identical(was.Properties, desired) || len(was.Properties) == 0 && len(desired) == 0 {
@@ -239,9 +243,8 @@ func (d *differ) compare(change *Change, r *template.Resource, was *state.Resour
 	}
 }
 
-// unsettled makes an update of properties that may have changed although the record says otherwise: an update of them has
-// failed halfway.
-func (d *differ) unsettled(change *Change, r *template.Resource, was *state.Resource, desired map[string]any) {
+// addUncertain adds a change for each property that a partly failed update may have modified, even if the state matches the template.
+func (d *differ) addUncertain(change *Change, r *template.Resource, was *state.Resource, desired map[string]any) {
 	for _, name := range was.UnsettledProperties {
 		if slices.ContainsFunc(change.Changes, func(pc PropertyChange) bool {
 			return pc.Path == name || strings.HasPrefix(pc.Path, name+".")
@@ -270,9 +273,8 @@ func (d *differ) recreate(change *Change, was *state.Resource) {
 	}}, change.Changes...)
 }
 
-// decide compares properties and chooses between nothing, an update and a replacement. cause tells for an
-// unknown value which resource's change it is propagated from, and whether that one is replaced; nil when
-// there are no unknown values.
+// decide compares properties and chooses no action, an update or a replacement. For an unknown value, cause returns the resource whose
+// change propagates to it, and how that resource changes. cause may be nil if all values are known.
 func (c *comparer) decide(old, desired map[string]any, cause func(refs []string) (string, fate)) (Action, []PropertyChange) {
 	action := ActionNone
 	var changes []PropertyChange
@@ -288,7 +290,7 @@ func (c *comparer) decide(old, desired map[string]any, cause func(refs []string)
 		if len(pc.NewRefs) > 0 && cause != nil {
 			var how fate
 			if pc.Cause, how = cause(pc.NewRefs); how == updated && pc.Replacement == schema.ReplaceAlways {
-				// The value may well stay the same. Replacing on suspicion is no option.
+				// The value may stay the same, so a replacement is not certain.
 				pc.Replacement = schema.ReplaceMaybe
 			}
 		}
@@ -321,8 +323,8 @@ func (c *comparer) display(l leaf) PropertyChange {
 	return pc
 }
 
-// causeOf names the resource whose change an unknown value is propagated from: "" when one of those it
-// waits for is new, since then the template has changed here.
+// causeOf returns the resource whose change propagates to an unknown value. It returns "" if the value refers to a new resource,
+// because the template itself must then have changed.
 func (d *differ) causeOf(reader string, refs []string) (string, fate) {
 	var from [updated + 1]string
 	for _, ref := range refs {
@@ -330,8 +332,9 @@ func (d *differ) causeOf(reader string, refs []string) (string, fate) {
 		f, known := d.fates[target]
 		switch {
 		case strings.Contains(ref, ":"):
-			// "export:Name", "output:Stack|Region|Name": another stack's change. Logical ids have no colon.
-			target, f = ref, updated
+			// "export:Name" and "output:Stack|Region|Name" refer to another stack. A logical ID can't contain a colon.
+			target = ref
+			f = updated
 		case f == updated && d.renewed[ref]:
 			f = renewed
 		case !known:
@@ -363,8 +366,8 @@ func (d *differ) pending(id string, f fate) {
 	d.scope.Resources[id] = r
 }
 
-// spread tells the scope what an update or a replacement does to those who refer to the resource.
-func (d *differ) spread(change *Change, r *template.Resource) {
+// propagate marks in the scope which of a resource's values become unknown through its update or replacement.
+func (d *differ) propagate(change *Change, r *template.Resource) {
 	id := change.LogicalID
 	switch change.Action {
 	case ActionReplace:
@@ -421,8 +424,8 @@ func (d *differ) finish() {
 	d.diags = append(d.diags, d.renamed(refused)...)
 }
 
-// Reassess compares the properties that the record holds with fully resolved ones, when an operation's turn
-// has come: what a speculative change really is.
+// Reassess compares the properties in the state with the fully resolved properties, just before an operation runs. It determines the
+// actual action of a speculative change.
 func Reassess(t *schema.Type, _ string, recorded, resolved map[string]any) (Action, []PropertyChange) {
 	c := &comparer{t: t}
 	return c.decide(recorded, resolved, nil)

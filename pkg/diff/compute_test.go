@@ -198,7 +198,7 @@ func TestVerdicts(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			result, diags := change(t, tt.from, tt.to)
 			if len(diags) > 0 {
-				t.Fatal(diags)
+				t.Fatalf("unexpected diagnostics: %v", diags)
 			}
 			if got := brief(result.Changes); got != tt.want {
 				t.Errorf("got:\n%s\nwant:\n%s", got, tt.want)
@@ -246,13 +246,14 @@ func TestEquality(t *testing.T) {
 			in.Template.Resources["X"].Properties = decode(t, tt.to)
 			result, diags := Compute(in)
 			if len(diags) > 0 {
-				t.Fatal(diags)
+				t.Fatalf("unexpected diagnostics: %v", diags)
 			}
 			if same := len(result.Changes) == 0; same != tt.same {
 				t.Errorf("same: %v\n%s", same, brief(result.Changes))
 			}
-			// Equality has no direction.
-			in.Record.Resources["X"].Properties, in.Template.Resources["X"].Properties = decode(t, tt.to), decode(t, tt.from)
+			// Equality is symmetric.
+			in.Record.Resources["X"].Properties = decode(t, tt.to)
+			in.Template.Resources["X"].Properties = decode(t, tt.from)
 			if back, _ := Compute(in); (len(back.Changes) == 0) != tt.same {
 				t.Errorf("the other way round:\n%s", brief(back.Changes))
 			}
@@ -277,7 +278,7 @@ func TestUnknownValuesSayWhatTheyWaitFor(t *testing.T) {
 	in := resources(t, `{"Q":{"Type":"AWS::SQS::Queue"},"F":{"Type":"AWS::Lambda::Function","Properties":{"Environment":{"Variables":{"URL":{"Ref":"Q"},"ARN":{"Fn::GetAtt":["Q","Arn"]},"X":"y"}}}}}`)
 	result, diags := Compute(in)
 	if len(diags) > 0 {
-		t.Fatal(diags)
+		t.Fatalf("unexpected diagnostics: %v", diags)
 	}
 	variables := result.Desired["F"]["Environment"].(map[string]any)["Variables"].(map[string]any)
 	if variables["X"] != "y" {
@@ -301,7 +302,7 @@ func TestDependenciesAreDependsOnFirstOnceEachResourcesOnly(t *testing.T) {
 		"C":{"Type":"AWS::SQS::Queue","DependsOn":["B"],"Properties":{"QueueName":{"Fn::Sub":"${A.QueueName}-${B.QueueName}-${P}-${A}"}}}}}`)
 	result, diags := Compute(in)
 	if len(diags) > 0 {
-		t.Fatal(diags)
+		t.Fatalf("unexpected diagnostics: %v", diags)
 	}
 	if got := strings.Join(result.Dependencies["C"], " "); got != "B A" {
 		t.Errorf("dependencies of C: %s", got)
@@ -317,7 +318,7 @@ func TestConditionFalseIsDeletion(t *testing.T) {
 	in.Record = mustDeploy(t, parse(t, strings.Replace(source, "%s", "a", 1)))
 	result, diags := Compute(in)
 	if got := brief(result.Changes); len(diags) > 0 || got != "delete Q" {
-		t.Errorf("%s, %v", got, diags)
+		t.Errorf("got %s, %v, want delete Q and no diagnostics", got, diags)
 	}
 }
 
@@ -336,14 +337,15 @@ func TestPendingImportsAreSpeculative(t *testing.T) {
 	const source = `{"P":{"Type":"AWS::SSM::Parameter","Properties":{"Type":"String","Value":{"Fn::ImportValue":"Other:Name"}}}}`
 	in := resources(t, source)
 	in.Record = mustDeploy(t, in)
-	in.Scope.Imports, in.Scope.PendingImports = nil, map[string]bool{"Other:Name": true}
+	in.Scope.Imports = nil
+	in.Scope.PendingImports = map[string]bool{"Other:Name": true}
 	result, diags := Compute(in)
 	if got := brief(result.Changes); len(diags) > 0 || got != "update P [maybe] Value?<export:Other:Name" {
-		t.Errorf("%s, %v", got, diags)
+		t.Errorf("got %s, %v, want a speculative update of P and no diagnostics", got, diags)
 	}
 }
 
-func TestReassessTellsWhatASpeculativeChangeReallyIs(t *testing.T) {
+func TestReassessReturnsTheActualActionOfASpeculativeChange(t *testing.T) {
 	in := Input{}
 	queue := in.lookup("AWS::SQS::Queue")
 	was := map[string]any{"QueueName": "a", "DelaySeconds": "5"}
@@ -357,7 +359,7 @@ func TestReassessTellsWhatASpeculativeChangeReallyIs(t *testing.T) {
 		{"a replacement", map[string]any{"QueueName": "b", "DelaySeconds": "6"}, ActionReplace},
 	} {
 		if got, _ := Reassess(queue, "AWS::SQS::Queue", was, tt.now); got != tt.want {
-			t.Errorf("%s: %s", tt.name, got)
+			t.Errorf("%s: got %s, want %s", tt.name, got, tt.want)
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // conditional decides whether an update may become a replacement during the deploy. That needs the same consents as any replacement.
-// Without them the update is still tried, because the service may well make it in place.
+// Without them the update is still tried, because the service may apply it in place.
 func (d *differ) conditional(change *Change, was *state.Resource, desired map[string]any) {
 	if change.Action != ActionUpdate || d.in.ServiceDecides == nil || anythingMayChange(change.Type) {
 		return

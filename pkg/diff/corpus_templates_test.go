@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// generated gives every parameter without a default a value of its type, the first allowed one if there are.
+// generated gives every parameter without a default a value of its type, or its first allowed value.
 func generated(source []byte) map[string]string {
 	t, err := template.Parse(source)
 	if err != nil {
@@ -46,8 +46,7 @@ func generated(source []byte) map[string]string {
 	return values
 }
 
-// TestCorpusTemplates: every template is compared or refused with a reason, soon and without a panic; what is
-// compared and deployed differs in nothing.
+// Every template is compared or rejected with a reason, quickly and without a panic. Once deployed, it has no changes.
 func TestCorpusTemplates(t *testing.T) {
 	files, err := filepath.Glob(filepath.Join(outsidedata.Corpus(t), "templates", "*.json"))
 	if err != nil {
@@ -77,13 +76,13 @@ func TestCorpusTemplates(t *testing.T) {
 		}
 		rec, diags := deploy(in)
 		if rec == nil {
-			t.Errorf("%s: %v", name, diags)
+			t.Errorf("%s: the deploy failed: %v", name, diags)
 			continue
 		}
 		in.Record = rec
 		result, diags := Compute(in)
 		if diags.HasErrors() || len(result.Changes) > 0 {
-			t.Errorf("%s: %v\n%s", name, diags, brief(result.Changes))
+			t.Errorf("%s: want no errors and no changes after the deploy, got %v\n%s", name, diags, brief(result.Changes))
 		}
 		if took := time.Since(begin); took > 10*time.Second {
 			t.Errorf("%s took %v", name, took)

@@ -27,8 +27,7 @@ func corpusTemplates(t testing.TB) []string {
 	return files
 }
 
-// TestCorpus: nothing deployed makes everything a creation, and what has been deployed as planned differs in
-// nothing afterwards.
+// Without state, every resource is created. After that deploy, there are no changes.
 func TestCorpus(t *testing.T) {
 	files := corpusTemplates(t)
 	if len(files) < 60 {
@@ -55,7 +54,7 @@ func TestCorpus(t *testing.T) {
 			}
 			first, diags := Compute(in)
 			if len(diags) > 0 {
-				t.Fatal(diags)
+				t.Fatalf("unexpected diagnostics: %v", diags)
 			}
 			if len(first.Changes) != len(in.live()) {
 				t.Errorf("%d changes for %d resources", len(first.Changes), len(in.live()))
@@ -70,7 +69,7 @@ func TestCorpus(t *testing.T) {
 			in.Record = mustDeploy(t, in)
 			again, diags := Compute(in)
 			if len(diags) > 0 {
-				t.Fatal(diags)
+				t.Fatalf("unexpected diagnostics: %v", diags)
 			}
 			if len(again.Changes) > 0 {
 				t.Errorf("after the deploy:\n%s", brief(again.Changes))

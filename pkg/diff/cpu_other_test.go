@@ -6,5 +6,5 @@ import (
 	"time"
 )
 
-// cpuTime is the time of day where the process's own time is not to be had.
+// cpuTime falls back to wall-clock time on platforms that don't report a process's CPU time.
 func cpuTime() time.Duration { return time.Duration(time.Now().UnixNano()) }

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// cpuTime is what the process has computed so far, whatever else the machine is doing.
+// cpuTime returns the CPU time that this process has used, which does not depend on the machine's load.
 func cpuTime() time.Duration {
 	var used syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &used); err != nil {

@@ -11,7 +11,7 @@ import (
 // Action is what happens to a resource.
 type Action string
 
-// The actions. None also covers a change that touches the record only (RecordOnly).
+// The actions. A state-only change (RecordOnly) has ActionNone.
 const (
 	ActionNone    Action = "none"
 	ActionCreate  Action = "create"

@@ -7,7 +7,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// tableUpdate completes the verdict on the update of a DynamoDB table. It does nothing for other types.
+// tableUpdate records the indexes that the update of a DynamoDB table rebuilds, and rejects a change of an enabled TTL attribute. It
+// does nothing for other types.
 func (d *differ) tableUpdate(c *Change, old, desired map[string]any) {
 	if c.Type != "AWS::DynamoDB::Table" && c.Type != "AWS::DynamoDB::GlobalTable" {
 		return

@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// identical compares two values literally. It needs no schema and settles most comparisons.
+// identical compares two values literally. It needs no schema and decides most comparisons.
 func identical(a, b any) bool {
 	switch a := a.(type) {
 	case map[string]any:
@@ -33,8 +33,8 @@ func identical(a, b any) bool {
 	return false
 }
 
-// equal compares two values as CloudFormation does: scalars by what the schema says they are, lists without
-// their order where it has no meaning. The values stand at the path.
+// equal compares two values at a path as CloudFormation does. Scalars are compared by their schema type, and unordered lists regardless
+// of order.
 func (c *comparer) equal(path []string, a, b any) bool {
 	if identical(a, b) {
 		return true
@@ -77,8 +77,8 @@ func (c *comparer) equal(path []string, a, b any) bool {
 	return okA && okB && c.sameScalar(path, a, b, ta, tb)
 }
 
-// sameScalar: 5 is "5" and true is "true", since a template can write either. Inside free JSON, whose reader
-// may tell them apart, types count.
+// sameScalar treats 5 as equal to "5", and true as equal to "true", because a template may use either. In free-form JSON the types must
+// match, because its consumer may distinguish them.
 func (c *comparer) sameScalar(path []string, a, b any, ta, tb string) bool {
 	p, free := c.property(path)
 	if free {
@@ -94,7 +94,7 @@ func (c *comparer) sameScalar(path []string, a, b any, ta, tb string) bool {
 
 func sameKind(p *schema.Property, a, b any, ta, tb string) bool {
 	if p == nil {
-		// Nothing is known: a number stays the same number however it is written.
+		// Without a schema, compare numbers and booleans by value, regardless of notation.
 		_, numA := a.(json.Number)
 		_, numB := b.(json.Number)
 		return (numA || numB) && sameNumber(ta, tb) || isBool(a) != isBool(b) && strings.EqualFold(ta, tb)
@@ -117,8 +117,8 @@ func isBool(v any) bool {
 	return ok
 }
 
-// sameNumber compares decimal notations: 5, 5.0, 0.5e1. Exactly, where the notation is short enough for that
-// to be cheap.
+// sameNumber reports whether two notations, such as 5, 5.0 and 0.5e1, denote the same number. Short plain decimals are compared
+// exactly. Others are compared as float64, which bounds the cost.
 func sameNumber(a, b string) bool {
 	if len(a) < 40 && len(b) < 40 && !strings.ContainsAny(a+b, "eExX_/pP") {
 		x, okX := new(big.Rat).SetString(a)
@@ -130,7 +130,7 @@ func sameNumber(a, b string) bool {
 	return errX == nil && errY == nil && x == y
 }
 
-// property is what the schema says of the value at a path; free when the value lies inside free JSON.
+// property returns the schema of the value at a path. free is true if the value is in free-form JSON.
 func (c *comparer) property(path []string) (p *schema.Property, free bool) {
 	if c.t == nil {
 		return nil, false
@@ -186,7 +186,8 @@ func (c *comparer) unmatched(path []string, a, b []any) (restA, restB []int) {
 		found := false
 		for j := range b {
 			if !used[j] && c.equal(at, a[i], b[j]) {
-				used[j], found = true, true
+				used[j] = true
+				found = true
 				break
 			}
 		}
@@ -202,7 +203,7 @@ func (c *comparer) unmatched(path []string, a, b []any) (restA, restB []int) {
 	return restA, restB
 }
 
-// join makes a new path: slices of paths are kept, so they must not share memory.
+// join appends to a copy of path. Callers keep paths, so they must not share memory.
 func join(path []string, element string) []string {
 	return append(path[:len(path):len(path)], element)
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// StatefulReplacements are the replacements that lose data: those of a resource that holds some and does not
-// stay behind (UpdateReplacePolicy Retain). They need the caller's consent.
+// StatefulReplacements returns the replacements that lose data, because the old resource is stateful and is not retained by its
+// UpdateReplacePolicy. They need the user's consent.
 func StatefulReplacements(changes []Change) []Change {
 	var out []Change
 	for _, c := range changes {
@@ -32,8 +32,8 @@ func stateful(t *schema.Type, typ string) bool {
 	return known && embedded.Stateful || t != nil && t.Stateful
 }
 
-// replacement completes the verdict on a resource that is replaced: what becomes of its old half, and whether
-// the two halves can stand side by side.
+// replacement decides whether the old resource of a replacement is retained, and whether it must be deleted first. It reports an error
+// if a custom name prevents the replacement.
 func (d *differ) replacement(c *Change, was *state.Resource) {
 	oldType := d.in.lookup(was.ResourceType)
 	c.Stateful = stateful(oldType, was.ResourceType)
@@ -44,7 +44,7 @@ func (d *differ) replacement(c *Change, was *state.Resource) {
 	c.DeleteFirst = oldType != nil && oldType.DeleteBeforeCreate
 	if c.DeleteFirst {
 		if c.Retain {
-			// So does CloudFormation, whatever the policy says: there can be one of them at a time.
+			// Only one such resource can exist at a time. CloudFormation ignores the policy too.
 			c.Retain = false
 			d.diags = append(d.diags, diag.Diagnostic{
 				Severity: diag.Warning, LogicalID: c.LogicalID, Path: "UpdateReplacePolicy", Summary: "the old " + c.LogicalID + " is deleted, not retained",
@@ -84,11 +84,11 @@ func forcing(changes []PropertyChange) []string {
 	return out
 }
 
-// renames refuses a new resource that takes the fixed name of one of the same type that leaves the template:
-// most likely its logical id has changed. The new one is created first, and AWS would refuse it. A resource that
-// occupies a slot is not refused, because the planner lets it take over from the old one.
+// renames refuses a new resource that has the custom name of a removed resource of the same type, which usually means that its logical
+// ID has changed. The new one is created first, and AWS would reject the duplicate name. A resource that occupies a slot is not
+// refused, because the planner lets it take over from the old one.
 func (d *differ) renames() diag.Diagnostics {
-	leaving := map[string][]string{} // by type and fixed name
+	leaving := map[string][]string{} // by type and custom name
 	keys := map[string][]string{}
 	identityOf := func(typ string) []string {
 		key, known := keys[typ]
@@ -102,7 +102,7 @@ func (d *differ) renames() diag.Diagnostics {
 		if c.Action != ActionDelete {
 			continue
 		}
-		if name := fixedName(identityOf(c.Type), d.in.Record.Resources[c.LogicalID].Properties); name != "" {
+		if name := customName(identityOf(c.Type), d.in.Record.Resources[c.LogicalID].Properties); name != "" {
 			leaving[c.Type+name] = append(leaving[c.Type+name], c.LogicalID)
 		}
 	}
@@ -115,7 +115,7 @@ func (d *differ) renames() diag.Diagnostics {
 			continue
 		}
 		key := identityOf(c.Type)
-		for _, old := range leaving[c.Type+fixedName(key, d.result.Desired[c.LogicalID])] {
+		for _, old := range leaving[c.Type+customName(key, d.result.Desired[c.LogicalID])] {
 			diags = append(diags, diag.Diagnostic{
 				Severity: diag.Error, LogicalID: c.LogicalID, Path: "Properties." + key[0],
 				Summary: fmt.Sprintf("%s takes the name of %s, which leaves the template", c.LogicalID, old),
@@ -127,11 +127,11 @@ func (d *differ) renames() diag.Diagnostics {
 	return diags
 }
 
-// collision names the property through which two resources with these properties would be one and the same
-// to AWS, "" when they can coexist as far as is known.
+// collision returns the name property if AWS would consider the old and the desired resource to be the same one. It returns "" if no
+// conflict is known.
 func collision(t *schema.Type, old, desired map[string]any) string {
 	key := identity(t)
-	if name := fixedName(key, desired); name == "" || name != fixedName(key, old) {
+	if name := customName(key, desired); name == "" || name != customName(key, old) {
 		return ""
 	}
 	return key[0]
@@ -141,15 +141,15 @@ func collision(t *schema.Type, old, desired map[string]any) string {
 // the same form if AWS treats them as the same resource. It is "" if AWS generates the name or the name is not known yet.
 func FixedName(t *schema.Type, properties map[string]any) (property, name string) {
 	key := identity(t)
-	if name = fixedName(key, properties); name == "" {
+	if name = customName(key, properties); name == "" {
 		return "", ""
 	}
 	return key[0], name
 }
 
-// fixedName is what properties identify a resource by, as text that is equal only for equal names; "" when AWS chooses
-// the name, or it is not known yet.
-func fixedName(key []string, properties map[string]any) string {
+// customName encodes the identifying properties in key as a string that is equal only for equal names. It returns "" if AWS generates
+// the name or the name is not known yet.
+func customName(key []string, properties map[string]any) string {
 	if len(key) == 0 || properties[key[0]] == nil {
 		return ""
 	}
@@ -165,13 +165,13 @@ func fixedName(key []string, properties map[string]any) string {
 	return name.String()
 }
 
-// identity lists the settable properties that together identify a resource to its service, the name in front:
+// identity lists the settable properties that together identify a resource to its service, with the name first:
 //
 //   - the primary identifier, if every part of it can be set;
-//   - else a create-only property that names the resource ("Name", "QueueName" of a Queue) together with what
-//     else places it: other parts of the identifier or the ARN, and create-only names of what it is in.
+//   - otherwise a create-only property that names the resource ("Name", "QueueName" of a Queue) together with the properties that scope
+//     the name: other parts of the identifier or the ARN, and the create-only names of parent resources.
 //
-// It is empty for what can be there twice: a task definition's family, a layer's name.
+// It is empty if names need not be unique, like a task definition's family or a layer's name.
 func identity(t *schema.Type) []string {
 	if t == nil {
 		return nil
@@ -200,8 +200,8 @@ func identity(t *schema.Type) []string {
 	fields := arnFields(t.ARN)
 	for _, property := range slices.Sorted(maps.Keys(t.Properties)) {
 		inARN := slices.Contains(fields, property) || slices.Contains(fields, property+"Name") || slices.Contains(fields, property+"Id")
-		places := strings.HasSuffix(property, "Name") && t.Replacement([]string{property}) == schema.ReplaceAlways
-		if (inARN || places) && !slices.Contains(key, property) {
+		scopes := strings.HasSuffix(property, "Name") && t.Replacement([]string{property}) == schema.ReplaceAlways
+		if (inARN || scopes) && !slices.Contains(key, property) {
 			key = append(key, property)
 		}
 	}
@@ -209,7 +209,7 @@ func identity(t *schema.Type) []string {
 	return append([]string{name}, key...)
 }
 
-// nameProperty is the create-only property by which the service tells resources of the type apart.
+// nameProperty returns the create-only property that uniquely names a resource of the type, or "".
 func nameProperty(t *schema.Type) string {
 	short := t.Name[strings.LastIndex(t.Name, ":")+1:]
 	fields := arnFields(t.ARN)
@@ -224,7 +224,7 @@ func nameProperty(t *schema.Type) string {
 	return ""
 }
 
-// nameRank puts what names a resource before what places it.
+// nameRank sorts name properties before the properties that scope the name.
 func nameRank(property string) int {
 	if strings.HasSuffix(property, "Name") {
 		return 0
@@ -255,19 +255,19 @@ func arnFields(arn string) []string {
 	}
 }
 
-// Stateful reports whether deleting a recorded resource loses data.
+// Stateful reports whether deleting a deployed resource loses data.
 func Stateful(r *state.Resource) bool {
 	t, _ := schema.Lookup(r.ResourceType)
 	return stateful(t, r.ResourceType)
 }
 
-// Coexist reports whether two recorded resources of one logical id can stand side by side: their type allows it
-// and they don't claim the same fixed name.
+// Coexist reports whether two resources with the same logical ID can exist at the same time. Their type must allow it, and they must
+// not share a custom name.
 //
 // Deprecated: Use [CoexistAmong].
 func Coexist(a, b *state.Resource) bool { return CoexistAmong(nil, a, b) }
 
-// CoexistAmong is Coexist in an account with types of its own.
+// CoexistAmong is like Coexist, but also knows the types in the account's registry.
 func CoexistAmong(types schema.Registered, a, b *state.Resource) bool {
 	if a.ResourceType != b.ResourceType {
 		return true

@@ -7,7 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-func TestAFixedNameCanNotBeReplacedInPlace(t *testing.T) {
+func TestAReplacementCanNotKeepACustomName(t *testing.T) {
 	for _, tt := range []struct {
 		name, from, to, collides string
 	}{
@@ -74,13 +74,13 @@ func TestAFixedNameCanNotBeReplacedInPlace(t *testing.T) {
 	}
 }
 
-func TestAFixedNameIsDeletedFirstWhereThatIsAllowed(t *testing.T) {
+func TestAResourceWithACustomNameIsDeletedFirstIfAllowed(t *testing.T) {
 	in := resources(t, `{"Q":{"Type":"AWS::SQS::Queue","Properties":{"QueueName":"q","FifoQueue":true}}}`)
 	in.Record = mustDeploy(t, resources(t, `{"Q":{"Type":"AWS::SQS::Queue","Properties":{"QueueName":"q"}}}`))
 	in.DeleteFirst = true
 	result, diags := Compute(in)
 	if len(diags) > 0 || !result.Changes[0].DeleteFirst {
-		t.Errorf("%v, %+v", diags, result.Changes)
+		t.Errorf("got %v, %+v, want no diagnostics and a change with DeleteFirst", diags, result.Changes)
 	}
 	in.Template.Resources["Q"].UpdateReplacePolicy = "Retain"
 	if _, diags = Compute(in); !diags.HasErrors() {
@@ -122,10 +122,10 @@ func TestStatefulReplacements(t *testing.T) {
 	} {
 		result, diags := change(t, tt.from, tt.to)
 		if len(diags) > 0 {
-			t.Fatal(diags)
+			t.Fatalf("unexpected diagnostics: %v", diags)
 		}
 		if got := len(StatefulReplacements(result.Changes)) == 1; got != tt.want {
-			t.Errorf("%s: %v", tt.name, got)
+			t.Errorf("%s: stateful replacement = %v, want %v", tt.name, got, tt.want)
 		}
 	}
 }
@@ -146,7 +146,7 @@ func TestDatabasesLeaveASnapshotUnlessTheTemplateSaysOtherwise(t *testing.T) {
 	}
 }
 
-func TestWhatCanExistOnlyOnceIsNotRetained(t *testing.T) {
+func TestADeleteBeforeCreateResourceIsNotRetained(t *testing.T) {
 	association := func(subnet string) string {
 		return `{"A":{"Type":"AWS::EC2::SubnetRouteTableAssociation","UpdateReplacePolicy":"Retain","Properties":{"SubnetId":"` + subnet + `","RouteTableId":"rtb-1"}}}`
 	}

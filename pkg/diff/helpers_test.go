@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// inputOf parses a template and evaluates what comes before a diff. Facts from outside are made up.
+// inputOf parses a template and prepares the Input for a diff, with fake external values.
 func inputOf(source []byte, parameters map[string]string) (Input, error) {
 	return inputIn(intrinsic.PseudoFor("123456789012", "eu-west-1", "Demo"), source, parameters)
 }
@@ -44,7 +44,7 @@ func inputIn(pseudo intrinsic.Pseudo, source []byte, parameters map[string]strin
 		return Input{}, err
 	}
 	for _, name := range needs.Imports {
-		// It passes as a name and as the ARN of a layer.
+		// This value is valid both as a name and as a layer ARN.
 		scope.Imports[name] = "arn:aws:lambda:eu-west-1:123456789012:layer:import-" + strings.NewReplacer(":", "-").Replace(name) + ":1"
 	}
 	for _, o := range needs.StackOutputs {
@@ -71,15 +71,16 @@ func parse(t testing.TB, source string) Input {
 func resources(t testing.TB, source string) Input {
 	t.Helper()
 	if source == "{}" {
-		// CloudFormation wants at least one resource. A handle is the smallest one, and is taken out again.
+		// A template needs at least one resource. Parse it with a placeholder, and then remove that.
 		in := parse(t, `{"Resources":{"None":{"Type":"AWS::CloudFormation::WaitConditionHandle"}}}`)
-		in.Template.Resources, in.Template.Order = nil, nil
+		in.Template.Resources = nil
+		in.Template.Order = nil
 		return in
 	}
 	return parse(t, `{"Resources":`+source+`}`)
 }
 
-// deploy pretends that everything the input asks for has been done, and returns the record of it.
+// deploy simulates a deploy of the input and returns the resulting state.
 func deploy(in Input) (*state.Record, diag.Diagnostics) {
 	rec := &state.Record{Version: state.SchemaVersion, StackName: "Demo", Region: "eu-west-1", Resources: map[string]*state.Resource{}}
 	order, err := Graph(in).TopologicalOrder()
@@ -128,7 +129,8 @@ func deploy(in Input) (*state.Record, diag.Diagnostics) {
 		rec.Resources[id] = was
 		scope.Resources[id] = Readable(was)
 	}
-	in.Record, in.Scope = rec, &scope
+	in.Record = rec
+	in.Scope = &scope
 	set := EvaluateOutputs(in)
 	rec.Outputs = set.Values
 	return rec, set.Diagnostics
@@ -145,7 +147,7 @@ func physicalID(id, typ string) string {
 	return "physical-" + id
 }
 
-// attributeValue has the kind that the schema says.
+// attributeValue returns a value of the attribute's schema type.
 func attributeValue(id, typ, name string) any {
 	value := "arn:aws:demo:eu-west-1:123456789012:" + id + "/" + name
 	if t, ok := schema.Lookup(typ); ok {
@@ -165,7 +167,7 @@ func mustDeploy(t testing.TB, in Input) *state.Record {
 	return rec
 }
 
-// change compares a template with the record of another.
+// change compares the template to with the state after deploying the template from.
 func change(t testing.TB, from, to string) (Result, diag.Diagnostics) {
 	t.Helper()
 	in := resources(t, to)

@@ -19,7 +19,7 @@ type Input struct {
 	// Template is the desired template, and Conditions has its evaluated conditions.
 	Template   *template.Template
 	Conditions map[string]bool
-	// Dependencies are the edges of every live resource: template.Dependencies.
+	// Dependencies is the result of template.Dependencies.
 	Dependencies map[string][]template.Reference
 	// Scope has the values that expressions may refer to. Its Resources are built from Record. Only Outputs uses Resources that are
 	// already set.
@@ -32,7 +32,7 @@ type Input struct {
 	// Kept detects changes exactly, for every secret of Scope.Secret. For a position that derives from a secret, it returns what the
 	// state stores there and whether the value is unchanged. If Kept is set, ChangedParameters is ignored.
 	Kept func(logicalID string, m intrinsic.Mark) (recorded any, same bool)
-	// StackTags are the stack's tags: every resource that can have them gets them (WithStackTags).
+	// StackTags are added to every resource that supports tags. See WithStackTags.
 	StackTags map[string]string
 	// DeleteFirst allows a replacement that keeps a custom name to delete the old resource first. Without it, such a replacement is an
 	// error.
@@ -101,7 +101,7 @@ func (in *Input) lookup(typ string) *schema.Type {
 	return t
 }
 
-// live lists the resources that are wanted, in template order.
+// live returns the resources to deploy, in template order. It omits the CDK's metadata and resources whose condition is false.
 func (in *Input) live() []*template.Resource {
 	var list []*template.Resource
 	for _, id := range in.Template.Order {
@@ -137,7 +137,7 @@ func Graph(in Input) *graph.Graph {
 	return g
 }
 
-// place cuts a reference's path at its functions: "Properties.Role.Fn::GetAtt" is "Properties.Role".
+// place cuts a reference's path before its first function: "Properties.Role.Fn::GetAtt" becomes "Properties.Role".
 func place(path string) string {
 	segments := strings.Split(path, ".")
 	for i, s := range segments {
@@ -148,14 +148,14 @@ func place(path string) string {
 	return path
 }
 
-// recordedDependencies is what the record says of a resource's dependencies (docs/state-format.md#state-file).
+// recordedDependencies returns a resource's dependencies as the state stores them (docs/state-format.md#state-file).
 func (in *Input) recordedDependencies(id string) []string {
 	var deps []string
 	seen := map[string]bool{id: true}
-	add := func(stated bool) {
+	add := func(explicit bool) {
 		for _, ref := range in.Dependencies[id] {
 			r := in.Template.Resources[ref.Target]
-			if seen[ref.Target] || r == nil || r.Type == cdkMetadata || (ref.Kind == template.RefDependsOn) != stated {
+			if seen[ref.Target] || r == nil || r.Type == cdkMetadata || (ref.Kind == template.RefDependsOn) != explicit {
 				continue
 			}
 			seen[ref.Target] = true
@@ -167,19 +167,20 @@ func (in *Input) recordedDependencies(id string) []string {
 	return deps
 }
 
-// sameSet compares two lists without their order.
+// sameSet reports whether two lists have the same items in any order.
 func sameSet(a, b []string) bool {
 	if len(a) != len(b) {
 		return false
 	}
-	a, b = slices.Clone(a), slices.Clone(b)
+	a = slices.Clone(a)
+	b = slices.Clone(b)
 	slices.Sort(a)
 	slices.Sort(b)
 	return slices.Equal(a, b)
 }
 
-// DeletionPolicy is the policy that a recorded resource is deleted under. Where the template states none that is Snapshot
-// for databases that are no part of a cluster, and for clusters
+// DeletionPolicy returns the effective deletion policy of a deployed resource. The default is Snapshot for RDS clusters, and for RDS
+// instances that are not in a cluster
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-attribute-deletionpolicy.html).
 func DeletionPolicy(r *state.Resource) string {
 	if r.DeletionPolicy != "" {

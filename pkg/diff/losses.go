@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// Loss is data, or a safeguard of data, that an update in place gives up.
+// Loss describes data that an in-place update deletes, or a safeguard of data that it weakens.
 type Loss struct {
 	// Property is the top-level property whose change causes the loss.
 	Property string
@@ -73,7 +73,8 @@ func deletedPart(what string, was, is []string) string {
 	return "deletes the " + what + " " + strings.Join(gone, ", ")
 }
 
-// Losses lists what an update in place gives up: it deletes a part that holds data, lowers a retention, or turns off backups or a protection.
+// Losses lists the ways in which an in-place update puts data at risk: it deletes a stateful part of the resource, shortens a retention
+// period, or turns off backups or a protection.
 func (c Change) Losses() []Loss {
 	if c.Action != ActionUpdate {
 		return nil
@@ -87,9 +88,11 @@ func (c Change) Losses() []Loss {
 			if !matches || pc.Path == pattern[0] && pc.New == nil && !pc.Unknown && provider.KeptWhenRemoved(c.Type, pc.Path, pc.Old) {
 				continue
 			}
-			before, now := valuesAt(pc.Old, rest), valuesAt(pc.New, rest)
+			before := valuesAt(pc.Old, rest)
+			now := valuesAt(pc.New, rest)
 			for i := range max(len(before), len(now), 1) {
-				was, is = append(was, cmp.Or(nth(before, i), s.Unset)), append(is, cmp.Or(nth(now, i), s.Unset))
+				was = append(was, cmp.Or(nth(before, i), s.Unset))
+				is = append(is, cmp.Or(nth(now, i), s.Unset))
 				if pc.Unknown && nth(now, i) == "" {
 					is[len(is)-1] = notKnown
 				}

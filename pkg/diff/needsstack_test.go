@@ -54,7 +54,7 @@ func TestADeployedSelectionByTagIsNotNamedAgain(t *testing.T) {
 	}
 }
 
-func TestWhichCommandsDeployTheOwnStack(t *testing.T) {
+func TestWhichCommandsDeployTheirOwnStack(t *testing.T) {
 	for spec, want := range map[string]bool{
 		`["cdk -a . deploy Tools/Pipeline --require-approval=never --verbose"]`: true,
 		"- npx cdk deploy --require-approval never\n- echo done":                true,

@@ -11,8 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// networks checks the IPv4 blocks of VPCs and subnets against EC2's rules, as far as they are known: a template's subnets lie
-// in their VPC and apart from each other.
+// networks checks the known IPv4 CIDR blocks of VPCs and subnets against EC2's rules. A subnet must lie within its VPC and must not
+// overlap another subnet.
 type networks struct {
 	in    *Input
 	vpcs  map[string][]netip.Prefix // by VPC
@@ -26,7 +26,7 @@ func newNetworks(in *Input) *networks {
 	return &networks{in: in, vpcs: map[string][]netip.Prefix{}, open: map[string]bool{}, nets: map[string][]netip.Prefix{}, ids: map[string][]string{}}
 }
 
-// add takes a resource with its properties as far as they are known.
+// add records the CIDR block of a VPC, a VPC CIDR association or a subnet.
 func (n *networks) add(r *template.Resource, properties map[string]any) {
 	vpc := r.LogicalID
 	switch r.Type {
@@ -38,7 +38,7 @@ func (n *networks) add(r *template.Resource, properties map[string]any) {
 	}
 	written, known := properties["CidrBlock"].(string)
 	if !known || strings.Contains(written, dynamicReference) {
-		// An IPv6 block says nothing of IPv4.
+		// An IPv6-only association does not make the VPC's IPv4 blocks unknown.
 		n.open[vpc] = n.open[vpc] || r.Type != "AWS::EC2::Subnet" && (properties["CidrBlock"] != nil || properties["Ipv4IpamPoolId"] != nil)
 		return
 	}
@@ -47,13 +47,14 @@ func (n *networks) add(r *template.Resource, properties map[string]any) {
 	case !ok:
 		n.refuse(r.LogicalID, ipblock.Rule, "Give it another CidrBlock.")
 	case r.Type == "AWS::EC2::Subnet":
-		n.nets[vpc], n.ids[vpc] = append(n.nets[vpc], block), append(n.ids[vpc], r.LogicalID)
+		n.nets[vpc] = append(n.nets[vpc], block)
+		n.ids[vpc] = append(n.ids[vpc], r.LogicalID)
 	default:
 		n.vpcs[vpc] = append(n.vpcs[vpc], block)
 	}
 }
 
-// vpcOf is the logical ID of the VPC that a resource names, its id where it is no resource of the template, or "".
+// vpcOf returns the logical ID of the resource's VPC, the VPC ID if the VPC is not in the template, or "".
 func (n *networks) vpcOf(r *template.Resource, properties map[string]any) string {
 	for _, ref := range n.in.Dependencies[r.LogicalID] {
 		if place(ref.Path) == "Properties.VpcId" {
@@ -71,7 +72,8 @@ func (n *networks) refuse(id, rule, next string) {
 // check compares the subnets with their VPCs and with each other.
 func (n *networks) check() diag.Diagnostics {
 	for _, vpc := range slices.Sorted(maps.Keys(n.nets)) {
-		blocks, ids := n.nets[vpc], n.ids[vpc]
+		blocks := n.nets[vpc]
+		ids := n.ids[vpc]
 		if vpc == "" {
 			continue
 		}

@@ -22,7 +22,7 @@ type OutputSet struct {
 	Values map[string]any
 	// Exports are the keys of Values that are export names.
 	Exports map[string]bool
-	// Sources names the output behind each of them.
+	// Sources maps each export name to the name of its output.
 	Sources map[string]string
 	// Unknown names the outputs whose value or export name is known only after the deploy. Failed names those that can't be resolved;
 	// Diagnostics has the reasons as warnings.
@@ -35,8 +35,8 @@ type OutputSet struct {
 	Diagnostics diag.Diagnostics
 }
 
-// Outputs evaluates the outputs: what changes, the values as stored, and the names of those that are not
-// known or can't be resolved. EvaluateOutputs says more.
+// Outputs evaluates the outputs. It returns their changes, the values to store, and the names of the outputs that are unknown or can't
+// be resolved.
 //
 // Deprecated: Use [EvaluateOutputs].
 func Outputs(in Input) (changes []OutputChange, values map[string]any, unresolved []string) {
@@ -44,8 +44,8 @@ func Outputs(in Input) (changes []OutputChange, values map[string]any, unresolve
 	return set.Changes, set.Values, slices.Sorted(slices.Values(slices.Concat(set.Unknown, set.Failed)))
 }
 
-// EvaluateOutputs evaluates the live outputs (docs/state-format.md#outputs-and-exports). With Input.Scope.Resources set, as in
-// Result.Scope, those are what the expressions read; else the record is.
+// EvaluateOutputs evaluates the outputs that no condition excludes (docs/state-format.md#outputs-and-exports). Expressions read
+// Input.Scope.Resources if that is set, as it is in Result.Scope, and otherwise the state.
 func EvaluateOutputs(in Input) OutputSet {
 	o := &outputs{in: in, set: OutputSet{Values: map[string]any{}, Exports: map[string]bool{}, Sources: map[string]string{}}, withheld: map[string]bool{}, kept: map[string]bool{}}
 	o.set.UnknownRefs = map[string][]string{}
@@ -53,7 +53,8 @@ func EvaluateOutputs(in Input) OutputSet {
 	if in.Scope != nil {
 		scope = *in.Scope
 	}
-	scope.Template, scope.Conditions = in.Template, in.Conditions
+	scope.Template = in.Template
+	scope.Conditions = in.Conditions
 	scope.Secret = secretNames(&scope)
 	if scope.Resources == nil {
 		scope.Resources = map[string]intrinsic.Resource{}
@@ -83,9 +84,9 @@ type outputs struct {
 	secrets []string
 	// unknown holds keys of the stored map whose value is not known yet.
 	unknown []string
-	// kept are export names of outputs that can't be resolved: what is recorded under them stays.
+	// kept has the export names of unresolvable outputs. They keep their stored values.
 	kept map[string]bool
-	// withheld are keys whose recorded value may be a secret in clear.
+	// withheld has the keys whose stored value may be a plaintext secret.
 	withheld map[string]bool
 	set      OutputSet
 }
@@ -106,7 +107,7 @@ func (o *outputs) warn(name, summary, detail string) {
 	})
 }
 
-// unresolved warns that a part of an output can't be resolved. An exceeded limit keeps its own words, so that the planner can
+// unresolved warns that a part of an output can't be resolved. An exceeded limit keeps its original message, so that the planner can
 // recognize it and refuse the deploy.
 func (o *outputs) unresolved(name, what string, err error) {
 	if exceeded := budget.Exceeded(diag.From(err)); exceeded != nil {
@@ -144,8 +145,8 @@ func (o *outputs) value(out *template.Output) {
 	o.set.Values[out.Name] = v
 }
 
-// export publishes the value under its export name too. Names that would give a secret away, and names that
-// are another output's, are left out with a warning.
+// export also stores an output's value under its export name. It warns and skips the export if the name would reveal a secret or
+// belongs to another output.
 func (o *outputs) export(out *template.Output) {
 	if out.ExportName == nil {
 		return
@@ -156,7 +157,7 @@ func (o *outputs) export(out *template.Output) {
 		o.unresolved(out.Name, "the export name of "+out.Name, err)
 		return
 	}
-	if kept := o.unnamable(marks); kept != "" {
+	if kept := o.blockingSecret(marks); kept != "" {
 		o.warn(out.Name, "the export of "+out.Name+" is left out", "its name is derived from "+kept)
 		return
 	}
@@ -172,14 +173,16 @@ func (o *outputs) export(out *template.Output) {
 		o.kept[name] = true
 	case !ok || name == "":
 		o.warn(out.Name, "the export name of "+out.Name+" is not text", "")
-	case o.givesAway(name):
+	case o.revealsSecret(name):
 		o.warn(out.Name, "the export of "+out.Name+" is left out", "its name holds the value of a NoEcho parameter")
 	case name == out.Name:
-		o.set.Exports[name], o.set.Sources[name] = true, out.Name
+		o.set.Exports[name] = true
+		o.set.Sources[name] = out.Name
 	case o.taken(name):
 		o.warn(out.Name, "the export of "+out.Name+" is left out", fmt.Sprintf("%s is the name of another output", name))
 	case slices.Contains(o.unknown, out.Name):
-		o.set.Exports[name], o.set.Sources[name] = true, out.Name
+		o.set.Exports[name] = true
+		o.set.Sources[name] = out.Name
 		o.set.UnknownRefs[name] = o.set.UnknownRefs[out.Name]
 		o.unknown = append(o.unknown, name)
 	default:
@@ -188,14 +191,15 @@ func (o *outputs) export(out *template.Output) {
 			return
 		}
 		o.set.Values[name] = o.set.Values[out.Name]
-		o.set.Exports[name], o.set.Sources[name] = true, out.Name
+		o.set.Exports[name] = true
+		o.set.Sources[name] = out.Name
 		o.withheld[name] = o.withheld[out.Name]
 	}
 }
 
-// unnamable says which secret keeps a name from being known, "" for none: an attribute, which the record has as "***", or a
-// parameter without a value.
-func (o *outputs) unnamable(marks []intrinsic.Mark) string {
+// blockingSecret describes the secret that prevents an export name from being resolved, or returns "". It is another stack's secret, an
+// attribute that the state stores as "***", or a parameter without a value.
+func (o *outputs) blockingSecret(marks []intrinsic.Mark) string {
 	for _, m := range marks {
 		for _, name := range m.Secrets {
 			if intrinsic.Foreign(name) {
@@ -217,8 +221,8 @@ func (o *outputs) taken(name string) bool {
 	return other != nil && (other.Condition == "" || o.in.Conditions[other.Condition])
 }
 
-// givesAway: the name is a NoEcho value, or holds one of at least four characters.
-func (o *outputs) givesAway(name string) bool {
+// revealsSecret reports whether name equals a NoEcho value, or contains one of at least four characters.
+func (o *outputs) revealsSecret(name string) bool {
 	return slices.ContainsFunc(o.secrets, func(secret string) bool {
 		return name == secret || len(secret) >= 4 && strings.Contains(name, secret)
 	})
@@ -271,7 +275,7 @@ func (o *outputs) compare() {
 				change.Kind = "add"
 			}
 		case slices.Contains(o.set.Failed, name), o.kept[name] && !has:
-			// It keeps its value; the warning says so.
+			// The output keeps its stored value, and already has a warning.
 			continue
 		case !has:
 			change.Kind = "remove"
@@ -282,31 +286,32 @@ func (o *outputs) compare() {
 		case c.equal(nil, was, is):
 			continue
 		}
-		if had && (change.Withheld || o.withheld[name] && inClear(was) || withheld.hides(name)) {
-			change.Withheld, change.Old = true, nil
+		if had && (change.Withheld || o.withheld[name] && isPlaintext(was) || withheld.hides(name)) {
+			change.Withheld = true
+			change.Old = nil
 		}
 		o.set.Changes = append(o.set.Changes, change)
 	}
 }
 
-// logicalName: names of outputs are alphanumeric, so anything else in a record is an export name.
+// logicalName reports whether name is alphanumeric, as output names are. Any other key in the stored outputs is an export name.
 func logicalName(name string) bool {
 	return !strings.ContainsFunc(name, func(r rune) bool { return (r < '0' || r > '9') && (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') })
 }
 
-// secretName: the output is gone, and with it the expression that could tell; its name has to.
+// secretName guesses from its name whether a removed output was a secret. Its expression is no longer available.
 func secretName(name string) bool {
 	name = strings.ToLower(name)
 	words := []string{"secret", "password", "passwd", "token", "apikey", "credential", "privatekey"}
 	return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(name, word) })
 }
 
-// Carry decides what a deploy that changes no resource stores when some outputs can't be resolved (seed of
-// the deploy internals: "Outputs a no-change deploy cannot resolve"): a failed output keeps its recorded
-// value, and its literal export name if that was published, while everything that did resolve is saved.
+// Carry returns the outputs to store when a deploy changes no resource and some outputs can't be resolved (see "Outputs a no-change
+// deploy cannot resolve" in the deploy internals). A failed output keeps its stored value, and its export if that has a literal name.
+// All resolved outputs are saved.
 //
-// All recorded outputs are kept instead where a failed output's export name is itself an expression, and
-// where the result would put a secret's expression beside a carried plain value.
+// Carry keeps all stored outputs instead if a failed output's export name is an expression, or if the result would mix a dynamic
+// reference with an old plaintext value.
 func Carry(in Input, set OutputSet) (map[string]any, diag.Diagnostics) {
 	if len(set.Failed) == 0 || in.Record == nil {
 		return set.Values, set.Diagnostics
@@ -334,7 +339,7 @@ func Carry(in Input, set OutputSet) (map[string]any, diag.Diagnostics) {
 		published, exported := old[alias]
 		switch {
 		case export == nil || !exported || o.taken(alias):
-		case o.givesAway(alias):
+		case o.revealsSecret(alias):
 			diags = append(diags, diag.Diagnostic{
 				Severity: diag.Warning, Path: "Outputs." + name, Summary: "the export of " + name + " is left out",
 				Detail: "its name holds the value of a NoEcho parameter",
@@ -360,7 +365,8 @@ func keepAll(name, why string) diag.Diagnostic {
 	}
 }
 
-// OutputText is an output's value as AWS gives it: text. The record keeps the value as it was evaluated, as cdkd's does.
+// OutputText converts a scalar output to a string, which is how CloudFormation returns it. The state keeps the evaluated type, as cdkd
+// does.
 func OutputText(v any) any {
 	if s, ok := scalar.Format(v); ok {
 		return s

@@ -78,12 +78,12 @@ func TestOutputChanges(t *testing.T) {
 	}
 }
 
-func TestOutputsOfWhatIsYetToBeMadeAreUnknown(t *testing.T) {
+func TestOutputsOfNewResourcesAreUnknown(t *testing.T) {
 	in := parse(t, `{"Resources":{"Q":{"Type":"AWS::SQS::Queue"}},
 		"Outputs":{"A":{"Value":{"Fn::GetAtt":["Q","Arn"]},"Export":{"Name":"S:A"}},"B":{"Value":"b"}}}`)
 	result, diags := Compute(in)
 	if len(diags) > 0 {
-		t.Fatal(diags)
+		t.Fatalf("unexpected diagnostics: %v", diags)
 	}
 	in.Scope = result.Scope
 	changes, values, unresolved := Outputs(in)
@@ -153,13 +153,13 @@ func TestCarry(t *testing.T) {
 	}
 }
 
-func TestCarryOfWhatResolvesIsWhatResolves(t *testing.T) {
+func TestCarryKeepsResolvedOutputsUnchanged(t *testing.T) {
 	in := parse(t, `{"Resources":{"Q":{"Type":"AWS::SQS::Queue"}},"Outputs":{"A":{"Value":{"Ref":"Q"}}}}`)
 	in.Record = mustDeploy(t, in)
 	in.Scope.Resources = map[string]intrinsic.Resource{"Q": Readable(in.Record.Resources["Q"])}
 	set := EvaluateOutputs(in)
 	values, diags := Carry(in, set)
 	if fmt.Sprint(values) != fmt.Sprint(set.Values) || len(diags) > 0 {
-		t.Errorf("%v, %v", values, diags)
+		t.Errorf("got %v, %v, want %v and no diagnostics", values, diags, set.Values)
 	}
 }

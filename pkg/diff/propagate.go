@@ -9,14 +9,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// anythingMayChange: what an update of the type returns is up to its handler or its child stack, physical id
-// included, so everything that is read of it is uncertain
+// anythingMayChange reports whether an update may change any attribute of the type, and even its physical ID. A custom resource's
+// handler or a nested stack decides those values
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/crpg-ref-responses.html).
 func anythingMayChange(typ string) bool {
 	return template.IsCustomResource(typ) || typ == nestedStack
 }
 
-// readers lists, once and sorted, who refers to a resource.
+// readers returns the sorted, distinct logical IDs of the resources that refer to id.
 func (d *differ) readers(id string) []string {
 	if d.readersOf == nil {
 		d.readersOf = map[string][]string{}
@@ -30,9 +30,8 @@ func (d *differ) readers(id string) []string {
 	return collections.SortUnique(list)
 }
 
-// changedAttributes lists the attributes, among those that somebody reads, that an update of these
-// properties may change: the ones named after a changed property, and the ones that the type's schema knows to follow one, also
-// where Ref reads them. t may be nil.
+// changedAttributes lists the referenced attributes that the changes may affect. Such an attribute has the name of a changed property,
+// or depends on one according to the schema. Attributes that Ref returns are included. t may be nil.
 func changedAttributes(deps map[string][]template.Reference, readers []string, id string, t *schema.Type, changes []PropertyChange) []string {
 	changed := map[string]bool{}
 	for _, c := range changes {
@@ -55,8 +54,8 @@ func changedAttributes(deps map[string][]template.Reference, readers []string, i
 	return out
 }
 
-// attributesRead are the attributes that a reference reads. What a Ref gives stays with an update, but for attributes that
-// follow one: the ARN of a job definition has the number of its revision.
+// attributesRead returns the attributes that a reference reads. For Ref it returns only those that an update can change, such as a job
+// definition's ARN, which includes the revision number.
 func attributesRead(t *schema.Type, ref template.Reference) []string {
 	if ref.Attribute != "" {
 		return []string{ref.Attribute}
@@ -78,8 +77,8 @@ func attributeMayChange(t *schema.Type, attribute string, changed map[string]boo
 	return slices.ContainsFunc(t.AttributeFollows(attribute), func(property string) bool { return property == "*" || changed[property] })
 }
 
-// attributeChanges tells whether an update of these properties is sure to change an attribute: it has the name of one of them, or
-// the type's schema says so. Somebody who can't be updated in place has to be replaced then.
+// attributeChanges reports whether the changes are certain to change an attribute, because it has the name of a changed property or the
+// schema says so. A resource that reads it in a create-only property must then be replaced.
 func attributeChanges(t *schema.Type, attribute string, changes []PropertyChange) bool {
 	return slices.ContainsFunc(changes, func(c PropertyChange) bool {
 		top, _, _ := strings.Cut(c.Path, ".")

@@ -120,8 +120,7 @@ func fixAttributes(resources map[string]any, v any) {
 	}
 }
 
-// TestApplyingThenDiffingIsEmpty: whatever is deployed, deploying something else over it leaves no difference.
-// The new physical ids of replacements differ from the old ones here, as they do in AWS.
+// After deploying any template over any other, the diff is empty. Replacements get new physical IDs, as in AWS.
 func TestApplyingThenDiffingIsEmpty(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		from, err := inputOf([]byte(drawTemplate(t, "from")), nil)
@@ -130,7 +129,7 @@ func TestApplyingThenDiffingIsEmpty(t *testing.T) {
 		}
 		rec, diags := deploy(from)
 		if diags.HasErrors() {
-			t.Fatal(diags)
+			t.Fatalf("unexpected diagnostics: %v", diags)
 		}
 		same := from
 		same.Record = rec
@@ -145,7 +144,7 @@ func TestApplyingThenDiffingIsEmpty(t *testing.T) {
 		to.Record = rec
 		result, diags := Compute(to)
 		if diags.HasErrors() {
-			t.Fatal(diags)
+			t.Fatalf("unexpected diagnostics: %v", diags)
 		}
 		applied := apply(t, to, result)
 		again := to
@@ -156,7 +155,7 @@ func TestApplyingThenDiffingIsEmpty(t *testing.T) {
 	})
 }
 
-// apply does what the changes say: what they leave out stays as it is recorded.
+// apply applies the changes to the state. Resources without a change keep their entries.
 func apply(t *rapid.T, in Input, result Result) *state.Record {
 	rec := &state.Record{Resources: map[string]*state.Resource{}}
 	for id, r := range in.Record.Resources {
@@ -190,7 +189,8 @@ func apply(t *rapid.T, in Input, result Result) *state.Record {
 			t.Fatal(err)
 		}
 		if was := rec.Resources[id]; was != nil {
-			now.PhysicalID, now.Attributes = was.PhysicalID, was.Attributes
+			now.PhysicalID = was.PhysicalID
+			now.Attributes = was.Attributes
 		}
 		if c.Action == ActionCreate || c.Action == ActionReplace {
 			now.PhysicalID = physicalID(id, r.Type) + "-next"
@@ -201,7 +201,7 @@ func apply(t *rapid.T, in Input, result Result) *state.Record {
 	return rec
 }
 
-// TestComputeIsDeterministic: the same question has the same answer, in the same order.
+// The same input gives the same changes in the same order.
 func TestComputeIsDeterministic(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		from, err := inputOf([]byte(drawTemplate(t, "from")), nil)
@@ -214,7 +214,7 @@ func TestComputeIsDeterministic(t *testing.T) {
 		}
 		rec, diags := deploy(from)
 		if diags.HasErrors() {
-			t.Fatal(diags)
+			t.Fatalf("unexpected diagnostics: %v", diags)
 		}
 		to.Record = rec
 		first, _ := Compute(to)
@@ -222,17 +222,18 @@ func TestComputeIsDeterministic(t *testing.T) {
 		a, _ := json.Marshal(first.Changes)
 		b, _ := json.Marshal(second.Changes)
 		if string(a) != string(b) {
-			t.Fatalf("%s\n%s", a, b)
+			t.Fatalf("got different results for the same input, want equal ones:\n%s\n%s", a, b)
 		}
 	})
 }
 
-// TestNothingHangsOnNames: under other logical IDs the graph has the same edges and every resource the same verdict.
-func TestNothingHangsOnNames(t *testing.T) {
+// Renaming the logical IDs changes neither the graph's edges nor any resource's action.
+func TestResultsDoNotDependOnLogicalIDs(t *testing.T) {
 	id := regexp.MustCompile(`\bR(\d+)\b`)
 	renamed := func(s string) string { return id.ReplaceAllString(s, "Other${1}x") }
 	rapid.Check(t, func(t *rapid.T) {
-		from, to := drawTemplate(t, "from"), drawTemplate(t, "to")
+		from := drawTemplate(t, "from")
+		to := drawTemplate(t, "to")
 		verdicts := func(rename func(string) string) (edges, changes string) {
 			was, err := inputOf([]byte(rename(from)), nil)
 			if err != nil {
@@ -244,12 +245,12 @@ func TestNothingHangsOnNames(t *testing.T) {
 			}
 			rec, diags := deploy(was)
 			if diags.HasErrors() {
-				t.Fatal(diags)
+				t.Fatalf("unexpected diagnostics: %v", diags)
 			}
 			in.Record = rec
 			result, diags := Compute(in)
 			if diags.HasErrors() {
-				t.Fatal(diags)
+				t.Fatalf("unexpected diagnostics: %v", diags)
 			}
 			for _, e := range Graph(in).Edges() {
 				edges += fmt.Sprintln(e.From, e.To, e.Labels)
@@ -267,7 +268,7 @@ func TestNothingHangsOnNames(t *testing.T) {
 	})
 }
 
-// sortedLines: deletions come by name.
+// sortedLines sorts the lines, because the order of deletions depends on their names.
 func sortedLines(s string) string {
 	lines := strings.Split(s, "\n")
 	slices.Sort(lines)

@@ -10,22 +10,20 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// madeAnew are the types that get another logical ID on purpose when what they publish has changed: the CDK makes it from a
-// hash of that.
-var madeAnew = map[string]bool{
+// hashedIDTypes are the types whose logical ID changes on purpose. The CDK derives it from a hash of the published content.
+var hashedIDTypes = map[string]bool{
 	"AWS::ApiGateway::Deployment": true, "AWS::ApiGatewayV2::Deployment": true, "AWS::Lambda::Version": true,
 }
 
-// renamed warns of resources that have probably got another logical ID: one is deleted and another one of the same
-// type and with the same properties is created. Nothing is assumed, since CloudFormation would do the same; but
-// who has only moved a construct wants to know, before data or a name is lost. A pair that renames refuses
-// is not repeated.
+// renamed warns about resources whose logical ID has probably changed: one is deleted, and another with the same type and properties is
+// created. The plan still deletes and creates them, as CloudFormation would, but a user who only moved a construct should know before
+// data or a name is lost. Pairs that renames has already rejected are skipped.
 func (d *differ) renamed(refused diag.Diagnostics) diag.Diagnostics {
-	leaving := map[string]*departed{}
+	leaving := map[string]*removedResources{}
 	for _, c := range d.result.Changes {
 		if c.Action == ActionDelete {
 			if leaving[c.Type] == nil {
-				leaving[c.Type] = &departed{comparer: &comparer{t: d.in.lookup(c.Type)}, record: d.in.Record, equal: map[string][]string{}, taken: map[string]bool{}}
+				leaving[c.Type] = &removedResources{comparer: &comparer{t: d.in.lookup(c.Type)}, record: d.in.Record, equal: map[string][]string{}, taken: map[string]bool{}}
 			}
 			leaving[c.Type].add(c.LogicalID)
 		}
@@ -40,14 +38,14 @@ func (d *differ) renamed(refused diag.Diagnostics) diag.Diagnostics {
 	var diags diag.Diagnostics
 	more := 0
 	for _, c := range d.result.Changes {
-		if c.Action != ActionCreate || leaving[c.Type] == nil || known[c.LogicalID] || madeAnew[c.Type] {
+		if c.Action != ActionCreate || leaving[c.Type] == nil || known[c.LogicalID] || hashedIDTypes[c.Type] {
 			continue
 		}
 		old := leaving[c.Type].find(d.result.Desired[c.LogicalID])
 		if old == "" {
 			continue
 		}
-		if len(diags) == mostWarnings {
+		if len(diags) == maxWarnings {
 			more++
 			continue
 		}
@@ -81,31 +79,31 @@ func (d *differ) removal(id string) string {
 	return "deleted, with its data"
 }
 
-// mostWarnings: who moves a whole stack needs no list of it.
-const mostWarnings = 10
+// maxWarnings limits the warnings, so that moving all of a stack's constructs does not list every resource.
+const maxWarnings = 10
 
-// departed are the resources of one type that leave the template.
-type departed struct {
+// removedResources indexes the resources of one type that were removed from the template.
+type removedResources struct {
 	comparer *comparer
 	record   *state.Record
-	// equal are their logical IDs by their properties as text, rest all of them in order. Both may hold taken ones.
+	// equal has the logical IDs by fingerprint, and rest has all of them in order. Both may include IDs that are already matched (taken).
 	equal map[string][]string
 	rest  []string
 	taken map[string]bool
 }
 
-// candidates is how many are compared member by member with one new resource: enough to find it where a few were moved
-// together, few enough for a template of thousands.
+// candidates limits how many removed resources are compared field by field with each new resource. It is enough when a few resources
+// move together, and stays fast for a template with thousands.
 const candidates = 16
 
-func (l *departed) add(id string) {
+func (l *removedResources) add(id string) {
 	key := fingerprint(l.record.Resources[id].Properties)
 	l.equal[key] = append(l.equal[key], id)
 	l.rest = append(l.rest, id)
 }
 
-// find takes one that is like the desired properties, "" when there is none.
-func (l *departed) find(desired map[string]any) string {
+// find returns a removed resource that matches the desired properties and marks it as taken. It returns "" if there is none.
+func (l *removedResources) find(desired map[string]any) string {
 	if len(desired) == 0 {
 		return ""
 	}
@@ -143,7 +141,7 @@ func (l *departed) find(desired map[string]any) string {
 	return ""
 }
 
-// fingerprint is equal for equal properties; "" when some of them are not known.
+// fingerprint returns a string that is equal for equal properties, or "" if any value is unknown.
 func fingerprint(properties map[string]any) string {
 	if len(intrinsic.HasUnknown(properties)) > 0 {
 		return ""
@@ -155,7 +153,7 @@ func fingerprint(properties map[string]any) string {
 	return string(encoded)
 }
 
-// alike reports whether properties are equal as far as they are known, and something of them is.
+// alike reports whether all known properties are equal, and at least one is known.
 func (c *comparer) alike(old, desired map[string]any) bool {
 	if len(old) != len(desired) {
 		return false

@@ -33,7 +33,7 @@ func TestARenamedResourceIsPointedOut(t *testing.T) {
 			var got []string
 			for _, d := range diags {
 				if d.Severity != diag.Warning {
-					t.Errorf("%v", d)
+					t.Errorf("got %v, want only a warning", d)
 				}
 				got = append(got, d.Summary+" "+d.Detail)
 			}
@@ -56,7 +56,7 @@ func TestARenamedResourceIsPointedOut(t *testing.T) {
 func TestARenameThatIsRefusedIsNotPointedOutAsWell(t *testing.T) {
 	_, diags := change(t, `{"Q":{"Type":"AWS::SQS::Queue","Properties":{"QueueName":"q"}}}`, `{"Qb":{"Type":"AWS::SQS::Queue","Properties":{"QueueName":"q"}}}`)
 	if len(diags) != 1 || diags[0].Severity != diag.Error {
-		t.Errorf("%v", diags)
+		t.Errorf("got %v, want exactly one error", diags)
 	}
 }
 

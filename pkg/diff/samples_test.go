@@ -19,8 +19,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// sampleDifferences are the records of the samples that differ from the template beside them, with the reason.
-// Every other record has to be up to date.
+// sampleDifferences returns the expected differences between a sample's state and its template, with the reason. All other samples must
+// have none.
 func sampleDifferences(step string) (want, why string) {
 	const rolledBack, halfWay = "the deploy was rolled back", "the deploy failed half way"
 	chapter, name, _ := strings.Cut(step, "/")
@@ -57,8 +57,8 @@ func sampleDifferences(step string) (want, why string) {
 	return "", ""
 }
 
-// TestSamples loads every record that cdkd has written, saves it again without loss, and compares it with the
-// template that was deployed: nothing may differ but what sampleDifferences explains. The table is printed (-v).
+// TestSamples loads every state file that cdkd has written, saves it again without loss, and compares it with the template that was
+// deployed: nothing may differ but what sampleDifferences explains. The table is printed (-v).
 func TestSamples(t *testing.T) {
 	samples := outsidedata.CdkdSamples(t)
 	var paths []string
@@ -87,13 +87,13 @@ func TestSamples(t *testing.T) {
 		want, why := sampleDifferences(step)
 		intr := rec.StackName == "Intr" && len(rec.Resources) > 0
 		if diags.HasErrors() && !intr {
-			t.Errorf("%s: %v", step, diags)
+			t.Errorf("%s: unexpected diagnostics: %v", step, diags)
 		}
 		if intr {
 			// cdkd leaves the default of a CommaDelimitedList as text, and the template splits it. CloudFormation makes it
 			// a list, and refuses to split that.
 			if len(diags) != 1 || diags[0].LogicalID != "After" {
-				t.Errorf("%s: %v", step, diags)
+				t.Errorf("%s: got %v, want one diagnostic for After", step, diags)
 			}
 			if why == "" {
 				why = "the template splits a list, which CloudFormation refuses: After is not compared"
@@ -122,7 +122,7 @@ func TestSamples(t *testing.T) {
 	t.Logf("%d records, %d without changes\n%s", len(paths), unchanged, table.String())
 }
 
-// savedAgain saves a record and compares it with the file: every member is there, with its value.
+// savedAgain saves a state and checks that every field of the original file is preserved.
 func savedAgain(t *testing.T, path string, rec *state.Record) string {
 	t.Helper()
 	before, err := os.ReadFile(path)
@@ -136,11 +136,12 @@ func savedAgain(t *testing.T, path string, rec *state.Record) string {
 	if bytes.Equal(bytes.TrimSpace(before), bytes.TrimSpace(after)) {
 		return "same bytes"
 	}
-	was, is := decode(t, string(before)), decode(t, string(after))
+	was := decode(t, string(before))
+	is := decode(t, string(after))
 	if identical(was, is) {
 		return "same content"
 	}
-	// The orphan command writes an empty list of dependencies, which no other one does: absent means the same.
+	// Only cdkd's orphan command writes an empty list of dependencies. It is equivalent to an absent list.
 	resources, _ := was["resources"].(map[string]any)
 	for _, r := range resources {
 		if list, ok := r.(map[string]any)["dependencies"].([]any); ok && len(list) == 0 {
@@ -154,9 +155,8 @@ func savedAgain(t *testing.T, path string, rec *state.Record) string {
 	return "same but for empty dependencies"
 }
 
-// sampleTemplate finds what a record was made from: the template of its step, or of the step before that deployed it,
-// or, where a deploy was killed, after it. A nested stack's template is named by its parent's, and the parent's record
-// has its parameters.
+// sampleTemplate finds the template that produced a state. It is in the same step, an earlier step, or a later step if the deploy was
+// killed. For a nested stack, the parent's template names the file and the parent's state has the parameters.
 func sampleTemplate(t *testing.T, step string, rec *state.Record) (source []byte, parameters map[string]string) {
 	t.Helper()
 	stack := rec.StackName
@@ -207,7 +207,7 @@ func sampleInput(t *testing.T, root string, rec *state.Record, source []byte, pa
 	pseudo := intrinsic.PseudoFor("000000000000", rec.Region, rec.StackName).WithRecordedStackID(recorded...)
 	in, err := inputIn(pseudo, source, parameters)
 	if err != nil {
-		t.Fatalf("%s: %v", root, err)
+		t.Fatalf("%s: unexpected error: %v", root, err)
 	}
 	if in.Scope.Parameters["FromSsm"] != nil {
 		in.Scope.Parameters["FromSsm"] = "preval"
@@ -228,7 +228,7 @@ func loadRecord(t *testing.T, path string) *state.Record {
 	}
 	rec := &state.Record{}
 	if err := json.Unmarshal(data, rec); err != nil {
-		t.Fatalf("%s: %v", path, err)
+		t.Fatalf("%s: unexpected error: %v", path, err)
 	}
 	return rec
 }

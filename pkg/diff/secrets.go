@@ -18,13 +18,14 @@ const dynamicReference = "{{resolve:"
 // secretPlace is a place inside a resource's properties that derives from a secret.
 type secretPlace struct {
 	path    []string
-	changed bool // it has another value than the one that the record was made with
+	changed bool // the secret has changed since the state was written
 }
 
-// anotherSecret stands for what is made from a secret attribute and is not what was recorded.
+// anotherSecret is the placeholder for a changed value that derives from a secret attribute.
 const anotherSecret = Mask + " (another value)"
 
-// secretNames are what the scope calls secret: the NoEcho parameters, unless it says more.
+// secretNames returns scope.Secret if it is set. Otherwise it returns a function that matches the NoEcho parameters, or nil if there
+// are none.
 func secretNames(scope *intrinsic.Scope) func(name string) bool {
 	if scope.Secret != nil {
 		return scope.Secret
@@ -40,15 +41,16 @@ func secretNames(scope *intrinsic.Scope) func(name string) bool {
 	return nil
 }
 
-// conceal takes the marks of a resource's properties. What is as it was recorded stands as it is recorded, "***", and is a
-// secret no more.
+// conceal records which positions in a resource's properties derive from secrets. It replaces each unchanged secret with its stored
+// form, "***", which can then be compared like any other value.
 func (d *differ) conceal(id string, desired map[string]any, marks []intrinsic.Mark) map[string]any {
 	for _, m := range marks {
 		if !m.Past {
 			d.result.Secrets[id] = append(d.result.Secrets[id], m)
 			if d.in.Kept != nil && d.in.recorded(id) != nil {
 				as, same := d.asRecorded(id, m, desired)
-				if desired = jsonvalue.ReplaceIn(desired, m.Path, as); same {
+				desired = jsonvalue.ReplaceIn(desired, m.Path, as)
+				if same {
 					continue
 				}
 			}
@@ -59,7 +61,7 @@ func (d *differ) conceal(id string, desired map[string]any, marks []intrinsic.Ma
 	return desired
 }
 
-// asRecorded is what a place that derives from a secret is compared as, and whether it has not changed.
+// asRecorded returns the value to compare for a position that derives from a secret, and whether the secret is unchanged.
 func (d *differ) asRecorded(id string, m intrinsic.Mark, desired map[string]any) (value any, same bool) {
 	if recorded, same := d.in.Kept(id, m); same {
 		return recorded, true
@@ -75,7 +77,7 @@ func (d *differ) asRecorded(id string, m intrinsic.Mark, desired map[string]any)
 	return value, false
 }
 
-// segments cuts a path as places are compared: keys may hold dots.
+// segments normalizes a path for comparison by splitting the keys that contain dots.
 func segments(path []string) []string {
 	if len(path) == 0 {
 		return nil
@@ -105,7 +107,7 @@ func (c *comparer) secret(path []string) bool {
 	return slices.ContainsFunc(c.secrets, func(s secretPlace) bool { return s.covers(path) })
 }
 
-// masked reports whether a recorded value is a masked one, of a NoEcho parameter that has kept its value.
+// masked reports whether a stored value is masked and its NoEcho parameters are unchanged.
 func (c *comparer) masked(path []string, recorded any) bool {
 	s, ok := recorded.(string)
 	if !ok || !strings.Contains(s, Mask) {
@@ -123,7 +125,7 @@ func (c *comparer) masked(path []string, recorded any) bool {
 	return found
 }
 
-// matchesMask reports whether a value can be what was masked: the text around the masks is there, in order.
+// matchesMask reports whether desired matches the stored string, with each mask as a wildcard.
 func (c *comparer) matchesMask(recorded, desired any) bool {
 	pattern := recorded.(string)
 	if pattern == Mask {
@@ -150,9 +152,9 @@ func (c *comparer) matchesMask(recorded, desired any) bool {
 	return strings.HasSuffix(s, last)
 }
 
-// resolvedBefore reports whether a recorded text may be what the desired one resolves to: cdkd records the
-// value of a parameter that {{resolve:ssm:…}} names, not the expression (docs/state-format.md#secrets). Nothing has to
-// have changed then, so it is no reason to replace a resource.
+// resolvedBefore reports whether a stored string may be the resolved form of the desired string. cdkd stores the value of
+// {{resolve:ssm:…}} instead of the expression (docs/state-format.md#secrets). The value may be unchanged, so this difference alone must
+// not replace a resource.
 func resolvedBefore(recorded, desired any) bool {
 	was, okWas := recorded.(string)
 	is, okIs := desired.(string)
@@ -178,8 +180,8 @@ func resolvedBefore(recorded, desired any) bool {
 	return strings.Contains(pattern.String(), Mask) && c.matchesMask(pattern.String(), was)
 }
 
-// Redact prepares a value for display: what is not known yet becomes text that names what it waits for, and
-// a secret becomes "***". Dynamic references are expressions, not secrets, and stay.
+// Redact prepares a value for display: an unknown value becomes "(known after deploy: …)", and a secret becomes "***". Dynamic
+// references are expressions, not secrets, and stay.
 func Redact(v any, secret bool) any {
 	if secret {
 		if v == nil {

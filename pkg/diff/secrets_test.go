@@ -24,7 +24,7 @@ func secretInput(t *testing.T, value, other string) Input {
 	return in
 }
 
-// maskRecord does what saving a record does to it.
+// maskRecord masks a secret value in the state, as saving would.
 func maskRecord(in Input, value string) {
 	for _, r := range in.Record.Resources {
 		data, _ := json.Marshal(r.Properties)
@@ -39,14 +39,14 @@ func maskRecord(in Input, value string) {
 func TestANoEchoValueIsNeverShown(t *testing.T) {
 	const old, current = "old-marker", "new-marker"
 	in := secretInput(t, current, "x")
-	in.Record = mustDeploy(t, secretInput(t, old, "x")) // recorded in clear, as cdkd does
+	in.Record = mustDeploy(t, secretInput(t, old, "x")) // stored in plaintext, as cdkd does
 	for name, record := range map[string]bool{"an update": true, "a creation": false} {
 		if !record {
 			in.Record = nil
 		}
 		result, diags := Compute(in)
 		if len(diags) > 0 {
-			t.Fatal(diags)
+			t.Fatalf("unexpected diagnostics: %v", diags)
 		}
 		if len(result.Changes) == 0 {
 			t.Fatalf("%s: nothing changes", name)
@@ -61,7 +61,7 @@ func TestANoEchoValueIsNeverShown(t *testing.T) {
 	}
 }
 
-func TestAMaskedRecordDiffersOnlyWhenTheParameterDoes(t *testing.T) {
+func TestAMaskedValueDiffersOnlyWhenTheParameterDoes(t *testing.T) {
 	in := secretInput(t, "s3cr3t", "x")
 	in.Record = mustDeploy(t, in)
 	maskRecord(in, "s3cr3t")
@@ -154,7 +154,8 @@ func TestABranchWithoutTheSecretIsCompared(t *testing.T) {
 		return in
 	}
 	for name, masked := range map[string]bool{"recorded as a mask": true, "recorded in clear": false} {
-		was, in := input("yes"), input("no")
+		was := input("yes")
+		in := input("no")
 		was.Record = mustDeploy(t, was)
 		if masked {
 			maskRecord(was, "marker-1")

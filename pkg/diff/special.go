@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// special decides where the verdict hangs on the values, which the schema can't express. ok
-// is false when the schema's verdict stands.
+// special returns the replacement behavior of properties for which it depends on the values, which the schema can't express. ok is
+// false if the schema's behavior applies.
 func special(t *schema.Type, path []string, old, desired map[string]any) (verdict schema.Replacement, ok bool) {
 	if t == nil {
 		return "", false
@@ -24,14 +24,14 @@ func special(t *schema.Type, path []string, old, desired map[string]any) (verdic
 		// (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-properties-dynamodb-table-localsecondaryindex.html).
 		return schema.ReplaceAlways, true
 	case "AWS::EC2::EIP/Domain":
-		// "vpc" is the only network there is, so stating it changes nothing; the address would be lost for it
+		// "vpc" is the only domain, so specifying it changes nothing, and a replacement would lose the address
 		// (https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_AllocateAddress.html).
 		if onlyVPC(old["Domain"]) && onlyVPC(desired["Domain"]) {
 			return schema.ReplaceMaybe, true
 		}
 		return schema.ReplaceAlways, true
 	case "AWS::S3::Bucket/ObjectLockEnabled":
-		// It can be turned on for a bucket that exists, and never off
+		// Object Lock can be enabled on an existing bucket, but never disabled
 		// (https://docs.aws.amazon.com/AmazonS3/latest/userguide/object-lock-configure.html).
 		if on, ok := scalar.Format(desired["ObjectLockEnabled"]); ok && strings.EqualFold(on, "true") {
 			return schema.ReplaceNever, true
@@ -63,7 +63,8 @@ func onlyVPC(domain any) bool {
 	return domain == nil || stated && name == "vpc"
 }
 
-// retypedAttribute: an attribute that both sides define has another type now.
+// retypedAttribute returns ReplaceAlways if an existing attribute definition changes its type, and ReplaceMaybe if the new type is
+// unknown.
 func retypedAttribute(old, desired any) schema.Replacement {
 	if _, unknown := desired.(intrinsic.Unknown); unknown {
 		return schema.ReplaceMaybe
@@ -77,7 +78,7 @@ func retypedAttribute(old, desired any) schema.Replacement {
 		}
 		switch typ.(type) {
 		case intrinsic.Unknown:
-			verdict = harder(verdict, schema.ReplaceMaybe)
+			verdict = moreSevere(verdict, schema.ReplaceMaybe)
 		default:
 			if typ != before {
 				verdict = schema.ReplaceAlways

@@ -13,15 +13,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// WithStackTags gives a resource's properties with the tags of its stack, as CloudFormation propagates them to every
-// type that has tags (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-properties-resource-tags.html).
-// A tag of the resource's own stands. The result is what is compared, sent and recorded; properties is not
-// modified, and is returned itself when there is nothing to add.
+// WithStackTags returns a resource's properties with the tags of its stack, as CloudFormation propagates them to every type that has
+// tags (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-properties-resource-tags.html). The resource's own
+// tags take precedence. The result is what is compared, sent and recorded; properties is not modified, and is returned itself when
+// there is nothing to add.
 //
-//   - The tags take the shape that the type wants: a list of keys and values, a map, or the list of an Auto Scaling group,
-//     whose stack tags always propagate to its instances. Stack tags follow the resource's own, sorted by key.
-//   - Tags that are not known yet are left alone: the caller calls again when they are.
-//   - A type whose tags can't be changed in place gets none, unlike in CloudFormation: no stack tag is worth a replacement.
+//   - The tags use the type's format: a list of keys and values, a map, or the list of an Auto Scaling group, whose stack tags always
+//     propagate to its instances. Stack tags follow the resource's own, sorted by key.
+//   - If the resource's tags are not known yet, nothing is added. Call WithStackTags again once they are resolved.
+//   - Unlike in CloudFormation, a type whose tags can't be updated in place gets none, so a stack tag never causes a replacement.
 //   - Keys that AWS reserves are left out: CheckStackTags refuses them.
 func WithStackTags(t *schema.Type, properties map[string]any, tags map[string]string) map[string]any {
 	if len(tags) == 0 || t == nil || t.TagProperty == "" || t.Properties[t.TagProperty] == nil ||
@@ -60,12 +60,13 @@ func mergedTags(t *schema.Type, own any, tags map[string]string) (merged any, ch
 		}
 		for key, value := range tags {
 			if _, there := table[key]; !there && !reserved(key) {
-				table[key], changed = value, true
+				table[key] = value
+				changed = true
 			}
 		}
 		return table, changed
 	case isList:
-		keyName, valueName := tagMembers(t, list)
+		keyName, valueName := tagFields(t, list)
 		given := map[string]bool{}
 		for _, item := range list {
 			if m, ok := item.(map[string]any); ok {
@@ -83,15 +84,16 @@ func mergedTags(t *schema.Type, own any, tags map[string]string) (merged any, ch
 			if t.At([]string{t.TagProperty, "*", "PropagateAtLaunch"}) != nil {
 				tag["PropagateAtLaunch"] = true
 			}
-			list, changed = append(list, tag), true
+			list = append(list, tag)
+			changed = true
 		}
 		return list, changed
 	}
 	return nil, false
 }
 
-// tagMembers are the names of a tag's members: those that the resource's own tags use, else those of the schema.
-func tagMembers(t *schema.Type, own []any) (key, value string) {
+// tagFields returns the names of a tag's key and value fields. It takes them from the resource's own tags, or else from the schema.
+func tagFields(t *schema.Type, own []any) (key, value string) {
 	for _, pair := range [][2]string{{"Key", "Value"}, {"TagKey", "TagValue"}, {"key", "value"}} {
 		for _, item := range own {
 			if m, ok := item.(map[string]any); ok && m[pair[0]] != nil {
@@ -105,10 +107,10 @@ func tagMembers(t *schema.Type, own []any) (key, value string) {
 	return "Key", "Value"
 }
 
-// reserved: the prefix is AWS's, in any case.
+// reserved reports whether a tag key has the reserved prefix "aws:", ignoring case.
 func reserved(key string) bool { return len(key) >= 4 && strings.EqualFold(key[:4], "aws:") }
 
-// CheckStackTags refuses stack tags that AWS refuses
+// CheckStackTags reports the stack tags that AWS would reject
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/APIReference/API_Tag.html).
 func CheckStackTags(tags map[string]string) diag.Diagnostics {
 	var diags diag.Diagnostics

@@ -11,7 +11,7 @@ import (
 )
 
 // https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-properties-resource-tags.html
-func TestStackTagsTakeTheShapeThatTheTypeWants(t *testing.T) {
+func TestStackTagsUseTheFormatOfTheType(t *testing.T) {
 	tags := map[string]string{"team": "core", "cost": "42", "AWS:x": "y"}
 	for _, tt := range []struct{ name, typ, properties, want string }{
 		{"a list", "AWS::SQS::Queue", `{}`, `{"Tags":[{"Key":"cost","Value":"42"},{"Key":"team","Value":"core"}]}`},
@@ -72,7 +72,7 @@ func TestStackTagsFitEveryType(t *testing.T) {
 		tagged++
 		for _, p := range schema.Validate(typ, got, schema.Options{Lenient: true}) {
 			if len(p.Path) > 0 && p.Path[0] == typ.TagProperty {
-				t.Errorf("%s: %s", name, p)
+				t.Errorf("%s: got the problem %s, want valid tags", name, p)
 			}
 		}
 	}
@@ -81,11 +81,11 @@ func TestStackTagsFitEveryType(t *testing.T) {
 	}
 }
 
-func TestTagsThatAreNotKnownYetWait(t *testing.T) {
+func TestUnknownTagsAreLeftUnchanged(t *testing.T) {
 	queue, _ := schema.Lookup("AWS::SQS::Queue")
 	unknown := map[string]any{"Tags": intrinsic.Unknown{Refs: []string{"A"}}}
 	if got := WithStackTags(queue, unknown, map[string]string{"a": "b"}); fmt.Sprint(got) != fmt.Sprint(unknown) {
-		t.Errorf("%v", got)
+		t.Errorf("got %v, want %v", got, unknown)
 	}
 }
 

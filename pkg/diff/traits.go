@@ -9,13 +9,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Traits are what a resource is recognised by under another logical ID or in another stack, the most telling first: its fixed name; its
-// logical ID with its properties but the tags, which stacks add; all its properties. One that it has not, or that is not known, is "".
+// Traits returns three keys that identify a resource after it moves to another logical ID or stack, strongest first. They are its
+// custom name; its logical ID with its properties, except tags, which stacks add to; and all its properties. A missing or unknown trait
+// is "".
 func Traits(logicalID, typeName string, properties map[string]any) [3]string {
 	var traits [3]string
 	t, known := schema.Lookup(typeName)
 	untagged := collections.Merge(properties)
-	if all := fingerprint(untagged); all != "" && !madeAnew[typeName] {
+	if all := fingerprint(untagged); all != "" && !hashedIDTypes[typeName] {
 		traits[2] = typeName + " " + all
 	}
 	if known {
@@ -24,15 +25,16 @@ func Traits(logicalID, typeName string, properties map[string]any) [3]string {
 	if rest := fingerprint(untagged); rest != "" {
 		traits[1] = typeName + " " + logicalID + " " + rest
 	}
-	if name := fixedName(identity(t), properties); name != "" && !strings.Contains(name, Mask) {
+	if name := customName(identity(t), properties); name != "" && !strings.Contains(name, Mask) {
 		traits[0] = typeName + name
 	}
 	return traits
 }
 
-// Conclusive reports whether a shared trait is evidence that a deployed resource and a wanted one are the same. rank is the index of the
-// trait in Traits, and the policies are those of the wanted resource. A custom name always is evidence. Other traits are not if the
-// policies differ, and equal properties are not if there are none besides tags: any two buckets with the CDK's defaults look alike.
+// Conclusive reports whether a shared trait is evidence that a deployed resource and a desired one are the same. rank is the index of
+// the trait in Traits, and the policies are those of the desired resource. A custom name is always enough. The other traits also need
+// equal policies. Equal properties count only if they include more than tags, because any two buckets with the CDK's defaults look
+// alike.
 func Conclusive(rank int, deployed *state.Resource, deletionPolicy, updateReplacePolicy string) bool {
 	typeName := deployed.ResourceType
 	switch {

@@ -25,7 +25,8 @@ func updateWarnings(c Change, route provider.Route, old, desired map[string]any)
 		if s.Value == nil {
 			kept = append(kept, s.Path)
 		} else if value := shownValue(s.Value); value != shownValue(s.Old) {
-			reset, values = append(reset, s.Path), append(values, s.Path+" to "+value)
+			reset = append(reset, s.Path)
+			values = append(values, s.Path+" to "+value)
 		}
 	}
 	if len(kept) > 0 {

@@ -4,22 +4,21 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 )
 
-// withholding decides which recorded outputs are not shown, because an older tool may have written a secret in
-// clear: it did not know that what an expression resolves to is not to be stored.
+// withholding decides which stored outputs to hide, because an older tool may have stored a resolved secret in plaintext.
 type withholding struct {
 	record map[string]any
-	// all: the record was written by such a tool, so no value in it is to be trusted.
+	// all is true if such a tool wrote the state, so any value in it may be a secret.
 	all bool
-	// declared are the keys that the template still declares; nil when a key that is not declared may be shown.
+	// declared has the keys that the template still declares. If it is not nil, all other keys are hidden.
 	declared map[string]bool
 }
 
-// withhold looks for signs of it:
+// withhold looks for two signs that the state contains plaintext secrets:
 //
-//   - an output whose template value is a secret's expression, conditions aside, is recorded as something else:
-//     the whole record is suspect;
-//   - the template refers to a secret somewhere, and no recorded output is an expression: a key that the
-//     template does not declare any more may have been one, and nothing can tell.
+//   - An output is a dynamic reference to a secret in the template, regardless of conditions, but plaintext in the state. All stored
+//     outputs are then hidden.
+//   - The template refers to a secret, but no stored output does. The outputs that the template no longer declares are then hidden,
+//     because they may have been secrets.
 func (o *outputs) withhold() withholding {
 	w := withholding{}
 	if o.in.Record == nil {
@@ -37,7 +36,7 @@ func (o *outputs) withhold() withholding {
 		secrets = secrets || secret
 		for _, key := range keys {
 			declared[key] = true
-			if was, had := w.record[key]; had && (secret || secretExpression(o.set.Values[key])) && inClear(was) {
+			if was, had := w.record[key]; had && (secret || secretExpression(o.set.Values[key])) && isPlaintext(was) {
 				w.all = true
 			}
 		}
@@ -64,14 +63,13 @@ func (o *outputs) withhold() withholding {
 
 // hides reports whether the recorded value of a key is not shown.
 func (w withholding) hides(key string) bool {
-	return inClear(w.record[key]) && (w.all || w.declared != nil && !w.declared[key])
+	return isPlaintext(w.record[key]) && (w.all || w.declared != nil && !w.declared[key])
 }
 
-func inClear(recorded any) bool { return recorded != Mask && !secretExpression(recorded) }
+func isPlaintext(recorded any) bool { return recorded != Mask && !secretExpression(recorded) }
 
-// secretExpression reports whether a value holds a dynamic reference to a secret anywhere. A plain {{resolve:ssm:…}}
-// is none: what it names is public unless it is a SecureString, and that one is written ssm-secure
-// (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/dynamic-references.html).
+// secretExpression reports whether a value contains a dynamic reference to a secret. {{resolve:ssm:…}} does not count, because a
+// SecureString needs ssm-secure (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/dynamic-references.html).
 func secretExpression(v any) bool {
 	return jsonvalue.Contains(v, dynamicReference+"secretsmanager:") || jsonvalue.Contains(v, dynamicReference+"ssm-secure:")
 }
