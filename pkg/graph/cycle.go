@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Cycle is a closed path. Nodes[i] is the dependency of Nodes[i+1], and the last one that of the first;
-// Edges[i] leads from Nodes[i] to the next. It starts at its node that was added first.
+// Cycle is a closed path. Each node is a dependency of the next, and the last is a dependency of the first. Edges[i] starts at
+// Nodes[i]. Nodes begins with the node that was added to the graph first.
 type Cycle struct {
 	Nodes []string
 	Edges []Edge
@@ -23,7 +23,7 @@ func (c Cycle) String() string {
 
 // CycleError says that a graph that must not have cycles has some.
 type CycleError struct {
-	// Cycles holds one shortest cycle of every group of nodes that reach each other, the shortest first.
+	// Cycles holds one shortest cycle of every strongly connected component, the shortest first.
 	Cycles []Cycle
 }
 
@@ -46,7 +46,7 @@ func (e *CycleError) Error() string {
 // a start as soon as it can't beat the best cycle yet, which makes short cycles cheap to find.
 func (g *Graph) Cycles() []Cycle {
 	var cycles []Cycle
-	s := &search{inside: make([]bool, len(g.nodes)), met: make([]int, len(g.nodes)), came: make([]int, len(g.nodes))}
+	s := &search{inside: make([]bool, len(g.nodes)), visited: make([]int, len(g.nodes)), previous: make([]int, len(g.nodes))}
 	for _, component := range g.components() {
 		path := g.shortestCycle(component, s)
 		if path == nil {
@@ -71,8 +71,8 @@ func (g *Graph) Cycles() []Cycle {
 // shortestCycle searches breadth first from the nodes of a component, staying inside it. nil when the
 // component is a single node without an edge to itself.
 //
-// Every cycle but one that is the whole component has a node with a second way on, or it could not reach the
-// rest: only such nodes are starts. A start that has been searched is left out of the later searches.
+// Unless the component is a single cycle, every cycle in it has a node with more than one outgoing edge, so only those nodes are
+// starting points. Later searches exclude the earlier starting points.
 func (g *Graph) shortestCycle(component []int, s *search) []int {
 	if len(component) == 1 && !g.HasEdge(g.nodes[component[0]], g.nodes[component[0]]) {
 		return nil
@@ -82,13 +82,13 @@ func (g *Graph) shortestCycle(component []int, s *search) []int {
 	}
 	var starts []int
 	for _, n := range component {
-		ways := 0
+		outDegree := 0
 		for _, d := range g.out[n] {
 			if s.inside[d] {
-				ways++
+				outDegree++
 			}
 		}
-		if ways > 1 {
+		if outDegree > 1 {
 			starts = append(starts, n)
 		}
 	}
@@ -112,13 +112,13 @@ func (g *Graph) shortestCycle(component []int, s *search) []int {
 	return append(slices.Clone(best[first:]), best[:first]...)
 }
 
-// search is the working memory of cycleFrom, by node: whether it may be walked, in which round it was last
-// met, and from where.
+// search is the working memory of cycleFrom. For each node it stores whether the search may enter it, the round of its last visit, and
+// its predecessor.
 type search struct {
-	inside []bool
-	met    []int
-	came   []int
-	round  int
+	inside   []bool
+	visited  []int
+	previous []int
+	round    int
 }
 
 // cycleFrom returns a shortest cycle through start if it is shorter than limit (0: no limit).
@@ -132,14 +132,15 @@ func (g *Graph) cycleFrom(start int, s *search, limit int) []int {
 				if d == start {
 					path := []int{n}
 					for n != start {
-						n = s.came[n]
+						n = s.previous[n]
 						path = append(path, n)
 					}
 					slices.Reverse(path)
 					return path
 				}
-				if s.inside[d] && s.met[d] != s.round {
-					s.met[d], s.came[d] = s.round, n
+				if s.inside[d] && s.visited[d] != s.round {
+					s.visited[d] = s.round
+					s.previous[d] = n
 					next = append(next, d)
 				}
 			}
@@ -167,7 +168,8 @@ func (g *Graph) components() [][]int {
 		count      int
 	)
 	enter := func(n int) {
-		number[n], low[n] = count, count
+		number[n] = count
+		low[n] = count
 		count++
 		stack = append(stack, n)
 		onStack[n] = true

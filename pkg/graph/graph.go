@@ -29,7 +29,7 @@ type Graph struct {
 type Edge struct {
 	// From is the dependency, To the dependent.
 	From, To string
-	// Labels say what makes the edge, in the order they were given.
+	// Labels are the reasons for the edge, in the order they were added.
 	Labels []string
 }
 
@@ -44,14 +44,15 @@ func New(n int) *Graph {
 	}
 }
 
-// AddNode adds a node; one that is there already keeps its place. O(1).
+// AddNode adds a node. An existing node keeps its position. O(1).
 func (g *Graph) AddNode(name string) { g.node(name) }
 
 // AddEdge says that dependent comes after dependency, and optionally why. Nodes that are not there yet are
 // added, the dependency first. A second edge between the same nodes only adds its label. An edge from a node
 // to itself is a cycle of one. O(1), O(labels) for a repeated edge.
 func (g *Graph) AddEdge(dependency, dependent string, label ...string) {
-	from, to := g.node(dependency), g.node(dependent)
+	from := g.node(dependency)
+	to := g.node(dependent)
 	key := [2]int{from, to}
 	if _, ok := g.edges[key]; !ok {
 		if g.edges == nil {
@@ -156,10 +157,10 @@ func (g *Graph) Labels(dependency, dependent string) []string {
 	return slices.Clone(g.labels[[2]int{from, to}])
 }
 
-// Dependencies returns what the node directly comes after, in the order the edges were added. O(degree).
+// Dependencies returns the node's direct dependencies, in the order the edges were added. O(degree).
 func (g *Graph) Dependencies(name string) []string { return g.adjacent(name, g.in) }
 
-// Dependents returns what directly comes after the node, in the order the edges were added. O(degree).
+// Dependents returns the node's direct dependents, in the order the edges were added. O(degree).
 func (g *Graph) Dependents(name string) []string { return g.adjacent(name, g.out) }
 
 func (g *Graph) adjacent(name string, edges [][]int) []string {

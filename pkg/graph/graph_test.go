@@ -170,7 +170,8 @@ func drawGraph(t *rapid.T, acyclic bool) *Graph {
 		g.AddNode(fmt.Sprint(i))
 	}
 	for range rapid.IntRange(0, 3*n).Draw(t, "edges") {
-		a, b := rapid.IntRange(0, n-1).Draw(t, "from"), rapid.IntRange(0, n-1).Draw(t, "to")
+		a := rapid.IntRange(0, n-1).Draw(t, "from")
+		b := rapid.IntRange(0, n-1).Draw(t, "to")
 		if acyclic {
 			if a == b {
 				continue
@@ -276,7 +277,7 @@ func TestACycleIsARealOneAndNoShorterOneExists(t *testing.T) {
 				}
 			}
 		}
-		// The shortest closed walk by the powers of the adjacency relation.
+		// Find the shortest closed walk from the powers of the adjacency relation.
 		for length := 1; len(cycles) > 0 && length < len(cycles[0].Nodes); length++ {
 			for _, n := range g.Nodes() {
 				at := map[string]bool{n: true}
@@ -297,7 +298,7 @@ func TestACycleIsARealOneAndNoShorterOneExists(t *testing.T) {
 	})
 }
 
-func TestContractionKeepsExactlyTheOrderOfTheKept(t *testing.T) {
+func TestContractPreservesTheOrderOfKeptNodes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		acyclic := rapid.Bool().Draw(t, "acyclic")
 		g := drawGraph(t, acyclic)

@@ -5,9 +5,8 @@ import (
 	"math/bits"
 )
 
-// TopologicalOrder returns all nodes so that each comes after its dependencies. Among nodes that may come
-// next, the one added first comes first, so the order does not depend on that of the edges. A cyclic graph
-// has no order: *CycleError. O((V+E) log V).
+// TopologicalOrder returns all nodes so that each comes after its dependencies. Among nodes that may come next, the one added first
+// comes first, so the order does not depend on that of the edges. It returns a *CycleError for a cyclic graph. O((V+E) log V).
 func (g *Graph) TopologicalOrder() ([]string, error) {
 	order, ok := g.order()
 	if !ok {
@@ -39,9 +38,8 @@ func (g *Graph) order() ([]int, bool) {
 	return order, len(order) == len(g.nodes)
 }
 
-// Levels groups the nodes by the length of the longest path that leads to them: level 0 has no dependency,
-// and a node's level is one above the highest of its dependencies. Each level is in insertion order. A cyclic
-// graph has no levels: *CycleError. O((V+E) log V).
+// Levels groups the nodes by the length of the longest path that leads to them: level 0 has no dependency, and a node's level is one
+// above the highest of its dependencies. Each level is in insertion order. It returns a *CycleError for a cyclic graph. O((V+E) log V).
 func (g *Graph) Levels() ([][]string, error) {
 	order, ok := g.order()
 	if !ok {
@@ -62,7 +60,7 @@ func (g *Graph) Levels() ([][]string, error) {
 	return levels, nil
 }
 
-// TransitiveDependents counts, for every node, the distinct other nodes that come after it, directly or not.
+// TransitiveDependents counts the distinct direct and indirect dependents of every node.
 //
 // An acyclic graph takes O(V·E/64) time and at most V²/8 bytes: one set of bits per node, built from the
 // last node to the first. A cyclic graph is walked from every node, O(V·(V+E)).
@@ -75,7 +73,7 @@ func (g *Graph) TransitiveDependents() map[string]int {
 		}
 		return counts
 	}
-	// Positions in the order, counted from its end, keep every set as short as what can come after the node.
+	// Number the nodes from the end of the order, so that each set needs bits only for the nodes after its own.
 	position := make([]int, len(g.nodes))
 	for i, n := range order {
 		position[n] = len(order) - 1 - i
@@ -102,12 +100,10 @@ func (g *Graph) TransitiveDependents() map[string]int {
 	return counts
 }
 
-// Descendants returns everything that comes after the node, directly or not, in insertion order. The node
-// itself is not in it. O(V+E).
+// Descendants returns the node's transitive dependents, in insertion order. The node itself is not in it. O(V+E).
 func (g *Graph) Descendants(name string) []string { return g.closure(name, g.out) }
 
-// Ancestors returns everything the node comes after, directly or not, in insertion order. The node itself is
-// not in it. O(V+E).
+// Ancestors returns the node's transitive dependencies, in insertion order. The node itself is not in it. O(V+E).
 func (g *Graph) Ancestors(name string) []string { return g.closure(name, g.in) }
 
 func (g *Graph) closure(name string, edges [][]int) []string {
@@ -142,10 +138,9 @@ func (g *Graph) reach(start int, edges [][]int) map[int]bool {
 	return found
 }
 
-// Contract returns the graph of the nodes that keep accepts, in their order. A path between two of them that
-// leads only through dropped nodes becomes an edge, so that nothing is reordered by leaving nodes out; where
-// other edges of the result already say as much, it does not. Direct edges stay, with their labels. A cycle
-// among dropped nodes alone disappears.
+// Contract returns the graph of the nodes that keep accepts, in the same order. A path between two kept nodes through dropped nodes
+// becomes an edge, unless other edges already imply it, so all ordering constraints are preserved. Direct edges stay, with their
+// labels. A cycle of only dropped nodes disappears.
 //
 // An acyclic graph takes O(V·E/64) time and at most V²/8 bytes, like TransitiveDependents, and the result
 // stays as sparse as it can be. A cyclic one takes O(V·(V+E)).
@@ -178,8 +173,7 @@ func (g *Graph) Contract(keep func(name string) bool) *Graph {
 	return c
 }
 
-// contractInOrder adds the indirect edges, the nearest first, and leaves out those that lead to what is
-// reached already.
+// contractInOrder adds the indirect edges of an acyclic graph, nearest dependency first, and skips edges that are already implied.
 func (g *Graph) contractInOrder(c *Graph, kept []bool, order []int) {
 	position := make([]int, len(g.nodes))
 	for i, n := range order {
@@ -222,7 +216,7 @@ func (g *Graph) contractInOrder(c *Graph, kept []bool, order []int) {
 			d := order[at]
 			switch {
 			case !kept[d]:
-				if !covered.holds(before[d]) {
+				if !covered.containsAll(before[d]) {
 					push(g.in[d])
 				}
 			case !covered.has(at):
@@ -266,15 +260,15 @@ func newBitset(n int) bitset { return make(bitset, n/64+1) }
 func (b bitset) set(i int)      { b[i/64] |= 1 << (i % 64) }
 func (b bitset) has(i int) bool { return i/64 < len(b) && b[i/64]&(1<<(i%64)) != 0 }
 
-// add unites b with a set that is not longer.
+// add adds all elements of other, which must not be longer than b.
 func (b bitset) add(other bitset) {
 	for w, word := range other {
 		b[w] |= word
 	}
 }
 
-// holds reports whether b has everything that other, which is not longer, has.
-func (b bitset) holds(other bitset) bool {
+// containsAll reports whether b is a superset of other, which must not be longer than b.
+func (b bitset) containsAll(other bitset) bool {
 	for w, word := range other {
 		if word&^b[w] != 0 {
 			return false
