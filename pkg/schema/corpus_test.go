@@ -93,7 +93,7 @@ func attributesRead(value any, visit func(id, attribute string)) {
 	}
 }
 
-// wrong lists the problems of templates that are wrong: each would fail in CloudFormation, too.
+// wrong lists the expected problems of invalid templates, which CloudFormation would also reject.
 var wrong = map[string]string{
 	// Rain's own directives, which its packager replaces before a deploy.
 	"aws-cloudformation-templates--apigateway_lambda_integration.json LambdaFunction Code/ZipFile type":   "Rain::Embed",
@@ -112,8 +112,8 @@ var wrong = map[string]string{
 	"sam--graphqlapi_api_cache.json SuperCoolAPIApiCache Type enum":                                               "a made-up instance type",
 }
 
-// unheard are the types of templates that mean them to be unknown, or that are a module or macro of the author's.
-var unheard = []string{"AWS::Foo::Bar", "AWS::Other::ABCD", "AWS::S3::Object", "Foo::Bar::Egg", "Foo::Serverless::Egg"}
+// unknownTypes are the types that are unknown on purpose, or that belong to a template author's module or macro.
+var unknownTypes = []string{"AWS::Foo::Bar", "AWS::Other::ABCD", "AWS::S3::Object", "Foo::Bar::Egg", "Foo::Serverless::Egg"}
 
 func TestNothingInRealTemplatesIsRefusedWithoutReason(t *testing.T) {
 	resources := 0
@@ -127,7 +127,7 @@ func TestNothingInRealTemplatesIsRefusedWithoutReason(t *testing.T) {
 			resources++
 			resourceType, found := Lookup(kind)
 			if !found {
-				if !slices.Contains(unheard, kind) {
+				if !slices.Contains(unknownTypes, kind) {
 					t.Errorf("%s %s: type %s is not known", name, id, kind)
 				}
 				continue
@@ -138,7 +138,7 @@ func TestNothingInRealTemplatesIsRefusedWithoutReason(t *testing.T) {
 				if reason, expected := wrong[key]; expected {
 					t.Logf("%s: %s (%s)", key, problem, reason)
 				} else {
-					t.Errorf("%s (%s): %s", key, kind, problem)
+					t.Errorf("%s (%s): unexpected problem: %s", key, kind, problem)
 				}
 			}
 		}

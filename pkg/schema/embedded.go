@@ -52,14 +52,14 @@ var embedded = sync.OnceValue(func() *Index {
 	return index
 })
 
-// Lookup returns what is known of a resource type: "AWS::SQS::Queue". Any Custom:: type is known. The Type is
-// shared: it must not be modified. False for a type that no source describes.
+// Lookup returns the schema of a resource type, such as "AWS::SQS::Queue", or false if the type is unknown. Every Custom:: type is
+// known. The result is shared and must not be modified.
 func Lookup(name string) (*Type, bool) { return embedded().Lookup(name) }
 
 // Names lists all resource types, sorted. Custom:: types are not among them. The slice must not be modified.
 func Names() []string { return embedded().Names() }
 
-// Sources tells what the embedded index was generated from.
+// Sources returns the versions of the data that the embedded index was generated from.
 func Sources() SourceVersions { return embedded().Sources() }
 
 // Lookup is the function Lookup on this index.

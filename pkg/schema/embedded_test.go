@@ -90,8 +90,8 @@ func TestEveryTypeDecodesAndIsClosed(t *testing.T) {
 	}
 }
 
-// Paths that lead nowhere would never match a change.
-func TestVerdictPathsLeadSomewhere(t *testing.T) {
+// A path that is not in the schema would never match a change.
+func TestReplacementPathsExist(t *testing.T) {
 	paths, lost := 0, 0
 	for _, name := range Names() {
 		got := mustLookup(t, name)
@@ -178,7 +178,7 @@ func TestSuggestions(t *testing.T) {
 	}
 }
 
-// BenchmarkLookupCold is one process's first question: open the embedded index and decode one large type.
+// BenchmarkLookupCold measures a process's first lookup: open the embedded index and decode one large type.
 func BenchmarkLookupCold(b *testing.B) {
 	for b.Loop() {
 		index, err := Open(typesFile)

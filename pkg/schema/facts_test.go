@@ -70,9 +70,9 @@ func TestReplacementFollowsPathsDownwardsOnly(t *testing.T) {
 	}
 	for path, want := range map[string]Replacement{
 		"Whole":        ReplaceAlways,
-		"Whole/Inner":  ReplaceAlways, // always over maybe
+		"Whole/Inner":  ReplaceAlways, // always overrides maybe
 		"Wholesale":    ReplaceNever,
-		"Part":         ReplaceNever, // a create-only path below does not condemn its parent
+		"Part":         ReplaceNever, // a create-only child does not make its parent create-only
 		"Part/Fixed/x": ReplaceAlways,
 		"Part/Free":    ReplaceNever,
 		"Rules":        ReplaceNever,
@@ -82,7 +82,7 @@ func TestReplacementFollowsPathsDownwardsOnly(t *testing.T) {
 		"Rules/3/Port": ReplaceNever,
 		"Size":         ReplaceMaybe,
 		"Size/Min":     ReplaceMaybe,
-		"Size/Max":     ReplaceAlways, // the service specification over a milder registry
+		"Size/Max":     ReplaceAlways, // the stricter service specification overrides the registry
 		"Kind/x":       ReplaceMaybe,
 		"Unheard":      ReplaceNever,
 	} {

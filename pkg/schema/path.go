@@ -7,13 +7,13 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 )
 
-// Replacement is the verdict on a change of the property at path, whose elements are property names, map keys,
-// and list indices or "*". A create-only path decides for itself and for everything below it, never for what is
-// above: compare parents member by member and ask for each leaf that differs.
+// Replacement returns whether changing the property at path replaces the resource. The path consists of property names, map keys, and
+// list indices or "*". A create-only path covers everything below it, but not its parents, so callers must compare objects field by
+// field and check each leaf that differs.
 //
-// Precedence: always, if the registry (createOnlyProperties) or Replacements says so; then maybe, if either does
-// (conditionalCreateOnlyProperties); else never. A property that no source knows is updated in place.
-// internal/tools/difforacle/decisions.md says how Replacements came about.
+// The result is ReplaceAlways if the registry (createOnlyProperties) or Replacements says so. Otherwise it is ReplaceMaybe if the
+// registry (conditionalCreateOnlyProperties) or Replacements says so. All other properties, including unknown ones, are updated in
+// place. internal/tools/difforacle/decisions.md explains how Replacements was derived.
 func (t *Type) Replacement(path []string) Replacement {
 	if anyCovers(t.CreateOnly, path) {
 		return ReplaceAlways
@@ -34,17 +34,17 @@ func (t *Type) Replacement(path []string) Replacement {
 	return verdict
 }
 
-// IsReadOnly tells whether only AWS sets the property at path, or a parent of it.
+// IsReadOnly reports whether only AWS sets the property at path, or a parent of it.
 func (t *Type) IsReadOnly(path []string) bool { return anyCovers(t.ReadOnly, path) }
 
-// IsWriteOnly tells whether the property at path, or a parent of it, is never read back.
+// IsWriteOnly reports whether the property at path, or a parent of it, is never read back.
 func (t *Type) IsWriteOnly(path []string) bool { return anyCovers(t.WriteOnly, path) }
 
 func anyCovers(patterns []string, path []string) bool {
 	return slices.ContainsFunc(patterns, func(pattern string) bool { return covers(pattern, path) })
 }
 
-// covers tells whether path is what pattern names or lies below it. "*" on either side matches any element.
+// covers reports whether path equals pattern or lies below it. "*" on either side matches any element.
 func covers(pattern string, path []string) bool {
 	for _, element := range path {
 		head, rest, more := strings.Cut(pattern, "/")
@@ -59,9 +59,9 @@ func covers(pattern string, path []string) bool {
 	return false
 }
 
-// At is the property at path (elements as in Replacement), nil when the path is unknown or lies inside free JSON.
-// The empty path is nil too. Of several alternatives the first that has the path answers. What only AWS sets is
-// found as well: Cloud Control's model holds properties and attributes side by side.
+// At returns the property at path, which has the same form as for Replacement. It returns nil if the path is empty, unknown or inside
+// free-form JSON. In a union it uses the first alternative that has the path. It also finds read-only attributes, because Cloud
+// Control's model includes them.
 func (t *Type) At(path []string) *Property {
 	if len(path) == 0 {
 		return nil
@@ -107,8 +107,8 @@ func (t *Type) below(p *Property, path []string) *Property {
 	return nil
 }
 
-// Of is the property itself or its first alternative that has the kind, nil when there is none:
-// t.At(path).Of(KindList) describes the list that a value turned out to be. A nil property gives nil.
+// Of returns p if it has the given kind, and otherwise its first alternative of that kind, or nil. For example, t.At(path).Of(KindList)
+// returns the schema for a value that is a list. p may be nil.
 func (p *Property) Of(kind PropertyKind) *Property {
 	if p == nil || p.Kind == kind {
 		return p
@@ -121,8 +121,8 @@ func (p *Property) Of(kind PropertyKind) *Property {
 	return nil
 }
 
-// RefPaths are the properties or attributes whose values Ref returns, joined with "|" unless there is a RefTemplate. Empty when
-// no source says (Ref is then the physical id).
+// RefPaths are the properties or attributes whose values Ref returns, joined with "|" unless there is a RefTemplate. If the result is
+// empty, Ref returns the physical ID.
 func (t *Type) RefPaths() []string {
 	if t.RefTemplate != "" {
 		var out []string
@@ -138,8 +138,8 @@ func (t *Type) RefPaths() []string {
 	return t.RefIdentifier
 }
 
-// AttributeFollows lists the properties whose update changes what Fn::GetAtt of name returns, "*" for any. That a property's own
-// attribute follows it is not said here.
+// AttributeFollows lists the properties whose update changes the named attribute. "*" means any property. A property with the
+// attribute's own name is implied and not listed.
 func (t *Type) AttributeFollows(name string) []string {
 	for {
 		if by := t.ChangedBy[name]; by != nil {
@@ -153,12 +153,12 @@ func (t *Type) AttributeFollows(name string) []string {
 	}
 }
 
-// IsAttribute tells whether Fn::GetAtt can read name: "Arn", "Endpoint.Address".
+// IsAttribute reports whether Fn::GetAtt can read name: "Arn", "Endpoint.Address".
 func (t *Type) IsAttribute(name string) bool { return t.Attribute(name) != nil }
 
-// Attribute describes what Fn::GetAtt of name returns, nil for an unknown attribute. Members of an attribute
-// that is an object are reached by dots, as are the outputs of a nested stack or a provisioned product ("Outputs.VpcId"); every attribute
-// of a custom resource exists, as its handler decides, and of a type that a transform replaces.
+// Attribute returns the schema of an Fn::GetAtt attribute, or nil if it is unknown. A dotted name selects a field of an object, or an
+// output of a nested stack or provisioned product ("Outputs.VpcId"). Any name is valid for a custom resource, whose handler defines the
+// attributes, and for a type that a transform replaces.
 func (t *Type) Attribute(name string) *Property {
 	if p := t.Attributes[name]; p != nil {
 		return p

@@ -1,10 +1,10 @@
 package schema
 
-// Registered are resource types that the registry of one account and region has and the embedded index lacks, by name: private ones,
-// those of third parties, and those that AWS has added since.
+// Registered has, by name, the resource types that are in an account's regional registry but not in the embedded index: private types,
+// third-party types and new AWS types.
 type Registered map[string]*Type
 
-// Lookup is the function Lookup for that account and region.
+// Lookup looks for a type in r, and then in the embedded index.
 func (r Registered) Lookup(name string) (*Type, bool) {
 	if t := r[name]; t != nil {
 		return t, true

@@ -9,7 +9,7 @@ package schema
 // Replacement says what changing a property does to the resource.
 type Replacement string
 
-// The verdicts.
+// The replacement behaviors.
 const (
 	ReplaceNever  Replacement = ""       // updated in place
 	ReplaceAlways Replacement = "always" // create-only: the resource is replaced
@@ -113,6 +113,6 @@ type Type struct {
 	Transform string `json:"tf,omitempty"`
 	// TagProperty is the property that holds the tags, "" when the type can't be tagged.
 	TagProperty string `json:"tg,omitempty"`
-	// patterns are the index's; nil for a type that is made by hand.
+	// patterns is the index's cache, or nil if the type does not come from an index.
 	patterns *patternCache
 }

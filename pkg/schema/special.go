@@ -11,9 +11,8 @@ const (
 	provisionedProduct = "AWS::ServiceCatalog::CloudFormationProvisionedProduct"
 )
 
-// special describes the types whose behaviour is CloudFormation's own rather than a service's, so that no source
-// describes what a template may write. Custom resources take any property; so does the metadata resource that
-// the CDK adds.
+// special returns the schemas of the types that CloudFormation implements itself, which the sources don't describe. Custom resources
+// and the CDK's metadata resource accept any property.
 func special(name string) (*Type, bool) {
 	switch {
 	case name == customResource || strings.HasPrefix(name, customPrefix) && len(name) > len(customPrefix):

@@ -9,15 +9,14 @@ import (
 	"github.com/agext/levenshtein"
 )
 
-// Suggest names up to three resource types that name may have been meant to be, the likeliest first. Empty when
-// nothing is close.
+// Suggest returns up to three resource types that are similar to a misspelled name, closest first.
 func Suggest(name string) []string { return embedded().Suggest(name) }
 
 // Suggest is the function Suggest on this index.
 func (x *Index) Suggest(name string) []string { return closest(name, x.Names(), 3) }
 
-// SuggestProperty names the property of def that name may have been meant to be, "" when nothing is close. A nil
-// def stands for the type's own properties.
+// SuggestProperty returns the property of def that is closest to a misspelled name, or "" if none is close. A nil def means the type's
+// top-level properties.
 func (t *Type) SuggestProperty(def *Definition, name string) string {
 	if def == nil {
 		def = &t.Definition
@@ -29,7 +28,7 @@ func (t *Type) SuggestProperty(def *Definition, name string) string {
 	return ""
 }
 
-// SuggestAttribute names the attribute that name may have been meant to be, "" when nothing is close.
+// SuggestAttribute returns the attribute that is closest to a misspelled name, or "" if none is close.
 func (t *Type) SuggestAttribute(name string) string {
 	names := slices.Collect(maps.Keys(t.Attributes))
 	if found := closest(name, names, 1); len(found) > 0 {
@@ -52,7 +51,7 @@ func closest(name string, candidates []string, most int) []string {
 	} else {
 		limit = max(limit, 1)
 	}
-	// No MaxCost: the library's banded search then returns distances that are too small.
+	// Don't set MaxCost. With it, the library's banded search returns distances that are too small.
 	var found []ranked
 	for _, candidate := range candidates {
 		if difference := len(candidate) - len(lower); difference > limit || -difference > limit {

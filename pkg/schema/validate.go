@@ -58,9 +58,9 @@ type Options struct {
 	Opaque func(value any) bool
 }
 
-// Validate checks properties against the type. Problems come in the order of the paths; none means that nothing
-// is known to be wrong, not that the service accepts it. Rules between properties (one of, either or) are not
-// checked. Values are those of encoding/json with UseNumber; float64 and integers are understood as well.
+// Validate checks properties against the type. Problems are ordered by path. The service may still reject properties that pass. Rules
+// between properties (one of, either or) are not checked. Values are those of encoding/json with UseNumber; float64 and integers are
+// understood as well.
 func Validate(t *Type, properties map[string]any, options Options) []Problem {
 	v := &validator{t: t, options: options, patterns: t.patterns}
 	if v.patterns == nil {
@@ -86,11 +86,11 @@ func (v *validator) report(path []string, kind ProblemKind, suggestion, format s
 // reportEnum reports a value that is not among the allowed ones.
 func (v *validator) reportEnum(path []string, allowed []string, suggestion string) {
 	v.report(path, ProblemEnum, suggestion, "must be one of %s", list(allowed))
-	v.problems[len(v.problems)-1].Doubtful = grows(path)
+	v.problems[len(v.problems)-1].Doubtful = isOpenEnum(path)
 }
 
-// grows tells by its name whether a property has a list of values that AWS lengthens all the time.
-func grows(path []string) bool {
+// isOpenEnum guesses from a property's name whether AWS often adds values to its enumeration.
+func isOpenEnum(path []string) bool {
 	for _, name := range slices.Backward(path) {
 		if _, err := strconv.Atoi(name); err == nil {
 			continue
@@ -122,7 +122,7 @@ func (v *validator) object(def *Definition, value map[string]any, path []string)
 		case p != nil:
 			v.value(p, value[name], at)
 		case def.Open || name == "Fn::Transform" || strings.HasPrefix(name, "Fn::ForEach::"):
-			// Macros and loops stand beside the properties that they add.
+			// A macro or a loop is a sibling of the properties that it adds.
 		case len(path) == 0 && slices.Contains(v.t.ReadOnly, name):
 			v.report(at, ProblemReadOnly, "", "%s is set by AWS and can't be given", name)
 		default:
@@ -140,7 +140,7 @@ func (v *validator) owner(path []string) string {
 }
 
 func (v *validator) value(p *Property, value any, path []string) {
-	// Null is what a removed value (AWS::NoValue) leaves behind: required says whether it may be absent.
+	// A value that AWS::NoValue removed is null. The check of required properties covers it.
 	if value == nil || v.opaque(value) {
 		return
 	}
@@ -179,7 +179,7 @@ func (v *validator) list(p *Property, value any, path []string) {
 		v.wrongType(path, "a list")
 		return
 	}
-	// An item that is not known yet may stand for several, or vanish.
+	// An unknown item may resolve to several items or to none.
 	if !slices.ContainsFunc(items, v.opaque) {
 		if p.MinItems != nil && len(items) < *p.MinItems {
 			v.report(path, ProblemRange, "", "needs at least %d items, has %d", *p.MinItems, len(items))
@@ -193,8 +193,8 @@ func (v *validator) list(p *Property, value any, path []string) {
 	}
 }
 
-// union accepts what any alternative accepts. Otherwise the alternative that comes closest speaks: the one with
-// the fewest problems, provided its JSON shape fits.
+// union accepts a value that any alternative accepts. Otherwise it reports the problems of the closest alternative, preferring a
+// matching JSON type and then the fewest problems.
 func (v *validator) union(p *Property, value any, path []string) {
 	var best []Problem
 	for _, alternative := range p.Alternatives {
@@ -254,7 +254,7 @@ func (v *validator) text(p *Property, value any, path []string) {
 		}
 		text = fmt.Sprint(value)
 	}
-	// A dynamic reference stands for a value that only the deploy sees.
+	// A dynamic reference is resolved only during the deploy.
 	if strings.Contains(text, "{{resolve:") {
 		return
 	}
@@ -300,7 +300,8 @@ func (v *validator) number(p *Property, value any, path []string) {
 		v.reportEnum(path, p.Enum, "")
 		return
 	}
-	low, high := p.Minimum != nil && number < *p.Minimum, p.Maximum != nil && number > *p.Maximum
+	low := p.Minimum != nil && number < *p.Minimum
+	high := p.Maximum != nil && number > *p.Maximum
 	bound := func(f *float64) string { return strconv.FormatFloat(*f, 'f', -1, 64) }
 	switch {
 	case (low || high) && p.Minimum != nil && p.Maximum != nil:
@@ -336,7 +337,7 @@ func (v *validator) parse(value any) (number float64, literal string, ok bool) {
 	return number, literal, err == nil && !math.IsNaN(number) && !math.IsInf(number, 0)
 }
 
-// list spells allowed values out, but not hundreds of them.
+// list joins the allowed values for a message, and truncates a long list.
 func list(values []string) string {
 	const most = 12
 	if len(values) <= most {

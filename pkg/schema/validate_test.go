@@ -120,7 +120,7 @@ func FuzzValidate(f *testing.F) {
 	})
 }
 
-// intrinsic tells that a value is a function of the template language.
+// intrinsic reports whether a value is an intrinsic function.
 func intrinsic(value any) bool {
 	object, ok := value.(map[string]any)
 	if !ok || len(object) != 1 {
