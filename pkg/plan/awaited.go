@@ -11,9 +11,9 @@ import (
 // each waiting operation outside the cleanup phase that waits only for operations in flight, it lists their IDs. Duplicate groups are
 // left out.
 func Awaited(p Plan, states map[string]OpState, w Wave) [][]string {
-	flying := collections.Set(w.Start)
+	inFlight := collections.Set(w.Start)
 	for id, s := range states {
-		flying[id] = flying[id] || s.Status == StatusRunning
+		inFlight[id] = inFlight[id] || s.Status == StatusRunning
 	}
 	known := make(map[string]bool, len(p.Operations))
 	for _, op := range p.Operations {
@@ -22,17 +22,18 @@ func Awaited(p Plan, states map[string]OpState, w Wave) [][]string {
 	var out [][]string
 	seen := map[string]bool{}
 	for _, op := range p.Operations {
-		if states[op.ID].Status != StatusWaiting || flying[op.ID] || op.Phase == PhaseCleanup {
+		if states[op.ID].Status != StatusWaiting || inFlight[op.ID] || op.Phase == PhaseCleanup {
 			continue
 		}
-		grounded := func(id string) bool { return known[id] && !flying[id] && !states[id].Status.Ended() }
-		if slices.ContainsFunc(op.DependsOn, grounded) || slices.ContainsFunc(op.After, grounded) {
+		notStarted := func(id string) bool { return known[id] && !inFlight[id] && !states[id].Status.Ended() }
+		if slices.ContainsFunc(op.DependsOn, notStarted) || slices.ContainsFunc(op.After, notStarted) {
 			continue
 		}
-		group := slices.DeleteFunc(slices.Concat(op.DependsOn, op.After), func(id string) bool { return !flying[id] })
+		group := slices.DeleteFunc(slices.Concat(op.DependsOn, op.After), func(id string) bool { return !inFlight[id] })
 		group = collections.SortUnique(group)
 		if key := strings.Join(group, "\x00"); len(group) > 0 && !seen[key] {
-			out, seen[key] = append(out, group), true
+			out = append(out, group)
+			seen[key] = true
 		}
 	}
 	return out

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestWhatTheWorkInFlightMayLetBegin(t *testing.T) {
+func TestAwaitedListsOperationsThatMayUnblockOthers(t *testing.T) {
 	for _, c := range []struct{ name, plan, states, start, want string }{
 		{"what waits for one", "a b<a", "", "a", "[[a]]"},
 		{"what waits for several, in this wave and from another one", "a b c<a,b", "b=r+9", "a", "[[a b]]"},
@@ -27,7 +27,7 @@ func TestWhatTheWorkInFlightMayLetBegin(t *testing.T) {
 	}
 }
 
-func TestPatientOperationsAreTakenAlong(t *testing.T) {
+func TestSelfWaitingPollsJoinAWaveEarly(t *testing.T) {
 	p := ops("a b c d<c")
 	patient := func(text string, ids ...string) map[string]OpState {
 		all := states(text)

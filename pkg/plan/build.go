@@ -129,7 +129,9 @@ func forward(in Input) []Operation {
 			op.MayReplace = c.MayReplace
 			op.Retain = c.MayReplace && c.UpdateReplacePolicy == "Retain"
 		case c.Action == diff.ActionReplace:
-			op.Action, op.Retain, op.DeleteFirst = ActionReplace, c.Retain, c.DeleteFirst && !c.Retain
+			op.Action = ActionReplace
+			op.Retain = c.Retain
+			op.DeleteFirst = c.DeleteFirst && !c.Retain
 		case c.RecordOnly:
 			op.Action = ActionRecord
 		default:
@@ -196,7 +198,8 @@ func cleanup(in Input) []Operation {
 			Policy: l.Policy, PhysicalID: l.PhysicalID,
 		}
 		if l.Retain {
-			op.Action, op.Retain = ActionForget, true
+			op.Action = ActionForget
+			op.Retain = true
 		}
 		if c.has(op.ID) {
 			op.ID = fmt.Sprintf("%s.%d%s", l.LogicalID, i+1, OldSuffix)
@@ -228,7 +231,8 @@ func removal(id, typ, policy string, retain bool, record *state.Record) Operatio
 		ID: id, Action: ActionDelete, LogicalID: id, Type: typ, Policy: policy, PhysicalID: physicalID(record, id),
 	}
 	if retain {
-		op.Action, op.Retain = ActionForget, true
+		op.Action = ActionForget
+		op.Retain = true
 	}
 	return op
 }
@@ -273,7 +277,8 @@ func newRemovals() *removals {
 }
 
 func (c *removals) add(op Operation) {
-	op.Kind, op.Phase = KindResource, PhaseCleanup
+	op.Kind = KindResource
+	op.Phase = PhaseCleanup
 	c.ops = append(c.ops, op)
 	c.byResource[op.LogicalID] = append(c.byResource[op.LogicalID], op.ID)
 	c.ids[op.ID] = true
@@ -294,7 +299,7 @@ func (c *removals) record(record *state.Record, soft bool) {
 	}
 }
 
-// before makes the removals for the logical ID then wait for the removals for the logical ID first.
+// before orders the removals of two logical IDs: those of first run before those of then.
 func (c *removals) before(first, then string, soft bool) {
 	for _, f := range c.byResource[first] {
 		for _, t := range c.byResource[then] {

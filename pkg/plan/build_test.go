@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// list renders a plan, an operation a line: "replace B forward <A".
+// list renders a plan, one operation per line: "replace B forward <A".
 func list(p Plan) string {
 	var lines []string
 	for _, op := range p.Operations {
@@ -215,7 +215,8 @@ func TestBuildRollback(t *testing.T) {
 	p := ops("A B<A C<B D<A E x! y! B.old!")
 	set := func(id string, action Action, policy string) {
 		i := slices.IndexFunc(p.Operations, func(op Operation) bool { return op.ID == id })
-		p.Operations[i].Action, p.Operations[i].Policy = action, policy
+		p.Operations[i].Action = action
+		p.Operations[i].Policy = policy
 	}
 	set("B", ActionReplace, "Retain")
 	set("C", ActionUpdate, "")
@@ -244,14 +245,14 @@ func TestBuildRollback(t *testing.T) {
 		t.Errorf("irreversible: %v", undo.Irreversible)
 	}
 
-	// What changed nothing is left alone, and the order reaches across it.
+	// An operation that changed nothing is not reverted, but still orders the operations around it.
 	done["B"] = Outcome{}
 	undo = BuildRollback(p, done)
 	if got := undo.Operations[len(undo.Operations)-1]; got.ID != "A.undo" || !slices.Contains(got.DependsOn, "C.undo") {
 		t.Errorf("A is undone after %v", got.DependsOn)
 	}
 
-	// A failed update may have changed something; a failed creation has left nothing that an undo could name.
+	// A failed update may have changed something. A failed create leaves nothing for the rollback to revert.
 	undo = BuildRollback(p, map[string]Outcome{"C": {Touched: true}, "A": {Touched: true}})
 	if got := list(undo); got != "update C.undo rollback" {
 		t.Errorf("failures are undone by:\n%s", got)
@@ -266,7 +267,7 @@ func TestBuildRollback(t *testing.T) {
 	if got := strings.Join(lost, " "); got != "x y" {
 		t.Errorf("irreversible: %s", got)
 	}
-	// The old half of B is gone: it is made again before the new one goes.
+	// The old B is deleted, so it is recreated before its replacement is deleted.
 	if got := list(undo); got != "replace B.undo rollback\ndelete B.undo.old rollback <B.undo" {
 		t.Errorf("B is undone by:\n%s", got)
 	}
@@ -291,8 +292,7 @@ func TestValidateRefusesWhatCanNotRun(t *testing.T) {
 	}
 }
 
-// TestPlansRespectTheGraph: whatever changes, a dependent's operation comes after its dependency's, also
-// through what does not change, and goes before it in the cleanup.
+// A resource's operation runs after those of its dependencies, even through unchanged resources. The cleanup uses the reverse order.
 func TestPlansRespectTheGraph(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 20).Draw(t, "resources")
@@ -350,7 +350,7 @@ func TestPlansRespectTheGraph(t *testing.T) {
 	})
 }
 
-func TestAnIDTellsTheRoleOfAnOperation(t *testing.T) {
+func TestTheRoleOfAnOperationDerivesFromItsID(t *testing.T) {
 	for id, want := range map[string]Role{
 		"A": {}, "A.old": {Old: true}, "A.2.old": {Old: true}, "A.remnant.old": {Old: true}, "A.undo": {Undo: true}, "A.2.undo": {Undo: true},
 		"A.undo.old": {Old: true, Undo: true}, "asset.old.zip": {}, "undo": {},

@@ -2,11 +2,12 @@ package plan
 
 import "slices"
 
-// Chain returns up to limit operations that can follow the running operation head one after the other, whatever else happens. Each is
-// the only one that waits for nothing but head and those before it in the chain. accept is asked about each in turn, with its predecessor,
-// and ends the chain by returning false.
+// Chain returns up to limit operations that can run in sequence after the running operation head, independently of all other work. Each
+// one is the only successor that becomes ready when its predecessor succeeds. accept is called with each predecessor and candidate, and
+// ends the chain by returning false.
 func (o *Order) Chain(head string, states map[string]OpState, limit int, accept func(before, op Operation) bool) []string {
-	ops, chain := o.plan.Operations, []int{o.index[head]}
+	ops := o.plan.Operations
+	chain := []int{o.index[head]}
 	follows := func(i int) bool {
 		outside := func(over func(Status) bool) func(int) bool {
 			return func(d int) bool { return d == unknown || !slices.Contains(chain, d) && !over(states[ops[d].ID].Status) }
@@ -22,7 +23,8 @@ func (o *Order) Chain(head string, states map[string]OpState, limit int, accept 
 		if len(next) != 1 || !accept(ops[last], ops[next[0]]) {
 			break
 		}
-		chain, ids = append(chain, next[0]), append(ids, ops[next[0]].ID)
+		chain = append(chain, next[0])
+		ids = append(ids, ops[next[0]].ID)
 	}
 	return ids
 }

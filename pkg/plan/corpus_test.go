@@ -37,7 +37,7 @@ func run(t *testing.T, p Plan) (waves int) {
 	return waves
 }
 
-// TestCorpusPlans: the creation of every real stack, and its destruction, can be carried out to the end.
+// The create and destroy plans of every real stack run to completion.
 func TestCorpusPlans(t *testing.T) {
 	files, err := filepath.Glob(filepath.Join(outsidedata.Corpus(t), "assemblies", "*", "*.template.json"))
 	if err != nil {
@@ -62,12 +62,12 @@ func TestCorpusPlans(t *testing.T) {
 			}
 			parameters, diags := tmpl.BindParameters(nil, facts)
 			if diags.HasErrors() {
-				t.Fatal(diags)
+				t.Fatalf("unexpected diagnostics: %v", diags)
 			}
 			pseudo := intrinsic.PseudoFor("123456789012", "eu-west-1", "Demo")
 			conditions, diags := intrinsic.EvaluateConditions(tmpl, parameters, pseudo)
 			if diags.HasErrors() {
-				t.Fatal(diags)
+				t.Fatalf("unexpected diagnostics: %v", diags)
 			}
 			scope := &intrinsic.Scope{
 				Template: tmpl, Parameters: parameters, Conditions: conditions, Pseudo: pseudo, PendingImports: map[string]bool{},
@@ -75,7 +75,7 @@ func TestCorpusPlans(t *testing.T) {
 			}
 			needs, diags := intrinsic.Needed(scope)
 			if diags.HasErrors() {
-				t.Fatal(diags)
+				t.Fatalf("unexpected diagnostics: %v", diags)
 			}
 			for _, name := range needs.Imports {
 				scope.PendingImports[name] = true
@@ -84,7 +84,7 @@ func TestCorpusPlans(t *testing.T) {
 				Template: tmpl, Conditions: conditions, Dependencies: template.Dependencies(tmpl, conditions), Scope: scope,
 			})
 			if diags.HasErrors() {
-				t.Fatal(diags)
+				t.Fatalf("unexpected diagnostics: %v", diags)
 			}
 			p := Build(Input{Changes: result.Changes, Dependencies: result.Dependencies})
 			if err := p.Validate(); err != nil {

@@ -31,7 +31,7 @@ type DeploymentStack struct {
 	ChildRun string
 	// DependsOn lists the IDs or names of the stacks to wait for. Stacks that are not in the deployment are ignored.
 	DependsOn []string
-	// Assets lists the ids of the assets that the stack needs published.
+	// Assets lists the IDs of the assets that the stack needs published.
 	Assets []string
 }
 
@@ -68,7 +68,8 @@ func BuildDeployment(in DeploymentInput) Plan {
 		for n := 2; taken[id]; n++ {
 			id = fmt.Sprintf("stack.%s~%d", name, n)
 		}
-		taken[id], ids[i] = true, id
+		taken[id] = true
+		ids[i] = id
 		called[name] = append(called[name], id)
 		if s.Name != name {
 			called[s.Name] = append(called[s.Name], id)
@@ -80,10 +81,12 @@ func BuildDeployment(in DeploymentInput) Plan {
 			ID: ids[i], Kind: KindStack, Action: ActionDeploy, Phase: PhaseForward, LogicalID: s.Name, ChildRun: s.ChildRun,
 		}
 		if in.Destroy {
-			op.Action, op.Phase = ActionDestroy, PhaseCleanup
+			op.Action = ActionDestroy
+			op.Phase = PhaseCleanup
 		}
 		if in.Rollback {
-			op.Action, op.Phase = ActionRollback, PhaseRollback
+			op.Action = ActionRollback
+			op.Phase = PhaseRollback
 		}
 		for _, a := range s.Assets {
 			if assets[a] {
@@ -95,9 +98,11 @@ func BuildDeployment(in DeploymentInput) Plan {
 	for i, s := range in.Stacks {
 		for _, d := range s.DependsOn {
 			for _, id := range called[d] {
-				from, to := id, first+i
+				from := id
+				to := first + i
 				if backward {
-					from, to = ids[i], first+slices.Index(ids, id)
+					from = ids[i]
+					to = first + slices.Index(ids, id)
 				}
 				if p.Operations[to].ID != from {
 					p.Operations[to].DependsOn = appendNew(p.Operations[to].DependsOn, from)

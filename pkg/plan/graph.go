@@ -25,10 +25,12 @@ func (p Plan) graph() *graph.Graph {
 
 // WithDependents returns the IDs of some operations and of all that depend on them, directly or not.
 func (p Plan) WithDependents(ids []string) map[string]bool {
-	order, found := NewOrder(p), map[string]bool{}
+	order := NewOrder(p)
+	found := map[string]bool{}
 	for queue := order.positions(ids); len(queue) > 0; queue = queue[1:] {
 		if at := queue[0]; at != unknown && !found[p.Operations[at].ID] {
-			found[p.Operations[at].ID], queue = true, append(queue, order.dependents[at]...)
+			found[p.Operations[at].ID] = true
+			queue = append(queue, order.dependents[at]...)
 		}
 	}
 	return found

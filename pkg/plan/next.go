@@ -104,7 +104,8 @@ func Next(p Plan, states map[string]OpState, opts Options) Wave {
 
 // Next is like the function Next, for the plan of this Order.
 func (o *Order) Next(states map[string]OpState, opts Options) Wave {
-	p, n := o.plan, newChoice(o, states)
+	p := o.plan
+	n := newChoice(o, states)
 	var w Wave
 	w.Failed = n.failed
 	stopped := n.forwardFailed && !opts.KeepGoing || opts.Stop
@@ -156,7 +157,8 @@ func (o *Order) Next(states map[string]OpState, opts Options) Wave {
 	}
 	if running == 0 && len(w.Start) == 0 && w.Delayed == 0 {
 		// Operations that are still waiting will never run: the run has failed or was stopped, or the plan is invalid.
-		w.Done, w.Stopped = true, map[string]bool{}
+		w.Done = true
+		w.Stopped = map[string]bool{}
 		for i, op := range p.Operations {
 			if n.status[i] == StatusWaiting && !n.blocked[i] {
 				w.Stopped[op.ID] = true
@@ -272,7 +274,8 @@ func (n *choice) spreadFailures() {
 		queue = queue[1:]
 		for _, d := range n.dependents[i] {
 			if n.status[d] == StatusWaiting && !n.blocked[d] {
-				n.blocked[d], n.cause[d] = true, n.cause[i]
+				n.blocked[d] = true
+				n.cause[d] = n.cause[i]
 				queue = append(queue, d)
 			}
 		}
@@ -310,7 +313,8 @@ func (n *choice) limit(w *Wave, running int, opts Options) {
 	if opts.Concurrency > 0 && opts.Concurrency < MapWidth {
 		starts = max(0, opts.Concurrency-running)
 	}
-	w.Start, w.Poll = nil, nil
+	w.Start = nil
+	w.Poll = nil
 	for _, c := range all {
 		id := n.plan.Operations[c.at].ID
 		switch {

@@ -10,14 +10,17 @@ import (
 	"pgregory.net/rapid"
 )
 
-// ops reads "a b<a c<a,b x!<a": an operation per word, after what follows "<"; "!" puts it into the cleanup.
+// ops parses "a b<a c<a,b x!<a". Each word is an operation, "<" introduces its dependencies, and "!" puts it in the cleanup phase.
 func ops(text string) Plan {
 	p := Plan{Version: Version}
 	for _, word := range strings.Fields(text) {
 		id, after, _ := strings.Cut(word, "<")
 		op := Operation{ID: id, LogicalID: id, Kind: KindResource, Action: ActionCreate, Phase: PhaseForward}
 		if name, cleanup := strings.CutSuffix(id, "!"); cleanup {
-			op.ID, op.LogicalID, op.Phase, op.Action = name, name, PhaseCleanup, ActionDelete
+			op.ID = name
+			op.LogicalID = name
+			op.Phase = PhaseCleanup
+			op.Action = ActionDelete
 		}
 		if after != "" {
 			op.DependsOn = strings.Split(after, ",")
@@ -163,7 +166,8 @@ func drawPlan(t *rapid.T) Plan {
 	for i := range n {
 		op := Operation{ID: fmt.Sprint(i), LogicalID: fmt.Sprint(i), Kind: KindResource, Action: ActionCreate, Phase: PhaseForward}
 		if rapid.IntRange(0, 3).Draw(t, "phase") == 0 {
-			op.Phase, op.Action = PhaseCleanup, ActionDelete
+			op.Phase = PhaseCleanup
+			op.Action = ActionDelete
 		}
 		for range rapid.IntRange(0, 3).Draw(t, "dependencies") {
 			if i == 0 {
@@ -197,7 +201,8 @@ func TestEveryOperationRunsOnceInOrderOrIsSkippedForAReason(t *testing.T) {
 		failures := rapid.IntRange(0, 1).Draw(t, "failures") == 1
 		st := map[string]OpState{}
 		started := map[string]int{}
-		forwardDone, forwardFailed := 0, false
+		forwardDone := 0
+		forwardFailed := false
 		end := func(id string) {
 			s := OpState{Status: StatusSucceeded}
 			switch rapid.IntRange(0, 9).Draw(t, "outcome of "+id) {

@@ -28,7 +28,8 @@ func NewOrder(p Plan) *Order {
 		o.index[op.ID] = i
 	}
 	for i, op := range p.Operations {
-		o.needs[i], o.after[i] = o.positions(op.DependsOn), o.positions(op.After)
+		o.needs[i] = o.positions(op.DependsOn)
+		o.after[i] = o.positions(op.After)
 		for _, d := range o.needs[i] {
 			if d != unknown {
 				o.dependents[d] = append(o.dependents[d], i)
@@ -52,7 +53,7 @@ func (o *Order) positions(ids []string) []int {
 	return at
 }
 
-// ranks takes O(V·E/64) the first time.
+// ranks returns the rank of each operation. The first call takes O(V·E/64).
 func (o *Order) ranks() []int {
 	if o.rank == nil {
 		o.rank = make([]int, len(o.plan.Operations))
@@ -64,9 +65,10 @@ func (o *Order) ranks() []int {
 	return o.rank
 }
 
-// ByRank returns the operations in the order in which Next begins those that are ready.
+// ByRank returns the operations sorted by the priority with which Next starts them.
 func (o *Order) ByRank() []Operation {
-	rank, ops := o.ranks(), slices.Clone(o.plan.Operations)
+	rank := o.ranks()
+	ops := slices.Clone(o.plan.Operations)
 	slices.SortStableFunc(ops, func(a, b Operation) int { return rank[o.index[b.ID]] - rank[o.index[a.ID]] })
 	return ops
 }

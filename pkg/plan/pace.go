@@ -8,8 +8,8 @@ import (
 
 // The bounds of a pace, in operations per second.
 const (
-	leastPace = 0.5
-	mostPace  = MapWidth
+	minPace = 0.5
+	maxPace = MapWidth
 	// shrink is the factor by which a throttled wave reduces the pace.
 	shrink = 0.5
 )
@@ -35,13 +35,13 @@ func (p Pace) Learn(throttled, taken int, d time.Duration) Pace {
 	switch {
 	case throttled > 0 && !p.Limited():
 		p.PerSecond = float64(taken) / max(d.Seconds(), 1)
-		p.PerSecond = min(max(p.PerSecond*shrink, leastPace), mostPace*shrink)
+		p.PerSecond = min(max(p.PerSecond*shrink, minPace), maxPace*shrink)
 		p.Tokens = 0
 	case throttled > 0:
-		p.PerSecond = max(p.PerSecond*shrink, leastPace)
+		p.PerSecond = max(p.PerSecond*shrink, minPace)
 		p.Tokens = min(p.Tokens, 0)
 	case taken > 0 && p.Limited():
-		if p.PerSecond++; p.PerSecond >= mostPace {
+		if p.PerSecond++; p.PerSecond >= maxPace {
 			return Pace{}
 		}
 	}
@@ -61,7 +61,7 @@ func (p Pace) Refill(now time.Time) Pace {
 	return p
 }
 
-// wait is how long it takes until one more operation may be begun.
+// wait returns the time until the next operation may start.
 func (p Pace) wait() time.Duration {
 	missing := 1 - p.Tokens
 	if missing <= 0 || !p.Limited() {

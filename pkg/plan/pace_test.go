@@ -44,7 +44,7 @@ func TestAPaceShrinksAtOnceAndGrowsSlowly(t *testing.T) {
 	}
 }
 
-func TestTheFirstPaceIsWhatTheServiceHasTaken(t *testing.T) {
+func TestTheFirstPaceDerivesFromTheAcceptedRate(t *testing.T) {
 	for _, c := range []struct {
 		taken int
 		d     time.Duration
@@ -56,7 +56,7 @@ func TestTheFirstPaceIsWhatTheServiceHasTaken(t *testing.T) {
 	}
 }
 
-func TestAPaceLetsThroughWhatTimeBrings(t *testing.T) {
+func TestAPaceRefillsOverTime(t *testing.T) {
 	p := plan.Pace{PerSecond: 2, At: paceNow}
 	service := func(string) string { return "SNS" }
 	begins := func(id string) bool { return id != "inflight" }
@@ -64,10 +64,10 @@ func TestAPaceLetsThroughWhatTimeBrings(t *testing.T) {
 	paces := map[string]plan.Pace{"SNS": p}
 	got, left := w.Paced(paces, service, begins, paceNow.Add(time.Second))
 	if !slices.Equal(got.Start, []string{"a", "b"}) || !slices.Equal(got.Poll, []string{"inflight"}) || got.Waiting != 3 || got.Wait != 0 {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want a and b started, inflight polled, 3 waiting and no wait", got)
 	}
 	if left["SNS"].Tokens != 0 || !left["SNS"].At.Equal(paceNow.Add(time.Second)) {
-		t.Errorf("%+v", left)
+		t.Errorf("got %+v, want no tokens for SNS after one second", left)
 	}
 	if len(w.Start) != 4 || paces["SNS"] != p {
 		t.Error("the arguments have changed")
@@ -92,7 +92,7 @@ func TestAPaceLetsThroughWhatTimeBrings(t *testing.T) {
 	}
 }
 
-// Whatever the paces, a wave is held back for a bounded time only, and nothing is lost or added.
+// Any pace delays a wave for a bounded time, and neither drops nor adds operations.
 func TestPacingLosesNothingAndComesToAnEnd(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 60).Draw(t, "n")
@@ -115,7 +115,9 @@ func TestPacingLosesNothingAndComesToAnEnd(t *testing.T) {
 			if steps > 200 {
 				t.Fatal("it does not come to an end")
 			}
-			w.Start, paces, now = w.Start[len(got.Start):], left, now.Add(got.Wait)
+			w.Start = w.Start[len(got.Start):]
+			paces = left
+			now = now.Add(got.Wait)
 		}
 	})
 }

@@ -107,8 +107,10 @@ type Undone struct {
 // Independent operations run in parallel. Their order follows the dependencies in the state. If several segments changed a resource,
 // the newer change is reverted first.
 func BuildReplay(in ReplayInput) Replay {
-	r := &replay{in: in, now: map[string]*state.Resource{}, took: map[string]int{}}
-	r.out.Undone, r.out.Segments, r.out.Entries = map[string]Undone{}, []SegmentID{}, []Entry{}
+	r := &replay{in: in, now: map[string]*state.Resource{}, revertCount: map[string]int{}}
+	r.out.Undone = map[string]Undone{}
+	r.out.Segments = []SegmentID{}
+	r.out.Entries = []Entry{}
 	r.out.Plan.Version = Version
 	if in.Record != nil {
 		maps.Copy(r.now, in.Record.Resources)
@@ -159,8 +161,8 @@ type replay struct {
 	// now is the state as it will be after the operations planned so far.
 	now   map[string]*state.Resource
 	undos []*undoing
-	// took counts the reverts planned for each logical ID.
-	took map[string]int
+	// revertCount counts the reverts planned for each logical ID.
+	revertCount map[string]int
 }
 
 // order returns the dependency graph of the resources in the state.
@@ -203,29 +205,30 @@ func (r *replay) entry(segment int, id, typ string, failed bool, fate Fate, reas
 
 // completed plans the rollback of an operation that succeeded.
 func (r *replay) completed(segment int, op state.CompletedOperation) {
-	id, current := op.LogicalID, r.now[op.LogicalID]
-	settle := func(fate Fate, reason string) { r.entry(segment, id, op.ResourceType, false, fate, reason) }
+	id := op.LogicalID
+	current := r.now[op.LogicalID]
+	skip := func(fate Fate, reason string) { r.entry(segment, id, op.ResourceType, false, fate, reason) }
 	orphan := slices.Contains(r.in.Orphans, id)
 	switch {
 	case op.ChangeType == state.ChangeDelete && current == nil:
-		settle(EntryLost, reasonDeleted)
+		skip(EntryLost, reasonDeleted)
 	case op.ChangeType == state.ChangeDelete:
-		settle(EntryReverted, "it exists again")
+		skip(EntryReverted, "it exists again")
 	case current == nil:
-		settle(EntryReverted, "it is no longer in the state")
+		skip(EntryReverted, "it is no longer in the state")
 	case op.ChangeType == state.ChangeCreate && op.PhysicalID != "" && current.PhysicalID != op.PhysicalID:
-		settle(EntryLost, "the state has another resource under its logical ID: "+current.PhysicalID)
+		skip(EntryLost, "the state has another resource under its logical ID: "+current.PhysicalID)
 	case op.ChangeType == state.ChangeCreate:
 		policy := current.DeletionPolicy
 		if orphan {
 			policy = "Retain"
 		}
-		r.undo(segment, Undone{LogicalID: id, Type: current.ResourceType, Action: ActionCreate, PhysicalID: current.PhysicalID}, policy, oldLives, "")
+		r.undo(segment, Undone{LogicalID: id, Type: current.ResourceType, Action: ActionCreate, PhysicalID: current.PhysicalID}, policy, oldExists, "")
 		delete(r.now, id)
 	case orphan:
-		settle(EntryLeft, "--orphan")
+		skip(EntryLeft, "--orphan")
 	case op.PreviousState == nil:
-		settle(EntryLost, "the journal does not say what it was like before")
+		skip(EntryLost, "the journal does not say what it was like before")
 	default:
 		r.update(segment, op, current)
 	}
@@ -233,23 +236,25 @@ func (r *replay) completed(segment int, op state.CompletedOperation) {
 
 // update plans the rollback of an update or a replacement.
 func (r *replay) update(segment int, op state.CompletedOperation, current *state.Resource) {
-	id, was := op.LogicalID, op.PreviousState
-	settle := func(fate Fate, reason string) { r.entry(segment, id, op.ResourceType, false, fate, reason) }
+	id := op.LogicalID
+	was := op.PreviousState
+	skip := func(fate Fate, reason string) { r.entry(segment, id, op.ResourceType, false, fate, reason) }
 	undone := Undone{LogicalID: id, Type: current.ResourceType, Action: ActionUpdate, Before: was, PhysicalID: current.PhysicalID}
-	old, reason := oldLives, ""
+	old := oldExists
+	reason := ""
 	switch {
 	case replaced(op) && same(current, was):
-		settle(EntryReverted, "the state has the original resource")
+		skip(EntryReverted, "the state has the original resource")
 		return
 	case op.PhysicalID != "" && current.PhysicalID != op.PhysicalID:
-		settle(EntryLost, "the state has another resource under its logical ID: "+current.PhysicalID)
+		skip(EntryLost, "the state has another resource under its logical ID: "+current.PhysicalID)
 		return
 	case replaced(op):
 		undone.Action = ActionReplace
 		if !r.in.Lives(was) {
 			old = oldGone
 			if !diff.CoexistAmong(r.in.Types, current, was) {
-				old = oldMakesWay
+				old = oldConflicts
 			}
 			undone.Type = was.ResourceType
 			if diff.Stateful(was) {
@@ -258,21 +263,21 @@ func (r *replay) update(segment int, op state.CompletedOperation, current *state
 		}
 	case nestedStack(was): // its own journal has its changes
 	case recordsEqual(current, was) && Unrestorable(was) != "":
-		settle(EntryReverted, "its state is unchanged; if the deploy has changed the secret in "+Unrestorable(was)+", the resource keeps the new value")
+		skip(EntryReverted, "its state is unchanged; if the deploy has changed the secret in "+Unrestorable(was)+", the resource keeps the new value")
 		return
 	case recordsEqual(current, was):
-		settle(EntryReverted, "its state is unchanged")
+		skip(EntryReverted, "its state is unchanged")
 		return
 	case current.ResourceType == was.ResourceType && reflect.DeepEqual(current.Properties, was.Properties):
 		undone.Action = ActionRecord
 	}
-	if old == oldMakesWay && current.UpdateReplacePolicy == "Retain" && diff.Stateful(current) {
-		settle(EntryLost, "the old resource is gone, and the replacement has its name and the UpdateReplacePolicy Retain")
+	if old == oldConflicts && current.UpdateReplacePolicy == "Retain" && diff.Stateful(current) {
+		skip(EntryLost, "the old resource is gone, and the replacement has its name and the UpdateReplacePolicy Retain")
 		return
 	}
-	needsValues := undone.Action == ActionUpdate || undone.Action == ActionReplace && old != oldLives
+	needsValues := undone.Action == ActionUpdate || undone.Action == ActionReplace && old != oldExists
 	if path := Unrestorable(was); needsValues && path != "" && r.in.Force {
-		settle(EntryLost, withheld(path))
+		skip(EntryLost, withheld(path))
 		return
 	}
 	if reason != "" {
@@ -280,7 +285,7 @@ func (r *replay) update(segment int, op state.CompletedOperation, current *state
 	}
 	r.undo(segment, undone, current.DeletionPolicy, old, reason)
 	r.now[id] = was
-	if old == oldGone || old == oldMakesWay {
+	if old == oldGone || old == oldConflicts {
 		// The recreated resource's physical ID is not known yet, but older segments still refer to this resource.
 		again := *was
 		r.now[id] = &again
@@ -289,32 +294,33 @@ func (r *replay) update(segment int, op state.CompletedOperation, current *state
 
 // failed plans the rollback of an operation that failed.
 func (r *replay) failed(segment int, op state.FailedOperation) {
-	id, current := op.LogicalID, r.now[op.LogicalID]
-	settle := func(fate Fate, reason string) { r.entry(segment, id, op.ResourceType, true, fate, reason) }
+	id := op.LogicalID
+	current := r.now[op.LogicalID]
+	skip := func(fate Fate, reason string) { r.entry(segment, id, op.ResourceType, true, fate, reason) }
 	switch was := op.PreviousState; {
 	case op.ChangeType == state.ChangeDelete:
-		settle(EntryReverted, "its deletion has failed")
+		skip(EntryReverted, "its deletion has failed")
 	case !r.in.RevertFailed:
-		settle(EntryLeft, "it failed; --revert-failed reverts what it may have changed")
+		skip(EntryLeft, "it failed; --revert-failed reverts what it may have changed")
 	case slices.Contains(r.in.Orphans, id):
-		settle(EntryLeft, "--orphan")
+		skip(EntryLeft, "--orphan")
 	case op.ChangeType == state.ChangeCreate:
 		r.failedCreation(segment, op, current)
 	case was == nil || current == nil:
-		settle(EntryReverted, "it is no longer in the state")
+		skip(EntryReverted, "it is no longer in the state")
 	case op.PhysicalID != "" && op.PhysicalID != current.PhysicalID:
-		settle(EntryLost, "the state has another resource under its logical ID: "+current.PhysicalID)
+		skip(EntryLost, "the state has another resource under its logical ID: "+current.PhysicalID)
 	case op.AttemptedProperties == nil:
-		settle(EntryReverted, "nothing was sent for it")
+		skip(EntryReverted, "nothing was sent for it")
 	case r.replaces(op):
-		settle(EntryReverted, "it was to be replaced, and the old resource is unchanged")
+		skip(EntryReverted, "it was to be replaced, and the old resource is unchanged")
 	case Unrestorable(was) != "" && r.in.Force:
-		settle(EntryLost, withheld(Unrestorable(was)))
+		skip(EntryLost, withheld(Unrestorable(was)))
 	default:
 		r.undo(segment, Undone{
 			LogicalID: id, Type: current.ResourceType, Action: ActionUpdate, Before: was, PhysicalID: current.PhysicalID,
 			Failed: true, Attempted: op.AttemptedProperties,
-		}, current.DeletionPolicy, oldLives, "")
+		}, current.DeletionPolicy, oldExists, "")
 		r.now[id] = was
 	}
 }
@@ -325,7 +331,7 @@ func (r *replay) failedCreation(segment int, op state.FailedOperation, current *
 	if current != nil && op.PhysicalID != "" && current.PhysicalID == op.PhysicalID {
 		r.undo(segment, Undone{
 			LogicalID: id, Type: current.ResourceType, Action: ActionCreate, PhysicalID: current.PhysicalID, Failed: true,
-		}, current.DeletionPolicy, oldLives, "")
+		}, current.DeletionPolicy, oldExists, "")
 		delete(r.now, id)
 		return
 	}
@@ -350,21 +356,22 @@ func (r *replay) failedCreation(segment int, op state.FailedOperation, current *
 
 // id returns the operation ID for the next revert of a resource.
 func (r *replay) id(logicalID string) string {
-	r.took[logicalID]++
-	if n := r.took[logicalID]; n > 1 {
+	r.revertCount[logicalID]++
+	if n := r.revertCount[logicalID]; n > 1 {
 		return fmt.Sprintf("%s.%d%s", logicalID, n, UndoSuffix)
 	}
 	return logicalID + UndoSuffix
 }
 
 // undo plans the operations that revert an entry.
-func (r *replay) undo(segment int, undone Undone, policy string, old oldHalf, reason string) {
+func (r *replay) undo(segment int, undone Undone, policy string, old oldStatus, reason string) {
 	id := r.id(undone.LogicalID)
 	of := strings.TrimSuffix(id, UndoSuffix)
-	ops := takeBack(Operation{ID: of, Action: undone.Action, LogicalID: undone.LogicalID, Type: undone.Type, Policy: policy}, id, old,
+	ops := revertOperations(Operation{ID: of, Action: undone.Action, LogicalID: undone.LogicalID, Type: undone.Type, Policy: policy}, id, old,
 		r.now[undone.LogicalID].UpdateReplacePolicy)
 	if len(ops) == 2 {
-		ops[1].PhysicalID, ops[1].Type = undone.PhysicalID, r.now[undone.LogicalID].ResourceType
+		ops[1].PhysicalID = undone.PhysicalID
+		ops[1].Type = r.now[undone.LogicalID].ResourceType
 	}
 	r.out.Undone[of] = undone
 	r.undos = append(r.undos, &undoing{node: undone.LogicalID, segment: segment, ops: ops, spared: undone.Failed && undone.Action == ActionUpdate})

@@ -11,8 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// undoOf renders a plan with what only has to have ended in brackets.
-func undoOf(p Plan) string {
+// formatRollback renders a plan, with each operation's After in brackets.
+func formatRollback(p Plan) string {
 	var lines []string
 	for _, op := range p.Operations {
 		line := string(op.Action) + " " + op.ID
@@ -54,7 +54,7 @@ func recordWith(resources map[string]*state.Resource) *state.Record {
 func never(*state.Resource) bool  { return false }
 func always(*state.Resource) bool { return true }
 
-func TestAReplayIsOrderedByWhatTheRecordSaysDependsOnWhat(t *testing.T) {
+func TestAReplayIsOrderedByTheDependenciesInTheState(t *testing.T) {
 	rec := recordWith(map[string]*state.Resource{
 		"A": topicRecord("a2", "two"), "B": topicRecord("b", "two", "A"), "C": topicRecord("c", "x", "B"), "D": topicRecord("d", "x", "A"),
 	})
@@ -71,20 +71,20 @@ func TestAReplayIsOrderedByWhatTheRecordSaysDependsOnWhat(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := BuildReplay(ReplayInput{Journal: j, Record: rec, Lives: c.lives})
-			if got := undoOf(r.Plan); got != c.want {
+			if got := formatRollback(r.Plan); got != c.want {
 				t.Errorf("got:\n%s\nwant:\n%s", got, c.want)
 			}
 			if err := r.Plan.Validate(); err != nil {
 				t.Error(err)
 			}
 			if !r.Initial || len(r.Segments) != 1 || len(r.Entries) != 4 {
-				t.Errorf("%+v", r)
+				t.Errorf("got %+v, want an initial deploy with 1 segment and 4 entries", r)
 			}
 		})
 	}
 }
 
-func TestAnOlderSegmentIsUndoneAfterANewerOne(t *testing.T) {
+func TestAnOlderSegmentIsRevertedAfterANewerOne(t *testing.T) {
 	rec := recordWith(map[string]*state.Resource{"A": topicRecord("a", "three"), "B": topicRecord("b", "x", "A")})
 	r := BuildReplay(ReplayInput{Record: rec, Lives: never, Journal: journal(
 		[]state.CompletedOperation{created("A", "a")},
@@ -92,13 +92,13 @@ func TestAnOlderSegmentIsUndoneAfterANewerOne(t *testing.T) {
 		[]state.CompletedOperation{updated("A", topicRecord("a", "two"), "a")},
 	)})
 	want := "update A.undo\ndelete B.undo\nupdate A.2.undo <A.undo [B.undo]\ndelete A.3.undo <A.2.undo,B.undo"
-	if got := undoOf(r.Plan); got != want {
+	if got := formatRollback(r.Plan); got != want {
 		t.Errorf("got:\n%s\nwant:\n%s", got, want)
 	}
 }
 
-// TestAFailedUndoBlocksOnlyDeletionsOfWhatIsStillUsed: U is updated, A and B are created, and B uses both.
-func TestAFailedUndoBlocksOnlyDeletionsOfWhatIsStillUsed(t *testing.T) {
+// U is updated, A and B are created, and B uses both.
+func TestAFailedRevertBlocksOnlyDeletionsOfResourcesInUse(t *testing.T) {
 	rec := recordWith(map[string]*state.Resource{"U": topicRecord("u", "two"), "A": topicRecord("a", "x"), "B": topicRecord("b", "x", "A", "U")})
 	r := BuildReplay(ReplayInput{Record: rec, Lives: never, Journal: journal([]state.CompletedOperation{
 		updated("U", topicRecord("u", "one"), "u"), created("A", "a"), created("B", "b"),
@@ -108,20 +108,20 @@ func TestAFailedUndoBlocksOnlyDeletionsOfWhatIsStillUsed(t *testing.T) {
 		t.Errorf("starts %v, skips %v", w.Start, w.Skip)
 	}
 
-	// What has failed in the first place stands in nobody's way.
+	// An operation that failed in the deploy does not block the rollback.
 	undo := BuildRollback(ops("A B<A"), map[string]Outcome{"A": {Succeeded: true}})
-	if got := undoOf(undo); got != "delete A.undo" {
-		t.Error(got)
+	if got := formatRollback(undo); got != "delete A.undo" {
+		t.Errorf("got %q, want delete A.undo", got)
 	}
 	p := ops("A B<A")
 	p.Operations[1].Action = ActionUpdate
 	undo = BuildRollback(p, map[string]Outcome{"A": {Succeeded: true}, "B": {Touched: true}})
 	if w := Next(undo, states("B.undo=f"), Options{Now: start, KeepGoing: true}); !slices.Equal(w.Start, []string{"A.undo"}) {
-		t.Errorf("%s\nstarts %v, skips %v", undoOf(undo), w.Start, w.Skip)
+		t.Errorf("%s\nstarts %v, skips %v", formatRollback(undo), w.Start, w.Skip)
 	}
 }
 
-func TestAnOperationThatOnlyComesAfterAnotherRunsWhateverBecomesOfIt(t *testing.T) {
+func TestAfterDoesNotRequireSuccess(t *testing.T) {
 	p := ops("a b c<b d")
 	p.Operations[3].After = []string{"a", "c"}
 	for given, want := range map[string]string{
@@ -155,15 +155,14 @@ func TestRedactedValuesAreFound(t *testing.T) {
 	}
 }
 
-// TestEveryReplayCanBeCarriedOut plays random journals over random records: the plan is one, comes to its end, and
-// undoes every entry at most once.
+// For random journals and states, the plan is valid, terminates, and reverts each entry at most once.
 func TestEveryReplayCanBeCarriedOut(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 8).Draw(t, "resources")
 		rec := recordWith(map[string]*state.Resource{})
 		for i := range n {
 			var deps []string
-			for j := range n { // cycles too: records of different ages contradict each other
+			for j := range n { // including cycles, because entries from different deploys can contradict each other
 				if j != i && rapid.IntRange(0, 4).Draw(t, "depends") == 0 {
 					deps = append(deps, fmt.Sprint("R", j))
 				}
@@ -174,7 +173,8 @@ func TestEveryReplayCanBeCarriedOut(t *testing.T) {
 		for range rapid.IntRange(1, 3).Draw(t, "segments") {
 			var ops []state.CompletedOperation
 			for i := range n {
-				id, physical := fmt.Sprint("R", i), fmt.Sprintf("p%d", i)
+				id := fmt.Sprint("R", i)
+				physical := fmt.Sprintf("p%d", i)
 				switch rapid.IntRange(0, 4).Draw(t, "kind") {
 				case 0:
 					ops = append(ops, created(id, physical))
@@ -191,7 +191,7 @@ func TestEveryReplayCanBeCarriedOut(t *testing.T) {
 		lives := rapid.Bool().Draw(t, "lives")
 		r := BuildReplay(ReplayInput{Journal: journal(segments...), Record: rec, Lives: func(*state.Resource) bool { return lives }})
 		if err := r.Plan.Validate(); err != nil {
-			t.Fatalf("%v\n%s", err, undoOf(r.Plan))
+			t.Fatalf("got %v, want a valid plan:\n%s", err, formatRollback(r.Plan))
 		}
 		done := map[string]OpState{}
 		for range len(r.Plan.Operations) + 1 {
@@ -204,7 +204,7 @@ func TestEveryReplayCanBeCarriedOut(t *testing.T) {
 			}
 		}
 		if len(done) != len(r.Plan.Operations) {
-			t.Fatalf("%d of %d operations are carried out:\n%s", len(done), len(r.Plan.Operations), undoOf(r.Plan))
+			t.Fatalf("%d of %d operations are carried out:\n%s", len(done), len(r.Plan.Operations), formatRollback(r.Plan))
 		}
 		seen := map[string]bool{}
 		for _, e := range r.Entries {

@@ -61,20 +61,20 @@ func BuildRollback(p Plan, done map[string]Outcome) Plan {
 			continue
 		}
 		o := done[op.ID]
-		old := oldLives
+		old := oldExists
 		switch {
 		case o.Gone:
 			old = oldMissing
 		case op.Action == ActionReplace && op.DeleteFirst:
-			old = oldMakesWay
+			old = oldConflicts
 		case op.Action == ActionReplace && done[op.LogicalID+OldSuffix].Succeeded:
 			old = oldGone
 		}
-		if old != oldLives && o.Stateful {
+		if old != oldExists && o.Stateful {
 			undo.Irreversible = append(undo.Irreversible, emptied(op.ID, op.LogicalID))
 		}
 		undos = append(undos, &undoing{
-			node: op.ID, ops: takeBack(op, op.ID+UndoSuffix, old, o.UpdateReplacePolicy), spared: !o.Succeeded && !o.Gone,
+			node: op.ID, ops: revertOperations(op, op.ID+UndoSuffix, old, o.UpdateReplacePolicy), spared: !o.Succeeded && !o.Gone,
 		})
 	}
 	undo.Operations = arrange(undos, order)
@@ -100,20 +100,20 @@ func emptied(id, logicalID string) Irreversible {
 	}
 }
 
-// oldHalf says what has happened to the old resource of a replacement.
-type oldHalf int
+// oldStatus says what has happened to the old resource of a replacement.
+type oldStatus int
 
 const (
-	oldLives oldHalf = iota // it still exists
-	oldGone                 // it is deleted, and can be recreated while the replacement exists
-	// oldMakesWay means that it is deleted, and can be recreated only after the replacement has been deleted.
-	oldMakesWay
+	oldExists oldStatus = iota // it still exists
+	oldGone                    // it is deleted, and can be recreated while the replacement exists
+	// oldConflicts means that it is deleted, and can be recreated only after the replacement has been deleted.
+	oldConflicts
 	oldMissing // it is deleted, and there is no replacement
 )
 
-// takeBack returns the operation that reverts op. If the replacement must exist until the old resource is recreated, a second operation
+// revertOperations returns the operation that reverts op. If the replacement must exist until the old resource is recreated, a second operation
 // removes it. replacePolicy is the UpdateReplacePolicy of the replacement.
-func takeBack(op Operation, id string, old oldHalf, replacePolicy string) []Operation {
+func revertOperations(op Operation, id string, old oldStatus, replacePolicy string) []Operation {
 	back := Operation{
 		ID: id, Kind: KindResource, Action: op.Action, Phase: PhaseRollback,
 		LogicalID: op.LogicalID, Type: op.Type, Undoes: op.ID, Policy: op.Policy,
@@ -122,16 +122,18 @@ func takeBack(op Operation, id string, old oldHalf, replacePolicy string) []Oper
 	case op.Action == ActionCreate:
 		back.Action = ActionDelete
 		if op.Policy == "Retain" {
-			back.Action, back.Retain = ActionForget, true
+			back.Action = ActionForget
+			back.Retain = true
 		}
 	case op.Action != ActionReplace:
 	case old == oldMissing:
 		back.Action = ActionCreate
-	case old == oldMakesWay:
+	case old == oldConflicts:
 		back.DeleteFirst = true
 	case old == oldGone:
 		removal := removing(back, replacePolicy)
-		removal.ID, removal.Undoes = id+OldSuffix, ""
+		removal.ID = id + OldSuffix
+		removal.Undoes = ""
 		return []Operation{back, removal}
 	default:
 		back = removing(back, replacePolicy)
@@ -141,9 +143,11 @@ func takeBack(op Operation, id string, old oldHalf, replacePolicy string) []Oper
 
 // removing turns an operation into the removal of a replacement that is rolled back.
 func removing(op Operation, replacePolicy string) Operation {
-	op.Action, op.Policy = ActionDelete, replacePolicy
+	op.Action = ActionDelete
+	op.Policy = replacePolicy
 	if replacePolicy == "Retain" {
-		op.Action, op.Retain = ActionForget, true
+		op.Action = ActionForget
+		op.Retain = true
 	}
 	return op
 }
@@ -164,8 +168,8 @@ type undoing struct {
 func (u *undoing) first() *Operation { return &u.ops[0] }
 func (u *undoing) last() *Operation  { return &u.ops[len(u.ops)-1] }
 
-// remakes reports whether the rollback recreates a resource, which its dependents may need.
-func (u *undoing) remakes() bool {
+// recreates reports whether the rollback recreates a resource, which its dependents may need.
+func (u *undoing) recreates() bool {
 	return u.ops[0].Action == ActionCreate || u.ops[0].Action == ActionReplace
 }
 
@@ -191,14 +195,14 @@ func arrange(undos []*undoing, order *graph.Graph) []Operation {
 			deletes := last.Action == ActionDelete || last.Type == nestedStackType // Its own rollback may delete resources.
 			if deletes && !d.spared {
 				last.DependsOn = appendNew(last.DependsOn, d.last().ID)
-			} else if !u.remakes() || len(u.ops) == 2 {
+			} else if !u.recreates() || len(u.ops) == 2 {
 				last.After = appendNew(last.After, d.last().ID)
 			}
 		}
 		if len(u.ops) == 2 {
 			u.last().DependsOn = appendNew(u.last().DependsOn, u.first().ID)
 		}
-		if !u.remakes() {
+		if !u.recreates() {
 			continue
 		}
 		for _, id := range order.Dependents(u.node) {
