@@ -55,7 +55,8 @@ func TestASidecarWithoutAssetListsDescribesNoState(t *testing.T) {
 
 func TestRetainedAssetsAreSavedOnceAndNeverOverwritten(t *testing.T) {
 	s, _, _ := newStore(t)
-	earlier, later := RetainedAssets{Names: []string{"a.zip", "tag"}}, RetainedAssets{PublishedBefore: start.UnixMilli()}
+	earlier := RetainedAssets{Names: []string{"a.zip", "tag"}}
+	later := RetainedAssets{PublishedBefore: start.UnixMilli()}
 	for _, assets := range []RetainedAssets{earlier, earlier, later} {
 		if err := s.SaveRetainedAssets(t.Context(), "App", "EU-west-1", assets); err != nil {
 			t.Fatal(err)

@@ -18,7 +18,7 @@ type baselineJSON struct {
 	Unread []string `json:"unread,omitempty"`
 }
 
-// Baseline reports whether ObservedProperties are complete, and which properties were not read all the same. Only in a complete
+// Baseline reports whether ObservedProperties are complete, and lists the exceptions, which could not be read. Only in a complete
 // baseline does a missing property mean that the resource had no value for it.
 func (r *Resource) Baseline() (complete bool, unread []string) {
 	var b baselineJSON
@@ -42,6 +42,6 @@ func keysChecksum(observed map[string]any) string {
 // BaselineRefused reports whether it is unknown which live properties of the resource are secret. They must then be neither stored nor
 // shown.
 func (r *Resource) BaselineRefused() bool {
-	_, stands := r.Extra[refused]
-	return stands
+	_, exists := r.Extra[refused]
+	return exists
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// wide is a record of n resources of usual size.
+// wide returns a state with n resources of typical size.
 func wide(n int) *Record {
 	r := &Record{Version: 8, StackName: "Wide", Region: "eu-west-1", Resources: map[string]*Resource{}, Outputs: map[string]any{}}
 	for i := range n {

@@ -25,5 +25,5 @@ func (r *Resource) SetConstructPath(path string) {
 	if err != nil || path == "" {
 		return
 	}
-	r.Extra = collections.Merge(r.Extra, map[string]json.RawMessage{constructPath: raw}) // copies of a record share theirs
+	r.Extra = collections.Merge(r.Extra, map[string]json.RawMessage{constructPath: raw}) // copies of an entry share this map, so don't modify it
 }

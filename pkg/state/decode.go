@@ -132,7 +132,7 @@ func (d *decoder) record(data []byte) (*Record, error) {
 		}}}
 	}
 	rec := &Record{}
-	// The name comes first: everything below is reported under it.
+	// Read the name first, because every later diagnostic includes it.
 	d.stack = Printable(asText(m["stackName"]))
 	var err error
 	if rec.Version, err = d.version(m); err != nil {
@@ -152,7 +152,7 @@ func (d *decoder) record(data []byte) (*Record, error) {
 		return o, o.SourceStack != "" && o.OutputName != ""
 	})
 	rec.Orphans = d.orphans(m)
-	d.members(m, rec)
+	d.fields(m, rec)
 	rec.Extra = d.extra(m, recordJSON{}, "", "")
 	rec.Outputs = resolvedAs(rec.Outputs, rec.Extra, false)
 	return rec, nil
@@ -165,7 +165,7 @@ func (d *decoder) imports(m map[string]any) []Import {
 	})
 }
 
-// version reads the schema version; a missing one is that of the first layout.
+// version reads the format version. A missing version means 1.
 func (d *decoder) version(m map[string]any) (int, error) {
 	v, there := m["version"]
 	if !there {
@@ -257,11 +257,11 @@ func (d *decoder) resource(v any, there bool, logicalID, path string) *Resource 
 		d.damage(logicalID, path, "a resource entry", v, there)
 		return nil
 	}
-	at := func(member string) string {
+	at := func(field string) string {
 		if path == "" {
-			return member
+			return field
 		}
-		return path + "." + member
+		return path + "." + field
 	}
 	text := func(name string, required bool) string { return d.text(m, name, required, logicalID, at(name)) }
 	object := func(name string, required bool) map[string]any {
@@ -280,7 +280,7 @@ func (d *decoder) resource(v any, there bool, logicalID, path string) *Resource 
 		Dependencies:        d.strings(m, "dependencies", logicalID, at("dependencies")),
 		Extra:               d.extra(m, resourceJSON{}, logicalID, path),
 	}
-	d.resourceMembers(m, res, logicalID, at)
+	d.resourceFields(m, res, logicalID, at)
 	res.Properties = resolvedAs(res.Properties, res.Extra, false)
 	if m["resourceType"] == "" {
 		d.report(logicalID, at("resourceType"), "it must name the resource's type, and is an empty string")
@@ -321,7 +321,7 @@ func (d *decoder) strings(m map[string]any, name, logicalID, path string) []stri
 }
 
 // list reads a list of objects whose fields are all strings. read converts one and reports whether it is complete.
-func list[T any](d *decoder, m map[string]any, name, members string, read func(func(string) string) (T, bool)) []T {
+func list[T any](d *decoder, m map[string]any, name, fields string, read func(func(string) string) (T, bool)) []T {
 	v, there := m[name]
 	if !there {
 		return nil
@@ -335,14 +335,14 @@ func list[T any](d *decoder, m map[string]any, name, members string, read func(f
 	for i, item := range items {
 		o, _ := item.(map[string]any)
 		sound := o != nil
-		t, complete := read(func(member string) string {
-			s, isText := o[member].(string)
-			_, there := o[member]
+		t, complete := read(func(field string) string {
+			s, isText := o[field].(string)
+			_, there := o[field]
 			sound = sound && (isText || !there)
 			return s
 		})
 		if !sound || !complete {
-			d.report("", fmt.Sprintf("%s.%d", name, i), "it must be an object with the strings "+members)
+			d.report("", fmt.Sprintf("%s.%d", name, i), "it must be an object with the strings "+fields)
 			continue
 		}
 		out = append(out, t)

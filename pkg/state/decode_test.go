@@ -60,7 +60,7 @@ func TestEncodeWritesWhatCdkdWrites(t *testing.T) {
 	}
 }
 
-func TestEmptyMembersAreWrittenOrLeftOutAsCdkdDoes(t *testing.T) {
+func TestEmptyFieldsAreWrittenOrOmittedAsCdkdDoes(t *testing.T) {
 	got, err := (&Record{
 		Version: 8, StackName: "A", Region: "eu-west-1", Imports: []Import{}, OutputReads: []OutputRead{}, Orphans: []Orphan{},
 		Resources: map[string]*Resource{"R": {
@@ -90,7 +90,7 @@ func TestEmptyMembersAreWrittenOrLeftOutAsCdkdDoes(t *testing.T) {
 	}
 }
 
-func TestEncodeRefusesAResourceWithoutRecord(t *testing.T) {
+func TestEncodeRejectsANilResource(t *testing.T) {
 	for _, rec := range []*Record{
 		{Resources: map[string]*Resource{"R": nil}},
 		{Orphans: []Orphan{{LogicalID: "O"}}},
@@ -103,13 +103,13 @@ func TestEncodeRefusesAResourceWithoutRecord(t *testing.T) {
 
 const okResource = `{"physicalId":"p","resourceType":"T","properties":{}}`
 
-// stateWith is a sound record with some members replaced.
-func stateWith(members ...string) string {
+// stateWith returns a valid state file with some fields replaced.
+func stateWith(overrides ...string) string {
 	m := map[string]string{
 		"version": "8", "stackName": `"App"`, "region": `"eu-west-1"`, "resources": `{"R":` + okResource + `}`, "outputs": "{}",
 	}
-	for i := 0; i < len(members); i += 2 {
-		m[members[i]] = members[i+1]
+	for i := 0; i < len(overrides); i += 2 {
+		m[overrides[i]] = overrides[i+1]
 	}
 	var parts []string
 	for k, v := range m {
@@ -120,15 +120,15 @@ func stateWith(members ...string) string {
 	return "{" + strings.Join(parts, ",") + "}"
 }
 
-func resourceWith(members ...string) string {
+func resourceWith(overrides ...string) string {
 	var m map[string]json.RawMessage
 	if err := json.Unmarshal([]byte(okResource), &m); err != nil {
 		panic(err)
 	}
-	for i := 0; i < len(members); i += 2 {
-		delete(m, members[i])
-		if members[i+1] != "" {
-			m[members[i]] = json.RawMessage(members[i+1])
+	for i := 0; i < len(overrides); i += 2 {
+		delete(m, overrides[i])
+		if overrides[i+1] != "" {
+			m[overrides[i]] = json.RawMessage(overrides[i+1])
 		}
 	}
 	data, err := json.Marshal(m)
@@ -138,7 +138,7 @@ func resourceWith(members ...string) string {
 	return stateWith("resources", `{"R":`+string(data)+`}`)
 }
 
-func TestADamagedRecordIsRefused(t *testing.T) {
+func TestDamagedStateIsRejected(t *testing.T) {
 	orphan := func(id, state string) string { return `{"logicalId":` + id + `,"orphanedAt":1,"state":` + state + `}` }
 	for _, c := range []struct {
 		name, data, path, logicalID, detail string
@@ -229,7 +229,7 @@ func TestADamagedRecordIsRefused(t *testing.T) {
 	}
 }
 
-func TestEveryDamageOfARecordIsNamedAtOnce(t *testing.T) {
+func TestAllDamagedFieldsAreReportedTogether(t *testing.T) {
 	_, err := Decode([]byte(`{"version":8,"stackName":"App","resources":{"A":null,"B":{"physicalId":"p","resourceType":"T","properties":[]}},"outputs":"x"}`))
 	var paths []string
 	for _, d := range diag.From(err) {
@@ -240,7 +240,7 @@ func TestEveryDamageOfARecordIsNamedAtOnce(t *testing.T) {
 	}
 }
 
-func TestTextThatIsNotARecordIsRefusedByBoth(t *testing.T) {
+func TestBothDecodersRejectTextThatIsNotState(t *testing.T) {
 	for _, data := range []string{"", " ", "{", "nonsense", `{"resources":{}} {}`, "null", "[]", `"x"`, "7", "\xff", `{"version":8,"resources":{"A`} {
 		if rec, err := Decode([]byte(data)); rec != nil || !IsDamaged(err) {
 			t.Errorf("Decode(%q) = %v, %v", data, rec, err)
@@ -274,7 +274,7 @@ func TestVersions(t *testing.T) {
 	}
 }
 
-func TestUnknownMembersSurvive(t *testing.T) {
+func TestUnknownFieldsSurvive(t *testing.T) {
 	data := stateWith("skippedOutputs", `{"a":"b"}`, "exportNames", `[]`, "future", `null`,
 		"resources", `{"R":{"physicalId":"p","resourceType":"T","properties":{},"attributes":{},"big":12345678901234567890,"exp":1e3}}`,
 		"orphans", `[{"logicalId":"O","orphanedAt":3,"why":"w","state":{"physicalId":"p","resourceType":"T","properties":{},"attributes":{},"x":1}}]`,
@@ -304,7 +304,7 @@ func value() *rapid.Generator[any] {
 				}
 				return l
 			}),
-			rapid.Map(members(), func(m map[string]any) any { return m }),
+			rapid.Map(overrides(), func(m map[string]any) any { return m }),
 		)
 	})
 }
@@ -313,13 +313,13 @@ func text() *rapid.Generator[string] {
 	return rapid.OneOf(rapid.String(), rapid.SampledFrom([]string{"", "<&>", "\u2028", "{{resolve:ssm:/x}}", "***", "é"}))
 }
 
-func members() *rapid.Generator[map[string]any] { return rapid.MapOfN(text(), value(), 0, 3) }
+func overrides() *rapid.Generator[map[string]any] { return rapid.MapOfN(text(), value(), 0, 3) }
 
 func resourceRecord() *rapid.Generator[*Resource] {
 	return rapid.Custom(func(t *rapid.T) *Resource {
 		r := &Resource{
 			PhysicalID: text().Draw(t, "physicalId"), ResourceType: "A" + text().Draw(t, "type"),
-			Properties: members().Draw(t, "properties"), Attributes: members().Draw(t, "attributes"),
+			Properties: overrides().Draw(t, "properties"), Attributes: overrides().Draw(t, "attributes"),
 			DeletionPolicy: text().Draw(t, "policy"), ProvisionedBy: rapid.SampledFrom([]string{"", "sdk", "cc-api"}).Draw(t, "by"),
 		}
 		if rapid.Bool().Draw(t, "more") {
@@ -336,7 +336,7 @@ func record() *rapid.Generator[*Record] {
 	return rapid.Custom(func(t *rapid.T) *Record {
 		r := &Record{
 			Version: rapid.IntRange(1, 8).Draw(t, "version"), StackName: text().Draw(t, "stack"), Region: text().Draw(t, "region"),
-			Resources: rapid.MapOfN(text(), resourceRecord(), 0, 4).Draw(t, "resources"), Outputs: members().Draw(t, "outputs"),
+			Resources: rapid.MapOfN(text(), resourceRecord(), 0, 4).Draw(t, "resources"), Outputs: overrides().Draw(t, "outputs"),
 			LastModified: rapid.Int64Range(0, 1<<53).Draw(t, "lastModified"),
 		}
 		if rapid.Bool().Draw(t, "more") {
@@ -348,7 +348,7 @@ func record() *rapid.Generator[*Record] {
 	})
 }
 
-func TestWhatIsEncodedIsWhatIsDecoded(t *testing.T) {
+func TestEncodeAndDecodeRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		want := record().Draw(t, "record")
 		data, err := want.Encode()
@@ -370,7 +370,7 @@ func TestWhatIsEncodedIsWhatIsDecoded(t *testing.T) {
 	})
 }
 
-func TestDigestSaysWhetherTwoRecordsStateTheSame(t *testing.T) {
+func TestDigestsAreEqualOnlyForEqualContent(t *testing.T) {
 	digest := func(r *Record) string {
 		t.Helper()
 		d, err := Digest(r)
@@ -413,8 +413,7 @@ func TestDigestSaysWhetherTwoRecordsStateTheSame(t *testing.T) {
 	}
 }
 
-// FuzzDecode: no text makes Decode panic, and what it accepts it has understood completely: encoded again,
-// nothing that was there is missing.
+// FuzzDecode checks that Decode never panics, and that encoding an accepted state again loses nothing.
 func FuzzDecode(f *testing.F) {
 	f.Add([]byte(stateWith()))
 	f.Add([]byte(stateWith("resources", `[]`)))

@@ -108,7 +108,7 @@ func (v *DeploymentIndex) UnmarshalJSON(data []byte) error {
 // DeploymentTime renders a time as cdkd's events do: ISO 8601 in UTC with milliseconds.
 func DeploymentTime(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") }
 
-// DeploymentRunID is a run id in cdkd's form, which sorts by time: YYYYMMDDTHHMMSSmmmZ-xxxxxxxx. random
+// DeploymentRunID is a run ID in cdkd's form, which sorts by time: YYYYMMDDTHHMMSSmmmZ-xxxxxxxx. random
 // supplies the eight hex digits.
 func DeploymentRunID(t time.Time, random uint32) string {
 	stamp := strings.NewReplacer("-", "", ":", "", ".", "").Replace(DeploymentTime(t))
@@ -129,7 +129,7 @@ func EncodeEvents(events []DeploymentEvent) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// DecodeEvents reads JSON lines. A last line that is torn is dropped: its writer was killed.
+// DecodeEvents reads JSON lines. It drops a truncated last line, which a killed writer can leave.
 func DecodeEvents(data []byte) ([]DeploymentEvent, error) {
 	var out []DeploymentEvent
 	lines := bytes.Split(data, []byte("\n"))
@@ -178,7 +178,7 @@ func (s *Store) WriteDeployment(ctx context.Context, stack, region string, event
 
 func (s *Store) indexDeployment(ctx context.Context, stack, region string, run DeploymentRun) (*DeploymentIndex, error) {
 	key := s.stackKey(stack, region, layout.DeploymentIndex)
-	var refused error
+	var putErr error
 	for attempt := range exportAttempts {
 		if attempt > 0 {
 			if err := s.clock().Sleep(ctx, exportBackoff<<attempt); err != nil {
@@ -202,14 +202,14 @@ func (s *Store) indexDeployment(ctx context.Context, stack, region string, run D
 		if err != nil {
 			return nil, err
 		}
-		if _, refused = s.Objects.Put(ctx, key, body, onlyIf(etag)); refused == nil {
+		if _, putErr = s.Objects.Put(ctx, key, body, onlyIf(etag)); putErr == nil {
 			return x, nil
 		}
-		if !errors.Is(refused, objectstore.ErrPrecondition) && !errors.Is(refused, objectstore.ErrNotFound) {
+		if !errors.Is(putErr, objectstore.ErrPrecondition) && !errors.Is(putErr, objectstore.ErrNotFound) {
 			break
 		}
 	}
-	return nil, refused
+	return nil, putErr
 }
 
 // LoadDeployments returns the index of a stack's runs and its ETag. A missing or damaged index is derived
@@ -252,9 +252,12 @@ func (s *Store) deriveDeployments(ctx context.Context, stack, region string) (*D
 		for _, e := range events {
 			switch e.EventType {
 			case "RUN_STARTED":
-				run.Command, run.CdkdVersion, run.StartedAt = e.Command, e.CdkdVersion, e.Timestamp
+				run.Command = e.Command
+				run.CdkdVersion = e.CdkdVersion
+				run.StartedAt = e.Timestamp
 			case "RUN_FINISHED":
-				run.Result, run.FinishedAt = e.Result, e.Timestamp
+				run.Result = e.Result
+				run.FinishedAt = e.Timestamp
 			}
 		}
 		x.Runs = append(x.Runs, run)

@@ -83,7 +83,7 @@ func TestADeploymentIsWrittenAsCdkdWritesIt(t *testing.T) {
 
 func TestTheNewestTwentyRunsAreKept(t *testing.T) {
 	s, _, _ := newStore(t)
-	// The last but one closes after the last one has.
+	// The second-to-last run finishes after the last one.
 	order := []int{}
 	for i := range 23 {
 		order = append(order, i)
@@ -174,8 +174,8 @@ func TestARunIDMustBeAFileName(t *testing.T) {
 	}
 }
 
-func TestATornLineInTheMiddleIsAnError(t *testing.T) {
+func TestATruncatedLineInTheMiddleIsAnError(t *testing.T) {
 	if events, err := DecodeEvents([]byte("{\"eventType\":\"A\"}\n{\"event\n{\"eventType\":\"B\"}\n")); err == nil || !strings.Contains(err.Error(), "line 2") {
-		t.Fatal(fmt.Sprint(events, err))
+		t.Fatalf("got %s, want an error for line 2", fmt.Sprint(events, err))
 	}
 }

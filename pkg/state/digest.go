@@ -24,7 +24,8 @@ func Digest(r *Record) (string, error) {
 		return "", nil
 	}
 	same := *r
-	same.Version, same.LastModified = 0, 0
+	same.Version = 0
+	same.LastModified = 0
 	encode := same.MarshalJSON
 	if same.hasExtra() {
 		encode = same.inOrder
@@ -58,7 +59,7 @@ func (r *Record) inOrder() ([]byte, error) {
 			return nil, fmt.Errorf("resource %s has no entry", id)
 		}
 		var err error
-		if resources[id], err = res.members(); err != nil {
+		if resources[id], err = res.fields(); err != nil {
 			return nil, err
 		}
 	}
@@ -81,9 +82,10 @@ func (r *Record) inOrder() ([]byte, error) {
 	return format.Marshal(read)
 }
 
-// members returns the fields that MarshalJSON writes.
-func (r *Resource) members() (map[string]any, error) {
-	all, known := map[string]any{}, fieldNames(resourceJSON{})
+// fields returns the fields that MarshalJSON writes.
+func (r *Resource) fields() (map[string]any, error) {
+	all := map[string]any{}
+	known := fieldNames(resourceJSON{})
 	for field, value := range reflect.ValueOf(r.plain()).Fields() {
 		name, optional := strings.CutSuffix(field.Tag.Get("json"), ",omitempty")
 		if empty := value.IsZero() || (value.Kind() == reflect.Map || value.Kind() == reflect.Slice) && value.Len() == 0; !optional || !empty {

@@ -9,8 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
-// Sidecars hold the digests that earlier releases have made: of the whole record, encoded, decoded and encoded again.
-func TestTheDigestOfARecordWithOtherMembersStaysWhatItWas(t *testing.T) {
+// Sidecars contain digests from earlier releases, which hashed the whole state after encoding, decoding and encoding it again.
+func TestTheDigestOfStateWithUnknownFieldsIsStable(t *testing.T) {
 	for name, change := range map[string]func(*Record, *Resource){
 		"a path":   func(*Record, *Resource) {},
 		"no UTF-8": func(_ *Record, r *Resource) { r.Attributes["Text"] = "a\xffb" },
@@ -18,12 +18,18 @@ func TestTheDigestOfARecordWithOtherMembersStaysWhatItWas(t *testing.T) {
 			*r = Resource{Extra: r.Extra, Dependencies: []string{}, Metadata: map[string]any{}}
 		},
 		"every member": func(_ *Record, r *Resource) {
-			r.Metadata, r.UpdateReplacePolicy, r.NameGeneration, r.NameGenerationHigh = map[string]any{"a": 1.5}, "Retain", 1, 2
-			r.UnsettledProperties, r.NoEchoLeaves, r.NoEchoAttributeNames = []string{"A"}, [][]any{{"A", 0}}, []string{"B"}
+			r.Metadata = map[string]any{"a": 1.5}
+			r.UpdateReplacePolicy = "Retain"
+			r.NameGeneration = 1
+			r.NameGenerationHigh = 2
+			r.UnsettledProperties = []string{"A"}
+			r.NoEchoLeaves = [][]any{{"A", 0}}
+			r.NoEchoAttributeNames = []string{"B"}
 		},
 		"unknown members": func(rec *Record, r *Resource) {
 			r.Extra = map[string]json.RawMessage{"a": json.RawMessage(`{"z": 1.0, "y":"\u003c"}`), "metadata": json.RawMessage(`1`), "none": nil}
-			rec.Extra, rec.Orphans = r.Extra, []Orphan{{LogicalID: "Old", Resource: r}}
+			rec.Extra = r.Extra
+			rec.Orphans = []Orphan{{LogicalID: "Old", Resource: r}}
 		},
 		"a resolved reference": func(_ *Record, r *Resource) {
 			r.SetResolved([]Resolved{{Path: []string{"Property0", "Ref"}, Text: "value 0", Value: "plain"}})

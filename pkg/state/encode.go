@@ -102,7 +102,7 @@ func (r *Record) plain() recordJSON {
 	}
 }
 
-// MarshalJSON implements json.Marshaler. state.json, the rollback journal and the operation journal all use this encoding.
+// MarshalJSON implements json.Marshaler. state.json, the rollback journal and the files of a run all use this encoding.
 func (r *Resource) MarshalJSON() ([]byte, error) {
 	return withExtra(r.plain(), r.Extra)
 }

@@ -27,7 +27,7 @@ func (s *Store) ExportOwners(ctx context.Context, indexRegion string, names []st
 		}
 		rec, _, _, err := s.LoadLenient(ctx, owner.Stack, owner.Region)
 		if err != nil {
-			continue // it is gone, or can't be read: no reason to keep another stack from its work
+			continue // missing or unreadable state does not block another stack
 		}
 		if !rec.surelyExports(name) {
 			continue
@@ -58,7 +58,8 @@ func (s *Store) ExportOwnersIn(ctx context.Context, scope Scope, names []string,
 		if ok, err = scope.includes(ctx, ref); err != nil {
 			return nil, err
 		}
-		if search = !ok; ok && ref != self {
+		search = !ok
+		if ok && ref != self {
 			rec, _, _, _ := s.LoadLenient(ctx, ref.Stack, ref.Region) // state that is gone or unreadable does not block another stack
 			candidates = append(candidates, scanned{ref: ref, rec: rec})
 		}

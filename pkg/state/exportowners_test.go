@@ -10,7 +10,8 @@ import (
 func exporter(t *testing.T, s *Store, name string, exports ...string) {
 	t.Helper()
 	r := rec(name, "1")
-	r.Outputs, r.ExportNames = map[string]any{}, exports
+	r.Outputs = map[string]any{}
+	r.ExportNames = exports
 	for _, export := range exports {
 		r.Outputs[export] = name
 	}
@@ -29,7 +30,8 @@ func except(stack string, err error) func(context.Context, Ref) (bool, error) {
 }
 
 func TestExportOwnersInAScope(t *testing.T) {
-	network, self := Ref{"Network", "eu-west-1"}, Ref{"App", "eu-west-1"}
+	network := Ref{"Network", "eu-west-1"}
+	self := Ref{"App", "eu-west-1"}
 	both := map[string]Ref{"Vpc": network, "net:subnet": network}
 	overwrite := func(key, text string) func(*testing.T, *Store) {
 		return func(t *testing.T, s *Store) { put(t, s, "cdkd/"+key, text) }
@@ -118,7 +120,8 @@ func TestExportOwnersAreOtherStacksOfTheSameAccountAndRegion(t *testing.T) {
 			s, _, _ := newStore(t)
 			r := rec("Network", "1")
 			c.resource.ResourceType = "AWS::SQS::Queue"
-			r.Resources["R"], r.Outputs = &c.resource, map[string]any{"net:queue": "1", "Plain": "2"}
+			r.Resources["R"] = &c.resource
+			r.Outputs = map[string]any{"net:queue": "1", "Plain": "2"}
 			save(t, s, r, "")
 			updateExports(t, s, "Deleted", "eu-west-1", map[string]any{"old:queue": "3"})
 			want := map[string]Ref{}

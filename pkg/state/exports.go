@@ -141,7 +141,7 @@ func (s *Store) UpdateExports(ctx context.Context, indexRegion, stack, region st
 
 func (s *Store) changeExports(ctx context.Context, region string, known Ref, change func(*ExportsIndex)) error {
 	wait := exportBackoff
-	var refused error
+	var putErr error
 	for attempt := range exportAttempts {
 		if attempt > 0 {
 			if err := s.clock().Sleep(ctx, wait); err != nil {
@@ -170,15 +170,15 @@ func (s *Store) changeExports(ctx context.Context, region string, known Ref, cha
 		if err != nil {
 			return fmt.Errorf("updating the exports index of %s: %w", Region(region), err)
 		}
-		_, refused = s.Objects.Put(ctx, s.ExportsKey(region), body, onlyIf(etag))
-		if refused == nil {
+		_, putErr = s.Objects.Put(ctx, s.ExportsKey(region), body, onlyIf(etag))
+		if putErr == nil {
 			return nil
 		}
-		if !errors.Is(refused, objectstore.ErrPrecondition) && !errors.Is(refused, objectstore.ErrNotFound) {
+		if !errors.Is(putErr, objectstore.ErrPrecondition) && !errors.Is(putErr, objectstore.ErrNotFound) {
 			break
 		}
 	}
-	return fmt.Errorf("updating the exports index of %s: %w", Region(region), refused)
+	return fmt.Errorf("updating the exports index of %s: %w", Region(region), putErr)
 }
 
 // LookupExport finds an export among all stacks.
@@ -278,13 +278,14 @@ type scanned struct {
 	importsUnread bool
 }
 
-// scan reads the state of every stack in the scope except but, in the order of List. It skips state that is deleted meanwhile.
-func (s *Store) scan(ctx context.Context, scope Scope, but Ref) ([]scanned, error) {
+// scan reads the state of every stack in the scope, except the stack skip, in the order of List. It ignores state that is deleted
+// during the scan.
+func (s *Store) scan(ctx context.Context, scope Scope, skip Ref) ([]scanned, error) {
 	refs, err := s.List(ctx)
 	if err != nil {
 		return nil, err
 	}
-	refs = slices.DeleteFunc(refs, func(ref Ref) bool { return ref == but })
+	refs = slices.DeleteFunc(refs, func(ref Ref) bool { return ref == skip })
 	all := make([]*scanned, len(refs))
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(readsAtOnce)
@@ -304,7 +305,7 @@ func (s *Store) scan(ctx context.Context, scope Scope, but Ref) ([]scanned, erro
 				return err
 			}
 			if rec != nil {
-				rec.Resources = nil // those of a whole account need not fit in memory
+				rec.Resources = nil // the resources of a whole account may not fit in memory
 			}
 			all[i] = &scanned{ref: ref, rec: rec, err: err}
 			for k := range found {

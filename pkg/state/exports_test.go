@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/race"
 )
 
-// stack saves a record with outputs and imports.
+// stack saves a state with outputs and imports.
 func stack(t *testing.T, s *Store, name, region string, outputs map[string]any, imports ...Import) {
 	t.Helper()
 	r := &Record{StackName: name, Region: region, Outputs: outputs, Imports: imports}
@@ -50,7 +50,7 @@ func updateExports(t *testing.T, s *Store, name, region string, outputs map[stri
 	}
 }
 
-func TestTheIndexSaysWhatTheStacksPutOut(t *testing.T) {
+func TestTheIndexListsTheExportsOfStacks(t *testing.T) {
 	s, f, clk := newStore(t)
 	updateExports(t, s, "A", "eu-west-1", map[string]any{"X": "1", "Y": "2"})
 	if f.keys[0] != "cdkd/_index/eu-west-1/exports.json" {
@@ -62,7 +62,8 @@ func TestTheIndexSaysWhatTheStacksPutOut(t *testing.T) {
 	wantIndex(t, s, map[string]string{"Y": "4 of A in eu-west-1", "Z": "3 of B in us-west-2"})
 	// The stack of the same name in another region is another stack.
 	updateExports(t, s, "A", "us-west-2", nil)
-	writes, before := f.writes, body(t, s, s.ExportsKey("eu-west-1"))
+	writes := f.writes
+	before := body(t, s, s.ExportsKey("eu-west-1"))
 	clk.Advance(time.Minute)
 	updateExports(t, s, "A", "eu-west-1", map[string]any{"Y": "4"})
 	if f.writes != writes || body(t, s, s.ExportsKey("eu-west-1")) != before {
@@ -146,7 +147,7 @@ func TestAMissingOrDamagedIndexIsRebuilt(t *testing.T) {
 	}
 }
 
-func TestAnIndexOfTheFutureIsLeftAlone(t *testing.T) {
+func TestANewerIndexIsLeftAlone(t *testing.T) {
 	s, f, _ := newStore(t)
 	put(t, s, s.ExportsKey("eu-west-1"), `{"indexVersion":2,"exports":{}}`)
 	writes := f.writes
@@ -154,7 +155,7 @@ func TestAnIndexOfTheFutureIsLeftAlone(t *testing.T) {
 	if err := s.UpdateExports(t.Context(), "eu-west-1", "A", "eu-west-1", map[string]any{"X": "1"}); !errors.As(err, &v) || f.writes != writes {
 		t.Fatalf("UpdateExports = %v", err)
 	}
-	// A lookup does without it.
+	// A lookup works without the index.
 	stack(t, s, "A", "eu-west-1", map[string]any{"X": "1"})
 	if e, err := s.LookupExport(t.Context(), "eu-west-1", "X", Ref{}); err != nil || e.Value != "1" {
 		t.Fatalf("LookupExport = %+v, %v", e, err)
@@ -186,7 +187,7 @@ func TestLookupExport(t *testing.T) {
 	if got := index(t, s)["Far"]; got != "2 of B in us-west-2" {
 		t.Fatalf("what was found by searching is not in the index: %q", got)
 	}
-	// The record decides, not the index.
+	// The state takes precedence over the index.
 	stack(t, s, "A", "eu-west-1", map[string]any{"X": "new"})
 	want("X", Ref{"C", "eu-west-1"}, "new", "A", "eu-west-1")
 	stack(t, s, "B", "us-west-2", map[string]any{})
@@ -199,7 +200,7 @@ func TestAnExportOfTheStacksOwnRegionGoesFirst(t *testing.T) {
 	s, _, _ := newStore(t)
 	for _, region := range []string{"ap-south-1", "eu-west-1", "us-west-2"} {
 		if err := s.UpdateExports(t.Context(), region, "Other", region, map[string]any{"X": "1"}); err != nil {
-			t.Fatal(err) // an index that stands is not made again
+			t.Fatal(err) // an existing index is not rebuilt
 		}
 	}
 	for _, region := range []string{"ap-south-1", "eu-west-1", "us-west-2"} {
@@ -238,7 +239,8 @@ func TestImporters(t *testing.T) {
 		}
 		return list
 	}
-	web, db := Importer{"Web", "eu-west-1", "Vpc"}, Importer{"Db", "us-west-2", "Cidr"}
+	web := Importer{"Web", "eu-west-1", "Vpc"}
+	db := Importer{"Db", "us-west-2", "Cidr"}
 	for _, c := range []struct {
 		names []string
 		want  []Importer
@@ -247,7 +249,7 @@ func TestImporters(t *testing.T) {
 			t.Errorf("%v (-want +got):\n%s", c.names, d)
 		}
 	}
-	// Damage elsewhere in a record does not matter, damage that can hide an importer does.
+	// Damaged state matters only if the damage can hide an importer.
 	put(t, s, s.StateKey("Broken", "eu-west-1"), stateWith("resources", `[]`))
 	got()
 	for _, data := range []string{stateWith("imports", `{}`), stateWith("imports", `[null]`), "{", stateWith("version", "99")} {
@@ -279,7 +281,8 @@ func TestALookupSearchesOnlyIfTheIndexHasNoValidEntry(t *testing.T) {
 			s, _, _ := newStore(t)
 			exporter(t, s, "Unindexed", "Vpc")
 			exporter(t, s, "Second", "Vpc")
-			self, want := Ref{c.self, "eu-west-1"}, "Second"
+			self := Ref{c.self, "eu-west-1"}
+			want := "Second"
 			if c.search {
 				want = "Unindexed"
 			}

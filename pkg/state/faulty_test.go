@@ -17,8 +17,8 @@ import (
 
 var errCrash = errors.New("the connection broke")
 
-// faulty counts the writes of a store, from 1, and breaks one of them, either before it reaches the store or after, its answer
-// lost. 0 breaks none. While down, everything breaks.
+// faulty numbers a store's writes from 1, and fails one of them: either before it reaches the store, or afterwards, like a lost
+// response. 0 fails none. While down is set, every call fails.
 type faulty struct {
 	Store  *memory.Objects
 	mu     sync.Mutex
@@ -27,10 +27,10 @@ type faulty struct {
 	before int
 	after  int
 	down   bool
-	// again: a call is repeated once after a broken connection, as the AWS SDK does. The second attempt of a conditional write
-	// meets the first one's effect.
+	// again retries a call once after a broken connection, as the AWS SDK does. A retried conditional write then conflicts with its first
+	// attempt.
 	again bool
-	// then runs before the n-th write reaches the store: what another process does in between.
+	// then runs before the n-th write reaches the store, to simulate another process.
 	then map[int]func()
 }
 
@@ -50,7 +50,8 @@ func (f *faulty) try(c intercept.Call, do func(objectstore.Store) error) error {
 		n = f.writes
 		f.keys = append(f.keys, c.Of)
 	}
-	then, broken := f.then[n], f.down || n > 0 && n == f.before
+	then := f.then[n]
+	broken := f.down || n > 0 && n == f.before
 	f.mu.Unlock()
 	if broken {
 		return errCrash
@@ -67,7 +68,7 @@ func (f *faulty) try(c intercept.Call, do func(objectstore.Store) error) error {
 
 var start = time.Date(2026, 11, 29, 21, 0, 0, 0, time.UTC)
 
-// newStore returns an empty store, what stands between it and its objects, and the clock.
+// newStore returns an empty store, its fault injector, and the clock.
 func newStore(t *testing.T) (*Store, *faulty, *clock.Fake) {
 	t.Helper()
 	clk := clock.NewFake(start)
@@ -97,7 +98,7 @@ func body(t *testing.T, s *Store, key string) string {
 	return string(o.Body)
 }
 
-// rec is a small record whose content n tells apart.
+// rec returns a small state whose content depends on n.
 func rec(stack string, n string) *Record {
 	return &Record{
 		StackName: stack, Region: "eu-west-1", Outputs: map[string]any{"N": n},

@@ -127,9 +127,10 @@ const (
 // the fields that described the previous values.
 func (r *Resource) AfterUpdate(next *Resource) {
 	next.Metadata = r.Metadata
-	next.NameGeneration, next.NameGenerationHigh = r.NameGeneration, r.NameGenerationHigh
+	next.NameGeneration = r.NameGeneration
+	next.NameGenerationHigh = r.NameGenerationHigh
 	next.Extra = without(r.Extra, collections.Set(describeSent))
-	if _, stands := next.Extra[refused]; !stands {
+	if _, exists := next.Extra[refused]; !exists {
 		return
 	}
 	if string(next.Extra[refusedWhy]) == `"`+refusedByCdkd+`"` {

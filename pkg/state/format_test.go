@@ -8,12 +8,12 @@ import (
 func TestWhichFormatsANewStackMayHave(t *testing.T) {
 	for text, want := range map[string]int{"": 0, " 8 ": 8, "16": 16, "7": -1, "17": -1, "new": -1} {
 		if got, err := ParseFormat(text); (err != nil) != (want < 0) || err == nil && got != want {
-			t.Errorf("%q: %d, %v", text, got, err)
+			t.Errorf("ParseFormat(%q) = %d, %v, want %d (negative means an error)", text, got, err, want)
 		}
 	}
 }
 
-func TestAMemberIsWrittenFromItsVersionOn(t *testing.T) {
+func TestAFieldIsWrittenFromItsVersionOn(t *testing.T) {
 	for _, c := range []struct {
 		has  func(int) bool
 		from int
@@ -25,7 +25,8 @@ func TestAMemberIsWrittenFromItsVersionOn(t *testing.T) {
 }
 
 func TestTheVersionInWhichStateIsSaved(t *testing.T) {
-	macs, sent := []string{"noEchoValueMacs", `{"P":"mac"}`}, []string{"referenceProvenance", `{"P":{"versionsSent":[1]}}`}
+	macs := []string{"noEchoValueMacs", `{"P":"mac"}`}
+	sent := []string{"referenceProvenance", `{"P":{"versionsSent":[1]}}`}
 	for _, c := range []struct {
 		name        string
 		fields      []string

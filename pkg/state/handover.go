@@ -26,28 +26,29 @@ type Handover struct {
 const HandoverVersion = 1
 
 const (
-	handoverMember = "slipwayHandover"
-	formerMember   = "slipwayFormerly"
+	handoverField = "slipwayHandover"
+	formerField   = "slipwayFormerly"
 )
 
 // Handover returns the migration mark, or nil if there is none or r is nil. An unreadable mark has version 0.
 func (r *Record) Handover() *Handover {
-	if r == nil || r.Extra[handoverMember] == nil {
+	if r == nil || r.Extra[handoverField] == nil {
 		return nil
 	}
 	h := &Handover{}
-	if unmarshal(r.Extra[handoverMember], h) != nil {
+	if unmarshal(r.Extra[handoverField], h) != nil {
 		return &Handover{}
 	}
 	return h
 }
 
-// SetHandover marks the record; nil removes the mark.
-func (r *Record) SetHandover(h *Handover) { r.Extra = withMember(r.Extra, handoverMember, h, h != nil) }
+// SetHandover sets the migration mark, or removes it if h is nil.
+func (r *Record) SetHandover(h *Handover) { r.Extra = withMember(r.Extra, handoverField, h, h != nil) }
 
 // Refusal returns the diagnostic for any other command on the stack.
 func (h *Handover) Refusal(stack string, severity diag.Severity) diag.Diagnostics {
-	way, again := "to", "slipway export "+OutermostStack(stack)
+	way := "to"
+	again := "slipway export " + OutermostStack(stack)
 	if h.Command == "import" {
 		way, again = "from", "slipway import "+OutermostStack(stack)+" --migrate-from-cloudformation"
 	}
@@ -68,11 +69,11 @@ type Former struct {
 // Former returns the zero value for a stack that CloudFormation never managed.
 func (r *Record) Former() Former {
 	var f Former
-	if r == nil || r.Extra[formerMember] == nil || unmarshal(r.Extra[formerMember], &f) != nil {
+	if r == nil || r.Extra[formerField] == nil || unmarshal(r.Extra[formerField], &f) != nil {
 		return Former{}
 	}
 	return f
 }
 
 // SetFormer records the stack's name and ID under CloudFormation.
-func (r *Record) SetFormer(f Former) { r.Extra = withMember(r.Extra, formerMember, f, f != Former{}) }
+func (r *Record) SetFormer(f Former) { r.Extra = withMember(r.Extra, formerField, f, f != Former{}) }

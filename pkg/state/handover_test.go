@@ -44,7 +44,8 @@ func TestTheNameAndIDUnderCloudFormationAreStored(t *testing.T) {
 	var none *Record
 	wantEqual(t, "without state", Former{}, none.Former())
 	wantEqual(t, "with an unreadable field", Former{}, decoded(t, stateWith("slipwayFormerly", `{"stackId":"id","stackName":7}`)).Former())
-	r, former := rec("App", "1"), Former{StackID: "arn:aws:cloudformation:eu-west-1:111111111111:stack/Old/1", StackName: "Old"}
+	r := rec("App", "1")
+	former := Former{StackID: "arn:aws:cloudformation:eu-west-1:111111111111:stack/Old/1", StackName: "Old"}
 	r.SetFormer(former)
 	r = reloaded(t, r)
 	wantEqual(t, "the stored values", former, r.Former())

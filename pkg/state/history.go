@@ -37,7 +37,8 @@ func (s *Store) ForgetDeployments(ctx context.Context, stack, region, newest str
 		return err
 	}
 	if etag != "" {
-		x.Runs, x.LastModified = slices.DeleteFunc(x.Runs, func(r DeploymentRun) bool { return r.RunID <= newest }), s.now().UnixMilli()
+		x.Runs = slices.DeleteFunc(x.Runs, func(r DeploymentRun) bool { return r.RunID <= newest })
+		x.LastModified = s.now().UnixMilli()
 		body, err := pretty(x)
 		if err == nil {
 			_, err = s.put(ctx, s.stackKey(stack, region, layout.DeploymentIndex), body, etag, nil)
@@ -46,5 +47,5 @@ func (s *Store) ForgetDeployments(ctx context.Context, stack, region, newest str
 			return fmt.Errorf("pruning the deployments index of stack %s: %w", stack, err)
 		}
 	}
-	return s.pruneDeployments(ctx, stack, region, newest+"\x00") // the first text that sorts after it
+	return s.pruneDeployments(ctx, stack, region, newest+"\x00") // the smallest string after newest
 }

@@ -35,7 +35,8 @@ func TestForgetDeploymentsRemovesARunAndAllEarlierOnes(t *testing.T) {
 			s, _, _ := newStore(t)
 			var want []string
 			for i := 1; i <= 3; i++ {
-				if run := write(t, s, i); i > c.newest {
+				run := write(t, s, i)
+				if i > c.newest {
 					want = append(want, run.RunID)
 				}
 			}

@@ -20,10 +20,10 @@ import (
 // so a stack with the same name in another account or region, or at another time, gets different ones. The ID is never displayed, because
 // it would let others predict the names.
 
-// NewInstanceID makes the instance id of a new stack.
+// NewInstanceID generates the instance ID of a new stack.
 func NewInstanceID() string { return uuid.NewString() }
 
-// ValidInstanceID reports whether s is an instance id: a UUID of version 4 in lower case.
+// ValidInstanceID reports whether s is an instance ID: a UUID of version 4 in lower case.
 func ValidInstanceID(s string) bool {
 	id, err := uuid.Parse(s)
 	return err == nil && id.Version() == 4 && id.Variant() == uuid.RFC4122 && id.String() == s
@@ -81,7 +81,7 @@ func (s *Store) instanceKey(stack, region string) string {
 	return s.stackKey(stack, region, layout.StackInstance)
 }
 
-// LoadInstance returns the instance id that an interrupted first deploy has left, or ErrNotFound.
+// LoadInstance returns the instance ID that an interrupted first deploy has left, or ErrNotFound.
 func (s *Store) LoadInstance(ctx context.Context, stack, region string) (InstanceFile, error) {
 	file := layout.StackInstance.Name()
 	obj, err := s.Objects.Get(ctx, s.instanceKey(stack, region))

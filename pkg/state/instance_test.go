@@ -29,7 +29,7 @@ func TestNamesAndStackIDsAreThoseOfCdkd(t *testing.T) {
 	}
 }
 
-func TestEveryLifeOfAResourceHasAnotherGeneration(t *testing.T) {
+func TestEveryRecreationGetsANewGeneration(t *testing.T) {
 	r := &Record{StackInstanceID: instance, RetiredNameGenerations: map[string]int{"Back": 2}}
 	taken := &Resource{PhysicalID: "App-Queue4A7E3555-" + NameSuffix(instance, "Queue4A7E3555", 1)}
 	for _, c := range []struct {
@@ -69,9 +69,9 @@ func TestAnInstanceFileIsReadOrRefused(t *testing.T) {
 		var version *VersionError
 		switch {
 		case want == "" && (err != nil || got.StackInstanceID != instance):
-			t.Errorf("%s: %+v, %v", body, got, err)
+			t.Errorf("%s: got %+v, %v, want instance ID %s", body, got, err, instance)
 		case want == "newer" && !errors.As(err, &version), want == "damaged" && !IsDamaged(err):
-			t.Errorf("%s: %v", body, err)
+			t.Errorf("%s: got %v, want the error for a %s file", body, err, want)
 		}
 	}
 }

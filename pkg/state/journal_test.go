@@ -23,7 +23,7 @@ func TestSegmentsAreAppendedNewestLast(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	// A run that reports again replaces what it reported.
+	// A second segment of the same run replaces the first.
 	if err := s.AppendSegment(t.Context(), "App", "eu-west-1", segment("1", ReasonRollbackClean)); err != nil {
 		t.Fatal(err)
 	}
@@ -32,7 +32,8 @@ func TestSegmentsAreAppendedNewestLast(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := []Segment{segment("2", ReasonNoRollback), segment("1", ReasonRollbackClean)}
-	want[0].Timestamp, want[1].Timestamp = start.UnixMilli(), start.UnixMilli()
+	want[0].Timestamp = start.UnixMilli()
+	want[1].Timestamp = start.UnixMilli()
 	if d := cmp.Diff(&Journal{JournalVersion: 1, StackName: "App", Region: "eu-west-1", Segments: want}, j); d != "" {
 		t.Fatalf("(-want +got):\n%s", d)
 	}
@@ -102,7 +103,7 @@ func TestAJournalThatCannotBeTrustedIsRefused(t *testing.T) {
 	}
 }
 
-func TestUnknownMembersOfAJournalSurvive(t *testing.T) {
+func TestUnknownFieldsOfAJournalSurvive(t *testing.T) {
 	const data = `{"journalVersion":1,"stackName":"App","region":"r","segments":[{"timestamp":1,"reason":"interrupted","initialDeploy":true,` +
 		`"new":1,"operations":[{"logicalId":"R","changeType":"CREATE","resourceType":"T","properties":{},"x":{"y":1.0}}],` +
 		`"failedOperations":[{"logicalId":"R","changeType":"CREATE","resourceType":"T","z":null}]}],"future":[]}`

@@ -125,7 +125,7 @@ func fieldNames(v any) map[string]bool {
 	return names
 }
 
-// shape says in one word what a JSON value is: "a list", "null", "a string" …
+// shape describes the type of a JSON value for an error message, such as "a list" or "null".
 func shape(data json.RawMessage) string {
 	t := bytes.TrimLeft(data, " \t\r\n")
 	if len(t) == 0 {
@@ -148,7 +148,7 @@ func shape(data json.RawMessage) string {
 
 func is(data json.RawMessage, want string) bool { return shape(data) == want }
 
-// integer reads a number, as an integer where it is one; anything else is 0.
+// integer parses a JSON number and truncates any fraction. It returns 0 for any other value.
 func integer(raw json.RawMessage) int64 {
 	if n, err := strconv.ParseInt(string(raw), 10, 64); err == nil {
 		return n
@@ -160,7 +160,7 @@ func integer(raw json.RawMessage) int64 {
 	return int64(f)
 }
 
-// asObject decodes an object, or fails naming the shape that it found.
+// asObject decodes a JSON object. For any other value, the error names its type.
 func asObject(data json.RawMessage) (map[string]json.RawMessage, error) {
 	if !is(data, "an object") {
 		return nil, fmt.Errorf("it is %s and not an object", shape(data))

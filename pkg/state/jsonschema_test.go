@@ -9,7 +9,7 @@ import (
 
 func TestJSONSchemas(t *testing.T) {
 	resource := shapes.Of(t, resourceJSON{}, shapes.Options{})
-	// The record is printed as it is stored, and cdkd leaves out more than Slipway.
+	// The state is printed as it is stored, and cdkd leaves out more than Slipway.
 	resource.Required = []string{"physicalId", "resourceType"}
 	resource.Properties[constructPath] = &shapes.Schema{Type: "string"} // kept in Extra
 	resource.Properties[baselineField] = shapes.Of(t, baselineJSON{}, shapes.Options{})

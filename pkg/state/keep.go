@@ -10,7 +10,7 @@ import (
 const (
 	// renewEvery leaves time for five more attempts before the lock expires.
 	renewEvery = LockTTL / 6
-	// renewRetry is the pause after a renewal that failed for another reason than loss.
+	// renewRetry is the pause before retrying a failed renewal, if the lock was not lost.
 	renewRetry = 15 * time.Second
 	// staleMargin is how long before the lock's end the work is cancelled.
 	staleMargin = LockTTL / 6
@@ -40,7 +40,7 @@ func (l *Lock) keep(ctx context.Context) error {
 	c := l.store.clock()
 	due := c.Now().Add(renewEvery)
 	for {
-		// A scaled clock sleeps for less than it is asked to: go by the time.
+		// A scaled clock wakes up early, so check the time again after each sleep.
 		if now := c.Now(); now.Before(due) {
 			if c.Sleep(ctx, due.Sub(now)) != nil {
 				return nil

@@ -10,10 +10,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
-// Region canonicalises a region for keys: lower case (docs/state-format.md#keys).
+// Region normalizes a region name to lowercase for use in keys (docs/state-format.md#keys).
 func Region(region string) string { return strings.ToLower(strings.TrimSpace(region)) }
 
-// ValidStackName reports whether CloudFormation would take a name for a stack
+// ValidStackName reports whether CloudFormation accepts a stack name
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/APIReference/API_CreateStack.html).
 func ValidStackName(name string) bool { return stackNamePattern().MatchString(name) }
 
@@ -28,13 +28,13 @@ func OutermostStack(name string) string {
 	return outermost
 }
 
-// within reports whether a stack is another one, or nested in that.
+// within reports whether name is the stack other or one of its nested stacks.
 func within(name, other string) bool { return name == other || strings.HasPrefix(name, other+"~") }
 
 // AccountsFolder is the folder below a store's prefix that holds the prefixes of other accounts. It is not a valid stack name.
 const AccountsFolder = layout.AccountsFolder
 
-// OfAccount returns the store of the stacks of another account than the bucket's own.
+// OfAccount returns the store for the stacks of an account other than the bucket's own.
 func (s *Store) OfAccount(account string) *Store {
 	return &Store{Objects: s.Objects, Clock: s.Clock, Account: account, Prefix: s.prefix() + "/" + AccountsFolder + "/" + account}
 }

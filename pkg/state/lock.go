@@ -18,7 +18,7 @@ import (
 // LockTTL is how long a lock is valid after it is acquired or renewed (docs/state-format.md#lock).
 const LockTTL = 30 * time.Minute
 
-// LockInfo is lock.json (docs/state-format.md#lock): milliseconds since 1970.
+// LockInfo is the content of lock.json (docs/state-format.md#lock). Its times are Unix milliseconds.
 type LockInfo struct {
 	Owner     string `json:"owner"`
 	Timestamp int64  `json:"timestamp"`
@@ -51,7 +51,7 @@ type Lock struct {
 	over  bool // released or lost
 }
 
-// Info returns what the lock says now.
+// Info returns the lock's current content.
 func (l *Lock) Info() LockInfo {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -166,7 +166,8 @@ func (l *Lock) Renew(ctx context.Context) error {
 	return l.ifMine(ctx, "renewing", func(etag string) error {
 		newETag, err := l.store.Objects.Put(ctx, l.key(), body, objectstore.Condition{IfMatch: etag})
 		if err == nil {
-			l.info, l.etag = info, newETag
+			l.info = info
+			l.etag = newETag
 		}
 		return err
 	}, false)
@@ -240,7 +241,8 @@ func (s *Store) ReadLock(ctx context.Context, stack, region string) (StandingLoc
 	}
 	held := StandingLock{Stack: stack, Region: Region(region), ETag: obj.ETag}
 	if !is(obj.Body, "an object") || json.Unmarshal(bytes.TrimSpace(obj.Body), &held.LockInfo) != nil {
-		held.LockInfo, held.Unreadable = LockInfo{}, true
+		held.LockInfo = LockInfo{}
+		held.Unreadable = true
 	}
 	return held, nil
 }

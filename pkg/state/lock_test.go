@@ -143,7 +143,7 @@ func TestAnUnreadableLockExcludesAndCanBeRemoved(t *testing.T) {
 		_, err := s.Acquire(t.Context(), "App", "eu-west-1", mine, "deploy")
 		locked := AsLocked(err)
 		if locked == nil || !locked.Standing.Unreadable || !strings.Contains(err.Error(), "unreadable") || !strings.Contains(err.Error(), "force-unlock") {
-			t.Fatalf("%q: %v", data, err)
+			t.Fatalf("%q: got %v, want a LockedError about an unreadable lock that suggests force-unlock", data, err)
 		}
 		if _, err := s.TakeOver(t.Context(), locked.Standing, mine, "deploy"); AsLocked(err) == nil {
 			t.Fatalf("%q: TakeOver = %v", data, err)
@@ -165,7 +165,7 @@ func TestForceUnlockWithoutLockSaysSo(t *testing.T) {
 	}
 }
 
-func TestForceUnlockRemovesTheVersion1LockOfAVersion1Record(t *testing.T) {
+func TestForceUnlockRemovesTheLockOfVersion1State(t *testing.T) {
 	s, _, _ := newStore(t)
 	put(t, s, "cdkd/App/lock.json", "{}")
 	if _, err := s.ForceUnlock(t.Context(), "App", "eu-west-1"); err != nil || body(t, s, "cdkd/App/lock.json") == "" {
@@ -359,7 +359,7 @@ func TestTakeOverReplacesExactlyTheLockThatWasRead(t *testing.T) {
 	}
 }
 
-func TestLostAnswersOfTheLock(t *testing.T) {
+func TestLockWritesSurviveLostResponses(t *testing.T) {
 	s, f, clk := newStore(t)
 	f.again = true
 	lose := func() { f.after = f.writes + 1 }
@@ -382,7 +382,7 @@ func TestLostAnswersOfTheLock(t *testing.T) {
 	if err := l.Release(t.Context()); err != nil {
 		t.Fatalf("Release = %v", err)
 	}
-	// Two each, and a third for the renewal, which is simply made again.
+	// Each call writes twice, and the renewal writes a third time when it is retried.
 	if f.writes != 9 {
 		t.Fatalf("%d writes: the faults did not all happen", f.writes)
 	}
@@ -428,7 +428,7 @@ func TestOwners(t *testing.T) {
 	}
 }
 
-func TestLockedRegionsFindsTheLockOfAStackWithoutRecord(t *testing.T) {
+func TestLockedRegionsFindsTheLockOfAStackWithoutState(t *testing.T) {
 	s, _, _ := newStore(t)
 	for _, key := range []string{
 		"cdkd/App/us-west-2/lock.json", "cdkd/App/eu-west-1/lock.json", "cdkd/App/lock.json", "cdkd/App2/eu-west-1/lock.json",
@@ -445,16 +445,16 @@ func TestLockedRegionsFindsTheLockOfAStackWithoutRecord(t *testing.T) {
 	}
 }
 
-// keeping plays a test with a lock in a bubble.
+// keeping runs a test with a lock in a synctest bubble.
 func keeping(t *testing.T, play func(t *testing.T, s *Store, f *faulty, l *Lock)) {
 	synctest.Test(t, func(t *testing.T) {
 		s, f, _ := newStore(t)
-		s.Clock = nil // the time of the bubble
+		s.Clock = nil // use synctest's fake time
 		play(t, s, f, acquire(t, s, mine))
 	})
 }
 
-// pass lets time go by, and Keep do what is due.
+// pass advances the time and lets Keep make the renewals that are due.
 func pass(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()
@@ -464,7 +464,8 @@ func TestKeepRenewsUntilItIsStopped(t *testing.T) {
 	keeping(t, func(t *testing.T, s *Store, f *faulty, l *Lock) {
 		ctx, stop := l.Keep(t.Context())
 		for i := range 20 {
-			if pass(renewEvery); readLock(t, s).Expired(time.Now()) {
+			pass(renewEvery)
+			if readLock(t, s).Expired(time.Now()) {
 				t.Fatalf("expired after %d rounds", i)
 			}
 		}
@@ -476,7 +477,8 @@ func TestKeepRenewsUntilItIsStopped(t *testing.T) {
 		if ctx.Err() == nil || errors.Is(context.Cause(ctx), ErrLockLost) {
 			t.Fatalf("after stop: %v", context.Cause(ctx))
 		}
-		if pass(renewEvery); f.writes != writes {
+		pass(renewEvery)
+		if f.writes != writes {
 			t.Fatal("it renews after it was stopped")
 		}
 		if err := l.Release(t.Context()); err != nil {
@@ -490,7 +492,8 @@ func TestKeepCancelsTheWorkWhenTheLockIsLost(t *testing.T) {
 		ctx, stop := l.Keep(t.Context())
 		defer stop()
 		foreign(t, s, time.Now())
-		if pass(renewEvery); !errors.Is(context.Cause(ctx), ErrLockLost) {
+		pass(renewEvery)
+		if !errors.Is(context.Cause(ctx), ErrLockLost) {
 			t.Fatalf("cause is %v", context.Cause(ctx))
 		}
 	})

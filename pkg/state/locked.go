@@ -14,7 +14,7 @@ type LockedError struct {
 	Region string
 	// Standing is the existing lock as it was read.
 	Standing StandingLock
-	// Now is when it was read; the message counts from it.
+	// Now is when the lock was read. The durations in the message are relative to it.
 	Now time.Time
 }
 
@@ -36,7 +36,8 @@ func (e *LockedError) Summary() string {
 
 // Error says who holds the lock, for what, since when and until when, and what can be done.
 func (e *LockedError) Error() string {
-	stack, region := Printable(e.Stack), Printable(e.Region)
+	stack := Printable(e.Stack)
+	region := Printable(e.Region)
 	unlock := fmt.Sprintf("`slipway force-unlock %s`", stack)
 	if e.Standing.Unreadable {
 		return fmt.Sprintf("stack %s in %s is locked by an unreadable lock file: make sure that no deploy of the stack is running, then run %s",

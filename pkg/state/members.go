@@ -29,7 +29,7 @@ func wholeNumber(v any) (int, bool) {
 	return int(f), true
 }
 
-func (d *decoder) members(m map[string]any, rec *Record) {
+func (d *decoder) fields(m map[string]any, rec *Record) {
 	rec.ExportNames = d.exportNames(m)
 	rec.StackInstanceID = d.text(m, "stackInstanceId", false, "", "stackInstanceId")
 	if _, there := m["stackInstanceId"]; there && !ValidInstanceID(rec.StackInstanceID) {
@@ -55,7 +55,7 @@ func (d *decoder) members(m map[string]any, rec *Record) {
 	}
 }
 
-func (d *decoder) resourceMembers(m map[string]any, res *Resource, logicalID string, at func(string) string) {
+func (d *decoder) resourceFields(m map[string]any, res *Resource, logicalID string, at func(string) string) {
 	res.NameGeneration = d.generation(m, "nameGeneration", logicalID, at("nameGeneration"))
 	res.NameGenerationHigh = d.generation(m, "nameGenerationHigh", logicalID, at("nameGenerationHigh"))
 	res.UnsettledProperties = d.strings(m, "unsettledProperties", logicalID, at("unsettledProperties"))

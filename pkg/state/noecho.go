@@ -11,7 +11,8 @@ const masked = "***"
 // MarkNoEcho records where "***" replaces NoEcho values. properties says that the properties have such values, and attributes that the
 // provider declared the attributes secret.
 func (r *Resource) MarkNoEcho(properties, attributes bool) {
-	r.NoEchoLeaves, r.NoEchoAttributeNames = nil, nil
+	r.NoEchoLeaves = nil
+	r.NoEchoAttributeNames = nil
 	if properties {
 		r.NoEchoLeaves = maskedLeaves(nil, nil, r.Properties)
 	}

@@ -6,7 +6,8 @@ import (
 )
 
 func TestMarkNoEchoStoresThePositionsOfMaskedValues(t *testing.T) {
-	leaves, names := [][]any{{"Password"}, {"Users", json.Number("1"), "Key"}}, []string{"Id", "Token"}
+	leaves := [][]any{{"Password"}, {"Users", json.Number("1"), "Key"}}
+	names := []string{"Id", "Token"}
 	for _, c := range []struct {
 		name   string
 		leaves [][]any
@@ -22,7 +23,8 @@ func TestMarkNoEchoStoresThePositionsOfMaskedValues(t *testing.T) {
 			res := r.Resources["R"]
 			res.Properties = map[string]any{"Name": "a***", "Password": "***", "Users": []any{"root", map[string]any{"Key": "***"}}}
 			res.Attributes = map[string]any{"Token": "***", "Id": "***"}
-			res.NoEchoLeaves, res.NoEchoAttributeNames = [][]any{{"Stale"}}, []string{"Stale"}
+			res.NoEchoLeaves = [][]any{{"Stale"}}
+			res.NoEchoAttributeNames = []string{"Stale"}
 			res.MarkNoEcho(c.leaves != nil, c.names != nil)
 			got := reloaded(t, r).Resources["R"]
 			wantEqual(t, "the leaves", c.leaves, got.NoEchoLeaves)

@@ -8,9 +8,9 @@ import (
 // ownerMark separates the caller from the run ID in an owner string.
 const ownerMark = ":slipway:"
 
-// Owner is the owner string of a run's lock: "user@host:slipway:{runID}", where cdkd writes
-// "user@host:pid" (docs/state-format.md#lock). It is unique per run, so a process that finds it knows whose lock it is
-// and whether that run still lives.
+// Owner is the owner string of a run's lock: "user@host:slipway:{runID}", where cdkd writes "user@host:pid"
+// (docs/state-format.md#lock). It is unique per run, so a process that finds it knows whose lock it is and whether that run is still
+// active.
 func Owner(caller, runID string) string {
 	return cmp.Or(Printable(caller), "unknown") + ownerMark + runID
 }

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestTheOrderInsideUnknownMembersDoesNotMatter(t *testing.T) {
+func TestKeyOrderInUnknownFieldsDoesNotMatter(t *testing.T) {
 	for name, place := range map[string]func(r *Record, extra map[string]json.RawMessage){
 		"of a record":             func(r *Record, extra map[string]json.RawMessage) { r.Extra = extra },
 		"of a resource":           func(r *Record, extra map[string]json.RawMessage) { r.Resources["R"].Extra = extra },
@@ -45,19 +45,19 @@ func TestWhatCannotBeEncodedHasNoDigest(t *testing.T) {
 	}
 }
 
-func TestADamagedRecordIsRefusedWhereverItIsRead(t *testing.T) {
+func TestDamagedStateIsRejectedByEveryReader(t *testing.T) {
 	for name, into := range map[string]any{"a record": &Record{}, "a resource": &Resource{}} {
 		if err := json.Unmarshal([]byte(`{"version":8,"resources":[],"properties":[]}`), into); !IsDamaged(err) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want a DamagedError", name, err)
 		}
 	}
 }
 
-func TestAPreviewSaysThatItIsOne(t *testing.T) {
+func TestALenientReadWarnsThatItIsAPreview(t *testing.T) {
 	data := []byte(fmt.Sprintf(`{"version":%d,"stackName":"App","resources":[],"outputs":{},"lastModified":1}`, SchemaVersion))
 	_, found, err := DecodeLenient(data)
 	if err != nil || len(found) != 1 || found[0].Next != nextUnread {
-		t.Errorf("%+v, %v", found, err)
+		t.Errorf("got %+v, %v, want one warning with the next step %q", found, err, nextUnread)
 	}
 	var damaged *DamagedError
 	if err := Check(data); !errors.As(err, &damaged) || damaged.Diagnostics[0].Next != nextRestore {
@@ -65,7 +65,7 @@ func TestAPreviewSaysThatItIsOne(t *testing.T) {
 	}
 }
 
-func TestTheIndexIsBelievedWhereItStands(t *testing.T) {
+func TestAnExistingIndexIsTrusted(t *testing.T) {
 	s, _, _ := newStore(t)
 	put(t, s, "cdkd/App/eu-west-1/deployments/index.json",
 		`{"indexVersion":1,"stackName":"App","region":"eu-west-1","runs":[{"runId":"20301129T210100000Z-0","command":"deploy"}],"lastModified":1}`)

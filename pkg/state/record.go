@@ -32,11 +32,11 @@ type Record struct {
 	// is true if AWS::StackId is derived from it.
 	StackInstanceID     string
 	StackIDFromInstance bool
-	// RetiredNameGenerations are the highest generations of the resources that have left the stack, by logical id.
+	// RetiredNameGenerations are the highest generations of the resources that have left the stack, by logical ID.
 	RetiredNameGenerations map[string]int
 	// Superseded are the replaced resources that cdkd has not deleted yet.
 	Superseded []Superseded
-	// TerminationProtection: the stack was deployed as a protected one.
+	// TerminationProtection is true if the stack was deployed with termination protection.
 	TerminationProtection bool
 	// SignalReceiver is the CloudFormation stack that receives the signals of the stack's instances, "" for none.
 	// AWS::StackId is its ARN.
@@ -56,7 +56,7 @@ type Resource struct {
 	ResourceType string
 	// Properties are the resolved desired properties, secrets as their {{resolve:…}} text or "***".
 	Properties map[string]any
-	// ObservedProperties is the live model read after the last step: the drift baseline. nil when absent.
+	// ObservedProperties are the live properties read after the last operation, or nil. They are the baseline for drift detection.
 	ObservedProperties  map[string]any
 	Attributes          map[string]any
 	Dependencies        []string

@@ -43,7 +43,7 @@ func (s *Store) PrefixOf(ctx context.Context, stack, region string) (string, err
 // OwnPrefix returns this store's prefix, in the form that a marker uses.
 func (s *Store) OwnPrefix() string { return s.prefix() }
 
-// Unregister removes the marker of a stack that is gone, where it names this store's prefix.
+// Unregister removes a deleted stack's marker if it names this store's prefix.
 func (s *Store) Unregister(ctx context.Context, stack, region string) error {
 	prefix, err := s.PrefixOf(ctx, stack, region)
 	if err != nil || prefix != s.prefix() {

@@ -10,7 +10,8 @@ import (
 
 func TestOnlyAMarkerOfOurPrefixIsRemoved(t *testing.T) {
 	for prefix, left := range map[string]string{"cdkd": "", "theirs": "theirs"} {
-		ctx, s := t.Context(), &Store{Objects: &memory.Objects{}}
+		ctx := t.Context()
+		s := &Store{Objects: &memory.Objects{}}
 		_, put := s.Objects.Put(ctx, registryKey("App", "eu-west-1"), []byte(`{"prefix":"`+prefix+`"}`), objectstore.Condition{})
 		removed := s.Unregister(ctx, "App", "eu-west-1")
 		got, read := s.PrefixOf(ctx, "App", "eu-west-1")

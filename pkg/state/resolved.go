@@ -22,17 +22,17 @@ type Resolved struct {
 	Value string   `json:"value"`
 }
 
-const resolvedMember = "slipwayResolved"
+const resolvedField = "slipwayResolved"
 
 // SetResolved records the resolved values that were sent, replacing the previous ones.
 func (r *Resource) SetResolved(list []Resolved) {
-	r.Extra = withMember(r.Extra, resolvedMember, list, len(list) > 0)
+	r.Extra = withMember(r.Extra, resolvedField, list, len(list) > 0)
 }
 
 // SetResolved records the resolved values of the outputs, and reports whether they changed.
 func (r *Record) SetResolved(list []Resolved) (changed bool) {
 	was := resolvedAs(r.Outputs, r.Extra, true)
-	r.Extra = withMember(r.Extra, resolvedMember, list, len(list) > 0)
+	r.Extra = withMember(r.Extra, resolvedField, list, len(list) > 0)
 	return !reflect.DeepEqual(was, resolvedAs(r.Outputs, r.Extra, true))
 }
 
@@ -41,7 +41,7 @@ func (r *Resource) Resolved() []Resolved { return resolvedIn(r.Extra) }
 
 func resolvedIn(extra map[string]json.RawMessage) []Resolved {
 	var list []Resolved
-	if raw := extra[resolvedMember]; raw == nil || unmarshal(raw, &list) != nil {
+	if raw := extra[resolvedField]; raw == nil || unmarshal(raw, &list) != nil {
 		return nil
 	}
 	return slices.DeleteFunc(list, func(at Resolved) bool { return len(at.Path) == 0 })
@@ -52,27 +52,28 @@ func (r *Resource) ResolvedProperties() map[string]any {
 	return resolvedAs(r.Properties, r.Extra, true)
 }
 
-// ResolvedExports are Exports as the file has them, and as cdkd expects them in the index.
+// ResolvedExports is like Exports, but with plain SSM references resolved, as in the state file. cdkd expects this form in the index.
 func (r *Record) ResolvedExports() map[string]any { return resolvedAs(r.Exports(), r.Extra, true) }
 
-// withMember returns the fields with one set, or removed if there is false. It does not modify its argument.
-func withMember(members map[string]json.RawMessage, name string, v any, there bool) map[string]json.RawMessage {
-	if !there {
-		if members[name] == nil {
-			return members
+// withMember returns the fields with one set, or removed if present is false. It does not modify its argument.
+func withMember(fields map[string]json.RawMessage, name string, v any, present bool) map[string]json.RawMessage {
+	if !present {
+		if fields[name] == nil {
+			return fields
 		}
-		return without(members, map[string]bool{name: true})
+		return without(fields, map[string]bool{name: true})
 	}
-	with := collections.Merge(members)
-	with[name], _ = format.Marshal(v) // texts and flags
+	with := collections.Merge(fields)
+	with[name], _ = format.Marshal(v) // strings and booleans always encode
 	return with
 }
 
 // resolvedAs returns properties or outputs with resolved values, as in the file, or with references if values is false.
-func resolvedAs(members map[string]any, extra map[string]json.RawMessage, values bool) map[string]any {
-	var all any = members
+func resolvedAs(fields map[string]any, extra map[string]json.RawMessage, values bool) map[string]any {
+	var all any = fields
 	for _, at := range resolvedIn(extra) {
-		from, to := at.Value, at.Text
+		from := at.Value
+		to := at.Text
 		if values {
 			from, to = to, from
 		}
@@ -91,9 +92,9 @@ func swapped(v any, path []string, from, to string) any {
 	}
 	switch in := v.(type) {
 	case map[string]any:
-		if member, there := in[path[0]]; there {
+		if field, present := in[path[0]]; present {
 			in = maps.Clone(in)
-			in[path[0]] = swapped(member, path[1:], from, to)
+			in[path[0]] = swapped(field, path[1:], from, to)
 			return in
 		}
 	case []any:

@@ -7,14 +7,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-func TestTheFileHasTheValueOfAPlainReferenceAndTheRecordItsText(t *testing.T) {
+func TestAPlainReferenceIsResolvedInTheFileButNotInMemory(t *testing.T) {
 	const text = "{{resolve:ssm:/a}}"
 	r := &state.Resource{PhysicalID: "p", ResourceType: "T", Properties: map[string]any{"Names": []any{text}}}
 	released, _ := r.MarshalJSON()
 	r.SetResolved([]state.Resolved{{Path: []string{"Names", "0"}, Text: text, Value: "one"}})
 	file, _ := r.MarshalJSON()
 	if !strings.Contains(string(file), `"Names":["one"]`) {
-		t.Fatalf("%s", file)
+		t.Fatalf("got %s, want the resolved value in Names", file)
 	}
 	byCdkd := strings.Replace(string(file), `["one"]`, `["two"]`, 1)
 	for body, want := range map[string]string{string(released): text, string(file): text, byCdkd: "two"} {
@@ -33,10 +33,11 @@ func TestTheFileHasTheValueOfAPlainReferenceInAnOutput(t *testing.T) {
 	rec := &state.Record{Version: 8, StackName: "App", Outputs: map[string]any{"Name": text}}
 	released, _ := rec.MarshalJSON()
 	list := []state.Resolved{{Path: []string{"Name"}, Text: text, Value: "one"}}
-	news, again := rec.SetResolved(list), rec.SetResolved(list)
+	changed := rec.SetResolved(list)
+	again := rec.SetResolved(list)
 	file, _ := rec.MarshalJSON()
-	if !news || again || !strings.Contains(string(file), `"Name":"one"`) || rec.ResolvedExports()["Name"] != "one" {
-		t.Fatalf("%t, %t, %s", news, again, file)
+	if !changed || again || !strings.Contains(string(file), `"Name":"one"`) || rec.ResolvedExports()["Name"] != "one" {
+		t.Fatalf("got changed %t, changed again %t and file %s, want true, false and the resolved value in Name", changed, again, file)
 	}
 	byCdkd := strings.Replace(string(file), `"Name":"one"`, `"Name":"two"`, 1)
 	for body, want := range map[string]string{string(released): text, string(file): text, byCdkd: "two"} {

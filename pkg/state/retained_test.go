@@ -7,7 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 )
 
-func TestWhatDestroysKeepAddsUpOnce(t *testing.T) {
+func TestRetainedResourcesAccumulateWithoutDuplicates(t *testing.T) {
 	objects := &memory.Objects{}
 	s := &Store{Objects: objects}
 	for _, id := range []string{"first", "second", "first"} {
@@ -16,6 +16,6 @@ func TestWhatDestroysKeepAddsUpOnce(t *testing.T) {
 		}
 	}
 	if got := objects.Bodies("")["cdkd/App/eu-west-1/retained.json"]; strings.Count(got, "first") != 1 || strings.Count(got, "second") != 1 {
-		t.Error(got)
+		t.Errorf("got %v, want first and second once each", got)
 	}
 }

@@ -46,8 +46,7 @@ func samples(t testing.TB, root, match string) []string {
 	return found
 }
 
-// sameFile demands that the two texts are the same file but for the order of members: the same lines, and
-// the same content.
+// sameFile checks that two files have the same lines and the same content, ignoring key order.
 func sameFile(t *testing.T, path string, want, got []byte) {
 	t.Helper()
 	lines := func(data []byte) []string {
@@ -68,10 +67,10 @@ func sameJSON(t *testing.T, what string, want, got []byte) {
 	t.Helper()
 	var w, g any
 	if err := unmarshal(want, &w); err != nil {
-		t.Fatalf("%s: %v", what, err)
+		t.Fatalf("%s: unexpected error: %v", what, err)
 	}
 	if err := unmarshal(got, &g); err != nil {
-		t.Fatalf("%s: %v", what, err)
+		t.Fatalf("%s: unexpected error: %v", what, err)
 	}
 	if d := cmp.Diff(w, g); d != "" {
 		t.Fatalf("%s (-want +got):\n%s", what, d)
@@ -96,13 +95,14 @@ func checkRoundTrips(t *testing.T, root string) {
 				}
 				v, err := decode(data)
 				if err != nil {
-					t.Fatalf("%s: %v", path, err)
+					t.Fatalf("%s: unexpected error: %v", path, err)
 				}
 				got, err := v.Encode()
 				if err != nil {
-					t.Fatalf("%s: %v", path, err)
+					t.Fatalf("%s: unexpected error: %v", path, err)
 				}
-				// cdkd's "orphan" writes it, nothing else does; absent means the same (docs/state-format.md#state-file).
+				// Only cdkd's orphan command writes an empty list of dependencies. It is equivalent to an absent list
+				// (docs/state-format.md#state-file).
 				data = noDependencies.ReplaceAll(data, nil)
 				sameFile(t, path, data, got)
 			}
@@ -131,11 +131,11 @@ func checkKnownKeys(t *testing.T, root string) {
 			t.Fatal(err)
 		}
 		if rec.Extra != nil {
-			t.Errorf("%s: %v", path, rec.Extra)
+			t.Errorf("%s: got the unknown fields %v, want none", path, rec.Extra)
 		}
 		for id, r := range rec.Resources {
 			if r.Extra != nil {
-				t.Errorf("%s: %s: %v", path, id, r.Extra)
+				t.Errorf("%s: %s: got the unknown fields %v, want none", path, id, r.Extra)
 			}
 		}
 	}
@@ -149,7 +149,7 @@ func checkEventRoundTrips(t *testing.T, root string) {
 		}
 		events, err := DecodeEvents(data)
 		if err != nil {
-			t.Fatalf("%s: %v", path, err)
+			t.Fatalf("%s: unexpected error: %v", path, err)
 		}
 		got, err := EncodeEvents(events)
 		if err != nil {

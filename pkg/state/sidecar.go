@@ -177,7 +177,9 @@ func DecodeSidecar(data []byte, stack string) (*Sidecar, error) {
 // SaveSidecar writes only the sidecar, for a change that leaves the state as it is, such as the deletion of a replaced resource. etag and
 // the errors are as for Save.
 func (s *Store) SaveSidecar(ctx context.Context, c *Sidecar, etag string) (string, error) {
-	c.Version, c.LastModified, c.Region = SidecarVersion, s.now().UnixMilli(), Region(c.Region)
+	c.Version = SidecarVersion
+	c.LastModified = s.now().UnixMilli()
+	c.Region = Region(c.Region)
 	if c.StackName == "" || c.Region == "" {
 		return "", errors.New("saving a sidecar: it names no stack or no region")
 	}
@@ -249,7 +251,8 @@ func (s *Store) SaveWithSidecar(ctx context.Context, save Save) (Saved, error) {
 		same := *save.Sidecar
 		c = &same
 	}
-	c.StackName, c.Region = rec.StackName, rec.Region
+	c.StackName = rec.StackName
+	c.Region = rec.Region
 	if save.Was != digest {
 		var previous *Generation
 		if g := c.For(save.Was); g != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// pair is what a process finds: a record and a sidecar.
+// pair is a loaded state with its sidecar.
 type pair struct {
 	rec     *Record
 	etag    string
@@ -35,7 +35,7 @@ func load(t *testing.T, s *Store) pair {
 	return p
 }
 
-// saving is what the n-th run saves over p: a record, parameters and an old half that all say n.
+// saving returns what run n saves over p: a state, parameters and a replaced resource, all marked with n.
 func (p pair) saving(n string) Save {
 	sc := &Sidecar{}
 	if p.sidecar != nil {
@@ -51,8 +51,7 @@ func (p pair) saving(n string) Save {
 	}
 }
 
-// check demands that whatever stands fits together: the generation is that of the record, and no old half is
-// what the record still holds.
+// check verifies that the stored files are consistent. The generation matches the state, and no resource in the state awaits cleanup.
 func (p pair) check(t *testing.T) {
 	t.Helper()
 	g := p.sidecar.For(p.digest)
@@ -76,7 +75,7 @@ func (p pair) check(t *testing.T) {
 	}
 }
 
-func TestASidecarFollowsItsRecord(t *testing.T) {
+func TestASidecarFollowsItsState(t *testing.T) {
 	s, f, _ := newStore(t)
 	for i := 1; i <= 4; i++ {
 		p := load(t, s)
@@ -108,9 +107,8 @@ func TestASidecarFollowsItsRecord(t *testing.T) {
 	}
 }
 
-// TestEveryCrashPointIsSafe lets a process die before and after each write of each save, and then others
-// come, which may die as well. Whatever stands in between always fits together, and a run that is repeated
-// gets through.
+// A process crashes before or after each write of each save, and its successors may crash too. The stored files are always consistent,
+// and a retried run succeeds.
 func TestEveryCrashPointIsSafe(t *testing.T) {
 	for writes := range 6 {
 		for _, after := range []bool{false, true} {
@@ -128,14 +126,14 @@ func TestEveryCrashPointIsSafe(t *testing.T) {
 							p := load(t, s)
 							p.check(t)
 							clk.Advance(time.Second)
-							// Each attempt is another run with another content: nothing is simply repeated.
+							// Each attempt is a new run with different content, not a retry.
 							_, err := s.SaveWithSidecar(t.Context(), p.saving(fmt.Sprintf("%d.%d", run, attempt)))
 							load(t, s).check(t)
 							if err == nil {
 								break
 							}
 							if !errors.Is(err, errCrash) || attempt > 3 {
-								t.Fatal(err)
+								t.Fatalf("got %v in attempt %d, want a simulated crash up to attempt 3", err, attempt)
 							}
 							if attempt == 0 && secondDies > 0 {
 								f.before = f.writes + secondDies
@@ -151,7 +149,7 @@ func TestEveryCrashPointIsSafe(t *testing.T) {
 	}
 }
 
-func TestASaveThatIsRepeatedAsItWasSucceeds(t *testing.T) {
+func TestAnIdenticalSaveIsIdempotent(t *testing.T) {
 	for _, breaks := range []func(*faulty, int){
 		func(f *faulty, n int) { f.after = n + 1 }, func(f *faulty, n int) { f.after = n + 2 },
 		func(f *faulty, n int) { f.before = n + 1 }, func(f *faulty, n int) { f.before = n + 2 },
@@ -167,9 +165,10 @@ func TestASaveThatIsRepeatedAsItWasSucceeds(t *testing.T) {
 			t.Fatalf("SaveWithSidecar = %v", err)
 		}
 		clk.Advance(time.Minute)
-		// As the same process would, with what it was told stands, and as a new one would, with what it has planned.
+		// Retry as the same process would, with the returned ETags, and as a new process would, with the original input.
 		again := save
-		again.Sidecar, again.SidecarETag = saved.Sidecar, saved.SidecarETag
+		again.Sidecar = saved.Sidecar
+		again.SidecarETag = saved.SidecarETag
 		for _, repeated := range []Save{again, save} {
 			if _, err := s.SaveWithSidecar(t.Context(), repeated); err != nil {
 				t.Fatalf("repeated: %v", err)
@@ -183,7 +182,7 @@ func TestASaveThatIsRepeatedAsItWasSucceeds(t *testing.T) {
 	}
 }
 
-func TestTheSDKsOwnRetryIsNoConflict(t *testing.T) {
+func TestAnSDKRetryIsNotAConflict(t *testing.T) {
 	for n := 1; n <= 4; n++ {
 		s, f, _ := newStore(t)
 		f.again = true
@@ -200,7 +199,7 @@ func TestTheSDKsOwnRetryIsNoConflict(t *testing.T) {
 	}
 }
 
-func TestARecordOfAnotherToolIsNotBound(t *testing.T) {
+func TestStateFromAnotherToolIsNotBound(t *testing.T) {
 	s, _, _ := newStore(t)
 	if _, err := s.SaveWithSidecar(t.Context(), load(t, s).saving("1")); err != nil {
 		t.Fatal(err)
@@ -219,18 +218,19 @@ func TestARecordOfAnotherToolIsNotBound(t *testing.T) {
 	if p.sidecar.Previous != nil {
 		t.Fatalf("a generation for a record that it never knew: %+v", p.sidecar.Previous)
 	}
-	// Written anew without a change, by whomever, it still is the same record.
+	// A state that any tool rewrites without changes still matches.
 	p.rec.LastModified = 0
 	save(t, s, p.rec, p.etag)
 	load(t, s).check(t)
 }
 
-func TestOfTwoWritersOneStopsBeforeTheRecord(t *testing.T) {
+func TestOneOfTwoWritersStopsBeforeWritingTheState(t *testing.T) {
 	s, f, _ := newStore(t)
 	if _, err := s.SaveWithSidecar(t.Context(), load(t, s).saving("1")); err != nil {
 		t.Fatal(err)
 	}
-	a, b := load(t, s), load(t, s)
+	a := load(t, s)
+	b := load(t, s)
 	if _, err := s.SaveWithSidecar(t.Context(), a.saving("2")); err != nil {
 		t.Fatal(err)
 	}
@@ -246,7 +246,7 @@ func TestOfTwoWritersOneStopsBeforeTheRecord(t *testing.T) {
 	if p.rec.Outputs["N"] != "2" {
 		t.Fatalf("the record says %v", p.rec.Outputs["N"])
 	}
-	// A record that changes between the two writes is not overwritten, and the sidecar does not claim it.
+	// A state that changes between the two writes is not overwritten, and the sidecar does not claim it.
 	p = load(t, s)
 	f.then = map[int]func(){f.writes + 2: func() {
 		put(t, &Store{Objects: f.Store}, s.StateKey("App", "eu-west-1"), stateWith("outputs", `{"N":"foreign"}`))
@@ -259,7 +259,7 @@ func TestOfTwoWritersOneStopsBeforeTheRecord(t *testing.T) {
 	}
 }
 
-func TestASidecarOfTheFuture(t *testing.T) {
+func TestASidecarFromANewerRelease(t *testing.T) {
 	s, _, _ := newStore(t)
 	key := s.SidecarKey("App", "eu-west-1")
 	put(t, s, key, `{"version":2}`)
@@ -307,7 +307,7 @@ func TestASidecarOfTheFuture(t *testing.T) {
 	}
 }
 
-func TestNoSidecarKnowsNothing(t *testing.T) {
+func TestANilSidecarIsEmpty(t *testing.T) {
 	var c *Sidecar
 	if c.Bound("d") || c.For("d") != nil || c.Pending(nil) != nil {
 		t.Fatal("it knows something")

@@ -78,7 +78,7 @@ func TestSaveNeverOverwritesSomebodyElse(t *testing.T) {
 	}
 }
 
-func TestASaveWhoseAnswerWasLostSucceeds(t *testing.T) {
+func TestASaveWhoseResponseWasLostSucceeds(t *testing.T) {
 	s, f, clk := newStore(t)
 	f.again = true
 	f.after = 1
@@ -91,7 +91,7 @@ func TestASaveWhoseAnswerWasLostSucceeds(t *testing.T) {
 	if err != nil || f.writes != 4 {
 		t.Fatalf("second save: %v after %d writes", err, f.writes)
 	}
-	// A process that was started anew repeats the save, later.
+	// A restarted process repeats the save later.
 	clk.Advance(time.Minute)
 	if again, err := s.Save(t.Context(), rec("App", "2"), etag); err != nil || again != next {
 		t.Fatalf("repeated save = %s, %v, want %s", again, err, next)
@@ -126,7 +126,7 @@ func TestDelete(t *testing.T) {
 	}
 }
 
-func TestADamagedRecordIsNamedWithItsStack(t *testing.T) {
+func TestTheErrorForDamagedStateNamesItsStack(t *testing.T) {
 	s, _, _ := newStore(t)
 	put(t, s, s.StateKey("App", "eu-west-1"), `{"version":8,"resources":[],"outputs":{}}`)
 	_, _, err := s.Load(t.Context(), "App", "eu-west-1")
@@ -147,7 +147,7 @@ func TestADamagedRecordIsNamedWithItsStack(t *testing.T) {
 	}
 }
 
-func TestTheKeyDecidesWhoseRecordItIs(t *testing.T) {
+func TestTheKeyDeterminesTheStackOfAState(t *testing.T) {
 	s, f, _ := newStore(t)
 	put(t, s, s.StateKey("App", "eu-west-1"), stateWith("stackName", `"Other"`, "region", `"us-east-1"`))
 	r, etag, err := s.Load(t.Context(), "App", "eu-west-1")
@@ -160,7 +160,7 @@ func TestTheKeyDecidesWhoseRecordItIs(t *testing.T) {
 	}
 }
 
-func TestAVersion1RecordMovesToItsRegion(t *testing.T) {
+func TestVersion1StateMovesToItsRegion(t *testing.T) {
 	s, _, _ := newStore(t)
 	legacy := `{"version":1,"stackName":"Old","region":"eu-west-1","resources":{"R":` + okResource + `},"outputs":{}}`
 	put(t, s, "cdkd/Old/state.json", legacy)
@@ -184,7 +184,7 @@ func TestAVersion1RecordMovesToItsRegion(t *testing.T) {
 	}
 }
 
-func TestAVersion1RecordWithoutRegionBelongsToWhoeverAsks(t *testing.T) {
+func TestVersion1StateWithoutARegionMatchesAnyRegion(t *testing.T) {
 	s, _, _ := newStore(t)
 	put(t, s, "cdkd/Old/state.json", `{"stackName":"Old","resources":{},"outputs":{}}`)
 	r, _, err := s.Load(t.Context(), "Old", "us-east-1")
@@ -193,7 +193,7 @@ func TestAVersion1RecordWithoutRegionBelongsToWhoeverAsks(t *testing.T) {
 	}
 }
 
-func TestADeleteDoesNotBringAVersion1RecordBack(t *testing.T) {
+func TestADeleteDoesNotExposeVersion1State(t *testing.T) {
 	s, f, _ := newStore(t)
 	put(t, s, "cdkd/Old/state.json", `{"stackName":"Old","region":"eu-west-1","resources":{},"outputs":{}}`)
 	r, _, err := s.Load(t.Context(), "Old", "eu-west-1")
@@ -211,7 +211,7 @@ func TestADeleteDoesNotBringAVersion1RecordBack(t *testing.T) {
 	if _, _, err := s.Load(t.Context(), "Old", "eu-west-1"); !IsNotFound(err) {
 		t.Fatalf("Load = %v", err)
 	}
-	// One of another region stays.
+	// The version 1 state of another region stays.
 	put(t, s, "cdkd/Old/state.json", `{"stackName":"Old","region":"us-east-1","resources":{},"outputs":{}}`)
 	if err := s.Delete(t.Context(), "Old", "eu-west-1", ""); err != nil {
 		t.Fatal(err)
@@ -271,7 +271,8 @@ func TestTheETagIsThatOfTheLastSave(t *testing.T) {
 }
 
 func TestLookReadsNewerStateOnlyIfItAllowsThisRelease(t *testing.T) {
-	newest, newer := strconv.Itoa(NewestVersion), strconv.Itoa(NewestVersion+1)
+	newest := strconv.Itoa(NewestVersion)
+	newer := strconv.Itoa(NewestVersion + 1)
 	for _, c := range []struct {
 		name     string
 		fields   []string

@@ -24,7 +24,7 @@ func versioned(data []byte, into json.Unmarshaler, file, stack, versionName stri
 	if n := integer(raw); n < 1 || n > ownVersion {
 		return &VersionError{File: file, Stack: stack, Version: clip(string(raw)), Known: ownVersion}
 	}
-	// That it is one JSON value is known by now.
+	// asObject has checked that data is a single JSON value.
 	if err := into.UnmarshalJSON(data); err != nil {
 		if _, ok := errors.AsType[*DamagedError](err); ok {
 			return err
