@@ -13,7 +13,8 @@ import (
 func (a *Assembly) AssignAccount(account string) {
 	for _, s := range a.Stacks {
 		if s.Account == "" && account != "" {
-			s.Account, s.AccountAssigned = account, true
+			s.Account = account
+			s.AccountAssigned = true
 		}
 	}
 }

@@ -29,7 +29,7 @@ type Assembly struct {
 
 // Stack is one deployable stack.
 type Stack struct {
-	// ID is the artifact id, unique in its assembly; DisplayName the construct path as CDK shows it;
+	// ID is the artifact ID, unique in its assembly; DisplayName the construct path as CDK shows it;
 	// Name the physical stack name.
 	ID          string
 	DisplayName string
@@ -49,7 +49,7 @@ type Stack struct {
 	DependsOn []string
 	Assets    []Asset
 	Messages  []Message
-	// NestedTemplates maps the logical id of each AWS::CloudFormation::Stack resource to the absolute path
+	// NestedTemplates maps the logical ID of each AWS::CloudFormation::Stack resource to the absolute path
 	// of its template, if the assembly has it: Metadata "aws:asset:path" names it, or its TemplateURL is that of a file asset.
 	NestedTemplates map[string]string
 	// Constructs maps resources to the constructs that created them. It is nil if the metadata does not say.

@@ -121,8 +121,10 @@ func (r *reader) fileAsset(manifest, id string, f fileAsset) (Asset, error) {
 		return a, badAsset(id, fmt.Sprintf("its packaging %q is neither file nor zip", a.Packaging))
 	}
 	if len(a.Executable) > 0 {
-		// What the command makes is published as it is.
-		a.Manifest, a.Packaging, a.Path = manifest, "file", filepath.Join(r.root, fmt.Sprintf("made.%x", sha256.Sum256([]byte(id))))
+		// The command's output is published unchanged.
+		a.Manifest = manifest
+		a.Packaging = "file"
+		a.Path = filepath.Join(r.root, fmt.Sprintf("made.%x", sha256.Sum256([]byte(id))))
 	} else {
 		var err error
 		if a.Path, err = resolve(r.root, filepath.Dir(manifest), f.Source.Path, "the source of asset "+label(a)); err != nil {
@@ -200,13 +202,13 @@ func badAsset(id, why string) error {
 	}}
 }
 
-// label is how messages call an asset.
+// label returns the name of an asset for messages.
 func label(a Asset) string {
 	return cmp.Or(a.DisplayName, a.ID)
 }
 
-// annotations collects the messages that constructs left (Annotations.of(…).addWarning and its like), the
-// stack's tags where only the metadata has them, and what asks for the legacy asset parameters.
+// annotations reads a stack's metadata: construct annotations, such as those of Annotations.of(…).addWarning, and tags that only the
+// metadata has. It adds an error if the stack uses legacy asset parameters.
 func (r *reader) annotations(dir string, s *Stack, a *artifact) error {
 	metadata := a.Metadata
 	if a.AdditionalMetadata != "" {
@@ -217,7 +219,7 @@ func (r *reader) annotations(dir string, s *Stack, a *artifact) error {
 		var more ordered[[]metadataEntry]
 		switch err := r.readJSON(path, &more); {
 		case errors.Is(err, fs.ErrNotExist):
-			// Nothing that is deployed is in there, but an error annotation could be: say so.
+			// The deploy does not need this file, but it may contain an error annotation, so warn.
 			s.Messages = append(s.Messages, Message{
 				Level: LevelWarning,
 				Path:  "/" + s.DisplayName,
@@ -261,8 +263,8 @@ func text(data json.RawMessage) string {
 	return string(data)
 }
 
-// addTags adds tags from metadata, where older versions of CDK put them (with upper-case members in the
-// oldest). The stack's own properties win.
+// addTags adds tags from metadata, where older versions of CDK put them (with capitalized keys in the oldest). The stack's own
+// properties win.
 func (s *Stack) addTags(data json.RawMessage) {
 	var tags []struct {
 		Key, Value string // encoding/json matches "key" and "Key" alike

@@ -6,7 +6,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/construct"
 )
 
-// constructsOf reads where the resources of a stack come from. Older versions of the CDK put the stack trace beside the logical id, and
+// constructsOf builds the construct tree from a stack's metadata. Older CDK versions put the stack trace in the logical ID's entry, and
 // only with CDK_DEBUG.
 func constructsOf(metadata ordered[[]metadataEntry]) *construct.Tree {
 	notes := make([]construct.Note, len(metadata))
@@ -17,7 +17,8 @@ func constructsOf(metadata ordered[[]metadataEntry]) *construct.Tree {
 			var raw json.RawMessage
 			switch e.Type {
 			case "aws:cdk:logicalId":
-				n.LogicalID, raw = text(e.Data), e.Trace
+				n.LogicalID = text(e.Data)
+				raw = e.Trace
 			case "aws:cdk:creationStack":
 				raw = e.Data
 			}

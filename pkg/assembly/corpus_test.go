@@ -25,7 +25,7 @@ func TestCorpus(t *testing.T) {
 	for _, d := range dirs {
 		asm, err := Read(filepath.Join(root, d.Name()))
 		if err != nil {
-			t.Errorf("%s: %v", d.Name(), err)
+			t.Errorf("%s: unexpected error: %v", d.Name(), err)
 			continue
 		}
 		if len(asm.Stacks) == 0 {

@@ -11,21 +11,21 @@ import (
 
 // files reads the files of an assembly by their absolute paths. The zero value reads the disk.
 type files struct {
-	// fsys holds the assembly instead, where it is set; root stands for its top.
+	// fsys, if set, is read instead of the disk. The path root maps to its top directory.
 	fsys fs.FS
 	root string
 }
 
-// fsRoot is the directory that an assembly without one seems to be in.
+// fsRoot is the virtual directory of an assembly that is read from an fs.FS.
 const fsRoot = string(filepath.Separator) + "assembly"
 
-// ReadFS reads a cloud assembly from a file system, as Read does from a directory. The paths in it begin with the Dir
-// of the assembly, which is no directory of the disk: Rel makes them names in fsys.
+// ReadFS is like Read for an fs.FS. Paths in the result begin with Assembly.Dir, which does not exist on disk. Rel converts them to
+// names in fsys.
 func ReadFS(fsys fs.FS) (*Assembly, error) {
 	return read(fsRoot, files{fsys: fsys, root: fsRoot})
 }
 
-// Rel is the name of a file of the assembly below its Dir, with slashes.
+// Rel returns a path relative to the assembly's Dir, with forward slashes.
 func (a *Assembly) Rel(path string) (string, error) {
 	rel, err := filepath.Rel(a.Dir, path)
 	return filepath.ToSlash(rel), err
@@ -34,25 +34,25 @@ func (a *Assembly) Rel(path string) (string, error) {
 // ReadFile reads a file of the assembly by its absolute path, from wherever the assembly was read.
 func (a *Assembly) ReadFile(path string) ([]byte, error) { return a.files.read(path, limits.Document) }
 
-// read reads a file of at most so many bytes.
-func (f files) read(path string, most int64) ([]byte, error) {
+// read reads a file of at most limit bytes.
+func (f files) read(path string, limit int64) ([]byte, error) {
 	if f.fsys == nil {
-		return input.File(path, most)
+		return input.File(path, limit)
 	}
 	name, err := f.name(path)
 	if err != nil {
 		return nil, err
 	}
 	if info, err := fs.Stat(f.fsys, name); err == nil {
-		if err := input.Size(info.Size(), most); err != nil {
+		if err := input.Size(info.Size(), limit); err != nil {
 			return nil, err
 		}
 	}
 	return fs.ReadFile(f.fsys, name)
 }
 
-// there returns why a file or directory can't be had, nil when it can.
-func (f files) there(path string) error {
+// stat returns an error if a file or directory is missing or inaccessible.
+func (f files) stat(path string) error {
 	if f.fsys == nil {
 		_, err := os.Stat(path)
 		return err

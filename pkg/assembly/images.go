@@ -50,7 +50,7 @@ type cacheOption struct {
 	Params ordered[scalar] `json:"params"`
 }
 
-// scalar is a text, or the number or truth value that an app without types has put in its place.
+// scalar is a string that also accepts a JSON number or boolean, which an app in an untyped language may write.
 type scalar string
 
 // UnmarshalJSON implements json.Unmarshaler.
@@ -79,8 +79,8 @@ func (c cacheOption) option() CacheOption {
 	return CacheOption{Type: c.Type, Params: settings(c.Params)}
 }
 
-// ReadImageBuild reads from the disk how an image asset is built. It is not kept with the asset: what a build is told may
-// be secret, and an asset becomes a part of requests.
+// ReadImageBuild reads an image asset's build settings from its manifest on disk. They are separate from Asset because they may contain
+// secrets, and assets are included in requests.
 func ReadImageBuild(a Asset) (ImageBuild, error) {
 	var m struct {
 		DockerImages ordered[struct {
@@ -112,11 +112,11 @@ func ReadImageBuild(a Asset) (ImageBuild, error) {
 	return ImageBuild{}, badAsset(label(a), fmt.Sprintf("%s does not describe it", a.Manifest))
 }
 
-// loads is the command by which CDK's TarballImageAsset has an archive loaded into a builder: today's, with the archive as
-// its second argument, and that of earlier versions.
+// loads matches the command with which the CDK's TarballImageAsset loads an archive. Current versions pass the archive as an argument,
+// and earlier versions put it in the command.
 var loads = lazy.Regexp(`^\S+ load -i (?:"\$1"|(\S+)) \| tail -n 1 \| sed "s/Loaded image(?:\[\^:\]\*)?: //g"$`)
 
-// archived returns the archive that an image asset consists of, "" where its command does something else.
+// archived returns the archive that an image asset's command loads, or "" for any other command.
 func archived(executable []string) string {
 	if len(executable) < 3 || executable[0] != "sh" || executable[1] != "-c" {
 		return ""
@@ -133,12 +133,12 @@ func archived(executable []string) string {
 	return ""
 }
 
-// archive finds the archive of an image asset. CDK names it from the directory that all assets are in, which is above that
-// of a stage.
+// archive finds the archive of an image asset. The CDK's path is relative to the shared asset directory, which is above a Stage's
+// directory.
 func (r *reader) archive(dir, name, what string) (string, error) {
 	path, err := resolve(r.root, dir, name, what)
-	if err == nil && r.files.there(path) != nil && dir != r.root {
-		if above, err := resolve(r.root, r.root, filepath.ToSlash(name), what); err == nil && r.files.there(above) == nil {
+	if err == nil && r.files.stat(path) != nil && dir != r.root {
+		if above, err := resolve(r.root, r.root, filepath.ToSlash(name), what); err == nil && r.files.stat(above) == nil {
 			return above, nil
 		}
 	}

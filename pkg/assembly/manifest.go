@@ -16,9 +16,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/limits"
 )
 
-// SchemaVersion is the newest major version of the cloud assembly schema that this package understands. It
-// is what @aws-cdk/cloud-assembly-schema 55, the one inside aws-cdk-lib 2.277, writes: the major is the
-// schema's revision and every older revision can be read
+// SchemaVersion is the newest major version of the cloud assembly schema that this package understands. aws-cdk-lib 2.277 writes it,
+// with @aws-cdk/cloud-assembly-schema 55. The major version is the schema's revision, and every older revision can be read
 // (https://github.com/aws/aws-cdk-cli/tree/main/packages/%40aws-cdk/cloud-assembly-schema).
 const SchemaVersion = 55
 
@@ -51,7 +50,7 @@ type artifact struct {
 	AdditionalMetadata string                   `json:"additionalMetadataFile"`
 }
 
-// artifactProperties unites the properties of the artifact types that are read.
+// artifactProperties combines the properties of the artifact types that are read.
 type artifactProperties struct {
 	// Stack.
 	TemplateFile          string            `json:"templateFile"`
@@ -73,10 +72,10 @@ type metadataEntry struct {
 	Trace json.RawMessage `json:"trace"`
 }
 
-// ordered is a JSON object whose member order is kept.
-type ordered[T any] []member[T]
+// ordered is a JSON object that keeps its key order.
+type ordered[T any] []keyValue[T]
 
-type member[T any] struct {
+type keyValue[T any] struct {
 	Key   string
 	Value T
 }
@@ -102,7 +101,7 @@ func (o *ordered[T]) UnmarshalJSON(b []byte) error {
 		if err != nil {
 			return err
 		}
-		m := member[T]{Key: key.(string)}
+		m := keyValue[T]{Key: key.(string)}
 		if err := d.Decode(&m.Value); err != nil {
 			return fmt.Errorf("%s: %w", m.Key, err)
 		}
@@ -135,13 +134,13 @@ func (r *reader) notAnAssembly(dir string) error {
 		Detail:   "the directory has no " + ManifestFile,
 		Next:     "Give --app a directory that an app has synthesized (cdk.out), or the command that runs the app.",
 	}
-	if err := r.files.there(dir); errors.Is(err, fs.ErrNotExist) {
+	if err := r.files.stat(dir); errors.Is(err, fs.ErrNotExist) {
 		d.Detail = "the directory does not exist"
 	}
 	return diag.Diagnostics{d}
 }
 
-// checkVersion refuses a manifest that a newer schema wrote: its meaning is not known here.
+// checkVersion rejects a manifest with a newer schema version, which this release may misinterpret.
 func checkVersion(path, version, minimumCLI string) error {
 	major, _, _ := strings.Cut(version, ".")
 	n, err := strconv.Atoi(major)
@@ -180,7 +179,7 @@ func (r *reader) readJSON(path string, into any) error {
 	return decodeJSON(path, b, into)
 }
 
-// document remembers a file that the assembly needs, once: an asset manifest may belong to several stacks.
+// document adds a file to the assembly's documents. It skips duplicates, because stacks can share an asset manifest.
 func (r *reader) document(path string) {
 	if r.asm != nil && !slices.Contains(r.asm.documents, path) {
 		r.asm.documents = append(r.asm.documents, path)

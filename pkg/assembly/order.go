@@ -7,8 +7,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// order sorts stacks so that each comes after those it depends on. Among stacks that are free to go, the one
-// that stood first stays first, so the result is stable. O(stacks × (stacks + edges)); apps have tens of stacks.
+// order sorts stacks so that each comes after those it depends on. Independent stacks keep their order. O(stacks × (stacks + edges));
+// apps have tens of stacks.
 func order(stacks []*Stack) ([]*Stack, error) {
 	placed := make(map[*Stack]bool, len(stacks))
 	out := make([]*Stack, 0, len(stacks))
@@ -21,7 +21,7 @@ func order(stacks []*Stack) ([]*Stack, error) {
 			}
 		}
 		if next == nil {
-			return nil, circle(stacks, placed)
+			return nil, cycleError(stacks, placed)
 		}
 		placed[next] = true
 		out = append(out, next)
@@ -33,9 +33,9 @@ func allPlaced(stacks []*Stack, placed map[*Stack]bool) bool {
 	return !slices.ContainsFunc(stacks, func(s *Stack) bool { return !placed[s] })
 }
 
-// circle names one cycle among the stacks that could not be placed. From any of them, following a
-// dependency that is not placed must come back to a stack already met.
-func circle(stacks []*Stack, placed map[*Stack]bool) error {
+// cycleError reports one cycle among the stacks that could not be placed. Following unplaced dependencies from any of them must lead to
+// a cycle.
+func cycleError(stacks []*Stack, placed map[*Stack]bool) error {
 	var at *Stack
 	for _, s := range stacks {
 		if !placed[s] {

@@ -13,9 +13,9 @@ import (
 // Read reads the cloud assembly in dir, with the assemblies nested in it (those of CDK stages). Nothing of
 // it is executed. Templates in JSON are kept as they are, apart from their encoding; those in YAML become JSON.
 //
-// Errors are diag.Diagnostics: a directory that is no assembly, a manifest that is unreadable or newer than
-// SchemaVersion, a template or manifest that is missing, a path that leads out of dir, stacks that depend
-// on each other in a circle, two stacks with one name in one environment.
+// Errors are diag.Diagnostics: a directory that is not an assembly, a manifest that is unreadable or newer than SchemaVersion, a
+// template or manifest that is missing, a path that leads out of dir, a circular dependency between stacks, or two stacks with one name
+// in one environment.
 func Read(dir string) (*Assembly, error) {
 	root, err := filepath.Abs(dir)
 	if err != nil {
@@ -83,7 +83,7 @@ func (r *reader) directory(dir, idPrefix string) ([]*Stack, error) {
 		}
 		byID[a.Key] = a.Value
 	}
-	// What an artifact stands for: itself for a stack, all of its stacks for a nested assembly.
+	// stacks maps an artifact ID to its stack, or to all stacks of its nested assembly.
 	stacks := map[string][]*Stack{}
 	var all []*Stack
 	for _, a := range m.Artifacts {
@@ -172,8 +172,8 @@ func (r *reader) stack(dir, id string, a *artifact, byID map[string]*artifact) (
 	return s, nil
 }
 
-// parseEnvironment takes "aws://account/region" apart. The words that CDK writes for an environment-agnostic
-// stack, unknown-account and unknown-region, give empty strings. Regions are lower case (docs/state-format.md#keys).
+// parseEnvironment parses "aws://account/region". The words that CDK writes for an environment-agnostic stack, unknown-account and
+// unknown-region, give empty strings. Regions are lower case (docs/state-format.md#keys).
 func parseEnvironment(env string) (account, region string, err error) {
 	if env == "" {
 		return "", "", nil
@@ -215,7 +215,7 @@ func (r *reader) nestedTemplates(dir string, s *Stack) (map[string]string, error
 				Path string `json:"aws:asset:path"`
 			}
 		}
-		// A malformed resource is for the template package to report, with its place.
+		// Skip a malformed resource. Package template reports it with its position.
 		if json.Unmarshal(raw, &res) != nil || res.Type != "AWS::CloudFormation::Stack" {
 			continue
 		}
@@ -229,7 +229,7 @@ func (r *reader) nestedTemplates(dir string, s *Stack) (map[string]string, error
 		if err != nil {
 			return nil, err
 		}
-		if err := r.files.there(path); err != nil {
+		if err := r.files.stat(path); err != nil {
 			return nil, diag.Diagnostics{{
 				Severity:  diag.Error,
 				Summary:   "the template of a nested stack is missing",
@@ -272,7 +272,7 @@ func (s *Stack) addDependency(to *Stack) {
 	s.DependsOn = append(s.DependsOn, to.Name)
 }
 
-// unique refuses two stacks that would be one: the same name in the same environment.
+// unique rejects two stacks with the same name in the same environment.
 func (r *reader) unique() error {
 	type key struct{ name, env string }
 	seen := map[key]*Stack{}

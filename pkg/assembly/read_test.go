@@ -69,7 +69,7 @@ func TestReadStack(t *testing.T) {
 		},
 	}
 	if d := cmp.Diff(want, asm.Stacks[0], cmp.AllowUnexported(Stack{})); d != "" {
-		t.Error(d)
+		t.Errorf("stack mismatch (-want +got):\n%s", d)
 	}
 }
 
@@ -109,7 +109,7 @@ func TestReadNestedAssemblies(t *testing.T) {
 			"Y": {"type": "aws:cloudformation:stack", "environment": "aws://unknown-account/` + region + `", "displayName": "` + name + `/Y",
 				"properties": {"templateFile": "X.template.json", "stackName": "` + name + `-Y"}}}}`
 	}
-	// A nested assembly's assets are staged beside it, in the outer directory.
+	// A nested assembly's assets are staged in the outer directory.
 	assets := `{"version": "55.0.0", "files": {"1": {"source": {"path": "../asset.1", "packaging": "file"},
 		"destinations": {"d": {"bucketName": "b", "objectKey": "1"}}}}}`
 	dir := write(t, map[string]string{
@@ -296,19 +296,19 @@ func TestReadFSReadsWhatReadDoes(t *testing.T) {
 		t.Errorf("the nested template is %q, %v", body, err)
 	}
 	if inner, err := asm.Nested(s, path, body); err != nil || len(inner) != 0 {
-		t.Errorf("%v, %v", inner, err)
+		t.Errorf("got %v, %v, want no nested templates and no error", inner, err)
 	}
-	// A path out of the assembly is refused here too, though no disk is behind it.
+	// A path outside the assembly is rejected for an fs.FS too.
 	fsys["A.assets.json"] = &fstest.MapFile{Data: []byte(strings.ReplaceAll(files["A.assets.json"], "asset.1", "../../etc/passwd"))}
 	if _, err := ReadFS(fsys); err == nil || !strings.Contains(err.Error(), "outside of the cloud assembly") {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want an error about a path outside of the cloud assembly", err)
 	}
 	if _, err := ReadFS(fstest.MapFS{}); err == nil || !strings.Contains(err.Error(), "no cloud assembly") {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want an error about a missing cloud assembly", err)
 	}
 }
 
-func TestTemplatesAreReadHoweverTheyAreSaved(t *testing.T) {
+func TestTemplatesAreReadInEveryEncodingAndFormat(t *testing.T) {
 	const child = `{"Resources":{"C":{"Type":"AWS::CloudFormation::Stack","Metadata":{"aws:asset:path":"child.yaml"}}}}`
 	for name, text := range map[string]string{
 		"A.template.json": "\ufeff" + child,
@@ -319,7 +319,8 @@ func TestTemplatesAreReadHoweverTheyAreSaved(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			files := oneStack("", "")
 			files["manifest.json"] = "\ufeff" + strings.ReplaceAll(files["manifest.json"], "A.template.json", name)
-			files[name], files["child.yaml"] = text, "Resources: {}"
+			files[name] = text
+			files["child.yaml"] = "Resources: {}"
 			asm, err := Read(write(t, files))
 			if err != nil {
 				t.Fatal(err)
@@ -337,6 +338,6 @@ func TestTemplatesAreReadHoweverTheyAreSaved(t *testing.T) {
 	files["manifest.json"] = strings.ReplaceAll(files["manifest.json"], "A.template.json", "A.yaml")
 	files["A.yaml"] = "Resources:\n  A: !Reff B\n"
 	if _, err := Read(write(t, files)); err == nil || !strings.Contains(err.Error(), "A.yaml: the template can't be read: line 2, column 6: there is no function !Reff; did you mean !Ref?") {
-		t.Error(err)
+		t.Errorf("got %v, want an error that names the position of !Reff and suggests !Ref", err)
 	}
 }

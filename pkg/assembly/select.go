@@ -21,8 +21,8 @@ type SelectOptions struct {
 	All bool
 	// Exclusively takes what the patterns name and nothing else.
 	Exclusively bool
-	// Dependents adds, instead of what the chosen stacks depend on, the stacks that depend on them. A destroy
-	// needs this: an export in use can't be deleted.
+	// Dependents adds the dependents of the selected stacks instead of their dependencies. A destroy needs this, because an export that is
+	// in use can't be deleted.
 	Dependents bool
 	// Account limits the selection to the stacks of one account, and to those that name none. It is an error if a pattern then matches
 	// nothing. With OtherAccounts, Account only chooses among the stacks that share a name.
@@ -35,10 +35,9 @@ type SelectOptions struct {
 	HomeRegion string
 }
 
-// Select chooses stacks by physical name, construct path ("Prod/Web") or artifact id, or by a glob over any
-// of these ("Prod/*", "**/Web"). A literal one may follow "ACCOUNT/" or "ACCOUNT/REGION/".
-// Without a pattern the only stack is meant. The result is in the order of
-// asm.Stacks; added are those of it that no pattern named, present because of a dependency.
+// Select chooses stacks by physical name, construct path ("Prod/Web") or artifact ID, or by a glob over any of these ("Prod/*",
+// "**/Web"). A literal name may follow "ACCOUNT/" or "ACCOUNT/REGION/". Without a pattern, the app must have exactly one stack. The
+// result is in the order of asm.Stacks. added lists the stacks that were selected only because of a dependency.
 //
 // A pattern that begins with "!" excludes the stacks that it matches, also as dependencies. If all patterns exclude, the other stacks are
 // selected.
@@ -121,7 +120,7 @@ func Select(asm *Assembly, patterns []string, opts SelectOptions) (selected, add
 			next = reversed(asm, next)
 		}
 		for s := range named {
-			spread(s, next, chosen)
+			addReachable(s, next, chosen)
 		}
 	}
 	for _, s := range eligible {
@@ -242,8 +241,8 @@ func listing(asm *Assembly) string {
 	return strings.Join(names, ", ")
 }
 
-// dependencies gives the direct dependencies of each stack: those that Read found, or, for an assembly put
-// together otherwise, those that DependsOn names.
+// dependencies returns the direct dependencies of each stack. For an assembly that does not come from Read, it derives them from
+// DependsOn.
 func dependencies(asm *Assembly) map[*Stack][]*Stack {
 	byName := map[string][]*Stack{}
 	for _, s := range asm.Stacks {
@@ -272,12 +271,12 @@ func reversed(asm *Assembly, deps map[*Stack][]*Stack) map[*Stack][]*Stack {
 	return out
 }
 
-// spread adds to chosen everything that can be reached from s.
-func spread(s *Stack, next map[*Stack][]*Stack, chosen map[*Stack]bool) {
+// addReachable adds to chosen everything that can be reached from s.
+func addReachable(s *Stack, next map[*Stack][]*Stack, chosen map[*Stack]bool) {
 	for _, n := range next[s] {
 		if !chosen[n] {
 			chosen[n] = true
-			spread(n, next, chosen)
+			addReachable(n, next, chosen)
 		}
 	}
 }

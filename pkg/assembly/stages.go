@@ -20,7 +20,8 @@ func (a *Assembly) PipelineStages() []string {
 	}
 	var templates, owners, stages []string
 	for _, s := range a.Stacks {
-		templates, owners = append(templates, deployedTemplates(s.Template)...), append(owners, s.DisplayName)
+		templates = append(templates, deployedTemplates(s.Template)...)
+		owners = append(owners, s.DisplayName)
 	}
 	for _, s := range staged {
 		// An action names the template relative to its input artifact, which may begin above the assembly or inside it.

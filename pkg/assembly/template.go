@@ -44,7 +44,8 @@ func (f files) template(path string) ([]byte, error) {
 	}
 	if problems, ok := errors.AsType[diag.Diagnostics](err); ok {
 		why := problems[0]
-		why.Summary, why.Detail = "cannot read "+path, why.Summary+": "+why.Detail
+		why.Detail = why.Summary + ": " + why.Detail
+		why.Summary = "cannot read " + path
 		why.Next = cmp.Or(why.Next, "Correct the template.")
 		return nil, diag.Diagnostics{why}
 	}
@@ -54,7 +55,7 @@ func (f files) template(path string) ([]byte, error) {
 	return b, nil
 }
 
-// isYAML tells by the name of a template, or by how it begins where that says nothing.
+// isYAML decides by the file extension whether a template is YAML, or by its first character if the extension is unknown.
 func isYAML(path string, text []byte) bool {
 	switch strings.ToLower(filepath.Ext(path)) {
 	case ".yaml", ".yml":

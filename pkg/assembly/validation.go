@@ -38,7 +38,7 @@ type violation struct {
 // readValidationReport reads the report, if the assembly has one. A report that can't be read is an error, because it may have failed.
 func (r *reader) readValidationReport() error {
 	path := filepath.Join(r.root, validationFile)
-	if errors.Is(r.files.there(path), fs.ErrNotExist) {
+	if errors.Is(r.files.stat(path), fs.ErrNotExist) {
 		return nil
 	}
 	return r.readJSON(path, &r.report)
@@ -118,7 +118,8 @@ func (v violation) paths() []string {
 	return paths
 }
 
-// stacksAt returns the stacks around a construct, or else those inside it. If there are none it returns all, so that no finding is lost.
+// stacksAt returns the stacks that contain a construct, or else those inside it. If there are none it returns all, so that no finding
+// is lost.
 func stacksAt(stacks []*Stack, path string) []*Stack {
 	var around, inside []*Stack
 	for _, s := range stacks {

@@ -24,7 +24,7 @@ func write(t *testing.T, files map[string]string) string {
 
 const emptyTemplate = `{"Resources": {}}`
 
-// oneStack is an assembly of one stack, named A, whose artifact has the given extra members.
+// oneStack is an assembly of one stack, named A, whose artifact has the given extra fields.
 func oneStack(extra, properties string) map[string]string {
 	return map[string]string{
 		"manifest.json": `{"version": "55.0.0", "artifacts": {"A": {"type": "aws:cloudformation:stack",
