@@ -22,12 +22,12 @@ type Origin struct {
 // longest is how many bytes of a path or a source are kept. They are repeated in every event.
 const longest = 512
 
-// NewOrigin makes an origin of what an app says.
+// NewOrigin returns an Origin, with a long path or source truncated.
 func NewOrigin(constructPath, source string) Origin {
 	return Origin{ConstructPath: Tail(strings.TrimPrefix(constructPath, "/"), longest), Source: Tail(source, longest)}
 }
 
-// Tail shortens a path to its last n bytes, which tell most.
+// Tail shortens a path to its last n bytes, which are the most specific part.
 func Tail(text string, n int) string {
 	if len(text) <= n {
 		return text
@@ -35,11 +35,12 @@ func Tail(text string, n int) string {
 	return "…" + strings.ToValidUTF8(text[len(text)-n:], "")
 }
 
-// Label is what to call a resource where its stack is known: "Jobs" for "Shop/Jobs/Resource", the logical id without a path.
+// Label returns a resource's display name within its stack, such as "Jobs" for "Shop/Jobs/Resource". Without a construct path it
+// returns the logical ID.
 func (o Origin) Label(logicalID string) string {
 	_, inner, _ := strings.Cut(o.ConstructPath, "/")
-	if around, name, ok := nestedStack(inner); ok {
-		return around + name
+	if parent, name, ok := nestedStack(inner); ok {
+		return parent + name
 	}
 	for _, filler := range []string{"/Default", "/Resource", "/Default"} {
 		inner = strings.TrimSuffix(inner, filler)
@@ -47,8 +48,8 @@ func (o Origin) Label(logicalID string) string {
 	return cmp.Or(inner, logicalID)
 }
 
-// SourceIn is Source as seen from a checkout of the app, which may be on another machine: the longest end of its path that names a file
-// there. Where none does it is Source itself.
+// SourceIn returns Source relative to a checkout of the app, which may be on another machine. It uses the longest suffix of the path
+// that is a file in the checkout, or Source itself if there is none.
 func (o Origin) SourceIn(checkout fs.FS) string {
 	colon := strings.LastIndexByte(o.Source, ':')
 	if colon < 0 {
@@ -62,18 +63,18 @@ func (o Origin) SourceIn(checkout fs.FS) string {
 	return o.Source
 }
 
-// nestedStack takes the path of a nested stack's resource apart. The CDK puts that beside the stack: "A/B.NestedStack/B.NestedStackResource"
-// for "A/B".
-func nestedStack(resource string) (around, name string, ok bool) {
+// nestedStack parses the construct path of a nested stack's resource. For the stack "A/B", that path is
+// "A/B.NestedStack/B.NestedStackResource".
+func nestedStack(resource string) (parent, name string, ok bool) {
 	dir, last := path.Split(resource)
 	if name, ok = strings.CutSuffix(last, ".NestedStackResource"); ok {
-		around, ok = strings.CutSuffix(dir, name+".NestedStack/")
+		parent, ok = strings.CutSuffix(dir, name+".NestedStack/")
 	}
-	return around, name, ok
+	return parent, name, ok
 }
 
 var (
-	// frame is "new Shop (/app/lib/shop.ts:12:5)", also without the function or the column.
+	// frame matches a stack frame such as "new Shop (/app/lib/shop.ts:12:5)". The function and the column are optional.
 	frame = lazy.Regexp(`^\s*(?:at )?(?:.*? \()?(?:file://)?(.+?):(\d+)(?::\d+)?\)?$`)
 	// library matches the files of runtimes and of installed packages.
 	library = lazy.Regexp(`^node:|^internal/.*\.js$|^<|[/\\](node_modules|site-packages|pkg[/\\]mod|jsii[^/\\]*)[/\\]|[/\\]lib[/\\]program\.js$`)

@@ -22,7 +22,7 @@ func TestTheSourceIsTheInnermostLineOfTheApp(t *testing.T) {
 	}
 }
 
-func TestALabelLeavesOutWhatTellsNothing(t *testing.T) {
+func TestALabelOmitsFillerSegments(t *testing.T) {
 	for path, want := range map[string]string{
 		"": "Id", "Shop": "Id", "Shop/Jobs/Resource": "Jobs", "Shop/Resource": "Resource", "Shop/A/Fill/Resource/Default": "A/Fill",
 		"Shop/A/In.NestedStack/In.NestedStackResource": "A/In",

@@ -2,7 +2,7 @@ package construct
 
 import "strings"
 
-// Tree has the origins of a stack's resources, and of those in its nested stacks. A nil Tree knows none.
+// Tree has the origins of a stack's resources, and of those in its nested stacks. A nil Tree is empty.
 type Tree struct {
 	Resources map[string]Origin `json:"resources,omitempty"` // by logical id
 	Nested    map[string]*Tree  `json:"nested,omitempty"`    // by the logical id of the nested stack
@@ -24,21 +24,22 @@ func (t *Tree) In(logicalID string) *Tree {
 	return t.Nested[logicalID]
 }
 
-// Note is what the metadata of a cloud assembly says of one construct.
+// Note is a cloud assembly's metadata about one construct.
 type Note struct {
 	Path, LogicalID, Source string
 }
 
-// NewTree sorts the notes of a stack, which has those of its nested stacks among its own. A construct without a source has that of
-// the nearest one around it.
+// NewTree builds a tree from a stack's notes, which include those of its nested stacks. A construct without a source inherits that of
+// its nearest ancestor.
 func NewTree(notes []Note) *Tree {
-	sources, stacks := map[string]string{}, map[string]*Tree{}
+	sources := map[string]string{}
+	stacks := map[string]*Tree{}
 	for _, n := range notes {
 		if n.Source != "" {
 			sources[n.Path] = n.Source
 		}
-		if around, name, ok := nestedStack(n.Path); ok {
-			stacks[around+name] = emptyTree()
+		if parent, name, ok := nestedStack(n.Path); ok {
+			stacks[parent+name] = emptyTree()
 		}
 	}
 	root := emptyTree()
@@ -48,8 +49,8 @@ func NewTree(notes []Note) *Tree {
 		}
 		t := nearest(stacks, n.Path, root)
 		t.Resources[n.LogicalID] = NewOrigin(n.Path, nearest(sources, n.Path, ""))
-		if around, name, ok := nestedStack(n.Path); ok && stacks[around+name] != t {
-			t.Nested[n.LogicalID] = stacks[around+name]
+		if parent, name, ok := nestedStack(n.Path); ok && stacks[parent+name] != t {
+			t.Nested[n.LogicalID] = stacks[parent+name]
 		}
 	}
 	if len(root.Resources) == 0 {
@@ -60,13 +61,13 @@ func NewTree(notes []Note) *Tree {
 
 func emptyTree() *Tree { return &Tree{Resources: map[string]Origin{}, Nested: map[string]*Tree{}} }
 
-// nearest is what stands at a path, or at the longest one around it.
-func nearest[T any](at map[string]T, path string, otherwise T) T {
-	path = path[:min(len(path), 8*longest)] // every step reads all of it
+// nearest returns the value for path or its nearest ancestor, or fallback.
+func nearest[T any](at map[string]T, path string, fallback T) T {
+	path = path[:min(len(path), 8*longest)] // bounds the cost, because every lookup hashes the whole path
 	for ; path != ""; path = path[:max(0, strings.LastIndexByte(path, '/'))] {
 		if v, ok := at[path]; ok {
 			return v
 		}
 	}
-	return otherwise
+	return fallback
 }
