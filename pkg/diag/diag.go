@@ -119,8 +119,8 @@ func (ds Diagnostics) InStack(stack string) Diagnostics {
 	return out
 }
 
-// From turns any error into diagnostics: a Diagnostic or Diagnostics found in its chain as it is,
-// anything else as one error whose summary is its text.
+// From converts an error to diagnostics. It returns a Diagnostic or Diagnostics in the error's chain unchanged. Any other error becomes
+// one diagnostic with the error's text as its summary.
 func From(err error) Diagnostics {
 	if err == nil {
 		return nil
