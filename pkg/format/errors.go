@@ -67,26 +67,26 @@ func IsRefused(err error) bool {
 	return errors.As(err, &newer) || errors.As(err, &broken)
 }
 
-// damaged tells what the decoder has found in words that name the place and not the content.
+// damaged converts a decoding error to a DamagedError that names the position but not the content.
 func damaged(file string, version int, body []byte, err error) error {
 	d := &DamagedError{File: file, Version: version}
 	var syntax *json.SyntaxError
-	var member *json.UnmarshalTypeError
+	var typeErr *json.UnmarshalTypeError
 	switch {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		d.Reason = fmt.Sprintf("it ends after %d bytes, before it is complete", len(body))
 	case errors.As(err, &syntax):
 		d.Reason = fmt.Sprintf("at byte %d it is not JSON: %s", syntax.Offset, syntax.Error())
-	case errors.As(err, &member) && member.Field != "":
-		found, _, _ := strings.Cut(member.Value, " ")
-		d.Reason = fmt.Sprintf("field %s is of the kind %s and should be %s", member.Field, found, kind(member.Type))
+	case errors.As(err, &typeErr) && typeErr.Field != "":
+		found, _, _ := strings.Cut(typeErr.Value, " ")
+		d.Reason = fmt.Sprintf("field %s is of the kind %s and should be %s", typeErr.Field, found, kind(typeErr.Type))
 	default:
 		d.Reason = err.Error()
 	}
 	return d
 }
 
-// kind is what a Go type is in JSON.
+// kind returns the JSON type that corresponds to a Go type.
 func kind(t reflect.Type) string {
 	switch t.Kind() {
 	case reflect.Struct, reflect.Map:
@@ -102,7 +102,7 @@ func kind(t reflect.Type) string {
 	}
 }
 
-// shape says what a text begins as.
+// shape guesses the type of a JSON value from its first character, for an error message.
 func shape(body []byte) string {
 	text := bytes.TrimLeft(body, " \t\r\n")
 	if len(text) == 0 {

@@ -21,8 +21,8 @@ type Document struct {
 	Newest int
 }
 
-// Encode renders v, which must become an object, and puts the version in front unless v has it there itself. HTML is not
-// escaped.
+// Encode encodes v, which must encode as a JSON object. It adds the version as the first key, unless v already begins with that key.
+// HTML is not escaped.
 func (d Document) Encode(v any) ([]byte, error) {
 	body, err := Marshal(v)
 	if err != nil {
@@ -43,8 +43,8 @@ func (d Document) Encode(v any) ([]byte, error) {
 
 func (d Document) opening() []byte { return []byte(`{"` + d.Member + `":`) }
 
-// Decode reads the document that is stored under the name file. Numbers in untyped members become json.Number. The error is
-// a *NewerError or a *DamagedError, and into may then hold a part of the document.
+// Decode reads the document that is stored under the name file. Numbers in untyped fields become json.Number. The error is a
+// *NewerError or a *DamagedError, and into may then hold a part of the document.
 func (d Document) Decode(file string, body []byte, into any) error {
 	version, err := d.version(file, body)
 	if err != nil {
@@ -67,11 +67,11 @@ func (d Document) version(file string, body []byte) (int, error) {
 		if found := shape(body); found != "an object" {
 			return 0, &DamagedError{File: file, Reason: "it is " + found + " and not an object"}
 		}
-		var members map[string]json.RawMessage
-		if err := json.NewDecoder(bytes.NewReader(body)).Decode(&members); err != nil {
+		var fields map[string]json.RawMessage
+		if err := json.NewDecoder(bytes.NewReader(body)).Decode(&fields); err != nil {
 			return 0, damaged(file, 0, body, err)
 		}
-		if raw, ok = members[d.Member]; !ok {
+		if raw, ok = fields[d.Member]; !ok {
 			return 1, nil
 		}
 	}
@@ -82,7 +82,7 @@ func (d Document) version(file string, body []byte) (int, error) {
 	case n > d.Newest:
 		return n, &NewerError{File: file, Version: n, Reads: d.Newest}
 	}
-	// 0 is that of a writer who has not set the member.
+	// Version 0 means that the writer left the field unset.
 	return max(n, 1), nil
 }
 

@@ -24,7 +24,7 @@ var (
 	marked  = format.Document{Member: "v", Newest: 2}
 )
 
-func TestTheVersionStandsInFront(t *testing.T) {
+func TestTheVersionIsTheFirstKey(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		of   format.Document
@@ -80,7 +80,7 @@ func TestWhatIsReadAndWhatIsRefused(t *testing.T) {
 			err := samples.Decode("a.json", []byte(c.body), &got)
 			if c.want == "" {
 				if err != nil || got.Name != "a" {
-					t.Fatalf("%+v, %v", got, err)
+					t.Fatalf("got %+v, %v, want the name a and no error", got, err)
 				}
 				return
 			}
@@ -92,7 +92,7 @@ func TestWhatIsReadAndWhatIsRefused(t *testing.T) {
 			}
 			var newer *format.NewerError
 			if errors.As(err, &newer) != strings.Contains(c.want, "newer") {
-				t.Errorf("%T", err)
+				t.Errorf("got an error of type %T, want one for %q", err, c.want)
 			}
 		})
 	}

@@ -10,13 +10,13 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 )
 
-// Marshal is json.Marshal without the escapes for HTML: what is stored reads as it was written.
+// Marshal is like json.Marshal, but does not escape HTML characters, so stored text stays readable.
 func Marshal(v any) ([]byte, error) {
 	text, err := jsonvalue.Encode(v, "")
 	return bytes.TrimSuffix(text, []byte("\n")), err
 }
 
-// Unmarshal is json.Unmarshal with numbers in untyped members as json.Number: as they were written.
+// Unmarshal is like json.Unmarshal, but decodes numbers in untyped fields as json.Number, which preserves their notation.
 func Unmarshal(data []byte, into any) error {
 	dec := json.NewDecoder(bytes.NewReader(data))
 	dec.UseNumber()
