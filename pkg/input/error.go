@@ -12,9 +12,9 @@ import (
 	"unicode/utf8"
 )
 
-// Error is why a text can't be read. It never quotes the text, which may hold a secret.
+// Error explains why input can't be read. It never quotes the input, which may hold a secret.
 type Error struct {
-	// Line and Column are the place, from 1 and in characters; 0 where it is the text as a whole.
+	// Line and Column count from 1, and Column counts characters. Both are 0 if the error is about the whole input.
 	Line, Column int
 	Reason       string
 }
@@ -27,7 +27,7 @@ func (e *Error) Error() string {
 	return fmt.Sprintf("line %d, column %d: %s", e.Line, e.Column, e.Reason)
 }
 
-// at is an error at an offset of a text.
+// at returns an error at a byte offset in text.
 func at(text []byte, offset int, reason string) *Error {
 	before := text[:min(offset, len(text))]
 	// A carriage return alone ends a line too, as it did on old Macs.
@@ -35,7 +35,7 @@ func at(text []byte, offset int, reason string) *Error {
 	return &Error{Line: 1 + lines, Column: 1 + utf8.RuneCount(before[bytes.LastIndexAny(before, "\r\n")+1:]), Reason: reason}
 }
 
-// Explain gives an error of encoding/json its place in the text that was decoded, without the value that it quotes.
+// Explain adds the line and column to an error from encoding/json, and removes any quoted value.
 func Explain(text []byte, err error) error {
 	var syntax *json.SyntaxError
 	var kind *json.UnmarshalTypeError
@@ -43,7 +43,7 @@ func Explain(text []byte, err error) error {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		return at(text, len(text), "the file ends before it is complete")
 	case errors.As(err, &syntax):
-		// The offset is behind the character that is wrong.
+		// The offset points just past the invalid character.
 		offset := max(int(syntax.Offset)-1, 0)
 		switch {
 		case strings.Contains(syntax.Error(), "escape"):
@@ -59,16 +59,16 @@ func Explain(text []byte, err error) error {
 			why = fmt.Sprintf("field %q is a JSON %s, which is not expected there", kind.Field, value)
 		}
 		if errors.Unwrap(err) != nil {
-			// It comes out of a type's own UnmarshalJSON, and its offset counts from there.
+			// The error comes from a custom UnmarshalJSON, so its offset is not relative to text.
 			return &Error{Reason: why}
 		}
-		// The offset is behind the value.
+		// The offset points just past the value.
 		return at(text, max(int(kind.Offset)-1, 0), why)
 	}
 	return err
 }
 
-// found says what stands where JSON has to go on otherwise.
+// found explains the unexpected input at the start of rest.
 func found(rest []byte) string {
 	r, _ := utf8.DecodeRune(rest)
 	switch {

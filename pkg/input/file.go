@@ -10,9 +10,9 @@ import (
 	"github.com/dustin/go-humanize"
 )
 
-// File reads a regular file of at most so many bytes. Anything else is refused before it is opened: reading a pipe would
-// wait for its writer. The error is that of the file system, or an *Error.
-func File(path string, most int64) ([]byte, error) {
+// File reads a regular file of at most limit bytes. It rejects other file types before opening them, because a pipe would block. The
+// error is that of the file system, or an *Error.
+func File(path string, limit int64) ([]byte, error) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return nil, err
@@ -20,25 +20,25 @@ func File(path string, most int64) ([]byte, error) {
 	if !info.Mode().IsRegular() {
 		return nil, &Error{Reason: "it is " + kind(info.Mode()) + " and not a regular file"}
 	}
-	if err := Size(info.Size(), most); err != nil {
+	if err := Size(info.Size(), limit); err != nil {
 		return nil, err
 	}
-	return read(path, info.Size(), most)
+	return read(path, info.Size(), limit)
 }
 
-// FileOrPipe is File that reads a pipe too, such as that of a shell's <(command). It returns when ctx ends, also while the
-// pipe has no writer.
-func FileOrPipe(ctx context.Context, path string, most int64) ([]byte, error) {
+// FileOrPipe is like File, but also reads a pipe, such as a shell's <(command). It returns when ctx ends, even if the pipe has no
+// writer.
+func FileOrPipe(ctx context.Context, path string, limit int64) ([]byte, error) {
 	return Until(ctx, func() ([]byte, error) {
 		if info, err := os.Stat(path); err == nil && info.Mode()&fs.ModeNamedPipe != 0 {
-			return read(path, 0, most)
+			return read(path, 0, limit)
 		}
-		return File(path, most)
+		return File(path, limit)
 	})
 }
 
-// Until returns what do returns, or the cause of the end of ctx once that has ended. do then goes on unheard: reading a
-// file can't be interrupted.
+// Until returns the result of do, or context.Cause if ctx ends first. In that case do keeps running in the background, because a file
+// read can't be interrupted.
 func Until[T any](ctx context.Context, do func() (T, error)) (T, error) {
 	type result struct {
 		value T
@@ -59,14 +59,14 @@ func Until[T any](ctx context.Context, do func() (T, error)) (T, error) {
 }
 
 // Size refuses a size over the limit.
-func Size(size, most int64) error {
-	if size <= most {
+func Size(size, limit int64) error {
+	if size <= limit {
 		return nil
 	}
-	return &Error{Reason: fmt.Sprintf("it has %s bytes, and the limit is %s", humanize.Comma(size), humanize.Comma(most))}
+	return &Error{Reason: fmt.Sprintf("it has %s bytes, and the limit is %s", humanize.Comma(size), humanize.Comma(limit))}
 }
 
-func read(path string, size, most int64) ([]byte, error) {
+func read(path string, size, limit int64) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err
@@ -76,8 +76,8 @@ func read(path string, size, most int64) ([]byte, error) {
 	for {
 		n, err := f.Read(b[len(b):cap(b)])
 		b = b[:len(b)+n]
-		if int64(len(b)) > most {
-			return nil, &Error{Reason: "it has more than " + humanize.Comma(most) + " bytes"}
+		if int64(len(b)) > limit {
+			return nil, &Error{Reason: "it has more than " + humanize.Comma(limit) + " bytes"}
 		}
 		if err == io.EOF {
 			return b, nil

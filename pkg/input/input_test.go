@@ -30,7 +30,7 @@ func utf16Text(s string, mark, big bool) []byte {
 	return b
 }
 
-func TestEveryWayToSaveGivesTheSameValue(t *testing.T) {
+func TestEveryEncodingGivesTheSameValue(t *testing.T) {
 	const plain = "{\n  \"a\": \"Grüße 🚢 // no comment\",\n  \"b\": [1, 2]\n}\n"
 	for name, body := range map[string][]byte{
 		"plain":                        []byte(plain),
@@ -56,13 +56,13 @@ func TestEveryWayToSaveGivesTheSameValue(t *testing.T) {
 				B []int
 			}
 			if err := input.Decode(text, &got); err != nil || got.A != "Grüße 🚢 // no comment" || len(got.B) != 2 || got.B[1] != 2 {
-				t.Fatalf("%+v, %v", got, err)
+				t.Fatalf("got %+v, %v, want the same value as for plain JSON", got, err)
 			}
 		})
 	}
 }
 
-func TestWhatIsNotReadIsNamedWithItsPlace(t *testing.T) {
+func TestErrorsNameTheirPosition(t *testing.T) {
 	for _, c := range []struct{ name, body, want string }{
 		{"an empty file", "", "it is empty"},
 		{"only a mark", "\ufeff \n", "it is empty"},
@@ -119,7 +119,7 @@ func TestPlainJSONHasNoComments(t *testing.T) {
 		}
 	}
 	if err := input.DecodeKnown([]byte(`{"b":1}`), new(struct{ A int })); err == nil || !strings.Contains(err.Error(), `unknown field "b"`) {
-		t.Error(err)
+		t.Errorf("got %v, want an error about the unknown field b", err)
 	}
 }
 
@@ -150,13 +150,13 @@ func TestFilesOverTheLimitAreNotRead(t *testing.T) {
 		t.Fatalf("%d bytes, %v", len(b), err)
 	}
 	if _, err := input.File(path, 2048); err == nil || err.Error() != "it has 2,049 bytes, and the limit is 2,048" {
-		t.Fatal(err)
+		t.Fatalf("got %v, want an error with the size and the limit", err)
 	}
 	if _, err := input.File(filepath.Dir(path), 2048); err == nil || !strings.Contains(err.Error(), "a directory and not a regular file") {
-		t.Fatal(err)
+		t.Fatalf("got %v, want an error about a directory", err)
 	}
 	if _, err := input.File(path+"x", 2048); !errors.Is(err, os.ErrNotExist) {
-		t.Fatal(err)
+		t.Fatalf("got %v, want os.ErrNotExist", err)
 	}
 }
 
@@ -171,6 +171,6 @@ func TestUntilReturnsWhenItsContextEnds(t *testing.T) {
 		return 1, nil
 	})
 	if !errors.Is(err, cause) {
-		t.Fatal(err)
+		t.Fatalf("got %v, want %v", err, cause)
 	}
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/limits"
 )
 
-// JSON makes plain JSON of JSON as people write it: comments and commas after the last item become spaces, so that each
-// place in it is the same as in what Text returns. It holds one value. The error is an *Error.
+// JSON converts one JSON value with comments and trailing commas to standard JSON. It replaces them with spaces, so offsets match the
+// result of Text. The error is an *Error.
 func JSON(b []byte) ([]byte, error) {
 	v, err := Parse(b)
 	if err != nil {
@@ -24,13 +24,13 @@ func JSON(b []byte) ([]byte, error) {
 	return v.Pack(), nil
 }
 
-// Parse is JSON with its comments, for a file that is written again.
+// Parse is like JSON, but keeps the comments, for a file that will be rewritten.
 func Parse(b []byte) (hujson.Value, error) {
 	text, err := Text(b)
 	if err != nil {
 		return hujson.Value{}, err
 	}
-	// The parser calls itself for each level, and changes of the value would write into the text.
+	// Check the depth first, because the parser is recursive. Parse a copy, because the value shares memory with its input.
 	if err := shallow(text); err != nil {
 		return hujson.Value{}, err
 	}
@@ -41,7 +41,7 @@ func Parse(b []byte) (hujson.Value, error) {
 	return v, nil
 }
 
-// explainParser gives an error of the parser in the words of this package: its own quote what stands there.
+// explainParser rewords an error from hujson, whose messages quote the input.
 func explainParser(text []byte, err error) error {
 	var line, column int // in bytes
 	if _, scanErr := fmt.Sscanf(err.Error(), "hujson: line %d, column %d:", &line, &column); scanErr != nil {
@@ -59,7 +59,7 @@ func explainParser(text []byte, err error) error {
 	case strings.HasSuffix(err.Error(), "after top-level value"):
 		return at(text, offset, trailing)
 	}
-	// The parser names the beginning of a text that is wrong further on.
+	// For an invalid string, hujson reports where the string starts. encoding/json finds the invalid character.
 	var syntax *json.SyntaxError
 	if bytes.HasPrefix(rest, []byte(`"`)) && errors.As(json.NewDecoder(bytes.NewReader(rest)).Decode(new(string)), &syntax) {
 		syntax.Offset += int64(offset)
@@ -70,15 +70,15 @@ func explainParser(text []byte, err error) error {
 
 const trailing = "something follows after the end"
 
-// Decode reads a text that holds one JSON value, as JSON or Text return it. Numbers in untyped members become json.Number.
-// The error is an *Error wherever the place is known.
+// Decode decodes one JSON value from the result of JSON or Text. Numbers in untyped fields become json.Number. The error is an *Error
+// if its position is known.
 func Decode(text []byte, into any) error {
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
 	return decode(d, text, into)
 }
 
-// DecodeKnown is Decode that refuses members which into does not have.
+// DecodeKnown is like Decode, but rejects unknown fields.
 func DecodeKnown(text []byte, into any) error {
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.DisallowUnknownFields()
@@ -96,7 +96,7 @@ func decode(d *json.Decoder, text []byte, into any) error {
 	return nil
 }
 
-// shallow refuses a text that nests deeper than limits.Depth, or that has a text over more than one line.
+// shallow rejects input that nests deeper than limits.Depth, or that has a string without a closing quote on the same line.
 func shallow(text []byte) error {
 	depth := 0
 	for i := 0; i < len(text); i++ {
@@ -124,7 +124,7 @@ func shallow(text []byte) error {
 	return nil
 }
 
-// comment is how many bytes a comment at the beginning of text has after its first; 0 if there is none.
+// comment returns the number of bytes to skip after the first slash if text starts with a comment, and 0 otherwise.
 func comment(text []byte) int {
 	end := ""
 	switch {

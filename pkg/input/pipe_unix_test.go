@@ -20,7 +20,7 @@ func TestPipes(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := input.File(path, 1<<20); err == nil || !strings.Contains(err.Error(), "it is a named pipe and not a regular file") {
-		t.Fatal(err)
+		t.Fatalf("got %v, want an error about a named pipe", err)
 	}
 	written := make(chan error, 1)
 	go func() { written <- os.WriteFile(path, make([]byte, 100_000), 0) }()
@@ -32,9 +32,9 @@ func TestPipes(t *testing.T) {
 	cause := errors.New("interrupted")
 	cancel(cause)
 	if _, err := input.FileOrPipe(ctx, path, 1<<20); !errors.Is(err, cause) {
-		t.Fatal(err)
+		t.Fatalf("got %v, want %v", err, cause)
 	}
-	// The read that was given up waits for a writer.
+	// Unblock the abandoned read, which still waits for a writer.
 	if err := os.WriteFile(path, nil, 0); err != nil {
 		t.Fatal(err)
 	}

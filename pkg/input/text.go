@@ -7,8 +7,8 @@ import (
 	"unicode/utf8"
 )
 
-// Text returns a text as UTF-8 without its byte-order mark. UTF-16 is decoded. The error is an *Error that names another
-// encoding, or an empty text: a code page is not guessed, since a wrong guess would change a value unseen.
+// Text converts UTF-8 or UTF-16 input to UTF-8 without a byte-order mark. It returns an *Error for empty input and for other encodings.
+// It never guesses a code page, because a wrong guess would silently change values.
 func Text(b []byte) ([]byte, error) {
 	switch {
 	case bytes.HasPrefix(b, []byte("\xff\xfe\x00\x00")), bytes.HasPrefix(b, []byte("\x00\x00\xfe\xff")):
@@ -17,7 +17,7 @@ func Text(b []byte) ([]byte, error) {
 		return fromUTF16(b[2:], binary.LittleEndian)
 	case bytes.HasPrefix(b, []byte("\xfe\xff")):
 		return fromUTF16(b[2:], binary.BigEndian)
-	// Without a mark, the zero byte of its first character tells UTF-16 (RFC 4627 §3).
+	// Without a byte-order mark, a zero byte in the first character indicates UTF-16 (RFC 4627 §3).
 	case len(b) > 1 && b[0] != 0 && b[1] == 0:
 		return fromUTF16(b, binary.LittleEndian)
 	case len(b) > 1 && b[0] == 0 && b[1] != 0:
