@@ -3,7 +3,7 @@
 package limits
 
 const (
-	// Template is the largest template, in bytes. CloudFormation takes 1 MB.
+	// Template is the largest template, in bytes. CloudFormation accepts 1 MB.
 	Template = 16 << 20
 	// Document is the largest other file of a cloud assembly that is read as a whole, in bytes: a manifest holds the
 	// metadata of every construct.
@@ -14,10 +14,10 @@ const (
 	// Depth is how deeply the objects and lists of a document may nest. Real templates stay under 40. It keeps every
 	// recursive walk within the stack.
 	Depth = 512
-	// Nested is how deeply stacks may be nested in each other: the names of their files are made from all of their logical IDs, and S3
-	// takes keys of 1,024 bytes.
+	// Nested is the maximum depth of nested stacks. A nested stack's object keys include the logical IDs of all levels, and S3 limits keys
+	// to 1,024 bytes.
 	Nested = 8
-	// Resources is how many resources a template may declare. CloudFormation takes 500.
+	// Resources is how many resources a template may declare. CloudFormation accepts 500.
 	Resources = 12_000
 	// Value is the largest value that a template may evaluate to, in bytes: the result of a function, an output, or all
 	// properties of one resource. Every string, number, list and object in it counts 32 bytes in addition to its text.
