@@ -43,7 +43,8 @@ func (s Scaled) Wall(d time.Duration) time.Duration {
 	return min(d/200, 25*time.Millisecond)
 }
 
-// Span is how long something lasts that lasts d in AWS. Where AWS is instant that is d: what is left is the time of this machine.
+// Span converts a duration in AWS to real time. Unlike Wall, it returns d unchanged at Speed 0, where all elapsed time is local
+// processing.
 func (s Scaled) Span(d time.Duration) time.Duration {
 	if s.Speed > 0 {
 		return s.Wall(d)

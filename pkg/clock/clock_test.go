@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestAFakeClockWakesThoseWhoseTimeHasCome(t *testing.T) {
+func TestAFakeClockWakesSleepersThatAreDue(t *testing.T) {
 	start := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	f := NewFake(start)
 	woken := make(chan string, 2)
@@ -53,12 +53,12 @@ func TestEveryClockEndsItsSleepWithTheContext(t *testing.T) {
 	cancel()
 	for name, c := range map[string]Clock{"real": Real{}, "scaled": Scaled{Speed: 2}, "instant": Scaled{}, "fake": NewFake(time.Unix(0, 0))} {
 		if err := c.Sleep(ctx, time.Hour); !errors.Is(err, context.Canceled) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want context.Canceled", name, err)
 		}
 	}
 }
 
-func TestAnInstantClockDoesNotTakeTheTimeItIsAskedFor(t *testing.T) {
+func TestAnInstantClockShortensSleeps(t *testing.T) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	if err := (Scaled{}).Sleep(ctx, 10*time.Hour); err != nil {

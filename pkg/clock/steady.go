@@ -26,10 +26,10 @@ func (s *Steady) Now() time.Time {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := s.source.Now()
-	// Of two readings of a real clock Sub tells the time that has passed, also where somebody has set it meanwhile.
+	// Sub uses the monotonic clock, so it returns the elapsed time even if the wall clock was changed.
 	passed := max(now.Sub(s.read), 0)
 	s.read = now
-	// Without its monotonic part a time compares as it will where it has been stored.
+	// Strip the monotonic reading, so that the time compares the same way after it is stored.
 	if wall := now.Round(0); s.shown.IsZero() || wall.After(s.shown.Add(passed)) {
 		s.shown = wall
 	} else {
@@ -38,7 +38,7 @@ func (s *Steady) Now() time.Time {
 	return s.shown
 }
 
-// AtLeast makes the clock show t or later from now on: a time that another process has told.
+// AtLeast advances the clock to t if it is earlier. Use it with a timestamp from another process.
 func (s *Steady) AtLeast(t time.Time) {
 	s.Now()
 	s.mu.Lock()

@@ -28,7 +28,7 @@ func TestASteadyClockNeverGoesBack(t *testing.T) {
 	}
 }
 
-func TestASteadyClockFollowsWhatOthersHaveTold(t *testing.T) {
+func TestASteadyClockAdvancesToTheTimeOfAnotherProcess(t *testing.T) {
 	start := time.Date(2026, 10, 25, 2, 0, 0, 0, time.UTC)
 	source := NewFake(start)
 	s := NewSteady(source)
@@ -44,7 +44,8 @@ func TestASteadyClockFollowsWhatOthersHaveTold(t *testing.T) {
 }
 
 func TestASteadyClockOnARealOneKeepsRealTime(t *testing.T) {
-	s, before := NewSteady(Real{}), time.Now().Round(0)
+	s := NewSteady(Real{})
+	before := time.Now().Round(0)
 	if now := s.Now(); now.Before(before) || now.After(time.Now().Round(0)) {
 		t.Errorf("it shows %s", now)
 	}
