@@ -20,9 +20,9 @@ type Event string
 const (
 	// Made means that the resource was created.
 	Made Event = "made"
-	// Granted: what it may do, or who may use it, was written anew, with a policy of its own or with one that is attached to it.
+	// Granted means that an inline or attached policy changed the resource's permissions or the access to it.
 	Granted Event = "granted"
-	// Deleted: its name is not free yet.
+	// Deleted means that the resource was deleted. Its name may not be available yet.
 	Deleted Event = "deleted"
 )
 
@@ -32,8 +32,8 @@ type News struct {
 	Event      Event
 }
 
-// NameOf is the name in whatever names a resource: what follows the last slash or colon of an ARN or URL, and of a function's ARN
-// no more than its name.
+// NameOf extracts a resource name from a name, an ARN or a URL. It returns the part after the last slash or colon, or for a Lambda
+// function's ARN the name without its qualifier.
 func NameOf(value string) string {
 	if !strings.HasPrefix(value, "arn:") && !strings.HasPrefix(value, "https://") {
 		return value
@@ -53,7 +53,7 @@ type Lag struct {
 	Least, Most, Longest time.Duration
 }
 
-// Draw is how long a service does not hear of some news. The same seed, service and news give the same time.
+// Draw returns how long a write stays invisible to a service. The same arguments give the same result.
 func (l Lag) Draw(seed uint64, service string, n News) time.Duration {
 	chance := func(what string) float64 {
 		h := fnv.New64a()
@@ -97,30 +97,30 @@ type Rule struct {
 	Source string
 }
 
-// Says returns the rule's error message for a write. member returns a field of the rejected request.
-func (r Rule) Says(n News, member func(name string) string) string {
+// Says returns the rule's error message for a write. field returns a field of the rejected request.
+func (r Rule) Says(n News, field func(name string) string) string {
 	return placeholder.ReplaceAllStringFunc(r.Message, func(p string) string {
 		if p == "{}" {
 			return n.Name
 		}
-		return member(strings.Trim(p, "{}"))
+		return field(strings.Trim(p, "{}"))
 	})
 }
 
 var placeholder = regexp.MustCompile(`\{[A-Za-z]*\}`)
 
-// Service is whose rule it is: the middle of its types' names.
+// Service returns the service part of the rule's type names, such as "Lambda".
 func (r Rule) Service() string {
 	parts := strings.Split(r.Types[0], "::")
 	return parts[1]
 }
 
-// For returns the rules for the creation and change of a type.
+// For returns the rules that apply to creating or updating a resource type.
 func For(typeName string) []Rule {
 	return matching(func(r Rule) []string { return r.Types }, typeName)
 }
 
-// ForCall returns the rules for a call of a service's own API, by any of the texts that Calls may have for it.
+// ForCall returns the rules for a call to a service's API. names are the forms in which Rule.Calls may list the call.
 func ForCall(names ...string) []Rule {
 	return matching(func(r Rule) []string { return r.Calls }, names...)
 }
@@ -135,7 +135,7 @@ func matching(patterns func(Rule) []string, names ...string) []Rule {
 	return out
 }
 
-// matchesAny reports whether a pattern, in which "*" is any text, is one of the names.
+// matchesAny reports whether pattern matches any of the names. "*" is a wildcard.
 func matchesAny(pattern string, names []string) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return matches(pattern, name) })
 }
@@ -160,7 +160,7 @@ func matches(pattern, name string) bool {
 // Grant says that a resource of Type changes the permissions of, or the access to, the resources that its property At names.
 type Grant struct{ Type, At, Of string }
 
-// GrantsOf returns what resources of a type are news about, beside themselves.
+// GrantsOf returns the permissions of other resources that a resource type changes.
 func GrantsOf(typeName string) []Grant {
 	var out []Grant
 	for _, g := range grants {
@@ -178,7 +178,7 @@ type Report struct {
 	Event            Event
 }
 
-// ReportsOf returns what a call is news of, by any of the texts that Rule.Calls may have for it.
+// ReportsOf returns the writes that a call makes. names is as for ForCall.
 func ReportsOf(names ...string) []Report {
 	var out []Report
 	for _, r := range reports {
@@ -189,15 +189,15 @@ func ReportsOf(names ...string) []Report {
 	return out
 }
 
-// Matters reports whether anybody notices such news.
+// Matters reports whether any rule or read delay applies to an event on a resource type.
 func Matters(typeName string, event Event) bool {
 	return event == Made && SeenAfter(typeName).Share > 0 ||
 		slices.ContainsFunc(rules, func(r Rule) bool { return r.Of == typeName && slices.Contains(r.After, event) })
 }
 
-// SeenAfter is how long reads and lists may not show a new resource of a type.
+// SeenAfter returns how long reads and lists may omit a new resource of a type.
 func SeenAfter(typeName string) Lag {
-	for _, s := range lateToSee {
+	for _, s := range readDelays {
 		if matches(s.types, typeName) {
 			return s.lag
 		}
@@ -205,10 +205,10 @@ func SeenAfter(typeName string) Lag {
 	return Lag{}
 }
 
-// ListedBy returns what a call, by any of the texts that Rule.Calls may have for it, lists with a lag: a function that knows the
-// types, nil where it lists nothing so.
+// ListedBy returns a function that matches the resource types that a call lists with a delay, or nil if there are none. names is as for
+// ForCall.
 func ListedBy(names ...string) func(typeName string) bool {
-	for _, s := range lateToSee {
+	for _, s := range readDelays {
 		if matchesAny(s.lists, names) {
 			return func(typeName string) bool { return matches(s.types, typeName) }
 		}

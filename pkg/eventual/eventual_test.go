@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// TestRulesAreAboutWhatExists holds the tables against the schemas of the types.
-func TestRulesAreAboutWhatExists(t *testing.T) {
+// The tables must refer only to types and properties that the schemas have.
+func TestRulesMatchTheSchemas(t *testing.T) {
 	known := func(name string) *schema.Type {
 		t.Helper()
 		s, ok := schema.Lookup(name)
@@ -19,7 +19,7 @@ func TestRulesAreAboutWhatExists(t *testing.T) {
 		return s
 	}
 	has := func(s *schema.Type, path string) bool {
-		// Documents are free JSON below their property.
+		// A policy document is free-form JSON, so check the path only up to the document.
 		head, _, _ := strings.Cut(path, "/Statement")
 		return path == "*" || s.At(strings.Split(head, "/")) != nil
 	}
@@ -32,7 +32,8 @@ func TestRulesAreAboutWhatExists(t *testing.T) {
 			if strings.Contains(name, "*") {
 				continue
 			}
-			s, found := known(name), false
+			s := known(name)
+			found := false
 			for _, path := range r.At {
 				found = found || has(s, path)
 			}
@@ -54,7 +55,7 @@ func TestRulesAreAboutWhatExists(t *testing.T) {
 			t.Errorf("nobody minds %+v", r)
 		}
 	}
-	for _, l := range lateToSee {
+	for _, l := range readDelays {
 		if l.source == "" {
 			t.Errorf("%s has no source", l.types)
 		}

@@ -8,15 +8,15 @@ const (
 	kmsPage = "https://docs.aws.amazon.com/kms/latest/developerguide/accessing-kms.html#programming-eventual-consistency"
 )
 
-// Horizon is longer than any lag: older news is none.
+// Horizon exceeds every Lag, so older writes are visible everywhere.
 const Horizon = 5 * time.Minute
 
 var (
-	// access is that of roles, users and policies: mostly seconds. The checks of the evaluation suite wait for up to 90.
+	// access is the delay for roles, users and policies, which is usually seconds. The evaluation suite's checks wait up to 90 seconds.
 	access = Lag{Share: 0.9, Most: 30 * time.Second, Longest: 90 * time.Second}
-	// rare is that of what is mostly known at once.
+	// rare is the delay for writes that are usually visible immediately.
 	rare = Lag{Share: 0.25, Most: 5 * time.Second, Longest: 20 * time.Second}
-	// keys: a new key's policy is mostly in force at once, and now and then not for a minute.
+	// keys is the delay for a new KMS key's policy, which usually applies immediately but sometimes takes a minute.
 	keys = Lag{Share: 0.3, Most: 15 * time.Second, Longest: 60 * time.Second}
 )
 
@@ -40,7 +40,7 @@ var (
 )
 
 var rules = []Rule{
-	// Roles that a service can't assume yet, or that may not do yet what it asks of them.
+	// Roles that a service can't assume yet, or whose permissions have not propagated.
 	{
 		Types: []string{lambda}, Calls: []string{"lambda POST /2015-03-31/functions"}, At: []string{"Role"}, Of: role, After: made, Lag: access,
 		Code: "InvalidParameterValueException", Status: 400, Message: "The role defined for the function cannot be assumed by Lambda.",
@@ -112,7 +112,7 @@ var rules = []Rule{
 		Message: "The provided principal was invalid. Please check the principal and try again.", Source: iamPage,
 	},
 
-	// What has got a policy a moment ago, and lets nobody in yet.
+	// Resources whose new resource policy does not grant access yet.
 	{
 		Types: []string{bucket}, Calls: []string{"s3 PUT /*?notification*"}, At: []string{"NotificationConfiguration"}, Of: queue, After: []Event{Granted}, Lag: rare,
 		Code: "InvalidArgument", Status: 400, Message: "Unable to validate the following destination configurations",
@@ -187,7 +187,7 @@ var rules = []Rule{
 	},
 }
 
-// network is the rule for all of EC2 about something that it has made itself.
+// network returns the rule for EC2 requests that refer to a new EC2 resource.
 func network(of, code, message string) Rule {
 	return Rule{
 		Types: []string{"AWS::EC2::*"}, Calls: []string{"ec2 Create*", "ec2 Attach*", "ec2 Associate*", "ec2 Modify*", "ec2 Authorize*", "ec2 Describe*"},
@@ -195,7 +195,7 @@ func network(of, code, message string) Rule {
 	}
 }
 
-// grants are the resources that change others by being there.
+// grants lists the resource types that change another resource's permissions.
 var grants = []Grant{
 	{"AWS::IAM::Policy", "Roles", role},
 	{"AWS::IAM::RolePolicy", "RoleName", role},
@@ -223,8 +223,8 @@ var reports = []Report{
 	{"ec2 CreateRouteTable", "routeTableId", "AWS::EC2::RouteTable", Made},
 }
 
-// lateToSee are the services whose own reads and lists may not show yet what they have made; lists are the calls that list it.
-var lateToSee = []struct {
+// readDelays has the services whose reads and lists may omit their own new resources. lists matches their list calls.
+var readDelays = []struct {
 	types, lists string
 	lag          Lag
 	source       string
