@@ -20,7 +20,7 @@ type Client struct {
 	Endpoint string
 	Account  string       // DefaultAccount when empty
 	Region   string       // DefaultRegion when empty
-	HTTP     *http.Client // one of NewHTTPClient, shared; http.DefaultClient when nil
+	HTTP     *http.Client // a shared result of NewHTTPClient; http.DefaultClient when nil
 	// FullWait makes creates and updates finish only when CloudFormation would consider the resource stable.
 	FullWait bool
 }
@@ -29,9 +29,9 @@ type Client struct {
 // flight at the default concurrency.
 const Connections = 64
 
-// NewHTTPClient returns a client for many concurrent calls to one sandbox. It is meant to be shared: for the direct
-// API as Client.HTTP and for AWS clients as their HTTPClient. (http.DefaultClient keeps two connections per host
-// and opens one for nearly every other call.) Proxies are not asked: a sandbox serves on the loopback interface.
+// NewHTTPClient returns a client for many concurrent calls to one sandbox. It is meant to be shared: for the direct API as Client.HTTP
+// and for AWS clients as their HTTPClient. (http.DefaultClient keeps two connections per host and opens one for nearly every other
+// call.) It ignores proxies, because a sandbox listens on the loopback interface.
 func NewHTTPClient() *http.Client {
 	return &http.Client{Transport: &http.Transport{
 		DialContext:  (&net.Dialer{Timeout: 10 * time.Second}).DialContext,
@@ -39,53 +39,52 @@ func NewHTTPClient() *http.Client {
 	}}
 }
 
-// Create starts to make a resource. label is what the caller would call it, for ids that are the caller's choice; it and
-// clientToken may be empty.
+// Create starts creating a resource. label is used in physical IDs that the caller chooses. label and clientToken may be empty.
 func (c *Client) Create(ctx context.Context, typeName, label string, properties map[string]any, clientToken string) (ProgressEvent, error) {
 	var e ProgressEvent
 	return e, c.call(ctx, "Create", directInput{Type: typeName, Label: label, Properties: properties, ClientToken: clientToken, Settled: c.FullWait}, &e)
 }
 
-// Update starts to change a resource; properties are all desired properties, known those that the caller knows the resource
-// by: some services call resources of different owners the same. If known is not nil, a property that is the same in both keeps its
-// live value, because the SDK providers send only what the template has changed.
+// Update starts updating a resource. properties has all desired properties. known has the previous properties, which distinguish
+// resources that have the same ID under different parents. If known is not nil, a property that is the same in both keeps its live
+// value, because the SDK providers send only what the template has changed.
 func (c *Client) Update(ctx context.Context, typeName, identifier string, known, properties map[string]any, clientToken string) (ProgressEvent, error) {
 	var e ProgressEvent
 	return e, c.call(ctx, "Update", directInput{Type: typeName, Identifier: identifier, Known: known, Properties: properties, ClientToken: clientToken, Settled: c.FullWait}, &e)
 }
 
-// Delete starts to delete a resource; known is that of Update.
+// Delete starts deleting a resource. known is as for Update.
 func (c *Client) Delete(ctx context.Context, typeName, identifier string, known map[string]any, clientToken string) (ProgressEvent, error) {
 	var e ProgressEvent
 	return e, c.call(ctx, "Delete", directInput{Type: typeName, Identifier: identifier, Known: known, ClientToken: clientToken}, &e)
 }
 
-// Snapshot takes a final snapshot of a resource of any type, under a name; the same again changes nothing. The
-// refusal's code is ResourceNotFoundException when there is no resource.
+// Snapshot takes a named final snapshot of a resource of any type. It is idempotent. If the resource does not exist, the error code is
+// ResourceNotFoundException.
 func (c *Client) Snapshot(ctx context.Context, typeName, identifier, name string) error {
 	return c.call(ctx, "Snapshot", directInput{Type: typeName, Identifier: identifier, Name: name}, &struct{}{})
 }
 
-// Status asks how far an operation is.
+// Status returns the progress of an operation.
 func (c *Client) Status(ctx context.Context, requestToken string) (ProgressEvent, error) {
 	var e ProgressEvent
 	return e, c.call(ctx, "Status", directInput{RequestToken: requestToken}, &e)
 }
 
-// Get reads a resource; known is that of Update. The refusal's code is ResourceNotFoundException when there is none.
+// Get reads a resource. known is as for Update. If the resource does not exist, the error code is ResourceNotFoundException.
 func (c *Client) Get(ctx context.Context, typeName, identifier string, known map[string]any) (DirectResource, error) {
 	var r DirectResource
 	return r, c.call(ctx, "Get", directInput{Type: typeName, Identifier: identifier, Known: known}, &r)
 }
 
-// InvokeCustomResource invokes the simulated handler of a custom resource, and stays until it has answered. When ctx ends before, the
-// handler goes on: ask HandlerResponse.
+// InvokeCustomResource invokes the simulated handler of a custom resource and waits for its response. If ctx ends first, the handler
+// keeps running, and HandlerResponse returns its result.
 func (c *Client) InvokeCustomResource(ctx context.Context, event CustomResourceEvent) (CustomResourceResponse, error) {
 	var r CustomResourceResponse
 	return r, c.call(ctx, "InvokeCustomResource", directInput{Event: &event}, &r)
 }
 
-// HandlerResponse is the response to an event that the handler was invoked with, without a status while there is none.
+// HandlerResponse returns the handler's response to an event without waiting. Status is empty while the handler is running.
 func (c *Client) HandlerResponse(ctx context.Context, event CustomResourceEvent) (CustomResourceResponse, error) {
 	var r CustomResourceResponse
 	return r, c.call(ctx, "InvokeCustomResource", directInput{Event: &event, Unattended: true}, &r)
@@ -96,7 +95,8 @@ func (c *Client) call(ctx context.Context, operation string, in directInput, out
 	if err != nil {
 		return fmt.Errorf("calling the sandbox: %w", err)
 	}
-	account, region := cmp.Or(c.Account, DefaultAccount), cmp.Or(c.Region, DefaultRegion)
+	account := cmp.Or(c.Account, DefaultAccount)
+	region := cmp.Or(c.Region, DefaultRegion)
 	request.Header.Set("Content-Type", "application/json")
 	request.Header.Set(directHeader, directPrefix+operation)
 	// The sandbox reads the credential scope and checks no signature.

@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 )
 
-// cloudControlInput has the members of all of Cloud Control's requests
+// cloudControlInput has the fields of all of Cloud Control's requests
 // (https://docs.aws.amazon.com/cloudcontrolapi/latest/APIReference/API_Operations.html).
 type cloudControlInput struct {
 	TypeName                    string
@@ -39,10 +39,12 @@ func (s *Sandbox) cloudControl(ctx context.Context, caller Caller, operation str
 		if err != nil {
 			return nil, err
 		}
-		m.desired, m.identifier = desired, ""
+		m.desired = desired
+		m.identifier = ""
 		return s.progress(ctx, m)
 	case "UpdateResource":
-		m.op, m.patch = opUpdate, in.PatchDocument
+		m.op = opUpdate
+		m.patch = in.PatchDocument
 		if in.PatchDocument == "" || len(in.PatchDocument) > maxModel {
 			return nil, refuse(codeValidation, "a patch document of at most %d bytes is required", maxModel)
 		}
@@ -173,7 +175,7 @@ func (s *Sandbox) listRequests(caller Caller, in cloudControlInput) (any, error)
 	return out, nil
 }
 
-// page reads the paging members. Tokens are opaque to clients.
+// page parses MaxResults and NextToken. Tokens are opaque to clients.
 func page(in cloudControlInput) (offset, limit int, err error) {
 	limit = 20
 	if in.MaxResults != nil {

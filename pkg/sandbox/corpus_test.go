@@ -18,8 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// Real templates must pass through the sandbox in dependency order, twice, and leave nothing behind: it may be no
-// stricter than AWS, either.
+// The sandbox must not be stricter than AWS. Real templates deploy in dependency order, twice, and leave nothing behind.
 func TestRealTemplatesDeployTwiceAndLeaveNothing(t *testing.T) {
 	dirs, err := filepath.Glob(filepath.Join(outsidedata.Corpus(t), "assemblies", "*"))
 	if err != nil || len(dirs) == 0 {
@@ -78,7 +77,7 @@ func TestRealTemplatesDeployTwiceAndLeaveNothing(t *testing.T) {
 	}
 }
 
-// deploy creates the stack's resources and says what was refused.
+// deploy creates the stack's resources and returns the errors.
 func (s *stack) deploy() []string {
 	var problems []string
 	waiting := map[string]map[string]bool{}
@@ -196,7 +195,9 @@ func (s *stack) create(id string) string {
 
 func (s *stack) done(id, identifier, ref string, attributes map[string]any) {
 	s.order = append(s.order, id)
-	s.ids[id], s.refs[id], s.attributes[id] = identifier, ref, attributes
+	s.ids[id] = identifier
+	s.refs[id] = ref
+	s.attributes[id] = attributes
 }
 
 // wanted lists the attributes of a resource that the template reads.
@@ -236,10 +237,12 @@ func (s *stack) destroy() []string {
 			var r CustomResourceResponse
 			r, err = c.InvokeCustomResource(bg, CustomResourceEvent{RequestType: "Delete", RequestID: s.b.id(), ServiceToken: "t", LogicalResourceID: id,
 				ResourceType: typeName, PhysicalResourceID: s.ids[id]})
-			e.OperationStatus, e.StatusMessage = r.Status, r.Reason
+			e.OperationStatus = r.Status
+			e.StatusMessage = r.Reason
 		case viaCloudControl(t):
 			d := s.b.delete(typeName, s.ids[id])
-			e.OperationStatus, e.ErrorCode = string(d.OperationStatus), string(d.ErrorCode)
+			e.OperationStatus = string(d.OperationStatus)
+			e.ErrorCode = string(d.ErrorCode)
 			if d.StatusMessage != nil {
 				e.StatusMessage = *d.StatusMessage
 			}

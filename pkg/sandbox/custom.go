@@ -15,8 +15,8 @@ import (
 )
 
 // CustomResourceEvent is what a custom resource's handler is invoked with
-// (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/crpg-ref-requests.html), without the response
-// URL: the simulated handler answers directly.
+// (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/crpg-ref-requests.html), without the response URL: the simulated
+// handler responds directly.
 type CustomResourceEvent struct {
 	// RequestType is Create, Update or Delete.
 	RequestType string `json:"RequestType"`
@@ -43,8 +43,8 @@ type CustomResourceResponse struct {
 	Data               map[string]any `json:"Data,omitempty"`
 }
 
-// invokeCustom is the simulated handler. It keeps a custom resource like any other: listed, with references. began is when it was
-// invoked with this request first.
+// invokeCustom is the simulated handler. It stores a custom resource like any other resource, so it is listed and has references. began
+// is the time of the first invocation with this request ID.
 func (s *Sandbox) invokeCustom(ctx context.Context, caller Caller, e CustomResourceEvent) (response CustomResourceResponse, began time.Time, err error) {
 	if e.ResourceType != customType && (!strings.HasPrefix(e.ResourceType, customPrefix) || e.ResourceType == customPrefix) {
 		return response, began, refuse(codeValidation, "%s is not a custom resource", e.ResourceType)
@@ -103,7 +103,7 @@ type customCall struct {
 	event  CustomResourceEvent
 }
 
-// row is the custom resource as the sandbox keeps it.
+// row returns the database row for the custom resource.
 func (c *customCall) row(physical string) *resourceRow {
 	model := map[string]any{}
 	if c.event.ResourceProperties != nil {
@@ -114,7 +114,7 @@ func (c *customCall) row(physical string) *resourceRow {
 		route: routeCustom, model: model, born: millis(c.s.now())}
 }
 
-// handlerGone reports whether the function behind the service token is one that this sandbox has seen deleted.
+// handlerGone reports whether the service token names a function that was deleted in this sandbox.
 func (c *customCall) handlerGone() (bool, error) {
 	var resource sql.NullInt64
 	known, err := c.tx.row(`SELECT resource FROM identities WHERE value = ?`, []any{c.event.ServiceToken}, &resource)
@@ -127,7 +127,7 @@ func (c *customCall) failed(physical, format string, args ...any) CustomResource
 
 func (c *customCall) create() (CustomResourceResponse, error) {
 	physical := ""
-	c.s.draw(func(m *maker) {
+	c.s.draw(func(m *generator) {
 		physical = strings.ToLower(word(c.event.ResourceType)) + "-" + m.random(lowerDigits, 16)
 	})
 	gone, err := c.handlerGone()
@@ -141,8 +141,8 @@ func (c *customCall) create() (CustomResourceResponse, error) {
 	return c.success(physical), nil
 }
 
-// store inserts the resource. Only its service token counts as a reference: what a handler does with its other
-// properties nobody knows.
+// store inserts the resource. Only its service token counts as a reference, because only the real handler knows what the other
+// properties mean.
 func (c *customCall) store(row *resourceRow) error {
 	var err error
 	row.id, err = c.tx.insert(`INSERT INTO resources (account, region, type, identifier, route, model, born) VALUES (?, ?, ?, ?, ?, ?, ?)`,
@@ -184,7 +184,7 @@ func (c *customCall) update() (CustomResourceResponse, error) {
 	return c.success(physical), c.link(row)
 }
 
-// delete succeeds for what is already gone, as handlers must.
+// delete succeeds if the resource does not exist, as a real handler must.
 func (c *customCall) delete() (CustomResourceResponse, error) {
 	physical := c.event.PhysicalResourceID
 	old, found, err := find(c.tx, c.caller, c.event.ResourceType, physical)
@@ -198,7 +198,7 @@ func (c *customCall) delete() (CustomResourceResponse, error) {
 	return CustomResourceResponse{Status: statusSuccess, PhysicalResourceID: physical}, drop(c.tx, old.id)
 }
 
-// success answers with a value for every attribute that is read: the same one as long as the resource lives.
+// success returns a response with a value for every requested attribute. The values stay the same for the life of the resource.
 func (c *customCall) success(physical string) CustomResourceResponse {
 	data := map[string]any{}
 	for _, name := range c.event.WantAttributes {

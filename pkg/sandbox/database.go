@@ -14,13 +14,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/localdir"
 )
 
-// DatabaseName is the file that Open makes in its directory.
+// DatabaseName is the file that Open creates in its directory.
 const DatabaseName = "sandbox.db"
 
-// tables is the layout; whoever changes it gives it a new version, see layout.go. Times are milliseconds since 1970. A resource is there
-// from born on; while changed lies ahead, readers see prior; from gone on it does not exist. cascades are resources that go because their
-// owner does. news is what not every service may have heard of, see eventual.go; versions are what earlier ones can be asked for, see
-// versions.go.
+// tables is the database schema. A change needs a new version in layout.go. Times are Unix milliseconds.
+//
+// A resource exists from the time in the column born until the time in gone. Until the time in changed, readers see the model in prior.
+// The table cascades lists the resources that are being deleted with their owner. news has the recent writes for eventual consistency
+// (eventual.go), and versions has the versions of parameters and secrets (versions.go).
 const tables = `
 CREATE TABLE IF NOT EXISTS resources (
 	id INTEGER PRIMARY KEY, account TEXT NOT NULL, region TEXT NOT NULL, type TEXT NOT NULL, identifier TEXT NOT NULL,
@@ -52,14 +53,14 @@ CREATE TABLE IF NOT EXISTS versions (resource INTEGER NOT NULL, version INTEGER 
 CREATE TABLE IF NOT EXISTS responses (request TEXT PRIMARY KEY, digest TEXT NOT NULL, response TEXT NOT NULL, started INTEGER NOT NULL) WITHOUT ROWID;
 `
 
-// database is the file. Writers of one process share transactions: while one commits, the next requests gather,
-// and the following transaction takes them all. Other processes are kept out by SQLite's own lock.
+// database is the SQLite file. Writes within a process are batched: requests queue up while one transaction commits, and the next
+// transaction runs them together. SQLite's lock excludes other processes.
 type database struct {
 	dir   string
 	read  *sql.DB
 	write *sql.DB
 	conn  *sql.Conn
-	stmts map[string]*sql.Stmt // of conn, used by the writer alone
+	stmts map[string]*sql.Stmt // prepared on conn, and used only by the writer
 	// readers holds the prepared statements of read, by their text.
 	readers sync.Map
 
@@ -75,21 +76,21 @@ type unit struct {
 	err  chan error
 }
 
-// errClosed is what a request gets that arrives while the sandbox closes.
+// errClosed is returned for a request that arrives while the sandbox is closing.
 var errClosed = errors.New("the sandbox is closed")
 
 func openDatabase(ctx context.Context, dir string) (*database, error) {
 	if err := CheckDatabase(ctx, dir); err != nil {
 		return nil, err
 	}
-	// Secrets that were deployed are in it.
+	// The file contains deployed secrets.
 	if err := localdb.Private(filepath.Join(dir, DatabaseName)); err != nil {
 		return nil, fmt.Errorf("creating the sandbox database: %w", err)
 	}
 	const pragmas = "?_pragma=busy_timeout(20000)&_pragma=journal_mode(WAL)&_pragma=synchronous(NORMAL)&_pragma=temp_store(MEMORY)"
 	name := "file:" + filepath.Join(dir, DatabaseName) + pragmas
-	// Only the writer has use for a large cache: that of a reader is emptied by every write. Keys are random, so a large account
-	// writes all over its indexes: rare checkpoints copy each page once for many writes.
+	// Only the writer benefits from a large cache, because every write invalidates the readers' caches. Random keys spread writes across
+	// the indexes, so infrequent checkpoints save copying the same page many times.
 	write, err := sql.Open("sqlite", name+"&_pragma=cache_size(-12000)&_pragma=wal_autocheckpoint(8000)")
 	if err != nil {
 		return nil, fmt.Errorf("opening the sandbox database: %w", err)
@@ -113,7 +114,7 @@ func openDatabase(ctx context.Context, dir string) (*database, error) {
 	return d, nil
 }
 
-// close waits for the transaction in hand and closes the file.
+// close waits for the current transaction and closes the file.
 func (d *database) close() error {
 	d.once.Do(func() { close(d.closed) })
 	<-d.done
@@ -136,7 +137,7 @@ func (d *database) reader(ctx context.Context, query string) (*sql.Stmt, error) 
 	return s, nil
 }
 
-// update runs work in a write transaction and returns when that is on disk. An error undoes work's part only.
+// update runs work in a write transaction and returns when that is on disk. An error rolls back only the changes of work.
 func (d *database) update(ctx context.Context, work func(*tx) error) error {
 	u := &unit{work: work, err: make(chan error, 1)}
 	select {
@@ -150,7 +151,7 @@ func (d *database) update(ctx context.Context, work func(*tx) error) error {
 	case err := <-u.err:
 		return err
 	case <-d.done:
-		// The loop may have answered just before it ended.
+		// The loop may have sent the result just before it ended.
 		select {
 		case err := <-u.err:
 			return err
@@ -186,11 +187,11 @@ func (d *database) loop() {
 // transact runs units in one transaction, each in a savepoint.
 func (d *database) transact(units []*unit) {
 	t := &tx{ctx: context.Background(), d: d}
-	answers := make([]error, len(units))
+	results := make([]error, len(units))
 	err := t.exec("BEGIN IMMEDIATE")
 	if err == nil {
 		for i, u := range units {
-			answers[i] = t.unit(u.work)
+			results[i] = t.unit(u.work)
 		}
 		if err = t.exec("COMMIT"); err != nil {
 			_ = t.exec("ROLLBACK")
@@ -198,9 +199,9 @@ func (d *database) transact(units []*unit) {
 	}
 	for i, u := range units {
 		if err != nil {
-			answers[i] = fmt.Errorf("writing to the sandbox database: %w", err)
+			results[i] = fmt.Errorf("writing to the sandbox database: %w", err)
 		}
-		u.err <- localdir.Explain(d.dir, answers[i])
+		u.err <- localdir.Explain(d.dir, results[i])
 	}
 }
 
@@ -216,8 +217,8 @@ func (t *tx) unit(work func(*tx) error) error {
 	}
 	err := work(t)
 	if err != nil {
-		if undo := t.exec("ROLLBACK TO unit"); undo != nil {
-			return errors.Join(err, undo)
+		if rollbackErr := t.exec("ROLLBACK TO unit"); rollbackErr != nil {
+			return errors.Join(err, rollbackErr)
 		}
 	}
 	return errors.Join(err, t.exec("RELEASE unit"))
@@ -240,7 +241,7 @@ func (t *tx) exec(query string, args ...any) error {
 	return err
 }
 
-// insert is exec that returns the new row's id.
+// insert is like exec, and returns the new row's ID.
 func (t *tx) insert(query string, args ...any) (int64, error) {
 	s, err := t.prepare(query)
 	if err != nil {
@@ -253,7 +254,7 @@ func (t *tx) insert(query string, args ...any) (int64, error) {
 	return r.LastInsertId()
 }
 
-// row scans one row; false when there is none.
+// row scans one row, and returns false if there is none.
 func (t *tx) row(query string, args []any, into ...any) (bool, error) {
 	s, err := t.prepare(query)
 	if err != nil {

@@ -4,8 +4,8 @@ import (
 	"database/sql"
 )
 
-// delete removes a resource and what its service deletes with it, unless something that AWS would not let down
-// still names one of them.
+// delete deletes a resource and the resources that its service deletes with it. It fails if a reference that AWS enforces still points
+// to one of them.
 func (o *operation) delete() error {
 	row, found, err := o.target()
 	if err != nil {
@@ -20,15 +20,15 @@ func (o *operation) delete() error {
 	if by := protectedBy(row.model); by != "" {
 		return o.recordFailure(o.identifier, fail(failureInvalidRequest, "the %s is currently protected against deletion by its %s", o.typeName, by))
 	}
-	d := &deletion{o: o, going: map[int64]resourceRow{row.id: row}, order: []int64{row.id}}
-	if err := d.spread(); err != nil {
+	d := &deletion{o: o, deleting: map[int64]resourceRow{row.id: row}, order: []int64{row.id}}
+	if err := d.cascade(); err != nil {
 		return err
 	}
-	if h, held := d.holder(); held {
+	if h, blocking := d.blocker(); blocking {
 		return o.recordFailure(o.identifier, fail(failureConflict, "%s is in use: %s of a %s refers to it", o.typeName, h.path, h.typeName))
 	}
 	for _, id := range d.order[1:] {
-		if child := d.going[id]; child.busy(o.now) {
+		if child := d.deleting[id]; child.busy(o.now) {
 			return o.recordFailure(o.identifier, fail(failureConflict, "%s is in use: another operation is in progress on its %s", o.typeName, child.typeName))
 		}
 	}
@@ -37,7 +37,7 @@ func (o *operation) delete() error {
 		if err := o.remove(row.id, id, millis(due)); err != nil {
 			return err
 		}
-		if err := o.announceDeletion(d.going[id], due); err != nil {
+		if err := o.recordDeletion(d.deleting[id], due); err != nil {
 			return err
 		}
 	}
@@ -60,7 +60,7 @@ func protectedBy(model map[string]any) string {
 	return ""
 }
 
-// remove takes one resource away, now or when the operation is over.
+// remove deletes one resource immediately, or schedules its deletion for the end of the operation.
 func (o *operation) remove(owner, id, due int64) error {
 	if due <= millis(o.now) {
 		return drop(o.tx, id)
@@ -71,7 +71,7 @@ func (o *operation) remove(owner, id, due int64) error {
 	return o.tx.exec(`INSERT OR REPLACE INTO cascades (resource, owner) VALUES (?, ?)`, id, owner)
 }
 
-// restore takes back a deletion that is not over, with all that was going along.
+// restore reverts an unfinished deletion, including its cascading deletes.
 func restore(tx *tx, id int64) error {
 	if err := tx.exec(`UPDATE resources SET gone = NULL WHERE id = ? OR id IN (SELECT resource FROM cascades WHERE owner = ?)`, id, id); err != nil {
 		return err
@@ -79,29 +79,29 @@ func restore(tx *tx, id int64) error {
 	return tx.exec(`DELETE FROM cascades WHERE owner = ?`, id)
 }
 
-// deletion finds out what goes with a resource and what keeps it.
+// deletion collects the resources that are deleted together, and the references that block their deletion.
 type deletion struct {
-	o     *operation
-	going map[int64]resourceRow
-	order []int64 // of going: the resource itself first, owners before what they own
-	held  []dependent
+	o        *operation
+	deleting map[int64]resourceRow
+	order    []int64 // the keys of deleting: the target first, and owners before their children
+	blocking []dependent
 }
 
-// spread follows the references to everything that goes.
-func (d *deletion) spread() error {
+// cascade follows references to find all resources that are deleted with the target.
+func (d *deletion) cascade() error {
 	rel := d.o.s.relations
 	for i := 0; i < len(d.order); i++ {
-		row := d.going[d.order[i]]
+		row := d.deleting[d.order[i]]
 		t, _ := d.o.s.types(row.typeName)
 		found, err := row.dependents(d.o.tx, t)
 		if err != nil {
 			return err
 		}
 		for _, dep := range found {
-			if _, going := d.going[dep.id]; going {
+			if _, deleting := d.deleting[dep.id]; deleting {
 				continue
 			}
-			kind := tie{row.typeName, dep.typeName, dep.path}
+			kind := referenceKind{row.typeName, dep.typeName, dep.path}
 			switch {
 			case rel.owns[kind]:
 				child, err := byID(d.o.tx, dep.id)
@@ -113,30 +113,30 @@ func (d *deletion) spread() error {
 					return err
 				}
 				if !shared {
-					d.going[child.id] = child
+					d.deleting[child.id] = child
 					d.order = append(d.order, child.id)
 				}
-			case rel.outlives[kind] || rel.outlives[tie{d.o.typeName, dep.typeName, dep.path}]:
-			case rel.holds(kind, dep.required):
-				d.held = append(d.held, dep)
+			case rel.outlives[kind] || rel.outlives[referenceKind{d.o.typeName, dep.typeName, dep.path}]:
+			case rel.blocksDeletion(kind, dep.required):
+				d.blocking = append(d.blocking, dep)
 			}
 		}
 	}
 	return nil
 }
 
-// holder is the first resource that keeps the deletion from happening: one that does not go itself.
-func (d *deletion) holder() (dependent, bool) {
-	for _, h := range d.held {
-		if _, going := d.going[h.id]; !going {
+// blocker returns the first resource that blocks the deletion and is not being deleted itself.
+func (d *deletion) blocker() (dependent, bool) {
+	for _, h := range d.blocking {
+		if _, deleting := d.deleting[h.id]; !deleting {
 			return h, true
 		}
 	}
 	return dependent{}, false
 }
 
-// shared reports whether a resource that an owner is to take along lists another owner, too: the policy of two
-// queues is still the policy of one when the other is deleted. What the sandbox has never made counts as there.
+// shared reports whether a child resource has another owner that is not being deleted. For example, a policy on two queues survives the
+// deletion of one. An owner that the sandbox did not create is assumed to exist.
 func (d *deletion) shared(child resourceRow, path string, owner *resourceRow) (bool, error) {
 	v, _ := get(child.model, path)
 	list, _ := v.([]any)
@@ -160,7 +160,7 @@ func (d *deletion) shared(child resourceRow, path string, owner *resourceRow) (b
 				return false, err
 			}
 		}
-		if _, going := d.going[id]; !going {
+		if _, deleting := d.deleting[id]; !deleting {
 			return true, nil
 		}
 	}

@@ -6,23 +6,23 @@ import (
 	"time"
 )
 
-// directInput has the members of all requests of the direct API. Properties are JSON values, not JSON text.
+// directInput has the fields of all requests of the direct API. Properties are JSON values, not JSON text.
 type directInput struct {
 	Type         string         `json:"type,omitempty"`
 	Identifier   string         `json:"identifier,omitempty"`
 	Properties   map[string]any `json:"properties,omitempty"`
 	ClientToken  string         `json:"clientToken,omitempty"`
 	RequestToken string         `json:"requestToken,omitempty"`
-	// Known are properties that the caller knows the resource by. Some services call resources of different owners the
-	// same: a stage is known by its name and its API.
+	// Known has properties that distinguish resources with the same ID under different parents. For example, a stage is identified by its
+	// name and its API.
 	Known map[string]any `json:"known,omitzero"`
-	// Label is what the caller would call a new resource, for ids that are the caller's choice.
+	// Label is used in physical IDs that the caller chooses.
 	Label string               `json:"label,omitempty"`
 	Name  string               `json:"name,omitempty"` // of a snapshot
 	Event *CustomResourceEvent `json:"event,omitempty"`
 	// Settled is true if the caller waits for the resource to stabilize, as CloudFormation does.
 	Settled bool `json:"settled,omitempty"`
-	// Unattended: the caller does not stay until the handler has answered.
+	// Unattended is true if the caller does not wait for the handler's response.
 	Unattended bool `json:"unattended,omitempty"`
 }
 
@@ -34,28 +34,30 @@ type DirectResource struct {
 	Attributes map[string]any `json:"attributes"`
 }
 
-// direct stands for the services' own APIs, and serves the handlers of custom resources. The semantics are Cloud
-// Control's, except that an update brings all desired properties instead of a patch, and that resources are called what
-// their services call them.
+// direct serves the direct API, which simulates the services' own APIs and custom resource handlers. It behaves like Cloud Control,
+// except that an update sends all desired properties instead of a patch, and that resources have their services' IDs.
 func (s *Sandbox) direct(ctx context.Context, caller Caller, operation string, body []byte) (any, error) {
 	var in directInput
 	if err := decodeBody(body, &in); err != nil {
 		return nil, err
 	}
 	m := mutation{caller: caller, route: routeDirect, typeName: in.Type, identifier: in.Identifier, clientToken: in.ClientToken, desired: in.Properties,
-		known: in.Known, label: in.Label, settled: in.Settled}
+		known: in.Known, label: in.Label, stabilize: in.Settled}
 	if m.desired == nil {
 		m.desired = map[string]any{}
 	}
 	switch operation {
 	case "Create":
-		m.op, m.identifier = opCreate, ""
+		m.op = opCreate
+		m.identifier = ""
 		return s.submit(ctx, m)
 	case "Update":
 		m.op = opUpdate
 		return s.submit(ctx, m)
 	case "Delete":
-		m.op, m.desired, m.label = opDelete, nil, ""
+		m.op = opDelete
+		m.desired = nil
+		m.label = ""
 		return s.submit(ctx, m)
 	case "Get":
 		return s.get(ctx, caller, in)
@@ -67,12 +69,12 @@ func (s *Sandbox) direct(ctx context.Context, caller Caller, operation string, b
 		if in.Event == nil {
 			return nil, refuse(codeValidation, "an event is required")
 		}
-		return s.handle(ctx, caller, *in.Event, in.Unattended)
+		return s.invokeHandler(ctx, caller, *in.Event, in.Unattended)
 	}
 	return nil, refuse(codeUnknownOperation, "the direct API has no operation %s", operation)
 }
 
-// get reads a resource as its service's own API answers.
+// get returns a resource as its service's API would.
 func (s *Sandbox) get(ctx context.Context, caller Caller, in directInput) (DirectResource, error) {
 	t, err := s.lookup(routeDirect, in.Type)
 	if err != nil {
@@ -82,12 +84,12 @@ func (s *Sandbox) get(ctx context.Context, caller Caller, in directInput) (Direc
 	if err != nil {
 		return DirectResource{}, err
 	}
-	return DirectResource{Identifier: r.direct, Properties: settableOf(t, public(t, model)), Attributes: attributesOf(t, model, r.answers)}, nil
+	return DirectResource{Identifier: r.direct, Properties: settableOf(t, public(t, model)), Attributes: attributesOf(t, model, r.attributes)}, nil
 }
 
-// handle invokes the handler of a custom resource, which takes its time and goes on when the caller has left. Who asks again with the
-// same request gets its response; before it is there, one without a status.
-func (s *Sandbox) handle(ctx context.Context, caller Caller, e CustomResourceEvent, unattended bool) (CustomResourceResponse, error) {
+// invokeHandler invokes a custom resource's handler with simulated latency. The handler continues if the caller disconnects, and a
+// repeated request gets the same response. An unattended request gets an empty status until the handler has finished.
+func (s *Sandbox) invokeHandler(ctx context.Context, caller Caller, e CustomResourceEvent, unattended bool) (CustomResourceResponse, error) {
 	response, began, err := s.invokeCustom(ctx, caller, e)
 	if err != nil || s.speed <= 0 {
 		return response, err

@@ -27,10 +27,10 @@ func refuse(code, format string, args ...any) error {
 	return &Refusal{Code: code, Message: fmt.Sprintf(format, args...)}
 }
 
-// The codes of refusals
+// The error codes of rejected requests
 // (https://docs.aws.amazon.com/cloudcontrolapi/latest/APIReference/API_CreateResource.html#API_CreateResource_Errors).
-// ValidationException is not in that list, yet it is what the service answers to a model that does not fit the
-// schema and to a patch of a read-only property.
+// ValidationException is not in that list, but the service returns it for a model that does not fit the schema and for a patch of a
+// read-only property.
 const (
 	codeValidation       = "ValidationException"
 	codeInvalidRequest   = "InvalidRequestException"
@@ -67,7 +67,7 @@ const (
 	statusCancelled  = "CANCEL_COMPLETE"
 )
 
-// Types that CloudFormation answers for itself.
+// Types that CloudFormation implements itself.
 const (
 	customType      = "AWS::CloudFormation::CustomResource"
 	customPrefix    = "Custom::"
@@ -77,14 +77,14 @@ const (
 // Limits.
 const (
 	tokenLife              = 36 * time.Hour     // how long a client token is remembered
-	requestLife            = 7 * 24 * time.Hour // how long a request's status can be asked for
+	requestLife            = 7 * 24 * time.Hour // how long a request's status is available
 	maxModel               = 262144             // bytes of a desired state or patch document
 	shortestPollHint       = 250 * time.Millisecond
 	longestPollHint        = 5 * time.Second
 	attemptsForUniqueNames = 8
 )
 
-// failure is how an operation ends badly: a handler error code and a message.
+// failure is the handler error code and message of a failed operation.
 type failure struct{ code, message string }
 
 func fail(code, format string, args ...any) failure {
@@ -101,15 +101,14 @@ type mutation struct {
 	desired     map[string]any // create; update through the direct API: all properties
 	patch       string         // update through Cloud Control
 	clientToken string
-	// known are properties that the caller knows the resource by, label what it calls it. They are no part of what is asked
-	// for.
+	// known and label are as in directInput. The request's digest does not include them.
 	known map[string]any
 	label string
-	// settled: the caller waits as CloudFormation does.
-	settled bool
+	// stabilize is true if the caller waits for the resource to stabilize, as CloudFormation does.
+	stabilize bool
 }
 
-// digest tells whether two mutations ask for the same.
+// digest returns a hash that is equal for identical requests.
 func (m mutation) digest() string {
 	h := sha256.New()
 	fmt.Fprintf(h, "%s\x00%s\x00%s\x00%s\x00%s\x00", m.route, m.op, m.typeName, m.identifier, m.patch)
@@ -145,8 +144,8 @@ func (s *Sandbox) lookup(r route, typeName string) (*schema.Type, error) {
 	return t, nil
 }
 
-// submit accepts a mutation: it answers with the operation's first event, or with that of an earlier request with
-// the same client token. The whole outcome is decided now and becomes visible when the operation's time is over.
+// submit accepts a mutation and returns its first progress event, or the progress of an earlier request with the same client token. The
+// outcome is decided immediately, and becomes visible after the simulated latency.
 func (s *Sandbox) submit(ctx context.Context, m mutation) (ProgressEvent, error) {
 	t, err := s.lookup(m.route, m.typeName)
 	if err != nil {
@@ -194,8 +193,7 @@ func (s *Sandbox) submit(ctx context.Context, m mutation) (ProgressEvent, error)
 	return event, err
 }
 
-// checkModel refuses properties that the type does not have or that don't fit, as Cloud Control does before it
-// calls a handler.
+// checkModel validates properties against the type's schema, as Cloud Control does before it calls a handler.
 func checkModel(t *schema.Type, properties map[string]any) error {
 	if len(t.Properties) == 0 && len(t.Attributes) == 0 && len(t.ReadOnly) == 0 {
 		return nil // nothing is known about the type
@@ -243,14 +241,14 @@ type operation struct {
 	request requestRow
 }
 
-// due is when the operation is over.
+// due returns when the operation ends, if it takes the fraction part of its latency.
 func (o *operation) due(op string, part float64) time.Time {
 	if o.s.speed <= 0 {
 		return o.now
 	}
 	d := o.s.latencies.sample(o.typeName, op, o.route, o.s.seed, o.digest)
-	if o.settled && part == 1 {
-		d += o.s.latencies.sample(o.typeName, opSettle, o.route, o.s.seed, o.digest)
+	if o.stabilize && part == 1 {
+		d += o.s.latencies.sample(o.typeName, opStabilize, o.route, o.s.seed, o.digest)
 	}
 	return o.now.Add(time.Duration(float64(d) * part / o.s.speed))
 }
@@ -262,7 +260,7 @@ func (o *operation) record(identifier, status string, f failure, model map[strin
 		text = encode(public(o.t, model))
 	}
 	token := ""
-	o.s.draw(func(m *maker) { token, _ = m.builtin("uuid") })
+	o.s.draw(func(m *generator) { token, _ = m.builtin("uuid") })
 	o.request = requestRow{
 		token: token, caller: o.caller, route: o.route, clientToken: o.clientToken, digest: o.digest, operation: o.op,
 		typeName: o.typeName, identifier: identifier, status: status, failure: f, model: text, resource: resource,

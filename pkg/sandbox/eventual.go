@@ -10,18 +10,18 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/eventual"
 )
 
-// announce keeps what services are to hear of a resource that was created (eventual.Made) or changed (eventual.Granted): of itself, and of
-// what it is attached to.
-func (o *operation) announce(row *resourceRow, event eventual.Event, at time.Time) error {
+// recordWrite records the time of a create (eventual.Made) or an update (eventual.Granted) for eventual consistency. It also records a
+// permission change on the resources that this one is attached to.
+func (o *operation) recordWrite(row *resourceRow, event eventual.Event, at time.Time) error {
 	if !o.s.eventual {
 		return nil
 	}
-	if err := o.announceOf(eventual.News{Type: o.typeName, Name: nameOf(row), Event: event}, at); err != nil {
+	if err := o.storeWrite(eventual.News{Type: o.typeName, Name: nameOf(row), Event: event}, at); err != nil {
 		return err
 	}
 	for _, g := range eventual.GrantsOf(o.typeName) {
 		for _, name := range textsAt(row.model, g.At) {
-			if err := o.announceOf(eventual.News{Type: g.Of, Name: eventual.NameOf(name), Event: eventual.Granted}, at); err != nil {
+			if err := o.storeWrite(eventual.News{Type: g.Of, Name: eventual.NameOf(name), Event: eventual.Granted}, at); err != nil {
 				return err
 			}
 		}
@@ -29,8 +29,8 @@ func (o *operation) announce(row *resourceRow, event eventual.Event, at time.Tim
 	return nil
 }
 
-// announceDeletion keeps which name is not free yet.
-func (o *operation) announceDeletion(row resourceRow, at time.Time) error {
+// recordDeletion records the time of a deletion, after which the name stays unavailable for a while.
+func (o *operation) recordDeletion(row resourceRow, at time.Time) error {
 	if !o.s.eventual {
 		return nil
 	}
@@ -39,7 +39,7 @@ func (o *operation) announceDeletion(row resourceRow, at time.Time) error {
 			continue
 		}
 		for _, path := range r.At {
-			if err := o.announceOf(eventual.News{Type: r.Of, Name: getString(row.model, path), Event: eventual.Deleted}, at); err != nil {
+			if err := o.storeWrite(eventual.News{Type: r.Of, Name: getString(row.model, path), Event: eventual.Deleted}, at); err != nil {
 				return err
 			}
 		}
@@ -47,7 +47,7 @@ func (o *operation) announceDeletion(row resourceRow, at time.Time) error {
 	return nil
 }
 
-func (o *operation) announceOf(n eventual.News, at time.Time) error {
+func (o *operation) storeWrite(n eventual.News, at time.Time) error {
 	if n.Name == "" || !eventual.Matters(n.Type, n.Event) {
 		return nil
 	}
@@ -58,9 +58,9 @@ func (o *operation) announceOf(n eventual.News, at time.Time) error {
 		o.caller.Account, o.caller.scopeOf(n.Type), n.Type, n.Name, n.Event, millis(at))
 }
 
-// unheard is the refusal of a model that refers to something its service has not heard of yet. What the resource referred to before is
-// not looked at again.
-func (o *operation) unheard(model, previous map[string]any) (f failure, refused bool, err error) {
+// consistencyFailure returns the error for a model that refers to a write that its service can't see yet. It skips the references that
+// the previous model already had.
+func (o *operation) consistencyFailure(model, previous map[string]any) (f failure, refused bool, err error) {
 	if !o.s.eventual {
 		return f, false, nil
 	}
@@ -80,13 +80,13 @@ func (o *operation) unheard(model, previous map[string]any) (f failure, refused 
 			for _, event := range r.After {
 				n := eventual.News{Type: r.Of, Name: name, Event: event}
 				var at int64
-				told, err := o.tx.row(`SELECT at FROM news WHERE account = ? AND region = ? AND type = ? AND name = ? AND event = ?`,
+				written, err := o.tx.row(`SELECT at FROM news WHERE account = ? AND region = ? AND type = ? AND name = ? AND event = ?`,
 					[]any{o.caller.Account, o.caller.scopeOf(n.Type), n.Type, n.Name, n.Event}, &at)
 				if err != nil {
 					return f, false, err
 				}
-				if told && o.s.lagging(r.Lag.Draw(o.s.seed, r.Service(), n), at, o.now) {
-					return refusalBy(r, n, model), true, nil
+				if written && o.s.lagging(r.Lag.Draw(o.s.seed, r.Service(), n), at, o.now) {
+					return ruleFailure(r, n, model), true, nil
 				}
 			}
 		}
@@ -94,7 +94,7 @@ func (o *operation) unheard(model, previous map[string]any) (f failure, refused 
 	return f, false, nil
 }
 
-// mentioned are the names in a model that a rule is about.
+// mentioned returns the resource names in a model that a rule applies to.
 func (o *operation) mentioned(r eventual.Rule, model map[string]any) ([]string, error) {
 	var names []string
 	for _, path := range r.At {
@@ -124,7 +124,7 @@ func (o *operation) mentioned(r eventual.Rule, model map[string]any) ([]string, 
 	return roles, nil
 }
 
-// lagging reports whether something that happened at a time has not got around yet.
+// lagging reports whether a write at the given time is still propagating.
 func (s *Sandbox) lagging(lag time.Duration, at int64, now time.Time) bool {
 	return lag > 0 && now.Before(time.UnixMilli(at).Add(time.Duration(float64(lag)/s.waits)))
 }
@@ -138,8 +138,8 @@ func (s *Sandbox) unseen(r resourceRow, now time.Time) bool {
 	return s.lagging(lag, r.born, now)
 }
 
-// refusalBy is the refusal of a rule as a handler reports it: with the code of the handler, and the service's words.
-func refusalBy(r eventual.Rule, n eventual.News, model map[string]any) failure {
+// ruleFailure returns a rule's error as a Cloud Control handler reports it, with a handler error code and the service's message.
+func ruleFailure(r eventual.Rule, n eventual.News, model map[string]any) failure {
 	code := failureInvalidRequest
 	switch {
 	case strings.HasPrefix(r.Code, "AccessDenied"):
@@ -147,10 +147,10 @@ func refusalBy(r eventual.Rule, n eventual.News, model map[string]any) failure {
 	case strings.HasSuffix(r.Code, "NotFound") || r.Code == "NoSuchEntity":
 		code = failureNotFound
 	}
-	message := r.Says(n, func(member string) string {
+	message := r.Says(n, func(field string) string {
 		var found string
 		visitTexts(model, func(name, text string) {
-			if name == member && found == "" {
+			if name == field && found == "" {
 				found = text
 			}
 		})
@@ -159,10 +159,10 @@ func refusalBy(r eventual.Rule, n eventual.News, model map[string]any) failure {
 	return failure{code, fmt.Sprintf("%s (Service: %s, Status Code: %d)", message, r.Service(), r.Status)}
 }
 
-// nameOf is how others refer to a resource.
+// nameOf returns the name by which other resources refer to r.
 func nameOf(r *resourceRow) string { return eventual.NameOf(r.identifier) }
 
-// textsAt are all texts at or below a path, through lists and through documents that are texts themselves.
+// textsAt returns all strings at or below a path. It descends into lists and into strings that contain JSON.
 func textsAt(model map[string]any, path string) []string {
 	var out []string
 	var descend func(v any, path []string)
@@ -192,7 +192,7 @@ func textsAt(model map[string]any, path string) []string {
 	return out
 }
 
-// visitTexts calls f for every text in a model, with the name of the member that holds it.
+// visitTexts calls f with the key and value of every string field in a model and its nested objects.
 func visitTexts(model map[string]any, f func(name, text string)) {
 	for _, name := range slices.Sorted(maps.Keys(model)) {
 		switch v := model[name].(type) {

@@ -17,13 +17,13 @@ const (
 	anyone = `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":"*","Action":"*","Resource":"*"}]}`
 )
 
-// deed is a resource that is made, and deleted again where it says so.
-type deed struct {
+// setupStep creates a resource, and optionally deletes it again.
+type setupStep struct {
 	typeName, model string
 	deleted         bool
 }
 
-func (b *bench) do(d deed) {
+func (b *bench) do(d setupStep) {
 	b.t.Helper()
 	id, _ := b.mustCreate(d.typeName, d.model)
 	if d.deleted {
@@ -31,40 +31,40 @@ func (b *bench) do(d deed) {
 	}
 }
 
-func TestServicesRefuseWhatTheyHaveNotHeardOfForAWhile(t *testing.T) {
-	role := deed{typeName: "AWS::IAM::Role", model: `{"RoleName":"r","Path":"/team/",` + trust + `}`}
-	function := deed{typeName: "AWS::Lambda::Function", model: `{"FunctionName":"f","Role":` + roleR + `,"Code":{"ZipFile":"x"}}`}
+func TestServicesTemporarilyRejectReferencesToRecentWrites(t *testing.T) {
+	role := setupStep{typeName: "AWS::IAM::Role", model: `{"RoleName":"r","Path":"/team/",` + trust + `}`}
+	function := setupStep{typeName: "AWS::Lambda::Function", model: `{"FunctionName":"f","Role":` + roleR + `,"Code":{"ZipFile":"x"}}`}
 	for _, c := range []struct {
 		name string
-		// known was made long ago, fresh a moment ago.
-		known, fresh []deed
-		refers       deed
+		// The steps in known ran long ago, and those in fresh just now.
+		known, fresh []setupStep
+		refers       setupStep
 		code, says   string
 	}{
-		{"a function with a new role", nil, []deed{role}, function, "InvalidRequest", "The role defined for the function cannot be assumed by Lambda."},
+		{"a function with a new role", nil, []setupStep{role}, function, "InvalidRequest", "The role defined for the function cannot be assumed by Lambda."},
 		{
-			"a mapping for a function whose role may do something new", []deed{role, function},
-			[]deed{{typeName: "AWS::IAM::RolePolicy", model: `{"RoleName":"r","PolicyName":"p","PolicyDocument":{}}`}},
-			deed{typeName: "AWS::Lambda::EventSourceMapping", model: `{"FunctionName":"arn:aws:lambda:us-east-1:123456789012:function:f:prod","EventSourceArn":"arn:aws:sqs:us-east-1:123456789012:q"}`},
+			"a mapping for a function whose role may do something new", []setupStep{role, function},
+			[]setupStep{{typeName: "AWS::IAM::RolePolicy", model: `{"RoleName":"r","PolicyName":"p","PolicyDocument":{}}`}},
+			setupStep{typeName: "AWS::Lambda::EventSourceMapping", model: `{"FunctionName":"arn:aws:lambda:us-east-1:123456789012:function:f:prod","EventSourceArn":"arn:aws:sqs:us-east-1:123456789012:q"}`},
 			"InvalidRequest", "The function execution role does not have permissions to call ReceiveMessage on SQS",
 		},
 		{
-			"a secret's policy for a new role", []deed{{typeName: "AWS::SecretsManager::Secret", model: `{"Name":"s"}`}}, []deed{role},
-			deed{typeName: "AWS::SecretsManager::ResourcePolicy", model: `{"SecretId":"s","ResourcePolicy":` + lets + `}`},
+			"a secret's policy for a new role", []setupStep{{typeName: "AWS::SecretsManager::Secret", model: `{"Name":"s"}`}}, []setupStep{role},
+			setupStep{typeName: "AWS::SecretsManager::ResourcePolicy", model: `{"SecretId":"s","ResourcePolicy":` + lets + `}`},
 			"InvalidRequest", "This resource policy contains an unsupported principal.",
 		},
 		{
-			"a state machine with a new role", nil, []deed{role},
-			deed{typeName: "AWS::StepFunctions::StateMachine", model: `{"RoleArn":` + roleR + `,"DefinitionString":"{}"}`},
+			"a state machine with a new role", nil, []setupStep{role},
+			setupStep{typeName: "AWS::StepFunctions::StateMachine", model: `{"RoleArn":` + roleR + `,"DefinitionString":"{}"}`},
 			"AccessDenied", "Neither the global service principal",
 		},
 		{
-			"the name of a deleted queue", nil, []deed{{"AWS::SQS::Queue", `{"QueueName":"q"}`, true}}, deed{typeName: "AWS::SQS::Queue", model: `{"QueueName":"q"}`},
+			"the name of a deleted queue", nil, []setupStep{{"AWS::SQS::Queue", `{"QueueName":"q"}`, true}}, setupStep{typeName: "AWS::SQS::Queue", model: `{"QueueName":"q"}`},
 			"InvalidRequest", "You must wait 60 seconds after deleting a queue",
 		},
 		{
-			"the name of a deleted secret", nil, []deed{{"AWS::SecretsManager::Secret", `{"Name":"team/s"}`, true}},
-			deed{typeName: "AWS::SecretsManager::Secret", model: `{"Name":"team/s"}`}, "InvalidRequest", "a secret with this name is already scheduled for deletion",
+			"the name of a deleted secret", nil, []setupStep{{"AWS::SecretsManager::Secret", `{"Name":"team/s"}`, true}},
+			setupStep{typeName: "AWS::SecretsManager::Secret", model: `{"Name":"team/s"}`}, "InvalidRequest", "a secret with this name is already scheduled for deletion",
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -95,17 +95,17 @@ func TestServicesRefuseWhatTheyHaveNotHeardOfForAWhile(t *testing.T) {
 	}
 }
 
-func TestWhatIsNotNewIsNotRefused(t *testing.T) {
+func TestRequestsWithoutRecentReferencesSucceed(t *testing.T) {
 	for seed := uint64(1); seed <= 12; seed++ {
 		b := newBench(t, Options{Eventual: true, Seed: seed})
-		b.do(deed{typeName: "AWS::IAM::Role", model: `{"RoleName":"new",` + trust + `}`})
-		b.do(deed{typeName: "AWS::SecretsManager::Secret", model: `{"Name":"one/s"}`, deleted: true})
-		// Another name, an older role, nobody in particular, and a name that rests for nobody.
-		b.do(deed{typeName: "AWS::SecretsManager::Secret", model: `{"Name":"two/s"}`})
-		b.do(deed{typeName: "AWS::Lambda::Function", model: `{"Role":"arn:aws:iam::123456789012:role/outside","Code":{"ZipFile":"x"}}`})
-		b.do(deed{typeName: "AWS::KMS::Key", model: `{"KeyPolicy":` + anyone + `}`})
-		b.do(deed{typeName: "AWS::Logs::LogGroup", model: `{"LogGroupName":"g"}`, deleted: true})
-		b.do(deed{typeName: "AWS::Logs::LogGroup", model: `{"LogGroupName":"g"}`})
+		b.do(setupStep{typeName: "AWS::IAM::Role", model: `{"RoleName":"new",` + trust + `}`})
+		b.do(setupStep{typeName: "AWS::SecretsManager::Secret", model: `{"Name":"one/s"}`, deleted: true})
+		// These use a different name, an older role, no specific principal, and a name that can be reused immediately.
+		b.do(setupStep{typeName: "AWS::SecretsManager::Secret", model: `{"Name":"two/s"}`})
+		b.do(setupStep{typeName: "AWS::Lambda::Function", model: `{"Role":"arn:aws:iam::123456789012:role/outside","Code":{"ZipFile":"x"}}`})
+		b.do(setupStep{typeName: "AWS::KMS::Key", model: `{"KeyPolicy":` + anyone + `}`})
+		b.do(setupStep{typeName: "AWS::Logs::LogGroup", model: `{"LogGroupName":"g"}`, deleted: true})
+		b.do(setupStep{typeName: "AWS::Logs::LogGroup", model: `{"LogGroupName":"g"}`})
 	}
 }
 
@@ -138,7 +138,7 @@ func TestReadsAndListsLagBehindCreations(t *testing.T) {
 	}
 }
 
-func TestALagIsAsMuchShorterAsTheSandboxIsFaster(t *testing.T) {
+func TestLagsScaleWithTheSpeed(t *testing.T) {
 	at := start.UnixMilli()
 	for _, c := range []struct {
 		speed  float64
@@ -152,12 +152,12 @@ func TestALagIsAsMuchShorterAsTheSandboxIsFaster(t *testing.T) {
 	}
 }
 
-func TestWithoutTheOptionEverythingIsKnownAtOnce(t *testing.T) {
+func TestWritesAreVisibleImmediatelyByDefault(t *testing.T) {
 	b := newBench(t, Options{})
-	b.do(deed{typeName: "AWS::IAM::Role", model: `{"RoleName":"r","Path":"/team/",` + trust + `}`})
-	b.do(deed{typeName: "AWS::Lambda::Function", model: `{"Role":` + roleR + `,"Code":{"ZipFile":"x"}}`})
-	b.do(deed{typeName: "AWS::SQS::Queue", model: `{"QueueName":"q"}`, deleted: true})
-	b.do(deed{typeName: "AWS::SQS::Queue", model: `{"QueueName":"q"}`})
+	b.do(setupStep{typeName: "AWS::IAM::Role", model: `{"RoleName":"r","Path":"/team/",` + trust + `}`})
+	b.do(setupStep{typeName: "AWS::Lambda::Function", model: `{"Role":` + roleR + `,"Code":{"ZipFile":"x"}}`})
+	b.do(setupStep{typeName: "AWS::SQS::Queue", model: `{"QueueName":"q"}`, deleted: true})
+	b.do(setupStep{typeName: "AWS::SQS::Queue", model: `{"QueueName":"q"}`})
 	var kept int
 	if err := b.s.db.read.QueryRowContext(t.Context(), "SELECT count(*) FROM news").Scan(&kept); err != nil || kept != 0 {
 		t.Errorf("%d news are kept, %v", kept, err)

@@ -74,7 +74,8 @@ func (g minimal) value(p *schema.Property, depth int) any {
 	if len(p.Enum) > 0 {
 		return p.Enum[0]
 	}
-	least, most := 1, 1024
+	least := 1
+	most := 1024
 	if p.MinLength != nil {
 		least = max(1, *p.MinLength)
 	}
@@ -95,9 +96,9 @@ func (g minimal) value(p *schema.Property, depth int) any {
 	return s[:min(len(s), most)]
 }
 
-// Every type that Cloud Control can provision goes through its life here: create from the smallest model that the
-// schema accepts, read, list, delete. All identifiers and unconditional attributes must be there in between.
-func TestEveryProvisionableTypeLivesFromAMinimalModel(t *testing.T) {
+// Every type that Cloud Control can provision runs through its lifecycle: create from the smallest model that the schema accepts, read,
+// list, delete. All identifiers and unconditional attributes must be there in between.
+func TestEveryProvisionableTypeCompletesItsLifecycle(t *testing.T) {
 	b := newBench(t, Options{})
 	ctx := context.Background()
 	provisionable, total, passed := 0, 0, 0
@@ -111,14 +112,15 @@ func TestEveryProvisionableTypeLivesFromAMinimalModel(t *testing.T) {
 		if !typ.Provisionable || name == nestedStackType {
 			continue
 		}
-		if provisionable++; !sample.Has(t, i, len(names)) {
+		provisionable++
+		if !sample.Has(t, i, len(names)) {
 			continue
 		}
 		total++
 		model := minimal{typ, rand.New(rand.NewPCG(1, uint64(provisionable)))}.model()
-		if reason := b.life(ctx, typ, model); reason != "" {
-			if !slices.Contains(incompleteLives, name) {
-				t.Errorf("%s %s", name, reason)
+		if reason := b.lifecycle(ctx, typ, model); reason != "" {
+			if !slices.Contains(incompleteLifecycles, name) {
+				t.Errorf("%s: got %s, want a complete lifecycle", name, reason)
 			}
 			key, _, _ := strings.Cut(reason, ":")
 			why[key] = append(why[key], name+" "+reason)
@@ -132,7 +134,7 @@ func TestEveryProvisionableTypeLivesFromAMinimalModel(t *testing.T) {
 			t.Log(line)
 		}
 	}
-	if wrong := why[readByAnother]; len(wrong) > 0 {
+	if wrong := why[referenceProblem]; len(wrong) > 0 {
 		t.Errorf("%d types are read wrongly by other resources: %s", len(wrong), strings.Join(wrong, "\n"))
 	}
 	left, err := b.s.List(ctx, Filter{})
@@ -141,18 +143,18 @@ func TestEveryProvisionableTypeLivesFromAMinimalModel(t *testing.T) {
 	}
 }
 
-// incompleteLives are the only types whose generated minimal model may fail.
-var incompleteLives = []string{
+// incompleteLifecycles are the only types whose generated minimal model may fail.
+var incompleteLifecycles = []string{
 	"AWS::EC2::Subnet", "AWS::EC2::VPC", // the generator makes up no valid CIDR block
 	"AWS::S3::Bucket", // some attributes exist only with a metadata table
 	"AWS::CloudFront::CloudFrontOriginAccessIdentity", "AWS::RDS::DBProxyTargetGroup", // Cloud Control can't delete them, as on AWS
 }
 
-// readByAnother begins what is wrong with Ref or Fn::GetAtt.
-const readByAnother = "read by another"
+// referenceProblem is the prefix of messages about a wrong Ref or Fn::GetAtt.
+const referenceProblem = "read by another"
 
-// life returns what went wrong, "" for a full life.
-func (b *bench) life(ctx context.Context, typ *schema.Type, model map[string]any) string {
+// lifecycle runs a resource through its lifecycle, and returns the first problem or "".
+func (b *bench) lifecycle(ctx context.Context, typ *schema.Type, model map[string]any) string {
 	name := typ.Name
 	text := encode(model)
 	out, err := b.cc.CreateResource(ctx, &cloudcontrol.CreateResourceInput{TypeName: &name, DesiredState: &text})
@@ -185,7 +187,7 @@ func (b *bench) life(ctx context.Context, typ *schema.Type, model map[string]any
 		return "attribute: no " + attribute
 	}
 	if wrong := misread(typ, id, got); wrong != "" {
-		return readByAnother + ": " + wrong
+		return referenceProblem + ": " + wrong
 	}
 	if typ.Listable {
 		list, err := b.cc.ListResources(ctx, &cloudcontrol.ListResourcesInput{TypeName: &name})
@@ -197,7 +199,7 @@ func (b *bench) life(ctx context.Context, typ *schema.Type, model map[string]any
 		}
 	}
 	if typ.Updatable && handlers[name].adds == nil {
-		// An empty change must be accepted: everything that the sandbox made up fits the schema. What AWS is known to add may not.
+		// An empty patch must succeed, because all generated values match the schema. Values that AWS is known to add may not match it.
 		if e, err := b.update(name, id, "[]"); err != nil && !writeOnlyRequired(typ) {
 			return "update: " + err.Error()
 		} else if err == nil && e.OperationStatus != cctypes.OperationStatusSuccess {
@@ -214,7 +216,7 @@ func (b *bench) life(ctx context.Context, typ *schema.Type, model map[string]any
 }
 
 // The other types go through the direct API.
-func TestEveryOtherTypeLivesThroughTheDirectAPI(t *testing.T) {
+func TestEveryOtherTypeCompletesItsLifecycleThroughTheDirectAPI(t *testing.T) {
 	b := newBench(t, Options{})
 	c := b.direct()
 	total := 0
@@ -230,7 +232,7 @@ func TestEveryOtherTypeLivesThroughTheDirectAPI(t *testing.T) {
 			e, err = c.Status(bg, e.RequestToken)
 		}
 		if err != nil || e.OperationStatus != statusSuccess {
-			t.Errorf("%s: %v %s %s", name, err, e.ErrorCode, e.StatusMessage)
+			t.Errorf("%s: got %v %s %s, want success", name, err, e.ErrorCode, e.StatusMessage)
 			continue
 		}
 		id := e.Identifier
@@ -239,16 +241,16 @@ func TestEveryOtherTypeLivesThroughTheDirectAPI(t *testing.T) {
 		}
 		r, err := c.Get(bg, name, id, nil)
 		if err != nil {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: unexpected error: %v", name, err)
 		}
 		for attribute := range typ.Attributes {
 			if path := strings.ReplaceAll(attribute, ".", "/"); r.Attributes[attribute] == nil && !present(r.Attributes, path) && !typ.IsWriteOnly(strings.Split(path, "/")) && !conditional(b.s.shapes[name], path) {
 				t.Errorf("%s has no %s", name, attribute)
 			}
 		}
-		// A policy of no topic and no queue goes by no name.
+		// A policy without a topic or a queue has no ID.
 		if wrong := misread(typ, id, r.Attributes); id != "" && wrong != "" {
-			t.Errorf("%s %s: %s", name, readByAnother, wrong)
+			t.Errorf("%s %s: got %s, want the sandbox's values", name, referenceProblem, wrong)
 		}
 		if e, err = c.Delete(bg, name, id, nil, ""); err == nil {
 			e, err = c.Status(bg, e.RequestToken)
@@ -272,6 +274,5 @@ func conditional(s *shape, path string) bool {
 	return false
 }
 
-// writeOnlyRequired: the model that an update starts from lacks write-only properties, so that a required one must
-// be sent again.
+// writeOnlyRequired reports whether an update may have to resend a write-only property, which the model that it patches lacks.
 func writeOnlyRequired(t *schema.Type) bool { return len(t.WriteOnly) > 0 }

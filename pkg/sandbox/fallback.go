@@ -13,8 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// fallback invents a value for a path that the table has no rule for, from its name, kind and constraints.
-func (m *maker) fallback(path string) any {
+// fallback generates a value for a path that shapes.txt has no rule for, from its name, kind and constraints.
+func (m *generator) fallback(path string) any {
 	p := m.t.At(strings.Split(path, "/"))
 	if p == nil {
 		p = &schema.Property{Kind: schema.KindString}
@@ -23,22 +23,22 @@ func (m *maker) fallback(path string) any {
 		return m.typed(path, text)
 	}
 	if m.numbered(path) {
-		return m.typed(path, m.counted())
+		return m.typed(path, m.nextVersion())
 	}
 	return m.invent(path, p, 0)
 }
 
-// fromInput is what an object called …Input says of a property beside it: the Name of a ConnectionInput is that of the connection,
-// that of a DatabaseInput its DatabaseName, and the Values of a PartitionInput are its IdentifierPartitionInputValues.
-func (m *maker) fromInput(path string) string {
+// fromInput derives a value from a sibling property named …Input. For example, Name comes from ConnectionInput.Name, DatabaseName from
+// DatabaseInput.Name, and IdentifierPartitionInputValues from PartitionInput.Values.
+func (m *generator) fromInput(path string) string {
 	for _, k := range slices.Sorted(maps.Keys(m.model)) {
 		object, ok := m.model[k].(map[string]any)
 		kind, input := strings.CutSuffix(k, "Input")
 		if !ok || !input {
 			continue
 		}
-		for _, member := range []string{path, strings.TrimPrefix(path, kind), strings.TrimPrefix(path, "Identifier"+k)} {
-			switch v := object[member].(type) {
+		for _, field := range []string{path, strings.TrimPrefix(path, kind), strings.TrimPrefix(path, "Identifier"+k)} {
+			switch v := object[field].(type) {
 			case string:
 				return v
 			case []any:
@@ -53,14 +53,14 @@ func (m *maker) fromInput(path string) string {
 	return ""
 }
 
-// numbered reports whether a path is the number of a resource that is a version of another one.
-func (m *maker) numbered(path string) bool {
+// numbered reports whether path is the version number of a resource type named …Version.
+func (m *generator) numbered(path string) bool {
 	kind := word(m.t.Name)
 	return strings.HasSuffix(kind, "Version") && m.t.IsReadOnly([]string{path}) && (path == "Version" || path == "VersionNumber" || path == kind)
 }
 
-// counted is the next number among the versions of what this one is a version of: all that its creator says of names and ids.
-func (m *maker) counted() string {
+// nextVersion returns the next version number of the parent resource. The names and IDs that the caller supplied identify the parent.
+func (m *generator) nextVersion() string {
 	key := []string{m.caller.Account, m.caller.Region, m.t.Name}
 	for _, name := range slices.Sorted(maps.Keys(m.model)) {
 		if text, ok := m.model[name].(string); ok && !slices.Contains(m.filled, name) && owner.MatchString(name) {
@@ -74,10 +74,10 @@ func (m *maker) counted() string {
 	return strconv.Itoa(n)
 }
 
-// owner are the names of properties that name a resource.
+// owner matches the names of properties that identify a resource.
 var owner = regexp.MustCompile(`(Id|Identifier|Arn|Name)$`)
 
-func (m *maker) invent(path string, p *schema.Property, depth int) any {
+func (m *generator) invent(path string, p *schema.Property, depth int) any {
 	switch p.Kind {
 	case schema.KindInteger, schema.KindNumber:
 		n := 1.0
@@ -103,7 +103,7 @@ func (m *maker) invent(path string, p *schema.Property, depth int) any {
 			if p.Elem == nil || depth > 3 {
 				break
 			}
-			// "SubnetIds" holds a "SubnetId".
+			// Name an item in the singular: "SubnetIds" contains a "SubnetId".
 			list = append(list, m.invent(strings.TrimSuffix(path, "s"), p.Elem, depth+1))
 		}
 		return list
@@ -116,7 +116,7 @@ func (m *maker) invent(path string, p *schema.Property, depth int) any {
 			return object
 		}
 		for _, name := range slices.Sorted(maps.Keys(def.Properties)) {
-			// What only AWS sets is all that it would answer with.
+			// Fill in every field of a read-only object, and only the required fields of other objects.
 			if m.t.IsReadOnly(strings.Split(path, "/")) || slices.Contains(def.Required, name) {
 				object[name] = m.invent(path+"/"+name, def.Properties[name], depth+1)
 			}
@@ -136,16 +136,17 @@ func (m *maker) invent(path string, p *schema.Property, depth int) any {
 }
 
 // text invents a string. Candidates are tried in order; the first that fits the schema's constraints is taken.
-func (m *maker) text(path string, p *schema.Property) string {
+func (m *generator) text(path string, p *schema.Property) string {
 	if len(p.Enum) > 0 {
-		for _, settled := range []string{"ACTIVE", "Active", "AVAILABLE", "Available", "ENABLED", "READY", "COMPLETED", "CREATED"} {
-			if slices.Contains(p.Enum, settled) {
-				return settled
+		for _, stable := range []string{"ACTIVE", "Active", "AVAILABLE", "Available", "ENABLED", "READY", "COMPLETED", "CREATED"} {
+			if slices.Contains(p.Enum, stable) {
+				return stable
 			}
 		}
 		return p.Enum[0]
 	}
-	least, most := 0, 1024
+	least := 0
+	most := 1024
 	if p.MinLength != nil {
 		least = *p.MinLength
 	}
@@ -177,8 +178,8 @@ func (m *maker) text(path string, p *schema.Property) string {
 	return s
 }
 
-// candidates are values of the shape that a name suggests, the likeliest first.
-func (m *maker) candidates(path string) []string {
+// candidates returns values in the formats that a property's name suggests, most likely first.
+func (m *generator) candidates(path string) []string {
 	last := afterLast(path, "/")
 	kind := strings.ToLower(word(m.t.Name))
 	svc := strings.ToLower(service(m.t.Name))
@@ -219,9 +220,9 @@ func (m *maker) candidates(path string) []string {
 		"/"+kind+"/"+random, random, m.expand("{uuid}"), m.random(digits[1:], 12))
 }
 
-// arn makes the ARN of an attribute: the resource's own by the service's template, another one below the
-// service otherwise.
-func (m *maker) arn(name string) string {
+// arn generates an ARN attribute. The resource's own ARN follows the schema's template. Any other gets a generic ARN of the same
+// service.
+func (m *generator) arn(name string) string {
 	kind := word(m.t.Name)
 	own := name == "Arn" || name == "ARN" || strings.EqualFold(name, kind+"Arn") || strings.EqualFold(name, "ResourceArn")
 	if !own || m.t.ARN == "" {
@@ -250,7 +251,7 @@ func (m *maker) arn(name string) string {
 }
 
 // variable is the value of a variable in a service's ARN template: "QueueName", "ApiId".
-func (m *maker) variable(name string) string {
+func (m *generator) variable(name string) string {
 	switch name {
 	case "Partition", "Region", "Account":
 		v, _ := m.builtin(strings.ToLower(name))
@@ -274,9 +275,9 @@ func (m *maker) variable(name string) string {
 	return m.distinct()
 }
 
-// distinct is what tells the resource from others of its type: a component of its identifier, where one is known
-// that isn't an ARN itself, or a new random text.
-func (m *maker) distinct() string {
+// distinct returns a string that distinguishes the resource from others of its type: a part of its identifier that is not an ARN, or
+// else a random string.
+func (m *generator) distinct() string {
 	for _, path := range append(append([]string{}, m.t.PrimaryIdentifier...), "Id", word(m.t.Name)+"Id", word(m.t.Name)+"Name", "Name") {
 		if v := getString(m.model, path); v != "" && !strings.Contains(v, ":") {
 			return v

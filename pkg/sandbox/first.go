@@ -8,22 +8,21 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/localdb"
 )
 
-// prepared returns a connection of db on which the tables are there. Switching a new file to WAL takes an exclusive lock
-// for which SQLite does not wait, so that of several processes that are the first ones all but one are refused: they try
-// again.
+// prepared returns a connection after creating any missing tables. It retries, because switching a new file to WAL needs an exclusive
+// lock that SQLite does not wait for. If several processes open a new file at once, all but one fail.
 func prepared(ctx context.Context, db *sql.DB) (*sql.Conn, error) {
 	var conn *sql.Conn
 	err := localdb.Retry(ctx, func() (err error) {
 		if conn, err = db.Conn(ctx); err != nil {
 			return err
 		}
-		// Taking the write lock first keeps two processes that start at once from meeting half way.
+		// Take the write lock first, so that two processes can't create the tables concurrently.
 		if _, err = conn.ExecContext(ctx, "BEGIN IMMEDIATE"); err == nil {
 			if err = prepareTables(ctx, conn); err == nil {
 				_, err = conn.ExecContext(ctx, "COMMIT")
 			}
 			if err != nil {
-				_, _ = conn.ExecContext(ctx, "ROLLBACK") // it may have ended with the failure
+				_, _ = conn.ExecContext(ctx, "ROLLBACK") // the error may already have ended the transaction
 			}
 		}
 		if err != nil {

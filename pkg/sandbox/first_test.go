@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/race"
 )
 
-func TestManyMayBeTheFirstToOpenADirectory(t *testing.T) {
+func TestANewDirectoryCanBeOpenedConcurrently(t *testing.T) {
 	for range 20 {
 		dir := t.TempDir()
 		if err := errors.Join(race.All(8, func(int) error {

@@ -9,7 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// handler is what the handlers of one type are known to do through Cloud Control beyond their schema. handlers_table.go has the entries.
+// handler describes known behavior of a type's Cloud Control handlers that its schema does not express. handlers_table.go has the
+// entries.
 type handler struct {
 	// source is the URL of the measurement or the code.
 	source string
@@ -17,8 +18,8 @@ type handler struct {
 	adds []addition
 	// derives adds the values that AWS computes from others. It may be nil.
 	derives func(model map[string]any)
-	// refuses has the patched models that the update handler fails for.
-	refuses []objection
+	// refuses lists the conditions under which the update handler rejects a patched model.
+	refuses []rejection
 	// replaces reports whether the update handler returns NotUpdatable. It may be nil.
 	replaces func(t *schema.Type, before, after map[string]any) bool
 	// readError and deleteError are the messages of handlers that can't work with the identifier alone.
@@ -35,8 +36,8 @@ type addition struct {
 	when predicate
 }
 
-// objection is the error of a service for some models.
-type objection struct {
+// rejection is the error of a service for some models.
+type rejection struct {
 	when    predicate
 	message string
 }
@@ -79,7 +80,7 @@ func (o *operation) handler() handler {
 	return handlers[o.typeName]
 }
 
-// complete writes what AWS adds into a model.
+// complete adds the default and derived values that AWS would add to a model.
 func (h handler) complete(model map[string]any) error {
 	if h.derives != nil {
 		h.derives(model)

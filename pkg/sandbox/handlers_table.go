@@ -20,12 +20,12 @@ const (
 )
 
 // handlers is independent of the provider's rules in package resourcetype, so that it can test them. An addition that the type's schema
-// forbids needs no objection, because every patched model is validated.
+// forbids needs no rejection, because every patched model is validated.
 var handlers = map[string]handler{
 	"AWS::Bedrock::Flow": {
 		source: updateMeasurements,
 		adds:   []addition{{"Definition", `{"Nodes":[]}`, nil}},
-		refuses: []objection{
+		refuses: []rejection{
 			{hasAll("Definition", "DefinitionString"), "Definition and DefinitionString exclude each other"},
 			{hasAll("Definition", "DefinitionS3Location"), "Definition and DefinitionS3Location exclude each other"},
 		},
@@ -33,7 +33,7 @@ var handlers = map[string]handler{
 	"AWS::CloudFormation::StackSet": {
 		source:  handlerSources + "cloudformation",
 		adds:    []addition{{"TemplateBody", `"{}"`, hasAll("TemplateURL")}},
-		refuses: []objection{{hasAll("TemplateBody", "TemplateURL"), "TemplateBody and TemplateURL exclude each other"}},
+		refuses: []rejection{{hasAll("TemplateBody", "TemplateURL"), "TemplateBody and TemplateURL exclude each other"}},
 	},
 	"AWS::CloudFront::CloudFrontOriginAccessIdentity": {
 		source:      "https://github.com/go-to-k/cdkd/blob/8ee42359/src/provisioning/providers/cloudfront-oai-provider.ts",
@@ -42,25 +42,25 @@ var handlers = map[string]handler{
 	"AWS::CloudFront::Distribution": {
 		source: refusedUpdates,
 		adds:   []addition{{viewerCertificate, `{"CloudFrontDefaultCertificate":true,"SslSupportMethod":"vip"}`, nil}},
-		refuses: []objection{{
+		refuses: []rejection{{
 			hasValue(viewerCertificate+"/CloudFrontDefaultCertificate", "true").and(hasAll(viewerCertificate + "/SslSupportMethod")),
 			"SslSupportMethod can be specified only with IamCertificateId or AcmCertificateArn",
 		}},
 	},
 	"AWS::Config::ConfigRule": {
 		source:  refusedUpdates,
-		refuses: []objection{{hasMatch("InputParameters/*", isNumber), "Blank spaces are not acceptable for input parameter"}},
+		refuses: []rejection{{hasMatch("InputParameters/*", isNumber), "Blank spaces are not acceptable for input parameter"}},
 	},
 	"AWS::Connect::User": {source: updateMeasurements, adds: []addition{{"VoiceEnhancementConfigs", `[{"Channel":"VOICE"}]`, nil}}},
 	"AWS::DataSync::Task": {
 		source:  updateMeasurements,
 		adds:    []addition{{"Name", `""`, nil}, {"Schedule", `{}`, nil}},
-		refuses: []objection{{hasValue("Schedule", `{}`), "schedule.scheduleExpression must not be null"}},
+		refuses: []rejection{{hasValue("Schedule", `{}`), "schedule.scheduleExpression must not be null"}},
 	},
 	"AWS::EC2::Volume": {
 		source: refusedPatches,
 		adds:   []addition{{"Iops", `3000`, hasValue("VolumeType", `"gp3"`)}, {"Throughput", `125`, hasValue("VolumeType", `"gp3"`)}},
-		refuses: []objection{
+		refuses: []rejection{
 			{hasValue("VolumeType", `"gp2"`).and(hasAll("Iops")), "The parameter iops is not supported for gp2 volumes"},
 			{hasValue("VolumeType", `"gp2"`).and(hasAll("Throughput")), "The parameter throughput is not supported for gp2 volumes"},
 		},
@@ -75,12 +75,12 @@ var handlers = map[string]handler{
 	"AWS::ElasticLoadBalancingV2::ListenerRule": {
 		source:  updateMeasurements,
 		derives: repeatConditionValues,
-		refuses: []objection{{hasMatch("Conditions/*", hasValuesTwice), "a condition can't have both Values and a configuration"}},
+		refuses: []rejection{{hasMatch("Conditions/*", hasValuesTwice), "a condition can't have both Values and a configuration"}},
 	},
 	"AWS::Glue::Job": {
 		source: refusedUpdates,
 		adds:   []addition{{"AllocatedCapacity", `2`, hasAll("WorkerType")}, {"MaxCapacity", `2`, hasAll("WorkerType")}},
-		refuses: []objection{
+		refuses: []rejection{
 			{hasAll("MaxCapacity", "WorkerType"), "Please do not set Max Capacity if using Worker Type and Number of Workers"},
 			{hasAll("AllocatedCapacity", "WorkerType"), "AllocatedCapacity and WorkerType exclude each other"},
 		},
@@ -91,7 +91,7 @@ var handlers = map[string]handler{
 			{"DataSources", `{"S3Logs":{"Enable":true}}`, nil},
 			{"Features", `[{"Name":"EKS_RUNTIME_MONITORING","Status":"DISABLED"},{"Name":"RUNTIME_MONITORING","Status":"DISABLED"}]`, nil},
 		},
-		refuses: []objection{
+		refuses: []rejection{
 			{hasAll("DataSources", "Features"), "both data sources and features were provided"},
 			{
 				hasValue("Features/*/Name", `"EKS_RUNTIME_MONITORING"`).and(hasValue("Features/*/Name", `"RUNTIME_MONITORING"`)),
@@ -102,12 +102,12 @@ var handlers = map[string]handler{
 	"AWS::ImageBuilder::DistributionConfiguration": {
 		source:  refusedPatches,
 		adds:    []addition{{targetAccounts, `[]`, hasAll("Distributions/*/AmiDistributionConfiguration")}},
-		refuses: []objection{{hasValue(targetAccounts, `[]`), "The value supplied for parameter targetAccountIds is not valid"}},
+		refuses: []rejection{{hasValue(targetAccounts, `[]`), "The value supplied for parameter targetAccountIds is not valid"}},
 	},
 	"AWS::ImageBuilder::InfrastructureConfiguration": {
 		source:  updateMeasurements,
 		adds:    []addition{{"ResourceTags", `{}`, nil}},
-		refuses: []objection{{hasValue("ResourceTags", `{}`), "resourceTags must have at least 1 item"}},
+		refuses: []rejection{{hasValue("ResourceTags", `{}`), "resourceTags must have at least 1 item"}},
 	},
 	"AWS::KinesisVideo::SignalingChannel": {source: refusedUpdates, adds: []addition{{"Tags", `[]`, nil}}},
 	"AWS::KinesisVideo::Stream":           {source: refusedUpdates, adds: []addition{{"Tags", `[]`, nil}}},
@@ -118,7 +118,7 @@ var handlers = map[string]handler{
 	"AWS::Lambda::EventSourceMapping": {
 		source:  refusedPatches,
 		adds:    []addition{{"DestinationConfig/OnFailure", `{}`, hasAll("StartingPosition")}},
-		refuses: []objection{{hasValue("DestinationConfig/OnFailure", `{}`), "The Destination field is required for an OnFailure configuration"}},
+		refuses: []rejection{{hasValue("DestinationConfig/OnFailure", `{}`), "The Destination field is required for an OnFailure configuration"}},
 	},
 	"AWS::OpenSearchService::Domain": {
 		source: updateMeasurements,
@@ -126,7 +126,7 @@ var handlers = map[string]handler{
 			{"AdvancedOptions/override_main_response_version", `"false"`, nil},
 			{"AIMLOptions", `{"S3VectorsEngine":{"Enabled":false}}`, nil},
 		},
-		refuses: []objection{
+		refuses: []rejection{
 			{hasValue("AdvancedOptions/override_main_response_version", `"false"`), "Unrecognized advanced option 'override_main_response_version'"},
 			{
 				hasAll("AIMLOptions/S3VectorsEngine").and(hasMatch("ClusterConfig/InstanceType", isOptimizedInstance).not()),
@@ -150,12 +150,12 @@ var handlers = map[string]handler{
 	"AWS::StepFunctions::StateMachineAlias": {
 		source:  updateMeasurements,
 		derives: routeToPreferredVersion,
-		refuses: []objection{{hasAll("DeploymentPreference", "RoutingConfiguration"), "DeploymentPreference and RoutingConfiguration exclude each other"}},
+		refuses: []rejection{{hasAll("DeploymentPreference", "RoutingConfiguration"), "DeploymentPreference and RoutingConfiguration exclude each other"}},
 	},
 	"AWS::VpcLattice::Rule": {
 		source:  refusedPatches,
 		adds:    []addition{{"Match/HttpMatch/HeaderMatches", `[]`, nil}},
-		refuses: []objection{{hasValue("Match/HttpMatch/HeaderMatches", `[]`), "match.httpMatch.headerMatches must have at least 1 item"}},
+		refuses: []rejection{{hasValue("Match/HttpMatch/HeaderMatches", `[]`), "match.httpMatch.headerMatches must have at least 1 item"}},
 	},
 	"AWS::WAFv2::WebACL": {source: refusedUpdates, adds: []addition{{"Description", `""`, nil}}},
 }
@@ -170,7 +170,7 @@ func isOptimizedInstance(v any) bool {
 	return strings.HasPrefix(instanceType, "o")
 }
 
-// repeatConditionValues gives the conditions on hosts and paths their values in the older form too.
+// repeatConditionValues copies the values of host and path conditions to the legacy Values field.
 func repeatConditionValues(model map[string]any) {
 	for _, condition := range jsonvalue.Objects(model["Conditions"]) {
 		for _, path := range []string{"HostHeaderConfig/Values", "PathPatternConfig/Values"} {

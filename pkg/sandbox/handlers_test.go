@@ -98,7 +98,7 @@ func TestTheProviderAvoidsWhatHandlersRefuse(t *testing.T) {
 	}
 }
 
-func TestATagChangesBesideTheTagsOfOthers(t *testing.T) {
+func TestATagChangeKeepsTheTagsOfOthers(t *testing.T) {
 	s := newBench(t, Options{}).s
 	const foreign = `{"Key":"aws:cloudformation:stack-name","Value":"s"},{"Key":"cost","Value":"c"}`
 	for i, c := range []struct{ typeName, declared, live, desired, want string }{

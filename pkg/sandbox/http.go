@@ -30,7 +30,7 @@ var (
 )
 
 // callerOf reads account and region from the credential scope of a SigV4 signature. Signatures aren't checked.
-// An access key id of twelve digits is an account id.
+// An access key ID of twelve digits is an account ID.
 func callerOf(r *http.Request) Caller {
 	c := Caller{DefaultAccount, DefaultRegion}
 	m := scopePattern.FindStringSubmatch(r.Header.Get("Authorization"))
@@ -44,10 +44,10 @@ func callerOf(r *http.Request) Caller {
 	return c
 }
 
-// ServeHTTP answers Cloud Control, STS and the direct API.
+// ServeHTTP serves Cloud Control, STS and the direct API.
 func (s *Sandbox) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	requestID := ""
-	s.draw(func(m *maker) { requestID, _ = m.builtin("uuid") })
+	s.draw(func(m *generator) { requestID, _ = m.builtin("uuid") })
 	w.Header().Set("x-amzn-RequestId", requestID)
 	if r.Method != http.MethodPost {
 		writeError(w, refuse(codeUnknownOperation, "the sandbox accepts only POST requests"))
@@ -62,7 +62,7 @@ func (s *Sandbox) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if target := r.Header.Get(directHeader); target != "" {
 		name, ok := strings.CutPrefix(target, directPrefix)
 		s.count(target)
-		s.answer(w, "application/json", func() (any, error) {
+		s.respond(w, "application/json", func() (any, error) {
 			if !ok {
 				return nil, refuse(codeUnknownOperation, "the direct API's operations begin with %s", directPrefix)
 			}
@@ -73,7 +73,7 @@ func (s *Sandbox) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if target := r.Header.Get(targetHeader); target != "" {
 		name, ok := strings.CutPrefix(target, ccPrefix)
 		s.count(name)
-		s.answer(w, "application/x-amz-json-1.0", func() (any, error) {
+		s.respond(w, "application/x-amz-json-1.0", func() (any, error) {
 			if !ok {
 				return nil, refuse(codeUnknownOperation, "the sandbox serves Cloud Control and STS, not %s", target)
 			}
@@ -88,7 +88,7 @@ func (s *Sandbox) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	writeError(w, refuse(codeUnknownOperation, "the request names no operation"))
 }
 
-func (s *Sandbox) answer(w http.ResponseWriter, contentType string, call func() (any, error)) {
+func (s *Sandbox) respond(w http.ResponseWriter, contentType string, call func() (any, error)) {
 	out, err := call()
 	if err != nil {
 		writeError(w, err)
@@ -98,12 +98,13 @@ func (s *Sandbox) answer(w http.ResponseWriter, contentType string, call func() 
 	_, _ = io.WriteString(w, encode(out))
 }
 
-// writeError writes an error as AWS's JSON protocols do: 400 for refusals, 500 for faults of the sandbox itself.
+// writeError writes an error as AWS's JSON protocols do: 400 for rejected requests, 500 for faults of the sandbox itself.
 func writeError(w http.ResponseWriter, err error) {
 	var r *Refusal
 	status := http.StatusBadRequest
 	if !errors.As(err, &r) {
-		r, status = &Refusal{codeInternal, err.Error()}, http.StatusInternalServerError
+		r = &Refusal{codeInternal, err.Error()}
+		status = http.StatusInternalServerError
 	}
 	w.Header().Set("Content-Type", "application/x-amz-json-1.0")
 	w.Header().Set("x-amzn-ErrorType", r.Code)

@@ -34,7 +34,8 @@ type Filter struct {
 
 // List returns the live resources that match, by account, region, type and identifier.
 func (s *Sandbox) List(ctx context.Context, f Filter) ([]Resource, error) {
-	where, args := []string{"1"}, []any{}
+	where := []string{"1"}
+	args := []any{}
 	for _, c := range []struct{ condition, value string }{
 		{"account = ?", f.Account}, {"region = ?", f.Region}, {"type = ?", f.Type},
 		{"CASE route WHEN 'sdk' THEN direct ELSE identifier END = ?", f.Identifier},
@@ -60,11 +61,11 @@ func (s *Sandbox) List(ctx context.Context, f Filter) ([]Resource, error) {
 				model = public(t, model)
 			}
 			own := model
-			if r.route == routeDirect && len(r.answers) > 0 {
+			if r.route == routeDirect && len(r.attributes) > 0 {
 				own = maps.Clone(model)
-				maps.Copy(own, r.answers)
+				maps.Copy(own, r.attributes)
 			}
-			out = append(out, Resource{r.account, r.region, r.typeName, r.calledBy(r.route), own, r.identifier, model, s.unseen(r, now)})
+			out = append(out, Resource{r.account, r.region, r.typeName, r.identifierIn(r.route), own, r.identifier, model, s.unseen(r, now)})
 		}
 		return nil
 	})
@@ -74,7 +75,7 @@ func (s *Sandbox) List(ctx context.Context, f Filter) ([]Resource, error) {
 	return out, nil
 }
 
-// Show returns one live resource. A *Refusal with the code ResourceNotFoundException when there is none.
+// Show returns one existing resource, or a *Refusal with the code ResourceNotFoundException.
 func (s *Sandbox) Show(ctx context.Context, caller Caller, typeName, identifier string) (Resource, error) {
 	found, err := s.List(ctx, Filter{caller.Account, caller.scopeOf(typeName), typeName, identifier})
 	if err != nil {

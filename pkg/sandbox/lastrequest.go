@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// LastRequest is when the last change was asked for, by the clock of whoever asked; the zero time when none was. What was
-// made then is there only for who tells a later time.
+// LastRequest returns the time of the last write request, by the clock of the process that made it, or the zero time if there was none.
+// A process whose clock is earlier can't see that write.
 func (s *Sandbox) LastRequest(ctx context.Context) (time.Time, error) {
 	var last sql.NullInt64
 	err := s.db.read.QueryRowContext(ctx, `SELECT max(t) FROM (

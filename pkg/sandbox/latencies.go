@@ -19,9 +19,9 @@ func (s *Sandbox) Taken(ctx context.Context) (map[string]Taken, error) {
 	taken := map[string]Taken{}
 	err = eachRow(rows, func(rows *sql.Rows) error {
 		var token string
-		var asked, done int64
-		err := rows.Scan(&token, &asked, &done)
-		taken[token] = Taken{time.UnixMilli(asked), time.UnixMilli(done)}
+		var requested, done int64
+		err := rows.Scan(&token, &requested, &done)
+		taken[token] = Taken{time.UnixMilli(requested), time.UnixMilli(done)}
 		return err
 	})
 	return taken, err

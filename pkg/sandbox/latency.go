@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// route is which API a resource is made through; it decides the latency.
+// route is the API that a request uses. It determines the latency.
 type route string
 
 const (
@@ -18,8 +18,9 @@ const (
 	routeCustom       route = "custom"
 )
 
-// opSettle is what a creation or an update takes more for who waits as CloudFormation does.
-const opSettle = "SETTLE"
+// opStabilize is the latency table's key for the additional time until a created or updated resource is stable. CloudFormation waits
+// for that.
+const opStabilize = "SETTLE"
 
 // Operations, as Cloud Control names them.
 const (
@@ -31,7 +32,7 @@ const (
 //go:embed latency.tsv
 var latencyTable string
 
-// span is a latency: half of the operations take at most p50, nine of ten at most p90.
+// span is the median and the 90th percentile of a latency.
 type span struct{ p50, p90 time.Duration }
 
 // latencies are spans by type, operation and route; the type "*" holds the defaults.
@@ -72,8 +73,8 @@ func (l latencies) of(typeName, op string, r route) span {
 	return l[latencyKey("*", op, r)]
 }
 
-// sample draws one latency between p50 and p90. The draw depends on the seed and the key alone, so one seed plays
-// the same times again whatever the order of the requests.
+// sample draws one latency between p50 and p90. The draw depends on the seed and the key alone, so one seed gives the same times
+// regardless of the order of the requests.
 func (l latencies) sample(typeName, op string, r route, seed uint64, key string) time.Duration {
 	s := l.of(typeName, op, r)
 	h := fnv.New64a()

@@ -47,7 +47,7 @@ var adjustments = map[string]string{
 	"AWS::StepFunctions::StateMachineAlias":          `{"RoutingConfiguration":null}`,
 }
 
-// A resource of each type, with every property set, is taken through the real provider. Each outcome is right, or the plan says it.
+// The real provider manages a resource of each type with every property set. Each outcome must be correct, or the plan must report it.
 func TestEveryCloudControlTypeObeysTheLaws(t *testing.T) {
 	s := newBench(t, Options{}).s
 	counts := tally{}

@@ -9,16 +9,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/localdb"
 )
 
-// layout marks the file. Files of the first releases have its tables and no mark; version 2 has the table news, version 3 the table
-// versions.
+// layout identifies and versions the database file. Files from the first releases have these tables but no mark. Version 2 added the
+// table news, and version 3 added the table versions.
 var layout = localdb.Mark{
 	Application: 0x536c5362, // "SlSb"
 	Newest:      3,
 	Tables:      []string{"resources", "claims", "identities", "cascades", "requests"},
 }
 
-// CheckDatabase refuses what Open would refuse in a directory: the database of another program or of a newer Slipway, or a
-// damaged one. It writes nothing.
+// CheckDatabase returns the error that Open would return for a database that is damaged, or belongs to another program or a newer
+// Slipway. It writes nothing.
 func CheckDatabase(ctx context.Context, dir string) error {
 	if err := layout.Check(ctx, filepath.Join(dir, DatabaseName)); err != nil {
 		return fmt.Errorf("opening the sandbox database: %w", err)
@@ -26,13 +26,13 @@ func CheckDatabase(ctx context.Context, dir string) error {
 	return nil
 }
 
-// prepareTables makes what is not there, and brings a file of an earlier layout up to date.
+// prepareTables creates missing tables and migrates an older database.
 func prepareTables(ctx context.Context, conn *sql.Conn) error {
 	_, current, err := layout.Version(ctx, DatabaseName, conn)
 	if err != nil || current {
 		return err
 	}
-	early, err := namesIdentifiersOnly(ctx, conn)
+	early, err := lacksDirectIDs(ctx, conn)
 	if err != nil {
 		return err
 	}
@@ -52,9 +52,9 @@ func prepareTables(ctx context.Context, conn *sql.Conn) error {
 	return layout.Set(ctx, conn)
 }
 
-// namesIdentifiersOnly reports whether the file was made before the ids of the services' own APIs were kept. Its resources
-// are called what they were recorded as: their identifiers.
-func namesIdentifiersOnly(ctx context.Context, conn *sql.Conn) (bool, error) {
+// lacksDirectIDs reports whether the database predates the column for the services' own IDs. The migration fills that column with the
+// Cloud Control identifiers, which the stacks' states already use.
+func lacksDirectIDs(ctx context.Context, conn *sql.Conn) (bool, error) {
 	var columns, kept int
 	const count = `SELECT count(*), count(*) FILTER (WHERE name = 'direct') FROM pragma_table_info('resources')`
 	err := conn.QueryRowContext(ctx, count).Scan(&columns, &kept)

@@ -33,7 +33,7 @@ func run(t *testing.T, dir string, statements ...string) {
 	}
 }
 
-func TestADatabaseThatIsNotTheSandboxesIsRefusedAsItIs(t *testing.T) {
+func TestAForeignDatabaseIsRejectedAndLeftUnchanged(t *testing.T) {
 	for _, c := range []struct{ name, statement, want string }{
 		{"of another program", "CREATE TABLE resources (id INTEGER, born INTEGER)", "the database of another program"},
 		{"of a newer release", "PRAGMA user_version = 4", "has the newer format version 4, and this Slipway reads up to 3"},
@@ -80,7 +80,7 @@ func TestADatabaseWithoutAVersionGetsOne(t *testing.T) {
 	}
 }
 
-func TestADatabaseOfTheSecondVersionGetsWhatIsNew(t *testing.T) {
+func TestAVersion2DatabaseIsMigrated(t *testing.T) {
 	dir := t.TempDir()
 	b := openBench(t, dir, Options{})
 	b.mustCreate("AWS::SSM::Parameter", `{"Name":"/p","Type":"String","Value":"one"}`)
@@ -90,7 +90,7 @@ func TestADatabaseOfTheSecondVersionGetsWhatIsNew(t *testing.T) {
 	run(t, dir, "DROP TABLE versions", "PRAGMA user_version = 2")
 	b = openBench(t, dir, Options{Seed: 2})
 	if e, err := b.update("AWS::SSM::Parameter", "/p", `[{"op":"add","path":"/Value","value":"two"}]`); err != nil || e.OperationStatus != cctypes.OperationStatusSuccess {
-		t.Fatal(e, err)
+		t.Fatalf("got %+v, %v, want a successful update", e, err)
 	}
 	for version, want := range map[string]string{"": "two", "1": "one", "2": "two"} {
 		if got, err := b.s.ParameterValue(t.Context(), Caller{Account: DefaultAccount, Region: DefaultRegion}, "/p", version); err != nil || got != want {
@@ -99,7 +99,7 @@ func TestADatabaseOfTheSecondVersionGetsWhatIsNew(t *testing.T) {
 	}
 }
 
-func TestADatabaseOfTheFirstVersionGetsWhatIsNew(t *testing.T) {
+func TestAVersion1DatabaseIsMigrated(t *testing.T) {
 	dir := t.TempDir()
 	run(t, dir, tables, "DROP TABLE news", fmt.Sprintf("PRAGMA application_id = %d", layout.Application), "PRAGMA user_version = 1")
 	b := openBench(t, dir, Options{Eventual: true})

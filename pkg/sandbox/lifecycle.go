@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// create makes a resource, or records why the handler would have failed.
+// create creates a resource, or records why the handler would have failed.
 func (o *operation) create() error {
 	for attempt := 1; ; attempt++ {
 		row, err := o.make(o.desired, nil, nil)
@@ -23,8 +23,8 @@ func (o *operation) create() error {
 			return err
 		}
 		other, occupied, err := find(o.tx, o.caller, o.typeName, row.identifier)
-		if s := o.s.shapes[o.typeName]; err == nil && !occupied && s != nil && s.own != nil && s.own.id != "" {
-			// Nor may its service call another one the same.
+		if s := o.s.shapes[o.typeName]; err == nil && !occupied && s != nil && s.directAPI != nil && s.directAPI.id != "" {
+			// The ID in the service's own API must be unique too.
 			other, occupied, err = findVia(o.tx, routeDirect, s, o.caller, o.typeName, row.direct, []map[string]any{row.model})
 		}
 		if err != nil {
@@ -36,13 +36,13 @@ func (o *operation) create() error {
 		if occupied && other.busy(o.now) {
 			return refuse(codeConcurrent, "Another operation is in progress on the %s", o.typeName)
 		}
-		// Cloud Control's event for a failed create repeats the identifier that was requested, whoever has it.
+		// Cloud Control's event for a failed create repeats the identifier that was requested, even if it belongs to another resource.
 		requested := ""
 		if o.route == routeCloudControl && (occupied || !o.generated(row)) {
 			requested = row.identifier
 		}
 		if occupied {
-			return o.recordFailure(requested, fail(failureAlreadyExists, "Resource of type '%s' with identifier '%s' already exists.", o.typeName, row.calledBy(o.route)))
+			return o.recordFailure(requested, fail(failureAlreadyExists, "Resource of type '%s' with identifier '%s' already exists.", o.typeName, row.identifierIn(o.route)))
 		}
 		if row.identifier == "" || strings.Trim(row.identifier, "|") == "" {
 			return o.recordFailure("", fail(failureInvalidRequest, "%s can't be identified by its properties", o.typeName))
@@ -52,12 +52,12 @@ func (o *operation) create() error {
 		} else if missing {
 			return o.recordFailure(requested, notFound(o.t, ref))
 		}
-		if f, refused, err := o.misplaced(row.model); err != nil {
+		if f, refused, err := o.checkCIDR(row.model); err != nil {
 			return err
 		} else if refused {
 			return o.recordFailure(requested, f)
 		}
-		if f, refused, err := o.unheard(row.model, nil); err != nil {
+		if f, refused, err := o.consistencyFailure(row.model, nil); err != nil {
 			return err
 		} else if refused {
 			return o.recordFailure(requested, f)
@@ -77,15 +77,15 @@ func (o *operation) create() error {
 			}
 			return o.recordFailure(requested, fail(failureAlreadyExists, "%s: another resource has this %s", o.typeName, taken))
 		}
-		if err := o.announce(row, eventual.Made, due); err != nil {
+		if err := o.recordWrite(row, eventual.Made, due); err != nil {
 			return err
 		}
-		return o.record(row.calledBy(o.route), statusSuccess, failure{}, row.model, row.id, due)
+		return o.record(row.identifierIn(o.route), statusSuccess, failure{}, row.model, row.id, due)
 	}
 }
 
-// notFound is the handler's failure for a reference to nothing. EC2 has error codes of its own for it, which its
-// handlers map to NotFound; the other services call the request invalid.
+// notFound returns the handler error for a reference to a missing resource. EC2 has specific error codes, which its handlers map to
+// NotFound. Other services report an invalid request.
 func notFound(t *schema.Type, ref reference) failure {
 	code := failureInvalidRequest
 	if service(t.Name) == "EC2" {
@@ -94,7 +94,7 @@ func notFound(t *schema.Type, ref reference) failure {
 	return fail(code, "what %s of %s refers to does not exist", ref.path, t.Name)
 }
 
-// generated reports whether any part of the identifier was the sandbox's choice.
+// generated reports whether the sandbox generated any part of the identifier.
 func (o *operation) generated(row *resourceRow) bool {
 	filled := func(p string) bool { return slices.Contains(row.filled, p) }
 	return len(o.t.PrimaryIdentifier) == 0 || slices.ContainsFunc(o.t.PrimaryIdentifier, filled)
@@ -119,9 +119,13 @@ func (o *operation) make(desired, previous map[string]any, filled []string) (*re
 	}
 	row := &resourceRow{account: o.caller.Account, region: o.caller.scopeOf(o.typeName), typeName: o.typeName, route: o.route, model: model}
 	var err error
-	o.s.draw(func(m *maker) {
-		m.caller, m.t, m.shape, m.model = o.caller, o.t, shape, model
-		m.now, m.label = o.now, o.label
+	o.s.draw(func(m *generator) {
+		m.caller = o.caller
+		m.t = o.t
+		m.shape = shape
+		m.model = model
+		m.now = o.now
+		m.label = o.label
 		m.sequence = o.sequence
 		row.filled, err = m.fill()
 		if len(o.t.PrimaryIdentifier) == 0 && getString(model, o.t.RefProperty) == "" {
@@ -129,7 +133,7 @@ func (o *operation) make(desired, previous map[string]any, filled []string) (*re
 		} else {
 			row.identifier = identifierOf(o.t, model)
 		}
-		m.call(row)
+		m.fillDirect(row)
 		err = errors.Join(err, m.err)
 	})
 	if err != nil {
@@ -139,7 +143,7 @@ func (o *operation) make(desired, previous map[string]any, filled []string) (*re
 	return row, nil
 }
 
-// sequence counts in the database.
+// sequence increments and returns a counter in the database.
 func (o *operation) sequence(key string) (int, error) {
 	if err := o.tx.exec(`INSERT INTO sequences (name, last) VALUES (?, 1) ON CONFLICT (name) DO UPDATE SET last = last + 1`, key); err != nil {
 		return 0, err
@@ -149,7 +153,7 @@ func (o *operation) sequence(key string) (int, error) {
 	return n, err
 }
 
-// target finds what an update or delete is about. Cloud Control locks a resource while it works on it.
+// target finds the resource to update or delete. It fails if another operation is in progress, as Cloud Control does.
 func (o *operation) target() (resourceRow, bool, error) {
 	row, found, err := findVia(o.tx, o.route, o.s.shapes[o.typeName], o.caller, o.typeName, o.identifier, []map[string]any{o.known, o.desired})
 	if err == nil && found && row.busy(o.now) {
@@ -190,13 +194,13 @@ func (o *operation) update() error {
 		desired = withoutNulls(desired).(map[string]any)
 		o.keepUnchanged(desired, row.model)
 		for _, path := range row.filled {
-			// What AWS chose stays as it is unless the caller chooses otherwise.
+			// Generated values stay unless the caller overrides them.
 			if v, ok := get(row.model, path); ok && !present(desired, path) {
 				set(desired, path, format.Clone(v))
 			}
 		}
 		for _, path := range o.createOnly() {
-			// So does what the caller can't change and has not said: the name that it has made for a resource whose template has none.
+			// Create-only values that the caller omits stay too, such as the name that it generated because the template had none.
 			if v, ok := get(row.model, path); ok && !present(desired, path) && !present(o.known, path) {
 				set(desired, path, format.Clone(v))
 			}
@@ -215,7 +219,7 @@ func (o *operation) update() error {
 	}
 	filled := renew(o.t, before, desired, row.filled)
 	for _, path := range o.t.CreateOnly {
-		// A patch can't have a value that is write-only too, and the resource keeps it.
+		// A patched model lacks write-only values. The resource keeps those that are also create-only.
 		if v, ok := get(row.model, path); ok && !present(desired, path) {
 			set(desired, path, format.Clone(v))
 		}
@@ -237,7 +241,7 @@ func (o *operation) update() error {
 	} else if missing {
 		return o.recordFailure(o.identifier, notFound(o.t, ref))
 	}
-	if f, refused, err := o.unheard(next.model, row.model); err != nil {
+	if f, refused, err := o.consistencyFailure(next.model, row.model); err != nil {
 		return err
 	} else if refused {
 		return o.recordFailure(o.identifier, f)
@@ -250,11 +254,12 @@ func (o *operation) update() error {
 	if err := row.keepVersion(o.tx, next.model, millis(due)); err != nil {
 		return err
 	}
-	next.id, next.identifier = row.id, row.identifier
+	next.id = row.id
+	next.identifier = row.identifier
 	if err := next.reindex(o.tx, o.t, o.s.relations); err != nil {
 		return err
 	}
-	if err := o.announce(next, eventual.Granted, due); err != nil {
+	if err := o.recordWrite(next, eventual.Granted, due); err != nil {
 		return err
 	}
 	return o.record(o.identifier, statusSuccess, failure{}, next.model, row.id, due)
@@ -298,8 +303,7 @@ func (o *operation) createOnly() []string {
 	return out
 }
 
-// given is the part of a model that a caller may write: without read-only properties and without attributes that
-// are no properties.
+// given returns the part of a model that a caller may set. It omits read-only properties and generated attributes.
 func (o *operation) given(model map[string]any, filled []string) map[string]any {
 	m := withoutReadOnly(o.t, model)
 	for _, path := range filled {
@@ -311,7 +315,7 @@ func (o *operation) given(model map[string]any, filled []string) map[string]any 
 	return m
 }
 
-// restoreRequired puts back required objects of before that after lost because AWS sets all that is in them.
+// restoreRequired adds back, empty, the required objects that were removed because all their fields are read-only.
 func restoreRequired(t *schema.Type, def *schema.Definition, before, after map[string]any) {
 	for _, name := range def.Required {
 		if _, object := before[name].(map[string]any); object && after[name] == nil {
@@ -347,7 +351,7 @@ func settable(t *schema.Type, path []string) bool {
 	return true
 }
 
-// cancel stops an operation that is not over: it then has had no effect.
+// cancel cancels an operation in progress and reverts its effects.
 func (s *Sandbox) cancel(ctx context.Context, caller Caller, token string) (ProgressEvent, error) {
 	var event ProgressEvent
 	err := s.db.update(ctx, func(tx *tx) error {
@@ -369,10 +373,12 @@ func (s *Sandbox) cancel(ctx context.Context, caller Caller, token string) (Prog
 		if r.over(now) {
 			return refuse(codeConcurrentModify, "Only requests that are pending or in progress can be cancelled")
 		}
-		if err := s.undo(tx, r); err != nil {
+		if err := s.revert(tx, r); err != nil {
 			return err
 		}
-		r.status, r.failure, r.model = statusCancelled, failure{}, ""
+		r.status = statusCancelled
+		r.failure = failure{}
+		r.model = ""
 		if err := tx.exec(`UPDATE requests SET status = ?, code = '', message = '', model = '' WHERE token = ?`, r.status, token); err != nil {
 			return err
 		}
@@ -382,8 +388,8 @@ func (s *Sandbox) cancel(ctx context.Context, caller Caller, token string) (Prog
 	return event, err
 }
 
-// undo takes back what an unfinished operation was going to do.
-func (s *Sandbox) undo(tx *tx, r requestRow) error {
+// revert reverts the changes of an unfinished operation.
+func (s *Sandbox) revert(tx *tx, r requestRow) error {
 	if r.resource == 0 {
 		return nil
 	}
@@ -400,7 +406,8 @@ func (s *Sandbox) undo(tx *tx, r requestRow) error {
 	if err := tx.exec(`DELETE FROM versions WHERE resource = ? AND since = ?`, row.id, row.changed); err != nil {
 		return err
 	}
-	row.model, row.prior = row.prior, nil
+	row.model = row.prior
+	row.prior = nil
 	if err := tx.exec(`UPDATE resources SET model = ?, prior = '', changed = 0 WHERE id = ?`, encode(row.model), row.id); err != nil {
 		return err
 	}

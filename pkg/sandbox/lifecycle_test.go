@@ -99,7 +99,7 @@ func TestAClientTokenReplaysItsRequestFor36Hours(t *testing.T) {
 	}
 }
 
-// A client that waits ten times shorter asks once: when the operation is over.
+// A client that divides its waits by ten polls once, when the operation has finished.
 func TestHintsForPollsAreThoseOfAWSAtAnySpeed(t *testing.T) {
 	b := newBench(t, Options{Speed: 10})
 	e, err := b.direct().Create(bg, "AWS::IAM::Role", "Role", map[string]any{"AssumeRolePolicyDocument": map[string]any{"Version": "2012-10-17"}}, "token")
@@ -109,7 +109,7 @@ func TestHintsForPollsAreThoseOfAWSAtAnySpeed(t *testing.T) {
 	all, err := b.s.Taken(bg)
 	taken, known := all["token"]
 	if err != nil || !known || !taken.Asked.Equal(start) || !taken.Done.After(start) {
-		t.Fatalf("%v, %v", all, err)
+		t.Fatalf("got %v, %v, want an operation that was requested at the start and ended later", all, err)
 	}
 	hint := time.UnixMilli(int64(math.Round(e.RetryAfter * 1000))).Sub(start)
 	if want := 10 * taken.Done.Sub(start); hint != want {
@@ -134,7 +134,7 @@ func TestSlowOperationsTakeTheirTimeOnTheClock(t *testing.T) {
 	if _, err := b.update("AWS::EC2::VPC", id, `[]`); codeOf(err) != codeConcurrent {
 		t.Errorf("an update while it is made: %v", err)
 	}
-	// The table says 16.2 s at the median and 22.2 s for nine of ten.
+	// The table says 16.2 s at the median and 22.2 s at the 90th percentile.
 	b.clock.Advance(16 * time.Second)
 	if e := b.wait(vpc.RequestToken); e.OperationStatus != cctypes.OperationStatusInProgress {
 		t.Errorf("after 16 s: %s", e.OperationStatus)
@@ -255,7 +255,7 @@ func TestListsComeInPages(t *testing.T) {
 	}
 }
 
-func TestSTSAnswersWithTheAccountOfTheCredentials(t *testing.T) {
+func TestSTSReturnsTheAccountOfTheCredentials(t *testing.T) {
 	b := newBench(t, Options{})
 	for _, c := range []struct{ key, region, account, arn string }{
 		{"AKIAIOSFODNN7EXAMPLE", "us-east-1", "123456789012", "arn:aws:iam::123456789012:user/sandbox"},
@@ -264,7 +264,7 @@ func TestSTSAnswersWithTheAccountOfTheCredentials(t *testing.T) {
 		client := sts.New(sts.Options{Region: c.region, BaseEndpoint: &b.url, Credentials: credentials.NewStaticCredentialsProvider(c.key, "s", "")})
 		out, err := client.GetCallerIdentity(bg, &sts.GetCallerIdentityInput{})
 		if err != nil || *out.Account != c.account || *out.Arn != c.arn {
-			t.Errorf("%s: %+v, %v", c.key, out, err)
+			t.Errorf("%s: got %+v, %v, want account %s and ARN %s", c.key, out, err, c.account, c.arn)
 		}
 	}
 	client := sts.New(sts.Options{Region: "us-east-1", BaseEndpoint: &b.url, Credentials: credentials.NewStaticCredentialsProvider("k", "s", ""), Retryer: aws.NopRetryer{}})
@@ -281,10 +281,10 @@ func TestTheDirectAPIServesWhatCloudControlDoesNot(t *testing.T) {
 	c := b.direct()
 	e, err := c.Create(bg, "AWS::IAM::Policy", "", map[string]any{"PolicyName": "p", "PolicyDocument": map[string]any{"Version": "2012-10-17"}, "Roles": []any{"r"}}, "tok")
 	if err != nil || e.OperationStatus != statusInProgress {
-		t.Fatalf("%+v, %v", e, err)
+		t.Fatalf("got %+v, %v, want IN_PROGRESS", e, err)
 	}
 	if e, err = c.Status(bg, e.RequestToken); err != nil || e.OperationStatus != statusSuccess || e.Identifier == "" {
-		t.Fatalf("%+v, %v", e, err)
+		t.Fatalf("got %+v, %v, want SUCCESS with an identifier", e, err)
 	}
 	id := e.Identifier
 	if again, err := c.Create(bg, "AWS::IAM::Policy", "", map[string]any{"PolicyName": "p", "PolicyDocument": map[string]any{"Version": "2012-10-17"}, "Roles": []any{"r"}}, "tok"); err != nil || again.RequestToken != e.RequestToken {
@@ -301,19 +301,19 @@ func TestTheDirectAPIServesWhatCloudControlDoesNot(t *testing.T) {
 		t.Fatal(err)
 	}
 	if e, err = c.Status(bg, e.RequestToken); err != nil || e.OperationStatus != statusSuccess {
-		t.Errorf("%+v, %v", e, err)
+		t.Errorf("got %+v, %v, want SUCCESS", e, err)
 	}
 	for _, typeName := range []string{"AWS::CloudFormation::WaitConditionHandle", "AWS::CDK::Metadata"} {
 		if e, err = c.Create(bg, typeName, "", map[string]any{}, ""); err != nil {
 			t.Fatal(err)
 		}
 		if e, err = c.Status(bg, e.RequestToken); err != nil || e.Identifier == "" {
-			t.Errorf("%s: %+v, %v", typeName, e, err)
+			t.Errorf("%s: got %+v, %v, want an identifier", typeName, e, err)
 		}
 	}
 }
 
-func TestACustomResourceLivesLikeAnyOther(t *testing.T) {
+func TestCustomResourceLifecycle(t *testing.T) {
 	b := newBench(t, Options{})
 	c := b.direct()
 	b.mustCreate("AWS::IAM::Role", `{"RoleName":"r","AssumeRolePolicyDocument":{}}`)
@@ -322,7 +322,7 @@ func TestACustomResourceLivesLikeAnyOther(t *testing.T) {
 		ResourceProperties: map[string]any{"A": "x"}, WantAttributes: []string{"Name", "RoleArn"}}
 	first, err := c.InvokeCustomResource(bg, event)
 	if err != nil || first.Status != statusSuccess || !strings.HasPrefix(first.Data["RoleArn"].(string), "arn:aws:") || first.Data["Name"] == "" {
-		t.Fatalf("%+v, %v", first, err)
+		t.Fatalf("got %+v, %v, want SUCCESS with a RoleArn and a Name", first, err)
 	}
 	if again, err := c.InvokeCustomResource(bg, event); err != nil || again.PhysicalResourceID != first.PhysicalResourceID {
 		t.Errorf("the same request: %+v, %v", again, err)
@@ -334,12 +334,16 @@ func TestACustomResourceLivesLikeAnyOther(t *testing.T) {
 		t.Errorf("its function can be deleted: %v", e.ErrorCode)
 	}
 	update := event
-	update.RequestType, update.RequestID, update.PhysicalResourceID, update.ResourceProperties = "Update", "2", first.PhysicalResourceID, map[string]any{"A": "y"}
+	update.RequestType = "Update"
+	update.RequestID = "2"
+	update.PhysicalResourceID = first.PhysicalResourceID
+	update.ResourceProperties = map[string]any{"A": "y"}
 	if second, err := c.InvokeCustomResource(bg, update); err != nil || second.Data["Name"] != first.Data["Name"] || second.PhysicalResourceID != first.PhysicalResourceID {
 		t.Errorf("updated: %+v, %v", second, err)
 	}
 	remove := update
-	remove.RequestType, remove.RequestID = "Delete", "3"
+	remove.RequestType = "Delete"
+	remove.RequestID = "3"
 	for _, id := range []string{"3", "4"} { // the second delete finds nothing and succeeds
 		remove.RequestID = id
 		if r, err := c.InvokeCustomResource(bg, remove); err != nil || r.Status != statusSuccess {
@@ -374,7 +378,7 @@ func TestAnUpdateDoesNotLookAtOldReferencesAgain(t *testing.T) {
 		t.Fatalf("AWS lets a key go that an optional property names: %s", e.ErrorCode)
 	}
 	if e, err := b.update("AWS::SNS::Topic", queue, `[{"op":"add","path":"/DisplayName","value":"d"}]`); err != nil || e.OperationStatus != cctypes.OperationStatusSuccess {
-		t.Errorf("%+v, %v", e, err)
+		t.Errorf("got %+v, %v, want a successful update", e, err)
 	}
 	if e := b.create("AWS::SNS::Topic", `{"KmsMasterKeyId":"`+m["Arn"].(string)+`"}`); e.ErrorCode != cctypes.HandlerErrorCodeInvalidRequest {
 		t.Errorf("a new reference to the key: %q", e.ErrorCode)
@@ -408,9 +412,10 @@ func TestASandboxSurvivesItsProcess(t *testing.T) {
 	}
 }
 
-func TestTwoHandlesOnOneDirectoryShareOneWorld(t *testing.T) {
+func TestTwoSandboxesInOneDirectoryShareResources(t *testing.T) {
 	dir := t.TempDir()
-	a, b := openBench(t, dir, Options{Seed: 1}), openBench(t, dir, Options{Seed: 2})
+	a := openBench(t, dir, Options{Seed: 1})
+	b := openBench(t, dir, Options{Seed: 2})
 	const each = 40
 	var wg sync.WaitGroup
 	won := make(chan string, 2*each)
@@ -427,7 +432,7 @@ func TestTwoHandlesOnOneDirectoryShareOneWorld(t *testing.T) {
 				if e := side.wait(e.RequestToken); e.OperationStatus == cctypes.OperationStatusSuccess {
 					won <- *e.Identifier
 				} else if e.ErrorCode != cctypes.HandlerErrorCodeAlreadyExists {
-					t.Error(e.ErrorCode)
+					t.Errorf("got %v, want AlreadyExists", e.ErrorCode)
 				}
 			}()
 		}
@@ -446,7 +451,7 @@ func TestTwoHandlesOnOneDirectoryShareOneWorld(t *testing.T) {
 	}
 }
 
-func TestOneSeedMakesOneWorld(t *testing.T) {
+func TestTheSameSeedGivesTheSameResources(t *testing.T) {
 	var ids [2]string
 	for i := range ids {
 		ids[i], _ = newBench(t, Options{Seed: 99}).mustCreate("AWS::EC2::VPC", `{"CidrBlock":"10.0.0.0/16"}`)

@@ -69,7 +69,7 @@ func TestRecordedLiveModelsCanBeUpdated(t *testing.T) {
 			counts["exceptions: "+record.Type+": "+exception.reason]++
 			excepted[record.Type] = true
 		default:
-			t.Errorf("%s: %v", record.Record, err)
+			t.Errorf("%s: unexpected error: %v", record.Record, err)
 		}
 	}
 	if counts["records"] == 0 || len(excepted) != len(liveExceptions) {

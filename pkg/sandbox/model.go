@@ -31,7 +31,7 @@ func decodeObject(text string) (map[string]any, error) {
 func encode(v any) string {
 	text, err := format.Marshal(v)
 	if err != nil {
-		// Only JSON values come here: a failure is a bug of this package, not a condition of a caller.
+		// Only JSON values are passed in, so an error is a bug in this package.
 		panic(fmt.Sprintf("encoding a JSON value: %v", err))
 	}
 	return string(text)
@@ -42,7 +42,7 @@ func get(model map[string]any, path string) (any, bool) {
 	return jsonvalue.Field(model, strings.Split(path, "/")...)
 }
 
-// getString is get for strings and numbers, "" when there is neither.
+// getString returns the scalar at a path as a string, or "" if there is none.
 func getString(model map[string]any, path string) string {
 	v, _ := get(model, path)
 	switch v := v.(type) {
@@ -56,8 +56,8 @@ func getString(model map[string]any, path string) string {
 	return ""
 }
 
-// set writes the value at a path without "*". Objects on the way are made; where something else is in the way
-// (a string that the caller gave in place of an object) nothing is written and set reports false.
+// set writes the value at a path without "*", and creates missing parent objects. If a parent is not an object, it writes nothing and
+// returns false.
 func set(model map[string]any, path string, value any) bool {
 	keys := strings.Split(path, "/")
 	for _, key := range keys[:len(keys)-1] {
@@ -105,8 +105,8 @@ func visit(v any, path []string, f func(value any)) {
 	}
 }
 
-// remove deletes every value at a path that may contain "*". An object left empty by it goes too: a handler that
-// may not return a member does not return the shell around it.
+// remove deletes every value at a path that may contain "*". It also deletes parent objects that become empty, as Cloud Control's
+// handlers do.
 func remove(v any, path []string) {
 	switch v := v.(type) {
 	case map[string]any:
@@ -160,7 +160,7 @@ func public(t *schema.Type, model map[string]any) map[string]any {
 	return m
 }
 
-// withoutReadOnly is the part of a model that a caller may give.
+// withoutReadOnly returns a copy of the model without read-only properties.
 func withoutReadOnly(t *schema.Type, model map[string]any) map[string]any {
 	m := format.Clone(model)
 	for _, p := range t.ReadOnly {
@@ -169,7 +169,7 @@ func withoutReadOnly(t *schema.Type, model map[string]any) map[string]any {
 	return m
 }
 
-// withoutNulls drops members that are null, at every depth: CloudFormation and Cloud Control treat them as absent.
+// withoutNulls drops null values, at every depth: CloudFormation and Cloud Control treat them as absent.
 func withoutNulls(v any) any {
 	switch v := v.(type) {
 	case map[string]any:

@@ -7,9 +7,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/ipblock"
 )
 
-// misplaced refuses the block of a new VPC or subnet as EC2 does: for its size, and a subnet's where it does not lie in its VPC
-// or another subnet has addresses of it. A VPC that the sandbox does not know may have any block.
-func (o *operation) misplaced(model map[string]any) (f failure, refused bool, err error) {
+// checkCIDR validates the CIDR block of a new VPC or subnet as EC2 does. The size must be valid, and a subnet must lie within its VPC
+// and not overlap another subnet. A VPC that the sandbox does not know may have any block.
+func (o *operation) checkCIDR(model map[string]any) (f failure, refused bool, err error) {
 	written := getString(model, "CidrBlock")
 	if written == "" || o.typeName != "AWS::EC2::VPC" && o.typeName != "AWS::EC2::VPCCidrBlock" && o.typeName != "AWS::EC2::Subnet" {
 		return failure{}, false, nil
@@ -41,7 +41,7 @@ func (o *operation) misplaced(model map[string]any) (f failure, refused bool, er
 	return failure{}, false, nil
 }
 
-// blocks are the IPv4 blocks that living resources of these types give a VPC.
+// blocks returns the IPv4 CIDR blocks of the existing resources of these types in a VPC.
 func (o *operation) blocks(vpc string, types ...string) ([]netip.Prefix, error) {
 	var found []netip.Prefix
 	for _, typeName := range types {

@@ -15,9 +15,8 @@ func matches(pattern, s string) bool {
 	return err != nil || re.MatchString(s)
 }
 
-// example builds a string that a pattern accepts, with its length between least and most runes as far as the
-// pattern's repetitions allow. It reports false when it finds none: an unreadable pattern, or one that is only
-// satisfied by luck.
+// example builds a string that a pattern accepts, with its length between least and most runes as far as the pattern's repetitions
+// allow. It returns false if the pattern can't be parsed or no random attempt matches.
 func example(pattern string, least, most int, rng *rand.Rand) (string, bool) {
 	tree, err := syntax.Parse(pattern, syntax.Perl)
 	if err != nil {
@@ -37,7 +36,7 @@ func example(pattern string, least, most int, rng *rand.Rand) (string, bool) {
 	return "", false
 }
 
-// generate writes one string of a regular expression's language, anchors aside.
+// generate writes a string that matches re, ignoring anchors.
 func generate(re *syntax.Regexp, effort int, rng *rand.Rand, b *strings.Builder) {
 	switch re.Op {
 	case syntax.OpLiteral:

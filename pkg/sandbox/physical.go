@@ -11,57 +11,56 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// own is what a type's service calls a resource in its own API, where that is not what Cloud Control calls it.
-type own struct {
-	// id is the template of the physical id; it stays what it was at the creation.
+// directAPI describes a type's ID and attributes in its service's own API, where they differ from Cloud Control's.
+type directAPI struct {
+	// id is the template of the physical ID, which never changes after creation.
 	id string
-	// of are the properties that tell resources with one id apart: a stage is called "prod" in every API that has one. Without
-	// them the id is unique in the account and region.
+	// of lists the parent properties that distinguish resources with the same ID. For example, many APIs can have a stage named "prod". If
+	// it is empty, the ID is unique in the account and region.
 	of []string
-	// answers are attributes that the service's API gives otherwise than Cloud Control, or that only it gives.
-	answers []rule
+	// attributes has the attributes that Cloud Control lacks or returns differently.
+	attributes []rule
 }
 
-// parseOwn reads what follows "direct" in the shape table.
-func (s *shape) parseOwn(line string) error {
+// parseDirectAPI reads what follows "direct" in the shape table.
+func (s *shape) parseDirectAPI(line string) error {
 	path, template, ok := strings.Cut(line, " = ")
 	if !ok {
 		return fmt.Errorf("no template after direct %s", path)
 	}
-	if s.own == nil {
-		s.own = &own{}
+	if s.directAPI == nil {
+		s.directAPI = &directAPI{}
 	}
 	if path != "id" {
-		s.own.answers = append(s.own.answers, rule{path: path, template: template})
+		s.directAPI.attributes = append(s.directAPI.attributes, rule{path: path, template: template})
 		return nil
 	}
-	s.own.id, _, _ = strings.Cut(template, " of ")
+	s.directAPI.id, _, _ = strings.Cut(template, " of ")
 	if _, of, ok := strings.Cut(template, " of "); ok {
-		s.own.of = strings.Fields(of)
+		s.directAPI.of = strings.Fields(of)
 	}
 	return nil
 }
 
-// call writes into a completed resource what the service's own API calls it and answers of it. Nothing is made up in
-// the model any more.
-func (m *maker) call(row *resourceRow) {
+// fillDirect sets a completed resource's ID and attributes for the direct API. It generates no further values in the model.
+func (m *generator) fillDirect(row *resourceRow) {
 	row.direct = row.identifier
-	if m.shape == nil || m.shape.own == nil {
+	if m.shape == nil || m.shape.directAPI == nil {
 		return
 	}
-	m.settled = true
-	if m.shape.own.id != "" {
-		row.direct = m.expand(m.shape.own.id)
+	m.complete = true
+	if m.shape.directAPI.id != "" {
+		row.direct = m.expand(m.shape.directAPI.id)
 	}
 	m.physical = row.direct
-	row.answers = map[string]any{}
-	for _, r := range m.shape.own.answers {
-		row.answers[r.path] = m.typed(r.path, m.expand(r.template))
+	row.attributes = map[string]any{}
+	for _, r := range m.shape.directAPI.attributes {
+		row.attributes[r.path] = m.typed(r.path, m.expand(r.template))
 	}
 }
 
-// joined is the list at a path, with a separator between its texts.
-func (m *maker) joined(path, separator string) string {
+// joined joins the strings of the list at a path.
+func (m *generator) joined(path, separator string) string {
 	var texts []string
 	visit(m.model, []string{path, "*"}, func(v any) {
 		if s, ok := v.(string); ok {
@@ -71,15 +70,15 @@ func (m *maker) joined(path, separator string) string {
 	return strings.Join(texts, separator)
 }
 
-// calledBy is the identifier of the resource in the API of a route.
-func (r *resourceRow) calledBy(via route) string {
+// identifierIn returns the resource's identifier in the API of a route.
+func (r *resourceRow) identifierIn(via route) string {
 	if via == routeDirect {
 		return r.direct
 	}
 	return r.identifier
 }
 
-// query finds the resources that a route's API may mean by an identifier, the oldest first.
+// query returns the SQL that selects the resources with an identifier in a route's API, oldest first.
 func query(via route, caller Caller, typeName, identifier string) (statement string, args []any) {
 	column := "identifier"
 	if via == routeDirect {
@@ -98,8 +97,8 @@ func scanAll(into *[]resourceRow) func(*sql.Rows) error {
 	}
 }
 
-// read finds the live resource that a route's API means by an identifier, and what a reader sees of it. A *Refusal with the
-// code ResourceNotFoundException when there is none.
+// read returns the resource with an identifier in a route's API, and its currently visible model. If there is none, it returns a
+// *Refusal with the code ResourceNotFoundException.
 func (s *Sandbox) read(ctx context.Context, via route, caller Caller, typeName, identifier string, known map[string]any) (resourceRow, map[string]any, error) {
 	statement, args := query(via, caller, typeName, identifier)
 	reader, err := s.db.reader(ctx, statement)
@@ -116,7 +115,7 @@ func (s *Sandbox) read(ctx context.Context, via route, caller Caller, typeName, 
 	}
 	now := s.now()
 	found = slices.DeleteFunc(found, func(r resourceRow) bool { _, there := r.visible(now); return !there || s.unseen(r, now) })
-	r, ok := meant(s.shapes[typeName], found, []map[string]any{known})
+	r, ok := disambiguate(s.shapes[typeName], found, []map[string]any{known})
 	if !ok {
 		return resourceRow{}, nil, refuse(codeNotFound, "Resource of type '%s' with identifier '%s' was not found.", typeName, identifier)
 	}
@@ -124,19 +123,18 @@ func (s *Sandbox) read(ctx context.Context, via route, caller Caller, typeName, 
 	return r, model, nil
 }
 
-// meant returns the resource that is meant among those with one id: the first that belongs to what the caller knows of it.
-func meant(s *shape, found []resourceRow, known []map[string]any) (resourceRow, bool) {
+// disambiguate chooses among resources with the same ID. It returns the first whose parent matches the known properties.
+func disambiguate(s *shape, found []resourceRow, known []map[string]any) (resourceRow, bool) {
 	for _, r := range found {
-		if s == nil || s.own == nil || s.own.belongs(r.model, known) {
+		if s == nil || s.directAPI == nil || s.directAPI.belongs(r.model, known) {
 			return r, true
 		}
 	}
 	return resourceRow{}, false
 }
 
-// belongs reports whether a model has, in the properties that tell resources of one id apart, any of the values that the
-// caller knows; also where the caller knows none, or the model has none.
-func (o *own) belongs(model map[string]any, known []map[string]any) bool {
+// belongs reports whether a model shares a parent with the known properties. It also returns true if either names no parent.
+func (o *directAPI) belongs(model map[string]any, known []map[string]any) bool {
 	if len(o.of) == 0 {
 		return true
 	}
@@ -148,8 +146,8 @@ func (o *own) belongs(model map[string]any, known []map[string]any) bool {
 	return len(want) == 0 || len(owners) == 0 || slices.ContainsFunc(owners, func(v string) bool { return slices.Contains(want, v) })
 }
 
-// owners are the values of the properties that tell resources apart, with the property's name.
-func (o *own) owners(model map[string]any) []string {
+// owners returns the values of the parent properties, each prefixed with its property name.
+func (o *directAPI) owners(model map[string]any) []string {
 	var out []string
 	for _, path := range o.of {
 		visit(model, []string{path}, func(v any) {
@@ -172,9 +170,9 @@ func settableOf(t *schema.Type, model map[string]any) map[string]any {
 	return m
 }
 
-// attributesOf are the attributes that the service's own API gives of a resource: what Fn::GetAtt may read, whole objects
-// in place of their members.
-func attributesOf(t *schema.Type, model, answers map[string]any) map[string]any {
+// attributesOf returns a resource's Fn::GetAtt attributes for the direct API. An object attribute is returned whole instead of field by
+// field.
+func attributesOf(t *schema.Type, model, attributes map[string]any) map[string]any {
 	out := map[string]any{}
 	for _, name := range slices.Sorted(maps.Keys(t.Attributes)) {
 		head, _, nested := strings.Cut(name, ".")
@@ -185,6 +183,6 @@ func attributesOf(t *schema.Type, model, answers map[string]any) map[string]any 
 			out[name] = v
 		}
 	}
-	maps.Copy(out, answers)
+	maps.Copy(out, attributes)
 	return out
 }

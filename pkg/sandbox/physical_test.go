@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// viaDirect makes a resource through the direct API and returns its id there.
+// viaDirect creates a resource through the direct API and returns its ID in that API.
 func (b *bench) viaDirect(typeName, label string, properties map[string]any) string {
 	b.t.Helper()
 	e, err := b.direct().Create(bg, typeName, label, properties, "")
@@ -25,7 +25,7 @@ func (b *bench) viaDirect(typeName, label string, properties map[string]any) str
 	return e.Identifier
 }
 
-func TestBothDoorsLeadToOneResource(t *testing.T) {
+func TestBothAPIsReachTheSameResource(t *testing.T) {
 	b := newBench(t, Options{})
 	api := b.viaDirect("AWS::ApiGatewayV2::Api", "", map[string]any{"Name": "a", "ProtocolType": "HTTP"})
 	id := b.viaDirect("AWS::ApiGatewayV2::Stage", "", map[string]any{"ApiId": api, "StageName": "prod"})
@@ -52,7 +52,7 @@ func TestBothDoorsLeadToOneResource(t *testing.T) {
 	}
 }
 
-func TestResourcesOfOneNameAreToldApartByWhatTheyBelongTo(t *testing.T) {
+func TestResourcesWithTheSameNameAreDistinguishedByParent(t *testing.T) {
 	policy := func(role string) map[string]any {
 		return map[string]any{"PolicyName": "p", "PolicyDocument": map[string]any{"Version": "2012-10-17"}, "Roles": []any{role}}
 	}
@@ -107,7 +107,7 @@ func TestResourcesOfOneNameAreToldApartByWhatTheyBelongTo(t *testing.T) {
 	}
 }
 
-func TestARuleOfASecurityGroupIsThereOnce(t *testing.T) {
+func TestASecurityGroupRuleIsUnique(t *testing.T) {
 	b := newBench(t, Options{})
 	group := b.viaDirect("AWS::EC2::SecurityGroup", "", map[string]any{"GroupDescription": "d"})
 	rule := func(cidr string) map[string]any {
@@ -126,7 +126,7 @@ func TestARuleOfASecurityGroupIsThereOnce(t *testing.T) {
 	b.viaDirect("AWS::EC2::SecurityGroupIngress", "", rule("192.168.0.0/16"))
 }
 
-// The direct API is no way around the rules.
+// The direct API enforces the same rules.
 func TestTheDirectAPIIsAsStrictAsCloudControl(t *testing.T) {
 	b := newBench(t, Options{})
 	d := b.direct()
@@ -140,7 +140,7 @@ func TestTheDirectAPIIsAsStrictAsCloudControl(t *testing.T) {
 		"wrong type": {"DelaySeconds": "5"},
 	} {
 		if got := refused(properties); got != codeValidation {
-			t.Errorf("%s: %q", name, got)
+			t.Errorf("%s: got code %q, want %q", name, got, codeValidation)
 		}
 	}
 	queue := b.viaDirect("AWS::SQS::Queue", "", map[string]any{"QueueName": "q"})
@@ -164,7 +164,7 @@ func TestTheDirectAPIIsAsStrictAsCloudControl(t *testing.T) {
 	}
 }
 
-func TestAnIdThatIsTheCallersChoiceSaysWhatTheCallerCallsIt(t *testing.T) {
+func TestACallerChosenIDContainsTheLabel(t *testing.T) {
 	b := newBench(t, Options{})
 	properties := map[string]any{"FunctionName": "outside", "Action": "lambda:InvokeFunction", "Principal": "s3.amazonaws.com"}
 	id := b.viaDirect("AWS::Lambda::Permission", "Stack-Allow", properties)
@@ -176,8 +176,8 @@ func TestAnIdThatIsTheCallersChoiceSaysWhatTheCallerCallsIt(t *testing.T) {
 	}
 }
 
-// A file of an earlier release has resources whose records hold Cloud Control's identifiers, whichever door they came through.
-func TestResourcesOfAnOlderFileAreCalledWhatTheyWereRecordedAs(t *testing.T) {
+// Earlier releases stored Cloud Control's identifier for every resource, whichever API created it.
+func TestResourcesInAnOlderDatabaseKeepTheirIdentifiers(t *testing.T) {
 	dir := t.TempDir()
 	db, err := sql.Open("sqlite", "file:"+filepath.Join(dir, DatabaseName))
 	if err != nil {
@@ -224,8 +224,8 @@ func TestResourcesOfAnOlderFileAreCalledWhatTheyWereRecordedAs(t *testing.T) {
 	}
 }
 
-// The table's rules for the services' own APIs name what the schema has, and every property that tells resources apart exists.
-func TestTheShapeTableCallsResourcesByWhatTheyHave(t *testing.T) {
+// The direct API's rules in shapes.txt, including their parent properties, must use only paths that the schema has.
+func TestDirectAPIShapesMatchTheSchemas(t *testing.T) {
 	shapes, err := parseShapes(shapesTable)
 	if err != nil {
 		t.Fatal(err)
@@ -233,17 +233,17 @@ func TestTheShapeTableCallsResourcesByWhatTheyHave(t *testing.T) {
 	calls := 0
 	for _, name := range slices.Sorted(maps.Keys(shapes)) {
 		s := shapes[name]
-		if s.own == nil {
+		if s.directAPI == nil {
 			continue
 		}
 		calls++
 		typ, _ := schema.Lookup(name)
-		for _, path := range s.own.of {
+		for _, path := range s.directAPI.of {
 			if typ.At([]string{path}) == nil {
 				t.Errorf("%s has no %s", name, path)
 			}
 		}
-		if s.own.id == "" && len(s.own.answers) == 0 {
+		if s.directAPI.id == "" && len(s.directAPI.attributes) == 0 {
 			t.Errorf("%s: nothing is said", name)
 		}
 	}
@@ -252,7 +252,7 @@ func TestTheShapeTableCallsResourcesByWhatTheyHave(t *testing.T) {
 	}
 }
 
-func TestNamesThatStandInAnInputObjectNameTheResource(t *testing.T) {
+func TestAResourceTakesItsNameFromAnInputObject(t *testing.T) {
 	b := newBench(t, Options{})
 	for _, c := range []struct{ typeName, model, id string }{
 		{"AWS::Glue::Database", `{"CatalogId":"123456789012","DatabaseInput":{"Name":"base"}}`, "base"},

@@ -113,7 +113,8 @@ func (r *subject) run(req provider.Request) (provider.Progress, error) {
 	r.tokens++
 	r.patch = nil
 	req.Type = r.typ.Name
-	req.Account, req.Region = r.caller.Account, r.caller.Region
+	req.Account = r.caller.Account
+	req.Region = r.caller.Region
 	req.Token = strconv.Itoa(r.tokens)
 	start := p.Create
 	if req.Previous != nil {

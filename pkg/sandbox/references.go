@@ -15,27 +15,27 @@ import (
 //go:embed relations.txt
 var relationsTable string
 
-// relations is where services enforce references, beyond required properties.
+// relations describes which references the services enforce, in addition to those in required properties.
 type relations struct {
-	refuses map[string]bool // target types that can't be deleted while anything names them
-	exists  map[string]bool // "type path" of names and ARNs that are looked up
+	refuses map[string]bool // target types that can't be deleted while anything refers to them
+	exists  map[string]bool // "type path" of the properties whose target must exist
 	// unrelated are "type path" of properties that the schema wrongly relates to a type.
 	unrelated map[string]bool
 	// owns, outlives and blocks say what a reference means when its target is deleted; see relations.txt.
-	owns, outlives, blocks map[tie]bool
-	// related is the target of "type path" where the table says so and the schema does not.
+	owns, outlives, blocks map[referenceKind]bool
+	// related maps "type path" to the target type, for relations that the schema lacks.
 	related map[string]string
 }
 
-// tie is one kind of reference: what a property (path, without list indices) of one type names of another.
-type tie struct{ target, typeName, path string }
+// referenceKind is a reference from a property of typeName to the type target. path has no list indices.
+type referenceKind struct{ target, typeName, path string }
 
 func parseRelations(table string) (relations, error) {
 	r := relations{
 		refuses: map[string]bool{}, exists: map[string]bool{}, unrelated: map[string]bool{},
-		owns: map[tie]bool{}, outlives: map[tie]bool{}, blocks: map[tie]bool{}, related: map[string]string{},
+		owns: map[referenceKind]bool{}, outlives: map[referenceKind]bool{}, blocks: map[referenceKind]bool{}, related: map[string]string{},
 	}
-	ties := map[string]map[tie]bool{"owns": r.owns, "outlives": r.outlives, "blocks": r.blocks}
+	byVerb := map[string]map[referenceKind]bool{"owns": r.owns, "outlives": r.outlives, "blocks": r.blocks}
 	for n, line := range strings.Split(table, "\n") {
 		if line == "" || strings.HasPrefix(line, "#") {
 			continue
@@ -53,7 +53,7 @@ func parseRelations(table string) (relations, error) {
 			if len(f) != 3 {
 				return r, fmt.Errorf("relation table, line %d: %s takes a target, a type and a path", n+1, verb)
 			}
-			ties[verb][tie{f[0], f[1], f[2]}] = true
+			byVerb[verb][referenceKind{f[0], f[1], f[2]}] = true
 			r.related[f[1]+" "+f[2]] = f[0]
 		default:
 			return r, fmt.Errorf("relation table, line %d: unknown verb %q", n+1, verb)
@@ -66,12 +66,12 @@ func parseRelations(table string) (relations, error) {
 type reference struct {
 	value string
 	path  string // without list indices: "Subnets", "VpcConfig/SubnetIds"
-	// relation is the type that the schema says is named, "" where it says nothing.
+	// relation is the target type according to the schema or relations.txt, or "".
 	relation string
 	required bool
 }
 
-// free are members whose texts may mention anything without AWS looking: documents, environments, tags.
+// free matches the properties whose references AWS does not check, such as documents, environment variables and tags.
 var free = regexp.MustCompile(`^(Tags?|TagList|.*Description|.*PolicyDocument|.*Policy|Policies|Environment|EnvironmentVariables|Definition(String|Substitutions)?|` +
 	`Template(Body)?|Body|UserData|Metadata|Comment|Content|.*Script|.*Pattern|InputTransformer|Input|DefaultArguments|Variables|DockerLabels|Command|EntryPoint|ContainerDefinitions)$`)
 
@@ -100,7 +100,8 @@ func (w *referenceWalk) object(def *schema.Definition, model map[string]any, pat
 		var p *schema.Property
 		needed := false
 		if def != nil {
-			p, needed = def.Properties[name], slices.Contains(def.Required, name)
+			p = def.Properties[name]
+			needed = slices.Contains(def.Required, name)
 		}
 		at := name
 		if path != "" {
@@ -127,7 +128,7 @@ func (w *referenceWalk) value(p *schema.Property, v any, path string, required b
 			if p.Elem != nil {
 				e = *p.Elem
 			}
-			// A list's relation is that of its items.
+			// A list's relation applies to its items.
 			e.RelationType = cmp.Or(e.RelationType, p.RelationType)
 			elem = &e
 		}
@@ -144,7 +145,7 @@ func (w *referenceWalk) value(p *schema.Property, v any, path string, required b
 	}
 }
 
-// definition is the object definition of a property, of the first alternative that has one.
+// definition returns a property's object definition. For a union it uses the first alternative that has one.
 func (w *referenceWalk) definition(p *schema.Property) *schema.Definition {
 	if p == nil {
 		return nil
@@ -172,7 +173,7 @@ func (w *referenceWalk) text(r reference, s string) {
 			w.found = append(w.found, r)
 		}
 	}
-	if r.relation != "" || unmistakable(s) {
+	if r.relation != "" || globallyUnique(s) {
 		add(s)
 	}
 	for _, arn := range arnPattern.FindAllString(s, -1) {
@@ -180,8 +181,8 @@ func (w *referenceWalk) text(r reference, s string) {
 			add(arn)
 		}
 		// "arn:…:log-group:x:*" and "arn:…:function:x:prod" name the group and the function, too.
-		if i := strings.LastIndexByte(arn, ':'); strings.Count(arn, ":") > 6 {
-			add(arn[:i])
+		if strings.Count(arn, ":") > 6 {
+			add(arn[:strings.LastIndexByte(arn, ':')])
 		}
 	}
 }
@@ -192,13 +193,13 @@ var (
 	randomInARN = regexp.MustCompile(`[0-9a-f]{16}|[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}|-[A-Za-z0-9]{6}$`)
 )
 
-// unmistakable reports whether a value can only name one resource in the world: an ARN, an id, a URL; a name
-// such as "prod" may be anything.
-func unmistakable(s string) bool {
+// globallyUnique reports whether a value can identify only one resource, like an ARN, an ID or a URL. A name such as "prod" is
+// ambiguous.
+func globallyUnique(s string) bool {
 	return strings.HasPrefix(s, "arn:") || idShape.MatchString(s) || uuidShape.MatchString(s) || strings.HasPrefix(s, "https://")
 }
 
-// unpredictable reports whether nobody could have written the value before the resource existed.
+// unpredictable reports whether a value has a random part, so that it can't be known before the resource exists.
 func unpredictable(s string) bool {
 	if strings.HasPrefix(s, "arn:") {
 		return randomInARN.MatchString(s)
@@ -206,7 +207,7 @@ func unpredictable(s string) bool {
 	return idShape.MatchString(s) || uuidShape.MatchString(s)
 }
 
-// mustExist reports whether the service looks up what a reference names.
+// mustExist reports whether the service checks that a reference's target exists.
 func (r relations) mustExist(typeName string, ref reference) bool {
 	if r.exists[typeName+" "+ref.path] {
 		return true
@@ -214,7 +215,7 @@ func (r relations) mustExist(typeName string, ref reference) bool {
 	return unpredictable(ref.value) && (ref.relation != "" || ref.required || idShape.MatchString(ref.value))
 }
 
-// holds reports whether the service refuses to delete a target while a reference names it.
-func (r relations) holds(t tie, required bool) bool {
+// blocksDeletion reports whether a reference prevents the deletion of its target.
+func (r relations) blocksDeletion(t referenceKind, required bool) bool {
 	return required || r.refuses[t.target] || r.blocks[t]
 }

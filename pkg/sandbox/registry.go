@@ -16,18 +16,19 @@ import (
 const (
 	// typesFolder holds the schemas of the types that are registered in every simulated account, one JSON file each.
 	typesFolder = "types"
-	// maxSchema is the longest schema that DescribeType answers with.
+	// maxSchema is the longest schema that DescribeType returns.
 	maxSchema = 16 << 20
 )
 
-// register adds the types of a folder, which need not be there, to the embedded ones.
+// register adds the type schemas in dir to the embedded ones. The directory is optional.
 func (s *Sandbox) register(dir string) error {
 	files, err := os.ReadDir(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("reading the registered types: %w", err)
 	}
 	registered := schema.Registered{}
-	s.types, s.schemas = registered.Lookup, map[string][]byte{}
+	s.types = registered.Lookup
+	s.schemas = map[string][]byte{}
 	for _, file := range files {
 		if filepath.Ext(file.Name()) != ".json" {
 			continue
@@ -68,5 +69,5 @@ func (s *Sandbox) registerFile(path string, into schema.Registered) error {
 	return err
 }
 
-// TypeSchema is what DescribeType says of a registered type, nil for any other.
+// TypeSchema returns a registered type's schema as DescribeType would, or nil for any other type.
 func (s *Sandbox) TypeSchema(typeName string) []byte { return s.schemas[typeName] }

@@ -11,11 +11,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// renew prepares what AWS chose and changes with this update, by the schema's word: a number becomes the next one, and all
-// else is taken out to be made anew. What the caller has said, and an update that changes nothing, stay as they are. It returns
-// the paths of filled whose value stands.
+// renew handles the generated attributes that this update changes according to the schema. It increments numbers, and removes other
+// values so that they are generated again. It leaves the caller's values alone, and does nothing if no property changes. It returns the
+// paths in filled that still have a value.
 func renew(t *schema.Type, before, desired map[string]any, filled []string) []string {
-	stands := slices.Clone(filled)
+	kept := slices.Clone(filled)
 	changed := func(property string) bool {
 		if property != "*" {
 			return !reflect.DeepEqual(before[property], desired[property])
@@ -28,18 +28,18 @@ func renew(t *schema.Type, before, desired map[string]any, filled []string) []st
 		if _, object := value.(map[string]any); object || !there || !slices.Contains(filled, path) || !slices.ContainsFunc(t.ChangedBy[name], changed) {
 			continue
 		}
-		if next, counts := successor(value); counts {
+		if next, numeric := successor(value); numeric {
 			set(desired, path, next)
 			continue
 		}
 		remove(desired, strings.Split(path, "/"))
-		stands = slices.DeleteFunc(stands, func(p string) bool { return p == path })
+		kept = slices.DeleteFunc(kept, func(p string) bool { return p == path })
 	}
-	return stands
+	return kept
 }
 
-// successor is the number after a value that is one, of the value's own kind: 2 after 1, "v2" after "v1".
-func successor(value any) (next any, counts bool) {
+// successor increments a version number and keeps its format: 1 becomes 2, and "v1" becomes "v2".
+func successor(value any) (next any, numeric bool) {
 	switch v := value.(type) {
 	case json.Number:
 		n, err := strconv.ParseInt(v.String(), 10, 64)

@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-func TestAnUpdateRenewsWhatFollowsIt(t *testing.T) {
+func TestAnUpdateRegeneratesDependentAttributes(t *testing.T) {
 	b := newBench(t, Options{})
 	c := b.direct()
 	for _, update := range []struct {
@@ -43,7 +43,8 @@ func TestAnUpdateRenewsWhatFollowsIt(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		was, is := before.Attributes[update.attribute], after.Attributes[update.attribute]
+		was := before.Attributes[update.attribute]
+		is := after.Attributes[update.attribute]
 		if was == nil || is == nil || (was != is) != update.renewed {
 			t.Errorf("%s of %s was %v and is %v, renewed is to be %v", update.attribute, update.name, was, is, update.renewed)
 		}
@@ -69,7 +70,7 @@ func guardrail(answer string) map[string]any {
 	return map[string]any{"Name": "g" + answer[:2], "BlockedInputMessaging": answer, "BlockedOutputsMessaging": answer}
 }
 
-func TestTheSuccessorOfANumberIsOfItsKind(t *testing.T) {
+func TestSuccessorKeepsTheFormat(t *testing.T) {
 	for _, c := range []struct{ value, want any }{
 		{json.Number("9"), json.Number("10")}, {"9", "10"}, {"v9", "v10"}, {"DRAFT", nil}, {"v", nil}, {true, nil},
 	} {
@@ -79,7 +80,7 @@ func TestTheSuccessorOfANumberIsOfItsKind(t *testing.T) {
 	}
 }
 
-// TestVersionsThatAreResourcesAreCounted: each belongs to something else, and has the next number of that.
+// A version resource gets the next version number of its parent.
 func TestVersionsThatAreResourcesAreCounted(t *testing.T) {
 	b := newBench(t, Options{})
 	hosted := func(profile, content string) string {
@@ -108,7 +109,7 @@ func TestVersionsThatAreResourcesAreCounted(t *testing.T) {
 	}
 }
 
-func TestOnlyWhatAWSChoseIsRenewed(t *testing.T) {
+func TestOnlyGeneratedValuesAreRenewed(t *testing.T) {
 	typ := &schema.Type{
 		Definition: schema.Definition{Properties: map[string]*schema.Property{"Text": {Kind: schema.KindString}}},
 		ReadOnly:   []string{"Version", "Note", "Port"},

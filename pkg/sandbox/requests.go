@@ -21,7 +21,7 @@ type ProgressEvent struct {
 	ResourceModel string `json:"ResourceModel,omitempty"`
 	StatusMessage string `json:"StatusMessage,omitempty"`
 	ErrorCode     string `json:"ErrorCode,omitempty"`
-	// RetryAfter is when to ask next, while the operation runs.
+	// RetryAfter is when to poll next, while the operation runs.
 	RetryAfter float64 `json:"RetryAfter,omitempty"`
 }
 
@@ -68,16 +68,19 @@ func (r requestRow) over(now time.Time) bool {
 	return r.status == statusCancelled || r.due <= millis(now)
 }
 
-// event is the operation as a client sees it. The answer to the mutation itself (first) is always in progress:
-// operations are asynchronous even where they take no time. RetryAfter is told as in AWS: a client that waits speed times shorter
-// is back when the operation is over.
+// event returns the operation's progress. The response to the mutation itself (first) is always IN_PROGRESS, because even instant
+// operations are asynchronous. RetryAfter is in unscaled AWS time, so a client that divides its waits by speed polls when the operation
+// ends.
 func (r requestRow) event(now time.Time, first bool, speed float64) ProgressEvent {
 	e := ProgressEvent{
 		TypeName: r.typeName, Identifier: r.identifier, RequestToken: r.token, Operation: r.operation, EventTime: seconds(r.started),
 		OperationStatus: r.status, ResourceModel: r.model, StatusMessage: r.failure.message, ErrorCode: r.failure.code,
 	}
 	if first || !r.over(now) {
-		e.OperationStatus, e.ResourceModel, e.StatusMessage, e.ErrorCode = statusInProgress, "", "", failureNone
+		e.OperationStatus = statusInProgress
+		e.ResourceModel = ""
+		e.StatusMessage = ""
+		e.ErrorCode = failureNone
 		if first && r.operation == opCreate {
 			e.Identifier = "" // no handler has run yet
 		}
@@ -88,7 +91,8 @@ func (r requestRow) event(now time.Time, first bool, speed float64) ProgressEven
 		if speed > 0 {
 			left = time.Duration(float64(left) * speed)
 		}
-		if left = min(left, longestPollHint); r.route != routeDirect { // most calls of a service's own API return as soon as they are done
+		left = min(left, longestPollHint)
+		if r.route != routeDirect { // most calls of a service's own API return as soon as they are done
 			left = max(left, shortestPollHint)
 		}
 		if r.over(now) {

@@ -19,11 +19,11 @@ type resourceRow struct {
 	typeName   string
 	identifier string
 	route      route
-	// direct is the id in the service's own API; answers are the attributes that only that API gives.
-	direct  string
-	answers map[string]any
-	model   map[string]any
-	// prior is what readers see until changed: the model before the update in flight.
+	// direct is the ID in the service's own API, and attributes has the attributes that only that API returns.
+	direct     string
+	attributes map[string]any
+	model      map[string]any
+	// prior is the model before the update in progress. Readers see it until the time in changed.
 	prior   map[string]any
 	filled  []string // paths that the sandbox wrote
 	born    int64
@@ -36,16 +36,16 @@ const resourceColumns = `id, account, region, type, identifier, route, direct, a
 // scanResource reads a row of resourceColumns.
 func scanResource(scan func(...any) error) (resourceRow, error) {
 	var r resourceRow
-	var answers, model, prior, filled string
-	if err := scan(&r.id, &r.account, &r.region, &r.typeName, &r.identifier, &r.route, &r.direct, &answers, &model, &prior, &filled, &r.born, &r.changed, &r.gone); err != nil {
+	var attributes, model, prior, filled string
+	if err := scan(&r.id, &r.account, &r.region, &r.typeName, &r.identifier, &r.route, &r.direct, &attributes, &model, &prior, &filled, &r.born, &r.changed, &r.gone); err != nil {
 		return r, err
 	}
 	var err error
 	if r.model, err = decodeObject(model); err != nil {
 		return r, fmt.Errorf("reading the model of %s in the sandbox: %w", r.typeName, err)
 	}
-	if answers != "" {
-		if r.answers, err = decodeObject(answers); err != nil {
+	if attributes != "" {
+		if r.attributes, err = decodeObject(attributes); err != nil {
 			return r, fmt.Errorf("reading the attributes of %s in the sandbox: %w", r.typeName, err)
 		}
 	}
@@ -62,7 +62,7 @@ func scanResource(scan func(...any) error) (resourceRow, error) {
 	return r, nil
 }
 
-// visible is the model that a reader sees, false when there is no resource for it yet or any more.
+// visible returns the model that a reader sees now, or false if the resource does not exist at that time.
 func (r resourceRow) visible(now time.Time) (map[string]any, bool) {
 	n := millis(now)
 	if r.born > n || r.gone.Valid && r.gone.Int64 <= n {
@@ -74,13 +74,13 @@ func (r resourceRow) visible(now time.Time) (map[string]any, bool) {
 	return r.model, true
 }
 
-// busy reports whether an operation on the resource is not over yet.
+// busy reports whether an operation on the resource is in progress.
 func (r resourceRow) busy(now time.Time) bool {
 	n := millis(now)
 	return r.born > n || r.changed > n || r.gone.Valid && r.gone.Int64 > n
 }
 
-// byID reads a resource by its row.
+// byID reads a resource by its row ID.
 func byID(tx *tx, id int64) (resourceRow, error) {
 	var r resourceRow
 	err := tx.rows(`SELECT `+resourceColumns+` FROM resources WHERE id = ?`, []any{id}, func(rows *sql.Rows) (err error) {
@@ -95,19 +95,19 @@ func find(tx *tx, caller Caller, typeName, identifier string) (resourceRow, bool
 	return findVia(tx, routeCloudControl, nil, caller, typeName, identifier, nil)
 }
 
-// findVia reads a resource by its identifier in the API of a route; known are properties that the caller knows it by.
+// findVia reads a resource by its identifier in a route's API. known distinguishes resources that share the identifier.
 func findVia(tx *tx, via route, s *shape, caller Caller, typeName, identifier string, known []map[string]any) (resourceRow, bool, error) {
 	statement, args := query(via, caller, typeName, identifier)
 	var all []resourceRow
 	if err := tx.rows(statement, args, scanAll(&all)); err != nil {
 		return resourceRow{}, false, err
 	}
-	r, found := meant(s, all, known)
+	r, found := disambiguate(s, all, known)
 	return r, found, nil
 }
 
-// insert stores a new resource with its claims, identities and references. claimed names the property whose name
-// another resource holds, "" when there is none; nothing is then stored.
+// insert stores a new resource with its claims, identities and references. If a unique name is already taken, it stores nothing and
+// returns that property's path.
 func (r *resourceRow) insert(tx *tx, t *schema.Type, s *shape, rel relations) (claimed string, err error) {
 	spaces := claimsOf(r, s)
 	for _, c := range spaces {
@@ -119,12 +119,12 @@ func (r *resourceRow) insert(tx *tx, t *schema.Type, s *shape, rel relations) (c
 			return c.path, nil
 		}
 	}
-	answers := ""
-	if r.answers != nil {
-		answers = encode(r.answers)
+	attributes := ""
+	if r.attributes != nil {
+		attributes = encode(r.attributes)
 	}
 	r.id, err = tx.insert(`INSERT INTO resources (account, region, type, identifier, route, direct, answers, model, filled, born) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`,
-		r.account, r.region, r.typeName, r.identifier, r.route, r.direct, answers, encode(r.model), encode(r.filled), r.born)
+		r.account, r.region, r.typeName, r.identifier, r.route, r.direct, attributes, encode(r.model), encode(r.filled), r.born)
 	if err != nil {
 		return "", err
 	}
@@ -136,7 +136,7 @@ func (r *resourceRow) insert(tx *tx, t *schema.Type, s *shape, rel relations) (c
 	return "", r.index(tx, t, rel)
 }
 
-// index writes the resource's identities and references anew.
+// index stores the resource's identities and references.
 func (r *resourceRow) index(tx *tx, t *schema.Type, rel relations) error {
 	for _, v := range identities(r) {
 		if err := tx.exec(`INSERT INTO identities (value, type, resource) VALUES (?, ?, ?)
@@ -153,7 +153,7 @@ func (r *resourceRow) index(tx *tx, t *schema.Type, rel relations) error {
 	return nil
 }
 
-// drop deletes resources. What identified them stays known as gone.
+// drop deletes a resource. Its identities stay, marked as deleted, so that later references to it fail.
 func drop(tx *tx, id int64) error {
 	for _, q := range []string{
 		`DELETE FROM resources WHERE id = ?`,
@@ -170,7 +170,7 @@ func drop(tx *tx, id int64) error {
 	return nil
 }
 
-// sweep removes the resources whose deletion is over, and requests that nobody can ask about any more.
+// sweep removes the resources whose deletion has finished, and expired requests.
 func sweep(tx *tx, now time.Time) error {
 	var ids []int64
 	err := tx.rows(`SELECT id FROM resources WHERE gone IS NOT NULL AND gone <= ?`, []any{millis(now)}, func(rows *sql.Rows) error {
@@ -213,12 +213,12 @@ func claimsOf(r *resourceRow, s *shape) []claimed {
 	return out
 }
 
-// identities are the values that can only mean this resource: those that AWS chose. A name that a caller chose may
-// look like anything, even like an id.
+// identities returns the generated values that uniquely identify a resource. It ignores names that the caller chose, even if they look
+// like IDs.
 func identities(r *resourceRow) []string {
 	var out []string
 	add := func(s string) {
-		if unmistakable(s) && !slices.Contains(out, s) {
+		if globallyUnique(s) && !slices.Contains(out, s) {
 			out = append(out, s)
 		}
 	}
@@ -233,14 +233,14 @@ func identities(r *resourceRow) []string {
 	return out
 }
 
-// dependent is a live resource that names another one.
+// dependent is an existing resource that refers to another one.
 type dependent struct {
 	id             int64
 	typeName, path string
 	required       bool
 }
 
-// dependents lists the live resources that name this one, once for each property.
+// dependents lists the live resources that refer to this one, once for each property.
 func (r *resourceRow) dependents(tx *tx, t *schema.Type) ([]dependent, error) {
 	var out []dependent
 	collect := func(query string, args ...any) error {
@@ -273,7 +273,7 @@ func (r *resourceRow) dependents(tx *tx, t *schema.Type) ([]dependent, error) {
 	return out, nil
 }
 
-// identityValues are the stored values that can only mean this resource.
+// identityValues returns the resource's stored identities.
 func (r *resourceRow) identityValues(tx *tx) ([]string, error) {
 	var out []string
 	err := tx.rows(`SELECT value FROM identities WHERE resource = ?`, []any{r.id}, func(rows *sql.Rows) error {
@@ -285,8 +285,8 @@ func (r *resourceRow) identityValues(tx *tx) ([]string, error) {
 	return out, err
 }
 
-// namesOf are the values by which a property of another resource may name this one: the identifier, or the parts
-// of it that only this type gives.
+// namesOf returns the names and IDs by which other resources may refer to r. Of a composite identifier it uses only the read-only
+// parts.
 func namesOf(t *schema.Type, r *resourceRow) []string {
 	out := []string{r.identifier}
 	if len(t.PrimaryIdentifier) > 1 {
@@ -306,9 +306,9 @@ func namesOf(t *schema.Type, r *resourceRow) []string {
 	return out
 }
 
-// dangling returns the first reference of a model to a resource that this sandbox made and that is not there: gone,
-// or still being created. What the sandbox never made is taken for infrastructure that exists outside of it, and
-// what the resource referred to before (previous, nil for a new one) is not looked at again.
+// dangling returns a model's first reference to a sandbox resource that was deleted or is still being created. A resource that the
+// sandbox never created is assumed to exist elsewhere. References that are also in previous, which is nil for a create, are not checked
+// again.
 func (o *operation) dangling(model, previous map[string]any) (reference, bool, error) {
 	before := o.s.relations.references(o.t, previous)
 	for _, ref := range o.s.relations.references(o.t, model) {

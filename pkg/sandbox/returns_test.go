@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// misread reads Ref and every attribute of a resource that lives here as the property of another resource does, and returns
-// the first that is not what the sandbox has at its place, "" when all are.
+// misread evaluates Ref and every Fn::GetAtt of a sandbox resource. It describes the first value that differs from the sandbox's, or
+// returns "".
 func misread(typ *schema.Type, id string, model map[string]any) string {
 	const made = "Made"
 	resolver := intrinsic.NewResolver(&intrinsic.Scope{
@@ -55,7 +55,7 @@ func refOf(typ *schema.Type, id string, model map[string]any) string {
 			v = parts[i]
 		}
 		if v == "" && typ.Name == "AWS::Events::Rule" {
-			continue // a rule of the default bus goes by its name alone
+			continue // the Ref of a rule on the default bus is only its name
 		}
 		if v == "" {
 			return id

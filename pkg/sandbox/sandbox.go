@@ -20,13 +20,13 @@ import (
 
 // Options configures a sandbox. With the zero value, operations are instant, the clock is real and IDs are random.
 type Options struct {
-	// Speed says how many times faster than AWS operations are: 60 makes a minute a second. 0 is instant: an
-	// operation is over when its status is first asked for.
+	// Speed says how many times faster than AWS operations are: 60 makes a minute a second. 0 is instant: an operation has finished by the
+	// first poll.
 	Speed float64
 	// Typical makes every operation take its median duration instead of a random one.
 	Typical bool
-	// Clock tells the time; nil is real time. Operations end by comparing times; only the handlers of custom
-	// resources sleep. It must not be scaled itself: Speed does that.
+	// Clock defaults to real time. It must not be scaled, because Speed already scales latencies. Only custom resource handlers sleep on
+	// it. Other operations compare it with their end time.
 	Clock clock.Clock
 	// Seed makes IDs, names and latencies reproducible. 0 chooses a random seed. Two processes that share a directory must not use the
 	// same nonzero seed, because they would generate the same IDs.
@@ -34,14 +34,14 @@ type Options struct {
 	// Eventual simulates eventual consistency: a write takes some seconds to become visible to every service. The delay depends on
 	// Seed and is shortened by WaitSpeed.
 	Eventual bool
-	// Types looks up resource types; nil is the embedded index, and the schemas in the folder "types".
+	// Types looks up resource types. The default uses the embedded index and the schemas in the folder "types".
 	Types func(name string) (*schema.Type, bool)
 }
 
-// instantWaits is how many times faster an eventually consistent account gets around to things whose operations are instant.
+// instantWaits is the factor that shortens eventual consistency delays when operations are instant.
 const instantWaits = 60
 
-// WaitSpeed says how many times shorter than for AWS the waits of those who use the sandbox are to be, 0 that they need not wait.
+// WaitSpeed returns the factor by which the sandbox's clients should shorten their waits. 0 means that they need not wait.
 func (o Options) WaitSpeed() float64 {
 	if o.Eventual && o.Speed == 0 {
 		return instantWaits
@@ -71,7 +71,7 @@ type Sandbox struct {
 	url    string
 }
 
-// Open opens or makes the sandbox in dir (file DatabaseName).
+// Open opens or creates the sandbox in dir (file DatabaseName).
 func Open(ctx context.Context, dir string, opts Options) (*Sandbox, error) {
 	s := &Sandbox{clock: opts.Clock, speed: opts.Speed, seed: opts.Seed, eventual: opts.Eventual, waits: opts.WaitSpeed(), types: opts.Types, calls: map[string]int{}}
 	if s.clock == nil {
@@ -141,12 +141,12 @@ func (s *Sandbox) Close() error {
 
 func (s *Sandbox) now() time.Time { return s.clock.Now() }
 
-// draw lends the source of randomness, in a maker that has nothing else.
-func (s *Sandbox) draw(use func(*maker)) {
+// draw calls use with an empty generator whose random source is seeded from the sandbox's.
+func (s *Sandbox) draw(use func(*generator)) {
 	s.mu.Lock()
 	rng := rand.New(rand.NewPCG(s.rng.Uint64(), s.rng.Uint64()))
 	s.mu.Unlock()
-	use(&maker{rng: rng})
+	use(&generator{rng: rng})
 }
 
 func (s *Sandbox) count(call string) {

@@ -52,7 +52,8 @@ func openBench(t testing.TB, dir string, opts Options) *bench {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b.s, b.url = s, url
+	b.s = s
+	b.url = url
 	b.cc = b.client("AKIAIOSFODNN7EXAMPLE", "us-east-1")
 	return b
 }
@@ -93,7 +94,7 @@ func (b *bench) wait(token *string) *cctypes.ProgressEvent {
 	return out.ProgressEvent
 }
 
-// create makes a resource through Cloud Control and returns its final event.
+// create creates a resource through Cloud Control and returns its final event.
 func (b *bench) create(typeName, model string) *cctypes.ProgressEvent {
 	b.t.Helper()
 	out, err := b.cc.CreateResource(context.Background(), &cloudcontrol.CreateResourceInput{TypeName: &typeName, DesiredState: &model})
@@ -103,7 +104,7 @@ func (b *bench) create(typeName, model string) *cctypes.ProgressEvent {
 	return b.wait(out.ProgressEvent.RequestToken)
 }
 
-// mustCreate is create that has to succeed; it returns identifier and model.
+// mustCreate is like create, but fails the test on an error. It returns the identifier and the model.
 func (b *bench) mustCreate(typeName, model string) (string, map[string]any) {
 	b.t.Helper()
 	e := b.create(typeName, model)

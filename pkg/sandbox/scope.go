@@ -8,7 +8,7 @@ type Caller struct {
 	Region  string
 }
 
-// DefaultAccount is the account of a caller whose access key id is not an account id.
+// DefaultAccount is the account of a caller whose access key ID is not an account ID.
 const DefaultAccount = "123456789012"
 
 // GlobalRegion stands for the region of a resource of a global service.

@@ -20,24 +20,23 @@ const (
 	stagePrevious = "AWSPREVIOUS"
 )
 
-// SecretString returns the text of a secret, as GetSecretValue would: what it was made with, or a text that was
-// generated for it. id is its name, its ARN, or its ARN without the six random characters
-// (https://docs.aws.amazon.com/secretsmanager/latest/apireference/API_GetSecretValue.html). A *Refusal with the code
-// ResourceNotFoundException when there is no such secret, or it has no text.
+// SecretString returns the supplied or generated value of a secret, as GetSecretValue would. id is its name, its ARN, or its ARN
+// without the six random characters (https://docs.aws.amazon.com/secretsmanager/latest/apireference/API_GetSecretValue.html). It
+// returns a *Refusal with the code ResourceNotFoundException if the secret does not exist or has no value.
 func (s *Sandbox) SecretString(ctx context.Context, caller Caller, id string) (string, error) {
 	return s.SecretVersion(ctx, caller, id, "", "")
 }
 
-// SecretVersion is SecretString of the version that has a staging label, or an id; "" for both is AWSCURRENT. Simulated secrets
-// have the labels AWSCURRENT and AWSPREVIOUS.
+// SecretVersion is like SecretString for the version with a staging label or a version ID. If both are empty, it returns AWSCURRENT.
+// Simulated secrets have the labels AWSCURRENT and AWSPREVIOUS.
 func (s *Sandbox) SecretVersion(ctx context.Context, caller Caller, id, stage, versionID string) (string, error) {
 	arn := ""
 	found, err := s.versioned(ctx, caller, secretType, "", func(r resourceRow, model map[string]any) bool {
-		meant := model["Name"] == id || r.identifier == id || strings.HasPrefix(id, "arn:") && isSuffix(r.identifier, id)
-		if meant {
+		selected := model["Name"] == id || r.identifier == id || strings.HasPrefix(id, "arn:") && isSuffix(r.identifier, id)
+		if selected {
 			arn = r.identifier
 		}
-		return meant
+		return selected
 	})
 	if err != nil {
 		return "", fmt.Errorf("reading a simulated secret: %w", err)
@@ -61,12 +60,12 @@ func forStage(stage string) string {
 	return " for staging label: " + stage
 }
 
-// secretVersionID is the id of a version of a secret.
+// secretVersionID is the ID of a version of a secret.
 func secretVersionID(arn string, number int) string {
 	return uuid.NewSHA1(uuid.NameSpaceURL, fmt.Appendf(nil, "%s#%d", arn, number)).String()
 }
 
-// isSuffix reports whether an ARN is another one and its six random characters.
+// isSuffix reports whether arn is partial followed by a hyphen and six characters.
 func isSuffix(arn, partial string) bool {
 	rest, ok := strings.CutPrefix(arn, partial+"-")
 	return ok && len(rest) == 6
@@ -76,7 +75,7 @@ func secretText(arn string, model map[string]any) (string, bool) {
 	if text, ok := model["SecretString"].(string); ok {
 		return text, true
 	}
-	// A secret that is made without text, or with GenerateSecretString, gets a generated one: always the same.
+	// GenerateSecretString yields a value that derives from the ARN, so every read returns the same one.
 	how, ok := model["GenerateSecretString"].(map[string]any)
 	if !ok {
 		return "", false

@@ -17,11 +17,12 @@ import (
 //go:embed shapes.txt
 var shapesTable string
 
-// rule says how one identifier or attribute is made.
+// rule says how one identifier or attribute is generated.
 type rule struct {
 	path     string
 	template string
-	// The rule holds only where the condition does: the path is given and not false, or has a value.
+	// condition is an optional path. The rule applies only if the property there equals value, or, if value is empty, is set and not
+	// false. unless inverts the test.
 	condition string
 	value     string
 	unless    bool
@@ -33,11 +34,11 @@ type claim struct {
 	global bool
 }
 
-// shape is what the table says about a type.
+// shape is a type's entry in shapes.txt.
 type shape struct {
-	rules  []rule
-	claims []claim
-	own    *own // nil where the service's own API calls its resources what Cloud Control does
+	rules     []rule
+	claims    []claim
+	directAPI *directAPI // nil if the service's API has the same IDs and attributes as Cloud Control
 }
 
 // find returns the rule of a path.
@@ -53,7 +54,7 @@ func (s *shape) find(path string) (rule, bool) {
 	return rule{}, false
 }
 
-// parseShapes reads the table; its grammar is described at its head.
+// parseShapes parses shapes.txt, whose header describes the grammar.
 func parseShapes(table string) (map[string]*shape, error) {
 	out := map[string]*shape{}
 	var current *shape
@@ -79,7 +80,7 @@ func parseShapes(table string) (map[string]*shape, error) {
 				continue
 			}
 			if rest, ok := strings.CutPrefix(line, "direct "); ok {
-				if err := current.parseOwn(rest); err != nil {
+				if err := current.parseDirectAPI(rest); err != nil {
 					return nil, fmt.Errorf("shape table, line %d: %w", n+1, err)
 				}
 				continue
@@ -90,7 +91,9 @@ func parseShapes(table string) (map[string]*shape, error) {
 			}
 			r := rule{path: path, template: rest}
 			if template, condition, ok := strings.Cut(rest, " unless "); ok {
-				r.template, r.condition, r.unless = template, condition, true
+				r.template = template
+				r.condition = condition
+				r.unless = true
 			} else if template, condition, ok := strings.Cut(rest, " if "); ok {
 				r.template = template
 				r.condition, r.value, _ = strings.Cut(condition, " is ")
@@ -119,30 +122,30 @@ func (r rule) applies(model map[string]any) bool {
 	return given != r.unless
 }
 
-// maker fills in what the caller of a create left to AWS. One maker serves one resource.
-type maker struct {
+// generator generates the values that AWS would choose for one resource.
+type generator struct {
 	caller Caller
 	t      *schema.Type
 	shape  *shape
 	model  map[string]any
 	now    time.Time
 	rng    *rand.Rand
-	// label is what the caller would call the resource, "" for one that does not say.
+	// label is the caller's name for the resource, or "".
 	label string
 	// sequence counts from 1 for each key: revisions, versions.
 	sequence func(key string) (int, error)
-	// settled: the model is complete, nothing is made up in it any more. physical is then the id of the resource.
-	settled  bool
+	// complete is true once no more values may be generated in the model. physical is then the resource's ID.
+	complete bool
 	physical string
 
-	filled []string // paths written by the maker
+	filled []string // the paths of generated values
 	busy   map[string]bool
 	err    error
 }
 
 // fill completes the model: rules first, then identifiers, then every attribute that the schema names.
 // It returns the paths it wrote.
-func (m *maker) fill() ([]string, error) {
+func (m *generator) fill() ([]string, error) {
 	m.busy = map[string]bool{}
 	if m.shape != nil {
 		for _, r := range m.shape.rules {
@@ -167,8 +170,8 @@ func (m *maker) fill() ([]string, error) {
 	return m.filled, m.err
 }
 
-// withheld reports whether the table says that an attribute, or an object that it is in, does not exist now.
-func (m *maker) withheld(path string) bool {
+// withheld reports whether a rule's condition excludes an attribute or one of its parents.
+func (m *generator) withheld(path string) bool {
 	for {
 		if r, ok := m.shape.find(path); ok && !r.applies(m.model) {
 			return true
@@ -181,15 +184,15 @@ func (m *maker) withheld(path string) bool {
 	}
 }
 
-// hasConditionalParts reports whether the table describes members of an object attribute: it then decides.
-func (m *maker) hasConditionalParts(path string) bool {
+// hasConditionalParts reports whether an object attribute has fields with conditional rules. Only those rules then fill it.
+func (m *generator) hasConditionalParts(path string) bool {
 	if m.shape == nil {
 		return false
 	}
 	return slices.ContainsFunc(m.shape.rules, func(r rule) bool { return r.condition != "" && strings.HasPrefix(r.path, path+"/") })
 }
 
-func (m *maker) write(path string, value any) {
+func (m *generator) write(path string, value any) {
 	if value == nil {
 		return
 	}
@@ -198,8 +201,8 @@ func (m *maker) write(path string, value any) {
 	}
 }
 
-// resolve makes the value of a path by its rule unless there is one already.
-func (m *maker) resolve(path string) {
+// resolve generates the value at a path from its rule, unless the model already has one.
+func (m *generator) resolve(path string) {
 	if _, ok := get(m.model, path); ok || m.busy[path] {
 		return
 	}
@@ -211,8 +214,8 @@ func (m *maker) resolve(path string) {
 	m.write(path, m.typed(path, m.expand(r.template)))
 }
 
-// typed turns an expanded template into the kind that the schema wants.
-func (m *maker) typed(path, text string) any {
+// typed converts an expanded template to the type that the schema requires.
+func (m *generator) typed(path, text string) any {
 	kind := schema.KindString
 	if p := m.t.At(strings.Split(path, "/")); p != nil {
 		kind = p.Kind
@@ -238,7 +241,7 @@ func (m *maker) typed(path, text string) any {
 }
 
 // expand replaces the placeholders of a template.
-func (m *maker) expand(template string) string {
+func (m *generator) expand(template string) string {
 	var b strings.Builder
 	for {
 		open := strings.IndexByte(template, '{')
@@ -262,7 +265,7 @@ func (m *maker) expand(template string) string {
 	return b.String()
 }
 
-func (m *maker) placeholder(name string) string {
+func (m *generator) placeholder(name string) string {
 	alternatives := strings.Split(name, "|")
 	for i, a := range alternatives {
 		if fn, argument, ok := strings.Cut(a, ":"); ok {
@@ -278,15 +281,16 @@ func (m *maker) placeholder(name string) string {
 	return ""
 }
 
-// value is the value at a path, made first where it must be. must: a name is invented when nothing gives one.
-func (m *maker) value(path string, must bool) string {
-	if !m.settled {
+// value returns the value at a path, applying its rule first if necessary. If must is true and there is still no value, it generates a
+// fallback.
+func (m *generator) value(path string, must bool) string {
+	if !m.complete {
 		m.resolve(path)
 	}
 	if v := getString(m.model, path); v != "" {
 		return v
 	}
-	if _, given := get(m.model, path); given || !must || m.settled {
+	if _, given := get(m.model, path); given || !must || m.complete {
 		return ""
 	}
 	m.write(path, m.fallback(path))
@@ -294,7 +298,7 @@ func (m *maker) value(path string, must bool) string {
 }
 
 // function applies a named function to a value.
-func (m *maker) function(fn, argument string) string {
+func (m *generator) function(fn, argument string) string {
 	switch fn {
 	case "lower":
 		return strings.ToLower(m.value(argument, true))
@@ -313,12 +317,12 @@ func (m *maker) function(fn, argument string) string {
 			v = m.value(argument, true)
 		}
 		return strings.ReplaceAll(v, ".", "-")
-	case "record": // its id in Route 53's own API, by the property that tells the sets of a name apart
+	case "record": // a record set's ID in the Route 53 API; the argument distinguishes sets with the same name
 		if m.value(argument, false) != "" && !slices.Contains(m.filled, argument) {
 			return m.expand("{Name}|{HostedZoneId}|{Type}|{" + argument + "}")
 		}
 		return m.expand("{HostedZoneId}|{Name}|{Type}")
-	case "part0", "part1", "part2": // of an id whose parts are joined by "|"
+	case "part0", "part1", "part2": // of an ID whose parts are joined by "|"
 		return append(strings.Split(m.value(argument, false), "|"), "", "")[fn[len("part")]-'0']
 	case "nohttps":
 		return strings.TrimPrefix(m.value(argument, true), "https://")
@@ -361,7 +365,7 @@ func (m *maker) function(fn, argument string) string {
 			return arn[:i]
 		}
 		return m.expand("arn:{partition}:states:{region}:{account}:stateMachine:{mixed12}")
-	case "slash": // a name that is a path or becomes one
+	case "slash": // the name with one leading slash
 		return "/" + strings.TrimPrefix(m.value(argument, true), "/")
 	case "first":
 		first, _, _ := strings.Cut(m.joined(argument, "\n"), "\n")
@@ -385,7 +389,7 @@ func (m *maker) function(fn, argument string) string {
 }
 
 // builtin expands placeholders that need no model.
-func (m *maker) builtin(name string) (string, bool) {
+func (m *generator) builtin(name string) (string, bool) {
 	part := partition.Of(m.caller.Region)
 	switch name {
 	case "partition":
@@ -404,7 +408,7 @@ func (m *maker) builtin(name string) (string, bool) {
 	case "nothing":
 		return "", true
 	case "id":
-		return m.physical, m.settled
+		return m.physical, m.complete
 	case "uuid":
 		return fmt.Sprintf("%s-%s-4%s-%s%s-%s", m.random(hexDigits, 8), m.random(hexDigits, 4), m.random(hexDigits, 3),
 			m.random("89ab", 1), m.random(hexDigits, 3), m.random(hexDigits, 12)), true
@@ -469,7 +473,7 @@ const (
 	mixedDigits = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ" + digits
 )
 
-func (m *maker) random(alphabet string, n int) string {
+func (m *generator) random(alphabet string, n int) string {
 	b := make([]byte, n)
 	for i := range b {
 		b[i] = alphabet[m.rng.IntN(len(alphabet))]

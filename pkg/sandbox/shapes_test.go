@@ -66,7 +66,7 @@ func TestTheRelationTableNamesWhatTheSchemaHas(t *testing.T) {
 			}
 		}
 	}
-	for _, table := range []map[tie]bool{rel.owns, rel.outlives, rel.blocks} {
+	for _, table := range []map[referenceKind]bool{rel.owns, rel.outlives, rel.blocks} {
 		for line := range table {
 			if _, ok := schema.Lookup(line.target); !ok {
 				t.Errorf("%s is no resource type", line.target)
@@ -182,7 +182,7 @@ func fill(t *testing.T, caller Caller, typeName string, model map[string]any) ma
 	if !ok {
 		t.Fatalf("no type %s", typeName)
 	}
-	m := &maker{caller: caller, t: typ, shape: shapes[typeName], model: model, now: start, rng: rand.New(rand.NewPCG(1, 2)),
+	m := &generator{caller: caller, t: typ, shape: shapes[typeName], model: model, now: start, rng: rand.New(rand.NewPCG(1, 2)),
 		sequence: func(string) (int, error) { return 1, nil }}
 	if _, err := m.fill(); err != nil {
 		t.Fatal(err)

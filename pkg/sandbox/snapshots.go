@@ -6,7 +6,7 @@ import (
 	"fmt"
 )
 
-// Snapshot is a final snapshot: what a resource was like when it was deleted.
+// Snapshot is a final snapshot, with the properties that a resource had when it was deleted.
 type Snapshot struct {
 	Name       string         `json:"name"`
 	Type       string         `json:"type"`
@@ -40,8 +40,7 @@ func (s *Sandbox) Snapshots(ctx context.Context) ([]Snapshot, error) {
 	return out, nil
 }
 
-// snapshot keeps what a resource is like under a name. The same again changes nothing; a name that is taken by the
-// snapshot of another resource is refused.
+// snapshot stores a resource's properties under a name. It is idempotent, and fails if another resource's snapshot has that name.
 func (s *Sandbox) snapshot(ctx context.Context, caller Caller, in directInput) error {
 	if in.Name == "" {
 		return refuse(codeValidation, "a snapshot needs a name")

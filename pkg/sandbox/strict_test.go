@@ -10,7 +10,7 @@ import (
 	cctypes "github.com/aws/aws-sdk-go-v2/service/cloudcontrol/types"
 )
 
-// world is what the refused requests of TestRefusals start from.
+// world has the existing resources for TestRefusals.
 type world struct {
 	*bench
 	vpc, subnet, group, queue, bucket, role, api string
@@ -30,8 +30,7 @@ func newWorld(t *testing.T) *world {
 
 const lambdaModel = `{"FunctionName":"fn","Role":"ROLE","Runtime":"nodejs22.x","Handler":"index.handler","Code":{"ZipFile":"x"}}`
 
-// Requests that AWS refuses, each with the code that it answers: an exception at once, or the error code of a
-// failed operation.
+// Each case is a request that AWS rejects, with the code of the immediate exception or of the failed operation.
 func TestRefusals(t *testing.T) {
 	create := func(typeName, model string) func(*world) string {
 		return func(w *world) string { return w.refusedCreate(typeName, model) }
@@ -259,7 +258,7 @@ func (w *world) refusedCreate(typeName, model string) string {
 	return string(e.ErrorCode)
 }
 
-// twice creates two queues with one client token and returns the second answer's code.
+// twice creates two queues with one client token and returns the second response's code.
 func (w *world) twice(token string, models ...string) string {
 	var err error
 	for _, model := range models {
@@ -270,6 +269,6 @@ func (w *world) twice(token string, models ...string) string {
 
 // id is a new request id.
 func (b *bench) id() (out string) {
-	b.s.draw(func(m *maker) { out, _ = m.builtin("uuid") })
+	b.s.draw(func(m *generator) { out, _ = m.builtin("uuid") })
 	return out
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/partition"
 )
 
-// sts answers GetCallerIdentity in the AWS query protocol
+// sts serves GetCallerIdentity in the AWS query protocol
 // (https://docs.aws.amazon.com/STS/latest/APIReference/API_GetCallerIdentity.html).
 func (s *Sandbox) sts(w http.ResponseWriter, caller Caller, requestID, body string) {
 	form, err := url.ParseQuery(body)

@@ -11,8 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// stack deploys one template straight into a sandbox: just enough of CloudFormation to show the sandbox real
-// models in dependency order. It is the sandbox's own, so that the two can't share a mistake with the engine.
+// stack deploys a template directly to a sandbox, with just enough of CloudFormation to create real models in dependency order. It is
+// independent of the engine, so that the two can't share a bug.
 type stack struct {
 	b        *bench
 	name     string
@@ -21,7 +21,7 @@ type stack struct {
 
 	refs       map[string]string
 	attributes map[string]map[string]any
-	order      []string // logical ids as created
+	order      []string // logical IDs as created
 	types      map[string]string
 	ids        map[string]string
 }
@@ -33,7 +33,7 @@ func (s *stack) resources() map[string]any {
 
 var placeholderPattern = regexp.MustCompile(`\$\{([^!}][^}]*)\}`)
 
-// dependencies lists the logical ids that a value mentions.
+// dependencies lists the logical IDs that a value mentions.
 func (s *stack) dependencies(v any, into map[string]bool) {
 	mention := func(id string) {
 		id, _, _ = strings.Cut(id, ".")
@@ -122,7 +122,8 @@ func (s *stack) call(fn string, arg any) any {
 		return s.resolve(l[2])
 	}
 	if fn == "Fn::Sub" {
-		format, vars := "", map[string]any{}
+		format := ""
+		vars := map[string]any{}
 		if l, ok := arg.([]any); ok {
 			format = l[0].(string)
 			vars, _ = s.resolve(l[1]).(map[string]any)

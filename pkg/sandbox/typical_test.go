@@ -7,7 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-func TestAFullWaitTakesWhatIsPredictedOfIt(t *testing.T) {
+func TestAFullWaitTakesThePredictedTime(t *testing.T) {
 	const service = "AWS::ECS::Service"
 	s, err := Open(t.Context(), t.TempDir(), Options{Speed: 1, Typical: true})
 	if err != nil {
@@ -19,7 +19,8 @@ func TestAFullWaitTakesWhatIsPredictedOfIt(t *testing.T) {
 		t.Fatal(err)
 	}
 	for wait, want := range map[provider.WaitMode]time.Duration{provider.WaitDefault: 900 * time.Millisecond, provider.WaitFull: 45900 * time.Millisecond} {
-		c, token := Client{Endpoint: endpoint, FullWait: wait == provider.WaitFull}, "token"+string(wait)
+		c := Client{Endpoint: endpoint, FullWait: wait == provider.WaitFull}
+		token := "token" + string(wait)
 		if _, err := c.Create(t.Context(), service, token, nil, token); err != nil {
 			t.Fatal(err)
 		}

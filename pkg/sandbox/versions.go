@@ -10,8 +10,8 @@ import (
 	"strconv"
 )
 
-// versionedBy are the types of which AWS keeps earlier versions under their numbers or ids, with the properties that make a new
-// one (https://docs.aws.amazon.com/systems-manager/latest/userguide/sysman-paramstore-versions.html,
+// versionedBy returns the properties whose change creates a new version, or nil if AWS keeps no versions of the type
+// (https://docs.aws.amazon.com/systems-manager/latest/userguide/sysman-paramstore-versions.html,
 // https://docs.aws.amazon.com/secretsmanager/latest/userguide/whats-in-a-secret.html#term_version).
 func versionedBy(typeName string) []string {
 	switch typeName {
@@ -23,14 +23,13 @@ func versionedBy(typeName string) []string {
 	return nil
 }
 
-// version is what a resource was like in one of its versions. They are counted from 1.
+// version is one version of a resource. Numbers start at 1.
 type version struct {
 	number int
 	model  map[string]any
 }
 
-// keepVersion notes that an update makes a new version at a time. The first version of a resource is only written down when
-// there is a second one.
+// keepVersion stores the version that an update creates, visible from due. The first version is stored only when the second is created.
 func (r *resourceRow) keepVersion(tx *tx, next map[string]any, due int64) error {
 	if !slices.ContainsFunc(versionedBy(r.typeName), func(name string) bool { return !reflect.DeepEqual(r.model[name], next[name]) }) {
 		return nil
@@ -43,7 +42,7 @@ func (r *resourceRow) keepVersion(tx *tx, next map[string]any, due int64) error 
 	return errors.Join(err, tx.exec(add, r.id, encode(next), due, r.id))
 }
 
-// versionsOf lists the versions of a resource that there are by now, oldest first.
+// versionsOf lists the currently visible versions of a resource, oldest first.
 func (s *Sandbox) versionsOf(ctx context.Context, r resourceRow) ([]version, error) {
 	now := s.now()
 	rows, err := s.db.read.QueryContext(ctx, `SELECT version, model FROM versions WHERE resource = ? AND since <= ? ORDER BY version`, r.id, millis(now))
@@ -71,8 +70,8 @@ func (s *Sandbox) versionsOf(ctx context.Context, r resourceRow) ([]version, err
 // parameterType is the type of a parameter of Systems Manager.
 const parameterType = "AWS::SSM::Parameter"
 
-// ParameterValue returns the value of an SSM parameter, as GetParameter would: of a version, "" for the latest. A *Refusal with the
-// code ResourceNotFoundException when there is no such parameter or version.
+// ParameterValue returns the value of an SSM parameter, as GetParameter would. number is the version, or "" for the latest. It returns
+// a *Refusal with the code ResourceNotFoundException if the parameter or version does not exist.
 func (s *Sandbox) ParameterValue(ctx context.Context, caller Caller, name, number string) (string, error) {
 	found, err := s.versioned(ctx, caller, parameterType, name, func(resourceRow, map[string]any) bool { return true })
 	if err != nil {
@@ -90,28 +89,27 @@ func (s *Sandbox) ParameterValue(ctx context.Context, caller Caller, name, numbe
 	return "", refuse(codeNotFound, "Parameter %s not found.", name)
 }
 
-// versioned lists the versions of the resource of a type that is meant, nil when there is none. Those of another identifier are
-// not looked at, unless that is "".
-func (s *Sandbox) versioned(ctx context.Context, caller Caller, typeName, identifier string, meant func(r resourceRow, model map[string]any) bool) ([]version, error) {
+// versioned lists the versions of the resource that match accepts, or nil if there is none. A non-empty identifier narrows the search.
+func (s *Sandbox) versioned(ctx context.Context, caller Caller, typeName, identifier string, match func(r resourceRow, model map[string]any) bool) ([]version, error) {
 	rows, err := s.db.read.QueryContext(ctx, `SELECT `+resourceColumns+` FROM resources WHERE type = ? AND account = ? AND region = ? AND (? = '' OR identifier = ?)`,
 		typeName, caller.Account, caller.scopeOf(typeName), identifier, identifier)
 	if err != nil {
 		return nil, err
 	}
-	var is *resourceRow
+	var selected *resourceRow
 	now := s.now()
 	err = eachRow(rows, func(rows *sql.Rows) error {
 		r, err := scanResource(rows.Scan)
 		if err != nil {
 			return err
 		}
-		if model, ok := r.visible(now); ok && meant(r, model) {
-			is = &r
+		if model, ok := r.visible(now); ok && match(r, model) {
+			selected = &r
 		}
 		return nil
 	})
-	if err != nil || is == nil {
+	if err != nil || selected == nil {
 		return nil, err
 	}
-	return s.versionsOf(ctx, *is)
+	return s.versionsOf(ctx, *selected)
 }

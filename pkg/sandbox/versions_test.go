@@ -12,7 +12,7 @@ func TestAParameterHasTheVersionsThatItsUpdatesMake(t *testing.T) {
 	b.mustCreate("AWS::SSM::Parameter", `{"Name":"/p","Type":"String","Value":"one"}`)
 	for _, patch := range []string{
 		`[{"op":"add","path":"/Value","value":"two"}]`,
-		`[{"op":"add","path":"/Tags","value":{"k":"v"}}]`, // tags are none of the parameter's content
+		`[{"op":"add","path":"/Tags","value":{"k":"v"}}]`, // a tag change creates no version
 		`[{"op":"add","path":"/Description","value":"new"}]`,
 	} {
 		if _, err := b.update("AWS::SSM::Parameter", "/p", patch); err != nil {
@@ -28,7 +28,7 @@ func TestAParameterHasTheVersionsThatItsUpdatesMake(t *testing.T) {
 			t.Errorf("version %q of %s is %q, %v; want %q", c.version, c.name, got, err, c.want)
 		}
 	}
-	// Another one of the name begins anew.
+	// A recreated parameter starts at the first version again.
 	b.delete("AWS::SSM::Parameter", "/p")
 	b.mustCreate("AWS::SSM::Parameter", `{"Name":"/p","Type":"String","Value":"three"}`)
 	if got, err := b.s.ParameterValue(t.Context(), here, "/p", "1"); err != nil || got != "three" {

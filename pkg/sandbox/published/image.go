@@ -5,16 +5,16 @@ import (
 	"strings"
 )
 
-// The versions of what is published.
+// The versions of the simulated images.
 const (
 	imageDate      = "20260105"
 	agentVersion   = "1.101.1"
 	runtimeVersion = "Docker version 25.0.13"
 )
 
-// ecsImage is a whole document, or the member that the second part names.
+// ecsImage returns the JSON document of an ECS-optimized AMI, or the field of it that the parameter names.
 func ecsImage(p parameter) (string, bool) {
-	return member(func(region, of string) any {
+	return documentField(func(region, of string) any {
 		name := imageName(of)
 		return ecsDocument{
 			Agent: agentVersion, Runtime: runtimeVersion, ID: imageID(region, of), Name: name + "-" + imageDate, Version: imageDate,
@@ -23,7 +23,7 @@ func ecsImage(p parameter) (string, bool) {
 	})(p)
 }
 
-// ecsDocument is what is published of an image for Amazon ECS, its members in AWS's order.
+// ecsDocument describes an ECS-optimized AMI, with its fields in AWS's order.
 type ecsDocument struct {
 	Agent   string `json:"ecs_agent_version"`
 	Runtime string `json:"ecs_runtime_version"`
@@ -36,7 +36,7 @@ type ecsDocument struct {
 }
 
 func eksImage(p parameter) (string, bool) {
-	return member(func(region, of string) any {
+	return documentField(func(region, of string) any {
 		kubernetes := "1.0"
 		for _, part := range strings.FieldsFunc(of, func(r rune) bool { return r == '/' || r == '-' }) {
 			if major, minor, dotted := strings.Cut(part, "."); dotted && major == "1" && minor != "" {
@@ -47,7 +47,7 @@ func eksImage(p parameter) (string, bool) {
 	})(p)
 }
 
-// eksDocument is what is published of an image for Amazon EKS.
+// eksDocument describes an EKS-optimized AMI.
 type eksDocument struct {
 	Schema  string `json:"schema_version"`
 	ID      string `json:"image_id"`
@@ -64,18 +64,19 @@ type bottlerocketDocument struct {
 	Version string `json:"image_version"`
 }
 
-// member is the value of a parameter whose first part names a document. The second names a member of it, "" the whole.
-func member(document func(region, of string) any) func(parameter) (string, bool) {
+// documentField returns the value function for a family of JSON parameters. The first captured part selects the document. The second
+// selects a field, or the whole document if it is empty.
+func documentField(document func(region, of string) any) func(parameter) (string, bool) {
 	return func(p parameter) (string, bool) {
 		whole, err := json.Marshal(document(p.region, p.parts[0]))
 		if err != nil || len(p.parts) < 2 || p.parts[1] == "" {
 			return string(whole), err == nil
 		}
-		var members map[string]any
-		if json.Unmarshal(whole, &members) != nil {
+		var fields map[string]any
+		if json.Unmarshal(whole, &fields) != nil {
 			return "", false
 		}
-		switch v := members[p.parts[1]].(type) {
+		switch v := fields[p.parts[1]].(type) {
 		case string:
 			return v, true
 		case float64:
@@ -86,7 +87,7 @@ func member(document func(region, of string) any) func(parameter) (string, bool)
 	}
 }
 
-// imageName makes a name of the parts of a path that tell images apart.
+// imageName derives an image name from the distinguishing parts of a parameter path.
 func imageName(of string) string {
 	of = strings.TrimSuffix(of, "/recommended")
 	for _, prefix := range []string{"ami-windows-latest/", "ecs/optimized-ami/", "eks/optimized-ami/"} {

@@ -26,11 +26,12 @@ var regions = sync.OnceValue(func() map[string]region {
 	return out
 })
 
-// node is the name of a service or of a zone.
+// node matches the name of a service or of a zone.
 var node = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9.-]*$`)
 
-// infrastructure is a tree of regions, services and zones, each of whose names is its own value. Below it stands what is known of
-// it (https://docs.aws.amazon.com/systems-manager/latest/userguide/parameter-store-public-parameters-global-infrastructure.html).
+// infrastructure returns a global-infrastructure parameter. These form a tree of regions, services and zones. A node's value is its
+// name, and its children are its attributes
+// (https://docs.aws.amazon.com/systems-manager/latest/userguide/parameter-store-public-parameters-global-infrastructure.html).
 func infrastructure(p parameter) (string, bool) {
 	path := strings.Split(p.parts[0], "/")
 	if path[0] == "current-region" {
@@ -86,7 +87,7 @@ func ofService(code string, below []string) (string, bool) {
 	return "", false
 }
 
-// ofEndpoint is a service in a region; self is the value of the place itself.
+// ofEndpoint returns a parameter about a service in a region. self is the value if the path ends at that node.
 func ofEndpoint(region, service, self string, below []string) (string, bool) {
 	if _, known := regions()[region]; !known || !node.MatchString(service) || len(below) > 1 {
 		return "", false

@@ -15,10 +15,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 )
 
-// root is what the names of all public parameters begin with.
+// root is the prefix of all public parameters.
 const root = "/aws/service/"
 
-// Parameter returns the value of a public parameter in a region; false for a name that none has.
+// Parameter returns the value of a public parameter in a region, or false if there is no such parameter.
 func Parameter(region, name string) (value string, ok bool) {
 	rest, public := strings.CutPrefix(name, root)
 	if !public {
@@ -32,13 +32,13 @@ func Parameter(region, name string) (value string, ok bool) {
 	return "", false
 }
 
-// parameter is a name that has been recognized: parts are what the family's groups have matched.
+// parameter is a name that matched a family. parts has the groups that the family's pattern captured.
 type parameter struct {
 	region, name string
 	parts        []string
 }
 
-// family are parameters whose names are alike and whose values have one form. name matches all that is behind root.
+// family is a group of parameters with one name pattern and one value format. name matches everything after root.
 type family struct {
 	name  *regexp.Regexp
 	value func(parameter) (string, bool)
@@ -63,8 +63,8 @@ var families = sync.OnceValue(func() []family {
 		// https://docs.aws.amazon.com/eks/latest/userguide/retrieve-ami-id.html
 		of(`(eks/optimized-ami/\d\.\d+/amazon-linux[\w.-]*(?:/[\w.-]+)*?/(?:recommended|amazon-eks-[\w.-]+))(?:/(\w+))?`, eksImage),
 		// https://bottlerocket.dev/en/os/latest/#/install/quickstart/aws/ami-ids/
-		of(`(bottlerocket/aws-[\w.-]+/(?:x86_64|arm64)/[\w.-]+)/(image_id|image_version)`, member(bottlerocketImage)),
-		// Images of others, or for one purpose. The last part says that it is an image, or which version or machine it is for.
+		of(`(bottlerocket/aws-[\w.-]+/(?:x86_64|arm64)/[\w.-]+)/(image_id|image_version)`, documentField(bottlerocketImage)),
+		// Third-party and special-purpose AMIs. The last path segment is a word for an image ID, a version or an architecture.
 		of(`(?:canonical/ubuntu|deeplearning/ami)/.+/ami-id|(?:ec2-macos|neuron/dlami)/.+/image_id`, image),
 		of(`debian/(?:release|daily)/[\w.-]+/.+|freebsd/(?:amd64|arm64|aarch64)/.+|marketplace/prod-\w+/[\w.-]+`, image),
 		of(`cloud9/amis/[\w.-]+|datasync/ami(?:/[\w.-]+)*|storagegateway/ami/\w+/[\w.-]+`, image),
@@ -78,7 +78,7 @@ var families = sync.OnceValue(func() []family {
 	}
 })
 
-// digest is where everything that is made up comes from.
+// digest is the hash from which all simulated values derive.
 func digest(parts ...string) []byte {
 	sum := sha256.Sum256([]byte(strings.Join(parts, "\x00")))
 	return sum[:]
@@ -88,7 +88,7 @@ func imageID(region, of string) string { return "ami-0" + hex.EncodeToString(dig
 
 func image(p parameter) (string, bool) { return imageID(p.region, p.name), true }
 
-// owner is the account that publishes something.
+// owner returns the simulated account ID of a publisher.
 func owner(of string) string {
 	return fmt.Sprintf("%012d", binary.BigEndian.Uint64(digest(of))%1e12)
 }

@@ -64,7 +64,7 @@ func TestPublicParametersHaveTheFormOfTheirKind(t *testing.T) {
 	}
 }
 
-func TestADocumentAgreesWithItsMembers(t *testing.T) {
+func TestADocumentAgreesWithItsFields(t *testing.T) {
 	for _, name := range []string{
 		"/aws/service/ecs/optimized-ami/amazon-linux-2023/recommended",
 		"/aws/service/eks/optimized-ami/1.30/amazon-linux-2/recommended",
@@ -80,7 +80,7 @@ func TestADocumentAgreesWithItsMembers(t *testing.T) {
 	}
 }
 
-func TestAnImageIsAnotherOneInAnotherRegion(t *testing.T) {
+func TestImageIDsDifferByRegion(t *testing.T) {
 	const name = "/aws/service/ami-amazon-linux-latest/al2023-ami-kernel-default-x86_64"
 	here, _ := published.Parameter("eu-west-1", name)
 	if there, _ := published.Parameter("us-east-1", name); there == here {
@@ -88,7 +88,7 @@ func TestAnImageIsAnotherOneInAnotherRegion(t *testing.T) {
 	}
 }
 
-func TestWhatNobodyPublishesIsNotThere(t *testing.T) {
+func TestAnUnpublishedParameterIsNotFound(t *testing.T) {
 	for _, name := range []string{
 		"/my/parameter", "/aws/service", "/aws/service/", "/aws/service/horoscope/today",
 		"/aws/service/ami-amazon-linux-latest/", "/aws/service/ami-amazon-linux-latest/al2023", "/aws/service/ami-windows-latest/Windows",
