@@ -2,8 +2,8 @@ package provider
 
 import "sync"
 
-// Clients makes the client of each account and region once: building one resolves endpoints, signers and
-// middleware, and a new one shares no connection with the last. It is safe for concurrent use.
+// Clients caches one client for each account and region. Building a client resolves endpoints, signers and middleware, and a new client shares
+// no connections with earlier ones. The returned function is safe for concurrent use.
 func Clients[C any](build func(account, region string) C) func(account, region string) C {
 	type scope struct{ account, region string }
 	var mu sync.Mutex

@@ -18,16 +18,16 @@ const (
 	KindThrottled           Kind = "Throttled"
 	KindUnavailable         Kind = "Unavailable" // 5xx, network, handler internal failure: worth repeating
 	KindAccessDenied        Kind = "AccessDenied"
-	KindImmutable           Kind = "Immutable"           // a create-only property was to be changed
+	KindImmutable           Kind = "Immutable"           // the update would change a create-only property
 	KindDependencyViolation Kind = "DependencyViolation" // something still uses the resource
 	KindConflict            Kind = "Conflict"            // another operation runs on the resource
 	KindInvalid             Kind = "Invalid"             // the request itself is wrong
-	KindUnsupported         Kind = "Unsupported"         // this route cannot do it for this type
+	KindUnsupported         Kind = "Unsupported"         // this route does not support the step for this type
 	KindTimeout             Kind = "Timeout"             // it did not stabilise in time
 	KindTokenConflict       Kind = "TokenConflict"       // the client token was used for another request
-	KindPropagation         Kind = "Propagation"         // a role, policy or key that the call relies on is not in effect everywhere yet, or is wrong
-	KindProtected           Kind = "Protected"           // the resource's own protection keeps it from being deleted
-	KindRecentlyDeleted     Kind = "RecentlyDeleted"     // the name is free, but only a while after its last owner was deleted
+	KindPropagation         Kind = "Propagation"         // a role, policy or key that the call needs has not propagated yet, or is wrong
+	KindProtected           Kind = "Protected"           // deletion protection is enabled
+	KindRecentlyDeleted     Kind = "RecentlyDeleted"     // the name of a recently deleted resource can't be reused yet
 )
 
 // Error is a failed step. Message is masked by the caller before it leaves the process.
@@ -36,7 +36,7 @@ type Error struct {
 	Code      string // the service's own code: "ThrottlingException", "AlreadyExists"
 	Message   string
 	RequestID string
-	// PhysicalID names what the failed step left behind, if it did.
+	// PhysicalID identifies the resource that the failed step left behind, if any.
 	PhysicalID string
 	// RetryAfter is the service's hint, zero when it gave none.
 	RetryAfter time.Duration
@@ -89,7 +89,7 @@ func IsUnavailable(err error) bool { return KindOf(err) == KindUnavailable }
 // IsAccessDenied reports whether the caller lacks a permission.
 func IsAccessDenied(err error) bool { return KindOf(err) == KindAccessDenied }
 
-// IsImmutable reports whether a create-only property was to be changed in place.
+// IsImmutable reports whether the update would change a create-only property.
 func IsImmutable(err error) bool { return KindOf(err) == KindImmutable }
 
 // IsDependencyViolation reports whether something still uses the resource.
@@ -98,8 +98,8 @@ func IsDependencyViolation(err error) bool { return KindOf(err) == KindDependenc
 // IsConflict reports whether another operation is running on the resource.
 func IsConflict(err error) bool { return KindOf(err) == KindConflict }
 
-// IsPropagation reports whether the service can't use a role, policy or key yet. One that was made or changed a
-// moment ago will do in a while; of any other this is a refusal.
+// IsPropagation reports whether the service can't use a role, policy or key yet. If that was just created or changed, a later retry will
+// succeed. Otherwise the error is permanent.
 //
 // Deprecated: Compare the result of [KindOf] with [KindPropagation].
 func IsPropagation(err error) bool { return KindOf(err) == KindPropagation }
@@ -109,8 +109,7 @@ func IsPropagation(err error) bool { return KindOf(err) == KindPropagation }
 // Deprecated: Compare the result of [KindOf] with [KindRecentlyDeleted].
 func IsRecentlyDeleted(err error) bool { return KindOf(err) == KindRecentlyDeleted }
 
-// IsProtected reports whether the resource's own protection keeps it from being deleted: until somebody turns that off, no
-// repetition helps.
+// IsProtected reports whether deletion protection blocks the delete. Retries fail until somebody turns the protection off.
 //
 // Deprecated: Compare the result of [KindOf] with [KindProtected].
 func IsProtected(err error) bool { return KindOf(err) == KindProtected }
@@ -118,14 +117,14 @@ func IsProtected(err error) bool { return KindOf(err) == KindProtected }
 // IsUnsupported reports whether this route cannot do the step for this type.
 func IsUnsupported(err error) bool { return KindOf(err) == KindUnsupported }
 
-// IsUndecided reports whether the step is to be repeated under its token: see Error.Undecided.
+// IsUndecided reports whether the step must be retried with the same token. See Error.Undecided.
 func IsUndecided(err error) bool {
 	var e *Error
 	return errors.As(err, &e) && e.Undecided
 }
 
-// Retryable reports whether repeating the step, later and with the next attempt, may succeed without
-// anybody changing anything. Of KindPropagation that is true only while what the call relies on is new.
+// Retryable reports whether a later attempt may succeed without anybody changing anything. For KindPropagation that is true only while the
+// role, policy or key is new.
 func Retryable(err error) bool { return RetryableKind(KindOf(err)) }
 
 // RetryableKind is Retryable for a recorded failure.

@@ -17,8 +17,8 @@ type handedOver struct {
 // CloudControlHandle is the Handle.Provider of Cloud Control's requests.
 const CloudControlHandle = "cloudcontrol"
 
-// translate returns the request as Cloud Control needs it. It reads the resource, because Cloud Control takes the delete of an identifier
-// that it does not know for done.
+// translate converts the request for Cloud Control. It reads the resource first, because a Cloud Control delete of an unknown
+// identifier would count as a success.
 func (h handedOver) translate(ctx context.Context, req Request) (Request, error) {
 	if req.PhysicalID = h.identifier(req); req.PhysicalID == "" {
 		return req, &Error{Kind: KindUnsupported, Code: "NoIdentifier", NoEffect: true, Message: "the state does not have the identifier that Cloud Control needs for " + req.Type}
@@ -78,13 +78,14 @@ func (h handedOver) result(ctx context.Context, req Request, progress Progress, 
 	return Progress{Done: true, PhysicalID: req.PhysicalID, Attributes: found.Attributes, Observed: found.Properties, Unread: found.Unread}, nil
 }
 
-// beforeRequest marks the failure of the read before a request. In a repeated step that request may be under way already.
+// beforeRequest classifies a failure of the read that precedes a request. If the step is a retry, the request may already be in progress.
 func beforeRequest(req Request, err error) error {
 	failure, ok := errors.AsType[*Error](err)
 	if !ok {
 		return err
 	}
 	marked := *failure
-	marked.NoEffect, marked.Undecided = !req.Repeat, Retryable(err)
+	marked.NoEffect = !req.Repeat
+	marked.Undecided = Retryable(err)
 	return &marked
 }

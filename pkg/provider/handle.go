@@ -1,5 +1,5 @@
 package provider
 
-// HandleVersion is the version of the handles that the providers make, and the highest that they read. It grows when the
-// Data of any of them changes its meaning.
+// HandleVersion is the version of the handles that the providers write, and the highest that they read. Increase it when the meaning of any
+// handle's Data changes.
 const HandleVersion = 1

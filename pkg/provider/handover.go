@@ -4,11 +4,11 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 )
 
-// CodeHandOver is the code with which a direct provider declines an update that Cloud Control can take over. It has made no call.
+// CodeHandOver is the error code with which an SDK provider leaves an update to Cloud Control. The provider has sent no request.
 const CodeHandOver = "NotUpdatableDirectly"
 
-// SharesID reports whether the direct provider of a type and Cloud Control know a resource by the same physical id, so that each can
-// go on with what the other has made.
+// SharesID reports whether a type's SDK provider and Cloud Control use the same physical ID, so that each can manage a resource
+// that the other created.
 func SharesID(typeName string) bool {
 	return resourcetype.Of(typeName).SharesID
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 )
 
-// Given is what Registry.For is told of a resource that is to be written: the names of its properties, sorted, and then the paths of the
-// members in them that the type's direct provider can't send.
+// Given returns the properties argument of Registry.For for a create or update. It lists the sorted property names, followed by the paths of
+// nested fields that the type's SDK provider can't send.
 func Given(typeName string, properties map[string]any) []string {
 	given := slices.Sorted(maps.Keys(properties))
 	for _, path := range resourcetype.Of(typeName).Unsent {

@@ -27,12 +27,12 @@ var (
 	dashes      = lazy.Regexp(`-{2,}`)
 )
 
-// shortest is the length that every service accepts.
+// shortest is the minimum name length that every service accepts.
 const shortest = 3
 
-// GeneratedName makes the physical name of a resource (docs/state-format.md#names): "{stack}-{logicalId}", sanitised, cut
-// to the type's length with eight hex digits of the full name's SHA-256. suffix tells the halves of a
-// replacement apart. The name is valid for the type whatever the stack is called.
+// GeneratedName returns the physical name "{stack}-{logicalId}" (docs/state-format.md#names). The name is sanitized, so it is valid for the
+// type whatever the stack is called. A name that is too long is truncated and ends in eight hex digits of the full name's SHA-256. suffix
+// distinguishes a replacement from the old resource.
 func GeneratedName(rule NameRule, stack, logicalID, suffix string, props map[string]any) string {
 	full := stack + "-" + logicalID
 	if suffix != "" {
@@ -52,10 +52,9 @@ func GeneratedName(rule NameRule, stack, logicalID, suffix string, props map[str
 	return rule.Prefix + name + tail
 }
 
-// StableName makes the physical name of a resource in a stack that has an instance id:
-// "{stack}-{logicalId}-{end}". end is made from the instance id and the resource's generation (state.NameSuffix), so the
-// name is another one for every account, region, stack and life of the resource, and for logical ids that differ in case
-// alone. It is cdkd's rule since state format 13.
+// StableName returns the physical name "{stack}-{logicalId}-{end}" for a stack that has an instance ID. end is derived from the instance ID
+// and the resource's generation (state.NameSuffix). The name therefore differs between accounts, regions, stacks and generations, and between
+// logical IDs that differ only in case. cdkd has used this rule since state format 13.
 func StableName(rule NameRule, stack, logicalID, end string, props map[string]any) string {
 	tail := fifoSuffix(rule, props)
 	name := cleanName(rule, stack+"-"+logicalID)
@@ -67,12 +66,12 @@ func StableName(rule NameRule, stack, logicalID, end string, props map[string]an
 	return rule.Prefix + name + tail
 }
 
-// cleanName leaves the characters that every service accepts, and no beginning or end that one keeps for itself.
+// cleanName keeps only the characters that every service accepts, and avoids reserved prefixes and suffixes.
 func cleanName(rule NameRule, name string) string {
 	return avoidReserved(rule, strings.Trim(dashes().ReplaceAllString(notNameChar().ReplaceAllString(name, "-"), "-"), "-"))
 }
 
-// fifoSuffix is what the name of a queue or topic that keeps an order must end in.
+// fifoSuffix returns the suffix that the name of a FIFO queue or topic requires.
 func fifoSuffix(rule NameRule, props map[string]any) string {
 	if rule.FifoProperty != "" && isTrue(props[rule.FifoProperty]) {
 		return ".fifo"
@@ -80,7 +79,7 @@ func fifoSuffix(rule NameRule, props map[string]any) string {
 	return ""
 }
 
-// avoidReserved is the name without a reserved beginning or end.
+// avoidReserved pads the name so that it has no reserved prefix or suffix.
 func avoidReserved(rule NameRule, name string) string {
 	if rule.Letter && (name == "" || name[0] <= '9') {
 		name = "x" + name

@@ -55,8 +55,8 @@ func TestGeneratedNameFollowsTheReference(t *testing.T) {
 	}
 }
 
-// serviceRules are what the services say of names where the registry's schema does not: a pattern of the allowed, and
-// one of the reserved. Sources: the Create operation of each service's API reference.
+// serviceRules has the naming rules that the registry's schemas lack, as patterns of allowed and of reserved names. They come from the Create
+// operation in each service's API reference.
 var serviceRules = map[string]struct{ allowed, reserved string }{
 	"AWS::S3::Bucket":                           {`^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$`, `\.\.|^xn--|^sthree-|^amzn-s3-demo-|-s3alias$|--ol-s3$|\.mrap$|--x-s3$|--table-s3$|^\d+\.\d+\.\d+\.\d+$`},
 	"AWS::SQS::Queue":                           {`^[A-Za-z0-9_-]{1,80}$|^[A-Za-z0-9_-]{1,75}\.fifo$`, ``},
@@ -96,7 +96,7 @@ var serviceRules = map[string]struct{ allowed, reserved string }{
 	"AWS::Elasticsearch::Domain":    {`^[a-z][a-z0-9-]{2,27}$`, ``},
 }
 
-// valid checks a name against what is known of its service.
+// valid checks a name against the known rules of its service.
 func valid(rt *rapid.T, name string, p *schema.Property, got string) {
 	rule, _ := NameRuleOf(name)
 	if len(got) > rule.MaxLen || p.MaxLength != nil && len(got) > *p.MaxLength {
@@ -120,7 +120,7 @@ func valid(rt *rapid.T, name string, p *schema.Property, got string) {
 	}
 }
 
-// Whatever a stack and a resource are called, the generated name is one that the service takes.
+// The generated name is valid for the service, whatever the stack name and logical ID are.
 func TestGeneratedNamesAreValid(t *testing.T) {
 	stacks := rapid.OneOf(
 		rapid.StringMatching(`[A-Za-z][A-Za-z0-9-]{0,127}`),
@@ -155,7 +155,9 @@ func TestGeneratedNamesAreValid(t *testing.T) {
 				t.Error("nothing is known of its names")
 			}
 			rapid.Check(t, func(rt *rapid.T) {
-				stack, id, suffix := stacks.Draw(rt, "stack"), ids.Draw(rt, "id"), suffixes.Draw(rt, "suffix")
+				stack := stacks.Draw(rt, "stack")
+				id := ids.Draw(rt, "id")
+				suffix := suffixes.Draw(rt, "suffix")
 				props := map[string]any{}
 				if rule.FifoProperty != "" {
 					props[rule.FifoProperty] = rapid.Bool().Draw(rt, "fifo")
@@ -171,7 +173,7 @@ func TestGeneratedNamesAreValid(t *testing.T) {
 	}
 }
 
-// Different resources of real stacks get different names, as far as the service tells cases apart.
+// Different resources of realistic stacks get different names, unless they differ only in case and the service ignores case.
 func TestGeneratedNamesDiffer(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		name := rapid.SampledFrom([]string{"AWS::S3::Bucket", "AWS::IAM::Role", "AWS::ElasticLoadBalancingV2::TargetGroup", "AWS::SSM::Parameter"}).Draw(rt, "type")
@@ -187,7 +189,7 @@ func TestGeneratedNamesDiffer(t *testing.T) {
 	})
 }
 
-// TestStableNames has what cdkd calls such resources.
+// TestStableNames expects the names that cdkd generates.
 func TestStableNames(t *testing.T) {
 	for _, c := range []struct {
 		typ, stack, id string
@@ -207,23 +209,23 @@ func TestStableNames(t *testing.T) {
 	}
 }
 
-// heard is a provider that remembers the request.
-type heard struct {
+// spy is a provider that records its last request.
+type spy struct {
 	Provider
 	req Request
 }
 
-func (h *heard) Create(_ context.Context, req Request) (Progress, error) {
+func (h *spy) Create(_ context.Context, req Request) (Progress, error) {
 	h.req = req
 	return Progress{Done: true}, nil
 }
 
-func (h *heard) Poll(_ context.Context, req Request, _ Handle) (Progress, error) {
+func (h *spy) Poll(_ context.Context, req Request, _ Handle) (Progress, error) {
 	h.req = req
 	return Progress{Done: true}, nil
 }
 
-func TestNamedNamesOnlyWhatTheTemplateDoesNot(t *testing.T) {
+func TestNamedKeepsCustomNamesAndGeneratesTheOthers(t *testing.T) {
 	cases := []struct {
 		name  string
 		typ   string
@@ -242,7 +244,7 @@ func TestNamedNamesOnlyWhatTheTemplateDoesNot(t *testing.T) {
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			rule, _ := NameRuleOf(c.typ)
-			inner := &heard{}
+			inner := &spy{}
 			named := Named{Provider: inner}
 			req := Request{Stack: "Stack", LogicalID: "Queue", Type: c.typ, Properties: c.props}
 			before := len(c.props)

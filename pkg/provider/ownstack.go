@@ -4,11 +4,11 @@ package provider
 // not store it as provisionedBy.
 const RouteCloudFormation Route = "cloudformation"
 
-// OwnStack describes the CloudFormation stack that has one resource. A Progress has only its ID and Ref.
+// OwnStack describes the CloudFormation stack that deploys a single resource. In a Progress, only ID and Ref are set.
 type OwnStack struct {
 	// ID is the stack's ID, and Ref is the value that Ref has for the resource there. Both are empty if the resource has no stack yet.
 	ID, Ref string
-	// Stale is true if the resource has been changed without its stack.
+	// Stale is true if the resource has been changed outside of its stack.
 	Stale bool
 	// Identifier is what CloudFormation needs to import the resource. It is nil if the resource can't be imported.
 	Identifier map[string]string

@@ -2,14 +2,15 @@ package provider
 
 import "github.com/slipway-cdk/slipway/internal/model/resourcetype"
 
-// SecretAttribute is the attribute of a type that is a credential, "" when it has none. What a direct provider answers of it is treated as a
-// custom resource's answer with NoEcho is. once: only a create tells it.
+// SecretAttribute returns the attribute of a type that is a credential, or "". Its value from an SDK provider is treated like a custom
+// resource's response with NoEcho. once is true if only the create returns the value.
 func SecretAttribute(typeName string) (name string, once bool) {
 	facts := resourcetype.Of(typeName)
 	return facts.SecretAttribute, facts.SecretOnlyAtCreate
 }
 
-// Namesakes reports whether the properties of two resources with one physical id show them to be two: every API may have a stage "prod".
+// Namesakes reports whether two resources with the same physical ID are different resources, because they have different parents. For example,
+// every API may have a stage "prod".
 func Namesakes(typeName string, a, b map[string]any) bool {
 	owner := resourcetype.Of(typeName).IDScope
 	one, _ := a[owner].(string)

@@ -2,7 +2,7 @@ package provider
 
 import "testing"
 
-func TestRefusalsThatMayComeFromSomethingNew(t *testing.T) {
+func TestErrorsThatEventualConsistencyCanCause(t *testing.T) {
 	for name, e := range map[string]*Error{
 		"EC2, a VPC":                        {Kind: KindNotFound, Code: "InvalidVpcID.NotFound", Message: "The vpc ID 'vpc-0a1b2c3d4e5f60718' does not exist"},
 		"EC2, a subnet":                     {Kind: KindNotFound, Code: "InvalidSubnetID.NotFound", Message: "The subnet ID 'subnet-0a1b' does not exist"},
@@ -24,7 +24,7 @@ func TestRefusalsThatMayComeFromSomethingNew(t *testing.T) {
 	}
 }
 
-func TestRefusalsThatNoOtherMomentChanges(t *testing.T) {
+func TestPermanentErrors(t *testing.T) {
 	for name, e := range map[string]*Error{
 		"Lambda, a number":              {Kind: KindInvalid, Code: "ValidationException", Message: "1 validation error detected: Value '20000' at 'memorySize' failed to satisfy constraint: Member must have value less than or equal to 10240"},
 		"Lambda, a value too long":      {Kind: KindInvalid, Code: "InvalidParameterValueException", Message: "1 validation error detected: Value 'x' at 'functionName' failed to satisfy constraint: Member must have length less than or equal to 64"},

@@ -64,13 +64,13 @@ type Request struct {
 	Repeat bool
 	// Undoing is true if the operation is part of a rollback. Changes that AWS can't revert, such as an increased size, are then kept.
 	Undoing bool
-	// Former is set in the rollback of an update that added properties. It has their live values from before that update, and nil
-	// for one that was unset. A property that was not read is absent. A kept setting inside a property has its path as the key, with
-	// dots, and the RestoredAttribute of the type has its name.
+	// Former is set in the rollback of an update that added properties. It has their live values from before that update, with nil for a
+	// property that was unset. A property that was not read is absent. The key of a nested setting is its dotted path, and the key of the
+	// type's RestoredAttribute is the attribute's name.
 	Former map[string]any
-	// Wait says how far a create or an update is followed before it is done.
+	// Wait says how long a create or update waits for the resource to stabilize.
 	Wait WaitMode
-	// UpdatePolicy and CreationPolicy are those of the template, resolved, where the type's provider follows them.
+	// UpdatePolicy and CreationPolicy are the template's resolved policies. They are set if the type's provider supports them.
 	UpdatePolicy, CreationPolicy map[string]any
 	// Signals is set for a resource whose instances call cfn-init or cfn-signal, or did so before the operation.
 	Signals *Signals
@@ -83,7 +83,7 @@ type Request struct {
 	// NameEnd is the ending of a generated name, in a stack that derives names from its instance ID. It differs for every account,
 	// region, stack and incarnation of the resource. It is empty in older stacks.
 	NameEnd string
-	// WantAttributes names the attributes that the template reads of this resource.
+	// WantAttributes names the attributes of this resource that the template references.
 	WantAttributes []string
 	// AlsoRead names properties that a Read returns in full although the request does not give them. A provider otherwise skips
 	// the properties that need an API call of their own.
@@ -95,7 +95,7 @@ type Request struct {
 	Release <-chan struct{}
 }
 
-// Schema describes the type of the resource; nothing is in it where nobody does.
+// Schema returns the schema of the resource's type, or an empty schema if the type is unknown.
 func (r Request) Schema() *schema.Type {
 	embedded, _ := schema.Lookup(r.Type)
 	return cmp.Or(r.Registered, embedded, &schema.Type{})
@@ -112,11 +112,11 @@ type WaitMode string
 
 // The modes.
 const (
-	// WaitDefault waits for whatever something else in the deploy may need and for whatever can still fail.
+	// WaitDefault waits until the rest of the deploy can use the resource and the operation can no longer fail.
 	WaitDefault WaitMode = ""
 	// WaitNone waits only until the resource can be called.
 	WaitNone WaitMode = "none"
-	// WaitFull waits for what CloudFormation waits for.
+	// WaitFull waits as long as CloudFormation would.
 	WaitFull WaitMode = "full"
 )
 
@@ -140,15 +140,14 @@ type Progress struct {
 	// Effective has the properties to store in the state if the provider sent other values than it was given. If it is nil, the
 	// requested properties are stored.
 	Effective map[string]any
-	// Observed is the live model after the step, the later drift baseline. nil when it was not read.
+	// Observed has the live properties after the step, which become the drift baseline. It is nil if the resource was not read.
 	Observed map[string]any
 	// Unread names the properties that the provider skipped when it read Observed.
 	Unread []string
 	// NoEcho is true if the attributes are secret. Other resources of the same run get them through its vault, and the state stores
 	// "***".
 	NoEcho bool
-	// Skipped says why a delete could not address the resource; the record is then kept and the run is
-	// PARTIAL.
+	// Skipped says why a delete could not address the resource. The resource then stays in the state, and the run is PARTIAL.
 	Skipped string
 
 	// Warning is reported at the end of the run. The operation has succeeded in spite of it.

@@ -35,17 +35,17 @@ func Refined(e *Error) *Error {
 	return e
 }
 
-// queueCoolDown is how long the name of a deleted queue is taken.
+// queueCoolDown is how long the name of a deleted queue stays unavailable.
 // https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_CreateQueue.html#API_CreateQueue_Errors
 const queueCoolDown = 60 * time.Second
 
-// refinement is one rule: a failure of one of the kinds with one of the codes, or with one of the phrases, is `to`.
+// refinement reclassifies an error as the kind `to` if it has one of the kinds in `from`, and one of the codes or phrases.
 type refinement struct {
 	to      Kind
 	from    []Kind
 	codes   []string
 	phrases []string
-	// advice is what the service does not say: what somebody has to do where waiting does not help.
+	// advice is appended to the message. It says what the user has to do if waiting does not help.
 	advice string
 }
 
@@ -68,7 +68,7 @@ func (r refinement) matches(kind Kind, code, message string) bool {
 	return slices.ContainsFunc(r.phrases, func(p string) bool { return strings.Contains(message, p) })
 }
 
-// vague are the kinds under which handlers report what they have no code for.
+// vague lists the kinds that handlers use for errors without a specific code.
 var vague = []Kind{KindFailed, KindInvalid, KindUnavailable, KindTimeout}
 
 var refinements = []refinement{
@@ -86,8 +86,8 @@ var refinements = []refinement{
 		},
 	},
 	{
-		// Secrets Manager deletes in the background, and frees the name within minutes. It says the same of a secret in its recovery
-		// window, which has its name for days: only the direct provider can tell the two apart.
+		// Secrets Manager deletes in the background, and frees the name within minutes. It returns the same error for a secret in its recovery
+		// window, which keeps the name for days. Only the SDK provider can distinguish the two.
 		// https://docs.aws.amazon.com/secretsmanager/latest/apireference/API_DeleteSecret.html
 		to: KindRecentlyDeleted, from: slices.Concat(vague, []Kind{KindAlreadyExists, KindConflict}),
 		phrases: []string{"a secret with this name is already scheduled for deletion"},
@@ -97,7 +97,7 @@ var refinements = []refinement{
 		to: KindDependencyViolation, from: vague,
 		phrases: []string{
 			"The bucket you tried to delete is not empty",  // S3, through Cloud Control
-			"EventBus can't be deleted since it has rules", // EventBridge, for a moment after the last rule has gone, too
+			"EventBus can't be deleted since it has rules", // EventBridge, also briefly after the last rule is deleted
 		},
 	},
 	{

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestWhatServicesSayWithoutACode(t *testing.T) {
+func TestErrorsWithoutACodeAreClassifiedByMessage(t *testing.T) {
 	for _, c := range []struct {
 		kind          Kind
 		code, message string
@@ -40,8 +40,8 @@ func TestWhatServicesSayWithoutACode(t *testing.T) {
 	}
 }
 
-// The names say whose refusal it is, in the service's own words.
-func TestWhatServicesSayOfRolesPoliciesAndKeysThatAreNotInEffectYet(t *testing.T) {
+// Each case is named after the service that returns the error, and quotes its message.
+func TestPropagationErrorsOfRolesPoliciesAndKeys(t *testing.T) {
 	for name, c := range map[string]struct {
 		kind          Kind
 		code, message string
@@ -71,7 +71,7 @@ func TestWhatServicesSayOfRolesPoliciesAndKeysThatAreNotInEffectYet(t *testing.T
 	}
 }
 
-func TestWhatStandsInTheWayOfADeletion(t *testing.T) {
+func TestErrorsThatBlockADelete(t *testing.T) {
 	for name, c := range map[string]struct {
 		kind          Kind
 		code, message string
@@ -90,7 +90,7 @@ func TestWhatStandsInTheWayOfADeletion(t *testing.T) {
 func TestAQueuesNameIsFreeAfterAMinute(t *testing.T) {
 	e := Refined(&Error{Kind: KindFailed, Message: "You must wait 60 seconds after deleting a queue before you can create another with the same name."})
 	if e.RetryAfter != time.Minute || !IsRecentlyDeleted(e) {
-		t.Errorf("%+v", e)
+		t.Errorf("got %+v, want RecentlyDeleted with a delay of one minute", e)
 	}
 	if e := Refined(&Error{Kind: KindRecentlyDeleted, RetryAfter: time.Second, Message: "60 seconds"}); e.RetryAfter != time.Second {
 		t.Errorf("the service's own hint has become %s", e.RetryAfter)
@@ -100,10 +100,10 @@ func TestAQueuesNameIsFreeAfterAMinute(t *testing.T) {
 	}
 }
 
-func TestAProtectedResourceTellsWhatToDoFirst(t *testing.T) {
+func TestADeletionProtectionErrorHasAdvice(t *testing.T) {
 	e := Refined(&Error{Kind: KindInvalid, Message: "Resource cannot be deleted as it is currently protected against deletion. Disable deletion protection first."})
 	if !IsProtected(e) || Retryable(e) || !strings.Contains(e.Message, "deletion protection first: turn the protection off in the template") {
-		t.Errorf("%+v", e)
+		t.Errorf("got %+v, want a permanent Protected error with advice", e)
 	}
 	said := e.Message
 	if again := Refined(e); again.Message != said {

@@ -27,8 +27,8 @@ type Registry struct {
 	CloudFormation Provider
 	// Unhandled returns those of the properties that the type's SDK provider can't set. Nil means that it can set all.
 	Unhandled func(typeName string, properties []string) []string
-	// Identifier returns Cloud Control's identifier for a resource of an SDK provider, or "" if the request does not determine it.
-	// Without it, only the types that SharesID can be handed over.
+	// Identifier returns Cloud Control's identifier for a resource of an SDK provider, or "" if the request does not determine it. Without it,
+	// only the types for which SharesID is true can be handed over.
 	Identifier func(Request) string
 }
 
@@ -37,10 +37,9 @@ func IsCustom(typeName string) bool {
 	return strings.HasPrefix(typeName, "Custom::") || typeName == "AWS::CloudFormation::CustomResource"
 }
 
-// For returns the provider of a type and its route. recorded is the route in the resource's state record, ""
-// for a new one; properties are those that are Given, nil for a deletion. A new resource with a
-// property that its direct provider can't set goes to Cloud Control, and so does the update of an existing one. A type that nobody can provision, or
-// a property that nobody can set, is a diagnostic. The engine then asks for RouteCloudFormation.
+// For returns the provider of a type and its route. recorded is the route in the state, or "" for a new resource. properties is the result of
+// Given, or nil for a delete. A create or update goes to Cloud Control if the SDK provider can't set one of the properties. If no provider
+// supports the type or a property, the error is a diagnostic, and the engine then asks for RouteCloudFormation.
 func (r *Registry) For(typeName string, recorded Route, properties []string) (Provider, Route, error) {
 	var unhandled []string
 	if r.Direct[typeName] != nil && r.Unhandled != nil && recorded != RouteCloudControl {

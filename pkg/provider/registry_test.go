@@ -18,7 +18,10 @@ type labelled struct {
 }
 
 func TestTheRegistryChoosesTheProvider(t *testing.T) {
-	custom, direct, fallback, cloud := &labelled{name: "custom"}, &labelled{name: "direct"}, &labelled{name: "fallback"}, &labelled{name: "cloud control"}
+	custom := &labelled{name: "custom"}
+	direct := &labelled{name: "direct"}
+	fallback := &labelled{name: "fallback"}
+	cloud := &labelled{name: "cloud control"}
 	full := &Registry{
 		Custom: custom, Direct: map[string]Provider{"AWS::IAM::Role": direct, "AWS::Only::Direct": direct}, Fallback: fallback, CloudControl: cloud,
 		Provisionable: func(name string) bool { return name == "AWS::IAM::Role" || name == "AWS::SQS::Queue" },
@@ -65,12 +68,12 @@ func TestTheRegistryChoosesTheProvider(t *testing.T) {
 			if c.want == nil {
 				var d diag.Diagnostic
 				if !errors.As(err, &d) || !strings.Contains(d.Summary, c.typ) || d.Next == "" || got != nil || route != "" {
-					t.Errorf("%v, %q, %v", got, route, err)
+					t.Errorf("got %v, %q, %v; want only a diagnostic that names %s and a next step", got, route, err, c.typ)
 				}
 				return
 			}
 			if err != nil || got != Provider(c.want) || route != c.route {
-				t.Errorf("%v, %q, %v", got, route, err)
+				t.Errorf("got %v, %q, %v; want %v, %q", got, route, err, c.want, c.route)
 			}
 		})
 	}
@@ -82,7 +85,7 @@ func TestCustomResourcesAreKnownByTheirType(t *testing.T) {
 		"AWS::CloudFormation::Stack": false, "custom::A": false, "AWS::Custom::A": false, "": false,
 	} {
 		if IsCustom(name) != want {
-			t.Errorf("%q: %v", name, !want)
+			t.Errorf("%q: got %v, want %v", name, !want, want)
 		}
 	}
 }
@@ -100,7 +103,7 @@ func TestKindsAreFoundInWrappedErrors(t *testing.T) {
 		cause := errors.New("cause")
 		err := fmt.Errorf("creating X: %w", &Error{Kind: kind, Code: "C", Message: "m", Err: cause})
 		if KindOf(err) != kind || !errors.Is(err, cause) || err.Error() != "creating X: C: m" {
-			t.Errorf("%s: %s, %v", kind, KindOf(err), err)
+			t.Errorf("%s: got %s, %v; want that kind, with the cause and the text of the wrapped error", kind, KindOf(err), err)
 		}
 		if Retryable(err) != retryable[kind] {
 			t.Errorf("%s: retryable is %v", kind, !retryable[kind])
@@ -115,6 +118,6 @@ func TestKindsAreFoundInWrappedErrors(t *testing.T) {
 		t.Error("no error, or another one, has a kind")
 	}
 	if got := (&Error{Kind: KindTimeout, Err: errors.New("cause")}).Error(); got != "Timeout: cause" {
-		t.Errorf("%q", got)
+		t.Errorf("got %q, want the kind and the cause", got)
 	}
 }

@@ -20,7 +20,7 @@ func KeptWhenRemoved(typeName, property string, value any) bool {
 	return resourcetype.Of(typeName).Kept(property)
 }
 
-// RemovedSetting is a setting that an update removes from the template, and that the resource goes on having.
+// RemovedSetting is a setting that an update removes from the template, but that still has a value in AWS.
 type RemovedSetting struct {
 	// Path is the property, or a dotted path into it.
 	Path string
@@ -80,8 +80,8 @@ func removedAttributes(property string, old, desired map[string]any) iter.Seq2[s
 	}
 }
 
-// removedAt returns the old values at a dotted path whose surrounding object is still there and no longer has them. The keys are
-// their paths, with an index or a key in the place of each *.
+// removedAt returns the old values at a dotted path that were removed while their parent object remains. The keys of the result are the
+// values' paths, with an index or a key in place of each *.
 func removedAt(old, desired any, path string) map[string]any {
 	name, rest, nested := strings.Cut(path, ".")
 	found := map[string]any{}
@@ -114,10 +114,10 @@ func removedAt(old, desired any, path string) map[string]any {
 	return found
 }
 
-// entryKeys are the members that identify an entry, in all the lists that a resourcetype.Removal has paths into.
+// entryKeys are the fields that identify an entry, in all the lists that a resourcetype.Removal has paths into.
 var entryKeys = []string{"ApiId", "HttpMethod", "Key", "ResourcePath", "Stage"}
 
-// sameEntry returns the entry of a list that is about the same thing as another entry, or nil.
+// sameEntry returns the entry of list whose entryKeys match those of entry, or nil.
 func sameEntry(list []any, entry map[string]any) any {
 	for _, candidate := range list {
 		other, ok := candidate.(map[string]any)

@@ -2,8 +2,8 @@ package provider
 
 import "time"
 
-// Signals says what the stack's signal receiver, a stack in CloudFormation, has to answer to cfn-init and cfn-signal for a resource
-// after an operation. The zero value removes the resource from the receiver.
+// Signals configures how the signal receiver, a stack in CloudFormation, responds to cfn-init and cfn-signal for a resource after an
+// operation. The zero value removes the resource from the receiver.
 type Signals struct {
 	// Metadata is the JSON object that cfn-init reads. It has no secret.
 	Metadata string `json:"metadata,omitempty"`

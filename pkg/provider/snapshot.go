@@ -12,8 +12,8 @@ func CanSnapshot(typeName string) bool { return resourcetype.Of(typeName).Snapsh
 
 var notSnapshotChar = lazy.Regexp(`[^A-Za-z0-9]+`)
 
-// FinalSnapshotName names the final snapshot of a resource that a run deletes: "{id}-final-YYYYMMDD-HHMMSS",
-// with the time of the run, so that it is the same however often the deletion is tried.
+// FinalSnapshotName returns the name of a resource's final snapshot, "{id}-final-YYYYMMDD-HHMMSS". The time is that of the run, so every
+// attempt of the delete uses the same name.
 func FinalSnapshotName(typeName, physicalID, runID string) string {
 	stamp := notSnapshotChar().ReplaceAllString(runID, "")
 	if day, rest, ok := strings.Cut(runID, "T"); ok && len(rest) >= 6 {
@@ -30,8 +30,7 @@ func FinalSnapshotName(typeName, physicalID, runID string) string {
 	return name + tail
 }
 
-// NoFinalSnapshot is the refusal of a provider that can't take the final snapshot which it is asked for. The resource
-// stays as it is.
+// NoFinalSnapshot returns the error of a provider that can't take the requested final snapshot. The resource is not deleted.
 func NoFinalSnapshot(req Request, who string) error {
 	return &Error{
 		Kind: KindUnsupported, Code: "FinalSnapshot",
