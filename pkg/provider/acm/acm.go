@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
 )
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	return mapped.Service("acm", []mapped.Refusal{{Code: "ConflictException", Is: provider.KindConflict}}, certificate())
 }
@@ -28,7 +28,7 @@ const transparency = "CertificateTransparencyLoggingPreference"
 
 type calls struct{ *mapped.Resource }
 
-// certificate is waited for until it is issued: no distribution or listener takes it before.
+// certificate waits until the certificate is issued, because distributions and listeners don't accept it earlier.
 func certificate() mapped.Kind {
 	r := calls{&mapped.Resource{
 		Type: "AWS::CertificateManager::Certificate", Identity: direct.ByToken,
@@ -52,7 +52,10 @@ func certificate() mapped.Kind {
 		func(ctx context.Context, c *mapped.Call, keys []string) error {
 			return r.Do(ctx, c, "RemoveTagsFromCertificate", direct.Rewrite(mapped.Doc{"Tags": direct.Models(keys)}, "Tags/*", func(key any) any { return mapped.Doc{"Key": key} }))
 		}))
-	k.Find, k.Stable, k.Delete, k.Deadline = r.find, r.level, r.remove, 12*time.Hour
+	k.Find = r.find
+	k.Stable = r.level
+	k.Delete = r.remove
+	k.Deadline = 12 * time.Hour
 	return k
 }
 
@@ -61,7 +64,10 @@ func request(_ context.Context, c *mapped.Call, in mapped.Doc) error {
 		mapped.Move(options, "CertificateExport", "Export")
 		in["Options"] = options
 	}
-	in["IdempotencyToken"], in[transparency], in["CertificateExport"], in["DomainValidationOptions"] = *c.AttemptToken(), nil, nil, nil
+	in["IdempotencyToken"] = *c.AttemptToken()
+	in[transparency] = nil
+	in["CertificateExport"] = nil
+	in["DomainValidationOptions"] = nil
 	for _, option := range mapped.List(c.Properties, "DomainValidationOptions") {
 		if mapped.Text(option, "ValidationDomain") != "" {
 			in["DomainValidationOptions"] = append(mapped.List(in, "DomainValidationOptions"), mapped.Object(option, "", "HostedZoneId"))
@@ -71,16 +77,18 @@ func request(_ context.Context, c *mapped.Call, in mapped.Doc) error {
 }
 
 func reading(_ context.Context, c *mapped.Call, d mapped.Doc) error {
-	d[transparency], d["CertificateExport"] = mapped.Text(d, "Options/"+transparency), mapped.Text(d, "Options/Export")
+	d[transparency] = mapped.Text(d, "Options/"+transparency)
+	d["CertificateExport"] = mapped.Text(d, "Options/Export")
 	d["KeyAlgorithm"] = strings.ReplaceAll(mapped.Text(d, "KeyAlgorithm"), "-", "_")
-	d["ValidationMethod"], d["DomainValidationOptions"] = mapped.Text(d, "DomainValidationOptions/0/ValidationMethod"), nil
+	d["ValidationMethod"] = mapped.Text(d, "DomainValidationOptions/0/ValidationMethod")
+	d["DomainValidationOptions"] = nil
 	// The service adds the domain itself.
 	added := direct.Without(direct.Texts(d["DomainName"]), direct.Texts(c.Known("SubjectAlternativeNames")))
 	d["SubjectAlternativeNames"] = direct.Without(direct.Texts(d["SubjectAlternativeNames"]), added)
 	return nil
 }
 
-// find asks for the certificate's kind of key: the list has only the commonest otherwise.
+// find filters by the certificate's key algorithm, because ListCertificates returns only the most common ones by default.
 func (r calls) find(ctx context.Context, c *mapped.Call) (direct.Found, error) {
 	in := mapped.Doc{"Includes": mapped.Doc{"keyTypes": []any{cmp.Or(c.Text("KeyAlgorithm"), "RSA_2048")}}}
 	for {
@@ -117,38 +125,40 @@ func (r calls) level(ctx context.Context, c *mapped.Call) (direct.Level, error) 
 	return direct.Settled, nil
 }
 
-// remove waits for what a service runs in an account of its own: that of a deleted domain name holds the certificate for up to a quarter
-// of an hour. The first attempt does so; the engine's further ones, which are all that other users get, add three minutes.
+// remove waits while the certificate is in use only by other accounts. AWS runs the endpoint of a custom domain name in its own account, and
+// that endpoint keeps the certificate for up to 15 minutes after the domain name is deleted. The first attempt waits 12 minutes, and the
+// engine's retries add three. If a resource in this account uses the certificate, only the engine's retries apply.
 func (r calls) remove(ctx context.Context, c *mapped.Call) error {
-	refusal := r.Do(ctx, c, r.Delete, nil)
-	if awscall.Code(refusal) != "ResourceInUseException" || c.Attempt > 1 || c.Since("in use") > 12*time.Minute {
-		return refusal
+	deleteErr := r.Do(ctx, c, r.Delete, nil)
+	if awscall.Code(deleteErr) != "ResourceInUseException" || c.Attempt > 1 || c.Since("in use") > 12*time.Minute {
+		return deleteErr
 	}
 	d, err := r.Describe(ctx, c)
 	if slices.ContainsFunc(direct.Texts(d["InUseBy"]), func(user string) bool { return strings.Contains(user, ":"+c.Account+":") }) {
-		return refusal
+		return deleteErr
 	}
 	return cmp.Or(err, direct.ErrWait)
 }
 
-// validate puts the record of each domain for which the template names a zone. They stay when the certificate goes, as with
-// CloudFormation: all certificates of a domain share one.
+// validate upserts the validation record of each domain for which the template names a hosted zone. As in CloudFormation, the records are not
+// deleted with the certificate, because all certificates for a domain share one record.
 func validate(ctx context.Context, c *mapped.Call, described mapped.Doc) error {
 	records := map[string]mapped.Doc{}
 	for _, v := range mapped.List(described, "DomainValidationOptions") {
 		records[strings.ToLower(mapped.Text(v, "DomainName"))] = mapped.Object(v, "ResourceRecord")
 	}
 	for i, option := range mapped.List(c.Properties, "DomainValidationOptions") {
-		zone, put := mapped.Text(option, "HostedZoneId"), "record "+strconv.Itoa(i)
+		zone := mapped.Text(option, "HostedZoneId")
+		put := "record " + strconv.Itoa(i)
 		record, asked := records[strings.ToLower(mapped.Text(option, "DomainName"))]
 		if zone == "" || c.Text("ValidationMethod") != "DNS" || c.Noted(put) != "" || !asked && len(records) > 0 {
 			continue
 		}
 		if len(record) == 0 && mapped.Text(described, "Status") == "ISSUED" {
-			continue // a private one has none
+			continue // A private certificate has no validation record.
 		}
 		if len(record) == 0 {
-			return direct.ErrWait // it is told after some seconds
+			return direct.ErrWait // ACM returns the record after a few seconds.
 		}
 		_, err := (*route53.Client).ChangeResourceRecordSets(route53.NewFromConfig(c.Client.Config), ctx, &route53.ChangeResourceRecordSetsInput{
 			HostedZoneId: &zone,
