@@ -13,14 +13,14 @@ type (
 	doc  = mapped.Doc
 )
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
-	return mapped.Service("apigateway", refusals,
+	return mapped.Service("apigateway", errorRules,
 		restAPI(), resource(), method(), deployment(), stage(), model(), authorizer(), requestValidator(), account(), apiKey(), usagePlan(), usagePlanKey())
 }
 
-// refusals: one code stands for a concurrent change, for a resource in use and for a name that is taken.
-var refusals = []mapped.Refusal{
+// errorRules also match messages, because ConflictException can mean a concurrent change, a resource in use or a name that is taken.
+var errorRules = []mapped.Refusal{
 	{Code: "ConflictException", Saying: "concurrent modification", Is: provider.KindConflict},
 	{Code: "ConflictException", Saying: "try again", Is: provider.KindConflict},
 	{Code: "ConflictException", Of: "DeleteDeployment", Is: provider.KindConflict},
@@ -34,13 +34,13 @@ var refusals = []mapped.Refusal{
 	{Code: "BadRequestException", Of: "Delete", Saying: "remove all base path mappings", Is: provider.KindDependencyViolation},
 	{Code: "BadRequestException", Saying: "role ARN does not have required permissions", Is: provider.KindPropagation},
 	{Code: "BadRequestException", Of: "GetRequestValidator", Saying: "Invalid Request Validator", Is: provider.KindNotFound},
-	{Code: "LimitExceededException", Is: provider.KindFailed}, // a quota, though its status is that of throttling
+	{Code: "LimitExceededException", Is: provider.KindFailed}, // a quota, although it has the HTTP status of throttling
 	{Code: "UnauthorizedException", Is: provider.KindAccessDenied},
 }
 
 const (
 	arn = "arn:{partition}:apigateway:{region}::"
-	// page is the most that a list gives at once.
+	// page is the maximum page size of the list operations.
 	page = "500"
 )
 

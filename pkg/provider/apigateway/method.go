@@ -11,7 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
 )
 
-// method has an integration and responses, which are put whole: callers see none of it before the next deployment.
+// method replaces its integration and responses instead of patching them. That is safe, because clients see no change until the
+// next deployment.
 func method() mapped.Kind {
 	r := &mapped.Resource{
 		Type: "AWS::ApiGateway::Method", Fixed: "RestApiId ResourceId HttpMethod",
@@ -22,7 +23,8 @@ func method() mapped.Kind {
 			integration := mapped.Object(m, "methodIntegration")
 			mapped.Move(integration, "httpMethod", "IntegrationHttpMethod")
 			integration["integrationResponses"] = inOrder(mapped.Object(integration, "integrationResponses"))
-			m["Integration"], m["methodResponses"] = integration, inOrder(mapped.Object(m, "methodResponses"))
+			m["Integration"] = integration
+			m["methodResponses"] = inOrder(mapped.Object(m, "methodResponses"))
 			return nil
 		},
 	}
@@ -37,14 +39,14 @@ func method() mapped.Kind {
 		}),
 		mapped.After("Integration MethodResponses", func(ctx context.Context, c *call) error { return integrationResponses(ctx, r, c) }),
 	)
-	// A parameter can't go while the integration maps it.
+	// A parameter can't be removed while the integration maps it, so the integration is deleted first.
 	k.Facets = slices.Insert(k.Facets, 0, mapped.After("Integration", func(ctx context.Context, c *call) error {
 		if c.Previous["Integration"] == nil || !c.Changed("RequestParameters") && !c.Changed("MethodResponses") {
 			return nil
 		}
 		return mapped.Absent(r.Do(ctx, c, "DeleteIntegration", nil))
 	}))
-	// The responses may be half put when a create is made again: they do not tell whose the method is.
+	// A retried create may find only some of the responses, so they are ignored when deciding whether the method is ours.
 	find := k.Find
 	k.Find = func(ctx context.Context, c *call) (direct.Found, error) {
 		found, err := find(ctx, c)
@@ -65,18 +67,19 @@ func methodFields(p doc) (fs fields) {
 	return fs
 }
 
-// responses replaces those at a path of the properties. One that is there when it is put is this operation's own.
+// responses builds a step that replaces the responses at a path of the properties. It ignores AlreadyExists, because an earlier call of this
+// operation must have created that response.
 func responses(r *mapped.Resource, path, put, remove string) mapped.Step {
 	return func(ctx context.Context, c *call) error {
-		var standing []string
+		var existing []string
 		if !c.Creating() {
 			live, err := r.Read(ctx, c)
 			if err != nil {
 				return err
 			}
-			standing = direct.Texts(direct.Dig(live.Properties, path+"/*/StatusCode"))
+			existing = direct.Texts(direct.Dig(live.Properties, path+"/*/StatusCode"))
 		}
-		for _, status := range standing {
+		for _, status := range existing {
 			if err := mapped.Absent(r.Do(ctx, c, remove, doc{"statusCode": status})); err != nil {
 				return err
 			}
@@ -90,7 +93,7 @@ func responses(r *mapped.Resource, path, put, remove string) mapped.Step {
 	}
 }
 
-// integrationResponses looks at what it has put: a PutIntegration that arrives late takes the responses away.
+// integrationResponses writes the responses and reads them back, because a delayed PutIntegration request removes them.
 func integrationResponses(ctx context.Context, r *mapped.Resource, c *call) error {
 	const path = "Integration/IntegrationResponses"
 	wanted := direct.Texts(direct.Dig(c.Properties, path+"/*/StatusCode"))
@@ -104,7 +107,7 @@ func integrationResponses(ctx context.Context, r *mapped.Resource, c *call) erro
 	return err
 }
 
-// inOrder lists an object's values by their keys.
+// inOrder returns an object's values, sorted by key.
 func inOrder(object doc) (list []any) {
 	for _, key := range slices.Sorted(maps.Keys(object)) {
 		list = append(list, object[key])

@@ -28,7 +28,7 @@ func deployment() mapped.Kind {
 	}
 	update := patched(r, "UpdateDeployment", "Description", plain("Description"))
 	k := r.Kind(update, r.Whole(update))
-	// One that a retained or foreign stage still serves goes with its API: it does not hold up CloudFormation either.
+	// A deployment that a retained or external stage still serves is deleted later with its API. CloudFormation ignores this error too.
 	k.Delete = func(ctx context.Context, c *call) error {
 		return mapped.Unless(r.Do(ctx, c, r.Delete, nil), provider.KindDependencyViolation)
 	}
@@ -62,7 +62,7 @@ func authorizer() mapped.Kind {
 		fs.members("/providerARNs", p["ProviderARNs"])
 		return fs
 	}))
-	k.LookFirst = true // a name that is taken has no code of its own
+	k.LookFirst = true // There is no specific error code for a name that is taken.
 	return k
 }
 

@@ -13,89 +13,92 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
 )
 
-// The service changes resources by patches, and each path allows some operations only.
+// API Gateway updates resources with patch operations, and each path supports only some of them.
 // https://docs.aws.amazon.com/apigateway/latest/api/patch-operations.html
 
-// manner is how a path is patched.
-type manner int
+// patchMode says which patch operations a path supports.
+type patchMode int
 
 const (
-	scalar   manner = iota // replaced, by its default when it goes
-	variable               // replaced, and removed
-	limit                  // added, and then a scalar
-	entry                  // added, replaced and removed
-	member                 // added and removed by its value
+	scalar   patchMode = iota // "replace" only; a removed value is replaced by its default
+	variable                  // "replace" and "remove"
+	limit                     // "add" the first time, then like scalar
+	entry                     // "add", "replace" and "remove"
+	member                    // "add" and "remove" of a list item, by value
 )
 
-// field is a value at a path. Those of a group go by the removal of its path when none of them is left.
+// field is a value at a patch path. When no field of a group remains, the group's own path is removed.
 type field struct {
-	manner                       manner
-	path, value, standard, group string
+	patchMode                        patchMode
+	path, value, defaultValue, group string
 }
 
-// place tells a field from the others.
-func (f field) place() string {
-	if f.manner == member {
+// key identifies a field among the fields of a resource.
+func (f field) key() string {
+	if f.patchMode == member {
 		return f.path + " " + f.value
 	}
 	return f.path
 }
 
-// fields are a resource as patches see it.
+// fields is a resource flattened to its patch paths.
 type fields []field
 
-// scalars adds members of an object under a group's path. Each word is "Property", "Property:path" where the path is not the name in
-// lower camel case, and may end in "=default". With "=kept" the value stays when it is removed from the template.
-// With "=rollback:default" it stays too, but a rollback sets the default.
+// scalars adds fields of an object below a group's path. Each word is "Property", or "Property:path" if the path is not the name in lower
+// camel case. A word may end in "=default". With "=kept", AWS keeps the value when it is removed from the template. With "=rollback:default"
+// it does too, but a rollback sets the default.
 func (fs *fields) scalars(group string, object any, words string) {
 	for word := range strings.FieldsSeq(words) {
-		word, standard, _ := strings.Cut(word, "=")
+		word, defaultValue, _ := strings.Cut(word, "=")
 		name, path, _ := strings.Cut(word, ":")
 		if v := jsonapi.At(object, name); v != nil {
 			path = cmp.Or(path, strings.ToLower(name[:1])+name[1:])
-			*fs = append(*fs, field{path: group + "/" + path, value: direct.Text(v), standard: standard, group: group})
+			*fs = append(*fs, field{path: group + "/" + path, value: direct.Text(v), defaultValue: defaultValue, group: group})
 		}
 	}
 }
 
-// limits is scalars for a group that is not there until something is added to it.
+// limits is like scalars for a group that does not exist until a value is added to it.
 func (fs *fields) limits(group string, object any, words string) {
 	first := len(*fs)
 	fs.scalars(group, object, words)
 	for i := first; i < len(*fs); i++ {
-		(*fs)[i].manner = limit
+		(*fs)[i].patchMode = limit
 	}
 }
 
-func (fs *fields) entries(how manner, group, path string, object doc) {
+func (fs *fields) entries(how patchMode, group, path string, object doc) {
 	for _, key := range slices.Sorted(maps.Keys(object)) {
-		*fs = append(*fs, field{manner: how, path: group + path + "/" + texts.EscapePointer(key), value: direct.Text(object[key]), group: group})
+		*fs = append(*fs, field{patchMode: how, path: group + path + "/" + texts.EscapePointer(key), value: direct.Text(object[key]), group: group})
 	}
 }
 
 func (fs *fields) members(path string, list any) {
 	for _, value := range direct.Texts(list) {
-		*fs = append(*fs, field{manner: member, path: path, value: value})
+		*fs = append(*fs, field{patchMode: member, path: path, value: value})
 	}
 }
 
-// index has the fields by place, and under the path of each group one of its fields.
+// index maps each field's key to the field, and each group's path to one of its fields.
 func (fs fields) index() map[string]*field {
 	out := map[string]*field{}
 	for _, f := range fs {
-		out[f.place()], out[f.group] = &f, &f
+		out[f.key()] = &f
+		out[f.group] = &f
 	}
 	return out
 }
 
-// patch returns the operations that apply the template's changes to the live resource. Only what the template gave before is taken away, the last first,
-// and only while it is there: the service refuses to add or remove twice.
+// patch returns the operations that apply the template's changes to the live resource. It removes only values that the previous template had,
+// in reverse order. It checks the live values, because the service rejects adding or removing a value twice.
 func patch(before, desired, live fields, undoing bool) (operations []any) {
-	had, wanted, there := before.index(), desired.index(), live.index()
+	had := before.index()
+	wanted := desired.index()
+	there := live.index()
 	for _, f := range desired {
-		switch at, was := there[f.place()], had[f.place()]; {
+		switch at, was := there[f.key()], had[f.key()]; {
 		case was != nil && was.value == f.value: // The template has not changed it.
-		case at == nil && f.manner >= limit:
+		case at == nil && f.patchMode >= limit:
 			operations = append(operations, doc{"op": "add", "path": f.path, "value": f.value})
 		case at == nil || at.value != f.value:
 			operations = append(operations, doc{"op": "replace", "path": f.path, "value": f.value})
@@ -103,14 +106,14 @@ func patch(before, desired, live fields, undoing bool) (operations []any) {
 	}
 	for _, f := range slices.Backward(before) {
 		switch {
-		case wanted[f.place()] != nil || there[f.place()] == nil || there[f.group] == nil:
+		case wanted[f.key()] != nil || there[f.key()] == nil || there[f.group] == nil:
 		case f.group != "" && wanted[f.group] == nil:
 			operations = append(operations, doc{"op": "remove", "path": f.group})
 			delete(there, f.group)
-		case f.standard == "kept", strings.HasPrefix(f.standard, "rollback:") && !undoing:
-		case f.manner == scalar || f.manner == limit:
-			operations = append(operations, doc{"op": "replace", "path": f.path, "value": strings.TrimPrefix(f.standard, "rollback:")})
-		case f.manner == member:
+		case f.defaultValue == "kept", strings.HasPrefix(f.defaultValue, "rollback:") && !undoing:
+		case f.patchMode == scalar || f.patchMode == limit:
+			operations = append(operations, doc{"op": "replace", "path": f.path, "value": strings.TrimPrefix(f.defaultValue, "rollback:")})
+		case f.patchMode == member:
 			operations = append(operations, doc{"op": "remove", "path": f.path, "value": f.value})
 		default:
 			operations = append(operations, doc{"op": "remove", "path": f.path})
@@ -126,7 +129,7 @@ func patched(r *mapped.Resource, operation, properties string, of func(doc) fiel
 		if err != nil {
 			return err
 		}
-		// A name that the template no longer gives stays.
+		// A name that is removed from the template is kept.
 		before := c.Previous
 		if !c.Has(r.Name) {
 			before = mapped.Object(before, "", r.Name)

@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
 )
 
-// restAPI is created empty, with the mark, and gets its definition afterwards: an import takes no tags.
+// restAPI creates an empty API with the mark and applies the definition afterwards, because ImportRestApi accepts no tags.
 func restAPI() mapped.Kind {
 	r := &mapped.Resource{
 		Type: "AWS::ApiGateway::RestApi", Identity: direct.ByMark, Name: "Name", Tags: listedTags,
@@ -28,7 +28,7 @@ func restAPI() mapped.Kind {
 			return nil
 		},
 		Reading: func(_ context.Context, _ *call, api doc) error {
-			// The policy comes back as the inside of a JSON string.
+			// The service returns the policy escaped like a JSON string, without the quotes.
 			var policy string
 			if json.Unmarshal([]byte(`"`+mapped.Text(api, "policy")+`"`), &policy) == nil {
 				api["policy"] = policy
@@ -41,7 +41,7 @@ func restAPI() mapped.Kind {
 	const definition = "Body BodyS3Location FailOnWarnings Mode Parameters"
 	return r.Kind(settings,
 		mapped.After(definition, func(ctx context.Context, c *call) error { return define(ctx, r, c) }),
-		// A definition overwrites the settings, and the template's come before its own.
+		// A definition overwrites the settings. The template's settings take precedence, so they are applied again.
 		mapped.After(definition, func(ctx context.Context, c *call) error {
 			c.Previous = nil
 			return settings.Put(ctx, c)
@@ -63,7 +63,7 @@ func define(ctx context.Context, r *mapped.Resource, c *call) (err error) {
 	return r.Do(ctx, c, "PutRestApi", in)
 }
 
-// mediaTypes are the binary ones, which templates write with "/" or with "~1".
+// mediaTypes returns BinaryMediaTypes unescaped. Templates may write "/" as "~1".
 func mediaTypes(p doc) (list []string) {
 	for _, name := range direct.Texts(p["BinaryMediaTypes"]) {
 		list = append(list, strings.ReplaceAll(name, "~1", "/"))
@@ -77,12 +77,13 @@ func apiFields(p doc) (fs fields) {
 		"EndpointConfiguration/IpAddressType:endpointConfiguration/ipAddressType=kept")
 	fs.members("/endpointConfiguration/vpcEndpointIds", jsonapi.At(p, "EndpointConfiguration/VpcEndpointIds"))
 	for _, name := range mediaTypes(p) {
-		fs = append(fs, field{manner: entry, path: "/binaryMediaTypes/" + texts.EscapePointer(name), value: name})
+		fs = append(fs, field{patchMode: entry, path: "/binaryMediaTypes/" + texts.EscapePointer(name), value: name})
 	}
 	return fs
 }
 
-// account is the role with which all APIs of a region write logs. Several stacks may set it: an update clears only its own role.
+// account manages the role with which all APIs of a region write logs. Several stacks may set it, so an update clears only the
+// role that it set itself.
 func account() mapped.Kind {
 	const id, role = "ApiGatewayAccount", "CloudWatchRoleArn"
 	r := &mapped.Resource{Type: "AWS::ApiGateway::Account", Identity: direct.ByPut, Get: "GetAccount", Attributes: mapped.Templates{"Id": "{id}"}}

@@ -20,8 +20,10 @@ func stage() mapped.Kind {
 		Reading: func(_ context.Context, _ *call, s doc) error {
 			settings := mapped.Object(s, "methodSettings")
 			for key, v := range settings {
-				setting, cut := mapped.Object(v, ""), strings.LastIndexByte(key, '/')
-				setting["ResourcePath"], setting["HttpMethod"] = "/"+strings.TrimPrefix(key[:max(cut, 0)], "/"), key[cut+1:]
+				setting := mapped.Object(v, "")
+				cut := strings.LastIndexByte(key, '/')
+				setting["ResourcePath"] = "/" + strings.TrimPrefix(key[:max(cut, 0)], "/")
+				setting["HttpMethod"] = key[cut+1:]
 				settings[key] = setting
 			}
 			s["methodSettings"] = inOrder(settings)
@@ -34,7 +36,7 @@ func stage() mapped.Kind {
 		patched(r, "UpdateStage", "CacheClusterEnabled CacheClusterSize CanarySetting DeploymentId Description DocumentationVersion TracingEnabled Variables", stageFields),
 		logging,
 	)
-	// A stage serves while its cache is built, which takes minutes and tells of no failure: only --full-wait waits for it.
+	// Only --full-wait waits for the cache. Building it takes minutes and reports no failure, and the stage serves requests meanwhile.
 	k.Stable = func(ctx context.Context, c *call) (direct.Level, error) {
 		if !mapped.True(c.Properties, "CacheClusterEnabled") {
 			return direct.Settled, nil
@@ -56,12 +58,12 @@ func stageFields(p doc) (fs fields) {
 	return fs
 }
 
-// laterStageFields are those that CreateStage does not take.
+// laterStageFields returns the fields that CreateStage does not accept.
 func laterStageFields(p doc) (fs fields) {
 	fs.scalars("", p, "ClientCertificateId")
 	fs.scalars("/accessLogSettings", p["AccessLogSetting"], "DestinationArn Format")
 	for _, setting := range mapped.List(p, "MethodSettings") {
-		// The template has escaped the path already, but for the root's.
+		// The template has already escaped every path except the root.
 		path := cmp.Or(strings.TrimPrefix(cmp.Or(mapped.Text(setting, "ResourcePath"), "*"), "/"), "~1")
 		fs.scalars("/"+path+"/"+cmp.Or(mapped.Text(setting, "HttpMethod"), "*"), setting,
 			"CacheDataEncrypted:caching/dataEncrypted=rollback:false CacheTtlInSeconds:caching/ttlInSeconds=rollback:300 CachingEnabled:caching/enabled=rollback:false "+

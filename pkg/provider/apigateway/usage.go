@@ -71,7 +71,7 @@ func planFields(p doc) (fs fields) {
 		fs.members("/apiStages", stageOf(s))
 		methods := mapped.Object(s, "Throttle")
 		for _, name := range slices.Sorted(maps.Keys(methods)) {
-			// The path is not escaped, and has no slash of its own at its start unless that is all of it.
+			// The path is not escaped, and has no leading slash unless it is the root.
 			path := name
 			if !strings.HasPrefix(name, "//") {
 				path = strings.TrimPrefix(name, "/")
