@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// apiDefaults are what properties of an API become that the template no longer has.
+// apiDefaults has the values for API properties that are removed from the template.
 // https://docs.aws.amazon.com/apigatewayv2/latest/api-reference/apis.html
 var apiDefaults = map[string]any{
 	"ApiKeySelectionExpression": "$request.header.x-api-key", "Description": "", "DisableExecuteApiEndpoint": false, "DisableSchemaValidation": false,
@@ -23,7 +23,8 @@ var apiProperties = []string{
 }
 
 func api() direct.Kind[*apigatewayv2.Client] {
-	document, quick := "an API from an OpenAPI document", "a part of quick create"
+	document := "an API from an OpenAPI document"
+	quick := "a part of quick create"
 	return direct.Kind[*apigatewayv2.Client]{
 		Type: "AWS::ApiGatewayV2::Api", Identity: direct.ByMark,
 		CreateOnly: []string{"ProtocolType"},
@@ -75,7 +76,7 @@ func api() direct.Kind[*apigatewayv2.Client] {
 
 func apiARN(c *call) *string { return arn(c, "/apis/"+c.PhysicalID) }
 
-// arn is what the calls on tags take.
+// arn returns the ARN that the tagging calls require.
 // https://docs.aws.amazon.com/apigateway/latest/developerguide/arn-format-reference.html
 func arn(c *call, path string) *string {
 	return aws.String("arn:" + direct.Partition(c.Region) + ":apigateway:" + c.Region + "::" + path)
@@ -102,7 +103,7 @@ func findAPI(ctx context.Context, c *call) (direct.Found, error) {
 func putCors(ctx context.Context, c *call) error {
 	if !c.Has("CorsConfiguration") {
 		_, err := c.Client.DeleteCorsConfiguration(ctx, &apigatewayv2.DeleteCorsConfigurationInput{ApiId: &c.PhysicalID})
-		if errorKinds.IsKind(err, provider.KindNotFound) { // the configuration, or the API
+		if errorKinds.IsKind(err, provider.KindNotFound) { // Either the configuration or the API is missing.
 			_, err = c.Client.GetApi(ctx, &apigatewayv2.GetApiInput{ApiId: &c.PhysicalID})
 		}
 		return err

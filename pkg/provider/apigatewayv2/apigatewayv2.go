@@ -15,19 +15,18 @@ import (
 
 type call = direct.Call[*apigatewayv2.Client]
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	return direct.NewService("apigateway", apigatewayv2.NewFromConfig, errorKinds, api(), stage(), integration(), route())
 }
 
-// errorKinds are the service's own codes.
+// errorKinds classifies the service's own error codes.
 // https://docs.aws.amazon.com/apigatewayv2/latest/api-reference/apis-apiid.html
 var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindConflict: "ConflictException",
 })
 
-// taken is the error of a create: a conflict says that the name is taken, unless it says that the API is being changed by
-// another call.
+// taken converts the ConflictException of a create to KindAlreadyExists, unless it reports a concurrent change to the API.
 func taken(err error) error {
 	var conflict *types.ConflictException
 	if !errors.As(err, &conflict) || strings.Contains(conflict.ErrorMessage(), "concurrent modification") {
@@ -36,7 +35,7 @@ func taken(err error) error {
 	return &provider.Error{Kind: provider.KindAlreadyExists, Code: conflict.ErrorCode(), Message: conflict.ErrorMessage(), Err: err}
 }
 
-// changed are the properties of these that an update has to send.
+// changed returns the named properties that an update has to send.
 func changed(c *call, names []string) map[string]any {
 	out := map[string]any{}
 	for _, name := range names {
@@ -47,7 +46,7 @@ func changed(c *call, names []string) map[string]any {
 	return out
 }
 
-// apiID is the API that a part belongs to: its own property or, for a part that is only known by its id, the head of that.
+// apiID returns the ID of the parent API, from the ApiId property or else from the first part of the physical ID.
 func apiID(c *call) *string {
 	id := direct.Text(c.Known("ApiId"))
 	if head, _, ok := strings.Cut(c.PhysicalID, "|"); ok && id == "" {
@@ -56,14 +55,14 @@ func apiID(c *call) *string {
 	return &id
 }
 
-// partID is the part's own id, without the API that Cloud Control puts before it.
+// partID returns the ID of a stage, route or integration, without the API ID that Cloud Control puts before it.
 func partID(c *call) *string {
 	id := c.PhysicalID[strings.LastIndexByte(c.PhysicalID, '|')+1:]
 	return &id
 }
 
-// keys are the names that a map property had and no longer has.
-func keys(before, after any) []string {
+// removedKeys returns the keys that were removed from a map property.
+func removedKeys(before, after any) []string {
 	was, _ := before.(map[string]any)
 	is, _ := after.(map[string]any)
 	var gone []string
@@ -75,11 +74,11 @@ func keys(before, after any) []string {
 	return gone
 }
 
-// emptied is a map of texts with an empty text for every name that is gone, which is how the service is told to forget it.
+// emptied converts a map property to strings, and adds "" for each removed key, which makes the service delete that key.
 // https://docs.aws.amazon.com/apigatewayv2/latest/api-reference/apis-apiid-integrations-integrationid.html
 func emptied(before, after any) map[string]string {
 	out := map[string]string{}
-	for _, name := range keys(before, after) {
+	for _, name := range removedKeys(before, after) {
 		out[name] = ""
 	}
 	is, _ := after.(map[string]any)

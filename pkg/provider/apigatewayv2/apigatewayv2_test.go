@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-func TestEveryMemberIsSentAndReadBack(t *testing.T) {
+func TestEveryFieldIsSentAndReadBack(t *testing.T) {
 	for _, c := range []struct {
 		typ, property string
 		in            any
@@ -33,7 +33,7 @@ func TestEveryMemberIsSentAndReadBack(t *testing.T) {
 	}
 }
 
-func TestAConflictTellsATakenNameFromAnAPIThatIsBeingChanged(t *testing.T) {
+func TestAConflictIsATakenNameOrAConcurrentChange(t *testing.T) {
 	taken := taken(&types.ConflictException{Message: aws.String("Route with key GET / already exists for this API")})
 	if !provider.IsAlreadyExists(taken) {
 		t.Errorf("a taken name is %v", taken)

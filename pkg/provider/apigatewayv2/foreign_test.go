@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
 )
 
-// service answers calls by method and path, and notes them.
+// service responds to requests by method and path, and records them.
 type service struct {
 	answers map[string]string // "GET /v2/apis/a/routes"
 	calls   []string
@@ -39,7 +39,7 @@ func orders(repeat bool) provider.Request {
 	}
 }
 
-// TestARouteOfSomebodyElseIsNeverAdopted: it may have the key, and everything else that the template says.
+// Somebody else's route may have the same key and all the same properties.
 func TestARouteOfSomebodyElseIsNeverAdopted(t *testing.T) {
 	theirs := &call{Request: orders(true)}
 	theirs.Operation = "another operation"
@@ -55,20 +55,20 @@ func TestARouteOfSomebodyElseIsNeverAdopted(t *testing.T) {
 	}
 }
 
-func TestARouteThatAnEarlierCallHasMadeIsFound(t *testing.T) {
+func TestARouteThatAnEarlierCallCreatedIsFound(t *testing.T) {
 	c := &call{Request: orders(true)}
 	item := fmt.Sprintf(`{"routeId":"r","routeKey":"GET /orders","target":"integrations/i","authorizationType":"NONE","operationName":%q}`, c.Marked("", maxOperationName))
 	s := &service{answers: map[string]string{"GET /v2/apis/a/routes": `{"items":[` + item + `]}`, "GET /v2/apis/a/routes/r": item}}
 	p, err := s.provider(t, "AWS::ApiGatewayV2::Route").Create(t.Context(), orders(true))
 	if err != nil || !p.Done || p.PhysicalID != "r" || p.Observed["OperationName"] != nil {
-		t.Errorf("%+v, %v", p, err)
+		t.Errorf("got %+v, %v; want the route r, without an operation name", p, err)
 	}
 	if got := strings.Join(s.calls, ", "); got != "GET /v2/apis/a/routes, GET /v2/apis/a/routes/r" {
 		t.Errorf("the calls are %s", got)
 	}
 }
 
-// TestOnlyTheIntegrationWithTheMarkIsOurs: an API may have many that are the same.
+// An API may have many identical integrations.
 func TestOnlyTheIntegrationWithTheMarkIsOurs(t *testing.T) {
 	req := provider.Request{
 		Account: "123456789012", Region: "eu-west-1", Stack: "App", LogicalID: "Orders", Type: "AWS::ApiGatewayV2::Integration",
@@ -87,6 +87,6 @@ func TestOnlyTheIntegrationWithTheMarkIsOurs(t *testing.T) {
 	}}
 	p, err := s.provider(t, req.Type).Create(t.Context(), req)
 	if err != nil || !p.Done || p.PhysicalID != "ours" || p.Observed["Description"] != "orders" {
-		t.Errorf("%+v, %v", p, err)
+		t.Errorf("got %+v, %v; want the integration ours, with the description orders", p, err)
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// integrationDefaults are what properties of an integration become that the template no longer has.
+// integrationDefaults has the values for integration properties that are removed from the template.
 // https://docs.aws.amazon.com/apigatewayv2/latest/api-reference/apis-apiid-integrations.html
 var integrationDefaults = map[string]any{
 	"ConnectionId": "", "ConnectionType": "INTERNET", "CredentialsArn": "", "Description": "", "IntegrationMethod": "", "IntegrationSubtype": "",
@@ -29,8 +29,8 @@ var integrationProperties = []string{
 	"IntegrationUri", "PassthroughBehavior", "PayloadFormatVersion", "TemplateSelectionExpression", "TimeoutInMillis", "TlsConfig",
 }
 
-// integration's id is the service's. An API may have many that are the same, and none has tags: the description of a new one ends
-// with the mark, which a change of the description takes away.
+// integration appends the mark to the description, because the service generates the ID, allows identical integrations, and has no tags for
+// them. Updating the description removes the mark.
 func integration() direct.Kind[*apigatewayv2.Client] {
 	return direct.Kind[*apigatewayv2.Client]{
 		Type: "AWS::ApiGatewayV2::Integration", Identity: direct.ByMark,
@@ -113,7 +113,7 @@ func putIntegration(ctx context.Context, c *call) error {
 		return &provider.Error{Kind: provider.KindImmutable, Code: "NotUpdatable", Message: "ContentHandlingStrategy can't be taken away"}
 	}
 	properties := changed(c, integrationProperties)
-	properties["IntegrationType"] = c.Properties["IntegrationType"] // the others are judged by it
+	properties["IntegrationType"] = c.Properties["IntegrationType"] // The service validates the other fields against it.
 	if c.Removed("TimeoutInMillis") {
 		// https://docs.aws.amazon.com/apigatewayv2/latest/api-reference/apis-apiid-integrations.html
 		properties["TimeoutInMillis"] = 30000
@@ -148,7 +148,7 @@ func putIntegration(ctx context.Context, c *call) error {
 		}
 		for status := range before {
 			if in.ResponseParameters[status] == nil {
-				in.ResponseParameters[status] = map[string]string{} // none for this status
+				in.ResponseParameters[status] = map[string]string{} // An empty map removes the parameters of this status.
 			}
 		}
 	}
@@ -156,7 +156,7 @@ func putIntegration(ctx context.Context, c *call) error {
 	return err
 }
 
-// responseParameters are CloudFormation's lists of Source and Destination as the API's maps.
+// responseParameters converts CloudFormation's lists of Source and Destination to the API's maps.
 // https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-resource-apigatewayv2-integration.html
 func responseParameters(v any) (map[string]map[string]string, error) {
 	statuses, _ := v.(map[string]any)
@@ -165,8 +165,8 @@ func responseParameters(v any) (map[string]map[string]string, error) {
 	}
 	out := map[string]map[string]string{}
 	for status, e := range statuses {
-		holder, _ := e.(map[string]any)
-		list, ok := holder["ResponseParameters"].([]any)
+		entry, _ := e.(map[string]any)
+		list, ok := entry["ResponseParameters"].([]any)
 		if !ok {
 			return nil, direct.Invalid("ResponseParameters of an integration holds a list of ResponseParameters for each status")
 		}

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// routeRemoved are what properties of a route become that the template no longer has.
+// routeRemoved has the values for route properties that are removed from the template.
 // https://docs.aws.amazon.com/apigatewayv2/latest/api-reference/apis-apiid-routes.html
 var routeRemoved = map[string]any{
 	"ApiKeyRequired": false, "AuthorizationScopes": []any{}, "AuthorizationType": "NONE", "AuthorizerId": "", "ModelSelectionExpression": "",
@@ -26,8 +26,8 @@ var routeProperties = []string{
 // https://docs.aws.amazon.com/apigatewayv2/latest/api-reference/apis-apiid-routes.html
 const maxOperationName = 64
 
-// route's id is the service's; its name is the key, which an API has once. It has no tags: the operation name of a new one is the
-// mark, which makes way for the template's where that gives one.
+// route is found by its route key, which is unique in an API. The service generates its ID. A route has no tags, so it is created with the
+// mark as its operation name. The template's operation name, if any, then replaces the mark.
 func route() direct.Kind[*apigatewayv2.Client] {
 	return direct.Kind[*apigatewayv2.Client]{
 		Type: "AWS::ApiGatewayV2::Route", Identity: direct.ByName,
@@ -100,7 +100,7 @@ func findRoute(ctx context.Context, c *call) (direct.Found, error) {
 }
 
 func putRoute(ctx context.Context, c *call) error {
-	for _, name := range keys(c.Previous["RequestParameters"], c.Properties["RequestParameters"]) {
+	for _, name := range removedKeys(c.Previous["RequestParameters"], c.Properties["RequestParameters"]) {
 		_, err := c.Client.DeleteRouteRequestParameter(ctx, &apigatewayv2.DeleteRouteRequestParameterInput{ApiId: apiID(c), RouteId: partID(c), RequestParameterKey: &name})
 		if err := errorKinds.Unless(err, provider.KindNotFound); err != nil {
 			return err
@@ -108,7 +108,7 @@ func putRoute(ctx context.Context, c *call) error {
 	}
 	properties := changed(c, routeProperties)
 	if c.Has("AuthorizerId") && c.Changed("AuthorizerId") {
-		properties["AuthorizationType"] = c.Properties["AuthorizationType"] // they go together
+		properties["AuthorizationType"] = c.Properties["AuthorizationType"] // The API requires both together.
 	}
 	// A route that keeps its AuthorizationType also keeps its authorizer and scopes, as in CloudFormation.
 	if !c.Has("AuthorizationType") && c.Text("AuthorizerId") == "" {

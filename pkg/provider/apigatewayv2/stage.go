@@ -12,7 +12,7 @@ import (
 
 var stageProperties = []string{"AutoDeploy", "ClientCertificateId", "DefaultRouteSettings", "DeploymentId", "Description", "StageVariables"}
 
-// stage's id is its name.
+// stage uses the stage's name as its physical ID.
 func stage() direct.Kind[*apigatewayv2.Client] {
 	return direct.Kind[*apigatewayv2.Client]{
 		Type: "AWS::ApiGatewayV2::Stage", Identity: direct.ByName,
@@ -73,7 +73,7 @@ func putStage(ctx context.Context, c *call) error {
 func putAccessLog(ctx context.Context, c *call) error {
 	if !c.Has("AccessLogSettings") {
 		_, err := c.Client.DeleteAccessLogSettings(ctx, &apigatewayv2.DeleteAccessLogSettingsInput{ApiId: apiID(c), StageName: partID(c)})
-		if errorKinds.IsKind(err, provider.KindNotFound) { // the settings, or the stage
+		if errorKinds.IsKind(err, provider.KindNotFound) { // Either the settings or the stage is missing.
 			_, err = c.Client.GetStage(ctx, &apigatewayv2.GetStageInput{ApiId: apiID(c), StageName: partID(c)})
 		}
 		return err
@@ -87,7 +87,7 @@ func putAccessLog(ctx context.Context, c *call) error {
 }
 
 func putRouteSettings(ctx context.Context, c *call) error {
-	for _, key := range keys(c.Previous["RouteSettings"], c.Properties["RouteSettings"]) {
+	for _, key := range removedKeys(c.Previous["RouteSettings"], c.Properties["RouteSettings"]) {
 		_, err := c.Client.DeleteRouteSettings(ctx, &apigatewayv2.DeleteRouteSettingsInput{ApiId: apiID(c), StageName: partID(c), RouteKey: &key})
 		if err := errorKinds.Unless(err, provider.KindNotFound); err != nil {
 			return err
@@ -112,7 +112,7 @@ func readStage(ctx context.Context, c *call) (direct.Live, error) {
 	properties := direct.From(c.Type, out, nil)
 	properties["ApiId"] = *apiID(c)
 	if c.Known("DeploymentId") == nil {
-		delete(properties, "DeploymentId") // that of an automatic deployment, or of another resource
+		delete(properties, "DeploymentId") // An automatic deployment or another resource has set it.
 	}
 	for _, name := range []string{"RouteSettings", "StageVariables"} {
 		if m, ok := properties[name].(map[string]any); ok {
@@ -124,7 +124,7 @@ func readStage(ctx context.Context, c *call) (direct.Live, error) {
 	return direct.Live{Properties: properties, Attributes: map[string]any{}}, nil
 }
 
-// without is a map without what is empty, and without what is empty in its members.
+// without returns a copy of m without nil values and empty strings, at any depth.
 func without(m map[string]any) map[string]any {
 	out := map[string]any{}
 	for name, v := range m {
