@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
 )
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	return mapped.Service("application-autoscaling", []mapped.Refusal{
 		{Code: "ObjectNotFoundException", Is: provider.KindNotFound},
@@ -23,14 +23,14 @@ func Service() direct.Set {
 	}, target(), policy())
 }
 
-// targetKey reads resource|dimension|namespace.
+// targetKey parses the physical ID "resource|dimension|namespace".
 func targetKey(id string) mapped.Doc {
 	parts := append(strings.Split(id, "|"), "", "")
 	return mapped.Doc{"ResourceId": parts[0], "ScalableDimension": parts[1], "ServiceNamespace": parts[2]}
 }
 
-// standing is a facet that does not make again what is gone.
-func standing(r *mapped.Resource, f mapped.Facet) mapped.Facet {
+// mustExist wraps a facet so that it fails instead of recreating a resource that was deleted.
+func mustExist(r *mapped.Resource, f mapped.Facet) mapped.Facet {
 	put := f.Put
 	f.Put = func(ctx context.Context, c *mapped.Call) error {
 		if _, err := r.Describe(ctx, c); err != nil {
@@ -41,11 +41,11 @@ func standing(r *mapped.Resource, f mapped.Facet) mapped.Facet {
 	return f
 }
 
-// policyID is ARN|dimension, or the ARN alone, as an import from CloudFormation has it.
+// policyID matches "ARN|dimension", or the bare ARN of a policy that was imported from CloudFormation.
 var policyID = lazy.Regexp(`:resource/([^/]+)/(.+):policyName/(.+?)(?:\|([\w-]+:[\w-]+:\w+))?$`)
 
 func policy() mapped.Kind {
-	aimed := func(c *mapped.Call) mapped.Doc {
+	targetOf := func(c *mapped.Call) mapped.Doc {
 		if id := c.Known("ScalingTargetId"); id != nil {
 			return targetKey(direct.Text(id))
 		}
@@ -68,20 +68,20 @@ func policy() mapped.Kind {
 		},
 		Sending: func(_ context.Context, c *mapped.Call, in mapped.Doc) error {
 			delete(in, "ScalingTargetId")
-			maps.Copy(in, aimed(c))
+			maps.Copy(in, targetOf(c))
 			return nil
 		},
 	}
-	k := r.Kind(standing(r, r.Update(r.Create, "PolicyType PredictiveScalingPolicyConfiguration StepScalingPolicyConfiguration TargetTrackingScalingPolicyConfiguration", nil)))
+	k := r.Kind(mustExist(r, r.Update(r.Create, "PolicyType PredictiveScalingPolicyConfiguration StepScalingPolicyConfiguration TargetTrackingScalingPolicyConfiguration", nil)))
 	create := k.Create
 	k.Create = func(ctx context.Context, c *mapped.Call) (string, error) {
 		arn, err := create(ctx, c)
-		return arn + "|" + mapped.Text(aimed(c), "ScalableDimension"), err
+		return arn + "|" + mapped.Text(targetOf(c), "ScalableDimension"), err
 	}
-	k.Delete = func(ctx context.Context, c *mapped.Call) error { return r.Do(ctx, c, r.Delete, aimed(c)) }
+	k.Delete = func(ctx context.Context, c *mapped.Call) error { return r.Do(ctx, c, r.Delete, targetOf(c)) }
 	k.LookFirst = true
 	k.Find = func(ctx context.Context, c *mapped.Call) (direct.Found, error) {
-		out, err := r.Ask(ctx, c, r.Get, direct.Filled(aimed(c), mapped.Doc{"PolicyNames": []any{c.Text("PolicyName")}}))
+		out, err := r.Ask(ctx, c, r.Get, direct.Filled(targetOf(c), mapped.Doc{"PolicyNames": []any{c.Text("PolicyName")}}))
 		p := mapped.Object(out, r.At)
 		if p["PolicyName"] != c.Text("PolicyName") {
 			return direct.Found{}, err

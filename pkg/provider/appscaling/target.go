@@ -11,7 +11,7 @@ import (
 
 type targetCalls struct{ *mapped.Resource }
 
-// target has no mark: its tags go by an ARN that only a read tells.
+// target does not use the mark, because the tagging calls need an ARN that only a read returns.
 func target() mapped.Kind {
 	r := targetCalls{&mapped.Resource{
 		Type: "AWS::ApplicationAutoScaling::ScalableTarget", Fixed: "ResourceId ScalableDimension ServiceNamespace",
@@ -31,7 +31,7 @@ func target() mapped.Kind {
 	}}
 	r.Reading = r.reading
 	k := r.Kind(
-		standing(r.Resource, r.Patch(r.Create, "MaxCapacity MinCapacity RoleARN SuspendedState", nil)),
+		mustExist(r.Resource, r.Patch(r.Create, "MaxCapacity MinCapacity RoleARN SuspendedState", nil)),
 		mapped.After("ScheduledActions", r.putActions),
 		direct.Tags("Tags",
 			func(ctx context.Context, c *mapped.Call, tags map[string]string) error {
@@ -45,7 +45,7 @@ func target() mapped.Kind {
 	find := k.Find
 	k.Find = func(ctx context.Context, c *mapped.Call) (direct.Found, error) {
 		found, err := find(ctx, c)
-		delete(found.Properties, "ScheduledActions") // they may be half put
+		delete(found.Properties, "ScheduledActions") // An interrupted create may have added only some of them.
 		return found, err
 	}
 	return k
@@ -60,7 +60,7 @@ func (r targetCalls) byARN(ctx context.Context, c *mapped.Call, operation string
 	return r.Do(ctx, c, operation, in)
 }
 
-// putActions deletes an action that has changed before it puts it: a put keeps some of what it is not sent.
+// putActions deletes a changed action before it puts it again, because PutScheduledAction keeps some omitted fields.
 func (r targetCalls) putActions(ctx context.Context, c *mapped.Call) error {
 	want := direct.Texts(c.Properties["ScheduledActions"])
 	for _, action := range mapped.List(c.Previous, "ScheduledActions") {
@@ -80,10 +80,11 @@ func (r targetCalls) putActions(ctx context.Context, c *mapped.Call) error {
 }
 
 func (r targetCalls) reading(ctx context.Context, c *mapped.Call, described mapped.Doc) (err error) {
-	delete(described, "RoleARN") // the service puts its own in the place of most
+	delete(described, "RoleARN") // For most targets, the service substitutes its own role.
 	if c.Asks("ScheduledActions") {
 		actions := *r.Resource
-		actions.List, actions.Items = "DescribeScheduledActions", "ScheduledActions"
+		actions.List = "DescribeScheduledActions"
+		actions.Items = "ScheduledActions"
 		described["ScheduledActions"], err = actions.Listed(ctx, c)
 	}
 	if err != nil || !c.Asks("Tags") {
