@@ -17,7 +17,7 @@ type (
 	doc  = mapped.Doc
 )
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	return mapped.Service("appsync", []mapped.Refusal{
 		{Code: "BadRequestException", Of: "Create", Saying: "already exists", Is: provider.KindAlreadyExists},
@@ -25,7 +25,7 @@ func Service() direct.Set {
 		{Code: "BadRequestException", Of: "Delete", Saying: "in use", Is: provider.KindDependencyViolation},
 		{Code: "BadRequestException", Of: "Delete", Saying: "used by", Is: provider.KindDependencyViolation},
 		{Code: "BadRequestException", Of: "Delete", Saying: "associated with data source", Is: provider.KindDependencyViolation},
-		{Code: "LimitExceededException", Is: provider.KindFailed}, // a quota, though its status is that of throttling
+		{Code: "LimitExceededException", Is: provider.KindFailed}, // a quota, although it has the HTTP status of throttling
 		{Code: "UnauthorizedException", Is: provider.KindAccessDenied},
 	}, api(), apiSchema(), apiKey(), dataSource(), resolver(), function())
 }
@@ -47,7 +47,7 @@ func api() mapped.Kind {
 		return r.Also(ctx, c, live, variables, "GetGraphqlApiEnvironmentVariables", variables)
 	}
 	return r.Kind(
-		settled("ApiType", "GRAPHQL"), settled("Visibility", "GLOBAL"),
+		immutable("ApiType", "GRAPHQL"), immutable("Visibility", "GLOBAL"),
 		r.Update("UpdateGraphqlApi", "AdditionalAuthenticationProviders AuthenticationType EnhancedMetricsConfig IntrospectionConfig LambdaAuthorizerConfig "+
 			"LogConfig MergedApiExecutionRoleArn Name OpenIDConnectConfig OwnerContact QueryDepthLimit ResolverCountLimit UserPoolConfig XrayEnabled",
 			doc{"AdditionalAuthenticationProviders": []any{}, "IntrospectionConfig": "ENABLED", "QueryDepthLimit": 0, "ResolverCountLimit": 0, "XrayEnabled": false}),
@@ -55,17 +55,19 @@ func api() mapped.Kind {
 	)
 }
 
-// settled is the facet of a property that no call changes and that replaces nothing: a template may still state its default, or stop to.
-func settled(property, standard string) mapped.Facet {
+// immutable builds the facet for a property that can't be updated and does not cause a replacement. A template may still add or
+// remove its default value.
+func immutable(property, defaultValue string) mapped.Facet {
 	return mapped.Facet{Properties: []string{property}, Created: true, Put: func(_ context.Context, c *call) error {
-		if cmp.Or(c.Text(property), standard) == cmp.Or(mapped.Text(c.Previous, property), standard) {
+		if cmp.Or(c.Text(property), defaultValue) == cmp.Or(mapped.Text(c.Previous, property), defaultValue) {
 			return nil
 		}
 		return &provider.Error{Kind: provider.KindImmutable, Code: "NotUpdatable", Message: property + " of an API can't be changed: give the API another logical ID"}
 	}}
 }
 
-// apiSchema is waited for in every mode: resolvers need its types, and its errors are told only then. It goes with its API, and no sooner.
+// apiSchema waits for the schema in every wait mode, because resolvers need its types and its errors are reported only at the end. A schema is
+// deleted only with its API.
 func apiSchema() mapped.Kind {
 	r := &mapped.Resource{
 		Type: "AWS::AppSync::GraphQLSchema", Identity: direct.ByPut, Fixed: "ApiId", Sending: fetch,
@@ -109,7 +111,7 @@ func dataSource() mapped.Kind {
 		"OpenSearchServiceConfig RelationalDatabaseConfig ServiceRoleArn Type", doc{"Description": "", "MetricsConfig": "DISABLED"}))
 }
 
-// logic are the properties that resolvers and functions share.
+// logic lists the properties that resolvers and functions share.
 const logic = "Code CodeS3Location DataSourceName MaxBatchSize RequestMappingTemplate RequestMappingTemplateS3Location ResponseMappingTemplate " +
 	"ResponseMappingTemplateS3Location Runtime SyncConfig"
 
@@ -138,11 +140,12 @@ func function() mapped.Kind {
 	return r.Kind(update, r.Whole(update))
 }
 
-// fetch puts the texts that lie in S3 in place of their addresses. A text in the template comes first.
+// fetch replaces each S3 location in the input with the object's content. Inline content takes precedence.
 func fetch(ctx context.Context, c *call, in doc) (err error) {
 	for _, name := range []string{"Code", "Definition", "RequestMappingTemplate", "ResponseMappingTemplate"} {
 		address := mapped.Text(in, name+"S3Location")
-		if delete(in, name+"S3Location"); address == "" || in[name] != nil {
+		delete(in, name+"S3Location")
+		if address == "" || in[name] != nil {
 			continue
 		}
 		path, ok := strings.CutPrefix(address, "s3://")
