@@ -13,20 +13,21 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// tagList says of each tag whether instances get it. They don't get the mark.
+// tagList converts tags and sets PropagateAtLaunch on each. The mark is not propagated to instances.
 func tagList(c *call, group string, tags map[string]string) []types.Tag {
-	passedOn := map[string]bool{}
+	propagated := map[string]bool{}
 	given, _ := c.Properties["Tags"].([]any)
 	for _, t := range given {
-		passedOn[direct.Text(direct.Dig(t, "Key"))] = !strings.EqualFold(direct.Text(direct.Dig(t, "PropagateAtLaunch")), "false")
+		propagated[direct.Text(direct.Dig(t, "Key"))] = !strings.EqualFold(direct.Text(direct.Dig(t, "PropagateAtLaunch")), "false")
 	}
 	return direct.TagList(tags, func(k, v *string) types.Tag {
-		return types.Tag{Key: k, Value: v, PropagateAtLaunch: new(passedOn[*k]), ResourceId: &group, ResourceType: new("auto-scaling-group")}
+		return types.Tag{Key: k, Value: v, PropagateAtLaunch: new(propagated[*k]), ResourceId: &group, ResourceType: new("auto-scaling-group")}
 	})
 }
 
 func putTags(ctx context.Context, c *call, _ *types.AutoScalingGroup) error {
-	want, gone := direct.TagsOf(c.Properties["Tags"]), direct.TagsOf(c.Previous["Tags"])
+	want := direct.TagsOf(c.Properties["Tags"])
+	gone := direct.TagsOf(c.Previous["Tags"])
 	for key := range want {
 		delete(gone, key)
 	}
@@ -75,7 +76,7 @@ func enabledMetrics(g *types.AutoScalingGroup) (names []string) {
 	return names
 }
 
-// putMetrics: a collection that names no metrics means all.
+// putMetrics enables the template's metrics and disables the others. A collection without Metrics enables all of them.
 func putMetrics(ctx context.Context, c *call, g *types.AutoScalingGroup) error {
 	unwanted := enabledMetrics(g)
 	collections, _ := c.Properties["MetricsCollection"].([]any)
@@ -84,7 +85,8 @@ func putMetrics(ctx context.Context, c *call, g *types.AutoScalingGroup) error {
 		if _, err := direct.Submit(ctx, c.Client.EnableMetricsCollection, &in, direct.Filled(collection, nil), nil); err != nil {
 			return err
 		}
-		if unwanted = direct.Without(unwanted, in.Metrics); len(in.Metrics) == 0 {
+		unwanted = direct.Without(unwanted, in.Metrics)
+		if len(in.Metrics) == 0 {
 			unwanted = nil
 		}
 	}
@@ -94,8 +96,8 @@ func putMetrics(ctx context.Context, c *call, g *types.AutoScalingGroup) error {
 	return direct.Err(c.Client.DisableMetricsCollection(ctx, &autoscaling.DisableMetricsCollectionInput{AutoScalingGroupName: &c.PhysicalID, Metrics: unwanted}))
 }
 
-// notified are the kinds of notifications by topic.
-func notified(ctx context.Context, c *call) (map[string][]string, error) {
+// notificationsByTopic returns the group's notification types by topic ARN.
+func notificationsByTopic(ctx context.Context, c *call) (map[string][]string, error) {
 	in := autoscaling.DescribeNotificationConfigurationsInput{AutoScalingGroupNames: []string{c.PhysicalID}}
 	all, err := awscall.All(ctx, autoscaling.NewDescribeNotificationConfigurationsPaginator(c.Client.Client, &in),
 		func(out *autoscaling.DescribeNotificationConfigurationsOutput) []types.NotificationConfiguration {
@@ -118,7 +120,7 @@ func putNotifications(ctx context.Context, c *call) error {
 	}
 	const topics = "NotificationConfigurations/*/TopicARN"
 	for _, topic := range direct.Without(direct.Texts(direct.Dig(c.Previous, topics)), direct.Texts(direct.Dig(c.Properties, topics))) {
-		live, err := notified(ctx, c)
+		live, err := notificationsByTopic(ctx, c)
 		if err == nil && live[topic] != nil {
 			_, err = c.Client.DeleteNotificationConfiguration(ctx, &autoscaling.DeleteNotificationConfigurationInput{AutoScalingGroupName: &c.PhysicalID, TopicARN: &topic})
 		}

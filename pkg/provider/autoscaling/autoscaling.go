@@ -17,14 +17,14 @@ type (
 	facet = direct.Facet[*client]
 )
 
-// client calls Auto Scaling, and those who know whether an instance is well.
+// client has the Auto Scaling client, and the EC2 and Elastic Load Balancing clients that check the health of instances.
 type client struct {
 	*autoscaling.Client
 	ec2 *ec2.Client
 	elb *elb.Client
 }
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	return direct.Service[*client]{
 		Name: "autoscaling", Errors: errorKinds, Kinds: []direct.Kind[*client]{group()},
@@ -34,7 +34,7 @@ func Service() direct.Set {
 	}
 }
 
-// errorKinds are the service's own codes. It has none for a group that is not there, so that steps look first.
+// errorKinds classifies the service's own codes. There is no code for a missing group, so each step describes the group first.
 // https://docs.aws.amazon.com/autoscaling/ec2/APIReference/API_DeleteAutoScalingGroup.html#API_DeleteAutoScalingGroup_Errors
 var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindAlreadyExists: "AlreadyExists",

@@ -18,11 +18,11 @@ import (
 	ec2provider "github.com/slipway-cdk/slipway/pkg/provider/ec2"
 )
 
-// launchPatience is how long launches may fail: the service tries again, and a new instance profile works after a while.
-const launchPatience = 5 * time.Minute
+// launchGracePeriod is how long failed launches are tolerated. Auto Scaling retries them, and a new instance profile takes time to propagate.
+const launchGracePeriod = 5 * time.Minute
 
-// groupLevel: the default waits until the instances are launched, which can fail, and --full-wait until they are in service. A
-// CreationPolicy waits for their health.
+// groupLevel implements Kind.Stable. By default it waits until the instances are launched, because a launch can fail. --full-wait waits until
+// they are in service, and a CreationPolicy until they are healthy.
 func groupLevel(ctx context.Context, c *call) (direct.Level, error) {
 	g, err := getGroup(ctx, c)
 	if err != nil {
@@ -33,12 +33,13 @@ func groupLevel(ctx context.Context, c *call) (direct.Level, error) {
 		return direct.NotYet, direct.Invalid(err.Error())
 	}
 	if signals.Count > 0 {
-		well, err := healthy(ctx, c, g, inService(g.Instances))
-		if err != nil || len(well) >= min(signals.Count, desired(g)) {
+		passing, err := healthy(ctx, c, g, inService(g.Instances))
+		if err != nil || len(passing) >= min(signals.Count, desired(g)) {
 			return direct.Settled, err
 		}
-		if c.Prolong(); c.Since("launched") > signals.HealthTimeout {
-			return direct.NotYet, direct.Broken(fmt.Sprintf("%d of %d instances are healthy after the time of the CreationPolicy", len(well), signals.Count), launchFailure(ctx, c))
+		c.Prolong()
+		if c.Since("launched") > signals.HealthTimeout {
+			return direct.NotYet, direct.Broken(fmt.Sprintf("%d of %d instances are healthy after the time of the CreationPolicy", len(passing), signals.Count), launchFailure(ctx, c))
 		}
 		return direct.Usable, nil
 	}
@@ -46,9 +47,9 @@ func groupLevel(ctx context.Context, c *call) (direct.Level, error) {
 	switch {
 	case !grown, suspended(g, "Launch"), capacity(inService(g.Instances)) >= desired(g):
 		return direct.Settled, nil
-	case capacity(those(g.Instances, launched)) >= desired(g):
+	case capacity(filter(g.Instances, launched)) >= desired(g):
 		return direct.Ready, nil
-	case c.Since("launched") > launchPatience:
+	case c.Since("launched") > launchGracePeriod:
 		if reason := launchFailure(ctx, c); reason != nil {
 			return direct.NotYet, direct.Broken("the group can't launch its instances", reason)
 		}
@@ -56,7 +57,7 @@ func groupLevel(ctx context.Context, c *call) (direct.Level, error) {
 	return direct.Usable, nil
 }
 
-func those(instances []types.Instance, keep func(types.Instance) bool) []types.Instance {
+func filter(instances []types.Instance, keep func(types.Instance) bool) []types.Instance {
 	return slices.DeleteFunc(slices.Clone(instances), func(i types.Instance) bool { return !keep(i) })
 }
 
@@ -64,12 +65,12 @@ func serves(i types.Instance) bool {
 	return i.LifecycleState == types.LifecycleStateInService && strings.EqualFold(aws.ToString(i.HealthStatus), "Healthy")
 }
 
-// launched: it runs, though a lifecycle hook may hold it back.
+// launched reports whether an instance is running, although a lifecycle hook may still keep it out of service.
 func launched(i types.Instance) bool {
 	return serves(i) || strings.HasPrefix(string(i.LifecycleState), "Pending:")
 }
 
-func inService(instances []types.Instance) []types.Instance { return those(instances, serves) }
+func inService(instances []types.Instance) []types.Instance { return filter(instances, serves) }
 
 func ids(instances []types.Instance) (all []string) {
 	for _, i := range instances {
@@ -80,7 +81,7 @@ func ids(instances []types.Instance) (all []string) {
 
 func desired(g *types.AutoScalingGroup) int { return int(aws.ToInt32(g.DesiredCapacity)) }
 
-// capacity is what instances count for in the size of their group.
+// capacity returns the total weighted capacity of instances.
 func capacity(instances []types.Instance) (sum int) {
 	for _, i := range instances {
 		weight, _ := strconv.Atoi(aws.ToString(i.WeightedCapacity))
@@ -93,9 +94,9 @@ func suspended(g *types.AutoScalingGroup, process string) bool {
 	return slices.ContainsFunc(g.SuspendedProcesses, func(p types.SuspendedProcess) bool { return aws.ToString(p.ProcessName) == process })
 }
 
-// healthy are the instances that have passed their status checks and those of the group's target groups.
+// healthy returns the instances that have passed their status checks and the health checks of the group's target groups.
 func healthy(ctx context.Context, c *call, g *types.AutoScalingGroup, instances []types.Instance) ([]types.Instance, error) {
-	well, err := ec2provider.PassedChecks(ctx, c.Client.ec2, ids(instances))
+	passing, err := ec2provider.PassedChecks(ctx, c.Client.ec2, ids(instances))
 	if err != nil {
 		return nil, err
 	}
@@ -105,16 +106,16 @@ func healthy(ctx context.Context, c *call, g *types.AutoScalingGroup, instances 
 			return nil, err
 		}
 		for _, t := range out.TargetHealthDescriptions {
-			// One that no listener leads to yet is "unused".
+			// A target is "unused" until a listener forwards to its target group, so that state is accepted.
 			if h := t.TargetHealth; h != nil && (h.State == "initial" || strings.HasPrefix(string(h.State), "unhealthy")) {
-				delete(well, aws.ToString(t.Target.Id))
+				delete(passing, aws.ToString(t.Target.Id))
 			}
 		}
 	}
-	return those(instances, func(i types.Instance) bool { return well[*i.InstanceId] }), nil
+	return filter(instances, func(i types.Instance) bool { return passing[*i.InstanceId] }), nil
 }
 
-// launchFailure is why the group's last activity has failed; nil when it has not, or that can't be told.
+// launchFailure returns why the group's last activity failed, or nil if it did not fail or can't be read.
 func launchFailure(ctx context.Context, c *call) *string {
 	out, err := c.Client.DescribeScalingActivities(ctx, &autoscaling.DescribeScalingActivitiesInput{AutoScalingGroupName: &c.PhysicalID, MaxRecords: aws.Int32(1)})
 	if err != nil || len(out.Activities) == 0 {

@@ -22,7 +22,8 @@ var settings = append(strings.Fields(`AvailabilityZoneDistribution AvailabilityZ
 	DesiredCapacity DesiredCapacityType HealthCheckGracePeriod HealthCheckType InstanceMaintenancePolicy MaxInstanceLifetime MaxSize MinSize
 	NewInstancesProtectedFromScaleIn ServiceLinkedRoleARN TerminationPolicies`), resourcepolicy.Launching()...)
 
-// defaults are those of https://docs.aws.amazon.com/autoscaling/ec2/APIReference/API_UpdateAutoScalingGroup.html, where -1 takes a value away.
+// defaults has the values for removed properties. The value -1 clears a setting.
+// https://docs.aws.amazon.com/autoscaling/ec2/APIReference/API_UpdateAutoScalingGroup.html
 var defaults = map[string]any{
 	"AvailabilityZoneDistribution": map[string]any{"CapacityDistributionStrategy": "balanced-best-effort"},
 	"InstanceMaintenancePolicy":    map[string]any{"MinHealthyPercentage": -1, "MaxHealthyPercentage": -1},
@@ -53,15 +54,15 @@ func group() direct.Kind[*client] {
 		},
 		Stable: groupLevel,
 		Facets: []facet{
-			// Tags and load balancers come before what launches instances.
-			{Properties: []string{"Tags"}, Created: true, Put: looking(putTags)},
-			{Properties: []string{"LoadBalancerNames", "TargetGroupARNs"}, Created: true, Put: looking(putBalancers)},
-			{Properties: []string{"MetricsCollection"}, Put: looking(putMetrics)},
+			// Tags and load balancers are updated before the settings that launch instances.
+			{Properties: []string{"Tags"}, Created: true, Put: withGroup(putTags)},
+			{Properties: []string{"LoadBalancerNames", "TargetGroupARNs"}, Created: true, Put: withGroup(putBalancers)},
+			{Properties: []string{"MetricsCollection"}, Put: withGroup(putMetrics)},
 			{Properties: []string{"NotificationConfigurations"}, Put: putNotifications},
-			{Properties: settings, Created: true, Defaults: defaults, Put: looking(putSettings)},
+			{Properties: settings, Created: true, Defaults: defaults, Put: withGroup(putSettings)},
 			{Properties: resourcepolicy.Launching(), Created: true, Put: roll},
 		},
-		Read: readGroup, Delete: looking(deleteGroup), Gone: direct.UntilNotFound(getGroup),
+		Read: readGroup, Delete: withGroup(deleteGroup), Gone: direct.UntilNotFound(getGroup),
 	}
 }
 
@@ -77,8 +78,8 @@ func getGroup(ctx context.Context, c *call) (*types.AutoScalingGroup, error) {
 	return direct.Sole(out.AutoScalingGroups, "Auto Scaling group", c.PhysicalID)
 }
 
-// looking is a step that goes by the live group.
-func looking(step func(context.Context, *call, *types.AutoScalingGroup) error) func(context.Context, *call) error {
+// withGroup wraps a step that needs the live group.
+func withGroup(step func(context.Context, *call, *types.AutoScalingGroup) error) func(context.Context, *call) error {
 	return func(ctx context.Context, c *call) error {
 		g, err := getGroup(ctx, c)
 		if err != nil {
@@ -91,7 +92,7 @@ func looking(step func(context.Context, *call, *types.AutoScalingGroup) error) f
 	}
 }
 
-// putSettings sends only what has changed: a size that a policy or a schedule has set stays.
+// putSettings sends only the changed settings, so that it keeps a size that a scaling policy or a schedule has set.
 func putSettings(ctx context.Context, c *call, _ *types.AutoScalingGroup) error {
 	values := c.Changes(settings...)
 	if c.Previous["ServiceLinkedRoleARN"] != nil && !c.Has("ServiceLinkedRoleARN") {
@@ -104,8 +105,8 @@ func update(ctx context.Context, c *call, values map[string]any) error {
 	return direct.Err(direct.Submit(ctx, c.Client.UpdateAutoScalingGroup, &autoscaling.UpdateAutoScalingGroupInput{AutoScalingGroupName: &c.PhysicalID}, values, renames))
 }
 
-// deleteGroup scales it to nothing first, so that connections drain and lifecycle hooks run. Instances that are protected from that go
-// with the group, unless it forbids force, as one does that retains instances.
+// deleteGroup scales the group to zero first, so that connections drain and lifecycle hooks run. ForceDelete then removes the instances that
+// are protected from scale-in. It is not used if the group prevents forced deletion or retains instances.
 func deleteGroup(ctx context.Context, c *call, g *types.AutoScalingGroup) error {
 	leaving := slices.ContainsFunc(g.Instances, func(i types.Instance) bool {
 		return !aws.ToBool(i.ProtectedFromScaleIn) && i.LifecycleState != types.LifecycleStateStandby && !strings.HasSuffix(string(i.LifecycleState), ":Retained")
@@ -135,13 +136,13 @@ func readGroup(ctx context.Context, c *call) (direct.Live, error) {
 		more[name] = fmt.Sprint(aws.ToInt32(n))
 	}
 	if !c.Asks("DesiredCapacity") {
-		more["DesiredCapacity"] = nil // scaling is no drift
+		more["DesiredCapacity"] = nil // Scaling is not drift.
 	}
 	if len(g.EnabledMetrics) > 0 {
 		more["MetricsCollection"] = []any{map[string]any{"Granularity": g.EnabledMetrics[0].Granularity, "Metrics": enabledMetrics(g)}}
 	}
 	if c.Asks("NotificationConfigurations") {
-		topics, err := notified(ctx, c)
+		topics, err := notificationsByTopic(ctx, c)
 		if err != nil {
 			return direct.Live{}, err
 		}

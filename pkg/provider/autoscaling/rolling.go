@@ -18,25 +18,25 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// The notes of a rolling update. What it is about to do is noted, and stored by a wait, before it is done: a process that takes over
-// ends the same instances, and puts the same sizes back.
+// The keys of a rolling update's notes. Each action is noted, and stored by a wait, before it is taken. A process that takes over therefore
+// terminates the same instances and restores the same sizes.
 const (
 	noteOld      = "old"      // the instances to replace
-	noteSizes    = "sizes"    // minimum and desired size before the group was given room
-	notePrepared = "prepared" // processes are suspended, and there is room
-	noteBatch    = "batch"    // the instances that are being ended
-	noteWaiting  = "waiting"  // since when the batch is gone
-	notePausing  = "pausing"  // since when its successors are up
+	noteSizes    = "sizes"    // the minimum and desired size before the group was enlarged
+	notePrepared = "prepared" // set once processes are suspended and the group is enlarged
+	noteBatch    = "batch"    // the instances that are being terminated
+	noteWaiting  = "waiting"  // when the batch finished terminating
+	notePausing  = "pausing"  // when the batch's replacements came up
 )
 
-// rolling is one look at a group whose instances are being replaced.
+// rolling has a rolling update policy and the current description of its group.
 type rolling struct {
 	resourcepolicy.Rolling
 	group *types.AutoScalingGroup
 }
 
-// roll follows an AutoScalingRollingUpdate, in every wait mode: the group ends a batch of instances, launches their successors, and the
-// next batch goes when those are up.
+// roll performs an AutoScalingRollingUpdate, in every wait mode. It terminates a batch of instances, waits until the group's replacements are
+// up, and then starts the next batch.
 func roll(ctx context.Context, c *call) error {
 	if c.UpdatePolicy[resourcepolicy.RollingUpdate] == nil {
 		return nil
@@ -62,7 +62,7 @@ func roll(ctx context.Context, c *call) error {
 }
 
 func (r rolling) begin(c *call) error {
-	old := those(r.group.Instances, func(i types.Instance) bool { return counts(i) && !r.current(c, i) })
+	old := filter(r.group.Instances, func(i types.Instance) bool { return counts(i) && !r.current(c, i) })
 	if len(old) == 0 {
 		return nil
 	}
@@ -73,12 +73,13 @@ func (r rolling) begin(c *call) error {
 	return direct.ErrWait
 }
 
-// counts: the instance is part of the group's capacity.
+// counts reports whether an instance counts toward the group's capacity.
 func counts(i types.Instance) bool {
 	return i.LifecycleState == types.LifecycleStateInService || strings.HasPrefix(string(i.LifecycleState), "Pending")
 }
 
-// current reports whether an instance is known to be what the template asks for, as those are that a failed update has not come to.
+// current reports whether an instance is known to match the template. In a rollback, that is true of the instances that the
+// failed update did not replace.
 func (r rolling) current(c *call, i types.Instance) bool {
 	const mixed = "MixedInstancesPolicy/LaunchTemplate/LaunchTemplateSpecification"
 	want := direct.Filled(c.Properties["LaunchTemplate"], direct.Filled(direct.Dig(c.Properties, mixed), nil))
@@ -88,7 +89,7 @@ func (r rolling) current(c *call, i types.Instance) bool {
 	case c.Has("LaunchConfigurationName"):
 		return aws.ToString(i.LaunchConfigurationName) == c.Text("LaunchConfigurationName")
 	case direct.Text(direct.Dig(c.Previous, mixed)) == direct.Text(want):
-		return false // the mixture has changed
+		return false // The mixed instances policy has changed.
 	}
 	return direct.Covers(c.Type, "LaunchTemplate", direct.Tree(i.LaunchTemplate), want)
 }
@@ -109,7 +110,8 @@ func (r rolling) prepare(ctx context.Context, c *call) error {
 	return direct.ErrWait
 }
 
-// restore takes prepare back. After a failure the instances that have not come up go first: the group would rather end the old ones.
+// restore reverts prepare. After a failure, it terminates the surplus new instances itself, unhealthy ones first, because Auto Scaling would
+// choose the old ones.
 func (r rolling) restore(ctx context.Context, c *call) error {
 	var least, size int
 	if _, none := fmt.Sscan(c.Noted(noteSizes), &least, &size); none == nil {
@@ -117,8 +119,8 @@ func (r rolling) restore(ctx context.Context, c *call) error {
 			return err
 		}
 		if old, fresh := r.sides(c); len(old) > 0 {
-			slices.SortStableFunc(fresh, r.illFirst(ctx, c, fresh))
-			if err := end(ctx, c, fresh[:max(min(len(fresh), desired(r.group)-size), 0)], true); err != nil {
+			slices.SortStableFunc(fresh, r.unhealthyFirst(ctx, c, fresh))
+			if err := terminate(ctx, c, fresh[:max(min(len(fresh), desired(r.group)-size), 0)], true); err != nil {
 				return err
 			}
 		}
@@ -132,8 +134,8 @@ func (r rolling) restore(ctx context.Context, c *call) error {
 	return direct.Err(c.Client.ResumeProcesses(ctx, &autoscaling.ResumeProcessesInput{AutoScalingGroupName: &c.PhysicalID, ScalingProcesses: r.SuspendProcesses}))
 }
 
-// illFirst orders instances; where their health can't be told, they stay as they are.
-func (r rolling) illFirst(ctx context.Context, c *call, instances []types.Instance) func(a, b types.Instance) int {
+// unhealthyFirst returns a comparison that sorts unhealthy instances first. If their health can't be read, it keeps their order.
+func (r rolling) unhealthyFirst(ctx context.Context, c *call, instances []types.Instance) func(a, b types.Instance) int {
 	up, _ := r.up(ctx, c, instances)
 	rank := map[string]int{}
 	for _, id := range ids(up) {
@@ -145,11 +147,11 @@ func (r rolling) illFirst(ctx context.Context, c *call, instances []types.Instan
 // split divides instances into those that a list names, and the others.
 func split(instances []types.Instance, list []string) (named, others []types.Instance) {
 	in := collections.Set(list)
-	return those(instances, func(i types.Instance) bool { return in[*i.InstanceId] }), those(instances, func(i types.Instance) bool { return !in[*i.InstanceId] })
+	return filter(instances, func(i types.Instance) bool { return in[*i.InstanceId] }), filter(instances, func(i types.Instance) bool { return !in[*i.InstanceId] })
 }
 
 func (r rolling) sides(c *call) (old, fresh []types.Instance) {
-	return split(those(r.group.Instances, counts), strings.Fields(c.Noted(noteOld)))
+	return split(filter(r.group.Instances, counts), strings.Fields(c.Noted(noteOld)))
 }
 
 func (r rolling) up(ctx context.Context, c *call, instances []types.Instance) ([]types.Instance, error) {
@@ -159,7 +161,7 @@ func (r rolling) up(ctx context.Context, c *call, instances []types.Instance) ([
 	return healthy(ctx, c, r.group, inService(instances))
 }
 
-func end(ctx context.Context, c *call, instances []types.Instance, shrink bool) error {
+func terminate(ctx context.Context, c *call, instances []types.Instance, shrink bool) error {
 	for _, i := range instances {
 		in := autoscaling.TerminateInstanceInAutoScalingGroupInput{InstanceId: i.InstanceId, ShouldDecrementDesiredCapacity: &shrink}
 		if _, err := c.Client.TerminateInstanceInAutoScalingGroup(ctx, &in); err != nil {
@@ -169,7 +171,7 @@ func end(ctx context.Context, c *call, instances []types.Instance, shrink bool) 
 	return nil
 }
 
-// advance does what can be done now; nil when no old instance is left.
+// advance takes the next step of the rolling update. It returns nil when no old instance is left.
 func (r rolling) advance(ctx context.Context, c *call) error {
 	if failure := c.Noted("failure"); failure != "" {
 		return direct.Broken(failure)
@@ -178,7 +180,7 @@ func (r rolling) advance(ctx context.Context, c *call) error {
 		return r.prepare(ctx, c)
 	}
 	if batch, _ := split(r.group.Instances, strings.Fields(c.Noted(noteBatch))); len(batch) > 0 {
-		return cmp.Or(end(ctx, c, those(batch, counts), false), direct.ErrWait)
+		return cmp.Or(terminate(ctx, c, filter(batch, counts), false), direct.ErrWait)
 	}
 	old, fresh := r.sides(c)
 	up, err := r.up(ctx, c, slices.Concat(old, fresh))
@@ -186,10 +188,12 @@ func (r rolling) advance(ctx context.Context, c *call) error {
 		return err
 	}
 	oldUp, freshUp := split(up, ids(old))
-	_, ill := split(old, ids(oldUp))
-	// Old instances that don't serve can go whatever else does.
-	next := append(ill, oldUp[:max(min(len(oldUp), len(up)-r.MinInstancesInService), 0)]...)
-	size, have, stuck := desired(r.group), capacity(old)+capacity(freshUp), len(old) > 0 && len(next) == 0
+	_, unhealthy := split(old, ids(oldUp))
+	// Old instances that are not up can always be terminated, regardless of MinInstancesInService.
+	next := append(unhealthy, oldUp[:max(min(len(oldUp), len(up)-r.MinInstancesInService), 0)]...)
+	size := desired(r.group)
+	have := capacity(old) + capacity(freshUp)
+	stuck := len(old) > 0 && len(next) == 0
 	percent := r.MinActiveInstancesPercent
 	if r.WaitOnResourceSignals {
 		percent = r.MinSuccessfulInstancesPercent

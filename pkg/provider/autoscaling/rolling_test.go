@@ -21,13 +21,13 @@ type machine struct {
 	ending      bool
 }
 
-// fleet is a group that keeps its size: with every look instances come up or go.
+// fleet is a fake Auto Scaling group that maintains its size. Instances launch and terminate as it is polled.
 type fleet struct {
 	least, size, launched int
 	version, broken       string
 	machines              []*machine
 	suspended             bool
-	// What the update has done at its worst.
+	// The fewest healthy instances, the most that terminated at once, and the total terminated during the update.
 	fewestWell, mostEnding, ended int
 }
 
@@ -40,7 +40,7 @@ func newFleet(size int) *fleet {
 	return f
 }
 
-func (f *fleet) well(m *machine) bool { return !m.ending && m.age > 2 && m.version != f.broken }
+func (f *fleet) passing(m *machine) bool { return !m.ending && m.age > 2 && m.version != f.broken }
 
 func (f *fleet) count(which func(*machine) bool) int {
 	return len(f.machines) - len(slices.DeleteFunc(slices.Clone(f.machines), which))
@@ -50,12 +50,14 @@ func (f *fleet) tick() {
 	f.machines = slices.DeleteFunc(f.machines, func(m *machine) bool { m.age++; return m.ending && m.age > 2 })
 	for f.count(func(m *machine) bool { return !m.ending }) > f.size {
 		oldest := f.machines[slices.IndexFunc(f.machines, func(m *machine) bool { return !m.ending })]
-		oldest.ending, oldest.age = true, 0
+		oldest.ending = true
+		oldest.age = 0
 	}
 	for ; len(f.machines) < f.size; f.launched++ {
 		f.machines = append(f.machines, &machine{id: fmt.Sprint("i-", f.launched), version: f.version})
 	}
-	f.fewestWell, f.mostEnding = min(f.fewestWell, f.count(f.well)), max(f.mostEnding, f.count(func(m *machine) bool { return m.ending }))
+	f.fewestWell = min(f.fewestWell, f.count(f.passing))
+	f.mostEnding = max(f.mostEnding, f.count(func(m *machine) bool { return m.ending }))
 }
 
 func (f *fleet) versions() (all string) {
@@ -81,13 +83,15 @@ func (f *fleet) answer(call, sent string) (int, string) {
 		f.suspended = call == "SuspendProcesses"
 	case "TerminateInstanceInAutoScalingGroup":
 		m := f.machines[slices.IndexFunc(f.machines, func(m *machine) bool { return m.id == directtest.Field(sent, "InstanceId") })]
-		m.ending, m.age = true, 0
-		if f.ended++; directtest.Field(sent, "ShouldDecrementDesiredCapacity") == "true" {
+		m.ending = true
+		m.age = 0
+		f.ended++
+		if directtest.Field(sent, "ShouldDecrementDesiredCapacity") == "true" {
 			f.size--
 		}
 	case "DescribeInstanceStatus":
 		for _, m := range f.machines {
-			if f.well(m) {
+			if f.passing(m) {
 				content += "<item><instanceId>" + m.id + "</instanceId><instanceStatus><status>ok</status></instanceStatus><systemStatus><status>ok</status></systemStatus></item>"
 			}
 		}
@@ -135,7 +139,7 @@ func TestARollingUpdateReplacesEveryInstanceOnceWithinItsBounds(t *testing.T) {
 
 func TestWithoutAPolicyInstancesStay(t *testing.T) {
 	if f := newFleet(2); f.update(t, "1", "2", "null", false) != nil || f.versions() != "11" || f.version != "2" {
-		t.Errorf("%s, %+v", f.versions(), f)
+		t.Errorf("got %s, %+v; want two instances of version 1 in a group of version 2", f.versions(), f)
 	}
 }
 
@@ -145,7 +149,7 @@ func TestInstancesThatDoNotComeUpStopTheUpdateAndOnlyTheyAreRolledBack(t *testin
 		f.broken = "2"
 		policy := fmt.Sprintf(`{"MinInstancesInService": %d, "WaitOnResourceSignals": true, "PauseTime": "PT1M", "SuspendProcesses": ["HealthCheck"]}`, inService)
 		if err := f.update(t, "1", "2", policy, false); err == nil || !strings.Contains(err.Error(), "the rolling update has stopped") || f.suspended {
-			t.Fatalf("%v, %+v", err, f)
+			t.Fatalf("got %v, %+v; want a stopped rolling update and no suspended processes", err, f)
 		}
 		if err := f.update(t, "2", "1", policy, false); err != nil || f.versions() != "111" || f.fewestWell < inService || f.ended > 2 {
 			t.Errorf("%v, versions %s, %+v", err, f.versions(), f)
@@ -159,7 +163,7 @@ func TestACreationPolicyFailsAGroupWhoseInstancesAreNotHealthy(t *testing.T) {
 		_, err := directtest.Operation{Types: Service(), Answer: f.answer, Request: provider.Request{
 			Type: resourcepolicy.Group, Properties: launching("1"), CreationPolicy: directtest.Object(`{"ResourceSignal": {"Count": 2, "Timeout": "PT1M"}}`),
 		}}.Follow(t)
-		if !strings.Contains(fmt.Sprint(err), want) || err == nil && f.count(f.well) < 2 {
+		if !strings.Contains(fmt.Sprint(err), want) || err == nil && f.count(f.passing) < 2 {
 			t.Errorf("%v, want %s", err, want)
 		}
 	}
