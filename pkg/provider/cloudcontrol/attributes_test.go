@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// TestWhatFnGetAttReadsIsInTheModel: an attribute that GetResource never returns would need another call. There are none
-// but these, and Id of types whose handlers do not know it; no documentation describes them.
+// An attribute that GetResource never returns would need another call. The only such attributes are the known ones below, and the Id of types
+// whose handlers don't return it. None of them is documented.
 func TestWhatFnGetAttReadsIsInTheModel(t *testing.T) {
 	known := []string{
 		"AWS::EC2::TransitGatewayMulticastGroupMember.SourceType", "AWS::EC2::TransitGatewayMulticastGroupSource.MemberType",
@@ -19,7 +19,7 @@ func TestWhatFnGetAttReadsIsInTheModel(t *testing.T) {
 	types := 0
 	for _, name := range schema.Names() {
 		typ, ok := schema.Lookup(name)
-		// A nested stack is nothing that Cloud Control is asked for.
+		// Nested stacks never go through Cloud Control.
 		if !ok || !typ.Provisionable || name == "AWS::CloudFormation::Stack" {
 			continue
 		}
@@ -30,7 +30,8 @@ func TestWhatFnGetAttReadsIsInTheModel(t *testing.T) {
 			}
 		}
 	}
-	if slices.Sort(missing); !slices.Equal(missing, known) {
+	slices.Sort(missing)
+	if !slices.Equal(missing, known) {
 		t.Errorf("the model does not have %v", missing)
 	}
 	if types < 1500 {
@@ -38,8 +39,7 @@ func TestWhatFnGetAttReadsIsInTheModel(t *testing.T) {
 	}
 }
 
-// inModel reports whether the schema has the attribute among what is read: a read-only path, one above it or below it, or a
-// property.
+// inModel reports whether a read returns the attribute. It must be a property, a read-only path, or a parent or child of such a path.
 func inModel(typ *schema.Type, attribute string) bool {
 	top, _, _ := strings.Cut(attribute, ".")
 	return typ.Properties[top] != nil || slices.ContainsFunc(typ.ReadOnly, func(path string) bool {

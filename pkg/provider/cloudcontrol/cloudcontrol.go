@@ -51,14 +51,15 @@ var _ API = (*cloudcontrol.Client)(nil)
 
 var _ provider.Provider = (*Provider)(nil)
 
-// Provisionable is for provider.Registry. A type that the embedded index lacks is registered in the account: the plan has seen to that,
-// and to its handlers. A nested stack Cloud Control would hand to CloudFormation.
+// Provisionable reports whether Cloud Control can provision a type, for provider.Registry. A type that is not in the embedded index counts,
+// because the planner has checked that the account's registry has the type and its handlers. Nested stacks don't count, because Cloud Control
+// would deploy them with CloudFormation.
 func Provisionable(typeName string) bool {
 	t, embedded := schema.Lookup(typeName)
 	return !embedded || t.Provisionable && typeName != "AWS::CloudFormation::Stack"
 }
 
-// Cached is provider.Clients of this API.
+// Cached caches one client for each account and region. See provider.Clients.
 func Cached(build func(account, region string) API) func(account, region string) API {
 	return provider.Clients(build)
 }
@@ -88,7 +89,7 @@ type handle struct {
 // Delete implements provider.Provider.
 func (p *Provider) Delete(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	if req.FinalSnapshot != "" {
-		// DeleteResource takes no parameters of the service.
+		// DeleteResource has no service-specific parameters.
 		return provider.Progress{}, provider.NoFinalSnapshot(req, "Cloud Control")
 	}
 	out, err := p.Client(req.Account, req.Region).DeleteResource(ctx, &cloudcontrol.DeleteResourceInput{
@@ -125,7 +126,7 @@ func (p *Provider) Poll(ctx context.Context, req provider.Request, h provider.Ha
 	return p.progress(ctx, req, out.ProgressEvent, data)
 }
 
-// open reads a handle that this provider, in this or another process, has made.
+// open decodes a handle of this provider, which may come from another process.
 func open(req provider.Request, h provider.Handle) (handle, error) {
 	var data handle
 	if h.Provider != providerName || h.Version != handleVersion {
@@ -206,7 +207,9 @@ func (p *Provider) failed(ctx context.Context, req provider.Request, ev *types.P
 		RequestID: aws.ToString(ev.RequestToken),
 	}
 	if ev.OperationStatus == types.OperationStatusCancelComplete {
-		failure.Kind, failure.Code, failure.Message = provider.KindFailed, "Cancelled", "the Cloud Control request was cancelled"
+		failure.Kind = provider.KindFailed
+		failure.Code = "Cancelled"
+		failure.Message = "the Cloud Control request was cancelled"
 	}
 	switch {
 	case ev.Operation == types.OperationCreate:

@@ -14,11 +14,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// Coerce returns the properties in the JSON types that the resource's schema asks for. Templates write
-// numbers and booleans as strings and the other way round, which CloudFormation accepts and Cloud Control
-// does not; an object where the schema has a string becomes its JSON text. Nulls are dropped. What the
-// schema does not know, or what can't become what it asks for, stays as it is: the service then says so.
-// The result shares no map or list with props, except inside free JSON.
+// Coerce converts properties to the JSON types in the resource's schema. Templates write numbers and booleans as strings and vice versa, which
+// CloudFormation accepts and Cloud Control does not. An object is encoded as JSON where the schema has a string, and nulls are dropped.
+// Unknown properties and values that can't be converted are left for the service to reject. The result shares no map or list with props,
+// except inside free-form JSON.
 func Coerce(typeName string, props map[string]any) map[string]any {
 	t := provider.Request{Type: typeName}.Schema()
 	return coerceObject(t, t.Properties, props)
@@ -105,8 +104,8 @@ func coerce(t *schema.Type, p *schema.Property, v any) any {
 	return v
 }
 
-// coerceUnion follows the alternative that the value fits as it is, or else the first one that it can be made
-// to fit. Of several objects the one that knows all members wins.
+// coerceUnion uses the alternative that the value already fits, or else the first one that it can be converted to. Among object types, it
+// prefers one that has all the value's fields.
 func coerceUnion(t *schema.Type, p *schema.Property, v any) any {
 	for _, alt := range p.Alternatives {
 		if fits(t, alt, v) {
@@ -128,8 +127,7 @@ func coerceUnion(t *schema.Type, p *schema.Property, v any) any {
 	return v
 }
 
-// fits reports whether a value has the JSON type of a property: for lists and objects also that of what is in it,
-// one level deep.
+// fits reports whether a value has the JSON type of a property. It checks the contents of lists and objects one level deep.
 func fits(t *schema.Type, p *schema.Property, v any) bool {
 	if p == nil || p.Kind == schema.KindJSON {
 		return true
@@ -170,7 +168,7 @@ func fits(t *schema.Type, p *schema.Property, v any) bool {
 	return false
 }
 
-// sameShape reports whether a value is an object, list or scalar as the property is.
+// sameShape reports whether a value and a property are both objects, both lists or both scalars.
 func sameShape(p *schema.Property, v any) bool {
 	if p == nil || p.Kind == schema.KindJSON || p.Kind == schema.KindUnion {
 		return true
@@ -198,8 +196,8 @@ func toText(v any) any {
 	return v
 }
 
-// toNumber reads the ways in which templates write numbers as text: "5", " 5", "+5", "007", "1e3", ".5". What has
-// no JSON number (infinities, hexadecimals) is none.
+// toNumber parses the numeric strings that templates use: "5", " 5", "+5", "007", "1e3", ".5". It rejects infinities and hexadecimal numbers,
+// which JSON does not have.
 func toNumber(s string) (json.Number, bool) {
 	s = strings.TrimSpace(s)
 	if isNumber(s) {

@@ -17,7 +17,7 @@ func object(t testing.TB, text string) map[string]any {
 	t.Helper()
 	m, err := decode(text)
 	if err != nil {
-		t.Fatalf("%s: %v", text, err)
+		t.Fatalf("parsing %s: %v", text, err)
 	}
 	return m
 }
@@ -56,7 +56,7 @@ func TestCoerceGivesWhatTheSchemaAsksFor(t *testing.T) {
 			in := object(t, c.in)
 			before, _ := encode(in)
 			if diff := cmp.Diff(object(t, c.want), Coerce(c.typ, in)); diff != "" {
-				t.Error(diff)
+				t.Errorf("unexpected result (-want +got):\n%s", diff)
 			}
 			if after, _ := encode(in); after != before {
 				t.Error("the argument has changed")
@@ -70,8 +70,11 @@ func TestCoerceFollowsTheAlternativeThatFits(t *testing.T) {
 		"Small": {Properties: map[string]*schema.Property{"Size": {Kind: schema.KindInteger}}},
 		"Large": {Properties: map[string]*schema.Property{"Size": {Kind: schema.KindString}, "Unit": {Kind: schema.KindString}}},
 	}}
-	text, number, boolean := &schema.Property{Kind: schema.KindString}, &schema.Property{Kind: schema.KindInteger}, &schema.Property{Kind: schema.KindBoolean}
-	small, large := &schema.Property{Kind: schema.KindObject, Ref: "Small"}, &schema.Property{Kind: schema.KindObject, Ref: "Large"}
+	text := &schema.Property{Kind: schema.KindString}
+	number := &schema.Property{Kind: schema.KindInteger}
+	boolean := &schema.Property{Kind: schema.KindBoolean}
+	small := &schema.Property{Kind: schema.KindObject, Ref: "Small"}
+	large := &schema.Property{Kind: schema.KindObject, Ref: "Large"}
 	list := func(of *schema.Property) *schema.Property { return &schema.Property{Kind: schema.KindList, Elem: of} }
 	union := func(of ...*schema.Property) *schema.Property {
 		return &schema.Property{Kind: schema.KindUnion, Alternatives: of}
@@ -100,7 +103,7 @@ func TestCoerceFollowsTheAlternativeThatFits(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			wrapped := object(t, `{"v":`+c.in+`}`)
 			if diff := cmp.Diff(object(t, `{"v":`+c.want+`}`)["v"], coerce(typ, c.p, wrapped["v"])); diff != "" {
-				t.Error(diff)
+				t.Errorf("unexpected result (-want +got):\n%s", diff)
 			}
 		})
 	}
@@ -115,7 +118,7 @@ func TestCoerceIsIdempotent(t *testing.T) {
 		props := drawObject(rt, typ, &typ.Definition, 3)
 		once := Coerce(name, props)
 		if diff := cmp.Diff(once, Coerce(name, once)); diff != "" {
-			rt.Fatal(diff)
+			rt.Fatalf("unexpected result (-want +got):\n%s", diff)
 		}
 		text, err := encode(once)
 		if err != nil {
@@ -127,7 +130,7 @@ func TestCoerceIsIdempotent(t *testing.T) {
 	})
 }
 
-// drawObject makes properties of the right shape whose scalars are written in any way.
+// drawObject generates properties that have the schema's structure, with scalars of any JSON type.
 func drawObject(rt *rapid.T, t *schema.Type, def *schema.Definition, depth int) map[string]any {
 	out := map[string]any{}
 	var names []string
@@ -179,6 +182,6 @@ func sortedStrings(names []string) []string {
 func TestEncodeWritesTextAsItIs(t *testing.T) {
 	got, err := encode(map[string]any{"b": "<&>", "a": json.Number("1.50")})
 	if err != nil || got != `{"a":1.50,"b":"<&>"}` || strings.HasSuffix(got, "\n") {
-		t.Errorf("%q, %v", got, err)
+		t.Errorf("got %q, %v; want 1.50 and <&> unchanged, without a final newline", got, err)
 	}
 }

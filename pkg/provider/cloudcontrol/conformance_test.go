@@ -39,7 +39,7 @@ func serve(t testing.TB, opts sandbox.Options) string {
 	return endpoint
 }
 
-// open returns the provider on the real client, as a process has it.
+// open returns a new provider that uses the real SDK client.
 func open(endpoint string, clk clock.Clock) *cloudcontrol.Provider {
 	shared := sandbox.NewHTTPClient()
 	return &cloudcontrol.Provider{Clock: clk, Client: cloudcontrol.Cached(func(account, region string) cloudcontrol.API {
@@ -51,8 +51,7 @@ func open(endpoint string, clk clock.Clock) *cloudcontrol.Provider {
 	})}
 }
 
-// TestConformance plays the life of resources through the real Cloud Control client: with operations that take their
-// time, and with instant ones.
+// TestConformance runs the lifecycle of resources through the real Cloud Control client, with both slow and instant operations.
 func TestConformance(t *testing.T) {
 	t.Run("operations take time", func(t *testing.T) {
 		clk := clock.NewFake(start)
@@ -72,8 +71,8 @@ func subject(endpoint string, clk clock.Clock, pass func(time.Duration)) provide
 	}
 }
 
-// cases are types with each peculiarity: names and random ids, composite identifiers, write-only, create-only and
-// read-only parts, text where templates write numbers.
+// cases covers custom names, generated IDs, composite identifiers, write-only, create-only and read-only properties, and strings that
+// templates write as numbers.
 func cases(t testing.TB) []providertest.Case {
 	p := func(text string) map[string]any { return providertest.Properties(t, text) }
 	return []providertest.Case{
@@ -188,19 +187,21 @@ func cases(t testing.TB) []providertest.Case {
 	}
 }
 
-// A deletion of what its owner has taken along is done: nobody has to know in which order services delete.
-func TestWhatWentWithItsOwnerIsDone(t *testing.T) {
+// Deleting a resource that was already deleted with its parent succeeds, so the engine need not know which deletes cascade.
+func TestDeletingTheChildOfADeletedParentSucceeds(t *testing.T) {
 	clk := clock.NewFake(start)
 	p := open(serve(t, sandbox.Options{Clock: clk}), clk)
 	do := func(step func(context.Context, provider.Request) (provider.Progress, error), req provider.Request) provider.Progress {
 		t.Helper()
-		req.Account, req.Region, req.LogicalID = account, region, req.Type
+		req.Account = account
+		req.Region = region
+		req.LogicalID = req.Type
 		progress, err := step(t.Context(), req)
 		for err == nil && !progress.Done {
 			progress, err = p.Poll(t.Context(), req, *progress.Handle)
 		}
 		if err != nil {
-			t.Fatalf("%s: %v", req.Type, err)
+			t.Fatalf("the operation on %s failed: %v", req.Type, err)
 		}
 		return progress
 	}

@@ -13,8 +13,8 @@ import (
 // HandlerKind is the kind of a handler error code that an operation ("CREATE", "UPDATE", "DELETE") failed with,
 // KindFailed for an unknown one.
 //
-// ResourceConflict means that the resource can't be acted upon at the moment. What stands in the way of a deletion
-// is somebody who uses the resource; of anything else, another operation that will be over.
+// ResourceConflict means that the resource can't be changed at the moment. In a delete, the cause is that something still uses the resource.
+// Otherwise it is a concurrent operation, which will end.
 func HandlerKind(operation, code string) provider.Kind {
 	if code == string(types.HandlerErrorCodeResourceConflict) && operation != string(types.OperationDelete) {
 		return provider.KindConflict
@@ -58,7 +58,7 @@ var handlerKinds = map[types.HandlerErrorCode]provider.Kind{
 // https://docs.aws.amazon.com/cloudcontrolapi/latest/APIReference/API_CreateResource.html#API_CreateResource_Errors
 // https://docs.aws.amazon.com/cloudcontrolapi/latest/APIReference/CommonErrors.html
 //
-// A request token that is not known says nothing about the resource: it is not KindNotFound.
+// An unknown request token is not KindNotFound, because it does not mean that the resource is missing.
 var apiKinds = map[string]provider.Kind{
 	"AlreadyExistsException":          provider.KindAlreadyExists,
 	"ClientTokenConflictException":    provider.KindTokenConflict,
@@ -110,20 +110,21 @@ var apiKinds = map[string]provider.Kind{
 	"UnknownOperationException":   provider.KindUnsupported,
 }
 
-// wrap classifies an error of the API call itself. Where the service has not taken the call, or its answer is lost, the
-// error is undecided: there is no request under the token that has failed, and there may be one that goes on.
+// wrap classifies an error of the API call itself. The error is Undecided if the service did not accept the call or the response was lost. No
+// request with this token has failed then, and one may be in progress.
 func wrap(err error) error {
 	e := classified(err)
 	e.Undecided = e.Kind == provider.KindUnavailable || e.Kind == provider.KindThrottled
 	return e
 }
 
-// classified tells an error by its code, else by the HTTP status, else as a service that did not answer: the connection
-// failed, or the deadline ended the call.
+// classified classifies an error by its code, or else by its HTTP status. Without either, the connection failed or timed out,
+// and the kind is KindUnavailable.
 func classified(err error) *provider.Error {
 	e := &provider.Error{Kind: provider.KindUnavailable, Err: err}
 	if api, ok := errors.AsType[smithy.APIError](err); ok {
-		e.Code, e.Message = api.ErrorCode(), api.ErrorMessage()
+		e.Code = api.ErrorCode()
+		e.Message = api.ErrorMessage()
 		e.Kind = APIKind(e.Code)
 	}
 	var rid interface{ ServiceRequestID() string }
@@ -143,7 +144,8 @@ func classified(err error) *provider.Error {
 		}
 	}
 	if _, ok := errors.AsType[smithy.InvalidParamsError](err); ok {
-		e.Kind, e.Code = provider.KindInvalid, "InvalidParams"
+		e.Kind = provider.KindInvalid
+		e.Code = "InvalidParams"
 	}
 	return provider.Refined(e)
 }

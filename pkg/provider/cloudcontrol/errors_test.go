@@ -17,7 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// exceptions are all that the client's API model knows.
+// exceptions lists all exceptions in the client's API model.
 var exceptions = map[smithy.APIError]provider.Kind{
 	&types.AlreadyExistsException{}:          provider.KindAlreadyExists,
 	&types.ClientTokenConflictException{}:    provider.KindTokenConflict,
@@ -135,13 +135,13 @@ func TestEveryHandlerCodeHasItsKind(t *testing.T) {
 	}
 }
 
-// Whatever a service says is in Message, which the caller masks; nothing else of it is in the text.
+// The only text from the service in an error is Message, which the caller redacts.
 func TestTheTextIsCodeAndMessage(t *testing.T) {
 	err := wrap(response(400, "request-1", &types.InvalidRequestException{Message: ptr("bad size")}))
 	if got := err.Error(); got != "InvalidRequestException: bad size" {
-		t.Errorf("%q", got)
+		t.Errorf("got %q, want only the code and the message", got)
 	}
 	if got := wrap(errors.New("connection refused")).Error(); !strings.Contains(got, "connection refused") || !strings.HasPrefix(got, "Unavailable") {
-		t.Errorf("%q", got)
+		t.Errorf("got %q, want Unavailable and the cause", got)
 	}
 }

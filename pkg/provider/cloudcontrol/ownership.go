@@ -15,8 +15,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// created reports whether a resource with an identifier, if there is one, comes from this create. Either the identifier was free just before
-// the request, or AWS has generated it.
+// created reports whether a resource with this identifier can only come from this create. That is so if the identifier was free just before
+// the request, or if AWS generated it.
 func created(req provider.Request, h handle, id string) bool {
 	switch {
 	case id == "", h.Name == nameTaken:
@@ -88,13 +88,13 @@ func generated(req provider.Request, id string) bool {
 	return false
 }
 
-// words returns the runs of letters and digits in a text, in lower case, each between two spaces of its own.
+// words returns the runs of letters and digits in text, in lowercase, with a space added on both sides of each.
 func words(text string) string {
 	runs := strings.FieldsFunc(strings.ToLower(text), func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
 	return " " + cmp.Or(strings.Join(runs, "  "), "-") + " "
 }
 
-// random reports whether a word of an identifier can't be a constant such as "default", or a part of the type's name.
+// random reports whether a word of an identifier looks generated, unlike a constant such as "default" or a part of the type's name.
 func random(typeName, word string) bool {
 	const longerThanConstants = 10
 	if strings.Trim(word, "0123456789") == "" {

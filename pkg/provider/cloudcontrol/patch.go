@@ -83,7 +83,7 @@ func (p *patcher) value(at []string, was, is, live any, edited bool) {
 	was = livemodel.Sendable(p.t, was, at)
 	is = livemodel.Sendable(p.t, is, at)
 	if live == nil {
-		// Cloud Control takes any create-only value that its read lacks for a change.
+		// Cloud Control treats a create-only value as changed if the live model lacks it.
 		was = livemodel.Without(was, at, p.createOnly)
 		is = livemodel.Without(is, at, p.createOnly)
 	}

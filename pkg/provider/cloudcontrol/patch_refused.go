@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// dropRefused takes the values out of the model that the type's update handler is known to refuse.
+// dropRefused removes the values from the model that the type's update handler is known to reject.
 func (p *patcher) dropRefused(live map[string]any) {
 	for _, refused := range p.rules.Refused {
 		at := strings.Split(refused.Path, "/")

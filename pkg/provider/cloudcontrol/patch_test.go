@@ -50,8 +50,8 @@ func TestPatch(t *testing.T) {
 		name, previous, desired string
 		live                    string // what was read last; "" when that is not known
 		want                    string // the operations: "set A", "remove B"
-		// on is the live model when the patch is applied, result what the service then has to make true. Both default
-		// to previous and desired.
+		// on is the live model that the patch is applied to, and result is the expected model afterwards. They default to
+		// previous and desired.
 		on, result string
 	}{
 		{name: "nothing changed", previous: `{"A":1,"B":{"C":[1,2]}}`, desired: `{"A":1,"B":{"C":[1,2]}}`},
@@ -132,7 +132,7 @@ func TestPatch(t *testing.T) {
 				result = c.desired
 			}
 			if diff := cmp.Diff(object(t, result), apply(t, object(t, on), ops)); diff != "" {
-				t.Error(diff)
+				t.Errorf("unexpected result (-want +got):\n%s", diff)
 			}
 		})
 	}
@@ -145,18 +145,18 @@ func TestPatchWithoutASchema(t *testing.T) {
 	}
 }
 
-// Values of operations survive the encoding, also those that are empty.
+// The encoding keeps empty values.
 func TestPatchOperationsKeepEmptyValues(t *testing.T) {
 	for _, v := range []any{false, "", json.Number("0"), []any{}, map[string]any{}} {
 		got, err := encode(PatchOperation{Op: "add", Path: "/A", Value: v})
 		if err != nil || !strings.Contains(got, `"value":`) {
-			t.Errorf("%v: %s, %v", v, got, err)
+			t.Errorf("%v: got %s, %v; want an operation with a value", v, got, err)
 		}
 	}
 }
 
-// For types without special paths, applying the patch to the previous properties gives the desired ones, and to what
-// somebody has removed a property from, too.
+// For types without special paths, applying the patch to the previous properties gives the desired ones. That also holds if somebody has
+// removed a property from the live model.
 func TestApplyingThePatchGivesTheDesiredProperties(t *testing.T) {
 	scalar := rapid.Custom(func(rt *rapid.T) any {
 		switch rapid.IntRange(0, 3).Draw(rt, "kind") {
@@ -229,7 +229,7 @@ func TestAPatchNeverNamesWhatCannotBeSet(t *testing.T) {
 			path := strings.TrimPrefix(op.Path, "/")
 			for _, never := range append(append([]string{}, typ.CreateOnly...), typ.ReadOnly...) {
 				if path == never {
-					rt.Fatalf("%s %s", op.Op, op.Path)
+					rt.Fatalf("got the operation %s %s, want none on a create-only or read-only path", op.Op, op.Path)
 				}
 			}
 		}

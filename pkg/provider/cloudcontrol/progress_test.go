@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// scripted answers every mutation and status with event, and every read with model or its error.
+// scripted responds to every write and status request with event, and to every read with model or readErr.
 type scripted struct {
 	event   *types.ProgressEvent
 	model   string
@@ -30,12 +30,16 @@ type scripted struct {
 }
 
 func (s *scripted) CreateResource(_ context.Context, in *api.CreateResourceInput, _ ...func(*api.Options)) (*api.CreateResourceOutput, error) {
-	s.calls, s.desired, s.token = append(s.calls, "create"), *in.DesiredState, *in.ClientToken
+	s.calls = append(s.calls, "create")
+	s.desired = *in.DesiredState
+	s.token = *in.ClientToken
 	return &api.CreateResourceOutput{ProgressEvent: s.event}, nil
 }
 
 func (s *scripted) UpdateResource(_ context.Context, in *api.UpdateResourceInput, _ ...func(*api.Options)) (*api.UpdateResourceOutput, error) {
-	s.calls, s.patch, s.token = append(s.calls, "update "+*in.Identifier), *in.PatchDocument, *in.ClientToken
+	s.calls = append(s.calls, "update "+*in.Identifier)
+	s.patch = *in.PatchDocument
+	s.token = *in.ClientToken
 	if len(s.updateErrs) > 0 {
 		err := s.updateErrs[0]
 		s.updateErrs = s.updateErrs[1:]
@@ -45,7 +49,8 @@ func (s *scripted) UpdateResource(_ context.Context, in *api.UpdateResourceInput
 }
 
 func (s *scripted) DeleteResource(_ context.Context, in *api.DeleteResourceInput, _ ...func(*api.Options)) (*api.DeleteResourceOutput, error) {
-	s.calls, s.token = append(s.calls, "delete "+*in.Identifier), *in.ClientToken
+	s.calls = append(s.calls, "delete "+*in.Identifier)
+	s.token = *in.ClientToken
 	return &api.DeleteResourceOutput{ProgressEvent: s.event}, nil
 }
 
@@ -78,7 +83,8 @@ func event(operation types.Operation, status types.OperationStatus, identifier s
 
 func failedEvent(operation types.Operation, code types.HandlerErrorCode, identifier string) *types.ProgressEvent {
 	e := event(operation, types.OperationStatusFailed, identifier)
-	e.ErrorCode, e.StatusMessage = code, ptr("what the handler says")
+	e.ErrorCode = code
+	e.StatusMessage = ptr("what the handler says")
 	return e
 }
 
@@ -97,7 +103,7 @@ func TestAStepStartsARequestUnderItsToken(t *testing.T) {
 	s.event.RetryAfter = ptr(now.Add(4 * time.Second))
 	p, err := with(s).Create(t.Context(), queue)
 	if err != nil || p.Done || p.Handle == nil || p.RetryAfter != 4*time.Second || p.PhysicalID != "" {
-		t.Fatalf("%+v, %v", p, err)
+		t.Fatalf("got %+v, %v; want a handle, a delay of 4s and no physical ID", p, err)
 	}
 	if s.token != "token-1" || s.desired != `{"DelaySeconds":5,"QueueName":"q"}` {
 		t.Errorf("token %q, desired state %s", s.token, s.desired)
@@ -108,23 +114,24 @@ func TestAStepStartsARequestUnderItsToken(t *testing.T) {
 	// The hint lies in the past: poll at once.
 	s.event.RetryAfter = ptr(now.Add(-time.Second))
 	if p, err = with(s).Poll(t.Context(), queue, *p.Handle); err != nil || p.Done || p.RetryAfter != 0 {
-		t.Errorf("%+v, %v", p, err)
+		t.Errorf("got %+v, %v; want an unfinished operation without a delay", p, err)
 	}
 	// No hint.
 	s.event.RetryAfter = nil
 	if p, err = with(s).Poll(t.Context(), queue, *p.Handle); err != nil || p.RetryAfter != time.Second {
-		t.Errorf("%+v, %v", p, err)
+		t.Errorf("got %+v, %v; want a delay of 1s", p, err)
 	}
-	s.event, s.model = event(types.OperationCreate, types.OperationStatusSuccess, "url"), `{"Arn":"a","DelaySeconds":5}`
+	s.event = event(types.OperationCreate, types.OperationStatusSuccess, "url")
+	s.model = `{"Arn":"a","DelaySeconds":5}`
 	if p, err = with(s).Poll(t.Context(), queue, *p.Handle); err != nil || !p.Done || p.PhysicalID != "url" || p.Attributes["Arn"] != "a" || p.Attributes["DelaySeconds"] != json.Number("5") {
-		t.Errorf("%+v, %v", p, err)
+		t.Errorf("got %+v, %v; want the finished resource url with its attributes", p, err)
 	}
 	if got := strings.Join(s.calls, ", "); got != "get "+queueURL+", create, status request-1, status request-1, status request-1, get url" {
 		t.Errorf("the calls are %s", got)
 	}
 }
 
-func TestAFailedStepNamesWhatItHasLeft(t *testing.T) {
+func TestAFailedStepNamesTheResourceThatItLeft(t *testing.T) {
 	cases := []struct {
 		name  string
 		event *types.ProgressEvent
@@ -160,19 +167,19 @@ func TestAFailedStepNamesWhatItHasLeft(t *testing.T) {
 	}
 }
 
-func TestADeletionOfWhatIsGoneIsDone(t *testing.T) {
+func TestDeletingAMissingResourceSucceeds(t *testing.T) {
 	s := &scripted{event: failedEvent(types.OperationDelete, types.HandlerErrorCodeNotFound, "")}
 	req := queue
 	req.PhysicalID = "url"
 	if p, err := with(s).Delete(t.Context(), req); err != nil || !p.Done || p.PhysicalID != "url" {
-		t.Errorf("%+v, %v", p, err)
+		t.Errorf("got %+v, %v; want a finished delete of url", p, err)
 	}
 }
 
 func TestACancellationUnderWayIsPolled(t *testing.T) {
 	s := &scripted{event: event(types.OperationCreate, types.OperationStatusCancelInProgress, "igw-0a1b")}
 	if p, err := with(s).Create(t.Context(), gateway); err != nil || p.Handle == nil || p.PhysicalID != "igw-0a1b" {
-		t.Errorf("%+v, %v", p, err)
+		t.Errorf("got %+v, %v; want a handle for igw-0a1b", p, err)
 	}
 }
 
@@ -193,11 +200,11 @@ func TestAResourceThatCannotBeReadBack(t *testing.T) {
 		}
 		s.readErr = code("ResourceNotFoundException") // not consistent yet
 		if p, err = with(s).Poll(t.Context(), vpc, *p.Handle); err != nil || p.Done {
-			t.Fatalf("%+v, %v", p, err)
+			t.Fatalf("got %+v, %v; want an unfinished operation", p, err)
 		}
 		s.readErr = nil
 		if p, err = with(s).Poll(t.Context(), vpc, *p.Handle); err != nil || !p.Done || p.PhysicalID != "vpc-1" {
-			t.Errorf("%+v, %v", p, err)
+			t.Errorf("got %+v, %v; want the finished resource vpc-1", p, err)
 		}
 	})
 	t.Run("never", func(t *testing.T) {
@@ -218,17 +225,18 @@ func TestAResourceThatCannotBeReadBack(t *testing.T) {
 		_, err := with(s).Create(t.Context(), vpc)
 		var e *provider.Error
 		if !errors.As(err, &e) || e.PhysicalID != "vpc-1" || !provider.IsAccessDenied(err) {
-			t.Errorf("%+v", e)
+			t.Errorf("got %+v, want AccessDenied with the physical ID vpc-1", e)
 		}
 	})
 	t.Run("an update leaves nothing to name", func(t *testing.T) {
 		s := &scripted{event: event(types.OperationUpdate, types.OperationStatusSuccess, "vpc-1"), readErr: code("AccessDeniedException")}
 		req := vpc
-		req.PhysicalID, req.Previous = "vpc-1", map[string]any{}
+		req.PhysicalID = "vpc-1"
+		req.Previous = map[string]any{}
 		_, err := with(s).Update(t.Context(), req)
 		var e *provider.Error
 		if !errors.As(err, &e) || e.PhysicalID != "" || !provider.IsAccessDenied(err) {
-			t.Errorf("%+v", e)
+			t.Errorf("got %+v, want AccessDenied without a physical ID", e)
 		}
 	})
 	t.Run("a model that is no object", func(t *testing.T) {
@@ -236,7 +244,7 @@ func TestAResourceThatCannotBeReadBack(t *testing.T) {
 		_, err := with(s).Create(t.Context(), vpc)
 		var e *provider.Error
 		if !errors.As(err, &e) || e.PhysicalID != "vpc-1" || e.Kind != provider.KindFailed {
-			t.Errorf("%+v", e)
+			t.Errorf("got %+v, want Failed with the physical ID vpc-1", e)
 		}
 	})
 }
@@ -248,20 +256,21 @@ func TestAnUpdateSendsAPatch(t *testing.T) {
 	req.Previous = map[string]any{"QueueName": "q", "DelaySeconds": json.Number("4"), "VisibilityTimeout": "60"}
 	p, err := with(s).Update(t.Context(), req)
 	if err != nil || !p.Done || p.PhysicalID != "url" {
-		t.Fatalf("%+v, %v", p, err)
+		t.Fatalf("got %+v, %v; want a finished update of url", p, err)
 	}
 	if want := `[{"op":"add","path":"/DelaySeconds","value":5},{"op":"add","path":"/VisibilityTimeout","value":60},{"op":"remove","path":"/VisibilityTimeout"}]`; s.patch != want || s.token != "token-1" {
 		t.Errorf("the patch is %s under %s", s.patch, s.token)
 	}
 	// "5" was recorded, 5 is desired: there is nothing to send.
 	s.calls = nil
-	req.Previous, req.Properties = req.Properties, map[string]any{"QueueName": "q", "DelaySeconds": json.Number("5")}
+	req.Previous = req.Properties
+	req.Properties = map[string]any{"QueueName": "q", "DelaySeconds": json.Number("5")}
 	if p, err = with(s).Update(t.Context(), req); err != nil || !p.Done || strings.Join(s.calls, ", ") != "get url" {
-		t.Errorf("%+v, %v, %v", p, err, s.calls)
+		t.Errorf("got %+v, %v, %v; want a finished update that only reads", p, err, s.calls)
 	}
 }
 
-func TestClientsAreMadeOnce(t *testing.T) {
+func TestClientsAreCached(t *testing.T) {
 	made := 0
 	clients := Cached(func(account, region string) API { made++; return &scripted{model: account + region} })
 	a, b, c := clients("1", "x"), clients("1", "x"), clients("1", "y")
@@ -278,18 +287,18 @@ func TestADeletionWithAFinalSnapshotIsRefusedBeforeAnyCall(t *testing.T) {
 	}
 }
 
-func TestADeletionThatProtectionForbidsSaysSo(t *testing.T) {
+func TestDeletionProtectionIsReported(t *testing.T) {
 	for _, code := range []types.HandlerErrorCode{types.HandlerErrorCodeInvalidRequest, types.HandlerErrorCodeGeneralServiceException, types.HandlerErrorCodeResourceConflict} {
 		s := &scripted{event: failedEvent(types.OperationDelete, code, "db")}
 		s.event.StatusMessage = ptr("Cannot delete protected DB Instance, please disable deletion protection and try again. (Service: Rds, Status Code: 400, Request ID: x)")
 		_, err := with(s).Delete(t.Context(), provider.Request{Type: "AWS::RDS::DBInstance", PhysicalID: "db"})
 		if provider.KindOf(err) != provider.KindProtected || provider.Retryable(err) || !strings.Contains(err.Error(), "turn the protection off in the template") {
-			t.Errorf("%s: %v", code, err)
+			t.Errorf("%s: got %v, want a permanent Protected error with advice", code, err)
 		}
 	}
 }
 
-// Secrets Manager frees the name of a secret minutes after its deletion for good; nothing tells it from one that can be restored.
+// Secrets Manager frees a secret's name minutes after a delete without recovery. The error is the same as for a secret that can be restored.
 func TestASecretsNameThatIsBeingFreedIsTriedAgain(t *testing.T) {
 	for _, code := range []types.HandlerErrorCode{types.HandlerErrorCodeInvalidRequest, types.HandlerErrorCodeGeneralServiceException, types.HandlerErrorCodeAlreadyExists} {
 		e := failedEvent(types.OperationCreate, code, "")
@@ -298,7 +307,7 @@ func TestASecretsNameThatIsBeingFreedIsTriedAgain(t *testing.T) {
 			Type: "AWS::SecretsManager::Secret", LogicalID: "Partner", Token: "token-1", Properties: map[string]any{"Name": "partner", "Type": "partner"},
 		})
 		if provider.KindOf(err) != provider.KindRecentlyDeleted || !provider.Retryable(err) || !strings.Contains(err.Error(), "restore it, or delete it without recovery") {
-			t.Errorf("%s: %v", code, err)
+			t.Errorf("%s: got %v, want a retryable RecentlyDeleted error with advice", code, err)
 		}
 	}
 }

@@ -37,7 +37,7 @@ func (p *Provider) readBack(ctx context.Context, req provider.Request, id string
 	return provider.Progress{Done: true, PhysicalID: id, Attributes: found.Attributes, Observed: found.Properties}, nil
 }
 
-// transient reports whether it is worth delaying a request until a failed read works. A read handler that crashes usually always does.
+// transient reports whether it is worth delaying a request to retry a failed read. A read handler that crashes once tends to crash every time.
 func transient(err error) bool {
 	return provider.IsUndecided(err) && codeOf(err) != "HandlerInternalFailureException"
 }
@@ -88,7 +88,7 @@ func unread(req provider.Request, id string, attributes map[string]any, cause er
 	resource := intrinsic.Resource{Type: req.Type, PhysicalID: id, Properties: req.Properties, Attributes: attributes}
 	code := cmp.Or(codeOf(cause), string(provider.KindOf(cause)))
 	for _, name := range req.WantAttributes {
-		// A rollback wants everything that the state had, which includes the properties of the model.
+		// A rollback requests every attribute that the state had, which includes the properties of the model.
 		if _, known := intrinsic.Attribute(scope, resource, name); !known && (!req.Undoing || req.Schema().Attributes[name] != nil) {
 			return provider.Progress{}, &provider.Error{
 				Kind: provider.KindOf(cause), Code: code, Err: cause,

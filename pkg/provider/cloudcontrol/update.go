@@ -79,8 +79,8 @@ func (p *Provider) sendPatch(ctx context.Context, req provider.Request, patch []
 	}
 }
 
-// failedUpdate ends an update that AWS has refused. A handler that has refused an update often refuses its rollback too. The rollback has
-// then succeeded if the resource shows nothing of the update.
+// failedUpdate ends an update that AWS has rejected. A handler that rejected an update often rejects its rollback too. The rollback then
+// counts as a success if the live resource has none of the update's changes.
 func (p *Provider) failedUpdate(ctx context.Context, req provider.Request, failure *provider.Error) (provider.Progress, error) {
 	// A handler returns NotUpdatable before it changes anything, and would have returned it to every earlier attempt.
 	failure.NoEffect = failure.NoEffect || failure.Kind == provider.KindImmutable
@@ -95,7 +95,8 @@ func (p *Provider) failedUpdate(ctx context.Context, req provider.Request, failu
 	return live, nil
 }
 
-// reverted reports whether the live value shows that a change from one value to another is in effect. A write-only value shows nothing.
+// reverted reports whether the live value shows that a change from one value to another is in effect. It returns false for a write-only value,
+// which can't be checked.
 func reverted(t *schema.Type, at []string, from, to, live any) bool {
 	previous, wasObject := from.(map[string]any)
 	desired, isObject := to.(map[string]any)
