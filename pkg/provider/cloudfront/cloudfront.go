@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	return direct.NewService("cloudfront", cloudfront.NewFromConfig, errorKinds, distribution(), originAccessControl(), originAccessIdentity(), cachePolicy(), function())
 }
@@ -23,7 +23,7 @@ type (
 	facet = direct.Facet[*cloudfront.Client]
 )
 
-// errorKinds are the service's own codes.
+// errorKinds classifies the service's own error codes.
 // https://docs.aws.amazon.com/cloudfront/latest/APIReference/API_CreateDistribution.html#API_CreateDistribution_Errors
 var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindNotFound: "NoSuchDistribution NoSuchOriginAccessControl NoSuchCachePolicy NoSuchFunctionExists NoSuchResource " +
@@ -32,7 +32,7 @@ var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindDependencyViolation: "OriginAccessControlInUse CachePolicyInUse FunctionInUse CloudFrontOriginAccessIdentityInUse",
 	provider.KindConflict:            "PreconditionFailed InvalidIfMatchVersion DistributionNotDisabled",
 	provider.KindInvalid:             "InvalidArgument IllegalUpdate InconsistentQuantities InvalidViewerCertificate",
-	// The caller reference is this attempt's: it is looked for like one whose answer was lost.
+	// The caller reference is unique to this attempt, so the distribution is ours. It is looked up as after a lost response.
 	provider.KindUnavailable: "DistributionAlreadyExists",
 })
 
@@ -40,7 +40,7 @@ func arn(c *call, resource string) string {
 	return "arn:" + direct.Partition(c.Region) + ":cloudfront::" + c.Account + ":" + resource
 }
 
-// tagSet is nil where there are no tags.
+// tagSet converts tags for the SDK. It returns nil if there are none.
 func tagSet(tags map[string]string) *types.Tags {
 	if len(tags) == 0 {
 		return nil

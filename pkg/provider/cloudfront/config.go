@@ -11,7 +11,8 @@ type object = map[string]any
 // tenantOnly is the ConnectionMode of a distribution that refuses several settings, even at their defaults.
 const tenantOnly = "tenant-only"
 
-// configOf is a template's DistributionConfig as the service names it. An update has to state nearly everything, so all has its default.
+// configOf converts a template's DistributionConfig to the API's fields. It fills in all defaults, because an update requires
+// nearly every field.
 // https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-properties-cloudfront-distribution-distributionconfig.html
 func configOf(given any, reference string) object {
 	config := direct.Filled(given, object{
@@ -38,7 +39,7 @@ func configOf(given any, reference string) object {
 	return fill(config, "CustomErrorResponses/*", object{"ErrorCachingMinTTL": 300, "ResponseCode": "", "ResponsePagePath": ""})
 }
 
-// modernize writes the legacy members CNAMEs, CustomOrigin and S3Origin as what has followed them.
+// modernize converts the legacy fields CNAMEs, CustomOrigin and S3Origin to Aliases and Origins.
 func modernize(config object) {
 	if names := direct.Texts(config["CNAMEs"]); len(names) > 0 {
 		config["Aliases"] = direct.Models(append(direct.Texts(config["Aliases"]), names...))
@@ -70,7 +71,7 @@ func behavior(given any, standard bool) any {
 		b = direct.Filled(b, object{"SmoothStreaming": false, "TrustedSigners": []any{}})
 	}
 	if direct.Text(b["CachePolicyId"]) != "" {
-		// The policy supersedes them: CloudFormation takes both, the service does not.
+		// A cache policy supersedes these fields. CloudFormation accepts both together, but the API does not.
 		for _, name := range []string{"ForwardedValues", "MinTTL", "DefaultTTL", "MaxTTL"} {
 			delete(b, name)
 		}

@@ -17,7 +17,7 @@ func submit[In, Out any](ctx context.Context, call func(context.Context, *In, ..
 	return direct.Submit(ctx, call, in, values, nil)
 }
 
-// counted is a value of a template with its lists as a type of the SDK has them.
+// counted converts the lists in a template's value to Items and Quantity, where the SDK type t requires that.
 func counted(v any, t reflect.Type) any {
 	if t.Kind() == reflect.Pointer {
 		t = t.Elem()
@@ -46,7 +46,8 @@ func counted(v any, t reflect.Type) any {
 	}
 	if _, ok := t.FieldByName("Quantity"); ok {
 		items, _ := out["Items"].([]any)
-		if out["Quantity"] = len(items); len(items) == 0 {
+		out["Quantity"] = len(items)
+		if len(items) == 0 {
 			delete(out, "Items")
 		}
 		if _, ok := t.FieldByName("Enabled"); ok {
@@ -59,9 +60,9 @@ func counted(v any, t reflect.Type) any {
 // countedInTemplates are the lists that templates write as objects too.
 var countedInTemplates = []string{"OriginGroups", "Members", "StatusCodes", "GeoRestriction"}
 
-// uncounted is an answer with plain lists.
-func uncounted(answer any) map[string]any {
-	tree := direct.Tree(answer)
+// uncounted converts a response to JSON values, with plain lists instead of Items and Quantity.
+func uncounted(response any) map[string]any {
+	tree := direct.Tree(response)
 	uncount(tree)
 	return tree
 }
@@ -76,7 +77,8 @@ func uncount(v any) {
 		for name, e := range v {
 			uncount(e)
 			if list, ok := e.(map[string]any); ok && list["Quantity"] != nil && !slices.Contains(countedInTemplates, name) {
-				if v[name] = list["Items"]; name == "AllowedMethods" {
+				v[name] = list["Items"]
+				if name == "AllowedMethods" {
 					v["CachedMethods"] = list["CachedMethods"]
 				}
 			}

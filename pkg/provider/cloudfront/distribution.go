@@ -16,8 +16,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// distribution has its id and its domain name at once. Reaching the edge locations takes minutes and can't fail, so only
-// provider.WaitFull waits for it.
+// distribution waits for the deployment to the edge locations only with WaitFull. That takes minutes and can't fail, and the ID and domain
+// name are known immediately.
 func distribution() kind {
 	return kind{
 		Type: "AWS::CloudFront::Distribution", Identity: direct.ByToken, Deadline: 90 * time.Minute,
@@ -38,7 +38,7 @@ func distribution() kind {
 					return err
 				}
 				live := out.Distribution.DistributionConfig
-				// IPv6 is on in a distribution that is made without a word on it.
+				// IPv6 is enabled in a distribution that was created without this setting.
 				ipv6 := aws.ToBool(live.IsIPV6Enabled) || direct.Dig(c.Previous, "DistributionConfig/IPV6Enabled") != nil
 				config := configOf(c.Properties["DistributionConfig"], aws.ToString(live.CallerReference))
 				if config["ConnectionMode"] != tenantOnly {
@@ -76,7 +76,7 @@ func getDistribution(ctx context.Context, c *call) (*cloudfront.GetDistributionO
 	return c.Client.GetDistribution(ctx, &cloudfront.GetDistributionInput{Id: &c.PhysicalID})
 }
 
-// createDistribution writes the mark into the caller reference, so that it takes no tag.
+// createDistribution writes the mark into the caller reference, so that it needs no tag.
 func createDistribution(ctx context.Context, c *call) (string, error) {
 	values := object{"DistributionConfig": configOf(c.Properties["DistributionConfig"], c.Mark()+"-"+strconv.Itoa(c.Attempt))}
 	if tags := direct.TagModel(direct.TagsOf(c.Properties["Tags"])); tags != nil {
@@ -94,7 +94,7 @@ func createDistribution(ctx context.Context, c *call) (string, error) {
 	return aws.ToString(out.Distribution.Id), nil
 }
 
-// findDistribution reads those with the desired default origin: the list does not tell the caller reference.
+// findDistribution reads each distribution that has the desired default origin, because ListDistributions omits the caller reference.
 func findDistribution(ctx context.Context, c *call) (direct.Found, error) {
 	all, err := awscall.All(ctx, cloudfront.NewListDistributionsPaginator(c.Client, &cloudfront.ListDistributionsInput{}),
 		func(out *cloudfront.ListDistributionsOutput) []types.DistributionSummary {
@@ -116,7 +116,7 @@ func findDistribution(ctx context.Context, c *call) (direct.Found, error) {
 	return direct.Found{}, err
 }
 
-// deleteDistribution disables it, and deletes it when all edge locations know that.
+// deleteDistribution disables the distribution, and deletes it once that change has reached all edge locations.
 func deleteDistribution(ctx context.Context, c *call) error {
 	out, err := getDistribution(ctx, c)
 	if err != nil {
