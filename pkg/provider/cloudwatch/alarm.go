@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// alarmProperties are what one call puts: what it is not given goes back to its default.
+// alarmProperties are all set by PutMetricAlarm, which resets omitted fields to their defaults.
 // https://docs.aws.amazon.com/AmazonCloudWatch/latest/APIReference/API_PutMetricAlarm.html
 var alarmProperties = []string{
 	"ActionsEnabled", "AlarmActions", "AlarmDescription", "ComparisonOperator", "DatapointsToAlarm", "Dimensions", "EvaluateLowSampleCountPercentile",
@@ -20,7 +20,7 @@ var alarmProperties = []string{
 
 const recent = "too new: its defaults are not documented"
 
-// alarm: the service takes a put of a name that is taken for a change, so that it is looked for before.
+// alarm checks that the name is free before a create, because PutMetricAlarm overwrites an existing alarm.
 func alarm() direct.Kind[*cloudwatch.Client] {
 	return direct.Kind[*cloudwatch.Client]{
 		Type: "AWS::CloudWatch::Alarm", Identity: direct.ByName, LookFirst: true,
@@ -41,7 +41,7 @@ func alarm() direct.Kind[*cloudwatch.Client] {
 		Facets: []direct.Facet[*cloudwatch.Client]{
 			{
 				Properties: alarmProperties, Created: true,
-				// The call would make an alarm that is gone, without its tags.
+				// The read comes first, because PutMetricAlarm would recreate a deleted alarm without its tags.
 				Put: func(ctx context.Context, c *call) error {
 					if _, err := getAlarm(ctx, c, c.PhysicalID); err != nil {
 						return err

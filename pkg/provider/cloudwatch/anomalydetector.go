@@ -71,7 +71,8 @@ func detectorID(properties map[string]any) string {
 	for _, d := range list {
 		dimensions = append(dimensions, direct.Text(direct.Dig(d, "Name"))+"="+direct.Text(direct.Dig(d, "Value")))
 	}
-	if slices.Sort(dimensions); len(dimensions) > 0 {
+	slices.Sort(dimensions)
+	if len(dimensions) > 0 {
 		id += ":" + strings.Join(dimensions, ",")
 	}
 	return id
@@ -129,7 +130,7 @@ func readDetector(ctx context.Context, c *call) (direct.Live, error) {
 	return direct.Live{}, direct.NotFound("anomaly detector", c.PhysicalID)
 }
 
-// watches reports whether a live detector is the one of a metric.
+// watches reports whether a live detector belongs to a metric.
 func watches(c *call, live, metric map[string]any) bool {
 	if metric[metricMath] != nil {
 		return direct.Covers(c.Type, metricMath, live[metricMath], metric[metricMath])

@@ -16,7 +16,7 @@ import (
 
 type call = direct.Call[*cloudwatch.Client]
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	return direct.Service[*cloudwatch.Client]{
 		Name:   "monitoring",
@@ -26,13 +26,13 @@ func Service() direct.Set {
 	}
 }
 
-// NewClient makes a client that speaks, of the service's protocols, the one that emulators speak, too: what is tested is what
-// is deployed with.
+// NewClient returns a client that uses CloudWatch's JSON protocol. The emulators support that protocol too, so tests and real
+// deploys send the same requests.
 func NewClient(cfg aws.Config) *cloudwatch.Client {
 	return cloudwatch.NewFromConfig(cfg, func(o *cloudwatch.Options) { o.Protocol = awsjson.New10(schemas.GraniteServiceVersion20100801) })
 }
 
-// errorKinds are the service's own codes.
+// errorKinds classifies the service's own error codes.
 // https://docs.aws.amazon.com/AmazonCloudWatch/latest/APIReference/API_PutDashboard.html#API_PutDashboard_Errors
 var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindNotFound: "DashboardNotFoundError",
@@ -42,7 +42,7 @@ var errorKinds = direct.Codes(map[provider.Kind]string{
 func tag(k, v *string) types.Tag      { return types.Tag{Key: k, Value: v} }
 func pair(t types.Tag) (k, v *string) { return t.Key, t.Value }
 
-// arn is that of an alarm or a dashboard, which has no region.
+// arn returns the ARN of an alarm or a dashboard. A dashboard's ARN has no region.
 func arn(c *call, kind string) *string {
 	region := c.Region
 	if kind == "dashboard/" {

@@ -9,7 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// dashboard: as of an alarm, a put of a name that is taken is a change. A dashboard is known by its body.
+// dashboard checks that the name is free before a create, because PutDashboard overwrites an existing dashboard. After a lost response, the
+// dashboard is recognized by its body.
 func dashboard() direct.Kind[*cloudwatch.Client] {
 	return direct.Kind[*cloudwatch.Client]{
 		Type: "AWS::CloudWatch::Dashboard", Identity: direct.ByName, LookFirst: true,
@@ -63,7 +64,7 @@ func getDashboard(ctx context.Context, c *call, name string) (*cloudwatch.GetDas
 	return c.Client.GetDashboard(ctx, &cloudwatch.GetDashboardInput{DashboardName: &name})
 }
 
-// readDashboard asks for tags only where the record has some, or there is none.
+// readDashboard reads the tags only if the template or the state has some, or if the request has no properties.
 func readDashboard(ctx context.Context, c *call) (direct.Live, error) {
 	out, err := getDashboard(ctx, c, c.PhysicalID)
 	if err != nil {
