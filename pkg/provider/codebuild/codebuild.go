@@ -16,7 +16,7 @@ type (
 	doc  = mapped.Doc
 )
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	return mapped.Service("codebuild", []mapped.Refusal{
 		{Code: "InvalidInputException", Saying: "not authorized to perform", Is: provider.KindPropagation}, // the project's role
@@ -38,7 +38,8 @@ func project() mapped.Kind {
 		Reading: func(_ context.Context, _ *call, p doc) error {
 			mapped.Default(p, "BadgeEnabled", mapped.True(p, "badge/badgeEnabled"))
 			if hook := mapped.Object(p, "webhook"); len(hook) > 0 {
-				hook["Webhook"], p["Triggers"] = true, hook
+				hook["Webhook"] = true
+				p["Triggers"] = hook
 			}
 			return nil
 		},
@@ -60,7 +61,7 @@ func project() mapped.Kind {
 	)
 }
 
-// putWebhook makes a webhook anew for another repository or scope, which no update changes.
+// putWebhook recreates the webhook if its repository or scope changes, because UpdateWebhook can't change those.
 func (r projects) putWebhook(ctx context.Context, c *call) error {
 	was, is := mapped.True(c.Previous, "Triggers/Webhook"), mapped.True(c.Properties, "Triggers/Webhook")
 	moved := slices.ContainsFunc([]string{"Source/Location", "Triggers/ScopeConfiguration"}, func(path string) bool {
@@ -83,7 +84,7 @@ func (r projects) putWebhook(ctx context.Context, c *call) error {
 	return r.Do(ctx, c, "UpdateWebhook", mapped.Object(in, "", "ScopeConfiguration"))
 }
 
-// putTags replaces all tags, so it sends those of others, too.
+// putTags includes the tags that others have added, because UpdateProject replaces all tags.
 func (r projects) putTags(ctx context.Context, c *call) error {
 	live, err := r.Describe(ctx, c)
 	if err != nil {
