@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// client is updated whole: what is not sent goes back to its default.
+// client sends all properties in an update, because the API resets omitted ones to their defaults.
 func client() mapped.Kind {
 	r := &mapped.Resource{
 		Type: "AWS::Cognito::UserPoolClient", Identity: direct.ByMark, Name: "ClientName", Fixed: "GenerateSecret UserPoolId",
@@ -20,7 +20,7 @@ func client() mapped.Kind {
 		ID: "{UserPoolId}|{.ClientId}", Key: mapped.Templates{"UserPoolId": "{0,UserPoolId}", "ClientId": "{1}", "MaxResults": page},
 		Attributes: mapped.Templates{"ClientId": "{1}", "Name": "{.ClientName}", "ClientSecret": "{.ClientSecret}"},
 		Sending: func(_ context.Context, c *call, in doc) error {
-			if c.Removed("RefreshTokenValidity") { // the service keeps it; its default is 30 days
+			if c.Removed("RefreshTokenValidity") { // The service would keep the old value. The default is 30 days.
 				perDay := map[string]int{"hours": 24, "minutes": 24 * 60, "seconds": 24 * 3600}[mapped.Text(in, "TokenValidityUnits/RefreshToken")]
 				in["RefreshTokenValidity"] = 30 * max(perDay, 1)
 			}
@@ -28,7 +28,7 @@ func client() mapped.Kind {
 		},
 		Reading: func(_ context.Context, c *call, described doc) error {
 			described["GenerateSecret"] = mapped.Text(described, "ClientSecret") != ""
-			// Only the result of a create or an update is concealed before it is recorded.
+			// The engine redacts only the results of creates and updates, so a plain read masks the secret here.
 			if described["GenerateSecret"] == true && len(c.Properties) == 0 {
 				described["ClientSecret"] = secret.Mask
 			}
@@ -45,11 +45,12 @@ func client() mapped.Kind {
 	return k
 }
 
-// young is the age up to which a client with the template's name may be this operation's.
-const young = 20 * time.Minute
+// maxClientAge is the age up to which a client with the template's name may come from this operation.
+const maxClientAge = 20 * time.Minute
 
-// findClient: a client has neither tags nor a text for the mark, and many may have one name. A name that the operation has made up is proof.
-// With the template's, the client has to be young and as desired: an older twin is somebody's, perhaps the half that is being replaced.
+// findClient looks for the client of an earlier create. A client has no tags or description for the mark, and names are not unique. A name
+// that this operation generated identifies the client. With a custom name, the client must also be recent and have the desired properties. An
+// older match is another resource, perhaps the one that is being replaced.
 func findClient(ctx context.Context, r *mapped.Resource, c call) (direct.Found, error) {
 	items, err := r.Listed(ctx, &c)
 	for _, item := range items {
@@ -61,14 +62,14 @@ func findClient(ctx context.Context, r *mapped.Resource, c call) (direct.Found, 
 		if mapped.Absent(err) != nil {
 			return direct.Found{}, err
 		}
-		if err == nil && (!c.Has("ClientName") || time.Since(time.Unix(int64(mapped.Int(described, "CreationDate")), 0)) < young && asDesired(&c, described)) {
+		if err == nil && (!c.Has("ClientName") || time.Since(time.Unix(int64(mapped.Int(described, "CreationDate")), 0)) < maxClientAge && asDesired(&c, described)) {
 			return direct.Found{ID: c.PhysicalID}, nil
 		}
 	}
 	return direct.Found{}, err
 }
 
-// asDesired compares lists as sets: the service sorts them.
+// asDesired reports whether a client matches the template. It compares lists as sets, because the service sorts them.
 func asDesired(c *call, described doc) bool {
 	for name, want := range c.Properties {
 		have := described[name]

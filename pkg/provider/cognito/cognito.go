@@ -16,16 +16,16 @@ type (
 	doc  = mapped.Doc
 )
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
-	return mapped.Service("cognito-idp", refusals, userPool(), client(), domain())
+	return mapped.Service("cognito-idp", errorRules, userPool(), client(), domain())
 }
 
-var refusals = []mapped.Refusal{
+var errorRules = []mapped.Refusal{
 	{Code: "InvalidParameterException", Saying: "No such domain", Is: provider.KindNotFound},
 	{Code: "InvalidParameterException", Of: "CreateUserPoolDomain", Saying: "already exists", Is: provider.KindAlreadyExists},
 	{Code: "InvalidParameterException", Of: "CreateUserPoolDomain", Saying: "already associated", Is: provider.KindAlreadyExists},
-	{Code: "InvalidParameterException", Of: "AddCustomAttributes", Saying: "already", Is: provider.KindConflict}, // a late call has added it
+	{Code: "InvalidParameterException", Of: "AddCustomAttributes", Saying: "already", Is: provider.KindConflict}, // A delayed request has added the attribute.
 	{Code: "InvalidParameterException", Of: "AddCustomAttributes", Saying: "not unique", Is: provider.KindConflict},
 	{Code: "UserImportInProgressException", Is: provider.KindConflict},
 	{Code: "InvalidParameterException", Of: "Delete", Saying: "has a domain configured", Is: provider.KindDependencyViolation},
@@ -33,10 +33,10 @@ var refusals = []mapped.Refusal{
 	{Code: "NotAuthorizedException", Is: provider.KindAccessDenied},
 }
 
-// page is the most that a list gives at once.
+// page is the maximum page size of the list operations.
 const page = "60"
 
-// domain is waited for by default: a custom one can still fail. Its attribute is known at once.
+// domain waits by default until the domain is active, because a custom domain can still fail. Its attribute is available immediately.
 func domain() mapped.Kind {
 	r := &mapped.Resource{
 		Type: "AWS::Cognito::UserPoolDomain", Fixed: "Domain UserPoolId",
@@ -46,7 +46,8 @@ func domain() mapped.Kind {
 		Unhandled:  mapped.Unhandled("Routing", "failover between regions"),
 	}
 	k := r.Kind(r.Update("UpdateUserPoolDomain", "CustomDomainConfig ManagedLoginVersion", doc{"ManagedLoginVersion": 1}))
-	k.LookFirst, k.Deadline = true, 90*time.Minute
+	k.LookFirst = true
+	k.Deadline = 90 * time.Minute
 	k.Stable = func(ctx context.Context, c *call) (direct.Level, error) {
 		d, err := r.Describe(ctx, c)
 		switch state := mapped.Text(d, "Status"); state {

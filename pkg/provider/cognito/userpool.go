@@ -31,10 +31,11 @@ func userPool() mapped.Kind {
 			"newer than the provider":      "AcrConfiguration DcrConfiguration",
 		}),
 	}}
-	r.Sending, r.Reading = r.sending, r.reading
+	r.Sending = r.sending
+	r.Reading = r.reading
 	return r.Kind(
 		mapped.Facet{Properties: []string{"Schema"}, Created: true, Put: r.addAttributes},
-		// A factor has to go before what it needs does, and to come after it.
+		// An MFA factor must be disabled before its configuration is removed, and enabled after its configuration is added.
 		mapped.After("EnabledMfas MfaConfiguration", func(ctx context.Context, c *call) error {
 			if len(direct.Without(enabled(c.Properties), enabled(c.Previous))) > 0 && !c.Removed("SmsConfiguration") || len(enabled(c.Previous)) == 0 {
 				return nil
@@ -52,13 +53,14 @@ func userPool() mapped.Kind {
 	)
 }
 
-// sending: an update resets what it is not sent, so it repeats what other calls have set.
+// sending adds the settings that other calls manage to an update, because UpdateUserPool resets omitted fields.
 // https://docs.aws.amazon.com/cognito-user-identity-pools/latest/APIReference/API_UpdateUserPool.html
 func (r pool) sending(ctx context.Context, c *call, in doc) error {
-	if mapped.Move(in, "Name", "PoolName"); mapped.Creating(c) {
+	mapped.Move(in, "Name", "PoolName")
+	if mapped.Creating(c) {
 		return nil
 	}
-	// Cognito describes a pool with both of these and rejects an update that has both, as that of a drift revert would.
+	// Cognito returns both of these fields but rejects an update that has both, which a drift revert would send.
 	if mapped.Text(in, "Policies/PasswordPolicy/TemporaryPasswordValidityDays") != "" && in["AdminCreateUserConfig"] != nil {
 		in["AdminCreateUserConfig"] = mapped.Object(in, "AdminCreateUserConfig", "UnusedAccountValidityDays")
 	}
@@ -75,7 +77,7 @@ func (r pool) sending(ctx context.Context, c *call, in doc) error {
 	return err
 }
 
-// enabled are the second factors. A template that asks for one and names none means text messages.
+// enabled returns the enabled MFA factors. If a template turns MFA on without naming a factor, the factor is SMS.
 func enabled(p doc) []string {
 	switch {
 	case cmp.Or(mapped.Text(p, "MfaConfiguration"), "OFF") == "OFF":
@@ -115,7 +117,7 @@ func (r pool) putFactors(ctx context.Context, c *call) error {
 	return r.Do(ctx, c, "SetUserPoolMfaConfig", in)
 }
 
-// byName has the attributes of users by what templates call them.
+// byName indexes user attributes by their names in templates, which have no "dev:" or "custom:" prefix.
 func byName(attributes []any) map[string]doc {
 	out := map[string]doc{}
 	for _, a := range attributes {
@@ -126,14 +128,15 @@ func byName(attributes []any) map[string]doc {
 	return out
 }
 
-// addAttributes: the service can neither change nor remove an attribute. One that the template no longer gives stays, or its addition could
-// not be rolled back.
+// addAttributes adds new user attributes. Cognito can't change or remove one. Removing an attribute from the template is ignored, because
+// otherwise the update that added it could not be rolled back.
 func (r pool) addAttributes(ctx context.Context, c *call) error {
 	described, err := r.Describe(ctx, c)
 	if err != nil {
 		return err
 	}
-	before, live := byName(mapped.List(c.Previous, "Schema")), byName(mapped.List(described, "SchemaAttributes"))
+	before := byName(mapped.List(c.Previous, "Schema"))
+	live := byName(mapped.List(described, "SchemaAttributes"))
 	var added []any
 	for _, a := range mapped.List(c.Properties, "Schema") {
 		switch name := mapped.Text(a, "Name"); {
@@ -151,7 +154,7 @@ func (r pool) addAttributes(ctx context.Context, c *call) error {
 	return nil
 }
 
-// reading leaves out the attributes that the template does not speak of: every pool has twenty.
+// reading omits the user attributes that the template does not list, because every pool has twenty standard ones.
 func (r pool) reading(ctx context.Context, c *call, described doc) error {
 	live := byName(mapped.List(described, "SchemaAttributes"))
 	var attributes, on []any
@@ -160,7 +163,8 @@ func (r pool) reading(ctx context.Context, c *call, described doc) error {
 			attributes = append(attributes, have)
 		}
 	}
-	if described["Schema"] = attributes; !mapped.Wanted(c, factors) {
+	described["Schema"] = attributes
+	if !mapped.Wanted(c, factors) {
 		return nil
 	}
 	mfa, err := r.Ask(ctx, c, "GetUserPoolMfaConfig", nil)
