@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
 )
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	return mapped.Service("cognito-identity", []mapped.Refusal{
 		{Code: "InternalErrorException", Is: provider.KindUnavailable},
@@ -29,13 +29,13 @@ func identityPool() mapped.Kind {
 		Tags:       mapped.Tagging{Property: "IdentityPoolTags", At: "IdentityPoolTags", Add: "TagResource", Remove: "UntagResource"},
 		Unhandled:  mapped.Unhandled("CognitoEvents CognitoStreams PushSync", "a setting of Cognito Sync"),
 	}
-	// An update replaces the pool, its name and its tags with it.
+	// An update overwrites the whole pool, including its name and tags.
 	r.Sending = func(ctx context.Context, c *mapped.Call, in mapped.Doc) error {
 		if mapped.Creating(c) {
 			return nil
 		}
 		live, err := r.Describe(ctx, c)
-		// The service accepts another one and keeps the first.
+		// The service accepts a different developer provider name, but ignores it.
 		const developer = "DeveloperProviderName"
 		if has := mapped.Text(live, developer); has != "" && c.Has(developer) && c.Changed(developer) && has != c.Text(developer) {
 			return direct.Invalid(developer + " can't be changed once a pool has one: keep it, or give the pool another logical ID")
@@ -53,8 +53,8 @@ func identityPool() mapped.Kind {
 	}))
 }
 
-// roleAttachment is the roles of a pool, which has one set of them. The service keys a mapping by its provider; a template may name that
-// inside the mapping, since a key can't be computed.
+// roleAttachment manages a pool's single set of roles. The API keys each role mapping by its identity provider. A template may name the
+// provider inside the mapping instead, because keys can't use intrinsic functions.
 func roleAttachment() mapped.Kind {
 	r := &mapped.Resource{
 		Type: "AWS::Cognito::IdentityPoolRoleAttachment", Fixed: "IdentityPoolId",
@@ -65,11 +65,13 @@ func roleAttachment() mapped.Kind {
 			for key, m := range mapped.Object(in, "RoleMappings") {
 				mappings[cmp.Or(mapped.Text(m, "IdentityProvider"), key)] = mapped.Object(m, "", "IdentityProvider")
 			}
-			in["Roles"], in["RoleMappings"] = mapped.Object(in, "Roles"), mappings
+			in["Roles"] = mapped.Object(in, "Roles")
+			in["RoleMappings"] = mappings
 			return nil
 		},
 		Reading: func(_ context.Context, c *mapped.Call, live mapped.Doc) error {
-			mappings, known := mapped.Object(live, "RoleMappings"), mapped.Object(c.Known("RoleMappings"), "")
+			mappings := mapped.Object(live, "RoleMappings")
+			known := mapped.Object(c.Known("RoleMappings"), "")
 			for key, m := range known {
 				name := mapped.Text(m, "IdentityProvider")
 				if mapping, ok := mappings[name].(mapped.Doc); ok {
