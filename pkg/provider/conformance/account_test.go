@@ -29,7 +29,7 @@ var onAccount = realaccount.Flags()
 // TestOnAnAccount is the first half of `make test-aws`: the life cycle of every case on an AWS account.
 func TestOnAnAccount(t *testing.T) {
 	if onAccount.Dir == "" {
-		return // nobody has asked for it
+		return // No run on an account was requested.
 	}
 	cases, err := Cases()
 	if err != nil {
@@ -68,8 +68,10 @@ func lifeOnAccount(t *testing.T, s *realaccount.Session, c Case) error {
 			}
 			return s.Ledger.Recording(map[string]provider.Provider{typeName: p})[typeName]
 		}
-		l.account, l.region, l.clock = s.Account, realaccount.Region, clock.NewFake(time.Now())
-		l.breathe = func(d time.Duration) { time.Sleep(s.Clock.Wall(d)) }
+		l.account = s.Account
+		l.region = realaccount.Region
+		l.clock = clock.NewFake(time.Now())
+		l.yield = func(d time.Duration) { time.Sleep(s.Clock.Wall(d)) }
 		err := l.prepare()
 		if err == nil {
 			err = k.run(l)

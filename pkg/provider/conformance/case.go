@@ -25,7 +25,7 @@ type Case struct {
 	Type string `json:"type"`
 	// Needs are the resources to create, in order, before the case runs. They are deleted afterward.
 	Needs []Need `json:"needs"`
-	// Properties are those to create with.
+	// Properties are the properties of the create.
 	Properties map[string]any `json:"properties"`
 	// Named is true if the properties include a name that must be unique.
 	Named bool `json:"named"`
@@ -43,14 +43,13 @@ type Case struct {
 	Change map[string]any `json:"change"`
 	// Together lists properties that the test changes only with all the others, because the service rejects changing them alone.
 	Together []string `json:"together"`
-	// Faults is the property that is changed while calls fail; the first of Change when empty.
+	// Faults is the property to update during fault injection. The default is the first one in Change.
 	Faults string `json:"faults"`
-	// Removed holds what every optional property is read as after it has been removed from the template; null: it is not
-	// read any more.
+	// Removed has the expected live value of each optional property after its removal from the template. Null means that it is absent.
 	Removed map[string]any `json:"removed"`
 	// Unread lists properties that the service does not return.
 	Unread []string `json:"unread"`
-	// Attributes are those that must have a value after the create, dotted.
+	// Attributes lists the dotted names of the attributes that must have a value after the create.
 	Attributes []string `json:"attributes"`
 	// Unlike explains, by attribute or for "id", why no emulator returns the value in the format that AWS and the sandbox use. The
 	// value must actually differ.
@@ -82,17 +81,18 @@ type Calls struct {
 // Difference is a check that an emulator can't pass.
 type Difference struct {
 	Emulator string `json:"emulator"`
-	// Check is a column of the matrix, or "faults" for the fault run, which then runs elsewhere, or, with a Call, one of its
-	// columns.
+	// Check is a column of the matrix. It may also be "faults", which moves the fault run to another emulator, or, with Call, a
+	// column of the fault report.
 	Check string `json:"check"`
-	// Call is the call that a fault is not put on: the column has to fail with it and runs once more without.
+	// Call is an API call to exclude from fault injection. The column must fail when the call is included, and then runs again without it.
 	Call string `json:"call,omitempty"`
-	// Properties are those, or attributes, that it is about: the check has to fail with them and runs once more without. None: the check as a whole.
+	// Properties lists the affected properties or attributes. The check must fail with them, and then runs again without them. If it is empty,
+	// the whole check is affected.
 	Properties []string `json:"properties"`
 	Because    string   `json:"because"`
 }
 
-// less is the case without properties that an emulator has wrong.
+// less returns the case without the properties that an emulator gets wrong.
 func (c Case) less(names []string) Case {
 	for _, part := range []*map[string]any{&c.Properties, &c.Change, &c.Removed} {
 		*part = maps.Clone(*part)
@@ -129,7 +129,7 @@ func Cases() ([]Case, error) {
 	return out, nil
 }
 
-// resolve writes references as values.
+// resolve replaces references with their values.
 func resolve(v any, refs func(id, attribute string) (any, error)) (any, error) {
 	switch v := v.(type) {
 	case map[string]any:

@@ -23,7 +23,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/route53"
 )
 
-// living is chosen for a list that keeps what is deleted, with its state.
+// living builds the ids argument of chosen for a list that includes deleted resources. It omits those by their state.
 func living[Out any](ids, states string) func(*Out) []string {
 	return func(out *Out) (alive []string) {
 		state := textsAt(out, states)
@@ -36,10 +36,14 @@ func living[Out any](ids, states string) func(*Out) []string {
 	}
 }
 
-// computeTypes are machines, databases and what leads to them.
+// computeTypes counts the types for compute, databases and load balancing.
 func computeTypes() map[string]counting {
 	const balancing = "AWS::ElasticLoadBalancingV2::"
-	front, machines, balancers, databases, caches := cloudfront.NewFromConfig, ec2.NewFromConfig, elb.NewFromConfig, rds.NewFromConfig, elasticache.NewFromConfig
+	front := cloudfront.NewFromConfig
+	machines := ec2.NewFromConfig
+	balancers := elb.NewFromConfig
+	databases := rds.NewFromConfig
+	caches := elasticache.NewFromConfig
 	return map[string]counting{
 		"AWS::ApplicationAutoScaling::ScalableTarget": documents("application-autoscaling", "DescribeScalableTargets", "ScalableTargets/*/ResourceId", "ServiceNamespace=dynamodb"),
 		"AWS::ApplicationAutoScaling::ScalingPolicy":  documents("application-autoscaling", "DescribeScalingPolicies", "ScalingPolicies/*/PolicyName", "ServiceNamespace=dynamodb"),
@@ -86,7 +90,7 @@ func computeTypes() map[string]counting {
 	}
 }
 
-// only keeps what has a text in its id.
+// only counts just the resources whose ID contains text.
 func (k counting) only(text string) counting {
 	return counting{by: k.by, list: func(ctx context.Context, cfg aws.Config, l *life) (map[string]bool, error) {
 		all, err := k.list(ctx, cfg, l)
@@ -95,7 +99,7 @@ func (k counting) only(text string) counting {
 	}}
 }
 
-// signal sends a success to a wait condition's handle, at the emulator whatever host its address names.
+// signal sends a success signal to the URL of a WaitConditionHandle. It always sends it to the emulator, whichever host the URL names.
 func signal(t *testing.T, cfg aws.Config, handle string) error {
 	address, err := url.Parse(handle)
 	if err != nil {

@@ -14,7 +14,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// documents makes a counting of a call that speaks JSON. Each of given is "member=Property", or "member=value" where the case has no such property.
+// documents builds a counting from a call with a JSON protocol. Each of given is "field=Property", or "field=value" if the case
+// has no such property.
 func documents(service, operation, path string, given ...string) counting {
 	return counting{by: operation, list: func(ctx context.Context, cfg aws.Config, l *life) (map[string]bool, error) {
 		in := jsonapi.Doc{}
@@ -31,7 +32,7 @@ func documents(service, operation, path string, given ...string) counting {
 	}}
 }
 
-// mappedTypes are those of package mapped.
+// mappedTypes counts the types that use package mapped.
 func mappedTypes() map[string]counting {
 	const rest, graph, ids = "restApiId=RestApiId", "apiId=ApiId", "item/*/id"
 	return map[string]counting{

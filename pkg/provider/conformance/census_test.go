@@ -34,7 +34,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// counting is how the resources of a type are counted: by the service's own call that lists them.
+// counting counts the resources of a type with the service's own list call.
 type counting struct {
 	by   string
 	list func(ctx context.Context, cfg aws.Config, l *life) (map[string]bool, error)
@@ -43,8 +43,8 @@ type counting struct {
 // dial makes the client of a service.
 type dial[C, O any] = func(aws.Config, ...func(*O)) C
 
-// chosen makes a counting of one call without pages: the emulator holds what this run has made, and little else. ids takes those that count
-// out of the answer.
+// chosen builds a counting from one call. It does not paginate, because the emulator has little besides this run's resources. ids extracts the
+// IDs to count from the response.
 func chosen[C, In, Out, O any](by string, client dial[C, O], list direct.Operation[C, In, Out, O], ids func(*Out) []string, prepare ...func(*life, *In)) counting {
 	return counting{by: by, list: func(ctx context.Context, cfg aws.Config, l *life) (map[string]bool, error) {
 		in := new(In)
@@ -63,22 +63,24 @@ func chosen[C, In, Out, O any](by string, client dial[C, O], list direct.Operati
 	}}
 }
 
-// listed is chosen for the ids at a path of the answer: "Roles/*/Arn".
+// listed is like chosen for the IDs at a path of the response, such as "Roles/*/Arn".
 func listed[C, In, Out, O any](by string, client dial[C, O], list direct.Operation[C, In, Out, O], path string, prepare ...func(*life, *In)) counting {
 	return chosen(by, client, list, func(out *Out) []string { return textsAt(out, path) }, prepare...)
 }
 
-// within makes a counting that asks once for each resource of a kind that the case needs, whose id is in the field of the call. One that has
-// nothing to list may be an error.
+// within builds a counting that makes one call for each of the case's dependencies of a type, with that resource's ID in field. The service
+// may return an error instead of an empty list.
 func within[C, In, Out, O any](by, typeName string, client dial[C, O], list direct.Operation[C, In, Out, O], field, path string, prepare ...func(*In)) counting {
 	return counting{by: by, list: func(ctx context.Context, cfg aws.Config, l *life) (map[string]bool, error) {
-		all, asked := map[string]bool{}, 0
+		all := map[string]bool{}
+		asked := 0
 		for _, n := range l.order {
 			if n.Type != typeName {
 				continue
 			}
 			asked++
-			in, parent := new(In), l.needs[n.ID].id
+			in := new(In)
+			parent := l.needs[n.ID].id
 			for _, p := range prepare {
 				p(in)
 			}
@@ -92,7 +94,7 @@ func within[C, In, Out, O any](by, typeName string, client dial[C, O], list dire
 			for _, id := range textsAt(out, path) {
 				key := parent + " " + id
 				for all[key] {
-					key += " again" // of subscriptions that are not confirmed the ids are the same
+					key += " again" // Unconfirmed subscriptions all have the same ID.
 				}
 				all[key] = true
 			}
@@ -104,10 +106,10 @@ func within[C, In, Out, O any](by, typeName string, client dial[C, O], list dire
 	}}
 }
 
-// nothing are the codes with which services say that there is nothing to list.
+// nothing lists the error codes that mean an empty list.
 var nothing = direct.Errors{"NoSuchBucketPolicy": provider.KindNotFound, "404": provider.KindNotFound}
 
-// without leaves out what has a text in its id.
+// without omits the resources whose ID contains text.
 func (k counting) without(text string) counting {
 	return counting{by: k.by, list: func(ctx context.Context, cfg aws.Config, l *life) (map[string]bool, error) {
 		all, err := k.list(ctx, cfg, l)
@@ -116,7 +118,7 @@ func (k counting) without(text string) counting {
 	}}
 }
 
-// textsAt are the texts at a path of an answer, which may go through documents.
+// textsAt returns the strings at a path of a response. The path may lead into embedded JSON documents.
 func textsAt(answer any, path string) []string {
 	raw, err := json.Marshal(answer)
 	if err != nil {
@@ -144,7 +146,7 @@ func textsAt(answer any, path string) []string {
 	return texts
 }
 
-// census tells for every type what counts its resources.
+// census returns the counting of every type.
 func census() map[string]counting {
 	all := network()
 	maps.Copy(all, mappedTypes())
@@ -154,7 +156,7 @@ func census() map[string]counting {
 	return all
 }
 
-// others are the types that are not EC2's.
+// others counts the remaining types.
 func others() map[string]counting {
 	const queue, topic, role, bucket, function, api = "AWS::SQS::Queue", "AWS::SNS::Topic", "AWS::IAM::Role", "AWS::S3::Bucket", "AWS::Lambda::Function", "AWS::ApiGatewayV2::Api"
 	alarms := func(cfg aws.Config, _ ...func(*cloudwatch.Options)) *cloudwatch.Client {
@@ -169,7 +171,7 @@ func others() map[string]counting {
 		topic: listed("ListTopics", sns.NewFromConfig, (*sns.Client).ListTopics, "Topics/*/TopicArn"),
 		"AWS::SNS::Subscription": within("ListSubscriptionsByTopic", topic, sns.NewFromConfig, (*sns.Client).ListSubscriptionsByTopic, "TopicArn",
 			"Subscriptions/*/SubscriptionArn"),
-		// Every topic has a policy: the one that it is born with has this id.
+		// Every topic has a policy, and the default one has this ID.
 		// https://docs.aws.amazon.com/sns/latest/dg/sns-access-policy-use-cases.html
 		"AWS::SNS::TopicPolicy": within("GetTopicAttributes of the topic", topic, sns.NewFromConfig, (*sns.Client).GetTopicAttributes, "TopicArn", "Attributes/Policy").
 			without("__default_policy_ID"),
@@ -230,7 +232,7 @@ func others() map[string]counting {
 	}
 }
 
-// listKeys leaves out the keys of services, and those that are being deleted.
+// listKeys omits AWS managed keys and keys that are pending deletion.
 func listKeys(ctx context.Context, cfg aws.Config, _ *life) (map[string]bool, error) {
 	client := kms.NewFromConfig(cfg)
 	out, err := client.ListKeys(ctx, &kms.ListKeysInput{})

@@ -27,7 +27,7 @@ type check struct {
 	run  func(*life) error
 }
 
-// checks are the columns, in their order. Each makes its own resource and leaves none.
+// checks lists the columns in order. Each check creates and deletes its own resource.
 var checks = []check{
 	{"create", (*life).checkCreate},
 	{"create again", (*life).checkAgain},
@@ -35,14 +35,15 @@ var checks = []check{
 	{"change", (*life).checkChange},
 	{"remove", (*life).checkRemove},
 	{"delete", (*life).checkDelete},
-	{"lost answers", func(l *life) error { return l.eachCall(answerLost) }},
+	{"lost answers", func(l *life) error { return l.eachCall(responseLost) }},
 	{"5xx", func(l *life) error { return l.eachCall(serverError) }},
 	{"throttled", func(l *life) error { return l.eachCall(throttled) }},
 	{"crash", (*life).checkCrash},
 	{"calls", (*life).checkCalls},
 }
 
-// checkCreate: what is created reads as desired and has its attributes, is left alone by an update without a change, and can be replaced.
+// checkCreate checks that a new resource has the desired properties and its attributes, that an empty update writes nothing, and that the
+// resource can be replaced.
 func (l *life) checkCreate() error {
 	r, err := l.make(l.request(l.c.Type, "Resource", l.c.Properties))
 	if err != nil {
@@ -62,7 +63,7 @@ func (l *life) checkCreate() error {
 	return l.replace(r)
 }
 
-// checkAgain: the same create again is the same resource, in this process's doubt and in another's.
+// checkAgain checks that a repeated create returns the same resource, both with the same token and in the next attempt.
 func (l *life) checkAgain() error {
 	if l.c.Once != "" {
 		return l.checkOnce()
@@ -81,7 +82,8 @@ func (l *life) checkAgain() error {
 		return fmt.Errorf("the same create again made %s, the first one %s", again.id, r.id)
 	}
 	next := req
-	next.Token, next.Attempt = l.token(), 2
+	next.Token = l.token()
+	next.Attempt = 2
 	if again, err = l.make(next); err != nil {
 		return fmt.Errorf("the next attempt: %w", err)
 	}
@@ -91,7 +93,7 @@ func (l *life) checkAgain() error {
 	return l.remove(r)
 }
 
-// checkAnother: a create of another operation makes another resource, or is told that the name is taken.
+// checkAnother checks that another operation's create either creates a second resource or fails because the name is taken.
 func (l *life) checkAnother() error {
 	r, err := l.make(l.request(l.c.Type, "Resource", l.c.Properties))
 	if err != nil {
@@ -138,7 +140,7 @@ func orFine(err error) error {
 	return err
 }
 
-// checkChange: every mutable property there and back, alone and with all others.
+// checkChange changes and reverts every mutable property, first alone and then all together.
 func (l *life) checkChange() error {
 	r, err := l.make(l.request(l.c.Type, "Resource", l.c.Properties))
 	if err != nil {
@@ -166,7 +168,7 @@ func (l *life) checkChange() error {
 	return l.remove(r)
 }
 
-// checkRemove: a property that is removed is reset or kept, as the case says.
+// checkRemove checks that a removed property is reset or kept, as the case specifies.
 func (l *life) checkRemove() error {
 	full := maps.Clone(l.c.Properties)
 	for name, value := range l.c.Change {
@@ -186,9 +188,10 @@ func (l *life) checkRemove() error {
 		if r, err = l.update(r, less); err != nil {
 			return fmt.Errorf("removing %s: %w", name, err)
 		}
-		kept, known := provider.KeptWhenRemoved(l.c.Type, name, full[name]), less
+		kept := provider.KeptWhenRemoved(l.c.Type, name, full[name])
+		known := less
 		if kept {
-			known = full // A provider may skip a property that it is not told of.
+			known = full // A read may skip a property that the request does not have.
 		}
 		live, err := l.read(r.id, known)
 		if err != nil {
@@ -211,7 +214,7 @@ func (c Case) has(name string) bool {
 	return ok
 }
 
-// checkDelete: what is deleted is gone, deleting it again is done, and its name is free.
+// checkDelete checks that a deleted resource is gone, that a second delete succeeds, and that the name can be reused.
 func (l *life) checkDelete() error {
 	r, err := l.make(l.request(l.c.Type, "Resource", l.c.Properties))
 	if err != nil {
@@ -226,7 +229,7 @@ func (l *life) checkDelete() error {
 	if len(l.c.Change) > 0 && !l.c.Shared {
 		name := slices.Sorted(maps.Keys(l.c.Change))[0]
 		to := with(l.c.Properties, name, l.c.Change[name])
-		_, err := l.settle(l.provider().Update, l.change(r, to))
+		_, err := l.runStep(l.provider().Update, l.change(r, to))
 		if l.c.Heals {
 			if err == nil {
 				r.properties = to
@@ -245,10 +248,10 @@ func (l *life) checkDelete() error {
 	return l.remove(r)
 }
 
-// fault is what happens to a call.
+// fault returns the error to inject into a call, and whether the service still receives the request.
 type fault func() (answer error, sent bool)
 
-func answerLost() (error, bool) { return errors.New("connection reset by peer"), true }
+func responseLost() (error, bool) { return errors.New("connection reset by peer"), true }
 
 func serverError() (error, bool) {
 	return &awshttp.ResponseError{ResponseError: &smithyhttp.ResponseError{
@@ -261,8 +264,8 @@ func throttled() (error, bool) {
 	return &smithy.GenericAPIError{Code: "ThrottlingException", Message: "Rate exceeded"}, false
 }
 
-// eachCall does to the nth call of a create, of an update and of a deletion what the fault says, for every n: the step comes to
-// the same end, and no second resource is made.
+// eachCall injects a fault into the nth call of a create, an update and a delete, for every n. Each step must still have the same result, and
+// must not create a second resource.
 func (l *life) eachCall(f fault) error {
 	for n := 1; n <= 30; n++ {
 		hit := false
@@ -298,7 +301,7 @@ func (l *life) eachCall(f fault) error {
 			}
 			if len(names) > 0 {
 				to := with(l.c.Properties, names[0], l.c.Change[names[0]])
-				err = during(func() error { _, err := l.settle(l.provider().Update, l.change(r, to)); return err })
+				err = during(func() error { _, err := l.runStep(l.provider().Update, l.change(r, to)); return err })
 				if err == nil {
 					l.wire.Lose = nilFault(l.wire.Lose, &hit)
 					err = l.expect(r.id, to)
@@ -309,7 +312,7 @@ func (l *life) eachCall(f fault) error {
 		if err == nil {
 			hit = false
 			err = during(func() error {
-				_, err := l.settle(l.provider().Delete, l.removal(l.c.Type, r))
+				_, err := l.runStep(l.provider().Delete, l.removal(l.c.Type, r))
 				return err
 			})
 		}
@@ -350,8 +353,7 @@ func (l *life) onlyOne() error {
 	return nil
 }
 
-// checkCrash loses the process after the nth call of a create has been answered, for every n; another process makes the same
-// create again.
+// checkCrash simulates a crash after the service has executed the nth call of a create, for every n. A new process then repeats the create.
 func (l *life) checkCrash() error {
 	if l.c.Once != "" {
 		return l.checkOnce()
@@ -396,7 +398,7 @@ func (l *life) checkCrash() error {
 	return nil
 }
 
-// checkCalls counts what goes over the wire, however long the emulator lets it wait.
+// checkCalls checks the number of API calls per step. It does not count polls that only wait for the emulator.
 func (l *life) checkCalls() error {
 	reset := func() {
 		l.wire.Reset()
@@ -404,7 +406,8 @@ func (l *life) checkCalls() error {
 	}
 	reset()
 	count := func(what string, limit int) error {
-		calls, made := l.wire.Calls(), len(l.wire.Calls())-l.waits
+		calls := l.wire.Calls()
+		made := len(l.wire.Calls()) - l.waits
 		reset()
 		if made > limit {
 			return fmt.Errorf("%s makes %d calls, at most %d are allowed: %v", what, made, limit, calls)
@@ -425,7 +428,7 @@ func (l *life) checkCalls() error {
 		to := with(l.c.Properties, name, l.c.Change[name])
 		reset()
 		// An emulator that drops the change makes the provider read again and again. The check "change" reports that.
-		if _, err := l.settle(l.provider().Update, l.change(r, to)); notApplied(err) {
+		if _, err := l.runStep(l.provider().Update, l.change(r, to)); notApplied(err) {
 			continue
 		} else if err != nil {
 			return fmt.Errorf("changing %s: %w", name, err)
@@ -434,13 +437,13 @@ func (l *life) checkCalls() error {
 			return err
 		}
 		r.properties = to
-		if _, err := l.settle(l.provider().Update, l.change(r, l.c.Properties)); err != nil && !notApplied(err) {
+		if _, err := l.runStep(l.provider().Update, l.change(r, l.c.Properties)); err != nil && !notApplied(err) {
 			return fmt.Errorf("changing %s back: %w", name, err)
 		}
 		r.properties = l.c.Properties
 	}
 	reset()
-	if _, err := l.settle(l.provider().Delete, l.removal(l.c.Type, r)); err != nil {
+	if _, err := l.runStep(l.provider().Delete, l.removal(l.c.Type, r)); err != nil {
 		return err
 	}
 	return count("the deletion", l.c.Calls.Delete)
@@ -459,7 +462,7 @@ func operations(calls []direct.WireCall) []string {
 	return names
 }
 
-// missingCall is the call that the emulator does not have, if the last check met one: it said so itself.
+// missingCall returns the last call that the emulator reported as not implemented, or "".
 func missingCall(calls []direct.WireCall) string {
 	for _, c := range slices.Backward(calls) {
 		if c.Answer != nil && unimplemented(c.Answer) {
@@ -474,7 +477,7 @@ func unimplemented(err error) bool {
 	if errors.As(err, &response) && response.HTTPStatusCode() == http.StatusNotImplemented {
 		return true
 	}
-	// A path that a server does not know is answered with a page, not with one of the service's errors.
+	// For an unknown path, the server returns a web page instead of one of the service's errors.
 	var malformed *smithy.DeserializationError
 	if errors.As(err, &response) && response.HTTPStatusCode() == http.StatusNotFound && errors.As(err, &malformed) {
 		return true
@@ -485,12 +488,12 @@ func unimplemented(err error) bool {
 			return true
 		}
 	}
-	said := strings.ToLower(err.Error())
-	return strings.Contains(said, "not been implemented") || strings.Contains(said, "not implemented") || strings.Contains(said, "not yet implemented") ||
-		strings.Contains(said, "unknown action:") || strings.Contains(said, "nosuchresource: no route for")
+	message := strings.ToLower(err.Error())
+	return strings.Contains(message, "not been implemented") || strings.Contains(message, "not implemented") || strings.Contains(message, "not yet implemented") ||
+		strings.Contains(message, "unknown action:") || strings.Contains(message, "nosuchresource: no route for")
 }
 
-// connectionBroken: there is no answer because the connection ended, which an emulator may do to anybody.
+// connectionBroken reports whether the connection closed without a response, which emulators do occasionally.
 func connectionBroken(err error) bool {
 	var network *net.OpError
 	return errors.As(err, &network) || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)

@@ -18,25 +18,29 @@ const (
 	deleting action = "delete"
 )
 
-// tries is how many failures of a kind the engine allows an operation, the last one among them (pkg/run, ladders).
+// tries is the number of failures of each kind at which the engine gives up an operation (see the retry ladders in pkg/run).
 var tries = map[provider.Kind]int{
 	provider.KindThrottled: 12, provider.KindUnavailable: 5, provider.KindConflict: 5,
 	provider.KindPropagation: 65, provider.KindRecentlyDeleted: 12,
 }
 
 const (
-	// inUseTries is that of a deletion that something stands in the way of.
+	// inUseTries is the limit for deleting a resource that is still in use.
 	inUseTries = 9
-	// maxDoubts is how often in a row nobody may know what a call has done (pkg/run).
-	maxDoubts = 20
+	// maxUnknownOutcomes is the engine's limit on consecutive calls with an unknown outcome (pkg/run).
+	maxUnknownOutcomes = 20
 )
 
-// drive carries a step out as the engine does: an undecided call again under its token, a failure that passes by the next
-// attempt, and what a failed creation names is removed before it. Each call is another process's.
+// drive runs an operation as the engine does. It retries an undecided call with the same token, and a transient failure in a new attempt.
+// Before a new attempt, it deletes the resource that a failed create left behind. Each call uses a new provider, as a new process would.
 func (l *life) drive(do action, req provider.Request) (provider.Progress, error) {
-	operation, failures, repeat := req.Operation, map[provider.Kind]int{}, false
+	operation := req.Operation
+	failures := map[provider.Kind]int{}
+	repeat := false
 	for attempt := 1; ; attempt++ {
-		req.Token, req.Operation, req.Attempt = fmt.Sprintf("%s-%d", operation, attempt), operation, attempt
+		req.Token = fmt.Sprintf("%s-%d", operation, attempt)
+		req.Operation = operation
+		req.Attempt = attempt
 		p, err := l.once(do, req, &repeat)
 		if err == nil {
 			return p, nil
@@ -48,8 +52,11 @@ func (l *life) drive(do action, req provider.Request) (provider.Progress, error)
 		repeat = !failure.NoEffect
 		if do == creating && failure.PhysicalID != "" {
 			remnant := req
-			remnant.PhysicalID, remnant.Previous, remnant.Properties, remnant.Token = failure.PhysicalID, req.Properties, nil, req.Token+"-remnant"
-			if _, err := l.settle(l.open(req.Type).Delete, remnant); err != nil {
+			remnant.PhysicalID = failure.PhysicalID
+			remnant.Previous = req.Properties
+			remnant.Properties = nil
+			remnant.Token = req.Token + "-remnant"
+			if _, err := l.runStep(l.open(req.Type).Delete, remnant); err != nil {
 				return p, fmt.Errorf("removing what a failed creation has left: %w", err)
 			}
 		}
@@ -57,16 +64,17 @@ func (l *life) drive(do action, req provider.Request) (provider.Progress, error)
 		if do == deleting && failure.Kind == provider.KindDependencyViolation {
 			most = inUseTries
 		}
-		if failures[failure.Kind]++; failures[failure.Kind] >= most {
+		failures[failure.Kind]++
+		if failures[failure.Kind] >= most {
 			return p, err
 		}
 		l.pass(max(failure.RetryAfter, time.Duration(min(failures[failure.Kind], 8))*time.Second))
 	}
 }
 
-// once is one attempt, to its end.
+// once runs one attempt to completion.
 func (l *life) once(do action, req provider.Request, repeat *bool) (p provider.Progress, err error) {
-	doubts := 0
+	unknownOutcomes := 0
 	for calls := 0; calls < 500; calls++ {
 		req.Repeat = *repeat
 		*repeat = true
@@ -82,20 +90,21 @@ func (l *life) once(do action, req provider.Request, repeat *bool) (p provider.P
 			next, err = own.Delete(context.Background(), req)
 		}
 		switch {
-		case err != nil && provider.IsUndecided(err) && doubts < maxDoubts:
-			doubts++
-			l.pass(time.Duration(min(1<<doubts, 30)) * time.Second)
+		case err != nil && provider.IsUndecided(err) && unknownOutcomes < maxUnknownOutcomes:
+			unknownOutcomes++
+			l.pass(time.Duration(min(1<<unknownOutcomes, 30)) * time.Second)
 			continue
 		case err != nil || next.Done:
 			return next, err
 		}
-		doubts, p = 0, next
+		unknownOutcomes = 0
+		p = next
 	}
 	return p, errors.New("the operation does not end")
 }
 
-// pass lets time go by.
+// pass advances the clock and gives the emulator time to work.
 func (l *lab) pass(d time.Duration) {
 	l.clock.Advance(d)
-	l.breathe(d)
+	l.yield(d)
 }

@@ -81,14 +81,16 @@ func TestMatrix(t *testing.T) {
 	}
 }
 
-// run makes a check and returns its cell. Where the case says that the emulator differs, the check has to fail, and is made
-// again without what differs. The cell then has the error, so that any other error is a change of the matrix.
+// run runs a check and returns its cell. If the case says that the emulator differs, the check must fail, and runs again without the affected
+// properties. The cell then has the error, so that any other error changes the matrix.
 func run(t *testing.T, c Case, k check, emulator string) string {
 	missing, err := attempt(t, c, k)
-	because, properties := "", []string(nil)
+	because := ""
+	var properties []string
 	for _, d := range c.Differs {
 		if d.Emulator == emulator && d.Check == k.name {
-			because, properties = d.Because, d.Properties
+			because = d.Because
+			properties = d.Properties
 		}
 	}
 	switch {
@@ -116,7 +118,7 @@ func run(t *testing.T, c Case, k check, emulator string) string {
 	return fmt.Sprintf("passes without %s: %s", strings.Join(properties, ", "), because)
 }
 
-// attempt makes one check; once more when the emulator has broken a connection off on its own account.
+// attempt runs one check, and retries it if the emulator dropped a connection by itself.
 func attempt(t *testing.T, c Case, k check) (missing string, err error) {
 	for range 3 {
 		var broken bool
@@ -127,7 +129,7 @@ func attempt(t *testing.T, c Case, k check) (missing string, err error) {
 	return missing, err
 }
 
-// once makes one check with resources of its own. missing is the call that the emulator does not have, if it met one.
+// once runs one check with new resources. missing is the call that the emulator does not implement, if any.
 func once(t *testing.T, c Case, k check) (missing string, broken bool, err error) {
 	l := &life{lab: newLab(t), c: c}
 	defer func() {
@@ -140,10 +142,11 @@ func once(t *testing.T, c Case, k check) (missing string, broken bool, err error
 		l.wire.Reset()
 		err = k.run(l)
 	} else if operation := new(smithy.OperationError); errors.As(err, &operation) && unimplemented(err) {
-		return operation.OperationName, l.broken, err // of what the case needs
+		return operation.OperationName, l.broken, err // The call was for one of the case's dependencies.
 	}
 	l.wire.Lose = nil
-	missing, broken = missingCall(l.wire.Calls()), l.broken
+	missing = missingCall(l.wire.Calls())
+	broken = l.broken
 	if err == nil {
 		err = l.clear()
 	}
@@ -156,15 +159,15 @@ func newLab(t *testing.T) *lab {
 	return labAt(t, cfg)
 }
 
-// account is that of all labs.
+// account is the account ID that all labs use.
 const account = "123456789012"
 
-// inAccount are credentials of the account: MiniStack takes the key for it.
+// inAccount returns credentials for the account. MiniStack uses the access key as the account ID.
 func inAccount() aws.CredentialsProvider {
 	return credentials.NewStaticCredentialsProvider(account, "testing", "")
 }
 
-// labAt is a lab whose clients have a configuration.
+// labAt returns a lab whose clients use cfg.
 func labAt(t *testing.T, cfg aws.Config) *lab {
 	t.Helper()
 	var seed [4]byte
@@ -172,8 +175,8 @@ func labAt(t *testing.T, cfg aws.Config) *lab {
 	l := &lab{
 		clock: clock.NewFake(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)), wire: new(direct.Recorder),
 		account: account, region: "us-east-1", seed: hex.EncodeToString(seed[:]),
-		// Emulators let some operations take a while of their own: the clock of the test is far ahead of them.
-		breathe: func(d time.Duration) { time.Sleep(min(d/50, 100*time.Millisecond)) },
+		// Some operations take real time in the emulators, and the test's fake clock runs far ahead of that.
+		yield: func(d time.Duration) { time.Sleep(min(d/50, 100*time.Millisecond)) },
 	}
 	l.wire.Heard = func(c direct.WireCall) { l.broken = l.broken || c.Answer != nil && connectionBroken(c.Answer) }
 	cfg.APIOptions = append(cfg.APIOptions, func(s *middleware.Stack) error { return l.wire.Middleware(s) })
@@ -181,7 +184,8 @@ func labAt(t *testing.T, cfg aws.Config) *lab {
 	l.open = func(typeName string) provider.Provider {
 		return services.Provider(direct.Env{Clock: l.clock, Config: func(_, region string) aws.Config {
 			own := cfg.Copy()
-			own.Region, own.HTTPClient = region, l.tap
+			own.Region = region
+			own.HTTPClient = l.tap
 			return own
 		}}, typeName)
 	}

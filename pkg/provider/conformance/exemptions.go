@@ -8,7 +8,7 @@ import (
 // exemption says why some types can't obey a law. docs/resource-types.md lists them all.
 type exemption struct {
 	law law
-	// types are without "AWS::", and subjects are those of the violations. Both have spaces between them.
+	// types lists type names without "AWS::", and subjects lists the subjects of violations. Both are space-separated.
 	types, subjects string
 	reason          string
 }

@@ -14,12 +14,12 @@ import (
 type faultColumn struct {
 	name  string
 	fault faultproxy.Fault
-	// again is what the next call meets as well.
+	// again is an additional fault for the following call.
 	again faultproxy.Fault
 	says  string
 }
 
-// faultColumns are what is done to each call, in the order of the report.
+// faultColumns lists the faults that are injected into each call, in the order of the report.
 var faultColumns = []faultColumn{
 	{"throttled", faultproxy.Throttled, faultproxy.None, "the service refuses the call for its rate, with its own code in its own wire protocol"},
 	{"5xx", faultproxy.Failing, faultproxy.Unavailable, "the service answers 500, and its repetition meets a 503 from something in front of the service"},
@@ -36,27 +36,27 @@ type faultResults struct {
 	Emulator string `json:"emulator"`
 	// Without are the properties that were left out, because the emulator has them wrong.
 	Without []string `json:"without,omitempty"`
-	// Listed is the call that tells how many resources there are.
+	// Listed is the API call that counts the resources.
 	Listed string `json:"listed"`
-	// Cells are by the name of the fault.
+	// Cells has the result of each fault, by name.
 	Cells map[string]faultCell `json:"cells"`
 }
 
 type faultCell struct {
-	// Create, Update and Delete are how many calls of each step have been hit.
+	// Create, Update and Delete count the calls of each step into which the fault was injected.
 	Create int `json:"create"`
 	Update int `json:"update"`
 	Delete int `json:"delete"`
-	// Result is pass, or what is wrong.
+	// Result is "pass" or a description of the failure.
 	Result string `json:"result"`
-	// Expected is the error that the fault causes on the call that the case spares.
+	// Expected is the error that the fault causes on the call that the case excludes.
 	Expected string `json:"expected,omitempty"`
 }
 
 func (c faultCell) calls() int { return c.Create + c.Update + c.Delete }
 
-// agrees reports whether two runs have found the same. How many calls there are to be hit depends on how often an emulator that
-// takes its time has to be asked; the matrix has the golden counts.
+// agrees reports whether two runs have the same results. It ignores exact call counts, which depend on how often a slow emulator is polled.
+// The matrix checks those counts.
 func (r faultResults) agrees(with faultResults) bool {
 	if r.Type != with.Type || r.Emulator != with.Emulator || r.Listed != with.Listed || !slices.Equal(r.Without, with.Without) || len(r.Cells) != len(with.Cells) {
 		return false
@@ -73,12 +73,12 @@ func (r faultResults) agrees(with faultResults) bool {
 	return true
 }
 
-// faultCases is one case for each type: the one that is called after it, without anything added.
+// faultCases returns the basic case of each type, which is the one with the shortest name.
 func faultCases(cases []Case) []Case {
 	of := map[string]Case{}
 	for _, c := range cases {
 		if c.Stays || c.Once != "" {
-			continue // there is nothing to count, or a lost answer ends the create
+			continue // There is nothing to count, or a lost response fails the create.
 		}
 		if have, ok := of[c.Type]; !ok || len(c.Name) < len(have.Name) {
 			of[c.Type] = c
@@ -87,10 +87,11 @@ func faultCases(cases []Case) []Case {
 	return slices.SortedFunc(maps.Values(of), func(a, b Case) int { return strings.Compare(a.Type, b.Type) })
 }
 
-// better is the emulator on which a case passes more checks, of those that keep what faults are about: that a second resource
-// can't be where AWS allows one.
+// better returns the emulator on which a case passes the most checks. It skips emulators that are unsuitable for the fault run, such as one
+// that accepts a duplicate that AWS rejects.
 func (c Case) better(r results) string {
-	best, most := "", -1
+	best := ""
+	most := -1
 	for _, emulator := range tried {
 		n := 0
 		for _, result := range r[emulator] {
@@ -99,7 +100,8 @@ func (c Case) better(r results) string {
 			}
 		}
 		if n > most && c.faultsDiffer(emulator) == "" {
-			best, most = emulator, n
+			best = emulator
+			most = n
 		}
 	}
 	return best
@@ -115,7 +117,7 @@ func (c Case) faultsDiffer(emulator string) string {
 	return ""
 }
 
-// spared is the call that a fault is not put on because the emulator does with it what AWS does not, and why.
+// spared returns the call to exclude from a fault because the emulator treats it differently from AWS, and the reason.
 func (c Case) spared(emulator, column string) (call, because string) {
 	for _, d := range c.Differs {
 		if d.Emulator == emulator && d.Check == column && d.Call != "" {
@@ -158,7 +160,9 @@ is not in the table has not been run.
 		fmt.Fprintf(&b, " %s |", f.name)
 	}
 	b.WriteString("\n|---|---|---|" + strings.Repeat("---|", len(faultColumns)) + "\n")
-	sums, types, notes := map[string]int{}, 0, []string(nil)
+	sums := map[string]int{}
+	types := 0
+	var notes []string
 	for _, c := range faultCases(cases) {
 		r, err := measured.Read[faultResults](dir, c.Name)
 		if err != nil {

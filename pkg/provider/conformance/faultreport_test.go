@@ -22,7 +22,7 @@ func TestFaultReport(t *testing.T) {
 	golden.Check(t, faultFile, want)
 }
 
-// TestNoFaultLeavesAFailureOnRecord: what a fault run finds is mended, or explained where it is the emulator's.
+// Every failure of a fault run must be fixed, or explained as a bug of the emulator.
 func TestNoFaultLeavesAFailureOnRecord(t *testing.T) {
 	cases, err := Cases()
 	if err != nil {

@@ -25,7 +25,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/measured"
 )
 
-// TestFaults puts one resource of every type through each fault, on the emulator that is better at the type.
+// TestFaults injects each fault for one resource of every type, on the emulator that supports the type better.
 func TestFaults(t *testing.T) {
 	cases, err := Cases()
 	if err != nil {
@@ -65,7 +65,7 @@ func TestFaults(t *testing.T) {
 	}
 }
 
-// faultRun makes all columns of a case.
+// faultRun runs all fault columns for a case.
 func faultRun(t *testing.T, c Case, emulator string) faultResults {
 	r := faultResults{Type: c.Type, Emulator: emulator, Cells: map[string]faultCell{}}
 	for _, d := range c.Differs {
@@ -75,7 +75,7 @@ func faultRun(t *testing.T, c Case, emulator string) faultResults {
 	}
 	slices.Sort(r.Without)
 	r.Without = slices.Compact(r.Without)
-	// What a create can't do without stays: the case says what may be removed or changed.
+	// Properties that the create requires are kept. The case lists the ones that may be removed.
 	r.Without = slices.DeleteFunc(r.Without, func(name string) bool {
 		_, given := c.Properties[name]
 		return given && !c.has(name)
@@ -107,7 +107,7 @@ func faultRun(t *testing.T, c Case, emulator string) faultResults {
 			cell.Expected = expected
 		}
 		if err != nil {
-			t.Errorf("%s, %s: %v", c.Type, f.name, err)
+			t.Errorf("%s with the fault %s: got %v, want no error", c.Type, f.name, err)
 			cell.Result = "fails"
 		}
 		r.Cells[f.name] = cell
@@ -132,7 +132,7 @@ func faultLab(t *testing.T, c Case) (*life, *faultproxy.Proxy, aws.Config) {
 	return l, proxy, cfg
 }
 
-// proxyConfig is the configuration of clients that call through the proxy and tell it what they call.
+// proxyConfig configures clients to send requests through the proxy, labelled with their operation.
 func proxyConfig(t *testing.T, proxy *faultproxy.Proxy) aws.Config {
 	t.Helper()
 	cfg := emulators.Config(t)
@@ -151,7 +151,7 @@ func proxyConfig(t *testing.T, proxy *faultproxy.Proxy) aws.Config {
 	return cfg
 }
 
-// everyCall hits the nth call of each step, for every n, unless it is the one that is spared.
+// everyCall injects the fault into the nth call of each step, for every n, except into the call named spared.
 func (l *life) everyCall(t *testing.T, proxy *faultproxy.Proxy, f faultColumn, spared string, list func() (map[string]bool, error)) (cell faultCell, err error) {
 	t.Helper()
 	cell.Result = pass
@@ -161,7 +161,7 @@ func (l *life) everyCall(t *testing.T, proxy *faultproxy.Proxy, f faultColumn, s
 	}
 	for n := 1; n <= 40; n++ {
 		reached := false
-		// during makes one step while its nth call is hit, and waits for what is under way.
+		// during runs one step with the fault on its nth call, and waits for the requests in flight.
 		during := func(count *int, do func() error) error {
 			proxy.Use(func(c faultproxy.Call) faultproxy.Fault {
 				switch {
@@ -200,13 +200,14 @@ func (l *life) everyCall(t *testing.T, proxy *faultproxy.Proxy, f faultColumn, s
 	return cell, errors.New("a step makes more than 40 calls")
 }
 
-// faultLife creates, changes and deletes a resource and has it counted.
+// faultLife creates, updates and deletes a resource, and checks the number of resources.
 func (l *life) faultLife(during func(*int, func() error) error, cell *faultCell, before map[string]bool, list func() (map[string]bool, error)) (made, error) {
 	req := l.request(l.c.Type, "Resource", l.c.Properties)
 	r := made{properties: l.c.Properties}
 	err := during(&cell.Create, func() error {
 		p, err := l.drive(creating, req)
-		r.id, r.attributes = p.PhysicalID, p.Attributes
+		r.id = p.PhysicalID
+		r.attributes = p.Attributes
 		return err
 	})
 	if err != nil {
@@ -251,7 +252,7 @@ func (l *life) faultLife(during func(*int, func() error) error, cell *faultCell,
 	return r, nil
 }
 
-// other is the case's properties with one changed, nil when nothing can be.
+// other returns the case's properties with one changed, or nil if none can be changed.
 func (l *life) other() map[string]any {
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(l.c.Change)), func(n string) bool { return slices.Contains(l.c.Together, n) })
 	if l.c.Faults != "" && l.c.Change[l.c.Faults] != nil {
@@ -263,7 +264,7 @@ func (l *life) other() map[string]any {
 	return with(l.c.Properties, names[0], l.c.Change[names[0]])
 }
 
-// gone is nil when a deleted resource can't be read.
+// gone checks that a deleted resource can no longer be read.
 func (l *life) gone(r made) error {
 	if err := l.expectGone(r); err != nil {
 		return err
@@ -271,7 +272,7 @@ func (l *life) gone(r made) error {
 	return nil
 }
 
-// counted checks how many resources there are that were not there before.
+// counted checks the number of new resources.
 func (l *life) counted(want int, before map[string]bool, list func() (map[string]bool, error)) error {
 	now, err := list()
 	if err != nil {
@@ -283,7 +284,8 @@ func (l *life) counted(want int, before map[string]bool, list func() (map[string
 			more = append(more, id)
 		}
 	}
-	if slices.Sort(more); len(more) != want {
+	slices.Sort(more)
+	if len(more) != want {
 		return fmt.Errorf("there are %d where there should be %d: %s", len(more), want, strings.Join(more, ", "))
 	}
 	return nil

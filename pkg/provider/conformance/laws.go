@@ -36,7 +36,7 @@ type violation struct {
 
 func (v violation) Error() string { return fmt.Sprintf("%s, %s: %s", v.law, v.subject, v.detail) }
 
-// audit takes the resource of a case through all laws. It goes on after a violation, so that one run finds them all.
+// audit checks a case's resource against all laws. It continues after a violation, so that one run finds them all.
 type audit struct {
 	*life
 	// entry is the resource as the state has it, with its drift baseline.
@@ -61,9 +61,10 @@ func (l *life) checkLaws() error {
 	for _, v := range a.violations {
 		err = errors.Join(err, v)
 	}
-	// The checks change resources behind the provider's back, so what the case needed may resist its delete.
+	// The checks make out-of-band changes, so deleting the case's dependencies may fail.
 	l.leave()
-	l.all, l.order = nil, nil
+	l.all = nil
+	l.order = nil
 	return err
 }
 
@@ -111,7 +112,7 @@ func (c Case) alone() []string {
 }
 
 func (a *audit) create() error {
-	p, err := a.settle(a.provider().Create, a.request(a.c.Type, "Resource", a.c.Properties))
+	p, err := a.runStep(a.provider().Create, a.request(a.c.Type, "Resource", a.c.Properties))
 	if err != nil {
 		return fmt.Errorf("creating: %w", err)
 	}
@@ -121,7 +122,7 @@ func (a *audit) create() error {
 	return a.checkQuiet("the create", p)
 }
 
-// record moves the state on after an update, as the engine does.
+// record updates the state after an update, as the engine does.
 func (a *audit) record(p provider.Progress, to map[string]any) {
 	before := a.entry
 	a.entry = a.entryOf(p, to)
@@ -153,7 +154,7 @@ func (a *audit) checkQuiet(after string, p provider.Progress) error {
 	subject := drift.Subject{Resource: a.entry, Unread: map[string]string{}}
 	req := a.removal(a.c.Type, a.resource())
 	if len(req.Previous) == 0 {
-		// The engine gives the provider the generated name, so that it does not read all there is.
+		// The engine passes the generated name, because a request without properties makes the provider read everything.
 		req.Previous = maps.Clone(a.entry.ObservedProperties)
 		maps.DeleteFunc(req.Previous, func(name string, _ any) bool { return !slices.Contains(req.Schema().CreateOnly, name) })
 	}

@@ -18,12 +18,12 @@ import (
 // detaching matches the operations that take something away from a resource.
 var detaching = regexp.MustCompile(`^(Delete|Deregister|Detach|Disassociate|Remove|Revoke|Unsubscribe|Untag)`)
 
-// hurried runs a step that waits in vain, without giving the emulator real time.
-func (l *lab) hurried(step func()) {
-	breathe := l.breathe
-	l.breathe = func(time.Duration) {}
+// withoutDelays runs a step without giving the emulator real time. It is for steps that are expected to time out.
+func (l *lab) withoutDelays(step func()) {
+	yield := l.yield
+	l.yield = func(time.Duration) {}
 	step()
-	l.breathe = breathe
+	l.yield = yield
 }
 
 // checkNamesake checks "Not ours, not touched" for a create. Another operation creates the same resource while its first write fails
@@ -46,7 +46,7 @@ func (a *audit) checkNamesake() error {
 		return serverError()
 	}
 	var p provider.Progress
-	a.hurried(func() { p, err = a.drive(creating, a.request(a.c.Type, "Resource", a.c.Properties)) })
+	a.withoutDelays(func() { p, err = a.drive(creating, a.request(a.c.Type, "Resource", a.c.Properties)) })
 	a.wire.Lose = nil
 	if failure, ok := errors.AsType[*provider.Error](err); ok {
 		p.PhysicalID = failure.PhysicalID
@@ -56,7 +56,7 @@ func (a *audit) checkNamesake() error {
 		return nil
 	}
 	if err == nil {
-		if _, err := a.settle(a.provider().Delete, a.removal(a.c.Type, made{id: p.PhysicalID, attributes: p.Attributes, properties: r.properties})); err != nil {
+		if _, err := a.runStep(a.provider().Delete, a.removal(a.c.Type, made{id: p.PhysicalID, attributes: p.Attributes, properties: r.properties})); err != nil {
 			return fmt.Errorf("deleting the second resource: %w", err)
 		}
 	}
@@ -70,7 +70,7 @@ func (a *audit) checkNamesake() error {
 // The delete may fail because of them, but no request may name one.
 func (a *audit) checkForeignAttachments(declared made) {
 	writes := a.tap.during(nil, func() {
-		a.hurried(func() { _, _ = a.settle(a.provider().Delete, a.removal(a.c.Type, declared)) })
+		a.withoutDelays(func() { _, _ = a.runStep(a.provider().Delete, a.removal(a.c.Type, declared)) })
 	})
 	known := text(declared.properties) + declared.id
 	for _, name := range slices.Sorted(maps.Keys(a.c.Change)) {
@@ -86,8 +86,8 @@ func (a *audit) checkForeignAttachments(declared made) {
 	}
 }
 
-// checkFalseNotFound checks "Gone means gone". The first request of each kind in a delete is answered with a NotFound that is not true.
-// The delete may fail, but it must not succeed while the resource exists.
+// checkFalseNotFound checks "Gone means gone". The first request of each kind in a delete gets a false NotFound. The delete may fail, but it
+// must not succeed while the resource exists.
 func (a *audit) checkFalseNotFound() error {
 	if a.c.Stays {
 		return nil
@@ -104,8 +104,9 @@ func (a *audit) checkFalseNotFound() error {
 		hit[operation] = true
 		return &smithy.GenericAPIError{Code: "ResourceNotFoundException", Message: "injected"}, false
 	}
-	_, err = a.settle(a.provider().Delete, a.removal(a.c.Type, r))
-	if a.wire.Lose = nil; err == nil && a.expectGone(r) != nil {
+	_, err = a.runStep(a.provider().Delete, a.removal(a.c.Type, r))
+	a.wire.Lose = nil
+	if err == nil && a.expectGone(r) != nil {
 		a.violates(goneMeansGone, "delete", "it succeeds after a NotFound of %s, and the resource still exists", strings.Join(slices.Sorted(maps.Keys(hit)), ", "))
 	}
 	return nil

@@ -29,7 +29,8 @@ import (
 type fakeSQS map[string]*struct{ attributes, tags map[string]any }
 
 func (f fakeSQS) answer(r *http.Request, sent string) (int, string) {
-	in, operation := directtest.Object(sent), awsmiddleware.GetOperationName(r.Context())
+	in := directtest.Object(sent)
+	operation := awsmiddleware.GetOperationName(r.Context())
 	name := direct.Text(in["QueueName"]) + direct.Text(in["QueueUrl"])
 	if operation == "CreateQueue" && f[name] == nil {
 		f[name] = &struct{ attributes, tags map[string]any }{direct.Filled(in["Attributes"], map[string]any{"QueueArn": "arn:" + name}), direct.Filled(in["tags"], nil)}
@@ -64,7 +65,7 @@ func auditOfQueue(t *testing.T, plant func(*queueKind)) error {
 	plant(&service.Kinds[0])
 	l := &lab{
 		clock: clock.NewFake(time.Unix(1e9, 0)), wire: new(direct.Recorder), tap: &tap{next: directtest.Service(fakeSQS{}.answer)},
-		account: "123456789012", region: "eu-west-1", breathe: func(time.Duration) {},
+		account: "123456789012", region: "eu-west-1", yield: func(time.Duration) {},
 	}
 	providers := service.Providers(direct.Env{Clock: l.clock, Config: func(_, region string) aws.Config {
 		return aws.Config{
@@ -111,7 +112,8 @@ func TestEachLawCatchesAPlantedFault(t *testing.T) {
 		}},
 		{notOurs, "a create in doubt adopts whatever has the name", func(k *queueKind) {
 			find := k.Find
-			k.LookFirst, k.Find = false, func(ctx context.Context, c *queueCall) (direct.Found, error) {
+			k.LookFirst = false
+			k.Find = func(ctx context.Context, c *queueCall) (direct.Found, error) {
 				found, err := find(ctx, c)
 				found.Tags = c.Tags()
 				return found, err

@@ -52,7 +52,8 @@ func (a *audit) checkUpdates() error {
 	return nil
 }
 
-// plainlyDiffers reports whether a change replaces a scalar by one that is clearly another: not an ARN for a name, nor a part of it.
+// plainlyDiffers reports whether a change replaces a scalar with a clearly different one. An ARN in place of a name, or a
+// substring, does not count.
 func plainlyDiffers(was, is any) bool {
 	switch is := direct.Parsed(is).(type) {
 	case nil:
@@ -73,10 +74,10 @@ func plainlyDiffers(was, is any) bool {
 // failsWhenDropped repeats an update against a service that gives the same responses and changes nothing.
 func (a *audit) failsWhenDropped(to map[string]any, writes []write) bool {
 	var err error
-	a.hurried(func() {
+	a.withoutDelays(func() {
 		a.tap.during(func(w write) *write {
 			return &writes[max(slices.IndexFunc(writes, func(earlier write) bool { return earlier.operation == w.operation }), 0)]
-		}, func() { _, err = a.settle(a.provider().Update, a.change(a.resource(), to)) })
+		}, func() { _, err = a.runStep(a.provider().Update, a.change(a.resource(), to)) })
 	})
 	return err != nil
 }
@@ -90,7 +91,7 @@ func (a *audit) watch(name string, to map[string]any) (writes []write, err error
 			a.checkAccess(name, r, to, next.operation)
 		}
 		return nil
-	}, func() { p, err = a.settle(a.provider().Update, a.change(r, to)) })
+	}, func() { p, err = a.runStep(a.provider().Update, a.change(r, to)) })
 	if err != nil {
 		return nil, err
 	}
@@ -99,13 +100,13 @@ func (a *audit) watch(name string, to map[string]any) (writes []write, err error
 	return writes, a.checkQuiet("a change of "+name, p)
 }
 
-// checkAccess checks "Grant before revoke" between two writes: a grant that both templates have is there, and so is some grant of each
-// kind that both have.
+// checkAccess checks "Grant before revoke" between two writes. Every grant that both templates have must exist, and a granting property that
+// both templates set must not be empty.
 func (a *audit) checkAccess(changed string, r made, to map[string]any, next string) {
 	if !granting.MatchString(changed) || r.properties[changed] == nil || to[changed] == nil {
 		return
 	}
-	// A provider reads only the policies that it is told of, so the resource is read as either template describes it.
+	// A provider reads only the policies that the request names, so the resource is read once with each template.
 	asBefore, _ := a.read(r.id, r.properties)
 	asAfter, _ := a.read(r.id, to)
 	for name, was := range r.properties {
@@ -161,16 +162,16 @@ func removes(was, is any) bool {
 	return is == nil || direct.Text(is) == "false" && direct.Text(was) != "false"
 }
 
-// checkOutsideChanges gives every property another value behind the template's back. An update of one property must leave the others
-// as they are, and the delete must not detach anything that the template does not have.
+// checkOutsideChanges changes every property out of band. An update of one property must leave the others as they are, and the delete must not
+// detach anything that the template does not have.
 func (a *audit) checkOutsideChanges() error {
 	declared := a.resource()
 	outside := declared
 	outside.properties = maps.Clone(declared.properties)
 	maps.Copy(outside.properties, a.c.Change)
-	// changeOutside writes the other values. The provider is told that the resource has the template's, so that it sends them all.
+	// changeOutside writes the other values. The request has the template's values as the previous ones, so that the provider sends them all.
 	changeOutside := func() error {
-		_, err := a.settle(a.provider().Update, a.change(declared, outside.properties))
+		_, err := a.runStep(a.provider().Update, a.change(declared, outside.properties))
 		return err
 	}
 	if err := changeOutside(); err != nil {
@@ -188,7 +189,7 @@ func (a *audit) checkOutsideChanges() error {
 		previous := declared
 		previous.properties = with(declared.properties, name, a.c.Change[name])
 		// The service may reject this mixture of values. What matters is what the requests have changed.
-		a.hurried(func() { _, _ = a.settle(a.provider().Update, a.change(previous, declared.properties)) })
+		a.withoutDelays(func() { _, _ = a.runStep(a.provider().Update, a.change(previous, declared.properties)) })
 		after, err := a.read(outside.id, outside.properties)
 		if err != nil {
 			return fmt.Errorf("after a change of %s alone: %w", name, err)
@@ -206,9 +207,9 @@ func (a *audit) checkOutsideChanges() error {
 	if a.expectGone(outside) == nil {
 		return nil
 	}
-	// What was changed outside has blocked the delete. Whether the changes can be reverted shows in the next delete.
-	a.hurried(func() { _, _ = a.settle(a.provider().Update, a.change(outside, declared.properties)) })
-	if _, err := a.settle(a.provider().Delete, a.removal(a.c.Type, declared)); err != nil {
+	// An out-of-band change has blocked the delete. If it can't be reverted, the next delete fails too.
+	a.withoutDelays(func() { _, _ = a.runStep(a.provider().Update, a.change(outside, declared.properties)) })
+	if _, err := a.runStep(a.provider().Delete, a.removal(a.c.Type, declared)); err != nil {
 		return fmt.Errorf("deleting: %w", err)
 	}
 	return nil

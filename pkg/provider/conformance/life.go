@@ -17,7 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// lab makes resources at an emulator.
+// lab creates resources in an emulator.
 type lab struct {
 	// open returns the provider of a type as a new process would have it, or nil if the type has none.
 	open    func(typeName string) provider.Provider
@@ -26,26 +26,26 @@ type lab struct {
 	tap     *tap
 	account string
 	region  string
-	// breathe lets the emulator get on while an operation waits.
-	breathe func(time.Duration)
-	// plain makes what cases need of types without a direct provider, by plain calls.
+	// yield gives the emulator real time to work while an operation waits.
+	yield func(time.Duration)
+	// plain creates the dependencies whose types have no SDK provider, with plain API calls.
 	plain map[string]func(properties map[string]any) (id string, remove func() error, err error)
 	// seed makes the tokens of this run differ from those of any other.
 	seed   string
-	broken bool // the emulator has broken a connection off
+	broken bool // the emulator has dropped a connection
 	tokens int
-	// waits counts the polls that looked again at what was not there yet: how many there are is the emulator's doing.
+	// waits counts the polls that only repeated the previous call. Their number depends on the emulator's speed.
 	waits int
 }
 
-// life is one resource of a case.
+// life runs the lifecycle of a case's resource.
 type life struct {
 	*lab
 	c Case
 	// needs are the resources that the case refers to.
 	needs map[string]made
 	order []Need
-	// all are the resources of the case's type that make has created, or has left when it failed.
+	// all lists the resources of the case's type that make has created, including those of failed creates.
 	all []made
 }
 
@@ -53,7 +53,7 @@ type made struct {
 	id         string
 	attributes map[string]any
 	properties map[string]any
-	remove     func() error // of what is made by plain calls
+	remove     func() error // set for resources that lab.plain created
 }
 
 func (l *lab) token() string {
@@ -61,7 +61,7 @@ func (l *lab) token() string {
 	return fmt.Sprintf("conf-%s-%d", l.seed, l.tokens)
 }
 
-// request is a create of the case's resource, in an operation of its own.
+// request returns a create request with a new operation ID.
 func (l *life) request(typeName, logicalID string, properties map[string]any) provider.Request {
 	token := l.token()
 	return provider.Request{
@@ -72,7 +72,9 @@ func (l *life) request(typeName, logicalID string, properties map[string]any) pr
 
 func (l *life) change(r made, to map[string]any) provider.Request {
 	req := l.request(l.c.Type, "Resource", to)
-	req.PhysicalID, req.Attributes, req.Previous = r.id, r.attributes, r.properties
+	req.PhysicalID = r.id
+	req.Attributes = r.attributes
+	req.Previous = r.properties
 	// A protection that is removed stays on. The checks turn it off as a rollback does, so that they can delete the resource.
 	for _, name := range []string{"DeletionProtection", "DeletionProtectionEnabled", "DisableApiTermination"} {
 		if direct.Text(r.properties[name]) == "true" && to[name] == nil {
@@ -87,14 +89,16 @@ func (l *life) change(r made, to map[string]any) provider.Request {
 
 func (l *life) removal(typeName string, r made) provider.Request {
 	req := l.request(typeName, "Resource", nil)
-	req.PhysicalID, req.Attributes, req.Previous = r.id, r.attributes, r.properties
+	req.PhysicalID = r.id
+	req.Attributes = r.attributes
+	req.Previous = r.properties
 	return req
 }
 
 type step func(context.Context, provider.Request) (provider.Progress, error)
 
-// settle makes a step and polls to its end. Each poll is another process's.
-func (l *lab) settle(do step, req provider.Request) (provider.Progress, error) {
+// runStep calls a step and polls until it finishes. Each poll uses a new provider, as a new process would.
+func (l *lab) runStep(do step, req provider.Request) (provider.Progress, error) {
 	progress, err := do(context.Background(), req)
 	for range 400 {
 		if err != nil || progress.Done {
@@ -118,7 +122,7 @@ func (l *lab) poll(req provider.Request, p provider.Progress) (provider.Progress
 		return p, err
 	}
 	l.clock.Advance(p.RetryAfter)
-	l.breathe(p.RetryAfter)
+	l.yield(p.RetryAfter)
 	before := len(l.wire.Calls())
 	next, err := l.open(req.Type).Poll(context.Background(), req, h)
 	if calls := l.wire.Calls(); before > 0 && len(calls) > before && looksAgain(calls[before-1], calls[before]) {
@@ -127,16 +131,16 @@ func (l *lab) poll(req provider.Request, p provider.Progress) (provider.Progress
 	return next, err
 }
 
-// looksAgain: a call repeats the one before it, which was answered.
+// looksAgain reports whether a call repeats the previous one, and both succeeded.
 func looksAgain(last, call direct.WireCall) bool {
 	return last.Operation == call.Operation && last.Err == nil && call.Err == nil
 }
 
-// provider returns the type's provider in a process of its own.
+// provider returns a new provider of the case's type, as a new process would have.
 func (l *life) provider() provider.Provider { return l.open(l.c.Type) }
 
 func (l *life) make(req provider.Request) (made, error) {
-	p, err := l.settle(l.open(req.Type).Create, req)
+	p, err := l.runStep(l.open(req.Type).Create, req)
 	r := made{id: p.PhysicalID, attributes: p.Attributes, properties: req.Properties}
 	if failure := new(provider.Error); errors.As(err, &failure) {
 		r.id = failure.PhysicalID
@@ -150,11 +154,11 @@ func (l *life) make(req provider.Request) (made, error) {
 	return r, nil
 }
 
-// update changes a resource and checks what it reads as, then sends the same update again.
+// update updates a resource and checks its live properties, then repeats both.
 func (l *life) update(r made, to map[string]any) (made, error) {
 	req := l.change(r, to)
 	for _, when := range []string{"", " again"} {
-		p, err := l.settle(l.provider().Update, req)
+		p, err := l.runStep(l.provider().Update, req)
 		if err != nil {
 			return r, fmt.Errorf("updating%s: %w", when, err)
 		}
@@ -170,7 +174,7 @@ func (l *life) update(r made, to map[string]any) (made, error) {
 
 // remove deletes a resource and checks that it is gone.
 func (l *life) remove(r made) error {
-	if _, err := l.settle(l.provider().Delete, l.removal(l.c.Type, r)); err != nil {
+	if _, err := l.runStep(l.provider().Delete, l.removal(l.c.Type, r)); err != nil {
 		return fmt.Errorf("deleting: %w", err)
 	}
 	return l.expectGone(r)
@@ -188,7 +192,7 @@ func (l *life) expectGone(r made) error {
 	return fmt.Errorf("%s is still there: %v", r.id, slices.Sorted(maps.Keys(snap.Properties)))
 }
 
-// expect checks that a resource reads as desired.
+// expect checks that a resource has the desired properties.
 func (l *life) expect(id string, desired map[string]any) error {
 	live, err := l.read(id, desired)
 	if err != nil {
@@ -210,7 +214,8 @@ func (l *life) expect(id string, desired map[string]any) error {
 
 func (l *life) read(id string, recorded map[string]any) (map[string]any, error) {
 	req := l.request(l.c.Type, "Resource", nil)
-	req.PhysicalID, req.Previous = id, recorded
+	req.PhysicalID = id
+	req.Previous = recorded
 	snap, err := l.look(req)
 	if err != nil {
 		return nil, fmt.Errorf("reading: %w", err)
@@ -221,7 +226,7 @@ func (l *life) read(id string, recorded map[string]any) (map[string]any, error) 
 	return snap.Properties, nil
 }
 
-// look reads once more when the emulator has broken the connection off.
+// look reads the resource, and retries if the emulator drops the connection.
 func (l *life) look(req provider.Request) (provider.Snapshot, error) {
 	snap, err := l.provider().Read(context.Background(), req)
 	for range 3 {
@@ -233,7 +238,7 @@ func (l *life) look(req provider.Request) (provider.Snapshot, error) {
 	return snap, err
 }
 
-// prepare makes what the case needs and returns the case with its references resolved.
+// prepare creates the case's dependencies and resolves its references to them.
 func (l *life) prepare() error {
 	l.needs = map[string]made{}
 	for _, n := range l.c.Needs {
@@ -253,19 +258,22 @@ func (l *life) prepare() error {
 			if err != nil {
 				return fmt.Errorf("making what it needs: %w", err)
 			}
-			l.needs[n.ID], l.order = made{id: id, remove: remove}, append(l.order, n)
+			l.needs[n.ID] = made{id: id, remove: remove}
+			l.order = append(l.order, n)
 			continue
 		}
 		r, err := l.make(l.request(n.Type, n.ID, properties))
 		if err != nil {
 			return fmt.Errorf("making what it needs: %w", err)
 		}
-		l.needs[n.ID], l.order = r, append(l.order, n)
+		l.needs[n.ID] = r
+		l.order = append(l.order, n)
 		if n.Type == "AWS::S3::Bucket" && properties["Tags"] != nil {
 			// moto's CreateBucket drops the tags, and a bucket is emptied only while it has the auto-delete tag.
 			req := l.request(n.Type, n.ID, properties)
-			req.PhysicalID, req.Previous = r.id, collections.Omit(properties, "Tags")
-			if _, err := l.settle(l.open(n.Type).Update, req); err != nil {
+			req.PhysicalID = r.id
+			req.Previous = collections.Omit(properties, "Tags")
+			if _, err := l.runStep(l.open(n.Type).Update, req); err != nil {
 				return fmt.Errorf("tagging the bucket that it needs: %w", err)
 			}
 		}
@@ -282,16 +290,16 @@ func (l *life) prepare() error {
 	return nil
 }
 
-// leave deletes what can be deleted after a check has failed: other checks of the same emulator count what there is. What resists
-// stays; the failure is told already.
+// leave cleans up after a failed check, because other checks count the emulator's resources. It ignores errors, since the
+// check's failure is already reported.
 func (l *life) leave() {
 	for _, r := range slices.Backward(l.all) {
-		_, _ = l.settle(l.provider().Delete, l.removal(l.c.Type, r))
+		_, _ = l.runStep(l.provider().Delete, l.removal(l.c.Type, r))
 	}
 	_ = l.clear()
 }
 
-// clear deletes what the case needed.
+// clear deletes the case's dependencies.
 func (l *life) clear() error {
 	var first error
 	for i := len(l.order) - 1; i >= 0; i-- {
@@ -302,7 +310,7 @@ func (l *life) clear() error {
 			}
 			continue
 		}
-		if _, err := l.settle(l.open(n.Type).Delete, l.removal(n.Type, l.needs[n.ID])); err != nil && first == nil {
+		if _, err := l.runStep(l.open(n.Type).Delete, l.removal(n.Type, l.needs[n.ID])); err != nil && first == nil {
 			first = fmt.Errorf("deleting what it needed: %w", err)
 		}
 	}

@@ -8,17 +8,17 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/measured"
 )
 
-// tried are the emulators of the matrix.
+// tried lists the emulators of the matrix.
 var tried = []string{"ministack", "moto"}
 
-// Pass is the result of a check that has run and found nothing. Any other result is why it did not pass: "lacks X" when
-// the emulator has no call X, "differs: …" when it does otherwise than AWS.
+// pass is the result of a check that succeeded. Any other result is the reason why it did not: "lacks X" if the emulator does not implement
+// the call X, or "differs: …" if it behaves differently from AWS.
 const pass = "pass"
 
 // results are what the last run of a case has measured: by emulator and check.
 type results map[string]map[string]string
 
-// Matrix renders what has been measured.
+// matrix renders the recorded results.
 func matrix(dir string, cases []Case) (string, error) {
 	var b strings.Builder
 	b.WriteString(`# What the direct providers have been seen to do

@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// TestReports keeps the generated reports true.
+// TestReports checks that the generated reports are current.
 func TestReports(t *testing.T) {
 	cases, err := Cases()
 	if err != nil {
@@ -64,7 +64,7 @@ func TestEveryTypeHasACaseAndEveryPropertyARoute(t *testing.T) {
 				t.Errorf("%s has no property %s", c.Type, name)
 			}
 		}
-		// What can be changed in place is changed by a case, and what can be left out is removed by one.
+		// Some case must change each mutable property, and remove each optional one.
 		for _, name := range c.Handled {
 			mutable := typ.Replacement([]string{name}) == schema.ReplaceNever && !slices.Contains(c.Fixed, name)
 			if mutable && !slices.ContainsFunc(cases, func(k Case) bool { return k.Type == c.Type && k.Change[name] != nil }) {
@@ -113,7 +113,7 @@ Cloud Control's. This file is generated: ` + "`SLIPWAY_TEST_UPDATE=1 go test ./p
 	return b.String()
 }
 
-// TestEveryCaseHasRunOnBothEmulators: an empty cell would say nothing, and a failure must not be recorded as a result.
+// The matrix must have no empty cell, and no failure recorded as a result.
 func TestEveryCaseHasRunOnBothEmulators(t *testing.T) {
 	cases, err := Cases()
 	if err != nil {

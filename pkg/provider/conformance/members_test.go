@@ -21,8 +21,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// unheard are the members that the calls of a create don't show to a service without answers, with the reason.
-var unheard = map[string][]string{
+// unobserved lists, by reason, the nested fields that a create does not send to a service that returns only empty responses.
+var unobserved = map[string][]string{
 	"put after a read": {
 		"ApiGateway::Stage AccessLogSetting", "ApiGateway::Stage MethodSettings", "AutoScaling::AutoScalingGroup MetricsCollection",
 		"CertificateManager::Certificate DomainValidationOptions.HostedZoneId", "CertificateManager::Certificate DomainValidationOptions.DomainName",
@@ -42,20 +42,22 @@ var unheard = map[string][]string{
 	"is for updates": {"ECS::Service ForceNewDeployment"},
 }
 
-// TestEveryMemberOfAPropertyIsSentOrRouted creates each type twice for every member that its schema has inside a handled property, with
-// two values of it. The calls have to differ, or the member has to take the resource to Cloud Control.
-func TestEveryMemberOfAPropertyIsSentOrRouted(t *testing.T) {
+// TestEveryFieldOfAPropertyIsSentOrRouted creates each type twice for every nested field of a handled property, with two different values.
+// Either the requests must differ, or the field must route the resource to Cloud Control.
+func TestEveryFieldOfAPropertyIsSentOrRouted(t *testing.T) {
 	cases, err := Cases()
 	if err != nil {
 		t.Fatal(err)
 	}
-	excused, unhandled, counts := slices.Concat(slices.Collect(maps.Values(unheard))...), services.Unhandled(), map[string]int{}
+	excused := slices.Concat(slices.Collect(maps.Values(unobserved))...)
+	unhandled := services.Unhandled()
+	counts := map[string]int{}
 	for _, set := range services.All() {
 		l := listenTo(set)
 		for _, covered := range set.Coverage() {
 			typ, _ := schema.Lookup(covered.Type)
 			p := provider.Named{Provider: directtest.Provider(t, set, typ.Name, clock.NewFake(time.Unix(1e9, 0)), l.hear)}
-			for _, path := range members(typ, covered.Handled) {
+			for _, path := range nestedFields(typ, covered.Handled) {
 				name := strings.TrimPrefix(typ.Name, "AWS::") + " " + strings.Join(path, ".")
 				alone := map[string]any{path[0]: sample{Type: typ}.value(typ.Properties[path[0]], nil, path[1:])}
 				routed := len(unhandled(typ.Name, provider.Given(typ.Name, alone))) > 0
@@ -78,7 +80,7 @@ func TestEveryMemberOfAPropertyIsSentOrRouted(t *testing.T) {
 	t.Log(counts)
 }
 
-// surroundings are the properties of a type's cases: as they are created, as they are changed, and without one property.
+// surroundings returns the properties of a type's cases as created, as changed, and without one property.
 func surroundings(cases []Case, typeName, property string) (all []any) {
 	for _, c := range cases {
 		if c.Type != typeName {
@@ -94,13 +96,13 @@ func surroundings(cases []Case, typeName, property string) (all []any) {
 	return all
 }
 
-// listener stands for a service that takes every call and answers with nothing.
+// listener is a fake service that records every request and returns an empty response.
 type listener struct {
 	calls    []string
 	refusals error
 }
 
-// anyUUID is what differs between two calls with one input.
+// anyUUID matches the UUIDs that differ between two calls with the same input.
 var anyUUID = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
 
 func (l *listener) hear(r *http.Request, sent string) (int, string) {
@@ -115,7 +117,7 @@ func (l *listener) hear(r *http.Request, sent string) (int, string) {
 	return http.StatusOK, ""
 }
 
-// listenTo cuts the kinds of a service down to their writes, and lets each go on whatever comes of an empty answer.
+// listenTo reduces a service's Kinds to their writes, and makes each continue whatever an empty response causes.
 func listenTo(set direct.Set) *listener {
 	l := new(listener)
 	replace := func(step reflect.Value, call bool) {
@@ -147,10 +149,10 @@ func listenTo(set direct.Set) *listener {
 	return l
 }
 
-// missing finds what an API requires though the schema does not, in the refusals of both kinds of clients.
+// missing matches the errors of both kinds of client for a field that the API requires and the schema does not.
 var missing = regexp.MustCompile(`(\w+) is missing|missing required field, \S*\.(\w+)\.`)
 
-// sends reports whether a member reaches the service among some properties.
+// sends reports whether a nested field reaches the service when it is added to the base properties.
 func (l *listener) sends(t *testing.T, p provider.Provider, typ *schema.Type, base any, path []string) bool {
 	with := sample{Type: typ, required: map[string]bool{}}
 	for known := -1; known < len(with.required); {
@@ -175,8 +177,8 @@ func (l *listener) sends(t *testing.T, p provider.Provider, typ *schema.Type, ba
 	return false
 }
 
-// members are the paths of the values inside properties, without a step for lists.
-func members(typ *schema.Type, properties []string) (paths [][]string) {
+// nestedFields returns the paths of the values inside properties, without list indexes.
+func nestedFields(typ *schema.Type, properties []string) (paths [][]string) {
 	var walk func(p *schema.Property, path []string, seen map[string]bool)
 	walk = func(p *schema.Property, path []string, seen map[string]bool) {
 		for p = richest(p); p.Elem != nil; {
@@ -192,7 +194,7 @@ func members(typ *schema.Type, properties []string) (paths [][]string) {
 			for _, name := range slices.Sorted(maps.Keys(def.Properties)) {
 				walk(def.Properties[name], append(slices.Clip(path), name), seen)
 			}
-			if typ.Name != "AWS::WAFv2::WebACL" { // whose statements hold each other in every order: each counts once
+			if typ.Name != "AWS::WAFv2::WebACL" { // Its statements nest in any order, so each is visited only once.
 				delete(seen, p.Ref)
 			}
 		}
@@ -203,7 +205,7 @@ func members(typ *schema.Type, properties []string) (paths [][]string) {
 	return paths
 }
 
-// richest is the alternative of a union that has members, else its last.
+// richest returns the alternative of a union that has fields, or else the last one.
 func richest(p *schema.Property) *schema.Property {
 	for i, a := range p.Alternatives {
 		if a.Ref != "" || a.Elem != nil && a.Elem.Ref != "" || i == len(p.Alternatives)-1 {
@@ -213,16 +215,16 @@ func richest(p *schema.Property) *schema.Property {
 	return p
 }
 
-// sample makes values up from a schema.
+// sample generates values from a schema.
 type sample struct {
 	*schema.Type
-	// nth chooses one of two values for the member.
+	// nth chooses one of two values for the field.
 	nth int
-	// required are further names that every object gets which can have them, in lower case.
+	// required has the lowercase names of additional fields to set in every object that allows them.
 	required map[string]bool
 }
 
-// object is base with what the definition requires, and with a value at the path if there is one.
+// object returns base with the definition's required fields, and with a value at path if one is given.
 func (s sample) object(def *schema.Definition, base any, path []string) map[string]any {
 	out := map[string]any{}
 	given, _ := base.(map[string]any)

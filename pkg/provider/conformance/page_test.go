@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/services"
 )
 
-// TestThePageOfResourceTypes keeps docs/resource-types.md true.
+// TestThePageOfResourceTypes checks that docs/resource-types.md is current.
 func TestThePageOfResourceTypes(t *testing.T) {
 	cases, err := Cases()
 	if err != nil {
@@ -64,7 +64,8 @@ func writeTypes(b *strings.Builder, coverage []direct.Coverage) {
 		case c.CloudControl:
 			route = "SDK provider"
 		}
-		best, links := resourcetype.Documentation, []string(nil)
+		best := resourcetype.Documentation
+		var links []string
 		for _, s := range resourcetype.Of(c.Type).Sources() {
 			best = max(best, s.Kind)
 			links = append(links, s.Kind.String()+": "+link(s.Name, s.URL))
@@ -160,7 +161,9 @@ func writeLaws(b *strings.Builder, coverage []direct.Coverage, cases []Case) err
 	}
 	b.WriteString("\n### Exemptions\n\n| Law | Types | Properties or calls | Reason |\n|---|---|---|---|\n")
 	var shared, stays []string
-	created, updated, mutable := map[string]bool{}, map[string]bool{}, map[string]bool{}
+	created := map[string]bool{}
+	updated := map[string]bool{}
+	mutable := map[string]bool{}
 	for _, c := range cases {
 		known, err := measured.Read[results]("results", c.Name)
 		if err != nil {
@@ -168,7 +171,8 @@ func writeLaws(b *strings.Builder, coverage []direct.Coverage, cases []Case) err
 		}
 		emulator, lawful := c.forLaws(known)
 		name := strings.TrimPrefix(c.Type, "AWS::")
-		created[name], mutable[name] = created[name] || emulator != "", mutable[name] || len(c.Change) > 0
+		created[name] = created[name] || emulator != ""
+		mutable[name] = mutable[name] || len(c.Change) > 0
 		updated[name] = updated[name] || emulator != "" && len(lawful.Change) > 0
 		if c.Shared && !slices.Contains(shared, name) {
 			shared = append(shared, name)

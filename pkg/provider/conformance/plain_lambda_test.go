@@ -15,12 +15,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// plainLambda makes what the cases of AWS Lambda need.
+// plainLambda creates the dependencies of the Lambda cases.
 func plainLambda(t *testing.T, cfg aws.Config) map[string]func(map[string]any) (string, func() error, error) {
 	return map[string]func(map[string]any) (string, func() error, error){
-		// The stream of a table of its own; the id is its ARN.
+		// The stream of a new table. The ID is its ARN.
 		"Stream": func(properties map[string]any) (string, func() error, error) {
-			client, table := dynamodb.NewFromConfig(cfg), aws.String(direct.Text(properties["TableName"]))
+			client := dynamodb.NewFromConfig(cfg)
+			table := aws.String(direct.Text(properties["TableName"]))
 			out, err := client.CreateTable(t.Context(), &dynamodb.CreateTableInput{
 				TableName: table, BillingMode: ddbtypes.BillingModePayPerRequest,
 				AttributeDefinitions: []ddbtypes.AttributeDefinition{{AttributeName: aws.String("id"), AttributeType: ddbtypes.ScalarAttributeTypeS}},
@@ -38,9 +39,10 @@ func plainLambda(t *testing.T, cfg aws.Config) map[string]func(map[string]any) (
 				return present(err)
 			}, nil
 		},
-		// A further version of a function, which is changed for it; the id is its number.
+		// A new version of a function, which is changed so that it can be published. The ID is the version number.
 		"NextVersion": func(properties map[string]any) (string, func() error, error) {
-			client, name := lambda.NewFromConfig(cfg), aws.String(direct.Text(properties["FunctionName"]))
+			client := lambda.NewFromConfig(cfg)
+			name := aws.String(direct.Text(properties["FunctionName"]))
 			if _, err := client.UpdateFunctionConfiguration(t.Context(), &lambda.UpdateFunctionConfigurationInput{FunctionName: name, Description: aws.String("the next one")}); err != nil {
 				return "", nil, err
 			}

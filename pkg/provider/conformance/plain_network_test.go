@@ -19,8 +19,8 @@ import (
 
 type maker = func(map[string]any) (string, func() error, error)
 
-// plainNetwork makes what routes lead to, addresses are put on and state machines are read from. The calls go to an emulator that ends with the run: what nothing
-// depends on is left there.
+// plainNetwork creates the targets of routes and addresses, and the S3 objects of state machine definitions. The emulator is discarded after
+// the run, so resources that block no delete are left there.
 func plainNetwork(t *testing.T, cfg aws.Config) map[string]maker {
 	client := ec2.NewFromConfig(cfg)
 	ctx := t.Context()

@@ -16,14 +16,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// plain makes resources that cases need and that have no direct provider.
+// plain creates the dependencies of cases whose types have no SDK provider.
 func plain(t *testing.T, cfg aws.Config) map[string]func(map[string]any) (string, func() error, error) {
 	cfg = cfg.Copy()
 	cfg.APIOptions = nil // these calls are not the provider's
 	made := map[string]func(map[string]any) (string, func() error, error){}
-	// An object in a bucket of its own, of which the id is the name: "code.zip" with one file.
+	// A new bucket with the object "code.zip", which has one file. The ID is the bucket's name.
 	made["Archive"] = func(properties map[string]any) (string, func() error, error) {
-		client, bucket := pathStyle(cfg), direct.Text(properties["BucketName"])
+		client := pathStyle(cfg)
+		bucket := direct.Text(properties["BucketName"])
 		if _, err := client.CreateBucket(t.Context(), &s3.CreateBucketInput{Bucket: &bucket}); err != nil {
 			return "", nil, err
 		}
@@ -48,7 +49,8 @@ func plain(t *testing.T, cfg aws.Config) map[string]func(map[string]any) (string
 		}, err
 	}
 	made["AWS::RDS::DBProxy"] = func(properties map[string]any) (string, func() error, error) {
-		client, name := rds.NewFromConfig(cfg), direct.Text(properties["DBProxyName"])
+		client := rds.NewFromConfig(cfg)
+		name := direct.Text(properties["DBProxyName"])
 		_, err := direct.Submit(t.Context(), client.CreateDBProxy, &rds.CreateDBProxyInput{}, properties, nil)
 		return name, func() error {
 			return direct.Err(client.DeleteDBProxy(t.Context(), &rds.DeleteDBProxyInput{DBProxyName: &name}))
@@ -60,5 +62,5 @@ func plain(t *testing.T, cfg aws.Config) map[string]func(map[string]any) (string
 	return made
 }
 
-// present is err unless it says that there is nothing to be deleted: the client's own retry may have met its first call's work.
+// present ignores NotFound in a delete, because the SDK may retry a delete that has already succeeded.
 func present(err error) error { return direct.Errors{}.Unless(err, provider.KindNotFound) }

@@ -26,7 +26,7 @@ func lifeOf(t *testing.T, name string) *life {
 	return l
 }
 
-func TestARollingUpdateEndsEveryInstanceOnce(t *testing.T) {
+func TestARollingUpdateTerminatesEveryInstanceOnce(t *testing.T) {
 	if os.Getenv("SLIPWAY_TEST_EMULATOR") != "moto" {
 		t.Log("only moto's groups launch instances")
 		return
@@ -37,10 +37,10 @@ func TestARollingUpdateEndsEveryInstanceOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Not the launch template: moto says of every instance that it has its group's.
+	// The test does not change the launch template, because moto reports the group's current one for every instance.
 	req := l.change(r, with(r.properties, "PlacementGroup", "near"))
 	req.UpdatePolicy = directtest.Object(`{"AutoScalingRollingUpdate": {"MinInstancesInService": 1, "WaitOnResourceSignals": true, "SuspendProcesses": ["AZRebalance"]}}`)
-	_, err = l.settle(l.provider().Update, req)
+	_, err = l.runStep(l.provider().Update, req)
 	if calls := strings.Join(operations(l.wire.Calls()), " "); err != nil || strings.Count(calls, "TerminateInstanceInAutoScalingGroup") != 2 {
 		t.Errorf("%v, after %s", err, calls)
 	}

@@ -10,10 +10,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// checkUnchanged: an update that changes nothing only reads.
+// checkUnchanged checks that an update without changes only reads.
 func (l *life) checkUnchanged(r made) error {
 	before := len(l.wire.Calls())
-	if _, err := l.settle(l.provider().Update, l.change(r, r.properties)); err != nil {
+	if _, err := l.runStep(l.provider().Update, l.change(r, r.properties)); err != nil {
 		return fmt.Errorf("changing nothing: %w", err)
 	}
 	for _, name := range operations(l.wire.Calls()[before:]) {
@@ -26,14 +26,14 @@ func (l *life) checkUnchanged(r made) error {
 
 var reading = regexp.MustCompile(`^(Get|BatchGet|Describe|List|Head)`)
 
-// replace deletes a resource as the old half of a replacement, where the case has one: the new half is made before, and outlasts it.
+// replace deletes a resource. If the case has a replacement, it creates that first, and checks that it survives the old resource's delete.
 func (l *life) replace(old made) error {
 	if len(l.c.Replace) == 0 {
 		return l.remove(old)
 	}
 	to := maps.Clone(old.properties)
 	maps.Copy(to, l.c.Replace)
-	if _, err := l.settle(l.provider().Update, l.change(old, to)); !(direct.Errors{}).IsKind(err, provider.KindImmutable) {
+	if _, err := l.runStep(l.provider().Update, l.change(old, to)); !(direct.Errors{}).IsKind(err, provider.KindImmutable) {
 		return fmt.Errorf("changing in place what replaces: %w", orFine(err))
 	}
 	req := l.request(l.c.Type, "Resource", to)
@@ -48,17 +48,18 @@ func (l *life) replace(old made) error {
 	return nil
 }
 
-// checkOnce stands in for the repetitions of a create whose answer holds a secret. When that answer is lost, neither this process nor
-// the next makes another resource, and both name the one that is there.
+// checkOnce replaces the retry checks for a create whose response has a secret. If that response is lost, neither this process nor the next
+// may create a second resource, and both must name the existing one in their errors.
 func (l *life) checkOnce() error {
 	l.wire.Reset()
 	l.wire.Lose = func(_ int, operation string) (error, bool) {
 		if operation == l.c.Creates {
-			return answerLost()
+			return responseLost()
 		}
 		return nil, true
 	}
-	req, left := l.request(l.c.Type, "Resource", l.c.Properties), made{properties: l.c.Properties}
+	req := l.request(l.c.Type, "Resource", l.c.Properties)
+	left := made{properties: l.c.Properties}
 	for _, req.Repeat = range []bool{false, true} {
 		_, err := l.make(req)
 		if left.id = regexp.MustCompile(l.c.Once).FindString(orFine(err).Error()); left.id == "" {

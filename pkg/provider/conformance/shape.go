@@ -15,20 +15,19 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// shapesFile holds what the direct provider of every case has answered, by case and emulator: what the sandbox answers in its
-// place has to look the same.
+// shapesFile records the result of each case's SDK provider, by case and emulator. The sandbox's results must have the same format.
 const shapesFile = "shapes.json"
 
-// shape is what the record of a created resource looks like. In its texts everything that is another one's next time is a
-// placeholder: names of the run, values of properties ({QueueName}), needs ({Key}, {Key.Arn}), the physical id itself ({id}
-// in Ref and the attributes), and what a service makes up ({uuid}, {hex}, {random}, {time}, {ip}).
+// shape is the format of a new resource's entry in the state. Placeholders replace everything that varies between runs: the run's names,
+// property values ({QueueName}), dependencies ({Key}, {Key.Arn}), the physical ID ({id} in Ref and the attributes), and values that the
+// service generates ({uuid}, {hex}, {random}, {time}, {ip}).
 type shape struct {
 	ID         string         `json:"id"`
 	Ref        any            `json:"ref"`
 	Attributes map[string]any `json:"attributes"`
 }
 
-// shapes are those that are recorded, by case and emulator.
+// shapes has the recorded shapes, by case and emulator.
 type shapes map[string]map[string]shape
 
 func readShapes() (shapes, error) {
@@ -61,7 +60,7 @@ func (s shapes) write() error {
 	return os.WriteFile(shapesFile, []byte(out.String()), 0o644)
 }
 
-// shapeOf makes the case's resource, takes its shape and removes it.
+// shapeOf creates the case's resource, returns its shape and deletes it.
 func (l *life) shapeOf(endpoint string) (shape, error) {
 	r, err := l.make(l.request(l.c.Type, "Resource", l.c.Properties))
 	if err != nil {
@@ -87,12 +86,12 @@ func (l *life) shapeOf(endpoint string) (shape, error) {
 	return s, l.remove(r)
 }
 
-// word is a text with a placeholder for it.
+// word is a string and its placeholder.
 type word struct{ text, placeholder string }
 
 type words []word
 
-// words are the texts that are known to be another run's.
+// words returns the known strings that vary between runs.
 func (l *life) words(endpoint string) words {
 	stack := "Conf" + l.seed
 	out := words{
@@ -115,7 +114,7 @@ func (l *life) words(endpoint string) words {
 	return out
 }
 
-// sort puts the longest first, of the same text the first placeholder. A short text may be anywhere by chance.
+// sort orders the words by descending length, and equal words by placeholder. It drops short words, which could match by chance.
 func (w *words) sort() {
 	*w = slices.DeleteFunc(*w, func(e word) bool { return len(e.text) < 5 })
 	slices.SortStableFunc(*w, func(a, b word) int {
@@ -123,15 +122,15 @@ func (w *words) sort() {
 	})
 }
 
-// madeUp are what services make up, in the order in which they are recognised.
-var madeUp = []struct {
+// generatedPatterns match the values that services generate. They are applied in order.
+var generatedPatterns = []struct {
 	pattern     *regexp.Regexp
 	placeholder string
 }{
 	{regexp.MustCompile(`^[a-z0-9]{6,10}$`), "{random}"}, // of an API and its parts
 	{regexp.MustCompile(`\b(AKIA|da2-)[A-Za-z0-9-]{8,}|^[A-Za-z0-9+/_-]{40,}$`), "{key}"},
 	{regexp.MustCompile(`\b_[A-Za-z0-9]{9,}\b`), "_{random}"}, // of a user pool
-	{regexp.MustCompile(`\|[a-z0-9]{6,}$`), "|{random}"},      // of a part, in Cloud Control's manner
+	{regexp.MustCompile(`\|[a-z0-9]{6,}$`), "|{random}"},      // of a child resource, in Cloud Control's format
 	{regexp.MustCompile(`\w+\.cloudfront\.net$`), "{random}.cloudfront.net"},
 	{regexp.MustCompile(`(-\d{1,3}){4}\b`), "-{ip}"},                       // in the name of a host
 	{regexp.MustCompile(`-Resource-[a-z0-9]{8}\.`), "-Resource-{random}."}, // of a load balancer
@@ -153,9 +152,9 @@ var madeUp = []struct {
 	{regexp.MustCompile(`\b[A-Za-z]*[0-9][A-Za-z0-9]{5,}\b|\b[A-Za-z0-9]{5,}[0-9][A-Za-z0-9]*\b`), "{random}"},
 }
 
-// text writes a text with placeholders.
+// text replaces the varying parts of a string with placeholders.
 func (w words) text(s string) string {
-	// What has been replaced is kept out of the way of what follows.
+	// Each match gets a temporary marker first, so that later patterns don't match its placeholder.
 	var found []string
 	keep := func(placeholder string) string {
 		found = append(found, placeholder)
@@ -166,7 +165,7 @@ func (w words) text(s string) string {
 			s = strings.Replace(s, e.text, keep(e.placeholder), 1)
 		}
 	}
-	for _, m := range madeUp {
+	for _, m := range generatedPatterns {
 		s = m.pattern.ReplaceAllStringFunc(s, func(string) string { return keep(m.placeholder) })
 	}
 	for i, placeholder := range found {
@@ -175,7 +174,7 @@ func (w words) text(s string) string {
 	return s
 }
 
-// value writes the texts of a value with placeholders, and every number as one.
+// value applies text to every string in v, and replaces every number with a placeholder.
 func (w words) value(v any) any {
 	return jsonvalue.Map(v, func(leaf any) any {
 		switch leaf := leaf.(type) {
@@ -188,8 +187,8 @@ func (w words) value(v any) any {
 	})
 }
 
-// differences are what a shape has otherwise than all of the recorded ones, as sentences. What one emulator gets wrong, another
-// gets right.
+// differences describes the parts of a shape that match none of the recorded shapes. One match is enough, because each emulator
+// gets some formats wrong.
 func (s shape) differences(recorded map[string]shape) []string {
 	var out []string
 	differ := func(what string, of func(shape) any) {

@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/measured"
 )
 
-// TestShapes compares what the direct providers answer with what is recorded of them, where the emulator passes the create.
+// TestShapes compares the results of the SDK providers with the recorded shapes, for the cases that the emulator can create.
 func TestShapes(t *testing.T) {
 	cases, err := Cases()
 	if err != nil {

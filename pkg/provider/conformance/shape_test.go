@@ -41,11 +41,11 @@ func sandboxLab(t *testing.T) *lab {
 	}
 	l := &lab{
 		clock: clk, wire: new(direct.Recorder), account: "123456789012", region: "us-east-1", seed: "5eed5eed",
-		breathe: func(time.Duration) {},
-		open:    func(typeName string) provider.Provider { return all[typeName] },
+		yield: func(time.Duration) {},
+		open:  func(typeName string) provider.Provider { return all[typeName] },
 	}
 	l.plain = map[string]func(map[string]any) (string, func() error, error){
-		// Objects in buckets are nothing that the sandbox has.
+		// The sandbox does not simulate S3 objects.
 		"Archive": func(properties map[string]any) (string, func() error, error) {
 			return direct.Text(properties["BucketName"]), func() error { return nil }, nil
 		},
@@ -64,7 +64,7 @@ func sandboxLab(t *testing.T) *lab {
 				return "", nil, err
 			}
 			return direct.Text(r.attributes["Version"]), func() error {
-				_, err := l.settle(all["AWS::Lambda::Version"].Delete, one.removal("AWS::Lambda::Version", r))
+				_, err := l.runStep(all["AWS::Lambda::Version"].Delete, one.removal("AWS::Lambda::Version", r))
 				return err
 			}, nil
 		},
@@ -72,16 +72,15 @@ func sandboxLab(t *testing.T) *lab {
 	return l
 }
 
-// implied are properties that the plain calls at the emulators give what cases need of these types.
+// implied has the properties that the plain calls set on dependencies of these types in the emulators.
 var implied = map[string]map[string]any{
 	"AWS::ApiGatewayV2::Authorizer": {"AuthorizerType": "REQUEST", "Name": "implied"},
 	"AWS::EC2::PrefixList":          {"AddressFamily": "IPv4", "PrefixListName": "implied"},
 	"AWS::EC2::VPNGateway":          {"Type": "ipsec.1"},
 }
 
-// TestTheSandboxAnswersAsTheDirectProviders: physical ids, Ref and attributes of every direct type have in the sandbox the shapes that are
-// recorded of its direct provider.
-func TestTheSandboxAnswersAsTheDirectProviders(t *testing.T) {
+// The sandbox's physical IDs, Ref values and attributes must have the shapes that were recorded from each type's SDK provider.
+func TestTheSandboxMatchesTheSDKProviders(t *testing.T) {
 	cases, err := Cases()
 	if err != nil {
 		t.Fatal(err)

@@ -78,7 +78,8 @@ func (s *standIn) describe(prefix string, with doc) (found []any) {
 		}
 		if len(r.steps) > 0 {
 			step := r.steps[0]
-			if r.steps = r.steps[1:]; step == nil {
+			r.steps = r.steps[1:]
+			if step == nil {
 				s.remove(r)
 				continue
 			}
@@ -172,7 +173,8 @@ func (s *standIn) clientVPN(input any, in doc) (any, error) {
 		in = direct.Rewrite(in, "AuthenticationOptions/*/MutualAuthentication", func(v any) any {
 			return doc{"ClientRootCertificateChain": direct.Dig(v, "ClientRootCertificateChainArn")}
 		})
-		in["Tags"], in["ClientVpnEndpointId"] = direct.Dig(in, "TagSpecifications/0/Tags"), id
+		in["Tags"] = direct.Dig(in, "TagSpecifications/0/Tags")
+		in["ClientVpnEndpointId"] = id
 		s.add(id, in, portal, status("pending-associate"))
 		return respond[ec2.CreateClientVpnEndpointOutput](doc{"ClientVpnEndpointId": id})
 	case *ec2.DescribeClientVpnEndpointsInput:
@@ -182,7 +184,8 @@ func (s *standIn) clientVPN(input any, in doc) (any, error) {
 		return listOr[ec2.DescribeClientVpnEndpointsOutput]("ClientVpnEndpoints", s.describe(typed.ClientVpnEndpointIds[0], doc{}), noEndpoint)
 	case *ec2.ModifyClientVpnEndpointInput:
 		return on[ec2.ModifyClientVpnEndpointOutput](s, in["ClientVpnEndpointId"], noEndpoint, func(r *stored) doc {
-			if r.merge(in, portal); typed.DnsServers != nil {
+			r.merge(in, portal)
+			if typed.DnsServers != nil {
 				r.fields["DnsServers"] = direct.Dig(in, "DnsServers/CustomDnsServers")
 			}
 			return nil
@@ -216,7 +219,8 @@ func (s *standIn) interfacePermissions(input any, in doc) (any, error) {
 		if ids := typed.NetworkInterfacePermissionIds; len(ids) > 0 {
 			return listOr[ec2.DescribeNetworkInterfacePermissionsOutput]("NetworkInterfacePermissions", s.describe(ids[0], doc{}), missing)
 		}
-		with, fields := doc{}, map[string]string{"aws-account-id": "AwsAccountId", "network-interface-id": "NetworkInterfaceId", "permission": "Permission"}
+		with := doc{}
+		fields := map[string]string{"aws-account-id": "AwsAccountId", "network-interface-id": "NetworkInterfaceId", "permission": "Permission"}
 		for _, f := range typed.Filters {
 			with[fields[strings.TrimPrefix(*f.Name, "network-interface-permission.")]] = f.Values[0]
 		}
@@ -256,7 +260,8 @@ func (s *standIn) dms(input any, in doc) (any, error) {
 			return reject("ResourceAlreadyExistsFault")
 		}
 		in[arn] = "arn:aws:dms:us-east-1:123456789012:rep:" + strings.ToUpper(s.id("instances"))
-		in["ReplicationInstancePrivateIpAddresses"], in["ReplicationInstancePublicIpAddresses"] = []any{"10.0.0.9"}, []any{"192.0.2.9"}
+		in["ReplicationInstancePrivateIpAddresses"] = []any{"10.0.0.9"}
+		in["ReplicationInstancePublicIpAddresses"] = []any{"192.0.2.9"}
 		return respond[dms.CreateReplicationInstanceOutput](doc{"ReplicationInstance": s.add(direct.Text(in[arn]), in, groups, status("creating"), doc{}, status("available")).fields})
 	case *dms.DescribeReplicationInstancesInput:
 		field := map[string]string{"replication-instance-arn": arn, "replication-instance-id": name}[*typed.Filters[0].Name]
@@ -281,7 +286,8 @@ func (s *standIn) dms(input any, in doc) (any, error) {
 func (s *standIn) dax(input any, in doc) (any, error) {
 	const missing = "ClusterNotFoundFault"
 	id := "arn:aws:dax:us-east-1:123456789012:cache/" + direct.Text(in["ClusterName"])
-	busy, available := doc{"Status": "modifying"}, doc{"Status": "available"}
+	busy := doc{"Status": "modifying"}
+	available := doc{"Status": "available"}
 	settings := direct.Filled(in, doc{
 		"NotificationConfiguration": doc{"TopicArn": in["NotificationTopicArn"], "TopicStatus": in["NotificationTopicStatus"]},
 		"ParameterGroup":            doc{"ParameterGroupName": in["ParameterGroupName"]},

@@ -88,7 +88,7 @@ func standInLife(t *testing.T, c Case) (*life, *standIn) {
 	service := new(standIn)
 	l := &life{c: c, lab: &lab{
 		clock: clock.NewFake(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)), wire: new(direct.Recorder),
-		account: "123456789012", region: "us-east-1", seed: "5eed5eed", breathe: func(time.Duration) {},
+		account: "123456789012", region: "us-east-1", seed: "5eed5eed", yield: func(time.Duration) {},
 		plain: map[string]func(map[string]any) (string, func() error, error){},
 	}}
 	cfg := aws.Config{
@@ -123,7 +123,7 @@ func (s *standIn) neededID(typeName string) string {
 	return s.id("need-")
 }
 
-// intercept answers each call in place of the transport, after the SDK has validated, serialized and signed its input.
+// intercept responds to each call in place of the transport, after the SDK has validated, serialized and signed its input.
 func (s *standIn) intercept(stack *middleware.Stack) error {
 	var input any
 	keep := middleware.InitializeMiddlewareFunc("KeepInput",

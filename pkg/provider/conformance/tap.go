@@ -10,11 +10,11 @@ import (
 	awsmiddleware "github.com/aws/aws-sdk-go-v2/aws/middleware"
 )
 
-// tap is an HTTP client that shows the checks the writing requests of a provider, and lets them answer in the service's place.
+// tap is an HTTP client that records a provider's write requests, and lets the checks respond instead of the service.
 type tap struct {
 	next aws.HTTPClient
-	// intercept is called before each write while it is set. If it returns an earlier write, the service gets nothing, and the provider
-	// gets the response to that one.
+	// intercept, if set, is called before each write. If it returns an earlier write, the request is not sent, and the provider
+	// gets that write's response.
 	intercept func(write) *write
 	writes    []write
 }
@@ -32,7 +32,9 @@ type write struct {
 
 // during returns the writes of a step. intercept may be nil.
 func (t *tap) during(intercept func(write) *write, step func()) []write {
-	if t.writes, t.intercept = nil, intercept; intercept == nil {
+	t.writes = nil
+	t.intercept = intercept
+	if intercept == nil {
 		t.intercept = func(write) *write { return nil }
 	}
 	step()
@@ -71,7 +73,8 @@ func (t *tap) Do(r *http.Request) (*http.Response, error) {
 	if w.body, err = io.ReadAll(response.Body); err != nil {
 		return nil, err
 	}
-	w.status, w.header = response.StatusCode, response.Header
+	w.status = response.StatusCode
+	w.header = response.Header
 	t.writes = append(t.writes, w)
 	return w.response(r), nil
 }
