@@ -16,22 +16,22 @@ import (
 //go:embed coverage.json
 var data []byte
 
-// Coverage is the properties that the direct provider of each type sets, by type name.
+// Coverage is the properties that the SDK provider of each type sets, by type name.
 type Coverage map[string][]string
 
 // Load returns the coverage of this release.
 var Load = sync.OnceValue(func() Coverage {
 	var c Coverage
 	if err := json.Unmarshal(data, &c); err != nil {
-		panic(fmt.Sprintf("the coverage of SDK providers: %v", err)) // it is part of the program
+		panic(fmt.Sprintf("the coverage of SDK providers: %v", err)) // The data is embedded, so this is a bug.
 	}
 	return c
 })
 
-// Types are the types that have a direct provider, sorted.
+// Types are the types that have an SDK provider, sorted.
 func (c Coverage) Types() []string { return slices.Sorted(maps.Keys(c)) }
 
-// Unhandled is provider.Registry.Unhandled: those of the properties that the direct provider of a type can't set.
+// Unhandled implements provider.Registry.Unhandled. It returns the given properties that the type's SDK provider can't set.
 func (c Coverage) Unhandled(typeName string, properties []string) []string {
 	handled, ok := c[typeName]
 	if !ok {

@@ -8,9 +8,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/services"
 )
 
-// The providers themselves say what they can set: the data must say the same of every property there is.
-func TestTheDataSaysWhatTheProvidersSay(t *testing.T) {
-	data, unhandled := coverage.Load(), services.Unhandled()
+// The embedded data must match what the providers report, for every property.
+func TestTheCoverageDataMatchesTheProviders(t *testing.T) {
+	data := coverage.Load()
+	unhandled := services.Unhandled()
 	var types []string
 	for _, c := range services.Coverage() {
 		types = append(types, c.Type)

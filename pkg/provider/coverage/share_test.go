@@ -17,13 +17,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// TestMostOfTheCorpusGoesTheDirectWay counts as Registry.For routes. Custom resources go neither way, and are left out.
-func TestMostOfTheCorpusGoesTheDirectWay(t *testing.T) {
+// This test routes each resource as Registry.For does. It omits custom resources, which use neither route.
+func TestMostOfTheCorpusUsesSDKProviders(t *testing.T) {
 	files, _ := filepath.Glob(filepath.Join(outsidedata.Corpus(t), "assemblies", "*", "*.template.json"))
 	if len(files) == 0 {
 		t.Fatal("the corpus has no assemblies")
 	}
-	all, own, others := 0, 0, map[string]int{}
+	all := 0
+	own := 0
+	others := map[string]int{}
 	for _, file := range files {
 		var stack struct {
 			Resources map[string]struct {
