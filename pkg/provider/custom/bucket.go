@@ -18,9 +18,9 @@ import (
 	s3store "github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 )
 
-// urlValidity is how long a handler may put its response: twice the longest ServiceTimeout, unless the
-// credentials that sign the URL end before
-// (https://docs.aws.amazon.com/AmazonS3/latest/userguide/using-presigned-url.html).
+// urlValidity is how long a handler may upload its response, twice the maximum ServiceTimeout. The URL expires earlier if the
+// credentials that signed it do.
+// https://docs.aws.amazon.com/AmazonS3/latest/userguide/using-presigned-url.html
 const urlValidity = 2 * time.Hour
 
 // Bucket stores the responses of handlers in S3. The client must be for the bucket's region, because a URL is signed for one region.
@@ -59,12 +59,12 @@ func (b *Bucket) ExpiringURL(ctx context.Context, key string) (url string, until
 	}
 	presign := s3.NewPresignClient(b.Client, s3.WithPresignExpires(urlValidity), func(o *s3.PresignOptions) {
 		o.ClientOptions = append(o.ClientOptions, func(o *s3.Options) {
-			// Else the URL demands a checksum of a payload that only the handler knows.
+			// Otherwise the URL requires a checksum of the payload, which only the handler knows.
 			o.RequestChecksumCalculation = aws.RequestChecksumCalculationWhenRequired
 			o.Credentials = aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) { return signing, nil })
 		})
 	})
-	// Handlers send no Content-Type, or an empty one: none is signed.
+	// Content-Type is not signed, because handlers omit it or send an empty one.
 	out, err := presign.PresignPutObject(ctx, &s3.PutObjectInput{Bucket: aws.String(b.Name), Key: aws.String(key)})
 	if err != nil {
 		return "", time.Time{}, fmt.Errorf("presigning a response: %w", err)
@@ -80,7 +80,7 @@ func (b *Bucket) ExpiringURL(ctx context.Context, key string) (url string, until
 	return out.URL, until, nil
 }
 
-// Get implements Responses. One byte more than a response may have is read, so that a larger one is seen as such.
+// Get implements Responses. It reads one byte more than the limit, so that an oversized response is detected.
 func (b *Bucket) Get(ctx context.Context, key string) ([]byte, bool, error) {
 	out, err := b.Client.GetObject(ctx, &s3.GetObjectInput{
 		Bucket: aws.String(b.Name), Key: aws.String(key), ExpectedBucketOwner: b.owner(),

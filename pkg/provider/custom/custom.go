@@ -48,7 +48,7 @@ type Topics interface {
 	Publish(context.Context, *sns.PublishInput, ...func(*sns.Options)) (*sns.PublishOutput, error)
 }
 
-// Responses is where handlers put their responses.
+// Responses is the store to which handlers upload their responses.
 type Responses interface {
 	// URL returns a presigned URL to which a handler can upload its response. It requires no payload checksum, because handlers don't
 	// compute one.
@@ -62,7 +62,7 @@ type Responses interface {
 // ExpiringResponses is a Responses that also reports when a URL expires. S3 rejects a handler's upload after that time.
 type ExpiringResponses interface {
 	Responses
-	// ExpiringURL is URL, with the time at which the URL ends.
+	// ExpiringURL is like URL, but also returns when the URL expires.
 	ExpiringURL(ctx context.Context, key string) (url string, until time.Time, err error)
 }
 
@@ -74,12 +74,12 @@ var (
 const (
 	providerName  = "custom"
 	handleVersion = provider.HandleVersion
-	// defaultTimeout is how long a response is waited for unless ServiceTimeout says otherwise, and the longest it may
-	// say (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-resource-cloudformation-customresource.html).
+	// defaultTimeout is the default and the maximum of ServiceTimeout, the time that a handler has to respond.
+	// https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-resource-cloudformation-customresource.html
 	defaultTimeout = time.Hour
 	// readyTimeout is how long the function may take to become ready.
 	readyTimeout = 10 * time.Minute
-	// defaultAttend is long against the time of most handlers, and no longer than the shortest slice of a wave: the wave is not held for it.
+	// defaultAttend is longer than most handlers take. It does not exceed the shortest time slice of a wave, so it does not delay the wave.
 	defaultAttend = 5 * time.Second
 )
 
@@ -91,18 +91,18 @@ const (
 	phaseResponse phase = "response" // the request is delivered
 )
 
-// handle is what Poll needs. The request itself is made again from the step.
+// handle has what Poll needs. The handler's request is not stored, but rebuilt from the step.
 type handle struct {
 	Request string    `json:"request"` // RequestType
 	Phase   phase     `json:"phase"`
 	Since   time.Time `json:"since"` // the beginning of the phase
 	Polls   int       `json:"polls,omitempty"`
-	// Until is when the URL for the response ends, where that is known.
+	// Until is when the response URL expires, or zero if that is unknown.
 	Until time.Time `json:"until,omitzero"`
 }
 
-// endsEarly reports whether the URL for the response ends before the handler's time does. Ends of credentials are whole
-// seconds of another clock: less than a minute is no difference.
+// endsEarly reports whether the response URL expires before the handler's timeout. It ignores differences of under a minute, because the
+// expiry of credentials is in whole seconds and comes from another clock.
 func (h handle) endsEarly(limit time.Duration) bool {
 	return !h.Until.IsZero() && h.Until.Before(h.Since.Add(limit-time.Minute))
 }
@@ -112,13 +112,13 @@ func (p *Provider) Create(ctx context.Context, req provider.Request) (provider.P
 	return p.begin(ctx, req, requestCreate)
 }
 
-// Update implements provider.Provider. A handler that answers with another physical id has replaced the resource.
+// Update implements provider.Provider. If the handler responds with a different physical ID, it has replaced the resource.
 func (p *Provider) Update(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	return p.begin(ctx, req, requestUpdate)
 }
 
-// Delete implements provider.Provider. A handler that is gone can't be asked: its resource counts as deleted. One that
-// can't be reached, or refuses, leaves the resource in the record: Progress.Skipped says why.
+// Delete implements provider.Provider. If the handler no longer exists, the resource counts as deleted. If the handler is unreachable or
+// fails, the resource stays in the state, and Progress.Skipped says why.
 func (p *Provider) Delete(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	if req.FinalSnapshot != "" {
 		return provider.Progress{}, provider.NoFinalSnapshot(req, "The handler of a custom resource")
@@ -139,20 +139,20 @@ func (p *Provider) Poll(ctx context.Context, req provider.Request, h provider.Ha
 			Message: "the request to the handler of " + req.LogicalID + " was begun by another release, or by another provider",
 		}
 	}
-	progress, err := p.goOn(ctx, req, at)
+	progress, err := p.advance(ctx, req, at)
 	if at.Request == requestDelete {
 		return unlessDeleted(req, progress, err)
 	}
 	return progress, err
 }
 
-// Read implements provider.Provider. A custom resource can't be read: its handler alone knows it.
+// Read implements provider.Provider. It always fails, because custom resources have no read request.
 func (p *Provider) Read(context.Context, provider.Request) (provider.Snapshot, error) {
 	return provider.Snapshot{}, &provider.Error{Kind: provider.KindUnsupported, Message: "a custom resource can't be read"}
 }
 
-// Clean implements provider.Cleaner: the response goes once the result of its step is recorded. It may hold secrets.
-// Clean uses only the field Responses.
+// Clean implements provider.Cleaner. It deletes the response, which may contain secrets, once the step's result is recorded. It
+// uses only the field Responses.
 func (p *Provider) Clean(ctx context.Context, req provider.Request) error {
 	if err := p.Responses.Delete(ctx, responseKey(req)); err != nil {
 		return fmt.Errorf("removing the response of the handler of %s: %w", req.LogicalID, err)
@@ -160,8 +160,8 @@ func (p *Provider) Clean(ctx context.Context, req provider.Request) error {
 	return nil
 }
 
-// unlessDeleted turns a failed request to delete into what it means: the resource is still recorded, and was not
-// addressed. What may be repeated stays an error.
+// unlessDeleted converts a permanent failure of a delete into a skipped delete, so that the resource stays in the state. NotFound counts as a
+// success, and retryable errors are returned unchanged.
 func unlessDeleted(req provider.Request, progress provider.Progress, err error) (provider.Progress, error) {
 	switch kind := provider.KindOf(err); {
 	case err == nil || provider.IsUndecided(err) || provider.RetryableKind(kind):
@@ -172,12 +172,12 @@ func unlessDeleted(req provider.Request, progress provider.Progress, err error) 
 	return provider.Progress{Done: true, Skipped: "its handler has not deleted it: " + err.Error()}, nil
 }
 
-// RequestID is the id of the request that a token stands for: a UUID, as CloudFormation's are.
+// RequestID derives the request ID from a token. It is a UUID, as in CloudFormation.
 func RequestID(token string) string {
 	return uuid.NewSHA1(uuid.NameSpaceURL, []byte("slipway:custom-resource:"+token)).String()
 }
 
-// ResponsesPrefix begins the keys of responses.
+// ResponsesPrefix is the key prefix of responses.
 const ResponsesPrefix = layout.ResponsesPrefix
 
 // responseKey is the object that holds a response.
@@ -185,19 +185,19 @@ func responseKey(req provider.Request) string {
 	return layout.Response.Key(RequestID(req.Token))
 }
 
-// begin makes the first move of a request: it may have been made before, by a process that has died.
+// begin starts a request. It checks for a response first, because a process that crashed may already have sent the request.
 func (p *Provider) begin(ctx context.Context, req provider.Request, requestType string) (provider.Progress, error) {
 	if !provider.IsCustom(req.Type) {
 		return provider.Progress{}, &provider.Error{Kind: provider.KindUnsupported, Code: "NotCustom", Message: req.Type + " is not a custom resource"}
 	}
-	if done, found, err := p.answered(ctx, req, requestType); found || err != nil {
+	if done, found, err := p.fetchResponse(ctx, req, requestType); found || err != nil {
 		return done, err
 	}
-	return p.goOn(ctx, req, handle{Request: requestType, Phase: phaseReady, Since: p.Clock.Now()})
+	return p.advance(ctx, req, handle{Request: requestType, Phase: phaseReady, Since: p.Clock.Now()})
 }
 
-// goOn makes the next move from a position.
-func (p *Provider) goOn(ctx context.Context, req provider.Request, at handle) (provider.Progress, error) {
+// advance delivers the request or checks for its response, depending on the handle's phase.
+func (p *Provider) advance(ctx context.Context, req provider.Request, at handle) (provider.Progress, error) {
 	to, err := serviceOf(req, at.Request)
 	if err != nil {
 		return provider.Progress{}, err
@@ -208,13 +208,13 @@ func (p *Provider) goOn(ctx context.Context, req provider.Request, at handle) (p
 		}
 		return p.invoke(ctx, req, at, to)
 	}
-	if done, found, err := p.answered(ctx, req, at.Request); found || err != nil {
+	if done, found, err := p.fetchResponse(ctx, req, at.Request); found || err != nil {
 		return done, err
 	}
 	return p.wait(req, at)
 }
 
-// wait is the handle of a request that has been delivered, or the end of its time.
+// wait returns a handle for polling a delivered request, or an error if the request has timed out.
 func (p *Provider) wait(req provider.Request, at handle) (provider.Progress, error) {
 	limit, err := timeoutOf(properties(req, at.Request))
 	if err != nil {
@@ -249,8 +249,8 @@ func unfinished(at handle, retry time.Duration) (provider.Progress, error) {
 	}, nil
 }
 
-// answered looks for the response.
-func (p *Provider) answered(ctx context.Context, req provider.Request, requestType string) (provider.Progress, bool, error) {
+// fetchResponse reads the handler's response, and reports whether there is one.
+func (p *Provider) fetchResponse(ctx context.Context, req provider.Request, requestType string) (provider.Progress, bool, error) {
 	body, there, err := p.Responses.Get(ctx, responseKey(req))
 	if err != nil {
 		return provider.Progress{}, false, &provider.Error{Kind: provider.KindUnavailable, Undecided: true, Code: "NoResponseStore", Message: "the response of the handler could not be looked for", Err: err}
@@ -269,14 +269,13 @@ func (p *Provider) answered(ctx context.Context, req provider.Request, requestTy
 	return done, true, err
 }
 
-// The names of properties that are the resource's own, not its handler's.
+// These properties configure the request itself, rather than the handler's resource.
 const (
 	serviceToken   = "ServiceToken"
 	serviceTimeout = "ServiceTimeout"
 )
 
-// properties are those that say who the handler is and how long it may take: of a resource that is deleted, those that
-// it was made from.
+// properties returns the properties of a request, which name the handler and its timeout. A delete uses those in the state.
 func properties(req provider.Request, requestType string) map[string]any {
 	if requestType == requestDelete {
 		return req.Previous
@@ -284,7 +283,7 @@ func properties(req provider.Request, requestType string) map[string]any {
 	return req.Properties
 }
 
-// serviceOf says who handles the resource.
+// serviceOf returns the validated ARN of the resource's handler.
 func serviceOf(req provider.Request, requestType string) (arn.ARN, error) {
 	text, _ := properties(req, requestType)[serviceToken].(string)
 	to, err := arn.Parse(text)
@@ -303,7 +302,7 @@ func serviceOf(req provider.Request, requestType string) (arn.ARN, error) {
 	return to, nil
 }
 
-// timeoutOf is ServiceTimeout: whole seconds from 1 to 3600, as a number or as text.
+// timeoutOf parses ServiceTimeout, which is whole seconds from 1 to 3600, as a number or a string.
 func timeoutOf(props map[string]any) (time.Duration, error) {
 	v, given := props[serviceTimeout]
 	if !given || v == nil {

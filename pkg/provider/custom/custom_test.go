@@ -44,12 +44,12 @@ func TestEveryKindOfHandlerIsUnderstood(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			h := newHandlers(c.answer)
 			req := request("create", object{"ServiceToken": c.token})
-			done, err := settle(t, h, req, create)
+			done, err := runStep(t, h, req, create)
 			if err != nil {
 				t.Fatal(err)
 			}
 			if done.PhysicalID != "thing-1" || done.Attributes["Arn"] != "arn:thing" || fmt.Sprint(done.Attributes["Size"]) != "3" {
-				t.Errorf("%+v", done)
+				t.Errorf("got %+v, want thing-1 with the Arn arn:thing and the Size 3", done)
 			}
 			if len(h.events) != 1 {
 				t.Errorf("the handler got %d requests", len(h.events))
@@ -58,16 +58,20 @@ func TestEveryKindOfHandlerIsUnderstood(t *testing.T) {
 	}
 }
 
-// later runs f as soon as somebody looks for a response after d.
-func (h *handlers) later(d time.Duration, f func()) { h.due, h.then = h.clk.Now().Add(d), f }
+// later runs f at the first poll for a response after d has passed.
+func (h *handlers) later(d time.Duration, f func()) {
+	h.due = h.clk.Now().Add(d)
+	h.then = f
+}
 
 func TestWhatAHandlerIsSent(t *testing.T) {
 	h := newHandlers(inline)
 	req := request("update", object{
 		"Flag": true, "Count": json.Number("3"), "Nested": object{"On": false, "List": []any{json.Number("1.50"), true, object{"N": json.Number("7")}}}, "Gone": nil,
 	})
-	req.PhysicalID, req.Previous = "thing-0", object{"ServiceToken": function, "Count": json.Number("2")}
-	if _, err := settle(t, h, req, update); err != nil {
+	req.PhysicalID = "thing-0"
+	req.Previous = object{"ServiceToken": function, "Count": json.Number("2")}
+	if _, err := runStep(t, h, req, update); err != nil {
 		t.Fatal(err)
 	}
 	got, err := json.Marshal(h.events[0])
@@ -86,8 +90,8 @@ func TestWhatAHandlerIsSent(t *testing.T) {
 func TestARepeatedStepIsOneRequest(t *testing.T) {
 	h := newHandlers(inline)
 	for range 3 {
-		if done, err := settle(t, h, request("one", nil), create); err != nil || done.PhysicalID != "thing-1" {
-			t.Fatalf("%+v, %v", done, err)
+		if done, err := runStep(t, h, request("one", nil), create); err != nil || done.PhysicalID != "thing-1" {
+			t.Fatalf("got %+v, %v; want thing-1", done, err)
 		}
 	}
 	if len(h.events) != 1 {
@@ -98,7 +102,7 @@ func TestARepeatedStepIsOneRequest(t *testing.T) {
 	}
 }
 
-func TestAnInvocationWhoseAnswerIsLostIsTheSameRequestAgain(t *testing.T) {
+func TestALostInvocationIsRetriedAsTheSameRequest(t *testing.T) {
 	h := newHandlers(func(h *handlers, e event) (string, bool) {
 		if len(h.events) > 1 {
 			return inline(h, e)
@@ -108,10 +112,10 @@ func TestAnInvocationWhoseAnswerIsLostIsTheSameRequestAgain(t *testing.T) {
 	_, err := h.provider().Create(t.Context(), request("one", nil))
 	var perr *provider.Error
 	if !errors.As(err, &perr) || !perr.Undecided || perr.RetryAfter < 10*time.Second {
-		t.Fatalf("%v", err)
+		t.Fatalf("got %v, want an undecided error with a delay of at least 10s", err)
 	}
-	if done, err := settle(t, h, request("one", nil), create); err != nil || done.PhysicalID != "thing-1" {
-		t.Fatalf("%+v, %v", done, err)
+	if done, err := runStep(t, h, request("one", nil), create); err != nil || done.PhysicalID != "thing-1" {
+		t.Fatalf("got %+v, %v; want thing-1", done, err)
 	}
 	if len(h.events) != 2 || h.events[0].RequestID != h.events[1].RequestID {
 		t.Errorf("the handler got %+v", h.events)
@@ -122,16 +126,16 @@ func TestAFunctionThatIsBeingUpdatedIsWaitedFor(t *testing.T) {
 	h := newHandlers(inline)
 	h.busy = 5
 	began := h.clk.Now()
-	if _, err := settle(t, h, request("one", nil), create); err != nil || h.clk.Now().Sub(began) < 10*time.Second {
+	if _, err := runStep(t, h, request("one", nil), create); err != nil || h.clk.Now().Sub(began) < 10*time.Second {
 		t.Errorf("%v after %s", err, h.clk.Now().Sub(began))
 	}
 	h.busy = 1000
-	if _, err := settle(t, h, request("two", nil), create); provider.KindOf(err) != provider.KindTimeout {
+	if _, err := runStep(t, h, request("two", nil), create); provider.KindOf(err) != provider.KindTimeout {
 		t.Errorf("a function that never becomes ready: %v", err)
 	}
 }
 
-func TestAHandlersFailureIsTold(t *testing.T) {
+func TestAHandlersFailureIsReported(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		answer func(*handlers, event) (string, bool)
@@ -189,13 +193,13 @@ func TestAHandlersFailureIsTold(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			h := newHandlers(c.answer)
-			_, err := settle(t, h, request("one", nil), create)
+			_, err := runStep(t, h, request("one", nil), create)
 			var perr *provider.Error
 			if !errors.As(err, &perr) {
-				t.Fatalf("%v", err)
+				t.Fatalf("got %v, want a *provider.Error", err)
 			}
 			if perr.Code != c.code || !strings.Contains(perr.Message, c.says) || perr.PhysicalID != c.left || provider.Retryable(err) || perr.Undecided {
-				t.Errorf("%+v", perr)
+				t.Errorf("got %+v, want a permanent %s error with the text %q and the physical ID %q", perr, c.code, c.says, c.left)
 			}
 			if strings.Contains(err.Error(), "secret") {
 				t.Errorf("an unusable response is repeated: %v", err)
@@ -204,25 +208,26 @@ func TestAHandlersFailureIsTold(t *testing.T) {
 	}
 }
 
-func TestASlowFunctionIsLeftToItself(t *testing.T) {
+func TestASlowFunctionContinuesInTheBackground(t *testing.T) {
 	h := newHandlers(func(h *handlers, e event) (string, bool) {
 		h.respond(e, object{"Data": object{"Arn": "arn:thing"}})
 		return "null", false
 	})
 	slow := &slowFunctions{handlers: h}
 	p := h.provider()
-	p.Functions, p.Attend = func(string, string) Functions { return slow }, time.Millisecond
+	p.Functions = func(string, string) Functions { return slow }
+	p.Attend = time.Millisecond
 	progress, err := p.Create(t.Context(), request("one", nil))
 	if err != nil || progress.Done || progress.Handle == nil {
-		t.Fatalf("%+v, %v", progress, err)
+		t.Fatalf("got %+v, %v; want an unfinished operation with a handle", progress, err)
 	}
 	slow.end()
 	if done, err := p.Poll(t.Context(), request("one", nil), *progress.Handle); err != nil || !done.Done || done.PhysicalID != "thing-1" {
-		t.Errorf("%+v, %v", done, err)
+		t.Errorf("got %+v, %v; want the finished resource thing-1", done, err)
 	}
 }
 
-// slowFunctions run on after the caller has gone, until end.
+// slowFunctions keep running after the caller stops waiting, until end is called.
 type slowFunctions struct {
 	*handlers
 	payload []byte
@@ -239,18 +244,18 @@ func (s *slowFunctions) end() { s.receive(s.payload) }
 func TestServiceTimeoutBoundsTheWait(t *testing.T) {
 	h := newHandlers(func(*handlers, event) (string, bool) { return "null", false })
 	began := h.clk.Now()
-	_, err := settle(t, h, request("one", object{"ServiceTimeout": "90"}), create)
+	_, err := runStep(t, h, request("one", object{"ServiceTimeout": "90"}), create)
 	if took := h.clk.Now().Sub(began); provider.KindOf(err) != provider.KindTimeout || took < 90*time.Second || took > 2*time.Minute {
 		t.Errorf("%v after %s", err, took)
 	}
 	for _, bad := range []any{"0", json.Number("3601"), "soon", json.Number("1.5")} {
-		if _, err := settle(t, h, request("bad", object{"ServiceTimeout": bad}), create); provider.KindOf(err) != provider.KindInvalid {
+		if _, err := runStep(t, h, request("bad", object{"ServiceTimeout": bad}), create); provider.KindOf(err) != provider.KindInvalid {
 			t.Errorf("ServiceTimeout %v: %v", bad, err)
 		}
 	}
 }
 
-// expiring are responses whose URLs end after a while, as those do that temporary credentials have signed.
+// expiring is a Responses whose URLs expire, like those that temporary credentials have signed.
 type expiring struct {
 	*handlers
 	after time.Duration
@@ -261,7 +266,7 @@ func (e expiring) ExpiringURL(ctx context.Context, key string) (string, time.Tim
 	return url, e.clk.Now().Add(e.after), err
 }
 
-func TestTheWaitEndsWithTheURLForTheResponse(t *testing.T) {
+func TestTheWaitEndsWhenTheResponseURLExpires(t *testing.T) {
 	for _, c := range []struct {
 		after time.Duration
 		props object
@@ -270,7 +275,7 @@ func TestTheWaitEndsWithTheURLForTheResponse(t *testing.T) {
 	}{
 		{20 * time.Minute, nil, "ResponseURLEnded", 20 * time.Minute},
 		{20 * time.Minute, object{"ServiceTimeout": 600}, "NoResponse", 10 * time.Minute},
-		{time.Hour - time.Second, nil, "NoResponse", time.Hour}, // a session of an hour: its end is a whole second
+		{time.Hour - time.Second, nil, "NoResponse", time.Hour}, // a one-hour session, whose expiry is rounded to a whole second
 	} {
 		for _, to := range []string{function, topic} {
 			h := newHandlers(func(*handlers, event) (string, bool) { return "null", false })
@@ -278,7 +283,8 @@ func TestTheWaitEndsWithTheURLForTheResponse(t *testing.T) {
 			p.Responses = expiring{h, c.after}
 			props := object{"ServiceToken": to}
 			maps.Copy(props, c.props)
-			req, began := request("one", props), h.clk.Now()
+			req := request("one", props)
+			began := h.clk.Now()
 			progress, err := p.Create(t.Context(), req)
 			for err == nil && !progress.Done {
 				h.clk.Advance(progress.RetryAfter)
@@ -295,7 +301,7 @@ func TestTheWaitEndsWithTheURLForTheResponse(t *testing.T) {
 	}
 }
 
-func TestAURLEndsWithTheCredentialsThatSignIt(t *testing.T) {
+func TestAURLExpiresWithTheCredentialsThatSignIt(t *testing.T) {
 	now := time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
 	own := aws.Credentials{AccessKeyID: "AKIDOWN", SecretAccessKey: "secret"}
 	b := &Bucket{Name: "state", Clock: clock.NewFake(now), Client: s3.New(s3.Options{
@@ -329,12 +335,12 @@ func TestAURLEndsWithTheCredentialsThatSignIt(t *testing.T) {
 	}
 }
 
-func TestAHandlerMustBeOneOfTheRegion(t *testing.T) {
+func TestAHandlerMustBeInTheStacksRegion(t *testing.T) {
 	h := newHandlers(inline)
 	for _, token := range []any{
 		"handler", "arn:aws:s3:::bucket", "arn:aws:lambda:us-east-1:111111111111:function:handler", json.Number("7"), object{"Ref": "X"},
 	} {
-		if _, err := settle(t, h, request("one", object{"ServiceToken": token}), create); provider.KindOf(err) != provider.KindInvalid {
+		if _, err := runStep(t, h, request("one", object{"ServiceToken": token}), create); provider.KindOf(err) != provider.KindInvalid {
 			t.Errorf("ServiceToken %v: %v", token, err)
 		}
 	}
@@ -343,41 +349,43 @@ func TestAHandlerMustBeOneOfTheRegion(t *testing.T) {
 	}
 }
 
-func TestADeletionThatIsNotCarriedOutLeavesTheRecord(t *testing.T) {
+func TestASkippedDeleteKeepsTheResourceInTheState(t *testing.T) {
 	removal := func(props object) provider.Request {
 		req := request("delete", nil)
-		req.Properties, req.Previous, req.PhysicalID = nil, props, "thing-1"
+		req.Properties = nil
+		req.Previous = props
+		req.PhysicalID = "thing-1"
 		return req
 	}
 	known := object{"ServiceToken": function}
 	h := newHandlers(inline)
-	if done, err := settle(t, h, removal(known), remove); err != nil || done.Skipped != "" || done.PhysicalID != "thing-1" {
+	if done, err := runStep(t, h, removal(known), remove); err != nil || done.Skipped != "" || done.PhysicalID != "thing-1" {
 		t.Errorf("a handler that deletes: %+v, %v", done, err)
 	}
 	if e := h.events[0]; e.RequestType != "Delete" || e.PhysicalResourceID != "thing-1" || e.OldResourceProperties != nil {
-		t.Errorf("%+v", e)
+		t.Errorf("got %+v, want a Delete of thing-1 without old properties", e)
 	}
 	h = newHandlers(func(h *handlers, e event) (string, bool) {
 		h.respond(e, object{"Status": "FAILED", "Reason": "not empty"})
 		return "null", false
 	})
-	if done, err := settle(t, h, removal(known), remove); err != nil || !strings.Contains(done.Skipped, "not empty") {
+	if done, err := runStep(t, h, removal(known), remove); err != nil || !strings.Contains(done.Skipped, "not empty") {
 		t.Errorf("a handler that refuses: %+v, %v", done, err)
 	}
-	if done, err := settle(t, h, removal(object{}), remove); err != nil || done.Skipped == "" {
+	if done, err := runStep(t, h, removal(object{}), remove); err != nil || done.Skipped == "" {
 		t.Errorf("no handler in the record: %+v, %v", done, err)
 	}
 	h = newHandlers(inline)
 	h.refuses = &smithy.GenericAPIError{Code: "ResourceNotFoundException", Message: "Function not found"}
-	if done, err := settle(t, h, removal(known), remove); err != nil || done.Skipped != "" || !done.Done {
+	if done, err := runStep(t, h, removal(known), remove); err != nil || done.Skipped != "" || !done.Done {
 		t.Errorf("a handler that is gone: %+v, %v", done, err)
 	}
 	h.refuses = &smithy.GenericAPIError{Code: "AccessDeniedException", Message: "no"}
-	if done, err := settle(t, h, removal(known), remove); err != nil || done.Skipped == "" {
+	if done, err := runStep(t, h, removal(known), remove); err != nil || done.Skipped == "" {
 		t.Errorf("a handler that may not be asked: %+v, %v", done, err)
 	}
 	h.refuses = &smithy.GenericAPIError{Code: "TooManyRequestsException", Message: "slow down"}
-	if _, err := settle(t, h, removal(known), remove); !provider.IsUndecided(err) {
+	if _, err := runStep(t, h, removal(known), remove); !provider.IsUndecided(err) {
 		t.Errorf("a busy service: %v", err)
 	}
 }
@@ -388,10 +396,11 @@ func TestAnUpdateMayReplace(t *testing.T) {
 		return "null", false
 	})
 	req := request("update", nil)
-	req.PhysicalID, req.Previous = "thing-1", object{"ServiceToken": function}
-	done, err := settle(t, h, req, update)
+	req.PhysicalID = "thing-1"
+	req.Previous = object{"ServiceToken": function}
+	done, err := runStep(t, h, req, update)
 	if err != nil || done.PhysicalID != "thing-2" || !done.NoEcho {
-		t.Errorf("%+v, %v", done, err)
+		t.Errorf("got %+v, %v; want thing-2 with NoEcho", done, err)
 	}
 }
 
@@ -399,12 +408,12 @@ func TestAHandleOfAnotherReleaseIsRefused(t *testing.T) {
 	h := newHandlers(inline)
 	for _, handle := range []provider.Handle{{}, {Version: 99, Provider: "custom", Data: json.RawMessage(`{}`)}, {Version: 1, Provider: "custom", Data: json.RawMessage(`[`)}} {
 		if _, err := h.provider().Poll(t.Context(), request("one", nil), handle); err == nil || provider.Retryable(err) {
-			t.Errorf("%+v: %v", handle, err)
+			t.Errorf("%+v: got %v, want a permanent error", handle, err)
 		}
 	}
 }
 
-// sent is a function that has its request and takes four seconds.
+// sent is a function that has received its request and takes four seconds.
 type sent struct{ *handlers }
 
 func (s sent) Invoke(ctx context.Context, _ *lambda.InvokeInput, _ ...func(*lambda.Options)) (*lambda.InvokeOutput, error) {
@@ -417,7 +426,7 @@ func (s sent) Invoke(ctx context.Context, _ *lambda.InvokeInput, _ ...func(*lamb
 	}
 }
 
-func TestAnInvocationIsLeftAloneWhenOthersWaitForTheStep(t *testing.T) {
+func TestAReleasedStepStopsWaitingForTheInvocation(t *testing.T) {
 	for name, test := range map[string]struct {
 		released time.Duration // after the start; 0 is never
 		want     time.Duration

@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// publish delivers a request to the listeners of a topic.
+// publish delivers a request to the subscribers of a topic.
 func (p *Provider) publish(ctx context.Context, req provider.Request, at handle, to arn.ARN) (provider.Progress, error) {
 	since := p.Clock.Now()
 	message, until, err := p.request(ctx, req, at.Request)
@@ -36,8 +36,8 @@ func (p *Provider) publish(ctx context.Context, req provider.Request, at handle,
 	return p.wait(req, handle{Request: at.Request, Phase: phaseResponse, Since: since, Until: until})
 }
 
-// invoke delivers a request to a function that is ready, and attends the invocation for a while. A function that fails
-// says so at once; one that takes longer goes on by itself.
+// invoke delivers a request once the function is ready, and waits up to Provider.Attend for the invocation to return. A quick failure is
+// therefore reported immediately. A slower function keeps running in the background.
 func (p *Provider) invoke(ctx context.Context, req provider.Request, at handle, to arn.ARN) (provider.Progress, error) {
 	functions := p.Functions(req.Account, req.Region)
 	ready, err := functionReady(ctx, functions, to)
@@ -62,9 +62,9 @@ func (p *Provider) invoke(ctx context.Context, req provider.Request, at handle, 
 	if attend <= 0 {
 		attend = defaultAttend
 	}
-	attended, leave := context.WithTimeout(ctx, attend)
-	defer leave()
-	out, err := functions.Invoke(leaving(attended, leave, req.Release), &lambda.InvokeInput{
+	attended, cancel := context.WithTimeout(ctx, attend)
+	defer cancel()
+	out, err := functions.Invoke(cancelOnRelease(attended, cancel, req.Release), &lambda.InvokeInput{
 		FunctionName: aws.String(to.String()), InvocationType: types.InvocationTypeRequestResponse, Payload: message,
 	}, func(o *lambda.Options) { o.Retryer = aws.NopRetryer{} })
 	delivered := handle{Request: at.Request, Phase: phaseResponse, Since: since, Until: until}
@@ -74,13 +74,13 @@ func (p *Provider) invoke(ctx context.Context, req provider.Request, at handle, 
 		}
 		return provider.Progress{}, p.undelivered(err)
 	}
-	if done, found, err := p.answered(ctx, req, at.Request); found || err != nil {
+	if done, found, err := p.fetchResponse(ctx, req, at.Request); found || err != nil {
 		return done, err
 	}
 	if out.FunctionError != nil {
 		return provider.Progress{}, functionFailed(out.Payload)
 	}
-	if r, ok := direct(out.Payload, req, at.Request); ok {
+	if r, ok := returnedResponse(out.Payload, req, at.Request); ok {
 		if err := r.complete(at.Request); err != nil {
 			return provider.Progress{}, err
 		}
@@ -89,9 +89,9 @@ func (p *Provider) invoke(ctx context.Context, req provider.Request, at handle, 
 	return p.wait(req, delivered)
 }
 
-// leaving has an invocation left alone once the step is released, and the request has been on its way for a second: a function that has
-// it goes on, one that has not would never respond.
-func leaving(ctx context.Context, leave func(), release <-chan struct{}) context.Context {
+// cancelOnRelease stops waiting for an invocation once the step is released, but no sooner than a second after the request was written. A
+// function that has received the request keeps running, whereas one that has not would never respond.
+func cancelOnRelease(ctx context.Context, cancel func(), release <-chan struct{}) context.Context {
 	return httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteRequest: func(wrote httptrace.WroteRequestInfo) {
 		if wrote.Err != nil || release == nil {
 			return
@@ -99,27 +99,27 @@ func leaving(ctx context.Context, leave func(), release <-chan struct{}) context
 		time.AfterFunc(time.Second, func() {
 			select {
 			case <-release:
-				leave()
+				cancel()
 			case <-ctx.Done():
 			}
 		})
 	}})
 }
 
-// secondDelivery is how long an invocation whose answer was lost may take to respond before it is made again.
-const secondDelivery = 15 * time.Second
+// redeliveryDelay is how long the handler gets to respond before an invocation with an unknown outcome is retried.
+const redeliveryDelay = 15 * time.Second
 
-// undelivered is the error of an invocation. One that may have reached the function gets time to respond.
+// undelivered classifies the error of an invocation. If the request may have reached the function, it delays the retry.
 func (p *Provider) undelivered(cause error) error {
 	err := wrap(cause)
 	var api smithy.APIError
 	if err.Undecided && !errors.As(cause, &api) {
-		err.RetryAfter = secondDelivery
+		err.RetryAfter = redeliveryDelay
 	}
 	return err
 }
 
-// request makes the message for the handler. until is when it can no longer be answered, zero where that is not known.
+// request builds the message for the handler. until is when the response URL expires, or zero if that is unknown.
 func (p *Provider) request(ctx context.Context, req provider.Request, requestType string) (message []byte, until time.Time, err error) {
 	if _, err := timeoutOf(properties(req, requestType)); err != nil {
 		return nil, until, err
@@ -154,31 +154,31 @@ func functionReady(ctx context.Context, functions Functions, to arn.ARN) (bool, 
 
 // functionFailed is the failure of a function that has ended with an error and has not responded.
 func functionFailed(payload []byte) error {
-	var said struct {
+	var reported struct {
 		ErrorType    string `json:"errorType"`
 		ErrorMessage string `json:"errorMessage"`
 	}
 	failure := &provider.Error{Kind: provider.KindFailed, Code: "HandlerCrashed", Message: "the handler's function failed without a response; see its log"}
-	if json.Unmarshal(payload, &said) == nil && said.ErrorMessage != "" {
-		failure.Message = "the handler's function failed: " + said.ErrorMessage
-		if said.ErrorType != "" {
-			failure.Message = "the handler's function failed: " + said.ErrorType + ": " + said.ErrorMessage
+	if json.Unmarshal(payload, &reported) == nil && reported.ErrorMessage != "" {
+		failure.Message = "the handler's function failed: " + reported.ErrorMessage
+		if reported.ErrorType != "" {
+			failure.Message = "the handler's function failed: " + reported.ErrorType + ": " + reported.ErrorMessage
 		}
 	}
 	return failure
 }
 
-// direct is the response of a handler that returns it instead of putting it, as many small ones do:
-// with a Status, or just with a PhysicalResourceId or Data, which is a success. Without a physical id the resource keeps
-// the one it has, or takes its logical id.
-func direct(payload []byte, req provider.Request, requestType string) (response, bool) {
-	var members map[string]json.RawMessage
-	if json.Unmarshal(payload, &members) != nil {
+// returnedResponse parses a response that the function returned instead of uploading it, as many small handlers do. The payload needs a
+// Status, or else a PhysicalResourceId or Data, which imply success. Without a physical ID, an existing resource keeps its ID and a new one
+// gets its logical ID.
+func returnedResponse(payload []byte, req provider.Request, requestType string) (response, bool) {
+	var fields map[string]json.RawMessage
+	if json.Unmarshal(payload, &fields) != nil {
 		return response{}, false
 	}
-	_, hasStatus := members["Status"]
-	_, hasID := members["PhysicalResourceId"]
-	_, hasData := members["Data"]
+	_, hasStatus := fields["Status"]
+	_, hasID := fields["PhysicalResourceId"]
+	_, hasData := fields["Data"]
 	var r response
 	if format.Unmarshal(payload, &r) != nil || !hasStatus && !hasID && !hasData {
 		return response{}, false
@@ -187,7 +187,7 @@ func direct(payload []byte, req provider.Request, requestType string) (response,
 		r.Status = statusSuccess
 	}
 	if r.Status != statusSuccess && r.Status != statusFailed {
-		return response{}, false // it is something else's status
+		return response{}, false // The Status field means something else.
 	}
 	if r.PhysicalResourceID == "" && r.Status == statusSuccess {
 		r.PhysicalResourceID = req.PhysicalID

@@ -40,10 +40,11 @@ type emulated struct {
 func newEmulated(t *testing.T) *emulated {
 	t.Helper()
 	e := &emulated{cfg: emulators.Config(t), clk: &hasty{}}
-	// A presigned URL is checked against its credentials, also by an emulator that takes any others.
+	// The emulator verifies the credentials of a presigned URL, although it accepts any for other requests.
 	e.cfg.Credentials = credentials.NewStaticCredentialsProvider("test", "test", "")
 	client := s3.NewFromConfig(e.cfg, func(o *s3.Options) { o.UsePathStyle = true })
-	e.functions, e.topics = lambda.NewFromConfig(e.cfg), sns.NewFromConfig(e.cfg)
+	e.functions = lambda.NewFromConfig(e.cfg)
+	e.topics = sns.NewFromConfig(e.cfg)
 	e.bucket = &Bucket{Client: client, Name: fmt.Sprintf("responses-%d", time.Now().UnixNano())}
 	if _, err := client.CreateBucket(t.Context(), &s3.CreateBucketInput{Bucket: &e.bucket.Name}); err != nil {
 		t.Fatal(err)
@@ -51,7 +52,7 @@ func newEmulated(t *testing.T) *emulated {
 	return e
 }
 
-// hasty is real time, of which every wait of a step takes a tenth: what a handler really does still takes its time.
+// hasty is a real clock that shortens each wait to a tenth. The handlers still run in real time.
 type hasty struct {
 	mu   sync.Mutex
 	skip time.Duration
@@ -83,7 +84,7 @@ func (e *emulated) request(token string, props object) provider.Request {
 	}
 }
 
-func (e *emulated) settle(t *testing.T, req provider.Request, do func(*Provider) func(context.Context, provider.Request) (provider.Progress, error)) (provider.Progress, error) {
+func (e *emulated) runStep(t *testing.T, req provider.Request, do func(*Provider) func(context.Context, provider.Request) (provider.Progress, error)) (provider.Progress, error) {
 	t.Helper()
 	progress, err := do(e.provider())(t.Context(), req)
 	for err == nil && !progress.Done {
@@ -95,7 +96,7 @@ func (e *emulated) settle(t *testing.T, req provider.Request, do func(*Provider)
 	return progress, err
 }
 
-// putter answers requests as cfn-response does: it puts the response with an empty content type.
+// putter uploads responses as cfn-response does, with an empty content type.
 type putter struct {
 	*handlers
 	t *testing.T
@@ -130,7 +131,7 @@ func TestAResponseComesThroughItsURL(t *testing.T) {
 	for range 2 {
 		done, err := p.Create(t.Context(), req)
 		if err != nil || !done.Done || done.PhysicalID != "thing-1" || done.Attributes["Arn"] != "arn:thing" {
-			t.Fatalf("%+v, %v", done, err)
+			t.Fatalf("got %+v, %v; want the finished resource thing-1 with the Arn arn:thing", done, err)
 		}
 	}
 	if len(h.events) != 1 || strings.Contains(strings.ToLower(h.events[0].ResponseURL), "checksum") {
@@ -182,7 +183,7 @@ def handler(event, context):
         return {"PhysicalResourceId": "thing-1", "Data": {"Name": "1", "Request": event["RequestType"]}}
 `
 
-// handler makes the function, and a topic that it listens to.
+// handler creates the function, and a topic that it subscribes to.
 func (e *emulated) handler(t *testing.T) (function, topic string) {
 	t.Helper()
 	var code bytes.Buffer
@@ -230,19 +231,20 @@ func TestHandlersInLambda(t *testing.T) {
 	var function, topic string
 	ensure := func(t *testing.T) {
 		t.Helper()
-		if leaveOut(t); function == "" {
+		leaveOut(t)
+		if function == "" {
 			function, topic = e.handler(t)
 		}
 	}
 	tokens := 0
 	token := func() string { tokens++; return fmt.Sprint("token-", tokens) }
 
-	// life takes a resource from its creation over a change and a replacement to its end.
+	// life creates, updates, replaces and deletes a resource.
 	life := func(t *testing.T, serviceToken, do string) {
 		t.Helper()
 		props := func(name string) object { return object{"ServiceToken": serviceToken, "Do": do, "Name": name} }
 		req := e.request(token(), props("1"))
-		done, err := e.settle(t, req, create)
+		done, err := e.runStep(t, req, create)
 		if err != nil || done.PhysicalID != "thing-1" || done.Attributes["Request"] != "Create" {
 			t.Fatalf("create: %+v, %v", done, err)
 		}
@@ -251,18 +253,20 @@ func TestHandlersInLambda(t *testing.T) {
 		}
 		for _, change := range []string{"1", "2"} {
 			req = e.request(token(), props(change))
-			req.PhysicalID, req.Previous = "thing-1", props("1")
+			req.PhysicalID = "thing-1"
+			req.Previous = props("1")
 			want := "thing-" + change
 			if do == "return" {
 				want = "thing-1"
 			}
-			if done, err = e.settle(t, req, update); err != nil || done.PhysicalID != want || done.Attributes["Request"] != "Update" {
+			if done, err = e.runStep(t, req, update); err != nil || done.PhysicalID != want || done.Attributes["Request"] != "Update" {
 				t.Fatalf("update to %s: %+v, %v", change, done, err)
 			}
 		}
 		req = e.request(token(), nil)
-		req.PhysicalID, req.Previous = "thing-1", props("1")
-		if done, err = e.settle(t, req, remove); err != nil || !done.Done || done.Skipped != "" {
+		req.PhysicalID = "thing-1"
+		req.Previous = props("1")
+		if done, err = e.runStep(t, req, remove); err != nil || !done.Done || done.Skipped != "" {
 			t.Fatalf("delete: %+v, %v", done, err)
 		}
 	}
@@ -272,14 +276,14 @@ func TestHandlersInLambda(t *testing.T) {
 	t.Run("secret data", func(t *testing.T) { ensure(t); life(t, function, "conceal") })
 	t.Run("a slow function", func(t *testing.T) {
 		ensure(t)
-		done, err := e.settle(t, e.request(token(), object{"ServiceToken": function, "Do": "slow"}), create)
+		done, err := e.runStep(t, e.request(token(), object{"ServiceToken": function, "Do": "slow"}), create)
 		if err != nil || done.PhysicalID != "thing-1" {
-			t.Errorf("%+v, %v", done, err)
+			t.Errorf("got %+v, %v; want thing-1", done, err)
 		}
 	})
 	fails := func(t *testing.T, do, code, says string) {
 		t.Helper()
-		_, err := e.settle(t, e.request(token(), object{"ServiceToken": function, "Do": do}), create)
+		_, err := e.runStep(t, e.request(token(), object{"ServiceToken": function, "Do": do}), create)
 		var perr *provider.Error
 		if !errors.As(err, &perr) || perr.Code != code || !strings.Contains(perr.Message, says) {
 			t.Errorf("%v, want %s with %q", err, code, says)
@@ -291,17 +295,19 @@ func TestHandlersInLambda(t *testing.T) {
 	t.Run("a deletion that fails", func(t *testing.T) {
 		ensure(t)
 		req := e.request(token(), nil)
-		req.PhysicalID, req.Previous = "thing-1", object{"ServiceToken": function, "Do": "fail to delete"}
-		if done, err := e.settle(t, req, remove); err != nil || !strings.Contains(done.Skipped, "it is not empty") {
-			t.Errorf("%+v, %v", done, err)
+		req.PhysicalID = "thing-1"
+		req.Previous = object{"ServiceToken": function, "Do": "fail to delete"}
+		if done, err := e.runStep(t, req, remove); err != nil || !strings.Contains(done.Skipped, "it is not empty") {
+			t.Errorf("got %+v, %v; want a skipped delete with the handler's reason", done, err)
 		}
 	})
 	t.Run("a handler that is gone", func(t *testing.T) {
 		ensure(t)
 		req := e.request(token(), nil)
-		req.PhysicalID, req.Previous = "thing-1", object{"ServiceToken": function + "-gone"}
-		if done, err := e.settle(t, req, remove); err != nil || !done.Done || done.Skipped != "" {
-			t.Errorf("%+v, %v", done, err)
+		req.PhysicalID = "thing-1"
+		req.Previous = object{"ServiceToken": function + "-gone"}
+		if done, err := e.runStep(t, req, remove); err != nil || !done.Done || done.Skipped != "" {
+			t.Errorf("got %+v, %v; want a finished delete", done, err)
 		}
 	})
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// kinds are those of the codes with which Lambda and SNS refuse a request before it reaches the handler
-// (https://docs.aws.amazon.com/lambda/latest/api/API_Invoke.html#API_Invoke_Errors,
-// https://docs.aws.amazon.com/sns/latest/api/API_Publish.html#API_Publish_Errors).
+// kinds classifies the codes with which Lambda and SNS reject a request before it reaches the handler.
+// https://docs.aws.amazon.com/lambda/latest/api/API_Invoke.html#API_Invoke_Errors
+// https://docs.aws.amazon.com/sns/latest/api/API_Publish.html#API_Publish_Errors
 var kinds = map[string]provider.Kind{
 	"ResourceNotFoundException":      provider.KindNotFound,
 	"NotFound":                       provider.KindNotFound,
@@ -42,8 +42,8 @@ var kinds = map[string]provider.Kind{
 	"InvalidRequestContentException": provider.KindInvalid,
 }
 
-// wrap classifies an error of a call to Lambda or SNS. Where the service has not taken the call, or its answer is lost,
-// it is undecided: the same request is delivered again, under the same id, to whoever may have got it already.
+// wrap classifies an error of a call to Lambda or SNS. The error is Undecided if the service did not accept the call or the response was lost.
+// The request is then delivered again with the same ID, so the handler may receive it twice.
 func wrap(err error) *provider.Error {
 	e := classified(err)
 	e.Undecided = e.Kind == provider.KindUnavailable || e.Kind == provider.KindThrottled
@@ -53,7 +53,9 @@ func wrap(err error) *provider.Error {
 func classified(err error) *provider.Error {
 	e := &provider.Error{Kind: provider.KindUnavailable, Err: err}
 	if api, ok := errors.AsType[smithy.APIError](err); ok {
-		e.Code, e.Message, e.Kind = api.ErrorCode(), api.ErrorMessage(), provider.KindFailed
+		e.Code = api.ErrorCode()
+		e.Message = api.ErrorMessage()
+		e.Kind = provider.KindFailed
 	}
 	var rid interface{ ServiceRequestID() string }
 	if errors.As(err, &rid) {

@@ -29,20 +29,20 @@ const (
 // object is a JSON object.
 type object = map[string]any
 
-// handlers is everything behind the provider: one handler, reachable as a function and over a topic, and the bucket
-// for its responses. A test says how the handler answers.
+// handlers fakes everything that the provider calls: one handler, reachable as a function and through a topic, and the bucket for its
+// responses. Each test defines how the handler responds.
 type handlers struct {
 	clk *clock.Fake
 
 	mu        sync.Mutex
 	responses map[string][]byte
 	events    []event
-	busy      int   // looks at the function before it is ready
-	refuses   error // of a call to the service
+	busy      int   // the number of polls until the function is ready
+	refuses   error // the error that calls to the service return
 	due       time.Time
 	then      func()
 
-	// answer is what the function returns; respond puts the response of an event.
+	// answer returns the function's result. It can call respond to upload a response.
 	answer func(h *handlers, e event) (payload string, functionError bool)
 }
 
@@ -83,7 +83,7 @@ func (h *handlers) Invoke(_ context.Context, in *lambda.InvokeInput, _ ...func(*
 	return out, nil
 }
 
-// lost is the payload of an invocation whose answer nobody gets.
+// lost is the payload of an invocation whose result is lost.
 const lost = "lost"
 
 func (h *handlers) Publish(_ context.Context, in *sns.PublishInput, _ ...func(*sns.Options)) (*sns.PublishOutput, error) {
@@ -124,7 +124,7 @@ func (h *handlers) Delete(_ context.Context, key string) error {
 	return nil
 }
 
-// respond puts what cfn-response would, changed by with.
+// respond uploads the response that cfn-response would, with the given fields overridden.
 func (h *handlers) respond(e event, with object) {
 	r := object{
 		"Status": "SUCCESS", "RequestId": e.RequestID, "StackId": e.StackID, "LogicalResourceId": e.LogicalResourceID,
@@ -156,8 +156,8 @@ func request(token string, props object) provider.Request {
 	}
 }
 
-// settle makes a step and polls it to its end; each handle crosses a process.
-func settle(t *testing.T, h *handlers, req provider.Request, do func(*Provider) func(context.Context, provider.Request) (provider.Progress, error)) (provider.Progress, error) {
+// runStep calls a step and polls until it finishes. Each poll uses a new provider, as a new process would.
+func runStep(t *testing.T, h *handlers, req provider.Request, do func(*Provider) func(context.Context, provider.Request) (provider.Progress, error)) (provider.Progress, error) {
 	t.Helper()
 	progress, err := do(h.provider())(t.Context(), req)
 	for range 1000 {
@@ -189,7 +189,7 @@ func remove(p *Provider) func(context.Context, provider.Request) (provider.Progr
 	return p.Delete
 }
 
-// the handlers of the tests, by what they are.
+// The kinds of handler that the tests use.
 var (
 	inline = func(h *handlers, e event) (string, bool) {
 		h.respond(e, object{"Data": object{"Arn": "arn:thing", "Size": 3}})

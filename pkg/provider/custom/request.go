@@ -19,8 +19,7 @@ const (
 	requestDelete = "Delete"
 )
 
-// payload builds the request of a step. It holds whatever the properties do, secrets too: it goes to the handler and
-// nowhere else.
+// payload builds the request of a step. It includes any secrets in the properties, so it must be sent only to the handler.
 func payload(req provider.Request, requestType, url string) ([]byte, error) {
 	e := event{
 		RequestType: requestType, RequestID: RequestID(req.Token), ResponseURL: url,
@@ -61,15 +60,15 @@ func stackID(req provider.Request) string {
 	return cmp.Or(req.StackID, customresource.DerivedStackID(req.Account, req.Region, req.Stack))
 }
 
-// texts turns every scalar into text, at any depth, as CloudFormation does with what it sends to handlers. Absent
-// properties are an empty object.
+// texts converts every scalar to a string, at any depth, as CloudFormation does in its requests to handlers. Nil properties
+// become an empty object.
 func texts(v any) any {
 	switch v := v.(type) {
 	case map[string]any:
 		out := make(map[string]any, len(v))
-		for k, member := range v {
-			if member != nil {
-				out[k] = texts(member)
+		for k, field := range v {
+			if field != nil {
+				out[k] = texts(field)
 			}
 		}
 		return out

@@ -15,7 +15,7 @@ const (
 	maxPhysicalID = 1024 // bytes
 )
 
-// response is what a handler answers.
+// response is the JSON document that a handler uploads.
 type response struct {
 	Status             string         `json:"Status"`
 	Reason             string         `json:"Reason"`
@@ -36,8 +36,7 @@ func unusable(format string, args ...any) *provider.Error {
 	return &provider.Error{Kind: provider.KindFailed, Code: "InvalidResponse", Message: "the handler's response can't be used: " + fmt.Sprintf(format, args...)}
 }
 
-// parseResponse reads what a handler has put. None of its text is repeated in an error: it is not known whether the
-// response is the handler's at all.
+// parseResponse decodes an uploaded response. Its errors don't quote the body, which may not come from the handler.
 func parseResponse(body []byte) (response, error) {
 	if len(body) > maxResponse {
 		return response{}, unusable("it has %d bytes, more than %d", len(body), maxResponse)
@@ -49,7 +48,7 @@ func parseResponse(body []byte) (response, error) {
 	return r, nil
 }
 
-// belongsTo checks that a response is the answer to the request, and complete.
+// belongsTo checks that a response matches the request and is complete.
 func (r response) belongsTo(req provider.Request, requestType string) error {
 	switch {
 	case r.RequestID != RequestID(req.Token):
@@ -62,7 +61,7 @@ func (r response) belongsTo(req provider.Request, requestType string) error {
 	return r.complete(requestType)
 }
 
-// complete checks what every response needs.
+// complete checks the fields that every response needs.
 func (r response) complete(requestType string) error {
 	switch {
 	case r.Status != statusSuccess && r.Status != statusFailed:
@@ -75,13 +74,13 @@ func (r response) complete(requestType string) error {
 	return nil
 }
 
-// progress is what a response means for the step.
+// progress converts a response to the step's result.
 func (r response) progress(req provider.Request, requestType string) (provider.Progress, error) {
 	if r.Status == statusFailed {
 		reason := cmp.Or(r.Reason, "the handler gives no reason; see its log")
 		failure := &provider.Error{Kind: provider.KindFailed, Code: provider.CodeHandlerFailed, Message: reason}
 		if requestType == requestCreate {
-			// What a failed creation has left is deleted under the id that its handler gives it.
+			// The engine uses this ID to delete whatever the failed create left behind.
 			failure.PhysicalID = r.PhysicalResourceID
 		}
 		return provider.Progress{}, failure
