@@ -7,18 +7,19 @@ import (
 	"reflect"
 )
 
-// Operation is a method of an SDK client as an expression: (*sqs.Client).DeleteQueue.
+// Operation is a method expression of an SDK client, such as (*sqs.Client).DeleteQueue.
 type Operation[C, In, Out, O any] = func(client C, ctx context.Context, in *In, options ...func(*O)) (*Out, error)
 
-// ReadByID calls an operation with the physical id in a field of its input.
+// ReadByID calls an operation with the physical ID in a field of its input.
 func ReadByID[C, In, Out, O any](operation Operation[C, In, Out, O], field string) func(context.Context, *Call[C]) (*Out, error) {
-	name := naming[In](field)
+	name := inputBuilder[In](field)
 	return func(ctx context.Context, c *Call[C]) (*Out, error) {
 		return operation(c.Client, ctx, name(&c.PhysicalID))
 	}
 }
 
-// CreateNamed makes the Create of a type that is known by its name: a property, which is sent with the others named and with the tags.
+// CreateNamed builds the Create of a type whose physical ID is its name. The request has the name property, the other listed
+// properties and the tags.
 func CreateNamed[C, In, Out, O any](operation Operation[C, In, Out, O], name string, properties ...string) func(context.Context, *Call[C]) (string, error) {
 	properties = append([]string{name}, properties...)
 	return func(ctx context.Context, c *Call[C]) (string, error) {
@@ -39,7 +40,7 @@ func intoTags[In any](tags map[string]string, in *In) error {
 	return Into(map[string]any{"Tags": tags}, in, nil)
 }
 
-// CallByID is ReadByID for a Delete, or another step whose answer tells nothing: CallByID((*sqs.Client).DeleteQueue, "QueueUrl").
+// CallByID is like ReadByID, but discards the response. A typical Delete is CallByID((*sqs.Client).DeleteQueue, "QueueUrl").
 func CallByID[C, In, Out, O any](operation Operation[C, In, Out, O], field string) func(context.Context, *Call[C]) error {
 	read := ReadByID(operation, field)
 	return func(ctx context.Context, c *Call[C]) error {
@@ -48,9 +49,9 @@ func CallByID[C, In, Out, O any](operation Operation[C, In, Out, O], field strin
 	}
 }
 
-// PutByID is CallByID for the Put of a facet: Into writes the properties named into the input.
+// PutByID builds the Put of a facet. It is like CallByID, but also writes the listed properties into the input.
 func PutByID[C, In, Out, O any](operation Operation[C, In, Out, O], field string, renames Renames, properties ...string) func(context.Context, *Call[C]) error {
-	name := naming[In](field)
+	name := inputBuilder[In](field)
 	return func(ctx context.Context, c *Call[C]) error {
 		in := name(&c.PhysicalID)
 		if err := Into(c.Properties, in, renames, properties...); err != nil {
@@ -61,7 +62,7 @@ func PutByID[C, In, Out, O any](operation Operation[C, In, Out, O], field string
 	}
 }
 
-// PutOrRemove is the Put of a property that has one call to set it and another one to take it away.
+// PutOrRemove builds the Put of a property that one API call sets and another removes.
 func PutOrRemove[C any](property string, put, remove func(context.Context, *Call[C]) error) func(context.Context, *Call[C]) error {
 	return func(ctx context.Context, c *Call[C]) error {
 		if c.Has(property) {
@@ -71,10 +72,11 @@ func PutOrRemove[C any](property string, put, remove func(context.Context, *Call
 	}
 }
 
-// TagsBy is the facet Tags of a service with calls like TagResource and UntagResource, whose inputs have Tags and TagKeys. The field takes what id
-// returns: an ARN, mostly.
+// TagsBy builds the Tags facet from calls like TagResource and UntagResource, whose inputs have Tags and TagKeys. The named field of each
+// input gets the result of id, usually an ARN.
 func TagsBy[C, Set, SetOut, Drop, DropOut, O any](set Operation[C, Set, SetOut, O], drop Operation[C, Drop, DropOut, O], field string, id func(*Call[C]) *string) Facet[C] {
-	tagged, untagged := naming[Set](field), naming[Drop](field)
+	tagged := inputBuilder[Set](field)
+	untagged := inputBuilder[Drop](field)
 	return Tags("Tags",
 		func(ctx context.Context, c *Call[C], tags map[string]string) error {
 			in := tagged(id(c))
@@ -94,11 +96,12 @@ func TagsBy[C, Set, SetOut, Drop, DropOut, O any](set Operation[C, Set, SetOut, 
 		})
 }
 
-// ID is the physical id, for TagsBy.
+// ID is the physical ID, for TagsBy.
 func ID[C any](c *Call[C]) *string { return &c.PhysicalID }
 
-// naming makes inputs that name a resource in a field. That there is no such field is found when the Kind is made, not in a deploy.
-func naming[In any](field string) func(id *string) *In {
+// inputBuilder returns a function that builds an input with a resource's ID in the named field. If there is no such field, it panics when the
+// Kind is built rather than during a deploy.
+func inputBuilder[In any](field string) func(id *string) *In {
 	f, ok := reflect.TypeFor[In]().FieldByName(field)
 	if !ok || f.Type != reflect.TypeFor[*string]() {
 		panic(fmt.Sprintf("%s has no text %s", reflect.TypeFor[In](), field))

@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// shelf is a client whose operations keep what they are given.
+// shelf is a client that records the inputs of its operations.
 type shelf struct{ sent []any }
 
 type (
@@ -35,7 +35,11 @@ func keep[In any](s *shelf, _ context.Context, in *In, _ ...func(*answer)) (*ans
 }
 
 func TestStepsOfOneCall(t *testing.T) {
-	id, arn, place, key, value := "b1", "arn:b1", "top", "k", "v"
+	id := "b1"
+	arn := "arn:b1"
+	place := "top"
+	key := "k"
+	value := "v"
 	byARN := func(*Call[*shelf]) *string { return &arn }
 	move := PutByID(keep[moveIn], "BookId", Renames{"Position": "Place"}, "Position")
 	tags := func(from, to string) map[string]any {
@@ -72,7 +76,9 @@ func TestStepsOfOneCall(t *testing.T) {
 }
 
 func TestACreateOfANamedType(t *testing.T) {
-	s, id, place := new(shelf), "b1", "top"
+	s := new(shelf)
+	id := "b1"
+	place := "top"
 	call := Call[*shelf]{Client: s, Request: provider.Request{Type: "Custom::Book", Token: "t", Properties: map[string]any{"BookArn": id, "Colour": "red"}}}
 	if made, err := CreateNamed(keep[labelIn], "BookArn")(t.Context(), &call); made != id || err != nil {
 		t.Errorf("made %q: %v", made, err)
@@ -80,7 +86,8 @@ func TestACreateOfANamedType(t *testing.T) {
 	if want := (labelIn{&id, map[string]string{MarkKey: call.Mark()}}); !reflect.DeepEqual(s.sent, []any{want}) {
 		t.Errorf("sent %+v", s.sent)
 	}
-	call.Properties["Size"], call.unmarked = place, true
+	call.Properties["Size"] = place
+	call.unmarked = true
 	if _, err := CreateNamed(keep[markIn], "BookArn")(t.Context(), &call); err != nil || !reflect.DeepEqual(s.sent[1], markIn{BookArn: &id}) {
 		t.Errorf("without tags: sent %+v: %v", s.sent[1], err)
 	}

@@ -6,14 +6,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// Same reports whether two values of a type's property mean the same: scalars by their text, documents whether they are objects
-// or text, tags and lists without an order by what they hold.
+// Same reports whether two values of a property are equivalent. Scalars are compared as strings, and a JSON document equals its string form.
+// Order is ignored in tags and unordered lists.
 func Same(typeName, property string, a, b any) bool {
 	return Covers(typeName, property, a, b) && Covers(typeName, property, b, a)
 }
 
-// Covers reports whether a live property has all of a desired one. Members may have been filled in by the service; items of a
-// list may not.
+// Covers reports whether a live value includes everything in the desired one. The live value may have extra fields, which the service filled
+// in, but no extra list items.
 func Covers(typeName, property string, live, want any) bool {
 	t, ok := schema.Lookup(typeName)
 	if !ok {
@@ -28,7 +28,7 @@ func Covers(typeName, property string, live, want any) bool {
 	return comparison{t}.covers(p, live, want)
 }
 
-// comparison compares by a type's schema; where that has nothing to say, p is nil.
+// comparison compares values according to a type's schema. Its methods get a nil property for values that the schema does not describe.
 type comparison struct{ t *schema.Type }
 
 func (c comparison) covers(p *schema.Property, live, want any) bool {
@@ -44,7 +44,7 @@ func (c comparison) covers(p *schema.Property, live, want any) bool {
 			return false
 		}
 		for k, v := range w {
-			if v != nil && !c.covers(c.member(p, k), l[k], v) {
+			if v != nil && !c.covers(c.field(p, k), l[k], v) {
 				return false
 			}
 		}
@@ -69,7 +69,7 @@ func (c comparison) covers(p *schema.Property, live, want any) bool {
 	return Text(live) == Text(want)
 }
 
-// matched finds a live item of its own for every desired one.
+// matched reports whether each desired item is covered by a different live item.
 func (c comparison) matched(elem *schema.Property, live, want []any) bool {
 	left := slices.Clone(live)
 	for _, w := range want {
@@ -82,8 +82,8 @@ func (c comparison) matched(elem *schema.Property, live, want []any) bool {
 	return true
 }
 
-// member is the property of an object's member.
-func (c comparison) member(p *schema.Property, name string) *schema.Property {
+// field returns the schema of an object's field, or nil.
+func (c comparison) field(p *schema.Property, name string) *schema.Property {
 	switch p.Kind {
 	case schema.KindObject:
 		if def := c.t.Definitions[p.Ref]; def != nil {
@@ -94,7 +94,7 @@ func (c comparison) member(p *schema.Property, name string) *schema.Property {
 	case schema.KindUnion:
 		for _, a := range p.Alternatives {
 			if a.Kind == schema.KindObject {
-				return c.member(a, name)
+				return c.field(a, name)
 			}
 		}
 	}

@@ -25,15 +25,15 @@ type Identity int
 
 // The identities.
 const (
-	// ByName: the template or provider.Named gives the name. Find reads what has it; the mark among its tags, or, where the
-	// type has no tags, its properties, tell our own resource from a foreign one.
+	// ByName is for types whose name comes from the template or from provider.Named. Find reads the resource with that name. The resource is
+	// ours if its tags have the mark or, for a type without tags, if its properties match.
 	ByName Identity = iota
-	// ByMark: the service makes the id up, and the create call takes tags. Find looks for the mark (Call.Mark). A
-	// call whose answer was lost is looked for over Kind.Window before it is made again.
+	// ByMark is for types whose ID the service generates and whose create call accepts tags. Find searches for the mark (Call.Mark). After a
+	// lost response, the provider searches for the duration of Kind.Window before it retries the create.
 	ByMark
-	// ByToken: the create call takes a client token (Call.Token): made again it answers with the same resource.
+	// ByToken is for types whose create call accepts a client token (Call.Token), so that a retry returns the same resource.
 	ByToken
-	// ByPut: the create call replaces what stands there, as CloudFormation's does. It is simply made again.
+	// ByPut is for types whose create call overwrites an existing resource, as in CloudFormation. The call is simply retried.
 	ByPut
 )
 
@@ -42,11 +42,11 @@ type Level int
 
 // The levels.
 const (
-	// NotYet: other calls on the resource may be refused.
+	// NotYet means that other calls on the resource may still fail.
 	NotYet Level = iota
-	// Usable: it can be called. --no-wait stops here.
+	// Usable means that calls on the resource work. --no-wait waits for this level.
 	Usable
-	// Ready: whatever in the deploy needs it will work, and nothing of it can fail any more. The default stops here.
+	// Ready means that the rest of the deploy can use the resource, and that the operation can no longer fail. This is the default level.
 	Ready
 	// Settled means that the resource is stable by CloudFormation's criteria. --full-wait waits for this level.
 	Settled
@@ -60,9 +60,9 @@ type Kind[C any] struct {
 	// LookFirst is true if the service responds to a create with a taken name by returning the existing resource. Find is then called
 	// before the first create. ByName only.
 	LookFirst bool
-	// Unmarkable is true for a type that has no place for the mark, so that Find returns its properties. Those can't tell our resource
-	// from an equal one of somebody else, so Find is called before the first create. Only a resource that appears later can be ours.
-	// ByName only.
+	// Unmarkable is true for a type that has no place for the mark, so that Find returns its properties. Properties can't
+	// distinguish our resource from somebody else's identical one, so Find is called before the first create. Only a resource
+	// that appears later can be ours. ByName only.
 	Unmarkable bool
 
 	// Create creates the resource and returns its physical ID (docs/state-format.md#physical-ids). It makes one API call. Properties
@@ -72,8 +72,8 @@ type Kind[C any] struct {
 	NeedsMark bool
 	// DeniedAtFirst is true if the service may briefly deny access to a new resource, even to the account that created it.
 	DeniedAtFirst bool
-	// CreateOnly lists the top-level properties that Create sets and no facet changes. Where the type can be updated in one of them and
-	// provider.SharesID, that update is left to Cloud Control.
+	// CreateOnly lists the top-level properties that Create sets and no facet changes. If AWS can update one of them in place and
+	// provider.SharesID is true for the type, that update is left to Cloud Control.
 	CreateOnly []string
 	// Implied has the values of create-only properties that the template leaves out. Adding or removing such a value is not a change.
 	Implied map[string]any
@@ -89,7 +89,7 @@ type Kind[C any] struct {
 	Facets []Facet[C]
 	// Read returns the live resource c.PhysicalID, KindNotFound when there is none. c.Properties is empty in a drift check.
 	Read func(ctx context.Context, c *Call[C]) (Live, error)
-	// Prepare, when there is one, makes the deletion possible. It may be called more than once.
+	// Prepare removes anything that would block the delete. It is optional and must be idempotent.
 	Prepare func(ctx context.Context, c *Call[C]) error
 	// Delete removes the resource. After a KindNotFound, Gone or Read has to confirm that it is gone.
 	Delete func(ctx context.Context, c *Call[C]) error
@@ -114,7 +114,7 @@ type Facet[C any] struct {
 	Properties []string
 	// Created is true if Create also sets these properties, so a create skips Put.
 	Created bool
-	// AfterCreate makes every create put the facet. It is for a side effect that no property describes.
+	// AfterCreate makes every create call Put. It is for a side effect that no property describes.
 	AfterCreate bool
 	// Defaults has the values for properties that are removed from the template. Put sees them as if the template had set them. For a
 	// property without a default, Put uses Call.Removed. A property that is provider.KeptWhenRemoved gets its default only in a
@@ -128,14 +128,14 @@ type Facet[C any] struct {
 	Settle bool
 }
 
-// ErrAgain is what Put answers to be called once more when the resource is Usable again.
+// ErrAgain is returned by a Put that must be called again once the resource is Usable.
 var ErrAgain = errors.New("the facet is to be put again")
 
 // Found is the result of Kind.Find.
 type Found struct {
-	// ID is the physical id; "" when there is nothing.
+	// ID is the physical ID, or "" if no resource was found.
 	ID string
-	// Tags are those of the resource, the mark among them.
+	// Tags are the resource's tags, including the mark.
 	Tags map[string]string
 	// Properties are compared with the desired ones where the type has no tags.
 	Properties map[string]any
@@ -150,14 +150,14 @@ type Live struct {
 	unread []string
 }
 
-// Call is one step on one resource: the request (its properties with the defaults of removed ones) and the client of the
+// Call is one step on one resource. It has the request, with defaults filled in for removed properties, and the client for the
 // resource's account and region.
 type Call[C any] struct {
 	provider.Request
 	Client C
 	// Doubt is true if an earlier call of this operation has an unknown outcome, and may already have created the resource.
 	Doubt bool
-	// unmarked: see position.
+	// unmarked is a copy of position.Unmarked.
 	unmarked bool
 	pos      *position
 	now      time.Time
@@ -168,10 +168,10 @@ type Call[C any] struct {
 // Has reports whether the template gives a property.
 func (c *Call[C]) Has(property string) bool { return c.Properties[property] != nil }
 
-// Text is a property as text: "" when the template does not give it.
+// Text returns a property as a string, or "" if the template does not set it.
 func (c *Call[C]) Text(property string) string { return Text(c.Properties[property]) }
 
-// Known is a property that the request has: as desired, or, for a deletion or a read, as recorded.
+// Known returns the desired value of a property. If there is none, as in a delete or a read, it returns the value in the state.
 func (c *Call[C]) Known(property string) any {
 	if v := c.Properties[property]; v != nil {
 		return v
@@ -179,17 +179,17 @@ func (c *Call[C]) Known(property string) any {
 	return c.Previous[property]
 }
 
-// Changed reports whether a property differs from what the resource was made from or last updated to.
+// Changed reports whether a property differs from its value in the last create or update.
 func (c *Call[C]) Changed(property string) bool {
 	return !Same(c.Type, property, c.Previous[property], c.Properties[property])
 }
 
-// Removed reports whether the template no longer gives a property that it gave.
+// Removed reports whether a property was removed from the template.
 func (c *Call[C]) Removed(property string) bool {
 	return c.Previous[property] != nil && c.Properties[property] == nil
 }
 
-// operation names the operation, the same for all its attempts.
+// operation returns an ID that is the same for all attempts of the operation.
 func (c *Call[C]) operation() string {
 	return cmp.Or(c.Operation, c.Token)
 }

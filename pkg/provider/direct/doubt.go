@@ -9,24 +9,25 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// doubt looks for what an earlier create has made. What has the mark is ours; a resource without tags is ours if its name
-// was free before the first create, an earlier request may have created it, and it has the desired properties.
-func (m *machine[C]) doubt(ctx context.Context, c *Call[C], pos *position) (time.Duration, error) {
+// findCreated looks for the resource of an earlier create. A resource with the mark is ours. A resource without tags is ours if its name was
+// free before the first create, an earlier request may have created it, and it has the desired properties.
+func (m *machine[C]) findCreated(ctx context.Context, c *Call[C], pos *position) (time.Duration, error) {
 	var found Found
 	if m.kind.Find != nil {
 		var err error
 		switch found, err = m.kind.Find(ctx, c); {
 		case err == nil, m.errors.IsKind(err, provider.KindNotFound):
 		case pos.Unsent && !m.kind.LookFirst && m.errors.IsKind(err, provider.KindAccessDenied):
-			// The service itself rejects a name that is taken, so the create can go ahead. It just can't be recovered.
-			found, pos.Unchecked = Found{}, true
+			// The service itself rejects a name that is taken, so the create can proceed. Only recovery from a lost response is impossible.
+			found = Found{}
+			pos.Unchecked = true
 		default:
 			return 0, err
 		}
 	}
 	switch {
 	case found.ID != "" && (m.ours(c, found) || pos.Unmarked && c.Doubt && found.Tags[markKey] == ""):
-		pos.made(found.ID)
+		pos.created(found.ID)
 		return 0, nil
 	case found.ID != "":
 		return 0, &provider.Error{
@@ -34,19 +35,21 @@ func (m *machine[C]) doubt(ctx context.Context, c *Call[C], pos *position) (time
 			Message: fmt.Sprintf("a resource of type %s with this name exists, and this operation has not created it", c.Type),
 		}
 	case pos.Unsent:
-		pos.Phase, pos.Unsent = phaseCreate, false
+		pos.Phase = phaseCreate
+		pos.Unsent = false
 		if pos.Tries > 0 {
-			return time.Second, nil // The stored handle says that nothing was sent. The wait replaces it before the create.
+			return time.Second, nil // The stored handle says that nothing was sent. Waiting stores a new one before the create.
 		}
 		return 0, nil
 	case pos.Taken && pos.Tries < maxTries:
 		return pause(pos.Tries), nil // the name is taken by something that can't be read yet
 	case pos.Taken:
-		// What had the name may have been on its way out. If not, the second refusal stands, in the service's own words.
+		// The resource with that name may have been deleted in the meantime. If not, the second create fails with the service's own error.
 	case m.kind.Identity == ByMark && m.clock.Now().Sub(pos.since(m.clock.Now())) < orElse(m.kind.Window, defaultWindow):
 		return pause(pos.Tries), nil
 	}
-	pos.Phase, pos.DoubtSince = phaseCreate, time.Time{}
+	pos.Phase = phaseCreate
+	pos.UnknownSince = time.Time{}
 	return 0, nil
 }
 
@@ -75,7 +78,7 @@ func withoutEffect[C any](c *Call[C], err error) error {
 	if !ok || !c.Creating() || c.pos.ID != "" || failure.PhysicalID != "" {
 		return err
 	}
-	unknown := c.Doubt || c.pos.Doubts > 0 || c.pos.Taken || failure.Kind == provider.KindUnavailable || failure.Kind == provider.KindTimeout
+	unknown := c.Doubt || c.pos.UnknownCreates > 0 || c.pos.Taken || failure.Kind == provider.KindUnavailable || failure.Kind == provider.KindTimeout
 	if unknown && !c.pos.Unsent {
 		return err
 	}
@@ -84,7 +87,7 @@ func withoutEffect[C any](c *Call[C], err error) error {
 	return &marked
 }
 
-// asDesired reports whether a resource has every property that the template gives and that can be read of it.
+// asDesired reports whether every readable property of a resource matches the template.
 func asDesired[C any](c *Call[C], live map[string]any) bool {
 	for name, want := range c.Properties {
 		if live[name] != nil && !Covers(c.Type, name, live[name], want) {

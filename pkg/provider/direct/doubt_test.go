@@ -71,7 +71,8 @@ func TestAnEqualResourceThatExistedBeforeIsNeverAdopted(t *testing.T) {
 func TestAResourceWithoutTagsIsRecoveredAfterALostResponse(t *testing.T) {
 	for _, throttled := range []int{0, 1, maxTries + 1} {
 		b := newBench(t, unmarkable())
-		lookup, create := failing("Find", throttled, coded("ThrottlingException")), once("Create", true, errLost)
+		lookup := failing("Find", throttled, coded("ThrottlingException"))
+		create := once("Create", true, errLost)
 		b.store.fail = func(call string, after bool) error { return errors.Join(lookup(call, after), create(call, after)) }
 		if p, err := b.createWithRetries(); err != nil || p.PhysicalID != "q" || b.store.made != 1 {
 			t.Errorf("after %d throttled lookups: %d resources, %+v, %v", throttled, b.store.made, p, err)
@@ -102,7 +103,7 @@ func TestADeniedLookupDoesNotStopACreate(t *testing.T) {
 	b := newBench(t, unmarkable())
 	b.store.fail = failing("Find", 100, coded("AccessDenied"))
 	if p, err := b.createWithRetries(); err != nil || p.PhysicalID != "q" {
-		t.Errorf("%+v, %v", p, err)
+		t.Errorf("got %+v, %v; want the resource q", p, err)
 	}
 }
 
@@ -129,7 +130,7 @@ func TestACreateHadNoEffectOnlyIfEveryRequestWasRejected(t *testing.T) {
 		b.store.fail = c.fail
 		req := request(map[string]any{"QueueName": "q"})
 		req.Repeat = c.repeat
-		if _, err := b.settle(b.p.Create, req); err == nil || hadNoEffect(err) != c.want {
+		if _, err := b.runStep(b.p.Create, req); err == nil || hadNoEffect(err) != c.want {
 			t.Errorf("%s: no effect is %t, want %t: %v", c.name, hadNoEffect(err), c.want, err)
 		}
 	}

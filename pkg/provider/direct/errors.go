@@ -16,7 +16,7 @@ import (
 // Errors classifies a service's own error codes. It takes precedence over the codes that all services share (commonErrors).
 type Errors map[string]provider.Kind
 
-// Codes returns Errors from the codes of each kind, with spaces between them.
+// Codes builds Errors from a space-separated list of codes for each kind.
 func Codes(kinds map[provider.Kind]string) Errors {
 	all := Errors{}
 	for kind, codes := range kinds {
@@ -55,7 +55,7 @@ var commonErrors = Codes(map[provider.Kind]string{
 	provider.KindUnsupported: "UnsupportedOperation UnsupportedOperationException",
 })
 
-// wrap is err as the engine reads it. The code decides; where it is unknown, the status.
+// wrap classifies err for the engine by its code or, if the code is unknown, by its HTTP status.
 func (e Errors) wrap(err error) *provider.Error {
 	if done, ok := errors.AsType[*provider.Error](err); ok {
 		return done
@@ -64,7 +64,8 @@ func (e Errors) wrap(err error) *provider.Error {
 	var response *awshttp.ResponseError
 	status := 0
 	if errors.As(err, &response) {
-		status, failure.RequestID = response.HTTPStatusCode(), response.ServiceRequestID()
+		status = response.HTTPStatusCode()
+		failure.RequestID = response.ServiceRequestID()
 		if response.Response != nil {
 			failure.RetryAfter = retryAfter(response.Response.Header)
 		}
@@ -75,14 +76,17 @@ func (e Errors) wrap(err error) *provider.Error {
 		var malformed *smithy.SerializationError
 		switch {
 		case errors.As(err, &refused) || errors.As(err, &malformed):
-			failure.Kind, failure.Code = provider.KindInvalid, "InvalidParams"
+			failure.Kind = provider.KindInvalid
+			failure.Code = "InvalidParams"
 		default:
-			// The call was made, or was not, and there is no answer.
-			failure.Kind, failure.Code = provider.KindUnavailable, "NoAnswer"
+			// There is no response, so the outcome of the call is unknown.
+			failure.Kind = provider.KindUnavailable
+			failure.Code = "NoAnswer"
 		}
 		return failure
 	}
-	failure.Code, failure.Message = api.ErrorCode(), api.ErrorMessage()
+	failure.Code = api.ErrorCode()
+	failure.Message = api.ErrorMessage()
 	kind, known := e[failure.Code]
 	if !known {
 		kind, known = commonErrors[failure.Code]
@@ -96,7 +100,7 @@ func (e Errors) wrap(err error) *provider.Error {
 		failure.Kind = provider.KindThrottled
 	case status == http.StatusForbidden:
 		failure.Kind = provider.KindAccessDenied
-	case strings.HasSuffix(failure.Code, ".NotFound"): // all of EC2's
+	case strings.HasSuffix(failure.Code, ".NotFound"): // EC2 uses this suffix for all types.
 		failure.Kind = provider.KindNotFound
 	}
 	return provider.Refined(failure)
@@ -110,25 +114,25 @@ func retryAfter(h http.Header) time.Duration {
 	return 0
 }
 
-// NotFound is the error of a Read whose answer says that there is no such resource.
+// NotFound returns the error for a Read whose response does not contain the resource.
 func NotFound(what, id string) error {
 	return &provider.Error{Kind: provider.KindNotFound, Code: "NotFound", Message: "there is no " + what + " " + id}
 }
 
-// Invalid is the error of properties that can't be sent. It must not repeat a value.
+// Invalid returns the error for properties that can't be sent. The message must not quote a property's value.
 func Invalid(message string) error {
 	return &provider.Error{Kind: provider.KindInvalid, Code: "InvalidProperties", Message: message}
 }
 
-// HandOver is the error with which an update is left to Cloud Control, before anything is changed.
+// HandOver returns the error that leaves an update to Cloud Control. Return it before changing anything.
 func HandOver(message string) error {
 	return &provider.Error{Kind: provider.KindImmutable, Code: provider.CodeHandOver, Message: message}
 }
 
 // Says reports whether a service's error message contains the given words. Use it for errors that have no code of their own.
 func Says(err error, words string) bool {
-	refusal, ok := errors.AsType[smithy.APIError](err)
-	return ok && strings.Contains(refusal.ErrorMessage(), words)
+	apiErr, ok := errors.AsType[smithy.APIError](err)
+	return ok && strings.Contains(apiErr.ErrorMessage(), words)
 }
 
 // Of returns an error of the SDK as a *provider.Error, and nil for nil.
@@ -139,7 +143,7 @@ func (e Errors) Of(err error) error {
 	return e.wrap(err)
 }
 
-// Unless is err, or nil when it is of a kind: what is to be removed may be gone.
+// Unless returns nil if err has the given kind, and err otherwise. A typical use is to ignore KindNotFound in a delete.
 func (e Errors) Unless(err error, kind provider.Kind) error {
 	if e.IsKind(err, kind) {
 		return nil
@@ -147,7 +151,7 @@ func (e Errors) Unless(err error, kind provider.Kind) error {
 	return err
 }
 
-// IsKind reports whether a call failed with a kind, by the codes that all services share and those given.
+// IsKind reports whether err has the given kind, according to e and commonErrors.
 func (e Errors) IsKind(err error, kind provider.Kind) bool {
 	return err != nil && e.wrap(err).Kind == kind
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// gonePatience is how long a resource may still be readable while its delete is answered with NotFound.
-const gonePatience = 5 * time.Minute
+// goneTimeout is how long a resource may stay readable while its delete returns NotFound.
+const goneTimeout = 5 * time.Minute
 
 // deleteOrConfirm sends the delete and reports whether the resource is known to be gone already. A NotFound is confirmed by a read, because
 // it may be about another resource, or come from a server that does not know ours yet. While the resource exists, the delete is repeated.
@@ -27,10 +27,10 @@ func (m *machine[C]) deleteOrConfirm(ctx context.Context, c *Call[C]) (gone bool
 	case gone, m.errors.IsKind(err, provider.KindNotFound):
 		return true, nil
 	case m.errors.IsKind(err, provider.KindAccessDenied):
-		return true, nil // A role that may delete but not read has only the delete's response to go by.
+		return true, nil // A role that may delete but not read has to trust the delete's response.
 	case err != nil && !errors.Is(err, ErrWait):
 		return false, err
-	case m.kind.Gone != nil, c.Since("still exists") < gonePatience:
+	case m.kind.Gone != nil, c.Since("still exists") < goneTimeout:
 		return false, ErrWait // A delete in the background takes as long as the deadline allows.
 	}
 	failure := m.errors.wrap(notFound)

@@ -22,8 +22,9 @@ func TestANotFoundInADeleteIsConfirmedByARead(t *testing.T) {
 		{name: "a role that may not read goes by the delete", fail: always(map[string]error{"Delete": notFound, "Read": coded("AccessDenied")}), stillExisting: true},
 	} {
 		b := newBench(t, kind(ByName))
-		b.store.things["q"], b.store.fail = &thing{properties: map[string]any{}}, c.fail
-		_, err := b.settle(b.p.Delete, update(nil, nil))
+		b.store.things["q"] = &thing{properties: map[string]any{}}
+		b.store.fail = c.fail
+		_, err := b.runStep(b.p.Delete, update(nil, nil))
 		if (err != nil || c.code != "") && !hasCode(err, c.code) || (b.store.things["q"] != nil) != c.stillExisting {
 			t.Errorf("%s: it ends with %v after %v", c.name, err, b.store.calls)
 		}

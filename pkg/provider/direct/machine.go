@@ -16,13 +16,12 @@ import (
 const (
 	defaultWindow   = 30 * time.Second
 	defaultDeadline = 30 * time.Minute
-	// maxTries bounds how often one phase is repeated because its call was throttled, lost or too early: about a minute
-	// at the distances of pause.
+	// maxTries limits the retries of a phase whose call was throttled, lost or too early. With the delays of pause, they take about a minute.
 	maxTries = 10
-	// maxRounds bounds how often one facet says ErrAgain.
+	// maxRounds limits how often one facet may return ErrAgain.
 	maxRounds = 100
-	// maxDoubts bounds how often a create is made again because its answer was lost.
-	maxDoubts = 4
+	// maxUnknownCreates limits how often a create is retried after a lost response.
+	maxUnknownCreates = 4
 )
 
 // machine is the provider.Provider of a Kind.
@@ -39,7 +38,8 @@ var _ provider.Provider = (*machine[int])(nil)
 func (m *machine[C]) Create(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	pos := position{Operation: opCreate, Phase: phaseCreate}
 	if m.kind.Find != nil && (m.looksFirst() || req.Repeat) {
-		pos.Phase, pos.Unsent = phaseDoubt, !req.Repeat
+		pos.Phase = phaseDoubt
+		pos.Unsent = !req.Repeat
 	}
 	return m.run(ctx, req, pos)
 }
@@ -90,7 +90,7 @@ func (m *machine[C]) Read(ctx context.Context, req provider.Request) (provider.S
 	return found, nil
 }
 
-// call is a step's view of the request.
+// call builds the Call for the next step.
 func (m *machine[C]) call(req provider.Request, pos *position) *Call[C] {
 	if pos.ID != "" {
 		req.PhysicalID = pos.ID
@@ -104,11 +104,11 @@ func (m *machine[C]) call(req provider.Request, pos *position) *Call[C] {
 	if pos.Operation == opUpdate {
 		req = m.effective(req)
 	}
-	doubt := req.Repeat && !pos.Unsent || pos.Doubts > 0
-	return &Call[C]{Request: req, Client: m.client(req.Account, req.Region), Doubt: doubt, unmarked: pos.Unmarked, pos: pos, now: m.clock.Now()}
+	unknown := req.Repeat && !pos.Unsent || pos.UnknownCreates > 0
+	return &Call[C]{Request: req, Client: m.client(req.Account, req.Region), Doubt: unknown, unmarked: pos.Unmarked, pos: pos, now: m.clock.Now()}
 }
 
-// run goes on from a position until the operation has ended or has to wait.
+// run continues from a position until the operation ends or has to wait.
 func (m *machine[C]) run(ctx context.Context, req provider.Request, pos position) (provider.Progress, error) {
 	if pos.Begun.IsZero() {
 		pos.Begun = m.clock.Now()
@@ -118,21 +118,23 @@ func (m *machine[C]) run(ctx context.Context, req provider.Request, pos position
 		phase, facet := pos.Phase, pos.Facet
 		live, wait, err := m.step(ctx, c, &pos)
 		if errors.Is(err, ErrWait) {
-			wait, err = pause(pos.Tries), nil
+			wait = pause(pos.Tries)
+			err = nil
 		}
 		throttled := false
 		if err == nil {
-			pos.Stumbles = 0
+			pos.Failures = 0
 		} else {
 			failure := m.errors.wrap(err)
 			throttled = failure.Kind == provider.KindThrottled
-			if wait, err = m.stumble(ctx, c, &pos, failure); err != nil {
-				return provider.Progress{}, m.named(pos, withoutEffect(c, err))
+			if wait, err = m.afterFailure(ctx, c, &pos, failure); err != nil {
+				return provider.Progress{}, m.withPhysicalID(pos, withoutEffect(c, err))
 			}
-			pos.Stumbles++
+			pos.Failures++
 		}
 		if pos.Phase != phase || pos.Facet != facet {
-			pos.Tries, pos.Stumbles = 0, 0
+			pos.Tries = 0
+			pos.Failures = 0
 		}
 		switch {
 		case pos.Phase == phaseDone:
@@ -140,7 +142,7 @@ func (m *machine[C]) run(ctx context.Context, req provider.Request, pos position
 		case wait <= 0:
 			continue
 		case m.clock.Now().Add(wait).Sub(pos.Begun) > orElse(m.kind.Deadline, defaultDeadline):
-			return provider.Progress{}, m.named(pos, &provider.Error{
+			return provider.Progress{}, m.withPhysicalID(pos, &provider.Error{
 				Kind: provider.KindTimeout, Code: "NotStabilized", Message: fmt.Sprintf("%s was not ready in %s", req.Type, orElse(m.kind.Deadline, defaultDeadline)),
 			})
 		}
@@ -161,7 +163,7 @@ func (m *machine[C]) done(req provider.Request, pos position, live Live) provide
 	return provider.Progress{Done: true, PhysicalID: pos.ID, Attributes: live.Attributes, Observed: live.Properties, Unread: live.unread}
 }
 
-// step makes the calls of one phase and moves the position on. wait > 0: the same position again, then.
+// step makes the calls of one phase and advances the position. If wait is positive, the operation continues after that delay.
 func (m *machine[C]) step(ctx context.Context, c *Call[C], pos *position) (live Live, wait time.Duration, err error) {
 	switch pos.Phase {
 	case phaseCreate:
@@ -169,9 +171,9 @@ func (m *machine[C]) step(ctx context.Context, c *Call[C], pos *position) (live 
 		if err != nil {
 			return live, 0, err
 		}
-		pos.made(id)
+		pos.created(id)
 	case phaseDoubt:
-		wait, err = m.doubt(ctx, c, pos)
+		wait, err = m.findCreated(ctx, c, pos)
 	case phaseUnmark:
 		wait, err = m.unmark(ctx, c, pos)
 	case phaseStable:
@@ -182,8 +184,9 @@ func (m *machine[C]) step(ctx context.Context, c *Call[C], pos *position) (live 
 		if level < Usable {
 			return live, pause(pos.Tries), nil
 		}
-		if pos.Phase = phaseFacets; level >= needed(c.Wait) && !m.pending(c, *pos) {
-			pos.Phase = phaseRead // it has come as far as it has to
+		pos.Phase = phaseFacets
+		if level >= needed(c.Wait) && !m.pending(c, *pos) {
+			pos.Phase = phaseRead // The resource is stable enough, and no facet remains.
 		}
 	case phaseFacets:
 		return live, 0, m.facets(ctx, c, pos)
@@ -193,7 +196,7 @@ func (m *machine[C]) step(ctx context.Context, c *Call[C], pos *position) (live 
 			return live, 0, err
 		}
 		if level < needed(c.Wait) {
-			delete(pos.Notes, staleNote) // The service is still at work, so the patience of the read-back starts again.
+			delete(pos.Notes, staleNote) // The service is still working, so the timeout of the read-back restarts.
 			return live, pause(pos.Tries), nil
 		}
 		pos.Phase = phaseRead
@@ -204,7 +207,8 @@ func (m *machine[C]) step(ctx context.Context, c *Call[C], pos *position) (live 
 		if wait, err = readBack(c, live); err != nil {
 			return live, 0, err
 		}
-		if pos.Phase = phaseDone; wait > 0 {
+		pos.Phase = phaseDone
+		if wait > 0 {
 			pos.Phase = phaseAwait
 		}
 	case phasePrepare:
@@ -217,7 +221,8 @@ func (m *machine[C]) step(ctx context.Context, c *Call[C], pos *position) (live 
 		if err != nil {
 			return live, 0, err
 		}
-		if pos.Phase = phaseDone; !gone && m.kind.Gone != nil {
+		pos.Phase = phaseDone
+		if !gone && m.kind.Gone != nil {
 			pos.Phase = phaseGone
 		}
 	case phaseGone:
@@ -235,7 +240,7 @@ func (m *machine[C]) step(ctx context.Context, c *Call[C], pos *position) (live 
 	return live, wait, err
 }
 
-// facets puts the next facet that has something to put.
+// facets applies the next facet that is due.
 func (m *machine[C]) facets(ctx context.Context, c *Call[C], pos *position) error {
 	for ; pos.Facet < len(m.kind.Facets); pos.Facet++ {
 		f := m.kind.Facets[pos.Facet]
@@ -252,7 +257,8 @@ func (m *machine[C]) facets(ctx context.Context, c *Call[C], pos *position) erro
 		case err != nil:
 			return err
 		}
-		pos.Facet, pos.Rounds = pos.Facet+1, 0
+		pos.Facet++
+		pos.Rounds = 0
 		if f.Settle && m.kind.Stable != nil {
 			pos.Phase = phaseStable
 		}
@@ -262,12 +268,12 @@ func (m *machine[C]) facets(ctx context.Context, c *Call[C], pos *position) erro
 	return nil
 }
 
-// pending reports whether there is a facet left to put.
+// pending reports whether any remaining facet is due.
 func (m *machine[C]) pending(c *Call[C], pos position) bool {
 	return slices.ContainsFunc(m.kind.Facets[min(pos.Facet, len(m.kind.Facets)):], func(f Facet[C]) bool { return f.due(c, pos.Operation) })
 }
 
-// due reports whether an operation has to put the facet.
+// due reports whether the operation has to apply the facet.
 func (f Facet[C]) due(c *Call[C], operation string) bool {
 	if operation == opCreate {
 		return f.AfterCreate || !f.Created && slices.ContainsFunc(f.Properties, c.Has)
@@ -275,7 +281,7 @@ func (f Facet[C]) due(c *Call[C], operation string) bool {
 	return slices.ContainsFunc(f.Properties, c.Changed)
 }
 
-// fill gives the properties that are gone from the template their defaults.
+// fill returns a copy of c in which the properties that were removed from the template have their defaults.
 func (f Facet[C]) fill(c *Call[C]) *Call[C] {
 	filled := *c
 	filled.Properties = maps.Clone(c.Properties)
@@ -309,36 +315,38 @@ func (m *machine[C]) read(ctx context.Context, c *Call[C]) (Live, error) {
 	return live, nil
 }
 
-// stumble decides what a failed call means for the operation: go on later (nil), or the error that ends it.
-func (m *machine[C]) stumble(ctx context.Context, c *Call[C], pos *position, failure *provider.Error) (time.Duration, error) {
+// afterFailure decides how the operation continues after a failed call. It returns either a delay or the error that ends the operation.
+func (m *machine[C]) afterFailure(ctx context.Context, c *Call[C], pos *position, failure *provider.Error) (time.Duration, error) {
 	if ctx.Err() != nil {
 		return 0, &provider.Error{Kind: provider.KindUnavailable, Code: "Interrupted", Message: "the call was cut off", Err: errors.Join(ctx.Err(), failure)}
 	}
-	wait := max(pause(pos.Stumbles), failure.RetryAfter)
+	wait := max(pause(pos.Failures), failure.RetryAfter)
 	switch pos.Phase {
 	case phaseCreate:
 		switch {
 		case failure.Kind == provider.KindAlreadyExists && m.kind.Identity == ByName && m.kind.Find != nil && !pos.Taken:
-			pos.Phase, pos.Taken = phaseDoubt, true
+			pos.Phase = phaseDoubt
+			pos.Taken = true
 			return 0, nil
-		case failure.Kind == provider.KindUnavailable && pos.Doubts < maxDoubts:
-			// The service may have made it.
-			pos.Phase, pos.DoubtSince = phaseDoubt, m.clock.Now()
-			pos.Doubts++
+		case failure.Kind == provider.KindUnavailable && pos.UnknownCreates < maxUnknownCreates:
+			// The service may have created the resource.
+			pos.Phase = phaseDoubt
+			pos.UnknownSince = m.clock.Now()
+			pos.UnknownCreates++
 			return wait, nil
 		case failure.Kind == provider.KindUnavailable:
 			undecided := *failure
 			undecided.Undecided = true
 			return 0, &undecided
 		case failure.Kind == provider.KindPropagation:
-			return 0, failure // nothing is made yet: the engine knows how long this is worth
+			return 0, failure // Nothing has been created yet, and the engine decides how long to retry.
 		case failure.Kind == provider.KindAccessDenied && taggingAction(failure) != "":
 			return 0, m.untaggable(c, pos, failure)
 		}
 	case phasePrepare, phaseGone:
 		if failure.Kind == provider.KindNotFound {
 			if pos.Phase == phasePrepare {
-				pos.Phase = phaseDelete // which tells whether it is the resource that is gone
+				pos.Phase = phaseDelete // The delete shows whether the resource itself is gone.
 			} else {
 				pos.Phase = phaseDone
 			}
@@ -346,21 +354,21 @@ func (m *machine[C]) stumble(ctx context.Context, c *Call[C], pos *position, fai
 		}
 	case phaseDoubt, phaseUnmark, phaseDelete:
 	default:
-		// What has just been made is not known everywhere at once.
+		// A new resource may not be visible yet, because of eventual consistency.
 		denied := m.kind.DeniedAtFirst && failure.Kind == provider.KindAccessDenied && provider.MayPass(failure)
-		if (failure.Kind == provider.KindNotFound || denied) && pos.Operation == opCreate && pos.Stumbles < maxTries {
+		if (failure.Kind == provider.KindNotFound || denied) && pos.Operation == opCreate && pos.Failures < maxTries {
 			return wait, nil
 		}
 	}
-	if passing(failure.Kind) && pos.Stumbles < maxTries {
+	if transient(failure.Kind) && pos.Failures < maxTries {
 		return wait, nil
 	}
 	return 0, failure
 }
 
-// passing reports whether the same call is made again in its phase: what has been done so far is kept. How long a name rests
-// and what a later attempt may be worth is the engine's business.
-func passing(k provider.Kind) bool {
+// transient reports whether a failed call is retried within its phase, which keeps the progress so far. Other retries, such as waiting for a
+// deleted name to become available, are left to the engine.
+func transient(k provider.Kind) bool {
 	switch k {
 	case provider.KindThrottled, provider.KindUnavailable, provider.KindConflict, provider.KindPropagation:
 		return true
@@ -368,8 +376,8 @@ func passing(k provider.Kind) bool {
 	return false
 }
 
-// named is a failure with the name of what it leaves behind.
-func (m *machine[C]) named(pos position, err error) error {
+// withPhysicalID adds the ID of the resource that a failed create leaves behind to its error.
+func (m *machine[C]) withPhysicalID(pos position, err error) error {
 	var failure *provider.Error
 	if pos.Operation != opCreate || pos.ID == "" || !errors.As(err, &failure) {
 		return err
@@ -389,7 +397,7 @@ func needed(mode provider.WaitMode) Level {
 	return Ready
 }
 
-// pause grows from one second to ten.
+// pause returns the delay before the next try. It grows from one second to ten.
 func pause(tries int) time.Duration {
 	d := time.Second
 	for range tries {

@@ -17,14 +17,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// store is a service that keeps things, with names or with ids that it makes up.
+// store is a fake service whose resources have names or generated IDs.
 type store struct {
 	things map[string]*thing
 	made   int
 	calls  []string
-	// fail is asked before and after the effect of each call.
+	// fail can inject an error before and after each call takes effect.
 	fail func(call string, after bool) error
-	// looks is how many looks each level takes.
+	// looks is how many polls a resource takes to reach the next level.
 	looks int
 }
 
@@ -54,7 +54,7 @@ func (s *store) call(name string, do func() error) error {
 	return nil
 }
 
-// with does something to a thing.
+// with runs an API call on an existing resource.
 func (s *store) with(call, id string, do func(*thing)) error {
 	return s.call(call, func() error {
 		t := s.things[id]
@@ -70,7 +70,8 @@ func kind(identity Identity) Kind[*store] {
 	put := func(property string) func(context.Context, *Call[*store]) error {
 		return func(_ context.Context, c *Call[*store]) error {
 			return c.Client.with("Put "+property, c.PhysicalID, func(t *thing) {
-				if t.properties[property] = c.Properties[property]; !c.Has(property) {
+				t.properties[property] = c.Properties[property]
+				if !c.Has(property) {
 					delete(t.properties, property)
 				}
 			})
@@ -80,7 +81,8 @@ func kind(identity Identity) Kind[*store] {
 		Type: "AWS::SQS::Queue", Identity: identity, CreateOnly: []string{"QueueName"},
 		Create: func(_ context.Context, c *Call[*store]) (id string, err error) {
 			err = c.Client.call("Create", func() error {
-				if id = c.Text("QueueName"); identity == ByMark {
+				id = c.Text("QueueName")
+				if identity == ByMark {
 					id = fmt.Sprint("id-", c.Client.made)
 				}
 				if c.Client.things[id] != nil {
@@ -148,8 +150,8 @@ func request(properties map[string]any) provider.Request {
 	return provider.Request{Type: "AWS::SQS::Queue", LogicalID: "Q", Properties: properties, Token: "t1", Operation: "op"}
 }
 
-// settle follows a step to its end through stored handles.
-func (b *bench) settle(do func(context.Context, provider.Request) (provider.Progress, error), req provider.Request) (provider.Progress, error) {
+// runStep calls a step and polls until it finishes, through stored handles.
+func (b *bench) runStep(do func(context.Context, provider.Request) (provider.Progress, error), req provider.Request) (provider.Progress, error) {
 	b.Helper()
 	progress, err := do(b.Context(), req)
 	for range 1000 {
@@ -180,13 +182,13 @@ func once(call string, after bool, err error) func(string, bool) error {
 	}
 }
 
-func TestALostAnswerMakesNoSecondResource(t *testing.T) {
+func TestALostResponseCreatesNoSecondResource(t *testing.T) {
 	for _, identity := range []Identity{ByName, ByMark} {
 		for _, after := range []bool{false, true} {
 			b := newBench(t, kind(identity))
 			b.store.fail = once("Create", after, errLost)
 			begun := b.clock.Now()
-			p, err := b.settle(b.p.Create, request(map[string]any{"QueueName": "q"}))
+			p, err := b.runStep(b.p.Create, request(map[string]any{"QueueName": "q"}))
 			if err != nil || b.store.made != 1 || b.store.things[p.PhysicalID] == nil {
 				t.Errorf("identity %d, made %t: %d things, %+v, %v", identity, after, b.store.made, p, err)
 			}
@@ -197,29 +199,31 @@ func TestALostAnswerMakesNoSecondResource(t *testing.T) {
 	}
 }
 
-func TestAnEarlierProcessesCreateIsFound(t *testing.T) {
+func TestTheCreateOfAnEarlierProcessIsFound(t *testing.T) {
 	for _, identity := range []Identity{ByName, ByMark} {
 		b := newBench(t, kind(identity))
 		req := request(map[string]any{"QueueName": "q", "RedrivePolicy": "r"})
-		first, err := b.settle(b.p.Create, req)
+		first, err := b.runStep(b.p.Create, req)
 		if err != nil {
 			t.Fatal(err)
 		}
-		req.Token, req.Repeat = "t2", true // the next attempt has another token
-		again, err := b.settle(b.p.Create, req)
+		// the next attempt has another token
+		req.Token = "t2"
+		req.Repeat = true
+		again, err := b.runStep(b.p.Create, req)
 		if err != nil || again.PhysicalID != first.PhysicalID || b.store.made != 1 {
 			t.Errorf("identity %d: %+v, %v", identity, again, err)
 		}
 	}
 }
 
-func TestAForeignResourceIsNotTaken(t *testing.T) {
+func TestAForeignResourceIsNotAdopted(t *testing.T) {
 	for _, lookFirst := range []bool{false, true} {
 		k := kind(ByName)
 		k.LookFirst = lookFirst
 		b := newBench(t, k)
 		b.store.things["q"] = &thing{tags: map[string]string{"a": "b"}, properties: map[string]any{}}
-		_, err := b.settle(b.p.Create, request(map[string]any{"QueueName": "q"}))
+		_, err := b.runStep(b.p.Create, request(map[string]any{"QueueName": "q"}))
 		var failure *provider.Error
 		if !errors.As(err, &failure) || failure.Kind != provider.KindAlreadyExists || failure.PhysicalID != "" {
 			t.Errorf("look first %t: %v", lookFirst, err)
@@ -230,7 +234,7 @@ func TestAForeignResourceIsNotTaken(t *testing.T) {
 	}
 }
 
-func TestWithoutTagsOnlyWhatAnEarlierCallCanHaveMadeIsTaken(t *testing.T) {
+func TestAnUntaggedResourceIsAdoptedOnlyIfAnEarlierCallMayHaveCreatedIt(t *testing.T) {
 	k := kind(ByName)
 	k.Unmarkable = true
 	k.Find = func(_ context.Context, c *Call[*store]) (Found, error) {
@@ -250,8 +254,8 @@ func TestWithoutTagsOnlyWhatAnEarlierCallCanHaveMadeIsTaken(t *testing.T) {
 		b.store.things["q"] = &thing{properties: c.stands}
 		req := request(map[string]any{"QueueName": "q", "DelaySeconds": json.Number("5")})
 		req.Repeat = c.repeat
-		if _, err := b.settle(b.p.Create, req); (err == nil) != c.ours || !c.ours && !provider.IsAlreadyExists(err) {
-			t.Errorf("%s: %v", c.name, err)
+		if _, err := b.runStep(b.p.Create, req); (err == nil) != c.ours || !c.ours && !provider.IsAlreadyExists(err) {
+			t.Errorf("%s: got %v, want success if the resource is ours (%v), and otherwise AlreadyExists", c.name, err, c.ours)
 		}
 	}
 }
@@ -262,7 +266,7 @@ func TestWaitModesStopAtTheirLevels(t *testing.T) {
 		b.store.looks = 3
 		req := request(map[string]any{"QueueName": "q"})
 		req.Wait = mode
-		if _, err := b.settle(b.p.Create, req); err != nil {
+		if _, err := b.runStep(b.p.Create, req); err != nil {
 			t.Fatal(err)
 		}
 		if seen := b.store.things["q"].seen; seen != looks {
@@ -271,7 +275,7 @@ func TestWaitModesStopAtTheirLevels(t *testing.T) {
 	}
 }
 
-func TestWaitingLeavesRoomForFailures(t *testing.T) {
+func TestWaitsDoNotUseUpRetries(t *testing.T) {
 	b := newBench(t, kind(ByName))
 	b.store.looks = 3 * maxTries
 	looked := 0
@@ -279,12 +283,13 @@ func TestWaitingLeavesRoomForFailures(t *testing.T) {
 		if call != "Stable" || after {
 			return nil
 		}
-		if looked++; looked == 2*maxTries {
+		looked++
+		if looked == 2*maxTries {
 			return errLost
 		}
 		return nil
 	}
-	if _, err := b.settle(b.p.Create, request(map[string]any{"QueueName": "q"})); err != nil || looked < 2*maxTries {
+	if _, err := b.runStep(b.p.Create, request(map[string]any{"QueueName": "q"})); err != nil || looked < 2*maxTries {
 		t.Errorf("after %d looks: %v", looked, err)
 	}
 }
@@ -292,7 +297,7 @@ func TestWaitingLeavesRoomForFailures(t *testing.T) {
 func TestAnUpdatePutsOnlyWhatDiffers(t *testing.T) {
 	b := newBench(t, kind(ByName))
 	was := map[string]any{"QueueName": "q", "DelaySeconds": "5", "RedrivePolicy": `{"a":1}`}
-	if _, err := b.settle(b.p.Create, request(was)); err != nil {
+	if _, err := b.runStep(b.p.Create, request(was)); err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range []struct {
@@ -307,26 +312,28 @@ func TestAnUpdatePutsOnlyWhatDiffers(t *testing.T) {
 	} {
 		b.store.calls = nil
 		req := request(c.to)
-		req.PhysicalID, req.Previous = "q", was
-		if _, err := b.settle(b.p.Update, req); err != nil {
+		req.PhysicalID = "q"
+		req.Previous = was
+		if _, err := b.runStep(b.p.Update, req); err != nil {
 			t.Fatal(err)
 		}
 		puts := slices.DeleteFunc(b.store.calls, func(call string) bool { return !strings.HasPrefix(call, "Put") })
 		if !slices.Equal(puts, c.puts) {
-			t.Errorf("%s: %v", c.name, puts)
+			t.Errorf("%s: got %v, want %v", c.name, puts, c.puts)
 		}
 	}
 	if live := b.store.things["q"].properties; live["DelaySeconds"] != 0 || live["RedrivePolicy"] != nil {
 		t.Errorf("removed properties are %v", live)
 	}
 	req := request(map[string]any{"QueueName": "other"})
-	req.PhysicalID, req.Previous = "q", map[string]any{"QueueName": "q"}
+	req.PhysicalID = "q"
+	req.Previous = map[string]any{"QueueName": "q"}
 	if _, err := b.p.Update(t.Context(), req); !provider.IsImmutable(err) {
 		t.Errorf("another name: %v", err)
 	}
 }
 
-func TestAFacetIsRepeatedInItsPlaceAndNamesWhatStandsWhenItFails(t *testing.T) {
+func TestAFacetIsRetriedInPlaceAndItsFailureNamesTheResource(t *testing.T) {
 	b := newBench(t, kind(ByName))
 	b.store.fail = once("Put RedrivePolicy", false, coded("ThrottlingException"))
 	req := request(map[string]any{"QueueName": "q", "RedrivePolicy": "r"})
@@ -335,7 +342,7 @@ func TestAFacetIsRepeatedInItsPlaceAndNamesWhatStandsWhenItFails(t *testing.T) {
 	}
 	b = newBench(t, kind(ByName))
 	b.store.fail = once("Put RedrivePolicy", false, coded("ThrottlingException"))
-	if _, err := b.settle(b.p.Create, req); err != nil || b.store.made != 1 {
+	if _, err := b.runStep(b.p.Create, req); err != nil || b.store.made != 1 {
 		t.Errorf("throttled once: %v", err)
 	}
 	b = newBench(t, kind(ByName))
@@ -345,14 +352,14 @@ func TestAFacetIsRepeatedInItsPlaceAndNamesWhatStandsWhenItFails(t *testing.T) {
 		}
 		return nil
 	}
-	_, err := b.settle(b.p.Create, req)
+	_, err := b.runStep(b.p.Create, req)
 	var failure *provider.Error
 	if !errors.As(err, &failure) || failure.Kind != provider.KindAccessDenied || failure.PhysicalID != "q" {
 		t.Errorf("refused: %v", err)
 	}
 }
 
-func TestWhatIsNeverDecidedIsSaidSo(t *testing.T) {
+func TestAnOutcomeThatStaysUnknownIsReportedAsUndecided(t *testing.T) {
 	b := newBench(t, kind(ByName))
 	b.store.fail = func(call string, after bool) error {
 		if call == "Create" && !after {
@@ -360,25 +367,27 @@ func TestWhatIsNeverDecidedIsSaidSo(t *testing.T) {
 		}
 		return nil
 	}
-	if _, err := b.settle(b.p.Create, request(map[string]any{"QueueName": "q"})); !provider.IsUndecided(err) {
+	if _, err := b.runStep(b.p.Create, request(map[string]any{"QueueName": "q"})); !provider.IsUndecided(err) {
 		t.Errorf("a create that is never answered: %v", err)
 	}
 }
 
-func TestWhatDoesNotBecomeUsableTimesOut(t *testing.T) {
+func TestAResourceThatNeverStabilizesTimesOut(t *testing.T) {
 	b := newBench(t, kind(ByName))
 	b.store.looks = 1 << 20
-	_, err := b.settle(b.p.Create, request(map[string]any{"QueueName": "q"}))
+	_, err := b.runStep(b.p.Create, request(map[string]any{"QueueName": "q"}))
 	var failure *provider.Error
 	if !errors.As(err, &failure) || failure.Kind != provider.KindTimeout || failure.PhysicalID != "q" {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want a timeout with the physical ID q", err)
 	}
 }
 
 func TestADeletionIsFollowedUntilTheResourceIsGone(t *testing.T) {
-	k, looks := kind(ByName), 0
+	k := kind(ByName)
+	looks := 0
 	k.Gone = func(context.Context, *Call[*store]) (bool, error) {
-		if looks++; looks >= 3 {
+		looks++
+		if looks >= 3 {
 			return false, coded("ResourceNotFoundException")
 		}
 		return false, nil
@@ -387,10 +396,10 @@ func TestADeletionIsFollowedUntilTheResourceIsGone(t *testing.T) {
 	b.store.things["q"] = &thing{}
 	req := request(nil)
 	req.PhysicalID = "q"
-	if p, err := b.settle(b.p.Delete, req); err != nil || !p.Done || looks != 3 {
+	if p, err := b.runStep(b.p.Delete, req); err != nil || !p.Done || looks != 3 {
 		t.Errorf("%d looks, %v", looks, err)
 	}
-	if p, err := b.settle(b.p.Delete, req); err != nil || !p.Done {
+	if p, err := b.runStep(b.p.Delete, req); err != nil || !p.Done {
 		t.Errorf("deleted again: %v", err)
 	}
 }
@@ -398,7 +407,7 @@ func TestADeletionIsFollowedUntilTheResourceIsGone(t *testing.T) {
 func TestTheMarkIsNotRead(t *testing.T) {
 	b := newBench(t, kind(ByName))
 	tags := []any{map[string]any{"Key": "k", "Value": "v"}}
-	p, err := b.settle(b.p.Create, request(map[string]any{"QueueName": "q", "Tags": tags}))
+	p, err := b.runStep(b.p.Create, request(map[string]any{"QueueName": "q", "Tags": tags}))
 	if err != nil || b.store.things["q"].tags[MarkKey] == "" {
 		t.Fatalf("%v, tags %v", err, b.store.things["q"].tags)
 	}
@@ -411,17 +420,17 @@ func TestAnotherProvidersHandleIsRefused(t *testing.T) {
 	b := newBench(t, kind(ByName))
 	for _, h := range []provider.Handle{{}, {Version: 2, Provider: "direct"}, {Version: 1, Provider: "else"}, {Version: 1, Provider: "direct", Data: json.RawMessage(`{}`)}} {
 		if _, err := b.p.Poll(t.Context(), request(nil), h); err == nil || provider.Retryable(err) {
-			t.Errorf("%+v: %v", h, err)
+			t.Errorf("%+v: got %v, want a permanent error", h, err)
 		}
 	}
 }
 
-func TestACallThatIsCutOffMayBeMadeAgain(t *testing.T) {
+func TestACanceledCallCanBeRetried(t *testing.T) {
 	b := newBench(t, kind(ByName))
 	ctx, cancel := context.WithCancel(t.Context())
 	b.store.fail = func(string, bool) error { cancel(); return errLost }
 	if _, err := b.p.Create(ctx, request(map[string]any{"QueueName": "q"})); !provider.IsUnavailable(err) || !errors.Is(err, context.Canceled) {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want Unavailable, caused by the canceled context", err)
 	}
 }
 
@@ -429,7 +438,10 @@ func TestAFacetOfSeveralCallsWaitsBetweenThem(t *testing.T) {
 	k := kind(ByName)
 	left := 3
 	k.Facets = []Facet[*store]{{Properties: []string{"RedrivePolicy"}, Put: func(_ context.Context, c *Call[*store]) error {
-		return c.Client.with("Put", c.PhysicalID, func(t *thing) { t.seen, left = 0, left-1 })
+		return c.Client.with("Put", c.PhysicalID, func(t *thing) {
+			t.seen = 0
+			left--
+		})
 	}}}
 	put := k.Facets[0].Put
 	k.Facets[0].Put = func(ctx context.Context, c *Call[*store]) error {
@@ -440,7 +452,7 @@ func TestAFacetOfSeveralCallsWaitsBetweenThem(t *testing.T) {
 	}
 	b := newBench(t, k)
 	b.store.looks = 2
-	if _, err := b.settle(b.p.Create, request(map[string]any{"QueueName": "q", "RedrivePolicy": "r"})); err != nil {
+	if _, err := b.runStep(b.p.Create, request(map[string]any{"QueueName": "q", "RedrivePolicy": "r"})); err != nil {
 		t.Fatal(err)
 	}
 	want := "Create Stable Stable Put Stable Stable Put Stable Stable Put Stable Stable Stable Stable Read"
@@ -449,8 +461,9 @@ func TestAFacetOfSeveralCallsWaitsBetweenThem(t *testing.T) {
 	}
 	left = maxRounds * 2
 	req := request(map[string]any{"QueueName": "q", "RedrivePolicy": "s"})
-	req.PhysicalID, req.Previous = "q", map[string]any{"QueueName": "q", "RedrivePolicy": "r"}
-	if _, err := b.settle(b.p.Update, req); provider.KindOf(err) != provider.KindTimeout {
+	req.PhysicalID = "q"
+	req.Previous = map[string]any{"QueueName": "q", "RedrivePolicy": "r"}
+	if _, err := b.runStep(b.p.Update, req); provider.KindOf(err) != provider.KindTimeout {
 		t.Errorf("a facet without end ends with %v", err)
 	}
 }

@@ -20,9 +20,9 @@ import (
 // path ("Code/ImageUri", "Rules/*/Id"), and the value is the service's name for the last element.
 type Renames map[string]string
 
-// Into writes properties into an SDK input, by name without regard to case. Only the properties named are taken: all when
-// none is. Text becomes a number or a truth value where the field is one, and the other way round. A part of a
-// property that the input has no field for is an error: nothing is dropped.
+// Into writes the named properties, or all if none is named, into an SDK input. Fields are matched by name, ignoring case.
+// Strings are converted to and from numbers and booleans as the field requires. A value that has no field in the input is an
+// error, so nothing is silently dropped.
 func Into(properties map[string]any, input any, renames Renames, names ...string) error {
 	chosen := map[string]any{}
 	for name, value := range properties {
@@ -42,7 +42,7 @@ func Into(properties map[string]any, input any, renames Renames, names ...string
 	return nil
 }
 
-// decodeHook is for the types that text has to be parsed into.
+// decodeHook parses timestamps, and converts documents and booleans to strings.
 func decodeHook(from, to reflect.Type, v any) (any, error) {
 	if from.Kind() == reflect.String && to == reflect.TypeFor[time.Time]() {
 		text := Text(v)
@@ -60,7 +60,7 @@ func decodeHook(from, to reflect.Type, v any) (any, error) {
 	return v, nil
 }
 
-// describe tells where decoding failed, without the value.
+// describe says where decoding failed, without quoting the value.
 func describe(err error) string {
 	var all []string
 	var walk func(error)
@@ -117,8 +117,8 @@ func renamed(v any, path []string, renames Renames) any {
 	return v
 }
 
-// From is the part of an SDK output, or of any value that JSON can hold, that the type has properties for, in CloudFormation's
-// names and shapes. What is empty is left out.
+// From converts an SDK output, or any value that can be encoded as JSON, to the type's CloudFormation properties. It omits empty values and
+// fields that the schema does not have.
 func From(typeName string, output any, renames Renames) map[string]any {
 	t, ok := schema.Lookup(typeName)
 	if !ok {
@@ -136,7 +136,7 @@ func From(typeName string, output any, renames Renames) map[string]any {
 	return s.object(&t.Definition, v, nil)
 }
 
-// shaper writes values as a type's schema has them.
+// shaper converts values to the shapes in a type's schema.
 type shaper struct {
 	t       *schema.Type
 	renames Renames

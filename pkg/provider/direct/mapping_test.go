@@ -44,11 +44,11 @@ func TestIntoWritesPropertiesAsTheInputHasThem(t *testing.T) {
 	raw, _ := json.Marshal(in)
 	want := `{"Name":"7","Size":5,"On":true,"Mode":"fast","Document":"{\"a\":\"\u003cb\u003e\"}","Start":"2026-03-01T12:00:00Z","ID":"x","Rules":[{"ID":"r","Days":3}],"Labels":{"n":"1","on":"true"}}`
 	if string(raw) != want {
-		t.Errorf("%s", raw)
+		t.Errorf("got %s, want %s", raw, want)
 	}
 }
 
-func TestIntoDropsNothingAndTellsNoValue(t *testing.T) {
+func TestIntoDropsNothingAndQuotesNoValue(t *testing.T) {
 	for name, properties := range map[string]map[string]any{
 		"an unknown part":        {"Rules": []any{map[string]any{"Id": "r", "Colour": "sekrit"}}},
 		"text that is no number": {"Size": "sekrit"},
@@ -56,7 +56,7 @@ func TestIntoDropsNothingAndTellsNoValue(t *testing.T) {
 	} {
 		err := Into(properties, new(input), nil)
 		if provider.KindOf(err) != provider.KindInvalid || strings.Contains(err.Error(), "sekrit") {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want Invalid without the value", name, err)
 		}
 	}
 }
@@ -69,7 +69,7 @@ func TestFromReadsAsTheSchemaHasIt(t *testing.T) {
 		"DelaySeconds": json.Number("5"), "FifoQueue": true, "QueueName": "q", "RedrivePolicy": map[string]any{"maxReceiveCount": json.Number("3")},
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
-		t.Error(diff)
+		t.Errorf("unexpected result (-want +got):\n%s", diff)
 	}
 }
 
@@ -98,7 +98,7 @@ func TestSame(t *testing.T) {
 	}
 }
 
-func TestErrorsAreKindsByTheirCodes(t *testing.T) {
+func TestErrorsAreClassifiedByCode(t *testing.T) {
 	own := Errors{"Odd": provider.KindConflict, "AccessDenied": provider.KindThrottled}
 	for _, c := range []struct {
 		err  error
@@ -122,7 +122,7 @@ func TestErrorsAreKindsByTheirCodes(t *testing.T) {
 func TestTagDiffLeavesAWSsTagsAlone(t *testing.T) {
 	add, gone := tagDiff(map[string]string{"a": "1", "b": "2", "aws:x": "3"}, map[string]string{"a": "1", "b": "3", "c": "4", "aws:y": "5"})
 	if diff := cmp.Diff(map[string]string{"b": "3", "c": "4"}, add); diff != "" || gone != nil {
-		t.Errorf("%s, %v", diff, gone)
+		t.Errorf("added tags (-want +got):\n%s\nremoved %v, want none", diff, gone)
 	}
 	if _, gone := tagDiff(map[string]string{"b": "", "a": ""}, nil); !cmp.Equal(gone, []string{"a", "b"}) {
 		t.Errorf("gone: %v", gone)

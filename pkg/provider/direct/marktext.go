@@ -8,12 +8,11 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
 
-// markText is the mark at the end of a text.
+// markText matches the mark at the end of a string.
 var markText = lazy.Regexp(` ?\(` + regexp.QuoteMeta(markKey) + ` ([0-9a-f]{32})\)$`)
 
-// Marked is a text to create a resource with that has no tags: it ends with the mark, by which what an earlier call has made is
-// told from anybody else's. longest is what the service allows; where the text and the mark are longer, the mark stands alone
-// and Whole puts the text.
+// Marked appends the mark to a string such as a description, so that a resource without tags can be recognized after a lost response. longest
+// is the service's length limit. If both don't fit, Marked returns only the mark, and the Whole facet sets the string afterwards.
 func (c *Call[C]) Marked(text string, longest int) string {
 	mark := "(" + markKey + " " + c.Mark() + ")"
 	if with := strings.TrimPrefix(text+" "+mark, " "); len(with) <= longest {
@@ -22,10 +21,11 @@ func (c *Call[C]) Marked(text string, longest int) string {
 	return mark
 }
 
-// Unmarked is a text without the mark.
+// Unmarked removes the mark from a string.
 func Unmarked(text string) string { return markText().ReplaceAllString(text, "") }
 
-// MarkOf returns the mark of a text as Found.Tags has it: without one there is none, but there are tags to be asked.
+// MarkOf returns the mark in a string as a value for Found.Tags. Without a mark the map is empty but not nil, so the resource
+// counts as somebody else's.
 func MarkOf(text string) map[string]string {
 	tags := map[string]string{}
 	if m := markText().FindStringSubmatch(text); m != nil {
@@ -34,9 +34,8 @@ func MarkOf(text string) map[string]string {
 	return tags
 }
 
-// Whole is the facet of a text that Create has sent Marked: it puts the text that had no room beside the mark. Should nobody learn
-// that it was put, the resource has no mark any more, and a later attempt refuses it like a foreign one. Changes
-// are another facet's.
+// Whole builds the facet that sets a string after the create if it was too long to be sent with the mark (see Marked). That removes the mark,
+// so if the result is never recorded, a later attempt treats the resource as somebody else's. Updates of the string need another facet.
 func Whole[C any](property string, longest int, put func(ctx context.Context, c *Call[C]) error) Facet[C] {
 	return Facet[C]{Properties: []string{property}, Put: func(ctx context.Context, c *Call[C]) error {
 		if c.Previous != nil || Unmarked(c.Marked(c.Text(property), longest)) != "" {

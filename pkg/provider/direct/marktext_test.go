@@ -8,7 +8,8 @@ import (
 
 func TestTheMarkInATextIsHidden(t *testing.T) {
 	c := &Call[int]{}
-	c.Operation, c.LogicalID = "op", "Orders"
+	c.Operation = "op"
+	c.LogicalID = "Orders"
 	for _, text := range []string{"", "orders", "orders (old)", "orders ("} {
 		with := c.Marked(text, 100)
 		if with == text || Unmarked(with) != text || MarkOf(with)[MarkKey] != c.Mark() {
@@ -31,7 +32,8 @@ func TestATextWithoutRoomForTheMarkIsPutAfterTheCreate(t *testing.T) {
 			return nil
 		})
 		c := &Call[int]{}
-		c.LogicalID, c.Properties = "Orders", map[string]any{"Description": text}
+		c.LogicalID = "Orders"
+		c.Properties = map[string]any{"Description": text}
 		if len(c.Marked(text, longest)) > longest || MarkOf(c.Marked(text, longest))[MarkKey] == "" {
 			t.Errorf("%q is sent as %q", text, c.Marked(text, longest))
 		}

@@ -10,11 +10,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// ErrWait is what any step but Read answers to be called again after a pause, until the deadline. Its notes are stored before that.
+// ErrWait is returned by a step that must be called again after a pause, until the deadline. The step's notes are stored first.
+// Read must not return it.
 var ErrWait = errors.New("the step has to wait")
 
-// Note keeps a text for the later steps of this attempt. It is stored with the next wait, so it holds no secret, and a crash before
-// that loses it.
+// Note saves a string for the later steps of this attempt. It is stored in the handle at the next wait, so it must not be secret, and a crash
+// before that wait loses it.
 func (c *Call[C]) Note(key, text string) {
 	if c.pos.Notes == nil {
 		c.pos.Notes = map[string]string{}
@@ -22,10 +23,10 @@ func (c *Call[C]) Note(key, text string) {
 	c.pos.Notes[key] = text
 }
 
-// Noted is what Note has kept, "" for nothing.
+// Noted returns the string that Note saved, or "".
 func (c *Call[C]) Noted(key string) string { return c.pos.Notes[key] }
 
-// Since is the time since it was first asked for under a key. An empty Note starts it anew.
+// Since returns the time since its first call with this key. Note(key, "") restarts the timer.
 func (c *Call[C]) Since(key string) time.Duration {
 	first, err := time.Parse(time.RFC3339Nano, c.Noted(key))
 	if err != nil {
@@ -35,20 +36,20 @@ func (c *Call[C]) Since(key string) time.Duration {
 	return c.now.Sub(first)
 }
 
-// Prolong lets the deadline count from now: for work whose length the template chooses.
+// Prolong restarts the operation's deadline. It is for work whose duration the template determines.
 func (c *Call[C]) Prolong() { c.pos.Begun = c.now }
 
 // Creating reports whether the step is part of a create.
 func (c *Call[C]) Creating() bool { return c.pos.Operation == opCreate }
 
-// AttemptToken is Token as 32 hex digits, which every service takes. Unlike Mark it is another one in the next attempt, which must not
-// be answered with what a failed one has made and removed.
+// AttemptToken returns a hash of Token as 32 hex digits, which every service accepts. Unlike Mark, it differs between attempts, so that the
+// service does not return a resource that a failed attempt created and deleted.
 func (c *Call[C]) AttemptToken() *string {
 	sum := sha256.Sum256([]byte(c.Token))
 	return new(hex.EncodeToString(sum[:16]))
 }
 
-// Broken is the error of a resource that will not come any further, with the reasons that its service gives.
+// Broken returns the error for a resource that will never stabilize, with the service's reasons.
 func Broken(what string, reasons ...*string) error {
 	parts := []string{what}
 	for _, r := range reasons {

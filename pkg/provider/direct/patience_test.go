@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// silent is a network that says nothing.
+// silent is an HTTP client that never responds.
 type silent struct{ calls int }
 
 func (s *silent) Do(r *http.Request) (*http.Response, error) {
@@ -28,7 +28,7 @@ func (s *silent) Do(r *http.Request) (*http.Response, error) {
 	return nil, r.Context().Err()
 }
 
-func TestACallThatIsNeverAnsweredIsGivenUpAndRepeated(t *testing.T) {
+func TestACallWithoutAResponseTimesOutAndIsRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := new(silent)
 		service := Service[*sqs.Client]{
@@ -49,13 +49,13 @@ func TestACallThatIsNeverAnsweredIsGivenUpAndRepeated(t *testing.T) {
 		if err != nil || progress.Done || progress.Handle == nil {
 			t.Errorf("a call without an answer is %+v, %v: it is to be made again", progress, err)
 		}
-		if took := time.Since(begun); took != patience || network.calls != 1 {
+		if took := time.Since(begun); took != callTimeout || network.calls != 1 {
 			t.Errorf("%d calls were given up after %s", network.calls, took)
 		}
 	})
 }
 
-// streaming answers with a body that can be read as long as its request stands, as a connection's can.
+// streaming responds with a body that is readable until the request's context ends, like that of a real connection.
 type streaming struct{}
 
 type body struct{ ctx context.Context }
@@ -71,11 +71,11 @@ func (b body) Read(p []byte) (int, error) {
 	return copy(p, "text"), io.EOF
 }
 
-func TestAnAnswerCanBeReadAfterTheCallHasReturned(t *testing.T) {
+func TestAResponseCanBeReadAfterTheCallHasReturned(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		client := s3.NewFromConfig(aws.Config{
 			Region: "eu-west-1", HTTPClient: streaming{}, Credentials: credentials.NewStaticCredentialsProvider("a", "b", ""),
-			APIOptions: []func(*middleware.Stack) error{impatient},
+			APIOptions: []func(*middleware.Stack) error{limitCallTime},
 		})
 		get := func() io.Reader {
 			out, err := client.GetObject(t.Context(), &s3.GetObjectInput{Bucket: aws.String("bucket"), Key: aws.String("key")})
@@ -88,7 +88,7 @@ func TestAnAnswerCanBeReadAfterTheCallHasReturned(t *testing.T) {
 			t.Errorf("the answer reads %q, %v", text, err)
 		}
 		late := get()
-		time.Sleep(patience) // of the test's own clock
+		time.Sleep(callTimeout) // This uses the test's fake clock.
 		synctest.Wait()
 		if _, err := io.ReadAll(late); !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("an answer that is not read in time ends with %v", err)

@@ -12,7 +12,7 @@ import (
 // resources that it was created with.
 type PolicyOn[C any] struct {
 	Type string
-	// Property lists the resources; What is the word for one.
+	// Property is the property that lists the resources. What is the noun for one of them in messages.
 	Property, What string
 	// FirstOnly is true if the physical ID is the first resource. Otherwise it is all of them, separated by commas.
 	FirstOnly bool
@@ -42,13 +42,14 @@ func (p PolicyOn[C]) Kind() Kind[C] {
 		Facets: []Facet[C]{{
 			Properties: []string{"PolicyDocument", p.Property},
 			Put: func(ctx context.Context, c *Call[C]) error {
-				on, before := Texts(c.Properties[p.Property]), Texts(c.Previous[p.Property])
+				on := Texts(c.Properties[p.Property])
+				before := Texts(c.Previous[p.Property])
 				left := Without(before, on)
 				if !c.Changed("PolicyDocument") {
 					on = Without(on, before)
 				}
 				if c.Previous == nil {
-					on = on[1:] // Create has set it on the first
+					on = on[1:] // Create has set the policy on the first resource.
 				}
 				if err := p.put(ctx, c, on); err != nil {
 					return err
@@ -61,7 +62,7 @@ func (p PolicyOn[C]) Kind() Kind[C] {
 	}
 }
 
-// on are the resources of a property, or those of the id.
+// on returns the resources that a property's value lists or, if it is empty, those in the physical ID.
 func (p PolicyOn[C]) on(c *Call[C], recorded any) []string {
 	if on := Texts(recorded); len(on) > 0 {
 		return on

@@ -13,7 +13,7 @@ const (
 	providerName  = "direct"
 )
 
-// The operations and phases as positions name them. They are stored: their names stay.
+// The operations and phases of a position. These values are stored in handles and must not change.
 const (
 	opCreate = "create"
 	opUpdate = "update"
@@ -22,9 +22,9 @@ const (
 	phaseCreate  = "create"
 	phaseDoubt   = "doubt"
 	phaseUnmark  = "unmark" // before a create without the mark
-	phaseStable  = "stable" // usable for the next facet
+	phaseStable  = "stable" // waiting until the next facet can be applied
 	phaseFacets  = "facets"
-	phaseAwait   = "await" // as far as the wait mode asks
+	phaseAwait   = "await" // waiting as long as the wait mode requires
 	phaseRead    = "read"
 	phasePrepare = "prepare"
 	phaseDelete  = "delete"
@@ -32,45 +32,49 @@ const (
 	phaseDone    = "done"
 )
 
-// position is how far an operation has come.
+// position is the progress of an operation. It is stored in the handle.
 type position struct {
 	Operation string `json:"operation"`
 	Phase     string `json:"phase"`
-	// Facet is the next facet to put.
+	// Facet is the index of the next facet to apply.
 	Facet int `json:"facet,omitempty"`
-	// Rounds counts how often the facet has said that it is to be put again.
+	// Rounds counts how often the facet has returned ErrAgain.
 	Rounds int `json:"rounds,omitempty"`
-	// ID is the physical id of what this operation has made, or works on.
+	// ID is the physical ID of the resource, once it is known.
 	ID string `json:"id,omitempty"`
 	// Tries counts the waits in this phase.
 	Tries int `json:"tries,omitempty"`
-	// Stumbles counts the calls that failed in this phase, one after the other: waiting for the resource does not use them up.
-	Stumbles int `json:"stumbles,omitempty"`
-	// Doubts counts the create calls with an unknown outcome. DoubtSince is the time of the last one.
-	Doubts     int       `json:"doubts,omitempty"`
-	DoubtSince time.Time `json:"doubtSince,omitzero"`
+	// Failures counts the consecutive failed calls in this phase. Waits for the resource are not counted.
+	Failures int `json:"stumbles,omitempty"`
+	// UnknownCreates counts the create calls with an unknown outcome. UnknownSince is the time of the last one.
+	UnknownCreates int       `json:"doubts,omitempty"`
+	UnknownSince   time.Time `json:"doubtSince,omitzero"`
 	// Unsent is true until the lookup before the first create has ended. No create request of the operation has been sent until then.
 	Unsent bool `json:"unsent,omitempty"`
 	// Unchecked is true if that lookup was denied, so that a resource with the name may have existed before.
 	Unchecked bool `json:"unchecked,omitempty"`
-	// Taken: the service has said that the name is taken.
+	// Taken is true if the service has reported that the name is taken.
 	Taken bool `json:"taken,omitempty"`
-	// Unmarked: the create is made without the mark. There was nothing of its name before.
+	// Unmarked is true if the create is sent without the mark. The name was free before.
 	Unmarked bool      `json:"unmarked,omitempty"`
 	Begun    time.Time `json:"begun,omitzero"`
-	// Notes are what the Kind's steps keep for each other.
+	// Notes has the strings that the Kind's steps saved with Call.Note.
 	Notes map[string]string `json:"notes,omitempty"`
 }
 
-// made notes what the operation has made.
-func (p *position) made(id string) { p.ID, p.Phase, p.Facet = id, phaseStable, 0 }
+// created records the ID of the new resource and advances to phaseStable.
+func (p *position) created(id string) {
+	p.ID = id
+	p.Phase = phaseStable
+	p.Facet = 0
+}
 
-// since is when the doubt began.
+// since returns when the search for a create with an unknown outcome began.
 func (p *position) since(now time.Time) time.Time {
-	if p.DoubtSince.IsZero() {
-		p.DoubtSince = now
+	if p.UnknownSince.IsZero() {
+		p.UnknownSince = now
 	}
-	return p.DoubtSince
+	return p.UnknownSince
 }
 
 func (p *position) handle() (*provider.Handle, error) {
@@ -81,7 +85,7 @@ func (p *position) handle() (*provider.Handle, error) {
 	return &provider.Handle{Version: handleVersion, Provider: providerName, Data: data}, nil
 }
 
-// open reads a handle that this package, in this or another process, has made.
+// open decodes a handle of this package, which may come from another process.
 func open(req provider.Request, h provider.Handle) (position, error) {
 	var pos position
 	if h.Provider != providerName || h.Version != handleVersion {

@@ -17,9 +17,9 @@ const (
 	// CodeNotApplied is the code of an update that the service accepted and did not apply.
 	CodeNotApplied = "NotApplied"
 
-	// readBackPatience is how long a stable resource may still be read with its previous values.
-	readBackPatience = 5 * time.Minute
-	// staleNote is the note of when it was first read so.
+	// readBackTimeout is how long reads of a stable resource may still return its previous values.
+	readBackTimeout = 5 * time.Minute
+	// staleNote is the key of the note that has the time of the first such read.
 	staleNote = "stale"
 )
 
@@ -34,7 +34,7 @@ func readBack[C any](c *Call[C], live Live) (time.Duration, error) {
 	if len(stale) == 0 {
 		return 0, nil
 	}
-	if waited := c.Since(staleNote); waited < readBackPatience {
+	if waited := c.Since(staleNote); waited < readBackTimeout {
 		return min(max(waited, time.Second), 30*time.Second), nil
 	}
 	return 0, &provider.Error{

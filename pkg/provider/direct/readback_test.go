@@ -18,7 +18,7 @@ func TestAnUpdateIsReadBack(t *testing.T) {
 	const never = 24 * time.Hour
 	for _, c := range []struct {
 		name string
-		// The service is busy for a while, and shows the change after another.
+		// busy is how long the service is busy, and shown is when reads return the change.
 		busy, shown time.Duration
 		change      func(*provider.Request)
 		fails       bool
@@ -35,7 +35,7 @@ func TestAnUpdateIsReadBack(t *testing.T) {
 		var begun time.Time
 		k.Facets[0].Put = func(context.Context, *Call[*store]) error { return nil }
 		k.Stable = func(context.Context, *Call[*store]) (Level, error) {
-			if since := b.clock.Now().Sub(begun); since > 0 && since < c.busy { // At first it has not begun.
+			if since := b.clock.Now().Sub(begun); since > 0 && since < c.busy { // At the first poll, the service has not started the change yet.
 				return Usable, nil
 			}
 			return Settled, nil
@@ -52,7 +52,7 @@ func TestAnUpdateIsReadBack(t *testing.T) {
 		if c.change != nil {
 			c.change(&req)
 		}
-		p, err := b.settle(b.p.Update, req)
+		p, err := b.runStep(b.p.Update, req)
 		if hasCode(err, CodeNotApplied) != c.fails || err != nil && !c.fails || c.shown < never && p.Observed["DelaySeconds"] != 2 {
 			t.Errorf("%s: it ends with %v and has read %v", c.name, err, p.Observed)
 		}

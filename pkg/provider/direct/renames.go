@@ -1,6 +1,6 @@
 package direct
 
-// Apply returns a deep copy of properties under the service's names, without what is null.
+// Apply returns a deep copy of properties with the service's field names and without null values.
 func (r Renames) Apply(properties map[string]any) map[string]any {
 	return renamed(properties, nil, r).(map[string]any)
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 )
 
-// Given are those of the properties named that the template gives.
+// Given returns the named properties that the template sets.
 func (c *Call[C]) Given(names ...string) map[string]any {
 	out := map[string]any{}
 	for _, name := range names {
@@ -20,12 +20,12 @@ func (c *Call[C]) Given(names ...string) map[string]any {
 	return out
 }
 
-// Changes is Given for a call that leaves alone what it is not sent: the properties that differ.
+// Changes is like Given, but returns only the changed properties. It is for API calls that leave omitted fields unchanged.
 func (c *Call[C]) Changes(names ...string) map[string]any {
 	return c.Given(slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !c.Changed(name) })...)
 }
 
-// Emptied reports whether a list that had members has none any more, whether the template leaves it out or gives it empty.
+// Emptied reports whether a list that had items is now empty or removed from the template.
 func (c *Call[C]) Emptied(property string) bool {
 	return len(Texts(c.Previous[property])) > 0 && len(Texts(c.Properties[property])) == 0
 }
@@ -46,10 +46,10 @@ func Submit[In, Out, O any](ctx context.Context, call func(context.Context, *In,
 	return call(ctx, in)
 }
 
-// Err is the error of a call whose answer tells nothing.
+// Err discards the response of a call and returns its error.
 func Err[Out any](_ Out, err error) error { return err }
 
-// Rewrite returns a model in which change has replaced every value at a path ("Rules/*/Id"). The model given stays as it is.
+// Rewrite returns a copy of model in which change has replaced every value at a path such as "Rules/*/Id".
 func Rewrite(model map[string]any, path string, change func(any) any) map[string]any {
 	out, _ := rewrite(model, strings.Split(path, "/"), change).(map[string]any)
 	return out
@@ -76,7 +76,7 @@ func rewrite(v any, path []string, change func(any) any) any {
 	return v
 }
 
-// Filled is a copy of an object, with defaults for the members that it lacks.
+// Filled returns a copy of an object, with defaults for its missing fields.
 func Filled(object any, defaults map[string]any) map[string]any {
 	out := collections.Merge(defaults)
 	given, _ := object.(map[string]any)
@@ -88,7 +88,7 @@ func Filled(object any, defaults map[string]any) map[string]any {
 	return out
 }
 
-// Because is a Kind's Unhandled from the properties of each reason, with spaces between them.
+// Because builds Kind.Unhandled from a map of reasons to space-separated properties.
 func Because(reasons map[string]string) map[string]string {
 	out := map[string]string{}
 	for reason, properties := range reasons {

@@ -17,7 +17,7 @@ type Service[C any] struct {
 	Name string
 	// New makes the client.
 	New func(aws.Config) C
-	// Errors are the kinds of the service's own codes.
+	// Errors classifies the service's own error codes.
 	Errors Errors
 	Kinds  []Kind[C]
 }
@@ -31,11 +31,11 @@ func NewService[C, O any](name string, client func(aws.Config, ...func(*O)) C, e
 type Set interface {
 	// Providers makes a provider for each type.
 	Providers(Env) map[string]provider.Provider
-	// Coverage tells what the types' providers can set.
+	// Coverage reports which properties each type's provider can set.
 	Coverage() []Coverage
 }
 
-// Env is where providers work.
+// Env has the dependencies of the providers.
 type Env struct {
 	// Config is the configuration for clients of an account and region.
 	Config func(account, region string) aws.Config
@@ -50,19 +50,19 @@ type Coverage struct {
 	Fixed []string
 	// Defaults are the values that its facets send for removed properties.
 	Defaults map[string]any
-	// Unhandled are the others, with the reason.
+	// Unhandled has the properties that the provider can't set, with the reason.
 	Unhandled map[string]string
 	// CloudControl is true if Cloud Control provisions the resources that have an unhandled property.
 	CloudControl bool
 }
 
-// Providers implements Set. Clients are made once for each account and region, and never repeat a call by themselves:
-// the phases of an operation do, and a create must not be repeated blindly.
+// Providers implements Set. Clients are cached for each account and region. The SDK's retries are turned off, because each phase retries its
+// own calls, and a create must not be retried blindly.
 func (s Service[C]) Providers(env Env) map[string]provider.Provider {
 	clients := provider.Clients(func(account, region string) C {
 		cfg := env.Config(account, region)
 		cfg.Retryer = func() aws.Retryer { return aws.NopRetryer{} }
-		cfg.APIOptions = append(slices.Clone(cfg.APIOptions), impatient)
+		cfg.APIOptions = append(slices.Clone(cfg.APIOptions), limitCallTime)
 		return s.New(cfg)
 	})
 	out := map[string]provider.Provider{}
@@ -76,7 +76,8 @@ func (s Service[C]) Providers(env Env) map[string]provider.Provider {
 func (s Service[C]) Coverage() []Coverage {
 	var out []Coverage
 	for _, k := range s.Kinds {
-		handled, defaults := slices.Clone(k.CreateOnly), map[string]any{}
+		handled := slices.Clone(k.CreateOnly)
+		defaults := map[string]any{}
 		for _, f := range k.Facets {
 			handled = append(handled, f.Properties...)
 			for name, value := range f.Defaults {

@@ -12,12 +12,12 @@ import (
 )
 
 const (
-	// markKey is the tag that tells which operation has made a resource. It is hidden from what is read.
+	// markKey is the key of the tag that identifies the operation that created a resource. Reads omit it.
 	markKey = "slipway:operation"
 	// maxTags is how many tags a resource can have.
 	// https://docs.aws.amazon.com/tag-editor/latest/userguide/best-practices-and-strats.html
 	maxTags = 50
-	// awsPrefix begins the tags that AWS sets and nobody else can.
+	// awsPrefix is the prefix of the tag keys that are reserved for AWS.
 	awsPrefix = "aws:"
 )
 
@@ -30,8 +30,8 @@ func (c *Call[C]) Mark() string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// Tags are those to create the resource with: the template's and the mark. Where there is no room for one more, or the caller may not set any,
-// the template's; nil when there are none.
+// Tags returns the tags for the create call, which are the template's tags and the mark. It omits the mark if the tag limit is reached or the
+// caller may not set tags. It returns nil if there are no tags.
 func (c *Call[C]) Tags() map[string]string {
 	tags := TagsOf(c.Properties[tagProperty(c.Type)])
 	if len(tags) < maxTags && !c.unmarked {
@@ -50,8 +50,8 @@ func tagProperty(typeName string) string {
 	return "Tags"
 }
 
-// Tags is the facet of the tags that the type's create call takes: set puts tags, drop removes some, and both are called only
-// for what differs. Where the create call takes no tags, Created is to be set to false.
+// Tags builds the facet for a type's tags. set adds or overwrites tags, and drop removes them. Both get only the differences. If the type's
+// create call does not accept tags, set Created to false in the result.
 func Tags[C any](property string, set func(ctx context.Context, c *Call[C], tags map[string]string) error, drop func(ctx context.Context, c *Call[C], keys []string) error) Facet[C] {
 	return Facet[C]{
 		Properties: []string{property}, Created: true,
@@ -70,7 +70,7 @@ func Tags[C any](property string, set func(ctx context.Context, c *Call[C], tags
 	}
 }
 
-// tagDiff is what has to be put and, sorted, what has to go. AWS's own tags are left alone.
+// tagDiff returns the tags to set and the sorted keys to remove. It ignores AWS's reserved tags.
 func tagDiff(before, after map[string]string) (add map[string]string, gone []string) {
 	add = map[string]string{}
 	for k, v := range after {
@@ -105,8 +105,8 @@ func TagsOf(v any) map[string]string {
 	return tags
 }
 
-// TagList makes a service's own list of tags, sorted by key: TagList(c.Tags(), func(k, v *string) types.Tag { … }). It is nil when there are
-// none.
+// TagList converts tags to a list of the SDK's tag type, sorted by key: TagList(c.Tags(), func(k, v *string) types.Tag { … }).
+// It is nil when there are none.
 func TagList[T any](tags map[string]string, tag func(k, v *string) T) []T {
 	if len(tags) == 0 {
 		return nil
@@ -119,12 +119,13 @@ func TagList[T any](tags map[string]string, tag func(k, v *string) T) []T {
 	return list
 }
 
-// TagMap reads a service's own list of tags.
+// TagMap converts a list of the SDK's tag type to a map.
 func TagMap[T any](list []T, pair func(T) (k, v *string)) map[string]string {
 	tags := map[string]string{}
 	for _, t := range list {
 		if k, v := pair(t); k != nil {
-			if tags[*k] = ""; v != nil {
+			tags[*k] = ""
+			if v != nil {
 				tags[*k] = *v
 			}
 		}
@@ -132,7 +133,7 @@ func TagMap[T any](list []T, pair func(T) (k, v *string)) map[string]string {
 	return tags
 }
 
-// TagModel is a tag property as CloudFormation lists it, for Read: nil when there is no tag.
+// TagModel converts tags to CloudFormation's list of Key and Value, for Read. It returns nil if there are no tags.
 func TagModel(tags map[string]string) any {
 	if len(tags) == 0 {
 		return nil
@@ -155,11 +156,13 @@ func withoutMark(typeName string, model map[string]any) map[string]any {
 			tag, ok := item.(map[string]any)
 			return ok && hidden(Text(tag["Key"]))
 		})
-		model[property], left = shown, len(shown)
+		model[property] = shown
+		left = len(shown)
 	case map[string]any:
 		shown := maps.Clone(tags)
 		maps.DeleteFunc(shown, func(k string, _ any) bool { return hidden(k) })
-		model[property], left = shown, len(shown)
+		model[property] = shown
+		left = len(shown)
 	case nil:
 	default:
 		return model

@@ -10,15 +10,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// tagging are the actions with which services allow tags, as their refusals name them.
+// tagging matches the IAM actions for tagging in an access denied message.
 // https://docs.aws.amazon.com/service-authorization/latest/reference/reference_policies_actions-resources-contextkeys.html
 var tagging = lazy.Regexp(`\b[a-z0-9-]+:(?:Tag[A-Z][A-Za-z]*|AddTags[A-Za-z]*|CreateTags|CreateOrUpdateTags|PutBucketTagging)\b`)
 
-// taggingAction is the action on tags that a refusal names, "" when it is about something else.
+// taggingAction returns the tagging action that an error names, or "".
 func taggingAction(failure *provider.Error) string { return tagging().FindString(failure.Message) }
 
-// untaggable decides about a create that was denied for its tags. The mark alone can be left out, where what was made is known by its name or
-// by a token as well; the template's tags can't.
+// untaggable is called when a create was denied the permission to tag. If the mark is the only tag, and a name or token also identifies the
+// resource, the create is retried without the mark. The template's tags are never omitted.
 func (m *machine[C]) untaggable(c *Call[C], pos *position, failure *provider.Error) error {
 	why := ""
 	switch {
@@ -37,20 +37,21 @@ func (m *machine[C]) untaggable(c *Call[C], pos *position, failure *provider.Err
 	return &refused
 }
 
-// unmark looks whether the name is free, as long as a mark could still tell: what has the name after a create without one is this operation's.
-// The wait makes that known to whoever goes on after a crash.
+// unmark checks that the name is free before a create without the mark, so that a resource that has the name afterwards belongs to this
+// operation. It returns a wait so that the result is stored in the handle and survives a crash.
 func (m *machine[C]) unmark(ctx context.Context, c *Call[C], pos *position) (time.Duration, error) {
 	if m.kind.Find != nil {
 		switch found, err := m.kind.Find(ctx, c); {
 		case err != nil && !provider.IsNotFound(m.errors.wrap(err)):
 			return 0, err
 		case found.ID != "" && m.ours(c, found):
-			pos.made(found.ID)
+			pos.created(found.ID)
 			return 0, nil
 		case found.ID != "":
 			return 0, &provider.Error{Kind: provider.KindAlreadyExists, Code: "AlreadyExists", Message: fmt.Sprintf("the name is taken by another %s", c.Type)}
 		}
 	}
-	pos.Phase, pos.Unmarked = phaseCreate, true
+	pos.Phase = phaseCreate
+	pos.Unmarked = true
 	return time.Second, nil
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// untagged is a kind whose caller may make resources and no tags.
+// untagged is a Kind whose caller may create resources but not tag them.
 func untagged(identity Identity) Kind[*store] {
 	k := kind(identity)
 	create := k.Create
@@ -23,20 +23,20 @@ func untagged(identity Identity) Kind[*store] {
 	return k
 }
 
-func TestAResourceIsMadeWithoutTheMarkWhereTagsAreDenied(t *testing.T) {
+func TestAResourceIsCreatedWithoutTheMarkIfTaggingIsDenied(t *testing.T) {
 	for name, fail := range map[string]func(string, bool) error{
 		"every answer arrives": nil, "the create's answer is lost": once("Create", true, errLost), "the create is lost": once("Create", false, errLost),
 	} {
 		b := newBench(t, untagged(ByName))
 		b.store.fail = fail
-		p, err := b.settle(b.p.Create, request(map[string]any{"QueueName": "q"}))
+		p, err := b.runStep(b.p.Create, request(map[string]any{"QueueName": "q"}))
 		if err != nil || !p.Done || b.store.made != 1 || b.store.things["q"].tags != nil {
 			t.Errorf("%s: %d made, %+v, %v", name, b.store.made, p, err)
 		}
 	}
 }
 
-func TestAResourceWithoutTheMarkIsFoundByTheProcessThatGoesOn(t *testing.T) {
+func TestAResourceWithoutTheMarkIsFoundByTheNextProcess(t *testing.T) {
 	b := newBench(t, untagged(ByName))
 	req := request(map[string]any{"QueueName": "q"})
 	before, err := b.p.Create(t.Context(), req)
@@ -44,10 +44,10 @@ func TestAResourceWithoutTheMarkIsFoundByTheProcessThatGoesOn(t *testing.T) {
 		t.Fatalf("what follows is not known before it is done: %+v, %v", before, err)
 	}
 	if _, err := b.p.Poll(t.Context(), req, *before.Handle); err != nil || b.store.made != 1 {
-		t.Fatal(err, b.store.made)
+		t.Fatalf("got %v and %d resources, want no error and 1", err, b.store.made)
 	}
 	req.Repeat = true
-	p, err := b.settle(func(ctx context.Context, r provider.Request) (provider.Progress, error) {
+	p, err := b.runStep(func(ctx context.Context, r provider.Request) (provider.Progress, error) {
 		return b.p.Poll(ctx, r, *before.Handle)
 	}, req)
 	if err != nil || p.PhysicalID != "q" || b.store.made != 1 {
@@ -55,15 +55,15 @@ func TestAResourceWithoutTheMarkIsFoundByTheProcessThatGoesOn(t *testing.T) {
 	}
 }
 
-func TestWithoutTheMarkNothingOfOthersIsTaken(t *testing.T) {
+func TestACreateWithoutTheMarkAdoptsNoForeignResource(t *testing.T) {
 	b := newBench(t, untagged(ByName))
 	b.store.things["q"] = &thing{properties: map[string]any{}}
-	if p, err := b.settle(b.p.Create, request(map[string]any{"QueueName": "q"})); !provider.IsAlreadyExists(err) {
-		t.Errorf("%+v, %v", p, err)
+	if p, err := b.runStep(b.p.Create, request(map[string]any{"QueueName": "q"})); !provider.IsAlreadyExists(err) {
+		t.Errorf("got %+v, %v; want AlreadyExists", p, err)
 	}
 }
 
-func TestDeniedTagsThatAreNeededAreTold(t *testing.T) {
+func TestTheDenialOfRequiredTagsIsReported(t *testing.T) {
 	needed := untagged(ByName)
 	needed.NeedsMark = true
 	for name, c := range map[string]struct {
@@ -76,7 +76,7 @@ func TestDeniedTagsThatAreNeededAreTold(t *testing.T) {
 		"others are read by the mark": {needed, map[string]any{"QueueName": "q"}, "Slipway knows its own by a tag"},
 	} {
 		b := newBench(t, c.kind)
-		_, err := b.settle(b.p.Create, request(c.properties))
+		_, err := b.runStep(b.p.Create, request(c.properties))
 		if !provider.IsAccessDenied(err) || !strings.Contains(err.Error(), "needs sqs:TagQueue, because") || !strings.HasSuffix(err.Error(), c.why) || b.store.made != 0 {
 			t.Errorf("%s: %d made, %v", name, b.store.made, err)
 		}

@@ -32,7 +32,8 @@ func (m *machine[C]) effective(req provider.Request) provider.Request {
 	if req.Previous == nil {
 		return req
 	}
-	req.Previous, req.Properties = maps.Clone(req.Previous), maps.Clone(req.Properties)
+	req.Previous = maps.Clone(req.Previous)
+	req.Properties = maps.Clone(req.Properties)
 	for name, implied := range m.kind.Implied {
 		switch was, is := req.Previous[name], req.Properties[name]; {
 		case was == nil && Same(req.Type, name, is, implied):
@@ -68,7 +69,7 @@ func (m *machine[C]) hasDefault(property string) bool {
 	return slices.ContainsFunc(m.kind.Facets, func(f Facet[C]) bool { return f.Defaults[property] != nil })
 }
 
-// changed lists the properties that an update is about, sorted.
+// changed returns the sorted names of the properties that an update changes.
 func changed[C any](c *Call[C]) []string {
 	names := map[string]bool{}
 	for name := range c.Properties {

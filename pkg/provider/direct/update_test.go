@@ -11,7 +11,8 @@ import (
 
 func update(from, to map[string]any) provider.Request {
 	req := request(to)
-	req.PhysicalID, req.Previous = "q", from
+	req.PhysicalID = "q"
+	req.Previous = from
 	return req
 }
 
@@ -43,14 +44,16 @@ func TestAnUpdateThatIsRejectedBeforeItsFirstRequestHadNoEffect(t *testing.T) {
 func TestStatingTheImpliedValueOfACreateOnlyPropertyIsNotAChange(t *testing.T) {
 	k := kind(ByName)
 	k.Implied = map[string]any{"FifoQueue": false}
-	unstated, stated, other := map[string]any{}, map[string]any{"FifoQueue": "false"}, map[string]any{"FifoQueue": true}
+	unstated := map[string]any{}
+	stated := map[string]any{"FifoQueue": "false"}
+	other := map[string]any{"FifoQueue": true}
 	for _, c := range []struct {
 		from, to  map[string]any
 		immutable bool
 	}{{unstated, stated, false}, {stated, unstated, false}, {unstated, other, true}, {other, unstated, true}, {other, stated, true}} {
 		b := newBench(t, k)
 		b.store.things["q"] = &thing{properties: map[string]any{}}
-		_, err := b.settle(b.p.Update, update(c.from, c.to))
+		_, err := b.runStep(b.p.Update, update(c.from, c.to))
 		if provider.IsImmutable(err) != c.immutable || err != nil && !c.immutable || len(b.puts()) > 0 {
 			t.Errorf("from %v to %v: %v, %v", c.from, c.to, b.puts(), err)
 		}
@@ -76,10 +79,13 @@ func TestARemovedSettingIsKeptResetOrRestored(t *testing.T) {
 		{"a rollback resets what was unset", map[string]any{"DeletionProtection": nil}, `{"BackupRetentionPeriod":1,"DeletionProtection":false}`},
 	} {
 		b := newBench(t, k)
-		b.store.things["q"], sent = &thing{properties: map[string]any{}}, map[string]any{}
+		b.store.things["q"] = &thing{properties: map[string]any{}}
+		sent = map[string]any{}
 		req := update(map[string]any{"BackupRetentionPeriod": 7, "DeletionProtection": true}, map[string]any{})
-		req.Type, req.Former, req.Undoing = "AWS::RDS::DBCluster", c.former, c.former != nil
-		if _, err := b.settle(b.p.Update, req); err != nil || Text(sent) != c.want {
+		req.Type = "AWS::RDS::DBCluster"
+		req.Former = c.former
+		req.Undoing = c.former != nil
+		if _, err := b.runStep(b.p.Update, req); err != nil || Text(sent) != c.want {
 			t.Errorf("%s: it sends %s, want %s: %v", c.name, Text(sent), c.want, err)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
-// Text is a scalar as the services' text fields have it, a document as JSON, "" for nothing.
+// Text converts a scalar to a string and a document to JSON. It returns "" for nil.
 func Text(v any) string {
 	switch v := v.(type) {
 	case nil:
@@ -28,7 +28,7 @@ func Text(v any) string {
 	return fmt.Sprint(v) // bool and json.Number
 }
 
-// Texts is a list of scalars.
+// Texts converts a list of scalars, or a single scalar, to strings.
 func Texts(v any) []string {
 	list, ok := v.([]any)
 	if !ok {
@@ -40,7 +40,7 @@ func Texts(v any) []string {
 	return collections.Map(list, Text)
 }
 
-// Models is a list of texts as a model has it; nil when it is empty.
+// Models converts strings to a property value. It returns nil for an empty list.
 func Models(list []string) any {
 	if len(list) == 0 {
 		return nil
@@ -48,7 +48,7 @@ func Models(list []string) any {
 	return collections.AnyList(list)
 }
 
-// Document is a JSON property, written as an object or as text, in the form that services take.
+// Document returns a JSON property as the string that services accept. The template may have an object or a string.
 func Document(v any) (string, error) {
 	if text, ok := v.(string); ok {
 		return text, nil
@@ -60,7 +60,7 @@ func Document(v any) (string, error) {
 	return string(text), nil
 }
 
-// ParseDocument is a document that a service returns, as an object; IAM's are URL-encoded.
+// ParseDocument parses a JSON document from a service's response. It also decodes IAM's URL-encoded documents.
 func ParseDocument(text *string) any {
 	if text == nil || *text == "" {
 		return nil
@@ -74,7 +74,7 @@ func ParseDocument(text *string) any {
 	return Parsed(s)
 }
 
-// Parsed is JSON text as what it says, anything else as it is.
+// Parsed parses a string that contains a JSON object or array. It returns any other value unchanged.
 func Parsed(v any) any {
 	text, ok := v.(string)
 	if !ok || !strings.HasPrefix(strings.TrimSpace(text), "{") && !strings.HasPrefix(strings.TrimSpace(text), "[") {
@@ -87,7 +87,7 @@ func Parsed(v any) any {
 	return out
 }
 
-// Without is the texts of a list that another one does not have.
+// Without returns the items of list that are not in other.
 func Without(list, other []string) []string {
 	var out []string
 	for _, e := range list {

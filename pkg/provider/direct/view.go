@@ -13,15 +13,15 @@ import (
 
 // View locates properties and attributes in a service's description of a resource, by paths like "Groups/*/GroupId".
 type View struct {
-	// Properties are those that are not under their own names. One with the path "" is not read.
+	// Properties has the paths of the properties that the description names differently. A property with the path "" is not read.
 	Properties map[string]string
-	// Attributes are all that Fn::GetAtt may read, nested ones with dots.
+	// Attributes has the path of every attribute of Fn::GetAtt. Nested attributes have dotted names.
 	Attributes map[string]string
-	// Renames are for what lies deeper, as From takes them.
+	// Renames has the service's names of nested fields, as for From.
 	Renames Renames
 }
 
-// Of is the resource that a description tells of. Several descriptions count as one, the later before the earlier.
+// Of converts a service's descriptions to a Live resource. The descriptions are merged, and later ones take precedence.
 func (v View) Of(typeName string, descriptions ...any) Live {
 	all := map[string]any{}
 	for _, d := range descriptions {
@@ -37,7 +37,7 @@ func (v View) Of(typeName string, descriptions ...any) Live {
 	if !ok {
 		return live
 	}
-	// What only the service sets is no property: some of it changes by the minute.
+	// Read-only values are not reported as properties, because some of them change constantly.
 	maps.DeleteFunc(live.Properties, func(name string, _ any) bool { return t.IsReadOnly([]string{name}) })
 	for name, path := range v.Attributes {
 		value := Dig(all, path)
@@ -49,15 +49,16 @@ func (v View) Of(typeName string, descriptions ...any) Live {
 		case p != nil && p.Kind == schema.KindString:
 			value = Text(value)
 		}
-		if head, member, nested := strings.Cut(name, "."); nested && t.Attributes[head] != nil {
-			name, value = head, Filled(live.Attributes[head], map[string]any{member: value})
+		if head, field, nested := strings.Cut(name, "."); nested && t.Attributes[head] != nil {
+			name = head
+			value = Filled(live.Attributes[head], map[string]any{field: value})
 		}
 		live.Attributes[name] = value
 	}
 	return live
 }
 
-// Tree is a structure of an SDK as JSON values.
+// Tree converts an SDK struct to generic JSON values.
 func Tree(structure any) map[string]any {
 	var tree map[string]any
 	if raw, err := json.Marshal(structure); err != nil || format.Unmarshal(raw, &tree) != nil {
@@ -66,7 +67,7 @@ func Tree(structure any) map[string]any {
 	return tree
 }
 
-// Dig is the value at a path, nil where there is none. Of a list "*" takes every item and "0" the first.
+// Dig returns the value at a path, or nil. In a list, "*" selects every item and "0" the first.
 func Dig(v any, path string) any {
 	head, rest, deeper := strings.Cut(path, "/")
 	below := func(e any) any {
@@ -81,7 +82,8 @@ func Dig(v any, path string) any {
 	case []any:
 		var all []any
 		for _, e := range v {
-			if e = below(e); head == "0" {
+			e = below(e)
+			if head == "0" {
 				return e
 			} else if e != nil {
 				all = append(all, e)
@@ -123,7 +125,7 @@ func (c *Call[C]) Skips(properties ...string) {
 	}
 }
 
-// Sole is the resource in the answer of a call that lists by its id.
+// Sole returns the item of a list response that was filtered by ID, or a NotFound error if the list is empty.
 func Sole[T any](list []T, what, id string) (*T, error) {
 	if len(list) == 0 {
 		return nil, NotFound(what, id)
@@ -131,13 +133,13 @@ func Sole[T any](list []T, what, id string) (*T, error) {
 	return &list[0], nil
 }
 
-// FoundAt is what Find answers for a resource with tags that may be there under an id.
+// FoundAt implements Find for a type with tags by reading the resource with the given ID.
 func FoundAt[C any](ctx context.Context, c *Call[C], id string, read func(context.Context, *Call[C]) (Live, error)) (Found, error) {
 	found, err := LikeAt(ctx, c, id, read)
 	return Found{ID: found.ID, Tags: TagsOf(found.Properties[tagProperty(c.Type)])}, err
 }
 
-// LikeAt is FoundAt for a resource without the mark, which is known by its properties.
+// LikeAt is like FoundAt for a type without the mark, which is recognized by its properties.
 func LikeAt[C any](ctx context.Context, c *Call[C], id string, read func(context.Context, *Call[C]) (Live, error)) (Found, error) {
 	at := *c
 	at.PhysicalID = id
@@ -148,7 +150,7 @@ func LikeAt[C any](ctx context.Context, c *Call[C], id string, read func(context
 	return Found{ID: id, Properties: live.Properties}, nil
 }
 
-// UntilNotFound is the Gone of a resource that has gone when get does not find it.
+// UntilNotFound builds a Kind.Gone that waits until get returns KindNotFound.
 func UntilNotFound[C, T any](get func(context.Context, *Call[C]) (T, error)) func(context.Context, *Call[C]) (bool, error) {
 	return func(ctx context.Context, c *Call[C]) (bool, error) { return false, Err(get(ctx, c)) }
 }

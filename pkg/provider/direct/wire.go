@@ -12,7 +12,7 @@ import (
 type Recorder struct {
 	// Lose, if set, is called before each request, with n counting from 1. It may return an error to inject. If sent is true, the
 	// service still executes the request first.
-	Lose func(n int, operation string) (answer error, sent bool)
+	Lose func(n int, operation string) (injected error, sent bool)
 
 	// Heard, if set, is called after each call has ended.
 	Heard func(WireCall)
@@ -30,7 +30,7 @@ type WireCall struct {
 	Err, Answer error
 }
 
-// Calls returns those since the last Reset.
+// Calls returns the calls since the last Reset.
 func (r *Recorder) Calls() []WireCall {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -56,25 +56,26 @@ func (r *Recorder) handle(ctx context.Context, in middleware.FinalizeInput, next
 	n := len(r.calls)
 	lose := r.Lose
 	r.mu.Unlock()
-	var answer error
+	var injected error
 	sent := true
 	if lose != nil {
-		answer, sent = lose(n, operation)
+		injected, sent = lose(n, operation)
 	}
 	var out middleware.FinalizeOutput
 	var meta middleware.Metadata
 	var err error
-	if sent = sent || answer == nil; sent {
-		if answer != nil {
-			ctx = context.WithoutCancel(ctx) // the caller is gone, the call is not
+	if sent = sent || injected == nil; sent {
+		if injected != nil {
+			ctx = context.WithoutCancel(ctx) // The request completes even though the caller has given up.
 		}
 		out, meta, err = next.HandleFinalize(ctx, in)
 	}
-	said := err
-	if answer != nil {
-		out, err = middleware.FinalizeOutput{}, answer
+	serviceErr := err
+	if injected != nil {
+		out = middleware.FinalizeOutput{}
+		err = injected
 	}
-	call := WireCall{Operation: operation, Sent: sent, Err: err, Answer: said}
+	call := WireCall{Operation: operation, Sent: sent, Err: err, Answer: serviceErr}
 	if r.Heard != nil {
 		r.Heard(call)
 	}
