@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// Service answers a request, of which sent is the body.
+// Service returns the response to a request. sent is the request's body.
 type Service func(r *http.Request, sent string) (status int, answer string)
 
 // Do implements aws.HTTPClient.
@@ -32,7 +32,7 @@ func (s Service) Do(r *http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: status, Header: http.Header{}, Body: io.NopCloser(strings.NewReader(answer)), Request: r}, nil
 }
 
-// Provider returns the provider of a type, whose calls the service answers.
+// Provider returns a type's provider, which sends its requests to s.
 func Provider(t *testing.T, types direct.Set, typeName string, clk clock.Clock, s Service) provider.Provider {
 	t.Helper()
 	p := types.Providers(direct.Env{Clock: clk, Config: func(_, region string) aws.Config {
