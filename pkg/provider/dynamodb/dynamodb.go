@@ -16,13 +16,13 @@ import (
 
 type call = direct.Call[*dynamodb.Client]
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	return direct.NewService("dynamodb", dynamodb.NewFromConfig, errorKinds, table(), globalTable())
 }
 
-// errorKinds are the service's own codes. A table that is being changed is "in use", and so is, in a create, the name of one that exists
-// (taken). The limit is one of operations at a time.
+// errorKinds classifies the service's own codes. ResourceInUseException means that the table is being changed or, in a create, that it exists
+// (see taken). LimitExceededException usually refers to the number of concurrent operations.
 // https://docs.aws.amazon.com/amazondynamodb/latest/APIReference/API_UpdateTable.html#API_UpdateTable_Errors
 var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindConflict:  "ResourceInUseException TableInUseException ContinuousBackupsUnavailableException ReplicatedWriteConflictException",
@@ -30,7 +30,7 @@ var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindNotFound:  "TableNotFoundException",
 })
 
-// taken tells that the name of a table is that of another one.
+// taken converts the ResourceInUseException of a create to KindAlreadyExists.
 func taken(err error) error {
 	if awscall.Code(err) == "ResourceInUseException" {
 		return &provider.Error{Kind: provider.KindAlreadyExists, Code: "ResourceInUseException", Message: "there is a table with this name", Err: err}
@@ -38,12 +38,13 @@ func taken(err error) error {
 	return overQuota(err)
 }
 
-// overQuota makes a LimitExceededException final if waiting some minutes does not help. Only its message tells it from a concurrent operation.
+// overQuota makes a LimitExceededException permanent if a few minutes of waiting would not help. Only the message distinguishes a quota from
+// too many concurrent operations.
 // https://github.com/aws-controllers-k8s/dynamodb-controller, docs/api-quirks, DDB-TABLE-171
 func overQuota(err error) error {
-	lasting := []string{"exceeds per-table limit", "is above the per ", "exceeds TableMax", "limit to be exceeded", "decreases are limited"}
+	permanent := []string{"exceeds per-table limit", "is above the per ", "exceeds TableMax", "limit to be exceeded", "decreases are limited"}
 	failure, ok := errors.AsType[smithy.APIError](err)
-	if !ok || failure.ErrorCode() != "LimitExceededException" || !slices.ContainsFunc(lasting, func(words string) bool { return direct.Says(err, words) }) {
+	if !ok || failure.ErrorCode() != "LimitExceededException" || !slices.ContainsFunc(permanent, func(words string) bool { return direct.Says(err, words) }) {
 		return err
 	}
 	return &provider.Error{Kind: provider.KindFailed, Code: failure.ErrorCode(), Message: failure.ErrorMessage(), Err: err}

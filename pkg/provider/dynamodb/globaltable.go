@@ -17,12 +17,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// A global table is a table in each of its regions, and is made of a table's steps: that in the stack's region first, then the replicas.
+// A global table is a table in each of its regions, so its provider reuses the steps of AWS::DynamoDB::Table. They run in the stack's region
+// first, and then for the replicas.
 
 var (
-	// everywhere are the properties that a table has alike.
-	everywhere = strings.Fields("AttributeDefinitions BillingMode GlobalSecondaryIndexes SSESpecification StreamSpecification TimeToLiveSpecification WarmThroughput")
-	// regional are the members of a replica that are properties of the table in its region.
+	// sharedProperties are the properties that are the same in all regions.
+	sharedProperties = strings.Fields("AttributeDefinitions BillingMode GlobalSecondaryIndexes SSESpecification StreamSpecification TimeToLiveSpecification WarmThroughput")
+	// regional are the fields of a replica that are properties of the table in its region.
 	regional = strings.Fields("ContributorInsightsSpecification DeletionProtectionEnabled KinesisStreamSpecification PointInTimeRecoverySpecification " +
 		"ResourcePolicy TableClass Tags")
 )
@@ -30,7 +31,8 @@ var (
 const reads, writes = "ReadOnDemandThroughputSettings", "WriteOnDemandThroughputSettings"
 
 func globalTable() direct.Kind[*dynamodb.Client] {
-	one, mutable := table(), slices.Concat(everywhere, []string{"Replicas", writes})
+	one := table()
+	mutable := slices.Concat(sharedProperties, []string{"Replicas", writes})
 	k := direct.Kind[*dynamodb.Client]{
 		Type: "AWS::DynamoDB::GlobalTable", Identity: direct.ByName, CreateOnly: one.CreateOnly, Deadline: 12 * time.Hour,
 		Create: func(ctx context.Context, c *call) (string, error) {
@@ -47,7 +49,7 @@ func globalTable() direct.Kind[*dynamodb.Client] {
 			"rare":                                              "GlobalTableWitnesses MultiRegionConsistency TableType VectorIndexes",
 		}),
 	}
-	// Replicas that go, go first: they need the stream, which may go with them.
+	// Replicas are removed first, because they need the stream, which the same update may remove.
 	k.Facets = append(k.Facets, direct.Facet[*dynamodb.Client]{Properties: []string{"Replicas"}, Created: true, Put: dropReplicas})
 	for _, f := range one.Facets {
 		k.Facets = append(k.Facets, direct.Facet[*dynamodb.Client]{
@@ -59,7 +61,7 @@ func globalTable() direct.Kind[*dynamodb.Client] {
 	return k
 }
 
-// putChanged puts a table's facet if there is something to put.
+// putChanged applies a table's facet if one of its properties has changed.
 func putChanged(ctx context.Context, t *call, f direct.Facet[*dynamodb.Client]) error {
 	if !slices.ContainsFunc(f.Properties, t.Changed) {
 		return nil
@@ -72,10 +74,10 @@ func putChanged(ctx context.Context, t *call, f direct.Facet[*dynamodb.Client]) 
 	return f.Put(ctx, t)
 }
 
-// checkReplicaKeys leaves another key for an existing replica to Cloud Control. DynamoDB rejects it in ReplicaUpdates.
+// checkReplicaKeys leaves a change of an existing replica's KMS key to Cloud Control. DynamoDB rejects it in ReplicaUpdates.
 // https://github.com/aws-controllers-k8s/dynamodb-controller, docs/api-quirks, DDB-TABLE-309
 func checkReplicaKeys(c *call) error {
-	for _, region := range abroad(c, c.Properties) {
+	for _, region := range otherRegions(c, c.Properties) {
 		if before := replicaIn(c.Previous, region); before != nil && overrides(before, replicaIn(c.Properties, region))["KMSMasterKeyId"] != nil {
 			return direct.HandOver("the key of the replica in " + region + " can be changed through Cloud Control only")
 		}
@@ -97,10 +99,10 @@ func checkReplicas(c *call) error {
 	return nil
 }
 
-// itemWith is the object of a list that has a value in a member, nil when there is none.
-func itemWith(list any, member string, value any) map[string]any {
+// itemWith returns the object in a list whose field has the given value, or nil.
+func itemWith(list any, field string, value any) map[string]any {
 	for _, item := range jsonvalue.Objects(list) {
-		if direct.Text(item[member]) == direct.Text(value) {
+		if direct.Text(item[field]) == direct.Text(value) {
 			return item
 		}
 	}
@@ -111,17 +113,20 @@ func replicaIn(global map[string]any, region string) map[string]any {
 	return itemWith(global["Replicas"], "Region", region)
 }
 
-// tableIn is the call on the table in one region.
+// tableIn converts a global table's call to a call on the table in one region.
 func tableIn(c *call, region string) *call {
 	t := *c
-	t.Type, t.Region, t.Properties, t.Previous = "AWS::DynamoDB::Table", region, asTable(c.Properties, region), asTable(c.Previous, region)
+	t.Type = "AWS::DynamoDB::Table"
+	t.Region = region
+	t.Properties = asTable(c.Properties, region)
+	t.Previous = asTable(c.Previous, region)
 	if region != c.Region {
 		t.Client = dynamodb.New(c.Client.Options(), func(o *dynamodb.Options) { o.Region = region })
 	}
 	return &t
 }
 
-// merged has the members of two objects, nil when there is none.
+// merged returns the fields of both objects, or nil if they have none.
 func merged(a, b any) any {
 	if both := direct.Filled(a, object(b)); len(both) > 0 {
 		return both
@@ -129,7 +134,7 @@ func merged(a, b any) any {
 	return nil
 }
 
-// asTable are the properties of the table in a region, nil where there is none.
+// asTable returns the AWS::DynamoDB::Table properties of the replica in a region, or nil if there is no such replica.
 func asTable(global map[string]any, region string) map[string]any {
 	replica := replicaIn(global, region)
 	if replica == nil {
@@ -149,7 +154,7 @@ func asTable(global map[string]any, region string) map[string]any {
 	})
 }
 
-// readGlobal reads the table in each region. The schema sorts out what belongs to the whole and what to a replica.
+// readGlobal reads the table in each region. The schema decides which properties belong to the global table and which to a replica.
 func readGlobal(ctx context.Context, c *call) (direct.Live, error) {
 	t, err := describe(ctx, c)
 	if err != nil {
@@ -170,15 +175,19 @@ func readGlobal(ctx context.Context, c *call) (direct.Live, error) {
 		if err != nil {
 			return direct.Live{}, err
 		}
-		p, tags := live.Properties, direct.TagsOf(live.Properties["Tags"])
+		p := live.Properties
+		tags := direct.TagsOf(live.Properties["Tags"])
 		maps.DeleteFunc(tags, func(k, _ string) bool { return k == direct.MarkKey || strings.HasPrefix(k, "aws:") })
-		p["Region"], p["Tags"] = region, direct.TagModel(tags)
+		p["Region"] = region
+		p["Tags"] = direct.TagModel(tags)
 		for _, part := range append(jsonvalue.Objects(p["GlobalSecondaryIndexes"]), p) {
 			limits := object(part["OnDemandThroughput"])
 			maps.DeleteFunc(limits, func(_ string, v any) bool { return direct.Text(v) == "-1" })
-			part[reads], part[writes] = limits, limits
+			part[reads] = limits
+			part[writes] = limits
 		}
-		if replicas = append(replicas, maps.Clone(p)); region == c.Region {
+		replicas = append(replicas, maps.Clone(p))
+		if region == c.Region {
 			whole = live
 		}
 	}

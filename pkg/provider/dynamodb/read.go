@@ -13,8 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// readTable reads what calls of their own tell only when the operation or the record speaks of it; what has a default that anybody may
-// have changed also in a drift check.
+// readTable reads the properties that need extra API calls only if the template or the state has them. A drift check also reads time to live
+// and point-in-time recovery, because somebody may have changed their defaults.
 func readTable(ctx context.Context, c *call) (direct.Live, error) {
 	t, err := describe(ctx, c)
 	if err != nil {
@@ -55,7 +55,7 @@ func readTable(ctx context.Context, c *call) (direct.Live, error) {
 	return direct.Live{Properties: properties, Attributes: attributes}, nil
 }
 
-// tableModel is what DescribeTable tells, in CloudFormation's shapes.
+// tableModel converts the response of DescribeTable to CloudFormation properties.
 func tableModel(c *call, t *types.TableDescription) map[string]any {
 	shown := *t
 	provisioned := billingMode(t) == types.BillingModeProvisioned
@@ -77,7 +77,8 @@ func tableModel(c *call, t *types.TableDescription) map[string]any {
 	}
 	shown.StreamSpecification = nil
 	properties := direct.From(c.Type, shown, renames)
-	properties["BillingMode"], properties["TableClass"] = string(billingMode(t)), string(tableClass(t))
+	properties["BillingMode"] = string(billingMode(t))
+	properties["TableClass"] = string(tableClass(t))
 	properties["DeletionProtectionEnabled"] = aws.ToBool(t.DeletionProtectionEnabled)
 	if view := streamView(t); view != "" {
 		properties["StreamSpecification"] = map[string]any{"StreamViewType": string(view)}
@@ -90,7 +91,7 @@ func tableModel(c *call, t *types.TableDescription) map[string]any {
 		if key := aws.ToString(t.SSEDescription.KMSMasterKeyArn); key != "" {
 			sse["KMSMasterKeyId"] = key
 			if id := direct.Text(object(c.Known("SSESpecification"))["KMSMasterKeyId"]); id != "" && strings.HasSuffix(key, "/"+id) {
-				sse["KMSMasterKeyId"] = id // as it is written there
+				sse["KMSMasterKeyId"] = id // Keep the template's form of the ID.
 			}
 		}
 		properties["SSESpecification"] = sse

@@ -18,21 +18,22 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// Replicas come and go one at a time, and are waited for in every mode: their settings can be put only when they are there.
+// Replicas are added and removed one at a time. Every wait mode waits for them, because their settings can be applied only once they exist.
 // https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/V2globaltables.tutorial.html
 
-// abroad are the regions of the replicas, but for the stack's.
-func abroad(c *call, global map[string]any) []string {
+// otherRegions returns the regions of the replicas, except the stack's own.
+func otherRegions(c *call, global map[string]any) []string {
 	return direct.Without(direct.Texts(direct.Dig(global, "Replicas/*/Region")), []string{c.Region})
 }
 
-// atRest returns the table and the states of its replicas by region, ErrWait while any of it is being changed.
-func atRest(ctx context.Context, c *call) (*types.TableDescription, map[string]types.ReplicaStatus, error) {
+// idleTable returns the table and the status of each replica by region. It returns ErrWait while any of them is changing.
+func idleTable(ctx context.Context, c *call) (*types.TableDescription, map[string]types.ReplicaStatus, error) {
 	t, err := describe(ctx, c)
 	if err != nil {
 		return nil, nil, err
 	}
-	states, busy := map[string]types.ReplicaStatus{}, t.TableStatus == types.TableStatusUpdating
+	states := map[string]types.ReplicaStatus{}
+	busy := t.TableStatus == types.TableStatusUpdating
 	for _, r := range t.Replicas {
 		states[aws.ToString(r.RegionName)] = cmp.Or(r.ReplicaStatus, types.ReplicaStatusActive)
 		busy = busy || strings.HasSuffix(string(r.ReplicaStatus), "ING")
@@ -43,7 +44,7 @@ func atRest(ctx context.Context, c *call) (*types.TableDescription, map[string]t
 	return t, states, err
 }
 
-// changeReplica makes a change once in an attempt, and has the step wait for it: a description may lag behind.
+// changeReplica sends a change and makes the step wait. It sends it only once per attempt, because DescribeTable may not show it yet.
 func changeReplica(ctx context.Context, c *call, note string, change types.ReplicationGroupUpdate) error {
 	if c.Noted(note) == "" {
 		_, err := c.Client.UpdateTable(ctx, &dynamodb.UpdateTableInput{TableName: &c.PhysicalID, ReplicaUpdates: []types.ReplicationGroupUpdate{change}})
@@ -58,8 +59,8 @@ func changeReplica(ctx context.Context, c *call, note string, change types.Repli
 	return direct.ErrWait
 }
 
-// tooEarly reports whether a new replica may have been refused only for now: the table is new, or the region has one that is not listed,
-// because it is just going or because a call without an answer has just made it.
+// tooEarly reports whether the rejection of a new replica may be temporary. Either the table is new, or the region has an unlisted replica,
+// which is being deleted or was just created by a call whose response was lost.
 func tooEarly(err error) bool {
 	switch awscall.Code(err) {
 	case "AccessDeniedException":
@@ -70,13 +71,14 @@ func tooEarly(err error) bool {
 	return false
 }
 
-// dropReplicas removes those that the template gave and no longer gives: all in a deletion, unless that is going to be refused.
+// dropReplicas deletes the replicas that were removed from the template. When the table is deleted, it deletes all of them, unless deletion
+// protection will block that delete.
 func dropReplicas(ctx context.Context, c *call) error {
-	gone := direct.Without(abroad(c, c.Previous), abroad(c, c.Properties))
+	gone := direct.Without(otherRegions(c, c.Previous), otherRegions(c, c.Properties))
 	if len(gone) == 0 {
 		return nil
 	}
-	t, states, err := atRest(ctx, c)
+	t, states, err := idleTable(ctx, c)
 	if err != nil || !c.Has("Replicas") && aws.ToBool(t.DeletionProtectionEnabled) {
 		return err
 	}
@@ -89,7 +91,7 @@ func dropReplicas(ctx context.Context, c *call) error {
 }
 
 func putReplicas(ctx context.Context, c *call) error {
-	for _, region := range abroad(c, c.Properties) {
+	for _, region := range otherRegions(c, c.Properties) {
 		if c.Noted(region) != "" {
 			continue
 		}
@@ -102,7 +104,7 @@ func putReplicas(ctx context.Context, c *call) error {
 }
 
 func putReplica(ctx context.Context, c *call, region string) error {
-	_, states, err := atRest(ctx, c)
+	_, states, err := idleTable(ctx, c)
 	if err != nil {
 		return err
 	}
@@ -110,7 +112,8 @@ func putReplica(ctx context.Context, c *call, region string) error {
 	if states[region] == "" {
 		before = nil
 	}
-	action, differing := types.CreateReplicationGroupMemberAction{RegionName: &region}, overrides(before, now)
+	action := types.CreateReplicationGroupMemberAction{RegionName: &region}
+	differing := overrides(before, now)
 	switch err := direct.Into(differing, &action, nil); {
 	case err != nil:
 		return err
@@ -123,14 +126,15 @@ func putReplica(ctx context.Context, c *call, region string) error {
 	case before != nil && len(differing) > 0 && c.Noted("update "+region) == "":
 		return changeReplica(ctx, c, "update "+region, types.ReplicationGroupUpdate{Update: (*types.UpdateReplicationGroupMemberAction)(&action)})
 	}
-	// The rest is set in the replica's region. What all regions share has reached it by itself.
+	// The remaining settings are applied in the replica's region. DynamoDB replicates the shared settings itself.
 	for _, f := range table().Facets {
 		t := tableIn(c, region)
 		shared := []string{"TimeToLiveSpecification"}
-		if slices.Equal(f.Properties, atOnce) {
-			shared = direct.Without(atOnce, []string{"DeletionProtectionEnabled", "TableClass"})
+		if slices.Equal(f.Properties, tableSettings) {
+			shared = direct.Without(tableSettings, []string{"DeletionProtectionEnabled", "TableClass"})
 		}
-		t.Properties, t.Previous = collections.Omit(t.Properties, shared...), collections.Omit(t.Previous, shared...)
+		t.Properties = collections.Omit(t.Properties, shared...)
+		t.Previous = collections.Omit(t.Previous, shared...)
 		if err := putChanged(ctx, t, f); errors.Is(err, direct.ErrAgain) {
 			return direct.ErrWait
 		} else if err != nil {
@@ -140,7 +144,7 @@ func putReplica(ctx context.Context, c *call, region string) error {
 	return nil
 }
 
-// overrides are what has changed of the settings that a replica gets through the table in the stack's region.
+// overrides returns the changed settings of a replica that are updated through the table in the stack's region.
 func overrides(before, now map[string]any) map[string]any {
 	limit := func(before, now map[string]any) any {
 		if direct.Text(before[reads]) == direct.Text(now[reads]) {

@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// checkTimeToLive rejects another attribute for a TTL that stays enabled. It would take two requests, and DynamoDB rejects the second one for
-// half an hour or more, so that neither the update nor its rollback could enable the TTL again.
+// checkTimeToLive rejects changing the attribute of a TTL that stays enabled. It would take two requests, and DynamoDB rejects the second one
+// for half an hour or more, so that neither the update nor its rollback could enable the TTL again.
 // https://docs.aws.amazon.com/amazondynamodb/latest/APIReference/API_UpdateTimeToLive.html
 func checkTimeToLive(c *call) error {
 	if was, is := expiresBy(c.Previous), expiresBy(c.Properties); was != "" && is != "" && was != is {
@@ -59,7 +59,7 @@ func setTimeToLive(ctx context.Context, c *call, attribute string, enabled bool)
 	return err
 }
 
-// timeToLive is the attribute that tells when items end, "" when there is none.
+// timeToLive returns the table's live TTL attribute, or "" if the TTL is disabled.
 func timeToLive(ctx context.Context, c *call) (string, error) {
 	out, err := c.Client.DescribeTimeToLive(ctx, &dynamodb.DescribeTimeToLiveInput{TableName: &c.PhysicalID})
 	if err != nil {
@@ -79,19 +79,19 @@ func putRecovery(ctx context.Context, c *call) error {
 			return err
 		}
 	} else if c.Previous == nil {
-		return nil // as a new table is
+		return nil // A new table has it disabled already.
 	}
 	_, err := c.Client.UpdateContinuousBackups(ctx, &dynamodb.UpdateContinuousBackupsInput{TableName: &c.PhysicalID, PointInTimeRecoverySpecification: &spec})
 	return err
 }
 
-// insight is whether and what contributors are counted of.
+// insight is the Contributor Insights setting of a table or an index.
 type insight struct {
 	enabled bool
 	mode    types.ContributorInsightsMode
 }
 
-// insights are those of the table ("") and of its indexes.
+// insights returns the settings by index name. The table's own has the key "".
 func insights(properties map[string]any) map[string]insight {
 	read := func(v any) insight {
 		spec := object(v)
@@ -115,7 +115,8 @@ func putInsights(ctx context.Context, c *call) error {
 			in.IndexName = &name
 		}
 		if want.enabled {
-			in.ContributorInsightsAction, in.ContributorInsightsMode = types.ContributorInsightsActionEnable, want.mode
+			in.ContributorInsightsAction = types.ContributorInsightsActionEnable
+			in.ContributorInsightsMode = want.mode
 		}
 		if _, err := c.Client.UpdateContributorInsights(ctx, &in); err != nil {
 			return err
@@ -124,7 +125,7 @@ func putInsights(ctx context.Context, c *call) error {
 	return nil
 }
 
-// putPolicy puts the policy of a table or of its stream, or takes it away.
+// putPolicy sets or deletes the resource policy of a table or its stream.
 func putPolicy(ctx context.Context, c *call, arn string, given any) error {
 	policy := object(given)
 	if policy == nil {
@@ -149,7 +150,8 @@ func putStream(ctx context.Context, c *call) error {
 		before = nil
 	}
 	policy := direct.Text(before["ResourcePolicy"]) != direct.Text(now["ResourcePolicy"])
-	tags, gone := direct.TagsOf(now["Tags"]), []string(nil)
+	tags := direct.TagsOf(now["Tags"])
+	var gone []string
 	for k, v := range direct.TagsOf(before["Tags"]) {
 		if now, ok := tags[k]; !ok {
 			gone = append(gone, k)

@@ -16,11 +16,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// renames are what the API calls otherwise than CloudFormation.
+// renames lists the fields that the API names differently from CloudFormation.
 var renames = direct.Renames{"SSESpecification/SSEEnabled": "Enabled"}
 
-// atOnce are the properties that CreateTable sets and UpdateTable changes, one kind of them at a time.
-var atOnce = []string{
+// tableSettings are the properties that CreateTable sets and UpdateTable changes. UpdateTable accepts only one kind of change at a time.
+var tableSettings = []string{
 	"AttributeDefinitions", "BillingMode", "DeletionProtectionEnabled", "GlobalSecondaryIndexes", "OnDemandThroughput", "ProvisionedThroughput",
 	"SSESpecification", "StreamSpecification", "TableClass", "WarmThroughput",
 }
@@ -32,7 +32,7 @@ func table() direct.Kind[*dynamodb.Client] {
 		Create:     createTable, Find: findTable, Stable: stableTable, Read: readTable, CheckUpdate: checkTimeToLive,
 		Facets: []direct.Facet[*dynamodb.Client]{
 			{
-				Properties: atOnce, Created: true, Put: putTable, Settle: true,
+				Properties: tableSettings, Created: true, Put: putTable, Settle: true,
 				// https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-resource-dynamodb-table.html
 				Defaults: map[string]any{"BillingMode": "PROVISIONED", "DeletionProtectionEnabled": false, "TableClass": "STANDARD"},
 			},
@@ -78,7 +78,7 @@ func createTable(ctx context.Context, c *call) (string, error) {
 		stream["StreamEnabled"] = true
 		properties["StreamSpecification"] = stream
 	}
-	if err := direct.Into(properties, &in, renames, append([]string{"TableName", "KeySchema", "LocalSecondaryIndexes"}, atOnce...)...); err != nil {
+	if err := direct.Into(properties, &in, renames, append([]string{"TableName", "KeySchema", "LocalSecondaryIndexes"}, tableSettings...)...); err != nil {
 		return "", err
 	}
 	if policy := object(c.Properties["ResourcePolicy"]); policy != nil {
@@ -94,7 +94,7 @@ func createTable(ctx context.Context, c *call) (string, error) {
 
 func findTable(ctx context.Context, c *call) (direct.Found, error) {
 	c.PhysicalID = c.Text("TableName")
-	if _, err := describe(ctx, c); err != nil { // which tells best that there is none
+	if _, err := describe(ctx, c); err != nil { // DescribeTable reports a missing table most reliably.
 		return direct.Found{}, err
 	}
 	tags, err := tableTags(ctx, c)
@@ -129,8 +129,8 @@ func describe(ctx context.Context, c *call) (*types.TableDescription, error) {
 	return out.Table, nil
 }
 
-// stableTable waits for a table and its indexes, because no other index can be changed while one is being built. A backfill takes as long as
-// the table is large, so it doesn't count towards the deadline: the rollback would delete the index.
+// stableTable waits for a table and its indexes, because no other index can be changed while one is being built. The duration of a backfill
+// depends on the table's size, so it doesn't count toward the deadline. A timeout would make the rollback delete the index.
 func stableTable(ctx context.Context, c *call) (direct.Level, error) {
 	t, err := describe(ctx, c)
 	if err != nil {

@@ -16,9 +16,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// putTable compares the table with what has changed and makes the first call that is due: UpdateTable makes one kind of change, and
-// builds or drops one index, at a time. An index that goes makes room for one that comes, and one that comes needs the throughput that
-// the billing asks for. Encryption is the last, since the other names of a key do not tell whether it is in use already.
+// putTable compares the changes with the live table and sends the first update that is due. UpdateTable accepts only one kind
+// of change, or one index to create or delete, at a time. Indexes are deleted first, to make room for new ones. The billing
+// mode comes next, because it determines the throughput that a new index needs. Encryption is last, because a key's alias does
+// not show whether the table already uses that key.
 // https://docs.aws.amazon.com/amazondynamodb/latest/APIReference/API_UpdateTable.html
 func putTable(ctx context.Context, c *call) error {
 	live, err := describe(ctx, c)
@@ -27,7 +28,7 @@ func putTable(ctx context.Context, c *call) error {
 	}
 	var pending []*dynamodb.UpdateTableInput
 	for _, kind := range []func(*call, *types.TableDescription) ([]*dynamodb.UpdateTableInput, error){
-		dropIndexes, changeBilling, changeWarmth, buildIndexes, changeStream, changeClass, changeProtection, changeEncryption,
+		dropIndexes, changeBilling, changeWarmThroughput, buildIndexes, changeStream, changeClass, changeProtection, changeEncryption,
 	} {
 		due, err := kind(c, live)
 		if err != nil {
@@ -75,7 +76,7 @@ func names(list []index) []string {
 	return out
 }
 
-// built is the live index of a name, nil when there is none.
+// built returns the live index with a name, or nil.
 func built(live *types.TableDescription, name string) *types.GlobalSecondaryIndexDescription {
 	for i := range live.GlobalSecondaryIndexes {
 		if aws.ToString(live.GlobalSecondaryIndexes[i].IndexName) == name {
@@ -85,7 +86,7 @@ func built(live *types.TableDescription, name string) *types.GlobalSecondaryInde
 	return nil
 }
 
-// builtAs reports whether a live index has the keys and the projection of the desired one: they can't be changed.
+// builtAs reports whether a live index has the desired keys and projection, which can't be updated.
 func (i index) builtAs(live *types.GlobalSecondaryIndexDescription) bool {
 	keys := func(list []types.KeySchemaElement) []string {
 		var out []string
@@ -151,7 +152,7 @@ func dropIndexes(c *call, live *types.TableDescription) (due []*dynamodb.UpdateT
 	return due, nil
 }
 
-// buildIndexes builds those that are not there, or not any more when their turn comes.
+// buildIndexes creates the indexes that are missing, and those that dropIndexes deletes in order to recreate them.
 func buildIndexes(c *call, live *types.TableDescription) (due []*dynamodb.UpdateTableInput, err error) {
 	if !c.Changed("GlobalSecondaryIndexes") {
 		return nil, nil
@@ -175,7 +176,7 @@ func buildIndexes(c *call, live *types.TableDescription) (due []*dynamodb.Update
 	return due, nil
 }
 
-// unlimited is what takes a maximum away.
+// unlimited is the value that removes an on-demand maximum.
 // https://docs.aws.amazon.com/amazondynamodb/latest/APIReference/API_OnDemandThroughput.html
 const unlimited = -1
 
@@ -198,7 +199,7 @@ func orUnlimited(n *int64) int64 {
 	return *n
 }
 
-// maximumOf is a maximum with what it does not name taken away.
+// maximumOf returns t with its unset limits set to unlimited.
 func maximumOf(t *types.OnDemandThroughput) *types.OnDemandThroughput {
 	if t == nil {
 		t = new(types.OnDemandThroughput)
@@ -235,8 +236,8 @@ func billingMode(live *types.TableDescription) types.BillingMode {
 	return live.BillingModeSummary.BillingMode
 }
 
-// changeBilling sets the mode and the throughput of the table and its indexes in one call, since a table that
-// becomes a provisioned one needs all of it at once.
+// changeBilling sets the mode and the throughput of the table and its indexes in one call, since a switch to provisioned
+// capacity requires all of them.
 func changeBilling(c *call, live *types.TableDescription) ([]*dynamodb.UpdateTableInput, error) {
 	mode := cmp.Or(types.BillingMode(c.Text("BillingMode")), types.BillingModeProvisioned)
 	provisioned := mode == types.BillingModeProvisioned
@@ -247,16 +248,19 @@ func changeBilling(c *call, live *types.TableDescription) ([]*dynamodb.UpdateTab
 	}
 	switched := c.Changed("BillingMode") && mode != billingMode(live)
 	if switched {
-		in.BillingMode, due = mode, true
+		in.BillingMode = mode
+		due = true
 	}
 	if !switched {
 		want.ProvisionedThroughput = keepScaled(c.Previous["ProvisionedThroughput"], want.ProvisionedThroughput, live.ProvisionedThroughput)
 	}
 	if provisioned && (switched || c.Changed("ProvisionedThroughput")) && !sameThroughput(want.ProvisionedThroughput, live.ProvisionedThroughput) {
-		in.ProvisionedThroughput, due = want.ProvisionedThroughput, true
+		in.ProvisionedThroughput = want.ProvisionedThroughput
+		due = true
 	}
 	if !provisioned && c.Changed("OnDemandThroughput") && !sameMaximum(want.OnDemandThroughput, live.OnDemandThroughput) {
-		in.OnDemandThroughput, due = maximumOf(want.OnDemandThroughput), true
+		in.OnDemandThroughput = maximumOf(want.OnDemandThroughput)
+		due = true
 	}
 	list, err := indexes(c.Properties["GlobalSecondaryIndexes"])
 	if err != nil {
@@ -279,7 +283,8 @@ func changeBilling(c *call, live *types.TableDescription) ([]*dynamodb.UpdateTab
 		default:
 			continue
 		}
-		in.GlobalSecondaryIndexUpdates, due = append(in.GlobalSecondaryIndexUpdates, types.GlobalSecondaryIndexUpdate{Update: &action}), true
+		in.GlobalSecondaryIndexUpdates = append(in.GlobalSecondaryIndexUpdates, types.GlobalSecondaryIndexUpdate{Update: &action})
+		due = true
 	}
 	if !due {
 		return nil, nil
@@ -287,10 +292,10 @@ func changeBilling(c *call, live *types.TableDescription) ([]*dynamodb.UpdateTab
 	return []*dynamodb.UpdateTableInput{&in}, nil
 }
 
-// changeWarmth raises the warm throughput of the table and its indexes. DynamoDB rejects a decrease, so a removed value and a rollback
+// changeWarmThroughput raises the warm throughput of the table and its indexes. DynamoDB rejects a decrease, so a removed value and a rollback
 // change nothing.
 // https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/warm-throughput.html
-func changeWarmth(c *call, live *types.TableDescription) (due []*dynamodb.UpdateTableInput, err error) {
+func changeWarmThroughput(c *call, live *types.TableDescription) (due []*dynamodb.UpdateTableInput, err error) {
 	if c.Undoing {
 		return nil, nil
 	}
@@ -333,7 +338,7 @@ func changeWarmth(c *call, live *types.TableDescription) (due []*dynamodb.Update
 	return due, nil
 }
 
-// changeStream: a stream has to end before another one with other images begins.
+// changeStream disables the current stream before it enables one with a different view type.
 func changeStream(c *call, live *types.TableDescription) (due []*dynamodb.UpdateTableInput, err error) {
 	if !c.Changed("StreamSpecification") {
 		return nil, nil
@@ -352,7 +357,7 @@ func changeStream(c *call, live *types.TableDescription) (due []*dynamodb.Update
 	return due, nil
 }
 
-// streamView is what the table's stream shows, "" when there is none.
+// streamView returns the view type of the table's stream, or "" if there is no stream.
 func streamView(live *types.TableDescription) types.StreamViewType {
 	if s := live.StreamSpecification; s != nil && aws.ToBool(s.StreamEnabled) {
 		return s.StreamViewType
@@ -383,7 +388,7 @@ func changeProtection(c *call, live *types.TableDescription) ([]*dynamodb.Update
 	return []*dynamodb.UpdateTableInput{{DeletionProtectionEnabled: &want}}, nil
 }
 
-// encrypted reports whether a table has a key that can be seen; another one has a key of the service.
+// encrypted reports whether a table uses a KMS key in the account, rather than an AWS owned key.
 func encrypted(live *types.TableDescription) bool {
 	return live.SSEDescription != nil && live.SSEDescription.Status != types.SSEStatusDisabled && live.SSEDescription.Status != types.SSEStatusDisabling
 }
