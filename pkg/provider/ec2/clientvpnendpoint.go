@@ -65,7 +65,8 @@ func clientVPNEndpoint() direct.Kind[*ec2.Client] {
 
 // clientVPNTags returns the template's tag specifications, with the mark among the tags of the endpoint.
 func clientVPNTags(c *call) []any {
-	tags, others := map[string]string{}, []any(nil)
+	tags := map[string]string{}
+	var others []any
 	given, _ := c.Properties["TagSpecifications"].([]any)
 	for _, specification := range given {
 		if direct.Text(direct.Dig(specification, "ResourceType")) == string(types.ResourceTypeClientVpnEndpoint) {
@@ -120,7 +121,7 @@ func putClientVPNEndpoint(ctx context.Context, c *call) error {
 		servers := direct.Texts(c.Properties["DnsServers"])
 		values["DnsServers"] = map[string]any{"Enabled": len(servers) > 0, "CustomDnsServers": direct.Models(servers)}
 	}
-	// Security groups are given with their VPC.
+	// The API requires the security groups and their VPC together.
 	if values["SecurityGroupIds"] != nil || values["VpcId"] != nil {
 		maps.Copy(values, c.Given("SecurityGroupIds", "VpcId"))
 	}

@@ -62,7 +62,8 @@ func (g *outbound) answer(call, sent string) (int, string) {
 		if g.index(r.id()) >= 0 {
 			return refuse("InvalidPermission.Duplicate")
 		}
-		g.rules, g.writes = append(g.rules, r), append(g.writes, "+"+r.cidr)
+		g.rules = append(g.rules, r)
+		g.writes = append(g.writes, "+"+r.cidr)
 		inner = "<securityGroupRuleSet>" + r.xml() + "</securityGroupRuleSet>"
 	case "ModifySecurityGroupRules":
 		g.rules[g.index(field("SecurityGroupRule.1.SecurityGroupRuleId"))].description = field("SecurityGroupRule.1.SecurityGroupRule.Description")
@@ -97,8 +98,10 @@ func withoutInlineEgress(was outboundRule) provider.Request {
 }
 
 func TestTheDefaultEgressRule(t *testing.T) {
-	standard, described := outboundRule{cidr: anywhere}, outboundRule{cidr: anywhere, description: "Allow all outbound traffic by default"}
-	placeholder, resource := outboundRule{cidr: "255.255.255.255/32"}, outboundRule{cidr: database, mark: "other"}
+	standard := outboundRule{cidr: anywhere}
+	described := outboundRule{cidr: anywhere, description: "Allow all outbound traffic by default"}
+	placeholder := outboundRule{cidr: "255.255.255.255/32"}
+	resource := outboundRule{cidr: database, mark: "other"}
 	rollback := withoutInlineEgress(placeholder)
 	rollback.Undoing = true
 	type steps = []provider.Request

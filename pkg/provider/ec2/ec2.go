@@ -15,7 +15,7 @@ import (
 
 type call = direct.Call[*ec2.Client]
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	return direct.NewService("ec2", ec2.NewFromConfig, errorKinds,
 		instance(), launchTemplate(), vpcEndpoint(), networkACL(), networkACLEntry(), volume(),
@@ -25,7 +25,7 @@ func Service() direct.Set {
 	)
 }
 
-// errorKinds are the service's own codes. Those that end in ".NotFound" are known to all.
+// errorKinds classifies the service's own codes. Package direct already recognizes those that end in ".NotFound".
 // https://docs.aws.amazon.com/AWSEC2/latest/APIReference/errors-overview.html
 var errorKinds = direct.Codes(map[provider.Kind]string{
 	// InvalidSubnet.Conflict: the range is taken
@@ -33,14 +33,14 @@ var errorKinds = direct.Codes(map[provider.Kind]string{
 		"InvalidPermission.Duplicate InvalidLaunchTemplateName.AlreadyExistsException NetworkAclEntryAlreadyExists",
 	provider.KindConflict:            "IncorrectState InvalidState InvalidVPCNetworkStateFault ConcurrentTagAccess IncorrectInstanceState IncorrectModificationState",
 	provider.KindInvalid:             "InvalidSubnet.Range InvalidVpc.Range InvalidParameter OperationNotPermitted InvalidPermission.Malformed",
-	provider.KindFailed:              "InsufficientInstanceCapacity", // with the status 500
+	provider.KindFailed:              "InsufficientInstanceCapacity", // It has the HTTP status 500, but is not transient.
 	provider.KindPropagation:         "InvalidLaunchTemplateId.VersionNotFound",
 	provider.KindThrottled:           "RequestResourceCountExceeded",
 	provider.KindNotFound:            "InvalidNetworkAclEntry.Unknown Gateway.NotAttached NatGatewayNotFound InvalidLaunchTemplateName.NotFoundException InvalidLaunchTemplateId.NotFoundException",
 	provider.KindDependencyViolation: "InvalidGroup.InUse InvalidIPAddress.InUse VolumeInUse",
 })
 
-// canonical is a range of addresses as the service keeps it, anything else as it is.
+// canonical normalizes a CIDR block as EC2 does. It returns any other string unchanged.
 func canonical(text string) string {
 	if p, err := netip.ParsePrefix(text); err == nil {
 		return p.Masked().String()
@@ -53,21 +53,21 @@ func mark(c *call) []types.Filter {
 	return []types.Filter{filter("tag:"+direct.MarkKey, c.Mark())}
 }
 
-// listing is how the service lists the resources of a type.
+// listing describes how to list the resources of a type.
 type listing[T any] struct {
-	// name is what the resource is called where there is none.
+	// name is the noun for the resource in NotFound errors.
 	name string
-	// list returns those with the ids, or those that the filters choose.
+	// list returns the resources that have the IDs or match the filters.
 	list func(ctx context.Context, c *call, ids []string, filters []types.Filter) ([]T, error)
-	// known returns the physical id and the tags of one.
+	// known returns the physical ID and the tags of a resource.
 	known func(T) (id string, tags []types.Tag)
 }
 
-// listed is the listing that a Describe call makes: ask writes its input, of reads its answer.
-func listed[In, Out, T any](name string, describe direct.Operation[*ec2.Client, In, Out, ec2.Options], ask func(in *In, ids []string, filters []types.Filter), of func(*Out) []T, known func(T) (string, []types.Tag)) listing[T] {
+// listed builds a listing from a Describe call. fill writes the call's input, and of extracts the resources from its response.
+func listed[In, Out, T any](name string, describe direct.Operation[*ec2.Client, In, Out, ec2.Options], fill func(in *In, ids []string, filters []types.Filter), of func(*Out) []T, known func(T) (string, []types.Tag)) listing[T] {
 	return listing[T]{name: name, known: known, list: func(ctx context.Context, c *call, ids []string, filters []types.Filter) ([]T, error) {
 		in := new(In)
-		ask(in, ids, filters)
+		fill(in, ids, filters)
 		out, err := describe(c.Client, ctx, in)
 		if err != nil {
 			return nil, err
@@ -76,7 +76,7 @@ func listed[In, Out, T any](name string, describe direct.Operation[*ec2.Client, 
 	}}
 }
 
-// find is the Find of the type: what this operation has created. The filter has chosen it; the mark itself decides.
+// find implements Kind.Find. It filters by the mark, and then verifies the mark on each result.
 func (l listing[T]) find(ctx context.Context, c *call) (direct.Found, error) {
 	list, err := l.list(ctx, c, nil, mark(c))
 	if err != nil {
@@ -90,7 +90,7 @@ func (l listing[T]) find(ctx context.Context, c *call) (direct.Found, error) {
 	return direct.Found{}, nil
 }
 
-// get reads the one with an id.
+// get returns the resource with an ID.
 func (l listing[T]) get(ctx context.Context, c *call, id string) (*T, error) {
 	list, err := l.list(ctx, c, []string{id}, nil)
 	if err != nil {
@@ -102,8 +102,8 @@ func (l listing[T]) get(ctx context.Context, c *call, id string) (*T, error) {
 	return &list[0], nil
 }
 
-// settled is the Stable of a type whose resources tell when they can be used.
-func (l listing[T]) settled(available func(*T) bool) func(context.Context, *call) (direct.Level, error) {
+// stableWhen builds a Kind.Stable that waits until available returns true.
+func (l listing[T]) stableWhen(available func(*T) bool) func(context.Context, *call) (direct.Level, error) {
 	return func(ctx context.Context, c *call) (direct.Level, error) {
 		one, err := l.get(ctx, c, c.PhysicalID)
 		if err != nil || !available(one) {
@@ -113,7 +113,7 @@ func (l listing[T]) settled(available func(*T) bool) func(context.Context, *call
 	}
 }
 
-// read is get with the properties that the service tells of, tags among them.
+// read is like get, but also returns the resource's properties, including its tags.
 func (l listing[T]) read(ctx context.Context, c *call, id string) (*T, map[string]any, error) {
 	one, err := l.get(ctx, c, id)
 	if err != nil {
@@ -129,7 +129,7 @@ func filter(name, value string) types.Filter {
 	return types.Filter{Name: &name, Values: []string{value}}
 }
 
-// tagged are the tags to create a resource with. The service takes no empty specification.
+// tagged returns the tag specification for a create, or nil without tags, because EC2 rejects an empty one.
 func tagged(c *call, kind types.ResourceType) []types.TagSpecification {
 	tags := direct.TagList(c.Tags(), tag)
 	if len(tags) == 0 {
@@ -141,7 +141,7 @@ func tagged(c *call, kind types.ResourceType) []types.TagSpecification {
 func tag(k, v *string) types.Tag      { return types.Tag{Key: k, Value: v} }
 func pair(t types.Tag) (k, v *string) { return t.Key, t.Value }
 
-// model are tags as a model has them.
+// model converts EC2 tags to a Tags property.
 func model(tags []types.Tag) any { return direct.TagModel(direct.TagMap(tags, pair)) }
 
 // tags is the facet of the tags, which is the same for all types of the service.
@@ -149,7 +149,7 @@ func tags() direct.Facet[*ec2.Client] {
 	return tagsOf(func(c *call) string { return c.PhysicalID })
 }
 
-// tagsOf is tags of a type whose calls take another id than the physical one.
+// tagsOf is like tags for a type whose tagging calls need an ID other than the physical ID.
 func tagsOf(id func(*call) string) direct.Facet[*ec2.Client] {
 	return direct.Tags("Tags",
 		func(ctx context.Context, c *call, tags map[string]string) error {
@@ -166,7 +166,7 @@ func tagsOf(id func(*call) string) direct.Facet[*ec2.Client] {
 		})
 }
 
-// toggle is a property that is true or false, as a call takes it.
+// toggle converts a boolean property to an EC2 attribute value.
 func toggle(c *call, property string) *types.AttributeBooleanValue {
 	return &types.AttributeBooleanValue{Value: aws.Bool(c.Text(property) == "true")}
 }

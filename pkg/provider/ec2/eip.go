@@ -13,8 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// elasticIP is an address. Its id is publicIp|allocationId. It is there when it has been allocated: no
-// wait mode makes a difference.
+// elasticIP has the physical ID "publicIp|allocationId". An address is usable once it is allocated, so no wait mode waits.
 func elasticIP() direct.Kind[*ec2.Client] {
 	atCreation := []string{"Address", "IpamPoolId", "NetworkBorderGroup"}
 	return direct.Kind[*ec2.Client]{
@@ -33,7 +32,7 @@ func elasticIP() direct.Kind[*ec2.Client] {
 		Find: addresses().find,
 		Facets: []direct.Facet[*ec2.Client]{
 			{
-				// Every address is a VPC's now.
+				// All addresses are now in the domain "vpc".
 				// https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_AllocateAddress.html
 				Properties: []string{"Domain"}, Created: true, Defaults: map[string]any{"Domain": "vpc"},
 				Put: func(_ context.Context, c *call) error {
@@ -66,7 +65,7 @@ func elasticIP() direct.Kind[*ec2.Client] {
 	}
 }
 
-// allocation is the part of the id that calls take.
+// allocation returns the allocation ID from the physical ID.
 func allocation(c *call) string {
 	_, id, found := strings.Cut(c.PhysicalID, "|")
 	if !found {
@@ -75,11 +74,12 @@ func allocation(c *call) string {
 	return id
 }
 
-// addresses are known by their allocation.
+// addresses lists Elastic IP addresses by allocation ID.
 func addresses() listing[types.Address] {
 	return listed("address", (*ec2.Client).DescribeAddresses,
 		func(in *ec2.DescribeAddressesInput, ids []string, filters []types.Filter) {
-			in.AllocationIds, in.Filters = ids, filters
+			in.AllocationIds = ids
+			in.Filters = filters
 		},
 		func(out *ec2.DescribeAddressesOutput) []types.Address { return out.Addresses },
 		func(e types.Address) (string, []types.Tag) {
@@ -87,12 +87,13 @@ func addresses() listing[types.Address] {
 		})
 }
 
-// associateAddress puts the address on the instance, wherever it was before, or takes it off.
+// associateAddress moves the address to the template's instance, or disassociates it if there is none.
 func associateAddress(ctx context.Context, c *call) error {
 	if !c.Has("InstanceId") {
 		return disassociateAddress(ctx, c)
 	}
-	id, instance := allocation(c), c.Text("InstanceId")
+	id := allocation(c)
+	instance := c.Text("InstanceId")
 	_, err := c.Client.AssociateAddress(ctx, &ec2.AssociateAddressInput{AllocationId: &id, InstanceId: &instance, AllowReassociation: aws.Bool(true)})
 	return err
 }
@@ -106,7 +107,7 @@ func disassociateAddress(ctx context.Context, c *call) error {
 	return errorKinds.Unless(err, provider.KindNotFound)
 }
 
-// readAddress tells of an instance only where the record does: AWS::EC2::EIPAssociation puts addresses on instances, too.
+// readAddress reports InstanceId only if the template or the state has it, because AWS::EC2::EIPAssociation also associates addresses.
 func readAddress(ctx context.Context, c *call) (direct.Live, error) {
 	a, properties, err := addresses().read(ctx, c, allocation(c))
 	if err != nil {

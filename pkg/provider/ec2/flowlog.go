@@ -18,7 +18,8 @@ func flowLog() direct.Kind[*ec2.Client] {
 		"MaxAggregationInterval ResourceType TagFieldSpecifications TrafficType")
 	logs := listed("flow log", (*ec2.Client).DescribeFlowLogs,
 		func(in *ec2.DescribeFlowLogsInput, ids []string, filters []types.Filter) {
-			in.FlowLogIds, in.Filter = ids, filters
+			in.FlowLogIds = ids
+			in.Filter = filters
 		},
 		func(out *ec2.DescribeFlowLogsOutput) []types.FlowLog { return out.FlowLogs },
 		func(e types.FlowLog) (string, []types.Tag) { return aws.ToString(e.FlowLogId), e.Tags })
@@ -32,7 +33,7 @@ func flowLog() direct.Kind[*ec2.Client] {
 				return "", err
 			}
 			if len(out.FlowLogIds) == 0 {
-				return "", cmp.Or(flowLogRefusal(out.Unsuccessful), direct.Broken("no flow log was created"))
+				return "", cmp.Or(flowLogError(out.Unsuccessful), direct.Broken("no flow log was created"))
 			}
 			return out.FlowLogIds[0], nil
 		},
@@ -46,13 +47,13 @@ func flowLog() direct.Kind[*ec2.Client] {
 			if err != nil {
 				return err
 			}
-			return flowLogRefusal(out.Unsuccessful)
+			return flowLogError(out.Unsuccessful)
 		},
 	}
 }
 
-// flowLogRefusal is the error inside the answer of a call that has succeeded.
-func flowLogRefusal(items []types.UnsuccessfulItem) error {
+// flowLogError returns the first error in the Unsuccessful list of a response, or nil.
+func flowLogError(items []types.UnsuccessfulItem) error {
 	if len(items) == 0 || items[0].Error == nil {
 		return nil
 	}

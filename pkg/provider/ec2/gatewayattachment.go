@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// gatewayAttachment is a gateway on a VPC. Its id is gateway|vpc, with the gateway that it was created with; the
-// gateway itself is the template's, or, after a change of it, the record's.
+// gatewayAttachment attaches a gateway to a VPC. Its physical ID is "gateway|vpc", and keeps the original gateway after an update. The current
+// gateway therefore comes from the template or the state.
 func gatewayAttachment() direct.Kind[*ec2.Client] {
 	return direct.Kind[*ec2.Client]{
 		Type: "AWS::EC2::VPCGatewayAttachment", Identity: direct.ByName, LookFirst: true,
@@ -39,7 +39,7 @@ func gatewayAttachment() direct.Kind[*ec2.Client] {
 		Stable: func(ctx context.Context, c *call) (direct.Level, error) {
 			gateway := attachedGateway(c)
 			if !strings.HasPrefix(gateway, "vgw-") {
-				return direct.Settled, nil // an internet gateway is attached when the call has been answered
+				return direct.Settled, nil // An internet gateway is attached as soon as the call returns.
 			}
 			state, err := attachment(ctx, c, gateway)
 			switch {
@@ -88,7 +88,8 @@ func gatewayAttachment() direct.Kind[*ec2.Client] {
 
 // gatewayOf is the one gateway that properties name.
 func gatewayOf(properties map[string]any) (string, error) {
-	internet, vpn := direct.Text(properties["InternetGatewayId"]), direct.Text(properties["VpnGatewayId"])
+	internet := direct.Text(properties["InternetGatewayId"])
+	vpn := direct.Text(properties["VpnGatewayId"])
 	if (internet == "") == (vpn == "") {
 		return "", direct.Invalid("an attachment needs either InternetGatewayId or VpnGatewayId")
 	}
@@ -171,8 +172,8 @@ func detach(ctx context.Context, c *call, gateway string) error {
 	return err
 }
 
-// moveAttachment takes the former gateway off, as a VPC has one of a kind, and puts the other on. Where neither is on, an earlier
-// call has come half of the way, or somebody has taken the gateway off: either way the other one is put on.
+// moveAttachment detaches the old gateway before it attaches the new one, because a VPC can have only one of each kind. The old one may be
+// detached already, by an interrupted call or by somebody else.
 func moveAttachment(ctx context.Context, c *call) error {
 	gateway, err := gatewayOf(c.Properties)
 	if err != nil {
@@ -186,7 +187,7 @@ func moveAttachment(ctx context.Context, c *call) error {
 	err = attach(ctx, c, gateway)
 	if errorKinds.IsKind(err, provider.KindAlreadyExists) {
 		if state, readErr := attachment(ctx, c, gateway); readErr == nil && state != "" {
-			return nil // by the call whose answer was lost
+			return nil // An earlier call, whose response was lost, attached it.
 		}
 	}
 	return err

@@ -22,10 +22,11 @@ import (
 var launchedWith = strings.Fields(`AdditionalInfo BlockDeviceMappings CpuOptions EnclaveOptions HibernationOptions ImageId Ipv6AddressCount Ipv6Addresses
 	KernelId KeyName LaunchTemplate LicenseSpecifications NetworkInterfaces PrivateDnsNameOptions PrivateIpAddress RamdiskId SecurityGroups SubnetId`)
 
-// placedBy are those that it takes as Placement.
+// placedBy lists the properties that RunInstances takes inside Placement.
 var placedBy = strings.Fields("Affinity AvailabilityZone HostId HostResourceGroupArn PlacementGroupName Tenancy")
 
-// instance is waited for until it runs: it can fail to, and addresses and target groups take no other.
+// instance waits until the instance is running, because the launch can fail, and Elastic IP addresses and target groups need a
+// running instance.
 func instance() direct.Kind[*ec2.Client] {
 	return direct.Kind[*ec2.Client]{
 		Type: "AWS::EC2::Instance", Identity: direct.ByToken, NeedsMark: true,
@@ -38,12 +39,12 @@ func instance() direct.Kind[*ec2.Client] {
 		Delete: func(ctx context.Context, c *call) error {
 			return direct.Err(c.Client.TerminateInstances(ctx, &ec2.TerminateInstancesInput{InstanceIds: []string{c.PhysicalID}}))
 		},
-		// Its subnet and its groups are taken until it is gone.
+		// Its subnet and security groups can't be deleted until it is terminated.
 		Gone: direct.UntilNotFound(getInstance),
 	}
 }
 
-// instances are those that are not terminated. One that a create is waiting for is listed in any state, for the reason of its end.
+// instances lists the instances that are not terminated. A create also sees its own terminated instance, so that it can report the reason.
 func instances() listing[types.Instance] {
 	return listing[types.Instance]{
 		name:  "instance",
@@ -103,7 +104,8 @@ func instanceLevel(ctx context.Context, c *call) (direct.Level, error) {
 	if err != nil {
 		return direct.NotYet, err
 	}
-	running, starts := i.State.Name == types.InstanceStateNameRunning, c.Noted(started) != ""
+	running := i.State.Name == types.InstanceStateNameRunning
+	starts := c.Noted(started) != ""
 	switch {
 	case ended(i), starts && i.State.Name == types.InstanceStateNameStopped && c.Since("stopped") > time.Minute:
 		return direct.NotYet, direct.Broken("the instance is "+string(i.State.Name), cmp.Or(i.StateReason, &types.StateReason{}).Message)
@@ -112,7 +114,7 @@ func instanceLevel(ctx context.Context, c *call) (direct.Level, error) {
 	case !c.Creating() || !running:
 		return direct.Settled, nil
 	case c.Has("IamInstanceProfile") && i.IamInstanceProfile == nil:
-		// A launch with a profile that is seconds old can succeed without it.
+		// If the instance profile is only seconds old, the instance can launch without it.
 		if err := putProfile(ctx, c); err != nil {
 			return direct.NotYet, err
 		}
@@ -120,7 +122,7 @@ func instanceLevel(ctx context.Context, c *call) (direct.Level, error) {
 	return checked(ctx, c)
 }
 
-// checked follows a CreationPolicy: the status checks stand for the instance's signal.
+// checked applies a CreationPolicy, with the instance's status checks in place of its signal.
 func checked(ctx context.Context, c *call) (direct.Level, error) {
 	signals, err := resourcepolicy.SignalsOf(c.CreationPolicy)
 	if err != nil {
@@ -133,20 +135,21 @@ func checked(ctx context.Context, c *call) (direct.Level, error) {
 	if err != nil || passed[c.PhysicalID] {
 		return direct.Settled, err
 	}
-	if c.Prolong(); c.Since("running") > signals.HealthTimeout {
+	c.Prolong()
+	if c.Since("running") > signals.HealthTimeout {
 		return direct.NotYet, direct.Broken("the instance has not passed its status checks in the time of its CreationPolicy")
 	}
 	return direct.Usable, nil
 }
 
-// PassedChecks tells which of some instances have passed their status checks.
+// PassedChecks reports which of the instances have passed their status checks.
 func PassedChecks(ctx context.Context, client *ec2.Client, ids []string) (map[string]bool, error) {
 	passed := map[string]bool{}
 	ok := func(s *types.InstanceStatusSummary) bool { return s != nil && s.Status == types.SummaryStatusOk }
 	for some := range slices.Chunk(ids, 100) {
 		out, err := (*ec2.Client).DescribeInstanceStatus(client, ctx, &ec2.DescribeInstanceStatusInput{InstanceIds: some})
 		if err != nil {
-			return passed, errorKinds.Unless(err, provider.KindNotFound) // one is too new
+			return passed, errorKinds.Unless(err, provider.KindNotFound) // A new instance may not be visible yet.
 		}
 		for _, s := range out.InstanceStatuses {
 			passed[aws.ToString(s.InstanceId)] = ok(s.InstanceStatus) && ok(s.SystemStatus)
@@ -160,7 +163,7 @@ var instanceView = direct.View{
 		"Affinity": "Placement/Affinity", "AvailabilityZone": "Placement/AvailabilityZone", "HostId": "Placement/HostId", "Tenancy": "Placement/Tenancy",
 		"HostResourceGroupArn": "Placement/HostResourceGroupArn", "PlacementGroupName": "Placement/GroupName",
 		"SecurityGroupIds": "SecurityGroups/*/GroupId", "SecurityGroups": "SecurityGroups/*/GroupName",
-		// These hold what the image brings and what others attach, too.
+		// These are not read, because they include the AMI's devices and those that other resources attach.
 		"BlockDeviceMappings": "", "NetworkInterfaces": "",
 	},
 	Attributes: map[string]string{
@@ -179,7 +182,8 @@ func readInstance(ctx context.Context, c *call) (direct.Live, error) {
 		"State":      map[string]any{"Code": fmt.Sprint(aws.ToInt32(i.State.Code)), "Name": i.State.Name}, "Tags": model(i.Tags),
 	}
 	if p := i.IamInstanceProfile; p != nil {
-		if more["IamInstanceProfile"] = p.Arn; c.Known("IamInstanceProfile") != aws.ToString(p.Arn) {
+		more["IamInstanceProfile"] = p.Arn
+		if c.Known("IamInstanceProfile") != aws.ToString(p.Arn) {
 			more["IamInstanceProfile"] = path.Base(aws.ToString(p.Arn))
 		}
 	}

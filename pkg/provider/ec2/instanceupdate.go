@@ -19,14 +19,14 @@ import (
 // started is the note that this operation has started the instance again.
 const started = "started"
 
-// whileStopped are the properties that only a stopped instance takes.
+// whileStopped lists the properties that can be changed only while the instance is stopped.
 var whileStopped = []string{"EbsOptimized", "InstanceType", "UserData"}
 
 // instanceFacets have the defaults of https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-resource-ec2-instance.html.
 func instanceFacets() []direct.Facet[*ec2.Client] {
-	attribute := func(name string, standard any, created bool) direct.Facet[*ec2.Client] {
+	attribute := func(name string, defaultValue any, created bool) direct.Facet[*ec2.Client] {
 		return direct.Facet[*ec2.Client]{
-			Properties: []string{name}, Created: created, Defaults: map[string]any{name: standard},
+			Properties: []string{name}, Created: created, Defaults: map[string]any{name: defaultValue},
 			Put: func(ctx context.Context, c *call) error { return putInstanceAttribute(ctx, c, name) },
 		}
 	}
@@ -65,8 +65,8 @@ func putInstanceAttribute(ctx context.Context, c *call, name string) error {
 	return direct.Err(direct.Submit(ctx, c.Client.ModifyInstanceAttribute, &in, map[string]any{name: map[string]any{"Value": data}}, nil))
 }
 
-// putWhileStopped stops the instance where something differs, changes that and starts it. It goes by what it finds, so that a rollback
-// starts what a failed update has left stopped.
+// putWhileStopped stops the instance if one of these properties differs, changes them, and starts it again. It acts on the live state, so that
+// a rollback starts an instance that a failed update left stopped.
 func putWhileStopped(ctx context.Context, c *call) error {
 	i, err := getInstance(ctx, c)
 	if err != nil {
@@ -113,7 +113,7 @@ func putInstanceGroups(ctx context.Context, c *call) error {
 	return direct.Err(c.Client.ModifyInstanceAttribute(ctx, &ec2.ModifyInstanceAttributeInput{InstanceId: &c.PhysicalID, Groups: groups}))
 }
 
-// defaultGroups are the security groups of what names none.
+// defaultGroups returns the VPC's default security group, which applies if a resource names none.
 func defaultGroups(ctx context.Context, c *call, vpc string) ([]string, error) {
 	out, err := c.Client.DescribeSecurityGroups(ctx, &ec2.DescribeSecurityGroupsInput{Filters: []types.Filter{filter("vpc-id", vpc), filter("group-name", "default")}})
 	return direct.Texts(direct.Dig(direct.Tree(out), "SecurityGroups/*/GroupId")), err
@@ -158,7 +158,7 @@ func putCredits(ctx context.Context, c *call) error {
 	if credits == "" {
 		family, _, _ := strings.Cut(c.Text("InstanceType"), ".")
 		if credits = map[string]string{"t2": "standard", "t3": "unlimited", "t3a": "unlimited", "t4g": "unlimited"}[family]; credits == "" {
-			return nil // the others have none
+			return nil // Other instance families have no CPU credits.
 		}
 	}
 	out, err := c.Client.ModifyInstanceCreditSpecification(ctx, &ec2.ModifyInstanceCreditSpecificationInput{
@@ -167,11 +167,11 @@ func putCredits(ctx context.Context, c *call) error {
 	return cmp.Or(err, unsuccessful(out, "UnsuccessfulInstanceCreditSpecifications"))
 }
 
-// unsuccessful is the refusal that a call for many resources has in a list of its answer.
+// unsuccessful returns the first error in the named list of a batch call's response, or nil.
 func unsuccessful(out any, list string) error {
-	refusal, ok := direct.Dig(direct.Tree(out), list+"/0/Error").(map[string]any)
+	failure, ok := direct.Dig(direct.Tree(out), list+"/0/Error").(map[string]any)
 	if !ok {
 		return nil
 	}
-	return &smithy.GenericAPIError{Code: direct.Text(refusal["Code"]), Message: direct.Text(refusal["Message"])}
+	return &smithy.GenericAPIError{Code: direct.Text(failure["Code"]), Message: direct.Text(failure["Message"])}
 }

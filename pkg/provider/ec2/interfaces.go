@@ -14,22 +14,22 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// lambdaInterface begins the description of the network interfaces of functions.
+// lambdaInterface is the prefix of the description of Lambda's network interfaces.
 const lambdaInterface = "AWS Lambda VPC ENI"
 
-// pastInterfaces is the deletion of what network interfaces can be in, which a filter finds. Lambda deletes those of a function up to
-// twenty minutes after it and under its role: where that is gone by then, they stay, detached. These are deleted here, and all others are
-// named in the refusal, which the engine outwaits.
+// clearingInterfaces wraps the delete of a subnet or security group, which network interfaces can block. by is the filter that finds them.
+// Lambda deletes a function's interfaces up to twenty minutes after the function, using the function's role. If the role is gone by then, the
+// interfaces remain, detached, and are deleted here. The error names all other interfaces, and the engine retries it.
 // https://docs.aws.amazon.com/lambda/latest/dg/configuration-vpc.html#configuration-vpc-enis
-func pastInterfaces(by string, remove func(context.Context, *call) error) func(context.Context, *call) error {
+func clearingInterfaces(by string, remove func(context.Context, *call) error) func(context.Context, *call) error {
 	return func(ctx context.Context, c *call) error {
-		refusal := remove(ctx, c)
-		if !errorKinds.IsKind(refusal, provider.KindDependencyViolation) {
-			return refusal
+		deleteErr := remove(ctx, c)
+		if !errorKinds.IsKind(deleteErr, provider.KindDependencyViolation) {
+			return deleteErr
 		}
 		out, err := c.Client.DescribeNetworkInterfaces(ctx, &ec2.DescribeNetworkInterfacesInput{Filters: []types.Filter{filter(by, c.PhysicalID)}})
 		if err != nil || len(out.NetworkInterfaces) == 0 {
-			return refusal // a role need not be allowed to look
+			return deleteErr // The role may lack the permission to list interfaces.
 		}
 		var left []string
 		for _, i := range out.NetworkInterfaces {
@@ -49,7 +49,7 @@ func pastInterfaces(by string, remove func(context.Context, *call) error) func(c
 			left = append(left[:most], fmt.Sprintf("%d more", len(left)-most))
 		}
 		return &provider.Error{
-			Kind: provider.KindDependencyViolation, Code: awscall.Code(refusal), Err: refusal,
+			Kind: provider.KindDependencyViolation, Code: awscall.Code(deleteErr), Err: deleteErr,
 			Message: c.PhysicalID + " still has network interfaces: " + strings.Join(left, ", "),
 		}
 	}

@@ -35,11 +35,12 @@ func internetGateway() direct.Kind[*ec2.Client] {
 	}
 }
 
-// internetGateways are those of the account and region, attached or not.
+// internetGateways lists internet gateways, attached or not.
 func internetGateways() listing[types.InternetGateway] {
 	return listed("internet gateway", (*ec2.Client).DescribeInternetGateways,
 		func(in *ec2.DescribeInternetGatewaysInput, ids []string, filters []types.Filter) {
-			in.InternetGatewayIds, in.Filters = ids, filters
+			in.InternetGatewayIds = ids
+			in.Filters = filters
 		},
 		func(out *ec2.DescribeInternetGatewaysOutput) []types.InternetGateway { return out.InternetGateways },
 		func(e types.InternetGateway) (string, []types.Tag) { return *e.InternetGatewayId, e.Tags })

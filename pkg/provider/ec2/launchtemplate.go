@@ -58,7 +58,7 @@ func launchTemplate() direct.Kind[*ec2.Client] {
 	}
 }
 
-// specified is a call with the tags of TagSpecifications as Tags.
+// specified returns a copy of c with the tags of TagSpecifications in a Tags property.
 func specified(c *call) *call {
 	flat := func(properties map[string]any) map[string]any {
 		all := map[string]string{}
@@ -69,7 +69,8 @@ func specified(c *call) *call {
 		return map[string]any{"Tags": direct.TagModel(all)}
 	}
 	with := *c
-	with.Properties, with.Previous = flat(c.Properties), flat(c.Previous)
+	with.Properties = flat(c.Properties)
+	with.Previous = flat(c.Previous)
 	return &with
 }
 

@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// natGateway takes minutes to come up: routes can lead to it before, traffic flows only after. It may fail until then, so that the
-// default waits for it.
+// natGateway waits by default until the gateway is available, which takes minutes and can fail. Routes can refer to it earlier,
+// but no traffic flows until then.
 func natGateway() direct.Kind[*ec2.Client] {
 	atCreation := []string{"AllocationId", "ConnectivityType", "PrivateIpAddress", "SubnetId"}
 	return direct.Kind[*ec2.Client]{
@@ -75,7 +75,7 @@ func natGateway() direct.Kind[*ec2.Client] {
 			}
 			properties := direct.From(c.Type, g, nil)
 			properties["Tags"] = model(g.Tags)
-			delete(properties, "VpcId") // that of the subnet
+			delete(properties, "VpcId") // It only repeats the subnet's VPC.
 			attributes := map[string]any{"NatGatewayId": c.PhysicalID}
 			for _, a := range g.NatGatewayAddresses {
 				if a.IsPrimary != nil && !*a.IsPrimary {
@@ -102,7 +102,7 @@ func natGateway() direct.Kind[*ec2.Client] {
 			return direct.Live{Properties: properties, Attributes: attributes}, nil
 		},
 		Delete: direct.CallByID((*ec2.Client).DeleteNatGateway, "NatGatewayId"),
-		// Its address and its subnet are taken until it is gone.
+		// Its address and subnet can't be deleted until it is gone.
 		Gone: func(ctx context.Context, c *call) (bool, error) {
 			_, err := getNatGateway(ctx, c)
 			return false, err
@@ -110,7 +110,7 @@ func natGateway() direct.Kind[*ec2.Client] {
 	}
 }
 
-// getNatGateway reads the gateway; a deleted one, which is listed for an hour, is not found.
+// getNatGateway describes the gateway. It returns NotFound for a deleted one, which EC2 keeps listing for an hour.
 func getNatGateway(ctx context.Context, c *call) (*types.NatGateway, error) {
 	out, err := c.Client.DescribeNatGateways(ctx, &ec2.DescribeNatGatewaysInput{NatGatewayIds: []string{c.PhysicalID}})
 	if err != nil {

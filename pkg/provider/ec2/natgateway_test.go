@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
 )
 
-// gateway answers for one NAT gateway in some state.
+// gateway is a fake EC2 with one NAT gateway in the given state.
 func gateway(state string) directtest.Service {
 	one := "<natGatewayId>nat-1</natGatewayId><state>" + state + "</state><failureCode>InsufficientFreeAddressesInSubnet</failureCode><failureMessage>full</failureMessage>"
 	return func(_ *http.Request, sent string) (int, string) {
@@ -21,7 +21,7 @@ func gateway(state string) directtest.Service {
 	}
 }
 
-func TestHowFarANATGatewayIsFollowed(t *testing.T) {
+func TestTheWaitModesOfANATGateway(t *testing.T) {
 	for _, c := range []struct {
 		state string
 		wait  provider.WaitMode

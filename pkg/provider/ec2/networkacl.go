@@ -16,7 +16,8 @@ import (
 func networkACLs() listing[types.NetworkAcl] {
 	return listed("network ACL", (*ec2.Client).DescribeNetworkAcls,
 		func(in *ec2.DescribeNetworkAclsInput, ids []string, filters []types.Filter) {
-			in.NetworkAclIds, in.Filters = ids, filters
+			in.NetworkAclIds = ids
+			in.Filters = filters
 		},
 		func(out *ec2.DescribeNetworkAclsOutput) []types.NetworkAcl { return out.NetworkAcls },
 		func(a types.NetworkAcl) (string, []types.Tag) { return *a.NetworkAclId, a.Tags })
@@ -43,7 +44,7 @@ func networkACL() direct.Kind[*ec2.Client] {
 	}
 }
 
-// networkACLEntry is known as acl|rule|egress. The service takes the create of an entry that is there with the same contents.
+// networkACLEntry has the physical ID "acl|rule|egress". It checks for an entry first, because EC2 accepts the create of an identical one.
 func networkACLEntry() direct.Kind[*ec2.Client] {
 	id := func(c *call) string {
 		return c.Text("NetworkAclId") + "|" + c.Text("RuleNumber") + "|" + strings.ToLower(cmp.Or(c.Text("Egress"), "false"))
@@ -57,7 +58,7 @@ func networkACLEntry() direct.Kind[*ec2.Client] {
 			found, err := direct.LikeAt(ctx, c, id(c), readEntry)
 			for _, name := range []string{"CidrBlock", "Ipv6CidrBlock", "RuleAction"} {
 				if strings.EqualFold(direct.Text(found.Properties[name]), canonical(c.Text(name))) {
-					delete(found.Properties, name) // the same, as the service writes it
+					delete(found.Properties, name) // EC2 has only normalized the value.
 				}
 			}
 			return found, err
@@ -80,7 +81,8 @@ func networkACLEntry() direct.Kind[*ec2.Client] {
 
 var entryNames = direct.Renames{"Icmp": "IcmpTypeCode"}
 
-// entryKey names the entry. CloudFormation's id of one, which an import brings, tells nothing: the properties do.
+// entryKey returns the fields that identify the entry. For an entry imported from CloudFormation, whose ID is opaque, they come
+// from the properties.
 func entryKey(c *call) map[string]any {
 	if parts := strings.Split(c.PhysicalID, "|"); len(parts) == 3 {
 		return map[string]any{"NetworkAclId": parts[0], "RuleNumber": parts[1], "Egress": parts[2]}

@@ -14,9 +14,9 @@ import (
 
 // group is a new security group whose rules are listed late.
 type group struct {
-	// unlisted is how many listings have nothing yet.
+	// unlisted is the number of listings that are still empty.
 	unlisted int
-	// out is where the group lets traffic go.
+	// out has the destinations of the group's egress rules.
 	out map[string]bool
 }
 
@@ -30,7 +30,8 @@ func (g *group) answer(_ *http.Request, sent string) (int, string) {
 	case "DescribeSecurityGroups":
 		inner = "<securityGroupInfo><item><groupId>sg-1</groupId></item></securityGroupInfo>"
 	case "DescribeSecurityGroupRules":
-		if g.unlisted--; g.unlisted < 0 {
+		g.unlisted--
+		if g.unlisted < 0 {
 			for cidr := range g.out {
 				inner += "<item><securityGroupRuleId>" + cidr + "</securityGroupRuleId><isEgress>true</isEgress><ipProtocol>-1</ipProtocol><cidrIpv4>" + cidr + "</cidrIpv4></item>"
 			}
@@ -48,7 +49,7 @@ func (g *group) answer(_ *http.Request, sent string) (int, string) {
 	return http.StatusOK, fmt.Sprintf("<%sResponse>%s<return>true</return></%[1]sResponse>", form.Get("Action"), inner)
 }
 
-func TestANewGroupLetsNothingElseOutHoweverLateItsRulesAreListed(t *testing.T) {
+func TestANewGroupLosesItsDefaultEgressEvenIfRulesAreListedLate(t *testing.T) {
 	rule := func(cidr string) any { return map[string]any{"IpProtocol": "-1", "CidrIp": cidr} }
 	for _, c := range []struct {
 		name     string

@@ -21,7 +21,7 @@ var routeTargets = []string{
 	"TransitGatewayId", "VpcEndpointId", "VpcPeeringConnectionId",
 }
 
-// route is an entry of a route table. Its id is table|destination.
+// route is an entry of a route table. Its ID is table|destination.
 func route() direct.Kind[*ec2.Client] {
 	return direct.Kind[*ec2.Client]{
 		Type: "AWS::EC2::Route", Identity: direct.ByName, LookFirst: true,
@@ -104,7 +104,7 @@ func replaceRoute(ctx context.Context, c *call) error {
 	}
 	_, err := c.Client.ReplaceRoute(ctx, &in)
 	if errorKinds.IsKind(err, provider.KindInvalid) {
-		// So it answers when there is no such route, too.
+		// ReplaceRoute also returns this error if the route does not exist.
 		table, destination, _ := strings.Cut(c.PhysicalID, "|")
 		if properties, readErr := findRoute(ctx, c, table, destination); readErr == nil && properties == nil {
 			return direct.NotFound("route", c.PhysicalID)
@@ -113,8 +113,7 @@ func replaceRoute(ctx context.Context, c *call) error {
 	return err
 }
 
-// findRoute is the model of a table's route, nil when there is none. Routes that the VPC itself or a propagating gateway
-// has put there do not count: another one may stand beside them.
+// findRoute returns the properties of a table's route, or nil. It ignores local and propagated routes, which can coexist with a static one.
 func findRoute(ctx context.Context, c *call, table, destination string) (map[string]any, error) {
 	t, err := routeTables().get(ctx, c, table)
 	if err != nil {
@@ -137,7 +136,7 @@ func findRoute(ctx context.Context, c *call, table, destination string) (map[str
 			properties["VpcEndpointId"] = gateway
 		}
 		if properties["InstanceId"] != nil && c.Known("NetworkInterfaceId") == nil {
-			delete(properties, "NetworkInterfaceId") // that of the instance
+			delete(properties, "NetworkInterfaceId") // It only repeats the instance's interface.
 		}
 		return properties, nil
 	}

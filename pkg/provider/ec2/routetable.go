@@ -40,17 +40,18 @@ func routeTable() direct.Kind[*ec2.Client] {
 	}
 }
 
-// routeTables are those of all VPCs.
+// routeTables lists the route tables of all VPCs.
 func routeTables() listing[types.RouteTable] {
 	return listed("route table", (*ec2.Client).DescribeRouteTables,
 		func(in *ec2.DescribeRouteTablesInput, ids []string, filters []types.Filter) {
-			in.RouteTableIds, in.Filters = ids, filters
+			in.RouteTableIds = ids
+			in.Filters = filters
 		},
 		func(out *ec2.DescribeRouteTablesOutput) []types.RouteTable { return out.RouteTables },
 		func(e types.RouteTable) (string, []types.Tag) { return *e.RouteTableId, e.Tags })
 }
 
-// routeTableAssociation puts a subnet on a route table. A subnet has one association, so the subnet is its name.
+// routeTableAssociation associates a subnet with a route table. A subnet has only one association, so Find looks it up by subnet.
 func routeTableAssociation() direct.Kind[*ec2.Client] {
 	return direct.Kind[*ec2.Client]{
 		Type: "AWS::EC2::SubnetRouteTableAssociation", Identity: direct.ByName, LookFirst: true,

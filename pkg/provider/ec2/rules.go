@@ -14,28 +14,28 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// rule is one rule of a security group: one protocol, one range of ports, one other side.
+// rule is one rule of a security group. It has a protocol, a port range, and a peer, which is its source or destination.
 type rule struct {
 	protocol string
 	from, to *int32
-	// The other side is one of these.
+	// The peer is exactly one of these.
 	ipv4, ipv6, prefixList, group string
 	// account is the owner of group.
 	account     string
 	description string
 
-	// id and tags are of a live rule.
+	// id and tags are set only for a live rule.
 	id   string
 	tags map[string]string
-	// model is what the rule was read from.
+	// model has the template's properties that the rule was parsed from.
 	model map[string]any
 }
 
-// protocols are the numbers that the service knows a name for.
+// protocols maps protocol numbers and aliases to the form that EC2 returns.
 // https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_IpPermission.html
 var protocols = map[string]string{"1": "icmp", "6": "tcp", "17": "udp", "58": "icmpv6", "all": "-1"}
 
-// side gives the property that names the other side of a rule: "Source" or "Destination".
+// side returns the prefix of the properties that name a rule's peer, "Source" or "Destination".
 func side(egress bool) string {
 	if egress {
 		return "Destination"
@@ -91,7 +91,7 @@ func parseRules(ctx context.Context, c *call, v any, egress bool) ([]rule, error
 	return out, nil
 }
 
-// groupNamed is the id of a group that a rule names.
+// groupNamed is the ID of a group that a rule names.
 func groupNamed(ctx context.Context, c *call, name string) (string, error) {
 	in := ec2.DescribeSecurityGroupsInput{Filters: []types.Filter{filter("group-name", name)}}
 	if vpc := direct.Text(c.Known("VpcId")); vpc != "" {
@@ -107,7 +107,7 @@ func groupNamed(ctx context.Context, c *call, name string) (string, error) {
 	return *out.SecurityGroups[0].GroupId, nil
 }
 
-// key is what tells a rule from any other of its group and direction.
+// key identifies a rule within its group and direction.
 func (r rule) key() string {
 	port := func(p *int32) int32 {
 		if p == nil || r.protocol == "-1" {
@@ -115,13 +115,13 @@ func (r rule) key() string {
 		}
 		return *p
 	}
-	return fmt.Sprintf("%s|%d|%d|%s", r.protocol, port(r.from), port(r.to), r.other())
+	return fmt.Sprintf("%s|%d|%d|%s", r.protocol, port(r.from), port(r.to), r.peer())
 }
 
-// other is the other side, as the service keeps it.
-func (r rule) other() string { return canonical(r.ipv4+r.ipv6) + r.prefixList + r.group }
+// peer returns the rule's source or destination, normalized as EC2 stores it.
+func (r rule) peer() string { return canonical(r.ipv4+r.ipv6) + r.prefixList + r.group }
 
-// permission is the rule as the calls that add rules take it.
+// permission converts the rule for the AuthorizeSecurityGroup calls.
 func (r rule) permission() types.IpPermission {
 	p := types.IpPermission{IpProtocol: &r.protocol, FromPort: r.from, ToPort: r.to}
 	var description *string
@@ -145,8 +145,8 @@ func (r rule) permission() types.IpPermission {
 	return p
 }
 
-// described is the live rule with another description, as the call that changes rules takes it: with everything that stays, and with
-// an empty description for none.
+// described returns the input for ModifySecurityGroupRules that changes a live rule's description. The call requires the unchanged fields too,
+// and "" clears the description.
 func (r rule) described(description string) types.SecurityGroupRuleUpdate {
 	text := func(s string) *string {
 		if s == "" {
@@ -160,7 +160,7 @@ func (r rule) described(description string) types.SecurityGroupRuleUpdate {
 	}}
 }
 
-// liveRules are the rules of a group, in one direction or the other.
+// liveRules returns a group's ingress and egress rules.
 func liveRules(ctx context.Context, c *call, group string) (ingress, egress []rule, err error) {
 	pages := ec2.NewDescribeSecurityGroupRulesPaginator(c.Client, &ec2.DescribeSecurityGroupRulesInput{Filters: []types.Filter{filter("group-id", group)}})
 	for pages.HasMorePages() {
@@ -186,13 +186,14 @@ func liveRule(live types.SecurityGroupRule) rule {
 		description: aws.ToString(live.Description), id: aws.ToString(live.SecurityGroupRuleId),
 	}
 	if other := live.ReferencedGroupInfo; other != nil {
-		r.group, r.account = aws.ToString(other.GroupId), aws.ToString(other.UserId)
+		r.group = aws.ToString(other.GroupId)
+		r.account = aws.ToString(other.UserId)
 	}
 	r.tags = direct.TagMap(live.Tags, pair)
 	return r
 }
 
-// written is a live rule as CloudFormation writes it: in the words of the recorded rule, where there is one.
+// written converts a live rule to CloudFormation properties. If one of the recorded rules matches, it keeps that rule's spelling.
 func (r rule) written(recorded []rule, egress bool) map[string]any {
 	model := map[string]any{"IpProtocol": r.protocol}
 	if i := slices.IndexFunc(recorded, func(e rule) bool { return e.key() == r.key() }); i >= 0 {
@@ -200,7 +201,8 @@ func (r rule) written(recorded []rule, egress bool) map[string]any {
 		delete(model, "Description")
 	} else {
 		if r.protocol != "-1" && r.from != nil && r.to != nil {
-			model["FromPort"], model["ToPort"] = int(*r.from), int(*r.to)
+			model["FromPort"] = int(*r.from)
+			model["ToPort"] = int(*r.to)
 		}
 		for name, value := range map[string]string{
 			"CidrIp": r.ipv4, "CidrIpv6": r.ipv6, side(egress) + "PrefixListId": r.prefixList, side(egress) + "SecurityGroupId": r.group,
@@ -216,7 +218,7 @@ func (r rule) written(recorded []rule, egress bool) map[string]any {
 	return model
 }
 
-// marked: Slipway has made it as a resource of its own.
+// marked reports whether Slipway created the rule as a separate resource.
 func (r rule) marked() bool { return r.tags[direct.MarkKey] != "" }
 
 // among finds the rule of a list that is the same as this one.

@@ -2,7 +2,7 @@ package ec2
 
 import "testing"
 
-func TestRulesThatTheServiceTakesForTheSame(t *testing.T) {
+func TestEquivalentRules(t *testing.T) {
 	port := func(n int32) *int32 { return &n }
 	for _, c := range []struct {
 		name string
@@ -31,7 +31,7 @@ func TestRulesThatTheServiceTakesForTheSame(t *testing.T) {
 	}
 }
 
-func TestALiveRuleIsWrittenInTheWordsOfTheTemplate(t *testing.T) {
+func TestALiveRuleKeepsTheSpellingOfTheTemplate(t *testing.T) {
 	recorded, err := parseRule(t.Context(), nil, map[string]any{"IpProtocol": "6", "FromPort": "22", "ToPort": "22", "CidrIp": "10.1.2.3/8", "Description": "old"}, false)
 	if err != nil {
 		t.Fatal(err)

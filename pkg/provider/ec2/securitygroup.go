@@ -37,11 +37,12 @@ func securityGroup() direct.Kind[*ec2.Client] {
 			tags(),
 		},
 		Read:   readSecurityGroup,
-		Delete: pastInterfaces("group-id", direct.CallByID((*ec2.Client).DeleteSecurityGroup, "GroupId")),
+		Delete: clearingInterfaces("group-id", direct.CallByID((*ec2.Client).DeleteSecurityGroup, "GroupId")),
 	}
 }
 
-// findSecurityGroup: a name is taken once in each VPC. Without VpcId it is the default one's, and our own group is told by its mark.
+// findSecurityGroup looks a group up by its name, which is unique in a VPC. Without VpcId, the group is in the default VPC, and the mark
+// distinguishes it from groups of that name in other VPCs.
 func findSecurityGroup(ctx context.Context, c *call) (direct.Found, error) {
 	in := ec2.DescribeSecurityGroupsInput{Filters: []types.Filter{filter("group-name", c.Text("GroupName"))}}
 	if c.Has("VpcId") {
@@ -61,9 +62,8 @@ func findSecurityGroup(ctx context.Context, c *call) (direct.Found, error) {
 	return found, nil
 }
 
-// putRules adds the rules that are new, changes descriptions and takes away what the template no longer has, in this order: what
-// is allowed before and after is allowed between. Rules that the template never had are left alone, except for those that a
-// new group lets everything out with.
+// putRules adds new rules, updates descriptions, and then revokes removed rules. In this order, traffic that both templates allow is never
+// interrupted. It leaves rules that the template never had, except a new group's default egress rules.
 func putRules(ctx context.Context, c *call) error {
 	ingress, egress, err := liveRules(ctx, c, c.PhysicalID)
 	if err != nil {
@@ -83,8 +83,8 @@ func putRules(ctx context.Context, c *call) error {
 	return revokeDefaults(ctx, c, egress)
 }
 
-// revokeDefaults takes the rules away that let everything out of a new group, where the list that was read did not have them yet: they are named
-// by what they say, so that it does not matter what is listed. One that has gone already is no matter.
+// revokeDefaults revokes a new group's default egress rules if the listing did not show them yet. It identifies them by content instead of by
+// ID, and ignores a rule that does not exist.
 // https://docs.aws.amazon.com/ec2/latest/devguide/eventual-consistency.html
 func revokeDefaults(ctx context.Context, c *call, listed []rule) error {
 	want, err := parseRules(ctx, c, c.Properties["SecurityGroupEgress"], true)
@@ -103,7 +103,7 @@ func revokeDefaults(ctx context.Context, c *call, listed []rule) error {
 	return nil
 }
 
-// defaults are the rules that a new group has: everything may go out. The second is there where the VPC has IPv6.
+// defaults are the egress rules of a new group, which allow all traffic. The second one exists only if the VPC has IPv6.
 // https://docs.aws.amazon.com/vpc/latest/userguide/security-group-rules.html
 var defaults = []rule{{protocol: "-1", ipv4: "0.0.0.0/0"}, {protocol: "-1", ipv6: "::/0"}}
 
@@ -166,8 +166,8 @@ func sendRules(ctx context.Context, c *call, egress bool, add []types.IpPermissi
 	return stale(err)
 }
 
-// stale makes the facet be put again, from a new reading: the rules that putDirection has read were no longer those that stand, because
-// an earlier call that nobody has heard of has been at work since.
+// stale converts an error from an outdated list of rules to KindConflict, so that the facet reads the rules again and retries. That happens
+// when an earlier call with an unknown outcome takes effect after the read.
 func stale(err error) error {
 	if isStale(err) {
 		return &provider.Error{Kind: provider.KindConflict, Code: awscall.Code(err), Message: "the rules of the group have changed since they were read", Err: err}
@@ -180,8 +180,8 @@ func isStale(err error) bool {
 	return slices.Contains([]string{"InvalidPermission.Duplicate", "InvalidPermission.NotFound", "InvalidSecurityGroupRuleId.NotFound"}, awscall.Code(err))
 }
 
-// readSecurityGroup leaves out the rules that are resources of their own (AWS::EC2::SecurityGroupIngress and …Egress), which are told by
-// their mark, and the default rule of a group that has no other egress rules. Beside a rule resource, the default rule is drift.
+// readSecurityGroup omits the rules that are separate resources (AWS::EC2::SecurityGroupIngress and …Egress), which have the mark. It also
+// omits the default rule of a group without other egress rules. If the group has an egress rule resource, the default rule is drift.
 func readSecurityGroup(ctx context.Context, c *call) (direct.Live, error) {
 	out, err := c.Client.DescribeSecurityGroups(ctx, &ec2.DescribeSecurityGroupsInput{GroupIds: []string{c.PhysicalID}})
 	if err != nil {

@@ -13,8 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// ruleKind is a rule that is a resource of its own. What it says names it within its group, and its mark tells it from one that
-// somebody else has made.
+// ruleKind builds the Kind of a rule that is a separate resource. Its content identifies it within its group, and the mark distinguishes it
+// from somebody else's rule.
 func ruleKind(typeName string, egress bool, createOnly []string, unhandled map[string]string) direct.Kind[*ec2.Client] {
 	return direct.Kind[*ec2.Client]{
 		Type: typeName, Identity: direct.ByName, LookFirst: true, NeedsMark: true, CreateOnly: createOnly, Unhandled: unhandled,
@@ -23,9 +23,10 @@ func ruleKind(typeName string, egress bool, createOnly []string, unhandled map[s
 			if err != nil {
 				return "", err
 			}
-			group, marked := c.Text("GroupId"), tagged(c, types.ResourceTypeSecurityGroupRule)
+			group := c.Text("GroupId")
+			marked := tagged(c, types.ResourceTypeSecurityGroupRule)
 			permissions := []types.IpPermission{r.permission()}
-			var made []types.SecurityGroupRule
+			var created []types.SecurityGroupRule
 			if egress {
 				if err := makeRoomFor(ctx, c, r); err != nil {
 					return "", err
@@ -34,16 +35,16 @@ func ruleKind(typeName string, egress bool, createOnly []string, unhandled map[s
 				if err != nil {
 					return "", err
 				}
-				made = out.SecurityGroupRules
+				created = out.SecurityGroupRules
 			} else {
 				out, err := c.Client.AuthorizeSecurityGroupIngress(ctx, &ec2.AuthorizeSecurityGroupIngressInput{GroupId: &group, IpPermissions: permissions, TagSpecifications: marked})
 				if err != nil {
 					return "", err
 				}
-				made = out.SecurityGroupRules
+				created = out.SecurityGroupRules
 			}
-			if len(made) == 1 {
-				r.id = aws.ToString(made[0].SecurityGroupRuleId)
+			if len(created) == 1 {
+				r.id = aws.ToString(created[0].SecurityGroupRuleId)
 			}
 			return ruleID(c, r, egress), nil
 		},
@@ -100,7 +101,9 @@ func ruleKind(typeName string, egress bool, createOnly []string, unhandled map[s
 		},
 		Delete: func(ctx context.Context, c *call) error {
 			id := ruleIDOf(c)
-			r, group, err := rule{id: id}, direct.Text(c.Known("GroupId")), error(nil)
+			r := rule{id: id}
+			group := direct.Text(c.Known("GroupId"))
+			var err error
 			if id == "" || group == "" {
 				if r, group, err = getRule(ctx, c, egress); err != nil {
 					return err
@@ -116,7 +119,7 @@ func ruleKind(typeName string, egress bool, createOnly []string, unhandled map[s
 	}
 }
 
-// securityGroupIngress is known by group|protocol|from|to|source.
+// securityGroupIngress has the physical ID "group|protocol|from|to|source".
 func securityGroupIngress() direct.Kind[*ec2.Client] {
 	return ruleKind("AWS::EC2::SecurityGroupIngress", false,
 		[]string{
@@ -128,7 +131,7 @@ func securityGroupIngress() direct.Kind[*ec2.Client] {
 		})
 }
 
-// securityGroupEgress is known by the service's id of the rule.
+// securityGroupEgress uses EC2's rule ID as its physical ID.
 func securityGroupEgress() direct.Kind[*ec2.Client] {
 	k := ruleKind("AWS::EC2::SecurityGroupEgress", true,
 		[]string{
@@ -138,7 +141,7 @@ func securityGroupEgress() direct.Kind[*ec2.Client] {
 	return k
 }
 
-// ruleID is the physical id of a rule as the template has it.
+// ruleID is the physical ID of a rule as the template has it.
 func ruleID(c *call, r rule, egress bool) string {
 	if egress {
 		return r.id
@@ -152,7 +155,7 @@ func ruleID(c *call, r rule, egress bool) string {
 	return fmt.Sprintf("%s|%s|%d|%d|%s", c.Text("GroupId"), direct.Text(c.Properties["IpProtocol"]), port(r.from), port(r.to), r.ipv4+r.ipv6+r.prefixList+r.group)
 }
 
-// ruleIDOf is the service's id of the rule, where the record has it.
+// ruleIDOf returns EC2's rule ID if the state has it, and otherwise "".
 func ruleIDOf(c *call) string {
 	if strings.HasPrefix(c.PhysicalID, "sgr-") {
 		return c.PhysicalID
@@ -160,7 +163,7 @@ func ruleIDOf(c *call) string {
 	return direct.Text(c.Attributes["Id"])
 }
 
-// getRule reads the live rule and its group: by the service's id, by what the record says of it, or by the physical id.
+// getRule returns the live rule and its group. It finds the rule by EC2's rule ID, or else by its properties, or else by its physical ID.
 func getRule(ctx context.Context, c *call, egress bool) (rule, string, error) {
 	missing := direct.NotFound("security group rule", c.PhysicalID)
 	if id := ruleIDOf(c); id != "" {
@@ -179,7 +182,7 @@ func getRule(ctx context.Context, c *call, egress bool) (rule, string, error) {
 		maps.Copy(model, properties)
 	}
 	if len(parts) == 5 && len(model) == 0 {
-		model = map[string]any{"IpProtocol": parts[1], "FromPort": parts[2], "ToPort": parts[3], otherSide(parts[4], egress): parts[4]}
+		model = map[string]any{"IpProtocol": parts[1], "FromPort": parts[2], "ToPort": parts[3], peerProperty(parts[4], egress): parts[4]}
 	}
 	want, err := parseRule(ctx, c, model, egress)
 	if err != nil {
@@ -199,8 +202,8 @@ func getRule(ctx context.Context, c *call, egress bool) (rule, string, error) {
 	return r, parts[0], nil
 }
 
-// otherSide is the property that holds what a physical id ends with.
-func otherSide(text string, egress bool) string {
+// peerProperty returns the property that the last part of a physical ID belongs to.
+func peerProperty(text string, egress bool) string {
 	switch {
 	case strings.HasPrefix(text, "sg-"):
 		return side(egress) + "SecurityGroupId"

@@ -30,7 +30,7 @@ func subnet() direct.Kind[*ec2.Client] {
 			return *out.Subnet.SubnetId, nil
 		},
 		Find:   subnets().find,
-		Stable: subnets().settled(func(s *types.Subnet) bool { return s.State == types.SubnetStateAvailable }),
+		Stable: subnets().stableWhen(func(s *types.Subnet) bool { return s.State == types.SubnetStateAvailable }),
 		// One attribute can be changed at a time.
 		// https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_ModifySubnetAttribute.html
 		Facets: []direct.Facet[*ec2.Client]{
@@ -53,14 +53,14 @@ func subnet() direct.Kind[*ec2.Client] {
 			tags(),
 		},
 		Read:   readSubnet,
-		Delete: pastInterfaces("subnet-id", direct.CallByID((*ec2.Client).DeleteSubnet, "SubnetId")),
+		Delete: clearingInterfaces("subnet-id", direct.CallByID((*ec2.Client).DeleteSubnet, "SubnetId")),
 	}
 }
 
 // subnetAttribute is the facet of one attribute.
-func subnetAttribute(property string, standard any, set func(*call, *ec2.ModifySubnetAttributeInput)) direct.Facet[*ec2.Client] {
+func subnetAttribute(property string, defaultValue any, set func(*call, *ec2.ModifySubnetAttributeInput)) direct.Facet[*ec2.Client] {
 	return direct.Facet[*ec2.Client]{
-		Properties: []string{property}, Defaults: map[string]any{property: standard},
+		Properties: []string{property}, Defaults: map[string]any{property: defaultValue},
 		Put: func(ctx context.Context, c *call) error {
 			in := ec2.ModifySubnetAttributeInput{SubnetId: &c.PhysicalID}
 			set(c, &in)
@@ -104,11 +104,12 @@ func putDNSNames(ctx context.Context, c *call) error {
 	return nil
 }
 
-// subnets are those of all VPCs.
+// subnets lists the subnets of all VPCs.
 func subnets() listing[types.Subnet] {
 	return listed("subnet", (*ec2.Client).DescribeSubnets,
 		func(in *ec2.DescribeSubnetsInput, ids []string, filters []types.Filter) {
-			in.SubnetIds, in.Filters = ids, filters
+			in.SubnetIds = ids
+			in.Filters = filters
 		},
 		func(out *ec2.DescribeSubnetsOutput) []types.Subnet { return out.Subnets },
 		func(e types.Subnet) (string, []types.Tag) { return *e.SubnetId, e.Tags })

@@ -58,7 +58,8 @@ func volume() direct.Kind[*ec2.Client] {
 func volumes() listing[types.Volume] {
 	return listed("volume", (*ec2.Client).DescribeVolumes,
 		func(in *ec2.DescribeVolumesInput, ids []string, filters []types.Filter) {
-			in.VolumeIds, in.Filters = ids, filters
+			in.VolumeIds = ids
+			in.Filters = filters
 		},
 		func(out *ec2.DescribeVolumesOutput) []types.Volume {
 			return slices.DeleteFunc(out.Volumes, func(v types.Volume) bool {
@@ -68,7 +69,8 @@ func volumes() listing[types.Volume] {
 		func(v types.Volume) (string, []types.Tag) { return *v.VolumeId, v.Tags })
 }
 
-// putVolume looks first, as a volume takes only a few modifications a day. It ends when the volume has the new values; optimizing goes on.
+// putVolume compares with the live volume first, because EC2 allows only a few modifications a day. It finishes when the volume has the new
+// values, without waiting for the optimization.
 func putVolume(ctx context.Context, c *call) error {
 	_, live, err := volumes().read(ctx, c, c.PhysicalID)
 	if err != nil {
@@ -94,7 +96,7 @@ func putVolume(ctx context.Context, c *call) error {
 	}
 	out, err := c.Client.DescribeVolumesModifications(ctx, &ec2.DescribeVolumesModificationsInput{VolumeIds: []string{c.PhysicalID}})
 	if errorKinds.IsKind(err, provider.KindNotFound) && c.Since("unlisted") < time.Minute {
-		return direct.ErrWait // a modification that is not listed yet is refused
+		return direct.ErrWait // EC2 returns NotFound until the modification is listed.
 	}
 	if err != nil {
 		return err

@@ -27,7 +27,7 @@ func vpc() direct.Kind[*ec2.Client] {
 			return *out.Vpc.VpcId, nil
 		},
 		Find:   vpcs().find,
-		Stable: vpcs().settled(func(v *types.Vpc) bool { return v.State == types.VpcStateAvailable }),
+		Stable: vpcs().stableWhen(func(v *types.Vpc) bool { return v.State == types.VpcStateAvailable }),
 		// https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-resource-ec2-vpc.html
 		Facets: []direct.Facet[*ec2.Client]{
 			{
@@ -53,7 +53,7 @@ func vpc() direct.Kind[*ec2.Client] {
 	}
 }
 
-// putTenancy: a VPC can only become one of the default tenancy.
+// putTenancy changes the tenancy to "default", the only change that EC2 allows.
 // https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_ModifyVpcTenancy.html
 func putTenancy(ctx context.Context, c *call) error {
 	if c.Undoing {
@@ -73,7 +73,8 @@ func putTenancy(ctx context.Context, c *call) error {
 func vpcs() listing[types.Vpc] {
 	return listed("VPC", (*ec2.Client).DescribeVpcs,
 		func(in *ec2.DescribeVpcsInput, ids []string, filters []types.Filter) {
-			in.VpcIds, in.Filters = ids, filters
+			in.VpcIds = ids
+			in.Filters = filters
 		},
 		func(out *ec2.DescribeVpcsOutput) []types.Vpc { return out.Vpcs },
 		func(e types.Vpc) (string, []types.Tag) { return *e.VpcId, e.Tags })
@@ -104,7 +105,8 @@ func readVPC(ctx context.Context, c *call) (direct.Live, error) {
 	for _, a := range v.Ipv6CidrBlockAssociationSet {
 		ipv6 = append(ipv6, aws.ToString(a.Ipv6CidrBlock))
 	}
-	attributes["CidrBlockAssociations"], attributes["Ipv6CidrBlocks"] = direct.Models(associations), direct.Models(ipv6)
+	attributes["CidrBlockAssociations"] = direct.Models(associations)
+	attributes["Ipv6CidrBlocks"] = direct.Models(ipv6)
 	groups, err := c.Client.DescribeSecurityGroups(ctx, &ec2.DescribeSecurityGroupsInput{Filters: []types.Filter{filter("vpc-id", c.PhysicalID), filter("group-name", "default")}})
 	if err != nil {
 		return direct.Live{}, err

@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// vpcEndpoint is waited for until it is available: it can fail, and what runs in the VPC during the deploy needs it.
+// vpcEndpoint waits until the endpoint is available, because it can fail, and code that runs in the VPC during the deploy needs it.
 func vpcEndpoint() direct.Kind[*ec2.Client] {
 	fixed := strings.Fields("ResourceConfigurationArn ServiceName ServiceNetworkArn ServiceRegion VpcEndpointType VpcId")
 	mutable := slices.Concat(endpointSettings, endpointLists)
@@ -64,10 +64,10 @@ var (
 	endpointLists    = []string{"RouteTableIds", "SecurityGroupIds", "SubnetIds"}
 )
 
-// inboundOnly is true or false to the service, and a word in templates.
+// inboundOnly is a boolean in the API and an enum in templates.
 const inboundOnly = "DnsOptions/PrivateDnsOnlyForInboundResolverEndpoint"
 
-// stated are properties without the words with which templates leave a choice to the service.
+// stated converts the enum values of templates for the API, and drops those that mean "not specified".
 func stated(values map[string]any) map[string]any {
 	words := map[string]any{"not-specified": nil, "NotSpecified": nil, "OnlyInboundResolver": true, "AllResolvers": false}
 	for _, at := range []string{"IpAddressType", "DnsOptions/DnsRecordIpType", inboundOnly} {
@@ -84,7 +84,8 @@ func stated(values map[string]any) map[string]any {
 func endpoints() listing[types.VpcEndpoint] {
 	return listed("VPC endpoint", (*ec2.Client).DescribeVpcEndpoints,
 		func(in *ec2.DescribeVpcEndpointsInput, ids []string, filters []types.Filter) {
-			in.VpcEndpointIds, in.Filters = ids, filters
+			in.VpcEndpointIds = ids
+			in.Filters = filters
 		},
 		func(out *ec2.DescribeVpcEndpointsOutput) []types.VpcEndpoint {
 			return slices.DeleteFunc(out.VpcEndpoints, func(e types.VpcEndpoint) bool { return strings.EqualFold(string(e.State), "deleted") })
@@ -129,13 +130,15 @@ func putEndpoint(ctx context.Context, c *call) error {
 		}
 		c.Properties["SecurityGroupIds"] = direct.Models(groups)
 	}
-	live, values := endpointView.Of(c.Type, e).Properties, stated(c.Changes(endpointSettings...))
+	live := endpointView.Of(c.Type, e).Properties
+	values := stated(c.Changes(endpointSettings...))
 	for _, name := range endpointLists {
 		add, drop := c.Members(name, direct.Texts(live[name]))
 		if name == "SecurityGroupIds" && direct.Dig(c.Properties[name], "0") != nil && direct.Dig(c.Previous[name], "0") == nil {
 			drop = direct.Without(direct.Texts(live[name]), direct.Texts(c.Properties[name])) // the VPC's default group
 		}
-		values["Add"+name], values["Remove"+name] = direct.Models(add), direct.Models(drop)
+		values["Add"+name] = direct.Models(add)
+		values["Remove"+name] = direct.Models(drop)
 	}
 	if c.Removed("PolicyDocument") {
 		values["ResetPolicy"] = true
