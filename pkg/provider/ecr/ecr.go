@@ -10,14 +10,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
 )
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	return mapped.Service("ecr", []mapped.Refusal{
 		{Code: "RepositoryAlreadyExistsException", Is: provider.KindAlreadyExists},
 		{Code: "RepositoryNotFoundException", Is: provider.KindNotFound},
 		{Code: "RepositoryPolicyNotFoundException", Is: provider.KindNotFound},
 		{Code: "LifecyclePolicyNotFoundException", Is: provider.KindNotFound},
-		{Code: "InvalidParameterException", Saying: "Invalid repository policy provided", Is: provider.KindPropagation}, // of a new principal
+		{Code: "InvalidParameterException", Saying: "Invalid repository policy provided", Is: provider.KindPropagation}, // a new principal has not propagated yet
 	}, repository())
 }
 
@@ -47,13 +47,13 @@ func repository() mapped.Kind {
 			return mutability.Put(ctx, c)
 		}},
 		mapped.After("LifecyclePolicy", func(ctx context.Context, c *mapped.Call) error {
-			if mapped.Text(c.Properties, "LifecyclePolicy/LifecyclePolicyText") == "" { // it may name a registry and nothing else
+			if mapped.Text(c.Properties, "LifecyclePolicy/LifecyclePolicyText") == "" { // The property may have only a RegistryId.
 				delete(c.Properties, "LifecyclePolicy")
 			}
 			return lifecycle.Put(ctx, c)
 		}),
 		r.Setting("RepositoryPolicyText", "SetRepositoryPolicy", "policyText", "DeleteRepositoryPolicy"),
-		// It is kept in the record, for the deletion.
+		// EmptyOnDelete is only stored in the state, where the delete reads it.
 		mapped.After("EmptyOnDelete", func(context.Context, *mapped.Call) error { return nil }),
 	)
 	k.Delete = func(ctx context.Context, c *mapped.Call) error {
