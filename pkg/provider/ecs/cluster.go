@@ -20,8 +20,9 @@ func cluster() mapped.Kind {
 	}
 	providers := []string{"CapacityProviders", "DefaultCapacityProviderStrategy"}
 	r.Reading = func(ctx context.Context, c *mapped.Call, described mapped.Doc) error {
-		if !mapped.Wanted(c, strings.Join(providers, " ")) { // they are those of an association
-			described["capacityProviders"], described["defaultCapacityProviderStrategy"] = nil, nil
+		if !mapped.Wanted(c, strings.Join(providers, " ")) { // They may belong to a ClusterCapacityProviderAssociations resource.
+			described["capacityProviders"] = nil
+			described["defaultCapacityProviderStrategy"] = nil
 		}
 		return alive(ctx, c, described)
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
 )
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	const invalid, client = "InvalidParameterException", "ClientException"
 	return mapped.Service("ecs", []mapped.Refusal{
@@ -28,13 +28,13 @@ func Service() direct.Set {
 		{Code: client, Saying: "was not idempotent", Is: provider.KindAlreadyExists},
 		{Code: invalid, Saying: "is still registered", Is: provider.KindRecentlyDeleted},
 		{Code: invalid, Saying: "still Draining", Is: provider.KindRecentlyDeleted},
-		{Code: invalid, Saying: "Unable to assume the service linked role", Is: provider.KindConflict}, // the account's first call makes it
+		{Code: invalid, Saying: "Unable to assume the service linked role", Is: provider.KindConflict}, // The account's first call creates that role.
 	}, cluster(), taskDefinition(), service())
 }
 
 var tagging = mapped.Tagging{At: "tags", Add: "TagResource", Remove: "UntagResource"}
 
-// alive is the Reading that does not find what is deleted.
+// alive is a Reading that returns NotFound for a deleted resource.
 func alive(_ context.Context, c *mapped.Call, described mapped.Doc) error {
 	if status := mapped.Text(described, "status"); status == "INACTIVE" || status == "DELETE_IN_PROGRESS" {
 		return direct.NotFound(c.Type, c.PhysicalID)

@@ -17,8 +17,8 @@ var serviceSettings = strings.Fields(`AvailabilityZoneRebalancing CapacityProvid
 	EnableECSManagedTags EnableExecuteCommand HealthCheckGracePeriodSeconds LoadBalancers Monitoring NetworkConfiguration PlacementConstraints
 	PlacementStrategies PlatformVersion PropagateTags ServiceConnectConfiguration ServiceRegistries TaskDefinition VolumeConfigurations VpcLatticeConfigurations`)
 
-// serviceDefaults are those of https://docs.aws.amazon.com/AmazonECS/latest/APIReference/API_UpdateService.html. A DesiredCount that is
-// removed stays: it is then left to scaling.
+// serviceDefaults has the values for removed properties. A removed DesiredCount keeps its value and is left to auto scaling.
+// https://docs.aws.amazon.com/AmazonECS/latest/APIReference/API_UpdateService.html
 var serviceDefaults = mapped.Doc{
 	"CapacityProviderStrategy": []any{}, "DeploymentConfiguration": mapped.Doc{}, "DeploymentController": mapped.Doc{"Type": "ECS"},
 	"EnableECSManagedTags": false, "EnableExecuteCommand": false, "HealthCheckGracePeriodSeconds": 0, "LoadBalancers": []any{}, "Monitoring": mapped.Doc{},
@@ -28,8 +28,8 @@ var serviceDefaults = mapped.Doc{
 
 type serviceCalls struct{ *mapped.Resource }
 
-// service is done when the scheduler has it, because an image that crashes would hold the stack for hours. It waits for the deployment
-// only with provider.WaitFull, which the planner chooses where the deploy depends on the result.
+// service finishes as soon as ECS accepts the request, because an image that crashes would block the stack for hours. It waits for the
+// deployment only with provider.WaitFull, which the planner chooses where the deploy depends on the result.
 func service() mapped.Kind {
 	r := serviceCalls{&mapped.Resource{
 		Type: "AWS::ECS::Service", Fixed: "Cluster Role SchedulingStrategy ServiceName", Create: "CreateService", Get: "DescribeServices", At: "services/0",
@@ -39,30 +39,35 @@ func service() mapped.Kind {
 		Unhandled: mapped.Unhandled("GatewayConnectors", "newer than the model of the API"),
 		Sending: func(_ context.Context, c *mapped.Call, in mapped.Doc) error {
 			delete(in, "ForceNewDeployment")
-			if in["clientToken"] = *c.AttemptToken(); c.Text("SchedulingStrategy") != "DAEMON" {
+			in["clientToken"] = *c.AttemptToken()
+			if c.Text("SchedulingStrategy") != "DAEMON" {
 				mapped.Default(in, "DesiredCount", 1)
 			}
 			return nil
 		},
 		Reading: func(ctx context.Context, c *mapped.Call, described mapped.Doc) error {
-			described["vpcLatticeConfigurations"], described["cluster"] = primary(described)["vpcLatticeConfigurations"], c.Known("Cluster")
+			described["vpcLatticeConfigurations"] = primary(described)["vpcLatticeConfigurations"]
+			described["cluster"] = c.Known("Cluster")
 			if !c.Asks("DesiredCount") {
-				delete(described, "desiredCount") // scaling is no drift
+				delete(described, "desiredCount") // Scaling is not drift.
 			}
 			return alive(ctx, c, described)
 		},
 	}}
 	k := r.Kind(mapped.Facet{Properties: append([]string{"ForceNewDeployment", "LaunchType"}, serviceSettings...), Created: true, Defaults: serviceDefaults, Put: r.put})
-	k.LookFirst, k.Deadline = true, 3*time.Hour
-	k.Find, k.Stable, k.Gone = r.find, r.level, direct.UntilNotFound(r.Read)
+	k.LookFirst = true
+	k.Deadline = 3 * time.Hour
+	k.Find = r.find
+	k.Stable = r.level
+	k.Gone = direct.UntilNotFound(r.Read)
 	k.Delete = func(ctx context.Context, c *mapped.Call) error {
-		// One that is "not active" may still be draining: Gone tells.
+		// A service that is "not active" may still be draining, which Gone checks.
 		return mapped.Absent(r.Do(ctx, c, "DeleteService", mapped.Doc{"force": true}))
 	}
 	return k
 }
 
-// serviceKey reads an ARN, which may name the cluster, or Cloud Control's ARN|cluster, which an import may bring.
+// serviceKey parses a service's ARN, which may include the cluster. It also accepts Cloud Control's "ARN|cluster" from an import.
 func serviceKey(id string) mapped.Doc {
 	arn, _, _ := strings.Cut(id, "|")
 	key := mapped.Doc{"service": path.Base(arn), "services": []any{path.Base(arn)}, "resourceArn": arn, "include": []any{"TAGS"}}
@@ -83,7 +88,7 @@ func (r serviceCalls) find(ctx context.Context, c *mapped.Call) (direct.Found, e
 	return direct.Found{ID: mapped.Text(described, "serviceArn"), Tags: tags}, err
 }
 
-// put sends what has changed, in one call, so that there is one deployment and the count that scaling has set stays.
+// put sends only the changes, in one call. That starts a single deployment and keeps the task count that auto scaling has set.
 func (r serviceCalls) put(ctx context.Context, c *mapped.Call) error {
 	moves := c.Changed("CapacityProviderStrategy")
 	if c.Changed("LaunchType") && !moves {
@@ -115,7 +120,8 @@ func deploymentConfiguration(c *mapped.Call) mapped.Doc {
 		"BakeTimeInMinutes": 0, "LifecycleHooks": []any{}, "MaximumPercent": 200, "MinimumHealthyPercent": 100, "Strategy": "ROLLING",
 	}
 	if c.Text("SchedulingStrategy") == "DAEMON" {
-		off["MaximumPercent"], off["MinimumHealthyPercent"] = 100, 0
+		off["MaximumPercent"] = 100
+		off["MinimumHealthyPercent"] = 0
 	}
 	maps.DeleteFunc(off, func(name string, _ any) bool {
 		return direct.Dig(c.Previous, "DeploymentConfiguration/"+name) == nil || !c.Undoing && name != "LifecycleHooks"
@@ -123,9 +129,9 @@ func deploymentConfiguration(c *mapped.Call) mapped.Doc {
 	return direct.Filled(c.Properties["DeploymentConfiguration"], off)
 }
 
-func deploymentWith(service any, member, value string) mapped.Doc {
+func deploymentWith(service any, field, value string) mapped.Doc {
 	for _, d := range mapped.List(service, "deployments") {
-		if mapped.Text(d, member) == value {
+		if mapped.Text(d, field) == value {
 			return mapped.Object(d, "")
 		}
 	}
@@ -134,7 +140,7 @@ func deploymentWith(service any, member, value string) mapped.Doc {
 
 func primary(service any) mapped.Doc { return deploymentWith(service, "status", "PRIMARY") }
 
-// level follows this operation's own deployment: after a rollback by the circuit breaker the service is steady, too.
+// level checks this operation's own deployment, because the service also becomes steady after a rollback by the circuit breaker.
 func (r serviceCalls) level(ctx context.Context, c *mapped.Call) (direct.Level, error) {
 	if c.Wait != provider.WaitFull {
 		return direct.Ready, nil

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
 )
 
-// taskDefinition is one revision: every change but that of tags registers the next.
+// taskDefinition is one revision. Any change other than tags registers a new revision.
 func taskDefinition() mapped.Kind {
 	r := &mapped.Resource{
 		Type: "AWS::ECS::TaskDefinition", Identity: direct.ByMark, Name: "Family", Create: "RegisterTaskDefinition", Get: "DescribeTaskDefinition",
@@ -21,9 +21,9 @@ func taskDefinition() mapped.Kind {
 		KeyOf:      func(string) mapped.Doc { return mapped.Doc{"include": []any{"TAGS"}} },
 		Attributes: mapped.Templates{"TaskDefinitionArn": "{id}"}, Tags: tagging,
 		Renames: direct.Renames{"ProxyConfiguration/ProxyConfigurationProperties": "properties"},
-		Reading: func(ctx context.Context, c *mapped.Call, answer mapped.Doc) error {
-			maps.Copy(answer, mapped.Object(answer, "taskDefinition", "tags"))
-			return alive(ctx, c, answer)
+		Reading: func(ctx context.Context, c *mapped.Call, response mapped.Doc) error {
+			maps.Copy(response, mapped.Object(response, "taskDefinition", "tags"))
+			return alive(ctx, c, response)
 		},
 	}
 	k := r.Kind()
