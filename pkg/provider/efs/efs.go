@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
 )
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	return mapped.Service("efs", []mapped.Refusal{
 		{Code: "FileSystemNotFound", Is: provider.KindNotFound},
@@ -21,14 +21,14 @@ func Service() direct.Set {
 		{Code: "FileSystemInUse", Is: provider.KindDependencyViolation},
 		{Code: "IncorrectFileSystemLifeCycleState", Is: provider.KindConflict},
 		{Code: "IncorrectMountTargetState", Is: provider.KindConflict},
-		// A token that is used again is refused: what it has made is looked for.
+		// EFS rejects a reused token, so the provider looks up the resource that the token created.
 		{Code: "FileSystemAlreadyExists", Is: provider.KindUnavailable},
 		{Code: "AccessPointAlreadyExists", Is: provider.KindUnavailable},
 	}, fileSystem(), mountTarget(), accessPoint())
 }
 
-// cycling adds the life cycle that all three have. before is the level of one that is not available yet.
-func cycling(r *mapped.Resource, before direct.Level, facets ...mapped.Facet) mapped.Kind {
+// withLifecycle builds a Kind that waits on LifeCycleState, which all three types have. before is the level until the resource is available.
+func withLifecycle(r *mapped.Resource, before direct.Level, facets ...mapped.Facet) mapped.Kind {
 	k := r.Kind(facets...)
 	k.Stable = func(ctx context.Context, c *mapped.Call) (direct.Level, error) {
 		described, err := r.Describe(ctx, c)
@@ -47,16 +47,17 @@ func cycling(r *mapped.Resource, before direct.Level, facets ...mapped.Facet) ma
 	return k
 }
 
-// item is the first of a list that has a value in a member.
-func item(list []any, member, value string) any {
-	if i := slices.IndexFunc(list, func(e any) bool { return mapped.Text(e, member) == value }); i >= 0 {
+// item returns the first item of a list whose field has the given value, or nil.
+func item(list []any, field, value string) any {
+	if i := slices.IndexFunc(list, func(e any) bool { return mapped.Text(e, field) == value }); i >= 0 {
 		return list[i]
 	}
 	return nil
 }
 
-// unlessLeaving is what Find answers for the holder of a token. One that is being deleted is outwaited: the token is free then.
-func unlessLeaving(described any, found direct.Found) (direct.Found, error) {
+// unlessDeleting returns Find's result for the resource that has a token. If that is being deleted, it waits, because the
+// delete frees the token.
+func unlessDeleting(described any, found direct.Found) (direct.Found, error) {
 	switch mapped.Text(described, "LifeCycleState") {
 	case "deleting":
 		return direct.Found{}, direct.ErrWait
@@ -70,7 +71,7 @@ func tagging(property string) mapped.Tagging {
 	return mapped.Tagging{Property: property, At: "Tags", Add: "TagResource", Remove: "UntagResource"}
 }
 
-// mountTarget has its subnet for a name. Nothing can mount the file system before it is available.
+// mountTarget is found by its subnet. It waits until the target is available, because the file system can't be mounted earlier.
 func mountTarget() mapped.Kind {
 	r := &mapped.Resource{
 		Type: "AWS::EFS::MountTarget", Fixed: "FileSystemId IpAddress IpAddressType Ipv6Address SubnetId",
@@ -80,7 +81,7 @@ func mountTarget() mapped.Kind {
 	r.Reading = func(ctx context.Context, c *mapped.Call, described mapped.Doc) error {
 		return r.Also(ctx, c, described, "SecurityGroups", "DescribeMountTargetSecurityGroups", "SecurityGroups")
 	}
-	k := cycling(r, direct.Usable, r.Update("ModifyMountTargetSecurityGroups", "SecurityGroups", nil))
+	k := withLifecycle(r, direct.Usable, r.Update("ModifyMountTargetSecurityGroups", "SecurityGroups", nil))
 	k.LookFirst = true
 	k.Find = func(ctx context.Context, c *mapped.Call) (direct.Found, error) {
 		out, err := r.Ask(ctx, c, r.Get, c.Given("FileSystemId"))
@@ -104,17 +105,19 @@ func accessPoint() mapped.Kind {
 			return nil
 		},
 	}
-	k := cycling(r, direct.NotYet)
-	// The list takes the file system or the access point, not both.
+	k := withLifecycle(r, direct.NotYet)
+	// DescribeAccessPoints accepts the ID of the file system or of the access point, but not both.
 	listing := *r
-	listing.List, listing.Items, listing.Key = r.Get, "AccessPoints", mapped.Templates{"FileSystemId": "{FileSystemId}"}
+	listing.List = r.Get
+	listing.Items = "AccessPoints"
+	listing.Key = mapped.Templates{"FileSystemId": "{FileSystemId}"}
 	k.NeedsMark = true
 	k.Find = func(ctx context.Context, c *mapped.Call) (direct.Found, error) {
 		all, err := listing.Listed(ctx, c)
 		for _, point := range all {
-			// A token of the template's is a name, which another access point may have.
+			// A ClientToken in the template acts like a custom name, which another access point may already have.
 			if tags := direct.TagsOf(point["Tags"]); tags[direct.MarkKey] == c.Mark() || c.Has("ClientToken") && point["ClientToken"] == c.Text("ClientToken") {
-				return unlessLeaving(point, direct.Found{ID: mapped.Text(point, "AccessPointId"), Tags: tags})
+				return unlessDeleting(point, direct.Found{ID: mapped.Text(point, "AccessPointId"), Tags: tags})
 			}
 		}
 		return direct.Found{}, err

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
 )
 
-// fileSystem has the mark for its creation token, which is free again when it is deleted.
+// fileSystem uses the mark as its creation token. The token can be reused once the file system is deleted.
 func fileSystem() mapped.Kind {
 	r := &mapped.Resource{
 		Type: "AWS::EFS::FileSystem", Identity: direct.ByToken, Fixed: "AvailabilityZoneName Encrypted KmsKeyId PerformanceMode",
@@ -35,7 +35,7 @@ func fileSystem() mapped.Kind {
 		return err
 	}
 	throughput := []string{"ProvisionedThroughputInMibps", "ThroughputMode"}
-	k := cycling(r, direct.NotYet,
+	k := withLifecycle(r, direct.NotYet,
 		mapped.Facet{Properties: throughput, Created: true, Settle: true, Defaults: mapped.Doc{"ThroughputMode": "bursting"}, Put: func(ctx context.Context, c *mapped.Call) error {
 			// The service refuses an update that changes nothing.
 			live, err := r.Describe(ctx, c)
@@ -63,7 +63,7 @@ func fileSystem() mapped.Kind {
 			return direct.Found{}, err
 		}
 		own := item(mapped.List(out, "FileSystems"), "CreationToken", c.Mark())
-		return unlessLeaving(own, direct.Found{ID: mapped.Text(own, "FileSystemId")})
+		return unlessDeleting(own, direct.Found{ID: mapped.Text(own, "FileSystemId")})
 	}
 	return k
 }
