@@ -11,14 +11,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// cache is what clusters and replication groups differ in. Both take no call, not even on their tags, until they are available, and
-// have no endpoint before.
+// cache describes a cache cluster or a replication group for their shared provider. Until they are available, both reject all calls, even
+// tagging, and have no endpoint.
 type cache struct {
 	typeName, resource string
 	// name and groups are the properties with its name and its security groups.
 	name, groups string
 	fixed        []string
-	// changes are the properties of each modification: the service takes these groups only one after the other.
+	// changes groups the properties by modification call, because ElastiCache accepts only one of these groups at a time.
 	changes   [][]string
 	unhandled map[string]string
 
@@ -29,10 +29,10 @@ type cache struct {
 	read func(ctx context.Context, c *call) (status string, live direct.Live, err error)
 }
 
-// sharedSettings are modified alike in both.
+// sharedSettings are modified the same way in both types.
 var sharedSettings = strings.Fields("AutoMinorVersionUpgrade NotificationTopicArn PreferredMaintenanceWindow SnapshotRetentionLimit SnapshotWindow")
 
-// defaults are what removed properties become; versions and windows stay as they are.
+// defaults has the values for removed properties. Versions and windows keep their values.
 var defaults = map[string]any{"AutoMinorVersionUpgrade": true, "AutomaticFailoverEnabled": false, "MultiAZEnabled": false, "SnapshotRetentionLimit": 0}
 
 const available = "available"
@@ -46,9 +46,9 @@ func (k cache) kind() kind {
 		{Properties: []string{"CacheParameterGroupName", k.groups}, Created: true, Put: k.declineRemoved},
 		tags(k.resource),
 	}
-	facets[1].Put = k.atRest(facets[1].Put)
+	facets[1].Put = k.whenIdle(facets[1].Put)
 	for _, names := range k.changes {
-		facets = append(facets, facet{Properties: names, Created: true, Defaults: defaults, Put: k.atRest(func(ctx context.Context, c *call) error {
+		facets = append(facets, facet{Properties: names, Created: true, Defaults: defaults, Put: k.whenIdle(func(ctx context.Context, c *call) error {
 			values := c.Changes(names...)
 			if topic := "NotificationTopicArn"; slices.Contains(names, topic) && c.Changed(topic) {
 				values["NotificationTopicStatus"] = map[bool]string{true: "active", false: "inactive"}[c.Has(topic)]
@@ -93,16 +93,16 @@ func (k cache) kind() kind {
 				return live, err
 			}
 			if status == available {
-				// One that has become busy since is refused as such, or as not found.
+				// If the cache has become busy since it was described, listing its tags fails with a conflict or NotFound.
 				if live, err = withTags(ctx, c, k.resource, live); !errorKinds.IsKind(err, provider.KindNotFound) && !errorKinds.IsKind(err, provider.KindConflict) {
 					return live, err
 				}
 			}
-			live.Properties["Tags"] = c.Known("Tags") // they can't be asked for, and their absence would be drift
+			live.Properties["Tags"] = c.Known("Tags") // The tags can't be read now, and omitting them would look like drift.
 			return live, nil
 		},
 		Snapshots: true,
-		Delete: k.atRest(func(ctx context.Context, c *call) error {
+		Delete: k.whenIdle(func(ctx context.Context, c *call) error {
 			if c.FinalSnapshot == "" {
 				return k.remove(ctx, c, nil)
 			}
@@ -128,7 +128,7 @@ func keepUpgrade(c *call, values map[string]any) {
 	}
 }
 
-// declineRemoved leaves it to Cloud Control to find the default groups.
+// declineRemoved hands the removal of the parameter group or the security groups to Cloud Control, which finds the default ones.
 func (k cache) declineRemoved(_ context.Context, c *call) error {
 	if c.Removed("CacheParameterGroupName") || c.Emptied(k.groups) {
 		return direct.HandOver("the groups of a cache can't be taken away: name the default ones")
@@ -136,8 +136,9 @@ func (k cache) declineRemoved(_ context.Context, c *call) error {
 	return nil
 }
 
-// atRest is a step that waits until nothing else goes on. A group is called available while a snapshot of a member is taken, too.
-func (k cache) atRest(step func(context.Context, *call) error) func(context.Context, *call) error {
+// whenIdle wraps a step so that it waits until the cache is idle. It also checks the step's error, because a replication group is reported as
+// available during a snapshot of one of its clusters.
+func (k cache) whenIdle(step func(context.Context, *call) error) func(context.Context, *call) error {
 	return func(ctx context.Context, c *call) error {
 		status, _, err := k.describe(ctx, c)
 		if err != nil || status != available && !failed(status) {

@@ -41,9 +41,11 @@ func describeCluster(ctx context.Context, c *call) (string, direct.Live, error) 
 	if n := cluster.NotificationConfiguration; n != nil && aws.ToString(n.TopicStatus) == "inactive" {
 		cluster.NotificationConfiguration = nil
 	}
-	attribute, endpoint := "RedisEndpoint", "CacheNodes/0/Endpoint"
+	attribute := "RedisEndpoint"
+	endpoint := "CacheNodes/0/Endpoint"
 	if aws.ToString(cluster.Engine) == "memcached" {
-		attribute, endpoint = "ConfigurationEndpoint", "ConfigurationEndpoint"
+		attribute = "ConfigurationEndpoint"
+		endpoint = "ConfigurationEndpoint"
 	}
 	return aws.ToString(cluster.CacheClusterStatus), direct.View{
 		Properties: map[string]string{

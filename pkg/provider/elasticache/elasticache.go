@@ -20,12 +20,12 @@ type (
 	facet = direct.Facet[*elasticache.Client]
 )
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	return direct.NewService("elasticache", elasticache.NewFromConfig, errorKinds, subnetGroup(), cacheCluster(), replicationGroup())
 }
 
-// errorKinds are the service's own codes.
+// errorKinds classifies the service's own error codes.
 // https://docs.aws.amazon.com/AmazonElastiCache/latest/APIReference/API_CreateCacheCluster.html#API_CreateCacheCluster_Errors
 var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindNotFound:            "CacheClusterNotFound ReplicationGroupNotFoundFault CacheSubnetGroupNotFoundFault",
@@ -59,7 +59,7 @@ func withTags(ctx context.Context, c *call, resource string, live direct.Live) (
 	return live, err
 }
 
-// done is the error of a change, which the service refuses when it is made twice.
+// done returns the error of a change, unless it only says that the change was already made.
 func done[Out any](_ Out, err error) error {
 	if awscall.Code(err) == "TagNotFound" || direct.Says(err, "No modifications were requested") {
 		return nil

@@ -37,7 +37,7 @@ func replicationGroup() kind {
 				if err != nil {
 					return err
 				}
-				// A group without shards has to be told of which member its first snapshots are taken.
+				// With cluster mode disabled, enabling snapshots requires naming the cluster to take them from.
 				if !aws.ToBool(g.ClusterEnabled) && g.SnapshottingClusterId == nil && len(g.MemberClusters) > 0 {
 					in.SnapshottingClusterId = &g.MemberClusters[len(g.MemberClusters)-1]
 				}
@@ -89,7 +89,9 @@ func readGroup(ctx context.Context, c *call) (string, direct.Live, error) {
 	if err != nil {
 		return "", direct.Live{}, err
 	}
-	status, live, names := aws.ToString(g.Status), groupModel(c, g), slices.Collect(maps.Keys(ofMembers))
+	status := aws.ToString(g.Status)
+	live := groupModel(c, g)
+	names := slices.Collect(maps.Keys(ofMembers))
 	c.Skips(names...) // Only those that remain without a value count as unread.
 	if len(g.MemberClusters) == 0 || !c.AsksAny(names...) {
 		return status, live, nil
@@ -112,10 +114,12 @@ func readGroup(ctx context.Context, c *call) (string, direct.Live, error) {
 }
 
 func groupModel(c *call, g *types.ReplicationGroup) direct.Live {
-	tree, readers := direct.Tree(g), map[string]any{}
-	for name, member := range map[string]string{"Addresses": "Address", "Ports": "Port"} {
-		list := direct.Texts(direct.Dig(tree, "NodeGroups/0/NodeGroupMembers/*/ReadEndpoint/"+member))
-		readers[name], readers[name+"List"] = "["+strings.Join(list, ", ")+"]", append([]string{}, list...)
+	tree := direct.Tree(g)
+	readers := map[string]any{}
+	for name, field := range map[string]string{"Addresses": "Address", "Ports": "Port"} {
+		list := direct.Texts(direct.Dig(tree, "NodeGroups/0/NodeGroupMembers/*/ReadEndpoint/"+field))
+		readers[name] = "[" + strings.Join(list, ", ") + "]"
+		readers[name+"List"] = append([]string{}, list...)
 	}
 	return groupView.Of(c.Type, tree, map[string]any{
 		"ReadEndPoint": readers, "NumCacheClusters": len(g.MemberClusters), "DataTieringEnabled": g.DataTiering == types.DataTieringStatusEnabled,
