@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// attributes is the facet of a list of keys and values. put sends values, which has them as Attributes. A removed attribute keeps
-// its value, as in CloudFormation.
+// attributes builds the facet for a list of load balancing attributes. put gets them in values["Attributes"]. A removed attribute keeps its
+// value, as in CloudFormation.
 func attributes(property string, put func(ctx context.Context, c *call, values map[string]any) error) facet {
 	return facet{Properties: []string{property}, Put: func(ctx context.Context, c *call) error {
 		want := direct.TagsOf(c.Properties[property])
@@ -27,17 +27,18 @@ func attributes(property string, put func(ctx context.Context, c *call, values m
 func revertAttributes(c *call, property string, want map[string]string) {
 	for key := range direct.TagsOf(c.Previous[property]) {
 		// A target group rejects an empty value, so an attribute without a default keeps its value there.
-		standard := resourcetype.AttributeDefault(c.Type, c.Properties, key)
-		if _, stays := want[key]; !stays && (standard != "" || property != "TargetGroupAttributes") {
-			want[key] = standard
+		defaultValue := resourcetype.AttributeDefault(c.Type, c.Properties, key)
+		if _, stays := want[key]; !stays && (defaultValue != "" || property != "TargetGroupAttributes") {
+			want[key] = defaultValue
 		}
 	}
 	delete(want, "secondary_ips.auto_assigned.per_subnet") // It can't be decreased.
 }
 
-// readAttributes adds those of an answer that the template gives, and those that are not at their defaults.
-func readAttributes(c *call, live direct.Live, property string, answer any) {
-	all, given := direct.TagsOf(direct.Tree(answer)["Attributes"]), direct.TagsOf(c.Known(property))
+// readAttributes copies the attributes from a response that the template sets or that differ from their defaults.
+func readAttributes(c *call, live direct.Live, property string, response any) {
+	all := direct.TagsOf(direct.Tree(response)["Attributes"])
+	given := direct.TagsOf(c.Known(property))
 	maps.DeleteFunc(all, func(key, value string) bool {
 		_, stated := given[key]
 		return !stated && value == resourcetype.AttributeDefault(c.Type, live.Properties, key)

@@ -19,12 +19,12 @@ type (
 	facet = direct.Facet[*elb.Client]
 )
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	return direct.NewService("elasticloadbalancing", elb.NewFromConfig, errorKinds, loadBalancer(), targetGroup(), listener(), listenerRule(), listenerCertificate())
 }
 
-// errorKinds are the service's own codes.
+// errorKinds classifies the service's own error codes.
 // https://docs.aws.amazon.com/elasticloadbalancing/latest/APIReference/API_CreateListener.html#API_CreateListener_Errors
 var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindNotFound:      "LoadBalancerNotFound TargetGroupNotFound ListenerNotFound RuleNotFound",
@@ -46,7 +46,7 @@ func tags() facet {
 		})
 }
 
-// found is the resource with an ARN, with its tags.
+// found reads the tags of the resource with an ARN, and returns Find's result.
 func found(ctx context.Context, c *call, arn *string) (direct.Found, error) {
 	out, err := c.Client.DescribeTags(ctx, &elb.DescribeTagsInput{ResourceArns: []string{*arn}})
 	if err != nil {
@@ -61,5 +61,5 @@ func withTags(ctx context.Context, c *call, live direct.Live) (direct.Live, erro
 	return live, err
 }
 
-// resourceOf is what an ARN ends with: "targetgroup/name/id".
+// resourceOf returns the last part of an ARN, such as "targetgroup/name/id".
 func resourceOf(arn string) string { return arn[strings.LastIndexByte(arn, ':')+1:] }

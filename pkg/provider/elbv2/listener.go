@@ -16,7 +16,7 @@ import (
 
 var listening = strings.Fields("AlpnPolicy Certificates DefaultActions MutualAuthentication Port Protocol SslPolicy")
 
-// listener has its port for a name.
+// listener is found by its port, which is unique in a load balancer.
 func listener() kind {
 	return kind{
 		Type: "AWS::ElasticLoadBalancingV2::Listener", Identity: direct.ByName, LookFirst: true, CreateOnly: []string{"LoadBalancerArn"},
@@ -32,7 +32,7 @@ func listener() kind {
 			all, err := awscall.All(ctx, elb.NewDescribeListenersPaginator(c.Client, &elb.DescribeListenersInput{LoadBalancerArn: new(c.Text("LoadBalancerArn"))}),
 				func(out *elb.DescribeListenersOutput) []types.Listener { return out.Listeners })
 			for _, l := range all {
-				if l.Port == nil || fmt.Sprint(*l.Port) == c.Text("Port") { // that of a gateway has none
+				if l.Port == nil || fmt.Sprint(*l.Port) == c.Text("Port") { // A Gateway Load Balancer's listener has no port.
 					return found(ctx, c, l.ListenerArn)
 				}
 			}
@@ -49,17 +49,17 @@ func listener() kind {
 	}
 }
 
-// putListener sends only what has changed, so that it leaves the actions that a blue/green deployment has switched. Another protocol
-// needs its TLS settings again, or takes them away. In a rollback, a setting of TLS that was added gets its default.
+// putListener sends only the changes, so that it keeps the actions that a blue/green deployment has switched. A change of protocol either
+// requires the TLS settings again or removes them. A rollback resets a TLS setting that the update added.
 func putListener(ctx context.Context, c *call) error {
 	values := c.Changes(listening...)
 	if c.Changed("Protocol") {
 		maps.Copy(values, c.Given("AlpnPolicy", "Certificates", "MutualAuthentication", "SslPolicy"))
 	}
 	if protocol := c.Text("Protocol"); protocol == "HTTPS" || protocol == "TLS" {
-		for name, standard := range map[string]any{"AlpnPolicy": []any{"None"}, "MutualAuthentication": map[string]any{"Mode": "off"}} {
+		for name, defaultValue := range map[string]any{"AlpnPolicy": []any{"None"}, "MutualAuthentication": map[string]any{"Mode": "off"}} {
 			if c.Removed(name) {
-				values[name] = standard
+				values[name] = defaultValue
 			}
 		}
 	}

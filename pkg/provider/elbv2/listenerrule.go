@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// listenerRule has its priority for a name.
+// listenerRule is found by its priority, which is unique in a listener.
 func listenerRule() kind {
 	return kind{
 		Type: "AWS::ElasticLoadBalancingV2::ListenerRule", Identity: direct.ByName, LookFirst: true, CreateOnly: []string{"ListenerArn"},
@@ -48,7 +48,8 @@ func listenerRule() kind {
 					values["Conditions"] = c.Properties["Conditions"]
 				}
 				if c.Changed("Transforms") && direct.Dig(values, "Transforms/0") == nil {
-					values["Transforms"], values["ResetTransforms"] = nil, true
+					values["Transforms"] = nil
+					values["ResetTransforms"] = true
 				}
 				return direct.Err(direct.Submit(ctx, c.Client.ModifyRule, &elb.ModifyRuleInput{RuleArn: &c.PhysicalID}, values, nil))
 			}},

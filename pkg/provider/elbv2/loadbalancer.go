@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// loadBalancer takes listeners at once and traffic after minutes. It may fail until then, so that the default waits for it.
+// loadBalancer waits by default until provisioning ends, which takes minutes and can fail. Listeners can be added immediately.
 func loadBalancer() kind {
 	const privateLink = "EnforceSecurityGroupInboundRulesOnPrivateLinkTraffic"
 	const id = "LoadBalancerArn"
@@ -64,7 +64,8 @@ func loadBalancer() kind {
 	}
 }
 
-// declineNoGroups: the service refuses an empty list for an application load balancer.
+// declineNoGroups hands the removal of all security groups to Cloud Control, because the API rejects an empty list for an
+// Application Load Balancer.
 func declineNoGroups(_ context.Context, c *call) error {
 	if c.Emptied("SecurityGroups") && cmp.Or(c.Text("Type"), "application") == "application" {
 		return direct.HandOver("SecurityGroups can't be taken away: name the VPC's default group")
@@ -98,7 +99,7 @@ func readLoadBalancer(ctx context.Context, c *call) (direct.Live, error) {
 		mappings = append(mappings, direct.Filled(direct.Dig(direct.Tree(zone), "LoadBalancerAddresses/0"), map[string]any{"SubnetId": zone.SubnetId}))
 	}
 	live := loadBalancerView.Of(c.Type, b, map[string]any{"SubnetMappings": mappings, "FullName": strings.TrimPrefix(resourceOf(c.PhysicalID), "loadbalancer/")})
-	// The service takes one of the two.
+	// The API accepts either Subnets or SubnetMappings, so only one is reported.
 	if c.Known("SubnetMappings") == nil {
 		delete(live.Properties, "SubnetMappings")
 	} else {

@@ -62,7 +62,7 @@ func defaultHealthCheckPort(c *call) string {
 	return "traffic-port"
 }
 
-// putTargets takes the former ones out first: a group of functions has room for one.
+// putTargets deregisters the old targets first, because a Lambda target group can have only one target.
 func putTargets(ctx context.Context, c *call) error {
 	key := func(target any) string {
 		return direct.Text(direct.Dig(target, "Id")) + " " + cmp.Or(direct.Text(direct.Dig(target, "Port")), c.Text("Port"))
@@ -78,7 +78,7 @@ func putTargets(ctx context.Context, c *call) error {
 			continue
 		}
 		in := elb.DeregisterTargetsInput{TargetGroupArn: &c.PhysicalID}
-		// One that does not exist any more is refused, with all others of the call.
+		// Each target has its own call, because one that no longer exists would fail the whole call.
 		if _, err := direct.Submit(ctx, c.Client.DeregisterTargets, &in, map[string]any{"Targets": []any{target}}, nil); err != nil && awscall.Code(err) != "InvalidTarget" {
 			return err
 		}
@@ -100,7 +100,7 @@ func readTargetGroup(ctx context.Context, c *call) (direct.Live, error) {
 		return direct.Live{}, cmp.Or(err, direct.NotFound("target group", c.PhysicalID))
 	}
 	var targets []*types.TargetDescription
-	// Where the template names none, they are those of a service or of a group of instances.
+	// If the template names no targets, the live ones belong to an ECS service or an Auto Scaling group.
 	if c.Known("Targets") != nil {
 		health, err := c.Client.DescribeTargetHealth(ctx, &elb.DescribeTargetHealthInput{TargetGroupArn: &c.PhysicalID})
 		if err != nil {
