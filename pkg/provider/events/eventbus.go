@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// busProperties are those that one UpdateEventBus sets all of.
+// busProperties are all set by one UpdateEventBus call.
 // https://docs.aws.amazon.com/eventbridge/latest/APIReference/API_UpdateEventBus.html
 var busProperties = []string{"DeadLetterConfig", "Description", "KmsKeyIdentifier", "LogConfig"}
 
@@ -50,7 +50,7 @@ func busARN(c *call) *string {
 func putPolicy(ctx context.Context, c *call) error {
 	if !c.Has("Policy") {
 		_, err := c.Client.RemovePermission(ctx, &eventbridge.RemovePermissionInput{EventBusName: &c.PhysicalID, RemoveAllPermissions: true})
-		if errorKinds.IsKind(err, provider.KindNotFound) { // the policy, or the bus
+		if errorKinds.IsKind(err, provider.KindNotFound) { // Either the policy or the bus is missing.
 			_, err = c.Client.DescribeEventBus(ctx, &eventbridge.DescribeEventBusInput{Name: &c.PhysicalID})
 		}
 		return err
@@ -63,7 +63,7 @@ func putPolicy(ctx context.Context, c *call) error {
 	return err
 }
 
-// readBus tells of the policy only where the record does: AWS::Events::EventBusPolicy adds to it, too.
+// readBus reports the policy only if the template or the state has one, because AWS::Events::EventBusPolicy also adds statements to it.
 func readBus(ctx context.Context, c *call) (direct.Live, error) {
 	out, err := c.Client.DescribeEventBus(ctx, &eventbridge.DescribeEventBusInput{Name: &c.PhysicalID})
 	if err != nil {

@@ -13,12 +13,12 @@ import (
 
 type call = direct.Call[*eventbridge.Client]
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	return direct.NewService("events", eventbridge.NewFromConfig, errorKinds, rule(), eventBus())
 }
 
-// errorKinds are the service's own codes.
+// errorKinds classifies the service's own error codes.
 // https://docs.aws.amazon.com/eventbridge/latest/APIReference/API_PutRule.html#API_PutRule_Errors
 var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindInvalid:  "InvalidEventPatternException ManagedRuleException OperationDisabledException PolicyLengthExceededException",

@@ -14,17 +14,17 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// ruleProperties are those that one PutRule sets all of: what it is not given, the rule no longer has.
+// ruleProperties are all set by one PutRule call, which clears omitted fields.
 // https://docs.aws.amazon.com/eventbridge/latest/APIReference/API_PutRule.html
 var ruleProperties = []string{"Description", "EventPattern", "RoleArn", "ScheduleExpression", "State"}
 
-// targetNames are the parts of a target that the API calls otherwise.
+// targetNames lists the fields of a target that the API names differently.
 var targetNames = direct.Renames{
 	"Targets/*/EcsParameters/PlacementStrategies": "PlacementStrategy",
 	"Targets/*/EcsParameters/TagList":             "Tags",
 }
 
-// rule's id is its ARN.
+// rule uses its ARN as its physical ID.
 func rule() direct.Kind[*eventbridge.Client] {
 	return direct.Kind[*eventbridge.Client]{
 		Type: "AWS::Events::Rule", Identity: direct.ByName, LookFirst: true,
@@ -61,7 +61,7 @@ func rule() direct.Kind[*eventbridge.Client] {
 	}
 }
 
-// ruleName takes the bus, nil for the default one, and the name out of an ARN: arn:…:rule/name, arn:…:rule/bus/name.
+// ruleName extracts the bus and the name from "arn:…:rule/name" or "arn:…:rule/bus/name". bus is nil for the default bus.
 func ruleName(c *call) (bus, name *string) {
 	id := c.PhysicalID
 	if _, path, ok := strings.Cut(id, ":rule/"); ok {
@@ -72,7 +72,7 @@ func ruleName(c *call) (bus, name *string) {
 		}
 		return bus, &id
 	}
-	if head, tail, ok := strings.Cut(id, "|"); ok { // CloudFormation's own id
+	if head, tail, ok := strings.Cut(id, "|"); ok { // CloudFormation's own ID
 		return &head, &tail
 	}
 	if text := direct.Text(c.Known("EventBusName")); text != "" {
@@ -87,7 +87,7 @@ func putRule(ctx context.Context, c *call) error {
 		return err
 	}
 	in.EventBusName, in.Name = ruleName(c)
-	// The call would make a rule that is gone anew.
+	// The read comes first, because PutRule would recreate a deleted rule.
 	if _, err := c.Client.DescribeRule(ctx, &eventbridge.DescribeRuleInput{EventBusName: in.EventBusName, Name: in.Name}); err != nil {
 		return err
 	}
@@ -95,7 +95,7 @@ func putRule(ctx context.Context, c *call) error {
 	return err
 }
 
-// targetIDs are the ids of a template's targets.
+// targetIDs are the IDs of a template's targets.
 func targetIDs(v any) []string {
 	var ids []string
 	list, _ := v.([]any)
@@ -177,7 +177,7 @@ func deleteRule(ctx context.Context, c *call) error {
 	}
 	left, listErr := listTargets(ctx, c)
 	if listErr != nil || len(left) == 0 {
-		return err // it is something else
+		return err // The error has another cause.
 	}
 	ids = nil
 	for _, t := range left {

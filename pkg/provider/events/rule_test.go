@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-func TestEveryMemberOfATargetIsSentAndReadBack(t *testing.T) {
+func TestEveryFieldOfATargetIsSentAndReadBack(t *testing.T) {
 	typ, _ := schema.Lookup("AWS::Events::Rule")
 	given := map[string]any{"Targets": providertest.Sample(typ, "Targets")}
 	var in eventbridge.PutTargetsInput
@@ -37,7 +37,8 @@ func TestARulesNameIsTakenOutOfItsID(t *testing.T) {
 		{"tick", map[string]any{"EventBusName": "shop"}, "shop", "tick"},
 	} {
 		r := &call{}
-		r.PhysicalID, r.Previous = c.id, c.recorded
+		r.PhysicalID = c.id
+		r.Previous = c.recorded
 		bus, name := ruleName(r)
 		got := ""
 		if bus != nil {
