@@ -16,7 +16,7 @@ type (
 	doc  = mapped.Doc
 )
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	return mapped.Service("firehose", []mapped.Refusal{
 		{Code: "ResourceInUseException", Of: "Create", Is: provider.KindAlreadyExists},
@@ -50,11 +50,12 @@ func deliveryStream() mapped.Kind {
 		mapped.Facet{Properties: strings.Fields(destinations), Created: true, Put: r.putDestination},
 		mapped.Facet{Properties: []string{encryption}, Created: true, Put: r.putEncryption},
 	)
-	k.Stable, k.Gone = r.stable, r.gone
+	k.Stable = r.stable
+	k.Gone = r.gone
 	return k
 }
 
-// stable: the default waits, as the creation and the encryption can fail and a subscription tries the stream out. --no-wait does not.
+// stable waits for the stream except with --no-wait, because creating or encrypting it can fail, and a subscription sends it a test message.
 func (r stream) stable(ctx context.Context, c *call) (direct.Level, error) {
 	s, err := r.Describe(ctx, c)
 	switch state, keyed := mapped.Text(s, "DeliveryStreamStatus"), mapped.Text(s, encrypted+"/Status"); {
@@ -107,8 +108,8 @@ func (r stream) putDestination(ctx context.Context, c *call) error {
 	return r.Do(ctx, c, "UpdateDestination", in)
 }
 
-// update is a destination as UpdateDestination takes it. The service merges it with what is there, so a removed setting keeps its value,
-// as in CloudFormation. In a rollback, before is what the failed update has set, and the settings that it added get their defaults.
+// update converts a destination for UpdateDestination. The service merges it with the current configuration, so a removed setting keeps its
+// value, as in CloudFormation. In a rollback, before is what the failed update has set, and the settings that it added get their defaults.
 // https://docs.aws.amazon.com/firehose/latest/APIReference/API_UpdateDestination.html
 func update(before, now doc) doc {
 	off := doc{"Enabled": false}
@@ -127,7 +128,8 @@ func update(before, now doc) doc {
 	}
 	for name, called := range map[string]string{"S3Configuration": "S3Update", "S3BackupConfiguration": "S3BackupUpdate"} {
 		if now[name] != nil {
-			now[name], now[called] = nil, update(mapped.Object(before, name), mapped.Object(now, name))
+			now[called] = update(mapped.Object(before, name), mapped.Object(now, name))
+			now[name] = nil
 		}
 	}
 	return now
@@ -142,7 +144,7 @@ func reading(_ context.Context, c *call, s doc) error {
 			s[strings.TrimSuffix(name, "Description")+"Configuration"] = part
 		}
 	}
-	// A bucket is described in both ways.
+	// Firehose describes an S3 destination in both forms.
 	if c.Known("S3DestinationConfiguration") != nil && !c.Has("ExtendedS3DestinationConfiguration") {
 		delete(s, "ExtendedS3DestinationConfiguration")
 	} else {
