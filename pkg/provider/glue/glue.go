@@ -19,7 +19,7 @@ type (
 	doc  = mapped.Doc
 )
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	return mapped.Service("glue", []mapped.Refusal{
 		{Code: "EntityNotFoundException", Is: provider.KindNotFound},
@@ -39,7 +39,8 @@ func database() mapped.Kind {
 		},
 		Reading: func(_ context.Context, c *call, d doc) error {
 			respell(d, direct.Filled(c.Known("DatabaseInput"), doc{"Name": c.PhysicalID}))
-			d["DatabaseInput"], d["DatabaseName"] = maps.Clone(d), d["Name"]
+			d["DatabaseInput"] = maps.Clone(d)
+			d["DatabaseName"] = d["Name"]
 			return nil
 		},
 	}
@@ -63,7 +64,7 @@ func table() mapped.Kind {
 			return nil
 		},
 	}
-	// UpdateTable has a Name beside the definition for Iceberg tables only.
+	// UpdateTable accepts a top-level Name only for Iceberg tables.
 	updating := *r
 	updating.KeyOf = nil
 	return r.Kind(updating.Update("UpdateTable", "TableInput", nil))
@@ -74,12 +75,12 @@ func tableName(id string) string {
 	return name
 }
 
-// nameInside writes the name into the definition, where the service looks for it. An update under another name than the standing one would
-// overwrite what has that name.
-func nameInside(in doc, definition, property, standing string) error {
+// nameInside moves the name into the definition, where the API expects it. It rejects an update that changes the current name, because that
+// would overwrite the resource with the new name.
+func nameInside(in doc, definition, property, current string) error {
 	inner := mapped.Object(in, definition)
-	mapped.Default(inner, "Name", cmp.Or(standing, mapped.Text(in, property)))
-	if standing != "" && !strings.EqualFold(standing, mapped.Text(inner, "Name")) {
+	mapped.Default(inner, "Name", cmp.Or(current, mapped.Text(in, property)))
+	if current != "" && !strings.EqualFold(current, mapped.Text(inner, "Name")) {
 		return &provider.Error{Kind: provider.KindImmutable, Code: "NotUpdatable", Message: definition + ".Name can't be changed in place"}
 	}
 	in[definition] = inner
@@ -87,8 +88,8 @@ func nameInside(in doc, definition, property, standing string) error {
 	return nil
 }
 
-// respell writes the names in a description as the template does. The catalog folds them to lower case, and what a create without an
-// answer has made is known by its properties alone.
+// respell restores the template's spelling of the names in a description. The catalog converts names to lowercase, which would keep a create
+// with a lost response from recognizing its resource by its properties.
 // https://docs.aws.amazon.com/glue/latest/webapi/API_TableInput.html
 func respell(live, given any) {
 	switch live := live.(type) {
