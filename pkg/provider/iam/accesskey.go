@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// accessKey tells its secret once, in the answer to the create. No handle may hold that, so it stays in this process until the create has ended.
+// accessKey keeps the secret in memory until the create ends. IAM returns it only in the create's response, and a handle must not contain it.
 func accessKey() direct.Kind[*iam.Client] {
 	var secrets sync.Map
 	return direct.Kind[*iam.Client]{
@@ -41,11 +41,11 @@ func accessKey() direct.Kind[*iam.Client] {
 			if !c.Creating() {
 				return readKey(ctx, c)
 			}
-			told, ok := secrets.LoadAndDelete(c.PhysicalID)
+			secretKey, ok := secrets.LoadAndDelete(c.PhysicalID)
 			if !ok {
 				return direct.Live{}, secretLost("the creation was interrupted, and the secret of the key is lost: repeat the command")
 			}
-			return liveKey(c, keyStatus(c), told), nil
+			return liveKey(c, keyStatus(c), secretKey), nil
 		},
 		Delete: func(ctx context.Context, c *call) error {
 			secrets.Delete(c.PhysicalID)
@@ -54,7 +54,7 @@ func accessKey() direct.Kind[*iam.Client] {
 	}
 }
 
-// keyOwner is never nil: without a name the calls are about the caller's own keys.
+// keyOwner returns the user name. It never returns nil, because IAM would then act on the caller's own keys.
 func keyOwner(c *call) *string { return new(direct.Text(c.Known("UserName"))) }
 
 func keyStatus(c *call) types.StatusType {
@@ -65,8 +65,8 @@ func secretLost(message string) error {
 	return &provider.Error{Kind: provider.KindFailed, Code: "SecretLost", Message: message}
 }
 
-// suspectKeys lets a create be made again only for a user without keys. Nothing on a key tells who has made it: a second one would leave the
-// first behind unnoticed, and a deletion might lock somebody out.
+// suspectKeys allows a create to be retried only if the user has no keys, because nothing shows who created a key. Creating a second key would
+// leave the first one unnoticed, and deleting the first might lock somebody out.
 func suspectKeys(ctx context.Context, c *call) (direct.Found, error) {
 	out, err := c.Client.ListAccessKeys(ctx, &iam.ListAccessKeysInput{UserName: keyOwner(c)})
 	if err != nil || len(out.AccessKeyMetadata) == 0 {
@@ -93,9 +93,9 @@ func readKey(ctx context.Context, c *call) (direct.Live, error) {
 	return direct.Live{}, direct.NotFound("access key", c.PhysicalID)
 }
 
-func liveKey(c *call, status types.StatusType, told any) direct.Live {
+func liveKey(c *call, status types.StatusType, secretKey any) direct.Live {
 	return direct.Live{
 		Properties: map[string]any{"UserName": *keyOwner(c), "Status": string(status)},
-		Attributes: map[string]any{"Id": c.PhysicalID, "SecretAccessKey": told},
+		Attributes: map[string]any{"Id": c.PhysicalID, "SecretAccessKey": secretKey},
 	}
 }

@@ -9,16 +9,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// holder is how policies are put on a user or a group.
-type holder struct {
-	attach, detach, put, remove, get, list, attached ask
+// policyCalls has the API calls that manage the policies of a user or a group.
+type policyCalls struct {
+	attach, detach, put, remove, get, list, attached apiCall
 }
 
-// ask makes a call on the resource, and returns the answer as JSON values.
-type ask func(ctx context.Context, c *call, given map[string]any) (map[string]any, error)
+// apiCall calls an operation on the resource, and returns the response as JSON values.
+type apiCall func(ctx context.Context, c *call, given map[string]any) (map[string]any, error)
 
-// asking is the ask of an operation whose field takes the physical id.
-func asking[In, Out any](operation direct.Operation[*iam.Client, In, Out, iam.Options], field string) ask {
+// callOf builds the apiCall of an operation that takes the physical ID in the named field.
+func callOf[In, Out any](operation direct.Operation[*iam.Client, In, Out, iam.Options], field string) apiCall {
 	return func(ctx context.Context, c *call, given map[string]any) (map[string]any, error) {
 		in := new(In)
 		if err := direct.Into(direct.Filled(given, map[string]any{field: c.PhysicalID}), in, nil); err != nil {
@@ -32,8 +32,8 @@ func asking[In, Out any](operation direct.Operation[*iam.Client, In, Out, iam.Op
 	}
 }
 
-// texts returns those at a path of all pages, sorted.
-func (a ask) texts(ctx context.Context, c *call, path string) (all []string, err error) {
+// texts returns the sorted strings at a path in all pages of the response.
+func (a apiCall) texts(ctx context.Context, c *call, path string) (all []string, err error) {
 	for page := (map[string]any{"IsTruncated": true}); page["IsTruncated"] == true; {
 		page, err = a(ctx, c, map[string]any{"Marker": page["Marker"]})
 		all = append(all, direct.Texts(direct.Dig(page, path))...)
@@ -42,9 +42,9 @@ func (a ask) texts(ctx context.Context, c *call, path string) (all []string, err
 	return all, err
 }
 
-// membership is the facet of a list whose items are added and taken out by a call each.
-func membership(property, field string, add, drop ask) direct.Facet[*iam.Client] {
-	with := func(a ask) func(context.Context, *call, string) error {
+// membership builds the facet for a list whose items are added and removed with one call each.
+func membership(property, field string, add, drop apiCall) direct.Facet[*iam.Client] {
+	with := func(a apiCall) func(context.Context, *call, string) error {
 		return func(ctx context.Context, c *call, item string) error {
 			return direct.Err(a(ctx, c, map[string]any{field: item}))
 		}
@@ -54,11 +54,11 @@ func membership(property, field string, add, drop ask) direct.Facet[*iam.Client]
 	}}
 }
 
-func (h holder) facets() []direct.Facet[*iam.Client] {
+func (h policyCalls) facets() []direct.Facet[*iam.Client] {
 	return []direct.Facet[*iam.Client]{membership("ManagedPolicyArns", "PolicyArn", h.attach, h.detach), {Properties: []string{"Policies"}, Put: h.putInline}}
 }
 
-func (h holder) putInline(ctx context.Context, c *call) error {
+func (h policyCalls) putInline(ctx context.Context, c *call) error {
 	return exchangeInline(c,
 		func(name string, document any) error {
 			return direct.Err(h.put(ctx, c, map[string]any{"PolicyName": name, "PolicyDocument": document}))
@@ -68,7 +68,7 @@ func (h holder) putInline(ctx context.Context, c *call) error {
 
 // read adds the policies to a model. It lists the inline policies only for drift detection, which names them in AlsoRead. Otherwise
 // it reads those that the template or the state names, so that a deploy or an import needs no permission to list them.
-func (h holder) read(ctx context.Context, c *call, model map[string]any) (err error) {
+func (h policyCalls) read(ctx context.Context, c *call, model map[string]any) (err error) {
 	names := direct.Texts(direct.Dig(c.Known("Policies"), "*/PolicyName"))
 	if slices.Contains(c.AlsoRead, "Policies") {
 		if names, err = h.list.texts(ctx, c, "PolicyNames"); err != nil {
@@ -92,7 +92,7 @@ func (h holder) read(ctx context.Context, c *call, model map[string]any) (err er
 }
 
 // into reads a list into a model, if it is asked for.
-func (a ask) into(ctx context.Context, c *call, model map[string]any, property, path string) error {
+func (a apiCall) into(ctx context.Context, c *call, model map[string]any, property, path string) error {
 	if !c.Asks(property) {
 		return nil
 	}
@@ -103,7 +103,7 @@ func (a ask) into(ctx context.Context, c *call, model map[string]any, property, 
 	return err
 }
 
-// stripped is the Prepare that takes away what facets have put. What others have added stays, and stands in the deletion's way.
+// stripped builds a Kind.Prepare that removes what the facets have added. Anything that others have added remains and blocks the delete.
 func stripped(facets []direct.Facet[*iam.Client]) func(context.Context, *call) error {
 	return func(ctx context.Context, c *call) error {
 		c.Properties = nil

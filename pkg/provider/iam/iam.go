@@ -13,35 +13,36 @@ import (
 
 type call = direct.Call[*iam.Client]
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	return direct.NewService("iam", iam.NewFromConfig, errorKinds, role(), policy(), managedPolicy(), instanceProfile(), user(), group(), accessKey(), userToGroupAddition())
 }
 
-// errorKinds are the service's own codes.
+// errorKinds classifies the service's own error codes.
 // https://docs.aws.amazon.com/IAM/latest/APIReference/API_CreateRole.html#API_CreateRole_Errors
 var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindConflict: "EntityTemporarilyUnmodifiable",
 	provider.KindInvalid:  "PolicyNotAttachable UnmodifiableEntity",
 })
 
-// gone is err unless it says that what was to be removed is not there.
+// gone returns nil if err is KindNotFound, and err otherwise.
 func gone(err error) error { return errorKinds.Unless(err, provider.KindNotFound) }
 
 func tag(k, v *string) types.Tag                { return types.Tag{Key: k, Value: v} }
 func pair(t types.Tag) (k, v *string)           { return t.Key, t.Value }
 func tagMap(tags []types.Tag) map[string]string { return direct.TagMap(tags, pair) }
 
-// principals are what a policy is put on: a property, and what its calls are for.
+// principals describes one kind of principal. It has the property that lists them, and the calls that add and remove the policy.
 type principals struct {
 	property    string
 	put, remove func(ctx context.Context, c *call, principal string) error
 }
 
-// on is a call on a principal, whose name the field takes; policy is what else the call is told.
+// on builds a call that sends a principal's name in the named field. policy returns the other input fields.
 func on[In, Out any](operation direct.Operation[*iam.Client, In, Out, iam.Options], field string, policy func(*call) map[string]any) func(context.Context, *call, string) error {
 	return func(ctx context.Context, c *call, principal string) error {
-		in, given := new(In), policy(c)
+		in := new(In)
+		given := policy(c)
 		given[field] = principal
 		if err := direct.Into(given, in, nil); err != nil {
 			return err

@@ -70,7 +70,7 @@ func removeRole(ctx context.Context, c *call, name string) error {
 	return err
 }
 
-// putRole looks first: a profile has one role, and adding it twice is refused.
+// putRole reads the profile first, because a profile has only one role, and IAM rejects adding it twice.
 func putRole(ctx context.Context, c *call) error {
 	p, err := getProfile(ctx, c, c.PhysicalID)
 	if err != nil {
@@ -91,12 +91,12 @@ func putRole(ctx context.Context, c *call) error {
 	return nil
 }
 
-// added reports whether a refused role is the one that the profile has: what an earlier call has added may not have been
-// seen when putRole looked.
+// added reports whether adding a role failed only because the profile already has it. The read in putRole may have missed the
+// effect of an earlier call.
 // https://docs.aws.amazon.com/IAM/latest/APIReference/API_AddRoleToInstanceProfile.html
-func added(ctx context.Context, c *call, name string, refused error) bool {
+func added(ctx context.Context, c *call, name string, addErr error) bool {
 	var api smithy.APIError
-	if !errors.As(refused, &api) || api.ErrorCode() != "LimitExceeded" {
+	if !errors.As(addErr, &api) || api.ErrorCode() != "LimitExceeded" {
 		return false
 	}
 	p, err := getProfile(ctx, c, c.PhysicalID)

@@ -61,7 +61,7 @@ var attachedTo = []principals{
 
 func policyARN(c *call) map[string]any { return map[string]any{"PolicyArn": c.PhysicalID} }
 
-// putVersion makes a new default version. The oldest goes when there is no room for another one.
+// putVersion creates a new default version. If the policy is at its version limit, it deletes the oldest one first.
 func putVersion(ctx context.Context, c *call) error {
 	document, err := direct.Document(c.Properties["PolicyDocument"])
 	if err != nil {
@@ -80,7 +80,7 @@ func putVersion(ctx context.Context, c *call) error {
 	return err
 }
 
-// otherVersions are those that are not the default, the oldest first.
+// otherVersions returns the non-default versions, oldest first.
 func otherVersions(ctx context.Context, c *call) ([]types.PolicyVersion, error) {
 	var versions []types.PolicyVersion
 	pages := iam.NewListPolicyVersionsPaginator(c.Client, &iam.ListPolicyVersionsInput{PolicyArn: &c.PhysicalID})
@@ -101,7 +101,7 @@ func otherVersions(ctx context.Context, c *call) ([]types.PolicyVersion, error) 
 	return versions, nil
 }
 
-// entities are the names of those that the policy is attached to, by property.
+// entities returns the names of the roles, users and groups that the policy is attached to, by property.
 func entities(ctx context.Context, c *call) (map[string][]string, error) {
 	out := map[string][]string{}
 	pages := iam.NewListEntitiesForPolicyPaginator(c.Client, &iam.ListEntitiesForPolicyInput{PolicyArn: &c.PhysicalID})
@@ -123,7 +123,8 @@ func entities(ctx context.Context, c *call) (map[string][]string, error) {
 	return out, nil
 }
 
-// readManagedPolicy reads who has the policy only where the record names somebody, or where there is none: others attach it, too.
+// readManagedPolicy reads the attachments only if the template or the state names some, or the request has no properties. Other resources
+// attach the policy too.
 func readManagedPolicy(ctx context.Context, c *call) (direct.Live, error) {
 	out, err := c.Client.GetPolicy(ctx, &iam.GetPolicyInput{PolicyArn: &c.PhysicalID})
 	if err != nil {

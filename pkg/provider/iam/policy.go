@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// policy is one inline policy on several principals. Its id is the name that it was created with; the name itself is
-// the template's, or, after a change of it, the record's.
+// policy is one inline policy on several principals. Its physical ID is its original name, even after a rename, so the current name comes from
+// the template or the state.
 func policy() direct.Kind[*iam.Client] {
 	return direct.Kind[*iam.Client]{
 		Type: "AWS::IAM::Policy", Identity: direct.ByPut,
@@ -50,7 +50,7 @@ func inlinePolicy(c *call) map[string]any {
 
 func formerPolicy(c *call) map[string]any { return map[string]any{"PolicyName": *formerName(c)} }
 
-// policyName is the name to put the policy under, formerName that under which it stands.
+// policyName returns the desired name of the policy. formerName returns its current name.
 func policyName(c *call) *string {
 	if name := direct.Text(c.Known("PolicyName")); name != "" {
 		return &name
@@ -79,7 +79,7 @@ func removePolicy(ctx context.Context, c *call) (notFound error) {
 	return notFound
 }
 
-// readPolicy asks each principal of the record for the policy.
+// readPolicy reads the policy from each principal that the template or the state names.
 func readPolicy(ctx context.Context, c *call) (direct.Live, error) {
 	name := policyName(c)
 	properties := map[string]any{"PolicyName": *name}

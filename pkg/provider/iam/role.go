@@ -53,7 +53,7 @@ func putBoundary(ctx context.Context, c *call) error {
 	if !c.Has("PermissionsBoundary") {
 		_, err := c.Client.DeleteRolePermissionsBoundary(ctx, &iam.DeleteRolePermissionsBoundaryInput{RoleName: &c.PhysicalID})
 		if _, getErr := c.Client.GetRole(ctx, &iam.GetRoleInput{RoleName: &c.PhysicalID}); getErr != nil {
-			return getErr // it is the role that is gone
+			return getErr // The role itself may be missing.
 		}
 		return gone(err)
 	}
@@ -108,8 +108,8 @@ func putPolicies(ctx context.Context, c *call) error {
 		})
 }
 
-// readRole reads policies only as far as the record speaks of them: other resources put policies on a role, too
-// (AWS::IAM::Policy, AWS::IAM::ManagedPolicy). It reads all of them if the request AsksAll.
+// readRole reads only the policies that the template or the state has, because other resources also add policies to a role (AWS::IAM::Policy,
+// AWS::IAM::ManagedPolicy). It reads all of them if AsksAll is true.
 func readRole(ctx context.Context, c *call) (direct.Live, error) {
 	out, err := c.Client.GetRole(ctx, &iam.GetRoleInput{RoleName: &c.PhysicalID})
 	if err != nil {

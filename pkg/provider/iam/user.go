@@ -19,14 +19,14 @@ func pathFacet[In, Out any](update direct.Operation[*iam.Client, In, Out, iam.Op
 
 func user() direct.Kind[*iam.Client] {
 	const name, boundary = "UserName", "PermissionsBoundary"
-	policies := holder{
-		attach: asking((*iam.Client).AttachUserPolicy, name), detach: asking((*iam.Client).DetachUserPolicy, name),
-		put: asking((*iam.Client).PutUserPolicy, name), remove: asking((*iam.Client).DeleteUserPolicy, name),
-		get: asking((*iam.Client).GetUserPolicy, name), list: asking((*iam.Client).ListUserPolicies, name),
-		attached: asking((*iam.Client).ListAttachedUserPolicies, name),
+	policies := policyCalls{
+		attach: callOf((*iam.Client).AttachUserPolicy, name), detach: callOf((*iam.Client).DetachUserPolicy, name),
+		put: callOf((*iam.Client).PutUserPolicy, name), remove: callOf((*iam.Client).DeleteUserPolicy, name),
+		get: callOf((*iam.Client).GetUserPolicy, name), list: callOf((*iam.Client).ListUserPolicies, name),
+		attached: callOf((*iam.Client).ListAttachedUserPolicies, name),
 	}
 	belongings := append(policies.facets(),
-		membership("Groups", "GroupName", asking((*iam.Client).AddUserToGroup, name), asking((*iam.Client).RemoveUserFromGroup, name)),
+		membership("Groups", "GroupName", callOf((*iam.Client).AddUserToGroup, name), callOf((*iam.Client).RemoveUserFromGroup, name)),
 		direct.Facet[*iam.Client]{Properties: []string{"LoginProfile"}, Put: putLogin},
 	)
 	read := func(ctx context.Context, c *call) (direct.Live, error) {
@@ -38,7 +38,7 @@ func user() direct.Kind[*iam.Client] {
 		if b := out.User.PermissionsBoundary; b != nil {
 			model[boundary] = aws.ToString(b.PermissionsBoundaryArn)
 		}
-		err = cmp.Or(policies.read(ctx, c, model), asking((*iam.Client).ListGroupsForUser, name).into(ctx, c, model, "Groups", "Groups/*/GroupName"))
+		err = cmp.Or(policies.read(ctx, c, model), callOf((*iam.Client).ListGroupsForUser, name).into(ctx, c, model, "Groups", "Groups/*/GroupName"))
 		return direct.Live{Properties: model, Attributes: map[string]any{"Arn": aws.ToString(out.User.Arn)}}, err
 	}
 	return direct.Kind[*iam.Client]{
@@ -60,7 +60,7 @@ func user() direct.Kind[*iam.Client] {
 	}
 }
 
-// putLogin sends a password again only when the template has another one: the user may have chosen their own since.
+// putLogin sends the password only if it has changed in the template, because the user may have chosen a new one.
 func putLogin(ctx context.Context, c *call) error {
 	if !c.Has("LoginProfile") {
 		return gone(direct.Err(c.Client.DeleteLoginProfile(ctx, &iam.DeleteLoginProfileInput{UserName: &c.PhysicalID})))
@@ -78,11 +78,11 @@ func putLogin(ctx context.Context, c *call) error {
 
 func group() direct.Kind[*iam.Client] {
 	const name = "GroupName"
-	policies := holder{
-		attach: asking((*iam.Client).AttachGroupPolicy, name), detach: asking((*iam.Client).DetachGroupPolicy, name),
-		put: asking((*iam.Client).PutGroupPolicy, name), remove: asking((*iam.Client).DeleteGroupPolicy, name),
-		get: asking((*iam.Client).GetGroupPolicy, name), list: asking((*iam.Client).ListGroupPolicies, name),
-		attached: asking((*iam.Client).ListAttachedGroupPolicies, name),
+	policies := policyCalls{
+		attach: callOf((*iam.Client).AttachGroupPolicy, name), detach: callOf((*iam.Client).DetachGroupPolicy, name),
+		put: callOf((*iam.Client).PutGroupPolicy, name), remove: callOf((*iam.Client).DeleteGroupPolicy, name),
+		get: callOf((*iam.Client).GetGroupPolicy, name), list: callOf((*iam.Client).ListGroupPolicies, name),
+		attached: callOf((*iam.Client).ListAttachedGroupPolicies, name),
 	}
 	bare := func(ctx context.Context, c *call) (direct.Live, error) {
 		out, err := c.Client.GetGroup(ctx, &iam.GetGroupInput{GroupName: &c.PhysicalID})
