@@ -28,7 +28,7 @@ type Set[C any] struct {
 	Type string
 	// Parent is the property that names what the items are attached to.
 	Parent string
-	// FixedParent is true if another parent replaces the resource.
+	// FixedParent is true if changing the parent replaces the resource.
 	FixedParent bool
 	// Items is the property that lists the items. Field is the field that names an item, where items are objects.
 	Items, Field string
@@ -72,7 +72,8 @@ func (s Set[C]) Kind() direct.Kind[C] {
 	}
 	mutable := []string{s.Items, s.Parent}
 	if s.FixedParent {
-		mutable, k.CreateOnly = []string{s.Items}, []string{s.Parent}
+		mutable = []string{s.Items}
+		k.CreateOnly = []string{s.Parent}
 	}
 	k.Facets = []direct.Facet[C]{{Properties: mutable, AfterCreate: true, Put: s.put}}
 	return k
@@ -127,7 +128,8 @@ func (s Set[C]) converge(ctx context.Context, c *direct.Call[C], add, drop []lin
 		if err != nil {
 			return err
 		}
-		missing, left := s.without(add, live), s.without(live, add)
+		missing := s.without(add, live)
+		left := s.without(live, add)
 		switch {
 		case len(missing)+len(left) == 0:
 			return nil
@@ -166,7 +168,8 @@ func (s Set[C]) read(ctx context.Context, c *direct.Call[C]) (direct.Live, error
 	}
 	items := make([]any, len(live))
 	for i, l := range live {
-		if items[i] = l.item; s.Field != "" {
+		items[i] = l.item
+		if s.Field != "" {
 			items[i] = map[string]any{s.Field: l.item}
 		}
 	}
