@@ -23,7 +23,7 @@ type (
 	facet = direct.Facet[*dax.Client]
 )
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set { return direct.NewService("dax", dax.NewFromConfig, errorKinds, cluster()) }
 
 var errorKinds = direct.Codes(map[provider.Kind]string{
