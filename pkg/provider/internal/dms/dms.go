@@ -26,7 +26,7 @@ const (
 	modified = "modified"
 )
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	return direct.NewService("dms", dms.NewFromConfig, errorKinds, replicationInstance())
 }
@@ -97,7 +97,7 @@ func failed(live *types.ReplicationInstance) bool {
 	return status(live) == "failed" || strings.HasPrefix(status(live), "incompatible-")
 }
 
-// busy reports whether the status passes by itself.
+// busy reports whether the instance is in a transitional status.
 func busy(live *types.ReplicationInstance) bool {
 	return !failed(live) && status(live) != "available" && status(live) != "storage-full"
 }
