@@ -23,7 +23,7 @@ type call = direct.Call[*es.Client]
 // change is the note with the ID of the configuration change that this operation has requested, or "unknown".
 const change = "change"
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set { return direct.NewService("es", es.NewFromConfig, errorKinds, domain()) }
 
 var errorKinds = direct.Codes(map[provider.Kind]string{

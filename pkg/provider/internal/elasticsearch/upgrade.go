@@ -13,8 +13,8 @@ import (
 
 const (
 	version = "ElasticsearchVersion"
-	// upgradePatience is how long an idle domain may have its old version after the service has accepted an upgrade.
-	upgradePatience = 5 * time.Minute
+	// upgradeTimeout is how long an idle domain may have its old version after the service has accepted an upgrade.
+	upgradeTimeout = 5 * time.Minute
 )
 
 // upgrade changes the version in place. The planner requests that only under the UpdatePolicy EnableVersionUpgrade, and otherwise replaces
@@ -38,7 +38,7 @@ func upgrade(ctx context.Context, c *call) error {
 			return err
 		}
 		c.Note(requested, "yes")
-	case c.Since(idle) >= upgradePatience:
+	case c.Since(idle) >= upgradeTimeout:
 		return direct.Broken("the domain still has version " + live + ": its upgrade history shows why it was not upgraded")
 	}
 	return direct.ErrWait
