@@ -20,7 +20,7 @@ type call = direct.Call[*analytics.Client]
 
 const option = "CloudWatchLoggingOption"
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	return direct.NewService("kinesisanalytics", analytics.NewFromConfig, errorKinds, loggingOption())
 }
