@@ -26,7 +26,7 @@ const (
 	requested = "requested"
 )
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	return direct.NewService("fsx", fsx.NewFromConfig, errorKinds, fileSystem())
 }
@@ -75,7 +75,8 @@ func fileSystem() direct.Kind[*fsx.Client] {
 
 func create(ctx context.Context, c *call) (string, error) {
 	values := c.Given(slices.Concat(fixed, settings)...)
-	values["Tags"], values["ClientRequestToken"] = direct.TagModel(c.Tags()), *c.AttemptToken()
+	values["Tags"] = direct.TagModel(c.Tags())
+	values["ClientRequestToken"] = *c.AttemptToken()
 	var out any
 	var err error
 	if c.Text("BackupId") != "" {
@@ -150,7 +151,8 @@ func stable(ctx context.Context, c *call) (direct.Level, error) {
 
 // lustreChanges returns the fields of LustreConfiguration that differ. A field that is removed keeps its value.
 func lustreChanges(c *call) map[string]any {
-	before, changes := direct.Filled(c.Previous[lustre], nil), direct.Filled(c.Properties[lustre], nil)
+	before := direct.Filled(c.Previous[lustre], nil)
+	changes := direct.Filled(c.Properties[lustre], nil)
 	maps.DeleteFunc(changes, func(name string, v any) bool { return direct.Same(c.Type, "", before[name], v) })
 	return changes
 }
@@ -164,7 +166,8 @@ func put(ctx context.Context, c *call, name string) error {
 	if err := failure(c, system); err != nil {
 		return err
 	}
-	value, live := c.Properties[name], model(c, system).Properties[name]
+	value := c.Properties[name]
+	live := model(c, system).Properties[name]
 	if name == lustre {
 		value = lustreChanges(c)
 	}
