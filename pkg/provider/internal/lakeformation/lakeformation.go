@@ -15,7 +15,7 @@ import (
 
 type call = direct.Call[*lakeformation.Client]
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	return direct.NewService("lakeformation", lakeformation.NewFromConfig, errorKinds, location())
 }
