@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// Text is the scalar at a path (jsonapi.At), "" when there is none.
+// Text returns the scalar at a path (see jsonapi.At) as a string, or "".
 func Text(v any, path string) string { return direct.Text(jsonapi.At(v, path)) }
 
 // Int is the number at a path, 0 when there is none.
@@ -20,7 +20,7 @@ func Int(v any, path string) int {
 	return int(n)
 }
 
-// True reports whether there is truth at a path.
+// True reports whether the value at a path is true.
 func True(v any, path string) bool { return strings.EqualFold(Text(v, path), "true") }
 
 // List is the list at a path.
@@ -29,7 +29,7 @@ func List(v any, path string) []any {
 	return list
 }
 
-// Object is a copy of the object at a path, without some members. It is never nil.
+// Object returns a copy of the object at a path, without the listed fields. It is never nil.
 func Object(v any, path string, without ...string) Doc {
 	out := Doc{}
 	if object, ok := direct.Parsed(jsonapi.At(v, path)).(Doc); ok {
@@ -41,7 +41,7 @@ func Object(v any, path string, without ...string) Doc {
 	return out
 }
 
-// Move gives a member another name, if it is there.
+// Move renames a field, if it exists.
 func Move(d Doc, from, to string) {
 	if v, ok := d[from]; ok {
 		delete(d, from)
@@ -49,14 +49,14 @@ func Move(d Doc, from, to string) {
 	}
 }
 
-// Default sets a member that is not there.
+// Default sets a field if it is missing.
 func Default(d Doc, name string, v any) {
 	if jsonapi.At(d, name) == nil {
 		d[name] = v
 	}
 }
 
-// Unhandled is Kind.Unhandled for properties with one reason.
+// Unhandled builds Kind.Unhandled for space-separated properties that share one reason.
 func Unhandled(properties, why string) map[string]string {
 	out := map[string]string{}
 	for name := range strings.FieldsSeq(properties) {
@@ -65,16 +65,16 @@ func Unhandled(properties, why string) map[string]string {
 	return out
 }
 
-// Templates are texts, by name, in which these stand for something:
+// Templates maps names to strings with these placeholders:
 //
-//	{id} {0} {1} {2}                      the physical id, and its parts between "|"
+//	{id} {0} {1} {2}                      the physical ID, and its parts between "|"
 //	{Name} {Input/Name}                   a property, as desired or recorded
-//	{.name}                               a member of the service's description
+//	{.name}                               a field of the service's description
 //	{partition} {region} {account} {dns}  where the resource is
 //	{arn:service}                         an ARN up to the account
 //	{a,b}                                 the first that has a value
 //
-// A text in which one of them has no value is left out.
+// A string is omitted if one of its placeholders has no value.
 type Templates map[string]string
 
 func (t Templates) fill(c *Call, described Doc) Doc {
@@ -91,7 +91,8 @@ func fill(template string, c *Call, described Doc) string {
 	var out strings.Builder
 	for {
 		before, rest, found := strings.Cut(template, "{")
-		if out.WriteString(before); !found {
+		out.WriteString(before)
+		if !found {
 			return out.String()
 		}
 		var names, text string

@@ -35,10 +35,10 @@ func (r *Resource) Listed(ctx context.Context, c *Call) (items []Doc, err error)
 	for _, item := range all {
 		items = append(items, Object(item, ""))
 	}
-	return items, c.Client.refused(r.List, err)
+	return items, c.Client.classify(r.List, err)
 }
 
-// Gone is Kind.Gone for a resource that is described until it has gone.
+// Gone implements Kind.Gone by waiting until Describe returns KindNotFound.
 func (r *Resource) Gone(ctx context.Context, c *Call) (bool, error) {
 	_, err := r.Describe(ctx, c)
 	return false, err
@@ -83,12 +83,13 @@ func (r *Resource) Read(ctx context.Context, c *Call) (direct.Live, error) {
 	return direct.Live{Properties: properties, Attributes: attributes}, nil
 }
 
-// Wanted reports whether what takes a call of its own is to be read: the template or the record speaks of it, or there is neither.
+// Wanted reports whether a Read should make the extra API call for some space-separated properties. It should if the template or the state has
+// one of them, or if the request has no properties at all.
 func Wanted(c *Call, properties string) bool {
 	return c.AsksAny(strings.Fields(properties)...)
 }
 
-// Also adds to a description a property that is Wanted, from a path of an operation's answer.
+// Also calls an operation if the property is Wanted, and adds the value at a path of the response to the description.
 func (r *Resource) Also(ctx context.Context, c *Call, described Doc, property, operation, path string) error {
 	if !Wanted(c, property) {
 		return nil
@@ -114,7 +115,7 @@ func (r *Resource) find(ctx context.Context, c *Call) (direct.Found, error) {
 			return found, err
 		}
 	}
-	// Where ids are made up, a service may take a name twice: a call that is still under way has to arrive first.
+	// A service that generates IDs may accept the same name twice, so wait for a create that may still be in flight.
 	if err == nil && r.Identity == direct.ByName && c.Doubt && c.Since("doubt") < 30*time.Second {
 		return direct.Found{}, direct.ErrWait
 	}
@@ -122,7 +123,8 @@ func (r *Resource) find(ctx context.Context, c *Call) (direct.Found, error) {
 	return direct.Found{}, err
 }
 
-// examine returns what tells whose a resource is: that of an item, or the one with the name.
+// examine returns the tags or properties that show whether a resource is ours. It examines the listed item or, if item is nil, the resource
+// with the requested name.
 func (r *Resource) examine(ctx context.Context, c Call, item Doc) (found direct.Found, err error) {
 	c.PhysicalID = fill(r.ID, &c, item)
 	switch {

@@ -11,48 +11,48 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// Resource is the mapping of a type. Lists of properties have spaces between them; paths are jsonapi.At's.
+// Resource maps a type to its API calls. Lists of properties are space-separated, and paths are as for jsonapi.At.
 type Resource struct {
 	Type     string
 	Identity direct.Identity
 	// Create, Get and Delete are operations. Without Get the resource is looked up in List.
 	Create, Get, Delete string
-	// At is the path of the description in Get's answer, and in Create's where that has it.
+	// At is the path of the resource's description in the response to Get, and in the response to Create if that has one.
 	At string
-	// List is the operation that lists resources, at Items of its answer. It is needed where ID does not follow from the properties.
-	// Alike are the properties by which an item may be what a create has made.
+	// List is the operation that lists resources, and Items is their path in its response. List is needed if the properties don't determine
+	// ID. Alike names the properties in which an item must match to be a candidate for the result of a create.
 	List, Items, Alike string
 
-	// ID is the template of the physical id.
+	// ID is the template of the physical ID.
 	ID string
-	// Key has what names the resource, and whatever else its calls always get: each takes the members that it has. Those that are
-	// properties are read back from here.
+	// Key has the input fields that identify the resource, and any others that are always sent. Each operation gets the fields that its input
+	// has. Read also returns the fields that are properties.
 	Key Templates
-	// KeyOf adds to Key what no template can say.
+	// KeyOf returns additional fields of Key that a template can't express.
 	KeyOf      func(id string) Doc
 	Attributes Templates
-	// Values are the attributes that are no texts, with their paths in the description.
+	// Values has the attributes that are not strings, with their paths in the description.
 	Values map[string]string
 
 	// Fixed are the properties that Create sets and nothing changes.
 	Fixed     string
 	Renames   direct.Renames
 	Unhandled map[string]string
-	// Verbatim are the properties that are read as the service writes them, because an empty object in them means something.
+	// Verbatim lists the properties that Read returns unchanged, because an empty object in them is significant.
 	Verbatim string
-	// Name is the property that gets a name of the operation's own where the template gives none, and provider.Named neither.
+	// Name is the property that is set to OwnName if neither the template nor provider.Named sets it.
 	Name string
-	// Marked is the text that carries the mark of a type without tags.
+	// Marked is the string property that carries the mark of a type without tags.
 	Marked string
 	Tags   Tagging
 
-	// Sending changes the input of Create and of an Update where renames are not enough. It has a deep copy.
+	// Sending adjusts the input of a create or update where Renames is not enough. It gets a deep copy.
 	Sending func(ctx context.Context, c *Call, in Doc) error
-	// Reading changes the description before the properties and attributes are taken from it, and adds what other calls tell.
+	// Reading adjusts the description, or adds the results of other calls, before the properties and attributes are extracted.
 	Reading func(ctx context.Context, c *Call, described Doc) error
 }
 
-// Kind returns the type's kind. Create sends what is Fixed, the properties of the facets that are Created, and the tags.
+// Kind builds the type's Kind. Its Create sends the Fixed properties, the properties of the facets with Created, and the tags.
 func (r *Resource) Kind(facets ...Facet) Kind {
 	k := Kind{
 		Type: r.Type, Identity: r.Identity, CreateOnly: strings.Fields(r.Fixed), Unhandled: r.Unhandled,
@@ -77,7 +77,7 @@ func (r *Resource) Kind(facets ...Facet) Kind {
 	return k
 }
 
-// longestMarked is how long a text may be with the mark. A longer one is put by Whole.
+// longestMarked is the maximum length of the Marked property, including the mark. Whole sets a longer value after the create.
 const longestMarked = 255
 
 // Whole is direct.Whole for the Marked text; update is the facet that changes it.
@@ -106,7 +106,8 @@ func (r *Resource) create(ctx context.Context, c *Call, properties []string) (st
 	return "", errors.New("the response to " + r.Create + " does not say what was created")
 }
 
-// named is the call of a create: without an id, and with a name. Lower-case letters and digits are what all services take.
+// named returns a copy of c for a create, with a name and without a physical ID. A generated name has only lowercase letters and digits, which
+// all services accept.
 func (r *Resource) named(c *Call) *Call {
 	own := *c
 	own.PhysicalID = ""
@@ -117,7 +118,7 @@ func (r *Resource) named(c *Call) *Call {
 	return &own
 }
 
-// OwnName is a name that only this operation gives.
+// OwnName returns a name that is unique to this operation.
 func OwnName(c *Call) string {
 	return strings.ToLower(c.LogicalID[:min(len(c.LogicalID), 38)]) + c.Mark()[:12]
 }
@@ -161,10 +162,10 @@ func (r *Resource) keyed(c *Call, operation string, in Doc) Doc {
 // Ask calls an operation on the resource.
 func (r *Resource) Ask(ctx context.Context, c *Call, operation string, in Doc) (Doc, error) {
 	out, err := c.Client.api.Call(ctx, operation, r.keyed(c, operation, in))
-	return out, c.Client.refused(operation, err)
+	return out, c.Client.classify(operation, err)
 }
 
-// Do is Ask where the answer tells nothing.
+// Do is like Ask, but discards the response.
 func (r *Resource) Do(ctx context.Context, c *Call, operation string, in Doc) error {
 	_, err := r.Ask(ctx, c, operation, in)
 	return err
@@ -177,7 +178,7 @@ func (r *Resource) Step(operation, properties string) Step {
 	}
 }
 
-// Update is the facet of properties that Create sets, and one operation changes all at once.
+// Update builds the facet for properties that Create sets and that one operation updates together.
 func (r *Resource) Update(operation, properties string, defaults Doc) Facet {
 	names := strings.Fields(properties)
 	return Facet{Properties: names, Created: true, Defaults: defaults, Put: func(ctx context.Context, c *Call) error {
@@ -186,7 +187,7 @@ func (r *Resource) Update(operation, properties string, defaults Doc) Facet {
 	}}
 }
 
-// Patch is Update for an operation that leaves alone what it is not sent. It sends only the properties that have changed.
+// Patch is like Update for an operation that leaves omitted fields unchanged. It sends only the changed properties.
 func (r *Resource) Patch(operation, properties string, defaults Doc) Facet {
 	f := r.Update(operation, properties, defaults)
 	f.Put = func(ctx context.Context, c *Call) error {
@@ -202,19 +203,19 @@ func After(properties string, put Step) Facet {
 	return Facet{Properties: strings.Fields(properties), Put: put}
 }
 
-// Setting is the facet of a property with one operation to put it and one to take it away. The property is sent as a member, or, without
-// one, is the input itself.
-func (r *Resource) Setting(property, put, member, remove string) Facet {
+// Setting builds the facet for a property that one operation sets and another removes. The property is sent in the named field or, if field is
+// "", as the whole input.
+func (r *Resource) Setting(property, put, field, remove string) Facet {
 	return After(property, func(ctx context.Context, c *Call) error {
 		switch {
 		case !c.Has(property):
 			return Absent(r.Do(ctx, c, remove, nil))
-		case member == "":
+		case field == "":
 			return r.Do(ctx, c, put, Object(c.Properties, property))
 		}
-		return r.Do(ctx, c, put, Doc{member: c.Properties[property]})
+		return r.Do(ctx, c, put, Doc{field: c.Properties[property]})
 	})
 }
 
-// Creating reports whether Sending is asked about the input of Create.
+// Creating reports whether Sending was called for a create.
 func Creating(c *Call) bool { return c.PhysicalID == "" }

@@ -21,7 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// The words of package direct, for this client.
+// Aliases of the types in package direct, for this package's Client.
 type (
 	Doc   = jsonapi.Doc
 	Call  = direct.Call[*Client]
@@ -30,7 +30,8 @@ type (
 	Step  = func(context.Context, *Call) error
 )
 
-// Refusal gives errors with a code their kind: those of the operations that begin with Of, whose message has Saying in whatever case.
+// Refusal is a rule that classifies an error as the kind Is. It matches if the error has Code, the operation's name starts with Of, and the
+// message contains Saying, ignoring case.
 type Refusal struct {
 	Code, Of, Saying string
 	Is               provider.Kind
@@ -39,26 +40,26 @@ type Refusal struct {
 // Client calls a service.
 type Client struct {
 	// Config is for the clients of other services that a type calls.
-	Config   aws.Config
-	api      *jsonapi.Client
-	refusals []Refusal
-	objects  func() *s3.Client
+	Config     aws.Config
+	api        *jsonapi.Client
+	errorRules []Refusal
+	objects    func() *s3.Client
 }
 
-// Service returns the types of a service, which is named as its model is. The first refusal that fits decides.
-func Service(name string, refusals []Refusal, kinds ...Kind) direct.Set {
+// Service groups the types of a service. name is the name of its API model. The first matching Refusal classifies an error.
+func Service(name string, errorRules []Refusal, kinds ...Kind) direct.Set {
 	return direct.Service[*Client]{Name: name, Kinds: kinds, New: func(cfg aws.Config) *Client {
-		return &Client{Config: cfg, api: jsonapi.New(cfg, name), refusals: refusals, objects: sync.OnceValue(func() *s3.Client { return s3.NewFromConfig(cfg) })}
+		return &Client{Config: cfg, api: jsonapi.New(cfg, name), errorRules: errorRules, objects: sync.OnceValue(func() *s3.Client { return s3.NewFromConfig(cfg) })}
 	}}
 }
 
-func (c *Client) refused(operation string, err error) error {
+func (c *Client) classify(operation string, err error) error {
 	var api smithy.APIError
 	var response *awshttp.ResponseError
 	if !errors.As(err, &api) || !errors.As(err, &response) {
 		return err
 	}
-	for _, r := range c.refusals {
+	for _, r := range c.errorRules {
 		if r.Code == api.ErrorCode() && strings.HasPrefix(operation, r.Of) && strings.Contains(strings.ToLower(api.ErrorMessage()), strings.ToLower(r.Saying)) {
 			return provider.Refined(&provider.Error{Kind: r.Is, Code: r.Code, Message: api.ErrorMessage(), RequestID: response.RequestID, Err: err})
 		}
@@ -66,7 +67,7 @@ func (c *Client) refused(operation string, err error) error {
 	return err
 }
 
-// largestObject is more than any of the services takes as a definition.
+// largestObject is larger than any definition that these services accept.
 const largestObject = 16 << 20
 
 // Fetch returns the text of an object in S3. at has its Bucket and Key, and may have a Version and an ETag.
@@ -87,13 +88,13 @@ func Fetch(ctx context.Context, c *Call, at Doc) (string, error) {
 	return string(raw), err
 }
 
-// Unless is err, or nil when it is of a kind.
+// Unless returns nil if err has the given kind, and err otherwise.
 func Unless(err error, kind provider.Kind) error { return direct.Errors{}.Unless(err, kind) }
 
-// Absent is err unless it says that there is no such thing.
+// Absent returns nil if err is KindNotFound, and err otherwise.
 func Absent(err error) error { return Unless(err, provider.KindNotFound) }
 
-// Failed is the error of a resource that has come to a state which it will not leave.
+// Failed returns the error for a resource that has reached a terminal failure state.
 func Failed(state, why string) error {
 	return &provider.Error{Kind: provider.KindFailed, Code: state, Message: cmp.Or(why, "the service gives no reason")}
 }

@@ -11,11 +11,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// Tagging says how a type has its tags. The zero value: it has none.
+// Tagging describes how a type's tags are read and written. The zero value is for a type without tags.
 type Tagging struct {
-	// Property is the template's, "Tags" when empty.
+	// Property is the template's tag property. The default is "Tags".
 	Property string
-	// At is their path in the answer to Get or, without that, in the description. Listed: the items of Resource.List have them, too.
+	// At is the path of the tags in the response to the operation Get or, without Get, in the description. Listed is true if the items of
+	// Resource.List also have the tags.
 	Get, At string
 	Listed  bool
 	// Add and Remove are operations. Without them the type has a facet of its own for tags.
@@ -50,7 +51,7 @@ func (r *Resource) TagsOf(ctx context.Context, c *Call, described Doc) (tags jso
 	return tags, err
 }
 
-// tagModel writes tags as the type's schema has them.
+// tagModel converts tags to a list or a map, as the type's schema requires.
 func (r *Resource) tagModel(c *Call, tags map[string]string) any {
 	if c.Schema().Properties[r.Tags.property()].Kind == schema.KindList {
 		return direct.TagModel(tags)
