@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 )
 
-// Read returns what has been measured of a case, the zero value when it has not run.
+// Read returns the recorded results of a case, or the zero value if it has not run.
 func Read[T any](dir, name string) (of T, err error) {
 	raw, err := os.ReadFile(filepath.Join(dir, name+".json"))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -25,7 +25,7 @@ func Read[T any](dir, name string) (of T, err error) {
 	return of, nil
 }
 
-// Write puts on record what has been measured of a case.
+// Write records the results of a case.
 func Write(dir, name string, v any) error {
 	raw, err := json.MarshalIndent(v, "", "  ")
 	if err != nil {
