@@ -18,7 +18,7 @@ type (
 	doc  = mapped.Doc
 )
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	return mapped.Service("pipes", []mapped.Refusal{
 		{Code: "ConflictException", Of: "CreatePipe", Is: provider.KindAlreadyExists},
