@@ -24,7 +24,7 @@ const (
 	passPause   = time.Minute
 )
 
-// Providers returns the SDK providers for the account. They keep the ledger.
+// Providers returns the SDK providers for the account. They record their resources in the ledger.
 func (s *Session) Providers() map[string]provider.Provider {
 	return s.Ledger.Recording(services.Providers(direct.Env{Clock: s.Clock, Config: func(_, region string) aws.Config {
 		own := s.Config.Copy()
@@ -33,7 +33,7 @@ func (s *Session) Providers() map[string]provider.Provider {
 	}}))
 }
 
-// clean removes what the ledger names, the newest first.
+// clean deletes the resources in the ledger, newest first.
 func (s *Session) clean(ctx context.Context, out io.Writer) error {
 	var failures []error
 	for pass := range cleanPasses {
@@ -68,8 +68,14 @@ func (s *Session) remove(ctx context.Context, e entry) error {
 	if e.PhysicalID == "" {
 		// The create is repeated, as in the recovery of a deploy. It finds the resource, or creates it, and the ledger learns its ID.
 		create := req
-		create.Properties, create.Operation, create.Token, create.Attempt = e.Created, e.Operation, e.Token, e.Attempt
-		create.NameSuffix, create.NameEnd, create.Repeat, create.Wait = e.NameSuffix, e.NameEnd, true, provider.WaitNone
+		create.Properties = e.Created
+		create.Operation = e.Operation
+		create.Token = e.Token
+		create.Attempt = e.Attempt
+		create.NameSuffix = e.NameSuffix
+		create.NameEnd = e.NameEnd
+		create.Repeat = true
+		create.Wait = provider.WaitNone
 		err := s.finish(ctx, p, p.Create, create)
 		all := s.Ledger.entries()
 		i := slices.IndexFunc(all, func(other entry) bool { return other.Operation == e.Operation })
@@ -78,11 +84,14 @@ func (s *Session) remove(ctx context.Context, e entry) error {
 		}
 		req.PhysicalID = all[i].PhysicalID
 	}
-	req.Previous, req.Token, req.Attempt = e.Current, fmt.Sprint("clean-", time.Now().UnixNano()), 1
+	req.Previous = e.Current
+	req.Token = fmt.Sprint("clean-", time.Now().UnixNano())
+	req.Attempt = 1
 	err := s.finish(ctx, p, p.Delete, req)
 	if err != nil {
 		// A case may have turned on deletion protection. The next pass deletes the resource as it was created.
-		req.Properties, req.Token = e.Created, req.Token+"-revert"
+		req.Properties = e.Created
+		req.Token += "-revert"
 		if revertErr := s.finish(ctx, p, p.Update, req); revertErr != nil {
 			return errors.Join(err, revertErr, s.Ledger.edit(resourceOf(req), func(kept *entry) { kept.Current = e.Current }))
 		}
@@ -107,7 +116,8 @@ func (s *Session) removeStack(ctx context.Context, name string) error {
 		return err
 	}
 	waiter := cloudformation.NewStackDeleteCompleteWaiter(client, func(o *cloudformation.StackDeleteCompleteWaiterOptions) {
-		o.MinDelay, o.MaxDelay = s.Clock.Wall(5*time.Second), s.Clock.Wall(30*time.Second)
+		o.MinDelay = s.Clock.Wall(5 * time.Second)
+		o.MaxDelay = s.Clock.Wall(30 * time.Second)
 	})
 	if err := waiter.Wait(ctx, &cloudformation.DescribeStacksInput{StackName: &name}, time.Hour); err != nil {
 		return err

@@ -46,7 +46,7 @@ func cost(cases []Case) float64 {
 	return max(sum, 0.01)
 }
 
-// never are the types that can't be tested on somebody's account.
+// never lists the types that can't be tested in a real account, with the reason.
 var never = map[string]string{
 	"AWS::ApiGateway::Account":             "it would overwrite a setting of the whole region",
 	"AWS::CertificateManager::Certificate": "a certificate is issued only for a domain that the account controls",

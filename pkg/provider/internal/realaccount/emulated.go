@@ -81,11 +81,14 @@ func (e *Emulated) Run(killAfter string, flags ...string) (succeeded bool, outpu
 	cmd.Env = []string{
 		"HOME=" + e.Dir, "AWS_ENDPOINT_URL=" + e.url, "AWS_ACCESS_KEY_ID=" + e.Account, "AWS_SECRET_ACCESS_KEY=testing", "AWS_EC2_METADATA_DISABLED=true",
 	}
-	var said bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &said, &said
+	var printed bytes.Buffer
+	cmd.Stdout = &printed
+	cmd.Stderr = &printed
 	e.mu.Lock()
 	err := cmd.Start()
-	e.process, e.killAfter, e.calls = cmd.Process, killAfter, nil
+	e.process = cmd.Process
+	e.killAfter = killAfter
+	e.calls = nil
 	e.mu.Unlock()
 	if err == nil {
 		err = cmd.Wait()
@@ -95,5 +98,5 @@ func (e *Emulated) Run(killAfter string, flags ...string) (succeeded bool, outpu
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return err == nil, said.String(), e.calls
+	return err == nil, printed.String(), e.calls
 }

@@ -86,7 +86,7 @@ func (l *Ledger) load(endpoint string) error {
 			return err
 		}
 	}
-	// Elsewhere every resource would look deleted, and be forgotten.
+	// At another endpoint, every resource would look deleted and be dropped from the ledger.
 	if len(l.file.Entries) > 0 && l.file.Endpoint != endpoint {
 		return fmt.Errorf("its resources are at %s, and this run is for %s", cmp.Or(l.file.Endpoint, "AWS"), cmp.Or(endpoint, "AWS"))
 	}
@@ -150,7 +150,7 @@ func (l *Ledger) AddStack(name string) error {
 	return l.add(entry{Type: stackType, PhysicalID: name, Operation: name})
 }
 
-// Recording returns providers that keep the ledger.
+// Recording wraps providers so that they record their resources in the ledger.
 func (l *Ledger) Recording(providers map[string]provider.Provider) map[string]provider.Provider {
 	out := make(map[string]provider.Provider, len(providers))
 	for typeName, p := range providers {
@@ -200,7 +200,7 @@ func (r recording) Poll(ctx context.Context, req provider.Request, h provider.Ha
 	return p, r.note(req, p, err)
 }
 
-// note records what a step has shown, and returns the step's error.
+// note records the result of a step in the ledger, and returns the step's error.
 func (r recording) note(req provider.Request, p provider.Progress, stepErr error) error {
 	failure := new(provider.Error)
 	errors.As(stepErr, &failure)

@@ -62,7 +62,7 @@ type Case struct {
 type Session struct {
 	Account string
 	Config  aws.Config
-	// Clock waits as long as it is asked to, and a fiftieth of that if the endpoint is an emulator's.
+	// Clock runs in real time, or fifty times faster if the endpoint is an emulator.
 	Clock  clock.Scaled
 	Ledger *Ledger
 }
