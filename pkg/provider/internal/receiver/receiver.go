@@ -44,7 +44,7 @@ const (
 	phaseSignals  = "signals"
 )
 
-// position is where an operation stands. It is the data of its handle.
+// position is the progress of an operation. It is stored in the handle.
 type position struct {
 	Action string    `json:"action"`
 	Phase  string    `json:"phase"`
@@ -100,12 +100,13 @@ func (p Provider) Poll(ctx context.Context, req provider.Request, h provider.Han
 	return p.run(ctx, req, pos)
 }
 
-// run goes on from a position until the operation has ended or has to wait.
+// run continues from a position until the operation ends or has to wait.
 func (p Provider) run(ctx context.Context, req provider.Request, pos position) (provider.Progress, error) {
 	s := stack{api: p.Client(req.Account, req.Region), req: req, wanted: *req.Signals}
 	if pos.Action == actionDelete {
 		// Only a rollback leaves another resource in its place. Other deletes may carry the Signals of the create that they belong to.
-		if s.wanted.Count = 0; !req.Undoing {
+		s.wanted.Count = 0
+		if !req.Undoing {
 			s.wanted.Metadata = ""
 		}
 	}
@@ -125,7 +126,7 @@ func (p Provider) run(ctx context.Context, req provider.Request, pos position) (
 	return p.awaitSignals(ctx, s, pos)
 }
 
-// changeReceiver takes a step on the receiver. Where it can't be used, the operation goes on as if the resource made no calls.
+// changeReceiver takes one step in updating the receiver. If the receiver can't be used, the operation continues without it and warns.
 func (p Provider) changeReceiver(ctx context.Context, s stack, pos *position) (done bool, err error) {
 	done, err = s.converge(ctx, pos)
 	failure := direct.Errors{}.Of(err)
@@ -145,7 +146,8 @@ func (p Provider) changeReceiver(ctx context.Context, s stack, pos *position) (d
 
 // changeResource takes a step of the resource's own provider.
 func (p Provider) changeResource(ctx context.Context, s stack, pos position) (provider.Progress, error) {
-	req, signalled := s.req, pos.Action == actionCreate && s.wanted.Count > 0 && pos.Warning == ""
+	req := s.req
+	signalled := pos.Action == actionCreate && s.wanted.Count > 0 && pos.Warning == ""
 	if signalled {
 		req.CreationPolicy = nil // the signals take the place of health checks
 	}
@@ -162,7 +164,8 @@ func (p Provider) changeResource(ctx context.Context, s stack, pos position) (pr
 	if err != nil {
 		return provider.Progress{}, p.giveUp(ctx, s, pos, err)
 	}
-	pos.PhysicalID, pos.Inner = cmp.Or(progress.PhysicalID, pos.PhysicalID), progress.Handle
+	pos.PhysicalID = cmp.Or(progress.PhysicalID, pos.PhysicalID)
+	pos.Inner = progress.Handle
 	switch {
 	case !progress.Done:
 		return waiting(pos, progress.RetryAfter, nil)
@@ -173,11 +176,12 @@ func (p Provider) changeResource(ctx context.Context, s stack, pos position) (pr
 	default:
 		return finished(s, pos, progress), nil
 	}
-	pos.Since, pos.Inner = p.Clock.Now(), nil
+	pos.Since = p.Clock.Now()
+	pos.Inner = nil
 	return p.run(ctx, s.req, pos)
 }
 
-// awaitSignals looks whether the waiter has its signals, and then reads the resource.
+// awaitSignals checks whether the wait condition has received its signals, and then reads the resource.
 func (p Provider) awaitSignals(ctx context.Context, s stack, pos position) (provider.Progress, error) {
 	failed := func(why string) (provider.Progress, error) {
 		return provider.Progress{}, p.giveUp(ctx, s, pos, &provider.Error{Kind: provider.KindFailed, Code: codeFailed, Message: why, PhysicalID: pos.PhysicalID})
@@ -213,7 +217,8 @@ func (p Provider) giveUp(ctx context.Context, s stack, pos position, failure err
 
 // finished notes in the resource's attributes that the receiver serves it, so that its delete and a rollback know.
 func finished(s stack, pos position, progress provider.Progress) provider.Progress {
-	progress.PhysicalID, progress.Warning = pos.PhysicalID, pos.Warning
+	progress.PhysicalID = pos.PhysicalID
+	progress.Warning = pos.Warning
 	if s.wanted.Metadata != "" && pos.Action != actionDelete && (pos.Warning == "" || s.req.Attributes[provider.SignalsAttribute] != nil) {
 		attributes := map[string]any{provider.SignalsAttribute: s.wanted.Metadata}
 		maps.Copy(attributes, progress.Attributes)

@@ -43,14 +43,18 @@ func entries(body string) map[string]fakeEntry {
 }
 
 func (f *formation) change(body string, status types.StackStatus) error {
-	f.previous, f.body, f.status, f.failure = f.body, body, types.StackStatusUpdateComplete, ""
+	f.previous = f.body
+	f.body = body
+	f.status = types.StackStatusUpdateComplete
+	f.failure = ""
 	for id, e := range entries(body) {
 		was, existed := entries(f.previous)[id]
 		if existed && (was.Type != e.Type || string(was.Metadata) != string(e.Metadata)) {
 			return rejected("Update to resource type " + was.Type + " is not supported")
 		}
 		if !existed && e.Type == waiterType {
-			f.waiter, f.status = id, status
+			f.waiter = id
+			f.status = status
 		}
 	}
 	if f.loseAnswers {
@@ -60,8 +64,10 @@ func (f *formation) change(body string, status types.StackStatus) error {
 }
 
 func (f *formation) signal(failure string) {
-	if f.failure = failure; failure == "" {
-		f.waiter, f.status = "", types.StackStatusUpdateComplete
+	f.failure = failure
+	if failure == "" {
+		f.waiter = ""
+		f.status = types.StackStatusUpdateComplete
 	}
 }
 
@@ -81,8 +87,10 @@ func (f *formation) DescribeStackResource(_ context.Context, in *cloudformation.
 	}
 	detail := &types.StackResourceDetail{ResourceStatus: types.ResourceStatusCreateComplete, Metadata: new(string(e.Metadata))}
 	if f.waiter == *in.LogicalResourceId {
-		if detail.ResourceStatus = types.ResourceStatusCreateInProgress; f.failure != "" {
-			detail.ResourceStatus, detail.ResourceStatusReason = types.ResourceStatusCreateFailed, &f.failure
+		detail.ResourceStatus = types.ResourceStatusCreateInProgress
+		if f.failure != "" {
+			detail.ResourceStatus = types.ResourceStatusCreateFailed
+			detail.ResourceStatusReason = &f.failure
 		}
 	}
 	return &cloudformation.DescribeStackResourceOutput{StackResourceDetail: detail}, nil
@@ -108,12 +116,16 @@ func (f *formation) UpdateStack(_ context.Context, in *cloudformation.UpdateStac
 }
 
 func (f *formation) CancelUpdateStack(context.Context, *cloudformation.CancelUpdateStackInput, ...func(*cloudformation.Options)) (*cloudformation.CancelUpdateStackOutput, error) {
-	f.body, f.waiter, f.status = f.previous, "", types.StackStatusUpdateRollbackComplete
+	f.body = f.previous
+	f.waiter = ""
+	f.status = types.StackStatusUpdateRollbackComplete
 	return &cloudformation.CancelUpdateStackOutput{}, nil
 }
 
 func (f *formation) DeleteStack(context.Context, *cloudformation.DeleteStackInput, ...func(*cloudformation.Options)) (*cloudformation.DeleteStackOutput, error) {
-	f.body, f.waiter, f.status = "", "", ""
+	f.body = ""
+	f.waiter = ""
+	f.status = ""
 	return &cloudformation.DeleteStackOutput{}, nil
 }
 

@@ -24,9 +24,9 @@ const (
 )
 
 const (
-	holderType = "AWS::CloudFormation::WaitConditionHandle"
-	waiterType = "AWS::CloudFormation::WaitCondition"
-	// markKey is the key of an entry's Metadata that says who wrote it.
+	metadataType = "AWS::CloudFormation::WaitConditionHandle"
+	waiterType   = "AWS::CloudFormation::WaitCondition"
+	// markKey is the key of the mark in an entry's Metadata.
 	markKey = "Slipway"
 )
 
@@ -60,7 +60,7 @@ type entry struct {
 type stack struct {
 	api API
 	req provider.Request
-	// wanted is what the receiver has to answer for the resource.
+	// wanted is what the receiver must serve for the resource.
 	wanted provider.Signals
 }
 
@@ -155,7 +155,7 @@ func (s stack) converge(ctx context.Context, pos *position) (done bool, err erro
 	})
 }
 
-// serves reports whether the receiver already has the wanted entry. A waiter that has its signals serves as a holder of the same metadata.
+// serves reports whether the receiver already has the wanted entry. A completed wait condition also counts as a metadata-only entry.
 func (s stack) serves(ctx context.Context, stackID string) (bool, error) {
 	e, err := s.entry(ctx, stackID)
 	want := s.mark()
@@ -186,15 +186,16 @@ func (s stack) write(pos *position, send func() error) error {
 func (s stack) create(ctx context.Context) error {
 	return direct.Err(s.api.CreateStack(ctx, &cloudformation.CreateStackInput{
 		StackName: &s.req.Stack, OnFailure: types.OnFailureDelete, Tags: []types.Tag{{Key: new(tagKey), Value: new("true")}},
-		TemplateBody: body(object{anchorID: object{"Type": holderType}, s.req.LogicalID: s.resource()}),
+		TemplateBody: body(object{anchorID: object{"Type": metadataType}, s.req.LogicalID: s.resource()}),
 	}))
 }
 
 // resource is the wanted entry. Slipway counts the timeout itself, from the moment when the resource exists.
 func (s stack) resource() object {
-	r := object{"Type": holderType, "Metadata": direct.Filled(direct.ParseDocument(&s.wanted.Metadata), object{markKey: s.mark()})}
+	r := object{"Type": metadataType, "Metadata": direct.Filled(direct.ParseDocument(&s.wanted.Metadata), object{markKey: s.mark()})}
 	if s.wanted.Count > 0 {
-		r["Type"], r["CreationPolicy"] = waiterType, object{"ResourceSignal": object{"Count": s.wanted.Count, "Timeout": "PT12H"}}
+		r["Type"] = waiterType
+		r["CreationPolicy"] = object{"ResourceSignal": object{"Count": s.wanted.Count, "Timeout": "PT12H"}}
 	}
 	return r
 }
