@@ -15,7 +15,7 @@ import (
 
 type doc = mapped.Doc
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	return mapped.Service("kinesis", []mapped.Refusal{
 		{Code: "ResourceInUseException", Of: "Create", Is: provider.KindAlreadyExists},
@@ -28,7 +28,7 @@ func Service() direct.Set {
 	}, stream())
 }
 
-// stream is waited for in every mode: until it is active it takes no other change, and a new one no reader.
+// stream waits in every wait mode, because a stream accepts no other change until it is active, and a new one accepts no consumer.
 func stream() mapped.Kind {
 	r := &mapped.Resource{
 		Type: "AWS::Kinesis::Stream", Fixed: "Name", Renames: direct.Renames{"Name": "StreamName"},
@@ -73,7 +73,8 @@ func stream() mapped.Kind {
 				return err
 			}
 			c.Note("sent", due.String())
-			if c.Note("unseen", ""); due.more {
+			c.Note("unseen", "")
+			if due.more {
 				return direct.ErrAgain
 			}
 			return nil
@@ -81,7 +82,8 @@ func stream() mapped.Kind {
 	}
 	k := r.Kind(facet("StreamModeDetails ShardCount", true, capacity), facet("RetentionPeriodHours", false, retention),
 		facet("StreamEncryption", false, encryption), facet("DesiredShardLevelMetrics", false, monitoring))
-	k.Gone, k.Deadline = r.Gone, 4*time.Hour
+	k.Gone = r.Gone
+	k.Deadline = 4 * time.Hour
 	k.Stable = func(ctx context.Context, c *mapped.Call) (direct.Level, error) {
 		if s, err := r.Describe(ctx, c); s["StreamStatus"] != "ACTIVE" || lags(c, s) {
 			return direct.NotYet, err
@@ -91,7 +93,7 @@ func stream() mapped.Kind {
 	return k
 }
 
-// change is the next call that brings a stream nearer to what is desired; more: it is not the last.
+// change is the next call that moves a stream toward its desired state. more is true if further calls are needed.
 type change struct {
 	operation string
 	in        doc
@@ -100,7 +102,7 @@ type change struct {
 
 func (c change) String() string { return c.operation + direct.Text(c.in) }
 
-// lags reports whether a description is from before the last change: for a moment the stream is still told to be active, and as it was.
+// lags reports whether a description predates the last change. Kinesis briefly keeps reporting the stream as active, with its old settings.
 func lags(c *mapped.Call, live doc) bool {
 	for _, next := range []func(want, live doc) change{capacity, retention, encryption, monitoring} {
 		if next(c.Properties, live).String() == c.Noted("sent") {
@@ -114,10 +116,11 @@ const provisioned = "PROVISIONED"
 
 func modeOf(s doc) string { return cmp.Or(mapped.Text(s, "StreamModeDetails/StreamMode"), provisioned) }
 
-// capacity: one call can at most double or halve the shards.
+// capacity returns the next change of the stream mode or shard count. One call can at most double or halve the shards.
 // https://docs.aws.amazon.com/kinesis/latest/APIReference/API_UpdateShardCount.html
 func capacity(want, live doc) change {
-	to, open := mapped.Int(want, "ShardCount"), mapped.Int(live, "OpenShardCount")
+	to := mapped.Int(want, "ShardCount")
+	open := mapped.Int(live, "OpenShardCount")
 	switch {
 	case modeOf(want) != modeOf(live):
 		return change{"UpdateStreamMode", doc{"StreamModeDetails": doc{"StreamMode": modeOf(want)}}, to > 0}
@@ -162,7 +165,8 @@ func metricsOf(s doc, path string) []string {
 }
 
 func monitoring(want, live doc) change {
-	to, have := metricsOf(want, "DesiredShardLevelMetrics"), metricsOf(live, liveMetrics)
+	to := metricsOf(want, "DesiredShardLevelMetrics")
+	have := metricsOf(live, liveMetrics)
 	switch on, off := direct.Without(to, have), direct.Without(have, to); {
 	case len(off) > 0:
 		return change{"DisableEnhancedMonitoring", doc{"ShardLevelMetrics": off}, len(on) > 0}
