@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// alias has no tags: its key tells whether it is this operation's.
+// alias is recognized by its target key after a lost response, because an alias has no tags.
 func alias() direct.Kind[*kms.Client] {
 	return direct.Kind[*kms.Client]{
 		Type: "AWS::KMS::Alias", Identity: direct.ByName, Unmarkable: true,
@@ -38,7 +38,7 @@ func alias() direct.Kind[*kms.Client] {
 	}
 }
 
-// aliasModel names the key as it is known: by its id or by its ARN.
+// aliasModel reads an alias. It returns the target key as an ID or an ARN, whichever the template uses.
 func aliasModel(ctx context.Context, c *call, name string) (map[string]any, error) {
 	out, err := c.Client.DescribeKey(ctx, &kms.DescribeKeyInput{KeyId: &name})
 	if err != nil {

@@ -15,23 +15,23 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// fixed are the properties that a key has for good, with their defaults.
+// fixed lists the immutable properties of a key, with their defaults.
 // https://docs.aws.amazon.com/kms/latest/APIReference/API_CreateKey.html
 var fixed = map[string]any{"KeySpec": "SYMMETRIC_DEFAULT", "KeyUsage": "ENCRYPT_DECRYPT", "MultiRegion": false, "Origin": "AWS_KMS"}
 
 func key() direct.Kind[*kms.Client] {
 	return direct.Kind[*kms.Client]{
-		// A new key's policy may not be in effect for some seconds, so that a key is denied, or not seen to be this operation's.
+		// A new key's policy can take a few seconds to propagate. Until then, calls on the key may be denied, and Find can't see its mark.
 		// https://docs.aws.amazon.com/kms/latest/developerguide/accessing-kms.html#programming-eventual-consistency
 		Type: "AWS::KMS::Key", Identity: direct.ByMark, DeniedAtFirst: true, Window: time.Minute,
 		Create: createKey, Find: findKey, Stable: stableKey, Read: readKey, Delete: deleteKey,
-		// A key that is not enabled can't be given a rotation: it is enabled before, and disabled after.
+		// The rotation of a disabled key can't be changed, so enabling comes before that facet and disabling after it.
 		Facets: []direct.Facet[*kms.Client]{
 			{
 				Properties: []string{"KeySpec", "KeyUsage", "MultiRegion", "Origin"}, Created: true, Defaults: fixed,
 				Put: func(_ context.Context, c *call) error {
-					for name, standard := range fixed {
-						if was, is := orElse(c.Previous[name], standard), orElse(c.Properties[name], standard); was != is {
+					for name, defaultValue := range fixed {
+						if was, is := orElse(c.Previous[name], defaultValue), orElse(c.Properties[name], defaultValue); was != is {
 							return &provider.Error{Kind: provider.KindImmutable, Code: "NotUpdatable", Message: name + " of a key can't be changed"}
 						}
 					}
@@ -46,7 +46,7 @@ func key() direct.Kind[*kms.Client] {
 			{Properties: []string{"Enabled"}, Defaults: map[string]any{"Enabled": true}, Put: living(enable)},
 			{Properties: []string{"EnableKeyRotation", "RotationPeriodInDays"}, Put: living(putRotation)},
 			{Properties: []string{"Enabled"}, Defaults: map[string]any{"Enabled": true}, Put: living(disable)},
-			// The deletion reads it.
+			// PendingWindowInDays is only stored in the state, where the delete reads it.
 			{Properties: []string{"PendingWindowInDays"}, Created: true, Put: func(context.Context, *call) error { return nil }},
 			direct.Tags("Tags",
 				func(ctx context.Context, c *call, tags map[string]string) error {
@@ -62,9 +62,9 @@ func key() direct.Kind[*kms.Client] {
 }
 
 // orElse is a value as text, or its default.
-func orElse(v, standard any) string {
+func orElse(v, defaultValue any) string {
 	if v == nil {
-		v = standard
+		v = defaultValue
 	}
 	return direct.Text(v)
 }
@@ -88,8 +88,8 @@ func createKey(ctx context.Context, c *call) (string, error) {
 	return *out.KeyMetadata.KeyId, nil
 }
 
-// findKey looks through all keys: the service can't search for tags. A key whose policy hides its tags is none of this operation's,
-// and one that is being deleted is gone.
+// findKey checks every key for the mark, because KMS can't search by tag. It skips keys whose tags it may not read, and keys
+// that are pending deletion.
 func findKey(ctx context.Context, c *call) (direct.Found, error) {
 	keys := kms.NewListKeysPaginator(c.Client, &kms.ListKeysInput{Limit: aws.Int32(1000)})
 	for keys.HasMorePages() {
@@ -132,7 +132,7 @@ func keyTags(ctx context.Context, c *call, id string) (map[string]string, error)
 	return tags, nil
 }
 
-// describeKey returns a key, NotFound also when it is about to be deleted, as CloudFormation has it.
+// describeKey describes a key. Like CloudFormation, it treats a key that is pending deletion as not found.
 func describeKey(ctx context.Context, c *call, id string) (*types.KeyMetadata, error) {
 	out, err := c.Client.DescribeKey(ctx, &kms.DescribeKeyInput{KeyId: &id})
 	if err != nil {
@@ -145,7 +145,7 @@ func describeKey(ctx context.Context, c *call, id string) (*types.KeyMetadata, e
 	return out.KeyMetadata, nil
 }
 
-// alive is err, or NotFound when it is about the state of a key that is being deleted.
+// alive converts the invalid state error of a key that is pending deletion to NotFound. It returns other errors unchanged.
 func alive(ctx context.Context, c *call, err error) error {
 	if awscall.Code(err) == "KMSInvalidStateException" {
 		if _, gone := describeKey(ctx, c, c.PhysicalID); gone != nil {
@@ -159,7 +159,7 @@ func living(put func(ctx context.Context, c *call) error) func(ctx context.Conte
 	return func(ctx context.Context, c *call) error { return alive(ctx, c, put(ctx, c)) }
 }
 
-// stableKey: a key that waits for its material from elsewhere is as far as it comes.
+// stableKey implements Kind.Stable. A key that is waiting for imported key material counts as stable.
 func stableKey(ctx context.Context, c *call) (direct.Level, error) {
 	k, err := describeKey(ctx, c, c.PhysicalID)
 	if err != nil {
@@ -175,7 +175,7 @@ func stableKey(ctx context.Context, c *call) (direct.Level, error) {
 // policyName is the name of the one policy that a key has.
 const policyName = "default"
 
-// defaultPolicy is what the service gives a key without one.
+// defaultPolicy returns the policy that KMS gives a key that is created without one.
 // https://docs.aws.amazon.com/kms/latest/developerguide/key-policy-default.html
 func defaultPolicy(c *call) map[string]any {
 	return map[string]any{
@@ -189,7 +189,7 @@ func defaultPolicy(c *call) map[string]any {
 
 func putPolicy(ctx context.Context, c *call) error {
 	if !c.Changed("KeyPolicy") {
-		return nil // whether the check is bypassed matters to the next policy
+		return nil // BypassPolicyLockoutSafetyCheck only affects the next change of the policy.
 	}
 	var given any = defaultPolicy(c)
 	if c.Has("KeyPolicy") {
@@ -225,7 +225,7 @@ func disable(ctx context.Context, c *call) error {
 	return err
 }
 
-// putRotation: a disabled key is enabled for as long as it takes.
+// putRotation configures the key's rotation. It enables a disabled key temporarily to do so.
 func putRotation(ctx context.Context, c *call) error {
 	rotates := c.Text("EnableKeyRotation") == "true"
 	if !rotates && direct.Text(c.Previous["EnableKeyRotation"]) != "true" {
@@ -292,7 +292,7 @@ func readKey(ctx context.Context, c *call) (direct.Live, error) {
 	return direct.Live{Properties: properties, Attributes: map[string]any{"Arn": aws.ToString(k.Arn), "KeyId": c.PhysicalID}}, nil
 }
 
-// deleteKey: a key is deleted after a while, in which it can be kept; for the stack it is gone.
+// deleteKey schedules the key's deletion. The key counts as deleted at once, although it can be restored during the waiting period.
 func deleteKey(ctx context.Context, c *call) error {
 	in := kms.ScheduleKeyDeletionInput{KeyId: &c.PhysicalID}
 	if err := direct.Into(c.Previous, &in, nil, "PendingWindowInDays"); err != nil {

@@ -40,7 +40,8 @@ func TestANewKeyThatIsDeniedAtFirstIsWaitedFor(t *testing.T) {
 		{"for good", "User: u is not authorized to perform: kms:DescribeKey on this resource because no resource-based policy allows access", 1000, provider.KindAccessDenied},
 		{"to a caller without the permission", "User: u is not authorized to perform: kms:DescribeKey because no identity-based policy allows the kms:DescribeKey action", 1, provider.KindAccessDenied},
 	} {
-		clk, v := clock.NewFake(time.Unix(0, 0)), &vault{denials: c.denials, why: c.why}
+		clk := clock.NewFake(time.Unix(0, 0))
+		v := &vault{denials: c.denials, why: c.why}
 		p := directtest.Provider(t, Service(), "AWS::KMS::Key", clk, v.answer)
 		req := provider.Request{Type: "AWS::KMS::Key", LogicalID: "Key", Token: "t", Operation: "o", Properties: map[string]any{"EnableKeyRotation": true}}
 		progress, err := p.Create(t.Context(), req)

@@ -11,12 +11,12 @@ import (
 
 type call = direct.Call[*kms.Client]
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	return direct.NewService("kms", kms.NewFromConfig, errorKinds, key(), alias())
 }
 
-// errorKinds are the service's own codes.
+// errorKinds classifies the service's own error codes.
 // https://docs.aws.amazon.com/kms/latest/APIReference/API_CreateKey.html#API_CreateKey_Errors
 var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindConflict:    "ConflictException",
