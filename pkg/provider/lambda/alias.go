@@ -65,8 +65,8 @@ func alias() direct.Kind[*client] {
 	}
 }
 
-// routing is the property RoutingConfig, a list of versions with their shares, as the service has it. Without the property it is
-// empty in an update, as the service keeps the shares otherwise, and nothing in a create.
+// routing converts RoutingConfig for the API. Without the property, it returns nil in a create. In an update it returns an empty
+// configuration, because Lambda would otherwise keep the weights.
 func routing(c *call) *types.AliasRoutingConfiguration {
 	config, _ := c.Properties["RoutingConfig"].(map[string]any)
 	list, _ := config["AdditionalVersionWeights"].([]any)

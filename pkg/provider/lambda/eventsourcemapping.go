@@ -13,7 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// mapping is what UpdateEventSourceMapping sets, with what a property becomes that is removed. BatchSize depends on the source.
+// mapping lists the properties that UpdateEventSourceMapping sets, and mappingDefaults has their values after a removal. The default of
+// BatchSize depends on the event source.
 // https://docs.aws.amazon.com/lambda/latest/api/API_UpdateEventSourceMapping.html
 // https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-resource-lambda-eventsourcemapping.html
 var (
@@ -79,7 +80,7 @@ func mappingARN(c *call) *string {
 	return aws.String("arn:" + direct.Partition(c.Region) + ":lambda:" + c.Region + ":" + c.Account + ":event-source-mapping:" + c.PhysicalID)
 }
 
-// mappings are those of the desired function and source.
+// mappings lists the event source mappings of the desired function and source.
 func mappings(ctx context.Context, c *call) ([]types.EventSourceMappingConfiguration, error) {
 	in := lambda.ListEventSourceMappingsInput{FunctionName: aws.String(c.Text("FunctionName"))}
 	if c.Has("EventSourceArn") {
@@ -91,7 +92,7 @@ func mappings(ctx context.Context, c *call) ([]types.EventSourceMappingConfigura
 		})
 }
 
-// findMapping asks each for its tags, which the list does not tell.
+// findMapping reads the tags of each mapping, because the list does not include them.
 func findMapping(ctx context.Context, c *call) (direct.Found, error) {
 	all, err := mappings(ctx, c)
 	if err != nil {
@@ -109,7 +110,7 @@ func findMapping(ctx context.Context, c *call) (direct.Found, error) {
 	return direct.Found{}, nil
 }
 
-// otherMapping finds whatever joins the function and the source: a queue can be joined to a function once.
+// otherMapping finds any mapping between the function and the source. A queue can be mapped to a function only once.
 func otherMapping(ctx context.Context, c *call) (direct.Found, error) {
 	all, err := mappings(ctx, c)
 	if err != nil || len(all) == 0 {
@@ -118,7 +119,8 @@ func otherMapping(ctx context.Context, c *call) (direct.Found, error) {
 	return direct.Found{ID: aws.ToString(all[0].UUID)}, nil
 }
 
-// mappingLevel: nothing in a deploy needs a mapping, and what is wrong with one is said when it is made. CloudFormation waits until it polls.
+// mappingLevel treats a mapping as Ready immediately, because nothing in a deploy needs it and Lambda validates it in the request. It is
+// Settled once it polls its source, which is what CloudFormation waits for.
 func mappingLevel(ctx context.Context, c *call) (direct.Level, error) {
 	out, err := c.Client.GetEventSourceMapping(ctx, &lambda.GetEventSourceMappingInput{UUID: &c.PhysicalID})
 	if err != nil {
@@ -134,7 +136,8 @@ func mappingLevel(ctx context.Context, c *call) (direct.Level, error) {
 func putMapping(ctx context.Context, c *call) error {
 	names := slices.DeleteFunc(slices.Clone(mapping), func(name string) bool { return !c.Changed(name) })
 	if c.Removed("BatchSize") {
-		if c.Properties["BatchSize"] = 100; strings.Contains(c.Text("EventSourceArn"), ":sqs:") {
+		c.Properties["BatchSize"] = 100
+		if strings.Contains(c.Text("EventSourceArn"), ":sqs:") {
 			c.Properties["BatchSize"] = 10
 		}
 	}
@@ -159,7 +162,7 @@ func readMapping(ctx context.Context, c *call) (direct.Live, error) {
 		return direct.Live{}, err
 	}
 	properties := direct.From(c.Type, out, nil)
-	delete(properties, "StartingPositionTimestamp") // a time there, seconds in the template
+	delete(properties, "StartingPositionTimestamp") // The SDK returns a time, and templates have seconds.
 	properties["FunctionName"] = functionName(c, "FunctionName", aws.ToString(out.FunctionArn))
 	properties["Enabled"] = !slices.Contains([]string{"disabled", "disabling"}, strings.ToLower(aws.ToString(out.State)))
 	properties["Tags"] = direct.TagModel(tags.Tags)

@@ -13,8 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// configuration is what UpdateFunctionConfiguration sets, with what a property becomes that is removed. LoggingConfig
-// depends on the function's name.
+// configuration lists the properties that UpdateFunctionConfiguration sets, and configurationDefaults has their values after a removal. The
+// default of LoggingConfig depends on the function's name.
 // https://docs.aws.amazon.com/lambda/latest/api/API_UpdateFunctionConfiguration.html
 // https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-resource-lambda-function.html
 var (
@@ -39,7 +39,7 @@ var (
 	}
 )
 
-// afterwards are the properties that have calls of their own, which the service takes once the function is active.
+// afterwards lists the properties that need separate calls, which Lambda accepts only once the function is active.
 var afterwards = []string{"ReservedConcurrentExecutions", "RuntimeManagementConfig", "RecursiveLoop"}
 
 func function() direct.Kind[*client] {
@@ -80,8 +80,8 @@ func function() direct.Kind[*client] {
 			"PublishToLatestPublished": "for managed instances",
 		},
 		Read: readFunction,
-		// The network interfaces of a function in a VPC go a while after it: the deletion of its subnets and security groups
-		// is what waits for them, as they may be shared with other functions.
+		// Lambda deletes the network interfaces of a VPC function some time after the function. Other functions may share them, so the deletes
+		// of the subnets and security groups wait for them instead.
 		// https://docs.aws.amazon.com/lambda/latest/dg/configuration-vpc.html
 		Delete: direct.CallByID((*client).DeleteFunction, "FunctionName"),
 	}
@@ -133,8 +133,9 @@ func findFunction(ctx context.Context, c *call) (direct.Found, error) {
 	return found, nil
 }
 
-// functionLevel: a function that is pending can be named by everything else in a deploy, so that only a full wait, and
-// what is still to be set, is worth the time until it is active. An update is followed to its end, as the next change is refused until then.
+// functionLevel implements Kind.Stable. Other resources can refer to a pending function, so a create waits for it only with
+// --full-wait, in a replacement, or if further settings need an active function. An update always waits, because Lambda rejects
+// the next change until it has finished.
 // https://docs.aws.amazon.com/lambda/latest/dg/functions-states.html
 func functionLevel(ctx context.Context, c *call) (direct.Level, error) {
 	created := c.Previous == nil
@@ -165,7 +166,7 @@ func failed(code string, reason *string, otherwise string) error {
 	return &provider.Error{Kind: provider.KindFailed, Code: code, Message: *reason}
 }
 
-// putConfiguration sends what has changed: the service leaves everything else as it is.
+// putConfiguration sends only the changed settings. Lambda keeps the others.
 func putConfiguration(ctx context.Context, c *call) error {
 	names := slices.DeleteFunc(slices.Clone(configuration), func(name string) bool { return !c.Changed(name) })
 	if c.Removed("LoggingConfig") {
@@ -182,7 +183,7 @@ func putConfiguration(ctx context.Context, c *call) error {
 	return err
 }
 
-// putCode: another runtime alone is a change of the code when the code is inline and its file has another name.
+// putCode updates the code. A change of runtime alone requires that too if it changes the file name of inline code.
 func putCode(ctx context.Context, c *call) error {
 	parts, _ := c.Properties["Code"].(map[string]any)
 	renamed := parts["ZipFile"] != nil && inlineFile(c.Text("Runtime")) != inlineFile(direct.Text(c.Previous["Runtime"]))

@@ -10,11 +10,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// functionNames are the members that the service calls otherwise.
+// functionNames lists the fields that the API names differently.
 var functionNames = direct.Renames{"ImageConfig": "ImageConfigResponse"}
 
-// readFunction reads what one call tells; what has a call of its own only where the record speaks of it, and all of it
-// without a record. The service tells a digest of the code, not where it came from.
+// readFunction reads a function. It reads the properties that need extra calls only if the template or the state has them, or if the request
+// has no properties. Code is not read, because Lambda returns its digest but not its origin.
 func readFunction(ctx context.Context, c *call) (direct.Live, error) {
 	out, err := c.Client.GetFunction(ctx, &lambda.GetFunctionInput{FunctionName: &c.PhysicalID})
 	if err != nil {
@@ -80,7 +80,7 @@ func readAfterwards(ctx context.Context, c *call, properties map[string]any) err
 	return nil
 }
 
-// runtimeManagement is how a runtime is updated, as a model has it.
+// runtimeManagement converts the response to a RuntimeManagementConfig property.
 func runtimeManagement(out *lambda.GetRuntimeManagementConfigOutput) any {
 	config := map[string]any{"UpdateRuntimeOn": string(out.UpdateRuntimeOn)}
 	if out.UpdateRuntimeOn == types.UpdateRuntimeOnManual {

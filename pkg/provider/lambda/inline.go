@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// The modules that CloudFormation puts beside inline code which loads them: they answer for a custom resource.
+// CloudFormation packages these modules with inline code that imports them. They send the response of a custom resource.
 // https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/cfn-lambda-function-code-cfnresponsemodule.html
 var (
 	//go:embed cfn-response.js
@@ -22,7 +22,7 @@ var (
 	loadsPython = lazy.Regexp(`(?m)^\s*(import|from)\b.*\bcfnresponse\b`)
 )
 
-// inlineFile is the name of the file that inline code becomes; "" where the runtime takes none.
+// inlineFile returns the file name for inline code, or "" if the runtime does not support inline code.
 // https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-properties-lambda-function-code.html
 func inlineFile(runtime string) string {
 	switch {
@@ -34,7 +34,7 @@ func inlineFile(runtime string) string {
 	return ""
 }
 
-// pack makes the archive of inline code. The same code makes the same bytes, so that the service sees no change.
+// pack builds the zip archive for inline code. The archive is deterministic, so Lambda sees no change if the code is the same.
 func pack(code, runtime string) ([]byte, error) {
 	name := inlineFile(runtime)
 	files := map[string][]byte{name: []byte(code)}
@@ -43,9 +43,11 @@ func pack(code, runtime string) ([]byte, error) {
 	case name == "":
 		return nil, direct.Invalid("code can be inline for Node.js and Python only")
 	case name == "index.js" && loadsNode().MatchString(code):
-		files["cfn-response.js"], order = responseNode, append(order, "cfn-response.js")
+		files["cfn-response.js"] = responseNode
+		order = append(order, "cfn-response.js")
 	case name == "index.py" && loadsPython().MatchString(code):
-		files["cfnresponse.py"], order = responsePython, append(order, "cfnresponse.py")
+		files["cfnresponse.py"] = responsePython
+		order = append(order, "cfnresponse.py")
 	}
 	var out bytes.Buffer
 	archive := zip.NewWriter(&out)

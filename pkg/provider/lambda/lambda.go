@@ -24,7 +24,7 @@ type client struct {
 	deployments func() *jsonapi.Client
 }
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	return direct.Service[*client]{
 		Name: "lambda",
@@ -39,8 +39,8 @@ func Service() direct.Set {
 	}
 }
 
-// errorKinds are the service's own codes. A ResourceConflictException says that a name is taken as well as that
-// another operation is under way: see taken.
+// errorKinds classifies the service's own codes. ResourceConflictException means either that a name is taken or that another operation is in
+// progress. See taken.
 // https://docs.aws.amazon.com/lambda/latest/api/API_CreateFunction.html#API_CreateFunction_Errors
 var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindConflict: "ResourceConflictException ResourceInUseException ResourceNotReadyException PreconditionFailedException",
@@ -52,7 +52,7 @@ var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindPropagation: "EC2AccessDeniedException KMSAccessDeniedException",
 })
 
-// taken is the failure of a create. A conflict is one of names when there is such a resource.
+// taken converts the conflict error of a create to KindAlreadyExists if find finds the resource.
 func taken(ctx context.Context, c *call, err error, find func(context.Context, *call) (direct.Found, error)) error {
 	if !errorKinds.IsKind(err, provider.KindConflict) {
 		return err
@@ -63,8 +63,7 @@ func taken(ctx context.Context, c *call, err error, find func(context.Context, *
 	return &provider.Error{Kind: provider.KindAlreadyExists, Code: "ResourceConflictException", Message: "there is such a resource already", Err: err}
 }
 
-// functionOf splits what names a function, an ARN, a part of one or a name: the function's name, and the version or
-// alias after it.
+// functionOf splits a function's name, ARN or partial ARN into the name and the version or alias.
 func functionOf(ref string) (name, qualifier string) {
 	if _, rest, ok := strings.Cut(ref, ":function:"); ok {
 		ref = rest
@@ -75,7 +74,7 @@ func functionOf(ref string) (name, qualifier string) {
 	return name, qualifier
 }
 
-// functionName is the live function as the record writes it, when that means the same one, or else its name.
+// functionName returns the template's or the state's reference to a function if it matches arn. Otherwise it returns the function's name.
 func functionName(c *call, property, arn string) string {
 	name, qualifier := functionOf(arn)
 	known := direct.Text(c.Known(property))

@@ -27,11 +27,11 @@ func TestInlineCodeBecomesAnArchive(t *testing.T) {
 	} {
 		archive, err := pack(c.code, c.runtime)
 		if err != nil {
-			t.Fatalf("%s: %v", c.name, err)
+			t.Fatalf("%s: got %v, want no error", c.name, err)
 		}
 		files := unpack(t, archive)
 		if got := slices.Sorted(maps.Keys(files)); !slices.Equal(got, c.files) {
-			t.Errorf("%s: %v", c.name, got)
+			t.Errorf("%s: got %v, want %v", c.name, got, c.files)
 		}
 		if files[inlineFile(c.runtime)] != c.code {
 			t.Errorf("%s: the code is not what it was", c.name)
@@ -78,12 +78,12 @@ func TestAFunctionIsNamedInManyWays(t *testing.T) {
 		"arn:aws:lambda:eu-west-1:123456789012:function:hello:$LATEST": {"hello", "$LATEST"},
 	} {
 		if name, qualifier := functionOf(ref); name != want[0] || qualifier != want[1] {
-			t.Errorf("%s: %q %q", ref, name, qualifier)
+			t.Errorf("%s: got %q %q, want %q", ref, name, qualifier, want)
 		}
 	}
 }
 
-func TestAStatementsIDTellsItsOperation(t *testing.T) {
+func TestAStatementIDIdentifiesItsOperation(t *testing.T) {
 	c := func(stack, operation string) *call {
 		return &call{Request: provider.Request{Stack: stack, LogicalID: "Allow", Operation: operation}}
 	}
@@ -92,8 +92,9 @@ func TestAStatementsIDTellsItsOperation(t *testing.T) {
 	for _, stack := range []string{"Web", "Web/Dev", long} {
 		for _, operation := range []string{"a", "b"} {
 			id := statementID(c(stack, operation))
-			if ids[id] = true; len(id) > maxStatementID || strings.ContainsAny(id, "/.") || id != statementID(c(stack, operation)) {
-				t.Errorf("%s", id)
+			ids[id] = true
+			if len(id) > maxStatementID || strings.ContainsAny(id, "/.") || id != statementID(c(stack, operation)) {
+				t.Errorf("got %s, want a deterministic ID of at most %d characters, without / or .", id, maxStatementID)
 			}
 		}
 	}
@@ -102,15 +103,15 @@ func TestAStatementsIDTellsItsOperation(t *testing.T) {
 	}
 }
 
-func TestOnlyAVersionIsDeletedAsOne(t *testing.T) {
+func TestDeletingAVersionRequiresAVersionNumber(t *testing.T) {
 	for _, k := range Service().(direct.Service[*client]).Kinds {
 		if k.Type != "AWS::Lambda::Version" {
 			continue
 		}
 		for _, id := range []string{"hello", "arn:aws:lambda:eu-west-1:123456789012:function:hello", "arn:aws:lambda:eu-west-1:123456789012:function:hello:"} {
-			// Without a client: a call would panic.
+			// There is no client, so an API call would panic.
 			if err := k.Delete(t.Context(), &call{Request: provider.Request{PhysicalID: id}}); provider.KindOf(err) != provider.KindInvalid {
-				t.Errorf("%s: %v", id, err)
+				t.Errorf("%s: got %v, want Invalid", id, err)
 			}
 		}
 	}

@@ -17,8 +17,8 @@ import (
 
 var layerProperties = []string{"CompatibleArchitectures", "CompatibleRuntimes", "Content", "Description", "LayerName", "LicenseInfo"}
 
-// layerVersion: a version has no name of its own, no tags and no client token. One that an earlier call may have made is
-// known by all that can be read of it, with the archive that it was made from.
+// layerVersion recognizes the version of an earlier call by its readable properties and its archive, because a layer version has no unique
+// name, tags or client token.
 func layerVersion() direct.Kind[*client] {
 	return direct.Kind[*client]{
 		Type: "AWS::Lambda::LayerVersion", Identity: direct.ByMark, CreateOnly: layerProperties,
@@ -44,7 +44,7 @@ func layerVersion() direct.Kind[*client] {
 				return direct.Live{}, err
 			}
 			properties := direct.From(c.Type, out, nil)
-			delete(properties, "Content") // what the service tells of it is not what it was given
+			delete(properties, "Content") // Lambda does not return the S3 location that it was given.
 			properties["LayerName"] = layer
 			if known := direct.Text(c.Known("LayerName")); strings.HasSuffix(known, ":layer:"+layer) {
 				properties["LayerName"] = known
@@ -75,7 +75,7 @@ func layerOf(arn string) (layer string, number int64, err error) {
 	return layer[strings.LastIndexByte(layer, ':')+1:], number, nil
 }
 
-// findLayerVersion looks at the newest version only: what an earlier call of this operation has made is at the top.
+// findLayerVersion checks only the newest version, which is the one that an earlier call of this operation would have published.
 func findLayerVersion(ctx context.Context, c *call) (direct.Found, error) {
 	name := c.Text("LayerName")
 	list, err := c.Client.ListLayerVersions(ctx, &lambda.ListLayerVersionsInput{LayerName: &name})
@@ -105,7 +105,7 @@ func findLayerVersion(ctx context.Context, c *call) (direct.Found, error) {
 	return direct.Found{ID: aws.ToString(out.LayerVersionArn)}, nil
 }
 
-// madeFrom reports whether an archive that the service keeps is the one that the template names.
+// madeFrom reports whether the S3 object in the template has the digest and size of a layer version's archive.
 func madeFrom(ctx context.Context, c *call, digest string, size int64) (bool, error) {
 	var in s3.GetObjectInput
 	content, _ := c.Properties["Content"].(map[string]any)

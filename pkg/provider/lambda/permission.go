@@ -15,8 +15,8 @@ var permissionProperties = []string{
 	"Action", "EventSourceToken", "FunctionName", "FunctionUrlAuthType", "InvokedViaFunctionUrl", "Principal", "PrincipalOrgID", "SourceAccount", "SourceArn",
 }
 
-// permission is a statement in a function's policy. Its id, which is the physical id, is that of the operation that
-// adds it, so that the statement itself tells who has made it.
+// permission is a statement in a function's policy. The statement ID is the physical ID. It ends with the mark, so it shows which operation
+// added the statement.
 func permission() direct.Kind[*client] {
 	return direct.Kind[*client]{
 		Type: "AWS::Lambda::Permission", Identity: direct.ByName, CreateOnly: permissionProperties,
@@ -41,7 +41,7 @@ func permission() direct.Kind[*client] {
 	}
 }
 
-// maxStatementID is how long the id of a statement may be.
+// maxStatementID is how long the ID of a statement may be.
 // https://docs.aws.amazon.com/lambda/latest/api/API_AddPermission.html
 const maxStatementID = 100
 
@@ -64,7 +64,7 @@ func findPermission(ctx context.Context, c *call) (direct.Found, error) {
 	return direct.Found{ID: id, Tags: map[string]string{direct.MarkKey: c.Mark()}}, nil
 }
 
-// statement is one of a function's policy.
+// statement is a statement of a function's resource policy.
 type statement struct {
 	Sid       string
 	Action    any
@@ -89,7 +89,7 @@ func getStatement(ctx context.Context, c *call, id string) (*statement, error) {
 	return nil, direct.NotFound("permission", id)
 }
 
-// conditions are the properties that a statement has as conditions.
+// conditions maps a statement's condition keys to properties.
 // https://docs.aws.amazon.com/lambda/latest/dg/access-control-resource-based.html
 var conditions = map[string]string{
 	"aws:sourcearn": "SourceArn", "aws:sourceaccount": "SourceAccount", "aws:principalorgid": "PrincipalOrgID",
@@ -112,8 +112,8 @@ func readPermission(ctx context.Context, c *call) (direct.Live, error) {
 	return direct.Live{Properties: direct.From(c.Type, model, nil), Attributes: map[string]any{"Id": c.PhysicalID}}, nil
 }
 
-// principal is whom a statement is about, as the template writes it when that means the same: an account is stored
-// as its root user.
+// principal returns a statement's principal, in the template's form if that is equivalent. Lambda stores an account ID as the
+// ARN of its root user.
 func principal(live any, known string) any {
 	of, ok := live.(map[string]any)
 	if !ok {

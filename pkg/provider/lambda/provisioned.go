@@ -26,7 +26,7 @@ func putProvisioned(ctx context.Context, c *call, function, qualifier string) er
 	return err
 }
 
-// provisionedLevel: calls work while the instances are prepared, but whether there are enough of them shows in the end.
+// provisionedLevel waits for provisioned concurrency. Calls work while it is being allocated, but the allocation can fail until the end.
 func provisionedLevel(ctx context.Context, c *call, function, qualifier string) (direct.Level, error) {
 	if !c.Has("ProvisionedConcurrencyConfig") {
 		return direct.Settled, nil

@@ -20,11 +20,11 @@ var (
 	givenUp  = []string{"Failed", "Stopped"}
 )
 
-// latestShifts is how many deployments are looked at for one that this operation has begun. The service lists the latest first.
+// latestShifts is how many deployments findShift checks. CodeDeploy lists the newest first.
 const latestShifts = 20
 
-// shiftTraffic has CodeDeploy move an alias to its new version, where its UpdatePolicy says so. It waits in every mode: the former
-// version is deleted afterwards, and a deployment that an alarm or a hook stops has to fail the deploy.
+// shiftTraffic uses CodeDeploy to move an alias to its new version, if its UpdatePolicy says so. It waits in every wait mode, because the old
+// version is deleted afterwards, and a deployment that an alarm or a hook stops must fail the deploy.
 func shiftTraffic(ctx context.Context, c *call) error {
 	if c.UpdatePolicy[resourcepolicy.AliasUpdate] == nil || !c.Changed("FunctionVersion") {
 		return nil
@@ -49,10 +49,11 @@ func shiftTraffic(ctx context.Context, c *call) error {
 	return direct.ErrWait
 }
 
-// findShift returns the deployment that an earlier call has begun, and waits for any other: a group has one at a time. The alias does not
-// tell how it has ended, as a hook that fails after the shift may leave it at the new version.
+// findShift returns the deployment that an earlier call started. It waits for any other deployment, because a deployment group runs one at a
+// time. The alias does not show how a deployment ended, because a hook that fails after the shift may leave it at the new version.
 func findShift(ctx context.Context, c *call, group jsonapi.Doc) (string, error) {
-	api, statuses := c.Client.deployments(), underWay
+	api := c.Client.deployments()
+	statuses := underWay
 	if c.Doubt || c.Attempt > 1 || c.Noted("asked") != "" {
 		statuses = slices.Concat(underWay, givenUp)
 	}
@@ -74,7 +75,7 @@ func findShift(ctx context.Context, c *call, group jsonapi.Doc) (string, error) 
 	return "", busy
 }
 
-// beginShift returns this operation's deployment, which has the mark in its description; "" when there is nothing to shift.
+// beginShift finds or starts this operation's deployment, which has the mark in its description. It returns "" if there is nothing to shift.
 func beginShift(ctx context.Context, c *call) (string, error) {
 	shift, err := resourcepolicy.ShiftOf(c.UpdatePolicy)
 	if err != nil {
@@ -95,7 +96,8 @@ func beginShift(ctx context.Context, c *call) (string, error) {
 		"Name": function, "Alias": name, "CurrentVersion": live.FunctionVersion, "TargetVersion": c.Text("FunctionVersion"),
 	}}}}}
 	for _, hook := range [][2]string{{"BeforeAllowTraffic", shift.BeforeAllowTrafficHook}, {"AfterAllowTraffic", shift.AfterAllowTrafficHook}} {
-		if hooks, _ := spec["Hooks"].([]any); hook[1] != "" {
+		if hook[1] != "" {
+			hooks, _ := spec["Hooks"].([]any)
 			spec["Hooks"] = append(hooks, jsonapi.Doc{hook[0]: hook[1]})
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// url is the web address of a function or of an alias. There is one of each: the physical id is the ARN of what it calls.
+// url is the function URL of a function or an alias. Each can have only one, so the physical ID is the ARN of the function or alias.
 func url() direct.Kind[*client] {
 	return direct.Kind[*client]{
 		Type: "AWS::Lambda::Url", Identity: direct.ByName, Unmarkable: true,
@@ -59,7 +59,7 @@ func url() direct.Kind[*client] {
 	}
 }
 
-// urlTarget splits the physical id.
+// urlTarget splits the physical ID.
 func urlTarget(c *call) (function, alias *string) {
 	if _, qualifier := functionOf(c.PhysicalID); qualifier != "" {
 		return aws.String(strings.TrimSuffix(c.PhysicalID, ":"+qualifier)), &qualifier

@@ -13,9 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// version is what a function was at one moment. The service publishes what has not changed since the last version
-// only once: it answers with that version. A template that asks for such a version is refused, as CloudFormation does, unless
-// an earlier call of the operation may have published it.
+// version publishes a function version. If the function has not changed since its last version, Lambda returns that version instead. The
+// create then fails, as in CloudFormation, unless an earlier call of the operation may have published it.
 func version() direct.Kind[*client] {
 	return direct.Kind[*client]{
 		Type: "AWS::Lambda::Version", Identity: direct.ByPut,
@@ -49,7 +48,7 @@ func version() direct.Kind[*client] {
 	}
 }
 
-// versionOf splits the physical id, the ARN of a version: the function's ARN and the number.
+// versionOf splits the physical ID, the ARN of a version: the function's ARN and the number.
 func versionOf(c *call) (function, number string) {
 	i := strings.LastIndexByte(c.PhysicalID, ':')
 	if i < 0 {
@@ -101,7 +100,7 @@ func lastVersion(ctx context.Context, c *call) (int, error) {
 	return last, nil
 }
 
-// versionLevel: one with a snapshot of its initialised code is pending for minutes, and can't be invoked until then.
+// versionLevel waits while a version is pending. With SnapStart that takes minutes, during which it can't be invoked.
 // https://docs.aws.amazon.com/lambda/latest/dg/snapstart.html
 func versionLevel(ctx context.Context, c *call) (direct.Level, error) {
 	out, err := c.Client.GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: &c.PhysicalID})
