@@ -15,7 +15,7 @@ import (
 func logGroup() direct.Kind[*cloudwatchlogs.Client] {
 	return direct.Kind[*cloudwatchlogs.Client]{
 		Type: "AWS::Logs::LogGroup", Identity: direct.ByName,
-		// The class of a group is settled when it is made.
+		// The class of a log group can't be changed.
 		// https://docs.aws.amazon.com/AmazonCloudWatch/latest/logs/CloudWatch_Logs_Log_Classes.html
 		CreateOnly: []string{"LogGroupName", "LogGroupClass"},
 		Implied:    map[string]any{"LogGroupClass": "STANDARD"},
@@ -63,8 +63,7 @@ func resourceARN(c *call) *string {
 	return aws.String("arn:" + direct.Partition(c.Region) + ":logs:" + c.Region + ":" + c.Account + ":log-group:" + c.PhysicalID)
 }
 
-// getLogGroup reads a group by its name. Groups are listed in the order of their names: the one that is itself the
-// prefix comes first.
+// getLogGroup reads a log group by name. One page is enough, because groups are sorted by name, so an exact match of the prefix comes first.
 // https://docs.aws.amazon.com/AmazonCloudWatchLogs/latest/APIReference/API_DescribeLogGroups.html
 func getLogGroup(ctx context.Context, c *call, name string) (*types.LogGroup, error) {
 	out, err := c.Client.DescribeLogGroups(ctx, &cloudwatchlogs.DescribeLogGroupsInput{LogGroupNamePrefix: &name})
@@ -92,7 +91,7 @@ func tagsOf(ctx context.Context, c *call, group *types.LogGroup) (map[string]str
 	return out.Tags, nil
 }
 
-// putIndexPolicy: the property is a list, of which a group can have one.
+// putIndexPolicy sets the field index policy. The property is a list, but a log group can have only one.
 // https://docs.aws.amazon.com/AmazonCloudWatchLogs/latest/APIReference/API_PutIndexPolicy.html
 func putIndexPolicy(ctx context.Context, c *call) error {
 	list, _ := c.Properties["FieldIndexPolicies"].([]any)
@@ -111,7 +110,7 @@ func putIndexPolicy(ctx context.Context, c *call) error {
 	return direct.Invalid("a log group can have one field index policy")
 }
 
-// readLogGroup asks for policies only where the group says that it has one, or the record does.
+// readLogGroup reads a policy only if the group's description, the template or the state shows that there is one.
 func readLogGroup(ctx context.Context, c *call) (direct.Live, error) {
 	group, err := getLogGroup(ctx, c, c.PhysicalID)
 	if err != nil {

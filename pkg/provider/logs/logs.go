@@ -10,12 +10,12 @@ import (
 
 type call = direct.Call[*cloudwatchlogs.Client]
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	return direct.NewService("logs", cloudwatchlogs.NewFromConfig, errorKinds, logGroup(), logStream())
 }
 
-// errorKinds are the service's own codes.
+// errorKinds classifies the service's own error codes.
 // https://docs.aws.amazon.com/AmazonCloudWatchLogs/latest/APIReference/API_CreateLogGroup.html#API_CreateLogGroup_Errors
 var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindConflict: "OperationAbortedException",

@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// logStream has its group in its id: streams of many groups have one name.
+// logStream includes the log group in its physical ID, because a stream's name is unique only within its group.
 func logStream() direct.Kind[*cloudwatchlogs.Client] {
 	idOf := func(c *call) string {
 		return c.Text("LogGroupName") + "|" + cmp.Or(c.Text("LogStreamName"), c.LogicalID+"-"+c.Mark()[:12])
@@ -33,7 +33,7 @@ func logStream() direct.Kind[*cloudwatchlogs.Client] {
 	}
 }
 
-// readStream: of the streams that begin with a name, the one that has it is listed first.
+// readStream checks only the first stream with the prefix, because an exact match is listed first.
 func readStream(ctx context.Context, c *call) (direct.Live, error) {
 	group, name, _ := strings.Cut(c.PhysicalID, "|")
 	out, err := c.Client.DescribeLogStreams(ctx, &cloudwatchlogs.DescribeLogStreamsInput{LogGroupName: &group, LogStreamNamePrefix: &name})
