@@ -26,7 +26,7 @@ var onAccount = realaccount.Flags()
 // TestOnAnAccount is the second half of `make test-aws`: every trial both ways, on an AWS account and with AWS's CloudFormation.
 func TestOnAnAccount(t *testing.T) {
 	if onAccount.Dir == "" {
-		return // nobody has asked for it
+		return // No run on an account was requested.
 	}
 	trials, err := Trials()
 	if err != nil {
@@ -36,7 +36,7 @@ func TestOnAnAccount(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Where AWS is said to be on our side, its own CloudFormation must not differ.
+	// An explanation that blames the emulator does not apply to real CloudFormation.
 	explanations = slices.DeleteFunc(explanations, func(e Explanation) bool { return e.Right == "ours" })
 	var all []realaccount.Case
 	for _, trial := range trials {

@@ -15,26 +15,26 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// Stack is what a deploy has left.
+// Stack is the result of a deploy.
 type Stack struct {
 	Resources map[string]Resource
 	Outputs   map[string]string
-	// Order lists the resources, each after what it refers to: a name belongs to the first that has it.
+	// Order lists the resources in dependency order. A name that several resources have is attributed to the first.
 	Order []string
-	// Given is the text of the template: a name that stands in it is not made up.
+	// Given is the text of the template. A name that appears in it is not a generated one.
 	Given string
 }
 
 // Resource is one resource as its service describes it.
 type Resource struct {
 	Type string
-	// ID is the physical id by which the provider reads it, and Ref what Ref returns.
+	// ID is the physical ID by which the provider reads it, and Ref what Ref returns.
 	ID, Ref    string
 	Properties map[string]any
 	Attributes map[string]any
 }
 
-// Difference is a value that the two ways leave differently.
+// Difference is a value that differs between the two deploys.
 type Difference struct {
 	Stage     string `json:"stage"`
 	LogicalID string `json:"logicalId"`
@@ -44,8 +44,7 @@ type Difference struct {
 	Theirs    string `json:"theirs"`
 }
 
-// Compare returns how many values were compared, and those that differ. Names and ids that a deploy makes up are replaced by
-// logical ids first.
+// Compare returns how many values were compared, and those that differ. Generated names and IDs are replaced by logical ids first.
 func Compare(stage string, ours, theirs Stack) (values int, out []Difference) {
 	a, b := ours.plain(), theirs.plain()
 	for _, id := range collections.UnionKeys(a.Resources, b.Resources) {
@@ -86,23 +85,25 @@ func text(v any) string {
 	return string(text)
 }
 
-// Atoms are names and ids that a deploy has made up, with what stands for them.
+// Atoms maps the names and IDs that a deploy generated to their placeholders.
 type Atoms map[string]string
 
 var (
-	// madeUp are ids that services make: "vpc-0123abcd", "AROA…", a UUID.
-	madeUp = regexp.MustCompile(`^([a-z]+(-[a-z]+)*-[0-9a-f]{8,}|[A-Z0-9]{16,}|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|[a-z0-9]{10})$`)
-	// where is the emulator's address, which it calls by several names, and moment a time.
-	where = regexp.MustCompile(`https?://(localhost|127\.0\.0\.1)(:\d+)?/`)
-	// host is a name that AWS makes up for an endpoint, and digest that of a zip that each side has made for itself, with times in it.
+	// generatedID matches IDs that services generate, such as "vpc-0123abcd", "AROA…" or a UUID.
+	generatedID = regexp.MustCompile(`^([a-z]+(-[a-z]+)*-[0-9a-f]{8,}|[A-Z0-9]{16,}|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|[a-z0-9]{10})$`)
+	// emulatorURL matches the emulator's address, which has several spellings.
+	emulatorURL = regexp.MustCompile(`https?://(localhost|127\.0\.0\.1)(:\d+)?/`)
+	// host matches the generated host name of an endpoint. digest matches the hash of a zip archive, which differs because each side builds
+	// its own, with timestamps.
 	host   = regexp.MustCompile(`https://[a-z0-9]{10,32}\.(lambda-url|execute-api)\.`)
 	digest = regexp.MustCompile(`^[A-Za-z0-9+/]{43}=$`)
-	// random are the parts that services draw for the hosts, ids and ARNs of balancers, databases, distributions and groups, and our token.
-	random = regexp.MustCompile(`\b[a-z0-9]{8,14}(\.us-east-1\.(?:docdb|elb|rds)\.|\.cloudfront\.net)|\b[0-9A-F]{20}$|[0-9a-f-]{36}(:autoScalingGroupName)|^[0-9a-f]{32}$`)
-	moment = regexp.MustCompile(`\b20\d\d-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|\+\d\d:?\d\d)?`)
+	// random matches our token, and the random parts of the hosts, IDs and ARNs of load balancers, databases, distributions and
+	// Auto Scaling groups.
+	random    = regexp.MustCompile(`\b[a-z0-9]{8,14}(\.us-east-1\.(?:docdb|elb|rds)\.|\.cloudfront\.net)|\b[0-9A-F]{20}$|[0-9a-f-]{36}(:autoScalingGroupName)|^[0-9a-f]{32}$`)
+	timestamp = regexp.MustCompile(`\b20\d\d-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|\+\d\d:?\d\d)?`)
 )
 
-// Add notes the names and ids of a resource; those that stand in the template, given, are not made up.
+// Add records the generated names and IDs of a resource. It skips those that appear in given, the text of the template.
 func (a Atoms) Add(logicalID string, r Resource, given string) {
 	put := func(value, token string) {
 		if len(value) >= 5 && a[value] == "" && !strings.Contains(given, `"`+value+`"`) {
@@ -121,7 +122,7 @@ func (a Atoms) Add(logicalID string, r Resource, given string) {
 			list = []any{r.Attributes[name]}
 		}
 		for _, v := range list {
-			if s, ok := v.(string); ok && (madeUp.MatchString(last(s)) || name == "RootResourceId") {
+			if s, ok := v.(string); ok && (generatedID.MatchString(last(s)) || name == "RootResourceId") {
 				put(last(s), logicalID+"."+name)
 			}
 		}
@@ -131,7 +132,7 @@ func (a Atoms) Add(logicalID string, r Resource, given string) {
 // last is the last part of an ARN, a URL or a path.
 func last(id string) string { return id[strings.LastIndexAny(id, ":/|")+1:] }
 
-// Plain replaces what was made up by what stands for it.
+// Plain replaces generated values with their placeholders.
 func (a Atoms) Plain(v any) any {
 	var pairs []string
 	for _, value := range a.longestFirst() {
@@ -164,7 +165,7 @@ func mapped(v any, f func(string) string) any {
 	})
 }
 
-// atoms are those of a stack.
+// atoms returns the generated values of all the stack's resources.
 func (s Stack) atoms() Atoms {
 	a := Atoms{}
 	for _, id := range slices.Concat(s.Order, slices.Sorted(maps.Keys(s.Resources))) {
@@ -173,14 +174,14 @@ func (s Stack) atoms() Atoms {
 	return a
 }
 
-// plain is the stack without what was made up.
+// plain returns the stack with placeholders instead of generated values.
 func (s Stack) plain() Stack {
 	a := s.atoms()
 	clean := func(v any) any {
 		return mapped(a.Plain(v), func(s string) string {
-			s = host.ReplaceAllString(where.ReplaceAllString(s, "https://<emulator>/"), "https://<id>.$1.")
+			s = host.ReplaceAllString(emulatorURL.ReplaceAllString(s, "https://<emulator>/"), "https://<id>.$1.")
 			s = random.ReplaceAllString(s, "<id>$1$2")
-			return digest.ReplaceAllString(moment.ReplaceAllString(s, "<time>"), "<digest>")
+			return digest.ReplaceAllString(timestamp.ReplaceAllString(s, "<time>"), "<digest>")
 		})
 	}
 	out := Stack{Resources: map[string]Resource{}, Outputs: map[string]string{}}

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestMadeUpNamesDoNotDiffer(t *testing.T) {
+func TestGeneratedNamesDoNotDiffer(t *testing.T) {
 	stack := func(name, gateway string, delay int) Stack {
 		arn := "arn:aws:sqs:us-east-1:123456789012:" + name
 		return Stack{
@@ -48,11 +48,12 @@ func TestAnIDOfAnotherShapeDiffers(t *testing.T) {
 	}
 }
 
-func TestAtomsGoThereAndBack(t *testing.T) {
-	ours, theirs := Atoms{"vpc-11111111": "<Net>", "App-Role-1": "<Role>"}, Atoms{"vpc-22222222": "<Net>", "stack-Role-X": "<Role>"}
+func TestAtomsRoundTrip(t *testing.T) {
+	ours := Atoms{"vpc-11111111": "<Net>", "App-Role-1": "<Role>"}
+	theirs := Atoms{"vpc-22222222": "<Net>", "stack-Role-X": "<Role>"}
 	v := map[string]any{"VpcId": "vpc-11111111", "Roles": []any{"App-Role-1"}, "Count": json.Number("3")}
 	if got := text(theirs.Own(ours.Plain(v))); got != `{"Count":3,"Roles":["stack-Role-X"],"VpcId":"vpc-22222222"}` {
-		t.Error(got)
+		t.Errorf("got %s, want the role stack-Role-X, the VPC vpc-22222222 and the count 3", got)
 	}
 }
 
@@ -62,9 +63,9 @@ func TestTheChangeIsAMergePatch(t *testing.T) {
 		Change:   map[string]any{"Resources": map[string]any{"A": map[string]any{"Properties": map[string]any{"X": nil, "Y": "3"}}, "B": map[string]any{"Type": "U"}}},
 	}
 	if got := text(trial.Changed()); got != `{"Resources":{"A":{"Properties":{"Y":"3"},"Type":"T"},"B":{"Type":"U"}}}` {
-		t.Error(got)
+		t.Errorf("got %s, want A with only the property Y, and B", got)
 	}
 	if got := text(trial.Types()); got != `["T","U"]` {
-		t.Error(got)
+		t.Errorf("got the types %s, want T and U", got)
 	}
 }

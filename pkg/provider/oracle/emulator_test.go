@@ -22,8 +22,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/services"
 )
 
-// TestBothWays deploys, changes and deletes every template both ways and compares what is there after each step. Only
-// MiniStack has a CloudFormation that makes real resources of its other services.
+// TestBothWays creates, updates and deletes every template with both Slipway and CloudFormation, and compares the resources after each step.
+// Only MiniStack's CloudFormation creates real resources in its other services.
 func TestBothWays(t *testing.T) {
 	if emulator := os.Getenv("SLIPWAY_TEST_EMULATOR"); emulator != "ministack" {
 		t.Logf("%s is no oracle: its CloudFormation is not tried", emulator)
@@ -88,7 +88,7 @@ func TestBothWays(t *testing.T) {
 	}
 }
 
-// TestTypesThatCloudFormationDoesNotHave: what it has learned is to be put into a trial.
+// If MiniStack starts to support one of these types, add the type to a trial.
 func TestTypesThatCloudFormationDoesNotHave(t *testing.T) {
 	if os.Getenv("SLIPWAY_TEST_EMULATOR") != "ministack" {
 		t.Log("only MiniStack's CloudFormation is compared with")
@@ -98,7 +98,7 @@ func TestTypesThatCloudFormationDoesNotHave(t *testing.T) {
 		f := newFormation(t, "without-"+strings.ToLower(typeName[strings.LastIndex(typeName, ":")+1:]))
 		err := f.deploy(t, stageCreate, map[string]any{"Resources": map[string]any{"One": map[string]any{"Type": typeName}}})
 		if err == nil || !strings.Contains(err.Error(), "Unrecognized resource types") {
-			t.Errorf("%s: %v", typeName, err)
+			t.Errorf("%s: got %v, want an error about unrecognized resource types", typeName, err)
 		}
 	}
 }
@@ -131,12 +131,13 @@ func filtered() bool {
 	return f != nil && f.Value.String() != "" && f.Value.String() != "TestBothWays"
 }
 
-// measure makes the trial both ways.
+// measure runs the trial with both Slipway and CloudFormation.
 func measure(t *testing.T, trial Trial, ours *engine, theirs *formation) (Measured, error) {
 	t.Helper()
 	stages := []string{stageCreate, stageUpdate}
 	templates := map[string]map[string]any{stageCreate: trial.Template, stageUpdate: trial.Changed()}
-	stacks, records := map[string]Stack{}, map[string]recorded{}
+	stacks := map[string]Stack{}
+	records := map[string]recorded{}
 	for _, stage := range stages {
 		var err error
 		if records[stage], err = ours.deploy(t, trial.Name, templates[stage]); err != nil {
@@ -161,7 +162,8 @@ func measure(t *testing.T, trial Trial, ours *engine, theirs *formation) (Measur
 			return Measured{}, fmt.Errorf("reading what CloudFormation's %s has left: %w", stage, err)
 		}
 		values, differ := Compare(stage, stacks[stage], their)
-		if m.Differences = append(m.Differences, differ...); stage == stageCreate {
+		m.Differences = append(m.Differences, differ...)
+		if stage == stageCreate {
 			m.Create = values
 		} else {
 			m.Update = values

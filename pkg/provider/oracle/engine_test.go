@@ -37,7 +37,7 @@ import (
 const (
 	account = "123456789012"
 	region  = "us-east-1"
-	// speed is how much faster the engine waits than time goes by: the emulator is quick.
+	// speed is the factor by which the engine's waits are shortened, because the emulator is fast.
 	speed = 50
 
 	runMachine    = "arn:aws:states:us-east-1:" + account + ":stateMachine:slipway-run"
@@ -45,7 +45,7 @@ const (
 	executionName = "arn:aws:states:us-east-1:" + account + ":execution:slipway-run:"
 )
 
-// engine is the engine with its own state machines and stores in this process, and the direct providers on the emulator.
+// engine is the engine with its own state machines and stores in this process, and the SDK providers on the emulator.
 type engine struct {
 	*run.Engine
 	account   string
@@ -53,7 +53,7 @@ type engine struct {
 	providers map[string]provider.Provider
 }
 
-// onlyDirect: a template that needs more than the direct providers is refused.
+// onlyDirect returns a registry that rejects any template that needs more than the SDK providers.
 func onlyDirect(own map[string]provider.Provider) *provider.Registry {
 	return &provider.Registry{Direct: own, Unhandled: services.Unhandled(), Provisionable: func(string) bool { return false }}
 }
@@ -61,13 +61,14 @@ func onlyDirect(own map[string]provider.Provider) *provider.Registry {
 func clients(t *testing.T) aws.Config {
 	t.Helper()
 	cfg := emulators.Config(t)
-	cfg.Credentials = credentials.NewStaticCredentialsProvider(account, "testing", "") // MiniStack takes the key for the account
+	cfg.Credentials = credentials.NewStaticCredentialsProvider(account, "testing", "") // MiniStack uses the access key as the account ID.
 	return cfg
 }
 
 func newEngine(t *testing.T) *engine {
 	t.Helper()
-	cfg, clk := clients(t), clock.Scaled{Speed: speed}
+	cfg := clients(t)
+	clk := clock.Scaled{Speed: speed}
 	return engineIn(t, account, clk, services.Providers(direct.Env{Clock: clk, Config: func(string, string) aws.Config { return cfg }}))
 }
 
@@ -139,7 +140,7 @@ func (e *engine) Running(ctx context.Context, name string) (bool, error) {
 // HolderAlive implements run.Executions.
 func (e *engine) HolderAlive(context.Context, string) bool { return true }
 
-// zones are the emulator's.
+// zones lists the emulator's Availability Zones.
 type zones struct{}
 
 func (zones) Zones(context.Context, string, string) ([]string, error) {
@@ -150,14 +151,14 @@ func (zones) SSMParameter(context.Context, string, string, string) (string, erro
 	return "", errors.New("no template has such a parameter")
 }
 
-// recorded is what the engine has on record of a stack.
+// recorded is the engine's state of a stack.
 type recorded struct {
 	resources map[string]*state.Resource
 	outputs   map[string]string
 	template  string
 }
 
-// deploy carries a deploy to its end and returns the record.
+// deploy runs a deploy to completion and returns the state.
 func (e *engine) deploy(t *testing.T, stack string, template map[string]any) (recorded, error) {
 	t.Helper()
 	key := run.TemplateKey(fmt.Sprint(time.Now().UnixNano()))
@@ -193,7 +194,7 @@ func (e *engine) carry(t *testing.T, command runlog.Command, stack, templateKey 
 	ref := runlog.StackRef{Account: e.account, Region: region, Name: stack}
 	h, err := e.Submit(ctx, run.Request{
 		Version: run.RequestVersion, RunID: run.NewRunID(now), Command: command, Caller: "oracle", Region: region, CreatedAt: now,
-		Options: run.Options{ForceStatefulRecreation: true}, // nothing is in them
+		Options: run.Options{ForceStatefulRecreation: true}, // The resources have no data.
 		Stacks:  []run.StackRequest{{StackRef: ref, DisplayName: stack, TemplateKey: templateKey}},
 	})
 	if err != nil {
@@ -226,7 +227,7 @@ func (e *engine) carry(t *testing.T, command runlog.Command, stack, templateKey 
 	return fmt.Errorf("the run ended as %s, %s: %+v %s", h.Status, h.Result, h.Failure, strings.Join(said, "; "))
 }
 
-// look reads what the engine has on record from the services.
+// look reads the resources in the engine's state from their services.
 func (e *engine) look(t *testing.T, r recorded) (Stack, error) {
 	t.Helper()
 	s := Stack{Resources: map[string]Resource{}, Outputs: r.outputs, Order: ordered(r), Given: r.template}
@@ -247,14 +248,14 @@ func (e *engine) look(t *testing.T, r recorded) (Stack, error) {
 	return s, nil
 }
 
-// read asks a service, through the provider's own reading.
+// read reads a resource with its SDK provider.
 func (e *engine) read(t *testing.T, typeName, id string, properties map[string]any) (Resource, error) {
 	t.Helper()
 	p := e.providers[typeName]
 	if p == nil {
 		return Resource{}, fmt.Errorf("%s has no direct provider", typeName)
 	}
-	// A template that gives nothing has a made-up name all the same; without any property it would be a drift check.
+	// A resource without properties still has a generated name. A request without any property would be treated as a drift check.
 	if rule, ok := provider.NameRuleOf(typeName); ok && len(properties) == 0 {
 		properties = map[string]any{rule.Property: last(id)}
 	}
@@ -266,7 +267,7 @@ func (e *engine) read(t *testing.T, typeName, id string, properties map[string]a
 		if !provider.IsUnavailable(err) {
 			break
 		}
-		snap, err = p.Read(t.Context(), req) // the emulator has broken the connection off
+		snap, err = p.Read(t.Context(), req) // The emulator dropped the connection.
 	}
 	if err != nil {
 		return Resource{}, err
@@ -276,11 +277,12 @@ func (e *engine) read(t *testing.T, typeName, id string, properties map[string]a
 	return Resource{Type: typeName, ID: id, Properties: snap.Properties, Attributes: snap.Attributes}, nil
 }
 
-// left lists, sorted, the resources of a deleted stack that can still be read. ours is the stack of the record.
+// left lists, sorted, the resources of a deleted stack that can still be read. ours is the stack that r describes.
 func (e *engine) left(t *testing.T, s, ours Stack, r recorded) []string {
 	t.Helper()
 	var out []string
-	own, plain := s.atoms(), ours.atoms()
+	own := s.atoms()
+	plain := ours.atoms()
 	for id, have := range s.Resources {
 		var properties map[string]any
 		if known := r.resources[id]; known != nil {

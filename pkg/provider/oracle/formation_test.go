@@ -22,7 +22,7 @@ type formation struct {
 	client *cloudformation.Client
 	name   string
 	id     string
-	// pause is the time between two looks at the stack.
+	// pause is the time between two polls of the stack.
 	pause time.Duration
 }
 
@@ -40,14 +40,14 @@ func (f *formation) deploy(t *testing.T, stage string, template map[string]any) 
 		if _, err := f.client.UpdateStack(t.Context(), &cloudformation.UpdateStackInput{StackName: &f.name, TemplateBody: &body, Capabilities: capabilities}); err != nil {
 			return err
 		}
-		return f.settle(t, types.StackStatusUpdateComplete)
+		return f.waitFor(t, types.StackStatusUpdateComplete)
 	}
 	out, err := f.client.CreateStack(t.Context(), &cloudformation.CreateStackInput{StackName: &f.name, TemplateBody: &body, Capabilities: capabilities})
 	if err != nil {
 		return err
 	}
 	f.id = aws.ToString(out.StackId)
-	return f.settle(t, types.StackStatusCreateComplete)
+	return f.waitFor(t, types.StackStatusCreateComplete)
 }
 
 func (f *formation) delete(t *testing.T) error {
@@ -55,11 +55,11 @@ func (f *formation) delete(t *testing.T) error {
 	if _, err := f.client.DeleteStack(t.Context(), &cloudformation.DeleteStackInput{StackName: &f.id}); err != nil {
 		return err
 	}
-	return f.settle(t, types.StackStatusDeleteComplete)
+	return f.waitFor(t, types.StackStatusDeleteComplete)
 }
 
-// settle asks until the stack has the status, or another one that it does not leave by itself.
-func (f *formation) settle(t *testing.T, want types.StackStatus) error {
+// waitFor polls until the stack has the wanted status or another terminal one.
+func (f *formation) waitFor(t *testing.T, want types.StackStatus) error {
 	t.Helper()
 	for range 600 {
 		out, err := f.client.DescribeStacks(t.Context(), &cloudformation.DescribeStacksInput{StackName: &f.id})
@@ -73,12 +73,12 @@ func (f *formation) settle(t *testing.T, want types.StackStatus) error {
 		case !strings.HasSuffix(string(s.StackStatus), "_IN_PROGRESS"):
 			return fmt.Errorf("the stack is %s: %s %s", s.StackStatus, aws.ToString(s.StackStatusReason), f.reasons(t))
 		}
-		time.Sleep(f.pause) // CloudFormation works on its own time
+		time.Sleep(f.pause) // CloudFormation runs in real time.
 	}
 	return fmt.Errorf("the stack is not %s in %s", want, 600*f.pause)
 }
 
-// reasons are why resources have failed.
+// reasons returns the failure reasons of the stack's resources.
 func (f *formation) reasons(t *testing.T) string {
 	t.Helper()
 	out, err := f.client.DescribeStackEvents(t.Context(), &cloudformation.DescribeStackEventsInput{StackName: &f.id})
@@ -94,8 +94,8 @@ func (f *formation) reasons(t *testing.T) string {
 	return strings.Join(said, "; ")
 }
 
-// look reads what the stack has left through the services, as our own side is read. What a reading needs to know of a resource
-// beside its id is taken from our record, with the stack's own names in it.
+// look reads the stack's resources with the SDK providers, as on Slipway's side. The properties that a read needs come from Slipway's state,
+// with this stack's generated names substituted.
 func (f *formation) look(t *testing.T, e *engine, record recorded, ours Stack) (Stack, error) {
 	t.Helper()
 	described, err := f.client.DescribeStackResources(t.Context(), &cloudformation.DescribeStackResourcesInput{StackName: &f.id})
@@ -107,12 +107,13 @@ func (f *formation) look(t *testing.T, e *engine, record recorded, ours Stack) (
 		ids[aws.ToString(r.LogicalResourceId)] = aws.ToString(r.PhysicalResourceId)
 	}
 	s := Stack{Resources: map[string]Resource{}, Outputs: map[string]string{}, Order: ours.Order, Given: ours.Given}
-	plain, own := ours.atoms(), Atoms{}
+	plain := ours.atoms()
+	own := Atoms{}
 	for _, logicalID := range ordered(record) {
 		have := record.resources[logicalID]
 		id, ok := ids[logicalID]
 		if !ok {
-			continue // it differs by not being there
+			continue // The comparison reports it as missing.
 		}
 		properties, _ := own.Own(plain.Plain(have.Properties)).(map[string]any)
 		r, err := e.read(t, have.ResourceType, addressed(e.account, have.ResourceType, id, properties), properties)
@@ -137,8 +138,8 @@ func (f *formation) look(t *testing.T, e *engine, record recorded, ours Stack) (
 	return s, nil
 }
 
-// addressed is the id by which a provider reads what the emulator's CloudFormation calls otherwise than AWS's: the difference
-// itself is compared.
+// addressed returns the ID that a provider needs for a resource whose physical ID in the emulator's CloudFormation differs from AWS's. The
+// comparison still reports that difference.
 func addressed(account, typeName, id string, properties map[string]any) string {
 	of := func(names ...string) (parts string) {
 		for _, name := range names {
@@ -186,7 +187,7 @@ func addressed(account, typeName, id string, properties map[string]any) string {
 	return id
 }
 
-// ordered lists the resources of a record, each after what it depends on.
+// ordered lists the resources of a state in dependency order.
 func ordered(r recorded) []string {
 	var out []string
 	var visit func(id string)

@@ -30,8 +30,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/custom"
 )
 
-// TestProviderFramework deploys an app of CDK's own provider framework: its functions run in the emulator's Lambda, its waiter in
-// the emulator's Step Functions, and what they answer through the response URL meets our provider of custom resources.
+// TestProviderFramework deploys an app that uses the CDK's provider framework. Its functions run in the emulator's Lambda and its waiter in
+// the emulator's Step Functions. They respond to Slipway's custom resource provider through the response URL.
 func TestProviderFramework(t *testing.T) {
 	emulators.LeaveOut(t, []emulators.Capability{{
 		Name: "Lambda: Node.js functions run", Cases: []string{"TestProviderFramework"},
@@ -40,9 +40,10 @@ func TestProviderFramework(t *testing.T) {
 		},
 	}})(t)
 	f := newFramework(t)
-	one, two := object{"Name": "one", "Color": "red"}, object{"Name": "two", "Color": "blue"}
+	one := object{"Name": "one", "Color": "red"}
+	two := object{"Name": "two", "Color": "blue"}
 
-	// Both providers make their things; the outputs come from their answers.
+	// Both providers create their resources, and the outputs come from their responses.
 	f.deploy(t, one)
 	f.expect(t, map[string]string{"/things/quick/one": "red 0", "/things/slow/one": "red 3"})
 	f.says(t, map[string]string{
@@ -53,21 +54,21 @@ func TestProviderFramework(t *testing.T) {
 	f.expect(t, map[string]string{"/things/quick/one": "blue 0", "/things/slow/one": "blue 3"})
 	f.says(t, map[string]string{"QuickColor": "blue", "QuickRequest": "Update", "SlowColor": "blue", "SlowRequest": "Update"})
 
-	// What the handler refuses reaches the user with its reason. Where it was a creation, the framework lets the deletion of what
-	// was never made pass.
+	// A handler's failure reaches the user with its reason. After a failed create, the framework accepts the delete of the
+	// resource that never existed.
 	f.fails(t, object{"Name": "one", "Color": "red", "Do": "refuse"}, "there is no such color")
 	f.expect(t, map[string]string{"/things/quick/one": "blue 0", "/things/slow/one": "blue 3"})
 	f.fails(t, object{"Name": "one", "Color": "blue", "More": "refuse"}, "there is no such color")
 	f.expect(t, map[string]string{"/things/quick/one": "blue 0", "/things/slow/one": "blue 3"})
-	// One that is never complete ends with the framework's own time, and the rollback updates it back.
+	// An update that never completes fails at the framework's own timeout, and is rolled back.
 	f.fails(t, object{"Name": "one", "Color": "red", "Do": "hang"}, "Operation timed out")
 	f.expect(t, map[string]string{"/things/quick/one": "blue 0", "/things/slow/one": "blue 3"})
 
-	// An answer with another id replaces: the framework is asked to delete the old one.
+	// A response with a new physical ID is a replacement, so the framework gets a delete for the old one.
 	f.deploy(t, two)
 	f.expect(t, map[string]string{"/things/quick/two": "blue 0", "/things/slow/two": "blue 3"})
 	f.says(t, map[string]string{"QuickId": "/things/quick/two", "SlowId": "/things/slow/two"})
-	// NoEcho: the record does not show the attributes.
+	// With NoEcho, the state does not have the attributes' values.
 	f.deploy(t, object{"Name": "two", "Color": "hidden", "Secret": "true"})
 	for _, id := range []string{"Quick", "Slow"} {
 		if got := text(f.record.resources[id].Attributes); strings.Contains(got, "hidden") || !strings.Contains(got, "***") {
@@ -82,7 +83,7 @@ func TestProviderFramework(t *testing.T) {
 
 type object = map[string]any
 
-// framework is the app on the engine.
+// framework deploys the app with the engine.
 type framework struct {
 	*engine
 	stack    string
@@ -93,23 +94,25 @@ type framework struct {
 
 func newFramework(t *testing.T) *framework {
 	t.Helper()
-	cfg, e := clients(t), newEngine(t)
+	cfg := clients(t)
+	e := newEngine(t)
 	inBuckets := func(o *s3.Options) { o.UsePathStyle = true }
 	buckets := s3.NewFromConfig(cfg, inBuckets)
-	// A presigned URL is checked against its credentials, also by an emulator that takes any others.
+	// The emulator verifies the credentials of a presigned URL, although it accepts any for other requests.
 	cfg.Credentials = credentials.NewStaticCredentialsProvider("test", "test", "")
 	signing := s3.NewFromConfig(cfg, inBuckets)
 	cfg = clients(t)
-	responses, assets := fmt.Sprintf("framework-%d", time.Now().UnixNano()), "cdk-hnb659fds-assets-"+account+"-"+region
+	responses := fmt.Sprintf("framework-%d", time.Now().UnixNano())
+	assets := "cdk-hnb659fds-assets-" + account + "-" + region
 	for name, client := range map[string]*s3.Client{responses: signing, assets: buckets} {
 		if _, err := client.CreateBucket(t.Context(), &s3.CreateBucketInput{Bucket: &name}); err != nil {
 			t.Fatal(err)
 		}
-		// Names of buckets are everybody's, and the next suite on this emulator has an account of its own.
+		// Bucket names are global, and the next suite on this emulator uses another account.
 		t.Cleanup(func() { removeBucket(t, client, name) })
 	}
 	own := onlyDirect(e.providers)
-	// The handlers and the waiter take their own time: what they may take must not run out faster than time goes by.
+	// The handlers and the waiter run in real time, so their timeouts must too.
 	own.Custom = &custom.Provider{
 		Functions: func(string, string) custom.Functions { return lambda.NewFromConfig(cfg) },
 		Topics:    func(string, string) custom.Topics { return sns.NewFromConfig(cfg) },
@@ -129,14 +132,14 @@ func newFramework(t *testing.T) *framework {
 	return f
 }
 
-// with is the app's template with these properties of its custom resources. "More" is what a third one does.
+// with returns the app's template with these properties on its custom resources. "More" adds a third resource and sets its action.
 func (f *framework) with(t *testing.T, properties object) object {
 	t.Helper()
 	var template object
 	if err := decode(f.template, &template); err != nil {
 		t.Fatal(err)
 	}
-	// What only CloudFormation and the bootstrap stack need.
+	// Only CloudFormation and the bootstrap stack need these sections.
 	delete(template, "Rules")
 	delete(template, "Parameters")
 	resources := template["Resources"].(object)
@@ -161,7 +164,7 @@ func (f *framework) deploy(t *testing.T, properties object) {
 	}
 }
 
-// fails deploys what the handler refuses, for a reason that reaches the user.
+// fails deploys properties that the handler rejects, and checks that its reason reaches the user.
 func (f *framework) fails(t *testing.T, properties object, reason string) {
 	t.Helper()
 	_, err := f.engine.deploy(t, f.stack, f.with(t, properties))
@@ -179,7 +182,7 @@ func (f *framework) says(t *testing.T, want map[string]string) {
 	}
 }
 
-// expect compares the things that there are.
+// expect checks the SSM parameters that the handlers have written.
 func (f *framework) expect(t *testing.T, want map[string]string) {
 	t.Helper()
 	out, err := f.ssm.GetParametersByPath(t.Context(), &ssm.GetParametersByPathInput{Path: aws.String("/things"), Recursive: aws.Bool(true)})
@@ -194,7 +197,8 @@ func (f *framework) expect(t *testing.T, want map[string]string) {
 		should = append(should, name+" = "+value)
 	}
 	slices.Sort(have)
-	if slices.Sort(should); !slices.Equal(have, should) {
+	slices.Sort(should)
+	if !slices.Equal(have, should) {
 		t.Errorf("there is %q, want %q", have, should)
 	}
 }
@@ -218,7 +222,7 @@ func synthesized(t *testing.T) *assembly.Assembly {
 		put(t, filepath.Join(dir, "package.json"), want)
 		command(t, dir, "npm", "install", "--silent", "--no-audit", "--no-fund", "--no-package-lock", "--ignore-scripts")
 	}
-	// The app stands beside its modules, where Node.js looks for them.
+	// The app is copied next to its modules, where Node.js looks for them.
 	work := filepath.Join(dir, "app")
 	if err := os.MkdirAll(filepath.Join(work, "handler"), 0o755); err != nil {
 		t.Fatal(err)
@@ -251,11 +255,11 @@ func command(t *testing.T, dir, name string, args ...string) {
 	c := exec.CommandContext(t.Context(), name, args...)
 	c.Dir = dir
 	if out, err := c.CombinedOutput(); err != nil {
-		t.Fatalf("%s %s: %v\n%s", name, args[0], err, out)
+		t.Fatalf("running %s %s: %v\n%s", name, args[0], err, out)
 	}
 }
 
-// bucketOf is S3 as assets are published to it.
+// bucketOf adapts an S3 client for publishing assets.
 type bucketOf struct{ client *s3.Client }
 
 func (b bucketOf) Exists(ctx context.Context, bucket, key string) (bool, error) {

@@ -26,10 +26,10 @@ type Trial struct {
 	Name string `json:"-"`
 	// About says in a few words what is built.
 	About string `json:"about"`
-	// Archive is a bucket that is made before and holds code.zip, a module for Python; "" for none.
+	// Archive optionally names a bucket to create before the trial. It gets code.zip, a Python module.
 	Archive  string         `json:"archive"`
 	Template map[string]any `json:"template"`
-	// Change is a merge patch of the template (RFC 7396): what the update is to.
+	// Change is a JSON merge patch (RFC 7396) that turns Template into the template of the update.
 	Change map[string]any `json:"change"`
 }
 
@@ -73,8 +73,8 @@ func (t Trial) Types() []string {
 	return slices.Sorted(maps.Keys(seen))
 }
 
-// elsewhere are the types with a direct provider that MiniStack's CloudFormation does not have ("Unrecognized resource types"), so that
-// no trial can have one. The conformance suite has them.
+// elsewhere lists the types with an SDK provider that MiniStack's CloudFormation rejects ("Unrecognized resource types"). No trial can use
+// them, but the conformance suite covers them.
 var elsewhere = []string{
 	"AWS::EC2::EIP", "AWS::EC2::NatGateway", "AWS::EC2::SecurityGroupEgress", "AWS::EC2::SecurityGroupIngress",
 	"AWS::EC2::FlowLog", "AWS::IAM::AccessKey", "AWS::IAM::Group", "AWS::WAFv2::WebACLAssociation",
@@ -86,18 +86,18 @@ var elsewhere = []string{
 	"AWS::LakeFormation::Resource", "AWS::Route53::RecordSetGroup",
 }
 
-// Explanation is a difference that stays.
+// Explanation documents an accepted difference.
 type Explanation struct {
 	// Type and What are what differs: "Ref", "property Tags", "attribute Arn" or "output Url"; the type of an output is "".
 	Type string `json:"type"`
 	What string `json:"what"`
-	// Trials are the templates in which it occurs and Stage the one in which it does; none: all.
+	// Trials and Stage limit the explanation to some templates and to one stage. Empty means all.
 	Trials []string `json:"trials,omitempty"`
 	Stage  string   `json:"stage,omitempty"`
-	// Right is whose side AWS is on: "ours", "theirs" or "both".
+	// Right says which side matches AWS: "ours", "theirs" or "both".
 	Right   string `json:"right"`
 	Because string `json:"because"`
-	// Page is the documentation that decides.
+	// Page is the URL of the documentation that shows this.
 	Page string `json:"page"`
 }
 
@@ -110,7 +110,7 @@ func Explanations() ([]Explanation, error) {
 	return out, nil
 }
 
-// explains reports whether the explanation is of a difference.
+// explains reports whether the explanation applies to a difference.
 func (e Explanation) explains(trial string, d Difference) bool {
 	return e.Type == d.Type && e.What == d.What && (len(e.Trials) == 0 || slices.Contains(e.Trials, trial)) && (e.Stage == "" || e.Stage == d.Stage)
 }

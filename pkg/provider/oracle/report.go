@@ -22,9 +22,9 @@ type Measured struct {
 	// Create and Update are how many values were compared after each.
 	Create int `json:"create"`
 	Update int `json:"update"`
-	// Deleted: nothing of ours was left after the deletion.
+	// Deleted is true if Slipway's delete left no resource behind.
 	Deleted bool `json:"deleted"`
-	// Left is what CloudFormation's deletion has left.
+	// Left lists the resources that CloudFormation's delete left behind.
 	Left        []string     `json:"left,omitempty"`
 	Differences []Difference `json:"differences,omitempty"`
 }
@@ -100,7 +100,7 @@ func counted(values, differing int) string {
 	return fmt.Sprintf("%d (%d)", values, differing)
 }
 
-// short is a value as a table can show it.
+// short formats a value for a table cell.
 func short(s string) string {
 	return "`" + texts.Fit(strings.ReplaceAll(s, "|", "\\|"), 90) + "`"
 }

@@ -29,11 +29,11 @@ func TestReport(t *testing.T) {
 	golden.Check(t, reportFile, want)
 }
 
-// itsOwn are the types that their direct providers have CloudFormation make: there is nothing to compare.
-var itsOwn = []string{"AWS::CloudFormation::WaitCondition", "AWS::CloudFormation::WaitConditionHandle"}
+// viaCloudFormation lists the types whose SDK providers use CloudFormation themselves, so there is nothing to compare.
+var viaCloudFormation = []string{"AWS::CloudFormation::WaitCondition", "AWS::CloudFormation::WaitConditionHandle"}
 
-// TestTrialsAreMadeOfDirectTypesAndChange: a trial that changes nothing would compare the same thing twice.
-func TestTrialsAreMadeOfDirectTypesAndChange(t *testing.T) {
+// A trial that changes nothing would compare the same resources twice.
+func TestTrialsUseSDKProvidersAndHaveAChange(t *testing.T) {
 	trials, err := Trials()
 	if err != nil {
 		t.Fatal(err)
@@ -45,7 +45,7 @@ func TestTrialsAreMadeOfDirectTypesAndChange(t *testing.T) {
 	for _, c := range services.Coverage() {
 		direct = append(direct, c.Type)
 	}
-	tried := slices.Concat(elsewhere, itsOwn)
+	tried := slices.Concat(elsewhere, viaCloudFormation)
 	for _, trial := range trials {
 		tried = append(tried, trial.Types()...)
 		for _, typeName := range trial.Types() {
@@ -57,7 +57,7 @@ func TestTrialsAreMadeOfDirectTypesAndChange(t *testing.T) {
 			t.Errorf("%s: the change changes nothing, or nothing says what it is about", trial.Name)
 		}
 	}
-	// Of these MiniStack's CloudFormation makes an id up, and no resource.
+	// For these types, MiniStack's CloudFormation generates an ID but creates no resource.
 	tried = append(tried, "AWS::ApiGateway::RequestValidator", "AWS::AppSync::FunctionConfiguration", "AWS::CloudFront::CloudFrontOriginAccessIdentity")
 	// A logging option needs an application, and a target group a proxy. Neither has an SDK provider.
 	tried = append(tried, "AWS::KinesisAnalyticsV2::ApplicationCloudWatchLoggingOption", "AWS::RDS::DBProxyTargetGroup")
@@ -80,7 +80,7 @@ func TestEveryExplanationNamesAPageThatDecides(t *testing.T) {
 	}
 }
 
-// TestOurDeletionsLeaveNothing reads the record of the last run.
+// TestOurDeletionsLeaveNothing checks the recorded results of the last run.
 func TestOurDeletionsLeaveNothing(t *testing.T) {
 	trials, err := Trials()
 	if err != nil {
