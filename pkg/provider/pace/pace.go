@@ -19,21 +19,21 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// The bounds of a bucket, in calls per second. A bucket has no limit until its service throttles, and again once it has
-// come back to the most; the least keeps a run going through the worst of times.
+// The bounds of a bucket's rate, in calls per second. A bucket is unlimited until its service throttles, and again once it has recovered to
+// maxRate. minRate keeps a run going under heavy throttling.
 const (
-	mostRate  = 40
-	leastRate = 0.5
-	// firstShrunk is where a bucket goes that has not been shrunk before: how much the service takes is not known.
+	maxRate = 40
+	minRate = 0.5
+	// firstShrunk is the rate after the first throttling error, when the service's limit is still unknown.
 	firstShrunk = 5
-	// reaction is how long after a shrink further refusals are put down to calls that were made before it.
+	// reaction is how long throttling errors are ignored after the rate was lowered, because they come from earlier calls.
 	reaction = time.Second
-	// MaxWait is the longest that a call waits for its turn: well within the slack of a provisioner's lease.
+	// MaxWait is the longest that a call waits for a token. It is well within the margin of a provisioner's lease.
 	MaxWait = 10 * time.Second
 )
 
-// CodeHeldBack is the code of an undecided KindThrottled failure that the service has not seen: the call's turn is
-// further away than MaxWait. RetryAfter says when it comes.
+// CodeHeldBack is the code of an undecided KindThrottled error for a call that was not sent, because it would have waited longer than MaxWait.
+// RetryAfter says when a token will be available.
 const CodeHeldBack = "HeldBack"
 
 // Buckets are the token buckets of one process. The zero value with a Clock is ready to use, and safe for concurrent
@@ -45,7 +45,7 @@ type Buckets struct {
 	buckets map[lane]*bucket
 }
 
-// lane is what shares a bucket. AWS counts calls by account, region and service, and reads apart from writes.
+// lane identifies a bucket. AWS limits calls by account, region and service, and counts reads and writes separately.
 type lane struct {
 	account, region, service string
 	reads                    bool
@@ -53,7 +53,7 @@ type lane struct {
 
 type bucket struct {
 	limiter *rate.Limiter
-	shrunk  time.Time // when it last was; zero for never
+	shrunk  time.Time // when the rate was last lowered, or zero
 }
 
 // Wrap puts the buckets in front of a provider.
@@ -86,7 +86,7 @@ func (b *Buckets) bucket(l lane) *bucket {
 	return b.buckets[l]
 }
 
-// wait takes a token, and waits for it. Where the token is further away than MaxWait none is taken.
+// wait reserves a token and waits for it. If that would take longer than MaxWait, it fails without reserving one.
 func (b *Buckets) wait(ctx context.Context, l lane) error {
 	b.mu.Lock()
 	now := b.Clock.Now()
@@ -108,11 +108,12 @@ func (b *Buckets) wait(ctx context.Context, l lane) error {
 	return b.Clock.Sleep(ctx, delay)
 }
 
-// learn adjusts the bucket to the answer of a call.
+// learn adjusts the bucket's rate to the result of a call.
 func (b *Buckets) learn(l lane, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	k, now := b.bucket(l), b.Clock.Now()
+	k := b.bucket(l)
+	now := b.Clock.Now()
 	at := float64(k.limiter.Limit())
 	switch {
 	case provider.IsThrottled(err):
@@ -120,11 +121,11 @@ func (b *Buckets) learn(l lane, err error) {
 			return
 		}
 		k.shrunk = now
-		k.limiter.SetLimitAt(now, rate.Limit(max(min(at, 2*firstShrunk)/2, leastRate)))
-	case err == nil && at < mostRate:
-		// At a rate of r calls per second, 1/r for each is one more call per second every second.
+		k.limiter.SetLimitAt(now, rate.Limit(max(min(at, 2*firstShrunk)/2, minRate)))
+	case err == nil && at < maxRate:
+		// At r calls per second, adding 1/r per call raises the rate by one each second.
 		next := rate.Limit(at + 1/max(at, 1))
-		if next >= mostRate {
+		if next >= maxRate {
 			next = rate.Inf
 		}
 		k.limiter.SetLimitAt(now, next)
@@ -149,12 +150,12 @@ func (p *paced) call(ctx context.Context, req provider.Request, do func() (provi
 		return provider.Progress{}, err
 	}
 	out, err := do()
-	p.buckets.learn(l, answer(out, err))
+	p.buckets.learn(l, outcome(out, err))
 	return out, err
 }
 
-// answer is what the service has said to a call: a provider that waits the throttling out itself returns no error.
-func answer(out provider.Progress, err error) error {
+// outcome returns the error of a call. It also reports throttling that the provider waits out itself, without returning an error.
+func outcome(out provider.Progress, err error) error {
 	if err == nil && out.Throttled {
 		return &provider.Error{Kind: provider.KindThrottled}
 	}
@@ -176,22 +177,22 @@ func (p *paced) Delete(ctx context.Context, req provider.Request) (provider.Prog
 	return p.call(ctx, req, func() (provider.Progress, error) { return p.next.Delete(ctx, req) })
 }
 
-// Poll implements provider.Provider. A poll is never held back for longer than MaxWait can serve: its operation is in
-// flight, and a failure would be taken for the operation's. What an operation in flight has failed with is the
-// service's answer to the write that began it.
+// Poll implements provider.Provider. If a poll would wait longer than MaxWait, it returns the handle again, because an error would count as
+// the failure of the operation. Throttling in a poll's result also slows writes, because it may be the service's response to the write that
+// started the operation.
 func (p *paced) Poll(ctx context.Context, req provider.Request, h provider.Handle) (provider.Progress, error) {
 	if held := p.buckets.wait(ctx, laneOf(req, true)); held != nil {
-		if e, ok := held.(*provider.Error); ok { //nolint:errorlint // it is made here
+		if e, ok := held.(*provider.Error); ok { //nolint:errorlint // wait does not wrap this error
 			return provider.Progress{Handle: &h, RetryAfter: e.RetryAfter}, nil
 		}
 		return provider.Progress{}, held
 	}
 	out, err := p.next.Poll(ctx, req, h)
-	said := answer(out, err)
-	if provider.IsThrottled(said) {
-		p.buckets.learn(laneOf(req, false), said)
+	result := outcome(out, err)
+	if provider.IsThrottled(result) {
+		p.buckets.learn(laneOf(req, false), result)
 	}
-	p.buckets.learn(laneOf(req, true), said)
+	p.buckets.learn(laneOf(req, true), result)
 	return out, err
 }
 

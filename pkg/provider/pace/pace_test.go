@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// scripted answers every call with what answer says.
+// scripted is a provider whose calls all return the result of answer.
 type scripted struct {
 	provider.Provider
 	calls  int
@@ -39,7 +39,8 @@ var errThrottled = &provider.Error{Kind: provider.KindThrottled}
 func setUp() (*clock.Fake, *Buckets, *scripted, provider.Provider) {
 	clk := clock.NewFake(time.Date(2026, 11, 29, 21, 0, 0, 0, time.UTC))
 	clk.AutoAdvance = true
-	b, s := &Buckets{Clock: clk}, &scripted{answer: func() error { return nil }}
+	b := &Buckets{Clock: clk}
+	s := &scripted{answer: func() error { return nil }}
 	return clk, b, s, b.Wrap(s)
 }
 
@@ -53,7 +54,7 @@ func create(t *testing.T, p provider.Provider) error {
 
 func (b *Buckets) at() float64 { return b.Rate(request.Account, request.Region, "SQS") }
 
-func TestNothingIsHeldBackBeforeTheServiceSaysSo(t *testing.T) {
+func TestNoCallIsDelayedBeforeTheServiceThrottles(t *testing.T) {
 	clk, b, s, p := setUp()
 	began := clk.Now()
 	for range 500 {
@@ -66,7 +67,7 @@ func TestNothingIsHeldBackBeforeTheServiceSaysSo(t *testing.T) {
 	}
 }
 
-func TestOneRefusalOfManyCallsAtOnceCountsOnce(t *testing.T) {
+func TestThrottlingOfConcurrentCallsCountsOnce(t *testing.T) {
 	clk, b, s, p := setUp()
 	s.answer = func() error { return errThrottled }
 	l := laneOf(request, false)
@@ -84,12 +85,12 @@ func TestOneRefusalOfManyCallsAtOnceCountsOnce(t *testing.T) {
 		clk.Advance(time.Minute)
 		_ = create(t, p)
 	}
-	if b.at() != leastRate {
+	if b.at() != minRate {
 		t.Errorf("a service that never answers leaves %v calls per second", b.at())
 	}
 }
 
-func TestARateIsWonBackByOneCallPerSecondEverySecond(t *testing.T) {
+func TestTheRateRecoversByOneCallPerSecondEverySecond(t *testing.T) {
 	clk, b, _, p := setUp()
 	b.learn(laneOf(request, false), errThrottled)
 	began := clk.Now()
@@ -111,7 +112,7 @@ func TestARateIsWonBackByOneCallPerSecondEverySecond(t *testing.T) {
 	}
 }
 
-func TestACallWhoseTurnIsFarAwayIsNotMade(t *testing.T) {
+func TestACallThatWouldWaitTooLongIsNotSent(t *testing.T) {
 	_, b, s, p := setUp()
 	b.learn(laneOf(request, false), errThrottled)
 	now := b.Clock.Now()
@@ -146,7 +147,7 @@ func TestAPollThatIsHeldBackIsStillInFlight(t *testing.T) {
 	}
 }
 
-func TestWhatARequestInFlightHasMetSlowsTheWrites(t *testing.T) {
+func TestThrottlingInAPollSlowsTheWrites(t *testing.T) {
 	_, b, s, p := setUp()
 	s.answer = func() error { return errThrottled }
 	if _, err := p.Poll(t.Context(), request, provider.Handle{}); !provider.IsThrottled(err) {
@@ -195,7 +196,7 @@ func TestTheServiceOfAType(t *testing.T) {
 	}
 }
 
-// A provider that waits a throttling out in its own phases returns a handle, not an error.
+// A provider that retries throttled calls itself returns a handle, not an error.
 func TestAThrottlingThatAProviderWaitsOutSlowsTheWrites(t *testing.T) {
 	for name, do := range map[string]func(provider.Provider) error{
 		"a create": func(p provider.Provider) error { _, err := p.Create(t.Context(), request); return err },
@@ -214,7 +215,7 @@ func TestAThrottlingThatAProviderWaitsOutSlowsTheWrites(t *testing.T) {
 	}
 }
 
-// waiting waits every throttling out.
+// waiting is a provider that is always waiting because of throttling.
 type waiting struct{ *scripted }
 
 func (waiting) Create(context.Context, provider.Request) (provider.Progress, error) {
