@@ -10,9 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// missing says what of a desired value a live one does not have, "" when it has all. The live one may have more: what
-// the service has filled in. Write-only parts are not looked for; scalars are compared by their text, as templates
-// write numbers as strings.
+// missing describes the part of a desired value that the live value lacks, or returns "". It ignores write-only values and extra fields that
+// the service filled in. It compares scalars as strings, because templates write numbers as strings.
 func missing(t *schema.Type, path []string, want, live any) string {
 	if t.IsWriteOnly(path) {
 		return ""

@@ -36,7 +36,7 @@ func (l *life) live() {
 func (l *life) another(r made) {
 	l.Helper()
 	before, _ := l.look(r)
-	p, err := l.settle(l.p.Create, l.request(l.token()))
+	p, err := l.runStep(l.p.Create, l.request(l.token()))
 	if l.c.Named {
 		if !provider.IsAlreadyExists(err) {
 			l.Fatalf("a second create under the name answers %v", err)
@@ -63,7 +63,7 @@ func (l *life) another(r made) {
 	}
 }
 
-// changes updates every mutable property alone and all of them together, each time there and back.
+// changes updates and reverts every mutable property, first alone and then all together.
 func (l *life) changes(r made) made {
 	l.Helper()
 	names := slices.Sorted(maps.Keys(l.c.Change))
@@ -123,12 +123,12 @@ func (l *life) expectGone(r made, when, name string) {
 	}
 }
 
-// createOnly asks for changes in place of what can't change.
+// createOnly checks that an update does not change a create-only property.
 func (l *life) createOnly(r made) {
 	l.Helper()
 	before, _ := l.look(r)
 	for _, name := range slices.Sorted(maps.Keys(l.c.CreateOnly)) {
-		_, err := l.settle(l.p.Update, l.change(r, l.c.Properties, with(l.c.Properties, name, l.c.CreateOnly[name])))
+		_, err := l.runStep(l.p.Update, l.change(r, l.c.Properties, with(l.c.Properties, name, l.c.CreateOnly[name])))
 		if err != nil && !provider.IsImmutable(err) {
 			l.Errorf("changing %s: %v", name, err)
 		}
@@ -138,14 +138,13 @@ func (l *life) createOnly(r made) {
 	}
 }
 
-// finalSnapshot asks for one before the deletion: either it is taken and the resource goes, or it can't be taken, and the resource
-// stays.
+// finalSnapshot requests a delete with a final snapshot. The provider must either succeed and delete the resource, or refuse and keep it.
 func (l *life) finalSnapshot() {
 	l.Helper()
 	r := l.must(l.p.Create, l.request(l.token()))
 	req := l.removal(r, l.c.Properties)
 	req.FinalSnapshot = "last-one"
-	_, err := l.settle(l.p.Delete, req)
+	_, err := l.runStep(l.p.Delete, req)
 	_, there := l.look(r)
 	switch {
 	case err == nil && there:
@@ -182,7 +181,7 @@ func (l *life) end(r made) {
 	l.must(l.p.Delete, l.removal(r, l.c.Properties))
 }
 
-// gone asks about a resource that somebody else has deleted.
+// gone reads and updates a resource that somebody else has deleted.
 func (l *life) gone() {
 	r := l.must(l.p.Create, l.request(l.token()))
 	l.must(l.p.Delete, l.removal(r, l.c.Properties))
@@ -190,7 +189,7 @@ func (l *life) gone() {
 		l.Error("the resource is still there")
 	}
 	if names := slices.Sorted(maps.Keys(l.c.Change)); len(names) > 0 && l.s.Look == nil {
-		_, err := l.settle(l.p.Update, l.change(r, l.c.Properties, with(l.c.Properties, names[0], l.c.Change[names[0]])))
+		_, err := l.runStep(l.p.Update, l.change(r, l.c.Properties, with(l.c.Properties, names[0], l.c.Change[names[0]])))
 		if !provider.IsNotFound(err) {
 			l.Errorf("changing %s of what is gone: %v", names[0], err)
 		}
@@ -200,14 +199,14 @@ func (l *life) gone() {
 	l.must(l.p.Delete, l.removal(again, l.c.Properties))
 }
 
-// crash loses the process after the service has accepted a step: once with the stored handle, once without.
+// crash simulates a crash after the service has accepted a step, and continues both with and without the stored handle.
 func (l *life) crash() {
 	create := l.request(l.token())
 	first, err := l.p.Create(context.Background(), create)
 	if err != nil {
 		l.Fatal(err)
 	}
-	// The answer was lost: the step is made again under its token by another process.
+	// The response was lost, so another process repeats the step with the same token.
 	r := l.must(l.s.Open(l.T).Create, create)
 	if first.Handle != nil {
 		p, err := l.poll(create, first)
@@ -245,7 +244,7 @@ func (l *life) tokenConflict() {
 	r := l.must(l.p.Create, create)
 	other := create
 	other.Properties = with(l.c.Properties, names[0], l.c.Change[names[0]])
-	if _, err := l.settle(l.p.Create, other); provider.KindOf(err) != provider.KindTokenConflict {
+	if _, err := l.runStep(l.p.Create, other); provider.KindOf(err) != provider.KindTokenConflict {
 		l.Errorf("another create with the token: %v", err)
 	}
 	l.expect(r, "after the conflict", l.c.Properties)
@@ -282,7 +281,7 @@ func (l *life) busy() {
 	l.must(l.p.Delete, l.removal(r, l.c.Properties))
 }
 
-// cutOff ends a call's context before the service answers; the step can then be made again.
+// cutOff cancels a call before the service responds, and checks that the step can be retried.
 func (l *life) cutOff() {
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
@@ -298,7 +297,7 @@ func (l *life) invalid() {
 	for _, name := range slices.Sorted(maps.Keys(l.c.Invalid)) {
 		req := l.request(l.token())
 		req.Properties = with(l.c.Properties, name, l.c.Invalid[name])
-		_, err := l.settle(l.p.Create, req)
+		_, err := l.runStep(l.p.Create, req)
 		if provider.KindOf(err) != provider.KindInvalid {
 			l.Errorf("creating with a bad %s: %v", name, err)
 		}
@@ -311,7 +310,7 @@ func (l *life) invalid() {
 	}
 	r := l.must(l.p.Create, l.request(l.token()))
 	for name, value := range l.c.Invalid {
-		if _, err := l.settle(l.p.Update, l.change(r, l.c.Properties, with(l.c.Properties, name, value))); provider.KindOf(err) != provider.KindInvalid {
+		if _, err := l.runStep(l.p.Update, l.change(r, l.c.Properties, with(l.c.Properties, name, value))); provider.KindOf(err) != provider.KindInvalid {
 			l.Errorf("updating to a bad %s: %v", name, err)
 		}
 	}
@@ -322,14 +321,14 @@ func (l *life) invalid() {
 // inUse deletes a resource that another one refers to.
 func (l *life) inUse() {
 	r := l.must(l.p.Create, l.request(l.token()))
-	holder := *l
-	holder.c = l.c.HeldBy(r.attributes)
-	held := holder.must(holder.p.Create, holder.request(l.token()))
-	if _, err := l.settle(l.p.Delete, l.removal(r, l.c.Properties)); !provider.IsDependencyViolation(err) {
-		l.Errorf("deleting what a %s uses: %v", holder.c.Type, err)
+	dependent := *l
+	dependent.c = l.c.HeldBy(r.attributes)
+	held := dependent.must(dependent.p.Create, dependent.request(l.token()))
+	if _, err := l.runStep(l.p.Delete, l.removal(r, l.c.Properties)); !provider.IsDependencyViolation(err) {
+		l.Errorf("deleting what a %s uses: %v", dependent.c.Type, err)
 	}
 	l.expect(r, "after the refused delete", l.c.Properties)
-	holder.must(holder.p.Delete, holder.removal(held, holder.c.Properties))
+	dependent.must(dependent.p.Delete, dependent.removal(held, dependent.c.Properties))
 	l.must(l.p.Delete, l.removal(r, l.c.Properties))
 }
 

@@ -21,32 +21,32 @@ import (
 
 // Subject is the provider under test.
 type Subject struct {
-	// Open returns the provider as a new process would: two of them share nothing but the service.
+	// Open returns a new provider, as a new process would have. The providers share only the service.
 	Open    func(t *testing.T) provider.Provider
 	Account string
 	Region  string
-	// Pass makes time pass for the service; nil when its operations take none.
+	// Pass advances the service's clock. It may be nil if operations take no time.
 	Pass func(time.Duration)
 	// Unsupported is a type that the provider can't provision.
 	Unsupported string
-	// Look reads a resource past the provider, for providers that can't read; nil uses Read. It returns false when
-	// there is no such resource.
+	// Look reads a resource directly, for providers that can't read. It returns false if the resource does not exist. If it is
+	// nil, Read is used.
 	Look func(t *testing.T, req provider.Request) (map[string]any, bool)
 }
 
 // Case is one resource.
 type Case struct {
-	// Name tells cases of one type apart; the type when empty.
+	// Name distinguishes the cases of one type. The default is the type.
 	Name string
 	Type string
-	// Properties are those to create with.
+	// Properties are the properties of the create.
 	Properties map[string]any
-	// Named: the properties hold a name that only one resource can have. Otherwise two creates make two resources.
+	// Named is true if the properties include a name that must be unique. Otherwise two creates result in two resources.
 	Named bool
 	// Change holds another value for mutable properties, also for some that Properties does not have. Each is changed
 	// alone, then all together, and back.
 	Change map[string]any
-	// Optional lists properties without default whose removal must be seen. They are in Properties.
+	// Optional names those of Properties that have no default, and must be absent after their removal.
 	Optional []string
 	// CreateOnly holds another value for a property that can't be changed in place.
 	CreateOnly map[string]any
@@ -54,11 +54,11 @@ type Case struct {
 	Invalid map[string]any
 	// Attributes are names of attributes that must have a value after a create, in dotted form.
 	Attributes []string
-	// HeldBy makes resources that keep this one from being deleted, given its attributes; nil when nothing does.
+	// HeldBy, if set, gets this resource's attributes and returns a resource that blocks its delete.
 	HeldBy func(attributes map[string]any) Case
 }
 
-// Run puts every case through its life and checks the provider's promises that need no resource.
+// Run tests the lifecycle of every case, and the parts of the Provider contract that need no resource.
 func Run(t *testing.T, s Subject, cases []Case) {
 	t.Helper()
 	if s.Pass == nil {
@@ -122,7 +122,7 @@ func (l *life) at(t *testing.T) *life {
 	return &next
 }
 
-// token returns one that this test has not used.
+// token returns a new client token.
 func (l *life) token() string {
 	*l.tokens++
 	sum := sha256.Sum256([]byte(l.c.Type + "\x00" + l.c.Name))
@@ -139,8 +139,10 @@ func (l *life) request(token string) provider.Request {
 // change is the request to update a resource from one set of properties to another.
 func (l *life) change(r made, previous, desired map[string]any) provider.Request {
 	req := l.request(l.token())
-	req.PhysicalID, req.Attributes = r.id, r.attributes
-	req.Previous, req.Properties = format.Clone(previous), format.Clone(desired)
+	req.PhysicalID = r.id
+	req.Attributes = r.attributes
+	req.Previous = format.Clone(previous)
+	req.Properties = format.Clone(desired)
 	return req
 }
 
@@ -150,7 +152,7 @@ func (l *life) removal(r made, properties map[string]any) provider.Request {
 	return req
 }
 
-// made is what is known of a resource.
+// made has the ID and the attributes of a created resource.
 type made struct {
 	id         string
 	attributes map[string]any
@@ -158,9 +160,8 @@ type made struct {
 
 type step func(context.Context, provider.Request) (provider.Progress, error)
 
-// settle makes a step and polls until it has ended. Each handle crosses a process: it is stored and read again,
-// and another provider polls.
-func (l *life) settle(do step, req provider.Request) (provider.Progress, error) {
+// runStep calls a step and polls until it finishes. Each handle is encoded, decoded and polled by a new provider, as in a new process.
+func (l *life) runStep(do step, req provider.Request) (provider.Progress, error) {
 	l.Helper()
 	progress, err := do(context.Background(), req)
 	for range 1000 {
@@ -204,10 +205,10 @@ func (l *life) checkEnd(p provider.Progress, err error) {
 	}
 }
 
-// must is settle that has to succeed.
+// must is like runStep, but fails the test on an error.
 func (l *life) must(do step, req provider.Request) made {
 	l.Helper()
-	p, err := l.settle(do, req)
+	p, err := l.runStep(do, req)
 	if err != nil {
 		l.Fatalf("%s: %v", l.c.Type, err)
 	}
@@ -221,7 +222,8 @@ func (l *life) must(do step, req provider.Request) made {
 func (l *life) look(r made) (map[string]any, bool) {
 	l.Helper()
 	req := l.request("")
-	req.PhysicalID, req.Properties = r.id, nil
+	req.PhysicalID = r.id
+	req.Properties = nil
 	if l.s.Look != nil {
 		return l.s.Look(l.T, req)
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// Sample is a value of a type's property that has every member its schema knows: what can't be sent to a service shows at once. Of
-// members that take several shapes it is the first.
+// Sample returns a value for a property with every field in its schema set, which reveals the fields that a provider can't send. For a union
+// it uses the first alternative.
 func Sample(t *schema.Type, property string) any { return sample(t, t.Properties[property], nil) }
 
 func sample(t *schema.Type, p *schema.Property, within []string) any {
@@ -28,7 +28,7 @@ func sample(t *schema.Type, p *schema.Property, within []string) any {
 		return sample(t, p.Alternatives[0], within)
 	case schema.KindObject:
 		out := map[string]any{}
-		if def := t.Definitions[p.Ref]; def != nil && !slices.Contains(within, p.Ref) { // types may hold themselves
+		if def := t.Definitions[p.Ref]; def != nil && !slices.Contains(within, p.Ref) { // Types may be recursive.
 			for _, name := range slices.Sorted(maps.Keys(def.Properties)) {
 				out[name] = sample(t, def.Properties[name], append(within[:len(within):len(within)], p.Ref))
 			}
@@ -43,7 +43,7 @@ func sample(t *schema.Type, p *schema.Property, within []string) any {
 	return "text"
 }
 
-// Properties reads properties that are written as JSON, with numbers as the engine has them.
+// Properties parses JSON properties, with json.Number for numbers as in the engine.
 func Properties(t testing.TB, text string) map[string]any {
 	t.Helper()
 	var out map[string]any
