@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// applyPatience is how long an available instance without pending changes may still be described with its previous settings.
-const applyPatience = 2 * time.Minute
+// applyTimeout is how long an available instance without pending changes may still be described with its previous settings.
+const applyTimeout = 2 * time.Minute
 
 // applied returns the level of an instance that is available and has no pending changes. RDS accepts a change of the hardware at once and
 // may give it up later, for example for lack of capacity. It reports that only in an event, so the settings are read back.
@@ -30,7 +30,7 @@ func applied(c *call, db *types.DBInstance) (direct.Level, error) {
 	switch {
 	case len(dropped) == 0:
 		return direct.Settled, nil
-	case c.Since(idle) < applyPatience:
+	case c.Since(idle) < applyTimeout:
 		return direct.Usable, nil
 	}
 	return direct.NotYet, direct.Broken("RDS accepted the change of " + strings.Join(dropped, ", ") + " but did not apply it: the events of the database in RDS say why")

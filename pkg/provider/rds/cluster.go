@@ -53,7 +53,7 @@ func cluster() kind {
 				// The handler's ModelAdapter.setDefaults and Translator.modifyDbClusterRequest reset the last two.
 				Defaults: direct.Filled(sharedDefaults, map[string]any{"BacktrackWindow": 0, "BackupRetentionPeriod": 1, "EnableLocalWriteForwarding": false}),
 			},
-			steering("DBInstanceParameterGroupName", "DeleteAutomatedBackups"),
+			callOptions("DBInstanceParameterGroupName", "DeleteAutomatedBackups"),
 			tags("cluster"),
 		},
 		Read: readCluster, Snapshots: true, Gone: direct.UntilNotFound(getCluster),
@@ -87,9 +87,10 @@ func putCluster(ctx context.Context, c *call) error {
 	if c.Removed("StorageType") && strings.HasPrefix(c.Text("Engine"), "aurora") {
 		values["StorageType"] = "aurora"
 	}
-	if engine, live := aws.ToString(db.Engine), aws.ToString(db.EngineVersion); upgrades(c, values, live, db.PendingModifiedValues) {
+	engine := aws.ToString(db.Engine)
+	if live := aws.ToString(db.EngineVersion); upgrades(c, values, live, db.PendingModifiedValues) {
 		values["AllowMajorVersionUpgrade"] = true
-		if major(engine, live) != major(engine, c.Text("EngineVersion")) { // a minor upgrade is refused with it
+		if major(engine, live) != major(engine, c.Text("EngineVersion")) { // RDS rejects this field in a minor upgrade.
 			values["DBInstanceParameterGroupName"] = c.Properties["DBInstanceParameterGroupName"]
 		}
 	}

@@ -14,17 +14,17 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// What instances and clusters have in common.
+// This file has the code that instances and clusters share.
 
 const deadline = 8 * time.Hour
 
 // modified is the note that this operation has asked for a change.
 const modified = "modified"
 
-// takesUp is how long a database may still be called available after a change was asked for.
-const takesUp = 10 * time.Second
+// statusLag is how long a database may still be reported as available after a modification was requested.
+const statusLag = 10 * time.Second
 
-// sharedSettings are taken alike by the calls that create and modify both.
+// sharedSettings are accepted by the create and modify calls of both instances and clusters.
 var sharedSettings = strings.Fields(`AllocatedStorage AutoMinorVersionUpgrade BackupRetentionPeriod CopyTagsToSnapshot DatabaseInsightsMode DeletionProtection
 	EnableCloudwatchLogsExports EnableIAMDatabaseAuthentication EngineVersion Iops ManageMasterUserPassword MasterUserPassword MasterUserSecret MonitoringInterval
 	MonitoringRoleArn NetworkType PerformanceInsightsRetentionPeriod Port PreferredBackupWindow PreferredMaintenanceWindow StorageType`)
@@ -33,7 +33,7 @@ var sharedSettings = strings.Fields(`AllocatedStorage AutoMinorVersionUpgrade Ba
 // they are removed: see provider.KeptWhenRemoved.
 var sharedDefaults = map[string]any{"ManageMasterUserPassword": false}
 
-// together are properties of which the service takes none without the others.
+// together lists the groups of properties that RDS accepts only together.
 var together = [][]string{
 	{"AllocatedStorage", "Iops", "StorageThroughput", "StorageType"},
 	{"MonitoringInterval", "MonitoringRoleArn"},
@@ -41,13 +41,15 @@ var together = [][]string{
 	{"DatabaseInsightsMode", "EnablePerformanceInsights", "PerformanceInsightsEnabled", "PerformanceInsightsKMSKeyId", "PerformanceInsightsKmsKeyId", "PerformanceInsightsRetentionPeriod"},
 }
 
-// keyed are values with the key of the managed secret as calls take it.
+// keyed replaces MasterUserSecret.KmsKeyId with the API's MasterUserSecretKmsKeyId.
 func keyed(values map[string]any) map[string]any {
-	values["MasterUserSecretKmsKeyId"], values["MasterUserSecret"] = direct.Dig(values, "MasterUserSecret/KmsKeyId"), nil
+	values["MasterUserSecretKmsKeyId"] = direct.Dig(values, "MasterUserSecret/KmsKeyId")
+	values["MasterUserSecret"] = nil
 	return values
 }
 
-// modification is what a modify call is sent: what has changed, and what goes with it. logs and storage are the live ones.
+// modification returns the input of a modify call, which has the changed settings and those that must be sent with them. logs
+// and storage are the live values.
 func modification(c *call, settings, logs []string, storage *int32) map[string]any {
 	values := c.Changes(settings...)
 	for _, names := range together {
@@ -66,7 +68,7 @@ func modification(c *call, settings, logs []string, storage *int32) map[string]a
 	return direct.Filled(keyed(values), nil)
 }
 
-// defaultGroup is the name of the parameter group of a database that names none.
+// defaultGroup returns the name of the default parameter group for an engine version.
 func defaultGroup(ctx context.Context, c *call, engine, version *string) (string, error) {
 	if c.Changed("EngineVersion") && c.Has("EngineVersion") {
 		version = new(c.Text("EngineVersion"))
@@ -75,7 +77,7 @@ func defaultGroup(ctx context.Context, c *call, engine, version *string) (string
 	return "default." + direct.Text(direct.Dig(direct.Tree(out), "DBEngineVersions/0/DBParameterGroupFamily")), err
 }
 
-// noGroups refuses to leave a database in security groups that the template no longer names.
+// noGroups hands the removal of all security groups to Cloud Control, because the database would otherwise stay in its old groups.
 func noGroups(c *call, property string) error {
 	if !c.Emptied(property) {
 		return nil
@@ -88,17 +90,17 @@ func failed(status string) bool {
 	return slices.ContainsFunc([]string{"failed", "incompatible", "inaccessible", "insufficient", "restore-error"}, func(word string) bool { return strings.Contains(status, word) })
 }
 
-// busy reports whether a status passes by itself.
+// busy reports whether a status is transitional.
 func busy(status *string) bool {
 	s := aws.ToString(status)
 	return !failed(s) && !slices.Contains([]string{"available", "stopped", "storage-full", "storage-optimization"}, s)
 }
 
-// level: the endpoint is known, and a failure ruled out, only when the database is available.
+// level waits until the database is available, because only then is its endpoint known and a failure ruled out.
 func level(c *call, status, version *string, pending any) (direct.Level, error) {
 	waiting := slices.ContainsFunc(slices.Collect(maps.Values(direct.Tree(pending))), func(v any) bool { return !slices.Contains([]string{"", "[]"}, direct.Text(v)) })
 	switch asked := c.Noted(modified) != ""; {
-	case asked && c.Since("asked") < takesUp, busy(status):
+	case asked && c.Since("asked") < statusLag, busy(status):
 		c.Note(idle, "")
 		return direct.Usable, nil
 	case failed(aws.ToString(status)):
@@ -111,7 +113,7 @@ func level(c *call, status, version *string, pending any) (direct.Level, error) 
 	return direct.Settled, nil
 }
 
-// deletion is what a delete call is sent.
+// deletion returns the input of a delete call.
 func deletion(c *call) map[string]any {
 	values := map[string]any{"SkipFinalSnapshot": c.FinalSnapshot == "", "DeleteAutomatedBackups": c.Known("DeleteAutomatedBackups")}
 	if c.FinalSnapshot != "" {
@@ -120,7 +122,7 @@ func deletion(c *call) map[string]any {
 	return values
 }
 
-// steering is the facet of properties that only say how later calls are made.
-func steering(properties ...string) facet {
+// callOptions builds a facet that sends nothing, for properties that only affect later calls.
+func callOptions(properties ...string) facet {
 	return facet{Properties: properties, Created: true, Put: func(context.Context, *call) error { return nil }}
 }

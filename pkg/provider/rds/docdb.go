@@ -122,7 +122,7 @@ func putDocDBCluster(ctx context.Context, c *call) error {
 	if c.Changed("RotateMasterUserPassword") && c.Text("RotateMasterUserPassword") == "true" && db.MasterUserSecret != nil && !c.Creating() && !c.Undoing {
 		values["RotateMasterUserPassword"] = true
 	}
-	// A password in place of the managed one ends the management.
+	// Setting a password turns off the managed password.
 	if values["MasterUserPassword"] != nil && !c.Has("ManageMasterUserPassword") && db.MasterUserSecret != nil {
 		values["ManageMasterUserPassword"] = false
 	}
@@ -168,7 +168,7 @@ func docDBInstance() kind {
 			return nameOf(c, "DBInstanceIdentifier"), direct.Err(direct.Submit(ctx, c.Client.CreateDBInstance, &rds.CreateDBInstanceInput{Engine: new(docDBEngine)}, values, nil))
 		},
 		Find: findBy("DBInstanceIdentifier", readDocDBInstance), Stable: instance().Stable, Read: readDocDBInstance,
-		Facets: []facet{{Properties: docDBInstanceSettings, Created: true, Put: putDocDBInstance}, steering("CertificateRotationRestart"), tags("db")},
+		Facets: []facet{{Properties: docDBInstanceSettings, Created: true, Put: putDocDBInstance}, callOptions("CertificateRotationRestart"), tags("db")},
 		Delete: func(ctx context.Context, c *call) error {
 			db, err := getInstance(ctx, c)
 			if err != nil || aws.ToString(db.DBInstanceStatus) == "deleting" {

@@ -52,7 +52,7 @@ func instance() kind {
 		Facets: []facet{
 			{Properties: instanceSettings, Created: true, Put: putInstance, Defaults: sharedDefaults},
 			{Properties: []string{"DBParameterGroupName"}, Created: true, Put: rebootForParameters},
-			steering("AllowMajorVersionUpgrade", "ApplyImmediately", "CertificateRotationRestart", "DeleteAutomatedBackups"),
+			callOptions("AllowMajorVersionUpgrade", "ApplyImmediately", "CertificateRotationRestart", "DeleteAutomatedBackups"),
 			tags("db"),
 		},
 		Read: readInstance, Snapshots: true, Delete: deleteInstance, Gone: direct.UntilNotFound(getInstance),
@@ -77,7 +77,7 @@ func putInstance(ctx context.Context, c *call) error {
 	}
 	values := modification(c, instanceSettings, db.EnabledCloudwatchLogsExports, db.AllocatedStorage)
 	if c.Removed("MaxAllocatedStorage") {
-		values["MaxAllocatedStorage"] = cmp.Or(values["AllocatedStorage"], any(aws.ToInt32(db.AllocatedStorage))) // which turns growing off
+		values["MaxAllocatedStorage"] = cmp.Or(values["AllocatedStorage"], any(aws.ToInt32(db.AllocatedStorage))) // This turns storage autoscaling off.
 	}
 	if c.Removed("DBParameterGroupName") {
 		if values["DBParameterGroupName"], err = defaultGroup(ctx, c, db.Engine, db.EngineVersion); err != nil {
@@ -120,10 +120,11 @@ func deleteInstance(ctx context.Context, c *call) error {
 	}
 	values := deletion(c)
 	if aws.ToString(db.DBClusterIdentifier) != "" {
-		values = map[string]any{"SkipFinalSnapshot": true} // the data are the cluster's
+		values = map[string]any{"SkipFinalSnapshot": true} // The data belongs to the cluster.
 	} else if aws.ToString(db.ReadReplicaSourceDBInstanceIdentifier)+aws.ToString(db.ReadReplicaSourceDBClusterIdentifier) != "" {
 		// RDS takes no final snapshot of a read replica, and CloudFormation's DeleteHandler asks for none.
-		values["SkipFinalSnapshot"], values["FinalDBSnapshotIdentifier"] = true, nil
+		values["SkipFinalSnapshot"] = true
+		values["FinalDBSnapshotIdentifier"] = nil
 	} else if c.FinalSnapshot != "" && busy(db.DBInstanceStatus) {
 		return direct.ErrWait
 	}
@@ -145,7 +146,7 @@ func readInstance(ctx context.Context, c *call) (direct.Live, error) {
 		Attributes: map[string]string{},
 	}
 	for name := range c.Schema().Attributes {
-		if !slices.Contains([]string{"CertificateDetails", "Endpoint", "ListenerEndpoint"}, name) { // made of their members
+		if !slices.Contains([]string{"CertificateDetails", "Endpoint", "ListenerEndpoint"}, name) { // These are built from their nested attributes.
 			view.Attributes[name] = strings.ReplaceAll(name, ".", "/")
 		}
 	}

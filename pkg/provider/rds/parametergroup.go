@@ -91,7 +91,7 @@ func (g groupCalls) kind() kind {
 	}
 }
 
-// put sends what the live group has otherwise, twenty to a call. A static parameter takes effect with the next reboot.
+// put sends the parameters that differ from the live group, twenty per call. A static parameter takes effect at the next reboot.
 func (g groupCalls) put(ctx context.Context, c *call) error {
 	all, err := g.list(ctx, c, nil)
 	if err != nil {
@@ -104,7 +104,8 @@ func (g groupCalls) put(ctx context.Context, c *call) error {
 	want := direct.Filled(direct.Parsed(c.Properties["Parameters"]), nil)
 	var set, gone []types.Parameter
 	for _, name := range slices.Sorted(maps.Keys(direct.Filled(direct.Parsed(c.Previous["Parameters"]), want))) {
-		p, now := types.Parameter{ParameterName: &name, ApplyMethod: types.ApplyMethodImmediate}, live[name]
+		p := types.Parameter{ParameterName: &name, ApplyMethod: types.ApplyMethodImmediate}
+		now := live[name]
 		if aws.ToString(now.ApplyType) == "static" {
 			p.ApplyMethod = types.ApplyMethodPendingReboot
 		}
@@ -126,7 +127,7 @@ func (g groupCalls) put(ctx context.Context, c *call) error {
 	send(set, g.modify)
 	send(gone, g.reset)
 	if awscall.Code(err) == "InvalidDBParameterGroupState" {
-		return direct.ErrWait // the change before is still being applied
+		return direct.ErrWait // The previous change is still being applied.
 	}
 	return err
 }

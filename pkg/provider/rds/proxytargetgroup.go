@@ -20,8 +20,8 @@ const (
 	connectionPool  = "ConnectionPoolConfigurationInfo"
 	targetClusters  = "DBClusterIdentifiers"
 	targetInstances = "DBInstanceIdentifiers"
-	// targetPatience is how long a registered database may be unavailable to its proxy.
-	targetPatience = 30 * time.Minute
+	// targetTimeout is how long a registered database may be unavailable to its proxy.
+	targetTimeout = 30 * time.Minute
 )
 
 // proxyTargetGroup provisions the target group that RDS creates and deletes with each proxy. A create registers the databases and
@@ -225,7 +225,7 @@ func targetHealth(ctx context.Context, c *call) (direct.Level, error) {
 		switch health := cmp.Or(target.TargetHealth, &types.TargetHealth{}); {
 		case health.State == types.TargetStateAvailable, health.State == types.TargetStateUnused:
 		case health.State == "" && target.Type == types.TargetTypeTrackedCluster:
-		case c.Since("unavailable") < targetPatience:
+		case c.Since("unavailable") < targetTimeout:
 			return direct.Usable, nil
 		default:
 			return direct.NotYet, direct.Broken("the proxy can't connect to "+aws.ToString(target.RdsResourceId), new(string(health.Reason)), health.Description)

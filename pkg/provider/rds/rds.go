@@ -18,14 +18,14 @@ type (
 	facet = direct.Facet[*rds.Client]
 )
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	return direct.NewService("rds", rds.NewFromConfig, errorKinds,
 		instance(), cluster(), subnetGroup(), parameterGroup(), clusterParameterGroup(), docDBCluster(), docDBInstance(), proxyTargetGroup(),
 	)
 }
 
-// errorKinds are the service's own codes.
+// errorKinds classifies the service's own error codes.
 // https://docs.aws.amazon.com/AmazonRDS/latest/APIReference/API_DeleteDBInstance.html#API_DeleteDBInstance_Errors and the other calls' pages.
 var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindNotFound: "DBInstanceNotFound DBClusterNotFoundFault DBSubnetGroupNotFoundFault DBParameterGroupNotFound DBClusterParameterGroupNotFound " +
@@ -36,7 +36,7 @@ var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindDependencyViolation: "InvalidDBSubnetGroupStateFault InvalidDBParameterGroupState",
 })
 
-// nameOf is a name as the service keeps it.
+// nameOf returns a name in lowercase, as RDS stores it.
 func nameOf(c *call, property string) string { return strings.ToLower(c.Text(property)) }
 
 func findBy(property string, read func(context.Context, *call) (direct.Live, error)) func(context.Context, *call) (direct.Found, error) {
@@ -45,12 +45,12 @@ func findBy(property string, read func(context.Context, *call) (direct.Live, err
 	}
 }
 
-// tagged are the properties named, with the tags to create a resource with.
+// tagged returns the named properties and the tags for a create.
 func tagged(c *call, properties ...string) map[string]any {
 	return direct.Filled(c.Given(properties...), map[string]any{"Tags": direct.TagModel(c.Tags())})
 }
 
-// tags is the facet for what ARNs call resource.
+// tags builds the Tags facet. resource is the resource type in the ARN, such as "db".
 func tags(resource string) facet {
 	return direct.TagsBy((*rds.Client).AddTagsToResource, (*rds.Client).RemoveTagsFromResource, "ResourceName", func(c *call) *string {
 		return new(strings.Join([]string{"arn", direct.Partition(c.Region), "rds", c.Region, c.Account, resource, c.PhysicalID}, ":"))

@@ -10,15 +10,15 @@ import (
 // The notes of an upgrade of the engine.
 const (
 	former = "former" // the version that it starts from
-	idle   = "idle"   // since when the database is available with that version, and nothing pending
+	idle   = "idle"   // when the database became idle while still on that version
 )
 
-// upgradePatience is how long an upgrade may leave no trace.
-const upgradePatience = 5 * time.Minute
+// upgradeTimeout is how long an idle database may keep its old version after RDS has accepted an upgrade.
+const upgradeTimeout = 5 * time.Minute
 
-// upgrades reports whether a modification takes a database to another version. One that it has already, as "8.0.42" is "8.0", is taken out
-// of the values: the service would choose a minor version for it, and refuses a lower one. It stays where it calls a pending upgrade off.
-// A rollback leaves an upgrade that has been made.
+// upgrades reports whether a modification changes the engine version. It removes a version from values that the database already has ("8.0.42"
+// matches "8.0"), because RDS would choose a minor version for it and rejects a downgrade. The version is still sent if it cancels a pending
+// upgrade. A rollback does not revert a completed upgrade.
 func upgrades(c *call, values map[string]any, live string, pending any) bool {
 	keepUpgradedGroups(c, values, live)
 	switch want := direct.Text(values["EngineVersion"]); {
@@ -43,14 +43,14 @@ func keepUpgradedGroups(c *call, values map[string]any, live string) {
 	}
 }
 
-// upgraded is the level of a database that is at rest after a modification. An upgrade that fails its prechecks ends so too, with the
-// former version.
+// upgraded returns the level of a database that is idle after a modification. It checks the version, because an upgrade that fails its
+// prechecks also leaves the database available.
 // https://docs.aws.amazon.com/AmazonRDS/latest/UserGuide/USER_UpgradeDBInstance.PostgreSQL.MajorVersion.Process.html
 func upgraded(c *call, live string) (direct.Level, error) {
 	switch {
 	case c.Noted(former) == "" || c.Noted(former) != live:
 		return direct.Settled, nil
-	case c.Since(idle) < upgradePatience:
+	case c.Since(idle) < upgradeTimeout:
 		return direct.Usable, nil
 	}
 	return direct.NotYet, direct.Broken("the database still has version " + live + ": its events in RDS show why it was not upgraded")
