@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// hostedZone has the mark in its caller reference: the create takes no tags.
+// hostedZone writes the mark into its caller reference, because CreateHostedZone accepts no tags.
 func hostedZone() kind {
 	change := func(ctx context.Context, c *call, add map[string]string, drop []string) error {
 		in := route53.ChangeTagsForResourceInput{ResourceId: &c.PhysicalID, ResourceType: types.TagResourceTypeHostedzone}
@@ -75,7 +75,7 @@ func hostedZone() kind {
 
 const tagsInCall = 10
 
-// putVPCs adds before it takes away: a private zone is never without one.
+// putVPCs associates new VPCs before it disassociates old ones, because a private zone must always have one.
 func putVPCs(ctx context.Context, c *call) error {
 	var want, had struct{ VPCs []types.VPC }
 	zone, err := c.Client.GetHostedZone(ctx, &route53.GetHostedZoneInput{Id: &c.PhysicalID})

@@ -43,7 +43,7 @@ func recordSet() kind {
 		},
 		Stable: inSync, Read: readRecord,
 		Facets: []facet{{Properties: append([]string{"Comment"}, recordSettings...), Created: true, Put: putRecord}},
-		// The service deletes what it is given to the letter.
+		// A delete must match the live record exactly, so the record is read first.
 		Delete: func(ctx context.Context, c *call) error {
 			k, set, err := getRecord(ctx, c, c.Previous)
 			if err != nil {
@@ -57,7 +57,7 @@ func recordSet() kind {
 // key names a record set.
 type key struct{ zone, name, kind, set string }
 
-// id is cdkd's zone|name|type. Sets that share these have Cloud Control's name|zone|type|set.
+// id returns cdkd's physical ID "zone|name|type". A record with a set identifier gets Cloud Control's "name|zone|type|set" instead.
 func (k key) id() string {
 	if k.set != "" {
 		return strings.Join([]string{k.name, k.zone, k.kind, k.set}, "|")
@@ -65,14 +65,15 @@ func (k key) id() string {
 	return strings.Join([]string{k.zone, k.name, k.kind}, "|")
 }
 
-// keyOf goes by the properties before the physical id, which stays when an update changes the type or the set.
+// keyOf returns the key of a record set. It takes the type and the set identifier from the properties, because an update of those does not
+// change the physical ID.
 func keyOf(ctx context.Context, c *call, properties map[string]any) (k key, err error) {
 	if c.Creating() && c.Text("HostedZoneId") != "" && c.Text("HostedZoneName") != "" {
 		return k, direct.Invalid("a record has HostedZoneId or HostedZoneName, not both")
 	}
 	switch p := strings.SplitN(c.PhysicalID, "|", 4); len(p) {
 	case 1:
-		k.name = p[0] // as CloudFormation knows it
+		k.name = p[0] // CloudFormation's physical ID
 	case 3:
 		k = key{p[0], p[1], p[2], ""}
 	case 4:
@@ -114,8 +115,8 @@ func changeRecords(ctx context.Context, c *call, k key, changes ...types.Change)
 		batch.Comment = new(c.Text("Comment"))
 	}
 	out, err := c.Client.ChangeResourceRecordSets(ctx, &route53.ChangeResourceRecordSetsInput{HostedZoneId: &k.zone, ChangeBatch: &batch})
-	if refusal, ok := errors.AsType[*types.InvalidChangeBatch](err); ok {
-		failure := &provider.Error{Kind: provider.KindInvalid, Code: refusal.ErrorCode(), Message: cmp.Or(strings.Join(refusal.Messages, "; "), refusal.ErrorMessage()), Err: err}
+	if invalid, ok := errors.AsType[*types.InvalidChangeBatch](err); ok {
+		failure := &provider.Error{Kind: provider.KindInvalid, Code: invalid.ErrorCode(), Message: cmp.Or(strings.Join(invalid.Messages, "; "), invalid.ErrorMessage()), Err: err}
 		if strings.Contains(failure.Message, "but it already exists") {
 			failure.Kind = provider.KindAlreadyExists
 		}
@@ -150,12 +151,13 @@ func getRecord(ctx context.Context, c *call, properties map[string]any) (key, *t
 		if !out.IsTruncated || canonical(aws.ToString(out.NextRecordName)) != name {
 			return k, nil, direct.NotFound("record", k.id())
 		}
-		in.StartRecordType, in.StartRecordIdentifier = out.NextRecordType, out.NextRecordIdentifier
+		in.StartRecordType = out.NextRecordType
+		in.StartRecordIdentifier = out.NextRecordIdentifier
 	}
 }
 
-// putRecord swaps a record that gets another type or way of routing in one batch, which is all or nothing: an upsert changes neither, and
-// would overwrite a record of the new type that is somebody else's.
+// putRecord updates a record. If the type or the routing policy changes, it deletes and creates the record in one atomic batch. An upsert
+// can't change either, and would overwrite somebody else's record of the new type.
 func putRecord(ctx context.Context, c *call) error {
 	set, err := desiredRecord(c)
 	if err != nil {
@@ -164,8 +166,8 @@ func putRecord(ctx context.Context, c *call) error {
 	k, old, err := getRecord(ctx, c, c.Previous)
 	swaps := c.Changed("Type") || c.Changed("SetIdentifier")
 	if swaps {
-		// Where the new one stands as desired, the swap has been made, or the update that this one takes back has not: what has the
-		// former type then is not ours.
+		// If the desired record exists, either the swap is already done, or this is the rollback of a swap that never happened. A record of
+		// the previous type then belongs to somebody else.
 		switch live, err := readRecord(ctx, c); {
 		case err == nil && direct.Covers(c.Type, "", sortedRecords(live.Properties), sortedRecords(c.Given(recordSettings...))):
 			return nil
@@ -195,7 +197,8 @@ func readRecord(ctx context.Context, c *call) (direct.Live, error) {
 	if err != nil {
 		return direct.Live{}, err
 	}
-	if set.Name = &k.name; set.AliasTarget != nil {
+	set.Name = &k.name
+	if set.AliasTarget != nil {
 		set.AliasTarget.DNSName = spelled(set.AliasTarget.DNSName, direct.Dig(known, "AliasTarget/DNSName"))
 	}
 	more := map[string]any{"HostedZoneId": cmp.Or(direct.Text(known["HostedZoneId"]), k.zone)}

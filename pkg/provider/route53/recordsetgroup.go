@@ -36,10 +36,15 @@ func membersOf(ctx context.Context, c *call, properties map[string]any) (members
 	list, _ := properties["RecordSets"].([]any)
 	zones := map[[2]string]string{}
 	for _, item := range list {
-		given, one := direct.Filled(item, nil), *c
-		one.Type, one.PhysicalID, one.Previous, one.Properties = "AWS::Route53::RecordSet", "", nil, maps.Clone(given)
+		given := direct.Filled(item, nil)
+		one := *c
+		one.Type = "AWS::Route53::RecordSet"
+		one.PhysicalID = ""
+		one.Previous = nil
+		one.Properties = maps.Clone(given)
 		if !one.Has("HostedZoneId") && !one.Has("HostedZoneName") {
-			one.Properties["HostedZoneId"], one.Properties["HostedZoneName"] = properties["HostedZoneId"], properties["HostedZoneName"]
+			one.Properties["HostedZoneId"] = properties["HostedZoneId"]
+			one.Properties["HostedZoneName"] = properties["HostedZoneName"]
 		}
 		named := [2]string{one.Text("HostedZoneId"), one.Text("HostedZoneName")}
 		if zones[named] == "" {
@@ -49,7 +54,8 @@ func membersOf(ctx context.Context, c *call, properties map[string]any) (members
 			}
 			zones[named] = k.zone
 		}
-		one.Properties["HostedZoneId"], one.Properties["HostedZoneName"] = zones[named], nil
+		one.Properties["HostedZoneId"] = zones[named]
+		one.Properties["HostedZoneName"] = nil
 		k := key{zones[named], canonical(one.Text("Name")), one.Text("Type"), one.Text("SetIdentifier")}
 		if len(members) > 0 && members[0].key.zone != k.zone {
 			return nil, direct.Invalid("the RecordSets of a group must all be in one hosted zone")
@@ -140,7 +146,8 @@ func existingMembers(ctx context.Context, members []member) (existing []member, 
 		if err != nil {
 			return nil, false, err
 		}
-		if complete = complete && m.matches(set); set != nil {
+		complete = complete && m.matches(set)
+		if set != nil {
 			existing = append(existing, m)
 		}
 	}
@@ -263,12 +270,14 @@ type batch struct {
 
 func (b *batch) create(m member) error {
 	set, err := desiredRecord(m.call)
-	b.zone, b.creates = m.key, append(b.creates, types.Change{Action: types.ChangeActionCreate, ResourceRecordSet: set})
+	b.zone = m.key
+	b.creates = append(b.creates, types.Change{Action: types.ChangeActionCreate, ResourceRecordSet: set})
 	return err
 }
 
 func (b *batch) remove(m member, live *types.ResourceRecordSet) {
-	b.zone, b.deletes = m.key, append(b.deletes, types.Change{Action: types.ChangeActionDelete, ResourceRecordSet: live})
+	b.zone = m.key
+	b.deletes = append(b.deletes, types.Change{Action: types.ChangeActionDelete, ResourceRecordSet: live})
 }
 
 func (b *batch) send(ctx context.Context, c *call) error {

@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	return direct.NewService("route53", route53.NewFromConfig, errorKinds, hostedZone(), recordSet(), recordSetGroup())
 }
@@ -26,14 +26,14 @@ type (
 	facet = direct.Facet[*route53.Client]
 )
 
-// errorKinds are the service's own codes.
+// errorKinds classifies the service's own error codes.
 // https://docs.aws.amazon.com/Route53/latest/APIReference/API_CreateHostedZone.html#API_CreateHostedZone_Errors
 var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindNotFound:            "NoSuchHostedZone",
 	provider.KindAlreadyExists:       "ConflictingDomainExists",
 	provider.KindDependencyViolation: "HostedZoneNotEmpty",
 	provider.KindInvalid:             "InvalidChangeBatch InvalidDomainName InvalidVPCId LastVPCAssociation PublicZoneVPCAssociation",
-	// The caller reference is this attempt's: it is looked for like one whose answer was lost.
+	// The caller reference is unique to this attempt, so the zone is ours. It is looked up as after a lost response.
 	provider.KindUnavailable: "HostedZoneAlreadyExists",
 })
 
@@ -44,8 +44,8 @@ func follow(c *call, change *types.ChangeInfo) {
 	}
 }
 
-// inSync waits until all name servers answer with the change: who asks before is told for a long time that there is no such name.
-// The change of a call whose answer was lost can't be asked about.
+// inSync waits until the change has reached all name servers, because an earlier query gets a negative response that is cached for a long
+// time. It can't wait after a lost response, because the change's ID is unknown.
 func inSync(ctx context.Context, c *call) (direct.Level, error) {
 	if c.Noted("change") == "" {
 		return direct.Settled, nil
@@ -68,7 +68,7 @@ func canonical(name string) string {
 	return strings.ToLower(strings.TrimSuffix(name, ".")) + "."
 }
 
-// spelled is a live name as the template writes it, where it is the same.
+// spelled returns the template's spelling of a domain name if it is equivalent to the live one, and otherwise the live name.
 func spelled(live *string, known any) *string {
 	if canonical(aws.ToString(live)) == canonical(direct.Text(known)) {
 		return new(direct.Text(known))
