@@ -14,8 +14,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// bucket: in us-east-1 CreateBucket answers for a bucket that the account has already, and resets its access control, so
-// that it is looked for first.
+// bucket checks that the name is free before a create. In us-east-1, CreateBucket succeeds for a bucket that the account
+// already owns, and resets its ACLs.
 // https://docs.aws.amazon.com/AmazonS3/latest/API/API_CreateBucket.html#API_CreateBucket_Errors
 func bucket() direct.Kind[*s3.Client] {
 	return direct.Kind[*s3.Client]{
@@ -46,7 +46,7 @@ func createBucket(ctx context.Context, c *call) (string, error) {
 		CreateBucketConfiguration: &types.CreateBucketConfiguration{Tags: direct.TagList(c.Tags(), tag)},
 		ObjectOwnership:           types.ObjectOwnership(ownership(c)),
 	}
-	if c.Region != "us-east-1" { // which is the default and can't be named
+	if c.Region != "us-east-1" { // us-east-1 is the default, and S3 rejects it as a location constraint.
 		in.CreateBucketConfiguration.LocationConstraint = types.BucketLocationConstraint(c.Region)
 	}
 	if len(in.CreateBucketConfiguration.Tags) == 0 && in.CreateBucketConfiguration.LocationConstraint == "" {
@@ -59,7 +59,7 @@ func createBucket(ctx context.Context, c *call) (string, error) {
 	return *in.Bucket, err
 }
 
-// findBucket: the name may be that of a bucket that the account can't read, or in another region.
+// findBucket looks a bucket up by name. A bucket in another region, or one that the account can't read, counts as somebody else's.
 func findBucket(ctx context.Context, c *call) (direct.Found, error) {
 	name := c.Text("BucketName")
 	tags, err := bucketTags(ctx, c, name)
@@ -70,7 +70,7 @@ func findBucket(ctx context.Context, c *call) (direct.Found, error) {
 		}
 		return direct.Found{ID: name, Tags: tags}, nil
 	case "AccessDenied":
-		// Another account's bucket denies everything; a bucket that this account may look at is not known by its tags.
+		// Another account's bucket also denies HeadBucket. If only the tags are denied, the owner is unknown, and the error is returned.
 		if _, headErr := c.Client.HeadBucket(ctx, &s3.HeadBucketInput{Bucket: &name}); errorKinds.IsKind(headErr, provider.KindAccessDenied) {
 			return direct.Found{ID: name, Tags: map[string]string{}}, nil
 		}
@@ -89,7 +89,7 @@ func bucketTags(ctx context.Context, c *call, name string) (map[string]string, e
 	return direct.TagMap(out.TagSet, pair), nil
 }
 
-// putTags: the API replaces all tags at once, so that those that are not the template's are sent again.
+// putTags includes the tags that others have added, because PutBucketTagging replaces all tags.
 func putTags(ctx context.Context, c *call) error {
 	tags, err := bucketTags(ctx, c, c.PhysicalID)
 	if err != nil {
@@ -115,15 +115,15 @@ func putTags(ctx context.Context, c *call) error {
 }
 
 const (
-	// autoDelete is the tag that CDK gives a bucket whose content may go with it.
+	// autoDelete is the tag that the CDK sets on a bucket with autoDeleteObjects.
 	// https://docs.aws.amazon.com/cdk/api/v2/docs/aws-cdk-lib.aws_s3.Bucket.html#autodeleteobjects
 	autoDelete = "aws-cdk:auto-delete-objects"
 	// maxPages is how much of a bucket one step deletes, in pages of a thousand.
 	maxPages = 10
 )
 
-// deleteBucket deletes what is in a bucket only where the template has asked for it: CDK's own handler has emptied it by then, but for
-// what has been written since.
+// deleteBucket empties the bucket first only if the template has the autoDelete tag. The CDK's handler has already emptied it by then, but
+// objects may have been written since.
 func deleteBucket(ctx context.Context, c *call) error {
 	in := s3.DeleteBucketInput{Bucket: &c.PhysicalID}
 	_, err := c.Client.DeleteBucket(ctx, &in)
@@ -148,7 +148,7 @@ func deleteBucket(ctx context.Context, c *call) error {
 	return err
 }
 
-// deletePage deletes a page of what is in a bucket, every version of it.
+// deletePage deletes one page of a bucket's object versions and delete markers.
 func deletePage(ctx context.Context, c *call) (more bool, err error) {
 	page, err := c.Client.ListObjectVersions(ctx, &s3.ListObjectVersionsInput{Bucket: &c.PhysicalID})
 	if err != nil {

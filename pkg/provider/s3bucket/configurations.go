@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// renames are what the API calls otherwise than CloudFormation.
+// renames lists the fields that the API names differently from CloudFormation.
 var renames = direct.Renames{
 	"AccelerateConfiguration/AccelerationStatus":                                         "Status",
 	"BucketEncryption":                                                                   "ServerSideEncryptionConfiguration",
@@ -30,22 +30,23 @@ var renames = direct.Renames{
 	"WebsiteConfiguration/RoutingRules/*/RoutingRuleCondition":                           "Condition",
 }
 
-// configuration is what is set and read of a bucket by calls of its own.
+// configuration is a bucket property that has its own API calls.
 type configuration struct {
 	property string
-	// put sets it to the template's, drop goes back to what a new bucket has.
+	// put applies the template's value, and drop restores the default of a new bucket.
 	put, drop func(ctx context.Context, c *call) error
-	// get reads it, in the API's names; nil: there is none.
+	// get returns the live value with the API's field names, or nil if there is none.
 	get func(ctx context.Context, c *call) (any, error)
 }
 
-// configurations are in the order in which they are put: replication needs versions, and notifications nothing else.
+// configurations returns the properties that depend on no other, in the order in which they are applied. Replication, which needs versioning,
+// is ordered in facets.
 func configurations() []configuration {
 	return []configuration{
 		{
 			"BucketEncryption",
 			put((*s3.Client).PutBucketEncryption, "BucketEncryption"),
-			drop((*s3.Client).DeleteBucketEncryption), // goes back to the keys of the service
+			drop((*s3.Client).DeleteBucketEncryption), // restores S3 managed keys
 			get((*s3.Client).GetBucketEncryption, "ServerSideEncryptionConfiguration", "ServerSideEncryptionConfigurationNotFoundError"),
 		},
 		{"LifecycleConfiguration", putLifecycle, drop((*s3.Client).DeleteBucketLifecycle), getLifecycle},
@@ -66,28 +67,29 @@ func configurations() []configuration {
 	}
 }
 
-// put is the Put of a property that a call takes as it is.
+// put builds the Put of a property that an API call accepts unchanged.
 func put[In, Out any](operation direct.Operation[*s3.Client, In, Out, s3.Options], property string) func(context.Context, *call) error {
 	return direct.PutByID(operation, "Bucket", renames, property)
 }
 
-// drop is a call that takes a configuration away.
+// drop builds a call that deletes a configuration.
 func drop[In, Out any](operation direct.Operation[*s3.Client, In, Out, s3.Options]) func(context.Context, *call) error {
 	return direct.CallByID(operation, "Bucket")
 }
 
 func nothing(context.Context, *call) error { return nil }
 
-// facets: a bucket that is replicated must keep its versions, so that replication ends before they do and begins after. The lock
-// needs versions, too.
+// facets returns the bucket's facets in order. Replication requires versioning, so it is removed before versioning changes and added
+// afterwards. Object Lock also requires versioning.
 func facets() []direct.Facet[*s3.Client] {
-	replicate, end := put((*s3.Client).PutBucketReplication, "ReplicationConfiguration"), drop((*s3.Client).DeleteBucketReplication)
+	replicate := put((*s3.Client).PutBucketReplication, "ReplicationConfiguration")
+	end := drop((*s3.Client).DeleteBucketReplication)
 	list := []direct.Facet[*s3.Client]{
 		{Properties: []string{"OwnershipControls", "PublicAccessBlockConfiguration", "AccessControl"}, Put: busy(putAccess)},
 		{Properties: []string{"ReplicationConfiguration"}, Put: busy(direct.PutOrRemove("ReplicationConfiguration", nothing, end))},
 		{
 			Properties: []string{"VersioningConfiguration"}, Put: busy(put((*s3.Client).PutBucketVersioning, "VersioningConfiguration")),
-			// What has had versions can't go back to never having had any.
+			// Once enabled, versioning can only be suspended.
 			Defaults: map[string]any{"VersioningConfiguration": map[string]any{"Status": "Suspended"}},
 		},
 		{Properties: []string{"ObjectLockConfiguration", "ObjectLockEnabled"}, Put: busy(putLock)},
@@ -99,11 +101,11 @@ func facets() []direct.Facet[*s3.Client] {
 	return append(list, direct.Facet[*s3.Client]{Properties: []string{"Tags"}, Created: true, Put: busy(putTags)})
 }
 
-// enforced is the ownership of a new bucket: nobody but its owner owns what is in it, and there are no access control lists.
+// enforced is the object ownership of a new bucket. The bucket owner owns all objects, and ACLs are disabled.
 // https://docs.aws.amazon.com/AmazonS3/latest/userguide/about-object-ownership.html
 const enforced = string(types.ObjectOwnershipBucketOwnerEnforced)
 
-// ownership is what the template says of who owns objects, "" when it says nothing.
+// ownership returns the template's ObjectOwnership, or "".
 func ownership(c *call) string {
 	controls, _ := c.Properties["OwnershipControls"].(map[string]any)
 	rules, _ := controls["Rules"].([]any)
@@ -114,12 +116,12 @@ func ownership(c *call) string {
 	return direct.Text(rule["ObjectOwnership"])
 }
 
-// putAccess: lists can be given only while they are in force and not blocked, and they can't be taken out of force while they give
-// anything to others. So what gives more comes last, and what gives less first.
+// putAccess applies the ACL, the ownership controls and the public access block. An ACL can be set only while ACLs are enabled and not
+// blocked, and ACLs can't be disabled while one grants access to others. So a private ACL is set first, and any other ACL last.
 func putAccess(ctx context.Context, c *call) error {
 	list := cmp.Or(cannedACLs[c.Text("AccessControl")], types.BucketCannedACLPrivate)
 	if list == types.BucketCannedACLPrivate {
-		// Where lists are not in force there is none to take back.
+		// If ACLs are disabled, there is none to reset.
 		if err := putACL(ctx, c, list); absent(err, "AccessControlListNotSupported") != nil {
 			return err
 		}
@@ -174,8 +176,8 @@ func checkRules(c *call) error {
 	return nil
 }
 
-// cannedACLs are the names that the API has for AccessControl. The service takes BucketOwnerRead and BucketOwnerFullControl for objects, and
-// ignores them for buckets.
+// cannedACLs maps the values of AccessControl to the API's names. BucketOwnerRead and BucketOwnerFullControl are missing, because they apply
+// to objects and S3 ignores them for buckets.
 // https://docs.aws.amazon.com/AmazonS3/latest/userguide/acl-overview.html#canned-acl
 var cannedACLs = map[string]types.BucketCannedACL{
 	"AuthenticatedRead": types.BucketCannedACLAuthenticatedRead,
@@ -185,7 +187,7 @@ var cannedACLs = map[string]types.BucketCannedACL{
 	"PublicReadWrite":   types.BucketCannedACLPublicReadWrite,
 }
 
-// putACL sends a list only when it is another one than before: what is private needs no list.
+// putACL sets the ACL only if it has changed. A bucket without an ACL is already private.
 func putACL(ctx context.Context, c *call, list types.BucketCannedACL) error {
 	if before := cannedACLs[direct.Text(c.Previous["AccessControl"])]; before == list || before == "" && list == types.BucketCannedACLPrivate {
 		return nil
@@ -194,11 +196,11 @@ func putACL(ctx context.Context, c *call, list types.BucketCannedACL) error {
 	return err
 }
 
-// putLock: a lock once given stays; only its rule goes.
+// putLock configures Object Lock. Once enabled, it can't be disabled, and only its rule can be removed.
 // https://docs.aws.amazon.com/AmazonS3/latest/userguide/object-lock-configure.html
 func putLock(ctx context.Context, c *call) error {
 	if c.Previous == nil && !c.Has("ObjectLockConfiguration") {
-		return nil // Create has given it
+		return nil // Create has enabled it.
 	}
 	if !c.Undoing && direct.Text(c.Previous["ObjectLockEnabled"]) == "true" && c.Text("ObjectLockEnabled") != "true" {
 		return &provider.Error{Kind: provider.KindImmutable, Code: "NotUpdatable", Message: "the object lock of a bucket can't be taken away"}
@@ -232,7 +234,7 @@ func putWebsite(ctx context.Context, c *call) error {
 	return err
 }
 
-// putLogging: without a destination a bucket logs into itself. The API wants a prefix, be it an empty one.
+// putLogging enables access logging. The default destination is the bucket itself. The API requires a prefix, even an empty one.
 // https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-properties-s3-bucket-loggingconfiguration.html
 func putLogging(ctx context.Context, c *call) error {
 	var target struct{ LoggingConfiguration types.LoggingEnabled }
@@ -255,7 +257,7 @@ func dropLogging(ctx context.Context, c *call) error {
 	return err
 }
 
-// dropAcceleration: what has been accelerated can only be suspended.
+// dropAcceleration suspends transfer acceleration, which can't be removed once it was enabled.
 func dropAcceleration(ctx context.Context, c *call) error {
 	_, err := c.Client.PutBucketAccelerateConfiguration(ctx, &s3.PutBucketAccelerateConfigurationInput{
 		Bucket: &c.PhysicalID, AccelerateConfiguration: &types.AccelerateConfiguration{Status: types.BucketAccelerateStatusSuspended},
@@ -297,7 +299,7 @@ func dropNotifications(ctx context.Context, c *call) error {
 	return err
 }
 
-// putInventories puts each inventory that differs, and takes away what the template no longer gives.
+// putInventories puts the template's inventory configurations and deletes the removed ones.
 func putInventories(ctx context.Context, c *call) error {
 	now := map[string]bool{}
 	for _, given := range jsonvalue.Objects(c.Properties["InventoryConfigurations"]) {

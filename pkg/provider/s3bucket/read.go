@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// readBucket reads what the operation is about, or, in a drift check, everything: each configuration costs a call.
+// readBucket reads only the configurations that the template or the state has, because each one costs a call. A drift check reads all of them.
 func readBucket(ctx context.Context, c *call) (direct.Live, error) {
 	tags, err := bucketTags(ctx, c, c.PhysicalID)
 	if err != nil {
@@ -44,14 +44,16 @@ func readBucket(ctx context.Context, c *call) (direct.Live, error) {
 	}
 	for _, rule := range jsonvalue.Objects(object(properties["ReplicationConfiguration"])["Rules"]) {
 		if rule["Filter"] == nil && rule["Prefix"] == nil {
-			rule["Filter"] = map[string]any{"Prefix": ""} // which is for all objects
+			rule["Filter"] = map[string]any{"Prefix": ""} // An empty prefix matches all objects.
 		}
 	}
-	properties["BucketName"], properties["Tags"] = c.PhysicalID, direct.TagModel(tags)
+	properties["BucketName"] = c.PhysicalID
+	properties["Tags"] = direct.TagModel(tags)
 	return direct.Live{Properties: properties, Attributes: attributes(c.PhysicalID, c.Region)}, nil
 }
 
-// get reads a field of what a call tells of a bucket, "" for all of it; nothing when the call fails with one of the codes.
+// get builds a read that returns one field of a call's response, or all of it if field is "". The read returns nil for the
+// error codes in none.
 func get[In, Out any](operation direct.Operation[*s3.Client, In, Out, s3.Options], field string, none ...string) func(context.Context, *call) (any, error) {
 	read := direct.ReadByID(operation, "Bucket")
 	return func(ctx context.Context, c *call) (any, error) {
@@ -59,15 +61,15 @@ func get[In, Out any](operation direct.Operation[*s3.Client, In, Out, s3.Options
 		if err != nil {
 			return nil, absent(err, none...)
 		}
-		answer := plain(out)
+		response := plain(out)
 		if field == "" {
-			return answer, nil
+			return response, nil
 		}
-		return answer[field], nil
+		return response[field], nil
 	}
 }
 
-// protections are read like the configurations, but put in an order of their own.
+// protections returns the properties that are read like configurations, but that facets applies in a special order.
 func protections() []configuration {
 	return []configuration{
 		{property: "VersioningConfiguration", get: get((*s3.Client).GetBucketVersioning, "")},

@@ -15,12 +15,12 @@ import (
 
 type call = direct.Call[*s3.Client]
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	return direct.Service[*s3.Client]{
 		Name: "s3",
 		New: func(cfg aws.Config) *s3.Client {
-			// Hosts named after buckets exist at AWS only.
+			// Virtual-hosted bucket addresses exist only on AWS, not on a custom endpoint.
 			return s3.NewFromConfig(cfg, func(o *s3.Options) { o.UsePathStyle = o.BaseEndpoint != nil || cfg.BaseEndpoint != nil })
 		},
 		Errors: errorKinds,
@@ -28,7 +28,7 @@ func Service() direct.Set {
 	}
 }
 
-// errorKinds are the service's own codes.
+// errorKinds classifies the service's own error codes.
 // https://docs.aws.amazon.com/AmazonS3/latest/API/ErrorResponses.html
 var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindNotFound:            "NoSuchBucket",
@@ -38,7 +38,7 @@ var errorKinds = direct.Codes(map[provider.Kind]string{
 		"InvalidBucketAclWithBlockPublicAccessError AccessControlListNotSupported MalformedXML MalformedPolicy InvalidTag",
 })
 
-// absent is err unless it says that a bucket does not have what it was asked for.
+// absent returns nil if err has one of the codes, which mean that a configuration does not exist. Otherwise it returns err.
 func absent(err error, codes ...string) error {
 	for _, c := range codes {
 		if awscall.Code(err) == c {
@@ -48,7 +48,7 @@ func absent(err error, codes ...string) error {
 	return err
 }
 
-// busy tells that another change of the bucket is under way. The service uses the code of a name that can't be taken yet.
+// busy wraps a step so that OperationAborted counts as a concurrent change. S3 uses the same code for a name that can't be reused yet.
 func busy(put func(ctx context.Context, c *call) error) func(ctx context.Context, c *call) error {
 	return func(ctx context.Context, c *call) error {
 		err := put(ctx, c)

@@ -11,13 +11,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// object is a member that is an object, or an empty one.
+// object returns v as an object, or nil if it is not one.
 func object(v any) map[string]any {
 	m, _ := v.(map[string]any)
 	return m
 }
 
-// plain is an SDK value as JSON has it, by the SDK's names, without what is not set.
+// plain converts an SDK value to JSON values with the SDK's field names, and omits unset fields.
 func plain(v any) map[string]any {
 	raw, err := json.Marshal(v)
 	if err != nil {
@@ -30,7 +30,7 @@ func plain(v any) map[string]any {
 	return set(out).(map[string]any)
 }
 
-// set is a value without what is null or "": the SDK's for what is not set.
+// set returns v without the fields that are null or "", which the SDK uses for unset fields.
 func set(v any) any {
 	switch v := v.(type) {
 	case map[string]any:
@@ -47,7 +47,7 @@ func set(v any) any {
 	return v
 }
 
-// move takes fields out of an object under other names.
+// move copies fields from one object to another, and renames them.
 func move(from, to map[string]any, names map[string]string) {
 	for name, other := range names {
 		if v := from[name]; v != nil {
@@ -64,21 +64,22 @@ func reversed(names map[string]string) map[string]string {
 	return out
 }
 
-// What rules have that the API keeps elsewhere or calls otherwise.
+// These map the fields of lifecycle rules from CloudFormation's names to the API's.
 var (
-	expiration     = map[string]string{"ExpirationDate": "Date", "ExpirationInDays": "Days", "ExpiredObjectDeleteMarker": "ExpiredObjectDeleteMarker"}
-	transition     = map[string]string{"StorageClass": "StorageClass", "TransitionDate": "Date", "TransitionInDays": "Days"}
-	lateTransition = map[string]string{"StorageClass": "StorageClass", "TransitionInDays": "NoncurrentDays", "NewerNoncurrentVersions": "NewerNoncurrentVersions"}
-	conditions     = map[string]string{"Prefix": "Prefix", "ObjectSizeGreaterThan": "ObjectSizeGreaterThan", "ObjectSizeLessThan": "ObjectSizeLessThan"}
-	sameInRules    = map[string]string{"Id": "ID", "Status": "Status", "AbortIncompleteMultipartUpload": "AbortIncompleteMultipartUpload", "NoncurrentVersionExpiration": "NoncurrentVersionExpiration"}
+	expiration           = map[string]string{"ExpirationDate": "Date", "ExpirationInDays": "Days", "ExpiredObjectDeleteMarker": "ExpiredObjectDeleteMarker"}
+	transition           = map[string]string{"StorageClass": "StorageClass", "TransitionDate": "Date", "TransitionInDays": "Days"}
+	noncurrentTransition = map[string]string{"StorageClass": "StorageClass", "TransitionInDays": "NoncurrentDays", "NewerNoncurrentVersions": "NewerNoncurrentVersions"}
+	conditions           = map[string]string{"Prefix": "Prefix", "ObjectSizeGreaterThan": "ObjectSizeGreaterThan", "ObjectSizeLessThan": "ObjectSizeLessThan"}
+	sameInRules          = map[string]string{"Id": "ID", "Status": "Status", "AbortIncompleteMultipartUpload": "AbortIncompleteMultipartUpload", "NoncurrentVersionExpiration": "NoncurrentVersionExpiration"}
 )
 
-// ruleInput is a rule of a lifecycle as the API has it.
+// ruleInput converts a lifecycle rule for the API.
 func ruleInput(r map[string]any) map[string]any {
 	out := map[string]any{"Filter": filterInput(r)}
 	move(r, out, sameInRules)
 	ends := map[string]any{}
-	if move(r, ends, expiration); len(ends) > 1 && direct.Text(ends["ExpiredObjectDeleteMarker"]) == "false" {
+	move(r, ends, expiration)
+	if len(ends) > 1 && direct.Text(ends["ExpiredObjectDeleteMarker"]) == "false" {
 		delete(ends, "ExpiredObjectDeleteMarker") // S3 rejects it beside Days or Date, and the CDK emits both.
 	}
 	if len(ends) > 0 {
@@ -90,13 +91,13 @@ func ruleInput(r map[string]any) map[string]any {
 	if list := transitions(r, "Transitions", "Transition", transition); len(list) > 0 {
 		out["Transitions"] = list
 	}
-	if list := transitions(r, "NoncurrentVersionTransitions", "NoncurrentVersionTransition", lateTransition); len(list) > 0 {
+	if list := transitions(r, "NoncurrentVersionTransitions", "NoncurrentVersionTransition", noncurrentTransition); len(list) > 0 {
 		out["NoncurrentVersionTransitions"] = list
 	}
 	return out
 }
 
-// transitions are those of the list and the single one that templates may give beside it.
+// transitions merges a rule's list of transitions with its single Transition property, and converts them for the API.
 func transitions(r map[string]any, many, one string, names map[string]string) []any {
 	given := jsonvalue.Objects(r[many])
 	if single, ok := r[one].(map[string]any); ok {
@@ -114,7 +115,7 @@ func transitions(r map[string]any, many, one string, names map[string]string) []
 	return out
 }
 
-// filterInput is what objects a rule is for: one condition, or several under And; all objects have an empty prefix.
+// filterInput builds a rule's filter, which is one condition or several under And. An empty prefix matches all objects.
 func filterInput(r map[string]any) map[string]any {
 	given := map[string]any{}
 	move(r, given, conditions)
@@ -133,7 +134,7 @@ func filterInput(r map[string]any) map[string]any {
 	return given
 }
 
-// ruleModel is a rule of the API, by the SDK's names, as templates have it.
+// ruleModel converts a lifecycle rule from the SDK's fields to CloudFormation's.
 func ruleModel(r map[string]any) map[string]any {
 	out := map[string]any{}
 	move(r, out, reversed(sameInRules))
@@ -154,7 +155,7 @@ func ruleModel(r map[string]any) map[string]any {
 	if prefix := r["Prefix"]; prefix != nil {
 		out["Prefix"] = prefix
 	}
-	for many, names := range map[string]map[string]string{"Transitions": transition, "NoncurrentVersionTransitions": lateTransition} {
+	for many, names := range map[string]map[string]string{"Transitions": transition, "NoncurrentVersionTransitions": noncurrentTransition} {
 		var list []any
 		for _, t := range jsonvalue.Objects(r[many]) {
 			n := map[string]any{}
@@ -189,7 +190,7 @@ func websiteModel(site map[string]any) map[string]any {
 	return site
 }
 
-// notified are the kinds of receivers: CloudFormation's list and its field of the receiver, the API's list and field.
+// notified has, for each kind of notification destination, the names of its list and ARN field in CloudFormation and in the API.
 var notified = []struct{ list, field, theirList, theirField string }{
 	{"LambdaConfigurations", "Function", "LambdaFunctionConfigurations", "LambdaFunctionArn"},
 	{"QueueConfigurations", "Queue", "QueueConfigurations", "QueueArn"},
@@ -218,7 +219,7 @@ func notificationInput(given map[string]any) map[string]any {
 	return out
 }
 
-// notificationModel has an item for each event of what the API returns.
+// notificationModel converts the live notifications to CloudFormation's form, which has one item per event.
 func notificationModel(live map[string]any) map[string]any {
 	out := map[string]any{}
 	if live["EventBridgeConfiguration"] != nil {
@@ -245,7 +246,7 @@ func notificationModel(live map[string]any) map[string]any {
 	return out
 }
 
-// filterRules have their names in lower case, as templates write them and the API does not return them.
+// filterRules converts the names of filter rules to lowercase, as templates write them. The API returns them in another case.
 func filterRules(v any) []any {
 	var out []any
 	for _, r := range jsonvalue.Objects(v) {
@@ -254,7 +255,7 @@ func filterRules(v any) []any {
 	return out
 }
 
-// What inventories have that the API keeps elsewhere or calls otherwise.
+// These map the fields of inventory configurations from CloudFormation's names to the API's.
 var (
 	sameInInventories = map[string]string{"Id": "Id", "Enabled": "IsEnabled", "IncludedObjectVersions": "IncludedObjectVersions", "OptionalFields": "OptionalFields"}
 	inventoryTarget   = map[string]string{"BucketAccountId": "AccountId", "BucketArn": "Bucket", "Format": "Format", "Prefix": "Prefix"}
@@ -268,7 +269,8 @@ func inventoryInput(given map[string]any) map[string]any {
 		"Destination": map[string]any{"S3BucketDestination": target},
 		"Schedule":    map[string]any{"Frequency": given["ScheduleFrequency"]},
 	}
-	if move(given, out, sameInInventories); given["Prefix"] != nil {
+	move(given, out, sameInInventories)
+	if given["Prefix"] != nil {
 		out["Filter"] = map[string]any{"Prefix": given["Prefix"]}
 	}
 	return out

@@ -27,7 +27,7 @@ func written(t *testing.T, v any) string {
 	return string(raw)
 }
 
-// through is a template's object as it comes back from the API.
+// through converts a template's object to the API's type and back.
 func through[T any](t *testing.T, given map[string]any, input, model func(map[string]any) map[string]any) string {
 	t.Helper()
 	var sent T
@@ -87,10 +87,10 @@ func TestAttributesOfABucket(t *testing.T) {
 		"cn-north-1":   "http://b.s3-website.cn-north-1.amazonaws.com.cn",
 	} {
 		if got := attributes("b", region)["WebsiteURL"]; got != want {
-			t.Errorf("%s: %s", region, got)
+			t.Errorf("%s: got %s, want %s", region, got, want)
 		}
 	}
 	if got := attributes("b", "cn-north-1")["Arn"]; got != "arn:aws-cn:s3:::b" {
-		t.Error(got)
+		t.Errorf("got %v, want arn:aws-cn:s3:::b", got)
 	}
 }

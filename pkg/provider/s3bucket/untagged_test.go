@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
 )
 
-// tagless is S3 for a caller who may create buckets, and not tag them. Nothing can be read of a bucket yet.
+// tagless is a fake S3 for a caller who may create buckets but not tag them. New buckets can't be read yet.
 type tagless struct{ made []string }
 
 func (s *tagless) answer(r *http.Request, sent string) (int, string) {
@@ -25,9 +25,10 @@ func (s *tagless) answer(r *http.Request, sent string) (int, string) {
 	return http.StatusOK, ""
 }
 
-func TestABucketIsMadeByACallerWhoMayNotTagIt(t *testing.T) {
+func TestABucketIsCreatedByACallerWhoMayNotTagIt(t *testing.T) {
 	for region, want := range map[string]string{"us-east-1": "", "eu-west-1": "<LocationConstraint>eu-west-1</LocationConstraint>"} {
-		clk, s := clock.NewFake(time.Unix(0, 0)), &tagless{}
+		clk := clock.NewFake(time.Unix(0, 0))
+		s := &tagless{}
 		p := directtest.Provider(t, Service(), "AWS::S3::Bucket", clk, s.answer)
 		req := provider.Request{Type: "AWS::S3::Bucket", LogicalID: "Bucket", Region: region, Token: "t", Operation: "o", Properties: map[string]any{"BucketName": "b"}}
 		progress, err := p.Create(t.Context(), req)
