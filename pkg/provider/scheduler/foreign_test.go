@@ -54,13 +54,14 @@ func mark(operation, text string) string {
 	return c.Marked(text, maxDescription)
 }
 
-// TestAScheduleOfSomebodyElseIsNeverAdopted: it may have the name, and everything else that the template says.
+// Somebody else's schedule may have the same name and all the same properties.
 func TestAScheduleOfSomebodyElseIsNeverAdopted(t *testing.T) {
 	for _, description := range []string{"", "every night", mark("another operation", "")} {
 		for _, repeat := range []bool{false, true} {
 			s := &taken{description: description}
 			req := nightly(map[string]any{"Description": direct.Unmarked(description)})
-			if req.Repeat = repeat; description == "" {
+			req.Repeat = repeat
+			if description == "" {
 				delete(req.Properties, "Description")
 			}
 			if p, err := s.provider(t).Create(t.Context(), req); !provider.IsAlreadyExists(err) {
@@ -70,24 +71,25 @@ func TestAScheduleOfSomebodyElseIsNeverAdopted(t *testing.T) {
 	}
 }
 
-func TestAScheduleThatAnEarlierCallHasMadeIsFound(t *testing.T) {
+func TestAScheduleThatAnEarlierCallCreatedIsFound(t *testing.T) {
 	s := &taken{description: mark("operation", "every night")}
 	req := nightly(map[string]any{"Description": "every night"})
 	req.Repeat = true
 	p, err := s.provider(t).Create(t.Context(), req)
 	if err != nil || !p.Done || p.PhysicalID != "nightly" || p.Observed["Description"] != "every night" {
-		t.Errorf("%+v, %v", p, err)
+		t.Errorf("got %+v, %v; want the schedule nightly, with its description and without the mark", p, err)
 	}
 	if got := strings.Join(s.calls, ", "); got != "GET default, GET default" {
 		t.Errorf("the calls are %s", got)
 	}
 }
 
-// TestAScheduleMovesOnlyOntoItself: the group may already have a schedule of the name.
-func TestAScheduleMovesOnlyOntoItself(t *testing.T) {
+// The new group may already have a schedule with this name.
+func TestAMovedScheduleDoesNotAdoptAForeignOne(t *testing.T) {
 	move := func(with map[string]any) provider.Request {
 		req := nightly(with)
-		req.PhysicalID, req.Previous = "nightly", nightly(nil).Properties
+		req.PhysicalID = "nightly"
+		req.Previous = nightly(nil).Properties
 		req.Properties["GroupName"] = "new"
 		return req
 	}

@@ -17,7 +17,7 @@ import (
 // defaultGroup is the group of a schedule that names none.
 const defaultGroup = "default"
 
-// scheduleProperties are those that one UpdateSchedule sets all of.
+// scheduleProperties are all set by one UpdateSchedule call.
 // https://docs.aws.amazon.com/scheduler/latest/APIReference/API_UpdateSchedule.html
 var scheduleProperties = []string{
 	"Description", "EndDate", "FlexibleTimeWindow", "GroupName", "KmsKeyArn", "ScheduleExpression", "ScheduleExpressionTimezone", "StartDate", "State", "Target",
@@ -27,8 +27,8 @@ var scheduleProperties = []string{
 // https://docs.aws.amazon.com/scheduler/latest/APIReference/API_CreateSchedule.html
 const maxDescription = 512
 
-// schedule's id is its name, which is taken once in each group. A schedule has no tags: the description of a
-// new one ends with the mark, which an update takes away.
+// schedule uses its name, which is unique in its group, as its physical ID. A schedule has no tags, so the create appends the mark to the
+// description. An update removes the mark.
 func schedule() direct.Kind[*scheduler.Client] {
 	return direct.Kind[*scheduler.Client]{
 		Type: "AWS::Scheduler::Schedule", Identity: direct.ByName,
@@ -89,7 +89,7 @@ func createSchedule(ctx context.Context, c *call, name string) error {
 	}
 	in.Description = aws.String(c.Marked(c.Text("Description"), maxDescription))
 	_, err := c.Client.CreateSchedule(ctx, &in)
-	if taken, ok := errors.AsType[*types.ConflictException](err); ok { // so it says that the name is taken
+	if taken, ok := errors.AsType[*types.ConflictException](err); ok { // In a create, this means that the name is taken.
 		return &provider.Error{Kind: provider.KindAlreadyExists, Code: taken.ErrorCode(), Message: taken.ErrorMessage(), Err: err}
 	}
 	return err
@@ -104,8 +104,8 @@ func updateSchedule(ctx context.Context, c *call) error {
 	return err
 }
 
-// moveSchedule makes the schedule in its new group and removes it from the former one: the API can't move it. The name in the new
-// group may be taken by the same call, made before: the mark tells.
+// moveSchedule creates the schedule in its new group and deletes it from the old one, because the API can't move it. If the name is taken in
+// the new group, the mark shows whether an earlier call of this operation took it.
 func moveSchedule(ctx context.Context, c *call) error {
 	if text := c.Text("Description"); direct.Unmarked(c.Marked(text, maxDescription)) != text {
 		return &provider.Error{

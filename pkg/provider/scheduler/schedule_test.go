@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-func TestEveryMemberOfATargetIsSentAndReadBack(t *testing.T) {
+func TestEveryFieldOfATargetIsSentAndReadBack(t *testing.T) {
 	typ, _ := schema.Lookup("AWS::Scheduler::Schedule")
 	for _, name := range []string{"Target", "FlexibleTimeWindow"} {
 		given := map[string]any{name: providertest.Sample(typ, name)}
@@ -21,7 +21,7 @@ func TestEveryMemberOfATargetIsSentAndReadBack(t *testing.T) {
 		}
 		var in scheduler.CreateScheduleInput
 		if err := direct.Into(given, &in, nil); err != nil {
-			t.Fatalf("%s: %v", name, err)
+			t.Fatalf("converting %s: %v", name, err)
 		}
 		if live := direct.From(typ.Name, in, nil); !direct.Same(typ.Name, name, live[name], given[name]) {
 			t.Errorf("given %v\nread  %v", given[name], live[name])

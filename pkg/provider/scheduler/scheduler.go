@@ -10,12 +10,12 @@ import (
 
 type call = direct.Call[*scheduler.Client]
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	return direct.NewService("scheduler", scheduler.NewFromConfig, errorKinds, schedule())
 }
 
-// errorKinds are the service's own codes.
+// errorKinds classifies the service's own error codes.
 // https://docs.aws.amazon.com/scheduler/latest/APIReference/API_UpdateSchedule.html#API_UpdateSchedule_Errors
 var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindConflict: "ConflictException",
