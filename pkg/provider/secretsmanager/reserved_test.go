@@ -11,7 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
 )
 
-// keeper refuses to create a secret whose name is reserved. described is what it tells of the one that has the name, "" when it is gone.
+// keeper is a fake service that rejects the create of a secret because its name is reserved. described is the description of the secret with
+// that name, or "" if it is gone.
 func keeper(described string) directtest.Service {
 	return func(r *http.Request, _ string) (int, string) {
 		switch {
@@ -24,7 +25,7 @@ func keeper(described string) directtest.Service {
 	}
 }
 
-func TestTheNameOfASecretThatWasDeletedForGoodIsWaitedForAndOneInItsRecoveryWindowIsNot(t *testing.T) {
+func TestADeletedSecretsNameIsRetriedOnlyWithoutARecoveryWindow(t *testing.T) {
 	for _, c := range []struct {
 		name, described string
 		kind            provider.Kind
@@ -38,7 +39,7 @@ func TestTheNameOfASecretThatWasDeletedForGoodIsWaitedForAndOneInItsRecoveryWind
 			Type: "AWS::SecretsManager::Secret", LogicalID: "Secret", Token: "t", Operation: "o", Properties: map[string]any{"Name": "s", "SecretString": "v"},
 		})
 		if provider.KindOf(err) != c.kind || !strings.Contains(err.Error(), c.says) {
-			t.Errorf("%s: %s: %v", c.name, provider.KindOf(err), err)
+			t.Errorf("%s: got %s (%v), want %s with the text %q", c.name, provider.KindOf(err), err, c.kind, c.says)
 		}
 	}
 }

@@ -22,7 +22,7 @@ func secret() direct.Kind[*secretsmanager.Client] {
 		Facets: []direct.Facet[*secretsmanager.Client]{
 			{
 				Properties: []string{"Description", "GenerateSecretString", "KmsKeyId", "SecretString"}, Created: true, Put: putSecret,
-				// Without a key of its own a secret has AWS's, which an empty one stands for.
+				// An empty KmsKeyId selects the AWS managed key.
 				// https://docs.aws.amazon.com/secretsmanager/latest/apireference/API_UpdateSecret.html
 				Defaults: map[string]any{"Description": "", "KmsKeyId": ""},
 			},
@@ -30,13 +30,13 @@ func secret() direct.Kind[*secretsmanager.Client] {
 			direct.TagsBy((*secretsmanager.Client).TagResource, (*secretsmanager.Client).UntagResource, "SecretId", direct.ID),
 		},
 		Unhandled: map[string]string{"Type": "for secrets that partners hold"},
-		Read:      readSecret, Prepare: withdraw,
-		// As CloudFormation does: at once, so that the name can be taken again.
+		Read:      readSecret, Prepare: deleteReplicas,
+		// Like CloudFormation, the provider deletes without a recovery window, so that the name can be reused.
 		Delete: func(ctx context.Context, c *call) error {
 			_, err := c.Client.DeleteSecret(ctx, &secretsmanager.DeleteSecretInput{SecretId: &c.PhysicalID, ForceDeleteWithoutRecovery: aws.Bool(true)})
 			return err
 		},
-		// The service deletes in the background, and keeps the name until it has.
+		// Secrets Manager deletes in the background, and the name stays taken until it has finished.
 		// https://docs.aws.amazon.com/secretsmanager/latest/apireference/API_DeleteSecret.html
 		Gone: func(ctx context.Context, c *call) (bool, error) {
 			_, err := c.Client.DescribeSecret(ctx, &secretsmanager.DescribeSecretInput{SecretId: &c.PhysicalID})
@@ -48,8 +48,8 @@ func secret() direct.Kind[*secretsmanager.Client] {
 func tag(k, v *string) types.Tag      { return types.Tag{Key: k, Value: v} }
 func pair(t types.Tag) (k, v *string) { return t.Key, t.Value }
 
-// createSecret names the secret's first version after the operation. A value that is generated is another one whenever the call is
-// made again: the first one that has arrived stands, as the name is taken from then on.
+// createSecret uses the mark as the ID of the first version. Each retry generates a different value. The first request to arrive wins, because
+// the name is taken from then on.
 func createSecret(ctx context.Context, c *call) (string, error) {
 	value, err := value(ctx, c)
 	if err != nil {
@@ -66,23 +66,24 @@ func createSecret(ctx context.Context, c *call) (string, error) {
 	return aws.ToString(out.ARN), nil
 }
 
-// reserved tells the two refusals of a name "already scheduled for deletion" apart. A secret in its recovery window is still described, and
-// has its name for days. One that was deleted for good, as Slipway does it, is no longer described: the service is about to free its name.
+// reserved distinguishes the two causes of the error "already scheduled for deletion". A secret in its recovery window can
+// still be described, and keeps its name for days. A secret that was deleted without recovery, as Slipway does, can't be
+// described, and its name will be free soon.
 // https://docs.aws.amazon.com/secretsmanager/latest/apireference/API_DeleteSecret.html
-func reserved(ctx context.Context, c *call, refusal error) error {
+func reserved(ctx context.Context, c *call, createErr error) error {
 	var api smithy.APIError
-	if !errors.As(refusal, &api) || !strings.Contains(api.ErrorMessage(), "already scheduled for deletion") {
-		return refusal
+	if !errors.As(createErr, &api) || !strings.Contains(api.ErrorMessage(), "already scheduled for deletion") {
+		return createErr
 	}
 	_, err := c.Client.DescribeSecret(ctx, &secretsmanager.DescribeSecretInput{SecretId: aws.String(c.Text("Name"))})
 	switch {
 	case errorKinds.IsKind(err, provider.KindNotFound):
-		return &provider.Error{Kind: provider.KindRecentlyDeleted, Code: api.ErrorCode(), Message: api.ErrorMessage(), Err: refusal}
+		return &provider.Error{Kind: provider.KindRecentlyDeleted, Code: api.ErrorCode(), Message: api.ErrorMessage(), Err: createErr}
 	case err != nil:
-		return refusal
+		return createErr
 	}
 	return &provider.Error{
-		Kind: provider.KindInvalid, Code: api.ErrorCode(), Err: refusal,
+		Kind: provider.KindInvalid, Code: api.ErrorCode(), Err: createErr,
 		Message: strings.TrimRight(api.ErrorMessage(), ". ") + ": restore it, or delete it without recovery, then repeat the command",
 	}
 }
@@ -95,7 +96,7 @@ func findSecret(ctx context.Context, c *call) (direct.Found, error) {
 	return direct.Found{ID: aws.ToString(out.ARN), Tags: direct.TagMap(out.Tags, pair)}, nil
 }
 
-// describe reads what is known of a secret. One that waits for its deletion is gone.
+// describe returns a secret's metadata, or NotFound if it is scheduled for deletion.
 func describe(ctx context.Context, c *call, id string) (*secretsmanager.DescribeSecretOutput, error) {
 	out, err := c.Client.DescribeSecret(ctx, &secretsmanager.DescribeSecretInput{SecretId: &id})
 	if err != nil {
@@ -107,8 +108,8 @@ func describe(ctx context.Context, c *call, id string) (*secretsmanager.Describe
 	return out, nil
 }
 
-// putSecret makes a new version when what the secret holds, or how it is generated, has changed. The version is named
-// after the operation: where it is there already, an earlier call has made it, and its value, which may be another generated one, stands.
+// putSecret creates a new version if SecretString or GenerateSecretString has changed. The version's ID is the mark. If that version exists,
+// an earlier call created it, and its value is kept even though this call may have generated another.
 func putSecret(ctx context.Context, c *call) error {
 	in := secretsmanager.UpdateSecretInput{SecretId: &c.PhysicalID}
 	if c.Changed("Description") {
@@ -125,7 +126,7 @@ func putSecret(ctx context.Context, c *call) error {
 		}
 	}
 	if in.SecretString == nil && !about {
-		return nil // it no longer says what the secret holds, which stays
+		return nil // The value was removed from the template, and the secret keeps it.
 	}
 	if in.SecretString != nil {
 		in.ClientRequestToken = aws.String(c.Mark())
@@ -137,12 +138,13 @@ func putSecret(ctx context.Context, c *call) error {
 	if !about {
 		return nil
 	}
-	in.SecretString, in.ClientRequestToken = nil, nil
+	in.SecretString = nil
+	in.ClientRequestToken = nil
 	_, err = c.Client.UpdateSecret(ctx, &in)
 	return err
 }
 
-// replicas are the keys of the regions of a property; "" for AWS's.
+// replicas returns the KMS key of each region in ReplicaRegions, with "" for the AWS managed key.
 func replicas(v any) map[string]string {
 	out := map[string]string{}
 	list, _ := v.([]any)
@@ -154,7 +156,7 @@ func replicas(v any) map[string]string {
 	return out
 }
 
-// putReplicas goes by what is there: the service refuses to make a replica twice, and to remove one that is gone.
+// putReplicas compares with the live replicas, because the service rejects adding an existing replica or removing a missing one.
 func putReplicas(ctx context.Context, c *call) error {
 	before, now := replicas(c.Previous["ReplicaRegions"]), replicas(c.Properties["ReplicaRegions"])
 	there, err := replicated(ctx, c)
@@ -192,7 +194,7 @@ func putReplicas(ctx context.Context, c *call) error {
 // standardKey is the key of a replica for which the template names none.
 const standardKey = "alias/aws/secretsmanager"
 
-// replicated are the keys of the replicas that are there.
+// replicated returns the KMS key of each live replica, by region.
 func replicated(ctx context.Context, c *call) (map[string]*string, error) {
 	out, err := describe(ctx, c, c.PhysicalID)
 	if err != nil {
@@ -213,8 +215,8 @@ func removeReplicas(ctx context.Context, c *call, regions []string) error {
 	return err
 }
 
-// withdraw takes the replicas away, which a deletion does not.
-func withdraw(ctx context.Context, c *call) error {
+// deleteReplicas removes the replicas, which DeleteSecret does not do.
+func deleteReplicas(ctx context.Context, c *call) error {
 	recorded := replicas(c.Known("ReplicaRegions"))
 	if len(recorded) == 0 {
 		return nil

@@ -11,12 +11,12 @@ import (
 
 type call = direct.Call[*secretsmanager.Client]
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	return direct.NewService("secretsmanager", secretsmanager.NewFromConfig, errorKinds, secret())
 }
 
-// errorKinds are the service's own codes.
+// errorKinds classifies the service's own error codes.
 // https://docs.aws.amazon.com/secretsmanager/latest/apireference/API_CreateSecret.html#API_CreateSecret_Errors
 var errorKinds = direct.Codes(map[provider.Kind]string{
 	// EncryptionFailure: the key can't be used, or not yet

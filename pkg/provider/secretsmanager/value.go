@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// value is what the template gives the secret, or how it says to generate it; nil when it does neither.
+// value returns the template's SecretString or a newly generated value, or nil if the template specifies neither.
 func value(ctx context.Context, c *call) (*string, error) {
 	if c.Has("SecretString") && c.Has("GenerateSecretString") {
 		return nil, direct.Invalid("a secret has either SecretString or GenerateSecretString")
@@ -24,7 +24,8 @@ func value(ctx context.Context, c *call) (*string, error) {
 	if !ok {
 		return nil, nil
 	}
-	template, key := direct.Text(how["SecretStringTemplate"]), direct.Text(how["GenerateStringKey"])
+	template := direct.Text(how["SecretStringTemplate"])
+	key := direct.Text(how["GenerateStringKey"])
 	if (template == "") != (key == "") {
 		return nil, direct.Invalid("SecretStringTemplate and GenerateStringKey go together")
 	}
@@ -34,7 +35,7 @@ func value(ctx context.Context, c *call) (*string, error) {
 	}
 	if template != "" {
 		if _, err := complete(template, key, ""); err != nil {
-			return nil, err // before anything is asked for
+			return nil, err // Fail before requesting a password.
 		}
 	}
 	out, err := c.Client.GetRandomPassword(ctx, &in)
@@ -48,7 +49,7 @@ func value(ctx context.Context, c *call) (*string, error) {
 	return &text, err
 }
 
-// complete puts the generated text under a key of a template, which is a JSON object. What the template holds keeps its order.
+// complete inserts the generated password into SecretStringTemplate, a JSON object. Adding the key keeps the order of the other fields.
 // https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-properties-secretsmanager-secret-generatesecretstring.html
 func complete(template, key, password string) (string, error) {
 	var fields map[string]json.RawMessage
@@ -66,8 +67,8 @@ func complete(template, key, password string) (string, error) {
 	return body + string(encoded(key)) + ":" + string(encoded(password)) + "}", nil
 }
 
-// encoded is a value as JSON, with every character that JSON allows as it is.
+// encoded returns v as JSON without unnecessary escapes.
 func encoded(v any) json.RawMessage {
-	text, _ := format.Marshal(v) // text, and what was decoded from JSON
+	text, _ := format.Marshal(v) // Strings and decoded JSON always encode.
 	return text
 }

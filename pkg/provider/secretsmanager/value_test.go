@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-func TestTheGeneratedTextJoinsItsTemplate(t *testing.T) {
+func TestTheGeneratedPasswordIsInsertedIntoItsTemplate(t *testing.T) {
 	const password = `a"b<c>&\d`
 	for _, c := range []struct{ template, key, want string }{
 		{`{"username":"admin"}`, "password", `{"username":"admin","password":"a\"b<c>&\\d"}`},
@@ -19,7 +19,7 @@ func TestTheGeneratedTextJoinsItsTemplate(t *testing.T) {
 	} {
 		got, err := complete(c.template, c.key, password)
 		if err != nil || got != c.want {
-			t.Errorf("%s: %s, %v", c.template, got, err)
+			t.Errorf("%s: got %s, %v; want %s", c.template, got, err, c.want)
 		}
 		var fields map[string]any
 		if err := json.Unmarshal([]byte(got), &fields); err != nil || fields[c.key] != password {
@@ -28,7 +28,7 @@ func TestTheGeneratedTextJoinsItsTemplate(t *testing.T) {
 	}
 	for _, template := range []string{``, `[]`, `null`, `"text"`, `{"a":`} {
 		if _, err := complete(template, "p", password); provider.KindOf(err) != provider.KindInvalid || strings.Contains(err.Error(), password) {
-			t.Errorf("%q: %v", template, err)
+			t.Errorf("%q: got %v, want Invalid without the password", template, err)
 		}
 	}
 }
