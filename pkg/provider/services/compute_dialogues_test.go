@@ -12,7 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
 )
 
-// network-acl-entry-create-duplicate-delete: the create would succeed, and the entry go with whichever owner is deleted first.
+// Recorded check: network-acl-entry-create-duplicate-delete. The create would succeed, and deleting either owner would then
+// delete the shared entry.
 func TestAnEqualEntryOfANetworkACLIsNotTakenOver(t *testing.T) {
 	req := provider.Request{Type: "AWS::EC2::NetworkAclEntry", Properties: directtest.Object(
 		`{"NetworkAclId": "acl", "RuleNumber": 100, "Protocol": -1, "RuleAction": "ALLOW", "CidrBlock": "10.0.0.1/8"}`)}
@@ -23,7 +24,7 @@ func TestAnEqualEntryOfANetworkACLIsNotTakenOver(t *testing.T) {
 	converse(t, req, "", there, there)
 }
 
-// volume-modify-size-and-type-lifecycle
+// Recorded check: volume-modify-size-and-type-lifecycle
 func TestAVolumeWhoseModificationIsNotListedYetIsNotGone(t *testing.T) {
 	size := func(n string) exchange {
 		return exchange{"DescribeVolumes", "", "<R><volumeSet><item><volumeId>v</volumeId><size>" + n + "</size></item></volumeSet></R>"}
@@ -32,7 +33,7 @@ func TestAVolumeWhoseModificationIsNotListedYetIsNotGone(t *testing.T) {
 		size("1"), exchange{"DescribeVolumesModifications", "", xmlRefusal("InvalidVolumeModification.NotFound")}, size("2"), size("2"), size("2"))
 }
 
-// set-security-groups-empty-list-not-silently-accepted
+// Recorded check: set-security-groups-empty-list-not-silently-accepted
 func TestNoServiceIsSentAnEmptyListOfSecurityGroups(t *testing.T) {
 	converse(t, updating("AWS::ElasticLoadBalancingV2::LoadBalancer", "b", `{"Subnets": ["a"], "SecurityGroups": ["sg"]}`, `{"Subnets": ["b"]}`), provider.CodeHandOver)
 	converse(t, updating("AWS::RDS::DBCluster", "d", `{"VpcSecurityGroupIds": ["sg"]}`, `{"VpcSecurityGroupIds": []}`), provider.CodeHandOver)
@@ -43,18 +44,19 @@ func TestNoServiceIsSentAnEmptyListOfSecurityGroups(t *testing.T) {
 		exchange{"ModifyVpcEndpoint", "AddSecurityGroupId.1=own RemoveSecurityGroupId.1=sg", ""}, endpoint, endpoint)
 }
 
-// delete-load-balancer-name-and-arn-lookups-refused-then-reused
-func TestANameThatNothingIsSeenToHaveIsAskedForOnceMore(t *testing.T) {
+// Recorded check: delete-load-balancer-name-and-arn-lookups-refused-then-reused
+func TestACreateIsRetriedOnceIfNoResourceHasTheTakenName(t *testing.T) {
 	req := provider.Request{Type: "AWS::ElasticLoadBalancingV2::LoadBalancer", Properties: directtest.Object(`{"Name": "b"}`)}
 	const active = "<LoadBalancers><member><LoadBalancerArn>b</LoadBalancerArn><State><Code>active</Code></State></member></LoadBalancers>"
-	none, taken := exchange{"DescribeLoadBalancers", "", xmlRefusal("LoadBalancerNotFound")}, exchange{"Create*", "", xmlRefusal("DuplicateLoadBalancerName in its words")}
+	none := exchange{"DescribeLoadBalancers", "", xmlRefusal("LoadBalancerNotFound")}
+	taken := exchange{"Create*", "", xmlRefusal("DuplicateLoadBalancerName in its words")}
 	before := slices.Concat([]exchange{none, taken}, times(11, none))
 	converse(t, req, "in its words", slices.Concat(before, []exchange{taken})...)
 	converse(t, req, "", slices.Concat(before, []exchange{{"Create*", "", active}}, slices.Repeat([]exchange{{"Describe*", "", active}}, 4))...)
 }
 
-// distribution-config-defaults-materialized
-func TestADistributionWithoutAWordOnIPv6(t *testing.T) {
+// Recorded check: distribution-config-defaults-materialized
+func TestADistributionWithoutAnIPv6Setting(t *testing.T) {
 	config := func(more string) string {
 		return `{"DistributionConfig": {` + more + `"Enabled": true, "Origins": [{"Id": "o", "DomainName": "d"}],
 			"DefaultCacheBehavior": {"TargetOriginId": "o", "ViewerProtocolPolicy": "allow-all"}}}`
@@ -65,15 +67,16 @@ func TestADistributionWithoutAWordOnIPv6(t *testing.T) {
 	}
 }
 
-func TestHowAGroupOfInstancesGoes(t *testing.T) {
+func TestDeletingAnAutoScalingGroup(t *testing.T) {
 	const typeName = "AWS::AutoScaling::AutoScalingGroup"
 	group := func(content string) exchange {
 		return exchange{"Describe*", "", "<AutoScalingGroups><member><MaxSize>1</MaxSize>" + content + "</member></AutoScalingGroups>"}
 	}
-	req, none := provider.Request{Type: typeName, PhysicalID: "g"}, exchange{"Describe*", "", ""}
-	// delete-nonexistent-group-fails
+	req := provider.Request{Type: typeName, PhysicalID: "g"}
+	none := exchange{"Describe*", "", ""}
+	// Recorded check: delete-nonexistent-group-fails
 	converse(t, req, "", group(""), exchange{"Delete*", "ForceDelete=true", xmlRefusal("ValidationError AutoScalingGroup name not found - AutoScalingGroup 'g' not found")}, none)
-	// deep-autoscaling-2-asg-enforce-terminate-hook-abandon-retain-rejects-force-delete, and its neighbours
+	// Recorded check: deep-autoscaling-2-asg-enforce-terminate-hook-abandon-retain-rejects-force-delete, and its neighbours
 	const retains = "<InstanceLifecyclePolicy><RetentionTriggers><TerminateHookAbandon>retain</TerminateHookAbandon></RetentionTriggers></InstanceLifecyclePolicy>"
 	plain := exchange{"Delete*", "ForceDelete=false", ""}
 	converse(t, req, "", group(retains), plain, none)
@@ -82,7 +85,7 @@ func TestHowAGroupOfInstancesGoes(t *testing.T) {
 	converse(t, req, "is protected", group("<DeletionProtection>prevent-all-deletion</DeletionProtection>"))
 }
 
-// after-allow-traffic-hook-failure-without-auto-rollback-leaves-alias-at-target
+// Recorded check: after-allow-traffic-hook-failure-without-auto-rollback-leaves-alias-at-target
 func TestAShiftThatHasFailedUnseenFailsTheDeploy(t *testing.T) {
 	req := updating("AWS::Lambda::Alias", "arn:aws:lambda:eu-west-1:111122223333:function:f:live", `{"FunctionVersion": "1"}`, `{"FunctionVersion": "2"}`)
 	req.UpdatePolicy = directtest.Object(`{"CodeDeployLambdaAliasUpdate": {"ApplicationName": "app", "DeploymentGroupName": "group"}}`)
@@ -90,21 +93,24 @@ func TestAShiftThatHasFailedUnseenFailsTheDeploy(t *testing.T) {
 	deployment := func(id, status, description string) exchange {
 		return exchange{"GetDeployment", id, `{"deploymentInfo": {"status": "` + status + `", "description": "` + description + `"}}`}
 	}
-	both, own := exchange{"ListDeployments", "Failed Stopped", `{"deployments": ["d-2", "d-1"]}`}, deployment("d-1", "Failed", mark)
-	alias, other := exchange{"GET", "", `{"FunctionVersion": "1"}`}, deployment("d-2", "InProgress", "")
+	both := exchange{"ListDeployments", "Failed Stopped", `{"deployments": ["d-2", "d-1"]}`}
+	own := deployment("d-1", "Failed", mark)
+	alias := exchange{"GET", "", `{"FunctionVersion": "1"}`}
+	other := deployment("d-2", "InProgress", "")
 	converse(t, req, "d-1 has failed", exchange{"ListDeployments", "!Failed", "{}"}, alias, exchange{"CreateDeployment", "", "{"}, both, other, own, own)
 	req.Repeat = true
 	converse(t, req, "d-1 has failed", both, other, own, own)
-	// concurrent-deployment-same-group-rejected-while-active: another's is waited for until it has ended, however.
+	// Recorded check: concurrent-deployment-same-group-rejected-while-active. The provider waits until somebody else's deployment has ended,
+	// whatever its result.
 	old := deployment("d-1", "Failed", "")
 	converse(t, req, "", both, other, old, both, deployment("d-2", "Stopped", ""), old, alias, exchange{"CreateDeployment", "", `{"deploymentId": "d-3"}`},
 		deployment("d-3", "Succeeded", mark), exchange{"PUT", "", "{}"}, exchange{"GET", "", `{"FunctionVersion": "2"}`})
 }
 
-func TestACacheThatIsCalledAvailableAndIsBusy(t *testing.T) {
+func TestABusyCacheThatIsReportedAsAvailable(t *testing.T) {
 	const typeName = "AWS::ElastiCache::ReplicationGroup"
 	available := exchange{"Describe*", "", "<ReplicationGroups><ReplicationGroup><Status>available</Status></ReplicationGroup></ReplicationGroups>"}
-	// delete-replication-group-snapshotting-state-blocked, for a quarter of an hour
+	// Recorded check: delete-replication-group-snapshotting-state-blocked. The delete is rejected for 15 minutes.
 	refused := exchange{"Delete*", "", xmlRefusal("InvalidReplicationGroupState Cache cluster g-001 is not in a valid state to be deleted.")}
 	converse(t, provider.Request{Type: typeName, PhysicalID: "g"}, "",
 		append(times(90, available, refused), available, exchange{"Delete*", "", ""}, exchange{"Describe*", "", ""})...)
@@ -124,10 +130,13 @@ func TestUpgradesOfADatabase(t *testing.T) {
 		{"DBInstance", "postgres", "14.20", "14", "", "", ""}, // modify-instance-engine-version-downgrade-rejected
 	} {
 		const group = `{"DBInstanceParameterGroupName": "p", "EngineVersion": "`
-		req, version, sends := updating("AWS::RDS::"+c.kind, "d", group+`1"}`, group+c.want+`"}`), c.live, ""
+		req := updating("AWS::RDS::"+c.kind, "d", group+`1"}`, group+c.want+`"}`)
+		version := c.live
+		sends := ""
 		_, err := directtest.Operation{Types: setOf(req.Type), Request: req, Answer: func(call, sent string) (int, string) {
 			if directtest.Field(sent, "EngineVersion") == c.want {
-				version, sends = c.after, "version"
+				version = c.after
+				sends = "version"
 			}
 			if directtest.Field(sent, "DBInstanceParameterGroupName") != "" {
 				sends += " group"
@@ -141,7 +150,7 @@ func TestUpgradesOfADatabase(t *testing.T) {
 	}
 }
 
-func TestWhatFileSystemsServicesAndScalableTargetsAnswer(t *testing.T) {
+func TestResponsesForFileSystemsServicesAndScalableTargets(t *testing.T) {
 	mark := (&direct.Call[int]{Request: provider.Request{Token: "token", LogicalID: "Resource"}}).Mark()
 	system := func(state string) exchange {
 		return exchange{"DescribeFileSystems", "", `{"FileSystems":[{"FileSystemId":"f","CreationToken":"` + mark + `","LifeCycleState":"` + state +
@@ -149,13 +158,13 @@ func TestWhatFileSystemsServicesAndScalableTargetsAnswer(t *testing.T) {
 	}
 	target := exchange{"DescribeScalableTargets", "", `{"ScalableTargets":[{"ScalableTargetARN":"a"}]}`}
 	tags := exchange{"ListTagsForResource", "", `{"Tags":{"k":"v"}}`}
-	// create-access-point-token-reuse-conflict
+	// Recorded check: create-access-point-token-reuse-conflict
 	t.Run("the template's token is another access point's", func(t *testing.T) {
 		converse(t, creating("AWS::EFS::AccessPoint", `{"FileSystemId":"f","ClientToken":"web"}`), provider.KindAlreadyExists,
 			exchange{"CreateAccessPoint", "", jsonRefusal("AccessPointAlreadyExists")},
 			exchange{"DescribeAccessPoints", "url:FileSystemId=f", `{"AccessPoints":[{"AccessPointId":"old","ClientToken":"web"}]}`})
 	})
-	// create-file-system-token-reuse-conflict
+	// Recorded check: create-file-system-token-reuse-conflict
 	t.Run("a token that is used again finds its file system", func(t *testing.T) {
 		converse(t, creating("AWS::EFS::FileSystem", `{"Encrypted":true}`), "",
 			exchange{"CreateFileSystem", "", jsonRefusal("FileSystemAlreadyExists")}, system("available"), system("available"),
@@ -168,7 +177,7 @@ func TestWhatFileSystemsServicesAndScalableTargetsAnswer(t *testing.T) {
 			system("deleting"), exchange{"DescribeFileSystems", "", "{}"}, exchange{"CreateFileSystem", "", `{"FileSystemId":"f"}`},
 			system("available"), system("available"))
 	})
-	// update-file-system-throughput-mode-transition
+	// Recorded check: update-file-system-throughput-mode-transition
 	t.Run("throughput has fractions", func(t *testing.T) {
 		req := updating("AWS::EFS::FileSystem", "f", `{"ThroughputMode":"provisioned","ProvisionedThroughputInMibps":1}`,
 			`{"ThroughputMode":"provisioned","ProvisionedThroughputInMibps":1.5}`)
@@ -176,14 +185,14 @@ func TestWhatFileSystemsServicesAndScalableTargetsAnswer(t *testing.T) {
 			system("available"), exchange{"UpdateFileSystem", "1.5", "{}"}, system("updating"), system("available"),
 			system("available"))
 	})
-	// cfn-ecs-fargate-service-in-place-update-retained-replacement-then-inactive
+	// Recorded check: cfn-ecs-fargate-service-in-place-update-retained-replacement-then-inactive
 	t.Run("a service that is deleted again is followed while it drains", func(t *testing.T) {
 		converse(t, deleting("AWS::ECS::Service", "a/c/s", ""), "",
 			exchange{"DeleteService", `"force":true`, jsonRefusal("ServiceNotActiveException Service was not ACTIVE.")},
 			exchange{"DescribeServices", "", `{"services":[{"status":"DRAINING"}]}`},
 			exchange{"DescribeServices", "", `{"services":[{"status":"INACTIVE"}]}`})
 	})
-	// register-upsert-carrying-tags-rejected-and-bounds-kept
+	// Recorded check: register-upsert-carrying-tags-rejected-and-bounds-kept
 	t.Run("a target with tags whose first create arrives late", func(t *testing.T) {
 		req := creating("AWS::ApplicationAutoScaling::ScalableTarget",
 			`{"ResourceId":"r","ScalableDimension":"d","ServiceNamespace":"ecs","Tags":[{"Key":"k","Value":"v"}]}`)

@@ -12,10 +12,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
 )
 
-// The tests of machines, databases and what leads to them name the checks of aws/aws-emulator-evaluation-suite in which AWS was seen to
-// answer so.
+// The tests of compute, databases and load balancing name the checks of aws/aws-emulator-evaluation-suite that recorded each
+// response from AWS.
 
-func TestWhatTheRefusalOfADeletionMeans(t *testing.T) {
+func TestDeleteErrorsAreClassified(t *testing.T) {
 	const gone, inUse, protected = provider.Kind(""), provider.KindDependencyViolation, provider.KindProtected
 	for check, cases := range map[string][]struct {
 		typeName, refusal string
@@ -83,9 +83,11 @@ func TestWhatTheRefusalOfADeletionMeans(t *testing.T) {
 		"create-access-point-token-reuse-conflict": {{"EFS::AccessPoint", "AccessPointNotFound", gone}},
 	} {
 		for _, c := range cases {
-			req, calls := provider.Request{Type: "AWS::" + c.typeName, PhysicalID: "x|1|false"}, 0
+			req := provider.Request{Type: "AWS::" + c.typeName, PhysicalID: "x|1|false"}
+			calls := 0
 			_, err := directtest.Operation{Types: setOf(req.Type), Request: req, Answer: func(_, sent string) (int, string) {
-				if calls++; strings.HasPrefix(sent, "{") || strings.HasPrefix(c.typeName, "EFS") {
+				calls++
+				if strings.HasPrefix(sent, "{") || strings.HasPrefix(c.typeName, "EFS") {
 					code, message, _ := strings.Cut(c.refusal, " ")
 					return http.StatusBadRequest, direct.Text(map[string]any{"__type": code, "message": message})
 				}
@@ -98,19 +100,19 @@ func TestWhatTheRefusalOfADeletionMeans(t *testing.T) {
 	}
 }
 
-func TestWhatIsDeletedAndStillDescribedIsNotFound(t *testing.T) {
+func TestADeletedResourceThatIsStillDescribedIsNotFound(t *testing.T) {
 	for typeName, answer := range map[string]string{
-		// deploy-ec2-instance-read-back-and-removed
+		// Recorded check: deploy-ec2-instance-read-back-and-removed
 		"AWS::EC2::Instance": `<R><reservationSet><item><instancesSet><item><instanceState><name>terminated</name></instanceState></item></instancesSet></item></reservationSet></R>`,
 		"AWS::ECS::Cluster":  `{"clusters": [{"status": "INACTIVE"}]}`, // concurrent-cluster-delete-race
 		"AWS::ECS::Service":  `{"services": [{"status": "INACTIVE"}]}`, // service-delete-with-force-succeeds
-		// deploy-ecs-task-definition-read-back-and-deregistered
+		// Recorded check: deploy-ecs-task-definition-read-back-and-deregistered
 		"AWS::ECS::TaskDefinition": `{"taskDefinition": {"status": "INACTIVE"}}`,
 	} {
 		for answer, gone := range map[string]bool{answer: true, strings.NewReplacer("INACTIVE", "ACTIVE", "terminated", "running").Replace(answer): false} {
 			p := directtest.Provider(t, setOf(typeName), typeName, clock.NewFake(time.Unix(1e9, 0)), func(*http.Request, string) (int, string) { return reply("DescribeInstances", answer) })
 			if _, err := p.Read(t.Context(), provider.Request{Type: typeName, PhysicalID: "x"}); provider.IsNotFound(err) != gone {
-				t.Errorf("%s: %v", answer, err)
+				t.Errorf("%s: got %v, want IsNotFound to be %v", answer, err, gone)
 			}
 		}
 	}

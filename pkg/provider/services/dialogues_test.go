@@ -19,13 +19,15 @@ func TestCodeDeployMovesAnAlias(t *testing.T) {
 	status := func(s string) exchange {
 		return exchange{"GetDeployment", "d-1", `{"deploymentInfo": {"status": "` + s + `", "description": "` + mark + `", "errorInformation": {"message": "an alarm is on"}}}`}
 	}
-	none, alias, put := exchange{"ListDeployments", "app group", "{}"}, exchange{"GET", "", `{"FunctionVersion": "1"}`}, exchange{"PUT", `"2"`, "{}"}
+	none := exchange{"ListDeployments", "app group", "{}"}
+	alias := exchange{"GET", "", `{"FunctionVersion": "1"}`}
+	put := exchange{"PUT", `"2"`, "{}"}
 	create := exchange{"CreateDeployment", `CurrentVersion\":\"1 TargetVersion\":\"2 Name\":\"f\" Alias\":\"live BeforeAllowTraffic\":\"check !AfterAllow`, `{"deploymentId": "d-1"}`}
 	moved := exchange{"GET", "", `{"FunctionVersion": "2"}`}
 	hour := times(360, status("InProgress"))
 	converse(t, req, "", slices.Concat([]exchange{none, alias, create}, hour, []exchange{status("Succeeded"), put, moved})...)
 	converse(t, req, "d-1 has stopped: an alarm is on", none, alias, create, status("Stopped"))
-	// Its answer is cut off: the deployment is found, not made again.
+	// After a truncated response, the provider finds the deployment instead of creating another.
 	create.answer = "{"
 	converse(t, req, "", none, alias, create, exchange{"ListDeployments", "", `{"deployments": ["d-1"]}`}, status("InProgress"), status("Succeeded"), put, moved)
 }
@@ -37,7 +39,8 @@ func TestOnlyDetachedInterfacesOfFunctionsAreDeletedOutOfTheWay(t *testing.T) {
 			`</status><description>` + description + `</description></item></networkInterfaceSet></R>`}
 	}
 	for _, name := range []string{"Subnet", "SecurityGroup"} {
-		req, refused := provider.Request{Type: "AWS::EC2::" + name, PhysicalID: "the-id"}, exchange{"Delete" + name, "", inUse}
+		req := provider.Request{Type: "AWS::EC2::" + name, PhysicalID: "the-id"}
+		refused := exchange{"Delete" + name, "", inUse}
 		converse(t, req, "", refused, one("available", "AWS Lambda VPC ENI-f"), exchange{"DeleteNetworkInterface", "eni-1", ""}, exchange{"Delete" + name, "", ""})
 		converse(t, req, "eni-1 (AWS Lambda VPC ENI-f)", refused, one("in-use", "AWS Lambda VPC ENI-f"))
 		converse(t, req, "eni-1 (somebody's)", refused, one("available", "somebody's"))
@@ -45,7 +48,7 @@ func TestOnlyDetachedInterfacesOfFunctionsAreDeletedOutOfTheWay(t *testing.T) {
 	}
 }
 
-func TestDataGoOnlyAfterTheirFinalSnapshot(t *testing.T) {
+func TestDataIsDeletedOnlyAfterItsFinalSnapshot(t *testing.T) {
 	withSnapshot := func(name string) provider.Request {
 		return provider.Request{Type: "AWS::" + name, PhysicalID: "x", FinalSnapshot: "last"}
 	}
@@ -66,7 +69,7 @@ func TestDataGoOnlyAfterTheirFinalSnapshot(t *testing.T) {
 	}
 }
 
-func TestACertificateIsValidatedInItsZoneEvenWhereNobodyWaits(t *testing.T) {
+func TestACertificateIsValidatedInItsZoneEvenWithNoWait(t *testing.T) {
 	pending := func(record string) exchange {
 		return exchange{"DescribeCertificate", "", `{"Certificate": {"Status": "PENDING_VALIDATION", "DomainValidationOptions": [{"DomainName": "a.example"` + record + `}]}}`}
 	}
@@ -87,11 +90,12 @@ func TestAnInstanceIsStoppedForNewUserDataAndStartedAgain(t *testing.T) {
 	is := func(s string) exchange {
 		return exchange{"DescribeInstances", "", "<R><reservationSet><item><instancesSet><item><instanceState><name>" + s + "</name></instanceState></item></instancesSet></item></reservationSet></R>"}
 	}
-	data, start := exchange{"DescribeInstanceAttribute", "userData", "<R><userData><value>b2xk</value></userData></R>"}, exchange{"StartInstances", "", ""}
+	data := exchange{"DescribeInstanceAttribute", "userData", "<R><userData><value>b2xk</value></userData></R>"}
+	start := exchange{"StartInstances", "", ""}
 	converse(t, updating("AWS::EC2::Instance", "i-1", `{"UserData": "b2xk"}`, `{"UserData": "bmV3"}`), "",
 		is("running"), data, exchange{"StopInstances", "", ""}, is("stopping"), data, is("stopped"), data, exchange{"ModifyInstanceAttribute", "UserData.Value=bmV3", ""},
 		start, is("stopped"), is("running"), is("running"), exchange{data.call, "", "<R><userData><value>bmV3</value></userData></R>"})
-	// The rollback of an update that has failed in between.
+	// This is the rollback of an update that failed while the instance was stopped.
 	converse(t, updating("AWS::EC2::Instance", "i-1", `{"UserData": "bmV3"}`, `{"UserData": "b2xk"}`), "", is("stopped"), data, start, is("running"), is("running"), data)
 }
 
@@ -117,9 +121,10 @@ func TestWhatNoFacetChangesIsLeftToCloudControlWithoutACall(t *testing.T) {
 
 func TestHowFarEachModeWaits(t *testing.T) {
 	const (
-		firehose, named = "AWS::KinesisFirehose::DeliveryStream", `{"DeliveryStreamName":"s"}`
-		login           = `{"UserPoolId":"p","Domain":"d"}`
-		cached          = `{"RestApiId":"a","StageName":"s","DeploymentId":"d","CacheClusterEnabled":true}`
+		firehose = "AWS::KinesisFirehose::DeliveryStream"
+		named    = `{"DeliveryStreamName":"s"}`
+		login    = `{"UserPoolId":"p","Domain":"d"}`
+		cached   = `{"RestApiId":"a","StageName":"s","DeploymentId":"d","CacheClusterEnabled":true}`
 	)
 	stream := func(state string) exchange {
 		return exchange{"DescribeDeliveryStream", "", `{"DeliveryStreamDescription":{"DeliveryStreamStatus":"` + state + `"}}`}
@@ -183,8 +188,8 @@ func TestHowFarEachModeWaits(t *testing.T) {
 	})
 }
 
-// The refusals are those that aws/aws-emulator-evaluation-suite has seen (behavioral/apigateway).
-func TestWhatAPIGatewayIsSentAndAnswers(t *testing.T) {
+// aws/aws-emulator-evaluation-suite recorded these errors (behavioral/apigateway).
+func TestAPIGatewayRequestsAndResponses(t *testing.T) {
 	t.Run("an authorizer in use", func(t *testing.T) {
 		converse(t, deleting("AWS::ApiGateway::Authorizer", "x", `{"RestApiId":"a"}`), provider.KindDependencyViolation,
 			exchange{"DeleteAuthorizer", "", jsonRefusal("ConflictException Cannot delete authorizer 'x', is referenced in method: GET//orders")})

@@ -27,8 +27,10 @@ func withIndexes(indexes ...string) string {
 }
 
 func TestAnUpdateLeavesWhatTheTemplateHasNotChangedInAnIndex(t *testing.T) {
-	declared, added := globalIndex("one", "ALL", capacity("5", "5")), globalIndex("two", "ALL", capacity("5", "5"))
-	scaled, tags := tableWith(globalIndex("one", "ALL", capacity("800", "700"))), exchange{"ListTags*", "", "{}"}
+	declared := globalIndex("one", "ALL", capacity("5", "5"))
+	added := globalIndex("two", "ALL", capacity("5", "5"))
+	scaled := tableWith(globalIndex("one", "ALL", capacity("800", "700")))
+	tags := exchange{"ListTags*", "", "{}"}
 	adding := updating(tableType, "t", withIndexes(declared), withIndexes(declared, added))
 	converse(t, adding, "", scaled, exchange{"UpdateTable", `Create two !"one"`, "{}"}, scaled, scaled, scaled, tags)
 
@@ -44,7 +46,8 @@ func TestAnIndexThatTheTemplateNeverHadIsNotRebuilt(t *testing.T) {
 }
 
 func TestABackfillMayTakeHours(t *testing.T) {
-	filling, done := tableWith(globalIndex("one", "ALL", `, "IndexStatus": "CREATING", "Backfilling": true`)), tableWith(globalIndex("one", "ALL", ""))
+	filling := tableWith(globalIndex("one", "ALL", `, "IndexStatus": "CREATING", "Backfilling": true`))
+	done := tableWith(globalIndex("one", "ALL", ""))
 	converse(t, updating(tableType, "t", `{}`, withIndexes(globalIndex("one", "ALL", ""))), "", slices.Concat(
 		[]exchange{tableWith(), {"UpdateTable", "Create", "{}"}}, times(720, filling), []exchange{done, done, done, {"ListTags*", "", "{}"}})...)
 }

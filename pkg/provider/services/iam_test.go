@@ -8,7 +8,7 @@ import (
 )
 
 func TestIAMGrantsBeforeItRevokes(t *testing.T) {
-	// Each script ends with a rejected request, which spares the dialogue the read.
+	// Each script ends with a rejected request, so that it need not include the final read.
 	stop := xmlRefusal("UnmodifiableEntity")
 	managed := updating("AWS::IAM::Role", "r", `{"ManagedPolicyArns": ["old"]}`, `{"ManagedPolicyArns": ["new"]}`)
 	converse(t, managed, "Unmodifiable", exchange{"AttachRolePolicy", "new", ""}, exchange{"DetachRolePolicy", "old", stop})
@@ -19,11 +19,12 @@ func TestIAMGrantsBeforeItRevokes(t *testing.T) {
 	inline := func(name string) string {
 		return `{"Policies": [{"PolicyName": "` + name + `", "PolicyDocument": {"Statement": []}}]}`
 	}
-	for _, holder := range []string{"Role", "User", "Group"} {
-		put, remove := "Put"+holder+"Policy", "Delete"+holder+"Policy"
-		converse(t, updating("AWS::IAM::"+holder, "h", inline("old"), inline("new")), "Unmodifiable", exchange{put, "new", ""}, exchange{remove, "old", stop})
+	for _, principal := range []string{"Role", "User", "Group"} {
+		put := "Put" + principal + "Policy"
+		remove := "Delete" + principal + "Policy"
+		converse(t, updating("AWS::IAM::"+principal, "h", inline("old"), inline("new")), "Unmodifiable", exchange{put, "new", ""}, exchange{remove, "old", stop})
 		// To IAM these are one name.
-		converse(t, updating("AWS::IAM::"+holder, "h", inline("old"), inline("OLD")), "Unmodifiable", exchange{remove, "old", ""}, exchange{put, "OLD", stop})
+		converse(t, updating("AWS::IAM::"+principal, "h", inline("old"), inline("OLD")), "Unmodifiable", exchange{remove, "old", ""}, exchange{put, "OLD", stop})
 	}
 
 	policy := func(name string) string {
@@ -35,7 +36,8 @@ func TestIAMGrantsBeforeItRevokes(t *testing.T) {
 
 func TestAManagedPolicyIsNotDetachedFromOthers(t *testing.T) {
 	req := provider.Request{Type: "AWS::IAM::ManagedPolicy", PhysicalID: "arn", Previous: directtest.Object(`{"Roles": ["ours"]}`)}
-	detach, conflict := exchange{"DetachRolePolicy", "ours", ""}, exchange{"DeletePolicy", "", xmlRefusal("DeleteConflict")}
+	detach := exchange{"DetachRolePolicy", "ours", ""}
+	conflict := exchange{"DeletePolicy", "", xmlRefusal("DeleteConflict")}
 	converse(t, req, "still attached to theirs", detach, conflict,
 		exchange{"ListEntitiesForPolicy", "", "<PolicyRoles><member><RoleName>theirs</RoleName></member></PolicyRoles>"})
 	converse(t, req, "", detach, conflict, exchange{"ListEntitiesForPolicy", "", ""},

@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
 )
 
-// Most scripts end with a rejected request, which spares the dialogue the read.
+// Most scripts end with a rejected request, so that they need not include the final read.
 const rejected = "<Error><Code>ValidationError</Code></Error>"
 
 func TestABucketIsSentWhatS3Accepts(t *testing.T) {
@@ -63,7 +63,8 @@ func TestABucketPolicyIsNotOverwritten(t *testing.T) {
 
 func TestARoleKeepsThePoliciesOfOthers(t *testing.T) {
 	req := provider.Request{Type: "AWS::IAM::Role", PhysicalID: "r", Previous: directtest.Object(`{"ManagedPolicyArns": ["ours"]}`)}
-	conflict, detach := exchange{"DeleteRole", "", xmlRefusal("DeleteConflict")}, exchange{"DetachRolePolicy", "ours", ""}
+	conflict := exchange{"DeleteRole", "", xmlRefusal("DeleteConflict")}
+	detach := exchange{"DetachRolePolicy", "ours", ""}
 	converse(t, req, "", conflict, detach, exchange{"DeleteRole", "", ""})
 	converse(t, req, "still has the policies theirs", conflict, detach, conflict,
 		exchange{"ListAttachedRolePolicies", "", ""}, exchange{"ListRolePolicies", "", "<PolicyNames><member>theirs</member></PolicyNames>"})

@@ -22,7 +22,8 @@ func TestTheTargetGroupOfAProxy(t *testing.T) {
 		return targets(cluster, `<member><Type>RDS_INSTANCE</Type><RdsResourceId>writer</RdsResourceId><TrackedClusterId>orders</TrackedClusterId>
 			<TargetHealth><State>`+state+`</State><Reason>AUTH_FAILURE</Reason></TargetHealth></member>`)
 	}
-	register, ready := exchange{"RegisterDBProxyTargets", "DBClusterIdentifiers.member.1=orders !DBInstance", ""}, writer("AVAILABLE")
+	register := exchange{"RegisterDBProxyTargets", "DBClusterIdentifiers.member.1=orders !DBInstance", ""}
+	ready := writer("AVAILABLE")
 	t.Run("a create waits for the instances of a cluster", func(t *testing.T) {
 		converse(t, creating(groupType, properties), "", group, targets(), group, register, writer("REGISTERING"), writer("UNAVAILABLE"), ready, group, ready)
 	})

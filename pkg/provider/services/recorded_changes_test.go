@@ -10,10 +10,11 @@ import (
 
 // The comments name the checks of aws/aws-emulator-evaluation-suite.
 
-func TestWhatIsRefusedOrNotShownForAWhileIsWaitedFor(t *testing.T) {
+func TestTemporaryErrorsAndStaleReadsAreRetried(t *testing.T) {
 	const (
 		certificate = "AWS::CertificateManager::Certificate"
-		one, two    = `{"Replicas":[{"Region":"eu-west-1"}]}`, `{"Replicas":[{"Region":"eu-west-1"},{"Region":"us-east-1"}]}`
+		one         = `{"Replicas":[{"Region":"eu-west-1"}]}`
+		two         = `{"Replicas":[{"Region":"eu-west-1"},{"Region":"us-east-1"}]}`
 	)
 	inUse := exchange{"DeleteCertificate", "", jsonRefusal("ResourceInUseException")}
 	usedBy := func(account string) exchange {
@@ -26,7 +27,7 @@ func TestWhatIsRefusedOrNotShownForAWhileIsWaitedFor(t *testing.T) {
 	shards := func(state, count string) exchange {
 		return exchange{"DescribeStreamSummary", "", `{"StreamDescriptionSummary":{"StreamStatus":"` + state + `","OpenShardCount":` + count + `}}`}
 	}
-	// delete-stage-with-base-path-mapping-conflict
+	// Recorded check: delete-stage-with-base-path-mapping-conflict
 	t.Run("a deleted domain name holds its certificate", func(t *testing.T) {
 		converseEvery(t, time.Minute, deleting(certificate, "c", ""), "", slices.Concat(
 			times(10, inUse, usedBy("999999999999")),
@@ -48,7 +49,7 @@ func TestWhatIsRefusedOrNotShownForAWhileIsWaitedFor(t *testing.T) {
 		converseEvery(t, time.Minute, req, "",
 			exchange{"RequestCertificate", "", `{"CertificateArn":"c"}`}, issued, issued, exchange{"ListTagsForCertificate", "", "{}"})
 	})
-	// webacl-association-lifecycle-associate-disassociate-reassociate
+	// Recorded check: webacl-association-lifecycle-associate-disassociate-reassociate
 	t.Run("a new ACL", func(t *testing.T) {
 		converseEvery(t, time.Minute, creating("AWS::WAFv2::WebACLAssociation", `{"ResourceArn":"r","WebACLArn":"w"}`), "", slices.Concat(
 			times(5, exchange{"AssociateWebACL", "", jsonRefusal("WAFUnavailableEntityException")}),
@@ -56,7 +57,7 @@ func TestWhatIsRefusedOrNotShownForAWhileIsWaitedFor(t *testing.T) {
 				{"GetWebACLForResource", "", `{"WebACL":{"ARN":"w"}}`}},
 		)...)
 	})
-	// global-table-lifecycle-create-describe-update
+	// Recorded check: global-table-lifecycle-create-describe-update
 	t.Run("a replica is asked for until it is taken, and followed to its end", func(t *testing.T) {
 		converseEvery(t, time.Minute, updating("AWS::DynamoDB::GlobalTable", "t", one, two), provider.KindTimeout,
 			alone, alone,
@@ -64,14 +65,14 @@ func TestWhatIsRefusedOrNotShownForAWhileIsWaitedFor(t *testing.T) {
 			alone, leftover, alone, exchange{"UpdateTable", "us-east-1", "{}"},
 			exchange{"DescribeTable", "", `{"Table":{"Replicas":[{"RegionName":"us-east-1","ReplicaStatus":"CREATION_FAILED"}]}}`})
 	})
-	// global-table-replica-already-exists-rejected
+	// Recorded check: global-table-replica-already-exists-rejected
 	t.Run("a table that stays in its way", func(t *testing.T) {
 		converseEvery(t, time.Minute, updating("AWS::DynamoDB::GlobalTable", "t", one, two), provider.KindInvalid, slices.Concat(
 			[]exchange{alone},
 			times(4, alone, leftover),
 		)...)
 	})
-	// deep-kinesis-resharding-update-shard-count-below-half-rejected
+	// Recorded check: deep-kinesis-resharding-update-shard-count-below-half-rejected
 	t.Run("a stream is halved at most, and at first described as before", func(t *testing.T) {
 		converseEvery(t, time.Minute, updating("AWS::Kinesis::Stream", "s", `{"ShardCount":4}`, `{"ShardCount":1}`), "",
 			shards("ACTIVE", "4"), exchange{"UpdateShardCount", `"TargetShardCount":2`, "{}"}, shards("ACTIVE", "4"),
@@ -79,7 +80,7 @@ func TestWhatIsRefusedOrNotShownForAWhileIsWaitedFor(t *testing.T) {
 			exchange{"UpdateShardCount", `"TargetShardCount":1`, "{}"}, shards("ACTIVE", "2"), shards("UPDATING", "2"),
 			shards("ACTIVE", "1"), shards("ACTIVE", "1"), exchange{"ListTagsForStream", "", "{}"})
 	})
-	// add-custom-attributes-duplicate-name-rejected
+	// Recorded check: add-custom-attributes-duplicate-name-rejected
 	t.Run("an attribute that a late call has added", func(t *testing.T) {
 		converseEvery(t, time.Minute, updating("AWS::Cognito::UserPool", "p", `{}`, `{"Schema":[{"Name":"a"}]}`), "",
 			exchange{"DescribeUserPool", "", `{"UserPool":{"Id":"p"}}`},
@@ -88,21 +89,21 @@ func TestWhatIsRefusedOrNotShownForAWhileIsWaitedFor(t *testing.T) {
 	})
 }
 
-func TestUpdatesAreSentAsTheServicesWereSeenToTakeThem(t *testing.T) {
+func TestUpdatesMatchTheRecordedBehaviorOfAWS(t *testing.T) {
 	plan := func(method string) string {
 		return `{"ApiStages":[{"ApiId":"a","Stage":"s","Throttle":{"` + method + `":{"RateLimit":5}}}]}`
 	}
 	delivery := exchange{"DescribeDeliveryStream", "", `{"DeliveryStreamDescription":{"DeliveryStreamStatus":"ACTIVE","VersionId":"7","Destinations":[{"DestinationId":"d"}]}}`}
 	people := exchange{"DescribeIdentityPool", "", `{"IdentityPoolName":"n","DeveloperProviderName":"one","IdentityPoolTags":{"a":"1"}}`}
 	orders := exchange{"GetTable", "", `{"Table":{"Name":"orders","DatabaseName":"shop","PartitionKeys":[{"Name":"day"}]}}`}
-	// usage-plan-key-throttle-override-window
+	// Recorded check: usage-plan-key-throttle-override-window
 	t.Run("the throttle of a method", func(t *testing.T) {
 		converse(t, updating("AWS::ApiGateway::UsagePlan", "p", plan("/old/GET"), plan("/new/GET")), "",
 			exchange{"GetUsagePlan", "", plan("/old/GET")},
 			exchange{"UpdateUsagePlan", `[{"op":"add","path":"/apiStages/a:s/throttle/new/GET/rateLimit","value":"5"},{"op":"remove","path":"/apiStages/a:s/throttle/old/GET"}]`, "{}"},
 			exchange{"GetUsagePlan", "", `{"id":"p"}`})
 	})
-	// update-stage-patch-variables, canary-deployment-promote-flow
+	// Recorded check: update-stage-patch-variables, canary-deployment-promote-flow
 	t.Run("a new variable and a new canary are replaced, not added", func(t *testing.T) {
 		req := updating("AWS::ApiGateway::Stage", "s", `{"RestApiId":"a"}`,
 			`{"RestApiId":"a","Variables":{"v":"1"},"CanarySetting":{"PercentTraffic":5}}`)
@@ -111,7 +112,7 @@ func TestUpdatesAreSentAsTheServicesWereSeenToTakeThem(t *testing.T) {
 			exchange{"UpdateStage", `[{"op":"replace","path":"/variables/v","value":"1"},{"op":"replace","path":"/canarySettings/percentTraffic","value":"5"}]`, "{}"},
 			exchange{"GetStage", "", `{"stageName":"s"}`})
 	})
-	// cfn-appsync-graphql-api-in-place-update-serves-query-then-not-found
+	// Recorded check: cfn-appsync-graphql-api-in-place-update-serves-query-then-not-found
 	t.Run("the defaults of an API may be stated", func(t *testing.T) {
 		req := updating("AWS::AppSync::GraphQLApi", "a", `{"ApiType":"GRAPHQL"}`, `{"Visibility":"GLOBAL"}`)
 		converse(t, req, "", exchange{"GetGraphqlApi", "", `{"graphqlApi":{"apiId":"a"}}`}, exchange{"ListTagsForResource", "", "{}"})
@@ -119,19 +120,19 @@ func TestUpdatesAreSentAsTheServicesWereSeenToTakeThem(t *testing.T) {
 	t.Run("but not left", func(t *testing.T) {
 		converse(t, updating("AWS::AppSync::GraphQLApi", "a", `{}`, `{"Visibility":"PRIVATE"}`), provider.KindImmutable)
 	})
-	// update-identity-pool-developer-provider-name-immutable-rejected
+	// Recorded check: update-identity-pool-developer-provider-name-immutable-rejected
 	t.Run("a change that the service would drop is refused", func(t *testing.T) {
 		req := updating("AWS::Cognito::IdentityPool", "p", `{"DeveloperProviderName":"one"}`,
 			`{"DeveloperProviderName":"two","AllowUnauthenticatedIdentities":true}`)
 		converse(t, req, provider.KindInvalid, people)
 	})
-	// update-identity-pool-full-replacement-clears-fields
+	// Recorded check: update-identity-pool-full-replacement-clears-fields
 	t.Run("its rollback is not, and repeats name and tags", func(t *testing.T) {
 		req := updating("AWS::Cognito::IdentityPool", "p", `{"DeveloperProviderName":"two"}`,
 			`{"DeveloperProviderName":"one","AllowUnauthenticatedIdentities":true}`)
 		converse(t, req, "", people, exchange{"UpdateIdentityPool", `"IdentityPoolName":"n","IdentityPoolTags":{"a":"1"}`, "{}"}, people)
 	})
-	// update-user-pool-client-reflects-changes
+	// Recorded check: update-user-pool-client-reflects-changes
 	t.Run("a client is sent whole", func(t *testing.T) {
 		req := updating("AWS::Cognito::UserPoolClient", "p|c", `{"ExplicitAuthFlows":["F"]}`,
 			`{"ExplicitAuthFlows":["F"],"IdTokenValidity":2}`)
@@ -139,7 +140,7 @@ func TestUpdatesAreSentAsTheServicesWereSeenToTakeThem(t *testing.T) {
 			exchange{"UpdateUserPoolClient", `"ExplicitAuthFlows":["F"]`, "{}"},
 			exchange{"DescribeUserPoolClient", "", `{"UserPoolClient":{"ClientId":"c"}}`})
 	})
-	// processing-configuration-parameter-normalization-and-update-replaces-block
+	// Recorded check: processing-configuration-parameter-normalization-and-update-replaces-block
 	t.Run("a rollback resets what was added, because a destination is merged", func(t *testing.T) {
 		req := updating("AWS::KinesisFirehose::DeliveryStream", "s",
 			`{"ExtendedS3DestinationConfiguration":{"ProcessingConfiguration":{"Enabled":true}}}`,
@@ -149,7 +150,7 @@ func TestUpdatesAreSentAsTheServicesWereSeenToTakeThem(t *testing.T) {
 			delivery, exchange{"UpdateDestination", `{"ProcessingConfiguration":{"Enabled":false}}`, "{}"}, delivery, delivery,
 			exchange{"ListTagsForDeliveryStream", "", "{}"})
 	})
-	// lifecycle-policy-round-trip
+	// Recorded check: lifecycle-policy-round-trip
 	t.Run("a policy that has gone already", func(t *testing.T) {
 		req := updating("AWS::ECR::Repository", "r", `{"LifecyclePolicy":{"LifecyclePolicyText":"t"}}`, `{}`)
 		converse(t, req, "",
@@ -158,12 +159,12 @@ func TestUpdatesAreSentAsTheServicesWereSeenToTakeThem(t *testing.T) {
 			exchange{"ListTagsForResource", "", "{}"},
 			exchange{"GetLifecyclePolicy", "", jsonRefusal("LifecyclePolicyNotFoundException")})
 	})
-	// cfn-route53-recordset-hostedzone-id-and-name-both-rejected
+	// Recorded check: cfn-route53-recordset-hostedzone-id-and-name-both-rejected
 	t.Run("a record in two zones", func(t *testing.T) {
 		req := creating("AWS::Route53::RecordSet", `{"HostedZoneId":"Z","HostedZoneName":"z.","Name":"n","Type":"A"}`)
 		converse(t, req, provider.KindInvalid)
 	})
-	// database-rename-rejected-leaves-no-database-under-new-name
+	// Recorded check: database-rename-rejected-leaves-no-database-under-new-name
 	t.Run("a database keeps its name", func(t *testing.T) {
 		converse(t, updating("AWS::Glue::Database", "a", `{}`, `{"DatabaseInput":{"Name":"b"}}`), provider.KindImmutable)
 	})

@@ -10,16 +10,17 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
 )
 
-// refusedWith is how an operation ends whose first call is refused, as often as it is made, with "Code message". Other calls find nothing.
+// refusedWith returns the result of an operation whose first write always fails with the error "Code message". Other calls find nothing.
 func refusedWith(t *testing.T, req provider.Request, refusal string) error {
 	var first string
 	_, err := directtest.Operation{Types: setOf(req.Type), Request: req, Answer: func(call, _ string) (int, string) {
 		code, message, _ := strings.Cut(refusal, " ")
-		// The refusal is for the first write. A create may look for its name before that.
+		// The error is for the first write. A create may look for its name before that.
 		if lookup := req.PhysicalID == "" && (strings.HasPrefix(call, "GET ") || strings.HasPrefix(call, "Get")); first == "" && !lookup {
 			first = call
 		} else if call != first {
-			code, message = "NotFound", ""
+			code = "NotFound"
+			message = ""
 		}
 		if strings.Contains(req.Type, "::IAM::") || strings.Contains(req.Type, "::Route53::") {
 			return http.StatusBadRequest, "<ErrorResponse><Error><Code>" + code + "</Code><Message>" + message + "</Message></Error></ErrorResponse>"
@@ -29,8 +30,8 @@ func refusedWith(t *testing.T, req provider.Request, refusal string) error {
 	return err
 }
 
-// Each row begins with the check of aws/aws-emulator-evaluation-suite that has seen the refusal.
-func TestWhatARecordedRefusalOfADeletionMeans(t *testing.T) {
+// Each row begins with the check of aws/aws-emulator-evaluation-suite that recorded the error.
+func TestRecordedDeleteErrorsAreClassified(t *testing.T) {
 	const done, inUse, busy = provider.Kind(""), provider.KindDependencyViolation, provider.KindConflict
 	for _, c := range []struct {
 		check, typeName, id, refusal string
@@ -65,10 +66,12 @@ func TestWhatARecordedRefusalOfADeletionMeans(t *testing.T) {
 	}
 }
 
-func TestWhatARecordedRefusalOfACreateMeans(t *testing.T) {
+func TestRecordedCreateErrorsAreClassified(t *testing.T) {
 	const (
-		taken, early, busy = provider.KindAlreadyExists, provider.KindPropagation, provider.KindConflict
-		project            = `{"ServiceRole":"r","Source":{"Type":"S3"},"Artifacts":{"Type":"S3"},"Environment":{"Type":"t","Image":"i","ComputeType":"c"}}`
+		taken   = provider.KindAlreadyExists
+		early   = provider.KindPropagation
+		busy    = provider.KindConflict
+		project = `{"ServiceRole":"r","Source":{"Type":"S3"},"Artifacts":{"Type":"S3"},"Environment":{"Type":"t","Image":"i","ComputeType":"c"}}`
 	)
 	for _, c := range []struct {
 		check, typeName, properties, refusal string

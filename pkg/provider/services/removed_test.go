@@ -37,6 +37,7 @@ func TestASettingInsideAPropertyIsKeptAndARollbackRestoresIt(t *testing.T) {
 		`{"MixedInstancesPolicy": {"InstancesDistribution": {"OnDemandBaseCapacity": 1}}}`)
 	converse(t, req, "", group, exchange{"Update*", "OnDemandBaseCapacity=1 !AboveBaseCapacity", ""}, group, group)
 
-	req.Undoing, req.Former = true, map[string]any{"MixedInstancesPolicy.InstancesDistribution.OnDemandPercentageAboveBaseCapacity": 40}
+	req.Undoing = true
+	req.Former = map[string]any{"MixedInstancesPolicy.InstancesDistribution.OnDemandPercentageAboveBaseCapacity": 40}
 	converse(t, req, "", group, exchange{"Update*", "AboveBaseCapacity=40", ""}, group, group)
 }

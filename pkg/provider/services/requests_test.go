@@ -33,7 +33,7 @@ func TestEachAttemptAtANATGatewayHasItsOwnToken(t *testing.T) {
 	}
 }
 
-// Each request is rejected, which spares the dialogue the read.
+// Each request is rejected, so that the script need not include the final read.
 func TestAnUpdateSendsWhatTheServiceNeeds(t *testing.T) {
 	t.Run("an empty environment clears the variables", func(t *testing.T) {
 		req := updating("AWS::Lambda::Function", "f", `{"Environment":{"Variables":{"A":"b"}}}`, `{"Environment":{}}`)
@@ -61,7 +61,9 @@ func TestASubnetGetsAndLosesItsIPv6BlockInPlace(t *testing.T) {
 			<associationId>a-1</associationId><ipv6CidrBlock>2001:db8::/64</ipv6CidrBlock><ipv6CidrBlockState><state>` + state + `</state></ipv6CidrBlockState>
 			</item></ipv6CidrBlockAssociationSet></item></subnetSet></R>`}
 	}
-	none, has, acls := subnet("disassociated"), subnet("associated"), exchange{"DescribeNetworkAcls", "", ""}
+	none := subnet("disassociated")
+	has := subnet("associated")
+	acls := exchange{"DescribeNetworkAcls", "", ""}
 	converse(t, updating("AWS::EC2::Subnet", "s", `{}`, block), "", none, exchange{"AssociateSubnetCidrBlock", "db8", ""}, subnet("associating"), has, has, has, acls)
 	converse(t, updating("AWS::EC2::Subnet", "s", block, `{}`), "", has, exchange{"DisassociateSubnetCidrBlock", "a-1", ""}, subnet("disassociating"), none, none, none, acls)
 	converse(t, updating("AWS::EC2::Subnet", "s", block, `{"Ipv6CidrBlock": "2001:db8:0:1::/64"}`), provider.CodeHandOver)
@@ -73,7 +75,7 @@ func TestAFunctionThatFailsToStartFailsItsCreate(t *testing.T) {
 	const broken = `{"State": "Failed", "StateReasonCode": "SubnetOutOfIPAddresses", "StateReason": "no free address"}`
 	create := exchange{"POST", "", `{"FunctionName": "f", "State": "Pending"}`}
 	converse(t, req, "no free address", create, exchange{"GET", "", `{"Configuration": ` + broken + `}`})
-	// A replacement is followed until it is active.
+	// The create of a replacement waits until the function is active.
 	req.NameSuffix = "new"
 	converse(t, req, "no free address", create, exchange{"GET", "", `{"State": "Pending"}`}, exchange{"GET", "", broken})
 }

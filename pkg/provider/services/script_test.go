@@ -44,7 +44,8 @@ func (e exchange) checkSent(t *testing.T, url, body string) {
 		text, absent := strings.CutPrefix(word, "!")
 		where := body
 		if rest, ok := strings.CutPrefix(text, "url:"); ok {
-			text, where = rest, url
+			text = rest
+			where = url
 		}
 		if strings.Contains(where, text) == absent {
 			t.Errorf("%s sends %s, want %s", e.call, where, word)
@@ -66,7 +67,11 @@ func converse[F failure](t *testing.T, req provider.Request, want F, script ...e
 // converseEvery is converse with waits of a fixed length, so that a script can measure a time limit by its number of polls.
 func converseEvery[F failure](t *testing.T, interval time.Duration, req provider.Request, want F, script ...exchange) {
 	t.Helper()
-	req.Account, req.Region, req.LogicalID, req.Token, req.Attempt = "123456789012", "eu-west-1", "Resource", "token", 1
+	req.Account = "123456789012"
+	req.Region = "eu-west-1"
+	req.LogicalID = "Resource"
+	req.Token = "token"
+	req.Attempt = 1
 	clk := clock.NewFake(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC))
 	p := directtest.Provider(t, setOf(req.Type), req.Type, clk, func(r *http.Request, sent string) (int, string) {
 		operation := awsmiddleware.GetOperationName(r.Context())

@@ -126,7 +126,7 @@ func Provider(env direct.Env, typeName string) provider.Provider {
 	return provider.Named{Provider: construct().Providers(env)[typeName]}
 }
 
-// Providers returns the provider of each type, with names for what its template does not name.
+// Providers returns the provider of each type. Each one generates names for resources that have no custom name.
 func Providers(env direct.Env) map[string]provider.Provider {
 	out := map[string]provider.Provider{}
 	for _, set := range All() {

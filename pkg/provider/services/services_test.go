@@ -18,7 +18,7 @@ func TestUnhandled(t *testing.T) {
 		{"AWS::Athena::WorkGroup", []string{"Name"}, nil},
 	} {
 		if got := unhandled(c.typeName, c.properties); !slices.Equal(got, c.want) {
-			t.Errorf("%s %v: %v", c.typeName, c.properties, got)
+			t.Errorf("%s %v: got %v, want %v", c.typeName, c.properties, got, c.want)
 		}
 	}
 }

@@ -149,7 +149,8 @@ func TestAnAnomalyDetectorIsFoundAmongOthers(t *testing.T) {
 	const (
 		math   = `"MetricMathAnomalyDetector":{"MetricDataQueries":[{"Expression":"%s","Id":"e"}]}`
 		single = `"SingleMetricAnomalyDetector":{"Namespace":"N","MetricName":"M","Stat":"Sum","Dimensions":[%s]}`
-		a, b   = `{"Name":"a","Value":"1"}`, `{"Name":"b","Value":"2"}`
+		a      = `{"Name":"a","Value":"1"}`
+		b      = `{"Name":"b","Value":"2"}`
 	)
 	for _, c := range []struct{ wanted, listed, other, id string }{
 		{fmt.Sprintf(single, b+","+a), fmt.Sprintf(single, a+","+b), fmt.Sprintf(single, a), "N:M:Sum:a=1,b=2"},

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestARollbackLeavesWhatCannotGoBack(t *testing.T) {
+func TestARollbackKeepsIrreversibleChanges(t *testing.T) {
 	req := updating("AWS::EC2::Volume", "v", `{"Size": 2}`, `{"Size": 1}`)
 	grown := exchange{"DescribeVolumes", "", "<R><volumeSet><item><volumeId>v</volumeId><size>2</size></item></volumeSet></R>"}
 	converse(t, req, "InvalidParameterValue", grown, exchange{"ModifyVolume", "Size=1", xmlRefusal("InvalidParameterValue")})

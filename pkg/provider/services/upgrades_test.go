@@ -13,7 +13,9 @@ func TestADocumentDBClusterIsUpgradedBeforeItsOtherChanges(t *testing.T) {
 		four = `{"EngineVersion":"4.0.0","DBClusterParameterGroupName":"four","Port":1}`
 		five = `{"EngineVersion":"5.0.0","DBClusterParameterGroupName":"five","Port":2}`
 	)
-	old, upgraded, stop := cluster("available", "4.0.0"), cluster("available", "5.0.0"), xmlRefusal("ValidationError stop")
+	old := cluster("available", "4.0.0")
+	upgraded := cluster("available", "5.0.0")
+	stop := xmlRefusal("ValidationError stop")
 	converseEvery(t, time.Minute, updating("AWS::DocDB::DBCluster", "d", four, five), "stop",
 		old, exchange{"ModifyDBCluster", "EngineVersion=5.0.0 AllowMajorVersionUpgrade=true GroupName=five !Port", ""},
 		old, cluster("upgrading", "4.0.0"), upgraded, upgraded, exchange{"ModifyDBCluster", "Port=2 !EngineVersion", stop})
@@ -27,7 +29,8 @@ func TestAnElasticsearchDomainIsUpgraded(t *testing.T) {
 		return exchange{"DescribeElasticsearchDomain", "", `{"DomainStatus":` + status + `}`}
 	}
 	req := updating("AWS::Elasticsearch::Domain", "d", `{"ElasticsearchVersion":"7.9"}`, `{"ElasticsearchVersion":"7.10"}`)
-	old, upgraded := domain("7.9", "false"), domain("7.10", "false")
+	old := domain("7.9", "false")
+	upgraded := domain("7.10", "false")
 	upgrade := exchange{"UpgradeElasticsearchDomain", `"TargetVersion":"7.10"`, "{}"}
 	converse(t, req, "", old, upgrade, old, domain("7.9", "true"), upgraded, upgraded, upgraded, exchange{"ListTags", "", "{}"})
 	converseEvery(t, 5*time.Minute, req, "still has version 7.9", old, upgrade, domain("7.9", "true"), old, old)

@@ -32,7 +32,8 @@ func reply(call, body string) (int, string) {
 	return directtest.Result(call, body)
 }
 
-// slow are the types that take time, as services answer every call about them. The states are the first, the good end and the bad end.
+// slow lists the types that take time to stabilize, with the response to every call about them. states has the initial, the
+// successful and the failed state.
 var slow = []struct {
 	typeName, properties, answer, states string
 	// from is the first mode that waits.
@@ -66,17 +67,19 @@ var slow = []struct {
 		<ResourceRecordSets><ResourceRecordSet><Name>\052.n.</Name><Type>A</Type></ResourceRecordSet></ResourceRecordSets></R>`, "PENDING INSYNC", ""},
 }
 
-func TestEachModeWaitsAsFarAsItSaysAndWhoWaitsSeesAFailure(t *testing.T) {
+func TestEachModeWaitsForItsLevelAndReportsFailuresUntilThen(t *testing.T) {
 	const takes = 10 // calls
 	for _, c := range slow {
-		states, typeName := strings.Fields(c.states), "AWS::"+c.typeName
+		states := strings.Fields(c.states)
+		typeName := "AWS::" + c.typeName
 		for _, mode := range []provider.WaitMode{provider.WaitNone, provider.WaitDefault, provider.WaitFull} {
 			for bad, end := range states[1:] {
 				calls := 0
 				_, err := directtest.Operation{
 					Types: setOf(typeName), Request: provider.Request{Type: typeName, Properties: directtest.Object(c.properties), Wait: mode},
 					Answer: func(call, _ string) (int, string) {
-						if calls++; calls == 1 && call == "DescribeLoadBalancers" {
+						calls++
+						if calls == 1 && call == "DescribeLoadBalancers" {
 							return reply(call, "")
 						}
 						if calls == 1 && c.typeName == "Route53::RecordSet" {
