@@ -33,7 +33,7 @@ func (c *Custom) Delete(ctx context.Context, req provider.Request) (provider.Pro
 	return c.invoke(ctx, req, requestDelete)
 }
 
-// customHandle is a request whose handler is at work.
+// customHandle identifies a request whose handler is still running.
 type customHandle struct {
 	Request string `json:"request"`
 	Polls   int    `json:"polls"`
@@ -53,11 +53,11 @@ func (c *Custom) Poll(ctx context.Context, req provider.Request, h provider.Hand
 	if err != nil {
 		return provider.Progress{}, err
 	}
-	answer, err := c.Client(req.Account, req.Region).HandlerResponse(ctx, event)
-	return progressOf(req, at, answer, err)
+	response, err := c.Client(req.Account, req.Region).HandlerResponse(ctx, event)
+	return progressOf(req, at, response, err)
 }
 
-// Read implements provider.Provider. A custom resource can't be read: its handler alone knows it.
+// Read implements provider.Provider. It always fails, because custom resources have no read request.
 func (c *Custom) Read(context.Context, provider.Request) (provider.Snapshot, error) {
 	return provider.Snapshot{}, &provider.Error{Kind: provider.KindUnsupported, Message: "a custom resource can't be read"}
 }
@@ -67,22 +67,24 @@ func (c *Custom) invoke(ctx context.Context, req provider.Request, requestType s
 	if err != nil {
 		return provider.Progress{}, err
 	}
-	attended, leave := context.WithCancel(ctx)
-	defer leave()
+	attended, cancel := context.WithCancel(ctx)
+	defer cancel()
 	if req.Release != nil {
 		go func() {
 			select {
 			case <-req.Release:
-				leave()
+				cancel()
 			case <-attended.Done():
 			}
 		}()
 	}
-	answer, err := c.Client(req.Account, req.Region).InvokeCustomResource(attended, event)
+	response, err := c.Client(req.Account, req.Region).InvokeCustomResource(attended, event)
 	if err != nil && ctx.Err() == nil && attended.Err() != nil {
-		answer, err = sandbox.CustomResourceResponse{}, nil // the handler goes on
+		// The handler keeps running.
+		response = sandbox.CustomResourceResponse{}
+		err = nil
 	}
-	return progressOf(req, customHandle{Request: requestType}, answer, err)
+	return progressOf(req, customHandle{Request: requestType}, response, err)
 }
 
 // The types of requests.
@@ -117,15 +119,15 @@ func eventOf(req provider.Request, requestType string) (sandbox.CustomResourceEv
 	return event, nil
 }
 
-// progressOf is what an answer of the sandbox means for the step.
-func progressOf(req provider.Request, at customHandle, answer sandbox.CustomResourceResponse, err error) (provider.Progress, error) {
+// progressOf converts the sandbox's response to the step's result.
+func progressOf(req provider.Request, at customHandle, response sandbox.CustomResourceResponse, err error) (provider.Progress, error) {
 	if err != nil {
 		if err = wrap(err); at.Request == requestDelete && provider.IsNotFound(err) {
 			return provider.Progress{Done: true, PhysicalID: req.PhysicalID}, nil
 		}
 		return provider.Progress{}, err
 	}
-	switch answer.Status {
+	switch response.Status {
 	case "":
 		pause := provider.AskAgain(at.Polls)
 		at.Polls++
@@ -135,11 +137,11 @@ func progressOf(req provider.Request, at customHandle, answer sandbox.CustomReso
 		}
 		return provider.Progress{Handle: &provider.Handle{Version: handleVersion, Provider: customProvider, Data: data}, RetryAfter: pause}, nil
 	case "SUCCESS":
-		data := answer.Data
+		data := response.Data
 		if data == nil {
 			data = map[string]any{}
 		}
-		return provider.Progress{Done: true, PhysicalID: answer.PhysicalResourceID, Attributes: data}, nil
+		return provider.Progress{Done: true, PhysicalID: response.PhysicalResourceID, Attributes: data}, nil
 	}
-	return provider.Progress{}, &provider.Error{Kind: provider.KindFailed, Code: provider.CodeHandlerFailed, Message: answer.Reason}
+	return provider.Progress{}, &provider.Error{Kind: provider.KindFailed, Code: provider.CodeHandlerFailed, Message: response.Reason}
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
-// A handler whose step is released goes on by itself, and its response is found by whoever asks for it.
-func TestAHandlerGoesOnWhenItsStepIsReleased(t *testing.T) {
+// A handler keeps running after its step is released, and any later poll finds its response.
+func TestAHandlerKeepsRunningWhenItsStepIsReleased(t *testing.T) {
 	clk := clock.NewFake(time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC))
 	_, client := serve(t, sandbox.Options{Speed: 1, Clock: clk})
 	custom := &simulated.Custom{Client: client}

@@ -35,7 +35,7 @@ const (
 
 type handle struct {
 	RequestToken string `json:"requestToken"`
-	// Reads is how often the resource was read in vain after its creation.
+	// Reads counts the reads that did not find the new resource.
 	Reads int `json:"reads,omitempty"`
 }
 
@@ -48,7 +48,7 @@ func (d *Direct) Create(ctx context.Context, req provider.Request) (provider.Pro
 	return d.progress(ctx, req, ev, 0, err)
 }
 
-// waiting is a client that waits as far as a request says.
+// waiting returns a client with the request's wait mode.
 func (d *Direct) waiting(req provider.Request) *sandbox.Client {
 	c := *d.Client(req.Account, req.Region)
 	c.FullWait = req.Wait == provider.WaitFull
@@ -112,7 +112,7 @@ func (d *Direct) progress(ctx context.Context, req provider.Request, ev sandbox.
 		read.PhysicalID = ev.Identifier
 		snap, err := d.Read(ctx, read)
 		if provider.IsNotFound(err) && ev.Operation == "CREATE" && reads < maxReads {
-			// What has just been made is not known everywhere at once.
+			// A new resource may not be visible yet, because of eventual consistency.
 			return unfinished(req, ev, reads+1, time.Second<<min(reads, 4))
 		}
 		if err != nil {
@@ -143,7 +143,7 @@ func (d *Direct) progress(ctx context.Context, req provider.Request, ev sandbox.
 	return unfinished(req, ev, 0, retry)
 }
 
-// unfinished is an operation to ask about again.
+// unfinished returns the progress of an operation that must be polled again.
 func unfinished(req provider.Request, ev sandbox.ProgressEvent, reads int, retry time.Duration) (provider.Progress, error) {
 	data, err := json.Marshal(handle{RequestToken: ev.RequestToken, Reads: reads})
 	if err != nil {
@@ -156,7 +156,7 @@ func unfinished(req provider.Request, ev sandbox.ProgressEvent, reads int, retry
 	}, nil
 }
 
-// wrap gives a refusal its kind. Anything else means that the sandbox did not answer, and may be repeated.
+// wrap classifies an error that the sandbox returned. Any other error means that the sandbox did not respond, and is retryable.
 func wrap(err error) error {
 	if err == nil {
 		return nil

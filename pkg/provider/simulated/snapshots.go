@@ -13,7 +13,7 @@ type Snapshots struct {
 	Client Client
 }
 
-// Delete takes the final snapshot, where one is asked for, and then deletes. Both may be repeated.
+// Delete takes the final snapshot, if one is requested, and then deletes the resource. Both steps are idempotent.
 func (s *Snapshots) Delete(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	if req.FinalSnapshot != "" {
 		err := s.Client(req.Account, req.Region).Snapshot(ctx, req.Type, req.PhysicalID, req.FinalSnapshot)
