@@ -13,12 +13,12 @@ import (
 
 type call = direct.Call[*sns.Client]
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	return direct.NewService("sns", sns.NewFromConfig, errorKinds, topic(), subscription(), topicPolicy())
 }
 
-// errorKinds are the service's own codes. That a key is not found (KMSNotFound) does not mean that the topic is gone.
+// errorKinds classifies the service's own codes. KMSNotFound is not KindNotFound, because it refers to the key and not to the topic.
 // https://docs.aws.amazon.com/sns/latest/api/API_CreateTopic.html#API_CreateTopic_Errors
 var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindThrottled:    "Throttled KMSThrottling",

@@ -27,8 +27,8 @@ var subscriptionAttributes = map[string]string{
 	"SubscriptionRoleArn": "",
 }
 
-// subscription has no tags and no name, but a topic has one subscription of each endpoint. Subscribe answers for one
-// that exists, too, so that it is looked for first.
+// subscription is found by its topic and endpoint, because it has no name or tags. A create checks for one first, because Subscribe also
+// succeeds for an existing subscription.
 func subscription() direct.Kind[*sns.Client] {
 	return direct.Kind[*sns.Client]{
 		Type: "AWS::SNS::Subscription", Identity: direct.ByName, LookFirst: true,
@@ -41,7 +41,7 @@ func subscription() direct.Kind[*sns.Client] {
 	}
 }
 
-// at sends a call to the region of a topic or a subscription: Region of the template says the same.
+// at sends a call to the region in the ARN of a topic or subscription. The template's Region can only be that region.
 func at(arn string) func(*sns.Options) {
 	return func(o *sns.Options) {
 		if region := part(arn, 3); region != "" {
@@ -50,7 +50,7 @@ func at(arn string) func(*sns.Options) {
 	}
 }
 
-// sameRegion: the region is the topic's, whether the template says so or not.
+// sameRegion rejects a Region that differs from the topic's.
 func sameRegion(_ context.Context, c *call) error {
 	if c.Has("Region") && c.Text("Region") != part(c.PhysicalID, 3) {
 		return &provider.Error{Kind: provider.KindImmutable, Code: "NotUpdatable", Message: "the region of a subscription is its topic's"}
@@ -67,7 +67,7 @@ func createSubscription(ctx context.Context, c *call) (string, error) {
 	}
 	in := sns.SubscribeInput{
 		TopicArn: aws.String(c.Text("TopicArn")), Protocol: aws.String(c.Text("Protocol")), Attributes: attributes,
-		ReturnSubscriptionArn: true, // also while it has not been confirmed
+		ReturnSubscriptionArn: true, // even if it is pending confirmation
 	}
 	if c.Has("Endpoint") {
 		in.Endpoint = aws.String(c.Text("Endpoint"))
@@ -79,7 +79,7 @@ func createSubscription(ctx context.Context, c *call) (string, error) {
 	return *out.SubscriptionArn, nil
 }
 
-// findSubscription does not find what has not been confirmed: subscribing again names it, and asks for the confirmation again.
+// findSubscription does not find an unconfirmed subscription. Subscribing again returns its ARN and resends the confirmation request.
 func findSubscription(ctx context.Context, c *call) (direct.Found, error) {
 	topicARN := c.Text("TopicArn")
 	arns, err := subscribed(ctx, c, topicARN, at(topicARN))
@@ -97,8 +97,8 @@ func findSubscription(ctx context.Context, c *call) (direct.Found, error) {
 	return direct.Found{ID: arn, Properties: subscriptionModel(c, out.Attributes)}, nil
 }
 
-// putSubscriptionAttributes makes a call for each attribute that differs: the API takes one at a time. What a filter may say
-// depends on its scope: a scope that allows more is set before the filter, one that allows less after it.
+// putSubscriptionAttributes makes one call per changed attribute, as the API requires. The scope determines which filter policies are valid,
+// so the more permissive MessageBody is set before the policy, and the other scope after it.
 func putSubscriptionAttributes(ctx context.Context, c *call) error {
 	names := slices.Sorted(maps.Keys(subscriptionAttributes))
 	if c.Text("FilterPolicyScope") == "MessageBody" {
@@ -124,7 +124,7 @@ func putSubscriptionAttributes(ctx context.Context, c *call) error {
 	return nil
 }
 
-// unsubscribe: what nobody has confirmed can't be unsubscribed. The service forgets it after two days.
+// unsubscribe ignores the error for an unconfirmed subscription, which can't be deleted. SNS removes it after two days.
 // https://docs.aws.amazon.com/sns/latest/dg/sns-delete-subscription-topic.html
 func unsubscribe(ctx context.Context, c *call) error {
 	_, err := c.Client.Unsubscribe(ctx, &sns.UnsubscribeInput{SubscriptionArn: &c.PhysicalID}, at(c.PhysicalID))

@@ -30,15 +30,15 @@ var topicAttributes = map[string]string{
 	"TracingConfig":             "PassThrough",
 }
 
-// loggedProtocols are the names that attributes have for the protocols of DeliveryStatusLogging.
+// loggedProtocols maps the protocols of DeliveryStatusLogging to the prefixes of their attribute names.
 var loggedProtocols = map[string]string{
 	"application": "Application", "firehose": "Firehose", "http/s": "HTTP", "lambda": "Lambda", "sqs": "SQS",
 }
 
-// loggingFields are the fields of DeliveryStatusLogging: attributes have them after the protocol.
+// loggingFields are the fields of DeliveryStatusLogging. An attribute's name is the protocol's prefix followed by the field.
 var loggingFields = []string{"SuccessFeedbackRoleArn", "SuccessFeedbackSampleRate", "FailureFeedbackRoleArn"}
 
-// topic: CreateTopic answers for a topic that exists, too, so that it is looked for first.
+// topic checks that the name is free before a create, because CreateTopic also succeeds for an existing topic.
 func topic() direct.Kind[*sns.Client] {
 	return direct.Kind[*sns.Client]{
 		Type: "AWS::SNS::Topic", Identity: direct.ByName, LookFirst: true,
@@ -62,7 +62,7 @@ func createTopic(ctx context.Context, c *call) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if c.Text("FifoTopic") == "true" { // a topic that is none does not have the attribute
+	if c.Text("FifoTopic") == "true" { // A standard topic does not have this attribute.
 		attributes["FifoTopic"] = "true"
 	}
 	in := sns.CreateTopicInput{Name: aws.String(c.Text("TopicName")), Attributes: attributes, Tags: direct.TagList(c.Tags(), tag)}
@@ -78,7 +78,7 @@ func createTopic(ctx context.Context, c *call) (string, error) {
 	return *out.TopicArn, nil
 }
 
-// taken tells that what is there already differs from what was to be created: the service has no code of its own for it.
+// taken recognizes the error for a resource that exists with different settings. SNS has no specific code for it.
 func taken(err error, what string) error {
 	invalid, ok := errors.AsType[*types.InvalidParameterException](err)
 	if ok && strings.Contains(strings.ToLower(invalid.ErrorMessage()), "already exists with different") {
@@ -96,7 +96,7 @@ func findTopic(ctx context.Context, c *call) (direct.Found, error) {
 	return direct.Found{ID: arn, Tags: tagMap(out.Tags)}, nil
 }
 
-// attributesOf are the attributes that properties ask for.
+// attributesOf converts properties to topic attributes.
 func attributesOf(properties map[string]any) (map[string]string, error) {
 	attributes := map[string]string{}
 	for name := range topicAttributes {
@@ -132,7 +132,7 @@ func putTopicAttributes(ctx context.Context, c *call) error {
 	}
 	for name := range before {
 		if _, ok := now[name]; !ok {
-			now[name] = topicAttributes[name] // "" is the default of what is not in it
+			now[name] = topicAttributes[name] // The logging attributes are not in that map, and default to "".
 			if strings.HasSuffix(name, "SampleRate") {
 				now[name] = "0" // SNS rejects an empty rate, and CloudFormation sends 0 (https://github.com/go-to-k/cdkd/issues/1160).
 			}
@@ -153,7 +153,7 @@ func putTopicAttributes(ctx context.Context, c *call) error {
 	return nil
 }
 
-// putDataProtection: an empty policy removes it.
+// putDataProtection sets the data protection policy. An empty policy removes it.
 func putDataProtection(ctx context.Context, c *call) error {
 	policy := ""
 	if c.Has("DataProtectionPolicy") {
@@ -179,8 +179,8 @@ func endpoints(v any) []endpoint {
 	return out
 }
 
-// putSubscriptions takes away what the template no longer gives and leaves alone what it never gave: other resources
-// subscribe to a topic, too. Subscribing twice is subscribing once.
+// putSubscriptions adds and removes the template's inline subscriptions. It leaves all others, because other resources also subscribe to a
+// topic. Subscribe is idempotent.
 func putSubscriptions(ctx context.Context, c *call) error {
 	before, now := endpoints(c.Previous["Subscription"]), endpoints(c.Properties["Subscription"])
 	if gone := slices.DeleteFunc(slices.Clone(before), func(e endpoint) bool { return slices.Contains(now, e) }); len(gone) > 0 {
@@ -207,7 +207,7 @@ func putSubscriptions(ctx context.Context, c *call) error {
 	return nil
 }
 
-// subscribed are the subscriptions of a topic, by endpoint; "" stands for one that has not been confirmed: it can't be named.
+// subscribed returns the ARNs of a topic's subscriptions by endpoint. An unconfirmed subscription has "", because SNS does not list its ARN.
 func subscribed(ctx context.Context, c *call, topicARN string, options ...func(*sns.Options)) (map[endpoint]string, error) {
 	out := map[endpoint]string{}
 	pages := sns.NewListSubscriptionsByTopicPaginator(c.Client, &sns.ListSubscriptionsByTopicInput{TopicArn: &topicARN})
@@ -227,8 +227,8 @@ func subscribed(ctx context.Context, c *call, topicARN string, options ...func(*
 	return out, nil
 }
 
-// readTopic reads the data protection and the subscriptions only when the record speaks of them, or when there is none: it costs calls,
-// and other resources subscribe, too.
+// readTopic reads the data protection policy only if Call.Asks says so, because it costs a call. It reads only the subscriptions that the
+// template or the state has, because other resources also subscribe to the topic.
 func readTopic(ctx context.Context, c *call) (direct.Live, error) {
 	out, err := c.Client.GetTopicAttributes(ctx, &sns.GetTopicAttributesInput{TopicArn: &c.PhysicalID})
 	if err != nil {
@@ -240,7 +240,8 @@ func readTopic(ctx context.Context, c *call) (direct.Live, error) {
 	}
 	properties := direct.From(c.Type, out.Attributes, nil)
 	name := part(c.PhysicalID, 5)
-	properties["TopicName"], properties["Tags"] = name, direct.TagModel(tagMap(tags.Tags))
+	properties["TopicName"] = name
+	properties["Tags"] = direct.TagModel(tagMap(tags.Tags))
 	if v, ok := properties["ArchivePolicy"].(map[string]any); ok && len(v) == 0 {
 		delete(properties, "ArchivePolicy")
 	}

@@ -13,7 +13,7 @@ func topicPolicy() direct.Kind[*sns.Client] {
 	return direct.PolicyOn[*sns.Client]{
 		Type: "AWS::SNS::TopicPolicy", Property: "Topics", What: "topic", Errors: errorKinds,
 		Put: putPolicy,
-		// A topic always has a policy: without one of its own it is the one that it had at first.
+		// A topic always has a policy, so a removal restores the default one.
 		Remove: func(ctx context.Context, c *call, arn string) error {
 			policy, err := direct.Document(defaultPolicy(arn))
 			if err != nil {
@@ -40,10 +40,10 @@ func putPolicy(ctx context.Context, c *call, arn, policy string) error {
 	return err
 }
 
-// defaultPolicyID is the id of the policy that the service gives a new topic.
+// defaultPolicyID is the ID of the policy that the service gives a new topic.
 const defaultPolicyID = "__default_policy_ID"
 
-// defaultPolicy is what the service gives a new topic, and CloudFormation one whose policy is deleted.
+// defaultPolicy returns the policy of a new topic. CloudFormation restores it when a topic policy is deleted.
 // https://docs.aws.amazon.com/sns/latest/dg/sns-access-policy-use-cases.html
 func defaultPolicy(arn string) map[string]any {
 	return map[string]any{
