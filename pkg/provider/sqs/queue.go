@@ -46,13 +46,14 @@ func queue() direct.Kind[*sqs.Client] {
 }
 
 func createQueue(ctx context.Context, c *call) (string, error) {
-	name, attributes := c.Text("QueueName"), map[string]string{}
+	name := c.Text("QueueName")
+	attributes := map[string]string{}
 	for property := range queueAttributes {
 		if c.Has(property) {
 			attributes[property] = c.Text(property)
 		}
 	}
-	if c.Text("FifoQueue") == "true" { // the API refuses a false one
+	if c.Text("FifoQueue") == "true" { // The API rejects FifoQueue=false.
 		attributes["FifoQueue"] = "true"
 	}
 	out, err := c.Client.CreateQueue(ctx, &sqs.CreateQueueInput{QueueName: &name, Attributes: attributes, Tags: c.Tags()})
@@ -112,7 +113,8 @@ func readQueue(ctx context.Context, c *call) (direct.Live, error) {
 	arn := out.Attributes["QueueArn"]
 	name := arn[strings.LastIndexByte(arn, ':')+1:]
 	properties := direct.From(c.Type, out.Attributes, nil)
-	properties["QueueName"], properties["Tags"] = name, direct.TagModel(tags.Tags)
+	properties["QueueName"] = name
+	properties["Tags"] = direct.TagModel(tags.Tags)
 	return direct.Live{
 		Properties: properties,
 		Attributes: map[string]any{"Arn": arn, "QueueName": name, "QueueUrl": c.PhysicalID},

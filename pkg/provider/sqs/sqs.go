@@ -10,12 +10,12 @@ import (
 
 type call = direct.Call[*sqs.Client]
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	return direct.NewService("sqs", sqs.NewFromConfig, errorKinds, queue(), queuePolicy())
 }
 
-// errorKinds are the service's own codes.
+// errorKinds classifies the service's own error codes.
 // https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_CreateQueue.html#API_CreateQueue_Errors
 var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindNotFound:        "QueueDoesNotExist AWS.SimpleQueueService.NonExistentQueue",
