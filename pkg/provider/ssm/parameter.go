@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// settings are what one call puts, with what a property becomes that is removed.
+// settings lists the properties that PutParameter sets, and settingDefaults has their values after a removal.
 // https://docs.aws.amazon.com/systems-manager/latest/APIReference/API_PutParameter.html
 // https://docs.aws.amazon.com/systems-manager/latest/userguide/parameter-store-policies.html
 var (
@@ -55,8 +55,8 @@ func parameter() direct.Kind[*ssm.Client] {
 	}
 }
 
-// putParameter makes a new version, with all that the template says: what is left out may go back to its default. The call would make a parameter
-// that is not there, so that one is looked for.
+// putParameter creates a new version. It sends all settings, because omitted ones may be reset. It reads the parameter first, because
+// PutParameter would recreate a deleted one.
 func putParameter(ctx context.Context, c *call) error {
 	if _, err := c.Client.GetParameter(ctx, &ssm.GetParameterInput{Name: &c.PhysicalID}); err != nil {
 		return err
@@ -80,8 +80,8 @@ func tagsOf(ctx context.Context, c *call, name string) (map[string]string, error
 	return direct.TagMap(out.TagList, func(t types.Tag) (k, v *string) { return t.Key, t.Value }), nil
 }
 
-// described are the properties that only DescribeParameters tells. It takes few calls a second, and is asked where the record
-// speaks of one of them, or there is none.
+// described lists the properties that only DescribeParameters returns. That call has a low rate limit, so it is made only if the template or
+// the state has one of them, or if the request has no properties.
 var described = []string{"AllowedPattern", "Description", "Policies", "Tier"}
 
 func readParameter(ctx context.Context, c *call) (direct.Live, error) {

@@ -10,15 +10,15 @@ import (
 
 type call = direct.Call[*ssm.Client]
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	return direct.NewService("ssm", ssm.NewFromConfig, errorKinds, parameter())
 }
 
-// errorKinds are the service's own codes.
+// errorKinds classifies the service's own error codes.
 // https://docs.aws.amazon.com/systems-manager/latest/APIReference/API_PutParameter.html#API_PutParameter_Errors
 var errorKinds = direct.Codes(map[provider.Kind]string{
-	// InvalidResourceId: of the calls on tags
+	// The tagging calls return InvalidResourceId.
 	provider.KindNotFound:      "ParameterNotFound InvalidResourceId",
 	provider.KindAlreadyExists: "ParameterAlreadyExists",
 	provider.KindConflict:      "TooManyUpdates",
