@@ -15,10 +15,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// definitionProperties are the three ways to give a definition, and what is put into it.
+// definitionProperties lists the three alternative sources of a definition, followed by its substitutions.
 var definitionProperties = []string{"Definition", "DefinitionS3Location", "DefinitionString", "DefinitionSubstitutions"}
 
-// maxDefinition is the size that the service takes at most.
+// maxDefinition is the maximum size of a definition, in bytes.
 // https://docs.aws.amazon.com/step-functions/latest/apireference/API_CreateStateMachine.html
 const maxDefinition = 1 << 20
 
@@ -41,7 +41,7 @@ func definition(ctx context.Context, c *call, properties map[string]any) (string
 	return text, err
 }
 
-// inline is the text of a definition that the template holds; "" when it is elsewhere.
+// inline returns a definition that is inline in the template, or "" if it is in S3.
 func inline(properties map[string]any) (string, error) {
 	for _, name := range []string{"DefinitionString", "Definition"} {
 		if v := properties[name]; v != nil {
@@ -52,7 +52,7 @@ func inline(properties map[string]any) (string, error) {
 	return "", nil
 }
 
-// substituted writes values for ${name}.
+// substituted replaces each ${name} with its value.
 // https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-resource-stepfunctions-statemachine.html
 func substituted(text string, v any) string {
 	values, _ := v.(map[string]any)
@@ -75,7 +75,7 @@ func object(ctx context.Context, c *call, location map[string]any) (string, erro
 	if err != nil {
 		return "", err
 	}
-	defer func() { _ = out.Body.Close() }() // it has been read, or its error counts
+	defer func() { _ = out.Body.Close() }() // Only an error from reading matters.
 	raw, err := io.ReadAll(io.LimitReader(out.Body, maxDefinition+1))
 	if err != nil {
 		return "", fmt.Errorf("reading the definition from S3: %w", err)
@@ -86,14 +86,14 @@ func object(ctx context.Context, c *call, location map[string]any) (string, erro
 	return string(raw), nil
 }
 
-// objectErrors are the codes of S3 for what is not there.
+// objectErrors lists S3's codes for a missing object.
 // https://docs.aws.amazon.com/AmazonS3/latest/API/ErrorResponses.html#ErrorCodeList
 var objectErrors = map[string]provider.Kind{
 	"NoSuchBucket": provider.KindNotFound, "NoSuchKey": provider.KindNotFound, "NoSuchVersion": provider.KindNotFound,
 }
 
-// readDefinition writes the live definition as the record does. What the record has in S3 is taken to be the same: reading that
-// object each time tells nothing of the state machine.
+// readDefinition reports the live definition in the form that the template or the state uses. A definition in S3 is assumed to match, because
+// downloading the object on every read would show nothing about the state machine.
 func readDefinition(c *call, live string, properties map[string]any) {
 	recorded := map[string]any{}
 	for _, name := range definitionProperties {

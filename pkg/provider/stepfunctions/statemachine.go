@@ -12,8 +12,8 @@ import (
 
 var configurations = []string{"EncryptionConfiguration", "LoggingConfiguration", "TracingConfiguration"}
 
-// stateMachine's id is its ARN. The service answers the creation of what is there already, with the same
-// definition, as if it had made it.
+// stateMachine uses its ARN as its physical ID. A create checks the name first, because CreateStateMachine also succeeds for an existing state
+// machine with the same definition.
 func stateMachine() direct.Kind[clients] {
 	return direct.Kind[clients]{
 		Type: "AWS::StepFunctions::StateMachine", Identity: direct.ByName, LookFirst: true,
@@ -69,7 +69,7 @@ func stateMachine() direct.Kind[clients] {
 		},
 		Read:   readStateMachine,
 		Delete: direct.CallByID(clients.DeleteStateMachine, "StateMachineArn"),
-		// It goes when its executions have ended.
+		// A state machine is deleted only after its executions have ended.
 		Gone: func(ctx context.Context, c *call) (bool, error) {
 			_, err := c.Client.DescribeStateMachine(ctx, &sfn.DescribeStateMachineInput{StateMachineArn: &c.PhysicalID})
 			return false, err
@@ -102,7 +102,7 @@ func readStateMachine(ctx context.Context, c *call) (direct.Live, error) {
 	properties["Tags"] = direct.TagModel(tags)
 	revision := aws.ToString(out.RevisionId)
 	if revision == "" {
-		// As the first one is called.
+		// This is the name of the first revision.
 		// https://docs.aws.amazon.com/step-functions/latest/apireference/API_PublishStateMachineVersion.html
 		revision = "INITIAL"
 	}

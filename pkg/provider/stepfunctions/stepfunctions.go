@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// clients are the service's own and, for definitions that are assets, that of S3.
+// clients has the Step Functions client, and an S3 client for definitions that are assets.
 type clients struct {
 	*sfn.Client
 	objects *s3.Client
@@ -18,7 +18,7 @@ type clients struct {
 
 type call = direct.Call[clients]
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
 	return direct.Service[clients]{
 		Name:   "states",
@@ -28,7 +28,7 @@ func Service() direct.Set {
 	}
 }
 
-// errorKinds are the service's own codes.
+// errorKinds classifies the service's own error codes.
 // https://docs.aws.amazon.com/step-functions/latest/apireference/API_CreateStateMachine.html#API_CreateStateMachine_Errors
 var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindNotFound:        "StateMachineDoesNotExist",
