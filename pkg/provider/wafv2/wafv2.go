@@ -21,12 +21,12 @@ type (
 	doc  = mapped.Doc
 )
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
-	return mapped.Service("wafv2", refusals, webACL(), association())
+	return mapped.Service("wafv2", errorRules, webACL(), association())
 }
 
-var refusals = []mapped.Refusal{
+var errorRules = []mapped.Refusal{
 	{Code: "WAFNonexistentItemException", Is: provider.KindNotFound},
 	{Code: "WAFDuplicateItemException", Is: provider.KindAlreadyExists},
 	{Code: "WAFAssociatedItemException", Is: provider.KindDependencyViolation},
@@ -48,7 +48,7 @@ func webACL() mapped.Kind {
 		Reading:    reading,
 		Verbatim:   "DefaultAction Rules",
 	}
-	// A change and a deletion name the version that they have seen.
+	// An update or a delete needs the lock token from a read.
 	lock := func(ctx context.Context, c *call, in doc) error {
 		out, err := r.Ask(ctx, c, r.Get, nil)
 		in["LockToken"] = out["LockToken"]
@@ -61,7 +61,8 @@ func webACL() mapped.Kind {
 				if err != nil {
 					return direct.Invalid(encoded + " is not in Base64")
 				}
-				match[encoded], match[plain] = nil, string(raw)
+				match[encoded] = nil
+				match[plain] = string(raw)
 			}
 		}
 		if mapped.Creating(c) {
@@ -83,7 +84,8 @@ func webACL() mapped.Kind {
 
 // keyOf takes apart arn:…:regional/webacl/NAME/ID.
 func keyOf(arn string) doc {
-	parts, scope := direct.Models(strings.Split(arn, "/")), "REGIONAL"
+	parts := direct.Models(strings.Split(arn, "/"))
+	scope := "REGIONAL"
 	if strings.Contains(arn, ":global/") {
 		scope = "CLOUDFRONT"
 	}
@@ -95,7 +97,7 @@ const plain, encoded = "SearchString", "SearchStringBase64"
 
 func byteMatches(v any) []doc { return statements(v, "ByteMatchStatement") }
 
-// statements are those of a kind, however deep they lie.
+// statements returns all statements of a kind, at any depth.
 func statements(v any, kind string) (found []doc) {
 	switch v := v.(type) {
 	case []any:
@@ -133,7 +135,8 @@ func reading(_ context.Context, c *call, acl doc) error {
 	return nil
 }
 
-// association is gone once the resource has another ACL: the old half of a replacement must not take the new one's protection away.
+// association counts as deleted once the resource has another web ACL. Otherwise, deleting the old association in a replacement
+// would remove the new one.
 func association() mapped.Kind {
 	r := &mapped.Resource{
 		Type: "AWS::WAFv2::WebACLAssociation", Identity: direct.ByPut, Fixed: "ResourceArn WebACLArn",
@@ -147,7 +150,7 @@ func association() mapped.Kind {
 		},
 	}
 	k := r.Kind()
-	// A new ACL is unavailable to associations for minutes: longer than the engine takes anything for new.
+	// A new web ACL can't be associated for several minutes, which is longer than the engine retries propagation errors.
 	associate := k.Create
 	k.Create = func(ctx context.Context, c *call) (string, error) {
 		id, err := associate(ctx, c)
