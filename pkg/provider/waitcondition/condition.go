@@ -14,20 +14,21 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// condition is known by the id of its handle's stack, a slash and its name there. It waits in every mode: that is all it is for.
+// condition has the physical ID "stackId/name", where the stack is that of its WaitConditionHandle. It waits in every wait mode, because
+// waiting is its purpose.
 func condition() kind {
 	return kind{
 		Type: "AWS::CloudFormation::WaitCondition", Identity: direct.ByToken, CreateOnly: []string{"Count", "Handle", "Timeout"}, Deadline: 13 * time.Hour,
 		Create: createCondition,
 		Read: func(ctx context.Context, c *call) (direct.Live, error) {
-			s, err := holder(ctx, c)
+			s, err := conditionStack(ctx, c)
 			if err != nil {
 				return direct.Live{}, err
 			}
 			return direct.Live{Properties: object{}, Attributes: object{"Id": c.PhysicalID, "Data": *output(s, path.Base(c.PhysicalID))}}, nil
 		},
 		Delete: func(ctx context.Context, c *call) error {
-			s, err := holder(ctx, c)
+			s, err := conditionStack(ctx, c)
 			if err != nil || busy(s) {
 				return cmp.Or(err, direct.ErrWait)
 			}
@@ -39,8 +40,8 @@ func condition() kind {
 	}
 }
 
-// holder is the stack that has the condition.
-func holder(ctx context.Context, c *call) (*types.Stack, error) {
+// conditionStack returns the stack that has the condition.
+func conditionStack(ctx context.Context, c *call) (*types.Stack, error) {
 	s, err := stackOf(ctx, c, c.PhysicalID)
 	if err == nil && output(s, path.Base(c.PhysicalID)) == nil {
 		err = direct.NotFound("wait condition", c.PhysicalID)
@@ -83,20 +84,22 @@ func createCondition(ctx context.Context, c *call) (string, error) {
 	})
 }
 
-// amend begins an update of a handle's stack, which is then to be waited for.
+// amend starts an update of a WaitConditionHandle's stack, and returns direct.ErrWait.
 func amend(ctx context.Context, c *call, s *types.Stack, change func(resources, outputs object)) error {
 	out, err := c.Client.GetTemplate(ctx, &cloudformation.GetTemplateInput{StackName: s.StackId})
 	if err != nil {
 		return err
 	}
 	template := direct.Filled(direct.ParseDocument(out.TemplateBody), nil)
-	resources, outputs := direct.Filled(template["Resources"], nil), direct.Filled(template["Outputs"], nil)
+	resources := direct.Filled(template["Resources"], nil)
+	outputs := direct.Filled(template["Outputs"], nil)
 	change(resources, outputs)
-	template["Resources"], template["Outputs"] = resources, outputs
+	template["Resources"] = resources
+	template["Outputs"] = outputs
 	switch _, err = c.Client.UpdateStack(ctx, &cloudformation.UpdateStackInput{StackName: s.StackId, TemplateBody: new(direct.Text(template))}); {
-	case err == nil, strings.Contains(err.Error(), "No updates are to be performed"): // an earlier call has arrived
+	case err == nil, strings.Contains(err.Error(), "No updates are to be performed"): // An earlier call made the update.
 		c.Note("sent", "yes")
-	case !strings.Contains(err.Error(), "_IN_PROGRESS state"): // with another condition of the handle
+	case !strings.Contains(err.Error(), "_IN_PROGRESS state"): // The stack may be busy with another condition.
 		return err
 	}
 	return direct.ErrWait

@@ -1,6 +1,6 @@
-// Package waitcondition provisions wait conditions and their handles. Only CloudFormation offers a URL that anyone can signal for
-// twelve hours and that counts every signal. So each handle is a small CloudFormation stack, slipway-wait-…, and its wait conditions
-// are resources of that stack.
+// Package waitcondition provisions AWS::CloudFormation::WaitCondition and WaitConditionHandle. Only CloudFormation offers a URL that anyone
+// can signal for twelve hours and that counts every signal. So each WaitConditionHandle is a small CloudFormation stack, slipway-wait-…, and
+// its wait conditions are resources of that stack.
 package waitcondition
 
 import (
@@ -25,21 +25,21 @@ type (
 	object = map[string]any
 )
 
-// Service returns the types.
+// Service returns the service's resource types.
 func Service() direct.Set {
-	return direct.NewService("cloudformation", cloudformation.NewFromConfig, nil, handle(), condition())
+	return direct.NewService("cloudformation", cloudformation.NewFromConfig, nil, waitConditionHandle(), condition())
 }
 
 const (
 	stackPrefix = "slipway-wait-"
-	// handleID names the handle in its stack, and the output with its address.
+	// handleID is the logical ID of the WaitConditionHandle in its stack, and the name of the output with its URL.
 	handleID = "Handle"
 )
 
 var stackName = lazy.Regexp(stackPrefix + `[0-9a-f]{32}`)
 
-// handle has its address for an id.
-func handle() kind {
+// waitConditionHandle uses its presigned URL as its physical ID.
+func waitConditionHandle() kind {
 	own := func(ctx context.Context, c *call) (*types.Stack, error) { return stackOf(ctx, c, c.PhysicalID) }
 	return kind{
 		Type: "AWS::CloudFormation::WaitConditionHandle", Identity: direct.ByToken, Create: createHandle,
@@ -76,7 +76,7 @@ func createHandle(ctx context.Context, c *call) (string, error) {
 	}
 }
 
-// stackOf finds the stack that a name, an id or the address of a handle belongs to. No error repeats the address.
+// stackOf finds a stack by its name, its ID or the URL of its WaitConditionHandle. Its errors never quote the URL.
 func stackOf(ctx context.Context, c *call, text string) (*types.Stack, error) {
 	var in cloudformation.DescribeStacksInput
 	if name := stackName().FindString(text); name != "" {
