@@ -123,18 +123,18 @@ func (m *machine[C]) run(ctx context.Context, req provider.Request, pos position
 		}
 		throttled := false
 		if err == nil {
-			pos.Failures = 0
+			pos.Stumbles = 0
 		} else {
 			failure := m.errors.wrap(err)
 			throttled = failure.Kind == provider.KindThrottled
 			if wait, err = m.afterFailure(ctx, c, &pos, failure); err != nil {
 				return provider.Progress{}, m.withPhysicalID(pos, withoutEffect(c, err))
 			}
-			pos.Failures++
+			pos.Stumbles++
 		}
 		if pos.Phase != phase || pos.Facet != facet {
 			pos.Tries = 0
-			pos.Failures = 0
+			pos.Stumbles = 0
 		}
 		switch {
 		case pos.Phase == phaseDone:
@@ -320,7 +320,7 @@ func (m *machine[C]) afterFailure(ctx context.Context, c *Call[C], pos *position
 	if ctx.Err() != nil {
 		return 0, &provider.Error{Kind: provider.KindUnavailable, Code: "Interrupted", Message: "the call was cut off", Err: errors.Join(ctx.Err(), failure)}
 	}
-	wait := max(pause(pos.Failures), failure.RetryAfter)
+	wait := max(pause(pos.Stumbles), failure.RetryAfter)
 	switch pos.Phase {
 	case phaseCreate:
 		switch {
@@ -356,11 +356,11 @@ func (m *machine[C]) afterFailure(ctx context.Context, c *Call[C], pos *position
 	default:
 		// A new resource may not be visible yet, because of eventual consistency.
 		denied := m.kind.DeniedAtFirst && failure.Kind == provider.KindAccessDenied && provider.MayPass(failure)
-		if (failure.Kind == provider.KindNotFound || denied) && pos.Operation == opCreate && pos.Failures < maxTries {
+		if (failure.Kind == provider.KindNotFound || denied) && pos.Operation == opCreate && pos.Stumbles < maxTries {
 			return wait, nil
 		}
 	}
-	if transient(failure.Kind) && pos.Failures < maxTries {
+	if transient(failure.Kind) && pos.Stumbles < maxTries {
 		return wait, nil
 	}
 	return 0, failure

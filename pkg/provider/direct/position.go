@@ -44,8 +44,8 @@ type position struct {
 	ID string `json:"id,omitempty"`
 	// Tries counts the waits in this phase.
 	Tries int `json:"tries,omitempty"`
-	// Failures counts the consecutive failed calls in this phase. Waits for the resource are not counted.
-	Failures int `json:"stumbles,omitempty"`
+	// Stumbles counts the consecutive failed calls in this phase. Waits for the resource are not counted.
+	Stumbles int `json:"stumbles,omitempty"`
 	// UnknownCreates counts the create calls with an unknown outcome. UnknownSince is the time of the last one.
 	UnknownCreates int       `json:"doubts,omitempty"`
 	UnknownSince   time.Time `json:"doubtSince,omitzero"`
