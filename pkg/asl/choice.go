@@ -71,7 +71,7 @@ func (c comparison) holds(data any, context func() any) (bool, error) {
 	return c.match(v), nil
 }
 
-// missingVariable says that the variable of a comparison is not there, in Step Functions' words.
+// missingVariable reports that the variable of a comparison does not exist. The message is that of Step Functions.
 type missingVariable struct{ path string }
 
 func (e *missingVariable) Error() string {

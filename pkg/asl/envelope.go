@@ -8,12 +8,15 @@ import (
 	"strconv"
 )
 
-// enveloped adds to the answer of a service what Step Functions adds: the headers of the HTTP response and the id of the
-// request. They count towards the size of a task's result. length is that of the response's body.
-func (v *visit) enveloped(answer map[string]any, length int, headers map[string]string) map[string]any {
+// enveloped adds the HTTP headers and the request ID to a service's response, as Step Functions does. They count towards the size of a
+// task's result. length is the length of the response body.
+func (v *visit) enveloped(response map[string]any, length int, headers map[string]string) map[string]any {
 	id := v.requestID()
 	one, all := map[string]any{}, map[string]any{}
-	set := func(name, value string) { one[name], all[name] = value, []any{value} }
+	set := func(name, value string) {
+		one[name] = value
+		all[name] = []any{value}
+	}
 	for name, value := range headers {
 		set(name, value)
 	}
@@ -21,19 +24,19 @@ func (v *visit) enveloped(answer map[string]any, length int, headers map[string]
 	set("Content-Length", strconv.Itoa(length))
 	set("Date", v.run.e.Clock.Now().UTC().Format(http.TimeFormat))
 	set("x-amzn-RequestId", id)
-	answer["SdkHttpMetadata"] = map[string]any{"AllHttpHeaders": all, "HttpHeaders": one, "HttpStatusCode": json.Number("200")}
-	answer["SdkResponseMetadata"] = map[string]any{"RequestId": id}
-	return answer
+	response["SdkHttpMetadata"] = map[string]any{"AllHttpHeaders": all, "HttpHeaders": one, "HttpStatusCode": json.Number("200")}
+	response["SdkResponseMetadata"] = map[string]any{"RequestId": id}
+	return response
 }
 
-// requestID is the id of the visit's current call of a service. It follows from the execution and the call's place in its
-// history: a replay gives the same one.
+// requestID returns the ID of the visit's current service call. It is derived from the execution and the call's position in the history, so
+// a replay gets the same ID.
 func (v *visit) requestID() string {
 	h := fmt.Sprintf("%x", v.digest())
 	return h[:8] + "-" + h[8:12] + "-4" + h[13:16] + "-a" + h[17:20] + "-" + h[20:32]
 }
 
-// traceID is the value of the header X-Amzn-Trace-Id of that call.
+// traceID returns the X-Amzn-Trace-Id header of the current service call.
 func (v *visit) traceID() string {
 	h := fmt.Sprintf("%x", v.digest())
 	return fmt.Sprintf("root=1-%08x-%s;parent=%s;sampled=0", v.since.Unix(), h[32:56], h[48:])

@@ -21,21 +21,21 @@ const (
 	errConflict   = "States.ReferencePathConflict"
 )
 
-// How long the name and the cause of an error may be in a history and in the answer of DescribeExecution
-// (https://docs.aws.amazon.com/step-functions/latest/apireference/API_ExecutionFailedEventDetails.html). What is longer is
-// cut, with "..." at its end.
+// The maximum lengths of an error's name and cause in a history and in a DescribeExecution response
+// (https://docs.aws.amazon.com/step-functions/latest/apireference/API_ExecutionFailedEventDetails.html). Longer values are truncated and
+// end with "...".
 const (
 	maxErrorName  = 256
 	maxErrorCause = 32768
 )
 
-// cut shortens a text to so many bytes and leaves no part of a character.
-func cut(s string, most int) string {
+// cut truncates s to limit bytes without splitting a character.
+func cut(s string, limit int) string {
 	const end = "..."
-	if len(s) <= most {
+	if len(s) <= limit {
 		return s
 	}
-	n := most - len(end)
+	n := limit - len(end)
 	for n > 0 && !utf8.RuneStart(s[n]) {
 		n--
 	}
@@ -45,7 +45,7 @@ func cut(s string, most int) string {
 // failure is an error of a state or an execution: what Retry and Catch match.
 type failure struct {
 	name, cause string
-	// at is the event that tells of the failure; 0 for States.Runtime, which is told by ExecutionFailed alone.
+	// at is the ID of the event that reports the failure. It is 0 for States.Runtime, which only ExecutionFailed reports.
 	at int64
 }
 
@@ -131,7 +131,7 @@ func typeName(v any) string {
 	return t.Name()
 }
 
-// APIError is a refusal of StartExecution or of another call, with Step Functions' code for it
+// APIError is an error from StartExecution or another API call, with Step Functions' code for it
 // (https://docs.aws.amazon.com/step-functions/latest/apireference/API_StartExecution.html#API_StartExecution_Errors).
 type APIError struct {
 	// Code is one of the Code constants.

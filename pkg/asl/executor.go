@@ -14,20 +14,19 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
-// Functions invokes what lambda:invoke tasks name.
+// Functions invokes the Lambda functions of lambda:invoke tasks.
 type Functions interface {
-	// Invoke runs a function and returns its response, JSON. A failure of the function is a *FunctionError,
-	// or ErrFunctionNotFound; the type of any other error becomes its error name, as in the Lambda runtime
-	// for Go, and a panic is a failure too.
+	// Invoke runs a function and returns its JSON response. It reports a failure of the function as a *FunctionError or
+	// ErrFunctionNotFound. For any other error, the error's type becomes the error name, as in the Lambda runtime for Go. A panic is also a
+	// failure.
 	//
-	// The deadline of ctx is that of the task, on the executor's clock. ctx ends there, and when the executor
-	// is closed, but not when the execution is stopped: StopExecution leaves a running Lambda alone, and so
-	// the function goes on and its response is dropped.
+	// ctx has the task's deadline, on the executor's clock. It is also cancelled when the executor is closed, but not when the execution is
+	// stopped. As with StopExecution, a running function continues and its response is discarded.
 	Invoke(ctx context.Context, function string, payload []byte) ([]byte, error)
 }
 
-// Executor runs executions of state machines. Set its members before the first call and do not change or copy
-// it after. It is safe for concurrent use.
+// Executor runs executions of state machines. Set its fields before the first call and do not change or copy it afterwards. It is safe for
+// concurrent use.
 type Executor struct {
 	// Machines are the state machines by ARN. Required.
 	Machines map[string]*Machine
@@ -37,15 +36,15 @@ type Executor struct {
 	Store Store
 	// Clock stamps events and times Wait states and retries. Required.
 	Clock clock.Clock
-	// Timeouts times TimeoutSeconds. Nil is Clock; but where that waits shorter than asked, as clock.Scaled does,
-	// it is clock.Real, because functions take real time.
+	// Timeouts is the clock for TimeoutSeconds, and defaults to Clock. If Clock is accelerated, as clock.Scaled is, it defaults to
+	// clock.Real, because functions take real time.
 	Timeouts clock.Clock
-	// Rand is the source of jitter and of generated execution names. Nil is a random one.
+	// Rand is the source of jitter and of generated execution names. If it is nil, a randomly seeded source is used.
 	Rand rand.Source
 	// Holder is recorded as Execution.Holder.
 	Holder string
-	// Ended, where set, is told of every execution that this executor has seen end, once it is recorded and before
-	// Wait returns: what Step Functions tells EventBridge. It must not block for long; it may call Start.
+	// Ended, if set, is called for every execution that this executor sees end, like the event that Step Functions sends to EventBridge.
+	// The call comes after the outcome is stored and before Wait returns. It may call Start, and must not block for long.
 	Ended func(Execution)
 	// Entering, where set, is called before an execution enters a state. The kind is the state's Type, such as "Task". The execution
 	// waits until the call returns, so that a benchmark can add the latency of Step Functions.
@@ -57,7 +56,7 @@ type Executor struct {
 	timers  clock.Clock
 	random  *rand.Rand
 	work    sync.WaitGroup // executions and invocations
-	tokens  sync.Map       // of the tasks that wait: where their results go
+	tokens  sync.Map       // the result channels of waiting tasks, by task token
 
 	starting sync.Mutex // held while an execution is created and entered into runs
 	mu       sync.Mutex
@@ -88,12 +87,12 @@ func (e *Executor) setup() {
 	})
 }
 
-// Start starts an execution, as StartExecution does, and returns as soon as it is durable; the execution goes
-// on in this process, whatever becomes of ctx. An empty name is replaced by a generated one; an empty input is {}.
+// Start starts an execution, as StartExecution does, and returns as soon as it is stored. The execution continues in this process even if
+// ctx is cancelled. An empty name is replaced by a generated one, and an empty input by {}.
 //
-// Where the machine already has a running execution of that name with an equal input, that one is returned, no
-// matter who holds it. Where it has ended, or has another input, the error is an *APIError with
-// CodeExecutionAlreadyExists. Other refusals are *APIError too.
+// If the machine already has a running execution with that name and an equal input, Start returns it, whichever process runs it. If that
+// execution has ended or has a different input, the error is an *APIError with CodeExecutionAlreadyExists. Other invalid requests also
+// return an *APIError.
 func (e *Executor) Start(ctx context.Context, machineARN, name string, input []byte) (Execution, error) {
 	e.setup()
 	a, err := parseMachineARN(machineARN)
@@ -121,7 +120,7 @@ func (e *Executor) Start(ctx context.Context, machineARN, name string, input []b
 	}
 	first := Event{ID: 1, Timestamp: started, Type: ExecutionStarted, ExecutionStarted: &ExecutionStartedDetails{Input: in.text}}
 
-	// One start at a time: who is told of an existing execution must find its run.
+	// Starts are serialized, so that a caller that gets an existing execution also finds it in e.runs.
 	e.starting.Lock()
 	defer e.starting.Unlock()
 	if !e.begin() {
@@ -176,7 +175,7 @@ func executionInput(input []byte) (doc, error) {
 	return in, nil
 }
 
-// alreadyExists is nil where a repeated start is the same start.
+// alreadyExists returns ExecutionAlreadyExists, unless the existing execution is running and has the same input.
 func alreadyExists(existing Execution, in doc) error {
 	if existing.Status == StatusRunning {
 		if v, err := decode(existing.Input); err == nil {
@@ -198,7 +197,7 @@ func (e *Executor) uuid() string {
 	return fmt.Sprintf("%08x-%04x-%04x-%04x-%012x", high>>32, high>>16&0xffff, high&0xffff, low>>48, low&0xffffffffffff)
 }
 
-// jitter is a random share of d.
+// jitter returns a random fraction of d.
 func (e *Executor) jitter(d time.Duration) time.Duration {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -208,8 +207,8 @@ func (e *Executor) jitter(d time.Duration) time.Duration {
 // pollInterval is how often Wait looks at an execution that another process runs.
 const pollInterval = time.Second
 
-// Wait returns the record of an execution once it has ended. It returns the error of ctx when that ends first,
-// and ErrClosed when the executor is closed; the execution is then still running as far as its record goes.
+// Wait returns an execution once it has ended. It returns the error of ctx if ctx ends first, and ErrClosed if the executor is closed. The
+// store then still shows the execution as running.
 func (e *Executor) Wait(ctx context.Context, arn string) (Execution, error) {
 	e.setup()
 	if r := e.local(arn); r != nil {
@@ -220,7 +219,7 @@ func (e *Executor) Wait(ctx context.Context, arn string) (Execution, error) {
 			return Execution{}, ctx.Err()
 		}
 	}
-	// Bound to the executor as well: a poll must not outlive it.
+	// Closing the executor must also stop the polling.
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(e.base, cancel)()
@@ -244,14 +243,14 @@ func (e *Executor) local(arn string) *run {
 	return e.runs[arn]
 }
 
-// Wake ends the Wait state that an execution is in, or else its next one: what it waits for has happened. Step Functions has
-// nothing like it, and an execution that another process runs goes on waiting.
+// Wake ends an execution's current Wait state early, or its next one if it is not waiting. Step Functions has no equivalent. Wake has no
+// effect on an execution that another process runs.
 func (e *Executor) Wake(arn string) {
 	e.setup()
 	if r := e.local(arn); r != nil {
 		select {
 		case r.woken <- struct{}{}:
-		default: // it is to be woken already
+		default: // a wake-up is already pending
 		}
 	}
 }
@@ -282,9 +281,9 @@ func (e *Executor) History(ctx context.Context, arn string, after int64) ([]Even
 	return e.Store.History(ctx, arn, after)
 }
 
-// Stop ends an execution as StatusAborted and returns once that is recorded, whoever holds the execution. Functions
-// that it runs are left to finish and their responses are dropped. An execution that has ended is left as it is. A name of
-// more than 256 characters, or a cause of more than 32768, is an *APIError with CodeValidation.
+// Stop ends an execution as StatusAborted and returns once that is recorded, whichever process runs the execution. Functions that it runs
+// are left to finish and their responses are dropped. An execution that has ended is left as it is. A name of more than 256 characters, or
+// a cause of more than 32768, is an *APIError with CodeValidation.
 func (e *Executor) Stop(ctx context.Context, arn, errorName, cause string) (Execution, error) {
 	e.setup()
 	if err := checkStop(errorName, cause); err != nil {
@@ -300,7 +299,7 @@ func (e *Executor) Stop(ctx context.Context, arn, errorName, cause string) (Exec
 		if r.err == nil {
 			return r.final, nil
 		}
-		// It has ended here, but its end could not be recorded: this is another try.
+		// The execution has ended in this process, but storing its outcome failed. Try again.
 	}
 	now := e.Clock.Now()
 	o := Outcome{Status: StatusAborted, Error: errorName, Cause: cause, StoppedAt: now}
@@ -315,7 +314,7 @@ func (e *Executor) Stop(ctx context.Context, arn, errorName, cause string) (Exec
 	return x, nil
 }
 
-// checkStop refuses what StopExecution refuses as error and cause
+// checkStop validates the error name and the cause as StopExecution does
 // (https://docs.aws.amazon.com/step-functions/latest/apireference/API_StopExecution.html).
 func checkStop(errorName, cause string) error {
 	for _, given := range []struct {
@@ -329,8 +328,8 @@ func checkStop(errorName, cause string) error {
 	return nil
 }
 
-// StopDead stops the running executions whose holder is gone, as Stop does, and returns them: work that their
-// caller has to settle. alive says whether a holder still lives; this executor's own holder is not asked about.
+// StopDead stops the running executions whose process has died, as Stop does, and returns them for the caller to recover. alive reports
+// whether the process in Execution.Holder is still running. It is not called for this executor's own process.
 //
 // Deprecated: List the running executions in the executor's Store, and call [Executor.Stop] for each whose holder is gone.
 func (e *Executor) StopDead(ctx context.Context, alive func(holder string) bool, errorName, cause string) ([]Execution, error) {
@@ -360,9 +359,8 @@ func (e *Executor) report(x Execution) {
 	}
 }
 
-// Close ends this executor's part in its executions and waits until nothing of it runs any more. Executions
-// that have not ended stay StatusRunning in the store, under this holder, as after a crash; functions that
-// run have their contexts cancelled. Calls that wait return ErrClosed.
+// Close stops the executor and waits for all its goroutines. Unfinished executions keep StatusRunning and their Holder in the store, as
+// after a crash. The contexts of running functions are cancelled, and blocked calls return ErrClosed.
 func (e *Executor) Close() error {
 	e.setup()
 	e.mu.Lock()

@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
-// code is that of an APIError, "" for any other error.
+// code returns the code of an APIError, or "" for any other error.
 func code(err error) string {
 	var e *asl.APIError
 	if !errors.As(err, &e) {
@@ -27,7 +27,7 @@ func code(err error) string {
 // gate is a function that waits until it is opened.
 type gate struct {
 	entered, open chan struct{}
-	ended         atomic.Bool // whether its context had ended when it left
+	ended         atomic.Bool // whether its context was cancelled when it returned
 }
 
 func newGate() *gate { return &gate{entered: make(chan struct{}, 100), open: make(chan struct{})} }
@@ -62,7 +62,7 @@ func TestStartIsIdempotentByName(t *testing.T) {
 	}
 }
 
-func TestOfManyStartsOneRuns(t *testing.T) {
+func TestConcurrentStartsCreateOneExecution(t *testing.T) {
 	var calls atomic.Int32
 	g := newGate()
 	e := newExecutor(t, functions{"f": func(ctx context.Context, p []byte) ([]byte, error) { calls.Add(1); return g.invoke(ctx, p) }},
@@ -78,7 +78,7 @@ func TestOfManyStartsOneRuns(t *testing.T) {
 			<-g.entered
 			g.entered <- struct{}{}
 			if x, err = e.Describe(context.Background(), x.ARN); err != nil || x.Status != asl.StatusRunning {
-				t.Errorf("%s, %v", summary(x), err)
+				t.Errorf("got %s, %v; want RUNNING", summary(x), err)
 			}
 		})
 	}
@@ -89,14 +89,14 @@ func TestOfManyStartsOneRuns(t *testing.T) {
 	}
 }
 
-func TestStartRefusesWhatItDoesNotKnow(t *testing.T) {
+func TestStartRejectsInvalidRequests(t *testing.T) {
 	e := newExecutor(t, nil, nil)
 	for machine, want := range map[string]string{
 		machineARN: asl.CodeStateMachineDoesNotExist, "machine": asl.CodeInvalidArn,
 		"arn:aws:states:eu-west-1:111122223333:execution:machine:x": asl.CodeInvalidArn,
 	} {
 		if _, err := e.Start(t.Context(), machine, "x", nil); code(err) != want {
-			t.Errorf("%s: %v", machine, err)
+			t.Errorf("%s: got %v, want the code %s", machine, err, want)
 		}
 	}
 	if _, err := e.Wait(t.Context(), machineARN); !errors.Is(err, asl.ErrNotFound) {
@@ -121,7 +121,7 @@ func TestAnExecutionOutlivesTheContextThatStartedIt(t *testing.T) {
 	}
 	close(g.open)
 	if x, err = e.Wait(t.Context(), x.ARN); err != nil || summary(x) != "SUCCEEDED {}" || g.ended.Load() {
-		t.Errorf("%s, %v", summary(x), err)
+		t.Errorf("got %s, %v; want SUCCEEDED {} without a cancelled function", summary(x), err)
 	}
 }
 
@@ -129,9 +129,10 @@ func TestStopLeavesTheFunctionAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGate()
 		e := newExecutor(t, functions{"f": g.invoke}, map[string]*asl.Machine{machineARN: mustLoad(t, invoking(`"TimeoutSeconds":890`, `"Catch":[{"ErrorEquals":["States.ALL"],"Next":"Caught"}]`))})
-		var told []asl.Execution
+		var reported []asl.Execution
 		e.Ended = func(x asl.Execution) {
-			if told = append(told, x); e.Carries(x.ARN) {
+			reported = append(reported, x)
+			if e.Carries(x.ARN) {
 				t.Error("the execution counts as running while its end is reported")
 			}
 		}
@@ -145,8 +146,8 @@ func TestStopLeavesTheFunctionAlone(t *testing.T) {
 		if err != nil || summary(again) != summary(x) {
 			t.Errorf("second Stop: %s, %v", summary(again), err)
 		}
-		if len(told) != 1 || summary(told[0]) != summary(x) {
-			t.Errorf("told of %v", told)
+		if len(reported) != 1 || summary(reported[0]) != summary(x) {
+			t.Errorf("told of %v", reported)
 		}
 		before := historyOf(t, e, x.ARN)
 		close(g.open)
@@ -176,7 +177,7 @@ func TestStopCutsAWaitAndARetryShort(t *testing.T) {
 			x := begin(t, e, machineARN, "x", items(1))
 			synctest.Wait()
 			if x, err := e.Stop(t.Context(), x.ARN, "", ""); err != nil || x.Status != asl.StatusAborted {
-				t.Errorf("%s: %s, %v", name, summary(x), err)
+				t.Errorf("%s: got %s, %v; want ABORTED", name, summary(x), err)
 			}
 			events := historyOf(t, e, x.ARN)
 			if last := events[len(events)-1]; last.Type != asl.ExecutionAborted {
@@ -186,7 +187,7 @@ func TestStopCutsAWaitAndARetryShort(t *testing.T) {
 	})
 }
 
-func TestWhoIsWokenWaitsNoLonger(t *testing.T) {
+func TestWakeEndsAWaitState(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		twice := `{"StartAt":"A","States":{"A":{"Type":"Wait","Seconds":3600,"Next":"B"},"B":{"Type":"Wait","Seconds":60,"End":true}}}`
 		e := newExecutor(t, nil, map[string]*asl.Machine{machineARN: mustLoad(t, twice)})
@@ -197,7 +198,7 @@ func TestWhoIsWokenWaitsNoLonger(t *testing.T) {
 		e.Wake(x.ARN)
 		e.Wake("arn:aws:states:us-east-1:000000000000:execution:machine:unknown")
 		if x, err := e.Wait(t.Context(), x.ARN); err != nil || x.Status != asl.StatusSucceeded {
-			t.Errorf("%s, %v", summary(x), err)
+			t.Errorf("got %s, %v; want SUCCEEDED", summary(x), err)
 		}
 		if took := time.Since(began); took != time.Minute {
 			t.Errorf("an hour's wait that was cut short and a minute took %v", took)
@@ -240,7 +241,7 @@ func TestAClosedExecutorLeavesItsExecutionsRunning(t *testing.T) {
 	}
 	record, err := e.Describe(t.Context(), x.ARN)
 	if err != nil || record.Status != asl.StatusRunning || record.Holder != "test" {
-		t.Errorf("%+v, %v", record, err)
+		t.Errorf("got %+v, %v; want RUNNING with the holder test", record, err)
 	}
 	if events := historyOf(t, e, x.ARN); events[len(events)-1].Type != asl.TaskStarted {
 		t.Errorf("history: %s", render(t, events))
@@ -251,13 +252,14 @@ func TestAClosedExecutorLeavesItsExecutionsRunning(t *testing.T) {
 func twoProcesses(t *testing.T, f asl.Functions, definition string) (first, second *asl.Executor) {
 	first = newExecutor(t, f, map[string]*asl.Machine{machineARN: mustLoad(t, definition)})
 	second = newExecutor(t, f, first.Machines)
-	second.Store, second.Holder = first.Store, "second"
+	second.Store = first.Store
+	second.Holder = "second"
 	return first, second
 }
 
 func TestAnotherProcessCanStopAndWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		// The first turn of the function is stopped by the other process; what it does next must not be recorded.
+		// The other process stops the execution during the first invocation. Nothing after that may be recorded.
 		g := newGate()
 		first, second := twoProcesses(t, functions{"f": g.invoke}, `{"StartAt":"S","States":{"S":{"Type":"Task","Resource":"arn:aws:states:::lambda:invoke","Parameters":{"FunctionName":"f","Payload":{}},"Next":"S2"},"S2":{"Type":"Task","Resource":"arn:aws:states:::lambda:invoke","Parameters":{"FunctionName":"f","Payload":{}},"End":true}}}`)
 		x := begin(t, first, machineARN, "x", "")
@@ -297,8 +299,8 @@ func TestDeadExecutionsAreStopped(t *testing.T) {
 			}
 		}
 	}
-	var told []string
-	second.Ended = func(x asl.Execution) { told = append(told, x.Name) }
+	var reported []string
+	second.Ended = func(x asl.Execution) { reported = append(reported, x.Name) }
 	asked := map[string]int{}
 	alive := true
 	for _, want := range []string{"", "a b", ""} {
@@ -307,7 +309,7 @@ func TestDeadExecutionsAreStopped(t *testing.T) {
 		for _, x := range dead {
 			names = append(names, x.Name)
 			if summary(x) != "ABORTED Slipway.Dead its process is gone" {
-				t.Errorf("%s: %s", x.Name, summary(x))
+				t.Errorf("%s: got %s, want ABORTED with Slipway.Dead", x.Name, summary(x))
 			}
 		}
 		if err != nil || strings.Join(names, " ") != want {
@@ -315,8 +317,8 @@ func TestDeadExecutionsAreStopped(t *testing.T) {
 		}
 		alive = false
 	}
-	if len(asked) != 1 || asked["test"] != 4 || strings.Join(told, " ") != "a b" {
-		t.Errorf("asked %v, told %v", asked, told)
+	if len(asked) != 1 || asked["test"] != 4 || strings.Join(reported, " ") != "a b" {
+		t.Errorf("asked %v, told %v", asked, reported)
 	}
 }
 
@@ -398,7 +400,7 @@ func TestAScaledClockDoesNotShortenTimeouts(t *testing.T) {
 		Machines: map[string]*asl.Machine{machineARN: mustLoad(t, `{"StartAt":"W","States":{"W":{"Type":"Wait","Seconds":3600,"Next":"S"},"S":{"Type":"Task","Resource":"arn:aws:states:::lambda:invoke","Parameters":{"FunctionName":"f","Payload":{}},"TimeoutSeconds":890,"OutputPath":"$.Payload","End":true}}}`)},
 		Store:    asl.NewMemoryStore(), Clock: clock.Scaled{},
 		Functions: functions{"f": func(ctx context.Context, _ []byte) ([]byte, error) {
-			// As long as a timeout on the scaled clock would have taken.
+			// Sleep for as long as the timeout would last on the scaled clock.
 			if err := (clock.Scaled{}).Sleep(ctx, 890*time.Second); err != nil {
 				return nil, err
 			}
@@ -406,7 +408,7 @@ func TestAScaledClockDoesNotShortenTimeouts(t *testing.T) {
 		}},
 	}
 	if x := outcome(t, e, machineARN, "", ""); summary(x) != "SUCCEEDED 1" || len(x.Name) != 36 {
-		t.Errorf("%s: %s", x.Name, summary(x))
+		t.Errorf("%s: got %s, want SUCCEEDED 1 and a UUID as the name", x.Name, summary(x))
 	}
 	if err := e.Close(); err != nil {
 		t.Error(err)

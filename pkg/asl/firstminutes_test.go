@@ -15,13 +15,13 @@ import (
 	"github.com/slipway-cdk/slipway/statemachine"
 )
 
-// In the first minutes of a role its tasks can fail although it is right.
+// A new role is eventually consistent, so its tasks can fail with this error for the first few minutes.
 const notYet = "The principal states.amazonaws.com is not authorized to assume the provided role."
 
-// planner answers by action, and fails with name while its clock is before until.
+// planner is a fake that responds according to the action. It fails with the error name until its clock reaches until.
 type planner struct {
 	clock  func() time.Time
-	action string // that fails; "" is every one
+	action string // the action that fails, or "" for all
 	name   string
 	fail   func() error // in place of name
 	until  time.Duration
@@ -53,14 +53,14 @@ func (p *planner) Invoke(_ context.Context, _ string, payload []byte) ([]byte, e
 	return []byte(answer), nil
 }
 
-// counts is how often each action was asked for. A run that has died is settled while the test goes on.
+// counts returns the number of calls of each action. It takes the lock, because a recovery may still be running.
 func (p *planner) counts() map[string]int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return maps.Clone(p.calls)
 }
 
-// refusingStore refuses to start executions of some name, with a code, so many times.
+// refusingStore fails a given number of attempts to start matching executions, with an error code.
 type refusingStore struct {
 	asl.Store
 	execution, code string
@@ -93,7 +93,8 @@ func runShipped(t *testing.T, p *planner, s *refusingStore, input string) asl.Ex
 		machines[arn] = m
 	}
 	e := newExecutor(t, p, machines)
-	p.clock, p.calls = e.Clock.Now, map[string]int{}
+	p.clock = e.Clock.Now
+	p.calls = map[string]int{}
 	if s != nil {
 		s.Store = e.Store
 		e.Store = s
@@ -103,7 +104,7 @@ func runShipped(t *testing.T, p *planner, s *refusingStore, input string) asl.Ex
 
 const finished = `SUCCEEDED {"result":"SUCCEEDED"}`
 
-func TestARunOutlastsTheFirstMinutesOfItsRole(t *testing.T) {
+func TestARunRetriesWhileItsNewRolePropagates(t *testing.T) {
 	for _, test := range []struct {
 		name, input, action string
 		until               time.Duration
@@ -124,7 +125,7 @@ func TestARunOutlastsTheFirstMinutesOfItsRole(t *testing.T) {
 	}
 }
 
-func TestWhatAnotherCallCannotHelpEndsTheRunAtOnce(t *testing.T) {
+func TestAPermanentErrorEndsTheRunImmediately(t *testing.T) {
 	var none []int
 	for what, fail := range map[string]func() error{
 		"a request that is refused": func() error { return &asl.FunctionError{Type: "Slipway.BadRequest"} },
@@ -157,7 +158,7 @@ func TestAnExecutionThatCannotBeStartedYetIsStartedAgain(t *testing.T) {
 	}
 }
 
-func TestAStartThatIsRefusedForGoodIsToldAtOnce(t *testing.T) {
+func TestAPermanentStartErrorIsReportedImmediately(t *testing.T) {
 	p := &planner{answers: map[string][]string{
 		"open": {wave(1, `{"kind":"stack","op":"o-1","execution":"x-2","childRun":"r-2"}`)}, "next": {done}, "close": {`{"result":"FAILED"}`},
 	}}

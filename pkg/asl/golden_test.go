@@ -20,12 +20,12 @@ const (
 	settleARN = "arn:aws:states:eu-west-1:111122223333:stateMachine:settle"
 )
 
-// script answers the calls of one function in turn. An answer "!TYPE message" is a failure. A call that is not
-// in the script fails the test.
+// script returns scripted responses to function calls, in order. The response "!TYPE message" is a failure. An unscripted call fails the
+// test.
 type script struct {
-	mu     sync.Mutex
-	calls  []string
-	answer map[string][]string // by function, and operation or action
+	mu       sync.Mutex
+	calls    []string
+	response map[string][]string // by function, and operation or action
 }
 
 func (s *script) Invoke(_ context.Context, function string, payload []byte) ([]byte, error) {
@@ -37,16 +37,16 @@ func (s *script) Invoke(_ context.Context, function string, payload []byte) ([]b
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.calls = append(s.calls, function+" "+string(payload))
-	if len(s.answer[key]) == 0 {
+	if len(s.response[key]) == 0 {
 		return nil, &asl.FunctionError{Type: "NotInTheScript", Message: key}
 	}
-	answer := s.answer[key][0]
-	s.answer[key] = s.answer[key][1:]
-	if failure, ok := strings.CutPrefix(answer, "!"); ok {
+	response := s.response[key][0]
+	s.response[key] = s.response[key][1:]
+	if failure, ok := strings.CutPrefix(response, "!"); ok {
 		kind, message, _ := strings.Cut(failure, " ")
 		return nil, &asl.FunctionError{Type: kind, Message: message}
 	}
-	return []byte(answer), nil
+	return []byte(response), nil
 }
 
 // startDates depend on how often the clock was asked to sleep, and so on jitter.
@@ -67,7 +67,7 @@ const bucket = `{"kind":"resource","op":"o-1","logicalId":"Bucket","type":"AWS::
 func TestTheRunMachine(t *testing.T) {
 	for _, test := range []struct {
 		name, input string
-		answer      map[string][]string
+		response    map[string][]string
 		want        string
 		others      []string // how the other executions ended
 	}{
@@ -133,7 +133,7 @@ func TestTheRunMachine(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			s := &script{answer: test.answer}
+			s := &script{response: test.response}
 			e := newExecutor(t, s, map[string]*asl.Machine{runARN: run, settleARN: settle})
 			x := outcome(t, e, runARN, "x-1", test.input)
 			if summary(x) != test.want {
@@ -159,7 +159,8 @@ func TestTheRunMachine(t *testing.T) {
 				if strings.HasPrefix(id, "settle:") { // its name is generated
 					name := other.Name
 					id = "settle:GENERATED"
-					text, history = strings.ReplaceAll(text, name, "GENERATED"), strings.ReplaceAll(history, name, "GENERATED")
+					text = strings.ReplaceAll(text, name, "GENERATED")
+					history = strings.ReplaceAll(history, name, "GENERATED")
 				}
 				others = append(others, id+" "+summary(other))
 				text += "\n" + id + "\n" + history
@@ -167,7 +168,7 @@ func TestTheRunMachine(t *testing.T) {
 			if strings.Join(others, "\n") != strings.Join(test.others, "\n") {
 				t.Errorf("other executions:\n%s\nwant:\n%s", strings.Join(others, "\n"), strings.Join(test.others, "\n"))
 			}
-			for key, left := range test.answer {
+			for key, left := range test.response {
 				if len(left) > 0 {
 					t.Errorf("%s was not asked for %v", key, left)
 				}

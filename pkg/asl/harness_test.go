@@ -35,9 +35,9 @@ func (f functions) Invoke(ctx context.Context, function string, payload []byte) 
 	return handler(ctx, payload)
 }
 
-// returns is a handler that always gives the same answer.
-func returns(answer string) func(context.Context, []byte) ([]byte, error) {
-	return func(context.Context, []byte) ([]byte, error) { return []byte(answer), nil }
+// returns is a handler that always gives the same response.
+func returns(response string) func(context.Context, []byte) ([]byte, error) {
+	return func(context.Context, []byte) ([]byte, error) { return []byte(response), nil }
 }
 
 func fails(kind, message string) func(context.Context, []byte) ([]byte, error) {
@@ -46,10 +46,10 @@ func fails(kind, message string) func(context.Context, []byte) ([]byte, error) {
 	}
 }
 
-// echo answers with its payload.
+// echo returns its payload.
 func echo(_ context.Context, payload []byte) ([]byte, error) { return payload, nil }
 
-// jumpingClock ends every sleep at once, moves by it, and remembers it.
+// jumpingClock returns from every sleep immediately, advances by its duration, and records it.
 type jumpingClock struct {
 	*clock.Fake
 	mu    sync.Mutex
@@ -84,7 +84,7 @@ func mustLoad(t testing.TB, definition string) *asl.Machine {
 	return m
 }
 
-// newExecutor runs machines whose sleeps are instant. Their timeouts come in a bubble only.
+// newExecutor runs machines whose sleeps are instant. Their timeouts fire only in a synctest bubble.
 func newExecutor(t testing.TB, f asl.Functions, machines map[string]*asl.Machine) *asl.Executor {
 	e := &asl.Executor{
 		Machines: machines, Functions: f, Store: asl.NewMemoryStore(), Holder: "test",
@@ -135,17 +135,17 @@ func historyOf(t testing.TB, e *asl.Executor, arn string) []asl.Event {
 	return events
 }
 
-// envelope is what stands beside the answer of a service, also where it is quoted.
+// envelope matches the SDK metadata that Step Functions adds to a response, including in quoted JSON.
 var envelope = regexp.MustCompile(`\\?"SdkHttpMetadata\\?":\{\\?"AllHttpHeaders\\?":\{[^}]*\},\\?"HttpHeaders\\?":\{[^}]*\},\\?"HttpStatusCode\\?":200\},\\?"SdkResponseMetadata\\?":\{[^}]*\},`)
 
 var requestID = regexp.MustCompile(`Request ID: [0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-a[0-9a-f]{3}-[0-9a-f]{12}`)
 
-// plain is a text without envelopes and ids of requests.
+// plain removes the SDK metadata and request IDs from s.
 func plain(s string) string {
 	return requestID.ReplaceAllString(envelope.ReplaceAllString(s, ""), "Request ID: ID")
 }
 
-// summary is how an execution ended, in one line and plain.
+// summary describes an execution's outcome in one line, without SDK metadata.
 func summary(x asl.Execution) string {
 	if x.Status == asl.StatusSucceeded {
 		return plain("SUCCEEDED " + string(x.Output))
@@ -172,7 +172,7 @@ func count(events []asl.Event, kind asl.EventType) int {
 	return n
 }
 
-// render prints a history for a golden file: an event a line, with its details, plain.
+// render formats a history for a golden file, with one event and its details per line.
 func render(t testing.TB, events []asl.Event) string {
 	t.Helper()
 	var b strings.Builder
@@ -204,7 +204,7 @@ func render(t testing.TB, events []asl.Event) string {
 	return plain(b.String())
 }
 
-// bubble is a test in which time passes when nothing else is left to do.
+// bubble runs a test in a synctest bubble, where time advances once all goroutines are blocked.
 func bubble(test func(*testing.T)) func(*testing.T) {
 	return func(t *testing.T) { synctest.Test(t, test) }
 }

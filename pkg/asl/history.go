@@ -47,8 +47,8 @@ const (
 	MapIterationAborted   EventType = "MapIterationAborted"
 )
 
-// Event is one event of an execution's history, shaped in JSON as in the answer of GetExecutionHistory except
-// that the timestamp is RFC 3339. Which details are set follows from the type.
+// Event is one event of an execution's history. Its JSON matches a GetExecutionHistory response, except that the timestamp is RFC 3339. The
+// type determines which details are set.
 type Event struct {
 	// ID counts from 1 without gaps in the order of the history.
 	ID int64 `json:"id"`
@@ -80,7 +80,7 @@ type Event struct {
 	MapIterationAborted   *MapIterationDetails    `json:"mapIterationAbortedEventDetails,omitempty"`
 }
 
-// DataDetails says whether an input or output in an event was cut. The executor never cuts one.
+// DataDetails says whether an input or output in an event was truncated. The executor never truncates one.
 type DataDetails struct {
 	Truncated bool `json:"truncated"`
 }

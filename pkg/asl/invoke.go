@@ -10,8 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
-// invoke runs lambda:invoke. The function runs apart from the visit: one that ends before the function does leaves it
-// alone.
+// invoke runs lambda:invoke. The function has its own goroutine, and keeps running if the visit ends first.
 func (v *visit) invoke(arguments map[string]any) (any, error) {
 	function, err := v.text(arguments, "FunctionName")
 	if err != nil {
@@ -23,22 +22,22 @@ func (v *visit) invoke(arguments map[string]any) (any, error) {
 	}
 	e := v.run.e
 	ctx, release := newDeadline(e.base, e.timers, v.timeout)
-	answers := make(chan answer, 1)
+	responses := make(chan response, 1)
 	e.work.Go(func() {
 		defer release()
 		a := invokeSafely(ctx, e.Functions, function, []byte(payload))
 		a.late = ctx.Err() != nil
-		answers <- a
+		responses <- a
 	})
-	var a answer
+	var a response
 	select {
 	case <-v.ctx.Done():
 		return nil, context.Cause(v.ctx)
-	case a = <-answers:
+	case a = <-responses:
 	case <-ctx.Done():
-		// Of an answer, the context may have ended in its wake: it counts.
+		// The context is also cancelled right after the function responds, so check for a response first.
 		select {
-		case a = <-answers:
+		case a = <-responses:
 		default:
 			a.late = true
 		}
@@ -52,27 +51,27 @@ func (v *visit) invoke(arguments map[string]any) (any, error) {
 	return nil, errTimedOut
 }
 
-// answer is what a function has returned.
-type answer struct {
+// response is the result of a function invocation.
+type response struct {
 	payload []byte
 	err     error
-	// late says that the task's time, or the executor, had ended before.
+	// late is set if the task timed out, or the executor was closed, before the function returned.
 	late bool
 }
 
 // invokeSafely turns a panic of the function into its failure, as the Lambda runtime does.
-func invokeSafely(ctx context.Context, f Functions, function string, payload []byte) (a answer) {
+func invokeSafely(ctx context.Context, f Functions, function string, payload []byte) (a response) {
 	defer func() {
 		if p := recover(); p != nil {
-			a = answer{err: &FunctionError{Type: typeName(p), Message: fmt.Sprint(p)}}
+			a = response{err: &FunctionError{Type: typeName(p), Message: fmt.Sprint(p)}}
 		}
 	}()
 	out, err := f.Invoke(ctx, function, payload)
-	return answer{payload: out, err: err}
+	return response{payload: out, err: err}
 }
 
-// invoked is what lambda:invoke returns for the answer of a function.
-func (v *visit) invoked(function string, a answer) (any, error) {
+// invoked converts a function's response to the result of lambda:invoke.
+func (v *visit) invoked(function string, a response) (any, error) {
 	if a.err != nil {
 		return nil, functionFailure(function, a.err)
 	}
@@ -89,8 +88,7 @@ func (v *visit) invoked(function string, a answer) (any, error) {
 	}), nil
 }
 
-// deadline is a context that ends a time after its making on a clock that need not be the wall's, which
-// context.WithTimeout cannot do.
+// deadline is a context that times out on an injected clock. context.WithTimeout supports only the wall clock.
 type deadline struct {
 	parent context.Context
 	at     time.Time // zero: none
@@ -100,8 +98,8 @@ type deadline struct {
 	err error
 }
 
-// newDeadline returns a context that ends when parent does, or d after now on the clock; 0 is never. release ends
-// it as well, and must be called.
+// newDeadline returns a context that ends with parent, or after d on the clock c. A d of 0 means no timeout. The caller must call the
+// returned function, which cancels the context.
 func newDeadline(parent context.Context, c clock.Clock, d time.Duration) (context.Context, func()) {
 	x := &deadline{parent: parent, done: make(chan struct{})}
 	unhook := context.AfterFunc(parent, func() { x.end(parent.Err()) })

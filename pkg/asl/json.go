@@ -39,8 +39,7 @@ func decode(text []byte) (any, error) {
 	return v, err
 }
 
-// decodeStrict reads one JSON value and refuses an object that has a member twice, which encoding/json would
-// silently resolve to the last one.
+// decodeStrict reads one JSON value and rejects an object with a duplicate key, which encoding/json would silently resolve to the last one.
 func decodeStrict(text []byte) (any, error) {
 	v, err := decode(text)
 	if err != nil || keysInValue(v) == keysInText(text) {

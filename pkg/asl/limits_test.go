@@ -19,7 +19,7 @@ func TestDataAtTheLimitPassesAndOverItFails(t *testing.T) {
 	}
 	const some = 200000
 	x, _ := execute(t, invoke(), "{}", functions{"f": returns(text(some))})
-	envelope := len(x.Output) - some // what stands around a payload
+	envelope := len(x.Output) - some // the size of the metadata around a payload
 	for _, test := range []struct {
 		name       string
 		definition string
@@ -60,7 +60,7 @@ func TestAnInputOverTheLimitIsRefused(t *testing.T) {
 	}
 	for name, input := range map[string]string{"over": `"x` + at[1:], "not JSON": "{", "two values": "1 2"} {
 		if _, err := e.Start(t.Context(), machineARN, "over", []byte(input)); code(err) != asl.CodeInvalidExecutionInput {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want InvalidExecutionInput", name, err)
 		}
 	}
 }
@@ -83,12 +83,12 @@ func TestExecutionNames(t *testing.T) {
 	e := newExecutor(t, nil, map[string]*asl.Machine{machineARN: mustLoad(t, one(`{"Type":"Succeed"}`))})
 	for _, name := range []string{"a", "Guest-Book_1.x", strings.Repeat("n", 80), "é" + strings.Repeat("n", 79), "a=b+c@d!(e)'"} {
 		if _, err := e.Start(t.Context(), machineARN, name, nil); err != nil {
-			t.Errorf("%q: %v", name, err)
+			t.Errorf("%q: got %v, want no error", name, err)
 		}
 	}
 	for _, name := range []string{strings.Repeat("n", 81), "a b", "a\tb", "a<b", "a>", "{", "}", "[", "]", "?", "*", `"`, "#", "%", `\`, "^", "|", "~", "`", "$", "&", ",", ";", ":", "/", "\x7f", "\u0085", "\ufffe", "\xff"} {
 		if _, err := e.Start(t.Context(), machineARN, name, nil); code(err) != asl.CodeInvalidName {
-			t.Errorf("%q: %v", name, err)
+			t.Errorf("%q: got %v, want InvalidName", name, err)
 		}
 	}
 }

@@ -30,9 +30,8 @@ func (e *DefinitionError) Error() string {
 // as DefinitionSubstitutions does in AWS::StepFunctions::StateMachine. ${Partition}, the partition of the ARNs in it, is aws
 // where there is no substitution for it.
 //
-// Every field, state type, resource, operator and function that this package does not run is refused, and so is
-// whatever Step Functions refuses. The error joins one *DefinitionError for each problem, in the order of
-// the states' names.
+// Load rejects every field, state type, resource, operator and function that this package does not support, and everything that Step
+// Functions rejects. The error joins one *DefinitionError for each problem, sorted by state name.
 func Load(definition []byte, substitutions map[string]string) (*Machine, error) {
 	tree, err := decodeStrict(definition)
 	if err != nil {
@@ -101,7 +100,7 @@ func (l *loader) machine(v any) *Machine {
 	return m
 }
 
-// scope reads StartAt and States, and checks that the states hang together.
+// scope reads StartAt and States, and checks the transitions between the states.
 func (l *loader) scope(where string, o *object) scope {
 	sc := scope{startAt: o.needText("StartAt"), states: map[string]*state{}}
 	states := o.needObject("States")
@@ -126,8 +125,8 @@ func (l *loader) scope(where string, o *object) scope {
 	return sc
 }
 
-// connections checks that every transition leads to a state of the scope, that every state is reached and
-// that an end can be.
+// connections checks that every transition leads to a state of the scope, and that every state and at least one terminal state are
+// reachable.
 func (l *loader) connections(where string, sc scope) {
 	if sc.startAt != "" && sc.states[sc.startAt] == nil {
 		l.refuse(where, "StartAt names state %q, which does not exist", sc.startAt)
@@ -182,7 +181,7 @@ func (s *state) targets() []target {
 	return all
 }
 
-// path reads a path and checks where it starts. A field that takes no context path says so.
+// path parses a path. It rejects a path into the context object unless contextAllowed is set.
 func (l *loader) path(state, field, text string, contextAllowed bool) path {
 	if strings.HasPrefix(text, "States.") {
 		l.refuse(state, "%s calls an intrinsic function: %s is not supported", field, strings.SplitN(text, "(", 2)[0])
@@ -201,16 +200,16 @@ func (l *loader) path(state, field, text string, contextAllowed bool) path {
 	return p
 }
 
-// contextMembers are the members of the context object that the executor provides
+// contextFields are the fields of the context object that the executor provides
 // (https://docs.aws.amazon.com/step-functions/latest/dg/input-output-contextobject.html).
-var contextMembers = []string{
+var contextFields = []string{
 	"Execution.Id", "Execution.Name", "Execution.Input", "Execution.StartTime",
 	"State.Name", "State.EnteredTime", "State.RetryCount",
 	"StateMachine.Id", "StateMachine.Name",
 	"Map.Item.Index", "Map.Item.Value",
 }
 
-// contextPath refuses a path to a member of the context object that is not provided.
+// contextPath rejects a path to a field of the context object that the executor does not provide.
 func (l *loader) contextPath(state, field string, p path) {
 	if !p.context || l.hasToken && p.text == "$$.Task.Token" {
 		return
@@ -220,14 +219,14 @@ func (l *loader) contextPath(state, field string, p path) {
 		names = append(names, s.name)
 	}
 	given := strings.Join(names, ".") + "."
-	for _, member := range contextMembers {
-		if !strings.HasPrefix(given, member+".") {
+	for _, provided := range contextFields {
+		if !strings.HasPrefix(given, provided+".") {
 			continue
 		}
-		if strings.HasPrefix(member, "Map.") && !l.inMap {
+		if strings.HasPrefix(provided, "Map.") && !l.inMap {
 			l.refuse(state, "%s: path %q has a value only inside a Map state", field, p.text)
 		}
 		return
 	}
-	l.refuse(state, "%s: path %q: the context object is supported as %s", field, p.text, strings.Join(contextMembers, ", "))
+	l.refuse(state, "%s: path %q: the context object is supported as %s", field, p.text, strings.Join(contextFields, ", "))
 }

@@ -8,25 +8,24 @@ import (
 	"time"
 )
 
-// object reads the members of one JSON object of a definition, reports each that is wrong, and in the end each
-// that nobody has asked for.
+// object reads the fields of one JSON object in a definition. It reports invalid fields as they are read, and unread fields at the end.
 type object struct {
-	l       *loader
-	state   string // of which state the problems are
-	what    string // what the object is, "" for the state itself
-	members map[string]any
-	read    map[string]bool
+	l      *loader
+	state  string // the state that problems are reported for
+	what   string // what the object is, "" for the state itself
+	fields map[string]any
+	read   map[string]bool
 }
 
 func (l *loader) object(state, what string, v any) *object {
-	members, ok := v.(map[string]any)
+	fields, ok := v.(map[string]any)
 	if !ok {
 		l.refuse(state, "%s must be an object", cmp.Or(what, "it"))
 	}
-	return &object{l: l, state: state, what: what, members: members, read: map[string]bool{}}
+	return &object{l: l, state: state, what: what, fields: fields, read: map[string]bool{}}
 }
 
-// field is the name of a member as problems show it.
+// field returns the name of a field for error messages.
 func (o *object) field(name string) string {
 	if o.what == "" || o.what == "definition" {
 		return name
@@ -34,17 +33,17 @@ func (o *object) field(name string) string {
 	return o.what + "." + name
 }
 
-func (o *object) has(name string) bool { _, ok := o.members[name]; return ok }
+func (o *object) has(name string) bool { _, ok := o.fields[name]; return ok }
 
 func (o *object) get(name string) (any, bool) {
 	o.read[name] = true
-	v, ok := o.members[name]
+	v, ok := o.fields[name]
 	return v, ok
 }
 
-// done reports the members that were not read.
+// done reports the fields that were not read.
 func (o *object) done() {
-	for _, name := range slices.Sorted(maps.Keys(o.members)) {
+	for _, name := range slices.Sorted(maps.Keys(o.fields)) {
 		if !o.read[name] {
 			o.l.refuse(o.state, "field %s is not supported", o.field(name))
 		}
@@ -66,7 +65,7 @@ func (o *object) text(name string) string {
 func (o *object) needText(name string) string {
 	s := o.text(name)
 	if s == "" {
-		if v, ok := o.members[name]; !ok || v == "" {
+		if v, ok := o.fields[name]; !ok || v == "" {
 			o.l.refuse(o.state, "%s is missing", o.field(name))
 		}
 	}
@@ -86,7 +85,7 @@ func (o *object) needObject(name string) map[string]any {
 	return m
 }
 
-// list returns the objects of an array that, where it is present, must not be empty.
+// list returns the objects of an optional array, which must not be empty.
 func (o *object) list(name string) []*object {
 	v, ok := o.get(name)
 	if !ok {
@@ -140,7 +139,7 @@ func (o *object) seconds(name string, least, most int64) time.Duration {
 	return time.Duration(n) * time.Second
 }
 
-// path reads InputPath, OutputPath and the like: absent is $, null is nil.
+// path reads a field such as InputPath or OutputPath. It returns $ if the field is absent, and nil if it is null.
 func (o *object) path(name string) *path { return o.readPath(name, true) }
 
 func (o *object) readPath(name string, contextAllowed bool) *path {
@@ -160,7 +159,7 @@ func (o *object) readPath(name string, contextAllowed bool) *path {
 	return &p
 }
 
-// resultPath reads ResultPath: a reference path into the state's data, of member names only.
+// resultPath reads ResultPath: a reference path into the state's data without array indexes.
 func (o *object) resultPath() *path {
 	const name = "ResultPath"
 	p := o.readPath(name, false)

@@ -20,7 +20,7 @@ const (
 func (l *loader) state(name string, v any) *state {
 	s := &state{name: name}
 	o := l.object(name, "", v)
-	if o.members == nil {
+	if o.fields == nil {
 		return s
 	}
 	s.kind = kind(o.needText("Type"))
@@ -78,7 +78,7 @@ func (l *loader) transition(s *state, o *object) {
 	}
 }
 
-// resources are the tasks that the executor runs, by what follows the partition in their ARNs.
+// resources are the supported task resources. The key is the part of the ARN after the partition.
 var resources = map[string]resource{
 	":states:::lambda:invoke":                {"lambda", "invoke", map[string]bool{"FunctionName": true, "Payload": true}},
 	":states:::lambda:" + invokeAndWait:      {"lambda", invokeAndWait, map[string]bool{"FunctionName": true, "Payload": true}},
@@ -101,7 +101,7 @@ func (l *loader) task(s *state, o *object) {
 	l.hasToken = s.resource.action == invokeAndWait
 	s.parameters = o.template("Parameters")
 	l.hasToken = false
-	if parameters, ok := o.members["Parameters"].(map[string]any); ok {
+	if parameters, ok := o.fields["Parameters"].(map[string]any); ok {
 		l.taskParameters(s, parameters)
 	} else if !o.has("Parameters") {
 		l.refuse(s.name, "Parameters is missing")
@@ -111,7 +111,8 @@ func (l *loader) task(s *state, o *object) {
 	s.timeout = o.seconds("TimeoutSeconds", 1, maxSeconds)
 	if o.has("TimeoutSecondsPath") {
 		p := l.path(s.name, "TimeoutSecondsPath", o.text("TimeoutSecondsPath"), false)
-		if s.timeoutPath = &p; s.timeout != 0 {
+		s.timeoutPath = &p
+		if s.timeout != 0 {
 			l.refuse(s.name, "TimeoutSeconds and TimeoutSecondsPath exclude each other")
 		}
 	}
@@ -163,7 +164,7 @@ func (l *loader) mapState(s *state, o *object) {
 	p := l.object(s.name, "ItemProcessor", processor)
 	if config, ok := p.get("ProcessorConfig"); ok {
 		c := l.object(s.name, "ItemProcessor.ProcessorConfig", config)
-		if mode := c.text("Mode"); mode != "INLINE" && c.members != nil {
+		if mode := c.text("Mode"); mode != "INLINE" && c.fields != nil {
 			l.refuse(s.name, "ItemProcessor.ProcessorConfig.Mode must be INLINE")
 		}
 		c.done()
@@ -234,7 +235,7 @@ func (l *loader) condition(rule *object) condition {
 		one.done()
 		return c
 	}
-	if rule.members == nil {
+	if rule.fields == nil {
 		return nil
 	}
 	var variable path
@@ -242,7 +243,7 @@ func (l *loader) condition(rule *object) condition {
 		variable = l.path(rule.state, rule.field("Variable"), text, true)
 	}
 	var found condition
-	for _, operator := range slices.Sorted(maps.Keys(rule.members)) {
+	for _, operator := range slices.Sorted(maps.Keys(rule.fields)) {
 		if operator == "IsPresent" {
 			v, _ := rule.get(operator)
 			want, ok := v.(bool)
@@ -252,7 +253,7 @@ func (l *loader) condition(rule *object) condition {
 			found = l.onlyCondition(rule, found, present{variable, want})
 			continue
 		}
-		match, known, ok := comparisonFor(operator, rule.members[operator])
+		match, known, ok := comparisonFor(operator, rule.fields[operator])
 		if !known {
 			continue
 		}

@@ -22,7 +22,7 @@ func substitutions() map[string]string {
 func TestTheShippedMachinesLoad(t *testing.T) {
 	for name, definition := range map[string][]byte{"run": statemachine.Run, "settle": statemachine.Settle} {
 		if _, err := asl.Load(definition, substitutions()); err != nil {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want no error", name, err)
 		}
 	}
 }
@@ -48,7 +48,7 @@ func TestTasksOfEveryPartitionAreKnown(t *testing.T) {
 			substitutions = nil
 		}
 		if _, err := asl.Load([]byte(definition), substitutions); (err == nil) != known {
-			t.Errorf("%q: %v", partition, err)
+			t.Errorf("%q: got %v, want success to be %v", partition, err, known)
 		}
 	}
 }
@@ -203,7 +203,7 @@ func mapOver(states string, fields ...string) string {
 	return `"Type":"Map","ItemProcessor":{"StartAt":"T","States":` + states + `}` + more(fields)
 }
 
-func TestWhatIsNotSupportedIsRefused(t *testing.T) {
+func TestUnsupportedDefinitionsAreRejected(t *testing.T) {
 	var b strings.Builder
 	for _, r := range refusals {
 		definition := r.definition
@@ -223,10 +223,10 @@ func TestWhatIsNotSupportedIsRefused(t *testing.T) {
 	golden.Check(t, "testdata/refusals.txt", b.String())
 }
 
-func TestARefusalNamesItsState(t *testing.T) {
+func TestADefinitionErrorNamesItsState(t *testing.T) {
 	_, err := asl.Load([]byte(one(`{"Type":"Pass","Foo":1,"End":true}`)), nil)
 	var problem *asl.DefinitionError
 	if !errors.As(err, &problem) || problem.State != "S" || problem.Reason != "field Foo is not supported" {
-		t.Errorf("got %#v", err)
+		t.Errorf("got %#v, want a DefinitionError about the field Foo of state S", err)
 	}
 }

@@ -4,7 +4,7 @@ import "time"
 
 // Machine is a loaded state machine. It is immutable and may run any number of executions at a time.
 type Machine struct {
-	// Comment is the definition's own.
+	// Comment is the Comment field of the definition.
 	Comment string
 	states  scope
 	timeout time.Duration // 0: none
@@ -29,14 +29,14 @@ const (
 	kindFail    kind = "Fail"
 )
 
-// state is one state. Which members mean something follows from its kind.
+// state is one state of a machine. Its kind determines which fields apply.
 type state struct {
 	name string
 	kind kind
-	next string // "" for an end
+	next string // "" for a terminal state
 
-	inputPath, outputPath *path // nil: null, the empty object
-	resultPath            *path // nil: null, the result is dropped
+	inputPath, outputPath *path // nil means null, which yields an empty object
+	resultPath            *path // nil means null, which discards the result
 	parameters            *template
 	resultSelector        *template
 	retriers              []retrier
@@ -66,7 +66,7 @@ type state struct {
 	result    any
 	hasResult bool
 
-	// Fail: a path takes the place of its text.
+	// Fail: a path, if set, overrides the corresponding text.
 	failError, failCause string
 	errorPath, causePath *path
 }
@@ -75,7 +75,7 @@ type state struct {
 type resource struct {
 	// service and action are the resourceType and resource of the task's events.
 	service, action string
-	// fields are the members that its Parameters may have, and whether each is required.
+	// fields are the keys that its Parameters may have. The value is true for a required key.
 	fields map[string]bool
 }
 
@@ -92,10 +92,10 @@ type retrier struct {
 // catcher is one entry of Catch.
 type catcher struct {
 	errors     []string
-	resultPath *path // nil: null, the error is dropped
+	resultPath *path // nil means null, which discards the error
 	next       string
 }
 
-// inlineConcurrency is how many iterations a Map in INLINE mode runs at a time at most
+// inlineConcurrency is the maximum number of concurrent iterations of a Map in INLINE mode
 // (https://docs.aws.amazon.com/step-functions/latest/dg/state-map-inline.html).
 const inlineConcurrency = 40

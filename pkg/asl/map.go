@@ -7,10 +7,10 @@ import (
 	"sync"
 )
 
-// errSibling ends the iterations of a Map of which another has failed.
+// errSibling cancels the remaining iterations of a Map after one has failed.
 var errSibling = errors.New("another iteration of the Map has failed")
 
-// mapItems runs a Map state once: its iterations, at most so many at a time, started in the order of the items.
+// mapItems runs one attempt of a Map state. It starts the iterations in item order, up to the concurrency limit.
 func (v *visit) mapItems() (doc, error) {
 	data, err := v.filter(v.state.inputPath, v.raw.value)
 	if err != nil {
@@ -37,7 +37,7 @@ func (v *visit) mapItems() (doc, error) {
 	if err := v.add(Event{Type: MapStateSucceeded}); err != nil {
 		return doc{}, err
 	}
-	// In Step Functions' histories the exit follows the last iteration, beside MapStateSucceeded.
+	// In Step Functions' histories, both MapStateExited and MapStateSucceeded have the last iteration's end as their previous event.
 	v.last = its.last
 	return v.result(its.results)
 }
@@ -58,7 +58,7 @@ func (v *visit) mapFailed(err error) error {
 	return &failure{f.name, f.cause, v.last}
 }
 
-// iterations are those of one try of a Map state.
+// iterations tracks the iterations of one attempt of a Map state.
 type iterations struct {
 	visit  *visit
 	data   any // the Map's effective input
@@ -68,21 +68,21 @@ type iterations struct {
 	mu      sync.Mutex
 	results []any
 	last    int64 // the last iteration's end
-	failed  error // the first
+	failed  error // the first failure
 }
 
 // run starts the iterations and waits for all of them. It returns the first failure.
 func (its *iterations) run(items []any) error {
-	// A slot carries the event that has freed it: the iteration that takes it follows from that.
-	slots := make(chan int64, its.visit.state.concurrency)
-	for range cap(slots) {
-		slots <- its.visit.last
+	// Each unit of capacity carries the ID of the event that freed it, which becomes the previous event of the next iteration.
+	capacity := make(chan int64, its.visit.state.concurrency)
+	for range cap(capacity) {
+		capacity <- its.visit.last
 	}
 	var all sync.WaitGroup
 	for i := range items {
 		var free int64
 		select {
-		case free = <-slots:
+		case free = <-capacity:
 		case <-its.ctx.Done():
 		}
 		if its.ctx.Err() != nil {
@@ -98,7 +98,7 @@ func (its *iterations) run(items []any) error {
 			if end, err := its.iterate(item{i, items[i]}, started, details); err != nil {
 				its.fail(err)
 			} else {
-				slots <- end
+				capacity <- end
 			}
 		})
 	}
@@ -117,7 +117,7 @@ func (its *iterations) fail(err error) {
 	its.cancel(errSibling)
 }
 
-// isFirst keeps err if nothing has failed before, and says so.
+// isFirst stores err if it is the first failure, and reports whether it was.
 func (its *iterations) isFirst(err error) bool {
 	its.mu.Lock()
 	defer its.mu.Unlock()

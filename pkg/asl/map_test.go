@@ -56,7 +56,7 @@ func TestMapTransformsItsInput(t *testing.T) {
 	}
 }
 
-func TestMapRunsSoManyAtATimeAndKeepsTheOrder(t *testing.T) {
+func TestMapLimitsConcurrencyAndKeepsTheOrder(t *testing.T) {
 	for _, test := range []struct{ given, want int }{{0, 40}, {1, 1}, {7, 7}, {40, 40}, {100, 40}} {
 		t.Run(fmt.Sprintf("MaxConcurrency %d", test.given), func(t *testing.T) {
 			const n = 200
@@ -74,7 +74,7 @@ func TestMapRunsSoManyAtATimeAndKeepsTheOrder(t *testing.T) {
 					}
 				}
 				mu.Unlock()
-				<-full // nobody ends before as many run as may
+				<-full // block until the concurrency limit is reached
 				mu.Lock()
 				running--
 				mu.Unlock()
@@ -82,7 +82,7 @@ func TestMapRunsSoManyAtATimeAndKeepsTheOrder(t *testing.T) {
 			}})
 			var got []int
 			if err := json.Unmarshal(x.Output, &got); err != nil || len(got) != n {
-				t.Fatalf("%s: %v", summary(x), err)
+				t.Fatalf("got %s: %v; want %d results", summary(x), err, n)
 			}
 			for i, v := range got {
 				if v != i {
@@ -106,7 +106,7 @@ func TestMapRunsSoManyAtATimeAndKeepsTheOrder(t *testing.T) {
 	}
 }
 
-// chains checks that ids count up and that every event follows an earlier one that fits.
+// chains checks that IDs are consecutive, and that every event has a valid previous event.
 func chains(t *testing.T, events []asl.Event) {
 	t.Helper()
 	for i, e := range events {
@@ -153,7 +153,7 @@ func TestMapFailsWithItsFirstIteration(t *testing.T) {
 			},
 		})
 		if !strings.Contains(summary(x), `"error":{"Cause":"{\"errorMessage\":\"m\",\"errorType\":\"Broken\"}","Error":"Broken"}`) {
-			t.Errorf("got %s", summary(x))
+			t.Errorf("got %s, want the caught error Broken", summary(x))
 		}
 		if dropped.Load() {
 			t.Error("the execution waited for the function of another iteration")
@@ -183,18 +183,18 @@ func TestOnlyOneIterationOfAMapFails(t *testing.T) {
 		return nil, &asl.FunctionError{Type: "A"}
 	}})
 	if x.Error != "A" || count(events, asl.MapIterationFailed) != 1 || count(events, asl.MapIterationAborted) != 4 {
-		t.Errorf("%s: %s", summary(x), render(t, events))
+		t.Errorf("got %s, want the error A with 1 failed and 4 aborted iterations:\n%s", summary(x), render(t, events))
 	}
 }
 
 func TestAnIterationThatCannotStartFailsTheMap(t *testing.T) {
 	x, events := execute(t, mapping(`"T":{"Type":"Pass","End":true}`, `"ItemSelector":{"a.$":"$.none"}`, `"Catch":[{"ErrorEquals":["States.ALL"],"Next":"Caught"}]`), items(1), nil)
 	if want := "FAILED States.Runtime An error occurred while executing the state 'S' (entered at the event id #2). The JSONPath '$.none' specified for the field 'a.$' could not be found in the input '{\"items\":[0],\"run\":\"r\"}'"; summary(x) != want {
-		t.Errorf("got %s", summary(x))
+		t.Errorf("got %s, want %s", summary(x), want)
 	}
 	want := "ExecutionStarted MapStateEntered MapStateStarted MapIterationStarted MapIterationFailed MapStateFailed ExecutionFailed"
 	if d := cmp.Diff(strings.Fields(want), types(events)); d != "" {
-		t.Error(d)
+		t.Errorf("mismatch (-want +got):\n%s", d)
 	}
 }
 
@@ -228,7 +228,7 @@ func BenchmarkMapOf200(b *testing.B) {
 	e := newExecutor(b, functions{"f": echo}, map[string]*asl.Machine{machineARN: mustLoad(b, mapping(invokeItem, `"MaxConcurrency":40`))})
 	for i := 0; b.Loop(); i++ {
 		if x := outcome(b, e, machineARN, strconv.Itoa(i), items(200)); x.Status != asl.StatusSucceeded {
-			b.Fatal(summary(x))
+			b.Fatalf("got %v, want SUCCEEDED", summary(x))
 		}
 	}
 }

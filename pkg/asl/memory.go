@@ -39,7 +39,8 @@ func (s *MemoryStore) Create(_ context.Context, e Execution, first []Event) (Exe
 	if err := x.add(first); err != nil {
 		return Execution{}, false, fmt.Errorf("creating execution %s: %w", e.ARN, err)
 	}
-	s.executions[e.ARN], s.names[name] = x, e.ARN
+	s.executions[e.ARN] = x
+	s.names[name] = e.ARN
 	return e, true, nil
 }
 
@@ -69,19 +70,22 @@ func (s *MemoryStore) Finish(_ context.Context, arn string, o Outcome, last []Ev
 	if err := x.add(Numbered(last, int64(len(x.events)))); err != nil {
 		return Execution{}, fmt.Errorf("finishing execution %s: %w", arn, err)
 	}
-	x.record.Status, x.record.Output = o.Status, o.Output
-	x.record.Error, x.record.Cause, x.record.StoppedAt = o.Error, o.Cause, o.StoppedAt
+	x.record.Status = o.Status
+	x.record.Output = o.Output
+	x.record.Error = o.Error
+	x.record.Cause = o.Cause
+	x.record.StoppedAt = o.StoppedAt
 	return x.record, nil
 }
 
-// Numbered returns the events with each ID of 0 replaced by the id that follows the event before it, and such an
-// event's PreviousEventID by the id of that event. last is the id before the first. It is what Store.Finish
-// asks of every store.
+// Numbered returns a copy of events in which each event with ID 0 gets the next ID, and the preceding ID as its PreviousEventID. last is
+// the ID before the first event. Every implementation of Store.Finish must number events this way.
 func Numbered(events []Event, last int64) []Event {
 	events = slices.Clone(events)
 	for i := range events {
 		if events[i].ID == 0 {
-			events[i].ID, events[i].PreviousEventID = last+1, last
+			events[i].ID = last + 1
+			events[i].PreviousEventID = last
 		}
 		last = events[i].ID
 	}

@@ -25,9 +25,8 @@ func (a arn) execution(name string) string {
 	return fmt.Sprintf("arn:%s:states:%s:%s:execution:%s:%s", a.partition, a.region, a.account, a.machine, name)
 }
 
-// checkName refuses what StartExecution refuses as the name of an execution: white space, brackets, wildcards,
-// special and control characters, and more than 80 characters
-// (https://docs.aws.amazon.com/step-functions/latest/apireference/API_StartExecution.html).
+// checkName validates an execution name as StartExecution does. It rejects white space, brackets, wildcards, special and control
+// characters, and more than 80 characters (https://docs.aws.amazon.com/step-functions/latest/apireference/API_StartExecution.html).
 func checkName(name string) error {
 	invalid := !utf8.ValidString(name) || name == "" || utf8.RuneCountInString(name) > maxNameLength ||
 		strings.ContainsFunc(name, func(r rune) bool {

@@ -51,7 +51,7 @@ func TestAParkedRunAsksThePlannerAgainAfterThrottlingAndItsTimeout(t *testing.T)
 		"open": {`{"kind":"WAIT","runId":"r-1","decision":1,"seconds":1,"park":true}`}, "next": {done}, "close": {`{"result":"SUCCEEDED"}`},
 	}}
 	if x := runShipped(t, p, nil, `{"runId":"r-1"}`); summary(x) != finished || p.counts()["park"] < 2 || p.counts()["next"] != 1 {
-		t.Errorf("%s, %v", summary(x), p.counts())
+		t.Errorf("got %s, %v; want %s after at least 2 calls of park and 1 of next", summary(x), p.counts(), finished)
 	}
 }
 
@@ -72,7 +72,7 @@ func TestAFailStateReadsItsErrorAndCauseFromItsInput(t *testing.T) {
 		`{"e":"Broken","c":"why"}`: "FAILED Broken why", `{"e":"Broken","c":null}`: "FAILED States.Runtime", `{"c":"why"}`: "FAILED States.Runtime",
 	} {
 		if x, _ := execute(t, one(`{"Type":"Fail","ErrorPath":"$.e","CausePath":"$.c"}`), input, nil); !strings.HasPrefix(summary(x), want) {
-			t.Errorf("%s: %s", input, summary(x))
+			t.Errorf("%s: got %s, want the prefix %q", input, summary(x), want)
 		}
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asl"
 )
 
-// What Step Functions was recorded to do where its documentation is silent or says something else. The recordings are
-// those of github.com/aws/aws-emulator-evaluation-suite.
+// These tests cover recorded behaviour of Step Functions that its documentation omits or contradicts. The recordings are from
+// github.com/aws/aws-emulator-evaluation-suite.
 
 const inS = "FAILED States.Runtime An error occurred while executing the state 'S' (entered at the event id #2). "
 
@@ -87,7 +87,7 @@ func TestALongCauseIsCutAndStillCaught(t *testing.T) {
 		x, _ := execute(t, invoking(caught("Huge")), `{}`, functions{"f": fails("Huge", strings.Repeat(letter, 300*1024))})
 		var out struct{ Caught struct{ Error, Cause string } }
 		if err := json.Unmarshal(x.Output, &out); err != nil {
-			t.Fatalf("%s: %.200s", name, summary(x))
+			t.Fatalf("%s: got %.200s, want JSON output", name, summary(x))
 		}
 		cause := out.Caught.Cause
 		if n := len(cause); n > 32768 || n < 32768-1 || !strings.HasPrefix(cause, `{"errorMessage":"`+letter) || !strings.HasSuffix(cause, letter+"...") {
@@ -96,9 +96,9 @@ func TestALongCauseIsCutAndStillCaught(t *testing.T) {
 	}
 }
 
-// What Step Functions adds to the answer of a service counts towards the size of a state's output.
-func TestTheAnswersOfServicesComeWithTheirRequest(t *testing.T) {
-	type answer struct {
+// The metadata that Step Functions adds to a response counts towards the size of a state's output.
+func TestServiceResponsesIncludeRequestMetadata(t *testing.T) {
+	type response struct {
 		ExecutionArn, ExecutedVersion string
 		SdkHTTPMetadata               struct {
 			HTTPStatusCode int                 `json:"HttpStatusCode"`
@@ -113,20 +113,21 @@ func TestTheAnswersOfServicesComeWithTheirRequest(t *testing.T) {
 		"a start without a wait": startingChild("startExecution", ``),
 	} {
 		e := newExecutor(t, functions{"f": returns(`{"a":1}`)}, map[string]*asl.Machine{machineARN: mustLoad(t, definition), childARN: mustLoad(t, one(`{"Type":"Succeed"}`))})
-		var a answer
+		var a response
 		if err := json.Unmarshal(outcome(t, e, machineARN, name[2:4], `{}`).Output, &a); err != nil {
 			t.Fatal(err)
 		}
-		id, http := a.SdkResponseMetadata.RequestID, a.SdkHTTPMetadata
+		id := a.SdkResponseMetadata.RequestID
+		http := a.SdkHTTPMetadata
 		if (a.ExecutionArn == "") == (a.ExecutedVersion == "") || http.HTTPStatusCode != 200 || len(id) != 36 || ids[id] ||
 			http.HTTPHeaders["x-amzn-RequestId"] != id || len(http.HTTPHeaders) != len(http.AllHTTPHeaders) || http.AllHTTPHeaders["Date"][0] != "Sun, 01 Mar 2026 12:00:00 GMT" {
-			t.Errorf("%s: %+v", name, a)
+			t.Errorf("%s: got %+v, want status 200, a unique request ID and matching headers", name, a)
 		}
 		ids[id] = true
 	}
 }
 
-func TestRefusalsOfTheAPIAreWordedAsInStepFunctions(t *testing.T) {
+func TestAPIErrorsAreWordedAsInStepFunctions(t *testing.T) {
 	e := newExecutor(t, nil, map[string]*asl.Machine{machineARN: mustLoad(t, one(`{"Type":"Succeed"}`))})
 	refused := func(what string, err error, want string) {
 		t.Helper()

@@ -10,10 +10,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 )
 
-// path is a reference path: a JSONPath that names exactly one place, $ or $$ followed by member names and
-// array indexes (https://states-language.net/spec.html#ref-paths). Wildcards, slices, filters, unions,
-// descendants, negative indexes and functions are refused when the definition is loaded: with none of them, a path
-// either finds one value or is missing.
+// path is a reference path, which is a JSONPath that identifies exactly one node: $ or $$ followed by field names and array indexes
+// (https://states-language.net/spec.html#ref-paths). The loader rejects wildcards, slices, filters, unions, descendants, negative indexes
+// and functions, so a path matches at most one value.
 type path struct {
 	text string
 	// context says that the path starts from the context object ($$) and not from the state's data.
@@ -21,7 +20,7 @@ type path struct {
 	steps   []step
 }
 
-// step is one member name, or an array index where isIndex is set.
+// step is one field name, or an array index if isIndex is set.
 type step struct {
 	name    string
 	index   int
@@ -63,7 +62,7 @@ func parsePath(text string) (path, error) {
 	return p, nil
 }
 
-// get returns the value at the path and whether it is there. A null that is there is found.
+// get returns the value at the path, and whether it exists. An explicit null counts as existing.
 func (p path) get(v any) (any, bool) {
 	for _, s := range p.steps {
 		if s.isIndex {
@@ -85,7 +84,7 @@ func (p path) get(v any) (any, bool) {
 	return v, true
 }
 
-// missing says, in Step Functions' words, where a path that finds nothing in v ends.
+// missing returns Step Functions' error message for a path that matches nothing in v.
 func (p path) missing(v any) string {
 	for i, s := range p.steps {
 		found, ok := path{steps: p.steps[i : i+1]}.get(v)
@@ -111,7 +110,7 @@ func normalized(steps []step) string {
 	return b.String()
 }
 
-// conflict says that a value cannot be put at a path: what stands on the way is not an object.
+// conflict reports that a value cannot be set at a path, because an intermediate value is not an object.
 type conflict struct {
 	path, step string
 	in         any
@@ -128,9 +127,8 @@ func (c *conflict) Error() string {
 	return fmt.Sprintf("Unable to apply ReferencePath %s to input %s", c.path, input)
 }
 
-// set returns v with value put at the path; v itself is left as it is. Objects that are missing on the way
-// are made. It returns a *conflict where something on the way is there but is not an object, or where the path has
-// an array index, which the loader refuses for paths that are written to.
+// set returns a copy of v with value at the path, and creates missing intermediate objects. It returns a *conflict if an intermediate value
+// is not an object, or if the path has an array index. The loader rejects indexes in paths that are written to.
 func (p path) set(v, value any) (any, error) { return p.setAt(v, p.steps, value) }
 
 func (p path) setAt(v any, steps []step, value any) (any, error) {

@@ -17,7 +17,7 @@ func TestAReferencePathFindsOneValueOrNone(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, test := range []struct {
-		path, want string // want "" is missing
+		path, want string // an empty want means no match
 	}{
 		{"$", sample},
 		{"$.n", "1.50"},
@@ -37,13 +37,13 @@ func TestAReferencePathFindsOneValueOrNone(t *testing.T) {
 	} {
 		p, err := parsePath(test.path)
 		if err != nil {
-			t.Errorf("%s: %v", test.path, err)
+			t.Errorf("%s: got %v, want no error", test.path, err)
 			continue
 		}
 		v, ok := p.get(data)
 		got, _ := encode(v)
 		if want, _ := decode([]byte(test.want)); ok != (test.want != "") || ok && !reflect.DeepEqual(v, want) {
-			t.Errorf("%s = %s, %v", test.path, got, ok)
+			t.Errorf("%s: got %s (found: %v), want %q", test.path, got, ok, test.want)
 		}
 	}
 }

@@ -6,26 +6,26 @@ import (
 	"sync"
 )
 
-// historyLimit is how many events the history of an execution may have; the last is kept for its end
+// historyLimit is the maximum number of events in an execution's history. One is reserved for the final event
 // (https://docs.aws.amazon.com/step-functions/latest/dg/service-quotas.html).
 const historyLimit = 25000
 
 var errHistoryFull = errors.New("history is full")
 
-// recorder keeps the history of one execution: it numbers events, and writes them to the store behind the
-// execution's back. While one write is on its way the events after it gather, so that a slow store gets few,
-// large writes and never holds up a transition.
+// recorder numbers the events of one execution and writes them to the store in the background. Events accumulate while a write is in
+// flight, so a slow store gets a few large writes and never delays a transition.
 type recorder struct {
 	store Store
 	arn   string
-	// lost is called when the store says that the execution has ended or gone: somebody else has stopped it.
+	// lost is called when the store reports that the execution has ended or no longer exists, which means that another process has stopped
+	// it.
 	lost func()
 
-	mu      sync.Mutex
-	last    int64
-	pending []Event
-	sealed  bool
-	doubt   bool // a write has failed and may have been done nevertheless
+	mu             sync.Mutex
+	last           int64
+	pending        []Event
+	sealed         bool
+	outcomeUnknown bool // a write returned an error, but may have taken effect
 
 	wake    chan struct{} // capacity 1
 	stopped chan struct{}
@@ -74,7 +74,7 @@ func (r *recorder) write() {
 	}
 }
 
-// flush writes what has gathered. What cannot be written now is kept for the next time, and for the end.
+// flush writes the pending events. If the write fails, they stay pending for the next flush or the final write.
 func (r *recorder) flush() {
 	r.mu.Lock()
 	events := r.pending
@@ -90,27 +90,27 @@ func (r *recorder) flush() {
 	case errors.Is(err, ErrNotRunning), errors.Is(err, ErrNotFound):
 		r.lost()
 	default:
-		r.doubt = true
+		r.outcomeUnknown = true
 		r.mu.Lock()
 		r.pending = append(events, r.pending...)
 		r.mu.Unlock()
 	}
 }
 
-// unrecorded drops the events that a write in doubt has recorded after all.
+// unrecorded drops the events that a write with an unknown outcome did store.
 func (r *recorder) unrecorded(events []Event) []Event {
-	if !r.doubt || len(events) == 0 {
+	if !r.outcomeUnknown || len(events) == 0 {
 		return events
 	}
 	recorded, err := r.store.History(context.Background(), r.arn, events[0].ID-1)
 	if err != nil {
 		return events
 	}
-	r.doubt = false
+	r.outcomeUnknown = false
 	return events[min(len(recorded), len(events)):]
 }
 
-// seal ends the writing. After it, last does not change and rest returns the events that are not written.
+// seal stops the background writer. Afterwards, last does not change and rest returns the events that are not written.
 func (r *recorder) seal() {
 	close(r.stopped)
 	<-r.idle
@@ -119,7 +119,7 @@ func (r *recorder) seal() {
 	r.mu.Unlock()
 }
 
-// rest returns the events that are not written yet. Only for a sealed recorder.
+// rest returns the events that are not written yet. The recorder must be sealed.
 func (r *recorder) rest() []Event {
 	r.pending = r.unrecorded(r.pending)
 	return r.pending

@@ -22,7 +22,7 @@ type run struct {
 	ctx    context.Context
 	cancel context.CancelCauseFunc
 
-	// woken has an element when the next Wait state, or the one that the execution is in, is to end at once.
+	// woken signals that the current or the next Wait state should end immediately.
 	woken chan struct{}
 
 	// ended is set once the end is recorded, and done is closed when it has been reported too.
@@ -32,7 +32,7 @@ type run struct {
 	err   error
 }
 
-// stopped is why an execution ends from outside of its states.
+// stopped is the cancellation cause of an execution that was aborted or has timed out.
 type stopped struct {
 	status           Status
 	errorName, cause string
@@ -40,7 +40,7 @@ type stopped struct {
 
 func (s *stopped) Error() string { return "execution is " + string(s.status) }
 
-// errLost is the end of a run whose execution somebody else has ended.
+// errLost is the cancellation cause of an execution that another process has ended.
 var errLost = errors.New("execution was ended by another process")
 
 func newRun(e *Executor, m *Machine, a arn, record Execution, input doc) *run {
@@ -71,14 +71,14 @@ func (r *run) drive() {
 	case errors.Is(err, errLost):
 		r.final, r.err = r.e.Store.Get(context.Background(), r.record.ARN)
 	default:
-		// The executor is closed. What is known of the execution helps whoever settles it.
+		// The executor is closed. Store the remaining events, which help to recover the execution.
 		if rest := r.history.rest(); len(rest) > 0 {
 			_ = r.e.Store.AppendHistory(context.Background(), r.record.ARN, rest) // the execution is given up either way
 		}
 		r.err = ErrClosed
 	}
 	if r.err == nil {
-		r.ended.Store(true) // whoever is woken by the report must not find the execution still running, and wait again
+		r.ended.Store(true) // a caller that the report wakes must not see the execution as running and wait again
 		r.e.report(r.final)
 		r.e.mu.Lock()
 		delete(r.e.runs, r.record.ARN)
@@ -87,7 +87,7 @@ func (r *run) drive() {
 	close(r.done)
 }
 
-// outcome says how the execution has ended, with the event that tells of it; a zero outcome where it has not.
+// outcome returns the execution's outcome and its final event. The outcome is zero if the execution has not ended.
 func (r *run) outcome(out doc, last int64, err error) (Outcome, Event) {
 	now := r.e.Clock.Now()
 	o := Outcome{StoppedAt: now}
@@ -96,16 +96,22 @@ func (r *run) outcome(out doc, last int64, err error) (Outcome, Event) {
 	var f *failure
 	switch {
 	case err == nil:
-		o.Status, o.Output = StatusSucceeded, json.RawMessage(out.text)
-		e.Type, e.ExecutionSucceeded = ExecutionSucceeded, &ExecutionSucceededDetails{Output: out.text}
+		o.Status = StatusSucceeded
+		o.Output = json.RawMessage(out.text)
+		e.Type = ExecutionSucceeded
+		e.ExecutionSucceeded = &ExecutionSucceededDetails{Output: out.text}
 		return o, e
 	case errors.As(err, &s):
-		o.Status, o.Error, o.Cause = s.status, s.errorName, s.cause
+		o.Status = s.status
+		o.Error = s.errorName
+		o.Cause = s.cause
 		e.PreviousEventID = r.history.last
 		if s.status == StatusTimedOut {
-			e.Type, e.ExecutionTimedOut = ExecutionTimedOut, &ErrorDetails{s.errorName, s.cause}
+			e.Type = ExecutionTimedOut
+			e.ExecutionTimedOut = &ErrorDetails{s.errorName, s.cause}
 		} else {
-			e.Type, e.ExecutionAborted = ExecutionAborted, &ErrorDetails{s.errorName, s.cause}
+			e.Type = ExecutionAborted
+			e.ExecutionAborted = &ErrorDetails{s.errorName, s.cause}
 		}
 		return o, e
 	case errors.Is(err, errHistoryFull):
@@ -113,24 +119,28 @@ func (r *run) outcome(out doc, last int64, err error) (Outcome, Event) {
 	case !errors.As(err, &f):
 		return Outcome{}, Event{}
 	}
-	o.Status, o.Error, o.Cause = StatusFailed, cut(f.name, maxErrorName), cut(f.cause, maxErrorCause)
-	e.Type, e.PreviousEventID, e.ExecutionFailed = ExecutionFailed, f.at, &ErrorDetails{o.Error, o.Cause}
+	o.Status = StatusFailed
+	o.Error = cut(f.name, maxErrorName)
+	o.Cause = cut(f.cause, maxErrorCause)
+	e.Type = ExecutionFailed
+	e.PreviousEventID = f.at
+	e.ExecutionFailed = &ErrorDetails{o.Error, o.Cause}
 	return o, e
 }
 
-// finishAttempts is how often the end of an execution is tried to be recorded.
+// finishAttempts is the maximum number of attempts to store an execution's outcome.
 const finishAttempts = 5
 
-// finish records the end. Somebody else may have recorded another one before: that one stands.
+// finish stores the outcome. If another process has already stored one, that outcome wins.
 func (r *run) finish(o Outcome, end Event) (Execution, error) {
 	delay := 100 * time.Millisecond
 	for attempt := 1; ; attempt++ {
-		// Not bound to the executor: an end that is reached is recorded even while it closes.
+		// Use a background context, so that the outcome is stored even while the executor closes.
 		x, err := r.e.Store.Finish(context.Background(), r.record.ARN, o, append(r.history.rest(), end))
 		if err == nil || errors.Is(err, ErrNotRunning) {
 			return x, nil
 		}
-		r.history.doubt = true
+		r.history.outcomeUnknown = true
 		if attempt == finishAttempts || r.e.timers.Sleep(r.e.base, delay) != nil {
 			return Execution{}, fmt.Errorf("recording the end of execution %s: %w", r.record.ARN, err)
 		}
@@ -138,13 +148,13 @@ func (r *run) finish(o Outcome, end Event) (Execution, error) {
 	}
 }
 
-// add records an event of the execution. It fails when the execution is no longer this run's to tell of, or its
-// history is full.
+// add records an event of the execution. It fails if the run has been cancelled or the history is full.
 func (r *run) add(previous int64, e Event) (int64, error) {
 	if r.ctx.Err() != nil {
 		return 0, context.Cause(r.ctx)
 	}
-	e.PreviousEventID, e.Timestamp = previous, r.e.Clock.Now()
+	e.PreviousEventID = previous
+	e.Timestamp = r.e.Clock.Now()
 	return r.history.add(e)
 }
 
@@ -165,6 +175,8 @@ func (r *run) walk(ctx context.Context, sc *scope, in doc, last int64, it *item)
 		if next == "" {
 			return out, v.last, nil
 		}
-		in, last, name = out, v.last, next
+		in = out
+		last = v.last
+		name = next
 	}
 }

@@ -132,7 +132,7 @@ func TestChoiceRules(t *testing.T) {
 			"Yes":{"Type":"Pass","Result":true,"End":true},"No":{"Type":"Pass","Result":false,"End":true}}}`
 		x, _ := execute(t, definition, input, nil)
 		if got := string(x.Output); got != map[bool]string{true: "true", false: "false"}[test.want] {
-			t.Errorf("%s: %s", test.rule, summary(x))
+			t.Errorf("%s: got %s, want %v", test.rule, summary(x), test.want)
 		}
 	}
 }
@@ -158,7 +158,7 @@ func TestEveryEventFollowsAnEarlierOne(t *testing.T) {
 	_, events := execute(t, definition, `{"a":1}`, nil)
 	want := "ExecutionStarted PassStateEntered PassStateExited WaitStateEntered WaitStateExited SucceedStateEntered SucceedStateExited ExecutionSucceeded"
 	if d := cmp.Diff(strings.Fields(want), types(events)); d != "" {
-		t.Error(d)
+		t.Errorf("mismatch (-want +got):\n%s", d)
 	}
 	for i, e := range events {
 		before := int64(max(i, 0))

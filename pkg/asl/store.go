@@ -24,7 +24,7 @@ const (
 type Execution struct {
 	// ARN is arn:PARTITION:states:REGION:ACCOUNT:execution:MACHINE:NAME. It is unique in a store.
 	ARN string `json:"executionArn"`
-	// Machine is the ARN of the state machine; Name is unique within it, for ever.
+	// Machine is the ARN of the state machine; Name is unique within it and can never be reused.
 	Machine string `json:"stateMachineArn"`
 	Name    string `json:"name"`
 
@@ -40,9 +40,8 @@ type Execution struct {
 	// StoppedAt is zero while the execution runs.
 	StoppedAt time.Time `json:"stopDate,omitzero"`
 
-	// Holder names the process that runs the execution. An execution that is StatusRunning and whose holder
-	// is gone is dead: nobody will finish it. What a holder's name looks like, and how to tell that it is
-	// gone, is the business of whoever makes the Executor.
+	// Holder identifies the process that runs the execution. If that process dies, the execution keeps StatusRunning and never finishes.
+	// The creator of the Executor chooses the format of this name and decides how to detect a dead process.
 	Holder string `json:"holder,omitempty"`
 }
 
@@ -54,7 +53,7 @@ type Outcome struct {
 	StoppedAt    time.Time
 }
 
-// Query selects executions. An empty member selects all.
+// Query selects executions. An empty field matches every execution.
 type Query struct {
 	Machine string
 	Status  Status
@@ -65,7 +64,7 @@ type Query struct {
 var (
 	// ErrNotFound says that there is no such execution.
 	ErrNotFound = errors.New("execution does not exist")
-	// ErrNotRunning says that the execution has already ended, perhaps by the hand of another process.
+	// ErrNotRunning says that the execution has already ended, possibly because another process stopped it.
 	ErrNotRunning = errors.New("execution is not running")
 	// ErrHistoryGap says that events do not follow the last one that is recorded.
 	ErrHistoryGap = errors.New("events do not continue the history")
@@ -78,32 +77,29 @@ var (
 // by several processes. A call can be retried after any error other than ErrNotFound, ErrNotRunning and ErrHistoryGap. Inputs and outputs
 // are stored byte for byte, and times with at least microsecond precision.
 //
-// The conformance suite is asltest.RunStore, for a store without histories with asltest.Remember.
+// The conformance suite is asltest.RunStore. Wrap a store without histories in asltest.Remember to run it.
 type Store interface {
 	// Create records a new execution, which is StatusRunning, together with the first events of its history.
 	// Where the machine has an execution of that name already, running or not, nothing is written and the
 	// existing one is returned with created = false.
 	Create(ctx context.Context, e Execution, first []Event) (existing Execution, created bool, err error)
 
-	// Finish ends an execution, once: it sets the outcome and appends the last events in the same step, and
-	// returns the record as it now is. An event whose ID is 0 gets the next id, and the id before it as its
-	// PreviousEventID: the caller may be another process than the one that keeps the history. Other ids must
-	// continue the history, as in AppendHistory. An execution that has ended is left as it is and
-	// returned with ErrNotRunning.
+	// Finish atomically sets an execution's outcome and appends its last events, and returns the updated execution. An event with ID 0 gets
+	// the next ID, and the preceding ID as its PreviousEventID, because the caller may not be the process that writes the history. Other
+	// IDs must continue the history, as in AppendHistory. If the execution has already ended, Finish returns it unchanged with
+	// ErrNotRunning.
 	Finish(ctx context.Context, arn string, o Outcome, last []Event) (Execution, error)
 
 	// Get returns an execution, or ErrNotFound.
 	Get(ctx context.Context, arn string) (Execution, error)
 
-	// AppendHistory adds events, in order. The first must have the id that follows the last recorded one,
-	// and the others must follow it without a gap: ErrHistoryGap. Events are refused with ErrNotRunning once
-	// the execution has ended, so that a stopped execution's history ends with its end.
+	// AppendHistory adds events in order. It returns ErrHistoryGap unless their IDs continue the stored history without a gap. It returns
+	// ErrNotRunning once the execution has ended, so that nothing follows the final event of a stopped execution.
 	AppendHistory(ctx context.Context, arn string, events []Event) error
 
 	// History returns the events of an execution with ids greater than after, in the order of their ids.
 	History(ctx context.Context, arn string, after int64) ([]Event, error)
 
-	// List returns the executions that match, the ones that were started last first; where two were started at
-	// the same time, in the order of their ARNs.
+	// List returns the matching executions, newest first. Executions with the same start time are sorted by ARN.
 	List(ctx context.Context, q Query) ([]Execution, error)
 }

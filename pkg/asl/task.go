@@ -6,7 +6,7 @@ import (
 	"fmt"
 )
 
-// errTimedOut is the end of a call that has run into its task's timeout.
+// errTimedOut reports that a call has exceeded its task's timeout.
 var errTimedOut = errors.New("task timed out")
 
 // task runs a Task state once.
@@ -65,8 +65,7 @@ func (v *visit) call(of TaskDetails, arguments map[string]any) (any, error) {
 	return v.startExecutionSync(of, arguments)
 }
 
-// taskFailed records the failure of a call and returns it. What is not a failure of the task but the end of the
-// visit is passed on.
+// taskFailed records the failure of a call and returns it. Other errors, such as a cancellation, are returned without an event.
 func (v *visit) taskFailed(of TaskDetails, err error) error {
 	if errors.Is(err, errTimedOut) {
 		if err := v.add(Event{Type: TaskTimedOut, TaskTimedOut: &TaskErrorDetails{TaskDetails: of, Error: errTimeout}}); err != nil {
@@ -97,7 +96,7 @@ func (v *visit) text(arguments map[string]any, name string) (string, error) {
 	return s, nil
 }
 
-// startExecution starts another execution. A refusal is named as Step Functions' own integration names it.
+// startExecution starts another execution. Its errors have the same names as in Step Functions' service integration.
 func (v *visit) startExecution(arguments map[string]any) (Execution, error) {
 	machine, err := v.text(arguments, "StateMachineArn")
 	if err != nil {
@@ -118,7 +117,7 @@ func (v *visit) startExecution(arguments map[string]any) (Execution, error) {
 			return Execution{}, err
 		}
 	}
-	// Not cut off when the visit ends: a start is either made or not.
+	// Ignore the visit's cancellation, so that a start is never interrupted halfway.
 	x, err := v.run.e.Start(context.WithoutCancel(v.ctx), machine, name, []byte(input))
 	if err != nil {
 		return Execution{}, v.serviceFailure(err)
@@ -126,27 +125,27 @@ func (v *visit) startExecution(arguments map[string]any) (Execution, error) {
 	return x, nil
 }
 
-// serviceFailure names an error of the executor's API as the error of a task. One that is not a refusal, such as a
-// store that does not answer, is a client's error to Step Functions, and is worth a retry.
+// serviceFailure converts an error from the executor's API to a task failure. An error that is not an *APIError, such as an unreachable
+// store, becomes an SdkClientException, which is worth retrying.
 func (v *visit) serviceFailure(err error) error {
 	if errors.Is(err, ErrClosed) {
 		return err
 	}
-	if refused, ok := errors.AsType[*APIError](err); ok {
-		cause := fmt.Sprintf("%s (Service: AWSStepFunctions; Status Code: 400; Error Code: %s; Request ID: %s; Proxy: null)", refused.Message, refused.Code, v.requestID())
-		return &failure{name: "StepFunctions." + refused.Code + "Exception", cause: cause}
+	if apiErr, ok := errors.AsType[*APIError](err); ok {
+		cause := fmt.Sprintf("%s (Service: AWSStepFunctions; Status Code: 400; Error Code: %s; Request ID: %s; Proxy: null)", apiErr.Message, apiErr.Code, v.requestID())
+		return &failure{name: "StepFunctions." + apiErr.Code + "Exception", cause: cause}
 	}
 	return &failure{name: "StepFunctions.SdkClientException", cause: err.Error()}
 }
 
-// started is the answer of StartExecution.
+// started builds the StartExecution response.
 func (v *visit) started(x Execution) map[string]any {
-	answer := map[string]any{"ExecutionArn": x.ARN, "StartDate": integer(x.StartedAt.UnixMilli())}
-	return v.enveloped(answer, len(x.ARN)+len(`{"executionArn":"","startDate":1.772366400000E9}`), map[string]string{"Content-Type": "application/x-amz-json-1.0"})
+	response := map[string]any{"ExecutionArn": x.ARN, "StartDate": integer(x.StartedAt.UnixMilli())}
+	return v.enveloped(response, len(x.ARN)+len(`{"executionArn":"","startDate":1.772366400000E9}`), map[string]string{"Content-Type": "application/x-amz-json-1.0"})
 }
 
-// startExecutionSync starts another execution and waits for its end. When the task ends before, by timeout or because
-// its own execution ends, the other execution is stopped: nobody would take its result.
+// startExecutionSync starts a child execution and waits for it to end. If the task times out or its own execution ends first, the child is
+// stopped, because nothing would use its result.
 func (v *visit) startExecutionSync(of TaskDetails, arguments map[string]any) (any, error) {
 	child, err := v.startExecution(arguments)
 	if err != nil {
@@ -170,7 +169,7 @@ func (v *visit) startExecutionSync(of TaskDetails, arguments map[string]any) (an
 	case e.base.Err() != nil:
 		return nil, ErrClosed
 	case v.ctx.Err() == nil && ctx.Err() == nil && !errors.Is(err, errHistoryFull):
-		// The store does not answer. The other execution goes on, and a retry finds it.
+		// The store is unavailable. The child execution continues, and a retry finds it.
 		return nil, v.serviceFailure(err)
 	}
 	if _, stopErr := e.Stop(e.base, child.ARN, "", ""); stopErr != nil && v.ctx.Err() == nil {
@@ -185,8 +184,8 @@ func (v *visit) startExecutionSync(of TaskDetails, arguments map[string]any) (an
 	return nil, errTimedOut
 }
 
-// described is the result of startExecution.sync:2: what DescribeExecution answers, with input and output as JSON and
-// not as text. An execution that did not succeed is a failure with that answer as its cause.
+// described builds the result of startExecution.sync:2, which is the DescribeExecution response with the input and output as JSON instead
+// of strings. If the execution did not succeed, it returns a failure with that response as its cause.
 func described(x Execution) (any, error) {
 	d := map[string]any{
 		"ExecutionArn": x.ARN, "StateMachineArn": x.Machine, "Name": x.Name, "Status": string(x.Status),
@@ -214,6 +213,8 @@ func described(x Execution) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	d["Input"], d["Output"], d["OutputDetails"] = input, output, map[string]any{"Included": true}
+	d["Input"] = input
+	d["Output"] = output
+	d["OutputDetails"] = map[string]any{"Included": true}
 	return d, nil
 }

@@ -13,13 +13,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asl"
 )
 
-// invoking is a machine of one task with the given fields, which succeeds or ends in Caught with what was caught.
+// invoking returns a machine with one task that has the given fields. The machine succeeds, or ends in the state Caught with the caught
+// error.
 func invoking(fields ...string) string {
 	return `{"StartAt":"S","States":{"S":{"Type":"Task","Resource":"arn:aws:states:::lambda:invoke","Parameters":{"FunctionName":"f","Payload.$":"$"},"OutputPath":"$.Payload","End":true` +
 		more(fields) + `}` + catchState(fields) + `}}`
 }
 
-// catchState is the state Caught, where something leads to it.
+// catchState returns the state Caught if one of the fields refers to it.
 func catchState(fields []string) string {
 	if !strings.Contains(more(fields), `"Caught"`) {
 		return ""
@@ -91,7 +92,7 @@ func TestCatchMatchesErrorNames(t *testing.T) {
 		catch := `"Catch":[{"ErrorEquals":["` + strings.Join(test.names, `","`) + `"],"Next":"Caught"}]`
 		x, _ := execute(t, invoking(catch), `{}`, functions{"f": test.handler})
 		if got := strings.Contains(string(x.Output), `"caught"`); got != test.isCaught {
-			t.Errorf("%s: %.200s", test.name, summary(x))
+			t.Errorf("%s: got %.200s, want caught to be %v", test.name, summary(x), test.isCaught)
 		}
 	}
 	// A path to nothing is States.Runtime: nothing catches or retries it.
@@ -101,7 +102,7 @@ func TestCatchMatchesErrorNames(t *testing.T) {
 	if x.Error != "States.Runtime" || calls != 1 || count(events, asl.TaskSucceeded) != 1 {
 		t.Errorf("a path to nothing: %s after %d calls", summary(x), calls)
 	}
-	// ResultPath into something that is no object is caught like any other.
+	// A ResultPath into a non-object is caught like any other error.
 	x, _ = execute(t, invoking(`"ResultPath":"$.a.b"`, `"Catch":[{"ErrorEquals":["States.ReferencePathConflict"],"ResultPath":"$.e","Next":"Caught"}]`), `{"a":1}`, functions{"f": echo})
 	if want := `SUCCEEDED {"caught":{"a":1,"e":{"Cause":"Unable to apply ReferencePath $.a.b to input 1","Error":"States.ReferencePathConflict"}}}`; summary(x) != want {
 		t.Errorf("a result that does not fit: %s", summary(x))
@@ -116,7 +117,7 @@ func TestCatchJoinsTheErrorWithTheRawInput(t *testing.T) {
 	} {
 		x, _ := execute(t, invoking(`"InputPath":"$.in"`, `"Catch":[{"ErrorEquals":["B"],"Next":"S"},{`+resultPath+`"ErrorEquals":["A"],"Next":"Caught"}]`), `{"a":1,"in":{}}`, functions{"f": fails("A", "m")})
 		if summary(x) != want {
-			t.Errorf("%s got %s", resultPath, summary(x))
+			t.Errorf("%s: got %s, want %s", resultPath, summary(x), want)
 		}
 	}
 }
@@ -131,7 +132,7 @@ func TestRetryBacksOff(t *testing.T) {
 	}
 	for _, test := range []struct {
 		name, retry string
-		errors      []string // of the calls in turn; after them the calls succeed
+		errors      []string // the errors of successive calls; later calls succeed
 		slept       []time.Duration
 		want        string
 	}{
@@ -157,7 +158,7 @@ func TestRetryBacksOff(t *testing.T) {
 			}}, map[string]*asl.Machine{machineARN: mustLoad(t, invoking(`"Retry":[`+test.retry+`]`, `"Catch":[{"ErrorEquals":["States.ALL"],"Next":"Caught"}]`))})
 			x := outcome(t, e, machineARN, "x", "{}")
 			if !strings.HasPrefix(summary(x), test.want) {
-				t.Errorf("got %s", summary(x))
+				t.Errorf("got %s, want the prefix %q", summary(x), test.want)
 			}
 			if d := cmp.Diff(test.slept, e.Clock.(*jumpingClock).sleeps()); d != "" {
 				t.Errorf("sleeps: %s", d)
@@ -182,7 +183,9 @@ func TestFullJitterSpreadsTheDelays(t *testing.T) {
 	})
 	outcome(t, e, machineARN, "x", "{}")
 	slept := e.Clock.(*jumpingClock).sleeps()
-	low, high, seen := 0, 0, map[time.Duration]bool{}
+	low := 0
+	high := 0
+	seen := map[time.Duration]bool{}
 	for _, d := range slept {
 		seen[d] = true
 		switch {
@@ -254,7 +257,7 @@ func TestAGeneratedNameIsAUUID(t *testing.T) {
 	outcome(t, e, machineARN, "x", `{}`)
 	all, err := e.Store.List(t.Context(), asl.Query{Machine: childARN})
 	if err != nil || len(all) != 1 {
-		t.Fatal(all, err)
+		t.Fatalf("got %v, %v; want one execution", all, err)
 	}
 	parts := strings.Split(all[0].Name, "-")
 	if len(all[0].Name) != 36 || len(parts) != 5 || parts[2][0] != '4' || !strings.ContainsRune("89ab", rune(parts[3][0])) || string(all[0].Input) != "{}" {
@@ -279,7 +282,7 @@ func TestTimeouts(t *testing.T) {
 		}
 		x, err := e.Wait(t.Context(), x.ARN)
 		if want := `SUCCEEDED {"caught":{"Cause":"","Error":"States.Timeout"}}`; err != nil || summary(x) != want {
-			t.Errorf("got %s, %v", summary(x), err)
+			t.Errorf("got %s, %v; want %s", summary(x), err, want)
 		}
 		close(let)
 		synctest.Wait()
@@ -297,7 +300,7 @@ func TestTimeouts(t *testing.T) {
 			return nil, ctx.Err()
 		}}, map[string]*asl.Machine{machineARN: mustLoad(t, invoking(`"TimeoutSeconds":10`))})
 		if x := outcome(t, e, machineARN, "x", ""); summary(x) != "FAILED States.Timeout" {
-			t.Errorf("got %s", summary(x))
+			t.Errorf("got %s, want FAILED States.Timeout", summary(x))
 		}
 	}))
 	t.Run("waiting for another execution can time out, and stops it", bubble(func(t *testing.T) {
@@ -307,7 +310,7 @@ func TestTimeouts(t *testing.T) {
 		})
 		defer close(blocked)
 		if x := outcome(t, e, machineARN, "x", ""); summary(x) != "FAILED States.Timeout" {
-			t.Errorf("got %s", summary(x))
+			t.Errorf("got %s, want FAILED States.Timeout", summary(x))
 		}
 		if child, err := e.Describe(t.Context(), "arn:aws:states:eu-west-1:111122223333:execution:child:c"); err != nil || child.Status != asl.StatusAborted {
 			t.Errorf("child: %s, %v", summary(child), err)
@@ -321,7 +324,7 @@ func TestTimeouts(t *testing.T) {
 		defer close(blocked)
 		x := outcome(t, e, machineARN, "x", "")
 		if summary(x) != "TIMED_OUT" {
-			t.Errorf("got %s", summary(x))
+			t.Errorf("got %s, want TIMED_OUT", summary(x))
 		}
 		events := historyOf(t, e, x.ARN)
 		if last := events[len(events)-1]; last.Type != asl.ExecutionTimedOut {

@@ -7,10 +7,10 @@ import (
 	"strings"
 )
 
-// template is a payload template (https://states-language.net/spec.html#payload-template): a JSON value in
-// which a member whose name ends in ".$" is replaced by what its path finds.
+// template is a payload template (https://states-language.net/spec.html#payload-template): a JSON value in which a field whose name ends in
+// ".$" is replaced by the value at its path.
 type template struct {
-	// fill makes the value. data is the state's data, context gives the context object.
+	// fill builds the value. data is the state's data, context gives the context object.
 	fill func(data any, context func() any) (any, error)
 	// paths are all paths in the template.
 	paths []path
@@ -43,11 +43,11 @@ func parseTemplate(v any) (*template, error) {
 
 func parseObjectTemplate(object map[string]any) (*template, error) {
 	t := &template{}
-	type member struct {
+	type entry struct {
 		name string
 		fill func(any, func() any) (any, error)
 	}
-	members := make([]member, 0, len(object))
+	entries := make([]entry, 0, len(object))
 	for _, key := range slices.Sorted(maps.Keys(object)) {
 		name, isPath := strings.CutSuffix(key, ".$")
 		if !isPath {
@@ -56,7 +56,7 @@ func parseObjectTemplate(object map[string]any) (*template, error) {
 				return nil, err
 			}
 			t.paths = append(t.paths, inner.paths...)
-			members = append(members, member{key, inner.fill})
+			entries = append(entries, entry{key, inner.fill})
 			continue
 		}
 		if _, twice := object[name]; twice {
@@ -74,7 +74,7 @@ func parseObjectTemplate(object map[string]any) (*template, error) {
 			return nil, fmt.Errorf("%q: %w", key, err)
 		}
 		t.paths = append(t.paths, p)
-		members = append(members, member{name, func(data any, context func() any) (any, error) {
+		entries = append(entries, entry{name, func(data any, context func() any) (any, error) {
 			if p.context {
 				data = context()
 			}
@@ -86,8 +86,8 @@ func parseObjectTemplate(object map[string]any) (*template, error) {
 		}})
 	}
 	t.fill = func(data any, context func() any) (any, error) {
-		filled := make(map[string]any, len(members))
-		for _, m := range members {
+		filled := make(map[string]any, len(entries))
+		for _, m := range entries {
 			v, err := m.fill(data, context)
 			if err != nil {
 				return nil, err

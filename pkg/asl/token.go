@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-// invokeAndWait is the task that invokes a function and then waits until somebody answers for its token
+// invokeAndWait is the task that invokes a function and then waits for a callback with its task token
 // (https://docs.aws.amazon.com/step-functions/latest/dg/connect-to-resource.html#connect-wait-token).
 const invokeAndWait = "invoke.waitForTaskToken"
 
-// SendTaskSuccess ends the task that waits under a token, with output as its result. Where none does in this executor, the error
-// is an *APIError with CodeTaskTimedOut.
+// SendTaskSuccess completes the task that waits for token, with output as its result. If this executor has no such task, the error is an
+// *APIError with CodeTaskTimedOut.
 func (e *Executor) SendTaskSuccess(token string, output []byte) error {
 	result, err := decode(output)
 	if err != nil {
@@ -24,7 +24,7 @@ func (e *Executor) SendTaskSuccess(token string, output []byte) error {
 	return nil
 }
 
-// awaitToken runs lambda:invoke.waitForTaskToken. The answer may come before the function has returned.
+// awaitToken runs lambda:invoke.waitForTaskToken. The callback may arrive before the function has returned.
 func (v *visit) awaitToken(of TaskDetails, arguments map[string]any) (any, error) {
 	e := v.run.e
 	answered := make(chan any, 1)
@@ -59,7 +59,7 @@ func (v *visit) awaitToken(of TaskDetails, arguments map[string]any) (any, error
 	return nil, errTimedOut
 }
 
-// taskTimeout is how long the task may take, 0 for as long as it likes.
+// taskTimeout returns the task's timeout, or 0 if it has none.
 func (v *visit) taskTimeout() (time.Duration, error) {
 	p := v.state.timeoutPath
 	if p == nil {

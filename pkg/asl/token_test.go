@@ -32,7 +32,8 @@ func TestATaskWaitsForItsToken(t *testing.T) {
 			token := ""
 			answer := func() error { return e.SendTaskSuccess(token, []byte(`{"yes":1}`)) }
 			e.Functions = functions{"f": func(_ context.Context, payload []byte) ([]byte, error) {
-				if token = strings.Trim(string(payload), `"`); test.after < 0 {
+				token = strings.Trim(string(payload), `"`)
+				if test.after < 0 {
 					return nil, answer()
 				}
 				return nil, nil
@@ -40,7 +41,7 @@ func TestATaskWaitsForItsToken(t *testing.T) {
 			x := begin(t, e, arn, "x", test.input)
 			synctest.Wait()
 			time.Sleep(test.after)
-			_ = answer() // how the execution ends tells whether it has counted
+			_ = answer() // the execution's outcome shows whether the callback was accepted
 			if x, err := e.Wait(t.Context(), x.ARN); err != nil || !strings.HasPrefix(summary(x), test.want) {
 				t.Errorf("it ends as %s, %v; want %s", summary(x), err, test.want)
 			}

@@ -9,28 +9,28 @@ import (
 	"time"
 )
 
-// dataLimit is how many bytes of UTF-8 the input or output of a state, and the result of a task, may have
+// dataLimit is the maximum size, in bytes of UTF-8, of a state's input or output and of a task's result
 // (https://docs.aws.amazon.com/step-functions/latest/dg/service-quotas.html).
 const dataLimit = 262144
 
-// visit is one stay of an execution in a state.
+// visit is one pass of an execution through a state, from entry to exit.
 type visit struct {
 	run     *run
 	ctx     context.Context // ends with the run, or with the iteration that the state is in
 	state   *state
 	raw     doc // the state's input, before InputPath
 	item    *item
-	entered int64 // the event
+	entered int64 // the ID of the StateEntered event
 	since   time.Time
 	last    int64 // the last event
-	// timeout and token are those of a task's try; zero for none.
+	// timeout and token belong to a task's current attempt. They are zero if it has none.
 	timeout time.Duration
 	token   string
 	// retries counts the state's retries so far.
 	retries int64
 }
 
-// enter runs the state and returns its output and the name of the next one, "" after an end.
+// enter runs the state and returns its output and the name of the next one, or "" after a terminal state.
 func (v *visit) enter() (doc, string, error) {
 	if entering := v.run.e.Entering; entering != nil {
 		entering(v.ctx, v.run.record.Name, v.state.name, string(v.state.kind))
@@ -157,7 +157,7 @@ func (v *visit) fill(t *template, data any) (any, error) {
 	return filled, err
 }
 
-// result makes the state's output of its result: ResultSelector, ResultPath, OutputPath.
+// result converts the state's result to its output by applying ResultSelector, ResultPath and OutputPath.
 func (v *visit) result(result any) (doc, error) {
 	result, err := v.fill(v.state.resultSelector, result)
 	if err != nil {
@@ -182,7 +182,7 @@ func (v *visit) put(p *path, result any) (any, error) {
 	return out, nil
 }
 
-// output applies OutputPath and the limit.
+// output applies OutputPath and the size limit.
 func (v *visit) output(data any) (doc, error) {
 	data, err := v.filter(v.state.outputPath, data)
 	if err != nil {
@@ -191,19 +191,19 @@ func (v *visit) output(data any) (doc, error) {
 	return v.limited(data, v.state.name)
 }
 
-// limited is the result of a state or task as a doc, or States.DataLimitExceeded.
+// limited encodes the result of a state or task. It returns States.DataLimitExceeded if the result is too large.
 func (v *visit) limited(result any, of string) (doc, error) {
 	return v.within(result, "The state/task '"+of+"' returned a result")
 }
 
-// within is data as a doc, or States.DataLimitExceeded, whose cause starts with what has made the data.
-func (v *visit) within(data any, made string) (doc, error) {
+// within encodes data. If it is too large, within returns States.DataLimitExceeded, with a cause that starts with origin.
+func (v *visit) within(data any, origin string) (doc, error) {
 	d, err := newDoc(data)
 	if err != nil {
 		return doc{}, err
 	}
 	if len(d.text) > dataLimit {
-		return doc{}, &failure{errDataLimit, made + " with a size exceeding the maximum number of bytes service limit.", v.last}
+		return doc{}, &failure{errDataLimit, origin + " with a size exceeding the maximum number of bytes service limit.", v.last}
 	}
 	return d, nil
 }
@@ -250,7 +250,7 @@ func (v *visit) retry(f *failure, tried []int) (time.Duration, bool) {
 	return 0, false
 }
 
-// delay is the time before the retry that follows n others, before jitter: whole seconds, rounded down.
+// delay returns the delay after n earlier retries, before jitter is applied. It is rounded down to whole seconds.
 func (r retrier) delay(n int) time.Duration {
 	seconds := r.interval.Seconds() * math.Pow(r.backoff, float64(n))
 	limit := time.Duration(maxRetryDelay) * time.Second
@@ -278,7 +278,7 @@ func (v *visit) catch(f *failure) (doc, string, error) {
 	return doc{}, "", f
 }
 
-// rest waits as sleep does, but no longer than until somebody wakes the execution.
+// rest is like sleep, but returns early if Executor.Wake is called.
 func (v *visit) rest(d time.Duration) error {
 	ctx, wake := context.WithCancel(v.ctx)
 	defer wake()
@@ -295,7 +295,7 @@ func (v *visit) rest(d time.Duration) error {
 	return nil
 }
 
-// sleep waits on the executor's clock, or returns why the visit ends before.
+// sleep waits on the executor's clock. If the visit is cancelled first, it returns the cause.
 func (v *visit) sleep(d time.Duration) error {
 	if err := v.run.e.Clock.Sleep(v.ctx, d); err != nil {
 		return context.Cause(v.ctx)

@@ -7,14 +7,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asl"
 )
 
-// remembering is a store without histories, and a memory that has them.
+// remembering adds in-memory histories to a store that keeps none.
 type remembering struct {
 	asl.Store
 	memory *asl.MemoryStore
 }
 
-// Remember gives a store that keeps no histories a memory for those of the executions that are created from here on, so that a
-// test can read them.
+// Remember wraps a store that keeps no histories. It keeps the histories of new executions in memory, so that a test can read them.
 func Remember(s asl.Store) asl.Store { return remembering{s, asl.NewMemoryStore()} }
 
 // Create implements asl.Store.

@@ -69,7 +69,7 @@ func succeeded() asl.Outcome {
 	return asl.Outcome{Status: asl.StatusSucceeded, Output: json.RawMessage(`{"result":"OK"}`), StoppedAt: start.Add(time.Minute)}
 }
 
-// same compares what a store returned with what is expected: times as instants, nil as empty.
+// same compares what a store returned with the expected value. It compares times as instants, and treats nil as empty.
 func same(t *testing.T, what string, got, want any) {
 	t.Helper()
 	if d := cmp.Diff(want, got, cmpopts.EquateEmpty()); d != "" {
@@ -127,7 +127,9 @@ func names(t *testing.T, s asl.Store) {
 	mustCreate(t, s, execution(other, "a"))
 	mustCreate(t, s, execution(machine, "A"))
 	again := first
-	again.Input, again.Holder, again.StartedAt = json.RawMessage(`{}`), "host/2", start.Add(time.Hour)
+	again.Input = json.RawMessage(`{}`)
+	again.Holder = "host/2"
+	again.StartedAt = start.Add(time.Hour)
 	got, made, err := s.Create(t.Context(), again, []asl.Event{startedEvent()})
 	if err != nil || made {
 		t.Fatalf("second Create = created %v, %v", made, err)
@@ -215,7 +217,11 @@ func finishOnce(t *testing.T, s asl.Store) {
 		e := execution(machine, strings.ReplaceAll(name, " ", "-"))
 		mustCreate(t, s, e)
 		want := e
-		want.Status, want.Output, want.Error, want.Cause, want.StoppedAt = o.Status, o.Output, o.Error, o.Cause, o.StoppedAt
+		want.Status = o.Status
+		want.Output = o.Output
+		want.Error = o.Error
+		want.Cause = o.Cause
+		want.StoppedAt = o.StoppedAt
 		got, err := s.Finish(t.Context(), e.ARN, o, nil)
 		if err != nil {
 			t.Fatalf("Finish %s: %v", name, err)

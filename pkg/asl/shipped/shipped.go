@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/statemachine"
 )
 
-// Names are what the functions and machines are called where the machines run: names of functions, ARNs of machines.
+// Names contains the function names and state machine ARNs of the environment in which the machines run.
 type Names struct {
 	Planner, Provisioner, Publisher, Janitor string
 	Run, Settle                              string
