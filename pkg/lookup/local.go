@@ -12,7 +12,7 @@ import (
 // ForThisRun wraps a lookup result that is valid for one run only and must not be cached.
 type ForThisRun struct{ Value any }
 
-// Local is the registry for runs without an AWS account. It answers availability-zones with the sandbox's zones, {region}a to {region}c,
+// Local is the registry for runs without an AWS account. It serves availability-zones with the sandbox's zones, {region}a to {region}c,
 // and ssm with the public parameters that every account has. Both are made up, and therefore ForThisRun. Any other lookup fails and says why.
 func Local() *Registry {
 	r := &Registry{why: func(kind string) error {

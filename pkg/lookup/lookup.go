@@ -14,7 +14,7 @@ import (
 type Query struct {
 	// Kind names the provider: "availability-zones", "vpc-provider", …
 	Kind string
-	// Account and Region are where to look: the query's own, or the run's where it has none.
+	// Account and Region come from the query, and default to those of the run.
 	Account string
 	Region  string
 	// Props are all properties of the query, account and region included.
@@ -30,7 +30,7 @@ type Provider interface {
 	Lookup(ctx context.Context, q Query) (any, error)
 }
 
-// Func is a function as a Provider.
+// Func adapts a function to a Provider.
 type Func func(ctx context.Context, q Query) (any, error)
 
 // Lookup calls f.
@@ -47,11 +47,11 @@ func Kinds() []string {
 // Registry holds a provider for each kind. The zero value holds none.
 type Registry struct {
 	providers map[string]Provider
-	// why explains a kind without provider; nil gives the general explanation.
+	// why returns the error for a kind that has no provider. If it is nil, the error is a plain *UnavailableError.
 	why func(kind string) error
 }
 
-// Register sets the provider of a kind. It must not be called while the registry answers.
+// Register sets the provider of a kind. It must not be called concurrently with Lookup.
 func (r *Registry) Register(kind string, p Provider) {
 	if r.providers == nil {
 		r.providers = map[string]Provider{}
@@ -66,7 +66,7 @@ func (r *Registry) Kinds() []string {
 	return out
 }
 
-// Lookup answers q with the provider of its kind, or fails with an *UnavailableError when there is none.
+// Lookup performs q with the provider of its kind, or fails with an *UnavailableError when there is none.
 func (r *Registry) Lookup(ctx context.Context, q Query) (any, error) {
 	if p := r.providers[q.Kind]; p != nil {
 		v, err := p.Lookup(ctx, q)
@@ -81,10 +81,10 @@ func (r *Registry) Lookup(ctx context.Context, q Query) (any, error) {
 	return nil, &UnavailableError{Kind: q.Kind}
 }
 
-// UnavailableError says that no provider answers a kind of query.
+// UnavailableError reports that a kind of lookup has no provider.
 type UnavailableError struct {
 	Kind string
-	// Local is true where the reason is that there is no AWS account to look into.
+	// Local is true if the reason is that --local has no AWS account to query.
 	Local bool
 }
 

@@ -10,13 +10,13 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestLocalAnswersAvailabilityZones(t *testing.T) {
+func TestLocalReturnsAvailabilityZones(t *testing.T) {
 	got, err := Local().Lookup(context.Background(), Query{Kind: "availability-zones", Region: "eu-north-1"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if d := cmp.Diff(ForThisRun{[]any{"eu-north-1a", "eu-north-1b", "eu-north-1c"}}, got); d != "" {
-		t.Error(d)
+		t.Errorf("mismatch (-want +got):\n%s", d)
 	}
 }
 
@@ -27,13 +27,13 @@ func TestLocalNeedsARegion(t *testing.T) {
 	}
 }
 
-func TestLocalAnswersPublicParametersAlone(t *testing.T) {
+func TestLocalReturnsOnlyPublicParameters(t *testing.T) {
 	ask := func(name string) (any, error) {
 		return Local().Lookup(context.Background(), Query{Kind: "ssm", Region: "eu-north-1", Props: map[string]any{"parameterName": name}})
 	}
 	got, err := ask("/aws/service/global-infrastructure/regions/eu-north-1/longName")
 	if d := cmp.Diff(any(ForThisRun{"Europe (Stockholm)"}), got); err != nil || d != "" {
-		t.Errorf("%v %s", err, d)
+		t.Errorf("got the error %v and this mismatch (-want +got):\n%s", err, d)
 	}
 	var u *UnavailableError
 	if _, err := ask("/my/parameter"); !errors.As(err, &u) || !strings.Contains(err.Error(), "/my/parameter") {

@@ -18,21 +18,21 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lookup"
 )
 
-// What aws-cdk-lib writes for an environment that the app leaves open (@aws-cdk/cloud-assembly-api, environment).
+// The placeholders that aws-cdk-lib writes for an environment-agnostic stack (@aws-cdk/cloud-assembly-api, environment).
 const (
 	unknownAccount = "unknown-account"
 	unknownRegion  = "unknown-region"
 )
 
-// place is an account and a region with credentials to look there.
-type place struct {
+// environment is an account and a region, with the credentials for lookups in them.
+type environment struct {
 	cfg     aws.Config
 	account string
-	role    string // the lookup role that looks, "" where the caller does
+	role    string // the assumed lookup role, or "" if the caller's own credentials are used
 }
 
-// String names the place for people.
-func (p *place) String() string {
+// String describes the environment for messages.
+func (p *environment) String() string {
 	s := "account " + p.account + ", region " + p.cfg.Region
 	if p.role != "" {
 		s += ", as " + p.role
@@ -40,18 +40,18 @@ func (p *place) String() string {
 	return s
 }
 
-// caller is whose credentials these are.
+// caller is the identity behind the caller's credentials.
 type caller struct{ account, partition string }
 
-// access opens places. The caller is asked for once, and so is each role.
+// access gets the credentials for each environment. It caches the caller's identity and each assumed role.
 type access struct {
-	config func(context.Context) (aws.Config, error)
-	tell   func(string)
-	said   notices
+	config  func(context.Context) (aws.Config, error)
+	notify  func(string)
+	notices notices
 
 	mu       sync.Mutex
 	loaded   *aws.Config
-	who      *caller
+	identity *caller
 	sessions map[string]*assumed
 }
 
@@ -83,22 +83,22 @@ func retrieve(ctx context.Context, cfg aws.Config) (aws.Credentials, error) {
 	return c, nil
 }
 
-// OfInstance reports whether credentials are those of an EC2 instance: what the SDK tries where nothing is configured.
+// OfInstance reports whether p provides EC2 instance credentials, which the SDK falls back to if nothing is configured.
 func OfInstance(p aws.CredentialsProvider) bool {
 	return aws.IsCredentialsProvider(p, (*ec2rolecreds.Provider)(nil))
 }
 
-// caller asks STS whose credentials those of cfg are.
+// caller returns the identity of the credentials in cfg, from sts:GetCallerIdentity.
 func (a *access) caller(ctx context.Context, cfg aws.Config) (caller, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.who != nil {
-		return *a.who, nil
+	if a.identity != nil {
+		return *a.identity, nil
 	}
 	if _, err := retrieve(ctx, cfg); err != nil {
 		return caller{}, err
 	}
-	cfg.Region = cmp.Or(cfg.Region, "us-east-1") // every region tells
+	cfg.Region = cmp.Or(cfg.Region, "us-east-1") // any region returns the same identity
 	out, err := sts.NewFromConfig(cfg).GetCallerIdentity(ctx, &sts.GetCallerIdentityInput{})
 	switch {
 	case ctx.Err() != nil:
@@ -106,26 +106,26 @@ func (a *access) caller(ctx context.Context, cfg aws.Config) (caller, error) {
 	case err != nil:
 		return caller{}, &CredentialsError{Err: err}
 	}
-	who := caller{account: aws.ToString(out.Account), partition: "aws"}
+	identity := caller{account: aws.ToString(out.Account), partition: "aws"}
 	if parsed, err := arn.Parse(aws.ToString(out.Arn)); err == nil {
-		who.partition = parsed.Partition
+		identity.partition = parsed.Partition
 	}
-	a.who = &who
-	return who, nil
+	a.identity = &identity
+	return identity, nil
 }
 
-// roleQuery are the properties of a query that say who is to look.
+// roleQuery contains the properties of a query that select the lookup role.
 type roleQuery struct {
 	LookupRoleArn               string         `json:"lookupRoleArn"`
 	LookupRoleExternalID        string         `json:"lookupRoleExternalId"`
 	AssumeRoleAdditionalOptions map[string]any `json:"assumeRoleAdditionalOptions"`
 }
 
-// open finds the credentials for a query. As the CDK CLI does (SdkProvider.forEnvironment), it takes the lookup role
-// that the app names; where that can't be assumed, the caller's own credentials, but only in their own account.
-func (a *access) open(ctx context.Context, q lookup.Query) (*place, error) {
-	var ask roleQuery
-	if err := decode(q, &ask); err != nil {
+// open finds the credentials for a query. Like the CDK CLI (SdkProvider.forEnvironment), it assumes the lookup role that the app names. If
+// that fails, it uses the caller's own credentials, provided that they belong to the same account.
+func (a *access) open(ctx context.Context, q lookup.Query) (*environment, error) {
+	var query roleQuery
+	if err := decode(q, &query); err != nil {
 		return nil, err
 	}
 	cfg, err := a.base(ctx)
@@ -138,48 +138,49 @@ func (a *access) open(ctx context.Context, q lookup.Query) (*place, error) {
 	if cfg.Region == "" {
 		return nil, errors.New("no region is known; give --region or set AWS_REGION")
 	}
-	who, err := a.caller(ctx, cfg)
+	identity, err := a.caller(ctx, cfg)
 	if err != nil {
 		return nil, err
 	}
-	in := &place{cfg: cfg, account: q.Account}
+	in := &environment{cfg: cfg, account: q.Account}
 	if in.account == "" || in.account == unknownAccount {
-		in.account = who.account
+		in.account = identity.account
 	}
-	if ask.LookupRoleArn == "" {
-		if in.account != who.account {
-			return nil, &AccountError{Account: in.account, Own: who.account}
+	if query.LookupRoleArn == "" {
+		if in.account != identity.account {
+			return nil, &AccountError{Account: in.account, Own: identity.account}
 		}
 		return in, nil
 	}
-	role := strings.NewReplacer("${AWS::Partition}", who.partition, "${AWS::AccountId}", in.account, "${AWS::Region}", cfg.Region).Replace(ask.LookupRoleArn)
-	input, err := assumption(role, ask)
+	role := strings.NewReplacer("${AWS::Partition}", identity.partition, "${AWS::AccountId}", in.account, "${AWS::Region}", cfg.Region).Replace(query.LookupRoleArn)
+	input, err := assumeRoleInput(role, query)
 	if err != nil {
 		return nil, err
 	}
 	credentials, err := a.assume(ctx, cfg, input)
 	switch {
 	case err == nil:
-		in.role, in.cfg.Credentials = role, credentials
+		in.role = role
+		in.cfg.Credentials = credentials
 		return in, nil
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
-	case in.account != who.account || isExpired(err):
-		return nil, &RoleError{Role: role, Account: in.account, Own: who.account, Err: err}
+	case in.account != identity.account || isExpired(err):
+		return nil, &RoleError{Role: role, Account: in.account, Own: identity.account, Err: err}
 	}
-	a.said.say(a.tell, fmt.Sprintf("The lookup role %s can't be assumed (%s). Using your own credentials, which are for the same account.", role, reason(err)))
+	a.notices.emit(a.notify, fmt.Sprintf("The lookup role %s can't be assumed (%s). Using your own credentials, which are for the same account.", role, reason(err)))
 	return in, nil
 }
 
-// assumed is one role as it was asked for. Its credentials renew themselves; that it can't be had is remembered.
+// assumed caches the result of one AssumeRole request. The credentials refresh automatically, and a failure is cached too.
 type assumed struct {
-	mu    sync.Mutex
-	cache *aws.CredentialsCache
-	err   error
-	asked bool
+	mu        sync.Mutex
+	cache     *aws.CredentialsCache
+	err       error
+	attempted bool
 }
 
-// assume gives the credentials of a role, after it was assumed once.
+// assume returns a credentials provider for a role, after checking once that the role can be assumed.
 func (a *access) assume(ctx context.Context, cfg aws.Config, input *sts.AssumeRoleInput) (aws.CredentialsProvider, error) {
 	name, err := json.Marshal(input)
 	if err != nil {
@@ -199,12 +200,13 @@ func (a *access) assume(ctx context.Context, cfg aws.Config, input *sts.AssumeRo
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.asked {
+	if !s.attempted {
 		_, err := s.cache.Retrieve(ctx)
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
-		s.asked, s.err = true, err
+		s.attempted = true
+		s.err = err
 	}
 	return s.cache, s.err
 }
@@ -224,17 +226,17 @@ func fetch(ctx context.Context, client *sts.Client, input *sts.AssumeRoleInput) 
 	}, nil
 }
 
-// assumption is the request for a role. The additional options are those of STS's AssumeRole in its own spelling; tags
-// are passed on to roles that are assumed from there, as the CDK CLI has it.
-func assumption(role string, ask roleQuery) (*sts.AssumeRoleInput, error) {
+// assumeRoleInput builds the AssumeRole request for a role. The additional options use the parameter names of the STS API. Session tags are
+// transitive, as in the CDK CLI.
+func assumeRoleInput(role string, query roleQuery) (*sts.AssumeRoleInput, error) {
 	for _, ours := range []string{"RoleArn", "ExternalId"} {
-		if _, ok := ask.AssumeRoleAdditionalOptions[ours]; ok {
+		if _, ok := query.AssumeRoleAdditionalOptions[ours]; ok {
 			return nil, fmt.Errorf("the query's assumeRoleAdditionalOptions must not have %s: lookupRoleArn and lookupRoleExternalId are for that", ours)
 		}
 	}
 	in := &sts.AssumeRoleInput{}
-	if len(ask.AssumeRoleAdditionalOptions) > 0 {
-		b, err := json.Marshal(ask.AssumeRoleAdditionalOptions)
+	if len(query.AssumeRoleAdditionalOptions) > 0 {
+		b, err := json.Marshal(query.AssumeRoleAdditionalOptions)
 		if err != nil {
 			return nil, fmt.Errorf("reading the query's assumeRoleAdditionalOptions: %w", err)
 		}
@@ -246,8 +248,8 @@ func assumption(role string, ask roleQuery) (*sts.AssumeRoleInput, error) {
 	}
 	in.RoleArn = &role
 	in.RoleSessionName = aws.String(cmp.Or(aws.ToString(in.RoleSessionName), "slipway-lookup"))
-	if ask.LookupRoleExternalID != "" {
-		in.ExternalId = &ask.LookupRoleExternalID
+	if query.LookupRoleExternalID != "" {
+		in.ExternalId = &query.LookupRoleExternalID
 	}
 	if len(in.Tags) > 0 {
 		in.TransitiveTagKeys = nil

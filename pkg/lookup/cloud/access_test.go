@@ -24,20 +24,20 @@ const (
 	lookupRole = `"lookupRoleArn": "arn:${AWS::Partition}:iam::` + foreign + `:role/look-${AWS::AccountId}-${AWS::Region}"`
 )
 
-func TestNothingIsCalledBeforeTheFirstQuestion(t *testing.T) {
+func TestNoRequestIsSentBeforeTheFirstLookup(t *testing.T) {
 	New(Options{Config: func(context.Context) (aws.Config, error) {
 		t.Error("the configuration was read")
 		return aws.Config{}, nil
 	}})
 }
 
-func TestEveryKindIsAnswered(t *testing.T) {
+func TestEveryKindHasAProvider(t *testing.T) {
 	if got := New(Options{}).Kinds(); !slices.Equal(got, lookup.Kinds()) {
 		t.Errorf("answered are %v, asked can be %v", got, lookup.Kinds())
 	}
 }
 
-func TestTheCallerLooksInItsOwnAccount(t *testing.T) {
+func TestTheCallersCredentialsAreUsedInItsOwnAccount(t *testing.T) {
 	for _, account := range []string{own, "", unknownAccount} {
 		w := newWorld(t, map[string]func(call) (string, error){"DescribeAvailabilityZones": says(zonesAnswer)})
 		got, err := w.askIn(t, account, "availability-zones", `{}`)
@@ -57,7 +57,7 @@ func TestAnotherAccountNeedsARole(t *testing.T) {
 	}
 }
 
-func TestTheLookupRoleLooks(t *testing.T) {
+func TestTheLookupRoleIsAssumed(t *testing.T) {
 	w := newWorld(t, map[string]func(call) (string, error){"AssumeRole": says(roleAnswer), "DescribeAvailabilityZones": says(zonesAnswer)})
 	for range 2 {
 		got, err := w.askIn(t, foreign, "availability-zones", `{`+lookupRole+`, "lookupRoleExternalId": "xid",
@@ -80,12 +80,12 @@ func TestTheLookupRoleLooks(t *testing.T) {
 	if c := w.last(t, "DescribeAvailabilityZones"); c.key != "ROLE" || c.region != region {
 		t.Errorf("%s looked in %s", c.key, c.region)
 	}
-	if len(w.told) != 0 {
-		t.Errorf("told: %v", w.told)
+	if len(w.reported) != 0 {
+		t.Errorf("told: %v", w.reported)
 	}
 }
 
-func TestARoleThatIsAskedForOtherwiseIsAnotherSession(t *testing.T) {
+func TestDifferentRoleOptionsGetSeparateSessions(t *testing.T) {
 	w := newWorld(t, map[string]func(call) (string, error){"AssumeRole": says(roleAnswer), "DescribeAvailabilityZones": says(zonesAnswer)})
 	for _, xid := range []string{"a", "b", "a"} {
 		if _, err := w.askIn(t, foreign, "availability-zones", `{`+lookupRole+`, "lookupRoleExternalId": "`+xid+`"}`); err != nil {
@@ -106,14 +106,14 @@ func TestARoleThatIsAskedForOtherwiseIsAnotherSession(t *testing.T) {
 	}
 }
 
-func TestWithoutTheRoleTheCallerLooksInItsOwnAccountAndSaysSoOnce(t *testing.T) {
+func TestTheFallbackToTheCallersCredentialsIsReportedOnce(t *testing.T) {
 	w := newWorld(t, map[string]func(call) (string, error){"AssumeRole": fails("AccessDenied"), "DescribeAvailabilityZones": says(zonesAnswer)})
 	for range 2 {
 		got, err := w.ask(t, "availability-zones", `{`+lookupRole+`}`)
 		wants(t, got, err, `["eu-west-1a", "eu-west-1b"]`)
 	}
-	if len(w.told) != 1 || !strings.Contains(w.told[0], "role/look-"+own) || !strings.Contains(w.told[0], "denied") {
-		t.Errorf("told: %v", w.told)
+	if len(w.reported) != 1 || !strings.Contains(w.reported[0], "role/look-"+own) || !strings.Contains(w.reported[0], "denied") {
+		t.Errorf("told: %v", w.reported)
 	}
 	if c := w.last(t, "DescribeAvailabilityZones"); c.key != "CALLER" {
 		t.Errorf("%s looked", c.key)
@@ -130,14 +130,14 @@ func TestARoleThatCannotBeAssumedIsNamed(t *testing.T) {
 			w := newWorld(t, map[string]func(call) (string, error){"AssumeRole": fails(c.code)})
 			got, err := w.askIn(t, c.account, "availability-zones", `{`+lookupRole+`}`)
 			refuses(t, got, err, "role/look-"+c.account, "for account "+c.account, "of account "+own, c.want)
-			if w.told != nil {
-				t.Errorf("told: %v", w.told)
+			if w.reported != nil {
+				t.Errorf("told: %v", w.reported)
 			}
 		})
 	}
 }
 
-func TestOptionsThatAreNotTheRolesAreRefused(t *testing.T) {
+func TestInvalidAssumeRoleOptionsAreRejected(t *testing.T) {
 	for options, want := range map[string]string{
 		`{"ExternalId": "x"}`:           "lookupRoleExternalId",
 		`{"Colour": "red"}`:             `unknown field "Colour"`,
@@ -146,7 +146,7 @@ func TestOptionsThatAreNotTheRolesAreRefused(t *testing.T) {
 		w := newWorld(t, map[string]func(call) (string, error){})
 		_, err := w.ask(t, "availability-zones", `{`+lookupRole+`, "assumeRoleAdditionalOptions": `+options+`}`)
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "an age") {
-			t.Errorf("%s: %v", options, err)
+			t.Errorf("%s: got %v, want an error containing %q without the option's value", options, err, want)
 		}
 	}
 }
@@ -177,7 +177,7 @@ func TestWithoutCredentialsTheErrorSaysSo(t *testing.T) {
 	refuses(t, got, err, "InvalidClientTokenId")
 }
 
-// noInstance is the metadata of a machine that is none of EC2's.
+// noInstance is the instance metadata client of a machine outside EC2.
 type noInstance struct{}
 
 func (noInstance) GetMetadata(context.Context, *imds.GetMetadataInput, ...func(*imds.Options)) (*imds.GetMetadataOutput, error) {
@@ -188,7 +188,7 @@ func TestTheIdentityIsTheCallers(t *testing.T) {
 	w := newWorld(t, map[string]func(call) (string, error){})
 	account, where, err := w.Identity(t.Context())
 	if account != own || where != "us-west-2" || err != nil {
-		t.Errorf("%s, %s, %v", account, where, err)
+		t.Errorf("got %s, %s, %v; want %s and us-west-2", account, where, err, own)
 	}
 	// Credentials that know their account need no call.
 	l := New(Options{Config: func(context.Context) (aws.Config, error) {
@@ -197,7 +197,7 @@ func TestTheIdentityIsTheCallers(t *testing.T) {
 		})}, nil
 	}})
 	if account, where, err = l.Identity(t.Context()); account != foreign || where != "" || err != nil {
-		t.Errorf("%s, %s, %v", account, where, err)
+		t.Errorf("got %s, %s, %v; want %s and no region", account, where, err, foreign)
 	}
 }
 
@@ -205,7 +205,7 @@ func TestARegionIsNeeded(t *testing.T) {
 	l := New(Options{Config: func(context.Context) (aws.Config, error) { return aws.Config{}, nil }})
 	for _, r := range []string{"", unknownRegion} {
 		if _, err := l.Lookup(t.Context(), lookup.Query{Kind: "ssm", Region: r}); err == nil || !strings.Contains(err.Error(), "--region") {
-			t.Errorf("%v", err)
+			t.Errorf("got %v, want an error containing %q", err, "--region")
 		}
 	}
 }
@@ -218,7 +218,7 @@ func TestAConfigurationThatCannotBeReadIsReadAgain(t *testing.T) {
 	}})
 	for range 2 {
 		if _, err := l.Lookup(t.Context(), lookup.Query{Kind: "ssm"}); err == nil || !strings.Contains(err.Error(), "no such profile") {
-			t.Errorf("%v", err)
+			t.Errorf("got %v, want an error containing %q", err, "no such profile")
 		}
 	}
 	if n != 2 {
@@ -226,17 +226,17 @@ func TestAConfigurationThatCannotBeReadIsReadAgain(t *testing.T) {
 	}
 }
 
-func TestADenialNamesTheActionAndWhoLooked(t *testing.T) {
+func TestADenialNamesTheActionAndThePrincipal(t *testing.T) {
 	w := newWorld(t, map[string]func(call) (string, error){"AssumeRole": says(roleAnswer), "DescribeAvailabilityZones": fails("UnauthorizedOperation")})
 	got, err := w.askIn(t, foreign, "availability-zones", `{`+lookupRole+`}`)
 	refuses(t, got, err, "account "+foreign+", region "+region+", as arn:aws-cn:iam::"+foreign+":role/look", "ec2:DescribeAvailabilityZones is not allowed (UnauthorizedOperation)")
 	var denied *DeniedError
 	if !errors.As(err, &denied) || !strings.Contains(denied.Next(), "ec2:DescribeAvailabilityZones") {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want a DeniedError that names ec2:DescribeAvailabilityZones", err)
 	}
 }
 
-func TestNobodyAsksTwiceAtATime(t *testing.T) {
+func TestConcurrentLookupsShareTheirSTSCalls(t *testing.T) {
 	w := newWorld(t, map[string]func(call) (string, error){"AssumeRole": says(roleAnswer), "DescribeAvailabilityZones": says(zonesAnswer)})
 	var asking sync.WaitGroup
 	for range 8 {

@@ -17,20 +17,20 @@ type imageQuery struct {
 	Filters map[string][]string `json:"filters"`
 }
 
-// image answers ami (MachineImage.lookup): the id of the newest image that matches. EC2 leaves out deprecated images of
-// other owners.
-func image(ctx context.Context, in *place, q lookup.Query) (any, error) {
-	var ask imageQuery
-	if err := decode(q, &ask); err != nil {
+// image implements the ami lookup (MachineImage.lookup). It returns the ID of the newest image that matches. EC2 leaves out deprecated
+// images of other owners.
+func image(ctx context.Context, in *environment, q lookup.Query) (any, error) {
+	var query imageQuery
+	if err := decode(q, &query); err != nil {
 		return nil, err
 	}
-	// Without a page size EC2 answers all at once, or, of many images, with a time-out:
+	// Without a page size, EC2 returns all images in one response, and times out if there are many:
 	// https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_DescribeImages.html
 	pages := ec2.NewDescribeImagesPaginator(ec2.NewFromConfig(in.cfg), &ec2.DescribeImagesInput{
-		Owners: ask.Owners, Filters: filters(ask.Filters), MaxResults: aws.Int32(1000),
+		Owners: query.Owners, Filters: filters(query.Filters), MaxResults: aws.Int32(1000),
 	})
 	var newest string
-	var made time.Time
+	var created time.Time
 	for pages.HasMorePages() {
 		page, err := pages.NextPage(ctx)
 		if err != nil {
@@ -38,17 +38,18 @@ func image(ctx context.Context, in *place, q lookup.Query) (any, error) {
 		}
 		for _, i := range page.Images {
 			id := aws.ToString(i.ImageId)
-			// A date that can't be read is older than any other. Of two images of one moment the answer is always the same.
+			// An unparsable date counts as the oldest. Ties are broken by ID, so that the result is deterministic.
 			when, _ := time.Parse(time.RFC3339, aws.ToString(i.CreationDate))
-			if id != "" && (newest == "" || cmp.Or(when.Compare(made), strings.Compare(newest, id)) > 0) {
-				newest, made = id, when
+			if id != "" && (newest == "" || cmp.Or(when.Compare(created), strings.Compare(newest, id)) > 0) {
+				newest = id
+				created = when
 			}
 		}
 	}
 	if newest == "" {
-		what := "machine image (AMI) with " + asked(ask.Filters)
-		if len(ask.Owners) > 0 {
-			what += " of " + strings.Join(ask.Owners, ", ")
+		what := "machine image (AMI) with " + formatFilters(query.Filters)
+		if len(query.Owners) > 0 {
+			what += " of " + strings.Join(query.Owners, ", ")
 		}
 		return nil, &NotFoundError{What: what}
 	}

@@ -19,22 +19,22 @@ import (
 
 // Options has the credentials for lookups and the receiver of notices.
 type Options struct {
-	// Config returns the caller's configuration. It is called until it succeeds, and then no more.
+	// Config returns the caller's configuration. Its first successful result is cached.
 	Config func(context.Context) (aws.Config, error)
 	// Notice receives messages for the user, one sentence each. It is never called concurrently. Nil discards them.
 	Notice func(string)
 }
 
-// Lookups answers every kind of context query from AWS. It is safe for concurrent use.
+// Lookups performs every kind of context lookup against AWS. It is safe for concurrent use.
 type Lookups struct {
 	registry lookup.Registry
 	access   access
 }
 
-// New makes the lookups of a caller. It calls nothing.
+// New returns a Lookups that uses the caller's credentials. It sends no request.
 func New(o Options) *Lookups {
-	l := &Lookups{access: access{config: o.Config, tell: o.Notice, sessions: map[string]*assumed{}}}
-	for kind, f := range map[string]answer{
+	l := &Lookups{access: access{config: o.Config, notify: o.Notice, sessions: map[string]*assumed{}}}
+	for kind, f := range map[string]lookupFunc{
 		"ami":                                 image,
 		"availability-zones":                  zones,
 		"cc-api-provider":                     resources,
@@ -55,17 +55,17 @@ func New(o Options) *Lookups {
 	return l
 }
 
-// Kinds are the kinds of queries that are answered or refused with their own reason, sorted.
+// Kinds returns the registered kinds of lookup, sorted. They include kinds that always fail with a specific error.
 func (l *Lookups) Kinds() []string { return l.registry.Kinds() }
 
-// Lookup answers q. Where nothing is found and the query has a value for that (ignoreErrorOnMissingContext with
-// dummyValue), the value is the answer. Errors tell the account, the region and the role; an error that has a method
-// Next says what to do: *NotFoundError, *AmbiguousError, *DeniedError, *AccountError, *RoleError, *CredentialsError.
+// Lookup performs q. If nothing matches and the query sets ignoreErrorOnMissingContext, it returns the query's dummyValue. Errors name the
+// account, the region and the role. These errors have a Next method that says what to do: *NotFoundError, *AmbiguousError, *DeniedError,
+// *AccountError, *RoleError and *CredentialsError.
 func (l *Lookups) Lookup(ctx context.Context, q lookup.Query) (any, error) {
 	return l.registry.Lookup(ctx, q)
 }
 
-// Identity returns the account of the caller's credentials, and the region of the configuration, "" where it has none.
+// Identity returns the account of the caller's credentials and the configured region, which may be "".
 func (l *Lookups) Identity(ctx context.Context) (account, region string, err error) {
 	cfg, err := l.access.base(ctx)
 	if err != nil {
@@ -78,14 +78,14 @@ func (l *Lookups) Identity(ctx context.Context) (account, region string, err err
 	if c.AccountID != "" {
 		return c.AccountID, cfg.Region, nil
 	}
-	who, err := l.access.caller(ctx, cfg)
-	return who.account, cfg.Region, err
+	identity, err := l.access.caller(ctx, cfg)
+	return identity.account, cfg.Region, err
 }
 
-// answer is what answers one kind, in a place that is open.
-type answer func(ctx context.Context, in *place, q lookup.Query) (any, error)
+// lookupFunc performs one kind of lookup in an environment.
+type lookupFunc func(ctx context.Context, in *environment, q lookup.Query) (any, error)
 
-func (l *Lookups) ask(ctx context.Context, q lookup.Query, f answer) (any, error) {
+func (l *Lookups) ask(ctx context.Context, q lookup.Query, f lookupFunc) (any, error) {
 	in, err := l.access.open(ctx, q)
 	if err != nil {
 		return nil, err
@@ -103,21 +103,21 @@ func (l *Lookups) ask(ctx context.Context, q lookup.Query, f answer) (any, error
 	return v, nil
 }
 
-// notices tells one sentence at a time, and each but once.
+// notices serializes messages for the user, and drops duplicates.
 type notices struct {
 	mu   sync.Mutex
-	told map[string]bool
+	seen map[string]bool
 }
 
-func (n *notices) say(tell func(string), text string) {
+func (n *notices) emit(notify func(string), text string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if tell == nil || n.told[text] {
+	if notify == nil || n.seen[text] {
 		return
 	}
-	if n.told == nil {
-		n.told = map[string]bool{}
+	if n.seen == nil {
+		n.seen = map[string]bool{}
 	}
-	n.told[text] = true
-	tell(text)
+	n.seen[text] = true
+	notify(text)
 }

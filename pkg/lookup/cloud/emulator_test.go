@@ -57,7 +57,7 @@ func (a *account) any(t *testing.T, kind string, props map[string]any) (any, err
 	return a.Lookup(t.Context(), lookup.Query{Kind: kind, Account: a.id, Region: a.cfg.Region, Props: props})
 }
 
-// must is the answer of a call that makes something.
+// must returns the response of a call, and fails the test on an error.
 func must[T any](t *testing.T) func(T, error) T {
 	t.Helper()
 	return func(out T, err error) T {
@@ -74,7 +74,8 @@ type network struct{ vpc, public, isolated, main, routed, group string }
 
 func (a *account) network(t *testing.T) network {
 	t.Helper()
-	client, ctx := ec2.NewFromConfig(a.cfg), t.Context()
+	client := ec2.NewFromConfig(a.cfg)
+	ctx := t.Context()
 	tags := func(of ec2types.ResourceType, name string) []ec2types.TagSpecification {
 		return []ec2types.TagSpecification{{ResourceType: of, Tags: []ec2types.Tag{{Key: aws.String("Name"), Value: &name}}}}
 	}
@@ -85,7 +86,8 @@ func (a *account) network(t *testing.T) network {
 	subnet := func(cidr, zone string) string {
 		return *must[*ec2.CreateSubnetOutput](t)(client.CreateSubnet(ctx, &ec2.CreateSubnetInput{VpcId: &n.vpc, CidrBlock: &cidr, AvailabilityZone: &zone})).Subnet.SubnetId
 	}
-	n.public, n.isolated = subnet("10.7.0.0/24", "us-east-1a"), subnet("10.7.1.0/24", "us-east-1b")
+	n.public = subnet("10.7.0.0/24", "us-east-1a")
+	n.isolated = subnet("10.7.1.0/24", "us-east-1b")
 	gateway := *must[*ec2.CreateInternetGatewayOutput](t)(client.CreateInternetGateway(ctx, &ec2.CreateInternetGatewayInput{})).InternetGateway.InternetGatewayId
 	must[*ec2.AttachInternetGatewayOutput](t)(client.AttachInternetGateway(ctx, &ec2.AttachInternetGatewayInput{InternetGatewayId: &gateway, VpcId: &n.vpc}))
 	n.routed = *must[*ec2.CreateRouteTableOutput](t)(client.CreateRouteTable(ctx, &ec2.CreateRouteTableInput{VpcId: &n.vpc})).RouteTable.RouteTableId

@@ -43,11 +43,11 @@ func (e *AmbiguousError) Next() string { return "Narrow the lookup so that only 
 type DeniedError struct {
 	// Action is the IAM action that is needed.
 	Action string
-	Code   string // AWS's own: "UnauthorizedOperation", "AccessDeniedException"
+	Code   string // the AWS error code, such as "UnauthorizedOperation" or "AccessDeniedException"
 	Err    error
 }
 
-// Error implements error. AWS's own message is left out: EC2's is an encoded document.
+// Error implements error. It omits the message from AWS, because EC2 returns an encoded document there.
 func (e *DeniedError) Error() string { return fmt.Sprintf("%s is not allowed (%s)", e.Action, e.Code) }
 
 // Next says what to do.
@@ -55,7 +55,7 @@ func (e *DeniedError) Next() string {
 	return "Allow " + e.Action + " for the lookup, use other credentials (--profile), or copy a cdk.context.json that has the value."
 }
 
-// Unwrap returns what the SDK said.
+// Unwrap returns the SDK's error.
 func (e *DeniedError) Unwrap() error { return e.Err }
 
 // CredentialsError reports that no credentials are available.
@@ -119,10 +119,10 @@ func (e *RoleError) Next() string {
 		e.Account + " (--profile), or copy a cdk.context.json that has the value."
 }
 
-// Unwrap returns what STS said.
+// Unwrap returns the error from STS.
 func (e *RoleError) Unwrap() error { return e.Err }
 
-// called wraps the error of a call that needs an action.
+// called wraps the error of an API call. An access denial becomes a *DeniedError that names the IAM action.
 func called(action string, err error) error {
 	if code := awscall.Code(err); isDenial(code) {
 		return &DeniedError{Action: action, Code: code, Err: err}
@@ -130,16 +130,17 @@ func called(action string, err error) error {
 	return fmt.Errorf("calling %s: %w", action, err)
 }
 
-// isDenial knows the codes by which services refuse: https://docs.aws.amazon.com/IAM/latest/UserGuide/troubleshoot_access-denied.html
-// and, for EC2, https://docs.aws.amazon.com/AWSEC2/latest/APIReference/errors-overview.html.
+// isDenial reports whether an error code means that access is denied. See
+// https://docs.aws.amazon.com/IAM/latest/UserGuide/troubleshoot_access-denied.html and, for EC2,
+// https://docs.aws.amazon.com/AWSEC2/latest/APIReference/errors-overview.html.
 func isDenial(code string) bool {
 	return slices.Contains([]string{"AccessDenied", "AccessDeniedException", "UnauthorizedOperation", "NotAuthorized"}, code)
 }
 
-// isExpired reports whether the caller's credentials are over. Looking with them would only fail later.
+// isExpired reports whether the caller's credentials have expired. A fallback to them would only fail later.
 func isExpired(err error) bool { return strings.HasPrefix(awscall.Code(err), "ExpiredToken") }
 
-// reason says in a few words why a role could not be had.
+// reason says in a few words why a role could not be assumed.
 func reason(err error) string {
 	switch c := awscall.Code(err); {
 	case isDenial(c):

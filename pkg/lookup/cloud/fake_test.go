@@ -29,7 +29,7 @@ const (
 	region  = "eu-west-1"
 )
 
-// call is one request as the fake has understood it.
+// call is a request that the fake has parsed.
 type call struct {
 	action string
 	key    string // the access key that has signed it
@@ -38,17 +38,17 @@ type call struct {
 	body   map[string]any
 }
 
-// fakeAWS speaks the wire of the services that are asked: Query (EC2, Elastic Load Balancing, STS), JSON (SSM, KMS,
-// Cloud Control), and the REST of Route 53.
+// fakeAWS implements the wire protocols of the services that lookups call: Query (EC2, Elastic Load Balancing, STS), JSON (SSM, KMS, Cloud
+// Control), and REST (Route 53).
 type fakeAWS struct {
-	// answers gives, by action, the body of an answer, or a failure.
-	answers map[string]func(call) (string, error)
+	// responses returns the response body or the error for each action.
+	responses map[string]func(call) (string, error)
 
 	mu    sync.Mutex
 	calls []call
 }
 
-// failure is an answer that is an error of AWS.
+// failure is an AWS error response.
 type failure struct{ code string }
 
 func (f failure) Error() string { return f.code }
@@ -86,7 +86,7 @@ func (f *fakeAWS) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	f.mu.Lock()
 	f.calls = append(f.calls, c)
-	answer := f.answers[c.action]
+	answer := f.responses[c.action]
 	f.mu.Unlock()
 	if answer == nil {
 		answer = fails("InvalidAction")
@@ -131,21 +131,21 @@ func (f *fakeAWS) last(t *testing.T, action string) call {
 	return call{}
 }
 
-// identityAnswer is STS's word on whose credentials those of the tests are.
-const identityAnswer = `<GetCallerIdentityResponse><GetCallerIdentityResult><Arn>arn:aws-cn:iam::` + own + `:user/ann</Arn><Account>` + own + `</Account></GetCallerIdentityResult></GetCallerIdentityResponse>`
+// identityResponse is the GetCallerIdentity response for the tests' credentials.
+const identityResponse = `<GetCallerIdentityResponse><GetCallerIdentityResult><Arn>arn:aws-cn:iam::` + own + `:user/ann</Arn><Account>` + own + `</Account></GetCallerIdentityResult></GetCallerIdentityResponse>`
 
 // world is a fake with lookups on it, and the notices that they have given.
 type world struct {
 	*fakeAWS
 	*Lookups
-	told []string
+	reported []string
 }
 
-func newWorld(t *testing.T, answers map[string]func(call) (string, error)) *world {
+func newWorld(t *testing.T, responses map[string]func(call) (string, error)) *world {
 	t.Helper()
-	w := &world{fakeAWS: &fakeAWS{answers: answers}}
-	if answers["GetCallerIdentity"] == nil {
-		answers["GetCallerIdentity"] = says(identityAnswer)
+	w := &world{fakeAWS: &fakeAWS{responses: responses}}
+	if responses["GetCallerIdentity"] == nil {
+		responses["GetCallerIdentity"] = says(identityResponse)
 	}
 	server := httptest.NewServer(w.fakeAWS)
 	t.Cleanup(server.Close)
@@ -156,7 +156,7 @@ func newWorld(t *testing.T, answers map[string]func(call) (string, error)) *worl
 				Credentials: credentials.NewStaticCredentialsProvider("CALLER", "secret", ""),
 			}, nil
 		},
-		Notice: func(text string) { w.told = append(w.told, text) },
+		Notice: func(text string) { w.reported = append(w.reported, text) },
 	})
 	return w
 }
@@ -176,7 +176,7 @@ func (w *world) askIn(t *testing.T, account, kind, props string) (any, error) {
 	return w.Lookup(t.Context(), q)
 }
 
-// wants compares an answer with JSON.
+// wants compares a result with JSON.
 func wants(t *testing.T, got any, err error, want string) {
 	t.Helper()
 	if err != nil {
@@ -187,11 +187,11 @@ func wants(t *testing.T, got any, err error, want string) {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff(expected, got); diff != "" {
-		t.Error(diff)
+		t.Errorf("mismatch (-want +got):\n%s", diff)
 	}
 }
 
-// refuses demands an error that says all of the texts, and what to do next.
+// refuses expects an error that contains all the texts and says what to do next.
 func refuses(t *testing.T, got any, err error, texts ...string) {
 	t.Helper()
 	if err == nil {

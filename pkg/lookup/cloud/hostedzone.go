@@ -13,32 +13,32 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lookup"
 )
 
-// hostedZone answers hosted-zone (HostedZone.fromLookup): {Id, Name} of the one zone of a domain, with the /hostedzone/
-// and the final dot that Route 53 writes and the construct takes off.
-func hostedZone(ctx context.Context, in *place, q lookup.Query) (any, error) {
-	var ask hostedZoneQuery
-	if err := decode(q, &ask); err != nil {
+// hostedZone implements the hosted-zone lookup (HostedZone.fromLookup). It returns {Id, Name} of the domain's only matching zone. The
+// values keep Route 53's /hostedzone/ prefix and trailing dot, which the construct removes.
+func hostedZone(ctx context.Context, in *environment, q lookup.Query) (any, error) {
+	var query hostedZoneQuery
+	if err := decode(q, &query); err != nil {
 		return nil, err
 	}
 	client := route53.NewFromConfig(in.cfg)
-	zones, err := zonesNamed(ctx, client, ask.DomainName)
+	zones, err := zonesNamed(ctx, client, query.DomainName)
 	if err != nil {
 		return nil, err
 	}
 	zones = slices.DeleteFunc(zones, func(z types.HostedZone) bool {
-		return (z.Config != nil && z.Config.PrivateZone) != ask.PrivateZone
+		return (z.Config != nil && z.Config.PrivateZone) != query.PrivateZone
 	})
-	if ask.VpcID != "" {
-		if zones, err = associated(ctx, client, zones, ask.VpcID); err != nil {
+	if query.VpcID != "" {
+		if zones, err = associated(ctx, client, zones, query.VpcID); err != nil {
 			return nil, err
 		}
 	}
-	what := "public hosted zone of " + ask.DomainName
-	if ask.PrivateZone {
-		what = "private hosted zone of " + ask.DomainName
+	what := "public hosted zone of " + query.DomainName
+	if query.PrivateZone {
+		what = "private hosted zone of " + query.DomainName
 	}
-	if ask.VpcID != "" {
-		what += " associated with " + ask.VpcID
+	if query.VpcID != "" {
+		what += " associated with " + query.VpcID
 	}
 	one, err := only(zones, what)
 	if err != nil {
@@ -53,14 +53,14 @@ type hostedZoneQuery struct {
 	VpcID       string `json:"vpcId"`
 }
 
-// zonesNamed lists the zones of one name. Route 53 lists from a name on, in the order of names, so that those of the
-// name itself come first: https://docs.aws.amazon.com/Route53/latest/APIReference/API_ListHostedZonesByName.html
+// zonesNamed lists the zones with the given name. Route 53 lists zones in name order from the requested name, so exact matches come first:
+// https://docs.aws.amazon.com/Route53/latest/APIReference/API_ListHostedZonesByName.html
 func zonesNamed(ctx context.Context, client *route53.Client, domain string) ([]types.HostedZone, error) {
 	name := strings.ToLower(strings.TrimSuffix(domain, ".")) + "."
 	var found []types.HostedZone
-	ask := &route53.ListHostedZonesByNameInput{DNSName: &domain}
+	query := &route53.ListHostedZonesByNameInput{DNSName: &domain}
 	for {
-		page, err := client.ListHostedZonesByName(ctx, ask)
+		page, err := client.ListHostedZonesByName(ctx, query)
 		if err != nil {
 			return nil, called("route53:ListHostedZonesByName", err)
 		}
@@ -72,7 +72,7 @@ func zonesNamed(ctx context.Context, client *route53.Client, domain string) ([]t
 		if !page.IsTruncated || aws.ToString(page.NextDNSName) != name {
 			return found, nil
 		}
-		ask = &route53.ListHostedZonesByNameInput{DNSName: page.NextDNSName, HostedZoneId: page.NextHostedZoneId}
+		query = &route53.ListHostedZonesByNameInput{DNSName: page.NextDNSName, HostedZoneId: page.NextHostedZoneId}
 	}
 }
 

@@ -14,14 +14,14 @@ type keyQuery struct {
 	AliasName string `json:"aliasName"`
 }
 
-// key answers key-provider (Key.fromLookup): {keyId} of the key that an alias points to.
-func key(ctx context.Context, in *place, q lookup.Query) (any, error) {
-	var ask keyQuery
-	if err := decode(q, &ask); err != nil {
+// key implements the key-provider lookup (Key.fromLookup). It returns {keyId} of the key that an alias points to.
+func key(ctx context.Context, in *environment, q lookup.Query) (any, error) {
+	var query keyQuery
+	if err := decode(q, &query); err != nil {
 		return nil, err
 	}
-	what := "KMS key with the alias " + ask.AliasName
-	if !strings.HasPrefix(ask.AliasName, "alias/") {
+	what := "KMS key with the alias " + query.AliasName
+	if !strings.HasPrefix(query.AliasName, "alias/") {
 		what += " (names of aliases begin with alias/)"
 	}
 	pages := kms.NewListAliasesPaginator(kms.NewFromConfig(in.cfg), &kms.ListAliasesInput{})
@@ -31,8 +31,8 @@ func key(ctx context.Context, in *place, q lookup.Query) (any, error) {
 			return nil, called("kms:ListAliases", err)
 		}
 		for _, a := range page.Aliases {
-			// AWS's own aliases exist before they have a key.
-			if aws.ToString(a.AliasName) == ask.AliasName && aws.ToString(a.TargetKeyId) != "" {
+			// The aliases of AWS managed keys exist before their keys do.
+			if aws.ToString(a.AliasName) == query.AliasName && aws.ToString(a.TargetKeyId) != "" {
 				return map[string]any{"keyId": *a.TargetKeyId}, nil
 			}
 		}

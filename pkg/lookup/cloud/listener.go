@@ -21,7 +21,7 @@ type listenerQuery struct {
 	ListenerProtocol types.ProtocolEnum `json:"listenerProtocol"`
 }
 
-// String names what is asked for: "HTTPS listener on port 443 of the application load balancer tagged Name=web".
+// String describes the query, such as "HTTPS listener on port 443 of the application load balancer tagged Name=web".
 func (q listenerQuery) String() string {
 	s := "listener"
 	if q.ListenerProtocol != "" {
@@ -36,26 +36,26 @@ func (q listenerQuery) String() string {
 	return s + " of the " + q.loadBalancerQuery.String()
 }
 
-// listener answers load-balancer-listener (ApplicationListener.fromLookup, NetworkListener.fromLookup): the listener
-// with the security groups of its load balancer.
-func listener(ctx context.Context, in *place, q lookup.Query) (any, error) {
-	var ask listenerQuery
-	if err := decode(q, &ask); err != nil {
+// listener implements the load-balancer-listener lookup (ApplicationListener.fromLookup, NetworkListener.fromLookup). It returns the
+// listener with the security groups of its load balancer.
+func listener(ctx context.Context, in *environment, q lookup.Query) (any, error) {
+	var query listenerQuery
+	if err := decode(q, &query); err != nil {
 		return nil, err
 	}
 	client := elb.NewFromConfig(in.cfg)
 	switch {
-	case ask.ListenerArn != "":
-		return listenerByARN(ctx, client, ask)
-	case ask.LoadBalancerArn == "" && len(ask.LoadBalancerTags) == 0:
+	case query.ListenerArn != "":
+		return listenerByARN(ctx, client, query)
+	case query.LoadBalancerArn == "" && len(query.LoadBalancerTags) == 0:
 		return nil, errors.New("the query must have listenerArn, loadBalancerArn or loadBalancerTags")
 	}
-	balancers, err := loadBalancers(ctx, client, ask.loadBalancerQuery)
+	balancers, err := loadBalancers(ctx, client, query.loadBalancerQuery)
 	if err != nil {
 		return nil, err
 	}
 	if len(balancers) == 0 {
-		return nil, &NotFoundError{What: ask.loadBalancerQuery.String()}
+		return nil, &NotFoundError{What: query.loadBalancerQuery.String()}
 	}
 	type match struct {
 		listener types.Listener
@@ -70,42 +70,42 @@ func listener(ctx context.Context, in *place, q lookup.Query) (any, error) {
 				return nil, called("elasticloadbalancing:DescribeListeners", err)
 			}
 			for _, l := range page.Listeners {
-				if (ask.ListenerPort == 0 || aws.ToInt32(l.Port) == ask.ListenerPort) && (ask.ListenerProtocol == "" || l.Protocol == ask.ListenerProtocol) {
+				if (query.ListenerPort == 0 || aws.ToInt32(l.Port) == query.ListenerPort) && (query.ListenerProtocol == "" || l.Protocol == query.ListenerProtocol) {
 					found = append(found, match{l, lb})
 				}
 			}
 		}
 	}
-	one, err := only(found, ask.String())
+	one, err := only(found, query.String())
 	if err != nil {
 		return nil, err
 	}
-	return listenerAnswer(one.listener, one.balancer), nil
+	return listenerResult(one.listener, one.balancer), nil
 }
 
-func listenerByARN(ctx context.Context, client *elb.Client, ask listenerQuery) (any, error) {
-	out, err := client.DescribeListeners(ctx, &elb.DescribeListenersInput{ListenerArns: []string{ask.ListenerArn}})
+func listenerByARN(ctx context.Context, client *elb.Client, query listenerQuery) (any, error) {
+	out, err := client.DescribeListeners(ctx, &elb.DescribeListenersInput{ListenerArns: []string{query.ListenerArn}})
 	var none *types.ListenerNotFoundException
 	switch {
 	case errors.As(err, &none), err == nil && len(out.Listeners) == 0:
-		return nil, &NotFoundError{What: ask.String()}
+		return nil, &NotFoundError{What: query.String()}
 	case err != nil:
 		return nil, called("elasticloadbalancing:DescribeListeners", err)
 	}
-	of := ask.loadBalancerQuery
+	of := query.loadBalancerQuery
 	of.LoadBalancerArn = aws.ToString(out.Listeners[0].LoadBalancerArn)
 	found, err := loadBalancers(ctx, client, of)
 	if err != nil {
 		return nil, err
 	}
-	lb, err := only(found, ask.String()+" of the "+of.String())
+	lb, err := only(found, query.String()+" of the "+of.String())
 	if err != nil {
 		return nil, err
 	}
-	return listenerAnswer(out.Listeners[0], lb), nil
+	return listenerResult(out.Listeners[0], lb), nil
 }
 
-func listenerAnswer(l types.Listener, lb types.LoadBalancer) any {
+func listenerResult(l types.Listener, lb types.LoadBalancer) any {
 	return map[string]any{
 		"listenerArn":      aws.ToString(l.ListenerArn),
 		"listenerPort":     json.Number(strconv.Itoa(int(aws.ToInt32(l.Port)))),

@@ -25,7 +25,7 @@ type loadBalancerTag struct {
 	Value string `json:"value"`
 }
 
-// String names what is asked for: "application load balancer tagged Name=web".
+// String describes the query, such as "application load balancer tagged Name=web".
 func (q loadBalancerQuery) String() string {
 	s := "load balancer"
 	if q.LoadBalancerType != "" {
@@ -40,20 +40,20 @@ func (q loadBalancerQuery) String() string {
 	return s
 }
 
-// loadBalancer answers load-balancer (ApplicationLoadBalancer.fromLookup, NetworkLoadBalancer.fromLookup).
-func loadBalancer(ctx context.Context, in *place, q lookup.Query) (any, error) {
-	var ask loadBalancerQuery
-	if err := decode(q, &ask); err != nil {
+// loadBalancer implements the load-balancer lookup (ApplicationLoadBalancer.fromLookup, NetworkLoadBalancer.fromLookup).
+func loadBalancer(ctx context.Context, in *environment, q lookup.Query) (any, error) {
+	var query loadBalancerQuery
+	if err := decode(q, &query); err != nil {
 		return nil, err
 	}
-	if ask.LoadBalancerArn == "" && len(ask.LoadBalancerTags) == 0 {
+	if query.LoadBalancerArn == "" && len(query.LoadBalancerTags) == 0 {
 		return nil, errors.New("the query must have loadBalancerArn or loadBalancerTags")
 	}
-	found, err := loadBalancers(ctx, elb.NewFromConfig(in.cfg), ask)
+	found, err := loadBalancers(ctx, elb.NewFromConfig(in.cfg), query)
 	if err != nil {
 		return nil, err
 	}
-	lb, err := only(found, ask.String())
+	lb, err := only(found, query.String())
 	if err != nil {
 		return nil, err
 	}
@@ -67,7 +67,7 @@ func loadBalancer(ctx context.Context, in *place, q lookup.Query) (any, error) {
 	}, nil
 }
 
-// loadBalancers lists those that a query means.
+// loadBalancers lists the load balancers that match a query.
 func loadBalancers(ctx context.Context, client *elb.Client, q loadBalancerQuery) ([]types.LoadBalancer, error) {
 	input := &elb.DescribeLoadBalancersInput{}
 	if q.LoadBalancerArn != "" {

@@ -33,7 +33,7 @@ func listeners(next string, items ...string) string {
 		`</NextMarker></DescribeListenersResult></DescribeListenersResponse>`
 }
 
-// tagsOf answers DescribeTags: every load balancer has env=test, those of the map a name as well.
+// tagsOf serves DescribeTags. Every load balancer has env=test, and those in names also have a name.
 func tagsOf(names map[string]string) func(call) (string, error) {
 	return func(c call) (string, error) {
 		s := `<DescribeTagsResponse><DescribeTagsResult><TagDescriptions>`
@@ -63,14 +63,14 @@ func TestALoadBalancerByARN(t *testing.T) {
 	}
 	got, err = w.ask(t, "load-balancer", `{"loadBalancerArn": "arn:lb", "loadBalancerType": "network"}`)
 	refuses(t, got, err, "no network load balancer arn:lb")
-	w.answers["DescribeLoadBalancers"] = fails("LoadBalancerNotFound")
+	w.responses["DescribeLoadBalancers"] = fails("LoadBalancerNotFound")
 	got, err = w.ask(t, "load-balancer", query)
 	refuses(t, got, err, "no application load balancer arn:lb")
-	w.answers["DescribeLoadBalancers"] = fails("AccessDenied")
+	w.responses["DescribeLoadBalancers"] = fails("AccessDenied")
 	got, err = w.ask(t, "load-balancer", query)
 	refuses(t, got, err, "elasticloadbalancing:DescribeLoadBalancers is not allowed")
 	if _, err = w.ask(t, "load-balancer", `{"loadBalancerType": "network"}`); err == nil || !strings.Contains(err.Error(), "loadBalancerArn or loadBalancerTags") {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want an error containing %q", err, "loadBalancerArn or loadBalancerTags")
 	}
 }
 
@@ -97,7 +97,7 @@ func TestLoadBalancersAreMatchedByAllTagsOnAllPages(t *testing.T) {
 	refuses(t, got, err, "2 match where one is wanted: network load balancer tagged Name=db")
 	got, err = w.ask(t, "load-balancer", `{"loadBalancerTags": [{"key": "Name", "value": "web"}, {"key": "env", "value": "live"}], "loadBalancerType": "network"}`)
 	refuses(t, got, err, "no network load balancer tagged Name=web, env=live")
-	w.answers["DescribeTags"] = fails("AccessDenied")
+	w.responses["DescribeTags"] = fails("AccessDenied")
 	got, err = w.ask(t, "load-balancer", `{"loadBalancerTags": [{"key": "a", "value": "b"}]}`)
 	refuses(t, got, err, "elasticloadbalancing:DescribeTags is not allowed")
 }
@@ -115,10 +115,10 @@ func TestAListenerByARNHasTheGroupsOfItsLoadBalancer(t *testing.T) {
 	}
 	got, err = w.ask(t, "load-balancer-listener", `{"listenerArn": "arn:l", "loadBalancerType": "network"}`)
 	refuses(t, got, err, "no listener arn:l of the network load balancer arn:lb")
-	w.answers["DescribeListeners"] = fails("ListenerNotFound")
+	w.responses["DescribeListeners"] = fails("ListenerNotFound")
 	got, err = w.ask(t, "load-balancer-listener", query)
 	refuses(t, got, err, "no listener arn:l")
-	w.answers["DescribeListeners"] = fails("AccessDenied")
+	w.responses["DescribeListeners"] = fails("AccessDenied")
 	got, err = w.ask(t, "load-balancer-listener", query)
 	refuses(t, got, err, "elasticloadbalancing:DescribeListeners is not allowed")
 }
@@ -144,10 +144,10 @@ func TestAListenerOfLoadBalancersByPortAndProtocol(t *testing.T) {
 	refuses(t, got, err, "2 match where one is wanted: listener on port 443 of the application load balancer tagged env=test")
 	got, err = w.ask(t, "load-balancer-listener", `{`+tags+`, "listenerProtocol": "TCP"}`)
 	refuses(t, got, err, "no TCP listener of the application load balancer")
-	w.answers["DescribeLoadBalancers"] = says(balancers(""))
+	w.responses["DescribeLoadBalancers"] = says(balancers(""))
 	got, err = w.ask(t, "load-balancer-listener", `{"loadBalancerArn": "arn:z", "loadBalancerType": "application"}`)
 	refuses(t, got, err, "no application load balancer arn:z")
 	if _, err = w.ask(t, "load-balancer-listener", `{"listenerPort": 443}`); err == nil || !strings.Contains(err.Error(), "listenerArn, loadBalancerArn or loadBalancerTags") {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want an error containing %q", err, "listenerArn, loadBalancerArn or loadBalancerTags")
 	}
 }

@@ -27,7 +27,7 @@ func TestTheNewestImageIsTaken(t *testing.T) {
 	refuses(t, got, err, "no machine image (AMI) with name=x of self")
 }
 
-func TestARegionWithoutZonesIsNoAnswer(t *testing.T) {
+func TestARegionWithoutZonesIsAnError(t *testing.T) {
 	w := newWorld(t, map[string]func(call) (string, error){"DescribeAvailabilityZones": says("<DescribeAvailabilityZonesResponse/>")})
 	got, err := w.ask(t, "availability-zones", `{}`)
 	refuses(t, got, err, "no availability zone")
@@ -40,7 +40,7 @@ func TestTheZonesOfAnEndpointService(t *testing.T) {
 			`<availabilityZoneSet><item>eu-west-1a</item><item>eu-west-1c</item></availabilityZoneSet></item></serviceDetailSet></DescribeVpcEndpointServicesResponse>`)})
 	got, err := w.ask(t, "endpoint-service-availability-zones", `{"serviceName": "`+service+`"}`)
 	wants(t, got, err, `["eu-west-1a", "eu-west-1c"]`)
-	w.answers["DescribeVpcEndpointServices"] = fails("InvalidServiceName")
+	w.responses["DescribeVpcEndpointServices"] = fails("InvalidServiceName")
 	got, err = w.ask(t, "endpoint-service-availability-zones", `{"serviceName": "`+service+`"}`)
 	refuses(t, got, err, "no VPC endpoint service "+service)
 }
@@ -57,7 +57,7 @@ func TestASecurityGroup(t *testing.T) {
 	)
 	w := newWorld(t, map[string]func(call) (string, error){})
 	for egress, all := range map[string]string{four + six: "true", four: "false", six: "false", https: "false", "": "false"} {
-		w.answers["DescribeSecurityGroups"] = says(groupXML("sg-1", egress))
+		w.responses["DescribeSecurityGroups"] = says(groupXML("sg-1", egress))
 		got, err := w.ask(t, "security-group", `{"securityGroupId": "sg-1"}`)
 		wants(t, got, err, `{"securityGroupId": "sg-1", "allowAllOutbound": `+all+`}`)
 	}
@@ -72,19 +72,19 @@ func TestASecurityGroup(t *testing.T) {
 		t.Errorf("asked: %v", c.form)
 	}
 
-	w.answers["DescribeSecurityGroups"] = fails("InvalidGroup.NotFound")
+	w.responses["DescribeSecurityGroups"] = fails("InvalidGroup.NotFound")
 	got, err := w.ask(t, "security-group", `{"securityGroupId": "sg-9"}`)
 	refuses(t, got, err, "no security group sg-9")
-	w.answers["DescribeSecurityGroups"] = says("<DescribeSecurityGroupsResponse/>")
+	w.responses["DescribeSecurityGroups"] = says("<DescribeSecurityGroupsResponse/>")
 	got, err = w.ask(t, "security-group", `{"securityGroupName": "web", "vpcId": "vpc-1"}`)
 	refuses(t, got, err, "no security group web in vpc-1")
 	pages := map[string]string{"": strings.Replace(groupXML("sg-1", ""), "</DescribeS", "<nextToken>2</nextToken></DescribeS", 1), "2": groupXML("sg-2", "")}
-	w.answers["DescribeSecurityGroups"] = func(c call) (string, error) { return pages[c.form.Get("NextToken")], nil }
+	w.responses["DescribeSecurityGroups"] = func(c call) (string, error) { return pages[c.form.Get("NextToken")], nil }
 	got, err = w.ask(t, "security-group", `{"securityGroupName": "web"}`)
 	refuses(t, got, err, "2 match where one is wanted: security group web")
 	for _, props := range []string{`{}`, `{"securityGroupId": "a", "securityGroupName": "b"}`} {
 		if _, err := w.ask(t, "security-group", props); err == nil || !strings.Contains(err.Error(), "one of securityGroupId") {
-			t.Errorf("%v", err)
+			t.Errorf("got %v, want an error containing %q", err, "one of securityGroupId")
 		}
 	}
 }
@@ -93,7 +93,7 @@ func TestHostedZones(t *testing.T) {
 	zone := func(id, name, private string) string {
 		return `<HostedZone><Id>/hostedzone/` + id + `</Id><Name>` + name + `</Name><Config><PrivateZone>` + private + `</PrivateZone></Config></HostedZone>`
 	}
-	// More zones of one name than a page holds, and others behind them.
+	// There are more zones with this name than fit on a page, followed by other zones.
 	pages := map[string]string{
 		"example.com/": zone("Z1", "example.com.", "true") + `</HostedZones><IsTruncated>true</IsTruncated><NextDNSName>example.com.</NextDNSName><NextHostedZoneId>Z2</NextHostedZoneId>`,
 		"example.com./Z2": zone("Z2", "example.com.", "false") + zone("Z3", "example.com.", "true") + zone("Z4", "www.example.com.", "false") +
@@ -122,7 +122,7 @@ func TestHostedZones(t *testing.T) {
 	refuses(t, got, err, "no private hosted zone of example.com associated with vpc-9")
 	got, err = w.ask(t, "hosted-zone", `{"domainName": "example.org"}`)
 	refuses(t, got, err, "no public hosted zone of example.org")
-	w.answers["GetHostedZone"] = fails("AccessDenied")
+	w.responses["GetHostedZone"] = fails("AccessDenied")
 	got, err = w.ask(t, "hosted-zone", `{"domainName": "example.com", "privateZone": true, "vpcId": "vpc-3"}`)
 	refuses(t, got, err, "hosted zone /hostedzone/Z1", "route53:GetHostedZone is not allowed")
 }

@@ -27,25 +27,25 @@ func (e *SecureStringError) Next() string {
 	return "Use a dynamic reference, SecretValue.ssmSecure or {{resolve:ssm-secure:…}}: the deploy resolves it and writes it down nowhere."
 }
 
-// parameter answers ssm (StringParameter.valueFromLookup): the value as text, a StringList with its commas. Of a
-// SecureString the CDK CLI writes the ciphertext, which is of no use to an app; it is refused.
-func parameter(ctx context.Context, in *place, q lookup.Query) (any, error) {
-	var ask parameterQuery
-	if err := decode(q, &ask); err != nil {
+// parameter implements the ssm lookup (StringParameter.valueFromLookup). It returns the value as a string, comma-separated for a
+// StringList. A SecureString is an error. The CDK CLI returns its ciphertext, which an app can't use.
+func parameter(ctx context.Context, in *environment, q lookup.Query) (any, error) {
+	var query parameterQuery
+	if err := decode(q, &query); err != nil {
 		return nil, err
 	}
-	out, err := ssm.NewFromConfig(in.cfg).GetParameter(ctx, &ssm.GetParameterInput{Name: &ask.ParameterName})
+	out, err := ssm.NewFromConfig(in.cfg).GetParameter(ctx, &ssm.GetParameterInput{Name: &query.ParameterName})
 	var none *types.ParameterNotFound
 	var version *types.ParameterVersionNotFound
 	switch {
 	case errors.As(err, &none), errors.As(err, &version):
-		return nil, &NotFoundError{What: "SSM parameter " + ask.ParameterName}
+		return nil, &NotFoundError{What: "SSM parameter " + query.ParameterName}
 	case err != nil:
 		return nil, called("ssm:GetParameter", err)
 	case out.Parameter == nil || out.Parameter.Value == nil:
-		return nil, &NotFoundError{What: "value of SSM parameter " + ask.ParameterName}
+		return nil, &NotFoundError{What: "value of SSM parameter " + query.ParameterName}
 	case out.Parameter.Type == types.ParameterTypeSecureString:
-		return nil, &SecureStringError{Name: ask.ParameterName}
+		return nil, &SecureStringError{Name: query.ParameterName}
 	}
 	return *out.Parameter.Value, nil
 }

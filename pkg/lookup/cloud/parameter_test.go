@@ -12,14 +12,14 @@ func TestAParameterIsItsText(t *testing.T) {
 	if c := w.last(t, "GetParameter"); c.body["Name"] != "/web/zones" || c.body["WithDecryption"] != nil {
 		t.Errorf("asked: %v", c.body)
 	}
-	w.answers["GetParameter"] = says(`{}`)
+	w.responses["GetParameter"] = says(`{}`)
 	got, err = w.ask(t, "ssm", `{"parameterName": "/p"}`)
 	refuses(t, got, err, "no value of SSM parameter /p")
 }
 
 func TestASecretParameterIsRefusedWithoutItsValue(t *testing.T) {
 	w := newWorld(t, map[string]func(call) (string, error){"GetParameter": says(`{"Parameter": {"Type": "SecureString", "Value": "ciphertext"}}`)})
-	// Not even a dummy value stands in: the parameter is there.
+	// The dummy value is not used either, because the parameter exists.
 	got, err := w.ask(t, "ssm", `{"parameterName": "/p", "ignoreErrorOnMissingContext": true, "dummyValue": "d"}`)
 	refuses(t, got, err, "/p is a SecureString")
 	if strings.Contains(err.Error(), "ciphertext") {
@@ -30,7 +30,7 @@ func TestASecretParameterIsRefusedWithoutItsValue(t *testing.T) {
 func TestAMissingParameterIsItsDummyValueOnlyWhereTheQuerySaysSo(t *testing.T) {
 	w := newWorld(t, map[string]func(call) (string, error){})
 	for _, code := range []string{"ParameterNotFound", "ParameterVersionNotFound"} {
-		w.answers["GetParameter"] = fails(code)
+		w.responses["GetParameter"] = fails(code)
 		got, err := w.ask(t, "ssm", `{"parameterName": "/p:3", "ignoreErrorOnMissingContext": true, "dummyValue": "d"}`)
 		wants(t, got, err, `"d"`)
 		for _, without := range []string{`"ignoreErrorOnMissingContext": true`, `"dummyValue": "d"`, `"ignoreErrorOnMissingContext": false, "dummyValue": "d"`} {
@@ -38,7 +38,7 @@ func TestAMissingParameterIsItsDummyValueOnlyWhereTheQuerySaysSo(t *testing.T) {
 			refuses(t, got, err, "no SSM parameter /p:3", "account "+own, "region "+region)
 		}
 	}
-	w.answers["GetParameter"] = fails("AccessDeniedException")
+	w.responses["GetParameter"] = fails("AccessDeniedException")
 	got, err := w.ask(t, "ssm", `{"parameterName": "/p", "ignoreErrorOnMissingContext": true, "dummyValue": "d"}`)
 	refuses(t, got, err, "ssm:GetParameter is not allowed")
 }
@@ -57,7 +57,7 @@ func TestAKeyByItsAlias(t *testing.T) {
 	refuses(t, got, err, "begin with alias/")
 	got, err = w.ask(t, "key-provider", `{"aliasName": "alias/x", "ignoreErrorOnMissingContext": true, "dummyValue": {"keyId": "dummy"}}`)
 	wants(t, got, err, `{"keyId": "dummy"}`)
-	w.answers["ListAliases"] = fails("AccessDeniedException")
+	w.responses["ListAliases"] = fails("AccessDeniedException")
 	got, err = w.ask(t, "key-provider", `{"aliasName": "alias/x"}`)
 	refuses(t, got, err, "kms:ListAliases is not allowed")
 }

@@ -15,8 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lookup"
 )
 
-// decode reads the properties of a query into a struct with their names as tags. Others are left alone: apps of a newer
-// aws-cdk-lib may send more.
+// decode unmarshals the properties of a query into a struct. It ignores unknown properties, because a newer aws-cdk-lib may send more.
 func decode(q lookup.Query, into any) error {
 	b, err := json.Marshal(q.Props)
 	if err != nil {
@@ -32,7 +31,7 @@ func decode(q lookup.Query, into any) error {
 	return nil
 }
 
-// filters are EC2's, sorted by name.
+// filters converts a map to EC2 filters, sorted by name.
 func filters(of map[string][]string) []ec2types.Filter {
 	var out []ec2types.Filter
 	for _, name := range slices.Sorted(maps.Keys(of)) {
@@ -41,8 +40,8 @@ func filters(of map[string][]string) []ec2types.Filter {
 	return out
 }
 
-// asked writes filters for people: "tag:Name=web, vpc-id=vpc-1".
-func asked(of map[string][]string) string {
+// formatFilters formats filters for messages, such as "tag:Name=web, vpc-id=vpc-1".
+func formatFilters(of map[string][]string) string {
 	var parts []string
 	for _, name := range slices.Sorted(maps.Keys(of)) {
 		parts = append(parts, name+"="+strings.Join(of[name], "|"))
@@ -50,7 +49,7 @@ func asked(of map[string][]string) string {
 	return strings.Join(parts, ", ")
 }
 
-// tag is the value of a tag of an EC2 resource, "" without the tag.
+// tag returns the value of an EC2 resource's tag, or "" if the tag is missing.
 func tag(of []ec2types.Tag, key string) string {
 	for _, t := range of {
 		if aws.ToString(t.Key) == key {
@@ -60,7 +59,7 @@ func tag(of []ec2types.Tag, key string) string {
 	return ""
 }
 
-// only is the one element of found.
+// only returns the only element of found, or a *NotFoundError or *AmbiguousError.
 func only[T any](found []T, what string) (one T, err error) {
 	switch len(found) {
 	case 0:

@@ -28,14 +28,14 @@ type resourceQuery struct {
 	ExpectedMatchCount string         `json:"expectedMatchCount"`
 }
 
-// The values of expectedMatchCount; "any", and none, ask for no number.
+// The values of expectedMatchCount. If it is "any" or absent, any number of matches is accepted.
 const (
 	exactlyOne = "exactly-one"
 	atMostOne  = "at-most-one"
 	atLeastOne = "at-least-one"
 )
 
-// String names what is asked for, with the names of properties and without their values.
+// String describes the query. It includes the names of properties, but not their values.
 func (q resourceQuery) String() string {
 	if q.ExactIdentifier != "" {
 		return q.TypeName + " " + q.ExactIdentifier
@@ -49,14 +49,14 @@ type found struct {
 	properties map[string]any
 }
 
-// resources answers cc-api-provider (Role.fromLookup, DatabaseInstance.fromLookup, PrefixList.fromLookup, …): a list
-// of the resources found, each with the properties that are asked for, by their dotted paths, and its Identifier.
-func resources(ctx context.Context, in *place, q lookup.Query) (any, error) {
-	var ask resourceQuery
-	if err := decode(q, &ask); err != nil {
+// resources implements the cc-api-provider lookup (Role.fromLookup, DatabaseInstance.fromLookup, PrefixList.fromLookup, …). It returns the
+// matching resources, each with its Identifier and the requested properties, keyed by dotted path.
+func resources(ctx context.Context, in *environment, q lookup.Query) (any, error) {
+	var query resourceQuery
+	if err := decode(q, &query); err != nil {
 		return nil, err
 	}
-	if (ask.ExactIdentifier == "") == (ask.PropertyMatch == nil) {
+	if (query.ExactIdentifier == "") == (query.PropertyMatch == nil) {
 		return nil, errors.New("the query must have one of exactIdentifier and propertyMatch")
 	}
 	if q.Props["ignoreErrorOnMissingContext"] == true && !isObjects(q.Props["dummyValue"]) {
@@ -65,10 +65,10 @@ func resources(ctx context.Context, in *place, q lookup.Query) (any, error) {
 	client := cloudcontrol.NewFromConfig(in.cfg)
 	var all []found
 	var err error
-	if ask.ExactIdentifier != "" {
-		all, err = getResource(ctx, client, ask)
+	if query.ExactIdentifier != "" {
+		all, err = getResource(ctx, client, query)
 	} else {
-		all, err = listResources(ctx, client, ask)
+		all, err = listResources(ctx, client, query)
 	}
 	if err != nil {
 		return nil, err
@@ -76,10 +76,10 @@ func resources(ctx context.Context, in *place, q lookup.Query) (any, error) {
 	out := []any{}
 	for _, r := range all {
 		one := map[string]any{}
-		for _, path := range ask.PropertiesToReturn {
+		for _, path := range query.PropertiesToReturn {
 			v, ok := at(r.properties, path)
 			if !ok {
-				return nil, fmt.Errorf("%s %s has no property %s, which the app wants to know", ask.TypeName, r.identifier, path)
+				return nil, fmt.Errorf("%s %s has no property %s, which the app wants to know", query.TypeName, r.identifier, path)
 			}
 			one[path] = v
 		}
@@ -89,23 +89,23 @@ func resources(ctx context.Context, in *place, q lookup.Query) (any, error) {
 	return out, nil
 }
 
-func getResource(ctx context.Context, client *cloudcontrol.Client, ask resourceQuery) ([]found, error) {
-	out, err := client.GetResource(ctx, &cloudcontrol.GetResourceInput{TypeName: &ask.TypeName, Identifier: &ask.ExactIdentifier})
+func getResource(ctx context.Context, client *cloudcontrol.Client, query resourceQuery) ([]found, error) {
+	out, err := client.GetResource(ctx, &cloudcontrol.GetResourceInput{TypeName: &query.TypeName, Identifier: &query.ExactIdentifier})
 	var none *types.ResourceNotFoundException
 	switch {
 	case errors.As(err, &none), err == nil && out.ResourceDescription == nil:
-		return nil, &NotFoundError{What: ask.String()}
+		return nil, &NotFoundError{What: query.String()}
 	case err != nil:
 		return nil, called("cloudformation:GetResource", err)
 	}
-	one, err := read(ask.TypeName, *out.ResourceDescription)
+	one, err := read(query.TypeName, *out.ResourceDescription)
 	return []found{one}, err
 }
 
-func listResources(ctx context.Context, client *cloudcontrol.Client, ask resourceQuery) ([]found, error) {
-	input := &cloudcontrol.ListResourcesInput{TypeName: &ask.TypeName, MaxResults: aws.Int32(100)}
-	if ask.ResourceModel != nil {
-		model, err := json.Marshal(ask.ResourceModel)
+func listResources(ctx context.Context, client *cloudcontrol.Client, query resourceQuery) ([]found, error) {
+	input := &cloudcontrol.ListResourcesInput{TypeName: &query.TypeName, MaxResults: aws.Int32(100)}
+	if query.ResourceModel != nil {
+		model, err := json.Marshal(query.ResourceModel)
 		if err != nil {
 			return nil, fmt.Errorf("writing the query's resourceModel: %w", err)
 		}
@@ -119,20 +119,20 @@ func listResources(ctx context.Context, client *cloudcontrol.Client, ask resourc
 			return nil, called("cloudformation:ListResources", err)
 		}
 		for _, d := range page.ResourceDescriptions {
-			r, err := read(ask.TypeName, d)
+			r, err := read(query.TypeName, d)
 			if err != nil {
 				return nil, err
 			}
-			if matches(r.properties, ask.PropertyMatch) {
+			if matches(r.properties, query.PropertyMatch) {
 				matching = append(matching, r)
 			}
 		}
-		if len(matching) > 1 && (ask.ExpectedMatchCount == exactlyOne || ask.ExpectedMatchCount == atMostOne) {
-			return nil, &AmbiguousError{What: ask.String(), Count: len(matching), More: pages.HasMorePages()}
+		if len(matching) > 1 && (query.ExpectedMatchCount == exactlyOne || query.ExpectedMatchCount == atMostOne) {
+			return nil, &AmbiguousError{What: query.String(), Count: len(matching), More: pages.HasMorePages()}
 		}
 	}
-	if len(matching) == 0 && (ask.ExpectedMatchCount == exactlyOne || ask.ExpectedMatchCount == atLeastOne) {
-		return nil, &NotFoundError{What: ask.String()}
+	if len(matching) == 0 && (query.ExpectedMatchCount == exactlyOne || query.ExpectedMatchCount == atLeastOne) {
+		return nil, &NotFoundError{What: query.String()}
 	}
 	return matching, nil
 }
@@ -148,8 +148,8 @@ func read(typeName string, d types.ResourceDescription) (found, error) {
 	return r, nil
 }
 
-// matches reports whether a resource has all of the values. One that lacks a property does not match; the CDK CLI
-// gives up the lookup there.
+// matches reports whether a resource has all of the values. A resource that lacks a property does not match, whereas the CDK CLI fails the
+// whole lookup.
 func matches(properties, want map[string]any) bool {
 	for path, value := range want {
 		if got, ok := at(properties, path); !ok || !reflect.DeepEqual(got, value) {

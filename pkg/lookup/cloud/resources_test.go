@@ -22,16 +22,16 @@ func TestAResourceByIdentifier(t *testing.T) {
 	}
 	_, err = w.ask(t, "cc-api-provider", `{"typeName": "AWS::RDS::DBInstance", "exactIdentifier": "db", "propertiesToReturn": ["Endpoint.Name"]}`)
 	if err == nil || !strings.Contains(err.Error(), "AWS::RDS::DBInstance db has no property Endpoint.Name") {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want an error containing %q", err, "AWS::RDS::DBInstance db has no property Endpoint.Name")
 	}
 
-	w.answers["GetResource"] = fails("ResourceNotFoundException")
+	w.responses["GetResource"] = fails("ResourceNotFoundException")
 	const missing = `"typeName": "AWS::IAM::Role", "exactIdentifier": "r", "propertiesToReturn": ["Arn"], "dummyValue": [{"Arn": "arn:dummy"}]`
 	got, err = w.ask(t, "cc-api-provider", `{`+missing+`}`)
 	refuses(t, got, err, "no AWS::IAM::Role r")
 	got, err = w.ask(t, "cc-api-provider", `{`+missing+`, "ignoreErrorOnMissingContext": true}`)
 	wants(t, got, err, `[{"Arn": "arn:dummy"}]`)
-	w.answers["GetResource"] = fails("AccessDeniedException")
+	w.responses["GetResource"] = fails("AccessDeniedException")
 	got, err = w.ask(t, "cc-api-provider", `{`+missing+`, "ignoreErrorOnMissingContext": true}`)
 	refuses(t, got, err, "cloudformation:GetResource is not allowed")
 }
@@ -70,17 +70,17 @@ func TestResourcesByTheirProperties(t *testing.T) {
 		got, err = w.ask(t, "cc-api-provider", none+`, "ignoreErrorOnMissingContext": true}`)
 		wants(t, got, err, `[{"Name": "d"}]`)
 	}
-	w.answers["ListResources"] = says(`{"ResourceDescriptions": [{"Identifier": "x", "Properties": "[secret"}]}`)
+	w.responses["ListResources"] = says(`{"ResourceDescriptions": [{"Identifier": "x", "Properties": "[secret"}]}`)
 	_, err = w.ask(t, "cc-api-provider", `{`+query+`"propertyMatch": {}}`)
 	if err == nil || !strings.Contains(err.Error(), "PrefixList x") || strings.Contains(err.Error(), "secret") {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want an error that names PrefixList x without its content", err)
 	}
-	w.answers["ListResources"] = says(`{"ResourceDescriptions": [{"Identifier": "x"}]}`)
+	w.responses["ListResources"] = says(`{"ResourceDescriptions": [{"Identifier": "x"}]}`)
 	got, err = w.ask(t, "cc-api-provider", `{"typeName": "A::B::C", "propertyMatch": {}, "propertiesToReturn": []}`)
 	wants(t, got, err, `[{"Identifier": "x"}]`)
 }
 
-func TestResourceQueriesThatMeanNothing(t *testing.T) {
+func TestInvalidResourceQueries(t *testing.T) {
 	w := newWorld(t, map[string]func(call) (string, error){})
 	for props, want := range map[string]string{
 		`{"typeName": "A::B::C"}`: "one of exactIdentifier and propertyMatch",
@@ -89,7 +89,7 @@ func TestResourceQueriesThatMeanNothing(t *testing.T) {
 		`{"typeName": "A::B::C", "exactIdentifier": "x", "ignoreErrorOnMissingContext": true, "dummyValue": ["text"]}`: "dummyValue must be a list",
 	} {
 		if _, err := w.ask(t, "cc-api-provider", props); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v", props, err)
+			t.Errorf("%s: got %v, want an error containing %q", props, err, want)
 		}
 	}
 }

@@ -12,27 +12,27 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lookup"
 )
 
-// securityGroup answers security-group (SecurityGroup.fromLookupById, fromLookupByName): {securityGroupId,
-// allowAllOutbound} of the one group.
-func securityGroup(ctx context.Context, in *place, q lookup.Query) (any, error) {
-	var ask securityGroupQuery
-	if err := decode(q, &ask); err != nil {
+// securityGroup implements the security-group lookup (SecurityGroup.fromLookupById, fromLookupByName). It returns {securityGroupId,
+// allowAllOutbound} of the only matching group.
+func securityGroup(ctx context.Context, in *environment, q lookup.Query) (any, error) {
+	var query securityGroupQuery
+	if err := decode(q, &query); err != nil {
 		return nil, err
 	}
-	if (ask.SecurityGroupID == "") == (ask.SecurityGroupName == "") {
+	if (query.SecurityGroupID == "") == (query.SecurityGroupName == "") {
 		return nil, errors.New("the query must have one of securityGroupId and securityGroupName")
 	}
 	by := map[string][]string{}
 	input := &ec2.DescribeSecurityGroupsInput{}
-	what := "security group " + ask.SecurityGroupID + ask.SecurityGroupName
-	if ask.SecurityGroupID != "" {
-		input.GroupIds = []string{ask.SecurityGroupID}
+	what := "security group " + query.SecurityGroupID + query.SecurityGroupName
+	if query.SecurityGroupID != "" {
+		input.GroupIds = []string{query.SecurityGroupID}
 	} else {
-		by["group-name"] = []string{ask.SecurityGroupName}
+		by["group-name"] = []string{query.SecurityGroupName}
 	}
-	if ask.VpcID != "" {
-		by["vpc-id"] = []string{ask.VpcID}
-		what += " in " + ask.VpcID
+	if query.VpcID != "" {
+		by["vpc-id"] = []string{query.VpcID}
+		what += " in " + query.VpcID
 	}
 	input.Filters = filters(by)
 	found, err := awscall.All(ctx, ec2.NewDescribeSecurityGroupsPaginator(ec2.NewFromConfig(in.cfg), input),
@@ -48,7 +48,7 @@ func securityGroup(ctx context.Context, in *place, q lookup.Query) (any, error) 
 	if err != nil {
 		return nil, err
 	}
-	return map[string]any{"securityGroupId": aws.ToString(one.GroupId), "allowAllOutbound": opensAll(one.IpPermissionsEgress)}, nil
+	return map[string]any{"securityGroupId": aws.ToString(one.GroupId), "allowAllOutbound": allowsAllOutbound(one.IpPermissionsEgress)}, nil
 }
 
 type securityGroupQuery struct {
@@ -57,9 +57,9 @@ type securityGroupQuery struct {
 	VpcID             string `json:"vpcId"`
 }
 
-// opensAll reports whether rules let everything out, over IPv4 and over IPv6: what the construct means by
+// allowsAllOutbound reports whether the rules allow all outbound traffic over both IPv4 and IPv6, which is how the construct defines
 // allowAllOutbound.
-func opensAll(rules []types.IpPermission) bool {
+func allowsAllOutbound(rules []types.IpPermission) bool {
 	var four, six bool
 	for _, r := range rules {
 		if aws.ToString(r.IpProtocol) != "-1" {

@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 )
 
-// subnetType is what the constructs call a subnet (VpcSubnetGroupType).
+// subnetType is the CDK's classification of a subnet (VpcSubnetGroupType).
 type subnetType string
 
 const (
@@ -34,8 +34,8 @@ type subnet struct {
 	kind                             subnetType
 }
 
-// subnetsOf lists a VPC's subnets. Their groups are named by a tag: the one that is asked for, which every subnet must
-// then have, or CDK's; without it, by their type.
+// subnetsOf lists a VPC's subnets. If groupTag is set, that tag names each subnet's group, and every subnet must have it. Otherwise the
+// name comes from the CDK's tag or, failing that, from the subnet's type.
 func subnetsOf(ctx context.Context, client *ec2.Client, vpc, groupTag string) ([]subnet, error) {
 	of := filters(map[string][]string{"vpc-id": {vpc}})
 	listed, err := awscall.All(ctx, ec2.NewDescribeSubnetsPaginator(client, &ec2.DescribeSubnetsInput{Filters: of}),
@@ -71,7 +71,7 @@ func subnetsOf(ctx context.Context, client *ec2.Client, vpc, groupTag string) ([
 	return out, nil
 }
 
-// classify tells the type of a subnet: CDK's own tag says it, or where its routes lead.
+// classify returns the type of a subnet from the CDK's tag, or else infers it from the subnet's routes.
 func classify(s types.Subnet, table *types.RouteTable) (subnetType, error) {
 	if tagged := tag(s.Tags, typeTag); tagged != "" {
 		if kind := subnetType(tagged); slices.Contains([]subnetType{public, private, isolated}, kind) {
@@ -91,10 +91,10 @@ func classify(s types.Subnet, table *types.RouteTable) (subnetType, error) {
 	return isolated, nil
 }
 
-// routeTables are those of one VPC.
+// routeTables are the route tables of one VPC.
 type routeTables []types.RouteTable
 
-// of is the table that routes a subnet: its own, or the main one; nil without either.
+// of returns the route table associated with a subnet, or else the main route table. It returns nil if there is neither.
 func (t routeTables) of(subnet string) *types.RouteTable {
 	var main *types.RouteTable
 	for i := range t {

@@ -19,24 +19,25 @@ type vpcQuery struct {
 	Filter                  map[string]string `json:"filter"`
 	ReturnAsymmetricSubnets bool              `json:"returnAsymmetricSubnets"`
 	SubnetGroupNameTag      string            `json:"subnetGroupNameTag"`
-	// ReturnVpnGateways is true where it is absent.
+	// ReturnVpnGateways defaults to true.
 	ReturnVpnGateways *bool `json:"returnVpnGateways"`
 }
 
-// vpc answers vpc-provider (Vpc.fromLookup): a VPC with its subnets in groups. With returnAsymmetricSubnets, which
-// today's construct sets, they are in subnetGroups; else in lists per type, and every group must be in the same zones.
-func vpc(ctx context.Context, in *place, q lookup.Query) (any, error) {
-	var ask vpcQuery
-	if err := decode(q, &ask); err != nil {
+// vpc implements the vpc-provider lookup (Vpc.fromLookup). It returns a VPC with its subnet groups. With returnAsymmetricSubnets, which the
+// current construct sets, the groups are in subnetGroups. Otherwise there are lists for each subnet type, and all groups must be in the
+// same zones.
+func vpc(ctx context.Context, in *environment, q lookup.Query) (any, error) {
+	var query vpcQuery
+	if err := decode(q, &query); err != nil {
 		return nil, err
 	}
 	client := ec2.NewFromConfig(in.cfg)
-	found, err := findVPC(ctx, client, ask.Filter)
+	found, err := findVPC(ctx, client, query.Filter)
 	if err != nil {
 		return nil, err
 	}
 	id := aws.ToString(found.VpcId)
-	subnets, err := subnetsOf(ctx, client, id, ask.SubnetGroupNameTag)
+	subnets, err := subnetsOf(ctx, client, id, query.SubnetGroupNameTag)
 	if err != nil {
 		return nil, err
 	}
@@ -48,13 +49,13 @@ func vpc(ctx context.Context, in *place, q lookup.Query) (any, error) {
 		out["ownerAccountId"] = *found.OwnerId
 	}
 	groups := grouped(subnets)
-	if ask.ReturnAsymmetricSubnets {
+	if query.ReturnAsymmetricSubnets {
 		out["availabilityZones"] = []any{}
 		out["subnetGroups"] = asymmetric(groups)
 	} else if err := symmetric(out, groups, id); err != nil {
 		return nil, err
 	}
-	if ask.ReturnVpnGateways == nil || *ask.ReturnVpnGateways {
+	if query.ReturnVpnGateways == nil || *query.ReturnVpnGateways {
 		gateway, err := vpnGateway(ctx, client, id)
 		if err != nil {
 			return nil, err
@@ -78,12 +79,12 @@ func findVPC(ctx context.Context, client *ec2.Client, filter map[string]string) 
 	}
 	what := "VPC"
 	if len(by) > 0 {
-		what += " with " + asked(by)
+		what += " with " + formatFilters(by)
 	}
 	return only(found, what)
 }
 
-// vpnGateway is the gateway that is attached, "" unless it is just one.
+// vpnGateway returns the ID of the attached VPN gateway, or "" unless there is exactly one.
 func vpnGateway(ctx context.Context, client *ec2.Client, vpc string) (string, error) {
 	out, err := client.DescribeVpnGateways(ctx, &ec2.DescribeVpnGatewaysInput{Filters: filters(map[string][]string{
 		"attachment.vpc-id": {vpc}, "attachment.state": {"attached"}, "state": {"available"},
@@ -104,7 +105,8 @@ type group struct {
 	subnets []subnet
 }
 
-// grouped keeps the order in which EC2 lists, as the CDK CLI does: constructs take subnets in it.
+// grouped groups subnets by type and name. Like the CDK CLI, it keeps the groups in EC2's order, because constructs select subnets in that
+// order.
 func grouped(subnets []subnet) []*group {
 	var groups []*group
 	for _, s := range subnets {
@@ -137,7 +139,7 @@ func asymmetric(groups []*group) []any {
 	return out
 }
 
-// symmetric adds the lists per type to the answer: the constructs count on a subnet per group and zone.
+// symmetric adds the lists for each subnet type to the result. The constructs expect one subnet per group and zone.
 func symmetric(out map[string]any, groups []*group, vpc string) error {
 	lists := map[string][]string{}
 	var zones []string

@@ -19,7 +19,7 @@ func subnetXML(id, zone string, mapsPublic bool, tags ...string) string {
 	return s + "</tagSet></item>"
 }
 
-// tableXML is a route table: for subnets, or the main one without.
+// tableXML returns a route table for the subnets, or the main route table if there are none.
 func tableXML(id, route string, subnets ...string) string {
 	s := `<item><routeTableId>` + id + `</routeTableId><routeSet><item>` + route + `</item></routeSet><associationSet>`
 	if len(subnets) == 0 {
@@ -40,7 +40,7 @@ const (
 	oneVPC     = `<DescribeVpcsResponse><vpcSet><item><vpcId>vpc-1</vpcId><cidrBlock>10.0.0.0/16</cidrBlock><ownerId>` + own + `</ownerId></item></vpcSet></DescribeVpcsResponse>`
 )
 
-// inPages answers a list in pages of one item, under the name of its set.
+// inPages serves a list in pages of one item, under the name of its set.
 func inPages(response, set string, items ...string) func(call) (string, error) {
 	return func(c call) (string, error) {
 		at := len(c.form.Get("NextToken"))
@@ -112,7 +112,7 @@ func TestSymmetricSubnetsAreListedByType(t *testing.T) {
 	}
 	got, err = w.ask(t, "vpc-provider", `{"filter": {}, "subnetGroupNameTag": "team"}`)
 	if err == nil || !strings.Contains(err.Error(), "p-b of vpc-1 has no tag team") {
-		t.Errorf("%v, %v", got, err)
+		t.Errorf("got %v, %v; want an error containing %q", got, err, "p-b of vpc-1 has no tag team")
 	}
 
 	w = vpcWorld(t, []string{subnetXML("p-b", "eu-west-1b", true), subnetXML("i-a", "eu-west-1a", false)}, []string{tableXML("rtb-main", toSelf)})
@@ -122,7 +122,7 @@ func TestSymmetricSubnetsAreListedByType(t *testing.T) {
 
 func TestAVPCWithoutSubnets(t *testing.T) {
 	w := vpcWorld(t, []string{""}, []string{""})
-	w.answers["DescribeVpnGateways"] = says(`<DescribeVpnGatewaysResponse/>`)
+	w.responses["DescribeVpnGateways"] = says(`<DescribeVpnGatewaysResponse/>`)
 	got, err := w.ask(t, "vpc-provider", `{"filter": {}}`)
 	wants(t, got, err, `{"vpcId": "vpc-1", "vpcCidrBlock": "10.0.0.0/16", "ownerAccountId": "`+own+`", "availabilityZones": []}`)
 }
@@ -139,20 +139,20 @@ func TestSubnetsThatCannotBeClassified(t *testing.T) {
 	}
 }
 
-func TestOneVPCIsWanted(t *testing.T) {
+func TestExactlyOneVPCMustMatch(t *testing.T) {
 	w := newWorld(t, map[string]func(call) (string, error){"DescribeVpcs": says("<DescribeVpcsResponse/>")})
 	got, err := w.ask(t, "vpc-provider", `{"filter": {"tag:Name": "web", "isDefault": "true"}}`)
 	refuses(t, got, err, "no VPC with isDefault=true, tag:Name=web", "account "+own, "region "+region)
 	one := `<item><vpcId>vpc-1</vpcId></item>`
-	w.answers["DescribeVpcs"] = inPages("DescribeVpcsResponse", "vpcSet", one, one)
+	w.responses["DescribeVpcs"] = inPages("DescribeVpcsResponse", "vpcSet", one, one)
 	got, err = w.ask(t, "vpc-provider", `{"filter": {"tag:Name": "web"}}`)
 	refuses(t, got, err, "2 match where one is wanted: VPC with tag:Name=web")
-	w.answers["DescribeVpcs"] = says(oneVPC)
+	w.responses["DescribeVpcs"] = says(oneVPC)
 	for _, action := range []string{"DescribeSubnets", "DescribeRouteTables", "DescribeVpnGateways"} {
-		w.answers[action] = fails("UnauthorizedOperation")
+		w.responses[action] = fails("UnauthorizedOperation")
 		got, err = w.ask(t, "vpc-provider", `{"filter": {}}`)
 		refuses(t, got, err, "ec2:"+action+" is not allowed")
-		w.answers[action] = says("<" + action + "Response/>")
+		w.responses[action] = says("<" + action + "Response/>")
 	}
 }
 
@@ -160,6 +160,6 @@ func TestAPropertyOfTheWrongTypeIsNamedWithoutItsValue(t *testing.T) {
 	w := newWorld(t, map[string]func(call) (string, error){})
 	_, err := w.ask(t, "vpc-provider", `{"filter": {"vpc-id": "vpc-1"}, "subnetGroupNameTag": {"very": "odd"}}`)
 	if err == nil || !strings.Contains(err.Error(), "subnetGroupNameTag") || strings.Contains(err.Error(), "odd") {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want an error that names subnetGroupNameTag without its value", err)
 	}
 }

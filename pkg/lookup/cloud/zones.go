@@ -13,10 +13,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lookup"
 )
 
-// zones answers availability-zones (Stack.availabilityZones): the names of the zones that the account has in the region
-// and that are available, sorted. Like the CDK CLI it leaves in the Local and Wavelength Zones that the account has
-// opted in to.
-func zones(ctx context.Context, in *place, _ lookup.Query) (any, error) {
+// zones implements the availability-zones lookup (Stack.availabilityZones). It returns the sorted names of the account's available zones in
+// the region. Like the CDK CLI, it includes the Local and Wavelength Zones that the account has opted in to.
+func zones(ctx context.Context, in *environment, _ lookup.Query) (any, error) {
 	out, err := ec2.NewFromConfig(in.cfg).DescribeAvailabilityZones(ctx, &ec2.DescribeAvailabilityZonesInput{})
 	if err != nil {
 		return nil, called("ec2:DescribeAvailabilityZones", err)
@@ -38,24 +37,24 @@ type endpointServiceQuery struct {
 	ServiceName string `json:"serviceName"`
 }
 
-// endpointServiceZones answers endpoint-service-availability-zones (InterfaceVpcEndpoint with
-// lookupSupportedAzs): the zones that a service of PrivateLink can be reached in.
-func endpointServiceZones(ctx context.Context, in *place, q lookup.Query) (any, error) {
-	var ask endpointServiceQuery
-	if err := decode(q, &ask); err != nil {
+// endpointServiceZones implements the endpoint-service-availability-zones lookup (InterfaceVpcEndpoint with lookupSupportedAzs). It returns
+// the zones in which a PrivateLink service is available.
+func endpointServiceZones(ctx context.Context, in *environment, q lookup.Query) (any, error) {
+	var query endpointServiceQuery
+	if err := decode(q, &query); err != nil {
 		return nil, err
 	}
-	none := &NotFoundError{What: "VPC endpoint service " + ask.ServiceName}
-	out, err := ec2.NewFromConfig(in.cfg).DescribeVpcEndpointServices(ctx, &ec2.DescribeVpcEndpointServicesInput{ServiceNames: []string{ask.ServiceName}})
+	none := &NotFoundError{What: "VPC endpoint service " + query.ServiceName}
+	out, err := ec2.NewFromConfig(in.cfg).DescribeVpcEndpointServices(ctx, &ec2.DescribeVpcEndpointServicesInput{ServiceNames: []string{query.ServiceName}})
 	switch {
 	case awscall.Code(err) == "InvalidServiceName":
 		return nil, none
 	case err != nil:
 		return nil, called("ec2:DescribeVpcEndpointServices", err)
 	}
-	// Every page is of the one service that was asked for.
+	// The request names only one service, so the first page is enough.
 	for _, s := range out.ServiceDetails {
-		if aws.ToString(s.ServiceName) == ask.ServiceName {
+		if aws.ToString(s.ServiceName) == query.ServiceName {
 			return collections.AnyList(s.AvailabilityZones), nil
 		}
 	}
