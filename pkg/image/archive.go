@@ -23,13 +23,13 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 )
 
-// ErrNoImage is in the chain of the error where an archive holds no image, or more than one.
+// ErrNoImage is wrapped by the error for an archive that does not contain exactly one image.
 var ErrNoImage = errors.New("it is not an archive of one image, as `docker save` makes it")
 
-// FromArchive reads an image from an archive as `docker save` makes it. Its layers are packed into a directory below
-// tempDir ("" is the system's) until the image is closed: equal layers give equal bytes, on every machine.
+// FromArchive reads an image from a `docker save` archive. It compresses the layers into a directory under tempDir ("" means the system
+// default), which is removed when the image is closed. Equal layers compress to equal bytes on every machine.
 //
-// An archive with names that lead out of it is refused. Nothing of it is unpacked into files by its own names.
+// It rejects an archive whose paths point outside the archive, and never uses an entry's name as a file name.
 func FromArchive(ctx context.Context, file, tempDir string) (_ *Image, err error) {
 	if err := checkNames(ctx, file); err != nil {
 		return nil, err
@@ -85,7 +85,7 @@ func FromArchive(ctx context.Context, file, tempDir string) (_ *Image, err error
 	return i, nil
 }
 
-// pack writes one layer, packed, and names it by its digest.
+// pack writes a compressed layer to a file that is named after its digest.
 func pack(ctx context.Context, dir string, l v1.Layer) (d v1.Descriptor, err error) {
 	if d.MediaType, err = l.MediaType(); err != nil {
 		return d, err
@@ -101,7 +101,7 @@ func pack(ctx context.Context, dir string, l v1.Layer) (d v1.Descriptor, err err
 	}
 	defer f.Close()
 	sum := sha256.New()
-	if d.Size, err = io.Copy(io.MultiWriter(f, sum), stopping{ctx, r}); err != nil {
+	if d.Size, err = io.Copy(io.MultiWriter(f, sum), contextReader{ctx, r}); err != nil {
 		return d, err
 	}
 	d.Digest = v1.Hash{Algorithm: "sha256", Hex: hex.EncodeToString(sum.Sum(nil))}
@@ -111,26 +111,26 @@ func pack(ctx context.Context, dir string, l v1.Layer) (d v1.Descriptor, err err
 	return d, os.Rename(f.Name(), blob(dir, d.Digest.String()))
 }
 
-// blob is the file of a digest.
+// blob returns the path of the file for a digest.
 func blob(dir, digest string) string { return filepath.Join(dir, hexOf(digest)) }
 
 // hexOf is a digest without the name of its algorithm, which is always SHA-256 here.
 func hexOf(digest string) string { return strings.TrimPrefix(digest, "sha256:") }
 
-// stopping reads until its context ends.
-type stopping struct {
+// contextReader is a reader that fails once its context is cancelled.
+type contextReader struct {
 	ctx context.Context
 	r   io.Reader
 }
 
-func (s stopping) Read(p []byte) (int, error) {
+func (s contextReader) Read(p []byte) (int, error) {
 	if err := s.ctx.Err(); err != nil {
 		return 0, err
 	}
 	return s.r.Read(p)
 }
 
-// checkNames refuses an archive whose entries lead out of it, by their names or as links.
+// checkNames rejects an archive in which an entry's name or link target points outside the archive.
 func checkNames(ctx context.Context, file string) error {
 	f, err := os.Open(file)
 	if err != nil {

@@ -20,29 +20,29 @@ import (
 )
 
 const (
-	// Builds is how many images are built at once where nothing else is said.
+	// Builds is the default number of concurrent image builds.
 	Builds = 4
-	// answerWithin is for how long a builder may think about a question.
-	answerWithin = time.Minute
+	// queryTimeout is the default timeout for quick builder commands, such as inspect.
+	queryTimeout = time.Minute
 )
 
 // Builder builds the images of assets with docker or a compatible command, such as podman, finch, nerdctl or buildx. It is safe for
 // concurrent use.
 type Builder struct {
-	// Command is the builder: a program, as CDK_DOCKER names one. "" is docker.
+	// Command is the builder's executable, as in CDK_DOCKER. It defaults to docker.
 	Command string
-	// Parallel is how many images are built at once; 0 is Builds.
+	// Parallel is the number of concurrent builds. It defaults to Builds.
 	Parallel int
 	// Answer is the timeout for a query to the builder; 0 means one minute. Silence is how long the builder may work without output; 0
 	// means 30 minutes.
 	Answer, Silence time.Duration
 	// Output receives the builder's output. Nil discards it.
 	Output io.Writer
-	// TempDir is where images are unpacked; "" is the system's.
+	// TempDir is where images are unpacked. It defaults to the system's temporary directory.
 	TempDir string
 
-	once  sync.Once
-	slots chan struct{}
+	once     sync.Once
+	capacity chan struct{}
 
 	mu sync.Mutex
 	// known are the registries that the builder was logged in to.
@@ -60,13 +60,13 @@ func (e *NoBuilder) Error() string {
 	return "no image builder is available: " + e.Command + " " + e.Why
 }
 
-// Image makes the image of an asset: it reads its archive, runs its command, or has its directory built unless the builder
-// has that image already. Errors are diag.Diagnostics, with a *NoBuilder in the chain where nothing could be built.
+// Image returns the image of an asset. It reads the asset's archive, runs its command, or builds its directory unless the builder already
+// has the image. Errors are diag.Diagnostics, and wrap a *NoBuilder if no builder is available.
 func (b *Builder) Image(ctx context.Context, a assembly.Asset) (*Image, error) {
-	b.once.Do(func() { b.slots = make(chan struct{}, max(cmp.Or(b.Parallel, Builds), 1)) })
+	b.once.Do(func() { b.capacity = make(chan struct{}, max(cmp.Or(b.Parallel, Builds), 1)) })
 	select {
-	case b.slots <- struct{}{}:
-		defer func() { <-b.slots }()
+	case b.capacity <- struct{}{}:
+		defer func() { <-b.capacity }()
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
@@ -97,7 +97,7 @@ func (b *Builder) image(ctx context.Context, a assembly.Asset) (*Image, error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(a.Executable) > 0 || !keepsNothing(b.command()) {
+	if len(a.Executable) > 0 || !hasNoImageStore(b.command()) {
 		if err := b.run(ctx, b.silence(), "save", "--output", archive.Name(), tag); err != nil {
 			return nil, fmt.Errorf("taking it from the builder: %w", err)
 		}
@@ -105,7 +105,7 @@ func (b *Builder) image(ctx context.Context, a assembly.Asset) (*Image, error) {
 	return FromArchive(ctx, archive.Name(), b.TempDir)
 }
 
-// build has a directory built, unless the builder has its image.
+// build builds an asset's directory, unless the builder already has the image.
 func (b *Builder) build(ctx context.Context, a assembly.Asset, tag, archive string) error {
 	settings, err := assembly.ReadImageBuild(a)
 	if err != nil {
@@ -115,34 +115,34 @@ func (b *Builder) build(ctx context.Context, a assembly.Asset, tag, archive stri
 		return err
 	}
 	var more []string
-	if keepsNothing(b.command()) {
+	if hasNoImageStore(b.command()) {
 		if len(settings.Outputs) == 0 {
 			more = append(more, "--output=type=docker,dest="+archive)
 		}
 	} else {
-		err := b.run(ctx, cmp.Or(b.Answer, answerWithin), "inspect", tag)
+		err := b.run(ctx, cmp.Or(b.Answer, queryTimeout), "inspect", tag)
 		var exit *exec.ExitError
 		switch {
 		case err == nil:
 			return nil
-		case !errors.As(err, &exit) || exit.ExitCode() != 1 && exit.ExitCode() != 125: // podman's
+		case !errors.As(err, &exit) || exit.ExitCode() != 1 && exit.ExitCode() != 125: // podman exits with 125
 			return err
 		}
 	}
 	err = b.builder(ctx, b.silence(), process{
 		line: buildArguments(tag, settings, more...), dir: a.Path, hide: settings.Args,
-		// BuildKit's attestations make an index of an image, which Lambda refuses.
+		// BuildKit's attestations turn an image into an image index, which Lambda rejects.
 		env: []string{"BUILDX_NO_DEFAULT_ATTESTATIONS=1"},
 	})
 	if err != nil && ctx.Err() == nil {
-		if silent := b.run(ctx, cmp.Or(b.Answer, answerWithin), "version"); silent != nil {
+		if silent := b.run(ctx, cmp.Or(b.Answer, queryTimeout), "version"); silent != nil {
 			return &NoBuilder{Command: b.command(), Why: "starts, but can't reach its build daemon: " + lastLine(silent)}
 		}
 	}
 	return err
 }
 
-// checkDirectory tells of a Dockerfile that is not there, which every builder says in words of its own.
+// checkDirectory reports a missing Dockerfile before the build, because each builder words that error differently.
 func checkDirectory(dir, file string) error {
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
 		return fmt.Errorf("its source %s is not a directory", dir)
@@ -162,7 +162,7 @@ func checkDirectory(dir, file string) error {
 	return fmt.Errorf("there is no %s", path)
 }
 
-// executed runs the command of an asset, which says what the image is called.
+// executed runs an asset's command, and returns the image name that it prints.
 func (b *Builder) executed(ctx context.Context, a assembly.Asset) (tag string, err error) {
 	var stdout bytes.Buffer
 	if err := b.start(ctx, b.silence(), process{line: a.Executable, dir: filepath.Dir(a.Manifest), stdout: &stdout}); err != nil {
@@ -178,19 +178,19 @@ func (b *Builder) executed(ctx context.Context, a assembly.Asset) (tag string, e
 func (b *Builder) command() string        { return cmp.Or(b.Command, "docker") }
 func (b *Builder) silence() time.Duration { return cmp.Or(b.Silence, child.SilentFor) }
 
-// logIn gives the builder the password of a registry, once: what is built often begins with an image of the registry that it
-// goes to. Without it the build may fail, and then says so.
+// logIn logs the builder in to a registry once, because the base image is often in the destination registry. A failed login is ignored: if
+// the build needs the registry, it fails with its own error.
 func (b *Builder) logIn(ctx context.Context, server, user, password string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.known[server] || keepsNothing(b.command()) {
+	if b.known[server] || hasNoImageStore(b.command()) {
 		return
 	}
 	if b.known == nil {
 		b.known = map[string]bool{}
 	}
 	b.known[server] = true
-	_ = b.start(ctx, cmp.Or(b.Answer, answerWithin), process{
+	_ = b.start(ctx, cmp.Or(b.Answer, queryTimeout), process{
 		line: []string{b.command(), "login", "--username", user, "--password-stdin", server}, stdin: strings.NewReader(password),
 	})
 }
@@ -200,7 +200,7 @@ func (b *Builder) run(ctx context.Context, silence time.Duration, args ...string
 	return b.builder(ctx, silence, process{line: args})
 }
 
-// builder is run for a process whose line lacks the builder.
+// builder prepends the builder's executable to the command line of p, and runs it.
 func (b *Builder) builder(ctx context.Context, silence time.Duration, p process) error {
 	p.line = append([]string{b.command()}, p.line...)
 	err := b.start(ctx, silence, p)
@@ -210,7 +210,7 @@ func (b *Builder) builder(ctx context.Context, silence time.Duration, p process)
 	return err
 }
 
-// failure is a command that has failed, with the last that it has printed.
+// failure is the error of a failed command, with the end of its output.
 type failure struct {
 	err  error
 	last string
@@ -225,12 +225,12 @@ func (f *failure) Error() string {
 
 func (f *failure) Unwrap() error { return f.err }
 
-// process is what is to be run.
+// process describes a command to run.
 type process struct {
 	line, env []string
 	dir       string
 	stdin     io.Reader
-	stdout    io.Writer // gets what it prints there; nil is nobody
+	stdout    io.Writer // may be nil
 	// hide are build arguments, whose values must not be shown.
 	hide []assembly.Setting
 }
@@ -260,7 +260,7 @@ func lastLine(err error) string {
 	return text[strings.LastIndexByte(text, '\n')+1:]
 }
 
-// explained says what can be done about an image that could not be made.
+// explained wraps a build error in a diagnostic that says what to do.
 func explained(a assembly.Asset, err error) error {
 	if err == nil {
 		return nil
@@ -278,14 +278,14 @@ func explained(a assembly.Asset, err error) error {
 	default:
 		d.Next = "Build " + a.Path + " by hand to see more."
 	}
-	return &unmade{diag.Diagnostics{d}, err}
+	return &buildError{diag.Diagnostics{d}, err}
 }
 
-// unmade is a diagnostic with its reason.
-type unmade struct {
+// buildError is a diagnostic together with its cause.
+type buildError struct {
 	diags diag.Diagnostics
 	err   error
 }
 
-func (u *unmade) Error() string   { return u.diags.Error() }
-func (u *unmade) Unwrap() []error { return []error{u.diags, u.err} }
+func (u *buildError) Error() string   { return u.diags.Error() }
+func (u *buildError) Unwrap() []error { return []error{u.diags, u.err} }

@@ -24,8 +24,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// The test's own program stands in for docker when these are set: it writes down how it was called, and does what the
-// second says.
+// When these variables are set, the test binary acts as docker. It logs its calls, and the second variable selects its behaviour.
 const (
 	standInLog = "SLIPWAY_TEST_BUILDER_LOG"
 	standInDo  = "SLIPWAY_TEST_BUILDER_DO"
@@ -133,7 +132,7 @@ func TestABuilderIsCalledAsTheCDKCLICallsIt(t *testing.T) {
 		for _, c := range calls {
 			if c.Args[0] == "build" || c.Args[0] == "inspect" {
 				if c.Args[0] == "inspect" {
-					c.Dir = "" // it looks at nothing there
+					c.Dir = "" // the directory does not matter for this call
 				}
 				out = append(out, c)
 			}
@@ -184,7 +183,7 @@ func TestABuildThatFailsSaysWhatItPrintedLast(t *testing.T) {
 	_, err := b.Image(t.Context(), a)
 	var diags diag.Diagnostics
 	if !errors.As(err, &diags) {
-		t.Fatalf("%v", err)
+		t.Fatalf("got %v, want diagnostics", err)
 	}
 	text := diags.Error()
 	for _, part := range []string{"Web/Image", "exit status 17", "step 499 with ***"} {
@@ -197,7 +196,7 @@ func TestABuildThatFailsSaysWhatItPrintedLast(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeBuiltIsSaid(t *testing.T) {
+func TestBuildErrorsAreExplained(t *testing.T) {
 	missing := builds(t, "PLAIN1")
 	missing.Path = t.TempDir()
 	for _, c := range []struct {
@@ -228,7 +227,7 @@ func TestWhatCannotBeBuiltIsSaid(t *testing.T) {
 	}
 }
 
-// executable is an asset that a shell makes.
+// executable returns an asset that a shell script builds.
 func executable(t *testing.T, script string) assembly.Asset {
 	return assembly.Asset{ID: "made", Kind: assembly.AssetImage, Executable: []string{"sh", "-c", script}, Manifest: filepath.Join(t.TempDir(), "assets.json")}
 }
@@ -251,7 +250,7 @@ func TestABuildEndsWithItsContext(t *testing.T) {
 	defer stop()
 	b.Output = writer(func(p []byte) { stop() }) // it has begun
 	if _, err := b.Image(ctx, builds(t, "PLAIN1")); !errors.Is(err, context.Canceled) {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want %v", err, context.Canceled)
 	}
 }
 

@@ -8,12 +8,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 )
 
-// localTag is what an image is called in the store of the builder. It is the CDK CLI's name, so that each finds what the
-// other has built.
+// localTag returns an image's tag in the builder's image store. The CDK CLI uses the same tag, so each tool finds the other's builds.
 func localTag(id string) string { return "cdkasset-" + strings.ToLower(id) }
 
-// buildArguments is the command line of a build, word by word that of the CDK CLI (docker.js in @aws-cdk/cdk-assets-lib):
-// people have builders that look at it. more stands before the directory.
+// buildArguments returns the command line of a build. It matches the CDK CLI's exactly (docker.js in @aws-cdk/cdk-assets-lib), because some
+// users have builders that parse it. The arguments in more go before the directory.
 func buildArguments(tag string, s assembly.ImageBuild, more ...string) []string {
 	args := []string{"build"}
 	named := func(flag string, settings []assembly.Setting, text func(assembly.Setting) string) {
@@ -59,21 +58,21 @@ func cacheFlag(c assembly.CacheOption) string {
 	return flag
 }
 
-// keepsNothing reports whether a builder only builds: BuildKit's own command has no store that an image could be looked for in
-// and saved from, so that the build itself has to write the archive.
-func keepsNothing(command string) bool {
+// hasNoImageStore reports whether the builder is standalone buildx. It has no image store to inspect or save from, so the build itself must
+// write the archive.
+func hasNoImageStore(command string) bool {
 	name := strings.TrimSuffix(strings.ToLower(filepath.Base(command)), ".exe")
 	return slices.Contains([]string{"buildx", "docker-buildx"}, name)
 }
 
-// telling are names of build arguments whose values are no reading for others.
-var telling = []string{"token", "secret", "password", "passwd", "pwd", "key", "auth", "credential"}
+// secretWords are the words that mark a build argument as secret when they occur in its name.
+var secretWords = []string{"token", "secret", "password", "passwd", "pwd", "key", "auth", "credential"}
 
-// masked is what a builder has printed, without the values of build arguments that are secrets by their name, or that
-// hold the password of an address.
+// masked redacts the values of secret build arguments from a builder's output. An argument is secret if its name suggests it, or if its
+// value is a URL with credentials.
 func masked(text string, args []assembly.Setting) string {
 	for _, a := range args {
-		secret := slices.ContainsFunc(telling, func(word string) bool { return strings.Contains(strings.ToLower(a.Name), word) })
+		secret := slices.ContainsFunc(secretWords, func(word string) bool { return strings.Contains(strings.ToLower(a.Name), word) })
 		if _, address, ok := strings.Cut(a.Value, "://"); ok && strings.Contains(address, "@") {
 			secret = true
 		}

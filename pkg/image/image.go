@@ -44,7 +44,7 @@ type Image struct {
 	close  func()
 }
 
-// New makes an image of its documents. What they say of each other is checked, and what a layer says when it is read.
+// New creates an image from its manifest and configuration, and checks that they match. Layers are verified when they are read.
 func New(manifest, config []byte, open Open) (*Image, error) {
 	i := &Image{Manifest: manifest, Config: config, open: open}
 	if err := json.Unmarshal(manifest, &i.parsed); err != nil {
@@ -70,14 +70,14 @@ func New(manifest, config []byte, open Open) (*Image, error) {
 	return i, nil
 }
 
-// Close lets go of what the image has on the disk.
+// Close removes the image's temporary files.
 func (i *Image) Close() {
 	if i != nil && i.close != nil {
 		i.close()
 	}
 }
 
-// Size is that of all layers, packed.
+// Size returns the total compressed size of the layers.
 func (i *Image) Size() int64 {
 	size := int64(0)
 	for _, l := range i.Layers {
@@ -86,7 +86,7 @@ func (i *Image) Size() int64 {
 	return size
 }
 
-// Open opens a layer. Reading it to its end fails where it is not what its digest says.
+// Open opens a layer. The final read fails if the content does not match the digest.
 func (i *Image) Open(ctx context.Context, l Layer) (io.ReadCloser, error) {
 	r, err := i.open(ctx, l)
 	if err != nil {
@@ -106,7 +106,7 @@ func (e *WrongDigest) Error() string {
 	return "its " + e.What + " " + e.Digest + " has other content than its digest says"
 }
 
-// verified holds what is read against a layer's digest and size.
+// verified is a reader that checks a layer's digest and size.
 type verified struct {
 	r     io.ReadCloser
 	sum   hash.Hash
@@ -118,7 +118,7 @@ func (v *verified) Read(p []byte) (int, error) {
 	n, err := v.r.Read(p)
 	v.sum.Write(p[:n])
 	v.n += int64(n)
-	// Whoever knows the size may not ask for the end: the last byte is where it shows.
+	// A caller that knows the size may never read up to EOF, so verify at the last byte.
 	whole := v.n == v.layer.Size && "sha256:"+hex.EncodeToString(v.sum.Sum(nil)) == v.layer.Digest
 	if v.n >= v.layer.Size && !whole || err == io.EOF && !whole {
 		return 0, &WrongDigest{Digest: v.layer.Digest, What: "layer"}
@@ -128,7 +128,7 @@ func (v *verified) Read(p []byte) (int, error) {
 
 func (v *verified) Close() error { return v.r.Close() }
 
-// v1Image is the image as go-containerregistry has images.
+// v1Image converts the image to go-containerregistry's type.
 func (i *Image) v1Image(ctx context.Context) (v1.Image, error) {
 	return partial.CompressedToImage(core{image: i, ctx: ctx})
 }
@@ -145,7 +145,7 @@ func (c core) RawConfigFile() ([]byte, error) { return c.image.Config, nil }
 func (c core) RawManifest() ([]byte, error)   { return c.image.Manifest, nil }
 func (c core) MediaType() (types.MediaType, error) {
 	if c.image.parsed.MediaType == "" {
-		return types.OCIManifestSchema1, nil // OCI's own may be left out
+		return types.OCIManifestSchema1, nil // the media type is optional in an OCI manifest
 	}
 	return c.image.parsed.MediaType, nil
 }
@@ -175,11 +175,11 @@ func (l layer) Compressed() (io.ReadCloser, error) {
 	return l.image.Open(l.ctx, Layer{Digest: l.of.Digest.String(), Size: l.of.Size})
 }
 
-// Digest is what a document is called by.
+// Digest returns the digest of a manifest or configuration, as "sha256:…".
 func Digest(document []byte) string { return digestOf(document).String() }
 
 // digestOf is the digest of a document.
 func digestOf(b []byte) v1.Hash {
-	h, _, _ := v1.SHA256(bytes.NewReader(b)) // memory is read without errors
+	h, _, _ := v1.SHA256(bytes.NewReader(b)) // reading from memory can't fail
 	return h
 }

@@ -69,7 +69,7 @@ func TestAnArchiveGivesTheSameImageEveryTime(t *testing.T) {
 	}
 }
 
-func TestArchivesThatAreNoImagesAreRefused(t *testing.T) {
+func TestInvalidImageArchivesAreRejected(t *testing.T) {
 	packed := func(headers ...tar.Header) string {
 		file := filepath.Join(t.TempDir(), "bad.tar")
 		f, err := os.Create(file)
@@ -108,7 +108,7 @@ func TestArchivesThatAreNoImagesAreRefused(t *testing.T) {
 	}
 }
 
-// served is a registry whose answers may be changed.
+// served starts a registry whose responses a test can override.
 func served(t *testing.T, instead func(w http.ResponseWriter, r *http.Request) bool) (Remote, string) {
 	t.Helper()
 	real := registry.New(registry.Logger(log.New(io.Discard, "", 0)))
@@ -130,7 +130,7 @@ func served(t *testing.T, instead func(w http.ResponseWriter, r *http.Request) b
 
 var place = Place{Account: "111122223333", Region: "eu-west-1", Repository: "images", Tag: "1"}
 
-func TestARegistryThatRefusesSaysWhatToDo(t *testing.T) {
+func TestARegistryErrorSaysWhatToDo(t *testing.T) {
 	answer := func(status int, code string) func(http.ResponseWriter, *http.Request) bool {
 		return func(w http.ResponseWriter, r *http.Request) bool {
 			if r.Method != http.MethodPost {
@@ -154,12 +154,12 @@ func TestARegistryThatRefusesSaysWhatToDo(t *testing.T) {
 		err := r.Push(t.Context(), place, fromArchive(t, saved(t, sample())))
 		var diags diag.Diagnostics
 		if !errors.As(err, &diags) || !strings.Contains(diags[0].Next, strings.TrimPrefix(c.want, "ecr:")) || !strings.Contains(diags[0].Summary, "images:1") {
-			t.Errorf("%s: %v", c.code, err)
+			t.Errorf("%s: got %v, want a diagnostic about images:1 that suggests %q", c.code, err, c.want)
 		}
 	}
 }
 
-func TestALayerThatIsNotWhatItSaysIsNotPublished(t *testing.T) {
+func TestALayerWithAWrongDigestIsNotPublished(t *testing.T) {
 	i := fromArchive(t, saved(t, sample()))
 	content, err := os.ReadFile(i.Layers[1].File)
 	if err != nil {
@@ -174,7 +174,7 @@ func TestALayerThatIsNotWhatItSaysIsNotPublished(t *testing.T) {
 		err := r.Push(t.Context(), place, i)
 		var wrong *WrongDigest
 		if !errors.As(err, &wrong) || wrong.Digest != i.Layers[1].Digest {
-			t.Errorf("%T: %v", r, err)
+			t.Errorf("%T: got %v, want a WrongDigest for the second layer", r, err)
 		}
 		if there, err := r.Has(t.Context(), place); there || err != nil {
 			t.Errorf("%T has it: %v", r, err)
@@ -220,7 +220,7 @@ func TestALayoutHoldsImagesByTheirAssets(t *testing.T) {
 	}
 }
 
-// counted counts how often images are made.
+// counted counts how often images are built.
 type counted struct {
 	*testing.T
 	file string
@@ -232,7 +232,7 @@ func (c *counted) Image(ctx context.Context, _ assembly.Asset) (*Image, error) {
 	return FromArchive(ctx, c.file, c.TempDir())
 }
 
-func TestAnImageIsMadeOnceForAllDestinationsAndNotWhereItIs(t *testing.T) {
+func TestAnImageIsBuiltOnceAndOnlyIfADestinationLacksIt(t *testing.T) {
 	source := &counted{T: t, file: saved(t, sample())}
 	p := &Publisher{Registry: Folder{Dir: t.TempDir()}, Source: source}
 	a := assembly.Asset{ID: "server", Kind: assembly.AssetImage, Destinations: []assembly.Destination{
@@ -247,7 +247,7 @@ func TestAnImageIsMadeOnceForAllDestinationsAndNotWhereItIs(t *testing.T) {
 	}
 }
 
-func TestAnAssemblyOnTheDiskGetsImagesAsAWhole(t *testing.T) {
+func TestWriteLayoutStoresCompleteImages(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "cdk.out")
 	for range 2 { // a second time changes nothing
 		if err := WriteLayout(t.Context(), dir, map[string]*Image{"server": fromArchive(t, saved(t, sample()))}); err != nil {

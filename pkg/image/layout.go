@@ -18,9 +18,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asset"
 )
 
-// LayoutDir is the directory of a cloud assembly that images are in, in the layout of OCI's image specification
-// (https://github.com/opencontainers/image-spec/blob/main/image-layout.md): one index names all of them by the ids of their
-// assets, and what two images share is there once. Layers may be missing: whoever reads it has to know where they are.
+// LayoutDir is the directory of a cloud assembly that contains its images, as an OCI image layout
+// (https://github.com/opencontainers/image-spec/blob/main/image-layout.md). One index lists the images by asset ID, and shared blobs are
+// stored once. Layers may be omitted, and the reader must then know where to find them.
 const LayoutDir = "slipway-images"
 
 const (
@@ -30,11 +30,10 @@ const (
 	refName = "org.opencontainers.image.ref.name"
 )
 
-// LayoutBlob is the name of a document or layer with a digest, below the assembly.
+// LayoutBlob returns the path of the blob with a digest, relative to the assembly.
 func LayoutBlob(digest string) string { return LayoutDir + "/blobs/sha256/" + hexOf(digest) }
 
-// Layout returns the files that describe images, by their names below the assembly, without the layers. The images are by the
-// ids of their assets.
+// Layout returns all files of the layout except the layers, keyed by their paths relative to the assembly. images is keyed by asset ID.
 func Layout(images map[string]*Image) (map[string][]byte, error) {
 	index := v1.IndexManifest{SchemaVersion: 2, MediaType: types.OCIImageIndex, Manifests: []v1.Descriptor{}}
 	files := map[string][]byte{layoutFile: []byte(`{"imageLayoutVersion":"1.0.0"}`)}
@@ -48,7 +47,8 @@ func Layout(images map[string]*Image) (map[string][]byte, error) {
 		index.Manifests = append(index.Manifests, v1.Descriptor{
 			MediaType: mediaType, Size: int64(len(i.Manifest)), Digest: digest, Annotations: map[string]string{refName: id},
 		})
-		files[LayoutBlob(digest.String())], files[LayoutBlob(digestOf(i.Config).String())] = i.Manifest, i.Config
+		files[LayoutBlob(digest.String())] = i.Manifest
+		files[LayoutBlob(digestOf(i.Config).String())] = i.Config
 	}
 	body, err := json.Marshal(index)
 	if err != nil {
@@ -58,7 +58,7 @@ func Layout(images map[string]*Image) (map[string][]byte, error) {
 	return files, nil
 }
 
-// WriteLayout puts images into an assembly on the disk, layers and all, in place of those that were there.
+// WriteLayout writes images and their layers into an assembly on disk, and replaces the images that it had.
 func WriteLayout(ctx context.Context, dir string, images map[string]*Image) error {
 	files := asset.LocalBucket{Dir: filepath.Dir(dir)}
 	put := func(name string, r io.Reader, size int64) error {
@@ -80,7 +80,7 @@ func WriteLayout(ctx context.Context, dir string, images map[string]*Image) erro
 	if err != nil {
 		return err
 	}
-	// The index comes last: what it names is there.
+	// Write the index last, so that everything it refers to exists.
 	for _, name := range slices.Sorted(maps.Keys(described)) {
 		if name != layoutIndex {
 			if err := put(name, bytes.NewReader(described[name]), int64(len(described[name]))); err != nil {
@@ -94,8 +94,8 @@ func WriteLayout(ctx context.Context, dir string, images map[string]*Image) erro
 	return nil
 }
 
-// FromLayout finds the image of an asset in the layout of an assembly. The error has fs.ErrNotExist where the layout, or the
-// image in it, is not there. open opens layers; nil is for those that lie in the layout.
+// FromLayout finds an asset's image in the layout of an assembly. The error wraps fs.ErrNotExist if the layout or the image does not exist.
+// open opens layers. If it is nil, they are read from the layout.
 func FromLayout(assembly fs.FS, id string, open Open) (*Image, error) {
 	body, err := fs.ReadFile(assembly, layoutIndex)
 	if err != nil {
@@ -115,13 +115,13 @@ func FromLayout(assembly fs.FS, id string, open Open) (*Image, error) {
 	return FromDigest(index.Manifests[at].Digest.String(), func(digest string) ([]byte, error) {
 		body, err := fs.ReadFile(assembly, LayoutBlob(digest))
 		if errors.Is(err, fs.ErrNotExist) {
-			return nil, fmt.Errorf("%s lacks %s, which it names", LayoutDir, digest) // the image is there, and not whole
+			return nil, fmt.Errorf("%s lacks %s, which it names", LayoutDir, digest) // the image exists, but is incomplete
 		}
 		return body, err
 	}, open)
 }
 
-// FromDigest makes an image of the digest of its manifest. read reads documents.
+// FromDigest loads the image whose manifest has the given digest. It calls read for the manifest and the configuration.
 func FromDigest(digest string, read func(digest string) ([]byte, error), open Open) (*Image, error) {
 	document := func(digest string) ([]byte, error) {
 		body, err := read(digest)

@@ -66,7 +66,8 @@ func (p *Publisher) PublishImage(ctx context.Context, a assembly.Asset, env asse
 	}
 	if p.Lenient && !env.Build && a.Path != "" {
 		if _, err := os.Stat(a.Path); errors.Is(err, fs.ErrNotExist) {
-			out.Status, out.Reason = asset.Skipped, "its source "+a.Path+" does not exist"
+			out.Status = asset.Skipped
+			out.Reason = "its source " + a.Path + " does not exist"
 			return out, nil
 		}
 	}
@@ -78,11 +79,12 @@ func (p *Publisher) PublishImage(ctx context.Context, a assembly.Asset, env asse
 	i, err := p.Source.Image(ctx, a)
 	var none *NoBuilder
 	if p.Lenient && !env.Build && errors.As(err, &none) {
-		out.Status, out.Reason = asset.Skipped, none.Error()+"; --build makes that an error"
+		out.Status = asset.Skipped
+		out.Reason = none.Error() + "; --build makes that an error"
 		return out, nil
 	}
 	if _, ok := errors.AsType[diag.Diagnostics](err); ok {
-		return asset.Outcome{}, err // it names the image
+		return asset.Outcome{}, err // the error already names the image
 	}
 	if err != nil {
 		return asset.Outcome{}, fmt.Errorf("image %s: %w", label, err)
@@ -93,6 +95,7 @@ func (p *Publisher) PublishImage(ctx context.Context, a assembly.Asset, env asse
 			return asset.Outcome{}, fmt.Errorf("publishing image %s: %w", label, err)
 		}
 	}
-	out.Status, out.Bytes = asset.Published, i.Size()
+	out.Status = asset.Published
+	out.Bytes = i.Size()
 	return out, nil
 }

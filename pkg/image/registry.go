@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// Place is where an image goes.
+// Place is the destination of an image.
 type Place struct {
 	Account, Region string
 	Repository, Tag string
@@ -35,11 +35,11 @@ type Registry interface {
 type Remote struct {
 	// Find returns the repository for a place and the credentials for its registry.
 	Find func(ctx context.Context, at Place) (name.Repository, authn.Authenticator, error)
-	// Transport carries the requests; nil is the usual one.
+	// Transport sends the requests. Nil selects the default transport.
 	Transport http.RoundTripper
 	// Slots, if set, limits the number of concurrent pushes to its capacity.
 	Slots chan struct{}
-	// Retry is how often, and how long apart, a request is repeated; nil is three times, seconds apart.
+	// Retry is the backoff for failed requests. The default is three attempts, a few seconds apart.
 	Retry *remote.Backoff
 }
 
@@ -60,7 +60,7 @@ func (r Remote) open(ctx context.Context, at Place) (name.Tag, []remote.Option, 
 	return repository.Tag(at.Tag), options, nil
 }
 
-// logIn gives a builder the password that there is for a place, if there is one.
+// logIn logs a builder in to the destination's registry, if a password is available.
 func (r Remote) logIn(ctx context.Context, at Place, b *Builder) {
 	repository, auth, err := r.Find(ctx, at)
 	if err != nil {
@@ -78,10 +78,10 @@ func (r Remote) Has(ctx context.Context, at Place) (bool, error) {
 		return false, err
 	}
 	_, err = remote.Head(tag, options...)
-	if refused, ok := errors.AsType[*transport.Error](err); ok && refused.StatusCode == http.StatusNotFound {
+	if httpErr, ok := errors.AsType[*transport.Error](err); ok && httpErr.StatusCode == http.StatusNotFound {
 		return false, nil
 	}
-	return err == nil, refusal(ctx, at, err)
+	return err == nil, registryError(ctx, at, err)
 }
 
 // Push implements Registry.
@@ -106,17 +106,17 @@ func (r Remote) Push(ctx context.Context, at Place, i *Image) error {
 		return nil
 	}
 	if ctx.Err() == nil {
-		// Somebody else may have pushed it meanwhile, to a repository where a tag is written once.
-		if there, looking := r.Has(ctx, at); looking == nil && there {
+		// Another process may have pushed the image in the meantime, to a repository with immutable tags.
+		if there, hasErr := r.Has(ctx, at); hasErr == nil && there {
 			return nil
 		}
 	}
-	return refusal(ctx, at, err)
+	return registryError(ctx, at, err)
 }
 
-// refusal explains what a registry has said.
-func refusal(ctx context.Context, at Place, err error) error {
-	var refused *transport.Error
+// registryError converts an error from a registry to an error for the user.
+func registryError(ctx context.Context, at Place, err error) error {
+	var httpErr *transport.Error
 	var wrong *WrongDigest
 	switch {
 	case err == nil:
@@ -125,20 +125,20 @@ func refusal(ctx context.Context, at Place, err error) error {
 		return ctx.Err()
 	case errors.As(err, &wrong):
 		return wrong
-	case !errors.As(err, &refused):
+	case !errors.As(err, &httpErr):
 		return fmt.Errorf("the registry of account %s in %s: %w", at.Account, at.Region, err)
 	}
 	d := diag.Diagnostic{
 		Severity: diag.Error, Summary: fmt.Sprintf("the registry of account %s in %s refuses image %s:%s", at.Account, at.Region, at.Repository, at.Tag),
-		Detail: clip(refused.Error()),
+		Detail: clip(httpErr.Error()),
 	}
 	has := func(codes ...transport.ErrorCode) bool {
-		return slices.ContainsFunc(refused.Errors, func(e transport.Diagnostic) bool { return slices.Contains(codes, e.Code) })
+		return slices.ContainsFunc(httpErr.Errors, func(e transport.Diagnostic) bool { return slices.Contains(codes, e.Code) })
 	}
 	switch {
-	case has(transport.NameUnknownErrorCode) || refused.StatusCode == http.StatusNotFound:
+	case has(transport.NameUnknownErrorCode) || httpErr.StatusCode == http.StatusNotFound:
 		d.Next = "Create the repository " + at.Repository + ". `slipway onboard --assets-only` and `cdk bootstrap` create the one that CDK apps use by default."
-	case refused.StatusCode == http.StatusUnauthorized || refused.StatusCode == http.StatusForbidden:
+	case httpErr.StatusCode == http.StatusUnauthorized || httpErr.StatusCode == http.StatusForbidden:
 		d.Next = "The publishing role needs ecr:GetAuthorizationToken, and on the repository ecr:BatchGetImage, BatchCheckLayerAvailability, InitiateLayerUpload, UploadLayerPart, CompleteLayerUpload and PutImage."
 	default:
 		d.Next = "Deploy again: the layers that are there are not sent again."
