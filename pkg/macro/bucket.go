@@ -9,7 +9,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 )
 
-// urlValidity is how long CloudFormation may read a template. It reads it when the change set is asked for.
+// urlValidity is how long a template's presigned URL is valid. CloudFormation reads the template when the change set is created.
 const urlValidity = 15 * time.Minute
 
 // Bucket provides templates to CloudFormation from the bucket that already stores them. The client must be for the bucket's region,
@@ -26,11 +26,11 @@ type Bucket struct {
 
 var _ Templates = Bucket{}
 
-// URL implements Templates. With a session's token it has about 1,500 characters; CloudFormation takes 5,120.
+// URL implements Templates. With a session token, the URL has about 1,500 characters. CloudFormation allows 5,120.
 func (b Bucket) URL(ctx context.Context, key string) (string, error) {
 	presign := s3.NewPresignClient(b.Client, s3.WithPresignExpires(urlValidity), func(o *s3.PresignOptions) {
 		o.ClientOptions = append(o.ClientOptions, func(o *s3.Options) {
-			// Else the address demands a header that CloudFormation does not send.
+			// Otherwise the URL requires a header that CloudFormation does not send.
 			o.ResponseChecksumValidation = aws.ResponseChecksumValidationWhenRequired
 		})
 	})

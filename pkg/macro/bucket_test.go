@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/macro"
 )
 
-func TestATemplateCanBeReadByWhoeverHasItsAddress(t *testing.T) {
+func TestATemplateURLIsPresigned(t *testing.T) {
 	// The token of a function's session has about 1,000 characters.
 	client := s3.New(s3.Options{Region: "cn-north-1", Credentials: credentials.NewStaticCredentialsProvider("AKID", "secret", strings.Repeat("t/+", 400))})
 	address, err := macro.Bucket{Client: client, Name: "state.bucket"}.URL(context.Background(), "slipway/templates/x.json")

@@ -30,7 +30,7 @@ type emulated struct {
 	s3       *sdk.Client
 	bucket   string
 	expander *macro.Expander
-	// ids makes every expansion another one.
+	// ids makes the ID of each expansion unique.
 	ids int
 }
 
@@ -55,7 +55,7 @@ func (em *emulated) put(ctx context.Context, key, body string) error {
 	return err
 }
 
-// expand carries an expansion to its end, as a run does.
+// expand runs an expansion to completion, as a run does.
 func (em *emulated) expand(ctx context.Context, body string, h macro.Handle) (string, error) {
 	req := macro.Request{Stack: "Shop", Body: []byte(body), Key: "slipway/templates/x.json"}
 	if err := em.put(ctx, req.Key, body); err != nil {
@@ -77,8 +77,8 @@ func (em *emulated) expand(ctx context.Context, body string, h macro.Handle) (st
 	return string(p.Body), em.expander.Discard(ctx, h)
 }
 
-// standing lists the transient stacks of these names that have not been deleted.
-func (em *emulated) standing(ctx context.Context, h macro.Handle) (n int, err error) {
+// remaining lists the transient stacks of these names that have not been deleted.
+func (em *emulated) remaining(ctx context.Context, h macro.Handle) (n int, err error) {
 	out, err := em.client.ListStacks(ctx, &cloudformation.ListStacksInput{})
 	if err != nil {
 		return 0, err
@@ -102,7 +102,7 @@ func (em *emulated) include(ctx context.Context) (string, error) {
 	return fmt.Sprintf(included, em.bucket), em.put(ctx, "snippet.json", snippet)
 }
 
-// registers tries to make a macro of the account's own.
+// registers tries to register a custom macro in the account.
 func (em *emulated) registers(ctx context.Context) (string, error) {
 	name := em.bucket
 	_, err := em.client.CreateStack(ctx, &cloudformation.CreateStackInput{
@@ -126,7 +126,7 @@ func (em *emulated) registers(ctx context.Context) (string, error) {
 }
 
 func (em *emulated) capabilities() []emulators.Capability {
-	// processed tries a template with a macro; what has become of it, or the refusal, is what was seen.
+	// processed expands a template with a macro, and returns the result or the error.
 	processed := func(ctx context.Context, body string) (string, error) {
 		h := em.handle()
 		got, err := em.expand(ctx, body, h)
@@ -168,7 +168,7 @@ func (em *emulated) capabilities() []emulators.Capability {
 						StackName: &h.StackName, ChangeSetName: aws.String("expand"), ChangeSetType: types.ChangeSetTypeCreate, TemplateBody: aws.String(without),
 					})
 				}
-				n, err := em.standing(ctx, h)
+				n, err := em.remaining(ctx, h)
 				for range n {
 					_ = em.expander.Discard(ctx, h)
 				}
@@ -190,7 +190,7 @@ func TestMacrosRunOnAnEmulator(t *testing.T) {
 			}
 		}
 		if err := json.Unmarshal([]byte(body), &doc); err != nil {
-			t.Fatalf("%s: %v", body, err)
+			t.Fatalf("%s: got %v, want no error", body, err)
 		}
 		return doc.Resources["Q"].Properties
 	}
@@ -201,7 +201,7 @@ func TestMacrosRunOnAnEmulator(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if n, err := em.standing(t.Context(), h); err != nil || n != 0 {
+		if n, err := em.remaining(t.Context(), h); err != nil || n != 0 {
 			t.Errorf("%d stacks are left: %v", n, err)
 		}
 		return got
@@ -242,7 +242,7 @@ func TestMacrosRunOnAnEmulator(t *testing.T) {
 			t.Errorf("it has %v, want %v", kinds, want)
 		}
 		if ds := template.Validate(got); ds.HasErrors() {
-			t.Error(ds)
+			t.Errorf("got %v, want a valid template", ds)
 		}
 	})
 	t.Run("a template without macros is read back", func(t *testing.T) {
@@ -259,7 +259,7 @@ func TestMacrosRunOnAnEmulator(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if n, err := em.standing(t.Context(), h); err != nil || n != 1 {
+		if n, err := em.remaining(t.Context(), h); err != nil || n != 1 {
 			t.Errorf("%d stacks were made: %v", n, err)
 		}
 		if err := em.expander.Discard(t.Context(), h); err != nil {
@@ -273,7 +273,7 @@ func TestMacrosRunOnAnEmulator(t *testing.T) {
 		look := func() {
 			t.Helper()
 			if p, err := em.expander.Poll(t.Context(), req, h); err != nil || p.Status != macro.Absent {
-				t.Errorf("got %+v, %v", p, err)
+				t.Errorf("got %+v, %v; want Absent", p, err)
 			}
 		}
 		look()

@@ -19,14 +19,14 @@ import (
 
 // Bounds of an expansion (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/cloudformation-limits.html).
 const (
-	// MaxInline is the size, in bytes, up to which a template travels in the call itself.
+	// MaxInline is the maximum size in bytes of a template that is sent as TemplateBody.
 	MaxInline = 51_200
-	// MaxTemplate is the size, in bytes, up to which CloudFormation reads a template at all.
+	// MaxTemplate is the maximum size in bytes of any CloudFormation template.
 	MaxTemplate = 1 << 20
 	// Timeout is how long macros may take.
 	Timeout = 600 * time.Second
-	// earlyRetries is how often a rejection by AWS::EarlyValidation is tried again: it looks at resources that are
-	// not to be created here, while others may be creating or deleting them.
+	// earlyRetries is the number of retries after a rejection by AWS::EarlyValidation. That check inspects resources that the expansion
+	// will never create, and that other deploys may be creating or deleting.
 	earlyRetries = 3
 
 	stackPrefix   = "cdkd-macro-expand-"
@@ -36,13 +36,12 @@ const (
 
 // Request is a template to expand.
 type Request struct {
-	// Stack is the name of the stack that the template is of, for messages.
+	// Stack is the name of the template's stack, for messages.
 	Stack string
 	Body  []byte
 	// Key is the object that holds Body, for Templates.
 	Key string
-	// Parameters are the supplied values: macros may read them. Those of NoEcho parameters are not sent, a
-	// placeholder goes in their place.
+	// Parameters are the supplied values, which macros may read. A placeholder is sent instead of the value of a NoEcho parameter.
 	Parameters map[string]string
 	// Kept are the values of an earlier deploy. One is used if no value is supplied and the parameter's declaration still allows it.
 	Kept map[string]string
@@ -61,28 +60,29 @@ type Handle struct {
 
 const handleVersion = 1
 
-// NewHandle makes the handle of an attempt. The same id and attempt give the same transient stack, so an id must be
-// that of one expansion alone. Its name is cdkd-macro-expand- and 16 hexadecimal digits.
+// NewHandle returns the Handle of an attempt. The same id and attempt always give the same temporary stack, so id must be unique to one
+// expansion. The stack's name is cdkd-macro-expand- followed by 16 hexadecimal digits.
 func NewHandle(id string, attempt int, started time.Time) Handle {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%d:%s", attempt, id))
 	return Handle{Version: handleVersion, StackName: stackPrefix + hex.EncodeToString(sum[:8]), Started: started, Attempt: attempt}
 }
 
-// Status is how far an expansion is.
+// Status is the status of an expansion.
 type Status int
 
 const (
-	// Running: look again after Wait.
+	// Running means that the caller should poll again after Wait.
 	Running Status = iota
-	// Absent: there is no change set. Start makes one, unless somebody has finished the expansion and deleted it.
+	// Absent means that there is no change set. Either Start has yet to create it, or another process has finished the expansion and
+	// deleted it.
 	Absent
 	// Refused means that AWS::EarlyValidation rejected the change set. Another attempt may succeed.
 	Refused
-	// Done: Body is the expanded template.
+	// Done means that Body is the expanded template.
 	Done
 )
 
-// Progress is what a step has found.
+// Progress is the result of one step of an expansion.
 type Progress struct {
 	Status Status
 	Body   []byte
@@ -102,7 +102,7 @@ type Expander struct {
 	Denied string
 }
 
-// Start asks for the change set of an attempt. It may be repeated: one that exists is the one that was asked for.
+// Start creates the change set of an attempt. It is idempotent: an existing change set counts as the requested one.
 func (e *Expander) Start(ctx context.Context, req Request, h Handle) (Progress, error) {
 	if len(req.Body) > MaxTemplate {
 		return Progress{}, problem(req, "the template is too large for its macros",
@@ -118,7 +118,7 @@ func (e *Expander) Start(ctx context.Context, req Request, h Handle) (Progress, 
 		Description:  aws.String("Runs the macros of stack " + req.Stack + ". It is never executed."),
 		Capabilities: []types.Capability{types.CapabilityCapabilityAutoExpand, types.CapabilityCapabilityIam, types.CapabilityCapabilityNamedIam},
 		Parameters:   params,
-		// What the template would create may well exist: the stack itself is deployed. That is no problem here.
+		// The template's resources may already exist in the real stack, and that must not fail the expansion.
 		DisableValidation: aws.Bool(true),
 	}
 	if len(req.Body) <= MaxInline {
@@ -141,10 +141,10 @@ func (e *Expander) Start(ctx context.Context, req Request, h Handle) (Progress, 
 	case ctx.Err() != nil:
 		return Progress{}, fmt.Errorf("asking for the macros of stack %s: %w", req.Stack, ctx.Err())
 	case transient(err) && e.waited(h) < Timeout:
-		// Whether it was made the next look tells.
+		// The next poll shows whether the change set was created.
 		return Progress{Wait: pause(e.waited(h))}, nil
 	}
-	// CloudFormation may quote the address, which lets anybody read the template for a while.
+	// CloudFormation may quote the presigned URL, which lets anybody read the template for a while.
 	detail := printable(err.Error())
 	if url := aws.ToString(in.TemplateURL); url != "" {
 		detail = strings.ReplaceAll(detail, url, req.Key)
@@ -152,7 +152,7 @@ func (e *Expander) Start(ctx context.Context, req Request, h Handle) (Progress, 
 	return Progress{}, problem(req, "CloudFormation does not run the macros", detail, e.nextFor(err))
 }
 
-// Discard deletes what an attempt has made, also when ctx has ended. Nothing there is success.
+// Discard deletes an attempt's temporary stack, even if ctx is cancelled. It succeeds if the stack does not exist.
 func (e *Expander) Discard(ctx context.Context, h Handle) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTime)
 	defer cancel()
@@ -162,7 +162,7 @@ func (e *Expander) Discard(ctx context.Context, h Handle) error {
 	return nil
 }
 
-// Left warns of what Discard could not delete.
+// Left returns the warning for a temporary stack that Discard could not delete.
 func Left(stack string, h Handle, err error) diag.Diagnostic {
 	return diag.Diagnostic{
 		Severity: diag.Warning, Stack: stack, Summary: "the stack " + h.StackName + " is left over from running macros",

@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/macro/macrotest"
 )
 
-// addresses gives templates theirs.
+// addresses is a fake macro.Templates.
 type addresses struct{ err error }
 
 func (a *addresses) URL(_ context.Context, key string) (string, error) {
@@ -58,7 +58,7 @@ func (b *bench) around(_ context.Context, call string, do func() error) error {
 	return do()
 }
 
-// expand carries an expansion to its end, as who stores its handle would.
+// expand runs an expansion to completion, like a caller that stores its Handle.
 func (b *bench) expand(ctx context.Context, req macro.Request) ([]byte, error) {
 	h := macro.NewHandle("id", 1, b.clock.Now())
 	p := macro.Progress{Status: macro.Absent}
@@ -73,7 +73,8 @@ func (b *bench) expand(ctx context.Context, req macro.Request) ([]byte, error) {
 			if err := b.expander.Discard(ctx, h); err != nil {
 				return nil, err
 			}
-			h, p = macro.NewHandle("id", h.Attempt+1, h.Started), macro.Progress{Status: macro.Absent}
+			h = macro.NewHandle("id", h.Attempt+1, h.Started)
+			p = macro.Progress{Status: macro.Absent}
 		default:
 			if p.Wait <= 0 {
 				return nil, errors.New("it does not say how long to wait")

@@ -30,7 +30,7 @@ type CloudFormation interface {
 
 var _ CloudFormation = (*cloudformation.Client)(nil)
 
-// Templates tells where CloudFormation can read a template that is too large for the call itself.
+// Templates provides URLs for templates that are too large to send to CloudFormation inline.
 type Templates interface {
 	// URL returns a URL that lets anyone read the object for a few minutes.
 	URL(ctx context.Context, key string) (string, error)
@@ -57,7 +57,7 @@ func Refuse(stack string, uses []template.MacroUse) diag.Diagnostics {
 	return ds
 }
 
-// instead says how to do without CloudFormation.
+// instead returns advice on what to do when a macro can't be run.
 func instead(name string) string {
 	switch {
 	case name == "AWS::Include":

@@ -36,7 +36,7 @@ func TestAMacroIsExpandedThroughATransientChangeSet(t *testing.T) {
 		t.Fatal(err)
 	}
 	if string(body) != plain {
-		t.Fatalf("got %s", body)
+		t.Fatalf("got %s, want %s", body, plain)
 	}
 	in := b.service.Created()[0]
 	if got := aws.ToString(in.StackName); !regexp.MustCompile("^cdkd-macro-expand-[0-9a-f]{16}$").MatchString(got) {
@@ -47,14 +47,15 @@ func TestAMacroIsExpandedThroughATransientChangeSet(t *testing.T) {
 	}
 	want := []types.Capability{types.CapabilityCapabilityAutoExpand, types.CapabilityCapabilityIam, types.CapabilityCapabilityNamedIam}
 	if diff := cmp.Diff(want, in.Capabilities); diff != "" {
-		t.Error(diff)
+		t.Errorf("mismatch (-want +got):\n%s", diff)
 	}
 	b.clean(t)
 }
 
-func TestTheSizeDecidesTheWay(t *testing.T) {
+func TestATemplateIsSentInlineOrByURLDependingOnItsSize(t *testing.T) {
 	sized := func(n int) string {
-		head, tail := `{"Transform": "M", "Description": "`, `", "Resources": {}}`
+		head := `{"Transform": "M", "Description": "`
+		tail := `", "Resources": {}}`
 		return head + strings.Repeat("x", n-len(head)-len(tail)) + tail
 	}
 	t.Run("51,200 bytes go inline", func(t *testing.T) {
@@ -125,7 +126,7 @@ func wantProblem(t *testing.T, b *bench, body, problem string) {
 	b.clean(t)
 }
 
-func TestWhatMacrosDoWrong(t *testing.T) {
+func TestMacroFailuresAreReported(t *testing.T) {
 	t.Run("a macro that fails", func(t *testing.T) {
 		b := newBench(plain)
 		b.reasons = []string{"Transform 12345::M failed with: boom\x1b[31m"}
@@ -197,7 +198,7 @@ func TestErrorsOfTheServiceEndTheExpansionAndLeaveNothing(t *testing.T) {
 	}
 }
 
-func TestThrottledPollsGoOn(t *testing.T) {
+func TestThrottledPollsAreRetried(t *testing.T) {
 	b := newBench(plain)
 	b.fail = func(call string, n int) error {
 		if (call == "create change set" || call == "describe change set" || call == "get template") && n < 3 {
@@ -206,7 +207,7 @@ func TestThrottledPollsGoOn(t *testing.T) {
 		return nil
 	}
 	if body, err := b.expand(context.Background(), request(serverless)); err != nil || string(body) != plain {
-		t.Fatalf("got %s, %v", body, err)
+		t.Fatalf("got %s, %v; want %s", body, err, plain)
 	}
 	b.clean(t)
 }
@@ -225,7 +226,7 @@ func TestAStackThatCanNotBeDeletedIsNamed(t *testing.T) {
 	}
 }
 
-func TestAnEndedContextIsNoEndOfTheExpansion(t *testing.T) {
+func TestACancelledContextDoesNotFailTheExpansion(t *testing.T) {
 	for _, call := range []string{"create change set", "describe change set", "get template"} {
 		b := newBench(plain)
 		ctx, cancel := context.WithCancel(context.Background())
@@ -244,7 +245,7 @@ func TestAnEndedContextIsNoEndOfTheExpansion(t *testing.T) {
 	}
 }
 
-func TestAnAnswerThatIsLostIsLookedFor(t *testing.T) {
+func TestALostResponseIsFollowedByAPoll(t *testing.T) {
 	b := newBench(plain)
 	b.service.Around = func(_ context.Context, call string, do func() error) error {
 		b.calls[call]++
@@ -254,7 +255,7 @@ func TestAnAnswerThatIsLostIsLookedFor(t *testing.T) {
 		return errors.New("the connection broke")
 	}
 	if body, err := b.expand(context.Background(), request(serverless)); err != nil || string(body) != plain {
-		t.Fatalf("got %s, %v", body, err)
+		t.Fatalf("got %s, %v; want %s", body, err, plain)
 	}
 	if n := len(b.service.Created()); n != 1 {
 		t.Errorf("%d change sets were made", n)
@@ -262,7 +263,7 @@ func TestAnAnswerThatIsLostIsLookedFor(t *testing.T) {
 	b.clean(t)
 }
 
-func TestAnExpansionIsGoneOnWithByAnotherProcess(t *testing.T) {
+func TestAnotherProcessContinuesAnExpansion(t *testing.T) {
 	b := newBench(plain)
 	data, err := json.Marshal(macro.NewHandle("id", 1, b.clock.Now()))
 	if err != nil {
@@ -278,9 +279,9 @@ func TestAnExpansionIsGoneOnWithByAnotherProcess(t *testing.T) {
 	if p, err := b.expander.Poll(ctx, request(serverless), stored()); err != nil || p.Status != macro.Absent {
 		t.Fatalf("before it was started: %+v, %v", p, err)
 	}
-	for range 2 { // the second time it finds what the first has made
+	for range 2 { // the second call finds the first one's change set
 		if p, err := b.expander.Start(ctx, request(serverless), stored()); err != nil || p.Status != macro.Running || p.Wait <= 0 {
-			t.Fatalf("got %+v, %v", p, err)
+			t.Fatalf("got %+v, %v; want Running with a positive Wait", p, err)
 		}
 	}
 	for range 10 {
@@ -370,7 +371,7 @@ func TestParametersOfTheChangeSet(t *testing.T) {
 				got = append(got, fmt.Sprintf("%s=%s", aws.ToString(p.ParameterKey), aws.ToString(p.ParameterValue)))
 			}
 			if diff := cmp.Diff(c.want, got); diff != "" {
-				t.Error(diff)
+				t.Errorf("mismatch (-want +got):\n%s", diff)
 			}
 		})
 	}
@@ -395,7 +396,7 @@ func TestAKeptValueCountsWhereTheDeclarationAllowsIt(t *testing.T) {
 			}
 			got := b.service.Created()[0].Parameters
 			if len(got) != 1 || aws.ToString(got[0].ParameterValue) != c.want {
-				t.Errorf("got %+v", got)
+				t.Errorf("got %+v, want one parameter with the value %q", got, c.want)
 			}
 		})
 	}
@@ -408,12 +409,12 @@ func TestTheRefusalNamesMacroStackAndWhatToDo(t *testing.T) {
 	}
 	ds := macro.Refuse("Shop", uses)
 	if len(ds) != 3 {
-		t.Fatalf("got %v", ds)
+		t.Fatalf("got %v, want 3 diagnostics", ds)
 	}
 	for i, name := range []string{"AWS::Serverless-2016-10-31", "Mine", "AWS::Include"} {
 		d := ds[i]
 		if d.Severity != diag.Error || d.Stack != "Shop" || d.Path == "" || d.Next == "" || d.Summary != "the template of stack Shop needs the macro "+name {
-			t.Errorf("got %+v", d)
+			t.Errorf("got %+v, want an error with a path and advice that says that Shop needs %s", d, name)
 		}
 	}
 }

@@ -14,9 +14,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// placeholders gives the parameters of the change set their values: the supplied one, else the one that was kept from an
-// earlier deploy, unless it is a secret; nothing where there is a Default; else a placeholder that the constraints
-// accept. The result is sorted by name.
+// placeholders returns the parameters of the change set, sorted by name. A parameter gets its supplied value, or else its value from an
+// earlier deploy. If it has neither or is NoEcho, it is left to its Default, or else gets a placeholder that satisfies its constraints.
 func placeholders(req Request) ([]types.Parameter, error) {
 	declared, err := declaredParameters(req.Body)
 	if err != nil {
@@ -27,7 +26,8 @@ func placeholders(req Request) ([]types.Parameter, error) {
 	for _, p := range declared {
 		value, supplied := req.Parameters[p.Name]
 		if kept, ok := req.Kept[p.Name]; ok && !supplied && accepts(p, kept) {
-			value, supplied = kept, true
+			value = kept
+			supplied = true
 		}
 		switch {
 		case supplied && !p.NoEcho:
@@ -73,8 +73,8 @@ func declaredParameters(body []byte) ([]*template.Parameter, error) {
 	return out, nil
 }
 
-// placeholder finds a value that the parameter's constraints accept. There is none for the name of an SSM parameter:
-// CloudFormation reads it.
+// placeholder finds a value that the parameter's constraints accept. SSM parameter types can't have a placeholder, because CloudFormation
+// reads the named parameter.
 func placeholder(p *template.Parameter) (string, bool) {
 	if _, ssm := p.SSMType(); ssm {
 		return "", false
@@ -117,8 +117,8 @@ func accepts(p *template.Parameter, value string) bool {
 	return !ds.HasErrors()
 }
 
-// typed lists values that look like what an AWS-specific type names. CloudFormation looks most of them up and says so
-// when they do not exist.
+// typed returns well-formed values for an AWS-specific parameter type. CloudFormation looks most of them up, and returns an error if they
+// do not exist.
 func typed(typ string) []string {
 	inner := strings.TrimSuffix(strings.TrimPrefix(typ, "List<"), ">")
 	switch inner {

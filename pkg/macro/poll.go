@@ -18,8 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// Poll looks once whether the macros have run. The request is the one that the expansion was started with. Nothing is
-// changed.
+// Poll checks once whether the macros have finished, and changes nothing. req must be the request that was passed to Start.
 func (e *Expander) Poll(ctx context.Context, req Request, h Handle) (Progress, error) {
 	if h.Version > handleVersion {
 		return Progress{}, problem(req, "a newer Slipway has started the macros",
@@ -55,13 +54,13 @@ func (e *Expander) Poll(ctx context.Context, req Request, h Handle) (Progress, e
 	return Progress{Wait: pause(waited)}, nil
 }
 
-// pause grows with the time that has been waited, from 2 s to 10 s: each look is a step of a run's execution, whose
-// history has a limit.
+// pause returns the delay before the next poll. It grows from 2 s to 10 s, because each poll adds to the history of the run's execution,
+// which is limited.
 func pause(waited time.Duration) time.Duration {
 	return min(max(waited/10, 2*time.Second), 10*time.Second).Round(time.Second)
 }
 
-// read takes the processed template.
+// read fetches the processed template.
 func (e *Expander) read(ctx context.Context, req Request, h Handle) (Progress, error) {
 	out, err := e.CloudFormation.GetTemplate(ctx, &cloudformation.GetTemplateInput{
 		ChangeSetName: aws.String(changeSetName), StackName: aws.String(h.StackName), TemplateStage: types.TemplateStageProcessed,
@@ -90,7 +89,7 @@ func (e *Expander) read(ctx context.Context, req Request, h Handle) (Progress, e
 	return Progress{Status: Done, Body: bytes.Clone(body)}, nil
 }
 
-// absent reports whether there is no such change set, or no such stack: for that CloudFormation has no code of its own.
+// absent reports whether the change set or its stack does not exist. CloudFormation has no dedicated error code for a missing stack.
 func absent(err error) bool {
 	switch awscall.Code(err) {
 	case "ChangeSetNotFound", "ChangeSetNotFoundException":
@@ -101,8 +100,7 @@ func absent(err error) bool {
 	return false
 }
 
-// transient reports whether a call may succeed when it is repeated: it was throttled, the service failed, or no answer
-// has come.
+// transient reports whether a retry may succeed, because the call was throttled, the service failed, or there was no response.
 func transient(err error) bool {
 	if err == nil {
 		return false
@@ -131,7 +129,7 @@ func (e *Expander) nextFor(err error) string {
 	return ""
 }
 
-// printable drops control characters from a text of others.
+// printable replaces the control characters in untrusted text with spaces.
 func printable(s string) string {
 	return strings.Map(func(r rune) rune {
 		if r < ' ' || r == 0x7f || (r >= 0x80 && r < 0xa0) {

@@ -38,7 +38,7 @@ type changeSet struct {
 
 var _ macro.CloudFormation = (*Service)(nil)
 
-// Created lists the change sets that were made, in order.
+// Created lists the change sets that were created, in order.
 func (s *Service) Created() []*cloudformation.CreateChangeSetInput {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -67,7 +67,7 @@ func (s *Service) call(ctx context.Context, name string, do func() error) error 
 	return locked()
 }
 
-// CreateChangeSet implements macro.CloudFormation. Like AWS's it refuses a name that is taken.
+// CreateChangeSet implements macro.CloudFormation. Like AWS, it rejects a name that is in use.
 func (s *Service) CreateChangeSet(ctx context.Context, in *cloudformation.CreateChangeSetInput, _ ...func(*cloudformation.Options)) (*cloudformation.CreateChangeSetOutput, error) {
 	err := s.call(ctx, "create change set", func() error {
 		name := aws.ToString(in.StackName)
@@ -101,7 +101,8 @@ func (s *Service) DescribeChangeSet(ctx context.Context, in *cloudformation.Desc
 			return nil
 		}
 		if _, failure := s.Macro(c.in, c.n); failure != "" {
-			out.Status, out.StatusReason = types.ChangeSetStatusFailed, &failure
+			out.Status = types.ChangeSetStatusFailed
+			out.StatusReason = &failure
 		}
 		return nil
 	})
@@ -132,7 +133,7 @@ func (s *Service) GetTemplate(ctx context.Context, in *cloudformation.GetTemplat
 	return out, nil
 }
 
-// DeleteStack implements macro.CloudFormation. Like AWS's it deletes a stack that is not there.
+// DeleteStack implements macro.CloudFormation. Like AWS, it succeeds if the stack does not exist.
 func (s *Service) DeleteStack(ctx context.Context, in *cloudformation.DeleteStackInput, _ ...func(*cloudformation.Options)) (*cloudformation.DeleteStackOutput, error) {
 	err := s.call(ctx, "delete stack", func() error {
 		delete(s.stacks, aws.ToString(in.StackName))
@@ -144,7 +145,7 @@ func (s *Service) DeleteStack(ctx context.Context, in *cloudformation.DeleteStac
 	return &cloudformation.DeleteStackOutput{}, nil
 }
 
-// find is called with mu held. AWS has no code of its own for a stack that does not exist.
+// find is called with mu held. AWS has no dedicated error code for a stack that does not exist.
 func (s *Service) find(stack, set *string) (*changeSet, error) {
 	c := s.stacks[aws.ToString(stack)]
 	switch {
