@@ -51,7 +51,7 @@ func (a *AWS) Parameter(ctx context.Context, in Where, name, version string) (Pa
 	if out.Parameter == nil || out.Parameter.Value == nil {
 		return Parameter{}, ErrUnsuitable
 	}
-	// A type that is not known is taken for a secret's (docs/state-format.md#secrets).
+	// An unknown parameter type is treated as a secret (docs/state-format.md#secrets).
 	plain := out.Parameter.Type == ssmtypes.ParameterTypeString || out.Parameter.Type == ssmtypes.ParameterTypeStringList
 	return Parameter{Value: *out.Parameter.Value, Secure: !plain}, nil
 }
@@ -79,7 +79,7 @@ func (a *AWS) SecretString(ctx context.Context, in Where, id, stage, version str
 	return *out.SecretString, nil
 }
 
-// classified gives a service's error its kind. The codes are those of
+// classified maps a service's error to one of the errors of a Source. The codes are those of
 // https://docs.aws.amazon.com/systems-manager/latest/APIReference/API_GetParameter.html and
 // https://docs.aws.amazon.com/secretsmanager/latest/apireference/API_GetSecretValue.html.
 func classified(err error) error {

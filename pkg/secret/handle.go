@@ -6,33 +6,32 @@ import (
 )
 
 const (
-	handleOpen  = "{{slipway:vault:"
-	handleClose = "}}"
+	referenceOpen  = "{{slipway:vault:"
+	referenceClose = "}}"
 )
 
-// Handle is the expression that stands, as a whole leaf, for leaf n of the list under a handle:
-// "{{slipway:vault:HANDLE:N}}".
-func Handle(handle string, n int) string {
-	return handleOpen + handle + ":" + strconv.Itoa(n) + handleClose
+// Handle returns the reference to item n of the list in a vault entry: "{{slipway:vault:ID:N}}". A reference always replaces a whole leaf.
+func Handle(entryID string, n int) string {
+	return referenceOpen + entryID + ":" + strconv.Itoa(n) + referenceClose
 }
 
-// ParseHandle reads an expression that Handle has written.
-func ParseHandle(leaf any) (handle string, n int, ok bool) {
+// ParseHandle parses a vault reference in the format of Handle.
+func ParseHandle(leaf any) (entryID string, n int, ok bool) {
 	s, isText := leaf.(string)
 	if !isText {
 		return "", 0, false
 	}
-	s, opened := strings.CutPrefix(s, handleOpen)
-	s, closed := strings.CutSuffix(s, handleClose)
-	handle, index, found := strings.Cut(s, ":")
+	s, opened := strings.CutPrefix(s, referenceOpen)
+	s, closed := strings.CutSuffix(s, referenceClose)
+	entryID, index, found := strings.Cut(s, ":")
 	n, err := strconv.Atoi(index)
-	if !opened || !closed || !found || err != nil || n < 0 || len(handle) != 32 || strings.Trim(handle, "0123456789abcdef") != "" {
+	if !opened || !closed || !found || err != nil || n < 0 || len(entryID) != 32 || strings.Trim(entryID, "0123456789abcdef") != "" {
 		return "", 0, false
 	}
-	return handle, n, true
+	return entryID, n, true
 }
 
-// Concealed is a value with every handle expression in it masked: how it is recorded.
+// Concealed returns v with every vault reference replaced by Mask, which is how the state stores it.
 func Concealed(v any) any {
 	return Leaves(v, func(leaf any) any {
 		if _, _, ok := ParseHandle(leaf); ok {

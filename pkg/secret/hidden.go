@@ -9,7 +9,7 @@ import (
 // the plain text.
 type Hidden struct{ value any }
 
-// Hide hides every leaf of a value that hold says to.
+// Hide wraps each leaf of v for which hold returns true in a Hidden.
 func Hide(v any, hold func(leaf any) bool) any {
 	return Leaves(v, func(leaf any) any {
 		if hold(leaf) {
@@ -19,7 +19,7 @@ func Hide(v any, hold func(leaf any) bool) any {
 	})
 }
 
-// Reveal returns the value in clear.
+// Reveal returns the plain text of the secret.
 func (h Hidden) Reveal() any { return h.value }
 
 // Format implements fmt.Formatter, for every verb.

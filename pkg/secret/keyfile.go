@@ -49,8 +49,8 @@ func (k *KeyFile) Digest(_ context.Context, context string, value []byte) (strin
 	return digest(keys[keySize:], context, value), nil
 }
 
-// load reads the keys, or makes them. Of several processes that make the file at once one wins, and all use its
-// keys: the file appears under its name complete, by a hard link, which fails where a file stands already.
+// load reads the keys, or creates them. If several processes create the file at once, one wins and all use its keys. The finished file is
+// published with a hard link, which fails if the file already exists.
 func (k *KeyFile) load() ([]byte, error) {
 	k.once.Do(func() { k.keys, k.err = k.read() })
 	return k.keys, k.err
@@ -65,7 +65,7 @@ func (k *KeyFile) read() ([]byte, error) {
 	if _, err := rand.Read(fresh); err != nil {
 		return nil, fmt.Errorf("creating the key file: %w", err)
 	}
-	// CreateTemp makes the file with mode 0600.
+	// CreateTemp creates the file with mode 0600.
 	file, err := os.CreateTemp(filepath.Dir(k.Path), filepath.Base(k.Path)+".*")
 	if err != nil {
 		return nil, fmt.Errorf("creating the key file: %w", err)

@@ -100,7 +100,8 @@ func (k *KMS) loadDigestKey(ctx context.Context) ([]byte, error) {
 	if !foreignKey(err) {
 		return key, err
 	}
-	// A new role is denied for a moment too. The key is only foreign if it is still refused once the own KMS key works.
+	// A new role is also denied briefly. Treat the key as foreign only if decryption still fails once this control plane's own KMS key
+	// works.
 	_, wrapped, err := k.dataKey(ctx, digestKeyObject)
 	if err == nil {
 		_, err = k.unwrap(ctx, wrapped, digestKeyObject)
@@ -115,12 +116,12 @@ func (k *KMS) loadDigestKey(ctx context.Context) ([]byte, error) {
 	return k.digestKeyAt(ctx, layout.DigestKey.Key("-"+hex.EncodeToString(sum[:8])))
 }
 
-// foreignKey reports whether KMS has refused to decrypt as it does for the ciphertext of another key.
+// foreignKey reports whether err is an error that KMS returns for the ciphertext of another key.
 func foreignKey(err error) bool {
 	return errors.Is(err, ErrSealed) || slices.Contains([]string{"IncorrectKeyException", "AccessDeniedException"}, awscall.Code(err))
 }
 
-// digestKeyAt reads the key in an object, or creates it. Of two writers the first wins.
+// digestKeyAt reads the key in an object, or creates it. If two processes create it, the first one wins.
 func (k *KMS) digestKeyAt(ctx context.Context, object string) ([]byte, error) {
 	obj, err := k.Objects.Get(ctx, object)
 	if errors.Is(err, objectstore.ErrNotFound) {

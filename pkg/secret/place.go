@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// Scope is what Walk needs to know to find the places that derive from secrets: parameters, and attributes.
+// Scope has what Walk needs to find the positions that derive from secret parameters and attributes.
 //
 // Deprecated: Use [intrinsic.Resolver.ResolveMarked], which finds these places while it resolves the value.
 type Scope struct {
@@ -16,7 +16,7 @@ type Scope struct {
 	Secret func(name string) bool
 	// Conditions are the evaluated conditions: only the chosen branch of an Fn::If counts.
 	Conditions map[string]bool
-	// Mappings are the template's.
+	// Mappings is the Mappings section of the template.
 	Mappings map[string]any
 	// Resolve resolves an expression that refers to no secret parameter.
 	Resolve func(v any, path string) (any, error)
@@ -41,8 +41,8 @@ type Place struct {
 	Waits    []string
 }
 
-// Walk finds the places in an unresolved value. visit returns what is to stand there instead, the expression
-// itself for no change; Walk returns the value with the replacements. The input is not changed.
+// Walk calls visit for each Place in an unresolved value, and returns a copy of the value with the results in those positions. To keep an
+// expression, visit returns it unchanged. The input is not modified.
 //
 // Deprecated: Use [intrinsic.Resolver.ResolveMarked], which finds these places while it resolves the value.
 func (s Scope) Walk(v any, visit func(Place, any) any) any { return s.walk(v, nil, visit) }
@@ -72,7 +72,7 @@ func (s Scope) walk(v any, at Path, visit func(Place, any) any) any {
 		for n, item := range v {
 			out[n] = s.walk(item, append(slices.Clone(at), strconv.Itoa(i)), visit)
 			if !origins.Vanishes(item) {
-				i++ // an item that is AWS::NoValue leaves no position behind
+				i++ // an item that is AWS::NoValue does not take up an index
 			}
 		}
 		return out
@@ -80,7 +80,8 @@ func (s Scope) walk(v any, at Path, visit func(Place, any) any) any {
 	return v
 }
 
-// others lists what an expression refers to besides secrets. A secret may be another one as soon as its resource is.
+// others lists the references of an expression other than secrets. For a secret attribute it lists the resource, because replacing the
+// resource may change the secret.
 func (s Scope) others(expression any) []any {
 	var out []any
 	s.origins().References(expression, func(ref template.Reference) {

@@ -13,7 +13,7 @@ const Mask = "***"
 // Its method Key returns it as one string.
 type Path = jsonvalue.Path
 
-// ParsePath reads what Key has written.
+// ParsePath parses the result of Path.Key.
 func ParsePath(key string) Path {
 	if key == "" {
 		return nil
@@ -26,13 +26,13 @@ func ParsePath(key string) Path {
 	return segments
 }
 
-// At returns what is at the position.
+// At returns the value at p, and whether it exists.
 func At(v any, p Path) (any, bool) {
 	return jsonvalue.At(v, p)
 }
 
-// Replace returns the value with another one at the position. What is on the way is copied, the rest shared; where
-// there is no such position the value comes back as it is.
+// Replace returns v with the value at p replaced. It copies the objects and lists along the path, and shares the rest. If the position does
+// not exist, it returns v unchanged.
 func Replace(v any, p Path, with any) any {
 	return jsonvalue.Replace(v, p, with)
 }
@@ -42,12 +42,12 @@ func ReplaceIn(properties map[string]any, p Path, with any) map[string]any {
 	return jsonvalue.ReplaceIn(properties, p, with)
 }
 
-// Leaves rebuilds a value with every leaf replaced by what f says. Keys are visited in order.
+// Leaves rebuilds a value with every leaf replaced by the result of f. Keys are visited in order.
 func Leaves(v any, f func(leaf any) any) any {
 	return jsonvalue.Map(v, f)
 }
 
-// Masked is a value with every leaf masked. null, which tells nothing, stays.
+// Masked returns v with every leaf masked except null, which reveals nothing.
 func Masked(v any) any {
 	return Leaves(v, func(leaf any) any {
 		if leaf == nil {

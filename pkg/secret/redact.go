@@ -12,9 +12,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 )
 
-// leastShown is the length from which a value is masked inside of longer text. Shorter ones are only masked where
-// they are the whole: "80" is in too many places to mean anything.
-const leastShown = 4
+// minRedactedLength is the minimum length of a secret that is redacted inside longer text. A shorter secret is redacted only if it is the
+// whole text, because a string such as "80" occurs too often by chance.
+const minRedactedLength = 4
 
 // Redactor redacts secrets by value, for text in which a service echoes or quotes them. The zero value redacts nothing.
 type Redactor struct {
@@ -22,7 +22,7 @@ type Redactor struct {
 	parts *strings.Replacer
 }
 
-// NewRedactor masks the leaves of values as "***", and the keys of named as what they map to.
+// NewRedactor returns a Redactor that replaces each leaf of values with "***", and each key of named with its value in that map.
 func NewRedactor(values []any, named map[string]string) *Redactor {
 	r := &Redactor{whole: map[string]string{}}
 	jsonvalue.Walk(values, nil, func(_ []string, leaf any) {
@@ -35,10 +35,10 @@ func NewRedactor(values []any, named map[string]string) *Redactor {
 			r.whole[v] = shown
 		}
 	}
-	// A value that holds another one goes first.
+	// Replace longer values first, because one value may contain another.
 	var long []string
 	for v := range r.whole {
-		if len(v) >= leastShown {
+		if len(v) >= minRedactedLength {
 			long = append(long, v)
 		}
 	}
@@ -53,8 +53,8 @@ func NewRedactor(values []any, named map[string]string) *Redactor {
 		pairs = append(pairs, v, r.whole[v])
 	}
 	for _, v := range long {
-		for _, written := range writings(v) {
-			if written != v && len(written) >= leastShown {
+		for _, written := range encodedForms(v) {
+			if written != v && len(written) >= minRedactedLength {
 				pairs = append(pairs, written, r.whole[v])
 			}
 		}
@@ -63,9 +63,9 @@ func NewRedactor(values []any, named map[string]string) *Redactor {
 	return r
 }
 
-// writings are the ways in which services quote a value that they were sent: as JSON, also inside of JSON, as Go, in a URL, in
-// Base64, and as what it is the Base64 of.
-func writings(v string) []string {
+// encodedForms returns the forms in which a service may echo a value: JSON-escaped once or twice, Go-quoted, URL-encoded, Base64-encoded
+// and Base64-decoded.
+func encodedForms(v string) []string {
 	quoted := jsonText(v)
 	plain := strings.Trim(strconv.Quote(v), `"`)
 	all := []string{
@@ -108,7 +108,7 @@ func (r *Redactor) Text(s string) string {
 	return r.parts.Replace(s)
 }
 
-// Value masks every leaf of a JSON value that is, or holds, a value of at least four characters. Keys stay.
+// Value redacts secrets of at least four characters from every leaf of a JSON value. It does not change keys.
 func (r *Redactor) Value(v any) any {
 	if r.Empty() {
 		return v
@@ -118,7 +118,7 @@ func (r *Redactor) Value(v any) any {
 		case string:
 			return r.parts.Replace(leaf)
 		case json.Number:
-			if shown, ok := r.whole[leaf.String()]; ok && len(leaf) >= leastShown {
+			if shown, ok := r.whole[leaf.String()]; ok && len(leaf) >= minRedactedLength {
 				return shown
 			}
 		}
@@ -134,15 +134,15 @@ func (r *Redactor) Object(m map[string]any) map[string]any {
 	return r.Value(m).(map[string]any)
 }
 
-// Findable reports whether every leaf of a value is long enough to be masked by value. null is no secret.
+// Findable reports whether every leaf of a value is long enough to be masked by value. null never counts as a secret.
 func Findable(v any) bool {
 	return !jsonvalue.Any(v, func(leaf any) bool {
 		s, ok := scalarText(leaf)
-		return leaf != nil && (!ok || len(s) < leastShown)
+		return leaf != nil && (!ok || len(s) < minRedactedLength)
 	})
 }
 
-// scalarText is the text of a string or a number. Booleans and null are no secrets.
+// scalarText is the text of a string or a number. Booleans and null never count as secrets.
 func scalarText(v any) (string, bool) {
 	switch v := v.(type) {
 	case string:

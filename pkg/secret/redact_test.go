@@ -15,7 +15,7 @@ func TestTheRedactorMasksByValue(t *testing.T) {
 		"nothing":                    "nothing",
 		"is hunter22.":               "is ***.",
 		"is hunter22-longer":         "is ***",
-		"abc":                        "***", // a short one as a whole
+		"abc":                        "***", // a short secret is redacted only if it is the whole text
 		"abcdef":                     "abcdef",
 		"port 4711!":                 "port ***!",
 		`{"v":"quo\"te"}`:            `{"v":"***"}`,
@@ -32,7 +32,7 @@ func TestTheRedactorMasksByValue(t *testing.T) {
 	got := r.Object(map[string]any{"hunter22": "hunter22", "list": []any{json.Number("4711"), json.Number("47111"), true, nil, "abc"}})
 	want := map[string]any{"hunter22": "***", "list": []any{"***", json.Number("47111"), true, nil, "abc"}}
 	if !reflect.DeepEqual(got, want) {
-		t.Errorf("%v", got)
+		t.Errorf("got %v, want %v", got, want)
 	}
 	var none *Redactor
 	if !none.Empty() || none.Text("x") != "x" || none.Object(nil) != nil || !NewRedactor([]any{"", nil, true}, nil).Empty() {
@@ -40,7 +40,7 @@ func TestTheRedactorMasksByValue(t *testing.T) {
 	}
 }
 
-func TestNothingThatIsLongEnoughIsLeft(t *testing.T) {
+func TestEverySecretOfTheMinimumLengthIsRedacted(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		secret := rapid.StringMatching(`[a-z"\\/]{4,12}`).Draw(t, "secret")
 		other := rapid.StringMatching(`[a-z"\\/]{4,12}`).Draw(t, "other")
@@ -65,7 +65,7 @@ func TestPathsAreReadAsTheyAreWritten(t *testing.T) {
 	})
 }
 
-func TestReplaceCopiesTheWay(t *testing.T) {
+func TestReplaceCopiesAlongThePath(t *testing.T) {
 	in := map[string]any{"a": []any{map[string]any{"b": "x"}, "y"}, "c": "z"}
 	out := ReplaceIn(in, Path{"a", "0", "b"}, "new")
 	want := map[string]any{"a": []any{map[string]any{"b": "new"}, "y"}, "c": "z"}
@@ -79,19 +79,19 @@ func TestReplaceCopiesTheWay(t *testing.T) {
 	}
 }
 
-func TestHandlesStandForWholeLeaves(t *testing.T) {
-	handle := "0123456789abcdef0123456789abcdef"
-	expression := Handle(handle, 7)
-	if got, n, ok := ParseHandle(expression); !ok || got != handle || n != 7 {
-		t.Errorf("%s %d %v", got, n, ok)
+func TestVaultReferencesReplaceWholeLeaves(t *testing.T) {
+	entryID := "0123456789abcdef0123456789abcdef"
+	expression := Handle(entryID, 7)
+	if got, n, ok := ParseHandle(expression); !ok || got != entryID || n != 7 {
+		t.Errorf("got %s %d %v; want %s 7 true", got, n, ok, entryID)
 	}
-	for _, other := range []any{nil, 1, "", "x" + expression, expression + "x", "{{slipway:vault:short:1}}", "{{slipway:vault:" + handle + "}}", "{{slipway:vault:" + handle + ":-1}}", "{{resolve:ssm:x}}"} {
+	for _, other := range []any{nil, 1, "", "x" + expression, expression + "x", "{{slipway:vault:short:1}}", "{{slipway:vault:" + entryID + "}}", "{{slipway:vault:" + entryID + ":-1}}", "{{resolve:ssm:x}}"} {
 		if _, _, ok := ParseHandle(other); ok {
 			t.Errorf("%v is taken for a handle", other)
 		}
 	}
 	got := Concealed(map[string]any{"a": []any{expression, "x"}, "b": nil})
 	if want := map[string]any{"a": []any{Mask, "x"}, "b": nil}; !reflect.DeepEqual(got, want) {
-		t.Errorf("%v", got)
+		t.Errorf("got %v, want %v", got, want)
 	}
 }

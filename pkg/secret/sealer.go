@@ -18,18 +18,17 @@ type Sealer interface {
 	Seal(ctx context.Context, plain []byte, context string) ([]byte, error)
 	// Open decrypts the result of Seal. It returns ErrSealed if the value was sealed with another key or context, or was modified.
 	Open(ctx context.Context, sealed []byte, context string) ([]byte, error)
-	// Digest returns a keyed digest (HMAC-SHA-256, in hex) of a value. Equal values under one context have
-	// equal digests, for as long as the key is kept; under another context they have not.
+	// Digest returns a keyed digest (HMAC-SHA-256, in hex) of a value. Equal values have equal digests only with the same context and key.
 	Digest(ctx context.Context, context string, value []byte) (string, error)
 }
 
-// ErrSealed: what is in the vault can't be opened.
+// ErrSealed means that a sealed value can't be decrypted.
 var ErrSealed = errors.New("the sealed value can't be opened")
 
 // keySize is the size of the AES-256 and of the HMAC key, in bytes.
 const keySize = 32
 
-// seal encrypts with AES-256-GCM: the nonce, 12 random bytes, stands before the ciphertext.
+// seal encrypts with AES-256-GCM, and prepends the random 12-byte nonce to the ciphertext.
 func seal(key, plain []byte, context string) ([]byte, error) {
 	gcm, err := newGCM(key)
 	if err != nil {
@@ -65,7 +64,7 @@ func newGCM(key []byte) (cipher.AEAD, error) {
 	return cipher.NewGCM(block)
 }
 
-// digest is unambiguous: the context's length goes before it.
+// digest returns the HMAC of a context and a value. The context is length-prefixed, so that the input is unambiguous.
 func digest(key []byte, context string, value []byte) string {
 	h := hmac.New(sha256.New, key)
 	fmt.Fprintf(h, "%d:%s", len(context), context)

@@ -17,17 +17,17 @@ import (
 
 // Errors of a Source, which never quote a value.
 var (
-	// ErrNotFound: there is no such parameter, secret or version.
+	// ErrNotFound means that there is no such parameter, secret or version.
 	ErrNotFound = errors.New("it does not exist")
-	// ErrDenied: the stack's role may not read it.
+	// ErrDenied means that the stack's role may not read the value.
 	ErrDenied = errors.New("access is denied")
-	// ErrUnavailable: the service did not answer, or asked to slow down. The same call may succeed later.
+	// ErrUnavailable means that the service did not respond or throttled the request. A retry may succeed.
 	ErrUnavailable = errors.New("the service did not respond")
-	// ErrUnsuitable: it exists and is not what the reference needs: a secret without text, without the JSON key.
+	// ErrUnsuitable means that the value exists but does not fit the reference, such as a binary secret or one without the JSON key.
 	ErrUnsuitable = errors.New("it does not have what the reference names")
 )
 
-// Where is the account and region that a reference is resolved in: the stack's.
+// Where is the stack's account and region, in which its references are resolved.
 type Where struct{ Account, Region string }
 
 // Parameter is what an SSM parameter holds.
@@ -37,12 +37,12 @@ type Parameter struct {
 	Secure bool
 }
 
-// Source reads what dynamic references name, under the stack's role. Errors wrap ErrNotFound, ErrDenied or
-// ErrUnavailable where that is known.
+// Source reads the values of dynamic references, under the stack's role. Errors wrap ErrNotFound, ErrDenied or ErrUnavailable where that is
+// known.
 type Source interface {
 	// Parameter reads an SSM parameter, decrypted; version "" is the latest.
 	Parameter(ctx context.Context, in Where, name, version string) (Parameter, error)
-	// SecretString reads the text of a secret; with neither a stage nor a version, of AWSCURRENT.
+	// SecretString reads the text of a secret. Without a stage or a version, it reads AWSCURRENT.
 	SecretString(ctx context.Context, in Where, id, stage, version string) (string, error)
 }
 
@@ -108,12 +108,14 @@ func (r *Resolver) Resolve(ctx context.Context, in Where, v any) (Resolved, erro
 			if value, err = r.value(ctx, in, ref); err != nil {
 				return out, &ReferenceError{Reference: ref.Text, Err: err}
 			}
-			values[ref.Text], pairs = value, append(pairs, ref.Text, value.Value)
+			values[ref.Text] = value
+			pairs = append(pairs, ref.Text, value.Value)
 		}
 		if value.Secure {
 			out.Secrets[value.Value] = ref.Text
 		}
-		if size.Bytes += len(value.Value) - len(ref.Text); !size.Fits() {
+		size.Bytes += len(value.Value) - len(ref.Text)
+		if !size.Fits() {
 			return out, diag.Diagnostics{budget.TooLarge(ref.Path)}
 		}
 	}
@@ -150,11 +152,11 @@ func (r *Resolver) value(ctx context.Context, in Where, ref intrinsic.DynamicRef
 	if err != nil || ref.JSONKey == "" {
 		return whole, err
 	}
-	whole.Value, err = member(whole.Value, ref.JSONKey)
+	whole.Value, err = jsonField(whole.Value, ref.JSONKey)
 	return whole, err
 }
 
-// once keeps what was found. A failure that may pass is not kept.
+// once caches the result of read. It does not cache transient errors.
 func (r *Resolver) once(key string, read func() (Parameter, error)) (Parameter, error) {
 	r.mu.Lock()
 	if r.cache == nil {
@@ -177,8 +179,8 @@ func (r *Resolver) once(key string, read func() (Parameter, error)) (Parameter, 
 	return c.value, c.err
 }
 
-// member reads a key of a secret that is a JSON object. Values that are no text are given as JSON.
-func member(secret, key string) (string, error) {
+// jsonField reads a key from a secret that is a JSON object. A value that is not a string is returned as JSON.
+func jsonField(secret, key string) (string, error) {
 	var object map[string]json.RawMessage
 	if json.Unmarshal([]byte(secret), &object) != nil {
 		return "", fmt.Errorf("the secret is not a JSON object: %w", ErrUnsuitable)

@@ -67,7 +67,7 @@ func newFake() *fakeSource {
 	}
 }
 
-func TestReferencesAreResolvedWhereverTheyStand(t *testing.T) {
+func TestReferencesAreResolvedAtAnyPosition(t *testing.T) {
 	source := newFake()
 	r := &Resolver{Source: source}
 	in := Where{Account: "111111111111", Region: "us-east-1"}
@@ -79,12 +79,12 @@ func TestReferencesAreResolvedWhereverTheyStand(t *testing.T) {
 		"{{resolve:secretsmanager:db:SecretString:user}}": "admin",
 		"{{resolve:secretsmanager:db:SecretString:port}}": "5432",
 		"{{resolve:secretsmanager:" + secretARN + "}}":    "by arn",
-		// What a secret holds is not looked through again.
+		// References inside a secret's value are not resolved.
 		"{{resolve:secretsmanager:db:SecretString:pw::}}": "p{{resolve:ssm:/plain}}",
 	} {
 		got, err := r.Resolve(context.Background(), in, map[string]any{"l": []any{text, true, nil}})
 		if err != nil {
-			t.Errorf("%s: %v", text, err)
+			t.Errorf("%s: got %v, want no error", text, err)
 			continue
 		}
 		if v := got.Value.(map[string]any)["l"].([]any)[0]; v != want {
@@ -108,7 +108,7 @@ func TestOnlySecretsAreMasked(t *testing.T) {
 		t.Fatal(err)
 	}
 	if fmt.Sprint(got.Secrets) != "map[hidden:{{resolve:ssm:/secure}} just text:{{resolve:secretsmanager:text}}]" {
-		t.Errorf("%v", got.Secrets)
+		t.Errorf("got %v, want only the SecureString and the Secrets Manager value", got.Secrets)
 	}
 }
 
@@ -125,7 +125,7 @@ func TestAFailureNamesTheReferenceAndNoValue(t *testing.T) {
 		_, err := r.Resolve(ctx, Where{}, map[string]any{"A": text})
 		var named *ReferenceError
 		if !errors.Is(err, want) || !errors.As(err, &named) || named.Reference != text || strings.Contains(err.Error(), "just text") || strings.Contains(err.Error(), "5432") {
-			t.Errorf("%s: %v", text, err)
+			t.Errorf("%s: got %v, want a ReferenceError that wraps %v and contains no secret", text, err, want)
 		}
 	}
 	if _, err := r.Resolve(ctx, Where{}, "{{resolve:ssm:/plain"); err == nil {
@@ -134,14 +134,15 @@ func TestAFailureNamesTheReferenceAndNoValue(t *testing.T) {
 	if _, err := (&Resolver{}).Resolve(ctx, Where{}, "{{resolve:ssm:/plain}}"); err == nil {
 		t.Error("without a source it is resolved")
 	}
-	// A failure that may pass is not kept, one that will not is.
+	// A permanent error is cached, but a transient one is not.
 	r = &Resolver{Source: source}
 	for failing, calls := range map[error]int{ErrUnavailable: 2, ErrDenied: 1} {
 		name := fmt.Sprintf("{{resolve:ssm:/for-%d}}", calls)
-		source.failing, source.calls = failing, nil
+		source.failing = failing
+		source.calls = nil
 		for range 2 {
 			if _, err := r.Resolve(ctx, Where{}, name); !errors.Is(err, failing) {
-				t.Errorf("%v: %v", failing, err)
+				t.Errorf("got %v, want %v", err, failing)
 			}
 		}
 		for what, n := range source.calls {
@@ -164,7 +165,7 @@ func (f fakeSecretsManager) GetSecretValue(_ context.Context, in *secretsmanager
 	return f(in)
 }
 
-func TestTheServicesAreAskedAsTheyWantToBe(t *testing.T) {
+func TestRequestsToSSMAndSecretsManager(t *testing.T) {
 	ctx := context.Background()
 	var failing error
 	where := Where{Account: "1", Region: "r"}
@@ -204,17 +205,17 @@ func TestTheServicesAreAskedAsTheyWantToBe(t *testing.T) {
 	}
 	for name, want := range map[string]Parameter{"/plain": {"of /plain", false}, "/secure": {"of /secure", true}} {
 		if got, err := a.Parameter(ctx, where, name, ""); err != nil || got != want {
-			t.Errorf("%s: %v %v", name, got, err)
+			t.Errorf("%s: got %v %v; want %v", name, got, err, want)
 		}
 	}
 	if got, err := a.Parameter(ctx, where, "/unknown", "2"); err != nil || got != (Parameter{"of /unknown:2", true}) {
-		t.Errorf("%v %v", got, err)
+		t.Errorf("got %v %v; want version 2 as a secure parameter", got, err)
 	}
 	if got, err := a.SecretString(ctx, where, "id", "", ""); err != nil || got != "idtrue true" {
-		t.Errorf("%q %v", got, err)
+		t.Errorf("got %q %v; want a request without a stage or a version", got, err)
 	}
 	if got, err := a.SecretString(ctx, where, "id", "s", "v"); err != nil || got != "idfalse false" {
-		t.Errorf("%q %v", got, err)
+		t.Errorf("got %q %v; want a request with a stage and a version", got, err)
 	}
 	if _, err := a.SecretString(ctx, where, "bytes", "", ""); !errors.Is(err, ErrUnsuitable) {
 		t.Errorf("bytes: %v", err)
@@ -223,14 +224,15 @@ func TestTheServicesAreAskedAsTheyWantToBe(t *testing.T) {
 		"ParameterNotFound": ErrNotFound, "ResourceNotFoundException": ErrNotFound, "AccessDeniedException": ErrDenied,
 		"ThrottlingException": ErrUnavailable, "": ErrUnavailable,
 	} {
-		if failing = error(&smithy.GenericAPIError{Code: code}); code == "" {
+		failing = error(&smithy.GenericAPIError{Code: code})
+		if code == "" {
 			failing = errors.New("connection reset")
 		}
 		if _, err := a.Parameter(ctx, where, "/plain", ""); !errors.Is(err, want) {
-			t.Errorf("%s: %v", code, err)
+			t.Errorf("%s: got %v, want %v", code, err, want)
 		}
 		if _, err := a.SecretString(ctx, where, "id", "", ""); !errors.Is(err, want) {
-			t.Errorf("%s: %v", code, err)
+			t.Errorf("%s: got %v, want %v", code, err, want)
 		}
 	}
 }

@@ -65,8 +65,7 @@ func (k *SSMKeys) Digest(ctx context.Context, context string, value []byte) (str
 	return digest(keys[keySize:], context, value), nil
 }
 
-// load reads the keys, or makes them. Of several that make them at once one wins, and all use its keys. A failure is
-// not kept.
+// load reads the keys, or creates them. If several processes create them at once, one wins and all use its keys. Errors are not cached.
 func (k *SSMKeys) load(ctx context.Context) ([]byte, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -96,7 +95,7 @@ func (k *SSMKeys) read(ctx context.Context) ([]byte, error) {
 	}
 	keys, err := base64.StdEncoding.DecodeString(aws.ToString(out.Parameter.Value))
 	if err != nil || len(keys) != 2*keySize {
-		// Neither error nor value is quoted: it may be a key.
+		// Quote neither the error nor the value, because they may contain a key.
 		return nil, errors.New("the parameter does not hold keys of Slipway")
 	}
 	return keys, nil

@@ -44,7 +44,7 @@ func (p *parameters) PutParameter(_ context.Context, in *ssm.PutParameterInput, 
 	return &ssm.PutParameterOutput{}, nil
 }
 
-func TestAParameterThatHoldsNoKeysIsRefusedAndAFailureIsNotKept(t *testing.T) {
+func TestAnInvalidKeyParameterIsRejectedAndTheErrorIsNotCached(t *testing.T) {
 	ctx := t.Context()
 	for _, p := range []*parameters{
 		{value: aws.String("AAAA"), kind: types.ParameterTypeSecureString},

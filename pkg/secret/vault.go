@@ -12,73 +12,73 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// Vault stores the secrets of a root run and its child runs, sealed, under opaque handles. It is emptied when the root run ends.
+// Vault stores the secrets of a root run and its child runs, sealed, under opaque entry IDs. It is emptied when the root run ends.
 type Vault struct {
 	Objects objectstore.Store
 	Sealer  Sealer
 }
 
-// ErrNotInVault: the vault has nothing under the handle, because it was emptied or never had it.
+// ErrNotInVault means that the vault has no such entry, because it was emptied or never had one.
 var ErrNotInVault = errors.New("the run vault does not have it")
 
-// ErrVaultUnread: the store of the vault has failed. That says nothing of what is in it.
+// ErrVaultUnread means that the vault's store has failed, so it is unknown whether the entry exists.
 var ErrVaultUnread = errors.New("its store has failed")
 
-func key(root, handle string) string { return layout.Secret.Key(root, handle) }
+func key(root, entryID string) string { return layout.Secret.Key(root, entryID) }
 
-// Put seals a JSON value and returns its handle, which tells nothing about it.
-func (v *Vault) Put(ctx context.Context, root string, value any) (handle string, err error) {
+// Put seals a JSON value and returns its entry ID, which is random.
+func (v *Vault) Put(ctx context.Context, root string, value any) (entryID string, err error) {
 	var random [16]byte
 	if _, err := rand.Read(random[:]); err != nil {
 		return "", fmt.Errorf("drawing a handle: %w", err)
 	}
-	handle = hex.EncodeToString(random[:])
-	if err = v.create(ctx, root, handle, value); errors.Is(err, objectstore.ErrPrecondition) {
-		// The handle is new, so the response was lost, or a write-behind store has reported the failure of another write instead of writing.
-		err = v.PutAt(ctx, root, handle, value)
+	entryID = hex.EncodeToString(random[:])
+	if err = v.create(ctx, root, entryID, value); errors.Is(err, objectstore.ErrPrecondition) {
+		// The ID is new, so the response was lost, or a write-behind store has reported the failure of another write instead of writing.
+		err = v.PutAt(ctx, root, entryID, value)
 	}
 	if err != nil {
 		return "", err
 	}
-	return handle, nil
+	return entryID, nil
 }
 
-// PutAt seals a JSON value under a handle that its readers can work out. It may be repeated: what is there stays.
-func (v *Vault) PutAt(ctx context.Context, root, handle string, value any) error {
-	if err := v.create(ctx, root, handle, value); !errors.Is(err, objectstore.ErrPrecondition) {
+// PutAt seals a JSON value under an entry ID that its readers can compute. It is idempotent, and keeps an existing entry.
+func (v *Vault) PutAt(ctx context.Context, root, entryID string, value any) error {
+	if err := v.create(ctx, root, entryID, value); !errors.Is(err, objectstore.ErrPrecondition) {
 		return err
 	}
 	return nil
 }
 
-// create seals a value under a handle that has none.
-func (v *Vault) create(ctx context.Context, root, handle string, value any) error {
+// create seals a value into a new entry. It fails if the entry exists.
+func (v *Vault) create(ctx context.Context, root, entryID string, value any) error {
 	plain, err := format.Marshal(value)
 	if err != nil {
 		return fmt.Errorf("encoding for the vault of run %s: %w", root, err)
 	}
-	sealed, err := v.Sealer.Seal(ctx, plain, key(root, handle))
+	sealed, err := v.Sealer.Seal(ctx, plain, key(root, entryID))
 	if err != nil {
 		return fmt.Errorf("sealing for the vault of run %s: %w", root, err)
 	}
-	_, err = v.Objects.Put(ctx, key(root, handle), sealed, objectstore.Condition{IfNoneMatch: true})
+	_, err = v.Objects.Put(ctx, key(root, entryID), sealed, objectstore.Condition{IfNoneMatch: true})
 	if err != nil {
 		return fmt.Errorf("writing to the vault of run %s: %w", root, err)
 	}
 	return nil
 }
 
-// Get opens what is under a handle; numbers in untyped members become json.Number. ErrNotInVault when there is
-// nothing, ErrSealed when it can't be opened.
-func (v *Vault) Get(ctx context.Context, root, handle string, into any) error {
-	obj, err := v.Objects.Get(ctx, key(root, handle))
+// Get decrypts an entry and unmarshals it. Numbers in untyped fields become json.Number. It returns ErrNotInVault if the entry does not
+// exist, and ErrSealed if it can't be decrypted.
+func (v *Vault) Get(ctx context.Context, root, entryID string, into any) error {
+	obj, err := v.Objects.Get(ctx, key(root, entryID))
 	if errors.Is(err, objectstore.ErrNotFound) {
 		return fmt.Errorf("reading from the vault of run %s: %w", root, ErrNotInVault)
 	}
 	if err != nil {
 		return fmt.Errorf("reading from the vault of run %s: %w: %w", root, ErrVaultUnread, err)
 	}
-	plain, err := v.Sealer.Open(ctx, obj.Body, key(root, handle))
+	plain, err := v.Sealer.Open(ctx, obj.Body, key(root, entryID))
 	if err != nil {
 		return fmt.Errorf("opening from the vault of run %s: %w", root, err)
 	}
@@ -89,7 +89,7 @@ func (v *Vault) Get(ctx context.Context, root, handle string, into any) error {
 	return nil
 }
 
-// Purge empties the vault of a root run. It may be repeated.
+// Purge empties the vault of a root run. It is idempotent.
 func (v *Vault) Purge(ctx context.Context, root string) error {
 	infos, err := v.Objects.List(ctx, layout.Secret.Prefix(root))
 	if err != nil {

@@ -35,7 +35,8 @@ type fakeKey struct {
 func (f *fakeKMS) GenerateDataKey(_ context.Context, in *kms.GenerateDataKeyInput, _ ...func(*kms.Options)) (*kms.GenerateDataKeyOutput, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	plain, wrapped := make([]byte, 32), make([]byte, 64)
+	plain := make([]byte, 32)
+	wrapped := make([]byte, 64)
 	_, _ = rand.Read(plain)
 	_, _ = rand.Read(wrapped)
 	if f.keys == nil {
@@ -58,7 +59,9 @@ func (f *fakeKMS) Decrypt(_ context.Context, in *kms.DecryptInput, _ ...func(*km
 // sealers are the implementations, each with a way to open another one on the same keys.
 func sealers(t *testing.T) map[string]func() Sealer {
 	path := filepath.Join(t.TempDir(), "vault.key")
-	client, store, shared := &fakeKMS{}, &memory.Objects{}, &parameters{}
+	client := &fakeKMS{}
+	store := &memory.Objects{}
+	shared := &parameters{}
 	return map[string]func() Sealer{
 		"key file": func() Sealer { return &KeyFile{Path: path} },
 		"KMS":      func() Sealer { return &KMS{Client: client, KeyID: "alias/slipway", Objects: store} },
@@ -80,14 +83,14 @@ func TestSealersOpenWhatTheyHaveSealedAndNothingElse(t *testing.T) {
 		plain := []byte("the secret itself")
 		sealed, err := one.Seal(ctx, plain, "here")
 		if err != nil {
-			t.Fatal(name, err)
+			t.Fatalf("%s: got %v, want no error", name, err)
 		}
 		again, _ := one.Seal(ctx, plain, "here")
 		if bytes.Contains(sealed, plain) || bytes.Equal(sealed, again) {
 			t.Errorf("%s: sealed twice it is the same, or readable", name)
 		}
 		if got, err := other.Open(ctx, sealed, "here"); err != nil || !bytes.Equal(got, plain) {
-			t.Errorf("%s: %q %v", name, got, err)
+			t.Errorf("%s: got %q %v; want %q", name, got, err, plain)
 		}
 		if _, err := other.Open(ctx, sealed, "there"); !errors.Is(err, ErrSealed) {
 			t.Errorf("%s: in another context: %v", name, err)
@@ -106,7 +109,7 @@ func TestSealersOpenWhatTheyHaveSealedAndNothingElse(t *testing.T) {
 		}
 		a, err := one.Digest(ctx, "c", []byte("v"))
 		if err != nil {
-			t.Fatal(name, err)
+			t.Fatalf("%s: got %v, want no error", name, err)
 		}
 		if b, _ := other.Digest(ctx, "c", []byte("v")); a != b || len(a) != 64 {
 			t.Errorf("%s: digests %s and %s of one value", name, a, b)
@@ -119,7 +122,7 @@ func TestSealersOpenWhatTheyHaveSealedAndNothingElse(t *testing.T) {
 	}
 }
 
-func TestTheKeyFileIsItsOwnersAlone(t *testing.T) {
+func TestOnlyTheOwnerCanReadTheKeyFile(t *testing.T) {
 	ctx := context.Background()
 	path := filepath.Join(t.TempDir(), "vault.key")
 	if err := errors.Join(race.All(16, func(int) error {
@@ -130,7 +133,7 @@ func TestTheKeyFileIsItsOwnersAlone(t *testing.T) {
 	}
 	info, err := os.Stat(path)
 	if err != nil || info.Mode().Perm() != 0o600 {
-		t.Fatalf("%v %v", info.Mode(), err)
+		t.Fatalf("got %v %v; want mode 0600", info.Mode(), err)
 	}
 	if entries, _ := os.ReadDir(filepath.Dir(path)); len(entries) != 1 {
 		t.Errorf("%d files are left", len(entries))
@@ -154,21 +157,21 @@ func TestAVaultKeepsSecretsOfItsRunAndIsEmptied(t *testing.T) {
 	for name, open := range sealers(t) {
 		store := &memory.Objects{}
 		v := &Vault{Objects: store, Sealer: open()}
-		handle, err := v.Put(ctx, "run-1", map[string]any{"a": "marker", "n": json.Number("12345678901234567890")})
+		entryID, err := v.Put(ctx, "run-1", map[string]any{"a": "marker", "n": json.Number("12345678901234567890")})
 		if err != nil {
-			t.Fatal(name, err)
+			t.Fatalf("%s: got %v, want no error", name, err)
 		}
 		other, err := v.Put(ctx, "run-2", "other")
 		if err != nil {
-			t.Fatal(name, err)
+			t.Fatalf("%s: got %v, want no error", name, err)
 		}
 		var got map[string]any
-		if err := v.Get(ctx, "run-1", handle, &got); err != nil || got["a"] != "marker" || got["n"] != json.Number("12345678901234567890") {
-			t.Errorf("%s: %v %v", name, got, err)
+		if err := v.Get(ctx, "run-1", entryID, &got); err != nil || got["a"] != "marker" || got["n"] != json.Number("12345678901234567890") {
+			t.Errorf("%s: got %v %v; want the stored value", name, got, err)
 		}
 		infos, err := store.List(ctx, "")
 		if err != nil || len(infos) < 2 {
-			t.Fatal(name, infos, err)
+			t.Fatalf("%s: got %v, %v; want at least 2 objects", name, infos, err)
 		}
 		for _, info := range infos {
 			if object, _ := store.Get(ctx, info.Key); bytes.Contains(object.Body, []byte("marker")) || strings.Contains(info.Key, "marker") {
@@ -176,14 +179,14 @@ func TestAVaultKeepsSecretsOfItsRunAndIsEmptied(t *testing.T) {
 			}
 		}
 		// An object that is moved to another run can't be opened there.
-		object, err := store.Get(ctx, key("run-1", handle))
+		object, err := store.Get(ctx, key("run-1", entryID))
 		if err != nil {
-			t.Fatal(name, err)
+			t.Fatalf("%s: got %v, want no error", name, err)
 		}
-		if _, err := store.Put(ctx, key("run-2", handle), object.Body, objectstore.Condition{}); err != nil {
-			t.Fatal(name, err)
+		if _, err := store.Put(ctx, key("run-2", entryID), object.Body, objectstore.Condition{}); err != nil {
+			t.Fatalf("%s: got %v, want no error", name, err)
 		}
-		if err := v.Get(ctx, "run-2", handle, &got); !errors.Is(err, ErrSealed) {
+		if err := v.Get(ctx, "run-2", entryID, &got); !errors.Is(err, ErrSealed) {
 			t.Errorf("%s: moved: %v", name, err)
 		}
 		var number int
@@ -192,10 +195,10 @@ func TestAVaultKeepsSecretsOfItsRunAndIsEmptied(t *testing.T) {
 		}
 		for range 2 {
 			if err := v.Purge(ctx, "run-1"); err != nil {
-				t.Fatal(name, err)
+				t.Fatalf("%s: got %v, want no error", name, err)
 			}
 		}
-		if err := v.Get(ctx, "run-1", handle, &got); !errors.Is(err, ErrNotInVault) {
+		if err := v.Get(ctx, "run-1", entryID, &got); !errors.Is(err, ErrNotInVault) {
 			t.Errorf("%s: emptied: %v", name, err)
 		}
 		var text string
@@ -205,7 +208,7 @@ func TestAVaultKeepsSecretsOfItsRunAndIsEmptied(t *testing.T) {
 	}
 }
 
-// conflictsOnce answers its first Put with the conflict of another write, as a write-behind store may.
+// conflictsOnce fails its first Put with the conflict of another write, as a write-behind store may.
 type conflictsOnce struct {
 	objectstore.Store
 	done bool
@@ -222,10 +225,10 @@ func (s *conflictsOnce) Put(ctx context.Context, key string, body []byte, cond o
 func TestAValueIsStoredAfterTheConflictOfAnotherWrite(t *testing.T) {
 	for _, open := range sealers(t) {
 		v := &Vault{Objects: &conflictsOnce{Store: &memory.Objects{}}, Sealer: open()}
-		handle, err := v.Put(t.Context(), "run", "value")
+		entryID, err := v.Put(t.Context(), "run", "value")
 		var got string
 		if err == nil {
-			err = v.Get(t.Context(), "run", handle, &got)
+			err = v.Get(t.Context(), "run", entryID, &got)
 		}
 		if got != "value" || err != nil {
 			t.Errorf("the vault has %q, %v", got, err)
