@@ -15,13 +15,13 @@ type Group struct {
 	working bool
 }
 
-// NewGroup makes a group of writers to a database that Open has opened.
+// NewGroup returns a Group for a database from Open.
 func NewGroup(db *sql.DB) *Group { return &Group{db: db} }
 
-// largest is how many writes become one transaction at most.
-const largest = 64
+// maxBatch is the maximum number of writes in one transaction.
+const maxBatch = 64
 
-// write is what one caller wants: a statement with each of its arguments, and how many rows they have changed.
+// write is one call of Exec: a statement, its argument lists, and the result.
 type write struct {
 	stmt *sql.Stmt
 	args [][]any
@@ -30,8 +30,8 @@ type write struct {
 	done chan struct{}
 }
 
-// Exec runs a statement with some lists of arguments, all of them or none, and returns how many rows they have changed. Where ctx ends
-// before that, they may stand nevertheless.
+// Exec atomically runs a statement once for each argument list, and returns the number of changed rows. If ctx is cancelled first, the
+// changes may still be committed.
 func (g *Group) Exec(ctx context.Context, stmt *sql.Stmt, args ...[]any) (int64, error) {
 	if err := ctx.Err(); err != nil {
 		return 0, err
@@ -56,7 +56,7 @@ func (g *Group) Exec(ctx context.Context, stmt *sql.Stmt, args ...[]any) (int64,
 func (g *Group) work() {
 	for {
 		g.mu.Lock()
-		batch := g.waiting[:min(len(g.waiting), largest)]
+		batch := g.waiting[:min(len(g.waiting), maxBatch)]
 		g.waiting = g.waiting[len(batch):]
 		g.working = len(batch) > 0
 		g.mu.Unlock()
@@ -64,7 +64,7 @@ func (g *Group) work() {
 			return
 		}
 		if err := g.transact(batch); err != nil && len(batch) > 1 {
-			for _, w := range batch { // so that each learns of its own error, and of no other
+			for _, w := range batch { // retry separately, so that each caller gets only its own error
 				w.err = g.transact([]*write{w})
 			}
 		} else {

@@ -29,9 +29,8 @@ const BusyTimeout = 30 * time.Second
 // transaction that reads before it writes can never fail half-way with a stale snapshot
 // (https://www.sqlite.org/lang_transaction.html).
 //
-// The returned pool has one connection. SQLite has one writer anyway, and waiting for the connection is
-// fair and exact where SQLite's busy handler would sleep and poll. Therefore a caller must close its rows
-// or transaction before it asks for anything else.
+// The returned pool has one connection. SQLite has one writer anyway, and callers queue fairly for the connection, whereas SQLite's busy
+// handler would sleep and poll. Therefore a caller must close its rows or transaction before it runs another statement.
 func Open(path string) (*sql.DB, error) {
 	abs, err := filepath.Abs(path)
 	if err != nil {
@@ -77,8 +76,7 @@ func fileURL(abs string, q url.Values) string {
 	return (&url.URL{Scheme: "file", Path: p, OmitHost: true, RawQuery: q.Encode()}).String()
 }
 
-// IsBusy reports whether err is SQLite's "another connection holds the lock": the statement had no effect
-// and may be repeated.
+// IsBusy reports whether err is SQLite's "another connection holds the lock": the statement had no effect and may be retried.
 func IsBusy(err error) bool { return hasCode(err, sqlite3.SQLITE_BUSY, sqlite3.SQLITE_LOCKED) }
 
 func isCorrupt(err error) bool { return hasCode(err, sqlite3.SQLITE_CORRUPT, sqlite3.SQLITE_NOTADB) }
@@ -88,8 +86,8 @@ func hasCode(err error, primary ...int) bool {
 	return errors.As(err, &e) && slices.Contains(primary, e.Code()&0xff)
 }
 
-// Retry calls f until it returns something else than a busy database, or ctx ends, or BusyTimeout has
-// passed; the last error is returned. f must be repeatable as a whole: one statement or one transaction.
+// Retry calls f again while the database is busy, until ctx ends or BusyTimeout has passed, and returns the last error. f must be safe to
+// retry as a whole, such as one statement or one transaction.
 func Retry(ctx context.Context, f func() error) error {
 	deadline := time.Now().Add(BusyTimeout)
 	wait := time.Millisecond
@@ -109,7 +107,7 @@ func Retry(ctx context.Context, f func() error) error {
 	}
 }
 
-// Exec runs a statement, again while another process holds the file, and returns how many rows it has changed.
+// Exec runs a statement and returns the number of changed rows. It retries while another process has locked the file.
 func Exec(ctx context.Context, stmt *sql.Stmt, args ...any) (int64, error) {
 	var n int64
 	err := Retry(ctx, func() error {
@@ -123,8 +121,8 @@ func Exec(ctx context.Context, stmt *sql.Stmt, args ...any) (int64, error) {
 	return n, err
 }
 
-// Private makes the file of a database that is yet to be opened, with mode 0600 and its parents with 0700. One that
-// is there keeps its mode. SQLite gives its -wal and -shm files the mode of the main file.
+// Private creates a database file with mode 0600, and its parent directories with 0700, before SQLite opens it. An existing file keeps its
+// mode. SQLite gives its -wal and -shm files the mode of the main file.
 func Private(path string) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err

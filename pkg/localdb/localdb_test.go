@@ -58,7 +58,7 @@ func TestAFileOfANewerSlipwayIsRefused(t *testing.T) {
 	}
 }
 
-func TestAFileThatIsNoDatabaseIsRefusedAndKept(t *testing.T) {
+func TestAnInvalidDatabaseIsRejectedAndKept(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "slipway.db")
 	if err := os.WriteFile(path, []byte(strings.Repeat("not a database ", 100)), 0o600); err != nil {
 		t.Fatal(err)

@@ -23,7 +23,8 @@ type Mark struct {
 	Application int32
 	// Newest is the version that is written, and the highest that is read.
 	Newest int
-	// Tables are in every file of the kind, and together in none of another: files of early releases have no application id.
+	// Tables identify the files of early releases, which have no application ID. Every file of this kind has all of these tables, and no
+	// other kind does.
 	Tables []string
 }
 
@@ -58,19 +59,20 @@ func (m Mark) check(ctx context.Context, path string) error {
 	if head == nil {
 		return &format.DamagedError{File: path, Reason: "it is not an SQLite database"}
 	}
-	if version := int(head.number(userVersionAt)); head.number(applicationAt) == m.Application && size >= head.size() {
+	if head.number(applicationAt) == m.Application && size >= head.size() {
+		version := int(head.number(userVersionAt))
 		return m.known(path, version)
 	}
 	short := size < head.size()
-	if err = m.ask(ctx, path, short); short && isDamaged(err) {
+	if err = m.checkWithSQLite(ctx, path, short); short && isDamaged(err) {
 		return &format.DamagedError{File: path, Reason: fmt.Sprintf("it ends after %d of its %d bytes", size, head.size())}
 	}
 	return err
 }
 
-// ask lets SQLite read what the header alone does not tell: it may be older than the write-ahead log. Reading all of the
-// file takes its time, and is for one that looks short.
-func (m Mark) ask(ctx context.Context, path string, short bool) error {
+// checkWithSQLite checks the file through SQLite, because the header may be older than the write-ahead log. It runs the slow integrity
+// check only if the file looks truncated.
+func (m Mark) checkWithSQLite(ctx context.Context, path string, short bool) error {
 	db, err := openToRead(path)
 	if err != nil {
 		return err
@@ -114,7 +116,8 @@ func (m Mark) known(path string, version int) error {
 	return nil
 }
 
-// Version returns the version of an open file, 0 for one without, and whether it is marked as today's.
+// Version returns the version of an open file, or 0 if it has none. marked reports whether the file has this application ID and the newest
+// version.
 func (m Mark) Version(ctx context.Context, path string, c Conn) (version int, marked bool, err error) {
 	var application int32
 	if err := errors.Join(
@@ -139,7 +142,7 @@ func (m Mark) Set(ctx context.Context, c Conn) error {
 // head is the header of an SQLite file.
 type head [100]byte
 
-// Places in the header.
+// Byte offsets in the header.
 const (
 	pageSizeAt    = 16
 	pagesAt       = 28
@@ -149,7 +152,7 @@ const (
 
 func (h *head) number(at int) int32 { return int32(binary.BigEndian.Uint32(h[at:])) }
 
-// size is how many bytes the file should have at least.
+// size returns the minimum size of the file in bytes, according to the header.
 func (h *head) size() int64 {
 	page := int64(binary.BigEndian.Uint16(h[pageSizeAt:]))
 	if page == 1 {
@@ -158,7 +161,7 @@ func (h *head) size() int64 {
 	return page * int64(h.number(pagesAt))
 }
 
-// readHead returns the header of a file, nil when it is not one of SQLite's, and the file's size.
+// readHead returns a file's header and size. The header is nil if it is not an SQLite file.
 func readHead(path string) (*head, int64, error) {
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -183,8 +186,8 @@ func readHead(path string) (*head, int64, error) {
 	return &h, info.Size(), nil
 }
 
-// openToRead opens a file in a way that leaves it and its folder as they are. Only a write-ahead log with something in it
-// has to be read with the help of SQLite's own files beside it.
+// openToRead opens a database without changing it or its directory. SQLite uses its auxiliary files only if the write-ahead log is not
+// empty.
 func openToRead(path string) (*sql.DB, error) {
 	abs, err := filepath.Abs(path)
 	if err != nil {

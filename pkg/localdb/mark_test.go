@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/localdb"
 )
 
-// made writes a database of any program and returns its file, closed.
+// made creates a database from SQL statements, closes it, and returns its path.
 func made(t *testing.T, statements ...string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "slipway.db")

@@ -6,8 +6,8 @@ import (
 	"fmt"
 )
 
-// schema lists the steps that lead to the current schema. A step is never edited once it was released: the
-// file's user_version counts the steps it has seen.
+// schema lists the migrations that lead to the current schema. Never edit a released migration, because a file's user_version only counts
+// how many were applied.
 var schema = [...]string{
 	// Keys are blobs: SQLite compares them byte by byte, which is S3's order.
 	`CREATE TABLE objects (
@@ -77,7 +77,7 @@ var mark = Mark{
 	Tables:      []string{"objects", "runs", "heads", "ops", "events"},
 }
 
-// Check refuses what Open would refuse, and writes nothing.
+// Check validates a file as Open does, but writes nothing.
 func Check(ctx context.Context, path string) error {
 	if err := mark.Check(ctx, path); err != nil {
 		return fmt.Errorf("opening the local database: %w", err)
@@ -94,7 +94,7 @@ func migrate(ctx context.Context, path string, db *sql.DB) error {
 		return fmt.Errorf("updating the schema: %w", err)
 	}
 	defer func() { _ = tx.Rollback() }()
-	// Another process may have done it while this one waited for the lock.
+	// Another process may have migrated the file while this one waited for the lock.
 	have, _, err := mark.Version(ctx, path, tx)
 	if err != nil {
 		return err
