@@ -9,15 +9,14 @@ import (
 	"strings"
 )
 
-// DefaultName is what the folder is called unless somebody names another one.
+// DefaultName is the default name of the folder.
 const DefaultName = ".slipway"
 
-// ignoreAll is what the folder's .gitignore says.
+// ignoreAll is the content of the folder's .gitignore.
 const ignoreAll = "*\n"
 
-// keepOutOfGit gives the folder a .gitignore of its own that covers everything in it, itself too. One that is there stays
-// as it is, and a folder that other things live in, as a project's root, gets none: whose it is shows when Slipway first
-// enters it.
+// keepOutOfGit gives the folder a .gitignore that ignores everything, including itself. It keeps an existing .gitignore. It adds none to a
+// folder that has other files when Slipway first opens it, such as a project's root.
 func keepOutOfGit(dir string) error {
 	abs, err := filepath.Abs(dir)
 	if err != nil {
@@ -36,7 +35,7 @@ func keepOutOfGit(dir string) error {
 			return err
 		}
 	}
-	// It appears complete or not at all.
+	// Write the file atomically.
 	file, err := os.CreateTemp(dir, ignore+".*")
 	if err != nil {
 		return err
@@ -69,7 +68,7 @@ func onlyOurs(dir string) (bool, error) {
 		case slices.ContainsFunc([]string{Database, Simulation, Key, lockName}, func(own string) bool { return strings.HasPrefix(name, own) }):
 			certain = true
 		case name == Assets, name == Logs, name == Processes, name == Rollouts, strings.HasPrefix(name, ignore):
-			// Others have such names too.
+			// These names are too common to prove that Slipway created them.
 		default:
 			return false, nil
 		}

@@ -35,7 +35,7 @@ func TestTheFolderStaysOutOfGit(t *testing.T) {
 	}
 }
 
-// write makes files below dir that say "content".
+// write creates files under dir that contain "content".
 func write(t *testing.T, dir string, names ...string) {
 	t.Helper()
 	for _, name := range names {
@@ -49,7 +49,7 @@ func write(t *testing.T, dir string, names ...string) {
 	}
 }
 
-// open opens the folder and returns what closes it.
+// open opens the folder and returns a function that closes it.
 func open(t *testing.T, dir string) func() {
 	t.Helper()
 	f, err := Open(t.Context(), dir)

@@ -4,5 +4,5 @@ package localdir
 
 import "syscall"
 
-// noRoom are the errors of a disk that is full, of a quota that is used up and of a limit on the size of files.
+// noRoom returns the errors for a full disk, an exceeded quota and an exceeded file size limit.
 func noRoom() []error { return []error{syscall.ENOSPC, syscall.EDQUOT, syscall.EFBIG} }

@@ -11,22 +11,21 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// discarded is the name that the database gets when the folder is started over. One renaming decides: before it all is as
-// it was, after it everything is to go, and whoever opens the folder next ends what was interrupted. It needs no room on
-// the disk.
+// discarded is the name that StartOver gives the database. The rename is the commit point of the reset, and needs no free disk space. If
+// the process dies after it, the next Open completes the reset.
 const discarded = Database + ".discarded"
 
-// patience is how long StartOver waits for commands that only look.
-const patience = 2 * time.Second
+// lockTimeout is how long StartOver waits for read-only commands to finish.
+const lockTimeout = 2 * time.Second
 
-// StartOver removes the simulated AWS and all that is recorded of it: stacks, locks, runs, secrets. In a folder that holds
-// other files too, assets and logs stay. It refuses while another process uses the folder; the caller must have closed it.
-func StartOver(ctx context.Context, dir string) error { return startOver(ctx, dir, patience) }
+// StartOver deletes the sandbox and its stacks, locks, runs and secrets. If the folder also contains unrelated files, it keeps the assets
+// and logs. It fails while another process uses the folder. The caller must have closed the folder.
+func StartOver(ctx context.Context, dir string) error { return startOver(ctx, dir, lockTimeout) }
 
-func startOver(ctx context.Context, dir string, patience time.Duration) error {
-	waiting, cancel := context.WithTimeout(ctx, patience)
+func startOver(ctx context.Context, dir string, lockTimeout time.Duration) error {
+	waiting, cancel := context.WithTimeout(ctx, lockTimeout)
 	defer cancel()
-	err := alone(waiting, dir, func() error {
+	err := withExclusiveLock(waiting, dir, func() error {
 		err := os.Rename(filepath.Join(dir, Database), filepath.Join(dir, discarded))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
@@ -44,7 +43,8 @@ func startOver(ctx context.Context, dir string, patience time.Duration) error {
 	return err
 }
 
-// finish removes what StartOver has given up, the mark of that last. The caller is alone in the folder.
+// finish deletes the files of a reset. The discarded database goes last, because it marks the reset as unfinished. The caller must hold the
+// exclusive lock.
 func finish(dir string) error {
 	names := []string{Key}
 	for _, db := range []string{Database, Simulation} {

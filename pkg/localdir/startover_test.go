@@ -17,7 +17,7 @@ var everything = []string{
 	"slipway.db", "slipway.db-wal", "slipway.db-shm", "sandbox.db", "sandbox.db-wal", "vault.key", "assets/bucket/key", "logs/run.log",
 }
 
-// left lists the files below dir that write has made.
+// left lists the files from write that still exist under dir.
 func left(t *testing.T, dir string) []string {
 	t.Helper()
 	var names []string
@@ -38,7 +38,7 @@ func left(t *testing.T, dir string) []string {
 	return names
 }
 
-func TestStartingOverLeavesOnlyWhatIsNotSlipways(t *testing.T) {
+func TestStartOverKeepsUnrelatedFiles(t *testing.T) {
 	for _, c := range []struct {
 		name        string
 		files, want []string
@@ -62,7 +62,7 @@ func TestStartingOverLeavesOnlyWhatIsNotSlipways(t *testing.T) {
 	}
 }
 
-func TestAnInterruptedStartIsEndedByWhoeverComesNext(t *testing.T) {
+func TestOpenCompletesAnInterruptedStartOver(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, everything...)
 	open(t, dir)()

@@ -24,14 +24,14 @@ type Unwritable struct {
 // Error says what happened, where, why, and what to do.
 func (u *Unwritable) Error() string { return u.Diagnostic.Error() + ". " + u.Next }
 
-// Unwrap leads to the diagnostic and to the cause.
+// Unwrap returns the diagnostic and the cause.
 func (u *Unwritable) Unwrap() []error { return []error{u.Diagnostic, u.cause} }
 
-// Explain turns an error that comes from a full disk, a quota that is used up, or a folder that must not be written to,
-// into an *Unwritable. Any other error, and one about a file elsewhere, is returned as it is.
+// Explain converts an error from a full disk, an exceeded quota or a read-only folder to an *Unwritable. It returns other errors, and
+// errors about files outside the folder, unchanged.
 func Explain(dir string, err error) error {
-	var told *Unwritable
-	if err == nil || errors.As(err, &told) {
+	var explained *Unwritable
+	if err == nil || errors.As(err, &explained) {
 		return err
 	}
 	file := fileOf(err)
@@ -56,21 +56,21 @@ func Explain(dir string, err error) error {
 	return &Unwritable{Diagnostic: d, cause: err}
 }
 
-// full: there is no room for what was to be written.
+// full reports whether a write failed for lack of space.
 func full(err error) bool {
 	switch sqliteCode(err) {
-	// The second is a file that SQLite's processes share and could not make as large as it has to be.
+	// SQLITE_IOERR_SHMSIZE means that SQLite could not grow its shared-memory file.
 	case sqlite3.SQLITE_FULL, sqlite3.SQLITE_IOERR_SHMSIZE:
 		return true
 	}
 	return slices.ContainsFunc(noRoom(), func(e error) bool { return errors.Is(err, e) })
 }
 
-// damaged: SQLite could not write, and does not say why. That is a quota or a limit as often as a broken disk.
+// damaged reports whether err is a generic I/O error from SQLite. The cause is as often a quota or a limit as a broken disk.
 func damaged(err error) bool { return sqliteCode(err)&0xff == sqlite3.SQLITE_IOERR }
 
-// forbidden: the folder, or a file in it, is not for this user to write. Much else than files can be forbidden, so an error
-// that names none does not count, unless it is SQLite's.
+// forbidden reports whether the user may not write to the folder or a file in it. Permission errors have many other causes, so an error
+// counts only if it names a file or comes from SQLite.
 func forbidden(err error, file bool) bool {
 	switch sqliteCode(err) & 0xff {
 	case sqlite3.SQLITE_READONLY, sqlite3.SQLITE_PERM, sqlite3.SQLITE_CANTOPEN:

@@ -16,7 +16,8 @@ import (
 
 func TestAFailureToWriteSaysWhatToDo(t *testing.T) {
 	dir := t.TempDir()
-	inside, outside := filepath.Join(dir, "assets", "b", "k"), filepath.Join(t.TempDir(), "log.json")
+	inside := filepath.Join(dir, "assets", "b", "k")
+	outside := filepath.Join(t.TempDir(), "log.json")
 	at := func(path string, err error) error {
 		return fmt.Errorf("writing: %w", &fs.PathError{Op: "write", Path: path, Err: err})
 	}
@@ -60,7 +61,7 @@ func TestAFailureToWriteSaysWhatToDo(t *testing.T) {
 	}
 }
 
-// fullDatabase is what SQLite answers where a file may not grow.
+// fullDatabase returns SQLite's error for a database that can't grow.
 func fullDatabase(t *testing.T) error {
 	t.Helper()
 	db, err := sql.Open("sqlite", filepath.Join(t.TempDir(), "small.db")+"?_pragma=max_page_count(2)")
