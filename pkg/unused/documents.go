@@ -29,7 +29,7 @@ type document struct {
 	// names are the candidates that its text contains, and runs are the IDs of the runs that it mentions.
 	names, runs []string
 
-	// digest is that of a state, and is empty if the state can't be read.
+	// digest is the digest of a state, or "" if the state can't be read.
 	digest string
 	// live says that a state has resources. leftovers says that a state or sidecar has orphans or resources that await deletion.
 	live, leftovers bool
@@ -92,7 +92,8 @@ func (b bucket) parse(key string, object objectstore.Object) (d *document, err e
 	case layout.Sidecar, layout.PrefixedSidecar:
 		var sidecar state.Sidecar
 		if json.Unmarshal(object.Body, &sidecar) == nil && sidecar.Version <= state.SidecarVersion {
-			d.assets, d.leftovers = sidecar.Assets, len(sidecar.Cleanup) > 0
+			d.assets = sidecar.Assets
+			d.leftovers = len(sidecar.Cleanup) > 0
 		}
 		return d, nil
 	case layout.State, layout.LegacyState, layout.RemovedPlaneState:

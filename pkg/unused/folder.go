@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// Folder is the storage of a simulated account: asset.LocalBucket keeps files in it, image.Folder images below _images.
+// Folder is the asset storage of a simulated account. asset.LocalBucket stores files in it, and image.Folder stores images under _images.
 type Folder struct{ Dir string }
 
 var _ Storage = Folder{}
@@ -19,7 +19,7 @@ const (
 	tagsDir   = "/tags/"
 )
 
-// Published implements Storage. The layers of images are no assets: they may be shared.
+// Published implements Storage. It does not list image layers, because images may share them.
 func (f Folder) Published(ctx context.Context) ([]Asset, error) {
 	var out []Asset
 	err := filepath.WalkDir(f.Dir, func(path string, d fs.DirEntry, err error) error {
@@ -51,7 +51,9 @@ func (f Folder) Published(ctx context.Context) ([]Asset, error) {
 			if !ok {
 				return nil
 			}
-			a.Store, a.Name, a.Image = imagesDir+"/"+repository, strings.TrimSuffix(tag, ".json"), true
+			a.Store = imagesDir + "/" + repository
+			a.Name = strings.TrimSuffix(tag, ".json")
+			a.Image = true
 		}
 		if a.Name != "" && !strings.HasPrefix(filepath.Base(path), ".") {
 			out = append(out, a)

@@ -39,7 +39,7 @@ type Storage interface {
 
 // Found is the result of a search for unused assets.
 type Found struct {
-	// Unused are the assets that nothing refers to, and that were published before the time that was asked for.
+	// Unused are the assets that nothing refers to, and that were published before the cutoff time.
 	Unused []Asset
 	// Published is the total number of assets. Documents is the number of state files and related documents that were read.
 	Published, Documents int
@@ -57,7 +57,7 @@ type Found struct {
 	from map[Asset]Storage
 }
 
-// Delete deletes what was found, and goes on where something can't be deleted.
+// Delete deletes the unused assets. It continues after an error.
 func (f *Found) Delete(ctx context.Context) error {
 	var failed error
 	for _, a := range f.Unused {
@@ -85,8 +85,8 @@ func Find(ctx context.Context, objects objectstore.Store, storage []Storage, bef
 	return found, found.referred(ctx, objects, now)
 }
 
-// Again looks at what was written since, and leaves out what is referred to now. It is to be called right before anything is
-// deleted.
+// Again reads the documents that have changed since the search, and drops the assets that are now in use. Call it immediately before
+// Delete.
 func (f *Found) Again(ctx context.Context, objects objectstore.Store, now time.Time) error {
 	return f.referred(ctx, objects, now)
 }
@@ -102,7 +102,9 @@ func (f *Found) referred(ctx context.Context, objects objectstore.Store, now tim
 	if err != nil {
 		return err
 	}
-	f.Documents, f.Locked, f.Unrecorded = n.documents, n.locked, n.unrecorded
+	f.Documents = n.documents
+	f.Locked = n.locked
+	f.Unrecorded = n.unrecorded
 	f.Unused = slices.DeleteFunc(f.Unused, func(a Asset) bool {
 		if n.keys[assetname.Key(a.Name)] {
 			return true

@@ -16,22 +16,22 @@ import (
 
 var now = time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)
 
-// shelf is storage in memory.
-type shelf map[string]Asset
+// memoryStorage is an in-memory Storage.
+type memoryStorage map[string]Asset
 
-func (s shelf) Published(context.Context) (out []Asset, err error) {
+func (s memoryStorage) Published(context.Context) (out []Asset, err error) {
 	for _, a := range s {
 		out = append(out, a)
 	}
 	return out, nil
 }
 
-func (s shelf) Delete(_ context.Context, a Asset) error {
+func (s memoryStorage) Delete(_ context.Context, a Asset) error {
 	delete(s, a.Name)
 	return nil
 }
 
-func (s shelf) add(name string, age time.Duration, image bool) {
+func (s memoryStorage) add(name string, age time.Duration, image bool) {
 	s[name] = Asset{Store: "assets", Name: name, Image: image, Size: 10, Modified: now.Add(-age)}
 }
 
@@ -43,7 +43,7 @@ const (
 // hash is a name that differs from others in its first letter.
 func hash(c string) string { return c + code[1:] }
 
-func TestOnlyWhatNoDocumentNamesIsUnused(t *testing.T) {
+func TestOnlyUnreferencedAssetsAreUnused(t *testing.T) {
 	objects := &memory.Objects{Now: func() time.Time { return now }}
 	put := func(key, body string) {
 		t.Helper()
@@ -56,7 +56,7 @@ func TestOnlyWhatNoDocumentNamesIsUnused(t *testing.T) {
 	put("cdkd/web/eu-west-1/rollback-journal.json", `{"properties": {"Image": "1.dkr.ecr.eu-west-1.amazonaws.com/images:`+hash("c")+`"}}`)
 	put("slipway/runs/r/request.json", `{"assets": [{"key": "`+hash("d")+`.zip"}]}`)
 	put("slipway/runs/r/events.json", `{"assets": "`+hash("e")+`"}`)
-	s := shelf{}
+	s := memoryStorage{}
 	s.add(hash("a")+".zip", 40*day, false)
 	s.add("deep/"+hash("b")+".tar.gz", 40*day, false)
 	s.add(hash("c"), 40*day, true)
@@ -142,7 +142,7 @@ func TestWhatKeepsAnAsset(t *testing.T) {
 				}
 			}
 		}
-		s := shelf{}
+		s := memoryStorage{}
 		s.add(name, 40*day, false)
 		found, err := Find(t.Context(), objects, []Storage{s}, now.Add(-30*day), now)
 		if kept := len(found.Unused) == 0; err != nil || kept != c.kept {
@@ -160,7 +160,7 @@ func TestAFileThatIsNamedAfterAStackIsNotAStateOrALock(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		s := shelf{}
+		s := memoryStorage{}
 		s.add(hash("a")+".zip", 40*day, false)
 		found, err := Find(t.Context(), objects, []Storage{s}, now.Add(-30*day), now)
 		if err != nil {
@@ -188,11 +188,11 @@ func TestTheFolderOfASimulatedAccount(t *testing.T) {
 	f := Folder{Dir: dir}
 	list, err := f.Published(t.Context())
 	if err != nil || len(list) != 3 {
-		t.Fatalf("%v, %v", list, err)
+		t.Fatalf("got %v, %v; want 3 assets", list, err)
 	}
 	for _, a := range list {
 		if a.Image != (a.Name == "t") {
-			t.Errorf("%+v", a)
+			t.Errorf("got %+v, want only the asset t to be an image", a)
 		}
 		if err := f.Delete(t.Context(), a); err != nil {
 			t.Error(err)
