@@ -11,7 +11,7 @@ type Price struct {
 	Of   string  // the service
 	Each float64 // US dollars
 	Unit string
-	// Source is the page that has it.
+	// Source is the URL of the pricing page.
 	Source string
 }
 
@@ -32,7 +32,7 @@ const (
 	Logged     = "logged"
 )
 
-// Table is all prices, by what is charged.
+// Table returns all prices, keyed by unit.
 func Table() map[string]Price {
 	return map[string]Price{
 		Transition: {"Step Functions", 0.025 / 1e3, "state transition", "https://aws.amazon.com/step-functions/pricing/"},
@@ -43,7 +43,7 @@ func Table() map[string]Price {
 		Put:        {"S3", 0.005 / 1e3, "PUT, COPY, POST or LIST", "https://aws.amazon.com/s3/pricing/"},
 		Get:        {"S3", 0.0004 / 1e3, "GET or HEAD", "https://aws.amazon.com/s3/pricing/"},
 		KeyUse:     {"KMS", 0.03 / 1e4, "request", "https://aws.amazon.com/kms/pricing/"},
-		// A key that is rotated costs as much again for each of its first two rotations.
+		// Each of a key's first two rotations adds this price again.
 		Key:       {"KMS", 1, "key and month", "https://aws.amazon.com/kms/pricing/"},
 		Alarm:     {"CloudWatch", 0.10, "alarm and month", "https://aws.amazon.com/cloudwatch/pricing/"},
 		Dashboard: {"CloudWatch", 3, "dashboard and month (three are free)", "https://aws.amazon.com/cloudwatch/pricing/"},
@@ -52,8 +52,8 @@ func Table() map[string]Price {
 	}
 }
 
-// AtRest is what a resource of a type costs a month while nothing runs. What is charged by use (tables on demand,
-// functions, state machines, queues, requests) costs nothing at rest but storage.
+// AtRest returns the monthly cost of an idle resource of a type. Pay-per-use resources (on-demand tables, functions, state machines and
+// queues) cost nothing when idle, apart from storage.
 func AtRest(typeName string) float64 {
 	switch typeName {
 	case "AWS::KMS::Key":
@@ -66,8 +66,8 @@ func AtRest(typeName string) float64 {
 	return 0
 }
 
-// IdleSweeps returns what the sweeps of a control plane use in a month of 30 days, by what is charged. The janitor and the function of
-// rollouts each sweep every five minutes. An invocation is assumed to take 0.5 s with 1,769 MB, and to log 2 KB.
+// IdleSweeps returns what the sweeps of a control plane use in a month of 30 days, keyed by unit. The janitor and the rollout function each
+// sweep every five minutes. An invocation is assumed to take 0.5 s with 1,769 MB, and to log 2 KB.
 func IdleSweeps() map[string]float64 {
 	const invocations = 2 * 30 * 24 * 12
 	return map[string]float64{
