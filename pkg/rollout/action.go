@@ -9,7 +9,7 @@ import (
 	"go.starlark.net/starlark"
 )
 
-// future is work that is done each time that it is gathered, and never otherwise.
+// future is deferred work. It runs each time that it is passed to gather, and at no other time.
 type future struct {
 	captured
 	name  string
@@ -36,8 +36,8 @@ func (a *action) Freeze() { a.captured.Freeze() }
 // captured holds the Starlark values that a Go closure uses, so that they are frozen together with the value that has the closure.
 type captured struct{ values starlark.Tuple }
 
-// Freeze forgets the values before it freezes them, because they may refer back to their holder. It doesn't write if there are none,
-// because concurrent programs share the actions of the modules.
+// Freeze forgets the values before it freezes them, because they may refer back to the value that captured them. It doesn't write if there
+// are none, because concurrent programs share the actions of the modules.
 func (c *captured) Freeze() {
 	if values := c.values; values != nil {
 		c.values = nil
@@ -120,7 +120,7 @@ func gather(thread *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, k
 }
 
 // derivedAction implements derived_action(action, transform). It returns an action whose future calls transform(invoke, ...) with the
-// action's arguments. invoke calls the original action and gathers it. The journal has the results of invoke, and every replay runs
+// action's arguments. invoke calls the original action and gathers it. The replay log has the results of invoke, and every replay runs
 // transform again.
 func derivedAction(_ *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, kwargs []starlark.Tuple) (starlark.Value, error) {
 	var given starlark.Value
@@ -140,7 +140,8 @@ func derivedAction(_ *starlark.Thread, b *starlark.Builtin, args starlark.Tuple,
 		return gather(thread, b, starlark.Tuple{f}, nil)
 	})
 	derived := starlark.NewBuiltin(transform.Name(), func(_ *starlark.Thread, _ *starlark.Builtin, args starlark.Tuple, kwargs []starlark.Tuple) (starlark.Value, error) {
-		args, kwargs = append(starlark.Tuple{invoke}, args...), slices.Clone(kwargs)
+		args = append(starlark.Tuple{invoke}, args...)
+		kwargs = slices.Clone(kwargs)
 		return &future{
 			captured: captured{append(slices.Concat(kwargs...), transform, original, args)},
 			name:     transform.Name(),

@@ -7,11 +7,12 @@ import (
 
 const approval = `{"type":"com.gitlab.cd.steps.approval"}`
 
-// asking is a world in which people and policies are asked.
+// asking returns a world with scripted approval replies and policy verdicts.
 func asking(t *testing.T, replies, verdicts []any, drivers ...string) *world {
 	w := newWorld(t, drivers...)
 	w.arguments["feature_flags"] = object{"hitl": true, "governance": verdicts != nil}
-	w.replies, w.verdicts = replies, verdicts
+	w.replies = replies
+	w.verdicts = verdicts
 	return w
 }
 
@@ -45,15 +46,15 @@ func TestT73AnApprovalThatNobodyCanGiveIsRefusedBeforehand(t *testing.T) {
 	w = asking(t, nil, nil)
 	w.arguments["callback_token"] = absent{}
 	w.ends(flow(approval))
-	if !w.said("nobody can be asked") {
+	if !w.printed("nobody can be asked") {
 		t.Errorf("it says %v", w.log)
 	}
 }
 
-func TestT74AnAnswerApprovesOrRejects(t *testing.T) {
+func TestT74AReplyApprovesOrRejects(t *testing.T) {
 	w := asking(t, []any{approves()}, nil)
 	w.ends(flow(approval), "step_started", "approval_requested", "step_succeeded", "rollout_succeeded")
-	if !w.said("Kim (5) has approved") {
+	if !w.printed("Kim (5) has approved") {
 		t.Errorf("it says %v", w.log)
 	}
 	for _, c := range []struct {
@@ -69,7 +70,7 @@ func TestT74AnAnswerApprovesOrRejects(t *testing.T) {
 		w := asking(t, []any{c.answer}, nil)
 		w.ends(flow(stage("staging", approval, wait)), "stage_started", "step_started", "approval_requested", "step_failed", "stage_failed")
 		w.failed(c.reason, c.message, staged([]any{0, 0}, "com.gitlab.cd.steps.approval"))
-		if !w.said("stage staging is refused") {
+		if !w.printed("stage staging is refused") {
 			t.Errorf("it says %v", w.log)
 		}
 	}
@@ -77,7 +78,7 @@ func TestT74AnAnswerApprovesOrRejects(t *testing.T) {
 
 func TestT75ARequestMayBeLost(t *testing.T) {
 	w := asking(t, nil, nil)
-	w.answers["approval_requested"] = refusing(503)
+	w.responses["approval_requested"] = refusing(503)
 	w.ends(flow(approval), "step_started", "approval_requested", "step_failed")
 	w.failed("approval_unavailable", "status 503", typed("approval", 0))
 }
@@ -121,7 +122,7 @@ func TestT78AStageThatIsRefusedWasNeverBegun(t *testing.T) {
 	w := asking(t, nil, []any{verdict("allow"), verdict("allow"), verdict("deny")})
 	w.ends(flow(stage("staging", wait), stage("production", wait)), "stage_started", "step_started", "step_succeeded", "stage_succeeded", "step_failed")
 	w.failed("policy_denied", "environment_advanced", object{"position": []any{1}, "stage_name": "production"})
-	if w.said("production is") {
+	if w.printed("production is") {
 		t.Errorf("it says %v", w.log)
 	}
 }
@@ -130,7 +131,7 @@ func TestT79APromotionIsAskedFor(t *testing.T) {
 	promotes := strings.ReplaceAll(rolling, "run = _roll", `run = _roll, action = "com.gitlab.cd.action.promote"`)
 	w := asking(t, nil, []any{verdict("allow"), verdict("allow"), verdict("deny")}, promotes)
 	w.ends(flow(stage("staging", rolls)), "stage_started", "step_failed", "stage_failed")
-	if !w.said(`{"environment":"staging","outcome":"refused"}`) {
+	if !w.printed(`{"environment":"staging","outcome":"refused"}`) {
 		t.Errorf("it says %v", w.log)
 	}
 }

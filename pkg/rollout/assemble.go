@@ -104,14 +104,14 @@ func resolved(d Driver, defined func(name string) bool) (*syntax.File, error) {
 	return file, err
 }
 
-// syntaxUniverse are the names that Starlark itself has. To bind one in a single program would change it for the engine, too.
+// syntaxUniverse lists Starlark's built-in names. In a single program, a driver that redefined one would change it for the engine too.
 var syntaxUniverse = []string{
 	"None", "True", "False", "abs", "all", "any", "bool", "bytes", "chr", "dict", "dir", "enumerate", "fail", "float", "getattr",
 	"hasattr", "hash", "int", "len", "list", "max", "min", "ord", "print", "range", "repr", "reversed", "set", "sorted", "str",
 	"tuple", "type", "zip",
 }
 
-// bound are the names that a program binds at its top, with where it does.
+// bound returns the top-level names that a program defines, with their positions.
 func bound(name, source string) (map[string]syntax.Position, error) {
 	file, err := options.Parse(name, source, 0)
 	if err != nil {
@@ -143,7 +143,7 @@ func renamed(source string, file *syntax.File, from, to string) string {
 	var at []syntax.Position
 	syntax.Walk(file, func(n syntax.Node) bool {
 		if id, ok := n.(*syntax.Ident); ok && id.Name == from {
-			// Parameters, members and locals of the name are others.
+			// Skip parameters, attributes and locals with the same name.
 			if b, known := id.Binding.(*resolve.Binding); known && b.Scope == resolve.Global {
 				at = append(at, id.NamePos)
 			}
@@ -151,7 +151,7 @@ func renamed(source string, file *syntax.File, from, to string) string {
 		return true
 	})
 	lines := strings.Split(source, "\n")
-	slices.SortFunc(at, func(a, b syntax.Position) int { return int(b.Col) - int(a.Col) }) // the last of a line first
+	slices.SortFunc(at, func(a, b syntax.Position) int { return int(b.Col) - int(a.Col) }) // right to left, so that the columns stay valid
 	for _, pos := range at {
 		line := []rune(lines[pos.Line-1])
 		start := int(pos.Col) - 1
@@ -160,8 +160,8 @@ func renamed(source string, file *syntax.File, from, to string) string {
 	return strings.Join(lines, "\n")
 }
 
-// Identifier makes an identifier of a driver's name, and of two names never the same: "_" becomes "__", "-" "_d", "." "_p", and any
-// other character that no identifier has "_x" with its code and another "_".
+// Identifier converts a driver's name to a unique identifier. "_" becomes "__", "-" becomes "_d", and "." becomes "_p". Any other invalid
+// character becomes "_x", its code, and "_".
 func Identifier(name string) string {
 	var b strings.Builder
 	for i, r := range name {

@@ -9,7 +9,7 @@ import (
 	"go.starlark.net/starlark"
 )
 
-// The examples of the reference for one program of all parts.
+// These are the reference's examples for an assembled program.
 
 func TestADriversNameBecomesAnIdentifier(t *testing.T) {
 	seen := map[string]string{}
@@ -25,7 +25,7 @@ func TestADriversNameBecomesAnIdentifier(t *testing.T) {
 	}
 }
 
-func TestTheEngineStandsBeforeItsDrivers(t *testing.T) {
+func TestTheEnginePrecedesItsDrivers(t *testing.T) {
 	source := "# deploy is called at the end\n" + strings.ReplaceAll(rolling, "\t", "    ") + "\n_again = deploy\n"
 	got, err := Assemble([]Driver{{Name: "my-driver", Source: source}})
 	if err != nil {
@@ -96,7 +96,7 @@ func TestAnUndefinedNameIsRejectedWithItsPosition(t *testing.T) {
 }
 
 func TestADriverMayUseEveryNameOfTheAssembledProgram(t *testing.T) {
-	names := slices.Concat(lent, universe.Keys(), starlark.Universe.Keys(), []string{"get_object", "_shared"})
+	names := slices.Concat(driverGlobals, universe.Keys(), starlark.Universe.Keys(), []string{"get_object", "_shared"})
 	program, err := Assemble([]Driver{
 		{Name: "first.star", Source: "def deploy():\n    return [" + strings.Join(names, ", ") + "]\n"},
 		{Name: "second.star", Source: "_shared = 1\ndef deploy():\n    pass\n"},

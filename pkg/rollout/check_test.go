@@ -2,7 +2,7 @@ package rollout
 
 import "testing"
 
-// document checks the refusal of a document, by the message and the data.
+// document checks that a flow is rejected with the given message and data.
 func document(t *testing.T, flow, message string, data object) {
 	t.Helper()
 	newWorld(t, rolling).refused(flow, "flow_definition_invalid", message, data)
@@ -95,7 +95,7 @@ func TestT27TheStepsOfAStageAreChecked(t *testing.T) {
 	document(t, flow(stage("staging", `{"type":"com.gitlab.cd.steps.wait"}`)), "steps[0].steps[0] waits", staged([]any{0, 0}, "com.gitlab.cd.steps.wait"))
 }
 
-func TestT28TheFirstFaultIsTold(t *testing.T) {
+func TestT28TheFirstProblemIsReported(t *testing.T) {
 	document(t, flow(stage("staging", wait, `1`), `2`), "steps[0].steps[1] is a int", staged([]any{0, 1}, ""))
 }
 
@@ -135,12 +135,12 @@ func TestT33WithOneIDThereAreReportsAndNoNames(t *testing.T) {
 	w := newWorld(t)
 	w.arguments["organization_id"] = absent{}
 	w.ends(waits, "step_started", "step_succeeded", "rollout_succeeded")
-	if !w.said("the steps have no names") || w.said("organizations/") {
+	if !w.printed("the steps have no names") || w.printed("organizations/") {
 		t.Errorf("it says %v", w.log)
 	}
 }
 
-func TestT34OtherDigitsAreNone(t *testing.T) {
+func TestT34OnlyASCIIDigitsAreValid(t *testing.T) {
 	for _, id := range []string{"٧", "７"} {
 		w := newWorld(t)
 		w.arguments["rollout_id"] = id
@@ -150,7 +150,8 @@ func TestT34OtherDigitsAreNone(t *testing.T) {
 
 func TestT35FlagsComeBeforeIds(t *testing.T) {
 	w := newWorld(t)
-	w.arguments["rollout_id"], w.arguments["feature_flags"] = "x", object{"governance": "yes", "hitl": 1, "other": 2}
+	w.arguments["rollout_id"] = "x"
+	w.arguments["feature_flags"] = object{"governance": "yes", "hitl": 1, "other": 2}
 	w.refused(waits, "feature_flags_invalid", "feature_flags.hitl is a int", nowhere)
 	w = newWorld(t)
 	w.arguments["feature_flags"] = []any{}

@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
-// Topic is that of every event.
+// Topic is the topic of all rollout events.
 const Topic = "com.gitlab.cd.deployment"
 
 // The types of events.
@@ -34,7 +34,7 @@ type Event struct {
 
 // Data has the details of an event. Only the fields that are known at that time are set.
 type Data struct {
-	// Position is the place of the step or stage: indexes from the top. An empty one is the whole rollout.
+	// Position is the path of indexes to the step or stage. It is empty for the whole rollout.
 	Position    []int  `json:"position,omitzero"`
 	Stage       string `json:"stage_name,omitempty"`
 	StepType    string `json:"step_type,omitempty"`
@@ -50,7 +50,7 @@ type Data struct {
 	DecisionID string `json:"decision_id,omitempty"`
 }
 
-// Path is the place in the document: "steps[1].steps[0]".
+// Path returns the position in the flow, such as "steps[1].steps[0]".
 func (d Data) Path() string {
 	var parts []string
 	for _, i := range d.Position {
@@ -78,5 +78,5 @@ func (c Call) Argument(name string, into any) error {
 	return format.Unmarshal(body, into)
 }
 
-// Accepted is the answer to a report or request that has arrived.
+// Accepted returns the response to a report or request that was delivered.
 func Accepted() any { return []any{http.StatusAccepted, map[string]any{}, "", nil} }

@@ -17,14 +17,14 @@ import (
 // Kind is the type of a Call.
 type Kind string
 
-// What programs ask of the world.
+// The kinds of Call. Each comment lists the inputs and, after the arrow, the result.
 const (
 	KindFunction Kind = "function" // run a function: function, inputs → its output
 	KindReport   Kind = "report"   // send an event: method, path, headers, body → status, headers, body, error
-	KindRequest  Kind = "request"  // ask people: path, headers, value → as a report's
-	KindReceive  Kind = "receive"  // wait for what is sent to a channel: channel, timeout → the value, null when it is over
-	KindEvaluate Kind = "evaluate" // ask the policies: trigger, resource, context → verdict, decision_id
-	KindObject   Kind = "object"   // read an object of a cluster → status, headers, object
+	KindRequest  Kind = "request"  // request an approval: path, headers, value → the same as KindReport
+	KindReceive  Kind = "receive"  // wait for a value on a channel: channel, timeout → the value, or null after the timeout
+	KindEvaluate Kind = "evaluate" // evaluate the policies: trigger, resource, context → verdict, decision_id
+	KindObject   Kind = "object"   // read a Kubernetes object → status, headers, object
 	KindSleep    Kind = "sleep"    // wait: seconds, clock → null, or the time in RFC 3339 format if clock is true
 )
 
@@ -34,7 +34,7 @@ type Call struct {
 	Seq   int
 	Kind  Kind
 	Input map[string]any
-	// At is where the program makes it: file, line and column.
+	// At is the source position of the call: file, line and column.
 	At string
 	// Idempotent is true for a read: get_object, or a function that a poll calls. If the outcome of such a call is unknown, the host may
 	// make it again. The field is not part of the call's Record.
@@ -46,7 +46,7 @@ type Host interface {
 	Do(ctx context.Context, c Call) (any, error)
 }
 
-// HostFunc is a function as a Host.
+// HostFunc adapts a function to a Host.
 type HostFunc func(ctx context.Context, c Call) (any, error)
 
 // Do implements Host.
@@ -104,7 +104,7 @@ func sleep(thread *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, kw
 	return starlark.None, err
 }
 
-// channel opens a new place for an answer. Its name is the same whenever the program is run again.
+// channel creates a channel for a reply. It gets the same name in every replay.
 func channel(thread *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, kwargs []starlark.Tuple) (starlark.Value, error) {
 	if err := starlark.UnpackPositionalArgs(b.Name(), args, kwargs, 0); err != nil {
 		return nil, err
@@ -117,7 +117,7 @@ func channel(thread *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, 
 	return Channel(fmt.Sprintf("reply-%d", r.channels)), nil
 }
 
-// universe are the names that every program finds. There is no clock: time has units only.
+// universe has the predeclared names of every program. Programs can't read the clock, so the time module has only units.
 var universe = starlark.StringDict{
 	"gather":         starlark.NewBuiltin("gather", gather),
 	"sleep":          starlark.NewBuiltin("sleep", sleep),
@@ -146,8 +146,8 @@ var modules = map[string]starlark.StringDict{
 	"module:kubernetes":      driverModules["module:kubernetes"],
 }
 
-// driverModules are those that a driver may load, too. Reports, questions and policies are the engine's: one rollout speaks with
-// one voice.
+// driverModules are the modules that drivers may also load. Only the engine sends reports, requests approvals and evaluates policies, so
+// that these are consistent within a rollout.
 var driverModules = map[string]starlark.StringDict{
 	"module:gitlab-function": {"run": hostAction("run", KindFunction, false, "function", "inputs")},
 	"module:kubernetes": {

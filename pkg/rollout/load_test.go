@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// loading checks what keeps drivers from being loaded; "" is nothing.
+// loading checks the error from loading drivers. An empty want means no error.
 func loading(t *testing.T, want string, drivers ...string) {
 	t.Helper()
 	_, err := NewProgram(newWorld(t, drivers...).drivers)
@@ -53,7 +53,7 @@ func TestT07NothingIsRegisteredLater(t *testing.T) {
 	}
 }
 
-func TestT08DriversStandBesideEachOther(t *testing.T) {
+func TestT08SeveralDriversCanBeLoaded(t *testing.T) {
 	w := newWorld(t, rolling, strings.ReplaceAll(rolling, "com.x.roll", "com.y.roll"))
 	w.ends(flow(rolls, `{"type":"com.y.roll"}`), "step_started", "step_succeeded", "step_started", "step_succeeded", "rollout_succeeded")
 }

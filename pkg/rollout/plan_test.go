@@ -44,7 +44,7 @@ func TestT40AnEnvironmentThatNoStepNamesIsNotLookedAt(t *testing.T) {
 	newWorld(t, rolling).ends(`{"environments":{"stg":{"services":{}},"odd":1},"steps":[`+rolls+`]}`, "step_started", "step_succeeded", "rollout_succeeded")
 }
 
-func TestT41ARefusalInAStageIsNoEventOfTheStage(t *testing.T) {
+func TestT41ARejectedStepEmitsNoStageEvent(t *testing.T) {
 	newWorld(t).refused(flow(stage("staging", rolls)), "unsupported_step_type", "com.x.roll", object{
 		"position": []any{0, 0}, "stage_name": "staging", "step_type": "com.x.roll", "environment": "stg",
 	})
@@ -89,7 +89,7 @@ func TestT43AValidatorWithoutStepsIsNotCalled(t *testing.T) {
 	newWorld(t, validating(`fail("called")`, `return None`)).ends(flow(c), "step_started", "step_succeeded", "rollout_succeeded")
 }
 
-func TestT44AFailureIsOfTheFirstOwnedStep(t *testing.T) {
+func TestT44AFailureIsReportedAtTheFirstOwnedStep(t *testing.T) {
 	w := newWorld(t, validating(`return failure("com.x.reason.odd", "they are odd")`, `return None`))
 	w.refused(flow(c, b, a), "com.x.reason.odd", "they are odd", object{"position": []any{1}, "step_type": "com.x.b", "environment": "stg"})
 }
@@ -125,19 +125,19 @@ def deploy():
 `
 }
 
-func TestT47BuiltHandlersShareWhatTheyKnow(t *testing.T) {
+func TestT47BuiltHandlersShareState(t *testing.T) {
 	w := newWorld(t, building(`seen = []
 def run(step, environment, services, version_set, report):
 	seen.append(step["n"])
 	print("seen", seen)
 return {"com.x.a": run, "com.x.b": run}, None`))
 	w.ends(flow(a, b), "step_started", "step_succeeded", "step_started", "step_succeeded", "rollout_succeeded")
-	if !w.said("seen [1, 2]") {
+	if !w.printed("seen [1, 2]") {
 		t.Errorf("they say %v", w.log)
 	}
 }
 
-// unbuilt checks what a builder that returns an expression is refused for.
+// unbuilt checks the failure for a builder that returns the given expression.
 func unbuilt(t *testing.T, expression, reason, message string) {
 	t.Helper()
 	newWorld(t, building("return "+expression)).refused(flow(c, b), reason, message, object{"position": []any{1}, "step_type": "com.x.b", "environment": "stg"})

@@ -14,7 +14,7 @@ import (
 
 const (
 	// steadyAttempts is the number of attempts after which a poll slows down: a wait is at least this fraction of the time that the poll
-	// has taken. Every attempt is recorded, and this keeps the journal small. A poll of one day at an interval of one second makes fewer
+	// has taken. Every attempt is recorded, and this keeps the replay log small. A poll of one day at an interval of one second makes fewer
 	// than 800 attempts.
 	steadyAttempts = 100
 	// maxCheckCost limits one evaluation of a check to about a tenth of a second. Policies have the same limit.
@@ -23,7 +23,7 @@ const (
 
 // poller repeats an action until its result passes a check.
 //
-// A poll has no state of its own in the journal. It consists of ordinary calls: a sleep of no length that returns the start time, and
+// A poll has no state of its own in the replay log. It consists of ordinary calls: a zero-length sleep that returns the start time, and
 // then attempts that alternate with sleeps. A replay therefore resumes a poll after its last recorded call.
 type poller struct {
 	attempt           *future
@@ -94,7 +94,8 @@ func (p *poller) run(r *running) (starlark.Value, error) {
 			return nil, err
 		}
 		// A wait counts in full even if a sandbox has shortened it. The clock adds the attempts and the time in which no process ran.
-		if elapsed += wait; !start.IsZero() {
+		elapsed += wait
+		if !start.IsZero() {
 			elapsed = max(elapsed, now.Sub(start))
 		}
 		if elapsed >= p.timeout {

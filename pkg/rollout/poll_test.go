@@ -46,7 +46,8 @@ func (c *cluster) Do(ctx context.Context, call Call) (any, error) {
 	answer, err := c.world.Do(ctx, call)
 	switch {
 	case call.Kind == KindObject:
-		c.reads, c.now = c.reads+1, c.now.Add(c.readTime)
+		c.reads = c.reads + 1
+		c.now = c.now.Add(c.readTime)
 		return []any{200, object{}, object{"n": c.reads}}, err
 	case call.Kind == KindSleep && c.sleepTime != nil:
 		c.now = c.now.Add(c.sleepTime(time.Duration(call.Input["seconds"].(float64) * float64(time.Second))))
@@ -132,7 +133,7 @@ func TestAPollResumesAfterEveryCall(t *testing.T) {
 		}
 		journal = append(journal, record)
 	}
-	if parts.trace() != whole.trace() || !parts.said(`("n", 30) late`) {
+	if parts.trace() != whole.trace() || !parts.printed(`("n", 30) late`) {
 		t.Errorf("the calls are %q, want %q; it printed %q", parts.trace(), whole.trace(), parts.log)
 	}
 }

@@ -23,7 +23,7 @@ import (
 //go:embed engine.star
 var engineSource string
 
-// engineFile is what positions in the engine are called by.
+// engineFile is the file name in the engine's source positions.
 const engineFile = "engine.star"
 
 // Driver is a program that knows how to carry out some types of steps. Its function deploy registers them.
@@ -38,7 +38,7 @@ var stacksSource string
 // stacksFile is the name of the built-in driver.
 const stacksFile = "stacks.star"
 
-// StacksSteps begins the step types of the built-in driver.
+// StacksSteps is the prefix of the step types of the built-in driver.
 const StacksSteps = "com.slipway.steps."
 
 // Stacks is the built-in driver. It needs a host that has the functions builtin://slipway.*.
@@ -54,10 +54,10 @@ type Program struct {
 	Hash string
 }
 
-// ErrNoDeploy: a driver doesn't define the function that registers its step types.
+// ErrNoDeploy means that a driver doesn't define the function that registers its step types.
 var ErrNoDeploy = errors.New("it defines no function deploy()")
 
-// options are Starlark without additions: every program ends.
+// options enables no Starlark extensions, so every program terminates.
 var options = &syntax.FileOptions{}
 
 // NewProgram checks the drivers. An error names the driver, and the line where there is one.
@@ -66,8 +66,8 @@ func NewProgram(drivers []Driver) (*Program, error) { return current.NewProgram(
 // Hash returns the hash of the program that consists of the current engine and these drivers. It runs none of them.
 func Hash(drivers []Driver) string { return current.Hash(drivers) }
 
-// lent are the names of the engine that drivers may use.
-var lent = []string{"register", "failure", "gl_run"}
+// driverGlobals are the names of the engine that drivers may use.
+var driverGlobals = []string{"register", "failure", "gl_run"}
 
 // load executes the engine and the drivers, which register their step types, and freezes them. It returns the engine's names.
 func (p *Program) load(thread *starlark.Thread) (starlark.StringDict, error) {
@@ -79,7 +79,7 @@ func (p *Program) load(thread *starlark.Thread) (starlark.StringDict, error) {
 	thread.Load = modulesFor(driverModules)
 	own := starlark.StringDict{"get_object": driverModules["module:kubernetes"]["get_object"]}
 	maps.Copy(own, universe)
-	for _, name := range lent {
+	for _, name := range driverGlobals {
 		own[name] = engine[name]
 	}
 	for _, d := range p.drivers {
@@ -127,7 +127,7 @@ func compile(d Driver, predeclared starlark.StringDict, embedded bool) (*starlar
 	return program, err
 }
 
-// ProgramError is a program that has failed, or was stopped.
+// ProgramError reports that a program failed or was stopped.
 type ProgramError struct {
 	// Position is the source position of the failure, or "" if it is unknown.
 	Position string
@@ -145,7 +145,7 @@ func (e *ProgramError) Error() string {
 // Unwrap returns the cause.
 func (e *ProgramError) Unwrap() error { return e.Err }
 
-// described says where in a program an error has come up.
+// described adds the source position to a Starlark error.
 func described(err error) error {
 	var eval *starlark.EvalError
 	if !errors.As(err, &eval) {
@@ -158,12 +158,12 @@ func described(err error) error {
 	return out
 }
 
-// position is where a program is: in the innermost function of a driver, else of the engine.
+// position returns the source position of the innermost frame in a driver, or else in the engine.
 func position(stack starlark.CallStack) string {
 	engine := ""
 	for i := range stack {
 		switch pos := stack.At(i).Pos; {
-		case !pos.IsValid() || strings.HasPrefix(pos.Filename(), "<"): // a function of the host's
+		case !pos.IsValid() || strings.HasPrefix(pos.Filename(), "<"): // a built-in function
 		case pos.Filename() != engineFile:
 			return pos.String()
 		case engine == "":

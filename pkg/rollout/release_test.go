@@ -55,7 +55,7 @@ func TestAProgramRunsTheEngineOfItsRelease(t *testing.T) {
 	}
 	w := newWorld(t)
 	err = p.Run(t.Context(), w, w.with(waits), func(_, line string) { w.log = append(w.log, line) })
-	if err != nil || !w.said("another engine") || p.Hash == Hash(nil) {
+	if err != nil || !w.printed("another engine") || p.Hash == Hash(nil) {
 		t.Errorf("the program with the hash %s printed %q and ended with %v", p.Hash, w.log, err)
 	}
 }

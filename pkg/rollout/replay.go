@@ -18,7 +18,7 @@ type Record struct {
 	Answer any    `json:"answer"`
 }
 
-// ErrChanged: a program that is run again asks something else than it did before.
+// ErrChanged means that a replayed program made a different call than the recorded one.
 var ErrChanged = errors.New("the program does not do what it did before")
 
 // Waiting is the error that ends a replay at the first call that has no recorded result.
@@ -39,11 +39,11 @@ func (r Replay) Do(_ context.Context, c Call) (any, error) {
 	if c.Seq >= len(r) {
 		return nil, &Waiting{Call: c}
 	}
-	asked, err := Answered(c, nil)
+	actual, err := Answered(c, nil)
 	if err != nil {
 		return nil, err
 	}
-	if was := r[c.Seq]; was.Kind != asked.Kind || was.Input != asked.Input {
+	if was := r[c.Seq]; was.Kind != actual.Kind || was.Input != actual.Input {
 		return nil, fmt.Errorf("call %d is a %s and was a %s: %w", c.Seq, c.Kind, was.Kind, ErrChanged)
 	}
 	return r[c.Seq].Answer, nil

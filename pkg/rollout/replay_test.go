@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// recorded runs a rollout call by call, each time from the start, and returns what was answered.
+// recorded runs a rollout call by call, each time from the start, and returns the recorded calls.
 func recorded(t *testing.T, w *world, p *Program, arguments object) []Record {
 	t.Helper()
 	var done []Record
@@ -49,7 +49,7 @@ func program(t *testing.T, w *world) *Program {
 
 const calls = "for n in range(3):\n\tgl_run(\"f\", {\"n\": n})"
 
-func TestT82ARolloutGoesOnWhereItWas(t *testing.T) {
+func TestT82ARolloutResumesAfterItsLastCall(t *testing.T) {
 	called := map[string]int{}
 	function := func(_ string, inputs object) (any, error) { called[plain(inputs)]++; return object{}, nil }
 	whole, parts := newWorld(t, handler(calls)), newWorld(t, handler(calls))
@@ -74,10 +74,11 @@ func TestT82ARolloutGoesOnWhereItWas(t *testing.T) {
 	}
 }
 
-func TestT83AnotherProgramDoesNotGoOn(t *testing.T) {
+func TestT83AChangedProgramCannotResume(t *testing.T) {
 	w := newWorld(t, handler(calls))
 	w.function = func(string, object) (any, error) { return object{}, nil }
-	p, arguments := program(t, w), w.with(flow(rolls))
+	p := program(t, w)
+	arguments := w.with(flow(rolls))
 	done := recorded(t, w, p, arguments)
 	other := program(t, newWorld(t, handler(strings.Replace(calls, "3", "2", 1))))
 	if other.Hash == p.Hash {
@@ -114,7 +115,7 @@ func TestARolloutCanBeLeft(t *testing.T) {
 	}
 }
 
-func TestWhatJSONCanNotHoldDoesNotLeaveAProgram(t *testing.T) {
+func TestAProgramCanPassOnlyJSONValuesToTheHost(t *testing.T) {
 	for body, want := range map[string]string{
 		"l = []\nl.append(l)\ngl_run(\"f\", {\"l\": l})": "it holds itself",
 		`gl_run("f", {"n": float("nan")})`:               "not a valid JSON number",

@@ -10,20 +10,20 @@ import (
 	"go.starlark.net/starlark"
 )
 
-// maxSteps is how much a program may compute in a run: far more than a flow needs, and a second or two of a processor.
+// maxSteps limits the Starlark steps of a run. It is far more than a flow needs, and amounts to one or two seconds of CPU time.
 const maxSteps = 50_000_000
 
-// ErrTooLong: a program has computed more than any flow needs.
+// ErrTooLong means that a program has exceeded its limit of Starlark steps.
 var ErrTooLong = errors.New("the program computes without end")
 
 // Log gets what a program prints. at is the position in a driver, "" for the engine.
 type Log func(at, text string)
 
-// Run carries out a rollout. arguments are those of the engine's main: flow_definition, environments and version_set, and what
-// else is known of the rollout. log may be nil.
+// Run runs a rollout. arguments are passed to the engine's main function: flow_definition, environments, version_set and any other details
+// of the rollout. log may be nil.
 //
-// A rollout that fails for a reason that can be described ends without an error: its reports have the reason. An error is the
-// host's, or a *ProgramError.
+// If the rollout fails in an expected way, Run returns nil and the reported events contain the reason. An error either comes from the host
+// or is a *ProgramError.
 func (p *Program) Run(ctx context.Context, host Host, arguments map[string]any, log Log) error {
 	kwargs, err := keywords(arguments)
 	if err != nil {
@@ -40,7 +40,7 @@ func (p *Program) Run(ctx context.Context, host Host, arguments map[string]any, 
 	})
 }
 
-// limited gives do a thread that ends with ctx, or when it has computed too much.
+// limited calls do with a thread that is cancelled when ctx ends or after maxSteps.
 func limited(ctx context.Context, log Log, do func(*starlark.Thread) error) error {
 	if log == nil {
 		log = func(_, _ string) {}
@@ -71,7 +71,7 @@ func limited(ctx context.Context, log Log, do func(*starlark.Thread) error) erro
 	return err
 }
 
-// keywords are the arguments as the program gets them: nobody can change them.
+// keywords converts the arguments to frozen Starlark keyword arguments.
 func keywords(arguments map[string]any) ([]starlark.Tuple, error) {
 	var out []starlark.Tuple
 	for _, name := range slices.Sorted(maps.Keys(arguments)) {

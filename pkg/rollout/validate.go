@@ -7,13 +7,13 @@ import (
 	"maps"
 )
 
-// ErrCalls: a driver's check needs an answer from outside.
+// ErrCalls means that a driver's check made a call that is not available during validation.
 var ErrCalls = errors.New("a check of a driver calls something, which is done in a rollout only")
 
-// errWalks ends a validation: all checks have passed.
-var errWalks = errors.New("the flow is walked")
+// errValidated stops the program once all checks have passed.
+var errValidated = errors.New("the flow is walked")
 
-// Validation does all that a rollout does before its first step.
+// Validation runs the checks that precede a rollout's first step.
 type Validation struct {
 	// All continues the validation after a problem, with the remaining valid steps.
 	All bool
@@ -21,7 +21,7 @@ type Validation struct {
 	Functions Host
 }
 
-// Problems returns what a rollout would be refused for, as its report would say it. run runs the program, as Program.Run does.
+// Problems returns the problems that would block a rollout, as its events would report them. run runs the program, as Program.Run does.
 func (v Validation) Problems(arguments map[string]any, run func(Host, map[string]any) error) ([]Data, error) {
 	given := map[string]any{"callback_token": "none", "rollout_id": "0", "organization_id": "0", "all_problems": v.All}
 	maps.Copy(given, arguments)
@@ -29,7 +29,7 @@ func (v Validation) Problems(arguments map[string]any, run func(Host, map[string
 	err := run(HostFunc(func(ctx context.Context, c Call) (any, error) {
 		switch {
 		case c.Kind == KindEvaluate:
-			return map[string]any{"verdict": "allow"}, nil // policies judge the rollout itself
+			return map[string]any{"verdict": "allow"}, nil // policies are evaluated only in a real rollout
 		case c.Kind == KindFunction && v.Functions != nil:
 			return v.Functions.Do(ctx, c)
 		case c.Kind != KindReport:
@@ -37,12 +37,12 @@ func (v Validation) Problems(arguments map[string]any, run func(Host, map[string
 		}
 		e, err := c.Event()
 		if err == nil && e.Type != StepFailed {
-			return nil, errWalks
+			return nil, errValidated
 		}
 		problems = append(problems, e.Data)
 		return Accepted(), err
 	}), given)
-	if errors.Is(err, errWalks) {
+	if errors.Is(err, errValidated) {
 		err = nil
 	}
 	return problems, err

@@ -12,7 +12,7 @@ import (
 	"go.starlark.net/starlark"
 )
 
-// toValue makes a Starlark value of a JSON value as pkg/format reads it. Members keep no order: they are sorted.
+// toValue converts a JSON value, as pkg/format decodes it, to a Starlark value. The keys of objects are sorted.
 func toValue(v any) (starlark.Value, error) {
 	switch v := v.(type) {
 	case nil:
@@ -46,11 +46,11 @@ func toValue(v any) (starlark.Value, error) {
 	case map[string]any:
 		out := starlark.NewDict(len(v))
 		for _, key := range slices.Sorted(maps.Keys(v)) {
-			member, err := toValue(v[key])
+			field, err := toValue(v[key])
 			if err != nil {
 				return nil, err
 			}
-			if err := out.SetKey(starlark.String(key), member); err != nil {
+			if err := out.SetKey(starlark.String(key), field); err != nil {
 				return nil, err
 			}
 		}
@@ -59,10 +59,11 @@ func toValue(v any) (starlark.Value, error) {
 	return nil, fmt.Errorf("a %T has no form in Starlark", v)
 }
 
-// maxDepth is how deeply a value may nest that leaves a program.
+// maxDepth is the maximum nesting depth of a value that a program passes to the host.
 const maxDepth = 64
 
-// fromValue makes a JSON value of a Starlark value. Keys become text, and texts UTF-8: it is the same after a way through JSON.
+// fromValue converts a Starlark value to a JSON value. Keys become strings and strings become valid UTF-8, so that a JSON round trip does
+// not change the result.
 func fromValue(v starlark.Value, depth int) (any, error) {
 	if depth > maxDepth {
 		return nil, fmt.Errorf("it holds itself, or has more than %d levels", maxDepth)
@@ -90,11 +91,11 @@ func fromValue(v starlark.Value, depth int) (any, error) {
 			if !isText {
 				key = item[0].String()
 			}
-			member, err := fromValue(item[1], depth+1)
+			field, err := fromValue(item[1], depth+1)
 			if err != nil {
 				return nil, fmt.Errorf("%s: %w", key, err)
 			}
-			out[strings.ToValidUTF8(key, "\uFFFD")] = member
+			out[strings.ToValidUTF8(key, "\uFFFD")] = field
 		}
 		return out, nil
 	case starlark.Sequence:

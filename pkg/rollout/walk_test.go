@@ -44,12 +44,12 @@ func TestT56AStageFailsWithItsStep(t *testing.T) {
 	w := newWorld(t, handler(odd))
 	w.ends(flow(stage("staging", rolls, wait), wait), "stage_started", "step_started", "step_failed", "stage_failed")
 	w.failed("com.x.reason.odd", "it is odd", object{"position": []any{0, 0}, "stage_name": "staging", "step_type": "com.x.roll", "environment": "stg"})
-	if !w.said(`stage staging is unhealthy: [{"environment":"staging","outcome":"unhealthy"}]`) {
+	if !w.printed(`stage staging is unhealthy: [{"environment":"staging","outcome":"unhealthy"}]`) {
 		t.Errorf("it says %v", w.log)
 	}
 }
 
-func TestT57AFailureOutsideOfStagesIsOfItsStepAlone(t *testing.T) {
+func TestT57AFailureOutsideOfStagesFailsOnlyItsStep(t *testing.T) {
 	newWorld(t, handler(odd)).ends(flow(rolls, wait), "step_started", "step_failed")
 }
 
@@ -58,7 +58,7 @@ func TestT58TheLedgerHasTheStagesThatAreClosed(t *testing.T) {
 	if err := w.run(flow(stage("staging", wait), stage("production", wait))); err != nil {
 		t.Fatal(err)
 	}
-	if !w.said(`stage production organizations/3/rollouts/7/steps/1: [{"environment":"staging","outcome":"healthy"}]`) {
+	if !w.printed(`stage production organizations/3/rollouts/7/steps/1: [{"environment":"staging","outcome":"healthy"}]`) {
 		t.Errorf("it says %v", w.log)
 	}
 }
@@ -66,7 +66,7 @@ func TestT58TheLedgerHasTheStagesThatAreClosed(t *testing.T) {
 func TestT59AReportWalksAllServices(t *testing.T) {
 	w := newWorld(t, handler(`return report(sorted(services), lambda service: print("deploys", service))`))
 	w.ends(flow(rolls), "step_started", "service_started", "service_succeeded", "service_started", "service_succeeded", "step_succeeded", "rollout_succeeded")
-	if !w.said("deploys api") || !w.said("deploys web") {
+	if !w.printed("deploys api") || !w.printed("deploys web") {
 		t.Errorf("it says %v", w.log)
 	}
 }
@@ -97,7 +97,7 @@ func TestT62AWaitSleeps(t *testing.T) {
 func TestT63AStepMayNameNoEnvironment(t *testing.T) {
 	w := newWorld(t, handler(`print("in", environment, services, step["n"], version_set)`))
 	w.ends(flow(`{"type":"com.x.roll","n":1}`), "step_started", "step_succeeded", "rollout_succeeded")
-	if !w.said(`in None {} 1 {"services": []}`) {
+	if !w.printed(`in None {} 1 {"services": []}`) {
 		t.Errorf("it says %v", w.log)
 	}
 }
@@ -107,7 +107,7 @@ func TestT64WithoutTokenOrIdNothingIsReported(t *testing.T) {
 		w := newWorld(t)
 		w.arguments[name] = absent{}
 		w.ends(waits)
-		if !w.said("nothing is reported") {
+		if !w.printed("nothing is reported") {
 			t.Errorf("without %s it says %v", name, w.log)
 		}
 	}
@@ -117,7 +117,7 @@ func refusing(status int) []any { return []any{status, object{}, "no", nil} }
 
 func TestT65AReportThatIsLostEndsTheRollout(t *testing.T) {
 	w := newWorld(t)
-	w.answers["step_started"] = refusing(500)
+	w.responses["step_started"] = refusing(500)
 	if err := w.run(waits); err == nil || !strings.Contains(err.Error(), "step_started was not reported: status 500: no") {
 		t.Errorf("it ends with %v", err)
 	}
@@ -125,22 +125,22 @@ func TestT65AReportThatIsLostEndsTheRollout(t *testing.T) {
 
 func TestT66AReportOfAFailureMayBeLost(t *testing.T) {
 	w := newWorld(t, handler(odd))
-	w.answers["step_failed"] = refusing(500)
+	w.responses["step_failed"] = refusing(500)
 	w.ends(flow(stage("staging", rolls)), "stage_started", "step_started", "step_failed", "stage_failed")
-	if !w.said("step_failed was not reported: status 500: no") {
+	if !w.printed("step_failed was not reported: status 500: no") {
 		t.Errorf("it says %v", w.log)
 	}
 }
 
-func TestT67AReceiverMayBeAway(t *testing.T) {
+func TestT67AReceiverMayBeUnavailable(t *testing.T) {
 	w := newWorld(t)
-	w.answers["rollout_succeeded"] = []any{json.Number("0"), object{}, "", "connection refused"}
+	w.responses["rollout_succeeded"] = []any{json.Number("0"), object{}, "", "connection refused"}
 	if err := w.run(waits); err == nil || !strings.Contains(err.Error(), "rollout_succeeded was not reported: connection refused") {
 		t.Errorf("it ends with %v", err)
 	}
 }
 
-func TestT68TheEndIsToldOnceAndLast(t *testing.T) {
+func TestT68TheEndIsReportedOnceAndLast(t *testing.T) {
 	w := newWorld(t)
 	if err := w.run(flow(stage("staging", wait), stage("production", wait))); err != nil {
 		t.Fatal(err)
@@ -156,7 +156,7 @@ func TestT70StepsAreNamedByTheirPlace(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, name := range []string{"organizations/3/rollouts/7/steps/0", "organizations/3/rollouts/7/steps/1/steps/0"} {
-		if !w.said("step com.gitlab.cd.steps.wait " + name) {
+		if !w.printed("step com.gitlab.cd.steps.wait " + name) {
 			t.Errorf("%s is not among %v", name, w.log)
 		}
 	}
@@ -166,7 +166,7 @@ func TestT71WithoutIdsThereAreNoNames(t *testing.T) {
 	w := newWorld(t)
 	w.arguments["organization_id"], w.arguments["rollout_id"] = nil, nil
 	w.ends(waits)
-	if !w.said("step com.gitlab.cd.steps.wait None") {
+	if !w.printed("step com.gitlab.cd.steps.wait None") {
 		t.Errorf("it says %v", w.log)
 	}
 }

@@ -16,24 +16,24 @@ import (
 
 type object = map[string]any
 
-// world answers what a rollout asks.
+// world is a fake Host.
 type world struct {
 	t *testing.T
 	// drivers are the bodies of functions deploy, each with its helpers before it.
 	drivers []Driver
-	// arguments are added to those that every rollout has; absent takes one away.
+	// arguments are added to those that every rollout has; the value absent removes one.
 	arguments object
 
 	events []event
 	calls  []Call
 	log    []string
-	// answers are given to the reports of an event, by its short name; others are taken.
-	answers map[string][]any
-	// replies answer approvals, verdicts the policies, in order.
+	// responses are the responses to reports, by the event's short name. Other reports are accepted.
+	responses map[string][]any
+	// replies are the responses to approval requests, and verdicts the results of policies, in order.
 	replies  []any
 	verdicts []any
 	function func(name string, inputs object) (any, error)
-	// crash, when set, fails a call before it is answered.
+	// crash, when set, fails a call before it is performed.
 	crash func(Call) error
 }
 
@@ -42,11 +42,11 @@ type event struct {
 	data object
 }
 
-// absent takes an argument away.
+// absent removes an argument.
 type absent struct{}
 
 func newWorld(t *testing.T, drivers ...string) *world {
-	w := &world{t: t, arguments: object{}, answers: map[string][]any{}}
+	w := &world{t: t, arguments: object{}, responses: map[string][]any{}}
 	for i, source := range drivers {
 		w.drivers = append(w.drivers, Driver{Name: fmt.Sprintf("driver-%d.star", i), Source: strings.ReplaceAll(source, "\t", "    ")})
 	}
@@ -86,7 +86,7 @@ func (w *world) Do(_ context.Context, c Call) (any, error) {
 		if body["topic"] != "com.gitlab.cd.deployment" {
 			w.t.Errorf("the topic is %v", body["topic"])
 		}
-		if answer, ok := w.answers[e.name]; ok {
+		if answer, ok := w.responses[e.name]; ok {
 			return answer, nil
 		}
 		return accepted(), nil
@@ -104,7 +104,7 @@ func (w *world) Do(_ context.Context, c Call) (any, error) {
 	return nil, nil
 }
 
-// run carries out the rollout of a flow, which is written as JSON. It returns what the program ends with.
+// run runs a flow, which is given as JSON, and returns the program's error.
 func (w *world) run(flow string) error {
 	w.t.Helper()
 	arguments := w.with(flow)
@@ -119,7 +119,7 @@ func (w *world) with(flow string) object {
 	w.t.Helper()
 	var document any
 	if err := format.Unmarshal([]byte(flow), &document); err != nil {
-		w.t.Fatalf("%s: %v", flow, err)
+		w.t.Fatalf("%s: got %v, want no error", flow, err)
 	}
 	arguments := object{
 		"flow_definition": document, "environments": object{"stg": object{"account": "1"}, "prod": object{"account": "2"}},
@@ -130,7 +130,7 @@ func (w *world) with(flow string) object {
 	return arguments
 }
 
-// ends runs a flow that has to end well, and checks the names of its events.
+// ends runs a flow that must end without an error, and checks the names of its events.
 func (w *world) ends(flow string, events ...string) {
 	w.t.Helper()
 	if err := w.run(flow); err != nil {
@@ -182,8 +182,8 @@ func plain(v any) string {
 	return string(body)
 }
 
-// said reports whether the program has printed a text.
-func (w *world) said(text string) bool {
+// printed reports whether the program has printed a text.
+func (w *world) printed(text string) bool {
 	return slices.ContainsFunc(w.log, func(line string) bool { return strings.Contains(line, text) })
 }
 
