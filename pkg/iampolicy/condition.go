@@ -9,11 +9,11 @@ import (
 	"time"
 )
 
-// comparison is a condition operator without what may stand before and after its name.
+// comparison is a condition operator without its set prefix (such as ForAnyValue) and its IfExists suffix.
 type comparison struct {
-	// same holds for one value of the policy and one of the request.
+	// same compares one value of the policy with one value of the request.
 	same func(pattern, value string) bool
-	// negated: the condition holds where same does for none of the policy's values, and where the request has no such key.
+	// negated makes the condition hold if no value of the policy matches, or if the request lacks the key.
 	negated bool
 }
 
@@ -55,7 +55,7 @@ func not(c comparison) comparison {
 	return c
 }
 
-// arnLike compares ARNs part by part: a wildcard does not reach beyond a colon, but for those in the resource itself.
+// arnLike compares ARNs part by part. A wildcard matches a colon only in the resource part.
 func arnLike(pattern, value string) bool {
 	p, v := strings.SplitN(pattern, ":", 6), strings.SplitN(value, ":", 6)
 	if len(p) != 6 || len(v) != 6 {
@@ -64,7 +64,7 @@ func arnLike(pattern, value string) bool {
 	return slices.EqualFunc(p, v, Matches)
 }
 
-// within reports whether an address is of a range, which may be one address.
+// within reports whether an IP address is in network, which is a CIDR range or a single address.
 func within(network, address string) bool {
 	a, err := netip.ParseAddr(address)
 	if err != nil {
@@ -77,7 +77,7 @@ func within(network, address string) bool {
 	return err == nil && p.Contains(a)
 }
 
-// ordered is a comparison by order: of the request's value with the policy's.
+// ordered returns a comparison that tests the order of the request's value relative to the policy's.
 func ordered(compare func(a, b string) (int, bool), holds func(order int) bool) comparison {
 	return comparison{same: func(pattern, value string) bool {
 		c, ok := compare(value, pattern)
@@ -95,13 +95,13 @@ func numbers(a, b string) (int, bool) {
 }
 
 func times(a, b string) (int, bool) {
-	x, okX := moment(a)
-	y, okY := moment(b)
+	x, okX := parseDate(a)
+	y, okY := parseDate(b)
 	return x.Compare(y), okX && okY
 }
 
-// moment reads a date of ISO 8601, with or without a time, or seconds since 1970.
-func moment(text string) (time.Time, bool) {
+// parseDate parses an ISO 8601 date, with or without a time, or a Unix timestamp.
+func parseDate(text string) (time.Time, bool) {
 	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04Z07:00", "2006-01-02"} {
 		if t, err := time.Parse(layout, text); err == nil {
 			return t, true
@@ -116,12 +116,14 @@ func moment(text string) (time.Time, bool) {
 
 // holds reports whether one condition holds.
 func holds(operator, key string, values []string, context map[string][]string) (bool, error) {
-	name, quantifier := operator, ""
+	name := operator
+	quantifier := ""
 	if q, rest, ok := strings.Cut(operator, ":"); ok {
-		quantifier, name = q, rest
+		quantifier = q
+		name = rest
 	}
 	name, optional := strings.CutSuffix(name, "IfExists")
-	asked, present := lookUp(context, key)
+	requested, present := lookUp(context, key)
 	if name == "Null" {
 		return len(values) == 1 && strings.EqualFold(values[0], "true") == !present, nil
 	}
@@ -138,18 +140,18 @@ func holds(operator, key string, values []string, context map[string][]string) (
 	}
 	switch {
 	case quantifier == "ForAllValues":
-		return !slices.ContainsFunc(asked, func(v string) bool { return !matches(v) }), nil
+		return !slices.ContainsFunc(requested, func(v string) bool { return !matches(v) }), nil
 	case quantifier == "ForAnyValue":
-		return slices.ContainsFunc(asked, matches), nil
+		return slices.ContainsFunc(requested, matches), nil
 	case !present:
 		return optional || by.negated, nil
-	case len(asked) != 1:
-		return false, fmt.Errorf("the condition key %s has %d values and %s takes one", key, len(asked), operator)
+	case len(requested) != 1:
+		return false, fmt.Errorf("the condition key %s has %d values and %s takes one", key, len(requested), operator)
 	}
-	return matches(asked[0]), nil
+	return matches(requested[0]), nil
 }
 
-// lookUp finds a condition key, whose case does not matter. One without values is not in the request.
+// lookUp finds a condition key, ignoring case. A key without values counts as absent.
 func lookUp(context map[string][]string, key string) ([]string, bool) {
 	for k, v := range context {
 		if strings.EqualFold(k, key) {

@@ -2,7 +2,7 @@ package iampolicy
 
 import "testing"
 
-func TestStatementsThatSayWhatTheyAreNotAbout(t *testing.T) {
+func TestNotActionAndNotResource(t *testing.T) {
 	d := parse(t, `{"Version":"2012-10-17","Statement":[
 		{"Sid":"Power","Effect":"Allow","NotAction":["iam:*","organizations:*"],"Resource":"*"},
 		{"Sid":"Roles","Effect":"Allow","Action":"iam:PassRole","NotResource":["arn:aws:iam::1:role/admin","arn:aws:iam::1:role/own/${aws:userid}"]},

@@ -23,7 +23,7 @@ type Decision struct {
 	By *Statement
 }
 
-// Evaluate decides on a call. An error is a policy that is not understood: nothing is decided then.
+// Evaluate decides whether the policies allow a call. It returns an error, and no decision, if a policy uses something unsupported.
 func Evaluate(call Call, documents ...Document) (Decision, error) {
 	var d Decision
 	for i := range documents {
@@ -45,7 +45,7 @@ func Evaluate(call Call, documents ...Document) (Decision, error) {
 	return d, nil
 }
 
-// Applies reports whether the statement speaks of a call.
+// Applies reports whether the statement matches a call.
 func (s *Statement) Applies(call Call) (bool, error) {
 	if !s.names(call.Action) {
 		return false, nil
@@ -77,10 +77,10 @@ func (s *Statement) names(action string) bool {
 	return slices.ContainsFunc(s.Action, is)
 }
 
-// Matches reports whether a text is of a pattern, in which "*" stands for any characters and "?" for one
+// Matches reports whether text matches a pattern, in which "*" stands for any characters and "?" for one
 // (https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_elements_resource.html).
 func Matches(pattern, text string) bool {
-	// p and t are where the last "*" was met: from there more is taken into it when the rest does not fit.
+	// p and t are the positions at the last "*". On a mismatch, backtrack there and let it match one more character.
 	i, j, p, t := 0, 0, -1, 0
 	for j < len(text) {
 		switch {
@@ -103,8 +103,8 @@ func Matches(pattern, text string) bool {
 var variable = lazy.Regexp(`\$\{([^}]*)\}`)
 
 // substitute puts the request's values in place of policy variables
-// (https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_variables.html). A value is taken as it is:
-// IAM does not let its wildcards act.
+// (https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_variables.html). IAM treats wildcards in a substituted value as
+// literal characters.
 func substitute(pattern string, context map[string][]string) (out string, known bool) {
 	known = true
 	out = variable().ReplaceAllStringFunc(pattern, func(v string) string {

@@ -33,7 +33,7 @@ type Statement struct {
 	Principal any      `json:"Principal,omitempty"`
 	Action    []string `json:"Action,omitempty"`
 	Resource  []string `json:"Resource,omitempty"`
-	// NotAction and NotResource are in place of Action and Resource in a statement about all others.
+	// NotAction and NotResource replace Action and Resource in a statement that matches everything except the listed values.
 	NotAction   []string `json:"NotAction,omitempty"`
 	NotResource []string `json:"NotResource,omitempty"`
 	// Condition are the values by operator and key.
@@ -45,7 +45,7 @@ func Allow(sid string, actions []string, resources ...string) Statement {
 	return Statement{Sid: sid, Effect: "Allow", Action: actions, Resource: resources}
 }
 
-// If returns the statement under one condition more: an operator, a key, and its values.
+// If returns a copy of the statement with an additional condition.
 func (s Statement) If(operator, key string, values ...string) Statement {
 	condition := map[string]map[string][]string{operator: {key: values}}
 	for o, keys := range s.Condition {
@@ -58,10 +58,10 @@ func (s Statement) If(operator, key string, values ...string) Statement {
 	return s
 }
 
-// New is a policy of these statements.
+// New returns a policy with these statements.
 func New(statements ...Statement) Document { return Document{Version: Version, Statement: statements} }
 
-// JSON renders the policy for people and for IAM: indented, with the characters that IAM expects.
+// JSON encodes the policy as indented JSON, without HTML escaping.
 func (d Document) JSON() ([]byte, error) {
 	text, err := jsonvalue.Encode(d, "  ")
 	if err != nil {
@@ -70,7 +70,7 @@ func (d Document) JSON() ([]byte, error) {
 	return text, nil
 }
 
-// Parse reads a policy. Where the language takes one value or a list of them, both are read.
+// Parse parses a policy. It accepts a single value wherever the policy language allows one instead of a list.
 func Parse(b []byte) (Document, error) {
 	var raw struct {
 		Version   string

@@ -68,7 +68,7 @@ func TestPoliciesDecideAsIAMDoes(t *testing.T) {
 	}
 }
 
-func TestWhatIsNotUnderstoodIsNotDecided(t *testing.T) {
+func TestAnUnsupportedPolicyIsAnError(t *testing.T) {
 	for _, text := range []string{
 		`{"Statement":[{"Effect":"Maybe","Action":"a:b","Resource":"*"}]}`,
 		`{"Statement":[{"Effect":"Allow","Resource":"*"}]}`,
@@ -91,7 +91,7 @@ func TestAPolicyIsReadAsItWasWritten(t *testing.T) {
 	d := New(Allow("A", []string{"s3:GetObject"}, "arn:aws:s3:::b/<&>/*").If("StringEquals", "aws:ResourceAccount", "1").If("StringEquals", "aws:userid", "2").If("Bool", "aws:SecureTransport", "true"))
 	b, err := d.JSON()
 	if err != nil || !strings.Contains(string(b), "<&>") {
-		t.Fatal(string(b), err)
+		t.Fatalf("got %v, %v; want <&> without escapes", string(b), err)
 	}
 	again, err := parse(t, string(b)).JSON()
 	if err != nil || string(again) != string(b) {
@@ -99,7 +99,7 @@ func TestAPolicyIsReadAsItWasWritten(t *testing.T) {
 	}
 }
 
-// byRecursion is Matches as its definition says it.
+// byRecursion is a naive recursive reference implementation of Matches.
 func byRecursion(p, s string) bool {
 	switch {
 	case p == "":

@@ -15,7 +15,7 @@ type Grants struct {
 	Boundary *Document
 }
 
-// Evaluate decides on a call.
+// Evaluate decides whether the policies and the boundary allow a call.
 func (g Grants) Evaluate(call Call) (Decision, error) {
 	d, err := Evaluate(call, g.Policies...)
 	if err != nil || !d.Allowed || g.Boundary == nil {
@@ -30,19 +30,19 @@ func (g Grants) Evaluate(call Call) (Decision, error) {
 // Reach is the result of evaluating an action when only part of the request is known.
 type Reach int
 
-// The reaches, from the least on.
+// The values of Reach, from least to most permissive.
 const (
-	// Denied: no such request is allowed.
+	// Denied means that no such request is allowed.
 	Denied Reach = iota
-	// Depends: it is decided by a part of the request that is not known.
+	// Depends means that the result depends on an unknown part of the request.
 	Depends
-	// Allowed: such a request is allowed.
+	// Allowed means that such a request is allowed.
 	Allowed
 )
 
-// Reaches tells of an action before there is a request. A call without a resource is for any: it is allowed where it would be on
-// one resource at least. Condition keys that the call's context has are known, with an empty list if the request will not have
-// them; any other key may have any value. Those that decide are returned with Depends.
+// Reaches evaluates an action when only part of the request is known. A call without a resource is allowed if it is allowed on at least one
+// resource. The keys in the call's context are known, and an empty list means that the request won't have the key. Any other key may have
+// any value. With Depends, Reaches also returns the unknown keys that decide the result.
 func (g Grants) Reaches(call Call) (Reach, []string, error) {
 	reach, keys, err := reaches(call, g.Policies)
 	if err != nil || reach == Denied || g.Boundary == nil {
@@ -65,7 +65,7 @@ func reaches(call Call, documents []Document) (Reach, []string, error) {
 			switch {
 			case err != nil:
 				return Denied, nil, err
-			case applies == Denied: // it does not speak of the call
+			case applies == Denied: // the statement does not match the call
 			case s.Effect != "Deny":
 				reach = max(reach, applies)
 				allowing = append(allowing, keys...)
@@ -87,8 +87,8 @@ func reaches(call Call, documents []Document) (Reach, []string, error) {
 	return Depends, collections.SortUnique(slices.Concat(allowing, denying)), nil
 }
 
-// touches is Applies for a call that is known in part: Denied where the statement does not apply, Allowed where it does. keys are
-// those that decide otherwise.
+// touches is like Applies for a partly known call. It returns Allowed if the statement matches, Denied if it does not, and otherwise
+// Depends with the deciding keys.
 func (s *Statement) touches(call Call) (applies Reach, keys []string, err error) {
 	if !s.names(call.Action) {
 		return Denied, nil, nil
@@ -114,20 +114,22 @@ func (s *Statement) touches(call Call) (applies Reach, keys []string, err error)
 	return Allowed, nil, nil
 }
 
-// on reports whether the statement is about the call's resource. Of a call without one, what allows is about any that it names, and
-// what denies only if it leaves none.
+// on reports whether the statement matches the call's resource. If the call has no resource, any Allow matches, and a Deny matches only if
+// it covers all resources.
 func (s *Statement) on(call Call) (bool, []string) {
 	if call.Resource == "" {
 		return s.Effect != "Deny" || len(s.NotResource) == 0 && slices.ContainsFunc(s.Resource, coversEverything), nil
 	}
-	patterns, about := s.Resource, true
+	patterns := s.Resource
+	about := true
 	if len(s.NotResource) > 0 {
-		patterns, about = s.NotResource, false
+		patterns = s.NotResource
+		about = false
 	}
 	var keys []string
 	for _, p := range patterns {
 		filled, known := substitute(p, call.Context)
-		if !known { // as wide as the variable can make it
+		if !known { // assume that the variable can have any value
 			filled = variable().ReplaceAllString(p, "*")
 		}
 		switch {
@@ -143,11 +145,11 @@ func (s *Statement) on(call Call) (bool, []string) {
 	return len(keys) > 0 || !about, keys
 }
 
-// everything are the patterns that no resource of a service, or none of a kind, is left out of: "*", "arn:aws:sqs:*:*:*",
+// everything matches the patterns that cover all resources of a service or of a type, such as "*", "arn:aws:sqs:*:*:*" and
 // "arn:aws:dynamodb:*:111122223333:table/*".
 var everything = lazy.Regexp(`^(\*+|arn:[^:]*:[^:]*:\*?:(\*|\d{12})?:([a-z-]+[:/])?\*)$`)
 
-// knows reports whether a context tells of a key, be it that the request does not have it.
+// knows reports whether context has an entry for key, even an empty one.
 func knows(context map[string][]string, key string) bool {
 	for k := range context {
 		if strings.EqualFold(k, key) {

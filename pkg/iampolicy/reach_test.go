@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestWhatIsSaidOfAnActionBeforeThereIsARequest(t *testing.T) {
+func TestReachesEvaluatesPartlyKnownRequests(t *testing.T) {
 	own := []Document{parse(t, `{"Version":"2012-10-17","Statement":[
 		{"Effect":"Allow","Action":["sqs:*","dynamodb:*","s3:*"],"Resource":"*"},
 		{"Effect":"Allow","Action":"sns:*","Resource":"arn:aws:sns:*:*:web-*"},

@@ -2,22 +2,21 @@ package iampolicy
 
 import "slices"
 
-// Trust is what a role's trust policy says of a principal of the role's own account.
+// Trust is the result of evaluating a role's trust policy for a principal in the same account.
 type Trust int
 
 const (
-	// TrustNone: it may not assume the role, whatever its own policies allow.
+	// TrustNone means that the principal can't assume the role, whatever its own policies allow.
 	TrustNone Trust = iota
-	// TrustAccount: it may where its own policies allow it, because the policy trusts the account.
+	// TrustAccount means that the policy trusts the account, so the principal's own policies decide.
 	TrustAccount
-	// TrustNamed: it may, and needs no permission of its own, because the policy names it.
+	// TrustNamed means that the policy names the principal, which then needs no permission of its own.
 	TrustNamed
 )
 
-// Trusts says whether a principal may assume the role that has this trust policy, or do with it what the action says
-// (sts:TagSession); account is the ARN of the account's
-// root user (https://docs.aws.amazon.com/STS/latest/APIReference/API_AssumeRole.html). context are the condition keys of
-// the request.
+// Trusts evaluates this trust policy for a principal and an action, such as sts:AssumeRole or sts:TagSession. account is the ARN of the
+// account's root user (https://docs.aws.amazon.com/STS/latest/APIReference/API_AssumeRole.html). context has the condition keys of the
+// request.
 func (d Document) Trusts(action, principal, account string, context map[string][]string) (Trust, error) {
 	trust := TrustNone
 	for i := range d.Statement {
@@ -46,7 +45,7 @@ func (d Document) Trusts(action, principal, account string, context map[string][
 	return trust, nil
 }
 
-// principals are the ARNs that a statement names. Services are none.
+// principals returns the AWS principals of a statement. It omits service principals.
 func (s *Statement) principals() []string {
 	of := s.Principal
 	if kinds, ok := of.(map[string]any); ok {

@@ -14,10 +14,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 )
 
-// ErrNoRole: there is no such role.
+// ErrNoRole means that there is no such role.
 var ErrNoRole = errors.New("the role does not exist")
 
-// Role is what a role may do, and who may assume it.
+// Role has the permissions and the trust policy of an IAM role.
 type Role struct {
 	iampolicy.Grants
 	// Unread says which policies could not be read, and why. If it is set, the role's permissions are unknown, because each of those
@@ -85,7 +85,7 @@ func inline(ctx context.Context, client *iam.Client, role, policy string) (iampo
 	return document(out.PolicyDocument)
 }
 
-// Managed reads the version of a managed policy that is in effect.
+// Managed reads the default version of a managed policy.
 func Managed(ctx context.Context, client *iam.Client, policy string) (iampolicy.Document, error) {
 	of, err := client.GetPolicy(ctx, &iam.GetPolicyInput{PolicyArn: &policy})
 	if err != nil {
@@ -98,7 +98,7 @@ func Managed(ctx context.Context, client *iam.Client, policy string) (iampolicy.
 	return document(out.PolicyVersion.Document)
 }
 
-// document reads a policy as IAM returns it: encoded for a URL (RFC 3986).
+// document parses a policy document from IAM, which is URL-encoded (RFC 3986).
 func document(text *string) (iampolicy.Document, error) {
 	plain, err := url.PathUnescape(aws.ToString(text))
 	if err != nil {

@@ -29,7 +29,7 @@ func TestARolesPoliciesAndBoundaryDecideTogether(t *testing.T) {
 	}.Config(t))
 	role, err := attached.ReadRole(t.Context(), client, "web")
 	if err != nil || role.Unread != nil {
-		t.Fatal(err, role.Unread)
+		t.Fatalf("got %v, %v; want all policies to be read", err, role.Unread)
 	}
 	for action, allowed := range map[string]bool{"sqs:CreateQueue": true, "sns:CreateTopic": true, "iam:CreateRole": false, "s3:GetObject": false} {
 		if d, err := role.Evaluate(iampolicy.Call{Action: action, Resource: "*"}); err != nil || d.Allowed != allowed {

@@ -45,7 +45,7 @@ func SignatureOf(r *http.Request) (s Signed, ok bool) {
 	return Signed{AccessKey: parts[0], Region: parts[2], Service: parts[3]}, true
 }
 
-// Of returns the calls that a request is, often one. body is its body.
+// Of returns the IAM calls that a request must be authorized for, usually one. body is the request's body.
 func Of(r *http.Request, body []byte, in Place) ([]iampolicy.Call, error) {
 	s, ok := SignatureOf(r)
 	if !ok {
@@ -118,9 +118,10 @@ func (q request) target() ([]iampolicy.Call, error) {
 			return call("states:"+operation, text("executionArn")), nil
 		}
 	case "AmazonSSM":
-		if name := text("Name"); operation == "GetParameter" {
+		if operation == "GetParameter" {
+			name := text("Name")
 			if strings.HasPrefix(name, "/aws/service/") {
-				// AWS's own parameters are of no account.
+				// The ARNs of AWS's public parameters have no account.
 				return call("ssm:GetParameter", "arn:"+q.place.Partition+":ssm:"+q.region+"::parameter"+name), nil
 			}
 			return call("ssm:GetParameter", named("ssm", "parameter/", strings.TrimPrefix(name, "/"))), nil
@@ -140,7 +141,7 @@ func (q request) target() ([]iampolicy.Call, error) {
 			return call("cloudwatch:"+operation, "*"), nil
 		}
 	case "CloudApiService":
-		// None of its actions is on a resource.
+		// Cloud Control's actions do not support resource-level permissions.
 		return call("cloudformation:"+operation, "*"), nil
 	}
 	return nil, fmt.Errorf("the request %s is not known", target)
@@ -166,8 +167,8 @@ func (q request) form(service string) ([]iampolicy.Call, error) {
 		return c, nil
 	case "cloudformation:CreateChangeSet", "cloudformation:DescribeChangeSet", "cloudformation:GetTemplate", "cloudformation:DeleteStack",
 		"cloudformation:DescribeStacks":
-		// The resource is the stack, whose id is not known before. CreateChangeSet is allowed on the template's macros
-		// besides, which the request does not name.
+		// The resource is the stack, whose ID is not known in advance. CreateChangeSet also needs permission on the template's macros,
+		// which the request does not name.
 		return call(service+":"+action, q.arn(service, "stack/"+form.Get("StackName")+"/*")), nil
 	case "ec2:DescribeAvailabilityZones":
 		return call("ec2:DescribeAvailabilityZones", "*"), nil
@@ -176,7 +177,7 @@ func (q request) form(service string) ([]iampolicy.Call, error) {
 	}
 }
 
-// lambda reads an invocation.
+// lambda maps a Lambda Invoke request.
 func (q request) lambda() ([]iampolicy.Call, error) {
 	rest, ok := strings.CutPrefix(q.URL.Path, "/2015-03-31/functions/")
 	name, ok2 := strings.CutSuffix(rest, "/invocations")

@@ -31,7 +31,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/cloudwatch"
 )
 
-// nothing answers every request with a status and nothing else.
+// nothing responds to every request with a status code and no body.
 type nothing int
 
 func (n nothing) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -181,7 +181,7 @@ func TestEveryRequestOfTheSDKIsKnown(t *testing.T) {
 		c.make(cfg)
 		got, err := r.Calls()
 		if (err != nil) != (c.want == nil) {
-			t.Errorf("%v: %v", c.want, err)
+			t.Errorf("got the error %v, want the calls %v (an error if there are none)", err, c.want)
 		}
 		var texts []string
 		for _, rec := range got {
@@ -200,7 +200,7 @@ func TestEveryRequestOfTheSDKIsKnown(t *testing.T) {
 		if !slices.Equal(texts, c.want) {
 			t.Errorf("the calls are\n%s\nwant\n%s", strings.Join(texts, "\n"), strings.Join(c.want, "\n"))
 		}
-		// A role that was assumed is somebody else.
+		// An assumed role is a different principal.
 		cfg.Credentials = credentials.NewStaticCredentialsProvider("ASIA", "s", "t")
 		c.make(cfg)
 		if again, err := r.Calls(); len(again) != len(got) || (err == nil) != (c.want != nil) {
@@ -221,7 +221,7 @@ func TestRecordingsAreTheSameWhateverTheRun(t *testing.T) {
 	}
 	got, err := r.Calls()
 	if err != nil || len(got) != 2 || len(got[0].Context[leadingKeys]) != 1 {
-		t.Fatalf("%v: %v", got, err)
+		t.Fatalf("got %v: %v; want 2 calls, the first with one leading key", got, err)
 	}
 	var file bytes.Buffer
 	if err := Write(&file, got); err != nil {
@@ -229,7 +229,7 @@ func TestRecordingsAreTheSameWhateverTheRun(t *testing.T) {
 	}
 	again, err := Read(bytes.NewReader(file.Bytes()), bytes.NewReader(file.Bytes()))
 	if err != nil || len(again) != 2 || again[0].Resource != got[0].Resource || again[0].Principal != "planner" {
-		t.Errorf("%v: %v", again, err)
+		t.Errorf("got %v: %v; want the 2 calls of the planner that were written", again, err)
 	}
 	if _, err := Read(strings.NewReader("{")); err == nil {
 		t.Error("half a line is read")

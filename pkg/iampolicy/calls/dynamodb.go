@@ -13,8 +13,7 @@ import (
 // (https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/specifying-conditions.html).
 const leadingKeys = "dynamodb:LeadingKeys"
 
-// partitionOf finds the partition key in a key condition: it is compared by "=", and comes first in the requests that
-// are read here.
+// partitionOf matches the partition key in a key condition. In Slipway's requests, it comes first and is compared with "=".
 var partitionOf = regexp.MustCompile(`^\s*#?\w+\s*=\s*(:\w+)`)
 
 // dynamo reads a request to DynamoDB.

@@ -75,7 +75,8 @@ func (r *Recorder) note(principal string, made []iampolicy.Call, err error) {
 		r.errs = append(r.errs, fmt.Errorf("%s: %w", principal, err))
 	}
 	if r.calls == nil {
-		r.calls, r.times = map[string]Recorded{}, map[string]int{}
+		r.calls = map[string]Recorded{}
+		r.times = map[string]int{}
 	}
 	for _, c := range made {
 		r.times[c.Action]++
@@ -89,8 +90,7 @@ func (r *Recorder) note(principal string, made []iampolicy.Call, err error) {
 	}
 }
 
-// Calls returns what was noted, each call once, in the order of a file. The error tells of requests that are not
-// known.
+// Calls returns the distinct recorded calls, sorted as in a recording file. The error lists the unknown requests.
 func (r *Recorder) Calls() ([]Recorded, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -102,8 +102,7 @@ func (r *Recorder) Calls() ([]Recorded, error) {
 	return out, errors.Join(r.errs...)
 }
 
-// Times returns how often each action was called, by all principals together. What a transaction does is counted one
-// by one.
+// Times returns how often each action was called, by all principals together. Each item of a transaction counts separately.
 func (r *Recorder) Times() map[string]int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -116,19 +115,19 @@ func sortCalls(out []Recorded) {
 	})
 }
 
-// What differs from one recording to the next and no policy looks at.
+// These patterns match the values that vary between recordings and that no policy depends on.
 var (
 	runID  = regexp.MustCompile(`\d{8}T\d{9}Z-[0-9a-f]{8}`)
 	hour   = regexp.MustCompile(`\d{8}T\d{2}$`)
 	hashed = regexp.MustCompile(`[0-9a-f]{32,}`)
 	number = regexp.MustCompile(`/(waves|waits|decisions)/\d+`)
-	// An id that derives from a run's.
+	// A request ID, which is derived from the run ID.
 	requestID = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
 	later     = regexp.MustCompile(`(event|op)\.[^/]*\{hash\}`)
 )
 
-// General puts the same in place of what differs from run to run: ids of runs and of requests, hashes, the numbers of waves,
-// the hour whose runs a sweep looks for.
+// General replaces the values that vary between runs with placeholders: run and request IDs, hashes, wave numbers, and the hour that a
+// sweep searches.
 func General(c iampolicy.Call) iampolicy.Call {
 	general := func(s string) string {
 		s = hour.ReplaceAllString(runID.ReplaceAllString(s, "{run}"), "{hour}")
@@ -162,7 +161,7 @@ func Write(w io.Writer, recorded []Recorded) error {
 	return nil
 }
 
-// Read reads what Write has written, from several files one after the other, each call once.
+// Read reads files in the format of Write, and returns their distinct calls.
 func Read(files ...io.Reader) ([]Recorded, error) {
 	seen := map[string]bool{}
 	var out []Recorded

@@ -70,7 +70,7 @@ func (q request) s3() ([]iampolicy.Call, error) {
 	return nil, fmt.Errorf("the request %s %s?%s to S3 is not known", q.Method, q.URL.Path, q.URL.RawQuery)
 }
 
-// owner is the account whose bucket is meant.
+// owner returns the condition key for the account that owns the bucket.
 func (q request) owner() map[string][]string {
 	owner := cmp.Or(q.Header.Get("X-Amz-Expected-Bucket-Owner"), q.place.Account)
 	return map[string][]string{"aws:ResourceAccount": {owner}}
@@ -105,8 +105,8 @@ func (q request) deletions(bucket string) ([]iampolicy.Call, error) {
 	return out, nil
 }
 
-// Absent returns the calls that S3 makes of the answer "404" to a request for an object: who may not list the bucket
-// is told 403 (https://docs.aws.amazon.com/AmazonS3/latest/API/API_GetObject.html).
+// Absent returns the extra permission that a 404 response to an object request implies. Without s3:ListBucket, S3 returns 403 instead
+// (https://docs.aws.amazon.com/AmazonS3/latest/API/API_GetObject.html).
 func Absent(r *http.Request, in Place) []iampolicy.Call {
 	s, ok := SignatureOf(r)
 	if !ok || s.Service != "s3" || r.Method != http.MethodGet && r.Method != http.MethodHead {

@@ -1,7 +1,7 @@
 package calls
 
-// bucketSettings are the actions of requests about a bucket itself, by method and the part of the query that names the
-// setting; "" is the bucket. Their names are not those of the operations
+// bucketSettings maps bucket-level requests to IAM actions, whose names differ from those of the operations. The key is the method and the
+// subresource, which is empty for the bucket itself
 // (https://docs.aws.amazon.com/AmazonS3/latest/userguide/using-with-s3-policy-actions.html).
 var bucketSettings = map[string]string{
 	"PUT ":                  "CreateBucket",
@@ -18,7 +18,7 @@ var bucketSettings = map[string]string{
 	"PUT publicAccessBlock": "PutBucketPublicAccessBlock",
 }
 
-// setting is the part of a query that names a setting of a bucket; "" is the bucket itself.
+// setting returns the bucket subresource in the query string, or "" for the bucket itself.
 func (q request) setting() string {
 	for name := range q.URL.Query() {
 		if name != "x-id" { // the SDK's own name of the operation

@@ -20,7 +20,7 @@ import (
 type Role struct {
 	Inline   map[string]string // statements, by the policy's name
 	Attached []string          // ARNs of managed policies
-	Boundary string            // the ARN of one
+	Boundary string            // the ARN of a managed policy
 }
 
 // IAM has the roles by name, and the statements of managed policies by ARN. Reading a policy that has no statements is denied.
@@ -50,47 +50,47 @@ func (m IAM) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusBadRequest)
 		return
 	}
-	refuse := func(status int, code string) {
+	fail := func(status int, code string) {
 		w.WriteHeader(status)
 		_, _ = fmt.Fprintf(w, "<ErrorResponse><Error><Type>Sender</Type><Code>%s</Code><Message>refused</Message></Error></ErrorResponse>", code)
 	}
 	action := r.Form.Get("Action")
-	answer := func(text string) {
+	respond := func(text string) {
 		_, _ = fmt.Fprintf(w, "<%[1]sResponse><%[1]sResult>%[2]s</%[1]sResult></%[1]sResponse>", action, text)
 	}
 	role, isRole := m.Roles[r.Form.Get("RoleName")]
 	policy, isPolicy := m.Policies[r.Form.Get("PolicyArn")]
 	switch {
 	case r.Form.Has("RoleName") && !isRole, r.Form.Has("PolicyArn") && !isPolicy:
-		refuse(http.StatusNotFound, "NoSuchEntity")
+		fail(http.StatusNotFound, "NoSuchEntity")
 	case isPolicy && policy == "":
-		refuse(http.StatusForbidden, "AccessDenied")
+		fail(http.StatusForbidden, "AccessDenied")
 	case action == "GetRole":
 		boundary := ""
 		if role.Boundary != "" {
 			boundary = "<PermissionsBoundary><PermissionsBoundaryArn>" + role.Boundary + "</PermissionsBoundaryArn></PermissionsBoundary>"
 		}
-		answer("<Role><AssumeRolePolicyDocument>" + document(`{"Effect":"Allow","Principal":"*","Action":"sts:AssumeRole"}`) + "</AssumeRolePolicyDocument>" + boundary + "</Role>")
+		respond("<Role><AssumeRolePolicyDocument>" + document(`{"Effect":"Allow","Principal":"*","Action":"sts:AssumeRole"}`) + "</AssumeRolePolicyDocument>" + boundary + "</Role>")
 	case action == "ListRolePolicies":
 		names, err := xml.Marshal(list{XMLName: xml.Name{Local: "PolicyNames"}, Member: slices.Sorted(maps.Keys(role.Inline))})
 		if err != nil {
-			panic(err) // names are texts
+			panic(err) // encoding strings can't fail
 		}
-		answer(string(names) + "<IsTruncated>false</IsTruncated>")
+		respond(string(names) + "<IsTruncated>false</IsTruncated>")
 	case action == "GetRolePolicy":
-		answer("<PolicyDocument>" + document(role.Inline[r.Form.Get("PolicyName")]) + "</PolicyDocument>")
+		respond("<PolicyDocument>" + document(role.Inline[r.Form.Get("PolicyName")]) + "</PolicyDocument>")
 	case action == "ListAttachedRolePolicies":
 		var b strings.Builder
 		for _, arn := range role.Attached {
 			b.WriteString("<member><PolicyArn>" + arn + "</PolicyArn></member>")
 		}
-		answer("<AttachedPolicies>" + b.String() + "</AttachedPolicies><IsTruncated>false</IsTruncated>")
+		respond("<AttachedPolicies>" + b.String() + "</AttachedPolicies><IsTruncated>false</IsTruncated>")
 	case action == "GetPolicy":
-		answer("<Policy><DefaultVersionId>v2</DefaultVersionId></Policy>")
+		respond("<Policy><DefaultVersionId>v2</DefaultVersionId></Policy>")
 	case action == "GetPolicyVersion" && r.Form.Get("VersionId") == "v2":
-		answer("<PolicyVersion><Document>" + document(policy) + "</Document></PolicyVersion>")
+		respond("<PolicyVersion><Document>" + document(policy) + "</Document></PolicyVersion>")
 	default:
-		refuse(http.StatusBadRequest, "InvalidAction")
+		fail(http.StatusBadRequest, "InvalidAction")
 	}
 }
 
