@@ -24,8 +24,7 @@ type Bucket interface {
 	// Exists reports whether the object is there. A bucket that does not exist is an error for a store that
 	// does not create buckets itself.
 	Exists(ctx context.Context, bucket, key string) (bool, error)
-	// Put stores body, of size bytes, as a whole or not at all: a crash leaves no partial object. It may
-	// read body more than once.
+	// Put stores size bytes of body atomically, so that a crash leaves no partial object. It may read body more than once.
 	Put(ctx context.Context, bucket, key string, body io.ReadSeeker, size int64) error
 }
 
@@ -33,7 +32,7 @@ type Bucket interface {
 type Env struct {
 	Account string
 	Region  string
-	// Partition is "aws", "aws-cn", …; where it is empty the region decides.
+	// Partition is "aws", "aws-cn" and so on. If it is empty, it is derived from the region.
 	Partition string
 	// Build requires every image to be built, even where an image that can't be built would otherwise be skipped.
 	Build bool
@@ -50,11 +49,11 @@ type Status string
 
 // The outcomes.
 const (
-	// Published: at least one destination was written.
+	// Published means that at least one destination was written.
 	Published Status = "published"
-	// Present: every destination had the object already. Keys hold the content's hash, so it is the same.
+	// Present means that every destination already had the object. Keys contain the content hash, so the content is the same.
 	Present Status = "present"
-	// Skipped: the source is missing and the policy allows it; Reason tells more.
+	// Skipped means that the source is missing and the policy allows that. Reason has the details.
 	Skipped Status = "skipped"
 )
 
@@ -82,7 +81,7 @@ type Publisher struct {
 	Missing MissingSource
 	// Source provides the files of assets. If it is nil, they are read from the disk.
 	Source Source
-	// TempDir is where directories are zipped; "" is the system's.
+	// TempDir is where directories are zipped. It defaults to the system's temporary directory.
 	TempDir string
 	// Commands allows the publisher to run the commands that generate file assets. Set it only on the machine that ran the app;
 	// elsewhere, a Source provides the generated files.
@@ -91,11 +90,10 @@ type Publisher struct {
 	Images Images
 }
 
-// Publish brings one asset to all of its destinations. What is there is left as it is, so that a second call
-// does nothing and a call that was cut short can be repeated.
+// Publish uploads an asset to each destination that does not have it yet. It is idempotent, so an interrupted call can be retried.
 //
-// It refuses, as diag.Diagnostics, files made by a command (see Commands), a destination with a placeholder it can't fill in, and (see
-// MissingSource) a source that is not there.
+// It returns diag.Diagnostics for a file that a command generates (see Commands), a destination with an unresolvable placeholder, and a
+// missing source (see MissingSource).
 func (p *Publisher) Publish(ctx context.Context, a assembly.Asset, env Env) (Outcome, error) {
 	if err := Check(a); err != nil && !p.Commands && p.Source == nil {
 		return Outcome{}, err
@@ -149,7 +147,8 @@ func (p *Publisher) Publish(ctx context.Context, a assembly.Asset, env Env) (Out
 			return Outcome{}, fmt.Errorf("asset %s: writing %s to bucket %s: %w", label(a), loc.Key, loc.Bucket, err)
 		}
 	}
-	out.Status, out.Bytes = Published, size
+	out.Status = Published
+	out.Bytes = size
 	return out, nil
 }
 
@@ -190,7 +189,8 @@ func (p *Publisher) open(ctx context.Context, a assembly.Asset) (body io.ReadSee
 func (p *Publisher) missing(a assembly.Asset, out Outcome) (Outcome, error) {
 	reason := "its source " + a.Path + " does not exist"
 	if p.Missing == SkipMissing {
-		out.Status, out.Reason = Skipped, reason
+		out.Status = Skipped
+		out.Reason = reason
 		return out, nil
 	}
 	return Outcome{}, diag.Diagnostics{{
@@ -230,8 +230,8 @@ func Resolve(d assembly.Destination, env Env) (Location, error) {
 	return loc, nil
 }
 
-// substitute replaces placeholders. One that is unknown, or whose value is, is an error: an object under a
-// literal "${…}" would never be found again.
+// substitute replaces placeholders. An unknown placeholder or a missing value is an error, because an object under a literal "${…}" would
+// never be found again.
 func substitute(s string, env Env) (string, error) {
 	for _, r := range []struct{ placeholder, value string }{
 		{"${AWS::AccountId}", env.Account},

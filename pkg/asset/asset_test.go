@@ -80,7 +80,7 @@ func TestPublishZipsADirectory(t *testing.T) {
 	}
 	want := Outcome{Status: Published, Bytes: int64(len(first)), Destinations: []Location{{Bucket: codeBucket, Key: "code/h1.zip", Region: "cn-north-1"}}}
 	if d := cmp.Diff(want, out); d != "" {
-		t.Error(d)
+		t.Errorf("mismatch (-want +got):\n%s", d)
 	}
 	z, err := zip.NewReader(bytes.NewReader(first), int64(len(first)))
 	if err != nil {
@@ -109,7 +109,7 @@ func TestPublishZipsADirectory(t *testing.T) {
 		"-rw-r--r-- index.js exports.handler = 1",
 		"-rw-r--r-- vendor/lib.js lib",
 	}, got); d != "" {
-		t.Error(d)
+		t.Errorf("mismatch (-want +got):\n%s", d)
 	}
 	if left, _ := os.ReadDir(p.TempDir); len(left) != 0 {
 		t.Errorf("temporary files are left: %v", left)
@@ -126,7 +126,7 @@ func TestPublishZipsADirectory(t *testing.T) {
 	}
 }
 
-func TestPublishLeavesWhatIsThere(t *testing.T) {
+func TestPublishKeepsAnExistingObject(t *testing.T) {
 	store := LocalBucket{Dir: t.TempDir()}
 	put(t, filepath.Join(store.Dir, codeBucket, "code", "h1.zip"), "already", 0o644)
 	a := code(t)

@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 )
 
-// Foreign is an account that an asset goes to, other than that of the stack which needs it.
+// Foreign is the destination account of an asset, if that differs from the stack's account.
 type Foreign struct {
 	Account string
 	// Role is the ARN of the publishing role in that account. cdk bootstrap creates it, and the app names it.
@@ -17,14 +17,14 @@ type Foreign struct {
 
 type foreignKey struct{}
 
-// ForeignOf returns the foreign account that a call publishes to, the zero value where it is the stack's own.
+// ForeignOf returns the foreign account that a call publishes to, or the zero value for the stack's own account.
 func ForeignOf(ctx context.Context) Foreign {
 	f, _ := ctx.Value(foreignKey{}).(Foreign)
 	return f
 }
 
-// To returns the context for calls about a destination, and the environment there. A destination is in another account where
-// its role is; in the stack's own the role is not needed.
+// To returns the context and the environment for requests to a destination. The destination's publishing role determines its account. The
+// role is not needed in the stack's own account.
 func To(ctx context.Context, d assembly.Destination, env Env) (context.Context, Env, error) {
 	if d.AssumeRoleARN == "" {
 		return ctx, env, nil

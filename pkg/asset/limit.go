@@ -8,19 +8,19 @@ import (
 // Uploads is how many assets one process sends at once.
 const Uploads = 8
 
-// AtMost is a bucket that stores at most n objects at once. Looking for one is not limited.
-func AtMost(n int, b Bucket) Bucket { return limited{Bucket: b, slots: make(chan struct{}, n)} }
+// AtMost limits b to n concurrent calls of Put. Exists is not limited.
+func AtMost(n int, b Bucket) Bucket { return limited{Bucket: b, capacity: make(chan struct{}, n)} }
 
 type limited struct {
 	Bucket
-	slots chan struct{}
+	capacity chan struct{}
 }
 
 // Put implements Bucket.
 func (l limited) Put(ctx context.Context, bucket, key string, body io.ReadSeeker, size int64) error {
 	select {
-	case l.slots <- struct{}{}:
-		defer func() { <-l.slots }()
+	case l.capacity <- struct{}{}:
+		defer func() { <-l.capacity }()
 	case <-ctx.Done():
 		return ctx.Err()
 	}

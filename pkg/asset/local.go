@@ -39,17 +39,17 @@ func (b LocalBucket) Put(ctx context.Context, bucket, key string, body io.ReadSe
 	return b.Write(ctx, bucket, key, body, size)
 }
 
-// Write is Put for what can be read once. The object is written beside its place, made durable and then renamed into it.
+// Write is like Put for a body that can't seek. It writes a temporary file, syncs it and renames it into place.
 func (b LocalBucket) Write(ctx context.Context, bucket, key string, body io.Reader, size int64) error {
 	path, err := b.path(bucket, key)
 	if err != nil {
 		return err
 	}
-	return writeWhole(ctx, path, body, size)
+	return writeAtomically(ctx, path, body, size)
 }
 
-// writeWhole writes a file as a whole or not at all.
-func writeWhole(ctx context.Context, path string, body io.Reader, size int64) (err error) {
+// writeAtomically writes a file by renaming a complete temporary file.
+func writeAtomically(ctx context.Context, path string, body io.Reader, size int64) (err error) {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
@@ -82,12 +82,12 @@ func writeWhole(ctx context.Context, path string, body io.Reader, size int64) (e
 	return os.Rename(tmp.Name(), path)
 }
 
-// path is the file of an object. Neither part may lead out of the directory.
+// path returns the file of an object. It rejects a bucket or key that would escape the directory.
 func (b LocalBucket) path(bucket, key string) (string, error) {
 	if bucket == "" || strings.ContainsAny(bucket, `/\`) || !filepath.IsLocal(bucket) {
 		return "", fmt.Errorf("%q is not a bucket name", bucket)
 	}
-	// A key is any string for S3; as a file it must name one below the bucket.
+	// S3 allows any string as a key, but here it must be a file path under the bucket.
 	rel := filepath.FromSlash(key)
 	if key == "" || strings.HasSuffix(key, "/") || !filepath.IsLocal(rel) || filepath.Clean(rel) != rel {
 		return "", fmt.Errorf("%q cannot be stored as a file", key)

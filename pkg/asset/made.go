@@ -16,8 +16,8 @@ import (
 // Made reports whether an asset is a file that a command generates.
 func Made(a assembly.Asset) bool { return a.Kind != assembly.AssetImage && len(a.Executable) > 0 }
 
-// Check refuses, as diag.Diagnostics, what can't be published where no commands are run: files that one has to make. It looks at the asset
-// alone.
+// Check returns diag.Diagnostics for an asset that a command has to generate, because a control plane runs no commands. It does not read
+// any file.
 func Check(a assembly.Asset) error {
 	if !Made(a) {
 		return nil
@@ -29,8 +29,8 @@ func Check(a assembly.Asset) error {
 	}}
 }
 
-// Make runs the command of an asset in the folder of its manifest, as the CDK CLI does, and returns the file whose path that prints. Errors
-// are diag.Diagnostics, or that of the context.
+// Make runs the command of an asset in the folder of its manifest, as the CDK CLI does, and returns the path of the file, which the command
+// prints. Errors are diag.Diagnostics, or the context's error.
 func Make(ctx context.Context, a assembly.Asset) (path string, err error) {
 	var printed strings.Builder
 	dir := filepath.Dir(a.Manifest)
@@ -54,12 +54,12 @@ func Make(ctx context.Context, a assembly.Asset) (path string, err error) {
 	}}
 }
 
-// Include makes the file of an asset and puts it into its assembly, as a whole or not at all.
+// Include generates an asset's file and writes it atomically into the assembly.
 func Include(ctx context.Context, a assembly.Asset) error {
 	body, size, done, err := (&Publisher{}).open(ctx, a)
 	if err != nil {
 		return err
 	}
 	defer done()
-	return writeWhole(ctx, a.Path, body, size)
+	return writeAtomically(ctx, a.Path, body, size)
 }

@@ -34,8 +34,8 @@ type Source interface {
 // Copy writes the content of a file to w. After an error, the caller must discard what was written.
 type Copy func(ctx context.Context, w io.Writer, path string) error
 
-// fetch is open for an asset whose files are in a Source: what is to be stored is put together in a temporary file, and
-// nothing is stored of what was damaged on the way.
+// fetch is like open for an asset whose files are in a Source. It builds the body in a temporary file first, so that corrupted content is
+// never published.
 func (p *Publisher) fetch(ctx context.Context, a assembly.Asset) (body io.ReadSeeker, size int64, cleanup func(), err error) {
 	files, read, err := p.Source.Files(ctx, a.Path)
 	if err != nil {

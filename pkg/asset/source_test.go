@@ -59,7 +59,7 @@ func TestPublishFromASource(t *testing.T) {
 	}
 	out, file, err := publish(source, "page.html", "file")
 	if body, _ := os.ReadFile(file); err != nil || out.Status != Published || string(body) != "content of page.html" {
-		t.Errorf("%+v, %q, %v", out, body, err)
+		t.Errorf("got %+v, %q, %v; want the content of page.html to be published", out, body, err)
 	}
 	if _, file, err = publish(source, "code", "zip"); err != nil {
 		t.Fatal(err)
@@ -70,7 +70,7 @@ func TestPublishFromASource(t *testing.T) {
 	}
 	z, err := zip.NewReader(bytes.NewReader(body), int64(len(body)))
 	if err != nil || len(z.File) != 2 || z.File[0].Name != "a.js" || z.File[1].Name != "bin/run" || z.File[1].Mode() != 0o755 {
-		t.Errorf("%v, %v", z, err)
+		t.Errorf("got %v, %v; want an archive with a.js and an executable bin/run", z, err)
 	}
 	for name, tt := range map[string]struct {
 		source          Source
@@ -84,7 +84,7 @@ func TestPublishFromASource(t *testing.T) {
 	} {
 		_, file, err := publish(tt.source, tt.path, tt.packaging)
 		if err == nil || !strings.Contains(err.Error(), tt.want) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want an error containing %q", name, err, tt.want)
 		}
 		if _, err := os.Stat(file); !errors.Is(err, fs.ErrNotExist) {
 			t.Errorf("%s: something was published: %v", name, err)

@@ -23,7 +23,7 @@ var zipTime = time.Date(1980, 1, 1, 0, 0, 0, 0, time.UTC)
 func zipped(ctx context.Context, source, tempDir string) (body io.ReadSeeker, size int64, cleanup func(), err error) {
 	f, err := os.CreateTemp(tempDir, "slipway-asset-*.zip")
 	if err != nil {
-		// %v: a temporary directory that does not exist must not pass for a source that does not.
+		// Use %v, so that a missing temporary directory is not mistaken for a missing source.
 		return nil, 0, nil, fmt.Errorf("zipping it: %v", err) //nolint:errorlint // see above
 	}
 	cleanup = func() {
@@ -35,7 +35,7 @@ func zipped(ctx context.Context, source, tempDir string) (body io.ReadSeeker, si
 	}
 	if err != nil {
 		cleanup()
-		// A file that vanishes while it is archived is not an asset without a source.
+		// A file that vanishes while it is archived must not be mistaken for a missing source.
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil, 0, nil, fmt.Errorf("zipping it: %v", err) //nolint:errorlint // see above
 		}
@@ -67,7 +67,7 @@ func writeZip(ctx context.Context, w io.Writer, source string) error {
 
 // File is one file of an asset.
 type File struct {
-	Name string // below the source, with slashes; that of the source when it is a file itself
+	Name string // slash-separated and relative to the source, or the base name if the source is a file
 	Path string // on the disk
 	Mode fs.FileMode
 }
@@ -89,8 +89,8 @@ func Files(source string) ([]File, error) {
 	return files, nil
 }
 
-// walk collects the files of one directory and of those below it, links followed. above holds the real
-// paths of the directories that lead here: meeting one again is a circle of links.
+// walk collects the files of a directory tree, following symbolic links. above holds the real paths of the parent directories, to detect
+// cycles.
 func walk(dir, prefix string, above []string, files *[]File) error {
 	realPath, err := filepath.EvalSymlinks(dir)
 	if err != nil {
@@ -149,8 +149,8 @@ func entry(z *zip.Writer, name string, mode fs.FileMode) (io.Writer, error) {
 	return z.CreateHeader(h)
 }
 
-// PortableMode keeps of a file's mode what is the same on every machine: whether it can be executed. The rest is the umask of
-// whoever has checked the app out.
+// PortableMode reduces a file's mode to whether it is executable. The other bits depend on the umask of the machine that checked out the
+// app.
 func PortableMode(mode fs.FileMode) fs.FileMode {
 	if mode&0o111 != 0 {
 		return 0o755
