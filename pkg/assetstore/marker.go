@@ -30,7 +30,7 @@ type marker struct {
 	CreatedAt string `json:"createdAt"`
 }
 
-// MarkerKey is where the marker of a region stands (docs/state-format.md#keys).
+// MarkerKey returns the key of a region's marker (docs/state-format.md#keys).
 func MarkerKey(region string) string { return layout.StorageMarker.Key(region) }
 
 // MarkerPrefix is the prefix of the markers of all regions.
@@ -53,7 +53,7 @@ func Read(ctx context.Context, objects objectstore.Store, region string) (Storag
 	return m.Storage, nil
 }
 
-// Write names the storage of a region, and returns the one that is named: somebody else may have been first.
+// Write records the storage of a region and returns it. If another process wrote the marker first, it returns that marker's storage.
 func Write(ctx context.Context, objects objectstore.Store, region string, s Storage, now time.Time) (Storage, error) {
 	body, err := json.MarshalIndent(marker{Storage: s, Version: markerVersion, CreatedAt: now.UTC().Format("2006-01-02T15:04:05.000Z")}, "", "  ")
 	if err != nil {

@@ -29,16 +29,16 @@ type rule struct {
 	name   *regexp.Regexp
 }
 
-// bootstrapped is a name as CDK's bootstrap gives them.
+// bootstrapped matches the bucket and repository names that cdk bootstrap creates.
 var bootstrapped = lazy.Regexp(`^(cdk-[a-z0-9]{1,10}-(?:container-)?assets-)(.+)$`)
 
-// The parts of a name as templates spell them: as they are, within Fn::Sub, or between the texts of an Fn::Join.
+// How templates refer to the account and the region in a name: inside an Fn::Sub, or between the strings of an Fn::Join.
 const (
 	accountSpelled = `\$\{AWS::AccountId\}|"\s*,\s*\{\s*"Ref"\s*:\s*"AWS::AccountId"\s*\}\s*,\s*"`
 	regionSpelled  = `\$\{AWS::Region\}|"\s*,\s*\{\s*"Ref"\s*:\s*"AWS::Region"\s*\}(?:\s*,\s*")?`
 )
 
-// NewRedirect makes the table for the assets of a stack in an account and region.
+// NewRedirect builds the table for the assets of a stack in an account and region.
 func NewRedirect(assets []assembly.Asset, account, region string, to Storage) Redirect {
 	r := Redirect{account: account, region: region}
 	if to == (Storage{}) {
@@ -50,9 +50,11 @@ func NewRedirect(assets []assembly.Asset, account, region string, to Storage) Re
 			if err != nil || loc.Region != region {
 				continue
 			}
-			name, target := loc.Bucket, to.Bucket
+			name := loc.Bucket
+			target := to.Bucket
 			if loc.Repository != "" {
-				name, target = loc.Repository, to.Repository
+				name = loc.Repository
+				target = to.Repository
 			}
 			m := bootstrapped().FindStringSubmatch(name)
 			if m == nil || name == target || m[2] != account+"-"+region || slices.ContainsFunc(r.rules, func(have rule) bool { return have.prefix == m[1] }) {
@@ -65,8 +67,8 @@ func NewRedirect(assets []assembly.Asset, account, region string, to Storage) Re
 	return r
 }
 
-// Assets returns the assets with the destinations that they have now. The role that CDK's bootstrap has made for publishing
-// belongs to its storage.
+// Assets returns the assets with their redirected destinations. The publishing role of cdk bootstrap applies only to its own storage, so a
+// redirected destination does not use it.
 func (r Redirect) Assets(assets []assembly.Asset) []assembly.Asset {
 	if len(r.rules) == 0 {
 		return assets
@@ -83,9 +85,11 @@ func (r Redirect) Assets(assets []assembly.Asset) []assembly.Asset {
 			for _, rule := range r.rules {
 				switch own := rule.prefix + r.account + "-" + r.region; own {
 				case loc.Bucket:
-					d.Bucket, d.AssumeRoleARN = rule.to, ""
+					d.Bucket = rule.to
+					d.AssumeRoleARN = ""
 				case loc.Repository:
-					d.Repository, d.AssumeRoleARN = rule.to, ""
+					d.Repository = rule.to
+					d.AssumeRoleARN = ""
 				}
 			}
 		}
@@ -93,8 +97,8 @@ func (r Redirect) Assets(assets []assembly.Asset) []assembly.Asset {
 	return out
 }
 
-// Template returns a template, as JSON, with the references that it has now. One that puts a name together in a way that can't
-// be followed is refused, as diag.Diagnostics: it would refer to what is not published there.
+// Template returns a JSON template with its references redirected. It returns diag.Diagnostics if the template builds a name in a way that
+// can't be rewritten, because it would then refer to assets that were never published.
 func (r Redirect) Template(body []byte) ([]byte, error) {
 	text := string(body)
 	for _, rule := range r.rules {
@@ -110,7 +114,7 @@ func (r Redirect) Template(body []byte) ([]byte, error) {
 			b.WriteString(text[last:at[0]])
 			b.WriteString(rule.to)
 			if strings.HasSuffix(text[at[0]:at[1]], "}") && !strings.HasSuffix(text[at[0]:at[1]], "${AWS::Region}") {
-				b.WriteByte('"') // an Fn::Join that goes on without a text
+				b.WriteByte('"') // the next element of the Fn::Join is not a string
 			}
 			last = at[1]
 		}
@@ -126,7 +130,7 @@ func (r Redirect) Template(body []byte) ([]byte, error) {
 	return []byte(text), nil
 }
 
-// bounded reports whether a name stands on its own, and is no part of a longer one.
+// bounded reports whether a name is complete, and not part of a longer one.
 func bounded(text string, from, to int) bool {
 	return begins(text, from) && (to == len(text) || !inName(text[to]))
 }
@@ -137,8 +141,8 @@ func inName(b byte) bool {
 	return b >= 'a' && b <= 'z' || b >= 'A' && b <= 'Z' || b >= '0' && b <= '9' || b == '-' || b == '_'
 }
 
-// left returns a reference that the table does not cover: the beginning of the name, and then neither a whole name of another
-// region or account nor one that is longer.
+// left returns a reference that was not redirected, or "". Such a reference starts with the rule's prefix, but does not continue with a
+// complete account and region.
 func (r rule) left(text string) string {
 	for from := 0; ; {
 		i := strings.Index(text[from:], r.prefix)
@@ -153,7 +157,7 @@ func (r rule) left(text string) string {
 	}
 }
 
-// whole is the rest of a name of the bootstrap: an account and a region, written out.
+// whole matches the account and the literal region at the end of a bootstrap name.
 var whole = lazy.Regexp(`^(?:[0-9]{12}|\$\{AWS::AccountId\})-[a-z]{2,8}(?:-[a-z]+)+-[0-9]+`)
 
 func unfollowed(where string) error {

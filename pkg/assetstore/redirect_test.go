@@ -56,13 +56,13 @@ func TestReferencesFollowTheAssetsHoweverTheyAreSpelled(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeFollowedIsRefused(t *testing.T) {
+func TestAReferenceThatCannotBeRedirectedIsRejected(t *testing.T) {
 	for _, body := range []string{
 		`{"Fn::Sub": "cdk-hnb659fds-assets-${Account}-eu-west-1"}`,
 		`{"Fn::Join": ["-", ["cdk-hnb659fds-assets-", {"Ref": "Where"}]]}`,
 	} {
 		if got, err := table(own).Template([]byte(body)); err == nil || !strings.Contains(err.Error(), "can't be redirected") {
-			t.Errorf("%s: %v", got, err)
+			t.Errorf("got %s: %v; want an error that the reference can't be redirected", got, err)
 		}
 	}
 }
@@ -75,7 +75,7 @@ func TestDestinationsAreThoseOfTheTemplates(t *testing.T) {
 	got := table(own).Assets(assets)
 	want := []assembly.Destination{{ID: "here", Bucket: "own-bucket", Key: "a.zip"}, assets[0].Destinations[1]}
 	if diff := cmp.Diff(want, got[0].Destinations); diff != "" {
-		t.Error(diff)
+		t.Errorf("mismatch (-want +got):\n%s", diff)
 	}
 	if assets[0].Destinations[0].Bucket == "own-bucket" {
 		t.Error("the app's own assets have changed")
