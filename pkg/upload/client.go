@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
-// PutAPI is the part of the S3 client that uploading takes.
+// PutAPI is the part of the S3 client that uploads need.
 type PutAPI interface {
 	HeadObject(context.Context, *sdk.HeadObjectInput, ...func(*sdk.Options)) (*sdk.HeadObjectOutput, error)
 	PutObject(context.Context, *sdk.PutObjectInput, ...func(*sdk.Options)) (*sdk.PutObjectOutput, error)
@@ -38,37 +38,35 @@ type Client struct {
 	Bucket string
 	// Owner is the account that must own the bucket.
 	Owner string
-	// Notes is the directory where the client remembers uploads that are not complete; "" forgets them when the process
-	// ends, and they begin anew.
+	// Notes is the directory in which the client records incomplete uploads. If it is "", an interrupted upload starts from the beginning.
 	Notes string
-	// PartSize is the size of a part, in bytes, and of the largest archive that is put as a whole. 0 is 16 MiB; S3 takes
-	// no less than 5 MiB for all but the last part.
+	// PartSize is the size of a part in bytes, and the maximum size of a single-request upload. It defaults to 16 MiB. S3 requires at least
+	// 5 MiB for every part but the last.
 	PartSize int64
-	// Parallel is how many parts are on their way at once. 0 is 4.
+	// Parallel is the number of parts that are uploaded concurrently. It defaults to 4.
 	Parallel int
-	// TempDir is where archives are made; "" is the system's.
+	// TempDir is where archives are built. It defaults to the system's temporary directory.
 	TempDir string
-	// Clock tells the time; nil is the machine's clock.
+	// Clock defaults to the system clock.
 	Clock clock.Clock
 }
 
-// lasting is how much longer an object must be there to count: as long as a submission may wait to be admitted. What the
-// bucket's lifecycle takes away before is sent again.
+// lasting is the remaining lifetime that an existing object needs in order to be reused. It equals the time that a submission may wait for
+// admission. An object that the bucket's lifecycle rules expire sooner is uploaded again.
 const lasting = 24 * time.Hour
 
 // Outcome is what Upload has done.
 type Outcome struct {
-	// Present: the archive was there already, and nothing was packed or sent.
+	// Present is true if the archive already existed, so nothing was packed or sent.
 	Present bool
-	// Bytes is the size of the archive, and Sent what of it had to be sent. Both are 0 for one that was there.
+	// Bytes is the size of the archive, and Sent is the number of bytes that were sent. Both are 0 if it already existed.
 	Bytes, Sent int64
 }
 
-// Upload brings a package to a key that holds its digest. It may be repeated, by this process or another one: what is
-// there is not sent again. sent, if not nil, is told how far it has come, the first time before anything is sent; it may
-// be called concurrently.
+// Upload uploads a package to a key that contains its digest. It is idempotent across processes, and does not resend existing data. If sent
+// is not nil, it receives the progress, first before anything is sent. It may be called concurrently.
 func (c *Client) Upload(ctx context.Context, key string, p *Package, sent func(done, total int64)) (Outcome, error) {
-	there, again, err := c.present(ctx, key)
+	there, overwrite, err := c.present(ctx, key)
 	if err != nil || there {
 		return Outcome{Present: there}, err
 	}
@@ -83,52 +81,52 @@ func (c *Client) Upload(ctx context.Context, key string, p *Package, sent func(d
 	if err != nil {
 		return Outcome{}, err
 	}
-	return c.send(ctx, key, file, size, hex.EncodeToString(sum.Sum(nil)), again, sent)
+	return c.send(ctx, key, file, size, hex.EncodeToString(sum.Sum(nil)), overwrite, sent)
 }
 
-// File is Upload for a file as it is, whose SHA-256 digest the key holds.
+// File is like Upload for a plain file. The key contains the file's SHA-256 digest.
 func (c *Client) File(ctx context.Context, key string, file io.ReaderAt, size int64, digest string, sent func(done, total int64)) (Outcome, error) {
-	there, again, err := c.present(ctx, key)
+	there, overwrite, err := c.present(ctx, key)
 	if err != nil || there {
 		return Outcome{Present: there}, err
 	}
-	return c.send(ctx, key, file, size, digest, again, sent)
+	return c.send(ctx, key, file, size, digest, overwrite, sent)
 }
 
-// Has reports whether there is an object under a key that holds a digest, which will not expire soon.
+// Has reports whether the object under a content-addressed key exists and will not expire soon.
 func (c *Client) Has(ctx context.Context, key string) (bool, error) {
 	there, _, err := c.present(ctx, key)
 	return there, err
 }
 
-// send sends a file as a whole or in parts. again: what is there is about to expire, and is replaced.
-func (c *Client) send(ctx context.Context, key string, file io.ReaderAt, size int64, digest string, again bool, sent func(done, total int64)) (Outcome, error) {
+// send uploads a file in one request or in parts. With overwrite, it replaces an object that is about to expire.
+func (c *Client) send(ctx context.Context, key string, file io.ReaderAt, size int64, digest string, overwrite bool, sent func(done, total int64)) (Outcome, error) {
 	if sent == nil {
 		sent = func(int64, int64) {}
 	}
 	sent(0, size)
 	if size > c.partSize() {
-		return c.parts(ctx, key, file, size, digest, again, sent)
+		return c.parts(ctx, key, file, size, digest, overwrite, sent)
 	}
-	if err := c.put(ctx, key, io.NewSectionReader(file, 0, size), size, again); err != nil {
+	if err := c.put(ctx, key, io.NewSectionReader(file, 0, size), size, overwrite); err != nil {
 		return Outcome{}, err
 	}
 	sent(size, size)
 	return Outcome{Bytes: size, Sent: size}, nil
 }
 
-// Put stores a small document under a key, for good: one that is there stays.
+// Put stores a small document, unless the key already exists.
 func (c *Client) Put(ctx context.Context, key string, body io.ReadSeeker, size int64) error {
 	return c.put(ctx, key, body, size, false)
 }
 
-// Replace stores a small document under a key, in place of one that is there.
+// Replace stores a small document, overwriting an existing one.
 func (c *Client) Replace(ctx context.Context, key string, body io.ReadSeeker, size int64) error {
 	return c.put(ctx, key, body, size, true)
 }
 
-// present looks for an object, and whether there is one that expires too soon. Under a key with a digest in the caller's own part of the bucket only the caller can
-// have put anything, and nobody takes its word for it: the archive is verified when it is read.
+// present reports whether a reusable object exists, or one that expires too soon. It need not check the content: only the caller can write
+// to its own prefix, and the control plane verifies the archive when it reads it.
 func (c *Client) present(ctx context.Context, key string) (there, expires bool, err error) {
 	out, err := c.API.HeadObject(ctx, &sdk.HeadObjectInput{Bucket: &c.Bucket, Key: &key, ExpectedBucketOwner: &c.Owner})
 	switch {
@@ -136,20 +134,20 @@ func (c *Client) present(ctx context.Context, key string) (there, expires bool, 
 		expires = c.expires(out.Expiration)
 		return !expires, expires, nil
 	case awscall.Status(err) == http.StatusNotFound, awscall.Status(err) == http.StatusForbidden:
-		// S3 says 403 of an absent object to whoever may not list the bucket, as callers may not
-		// (https://docs.aws.amazon.com/AmazonS3/latest/API/API_HeadObject.html). Who may do nothing learns it from the put.
+		// S3 returns 403 for a missing object unless the caller may list the bucket, which callers may not
+		// (https://docs.aws.amazon.com/AmazonS3/latest/API/API_HeadObject.html). A caller without any access gets an error from the upload.
 		return false, false, nil
 	}
 	return false, false, fmt.Errorf("looking for %s in bucket %s: %w", key, c.Bucket, err)
 }
 
-// expiryDate is what S3 says of an object that a rule of the bucket's lifecycle will take away
+// expiryDate matches the date on which a lifecycle rule expires an object
 // (https://docs.aws.amazon.com/AmazonS3/latest/API/API_HeadObject.html, x-amz-expiration).
 var expiryDate = lazy.Regexp(`expiry-date="([^"]+)"`)
 
 // expires reports whether an object will be gone soon.
-func (c *Client) expires(said *string) bool {
-	m := expiryDate().FindStringSubmatch(aws.ToString(said))
+func (c *Client) expires(expiration *string) bool {
+	m := expiryDate().FindStringSubmatch(aws.ToString(expiration))
 	if m == nil {
 		return false
 	}
@@ -161,27 +159,28 @@ func (c *Client) expires(said *string) bool {
 	return err == nil && at.Before(clk.Now().Add(lasting))
 }
 
-func (c *Client) put(ctx context.Context, key string, body io.ReadSeeker, size int64, again bool) error {
+func (c *Client) put(ctx context.Context, key string, body io.ReadSeeker, size int64, overwrite bool) error {
 	_, err := c.API.PutObject(ctx, &sdk.PutObjectInput{
 		Bucket: &c.Bucket, Key: &key, ExpectedBucketOwner: &c.Owner,
-		Body: body, ContentLength: aws.Int64(size), IfNoneMatch: unless(again),
+		Body: body, ContentLength: aws.Int64(size), IfNoneMatch: ifNoneMatch(overwrite),
 	})
-	if err != nil && !standsAlready(err) {
+	if err != nil && !alreadyExists(err) {
 		return fmt.Errorf("uploading %s to bucket %s: %w", key, c.Bucket, err)
 	}
 	return nil
 }
 
-// unless is the condition that nothing is there, unless it is to be replaced.
-func unless(again bool) *string {
-	if again {
+// ifNoneMatch returns the If-None-Match header, which protects an existing object unless overwrite is set.
+func ifNoneMatch(overwrite bool) *string {
+	if overwrite {
 		return nil
 	}
 	return aws.String("*")
 }
 
-// standsAlready: the object is there, from an earlier try whose answer was lost or from another process.
-func standsAlready(err error) bool { return awscall.Status(err) == http.StatusPreconditionFailed }
+// alreadyExists reports whether a write failed because the object exists. It may come from another process, or from an earlier attempt
+// whose response was lost.
+func alreadyExists(err error) bool { return awscall.Status(err) == http.StatusPreconditionFailed }
 
 func (c *Client) partSize() int64 {
 	if c.PartSize > 0 {

@@ -49,27 +49,27 @@ func count(calls []string, name string) int {
 	return len(slices.DeleteFunc(calls, func(c string) bool { return c != name }))
 }
 
-func TestUploadSkipsWhatIsThere(t *testing.T) {
+func TestUploadSkipsAnExistingArchive(t *testing.T) {
 	b := &uploadtest.Bucket{}
 	c := client(t, b)
 	c.PartSize = 0
 	p, archive := pack(t, app(t))
 	out, err := c.Upload(context.Background(), "uploads/me/"+p.Digest+".zip", p, nil)
 	if err != nil || out.Present || out.Sent != int64(len(archive)) {
-		t.Fatalf("%+v, %v", out, err)
+		t.Fatalf("got %+v, %v; want %d bytes sent", out, err, len(archive))
 	}
 	if body, _ := b.Body("uploads/me/" + p.Digest + ".zip"); !bytes.Equal(body, archive) {
 		t.Error("another archive was stored")
 	}
 	if out, err := c.Upload(context.Background(), "uploads/me/"+p.Digest+".zip", p, nil); err != nil || !out.Present || count(b.Calls(), "PutObject") != 1 {
-		t.Errorf("%+v, %v: %v", out, err, b.Calls())
+		t.Errorf("got %+v, %v: %v; want Present and only one PutObject", out, err, b.Calls())
 	}
 	if left, _ := os.ReadDir(c.TempDir); len(left) != 0 {
 		t.Errorf("temporary files are left: %v", left)
 	}
 }
 
-// unlisted is a bucket as a caller sees it who may not list it.
+// unlisted is a bucket as it appears to a caller without s3:ListBucket.
 type unlisted struct{ *uploadtest.Bucket }
 
 func (u unlisted) HeadObject(ctx context.Context, in *sdk.HeadObjectInput, opts ...func(*sdk.Options)) (*sdk.HeadObjectOutput, error) {
@@ -83,16 +83,17 @@ func (u unlisted) HeadObject(ctx context.Context, in *sdk.HeadObjectInput, opts 
 func TestUploadNeedsNoPermissionToList(t *testing.T) {
 	b := &uploadtest.Bucket{}
 	c := client(t, b)
-	c.API, c.PartSize = unlisted{b}, 0
+	c.API = unlisted{b}
+	c.PartSize = 0
 	p, _ := pack(t, app(t))
 	for _, present := range []bool{false, true} {
 		if out, err := c.Upload(context.Background(), "uploads/me/"+p.Digest+".zip", p, nil); err != nil || out.Present != present {
-			t.Errorf("%+v, %v", out, err)
+			t.Errorf("got %+v, %v; want Present to be %v", out, err, present)
 		}
 	}
 }
 
-func TestUploadGoesOnWhereAnEarlierProcessHasStopped(t *testing.T) {
+func TestUploadResumesAfterAnInterruption(t *testing.T) {
 	b := &uploadtest.Bucket{}
 	c := client(t, b)
 	p := large(t)
@@ -135,7 +136,7 @@ func TestUploadGoesOnWhereAnEarlierProcessHasStopped(t *testing.T) {
 	}
 }
 
-func TestUploadBeginsAnew(t *testing.T) {
+func TestUploadRestartsIfItCannotResume(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
 		change func(t *testing.T, c *Client, b *uploadtest.Bucket)
@@ -173,7 +174,7 @@ func TestUploadBeginsAnew(t *testing.T) {
 			tt.change(t, c, b)
 			out, err := c.Upload(context.Background(), "k", p, nil)
 			if err != nil || out.Sent != out.Bytes {
-				t.Fatalf("%+v, %v", out, err)
+				t.Fatalf("got %+v, %v; want all bytes to be sent", out, err)
 			}
 			if _, ok := b.Body("k"); !ok {
 				t.Error("nothing was stored")
@@ -182,11 +183,11 @@ func TestUploadBeginsAnew(t *testing.T) {
 	}
 }
 
-func TestUploadTakesALostAnswerForWhatItIs(t *testing.T) {
+func TestUploadSucceedsAfterALostResponse(t *testing.T) {
 	b := &uploadtest.Bucket{}
 	c := client(t, b)
 	p := large(t)
-	// The archive appears between the look and the end: by another process, or by the first try of this request.
+	// The archive appears between the existence check and the completion, from another process or an earlier attempt of this request.
 	b.Fail = func(call, key string) error {
 		if call == "CompleteMultipartUpload" {
 			b.Store(key, []byte("the same"))
@@ -220,7 +221,7 @@ func TestObjectReadsByRange(t *testing.T) {
 	v := b.Store("k", body)
 	o, err := OpenObject(context.Background(), b, "uploads", owner, Ref{Key: "k"})
 	if err != nil || o.Size != int64(len(body)) || o.Ref.Version != v {
-		t.Fatalf("%+v, %v", o, err)
+		t.Fatalf("got %+v, %v; want size %d and version %s", o, err, len(body), v)
 	}
 	b.Store("k", []byte("something else")) // a later version is not read
 	at := make([]byte, 50)
@@ -237,13 +238,14 @@ func TestObjectReadsByRange(t *testing.T) {
 		t.Errorf("%d requests to open the object and to read three blocks", n)
 	}
 	if _, err := OpenObject(context.Background(), b, "uploads", owner, Ref{Key: "none"}); !errors.Is(err, ErrNoUpload) {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want %v", err, ErrNoUpload)
 	}
 }
 
 func TestASmallObjectIsReadWhenItIsOpened(t *testing.T) {
 	for size, requests := range map[int]int{0: 2, 1: 1, smallObject: 1, smallObject + 1: 2} {
-		b, body := &uploadtest.Bucket{Owner: owner}, bytes.Repeat([]byte("x"), size)
+		b := &uploadtest.Bucket{Owner: owner}
+		body := bytes.Repeat([]byte("x"), size)
 		version := b.Store("k", body)
 		o, err := OpenObject(t.Context(), b, "uploads", owner, Ref{Key: "k"})
 		if err != nil || o.Ref.Version != version {
@@ -256,7 +258,7 @@ func TestASmallObjectIsReadWhenItIsOpened(t *testing.T) {
 	}
 }
 
-// cut breaks off the bodies of the first answers.
+// cut truncates the bodies of the first responses.
 type cut struct {
 	*uploadtest.Bucket
 	times int
@@ -271,7 +273,7 @@ func (c *cut) GetObject(ctx context.Context, in *sdk.GetObjectInput, o ...func(*
 	return out, err
 }
 
-// whole leaves ranges out of account.
+// whole ignores the Range header.
 type whole struct{ *uploadtest.Bucket }
 
 func (w whole) GetObject(ctx context.Context, in *sdk.GetObjectInput, o ...func(*sdk.Options)) (*sdk.GetObjectOutput, error) {
@@ -283,7 +285,7 @@ func (w whole) GetObject(ctx context.Context, in *sdk.GetObjectInput, o ...func(
 	return out, err
 }
 
-func TestObjectReadsFromWhoeverAnswersWithAllOfIt(t *testing.T) {
+func TestObjectReadsFromAServerThatIgnoresRanges(t *testing.T) {
 	b := whole{&uploadtest.Bucket{Owner: owner}}
 	body := bytes.Repeat([]byte("0123456789"), blockSize/5)
 	b.Store("k", body)
@@ -293,11 +295,11 @@ func TestObjectReadsFromWhoeverAnswersWithAllOfIt(t *testing.T) {
 	}
 	got := make([]byte, 100)
 	if _, err := o.ReadAt(got, blockSize+33); err != nil || !bytes.Equal(got, body[blockSize+33:blockSize+133]) {
-		t.Errorf("%q, %v", got, err)
+		t.Errorf("got %q, %v; want the requested range", got, err)
 	}
 }
 
-func TestObjectAsksAgainForABodyThatBreaksOff(t *testing.T) {
+func TestObjectRetriesATruncatedBody(t *testing.T) {
 	for times, ok := range map[int]bool{readTries: true, readTries + 1: false} {
 		b := &cut{Bucket: &uploadtest.Bucket{Owner: owner}, times: times}
 		b.Store("k", []byte("hello world"))
@@ -309,7 +311,7 @@ func TestObjectAsksAgainForABodyThatBreaksOff(t *testing.T) {
 		if _, err := o.ReadAt(got, 0); (err == nil) != ok || ok && string(got) != "hello world" {
 			t.Errorf("broken %d times: %q, %v", times, got, err)
 		} else if !ok && (errors.Is(err, io.ErrUnexpectedEOF) || !strings.Contains(err.Error(), "5 bytes of 11")) {
-			t.Errorf("%v", err)
+			t.Errorf("got %v, want an error about 5 bytes of 11 that does not wrap io.ErrUnexpectedEOF", err)
 		}
 	}
 }

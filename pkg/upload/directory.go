@@ -23,15 +23,14 @@ const (
 	extraZip64       = 1
 )
 
-// span is where an entry begins, and how many bytes it takes at least.
+// span is the minimum byte range that an entry occupies.
 type span struct {
 	name       string
 	begin, end uint64
 }
 
-// checkStructure looks at the directory of an archive before archive/zip does: that package builds the list of all
-// entries whatever their number, takes a directory that is longer than it says, and lets entries overlap. Nothing here
-// is unpacked.
+// checkStructure validates an archive's central directory before archive/zip reads it. That package loads any number of entries, accepts a
+// directory that is longer than declared, and allows overlapping entries. checkStructure unpacks nothing.
 func checkStructure(r io.ReaderAt, size int64, limits Limits) (records int, err error) {
 	offset, length, count, err := findDirectory(r, size)
 	if err != nil {
@@ -104,7 +103,9 @@ func findDirectory(r io.ReaderAt, size int64) (offset, length, count uint64, err
 		return 0, 0, 0, refuse("", "it is a part of a divided archive")
 	}
 	ends := uint64(size) - uint64(len(end))
-	count, length, offset = uint64(binary.LittleEndian.Uint16(end[10:])), uint64(binary.LittleEndian.Uint32(end[12:])), uint64(binary.LittleEndian.Uint32(end[16:]))
+	count = uint64(binary.LittleEndian.Uint16(end[10:]))
+	length = uint64(binary.LittleEndian.Uint32(end[12:]))
+	offset = uint64(binary.LittleEndian.Uint32(end[16:]))
 	if count == 0xffff || length == 0xffff || length == 0xffffffff || offset == 0xffffffff {
 		if ends, length, count, offset, err = zip64End(r, ends, length, count, offset); err != nil {
 			return 0, 0, 0, err
@@ -116,7 +117,7 @@ func findDirectory(r io.ReaderAt, size int64) (offset, length, count uint64, err
 	return offset, length, count, nil
 }
 
-// zip64End reads the end record of a large archive, if there is one before the usual end record.
+// zip64End reads the ZIP64 end record, if there is one before the usual end record.
 func zip64End(r io.ReaderAt, ends, length, count, offset uint64) (newEnds, newLength, newCount, newOffset uint64, err error) {
 	if ends < locatorSize+end64Size {
 		return ends, length, count, offset, nil
@@ -151,20 +152,24 @@ func readHeader(in *bufio.Reader) (span, error) {
 	if binary.LittleEndian.Uint32(h[:]) != headerSignature {
 		return span{}, refuse("", "its list of entries has fewer than it says")
 	}
-	packed, unpacked := uint64(binary.LittleEndian.Uint32(h[20:])), uint64(binary.LittleEndian.Uint32(h[24:]))
+	packed := uint64(binary.LittleEndian.Uint32(h[20:]))
+	unpacked := uint64(binary.LittleEndian.Uint32(h[24:]))
 	begin := uint64(binary.LittleEndian.Uint32(h[42:]))
 	text := make([]byte, int(binary.LittleEndian.Uint16(h[28:]))+int(binary.LittleEndian.Uint16(h[30:]))+int(binary.LittleEndian.Uint16(h[32:])))
 	if _, err := io.ReadFull(in, text); err != nil {
 		return span{}, shortDirectory(err)
 	}
 	nameLength := int(binary.LittleEndian.Uint16(h[28:]))
-	name, extra := string(text[:nameLength]), text[nameLength:nameLength+int(binary.LittleEndian.Uint16(h[30:]))]
+	name := string(text[:nameLength])
+	extra := text[nameLength : nameLength+int(binary.LittleEndian.Uint16(h[30:]))]
 	for len(extra) >= 4 {
-		tag, n := binary.LittleEndian.Uint16(extra), int(binary.LittleEndian.Uint16(extra[2:]))
+		tag := binary.LittleEndian.Uint16(extra)
+		n := int(binary.LittleEndian.Uint16(extra[2:]))
 		if extra = extra[4:]; len(extra) < n {
 			break
 		}
-		if field := extra[:n]; tag == extraZip64 {
+		if tag == extraZip64 {
+			field := extra[:n]
 			for _, v := range []*uint64{&unpacked, &packed, &begin} {
 				if *v != 0xffffffff {
 					continue
@@ -172,7 +177,8 @@ func readHeader(in *bufio.Reader) (span, error) {
 				if len(field) < 8 {
 					return span{}, refuse(name, "has a header that is too short")
 				}
-				*v, field = binary.LittleEndian.Uint64(field), field[8:]
+				*v = binary.LittleEndian.Uint64(field)
+				field = field[8:]
 			}
 		}
 		extra = extra[n:]

@@ -22,8 +22,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 )
 
-// TestUploadingAndReadingOnAnEmulator sends an archive as a whole and one in parts, the latter in two goes, and reads
-// both by range.
+// TestUploadingAndReadingOnAnEmulator uploads one archive in a single request, and another in parts with an interruption. It reads both by
+// range.
 func TestUploadingAndReadingOnAnEmulator(t *testing.T) {
 	cfg := emulators.Config(t)
 	api := s3.NewClient(cfg, "")
@@ -33,7 +33,8 @@ func TestUploadingAndReadingOnAnEmulator(t *testing.T) {
 	}
 	var b [8]byte
 	_, _ = rand.Read(b[:]) // never fails
-	bucket, owner := "slipway-test-"+hex.EncodeToString(b[:]), aws.ToString(who.Account)
+	bucket := "slipway-test-" + hex.EncodeToString(b[:])
+	owner := aws.ToString(who.Account)
 	if _, err := api.CreateBucket(t.Context(), &sdk.CreateBucketInput{Bucket: &bucket}); err != nil {
 		t.Fatal(err)
 	}
@@ -54,7 +55,7 @@ func TestUploadingAndReadingOnAnEmulator(t *testing.T) {
 			key := "uploads/AIDAX:me/" + p.Digest + ".zip"
 			if name == "large" {
 				// The first part is there from an earlier try.
-				n, err := c.begun(t.Context(), key, sumOf(t, p))
+				n, err := c.resumeOrCreate(t.Context(), key, sumOf(t, p))
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -71,14 +72,14 @@ func TestUploadingAndReadingOnAnEmulator(t *testing.T) {
 			}
 			out, err := c.Upload(t.Context(), key, p, nil)
 			if err != nil || out.Present || name == "large" && out.Sent != out.Bytes-c.PartSize {
-				t.Fatalf("%+v, %v", out, err)
+				t.Fatalf("got %+v, %v; want an upload that skips any existing part", out, err)
 			}
 			if out, err := c.Upload(t.Context(), key, p, nil); err != nil || !out.Present {
 				t.Errorf("the second time: %+v, %v", out, err)
 			}
 			object, err := OpenObject(t.Context(), api, bucket, owner, Ref{Key: key})
 			if err != nil || object.Ref.Version == "" {
-				t.Fatalf("%+v, %v", object, err)
+				t.Fatalf("got %+v, %v; want an object with a version", object, err)
 			}
 			r, err := Open(object, object.Size, DefaultLimits())
 			if err != nil {
@@ -88,7 +89,7 @@ func TestUploadingAndReadingOnAnEmulator(t *testing.T) {
 				t.Error(err)
 			}
 			if asm, err := assembly.ReadFS(r.FS()); err != nil || len(asm.Stacks) != 2 {
-				t.Errorf("%v, %v", asm, err)
+				t.Errorf("got %v, %v; want 2 stacks", asm, err)
 			}
 			var asset bytes.Buffer
 			if _, err := r.Copy(&asset, "asset.2.txt"); err != nil || name == "large" && !bytes.Equal(asset.Bytes(), body) {
@@ -97,7 +98,7 @@ func TestUploadingAndReadingOnAnEmulator(t *testing.T) {
 		})
 	}
 	if _, err := OpenObject(t.Context(), api, bucket, owner, Ref{Key: "none"}); !isNoUpload(err) {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want ErrNoUpload", err)
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/upload/uploadtest"
 )
 
-// expiring is a bucket whose lifecycle takes everything away on the first of January.
+// expiring is a bucket whose lifecycle expires every object on the first of January.
 type expiring struct{ *uploadtest.Bucket }
 
 func (e expiring) HeadObject(ctx context.Context, in *sdk.HeadObjectInput, _ ...func(*sdk.Options)) (*sdk.HeadObjectOutput, error) {
@@ -25,8 +25,8 @@ func (e expiring) HeadObject(ctx context.Context, in *sdk.HeadObjectInput, _ ...
 	return out, err
 }
 
-func TestWhatIsAboutToExpireIsSentAgain(t *testing.T) {
-	for _, size := range []int{100, 9000} { // as a whole, and in parts
+func TestAnExpiringObjectIsUploadedAgain(t *testing.T) {
+	for _, size := range []int{100, 9000} { // a single request, and a multipart upload
 		bucket := &uploadtest.Bucket{}
 		bucket.Store("key", []byte("old"))
 		for _, c := range []struct {
@@ -40,7 +40,7 @@ func TestWhatIsAboutToExpireIsSentAgain(t *testing.T) {
 			body := strings.Repeat("x", size)
 			out, err := client.File(t.Context(), "key", strings.NewReader(body), int64(size), "digest", nil)
 			if err != nil || out.Present == c.sent {
-				t.Fatalf("%+v, %v", out, err)
+				t.Fatalf("got %+v, %v; want Present to be %v", out, err, !c.sent)
 			}
 			if got, _ := bucket.Body("key"); bytes.Equal(got, []byte(body)) != c.sent {
 				t.Errorf("on %s there are %d bytes", c.now, len(got))

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// FS is the archive as a file system of documents: each is read as a whole, and only if it is what the index says.
-// Files larger than Limits.Document can't be read from it, nor more than Limits.Documents altogether.
+// FS returns the archive as a file system. Each file is read into memory and verified against the index. Limits.Document limits the size of
+// one file, and Limits.Documents the total.
 func (r *Reader) FS() fs.FS { return documents{r} }
 
 type documents struct{ r *Reader }

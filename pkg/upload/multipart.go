@@ -21,8 +21,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 )
 
-// note is what is remembered of an upload that is not complete. It goes on only with the very same bytes: another
-// release may pack the same files differently.
+// note records an incomplete multipart upload. It is resumed only for identical bytes, because another release may pack the same files
+// differently.
 type note struct {
 	Key      string `json:"key"`
 	UploadID string `json:"uploadId"`
@@ -30,11 +30,11 @@ type note struct {
 	SHA256   string `json:"sha256"`
 }
 
-// parts uploads an archive in parts: those that an earlier try has left are kept.
-func (c *Client) parts(ctx context.Context, key string, file io.ReaderAt, size int64, sum string, again bool, sent func(done, total int64)) (Outcome, error) {
+// parts performs a multipart upload, and reuses the parts of an earlier attempt.
+func (c *Client) parts(ctx context.Context, key string, file io.ReaderAt, size int64, sum string, overwrite bool, sent func(done, total int64)) (Outcome, error) {
 	out := Outcome{Bytes: size}
 	for range 2 {
-		n, err := c.begun(ctx, key, sum)
+		n, err := c.resumeOrCreate(ctx, key, sum)
 		if err != nil {
 			return out, err
 		}
@@ -43,10 +43,10 @@ func (c *Client) parts(ctx context.Context, key string, file io.ReaderAt, size i
 			out.Sent, err = c.sendParts(ctx, n, file, size, have, sent)
 		}
 		if err == nil {
-			err = c.complete(ctx, n, have, again)
+			err = c.complete(ctx, n, have, overwrite)
 		}
 		if errors.Is(err, errGone) {
-			// It was completed or aborted since, or has expired. If it is not there it begins anew.
+			// The upload was completed or aborted, or has expired. Start again unless the object exists.
 			c.forget(key)
 			if there, _, err := c.present(ctx, key); err != nil || there {
 				return out, err
@@ -61,13 +61,13 @@ func (c *Client) parts(ctx context.Context, key string, file io.ReaderAt, size i
 	return out, fmt.Errorf("uploading %s to bucket %s: %w", key, c.Bucket, errGone)
 }
 
-// begun returns the upload that an earlier try has begun with the same bytes, or begins one.
-func (c *Client) begun(ctx context.Context, key, sum string) (note, error) {
+// resumeOrCreate returns an earlier attempt's multipart upload of the same bytes, or creates a new one.
+func (c *Client) resumeOrCreate(ctx context.Context, key, sum string) (note, error) {
 	if n, ok := c.remembered(key); ok {
 		if n.Key == key && n.SHA256 == sum && n.PartSize == c.partSize() {
 			return n, nil
 		}
-		// Its parts cost storage. Should that fail the bucket's lifecycle removes them.
+		// Abort the old upload, because its parts cost storage. If that fails, a lifecycle rule removes them.
 		_, _ = c.API.AbortMultipartUpload(ctx, &sdk.AbortMultipartUploadInput{Bucket: &c.Bucket, Key: &n.Key, UploadId: &n.UploadID, ExpectedBucketOwner: &c.Owner})
 		c.forget(key)
 	}
@@ -107,7 +107,7 @@ func (c *Client) listParts(ctx context.Context, n note) (map[int32]types.Complet
 func (c *Client) sendParts(ctx context.Context, n note, file io.ReaderAt, size int64, have map[int32]types.CompletedPart, sent func(done, total int64)) (bytes int64, err error) {
 	var mu sync.Mutex
 	done := int64(0)
-	tell := func(length int64, isNew bool) {
+	report := func(length int64, isNew bool) {
 		mu.Lock()
 		done += length
 		if isNew {
@@ -125,7 +125,7 @@ func (c *Client) sendParts(ctx context.Context, n note, file io.ReaderAt, size i
 		_, there := have[number]
 		mu.Unlock()
 		if there {
-			tell(length, false)
+			report(length, false)
 			continue
 		}
 		group.Go(func() error {
@@ -142,7 +142,7 @@ func (c *Client) sendParts(ctx context.Context, n note, file io.ReaderAt, size i
 			mu.Lock()
 			have[number] = types.CompletedPart{PartNumber: aws.Int32(number), ETag: out.ETag, ChecksumCRC32: out.ChecksumCRC32}
 			mu.Unlock()
-			tell(length, true)
+			report(length, true)
 			return nil
 		})
 	}
@@ -150,8 +150,8 @@ func (c *Client) sendParts(ctx context.Context, n note, file io.ReaderAt, size i
 	return bytes, err
 }
 
-// complete puts the parts together, unless the object is there.
-func (c *Client) complete(ctx context.Context, n note, have map[int32]types.CompletedPart, again bool) error {
+// complete completes the multipart upload, unless the object already exists.
+func (c *Client) complete(ctx context.Context, n note, have map[int32]types.CompletedPart, overwrite bool) error {
 	list := make([]types.CompletedPart, len(have))
 	for number, p := range have {
 		if int(number) > len(list) {
@@ -160,11 +160,11 @@ func (c *Client) complete(ctx context.Context, n note, have map[int32]types.Comp
 		list[number-1] = p
 	}
 	_, err := c.API.CompleteMultipartUpload(ctx, &sdk.CompleteMultipartUploadInput{
-		Bucket: &c.Bucket, Key: &n.Key, UploadId: &n.UploadID, ExpectedBucketOwner: &c.Owner, IfNoneMatch: unless(again),
+		Bucket: &c.Bucket, Key: &n.Key, UploadId: &n.UploadID, ExpectedBucketOwner: &c.Owner, IfNoneMatch: ifNoneMatch(overwrite),
 		MultipartUpload: &types.CompletedMultipartUpload{Parts: list},
 	})
 	switch {
-	case err == nil, standsAlready(err):
+	case err == nil, alreadyExists(err):
 		return nil
 	case awscall.Status(err) == http.StatusNotFound:
 		return errGone
@@ -185,7 +185,7 @@ func (c *Client) remembered(key string) (note, bool) {
 	}
 	body, err := os.ReadFile(c.noteFile(key))
 	if err != nil || json.Unmarshal(body, &n) != nil {
-		return note{}, false // without a note it begins anew
+		return note{}, false // without a note, the upload starts again
 	}
 	return n, true
 }

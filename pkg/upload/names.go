@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 )
 
-// checkName says what is wrong with the path of an entry, "" when it is one that means the same file everywhere.
+// checkName returns the problem with an entry's path, or "" if the path is valid on every platform.
 func checkName(name string, limit int) string {
 	dir := strings.TrimSuffix(name, "/")
 	switch {
@@ -33,16 +33,15 @@ func checkName(name string, limit int) string {
 	return ""
 }
 
-// names keeps apart what some file systems would not: paths that differ in case only, and files that are directories
-// of others.
+// names detects paths that collide on some file systems: paths that differ only in case, and a path that is both a file and a directory.
 type names struct {
-	// files and dirs are by their folded form, and hold the paths as they are written.
+	// files and dirs map case-folded paths to the original paths.
 	files, dirs map[string]string
 }
 
 func newNames() *names { return &names{files: map[string]string{}, dirs: map[string]string{}} }
 
-// add says what is wrong with the path of one more file, "" when nothing is.
+// add adds a file's path. It returns a description of any collision, or "".
 func (n *names) add(name string) string {
 	key := fold(name)
 	if other, ok := n.files[key]; ok {
@@ -71,7 +70,7 @@ func (n *names) add(name string) string {
 	return ""
 }
 
-// fold maps all spellings of a path in upper and lower case to one.
+// fold returns the case-folded form of a path.
 func fold(s string) string {
 	return strings.Map(func(r rune) rune {
 		least := r

@@ -18,7 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 )
 
-// ObjectAPI is the part of the S3 client that reading an upload takes.
+// ObjectAPI is the part of the S3 client that is needed to read an upload.
 type ObjectAPI interface {
 	HeadObject(context.Context, *sdk.HeadObjectInput, ...func(*sdk.Options)) (*sdk.HeadObjectOutput, error)
 	GetObject(context.Context, *sdk.GetObjectInput, ...func(*sdk.Options)) (*sdk.GetObjectOutput, error)
@@ -31,15 +31,15 @@ type Ref struct {
 	Version string `json:"version,omitempty"`
 }
 
-// ErrNoUpload is in the chain of the error where there is no object under the key.
+// ErrNoUpload is wrapped by the error for a key that has no object.
 var ErrNoUpload = errors.New("there is no such upload")
 
 const (
-	// blockSize is how much of an archive one request reads, in bytes; kept is how many blocks stay in memory. Entries
-	// that belong together stand together, so that most reads find their block.
-	blockSize = 4 << 20
-	kept      = 6
-	// readTries is how often a block whose body breaks off is asked for.
+	// blockSize is the number of bytes that one request reads, and cachedBlocks is the number of blocks kept in memory. Related entries are
+	// adjacent in an archive, so most reads hit the cache.
+	blockSize    = 4 << 20
+	cachedBlocks = 6
+	// readTries is the number of attempts to read a block whose response body is truncated.
 	readTries = 4
 	// smallObject is the size in bytes up to which OpenObject reads an object completely. Submissions and most archives are that small.
 	smallObject = 1 << 20
@@ -48,7 +48,7 @@ const (
 // Object is one version of an object in S3, read by range. It is an io.ReaderAt that may be used concurrently, for as
 // long as its context lasts.
 type Object struct {
-	Ref  Ref // with the version that is read, where the bucket keeps versions
+	Ref  Ref // includes the version if the bucket is versioned
 	Size int64
 	// Modified is when it was uploaded.
 	Modified time.Time
@@ -117,7 +117,9 @@ func (o *Object) head() error {
 }
 
 func (o *Object) found(size int64, etag, version *string, modified *time.Time) {
-	o.Size, o.etag, o.Modified = size, etag, aws.ToTime(modified)
+	o.Size = size
+	o.etag = etag
+	o.Modified = aws.ToTime(modified)
 	if v := aws.ToString(version); v != "" && v != "null" {
 		o.Ref.Version = v
 	}
@@ -159,16 +161,14 @@ func (o *Object) ReadAt(p []byte, off int64) (int, error) {
 	return done, nil
 }
 
-// Err is why the bucket could not be read, nil when it always could. Where an archive seems not to be as it should,
-// that may have been the reason.
+// Err returns the error of a failed read from S3, or nil. If an archive appears to be invalid, this may be the real cause.
 func (o *Object) Err() error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.err
 }
 
-// block returns block n, from memory if it is there. One request is made at a time: what others wait for is often the
-// block that is on its way.
+// block returns block n, from the cache if possible. Requests are serialized, because concurrent readers often need the same block.
 func (o *Object) block(n int64) ([]byte, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -177,20 +177,21 @@ func (o *Object) block(n int64) ([]byte, error) {
 		o.blocks = append(slices.Delete(o.blocks, i, i+1), b)
 		return b.body, nil
 	}
-	first, last := n*blockSize, min((n+1)*blockSize, o.Size)-1
+	first := n * blockSize
+	last := min((n+1)*blockSize, o.Size) - 1
 	body, err := o.fetch(first, last)
 	if err != nil {
 		o.err = fmt.Errorf("reading %q in the uploads: %w", o.Ref.Key, err)
 		return nil, o.err
 	}
-	if len(o.blocks) == kept {
+	if len(o.blocks) == cachedBlocks {
 		o.blocks = slices.Delete(o.blocks, 0, 1)
 	}
 	o.blocks = append(o.blocks, block{n, body})
 	return body, nil
 }
 
-// fetch reads a range. The client repeats the request; a body that breaks off is asked for again here.
+// fetch reads a range. The SDK retries failed requests, and fetch retries truncated bodies.
 func (o *Object) fetch(first, last int64) (body []byte, err error) {
 	in := o.request(first, last)
 	for range readTries {
@@ -199,7 +200,7 @@ func (o *Object) fetch(first, last int64) (body []byte, err error) {
 			return nil, err
 		}
 		if aws.ToString(out.ContentRange) == "" && aws.ToInt64(out.ContentLength) == o.Size {
-			// Who serves may leave a range out of account and answer with all of it (RFC 9110, section 14.2).
+			// A server may ignore the range and return the whole object (RFC 9110, section 14.2).
 			_, err = io.CopyN(io.Discard, out.Body, first)
 		}
 		if err == nil {
@@ -213,6 +214,6 @@ func (o *Object) fetch(first, last int64) (body []byte, err error) {
 			return nil, o.ctx.Err()
 		}
 	}
-	// Not io.ErrUnexpectedEOF, which would be said of the archive.
+	// Don't wrap io.ErrUnexpectedEOF, which would be reported as a damaged archive.
 	return nil, fmt.Errorf("the response has %d bytes of %d: %v", len(body), last-first+1, err) //nolint:errorlint // see above
 }

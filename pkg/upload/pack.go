@@ -28,7 +28,7 @@ var entryTime = time.Date(1980, 1, 1, 0, 0, 0, 0, time.UTC)
 type Package struct {
 	// Digest names the archive.
 	Digest string
-	// Files and Size count what goes in, unpacked.
+	// Files is the number of files, and Size is their total uncompressed size.
 	Files int
 	Size  int64
 
@@ -37,12 +37,11 @@ type Package struct {
 	paths   map[string]string // on the disk, by path in the archive
 }
 
-// Gather finds the files that a deploy of the given stacks needs and digests them: the documents of the whole
-// assembly, which refer to each other, and the assets of these stacks but for container images, which travel layer by
-// layer. What else is in the directory stays there: CDK leaves the assets of earlier runs in a cdk.out.
+// Gather finds and hashes the files that a deploy of the given stacks needs. These are all documents of the assembly, which refer to each
+// other, and the stacks' file assets. Container images are uploaded separately, by layer. Other files are skipped, because the CDK leaves
+// old assets in cdk.out.
 //
-// It refuses, as diag.Diagnostics, commands that fail to make their asset, files that are missing, and paths that
-// would be refused at the other end.
+// It returns diag.Diagnostics if an asset's command fails, a file is missing, or the control plane would reject a path.
 func Gather(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack) (*Package, error) {
 	g := gathering{asm: asm, paths: map[string]string{}}
 	for _, path := range asm.Documents() {
@@ -80,7 +79,7 @@ func (g *gathering) file(path string) error {
 	return nil
 }
 
-// nested adds the templates of nested stacks in all depths. Each is added once, which ends circles too.
+// nested recursively adds the templates of nested stacks. Each is added once, so cycles terminate.
 func (g *gathering) nested(s *assembly.Stack, templates map[string]string) error {
 	for _, path := range templates {
 		if name, err := g.asm.Rel(path); err != nil || g.paths[name] != "" {
@@ -138,7 +137,7 @@ func (g *gathering) asset(ctx context.Context, a assembly.Asset) error {
 	return nil
 }
 
-// digest reads every file and makes the index.
+// digest reads every file and builds the index.
 func (g *gathering) digest(ctx context.Context) (*Package, error) {
 	limits := DefaultLimits()
 	p := &Package{paths: g.paths, Files: len(g.paths)}
@@ -247,7 +246,7 @@ func (p *Package) add(z *zip.Writer, e Entry) error {
 	return nil
 }
 
-// begin begins an entry. What is packed already is stored as it is.
+// begin starts an entry. Files that are already compressed are stored without compression.
 func begin(z *zip.Writer, e Entry) (io.Writer, error) {
 	h := &zip.FileHeader{Name: e.Path, Method: zip.Deflate, Modified: entryTime}
 	for _, ext := range []string{".zip", ".jar", ".gz", ".png", ".jpg", ".woff2"} {

@@ -134,7 +134,7 @@ func TestPackAndReadAgain(t *testing.T) {
 	}
 	var b bytes.Buffer
 	if n, err := r.Copy(&b, "asset.1/index.js"); err != nil || b.String() != "exports.handler = 1" || n != int64(b.Len()) {
-		t.Errorf("%q, %v", b.String(), err)
+		t.Errorf("got %q, %v; want the content of index.js and its length", b.String(), err)
 	}
 }
 
@@ -163,9 +163,9 @@ func TestGatherRefuses(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := Gather(ctx, asm, asm.Stacks); err == nil || !strings.Contains(err.Error(), "asset.1 does not exist") {
-			t.Errorf("%v", err)
+			t.Errorf("got %v, want an error containing %q", err, "asset.1 does not exist")
 		}
-		// The assets of stacks that are not meant may be missing.
+		// The assets of stacks that are not selected may be missing.
 		for _, s := range asm.Stacks {
 			if s.Name == "Stage-B" {
 				if _, err := Gather(ctx, asm, []*assembly.Stack{s}); err != nil {
@@ -180,7 +180,7 @@ func TestGatherRefuses(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := Gather(ctx, asm, asm.Stacks); err == nil || !strings.Contains(err.Error(), "in case only") {
-			t.Errorf("%v", err)
+			t.Errorf("got %v, want an error containing %q", err, "in case only")
 		}
 	})
 	t.Run("a file that changes", func(t *testing.T) {
@@ -193,7 +193,7 @@ func TestGatherRefuses(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := p.WriteTo(&bytes.Buffer{}); err == nil || !strings.Contains(err.Error(), "asset.2.txt has changed") {
-			t.Errorf("%v", err)
+			t.Errorf("got %v, want an error containing %q", err, "asset.2.txt has changed")
 		}
 	})
 }

@@ -18,8 +18,8 @@ import (
 	"sync/atomic"
 )
 
-// bombFrom is the size, in bytes, from which an entry's ratio counts: small ones do no harm.
-const bombFrom = 16 << 20
+// ratioCheckSize is the size in bytes above which an entry's compression ratio is limited. Smaller entries are harmless as zip bombs.
+const ratioCheckSize = 16 << 20
 
 // Reader reads an archive. It returns an error if a file's content does not match the index.
 type Reader struct {
@@ -29,14 +29,14 @@ type Reader struct {
 	order  []string // paths, sorted
 	// index is by path; nil until the index is read or computed.
 	index map[string]Entry
-	// digest is that of the index; "" while there is none.
+	// digest is the digest of the index, or "" while there is no index.
 	digest string
 	// documents counts the bytes that were read as documents.
 	documents atomic.Int64
 }
 
-// Open looks at the structure of an archive of size bytes and at its index, if it has one. Nothing but the index is
-// unpacked. Errors are *Refusal, or what r has failed with.
+// Open validates the structure of an archive of size bytes and its index, if it has one. Nothing but the index is unpacked. Errors are
+// *Refusal, or errors from r.
 func Open(r io.ReaderAt, size int64, limits Limits) (*Reader, error) {
 	records, err := checkStructure(r, size, limits)
 	if err != nil {
@@ -62,7 +62,7 @@ func Open(r io.ReaderAt, size int64, limits Limits) (*Reader, error) {
 	return out, nil
 }
 
-// take checks every entry by what the directory says of it.
+// take validates each entry's header in the central directory, and adds the entry.
 func (r *Reader) take(files []*zip.File) error {
 	known := newNames()
 	var total uint64
@@ -114,7 +114,7 @@ func (r *Reader) checkEntry(f *zip.File) string {
 		return "is neither a file nor a directory"
 	case f.UncompressedSize64 > uint64(r.limits.File):
 		return fmt.Sprintf("has %d bytes, and the limit is %d", f.UncompressedSize64, r.limits.File)
-	case f.UncompressedSize64 > bombFrom && f.UncompressedSize64/uint64(r.limits.Ratio) > f.CompressedSize64:
+	case f.UncompressedSize64 > ratioCheckSize && f.UncompressedSize64/uint64(r.limits.Ratio) > f.CompressedSize64:
 		return fmt.Sprintf("has %d bytes that unpack to %d: it is a compression bomb", f.CompressedSize64, f.UncompressedSize64)
 	case f.Method == zip.Store && f.CompressedSize64 != f.UncompressedSize64:
 		return "is stored, and says that it has two sizes"
@@ -122,7 +122,7 @@ func (r *Reader) checkEntry(f *zip.File) string {
 	return ""
 }
 
-// readIndex reads the index and holds the entries against it.
+// readIndex reads the index and checks the entries against it.
 func (r *Reader) readIndex() error {
 	body, err := unpacked(r.files[IndexFile], r.limits.Document)
 	if err != nil {
@@ -131,8 +131,7 @@ func (r *Reader) readIndex() error {
 	return r.Adopt(body)
 }
 
-// Adopt takes an encoded index for that of the archive and holds the entries against it. It is for an index that was
-// computed and kept, see Index.
+// Adopt uses body as the archive's index, and checks the entries against it. It restores an index that was computed earlier; see Index.
 func (r *Reader) Adopt(body []byte) error {
 	var x Index
 	dec := json.NewDecoder(bytes.NewReader(body))
@@ -164,11 +163,12 @@ func (r *Reader) Adopt(body []byte) error {
 			return refuse(name, "is not in the index")
 		}
 	}
-	r.index, r.digest = index, digestOf(body)
+	r.index = index
+	r.digest = digestOf(body)
 	return nil
 }
 
-// Digest is what the archive should be named by; "" when it has no index.
+// Digest returns the digest that names the archive, or "" if it has no index.
 func (r *Reader) Digest() string { return r.digest }
 
 // Index is the encoded index of the archive.
@@ -176,7 +176,7 @@ func (r *Reader) Index() ([]byte, error) {
 	return Index{Version: indexVersion, Files: r.Files(".")}.encode()
 }
 
-// Verify refuses an archive that is not the one with this digest.
+// Verify returns an error unless the archive has the given digest.
 func (r *Reader) Verify(digest string) error {
 	switch r.digest {
 	case digest:
@@ -187,7 +187,7 @@ func (r *Reader) Verify(digest string) error {
 	return refuse("", "its digest is %s and its name says %s", r.digest, digest)
 }
 
-// Compute makes the index of an archive that has none, reading all of it once.
+// Compute builds the index of an archive that has none, reading all of it once.
 func (r *Reader) Compute(ctx context.Context) error {
 	if r.index != nil {
 		return nil
@@ -225,8 +225,7 @@ func (r *Reader) Files(path string) []Entry {
 	return out
 }
 
-// Copy writes a file's content to w. When it returns without an error the content was what the index says; what was
-// written before an error must be thrown away.
+// Copy writes a file's content to w and verifies it against the index. After an error, the caller must discard what was written.
 func (r *Reader) Copy(w io.Writer, path string) (int64, error) {
 	f, e, err := r.find("reading", path)
 	if err != nil {
@@ -268,8 +267,7 @@ func unpacked(f *zip.File, limit int64) ([]byte, error) {
 	return b.Bytes(), err
 }
 
-// unpack writes an entry's content to w. archive/zip reads no more than the entry says that it has, and checks its
-// checksum.
+// unpack writes an entry's content to w. archive/zip reads no more than the entry's declared size, and checks its checksum.
 func unpack(w io.Writer, f *zip.File) (int64, error) {
 	in, err := f.Open()
 	if err != nil {
@@ -286,7 +284,7 @@ func unpack(w io.Writer, f *zip.File) (int64, error) {
 	return n, nil
 }
 
-// damaged tells content that can't be right from a read that has failed.
+// damaged returns a *Refusal if err means that the entry is corrupt, and otherwise wraps the read error.
 func damaged(f *zip.File, err error) error {
 	var corrupt flate.CorruptInputError
 	switch {

@@ -84,7 +84,7 @@ func TestOpenRefuses(t *testing.T) {
 	}
 	end := len(good) - endSize
 	directory := int(binary.LittleEndian.Uint32(good[end+16:]))
-	many := func() []byte { // one entry, said to be 10^6 by a zip64 end record
+	many := func() []byte { // one entry, but the ZIP64 end record declares 10^6
 		var b bytes.Buffer
 		z := zip.NewWriter(&b)
 		for i := range 70_000 {
@@ -147,7 +147,7 @@ func TestOpenRefuses(t *testing.T) {
 	}
 }
 
-func TestOpenHoldsTheEntriesAgainstTheIndex(t *testing.T) {
+func TestOpenChecksTheEntriesAgainstTheIndex(t *testing.T) {
 	files := []file{{name: "a", text: "one"}, {name: "b", text: "two"}}
 	for _, tt := range []struct {
 		name   string
@@ -173,16 +173,16 @@ func TestOpenHoldsTheEntriesAgainstTheIndex(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := fs.ReadFile(r.FS(), "a"); err == nil || !strings.Contains(err.Error(), `"a" has another digest`) {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want an error containing %q", err, `"a" has another digest`)
 	}
 	if b, err := fs.ReadFile(r.FS(), "b"); err != nil || string(b) != "two" {
-		t.Errorf("%q, %v", b, err)
+		t.Errorf("got %q, %v; want %q", b, err, "two")
 	}
 	if err := r.Verify(strings.Repeat("1", 64)); err == nil || !strings.Contains(err.Error(), "its name says 111") {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want an error containing %q", err, "its name says 111")
 	}
 	if _, err := fs.ReadFile(r.FS(), "c"); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want %v", err, fs.ErrNotExist)
 	}
 }
 
@@ -192,7 +192,7 @@ func TestComputeMakesTheIndexOfAPlainArchive(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := r.Verify("x"); err == nil || !strings.Contains(err.Error(), "no index") {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want an error containing %q", err, "no index")
 	}
 	if _, err := fs.ReadFile(r.FS(), "b"); err == nil || errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("a file without a digest was read: %v", err)
@@ -205,28 +205,29 @@ func TestComputeMakesTheIndexOfAPlainArchive(t *testing.T) {
 		t.Errorf("its digest is %s, and %s with an index; %v", r.Digest(), again.Digest(), err)
 	}
 	if b, err := fs.ReadFile(r.FS(), "dir/a"); err != nil || string(b) != "one" {
-		t.Errorf("%q, %v", b, err)
+		t.Errorf("got %q, %v; want %q", b, err, "one")
 	}
 	if i, err := fs.Stat(r.FS(), "dir"); err != nil || !i.IsDir() {
-		t.Errorf("%v, %v", i, err)
+		t.Errorf("got %v, %v; want a directory", i, err)
 	}
 }
 
-func TestDocumentsAreBoundedAltogether(t *testing.T) {
+func TestTheTotalSizeOfDocumentsIsLimited(t *testing.T) {
 	b := indexed(t, nil, file{name: "a", text: strings.Repeat("a", 100)}, file{name: "b", text: strings.Repeat("b", 100)}, file{name: "c", text: strings.Repeat("c", 200)})
 	limits := DefaultLimits()
-	limits.Documents, limits.Document = 250, 1000
+	limits.Documents = 250
+	limits.Document = 1000
 	r, err := Open(bytes.NewReader(b), int64(len(b)), limits)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for name, ok := range map[string]bool{"a": true, "b": true} {
 		if _, err := fs.ReadFile(r.FS(), name); (err == nil) != ok {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want success to be %v", name, err, ok)
 		}
 	}
 	if _, err := fs.ReadFile(r.FS(), "c"); err == nil || !strings.Contains(err.Error(), `"c" is one too many`) {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want an error containing %q", err, `"c" is one too many`)
 	}
 	if _, err := r.Copy(io.Discard, "c"); err != nil {
 		t.Errorf("what is not kept in memory is not bounded by it: %v", err)
@@ -243,7 +244,7 @@ func TestDamagedContentIsRefused(t *testing.T) {
 	if _, err := w.Write([]byte{0xff, 0xff, 0xff, 0xff}); err != nil {
 		t.Fatal(err)
 	}
-	// An entry that unpacks to more than it says.
+	// An entry that unpacks to more than its declared size.
 	var packed bytes.Buffer
 	d, err := flate.NewWriter(&packed, flate.BestSpeed)
 	if err != nil {
@@ -271,7 +272,7 @@ func TestDamagedContentIsRefused(t *testing.T) {
 	for _, name := range []string{"a", "b"} {
 		var refusal *Refusal
 		if _, err := unpack(io.Discard, r.files[name]); !errors.As(err, &refusal) || refusal.Entry != name {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want a Refusal for that entry", name, err)
 		}
 	}
 	if err := r.Compute(context.Background()); err == nil {
@@ -279,8 +280,7 @@ func TestDamagedContentIsRefused(t *testing.T) {
 	}
 }
 
-// FuzzOpen: whatever the bytes are, reading them neither fails in another way than by refusing nor reads past what the
-// archive says that it holds.
+// FuzzOpen checks that any input is either read or rejected with a Refusal, and that reading never exceeds the declared sizes.
 func FuzzOpen(f *testing.F) {
 	f.Add(archive(f, file{name: "manifest.json", text: "{}"}, file{name: "a/b", text: strings.Repeat("x", 100)}))
 	f.Add(indexed(f, nil, file{name: "manifest.json", text: "{}"}))
@@ -292,14 +292,14 @@ func FuzzOpen(f *testing.F) {
 		if err != nil {
 			var refusal *Refusal
 			if !errors.As(err, &refusal) {
-				t.Fatalf("%T: %v", err, err)
+				t.Fatalf("got %T: %v; want a Refusal", err, err)
 			}
 			return
 		}
 		if err := r.Compute(context.Background()); err != nil {
 			var refusal *Refusal
 			if !errors.As(err, &refusal) {
-				t.Fatalf("%T: %v", err, err)
+				t.Fatalf("got %T: %v; want a Refusal", err, err)
 			}
 			return
 		}

@@ -17,9 +17,9 @@ import (
 )
 
 const (
-	// IndexFile is the entry that holds the index: the first of an archive that Pack has made.
+	// IndexFile is the entry that holds the index. Package.WriteTo writes it first.
 	IndexFile = "slipway-index.json"
-	// OptionsFile is the entry with which an archive that comes without a submission says what is to be done.
+	// OptionsFile is the entry that holds the deploy options of an archive that is uploaded without a submission.
 	OptionsFile = "slipway.json"
 	// indexVersion is the version of the index that is written and read.
 	indexVersion = 1
@@ -49,7 +49,7 @@ func (x Index) encode() ([]byte, error) {
 	return b, nil
 }
 
-// digestOf is what an archive with this encoded index is named by.
+// digestOf returns the digest of an encoded index, which names the archive.
 func digestOf(index []byte) string {
 	sum := sha256.Sum256(index)
 	return hex.EncodeToString(sum[:])
@@ -57,16 +57,16 @@ func digestOf(index []byte) string {
 
 // Limits bound what is read from an archive.
 type Limits struct {
-	// Entries is how many entries it may have, and Directory how large the list of them, in bytes.
+	// Entries is the maximum number of entries. Directory is the maximum size of the central directory in bytes.
 	Entries   int
 	Directory int64
-	// File and Total bound the unpacked sizes, in bytes; Document what is read into memory as a whole, and Documents all
-	// that is read so by one reader.
+	// File and Total limit the uncompressed size of one file and of all files, in bytes. Document limits one file that is read into memory,
+	// and Documents limits all such files of one reader.
 	File      int64
 	Total     int64
 	Document  int64
 	Documents int64
-	// Ratio is how many times larger than its packed form an entry of more than 16 MiB may be.
+	// Ratio is the maximum compression ratio of an entry larger than 16 MiB.
 	Ratio int64
 	// Name is the length of the longest path, in bytes.
 	Name int

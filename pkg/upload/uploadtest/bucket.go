@@ -23,11 +23,11 @@ import (
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 )
 
-// Bucket is a versioned bucket. The zero value is empty and answers for every owner.
+// Bucket is a versioned bucket. The zero value is empty and accepts any expected owner.
 type Bucket struct {
 	// Owner is the account that owns it; a call that expects another one is refused.
 	Owner string
-	// Fail, when set, is asked before every call and may refuse it.
+	// Fail, if set, runs before every call and can make it fail.
 	Fail func(call, key string) error
 
 	mu       sync.Mutex
@@ -47,7 +47,7 @@ type multipart struct {
 	parts map[int32][]byte
 }
 
-// Status is an answer of S3 with a status and nothing else.
+// Status returns an S3 error that has only an HTTP status.
 func Status(code int) error {
 	return &smithyhttp.ResponseError{
 		Response: &smithyhttp.Response{Response: &http.Response{StatusCode: code}}, Err: errors.New(http.StatusText(code)),
