@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
-// The variables of the function's environment: those of the other functions that it needs.
+// The function's environment variables, which are a subset of the other functions'.
 const (
 	UploadsBucketVariable     = "UPLOADS_BUCKET"
 	stateBucketVariable       = "STATE_BUCKET"
@@ -27,8 +27,8 @@ const (
 	RunStateMachineVariable   = "RUN_STATE_MACHINE_ARN"
 )
 
-// Serve returns the handler of the function. get is os.Getenv. What it needs is made by the first invocation; a failure
-// is not kept.
+// Serve returns the handler of the function. get is os.Getenv. The first invocation creates the clients. If that fails, the next invocation
+// tries again.
 func Serve(logger *slog.Logger, get func(string) string) func(context.Context, json.RawMessage) (Started, error) {
 	var mu sync.Mutex
 	var t *Trigger
@@ -54,7 +54,7 @@ func Serve(logger *slog.Logger, get func(string) string) func(context.Context, j
 	}
 }
 
-// New reads the environment of the function and connects it.
+// New creates a Trigger from the function's environment variables.
 func New(cfg aws.Config, get func(string) string, logger *slog.Logger) (*Trigger, error) {
 	machine, err := arn.Parse(get(RunStateMachineVariable))
 	if err != nil || machine.Service != "states" || machine.AccountID == "" || !strings.HasPrefix(machine.Resource, "stateMachine:") {

@@ -79,7 +79,7 @@ type Trigger struct {
 	Executions Executions
 	// Notices is the state bucket. The planner admits an upload to an inbox only if the trigger has announced it there.
 	Notices objectstore.Store
-	// Bucket is the uploads bucket, Account whose it is, Machine the ARN of the run state machine.
+	// Bucket is the uploads bucket, Account is its owner, and Machine is the ARN of the run state machine.
 	Bucket, Account, Machine string
 	Clock                    clock.Clock
 	Logger                   *slog.Logger
@@ -93,8 +93,8 @@ type Started struct {
 	Ignored string `json:"ignored,omitempty"`
 }
 
-// Handle starts the run for one event. An event that can't be understood starts a run as well, which fails and says so:
-// somebody has put something somewhere and waits for it. An error has EventBridge deliver the event again.
+// Handle starts the run for one event. An invalid event also starts a run, which fails with an explanation, because the uploader is waiting
+// for a result. If Handle returns an error, the event is delivered again.
 func (t *Trigger) Handle(ctx context.Context, payload []byte) (Started, error) {
 	x, ignored, err := t.execution(ctx, payload)
 	if err != nil {
@@ -134,12 +134,12 @@ func (t *Trigger) announce(ctx context.Context, x execution.Upload, payload []by
 	}})
 }
 
-// execution is what an event is to start.
+// execution returns the execution to start for an event, or the reason for ignoring the event.
 func (t *Trigger) execution(ctx context.Context, payload []byte) (x execution.Upload, ignored string, err error) {
 	var e Event
 	x.Command = runlog.CommandDeploy
 	if err := json.Unmarshal(payload, &e); err != nil || e.Detail.Object.Key == "" || e.Detail.Bucket.Name != t.Bucket || !strings.HasPrefix(e.Detail.Object.Key, layout.InboxPrefix) {
-		// The key is kept only where the object is in this bucket: a run refuses all that is not in an inbox.
+		// Keep the key only if the object is in this bucket. The run rejects any key outside an inbox.
 		if e.Detail.Bucket.Name == t.Bucket && !strings.HasPrefix(e.Detail.Object.Key, layout.UploadsPrefix) {
 			x.Upload.Key = clip(e.Detail.Object.Key)
 		}
@@ -163,7 +163,7 @@ func (t *Trigger) execution(ctx context.Context, payload []byte) (x execution.Up
 	return x, "", nil
 }
 
-// unversioned tells apart what was put under one key, in a bucket without versions.
+// unversioned returns a value that distinguishes uploads to the same key in an unversioned bucket.
 func unversioned(e Event) string {
 	if e.Detail.Object.VersionID != "" {
 		return ""
@@ -171,9 +171,9 @@ func unversioned(e Event) string {
 	return e.Detail.Object.ETag + e.Detail.Object.Sequencer
 }
 
-// created is when the object was put. The object says the same whenever it is asked, which two notices of it need not: where
-// S3 does not answer the event is to come again, for another time would be another run. Of an object that is gone
-// meanwhile, or may not be looked at, there is only the notice's word.
+// created returns when the object was uploaded. It uses the object's own time, because duplicate events can have different times, which
+// would start different runs. If S3 is unavailable, it returns an error so that the event is redelivered. It falls back to the event's time
+// only if the object is gone or access is denied.
 func (t *Trigger) created(ctx context.Context, e Event) (time.Time, error) {
 	in := &s3.HeadObjectInput{Bucket: &t.Bucket, Key: &e.Detail.Object.Key, ExpectedBucketOwner: &t.Account}
 	if e.Detail.Object.VersionID != "" {
@@ -183,8 +183,8 @@ func (t *Trigger) created(ctx context.Context, e Event) (time.Time, error) {
 	if err == nil && out.LastModified != nil {
 		return *out.LastModified, nil
 	}
-	var answer smithy.APIError
-	if err != nil && (!errors.As(err, &answer) || !slices.Contains(final, answer.ErrorCode())) {
+	var apiErr smithy.APIError
+	if err != nil && (!errors.As(err, &apiErr) || !slices.Contains(permanentCodes, apiErr.ErrorCode())) {
 		return time.Time{}, fmt.Errorf("looking at %s: %w", clip(e.Detail.Object.Key), err)
 	}
 	t.Logger.WarnContext(ctx, "the object could not be looked at", "key", clip(e.Detail.Object.Key), "error", err)
@@ -194,11 +194,11 @@ func (t *Trigger) created(ctx context.Context, e Event) (time.Time, error) {
 	return e.Time, nil
 }
 
-// final are the codes with which S3 says that an object is gone, or may not be looked at: HEAD has no body, and so mostly the
-// bare status.
-var final = []string{"NotFound", "NoSuchKey", "NoSuchVersion", "MethodNotAllowed", "BadRequest", "Forbidden", "AccessDenied"}
+// permanentCodes are S3's error codes for an object that is gone or inaccessible. A HEAD response has no body, so the code is usually just
+// the HTTP status.
+var permanentCodes = []string{"NotFound", "NoSuchKey", "NoSuchVersion", "MethodNotAllowed", "BadRequest", "Forbidden", "AccessDenied"}
 
-// runID is a run id that is the same for the same parts.
+// runID derives a deterministic run ID from its arguments.
 func runID(at time.Time, parts ...string) string {
 	h := sha256.New()
 	for _, p := range parts {
@@ -207,7 +207,7 @@ func runID(at time.Time, parts ...string) string {
 	return state.DeploymentRunID(at.UTC().Truncate(time.Millisecond), binary.BigEndian.Uint32(h.Sum(nil)))
 }
 
-// clip keeps what somebody else has chosen to a length, without control characters.
+// clip truncates untrusted text and removes its control characters.
 func clip(s string) string {
 	s = state.Printable(s)
 	if len(s) > 1024 {

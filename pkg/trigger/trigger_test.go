@@ -29,7 +29,7 @@ type fakes struct {
 	modified time.Time // zero: the object is gone
 	heads    []s3.HeadObjectInput
 	err      error
-	unseen   error             // what looking at an object fails with
+	unseen   error             // the error that HeadObject returns
 	started  map[string]string // input by name
 	calls    int
 }
@@ -76,7 +76,7 @@ func sample(t *testing.T, name string) []byte {
 	return b
 }
 
-func TestOneRunForOneVersionHoweverOftenItIsTold(t *testing.T) {
+func TestDuplicateEventsStartOneRun(t *testing.T) {
 	f := &fakes{modified: time.Date(2026, 11, 29, 21, 31, 20, 0, time.UTC)}
 	tr := newTrigger(f)
 	body := sample(t, "trigger-object-created.json")
@@ -84,7 +84,7 @@ func TestOneRunForOneVersionHoweverOftenItIsTold(t *testing.T) {
 	for _, payload := range []string{string(body), again, string(body)} {
 		started, err := tr.Handle(context.Background(), []byte(payload))
 		if err != nil || !strings.HasPrefix(started.RunID, "20261129T213120000Z-") {
-			t.Fatalf("%+v, %v", started, err)
+			t.Fatalf("got %+v, %v; want a run ID that starts with 20261129T213120000Z", started, err)
 		}
 	}
 	if len(f.started) != 1 || f.calls != 3 {
@@ -112,16 +112,16 @@ func TestAnObjectThatIsGoneStillStartsARunThatSaysSo(t *testing.T) {
 	f := &fakes{}
 	started, err := newTrigger(f).Handle(context.Background(), sample(t, "trigger-object-created.json"))
 	if err != nil || !strings.HasPrefix(started.RunID, "20261129T213124000Z-") {
-		t.Errorf("%+v, %v", started, err)
+		t.Errorf("got %+v, %v; want a run ID that starts with 20261129T213124000Z", started, err)
 	}
 }
 
-// TestAnObjectThatCantBeLookedAtNowIsToldOfAgain: the time of the notice would be that of another run.
-func TestAnObjectThatCantBeLookedAtNowIsToldOfAgain(t *testing.T) {
+// A fallback to the event's time could start a second run.
+func TestATransientS3ErrorCausesARedelivery(t *testing.T) {
 	for _, err := range []error{errors.New("connection reset"), &smithy.GenericAPIError{Code: "SlowDown"}, &smithy.GenericAPIError{Code: "InternalError"}} {
 		f := &fakes{unseen: err}
 		if started, err := newTrigger(f).Handle(t.Context(), sample(t, "trigger-object-created.json")); err == nil || len(f.started) != 0 {
-			t.Errorf("%+v, %v", started, err)
+			t.Errorf("got %+v, %v; want an error and no execution", started, err)
 		}
 	}
 }
@@ -151,7 +151,7 @@ func TestBadEventsStartARunThatFails(t *testing.T) {
 			for name, input := range f.started {
 				var x run.UploadExecution
 				if err := json.Unmarshal([]byte(input), &x); err != nil || x.Name() != name || !run.ValidRunID(x.RunID) {
-					t.Errorf("%s: %s, %v", name, input, err)
+					t.Errorf("%s: got %s, %v; want an input with a valid run ID that matches the name", name, input, err)
 				}
 				if strings.HasPrefix(x.Upload.Key, "inbox/") || strings.HasPrefix(x.Upload.Key, "uploads/") {
 					t.Errorf("it points to %q", x.Upload.Key)
@@ -161,11 +161,11 @@ func TestBadEventsStartARunThatFails(t *testing.T) {
 	}
 }
 
-func TestAFolderIsNoUpload(t *testing.T) {
+func TestAFolderMarkerIsIgnored(t *testing.T) {
 	f := &fakes{modified: time.Now()}
 	payload := strings.NewReplacer("guestbook.zip", "", "48231", "0").Replace(string(sample(t, "trigger-object-created.json")))
 	if started, err := newTrigger(f).Handle(context.Background(), []byte(payload)); err != nil || started.Ignored == "" || f.calls != 0 {
-		t.Errorf("%+v, %v", started, err)
+		t.Errorf("got %+v, %v; want the event to be ignored without a call", started, err)
 	}
 }
 
@@ -180,7 +180,7 @@ func TestNewReadsItsEnvironment(t *testing.T) {
 	good := map[string]string{UploadsBucketVariable: "b", RunStateMachineVariable: "arn:aws:states:eu-west-1:123456789012:stateMachine:slipway-run"}
 	tr, err := New(aws.Config{Region: "eu-west-1"}, func(k string) string { return good[k] }, slog.New(slog.DiscardHandler))
 	if err != nil || tr.Account != "123456789012" || tr.Bucket != "b" {
-		t.Errorf("%+v, %v", tr, err)
+		t.Errorf("got %+v, %v; want account 123456789012 and bucket b", tr, err)
 	}
 	for _, missing := range []string{UploadsBucketVariable, RunStateMachineVariable} {
 		if _, err := New(aws.Config{}, func(k string) string {
@@ -189,7 +189,7 @@ func TestNewReadsItsEnvironment(t *testing.T) {
 			}
 			return good[k]
 		}, slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), missing) {
-			t.Errorf("%v", err)
+			t.Errorf("got %v, want an error containing %q", err, missing)
 		}
 	}
 }
