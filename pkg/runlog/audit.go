@@ -24,7 +24,7 @@ type Audit struct {
 	Reviews []Review `json:"reviews,omitempty"`
 }
 
-// AuditedStack is a requested stack and the ARN of the role that it is worked on under, if any.
+// AuditedStack is a requested stack and the ARN of the role that it is deployed with, if any.
 type AuditedStack struct {
 	StackRef
 	Role string `json:"role,omitempty"`

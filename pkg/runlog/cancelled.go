@@ -7,14 +7,14 @@ import "strings"
 const (
 	// SummaryCancelled may be followed by who has cancelled the run.
 	SummaryCancelled = "the run was cancelled"
-	// SummaryNotBegun: the deployment ended before the turn of this stack came.
+	// SummaryNotBegun means that the deployment ended before this stack's run started.
 	SummaryNotBegun = "the run was not begun"
 )
 
 // Cancelled reports whether the failure is that somebody has cancelled the run. f may be nil.
 func (f *Failure) Cancelled() bool { return f != nil && strings.HasPrefix(f.Summary, SummaryCancelled) }
 
-// NotBegun reports whether the failure is that the run never had its turn. f may be nil.
+// NotBegun reports whether the failure is that the run never started. f may be nil.
 func (f *Failure) NotBegun() bool { return f != nil && f.Summary == SummaryNotBegun }
 
 // Cancelled reports whether the run has ended because somebody has cancelled it.

@@ -36,7 +36,7 @@ func TestEntriesThatCannotBeRead(t *testing.T) {
 		err := runlog.Decode("the entry", []byte(c.body), c.into)
 		var newer *format.NewerError
 		if err == nil || !strings.Contains(err.Error(), c.want) || errors.As(err, &newer) != c.newer || !format.IsRefused(err) {
-			t.Errorf("%s: %v", c.name, err)
+			t.Errorf("%s: got %v, want a format error containing %q (newer version: %v)", c.name, err, c.want, c.newer)
 		}
 	}
 }
@@ -48,6 +48,6 @@ func TestAnOperationOfAnOlderReleaseIsRead(t *testing.T) {
 		t.Fatal(err)
 	}
 	if op.OpID != "A" || op.Handle == nil || op.Handle.Version != provider.HandleVersion || string(op.Handle.Data) != `{"requestToken":"t"}` {
-		t.Fatalf("%+v", op)
+		t.Fatalf("got %+v, want operation A with its request token in a handle of the current version", op)
 	}
 }

@@ -22,7 +22,7 @@ const (
 	Planned        EventType = "PLANNED"
 	WaveStarted    EventType = "WAVE_STARTED"
 	OpStarted      EventType = "RESOURCE_STARTED"
-	OpProgress     EventType = "RESOURCE_PROGRESS" // still in flight; Message says at what
+	OpProgress     EventType = "RESOURCE_PROGRESS" // still in progress; Message has the details
 	OpDone         EventType = "RESOURCE_SUCCEEDED"
 	OpFail         EventType = "RESOURCE_FAILED"
 	OpSkip         EventType = "RESOURCE_SKIPPED"
@@ -34,17 +34,18 @@ const (
 	AssetFailed    EventType = "ASSET_FAILED"
 	StackStarted   EventType = "STACK_STARTED" // ChildRun names the run to follow
 	StackFinished  EventType = "STACK_FINISHED"
-	// WaitingForLock reports that the stack is locked. Message has the holder and this run's place in the queue.
+	// WaitingForLock reports that the stack is locked. Message has the lock's owner and this run's place in the queue.
 	WaitingForLock EventType = "WAITING_FOR_LOCK"
 	// ApprovalRequested and Queued report that a deployment waits for an approval, or in the control plane's queue. Message has the details.
 	ApprovalRequested EventType = "APPROVAL_REQUESTED"
 	Queued            EventType = "QUEUED"
-	// RunningMacros: the stack is planned once the macros of its template have run.
+	// RunningMacros reports that planning waits for the template's macros.
 	RunningMacros   EventType = "RUNNING_MACROS"
 	RollbackStarted EventType = "ROLLBACK_STARTED"
 	Warned          EventType = "WARNING"
 	RunFinished     EventType = "RUN_FINISHED"
-	// Drifted: a resource is modified or deleted, as Action says; Message names the properties. DriftChecked sums up a stack.
+	// Drifted reports that a resource was modified or deleted, as Action says. Message names the properties. DriftChecked has the summary
+	// for a stack.
 	Drifted      EventType = "RESOURCE_DRIFTED"
 	DriftChecked EventType = "DRIFT_CHECKED"
 )
@@ -63,7 +64,7 @@ type Event struct {
 	Region    string    `json:"region,omitempty"`
 	Command   Command   `json:"command,omitempty"`
 	LogicalID string    `json:"logicalId,omitempty"`
-	// ResourceType is the CloudFormation type; for an asset "asset", for a stack "stack".
+	// ResourceType is the CloudFormation type, or "asset" or "stack".
 	ResourceType string `json:"resourceType,omitempty"`
 	// Action is the plan's action: create, update, replace, delete, publish, deploy, destroy.
 	Action     string `json:"action,omitempty"`
@@ -83,19 +84,19 @@ type Event struct {
 	construct.Origin
 	// SettlingMs is the part of DurationMs that was spent waiting for the resource to stabilize after the service accepted the request.
 	SettlingMs int64 `json:"settlingMs,omitempty"`
-	// Outline is what is going to be done (on PLANNED, ROLLBACK_STARTED and PLANNED_MORE).
+	// Outline lists the planned operations (on PLANNED, ROLLBACK_STARTED and PLANNED_MORE).
 	Outline *Outline `json:"outline,omitempty"`
 	// Audit says who requested the run (on a deployment's RUN_STARTED, APPROVAL_REQUESTED and RUN_FINISHED).
 	Audit *Audit `json:"audit,omitempty"`
 }
 
-// EventID builds a deterministic id: events sort by the wave they belong to, and one operation's event of
-// one type and attempt exists once. wave 0 is the opening; FinalWave comes after every wave.
+// EventID builds a deterministic event ID. IDs sort by wave, and are unique per subject, type and attempt. Wave 0 is the start of the run,
+// and FinalWave follows every other wave.
 func EventID(wave int, subject string, t EventType, attempt int) string {
 	return fmt.Sprintf("%05d.%s.%s.%03d", wave, subject, t, attempt)
 }
 
-// Subject is what an event's id was built for: an operation's id, or "run".
+// Subject returns the subject part of the event's ID, which is an operation ID or "run".
 func (e Event) Subject() string {
 	parts := strings.Split(e.ID, ".")
 	return strings.Join(parts[min(1, len(parts)):max(len(parts)-2, 1)], ".")

@@ -17,7 +17,7 @@ type Forgetter interface {
 // EndID is the id of the last event of every run.
 func EndID() string { return EventID(FinalWave, "run", RunFinished, 0) }
 
-// ForgetterOf returns a store, or the one behind it, as a Forgetter.
+// ForgetterOf returns s, or the store that it wraps, as a Forgetter.
 func ForgetterOf(s Store) (Forgetter, error) {
 	switch s := s.(type) {
 	case Forgetter:

@@ -37,7 +37,7 @@ func reasons(err error) []string {
 	return out
 }
 
-// capabilities are what DynamoDB does and the suite, or the store, relies on.
+// capabilities lists the DynamoDB behaviours that the suite or the store relies on.
 func capabilities(t *testing.T, client *dynamodb.Client) []emulators.Capability {
 	name := aws.String(table(t, client).Table)
 	put := func(id string) types.TransactWriteItem {

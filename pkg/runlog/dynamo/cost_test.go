@@ -46,7 +46,8 @@ func (c *countingTable) GetItem(_ context.Context, in *dynamodb.GetItemInput, _ 
 func (c *countingTable) BatchGetItem(_ context.Context, in *dynamodb.BatchGetItemInput, _ ...func(*dynamodb.Options)) (*dynamodb.BatchGetItemOutput, error) {
 	var found []attributes
 	for _, key := range in.RequestItems["t"].Keys {
-		if c.read++; c.items[idOf(key)] != nil {
+		c.read++
+		if c.items[idOf(key)] != nil {
 			found = append(found, c.items[idOf(key)])
 		}
 	}
@@ -84,7 +85,8 @@ func (c *countingTable) TransactWriteItems(_ context.Context, in *dynamodb.Trans
 
 func (c *countingTable) Query(_ context.Context, in *dynamodb.QueryInput, _ ...func(*dynamodb.Options)) (*dynamodb.QueryOutput, error) {
 	// The key condition is: PARTITION = :value AND SORT BETWEEN :from AND :to.
-	words, values := strings.Fields(*in.KeyConditionExpression), in.ExpressionAttributeValues
+	words := strings.Fields(*in.KeyConditionExpression)
+	values := in.ExpressionAttributeValues
 	sort := func(of attributes) string { return str(of, words[4]) }
 	var page []attributes
 	for _, of := range c.items {
@@ -188,7 +190,8 @@ func TestListingReadsAsManyItemsAfterAYearAsAfterADay(t *testing.T) {
 		h.deploy("last", "Busy")
 		for _, c := range cases {
 			got, read := h.list(c.filter)
-			if counts = append(counts, read); got != c.want {
+			counts = append(counts, read)
+			if got != c.want {
 				t.Errorf("after %d days %+v lists %q, want %q", days, c.filter, got, c.want)
 			}
 		}
@@ -203,7 +206,8 @@ func TestRunsOfAnEarlierReleaseAreListedWithTheirStack(t *testing.T) {
 	h := newHistory(t)
 	// An earlier release writes only the header.
 	asEarlierRelease := func(id string) {
-		run, table := h.header(id, id, "A"), &countingTable{items: map[string]attributes{}}
+		run := h.header(id, id, "A")
+		table := &countingTable{items: map[string]attributes{}}
 		if _, err := (&dynamo.Store{Client: table, Table: "t"}).CreateRun(t.Context(), run); err != nil {
 			t.Fatal(err)
 		}

@@ -18,7 +18,7 @@ import (
 // attributes (https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/Constraints.html).
 const maxBody = 350 << 10
 
-// newMark returns a name that no other write has: an object's, a transaction's, a header version's.
+// newMark returns a random ID that identifies one write of an object, a transaction or a header version.
 func newMark() string {
 	var b [16]byte
 	_, _ = rand.Read(b[:]) // never fails
@@ -49,7 +49,8 @@ func (s *Store) document(ctx context.Context, v any, pk, sk, object string) (ite
 
 // decode reads the document of an item.
 func (s *Store) decode(ctx context.Context, item map[string]types.AttributeValue, v any) error {
-	body, name := []byte(textOf(item, "body")), "item "+textOf(item, "pk")+" "+textOf(item, "sk")
+	body := []byte(textOf(item, "body"))
+	name := "item " + textOf(item, "pk") + " " + textOf(item, "sk")
 	if object := textOf(item, "object"); object != "" {
 		if s.Objects == nil {
 			return fmt.Errorf("it is in object %s, and there is no object store", object)
@@ -58,7 +59,8 @@ func (s *Store) decode(ctx context.Context, item map[string]types.AttributeValue
 		if err != nil {
 			return fmt.Errorf("it is in object %s: %w", object, hideNotFound(err))
 		}
-		body, name = o.Body, "object "+object
+		body = o.Body
+		name = "object " + object
 	}
 	return runlog.Decode(name, body, v)
 }
@@ -74,7 +76,7 @@ func (s *Store) discard(ctx context.Context, object string) {
 	_ = s.Objects.Delete(ctx, object, objectstore.Condition{})
 }
 
-// hideNotFound keeps a lost object from being taken for an entry that was never written.
+// hideNotFound hides ErrNotFound, so that a lost overflow object is not mistaken for an entry that was never written.
 func hideNotFound(err error) error {
 	if errors.Is(err, objectstore.ErrNotFound) {
 		return errors.New("the object is gone")

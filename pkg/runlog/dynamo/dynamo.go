@@ -4,7 +4,7 @@
 //	run#{run id}                     header      the run's header
 //	run#{run id}                     event#{id}  one event
 //	ops#{run id}                     op#{id}     one operation's record
-//	stack#{account}#{region}#{name}  head        the run that is on the stack now
+//	stack#{account}#{region}#{name}  head        the stack's current run
 //	stack#runs#{name}                {time}#{id} a pointer to one run of the stacks with that name
 //	stack#runs                       since       the time of the first pointer
 //
@@ -36,14 +36,14 @@ import (
 // Store is a runlog.Store in one table. It is safe for concurrent use.
 type Store struct {
 	Client API
-	// Table is the name of a table that Table defines.
+	// Table is the name of a table with the schema of the function Table.
 	Table string
-	// Objects takes the documents that are too large for an item. Without it they are refused.
+	// Objects stores the documents that are too large for an item. Without it they are rejected.
 	Objects objectstore.Store
 	// Clock times the delays between retries. Nil is real time.
 	Clock clock.Clock
-	// Retention is how long after the end of a run its journal is kept, or 0 if it is kept forever. It lets the events of operations get
-	// their TTL when they are written, which saves Expire one request for each.
+	// Retention is how long a run's operations and events are kept after it ends, or 0 to keep them forever. It lets the events of
+	// operations get their TTL when they are written, which saves Expire one request for each.
 	Retention time.Duration
 
 	// marked is true once this process knows that the table has the time of the first pointer.
@@ -79,7 +79,7 @@ func (s *Store) CreateRun(ctx context.Context, h runlog.Header) (runlog.Header, 
 	} else {
 		_, err = s.putHeader(ctx, h, isNew, nil)
 	}
-	if _, refused := refusedBy(err); refused {
+	if _, refused := conditionFailed(err); refused {
 		err = runlog.ErrExists
 	}
 	if err != nil {
@@ -107,8 +107,9 @@ func (s *Store) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Heade
 	read := h.Version
 	h.Version++
 	old, err := s.putHeader(ctx, h, "#version = :read", map[string]types.AttributeValue{":read": number(read)})
-	if item, refused := refusedBy(err); refused {
-		if err = runlog.ErrConflict; len(item) == 0 {
+	if item, refused := conditionFailed(err); refused {
+		err = runlog.ErrConflict
+		if len(item) == 0 {
 			err = runlog.ErrNotFound
 		}
 	}
@@ -141,7 +142,7 @@ func (s *Store) putHeader(ctx context.Context, h runlog.Header, condition string
 		out, err = s.Client.PutItem(ctx, in)
 		return err
 	})
-	if stands, refused := refusedBy(err); refused && textOf(stands, "mark") == textOf(item, "mark") {
+	if existing, refused := conditionFailed(err); refused && textOf(existing, "mark") == textOf(item, "mark") {
 		return nil, nil
 	}
 	if err != nil {
@@ -161,14 +162,19 @@ func (s *Store) headerItem(ctx context.Context, h runlog.Header) (item map[strin
 	if err != nil {
 		return nil, "", err
 	}
-	item["version"], item["epoch"] = number(h.Version), number(int64(h.Epoch))
-	item["status"], item["mark"] = text(string(h.Status)), text(mark)
-	item["listing"], item["created"] = text(listingRun), text(createdSort(h))
+	item["version"] = number(h.Version)
+	item["epoch"] = number(int64(h.Epoch))
+	item["status"] = text(string(h.Status))
+	item["mark"] = text(mark)
+	item["listing"] = text(listingRun)
+	item["created"] = text(createdSort(h))
 	if h.Status != runlog.StatusClosed {
 		item["unclosed"] = text(listingRun)
 	}
-	item["root"], item["account"] = text(h.Root), text(h.Stack.Account)
-	item["region"], item["stack"] = text(h.Stack.Region), text(h.Stack.Name)
+	item["root"] = text(h.Root)
+	item["account"] = text(h.Stack.Account)
+	item["region"] = text(h.Stack.Region)
+	item["stack"] = text(h.Stack.Name)
 	return item, overflow, nil
 }
 
@@ -224,7 +230,7 @@ func (s *Store) get(ctx context.Context, pk, sk string) (map[string]types.Attrib
 	return out.Item, nil
 }
 
-// query hands over every item of a query, page by page; more says whether to go on after one.
+// query calls each for every item of a paginated query, until it returns false.
 func (s *Store) query(ctx context.Context, in *dynamodb.QueryInput, each func(map[string]types.AttributeValue) (more bool, err error)) error {
 	in.TableName = &s.Table
 	for {
@@ -283,6 +289,6 @@ func intOf(item map[string]types.AttributeValue, name string) int64 {
 	if v == nil {
 		return 0
 	}
-	n, _ := strconv.ParseInt(v.Value, 10, 64) // the store has written it
+	n, _ := strconv.ParseInt(v.Value, 10, 64) // this store wrote the number, so it is valid
 	return n
 }

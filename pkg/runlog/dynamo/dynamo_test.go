@@ -20,34 +20,33 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
 )
 
-// answer is one scripted answer of DynamoDB: a body, or an error with its code and members. A body may depend
-// on what was asked.
-type answer struct {
+// response is one scripted response from DynamoDB: a body, or an error with its code and fields. The body may depend on the request.
+type response struct {
 	code string
 	body string
 	make func(asked map[string]any) string
 }
 
-// cancelled is a transaction's cancellation for reasons.
-func cancelled(reasons ...string) answer {
+// cancelled returns a cancelled transaction with the given reasons.
+func cancelled(reasons ...string) response {
 	var list []string
 	for _, r := range reasons {
 		list = append(list, `{"Code":"`+r+`"}`)
 	}
-	return answer{code: "TransactionCanceledException", body: `"CancellationReasons":[` + strings.Join(list, ",") + `]`}
+	return response{code: "TransactionCanceledException", body: `"CancellationReasons":[` + strings.Join(list, ",") + `]`}
 }
 
 // headerItem is the header of a run as GetItem returns it.
-func headerItem(status runlog.Status, epoch int) answer {
-	return answer{body: fmt.Sprintf(`{"Item":{"pk":{"S":"run#r"},"sk":{"S":"header"},"status":{"S":%q},"epoch":{"N":"%d"},"body":{"S":"{\"runId\":\"r\"}"}}}`, status, epoch)}
+func headerItem(status runlog.Status, epoch int) response {
+	return response{body: fmt.Sprintf(`{"Item":{"pk":{"S":"run#r"},"sk":{"S":"header"},"status":{"S":%q},"epoch":{"N":"%d"},"body":{"S":"{\"runId\":\"r\"}"}}}`, status, epoch)}
 }
 
-// wire plays answers in order and keeps what was asked.
+// wire returns scripted responses in order, and records the requests.
 type wire struct {
-	mu      sync.Mutex
-	answers []answer
-	targets []string
-	asked   []map[string]any
+	mu        sync.Mutex
+	responses []response
+	targets   []string
+	asked     []map[string]any
 }
 
 func (w *wire) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -62,12 +61,13 @@ func (w *wire) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	_, target, _ := strings.Cut(r.Header.Get("X-Amz-Target"), ".")
-	w.targets, w.asked = append(w.targets, target), append(w.asked, asked)
-	if len(w.answers) == 0 {
+	w.targets = append(w.targets, target)
+	w.asked = append(w.asked, asked)
+	if len(w.responses) == 0 {
 		return nil, fmt.Errorf("no answer is left for %s", target)
 	}
-	a := w.answers[0]
-	w.answers = w.answers[1:]
+	a := w.responses[0]
+	w.responses = w.responses[1:]
 	status := 200
 	if a.make != nil {
 		a.body = a.make(asked)
@@ -77,7 +77,8 @@ func (w *wire) RoundTrip(r *http.Request) (*http.Response, error) {
 		if a.body != "" {
 			members = "," + a.body
 		}
-		status, a.body = 400, `{"__type":"com.amazonaws.dynamodb.v20120810#`+a.code+`","message":"m"`+members+`}`
+		status = 400
+		a.body = `{"__type":"com.amazonaws.dynamodb.v20120810#` + a.code + `","message":"m"` + members + `}`
 	}
 	return &http.Response{
 		StatusCode: status, Header: http.Header{}, Body: io.NopCloser(strings.NewReader(a.body)), Request: r,
@@ -85,10 +86,10 @@ func (w *wire) RoundTrip(r *http.Request) (*http.Response, error) {
 	}, nil
 }
 
-// over returns a store that is answered by the script, the script, and the clock it waits on.
-func over(t *testing.T, answers ...answer) (*dynamo.Store, *wire, *clock.Fake) {
+// over returns a store that gets scripted responses, with its transport and its clock.
+func over(t *testing.T, responses ...response) (*dynamo.Store, *wire, *clock.Fake) {
 	t.Helper()
-	w := &wire{answers: answers}
+	w := &wire{responses: responses}
 	clk := clock.NewFake(time.Date(2026, 5, 4, 3, 2, 1, 0, time.UTC))
 	clk.AutoAdvance = true
 	client := dynamodb.NewFromConfig(aws.Config{
@@ -96,8 +97,8 @@ func over(t *testing.T, answers ...answer) (*dynamo.Store, *wire, *clock.Fake) {
 		HTTPClient: &http.Client{Transport: w}, Retryer: func() aws.Retryer { return aws.NopRetryer{} },
 	})
 	t.Cleanup(func() {
-		if len(w.answers) > 0 {
-			t.Errorf("%d answers were not asked for", len(w.answers))
+		if len(w.responses) > 0 {
+			t.Errorf("%d answers were not asked for", len(w.responses))
 		}
 	})
 	return &dynamo.Store{Client: client, Table: "t", Clock: clk}, w, clk
@@ -105,7 +106,7 @@ func over(t *testing.T, answers ...answer) (*dynamo.Store, *wire, *clock.Fake) {
 
 var contract = []error{runlog.ErrNotFound, runlog.ErrExists, runlog.ErrConflict, runlog.ErrFenced}
 
-// want demands the error, or with nil an error that is none of the contract's.
+// want checks that got matches wanted. If wanted is nil, it expects an error other than those of package runlog.
 func want(t *testing.T, got, wanted error) {
 	t.Helper()
 	if got == nil {
@@ -122,31 +123,31 @@ func TestACancelledTransactionBecomesTheErrorOfTheContract(t *testing.T) {
 	const failed, none = "ConditionalCheckFailed", "None"
 	open := headerItem(runlog.StatusOpen, 1)
 	for _, c := range []struct {
-		name    string
-		answers []answer
-		want    error
+		name      string
+		responses []response
+		want      error
 	}{
-		{"the header is not as expected", []answer{cancelled(failed, none), headerItem(runlog.StatusSettling, 2)}, runlog.ErrFenced},
-		{"another epoch", []answer{cancelled(failed, none), headerItem(runlog.StatusOpen, 2)}, runlog.ErrFenced},
-		{"the header was not as expected a moment ago", []answer{cancelled(failed, none), open}, runlog.ErrFenced},
-		{"both conditions fail", []answer{cancelled(failed, failed), headerItem(runlog.StatusSettling, 2)}, runlog.ErrFenced},
-		{"the record's condition is all that is told, and the run is fenced", []answer{cancelled(none, failed), headerItem(runlog.StatusSettling, 2)}, runlog.ErrFenced},
-		{"another version", []answer{cancelled(none, failed), open}, runlog.ErrConflict},
-		{"no such run", []answer{cancelled(failed, none), {body: `{}`}}, runlog.ErrNotFound},
-		{"the item is invalid", []answer{cancelled(none, "ValidationError")}, nil},
-		{"no permission", []answer{{code: "AccessDeniedException"}}, nil},
+		{"the header is not as expected", []response{cancelled(failed, none), headerItem(runlog.StatusSettling, 2)}, runlog.ErrFenced},
+		{"another epoch", []response{cancelled(failed, none), headerItem(runlog.StatusOpen, 2)}, runlog.ErrFenced},
+		{"the header was not as expected a moment ago", []response{cancelled(failed, none), open}, runlog.ErrFenced},
+		{"both conditions fail", []response{cancelled(failed, failed), headerItem(runlog.StatusSettling, 2)}, runlog.ErrFenced},
+		{"the record's condition is all that is told, and the run is fenced", []response{cancelled(none, failed), headerItem(runlog.StatusSettling, 2)}, runlog.ErrFenced},
+		{"another version", []response{cancelled(none, failed), open}, runlog.ErrConflict},
+		{"no such run", []response{cancelled(failed, none), {body: `{}`}}, runlog.ErrNotFound},
+		{"the item is invalid", []response{cancelled(none, "ValidationError")}, nil},
+		{"no permission", []response{{code: "AccessDeniedException"}}, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			s, _, _ := over(t, c.answers...)
+			s, _, _ := over(t, c.responses...)
 			_, err := s.PutOp(t.Context(), "r", runlog.StatusOpen, runlog.Op{OpID: "A", Epoch: 1})
 			want(t, err, c.want)
 		})
 	}
 }
 
-func TestTransactionsThatMeetAreRepeatedUnderOneToken(t *testing.T) {
+func TestConflictingTransactionsAreRetriedWithOneToken(t *testing.T) {
 	s, w, clk := over(t, cancelled("TransactionConflict", "None"), cancelled("None", "ThrottlingError"),
-		answer{code: "TransactionInProgressException"}, answer{code: "ProvisionedThroughputExceededException"}, answer{body: `{}`})
+		response{code: "TransactionInProgressException"}, response{code: "ProvisionedThroughputExceededException"}, response{body: `{}`})
 	start := clk.Now()
 	op, err := s.PutOp(t.Context(), "r", runlog.StatusOpen, runlog.Op{OpID: "A", Epoch: 1, Version: 4})
 	if err != nil || op.Version != 5 {
@@ -163,8 +164,8 @@ func TestTransactionsThatMeetAreRepeatedUnderOneToken(t *testing.T) {
 	}
 }
 
-func TestAConflictThatStaysIsAFailure(t *testing.T) {
-	var conflicts []answer
+func TestAPersistentConflictIsAFailure(t *testing.T) {
+	var conflicts []response
 	for range 14 {
 		conflicts = append(conflicts, cancelled("TransactionConflict", "None"))
 	}
@@ -177,18 +178,18 @@ func TestAConflictThatStaysIsAFailure(t *testing.T) {
 	}
 }
 
-// standing refuses a header's write because of one that stands there with a mark.
-func standing(mark func(asked map[string]any) string) answer {
-	return answer{code: "ConditionalCheckFailedException", make: func(asked map[string]any) string {
+// existingItem fails a header's write because an item with the given mark exists.
+func existingItem(mark func(asked map[string]any) string) response {
+	return response{code: "ConditionalCheckFailedException", make: func(asked map[string]any) string {
 		return `"Item":{"pk":{"S":"run#r"},"version":{"N":"4"},"mark":{"S":"` + mark(asked) + `"}}`
 	}}
 }
 
-func TestAHeaderThatIsRefusedBecauseItStandsAlreadyIsWritten(t *testing.T) {
+func TestAHeaderWriteThatConflictsWithItselfSucceeds(t *testing.T) {
 	mine := func(asked map[string]any) string {
 		return asked["Item"].(map[string]any)["mark"].(map[string]any)["S"].(string)
 	}
-	s, _, _ := over(t, standing(mine), standing(mine))
+	s, _, _ := over(t, existingItem(mine), existingItem(mine))
 	if h, err := s.CreateRun(t.Context(), runlog.Header{RunID: "r"}); err != nil || h.Version != 1 {
 		t.Fatalf("CreateRun = %+v, %v", h, err)
 	}
@@ -199,7 +200,7 @@ func TestAHeaderThatIsRefusedBecauseItStandsAlreadyIsWritten(t *testing.T) {
 
 func TestAHeaderOfSomebodyElseIsAConflict(t *testing.T) {
 	theirs := func(map[string]any) string { return "theirs" }
-	s, _, _ := over(t, standing(theirs), standing(theirs), answer{code: "ConditionalCheckFailedException"})
+	s, _, _ := over(t, existingItem(theirs), existingItem(theirs), response{code: "ConditionalCheckFailedException"})
 	_, err := s.CreateRun(t.Context(), runlog.Header{RunID: "r"})
 	want(t, err, runlog.ErrExists)
 	_, err = s.UpdateHeader(t.Context(), runlog.Header{RunID: "r", Version: 3})
@@ -209,7 +210,7 @@ func TestAHeaderOfSomebodyElseIsAConflict(t *testing.T) {
 }
 
 func TestAFenceIsFollowedByAGraceAndAnOrdinaryUpdateIsNot(t *testing.T) {
-	old := answer{body: `{"Attributes":{"epoch":{"N":"1"}}}`}
+	old := response{body: `{"Attributes":{"epoch":{"N":"1"}}}`}
 	s, _, clk := over(t, old, old)
 	start := clk.Now()
 	if _, err := s.UpdateHeader(t.Context(), runlog.Header{RunID: "r", Version: 1, Epoch: 1, Status: runlog.StatusClosed}); err != nil {
@@ -228,7 +229,7 @@ func TestAFenceIsFollowedByAGraceAndAnOrdinaryUpdateIsNot(t *testing.T) {
 
 func TestKnownEventsAreTakenOutOfABatch(t *testing.T) {
 	s, w, _ := over(t, cancelled("None", "ConditionalCheckFailed", "None"), cancelled("TransactionConflict", "None"),
-		cancelled("ConditionalCheckFailed", "None"), answer{code: "ConditionalCheckFailedException"})
+		cancelled("ConditionalCheckFailed", "None"), response{code: "ConditionalCheckFailedException"})
 	event := func(id string) runlog.Event { return runlog.Event{RunID: "r", ID: id} }
 	if err := s.Append(t.Context(), event("1"), event("2"), event("1"), event("3")); err != nil {
 		t.Fatal(err)
@@ -242,7 +243,7 @@ func TestKnownEventsAreTakenOutOfABatch(t *testing.T) {
 }
 
 func TestABatchKeepsToTheLimitsOfATransaction(t *testing.T) {
-	s, w, _ := over(t, answer{body: `{}`}, answer{body: `{}`}, answer{body: `{}`})
+	s, w, _ := over(t, response{body: `{}`}, response{body: `{}`}, response{body: `{}`})
 	var events []runlog.Event
 	for i := range 230 {
 		events = append(events, runlog.Event{RunID: "r", ID: fmt.Sprint(i)})
@@ -255,7 +256,7 @@ func TestABatchKeepsToTheLimitsOfATransaction(t *testing.T) {
 			t.Errorf("batch %d has %d events, want %d", i, got, n)
 		}
 	}
-	s, w, _ = over(t, answer{body: `{}`}, answer{body: `{}`})
+	s, w, _ = over(t, response{body: `{}`}, response{body: `{}`})
 	for i := range events[:20] {
 		events[i].Message = strings.Repeat("x", 200<<10)
 	}
@@ -268,12 +269,12 @@ func TestABatchKeepsToTheLimitsOfATransaction(t *testing.T) {
 }
 
 func TestReadsAreStronglyConsistent(t *testing.T) {
-	s, w, _ := over(t, headerItem(runlog.StatusOpen, 1), answer{body: `{}`}, answer{body: `{"Items":[]}`}, answer{body: `{"Items":[]}`})
+	s, w, _ := over(t, headerItem(runlog.StatusOpen, 1), response{body: `{}`}, response{body: `{"Items":[]}`}, response{body: `{"Items":[]}`})
 	if _, err := s.Header(t.Context(), "r"); err != nil {
 		t.Fatal(err)
 	}
 	if head, err := s.Head(t.Context(), runlog.StackRef{Account: "1", Region: "r", Name: "n"}); err != nil || head != "" {
-		t.Fatal(head, err)
+		t.Fatalf("got %v, %v; want no head and no error", head, err)
 	}
 	if _, err := s.Ops(t.Context(), "r"); err != nil {
 		t.Fatal(err)
@@ -288,7 +289,7 @@ func TestReadsAreStronglyConsistent(t *testing.T) {
 	}
 }
 
-func TestADocumentThatNobodyCanHoldIsRefused(t *testing.T) {
+func TestAnOversizedOrIncompleteDocumentIsRejected(t *testing.T) {
 	s, _, _ := over(t)
 	err := s.Append(t.Context(), runlog.Event{RunID: "r", ID: "1", Message: strings.Repeat("x", 351<<10)})
 	want(t, err, nil)
@@ -303,7 +304,7 @@ func TestADocumentThatNobodyCanHoldIsRefused(t *testing.T) {
 func second[T any](_ T, err error) error { return err }
 
 func TestOpeningARunIsNotFollowedByAGrace(t *testing.T) {
-	s, _, clk := over(t, answer{body: `{"Attributes":{"epoch":{"N":"0"},"status":{"S":"NEW"}}}`})
+	s, _, clk := over(t, response{body: `{"Attributes":{"epoch":{"N":"0"},"status":{"S":"NEW"}}}`})
 	start := clk.Now()
 	if _, err := s.UpdateHeader(t.Context(), runlog.Header{RunID: "r", Version: 1, Epoch: 1, Status: runlog.StatusOpen}); err != nil {
 		t.Fatal(err)

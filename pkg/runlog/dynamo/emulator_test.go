@@ -24,11 +24,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog/runlogtest"
 )
 
-// table makes an empty table of its own for a test, and a store in it.
+// table creates an empty table for a test, and returns a store that uses it.
 func table(t *testing.T, client *dynamodb.Client) *dynamo.Store {
 	t.Helper()
 	name := fmt.Sprintf("slipway-test-%d", time.Now().UnixNano())
-	// An emulator breaks a connection off now and then, and the client repeats the call: the name is nobody else's.
+	// The emulator sometimes drops a connection, and the client retries. The name is unique, so an existing table is this test's own.
 	var made *types.ResourceInUseException
 	if _, err := client.CreateTable(t.Context(), dynamo.Table(name)); err != nil && !errors.As(err, &made) {
 		t.Fatalf("creating a table: %v", err)
@@ -39,7 +39,7 @@ func table(t *testing.T, client *dynamodb.Client) *dynamo.Store {
 	return &dynamo.Store{Client: client, Table: name, Objects: &memory.Objects{}, Clock: hurried{}}
 }
 
-// hurried shortens the waits between repetitions. The grace after a fence is kept: it is part of what is tested.
+// hurried shortens the waits between retries. The grace after a fence is kept: it is part of what is tested.
 type hurried struct{ clock.Real }
 
 func (hurried) Sleep(ctx context.Context, d time.Duration) error {
@@ -62,7 +62,7 @@ func TestTheDynamoDBRunLogKeepsTheContractOnAnEmulator(t *testing.T) {
 		runlogtest.Run(t, func(t *testing.T) runlog.Store {
 			leaveOut(t)
 			s := table(t, client)
-			s.Client = &troubled{API: client}
+			s.Client = &faultyAPI{API: client}
 			return s
 		})
 	})
@@ -104,7 +104,7 @@ func TestDocumentsThatAreTooLargeForAnItemGoToTheObjectStore(t *testing.T) {
 	if events, err := s.Events(t.Context(), "r", ""); err != nil || len(events) != 2 || events[1].Message != large {
 		t.Fatalf("%d events came back, %v", len(events), err)
 	}
-	// One object for each document that stands, none for those that were refused.
+	// Each stored document has one object, and rejected documents have none.
 	wantObjects(t, s.Objects, 4)
 	h.Failure = nil
 	if _, err := s.UpdateHeader(t.Context(), h); err != nil {
@@ -142,7 +142,7 @@ func TestOnlyAClosedRunExpires(t *testing.T) {
 	if done, err := s.Expire(t.Context(), "r", at); err != nil || done {
 		t.Fatalf("Expire of an open run = %t, %v", done, err)
 	}
-	if n := expiring(t, client, s.Table); n != 0 {
+	if n := expireConcurrency(t, client, s.Table); n != 0 {
 		t.Fatalf("%d items of an open run expire", n)
 	}
 	h.Status = runlog.StatusClosed
@@ -153,7 +153,7 @@ func TestOnlyAClosedRunExpires(t *testing.T) {
 		if done, err := s.Expire(t.Context(), "r", at); err != nil || !done {
 			t.Fatalf("Expire of a closed run = %t, %v", done, err)
 		}
-		if n := expiring(t, client, s.Table); n != 80 {
+		if n := expireConcurrency(t, client, s.Table); n != 80 {
 			t.Fatalf("%d items expire, want 80", n)
 		}
 	}
@@ -162,8 +162,8 @@ func TestOnlyAClosedRunExpires(t *testing.T) {
 	}
 }
 
-// expiring counts the items that have an expiry.
-func expiring(t *testing.T, client *dynamodb.Client, table string) int {
+// expireConcurrency counts the items that have an expiry.
+func expireConcurrency(t *testing.T, client *dynamodb.Client, table string) int {
 	t.Helper()
 	out, err := client.Scan(t.Context(), &dynamodb.ScanInput{TableName: &table, FilterExpression: aws.String("expires = :at"),
 		ExpressionAttributeValues: map[string]types.AttributeValue{":at": &types.AttributeValueMemberN{Value: "1900000000"}}})

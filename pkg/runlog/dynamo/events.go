@@ -15,19 +15,18 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// A transaction takes 100 items and 4 MB
-// (https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/Constraints.html).
+// A transaction is limited to 100 items and 4 MB (https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/Constraints.html).
 const (
 	maxBatch      = 100
 	maxBatchBytes = 3 << 20
 )
 
-// notYet is the condition of an event: the first one of an id is the one that stays. A plain batch write has
-// no conditions and would let the last one win.
+// notYet is the write condition of an event, so that the first event with an ID wins. BatchWriteItem has no conditions and would let the
+// last one win.
 const notYet = "attribute_not_exists(pk)"
 
-// Append implements runlog.Store. Several events go in transactions of up to a hundred; those that the
-// log already has are taken out and the rest is sent again.
+// Append implements runlog.Store. It writes events in transactions of up to 100. If some already exist, it removes them from the
+// transaction and retries the rest.
 func (s *Store) Append(ctx context.Context, events ...runlog.Event) error {
 	seen := map[[2]string]bool{}
 	var batch []entry
@@ -47,14 +46,16 @@ func (s *Store) Append(ctx context.Context, events ...runlog.Event) error {
 		if err != nil {
 			return fmt.Errorf("appending event %s of run %s: %w", e.ID, e.RunID, err)
 		}
-		bytes := len(textOf(item, "body")) + 4096 // keys and the rest, generously
+		bytes := len(textOf(item, "body")) + 4096 // a generous allowance for the keys and other attributes
 		if len(batch) == maxBatch || size+bytes > maxBatchBytes {
 			if err := s.appendBatch(ctx, batch); err != nil {
 				return err
 			}
-			batch, size = nil, 0
+			batch = nil
+			size = 0
 		}
-		batch, size = append(batch, entry{item: item, overflow: overflow}), size+bytes
+		batch = append(batch, entry{item: item, overflow: overflow})
+		size = size + bytes
 	}
 	return s.appendBatch(ctx, batch)
 }
@@ -88,7 +89,7 @@ func (s *Store) appendBatch(ctx context.Context, batch []entry) error {
 	return nil
 }
 
-// appendOnce writes the batch as a whole, or returns the positions of the events that the log already has.
+// appendOnce writes the batch atomically, or returns the positions of the events that the log already has.
 func (s *Store) appendOnce(ctx context.Context, batch []entry) (known []int, err error) {
 	if len(batch) == 1 {
 		err = s.repeat(ctx, func() error {
@@ -97,7 +98,7 @@ func (s *Store) appendOnce(ctx context.Context, batch []entry) (known []int, err
 			})
 			return err
 		})
-		if _, refused := refusedBy(err); refused {
+		if _, refused := conditionFailed(err); refused {
 			return []int{0}, nil
 		}
 		return nil, err
@@ -127,7 +128,7 @@ func (s *Store) Events(ctx context.Context, runID, after string) ([]runlog.Event
 		if err := s.decode(ctx, item, &e); err != nil {
 			return false, err
 		}
-		if e.ID != after { // a range in DynamoDB has both its ends
+		if e.ID != after { // BETWEEN includes both bounds
 			out = append(out, e)
 		}
 		return true, nil

@@ -13,15 +13,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// expiring is how many items are marked at once.
-const expiring = 16
+// expireConcurrency is the number of items whose TTL is set concurrently.
+const expireConcurrency = 16
 
 // usualRun is added to the TTL that an event gets when it is written. If the run ends within that time, the TTL is late enough.
 const usualRun = 24 * time.Hour
 
 // Expire sets a TTL on the events and operations of a CLOSED run. DynamoDB deletes them at the given time or some days later
 // (https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/TTL.html). The header stays. For a run that is not closed, Expire
-// changes nothing and returns false, because the journal may have the only copy of results that are not in the state yet. Expire is
+// changes nothing and returns false, because the run log may have the only copy of results that are not in the state yet. Expire is
 // idempotent. It leaves an item alone whose TTL is at the given time or later.
 func (s *Store) Expire(ctx context.Context, runID string, at time.Time) (done bool, err error) {
 	h, err := s.get(ctx, runKey(runID), headerSort)
@@ -32,7 +32,7 @@ func (s *Store) Expire(ctx context.Context, runID string, at time.Time) (done bo
 		return false, nil
 	}
 	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(expiring)
+	group.SetLimit(expireConcurrency)
 	for _, in := range []*dynamodb.QueryInput{
 		between(runKey(runID), eventSort, eventSortEnd), between(opsKey(runID), opSort, opSortEnd),
 	} {
@@ -67,7 +67,7 @@ func (s *Store) expireItem(ctx context.Context, item map[string]types.AttributeV
 			ExpressionAttributeNames:  map[string]string{"#expires": ExpiryAttribute},
 			ExpressionAttributeValues: map[string]types.AttributeValue{":at": number(at.Unix())},
 		})
-		if _, gone := refusedBy(err); gone {
+		if _, gone := conditionFailed(err); gone {
 			return nil
 		}
 		return err

@@ -14,7 +14,7 @@ import (
 
 var _ runlog.Forgetter = (*Store)(nil)
 
-// deletedAtOnce is how many of the largest items a transaction of 4 MB takes.
+// deletedAtOnce is the number of maximum-size items that fit in a transaction of 4 MB.
 const deletedAtOnce = 10
 
 // ForgetEvents implements runlog.Forgetter.
@@ -25,9 +25,9 @@ func (s *Store) ForgetEvents(ctx context.Context, runID string) error {
 	return nil
 }
 
-// Forget implements runlog.Forgetter. What was too large for an item is among the run's objects, and goes with those.
+// Forget implements runlog.Forgetter. Overflow objects are deleted together with the run's other objects.
 func (s *Store) Forget(ctx context.Context, h runlog.Header) error {
-	// The pointer goes first, because only a run that still has its header is forgotten again after a crash.
+	// Delete the pointer first. After a crash, the deletion is retried only for a run that still has its header.
 	if err := s.deletePointer(ctx, h); err != nil {
 		return fmt.Errorf("deleting run %s: %w", h.RunID, err)
 	}
@@ -41,12 +41,12 @@ func (s *Store) Forget(ctx context.Context, h runlog.Header) error {
 	return nil
 }
 
-// deleteAll deletes what a query finds, in its order, but for the item with one sort key.
-func (s *Store) deleteAll(ctx context.Context, in *dynamodb.QueryInput, but string) error {
+// deleteAll deletes the items of a query in order. It keeps the item whose sort key equals except.
+func (s *Store) deleteAll(ctx context.Context, in *dynamodb.QueryInput, except string) error {
 	var found []types.TransactWriteItem
 	in.ProjectionExpression = aws.String("pk, sk")
 	err := s.query(ctx, in, func(item map[string]types.AttributeValue) (bool, error) {
-		if sk := textOf(item, "sk"); sk != but {
+		if sk := textOf(item, "sk"); sk != except {
 			found = append(found, types.TransactWriteItem{Delete: &types.Delete{TableName: &s.Table, Key: key(textOf(item, "pk"), sk)}})
 		}
 		return true, nil

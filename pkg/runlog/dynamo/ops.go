@@ -103,7 +103,7 @@ func (s *Store) whyRejected(ctx context.Context, runID string, in runlog.Status,
 	case textOf(h, "status") != string(in) || intOf(h, "epoch") != int64(op.Epoch):
 		return runlog.ErrFenced
 	case headerFailed:
-		// It was fenced at the time of the call and is not any more: the version is not known to be stale.
+		// The run was fenced during the write but no longer is. Nothing shows that the version is stale.
 		return runlog.ErrFenced
 	}
 	return runlog.ErrConflict
@@ -136,10 +136,10 @@ func (s *Store) Ops(ctx context.Context, runID string) ([]runlog.Op, error) {
 	return out, nil
 }
 
-// maxConcurrentReads is how many operations are asked for at once.
+// maxConcurrentReads is how many operations are read at once.
 const maxConcurrentReads = 16
 
-// Some returns the operations of a run with these ids, those that there are.
+// Some returns the operations of a run with the given IDs. It omits those that don't exist.
 func (s *Store) Some(ctx context.Context, runID string, ids []string) ([]runlog.Op, error) {
 	found := make([]*runlog.Op, len(ids))
 	reads, ctx := errgroup.WithContext(ctx)

@@ -10,10 +10,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
 )
 
-// Who may follow runs may read RunPartitions: what is written there holds no record of a resource.
+// Everyone who may follow runs can read RunPartitions, so those must contain no resource state.
 func TestOperationsAreInPartitionsThatFollowersCannotRead(t *testing.T) {
-	s, w, _ := over(t, answer{body: `{}`}, answer{body: `{}`}, answer{body: `{"Items":[]}`}, answer{body: `{"Item":{"pk":{"S":"run#r"},"status":{"S":"CLOSED"}}}`},
-		answer{body: `{"Items":[]}`}, answer{body: `{"Items":[]}`})
+	s, w, _ := over(t, response{body: `{}`}, response{body: `{}`}, response{body: `{"Items":[]}`}, response{body: `{"Item":{"pk":{"S":"run#r"},"status":{"S":"CLOSED"}}}`},
+		response{body: `{"Items":[]}`}, response{body: `{"Items":[]}`})
 	op := runlog.Op{OpID: "A", Epoch: 1, Before: json.RawMessage(`{"properties":{"Name":"told-to-nobody"}}`)}
 	if _, err := s.PutOp(t.Context(), "r", runlog.StatusOpen, op); err != nil {
 		t.Fatal(err)
@@ -23,7 +23,7 @@ func TestOperationsAreInPartitionsThatFollowersCannotRead(t *testing.T) {
 		t.Fatal(err)
 	}
 	if done, err := s.Expire(t.Context(), "r", time.Unix(1e9, 0)); err != nil || !done {
-		t.Fatal(done, err)
+		t.Fatalf("got %v, %v; want true and no error", done, err)
 	}
 	key := func(i int, path ...string) string {
 		v := any(w.asked[i])

@@ -44,7 +44,9 @@ func (s *Store) createWithPointer(ctx context.Context, h runlog.Header) error {
 		return err
 	}
 	pointer := pointerKey(h)
-	pointer["run"], pointer["account"], pointer["region"] = text(h.RunID), text(h.Stack.Account), text(h.Stack.Region)
+	pointer["run"] = text(h.RunID)
+	pointer["account"] = text(h.Stack.Account)
+	pointer["region"] = text(h.Stack.Region)
 	err = s.repeat(ctx, func() error {
 		_, err := s.Client.TransactWriteItems(ctx, &dynamodb.TransactWriteItemsInput{TransactItems: []types.TransactWriteItem{
 			{Put: &types.Put{TableName: &s.Table, Item: item, ConditionExpression: aws.String(isNew)}},
@@ -75,7 +77,7 @@ func (s *Store) markFirstPointer(ctx context.Context) error {
 		_, err := s.Client.PutItem(ctx, &dynamodb.PutItemInput{TableName: &s.Table, Item: item, ConditionExpression: aws.String(isNew)})
 		return err
 	})
-	if _, exists := refusedBy(err); err != nil && !exists {
+	if _, exists := conditionFailed(err); err != nil && !exists {
 		return err
 	}
 	s.marked.Store(true)

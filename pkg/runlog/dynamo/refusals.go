@@ -56,8 +56,7 @@ func marked(err error) error {
 	return err
 }
 
-// pause waits before repetition n: longer each time, and somewhere between half of that and all of it, so
-// that contenders spread out.
+// pause waits before retry n, with exponential backoff. Jitter of up to half the delay spreads out competing writers.
 func (s *Store) pause(ctx context.Context, n int) error {
 	wait := min(firstWait<<min(n, 10), maxWait)
 	return s.clock().Sleep(ctx, wait/2+rand.N(wait/2))
@@ -72,7 +71,7 @@ func transient(err error) bool {
 			case reasonConflict, reasonCapacity, reasonThrottled:
 				found = true
 			case "", "None":
-			default: // a reason that will stay
+			default: // a permanent reason
 				return false
 			}
 		}
@@ -90,8 +89,8 @@ func transient(err error) bool {
 	return false
 }
 
-// refusedBy reports whether a single write failed its condition, and returns the existing item.
-func refusedBy(err error) (item map[string]types.AttributeValue, refused bool) {
+// conditionFailed reports whether a single write failed its condition, and returns the existing item.
+func conditionFailed(err error) (item map[string]types.AttributeValue, refused bool) {
 	if failed, ok := errors.AsType[*types.ConditionalCheckFailedException](err); ok {
 		return failed.Item, true
 	}

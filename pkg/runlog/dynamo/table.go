@@ -16,7 +16,7 @@ const (
 	RunsIndex = "runs"
 	// OpenIndex lists the headers of runs that are not CLOSED. It is a sparse index: closed headers lack its key attribute.
 	OpenIndex = "open"
-	// ExpiryAttribute holds when an item may go, in seconds since 1970.
+	// ExpiryAttribute is the TTL attribute, in Unix seconds.
 	ExpiryAttribute = "expires"
 
 	listingRun = "run" // the one partition of RunsIndex
@@ -49,7 +49,7 @@ func stackKey(s runlog.StackRef) string {
 	return StackPartitions + s.Account + "#" + s.Region + "#" + s.Name
 }
 
-// createdSort orders the index: a fixed width makes the order of text that of time.
+// createdSort returns a header's sort key in the indexes. The time has a fixed width, so keys sort chronologically.
 func createdSort(h runlog.Header) string {
 	return timeSort(h.CreatedAt) + "#" + h.RunID
 }
@@ -70,9 +70,8 @@ func key(pk, sk string) map[string]types.AttributeValue {
 	return map[string]types.AttributeValue{"pk": text(pk), "sk": text(sk)}
 }
 
-// Table defines the table: on-demand, two indexes. They hold what a filter looks at and nothing that changes in a
-// run before its end, so that a header's updates are not written twice; the headers themselves are read from the
-// table.
+// Table defines an on-demand table with two indexes. The indexes project only the attributes that filters need, which don't change while a
+// run is open, so header updates cause no index writes. Headers are read from the table itself.
 func Table(name string) *dynamodb.CreateTableInput {
 	index := func(name, attribute string) types.GlobalSecondaryIndex {
 		return types.GlobalSecondaryIndex{

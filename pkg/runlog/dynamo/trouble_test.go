@@ -13,10 +13,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
 )
 
-// troubled is DynamoDB on a bad day, which no emulator has: some calls are refused because of a transaction
-// in flight or because of too much traffic, and of some writes the answer is lost, so that the client has
-// sent them again. What happens follows from the number of the call.
-type troubled struct {
+// faultyAPI injects the DynamoDB failures that no emulator has. Some calls fail with a transaction conflict or throttling. Some writes lose
+// their response, so the client sends them again. The number of a call determines its fault.
+type faultyAPI struct {
 	dynamo.API
 	n atomic.Int64
 }
@@ -36,17 +35,17 @@ func refused(n int64, transaction bool) error {
 	return &types.TransactionConflictException{Message: aws.String("in flight")}
 }
 
-// lost reports whether the answer to a call is lost.
+// lost reports whether the response to a call is lost.
 func lost(n int64) bool { return n%5 == 1 }
 
-func (d *troubled) GetItem(ctx context.Context, in *dynamodb.GetItemInput, o ...func(*dynamodb.Options)) (*dynamodb.GetItemOutput, error) {
+func (d *faultyAPI) GetItem(ctx context.Context, in *dynamodb.GetItemInput, o ...func(*dynamodb.Options)) (*dynamodb.GetItemOutput, error) {
 	if err := refused(d.n.Add(1), false); err != nil {
 		return nil, err
 	}
 	return d.API.GetItem(ctx, in, o...)
 }
 
-func (d *troubled) Query(ctx context.Context, in *dynamodb.QueryInput, o ...func(*dynamodb.Options)) (*dynamodb.QueryOutput, error) {
+func (d *faultyAPI) Query(ctx context.Context, in *dynamodb.QueryInput, o ...func(*dynamodb.Options)) (*dynamodb.QueryOutput, error) {
 	if err := refused(d.n.Add(1), false); err != nil {
 		return nil, err
 	}
@@ -59,7 +58,7 @@ func (d *troubled) Query(ctx context.Context, in *dynamodb.QueryInput, o ...func
 	return d.API.Query(ctx, in, o...)
 }
 
-func (d *troubled) PutItem(ctx context.Context, in *dynamodb.PutItemInput, o ...func(*dynamodb.Options)) (*dynamodb.PutItemOutput, error) {
+func (d *faultyAPI) PutItem(ctx context.Context, in *dynamodb.PutItemInput, o ...func(*dynamodb.Options)) (*dynamodb.PutItemOutput, error) {
 	n := d.n.Add(1)
 	if err := refused(n, false); err != nil {
 		return nil, err
@@ -70,21 +69,21 @@ func (d *troubled) PutItem(ctx context.Context, in *dynamodb.PutItemInput, o ...
 	return d.API.PutItem(ctx, in, o...)
 }
 
-func (d *troubled) TransactWriteItems(ctx context.Context, in *dynamodb.TransactWriteItemsInput, o ...func(*dynamodb.Options)) (*dynamodb.TransactWriteItemsOutput, error) {
+func (d *faultyAPI) TransactWriteItems(ctx context.Context, in *dynamodb.TransactWriteItemsInput, o ...func(*dynamodb.Options)) (*dynamodb.TransactWriteItemsOutput, error) {
 	n := d.n.Add(1)
 	if err := refused(n, true); err != nil {
 		return nil, err
 	}
 	if lost(n) {
 		if out, err := d.API.TransactWriteItems(ctx, in, o...); err == nil {
-			return out, nil // the token makes the second answer the first
+			return out, nil // because of the client token, a retry gets the first response
 		}
 	}
 	return d.API.TransactWriteItems(ctx, in, o...)
 }
 
-// BatchGetItem answers two keys of three and leaves the rest unprocessed.
-func (d *troubled) BatchGetItem(ctx context.Context, in *dynamodb.BatchGetItemInput, o ...func(*dynamodb.Options)) (*dynamodb.BatchGetItemOutput, error) {
+// BatchGetItem returns two of every three keys and leaves the rest unprocessed.
+func (d *faultyAPI) BatchGetItem(ctx context.Context, in *dynamodb.BatchGetItemInput, o ...func(*dynamodb.Options)) (*dynamodb.BatchGetItemOutput, error) {
 	if err := refused(d.n.Add(1), false); err != nil {
 		return nil, err
 	}

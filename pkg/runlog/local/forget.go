@@ -17,7 +17,7 @@ func (s *Store) ForgetEvents(ctx context.Context, runID string) error {
 	return nil
 }
 
-// Forget implements runlog.Forgetter. The executions of the run are in the same file, and go with it: their names end with its id.
+// Forget implements runlog.Forgetter. It also deletes the run's executions, which are in the same file and whose names end with the run ID.
 func (s *Store) Forget(ctx context.Context, h runlog.Header) error {
 	const executions = "FROM executions WHERE name LIKE '%-' || ?"
 	for _, query := range []string{

@@ -67,7 +67,7 @@ func TestAHeaderWithoutRunIsRefused(t *testing.T) {
 	}
 }
 
-// deploy plays what a run of 200 operations asks of the log: an intent, a result and two events for each.
+// deploy makes the writes of a run with 200 operations: an intent, a result and two events for each.
 func deploy(tb testing.TB, s runlog.Store, runID string, concurrency int) {
 	ctx := tb.Context()
 	if _, err := s.CreateRun(ctx, runlog.Header{RunID: runID, Status: runlog.StatusOpen, Epoch: 1, CreatedAt: time.Now()}); err != nil {
@@ -75,20 +75,21 @@ func deploy(tb testing.TB, s runlog.Store, runID string, concurrency int) {
 	}
 	record := json.RawMessage(`{"properties":"` + strings.Repeat("x", 2000) + `"}`)
 	var wg sync.WaitGroup
-	slots := make(chan struct{}, concurrency)
+	capacity := make(chan struct{}, concurrency)
 	for i := range 200 {
-		slots <- struct{}{}
+		capacity <- struct{}{}
 		wg.Add(1)
 		go func() {
 			defer wg.Done()
-			defer func() { <-slots }()
+			defer func() { <-capacity }()
 			id := fmt.Sprint("Resource", i)
 			op, err := s.PutOp(ctx, runID, runlog.StatusOpen, runlog.Op{OpID: id, Epoch: 1, Status: runlog.OpIntent, Before: record})
 			if err == nil {
 				err = s.Append(ctx, runlog.Event{RunID: runID, ID: runlog.EventID(1, id, runlog.OpStarted, 1)})
 			}
 			if err == nil {
-				op.Status, op.After = runlog.OpSucceeded, record
+				op.Status = runlog.OpSucceeded
+				op.After = record
 				_, err = s.PutOp(ctx, runID, runlog.StatusOpen, op)
 			}
 			if err == nil {

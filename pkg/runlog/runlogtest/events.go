@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// ofEvents are the promises that concern events.
+// ofEvents has the conformance tests for events.
 var ofEvents = contract.Promises[runlog.Store]{
 	"events come back with every member":                     eventRoundTrip,
 	"events are ordered by id whatever the order of arrival": eventOrder,
@@ -91,7 +91,8 @@ func duplicateEvents(t *testing.T, s runlog.Store) {
 	first := event("r1", "1")
 	first.Message = "first"
 	again := first
-	again.Message, again.Time = "again", at(60)
+	again.Message = "again"
+	again.Time = at(60)
 	add(t, s, first)
 	add(t, s, again)
 	twice := event("r1", "2")
@@ -138,7 +139,8 @@ func manyEvents(t *testing.T, s runlog.Store) {
 	var want []string
 	for i := range 230 {
 		id := fmt.Sprintf("%04d", i)
-		events, want = append(events, event("r1", id)), append(want, id)
+		events = append(events, event("r1", id))
+		want = append(want, id)
 	}
 	add(t, s, events...)
 	add(t, s, events[:50]...)

@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// ofForgetting are the promises of a store that is a runlog.Forgetter.
+// ofForgetting has the conformance tests for a store that is a runlog.Forgetter.
 var ofForgetting = contract.Promises[runlog.Store]{"a run is forgotten, and no other": forgetting}
 
 func forgetting(t *testing.T, s runlog.Store) {
@@ -20,11 +20,11 @@ func forgetting(t *testing.T, s runlog.Store) {
 	for _, id := range []string{"r10", "r1"} {
 		h, created := s.CreateRun(ctx(), runlog.Header{RunID: id, Root: id, Status: runlog.StatusOpen, CreatedAt: at(0)})
 		_, put := s.PutOp(ctx(), id, runlog.StatusOpen, runlog.Op{OpID: "Queue"})
-		told := s.Append(ctx(), runlog.Event{RunID: id, ID: "00001"}, runlog.Event{RunID: id, ID: runlog.EndID()})
+		appended := s.Append(ctx(), runlog.Event{RunID: id, ID: "00001"}, runlog.Event{RunID: id, ID: runlog.EndID()})
 		h.Status = runlog.StatusClosed
 		var closed error
 		last, closed = s.UpdateHeader(ctx(), h)
-		if err := errors.Join(created, put, told, closed); err != nil {
+		if err := errors.Join(created, put, appended, closed); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -32,8 +32,8 @@ func forgetting(t *testing.T, s runlog.Store) {
 		t.Helper()
 		runs, listed := s.ListRuns(ctx(), runlog.Filter{Root: id})
 		ops, _ := s.Ops(ctx(), id)
-		story, _ := s.Events(ctx(), id, "")
-		if got := [3]int{len(runs), len(ops), len(story)}; got != want || errors.Join(err, listed) != nil {
+		remaining, _ := s.Events(ctx(), id, "")
+		if got := [3]int{len(runs), len(ops), len(remaining)}; got != want || errors.Join(err, listed) != nil {
 			t.Fatalf("%s has %v headers, operations and events, want %v: %v, %v", id, got, want, err, listed)
 		}
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// ofOps are the promises that concern operations.
+// ofOps has the conformance tests for operations.
 var ofOps = contract.Promises[runlog.Store]{
 	"an operation comes back with every member":                      opRoundTrip,
 	"an operation is written only from the version that was read":    opVersions,
@@ -59,10 +59,12 @@ func opRoundTrip(t *testing.T, s runlog.Store) {
 		same(t, "before", g.Before, want.Before)
 		same(t, "after", g.After, want.After)
 		same(t, "handle", g.Handle.Data, want.Handle.Data)
-		g.Before, g.After, g.Handle.Data = put.Before, put.After, put.Handle.Data
+		g.Before = put.Before
+		g.After = put.After
+		g.Handle.Data = put.Handle.Data
 		equal(t, "operation", g, put)
 	}
-	// Members that are gone are gone.
+	// An update clears the fields that it omits.
 	bare := intent(want.OpID)
 	bare.Version = put.Version
 	bare = putOp(t, s, "r1", bare)
@@ -100,15 +102,15 @@ func opVersions(t *testing.T, s runlog.Store) {
 }
 
 func opStatusFence(t *testing.T, s runlog.Store) {
-	for _, stands := range []runlog.Status{runlog.StatusNew, runlog.StatusOpen, runlog.StatusSettling, runlog.StatusClosed} {
-		h := header("run-" + string(stands))
-		h.Status = stands
+	for _, stored := range []runlog.Status{runlog.StatusNew, runlog.StatusOpen, runlog.StatusSettling, runlog.StatusClosed} {
+		h := header("run-" + string(stored))
+		h.Status = stored
 		create(t, s, h)
 		for _, in := range []runlog.Status{runlog.StatusNew, runlog.StatusOpen, runlog.StatusSettling, runlog.StatusClosed} {
 			_, err := s.PutOp(ctx(), h.RunID, in, intent("op-"+string(in)))
-			if in == stands {
+			if in == stored {
 				if err != nil {
-					t.Fatalf("status %s: %v", stands, err)
+					t.Fatalf("status %s: %v", stored, err)
 				}
 				continue
 			}
@@ -141,7 +143,8 @@ func opEpochFence(t *testing.T, s runlog.Store) {
 func fenceBeforeConflict(t *testing.T, s runlog.Store) {
 	h := create(t, s, header("r1"))
 	putOp(t, s, "r1", intent("A"))
-	h.Status, h.Epoch = runlog.StatusSettling, 2
+	h.Status = runlog.StatusSettling
+	h.Epoch = 2
 	update(t, s, h)
 	_, err := s.PutOp(ctx(), "r1", runlog.StatusOpen, intent("A"))
 	wantErr(t, err, runlog.ErrFenced)
@@ -150,10 +153,12 @@ func fenceBeforeConflict(t *testing.T, s runlog.Store) {
 func refusedOp(t *testing.T, s runlog.Store) {
 	h := create(t, s, header("r1"))
 	put := putOp(t, s, "r1", intent("A"))
-	h.Status, h.Epoch = runlog.StatusSettling, 2
+	h.Status = runlog.StatusSettling
+	h.Epoch = 2
 	update(t, s, h)
 	late := put
-	late.Status, late.PhysicalID = runlog.OpSucceeded, "too late"
+	late.Status = runlog.OpSucceeded
+	late.PhysicalID = "too late"
 	_, err := s.PutOp(ctx(), "r1", runlog.StatusOpen, late)
 	wantErr(t, err, runlog.ErrFenced)
 	got, err := s.Op(ctx(), "r1", "A")
@@ -198,7 +203,7 @@ func raceOp(t *testing.T, s runlog.Store) {
 	}
 }
 
-// raceFence lets intents and the fence run at once: what was accepted must be visible to whoever has fenced.
+// raceFence races intents against a fence. Every accepted intent must be visible to the process that fenced the run.
 func raceFence(t *testing.T, s runlog.Store) {
 	const n = 40
 	h := create(t, s, header("r1"))
@@ -213,7 +218,8 @@ func raceFence(t *testing.T, s runlog.Store) {
 			return err
 		}
 		fenced := h
-		fenced.Status, fenced.Epoch = runlog.StatusSettling, h.Epoch+1
+		fenced.Status = runlog.StatusSettling
+		fenced.Epoch = h.Epoch + 1
 		if _, err := s.UpdateHeader(ctx(), fenced); err != nil {
 			return err
 		}

@@ -26,7 +26,7 @@ func Run(t *testing.T, open func(t *testing.T) runlog.Store) {
 	}
 }
 
-// ofHeaders are the promises that concern headers.
+// ofHeaders has the conformance tests for headers.
 var ofHeaders = contract.Promises[runlog.Store]{
 	"what is not there is not found":                          absent,
 	"a header comes back with every member":                   headerRoundTrip,
@@ -39,7 +39,7 @@ var ofHeaders = contract.Promises[runlog.Store]{
 
 func ctx() context.Context { return context.Background() }
 
-// at is a moment that any encoding of time keeps.
+// at returns a time that survives every encoding.
 func at(seconds int) time.Time {
 	return time.Date(2026, 5, 4, 3, 2, 1, 123_000_000, time.UTC).Add(time.Duration(seconds) * time.Second)
 }
@@ -137,7 +137,9 @@ func headerRoundTrip(t *testing.T, s runlog.Store) {
 	got.Version = 0
 	equal(t, "header without version", got, h)
 	got.Version = made.Version
-	got.Status, got.Failure, got.Diagnostics = runlog.StatusOpen, nil, nil
+	got.Status = runlog.StatusOpen
+	got.Failure = nil
+	got.Diagnostics = nil
 	updated := update(t, s, got)
 	again, err := s.Header(ctx(), "r1")
 	if err != nil {
@@ -153,7 +155,8 @@ func createOnce(t *testing.T, s runlog.Store) {
 		t.Fatal("a created header has version 0")
 	}
 	other := h
-	other.Command, other.Version = runlog.CommandDestroy, made.Version
+	other.Command = runlog.CommandDestroy
+	other.Version = made.Version
 	_, err := s.CreateRun(ctx(), other)
 	wantErr(t, err, runlog.ErrExists)
 	got, err := s.Header(ctx(), "r1")
@@ -241,7 +244,7 @@ func heads(t *testing.T, s runlog.Store) {
 	}
 }
 
-// same compares JSON that a store may have formatted anew.
+// same compares JSON that a store may have reformatted.
 func same(t *testing.T, what string, got, want json.RawMessage) {
 	t.Helper()
 	if len(want) == 0 || len(got) == 0 {
@@ -252,7 +255,7 @@ func same(t *testing.T, what string, got, want json.RawMessage) {
 	}
 	var g, w any
 	if err := errors.Join(json.Unmarshal(got, &g), json.Unmarshal(want, &w)); err != nil {
-		t.Fatalf("%s: %v", what, err)
+		t.Fatalf("%s: got %v, want no error", what, err)
 	}
 	equal(t, what, g, w)
 }
