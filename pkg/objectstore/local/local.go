@@ -121,7 +121,8 @@ func (s *Store) Put(ctx context.Context, key string, body []byte, cond objectsto
 	case cond.IfNoneMatch:
 		stmt = s.stmt.putNew
 	case cond.IfMatch != "":
-		stmt, args = s.stmt.putMatch, append(args, cond.IfMatch)
+		stmt = s.stmt.putMatch
+		args = append(args, cond.IfMatch)
 	}
 	n, err := localdb.Exec(ctx, stmt, args...)
 	if err != nil {
@@ -141,9 +142,11 @@ func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Conditi
 	if cond.IfNoneMatch {
 		return fmt.Errorf("deleting object %q: IfNoneMatch has no meaning for a delete", key)
 	}
-	stmt, args := s.stmt.del, []any{[]byte(key)}
+	stmt := s.stmt.del
+	args := []any{[]byte(key)}
 	if cond.IfMatch != "" {
-		stmt, args = s.stmt.delMatch, append(args, cond.IfMatch)
+		stmt = s.stmt.delMatch
+		args = append(args, cond.IfMatch)
 	}
 	n, err := localdb.Exec(ctx, stmt, args...)
 	if err != nil {
@@ -157,9 +160,11 @@ func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Conditi
 
 // List implements objectstore.Store.
 func (s *Store) List(ctx context.Context, prefix string) ([]objectstore.Info, error) {
-	stmt, args := s.stmt.listFrom, []any{[]byte(prefix)}
+	stmt := s.stmt.listFrom
+	args := []any{[]byte(prefix)}
 	if end := after([]byte(prefix)); end != nil {
-		stmt, args = s.stmt.list, append(args, end)
+		stmt = s.stmt.list
+		args = append(args, end)
 	}
 	var out []objectstore.Info
 	err := localdb.Retry(ctx, func() error {
@@ -176,7 +181,8 @@ func (s *Store) List(ctx context.Context, prefix string) ([]objectstore.Info, er
 			if err := rows.Scan(&key, &i.ETag, &i.Size, &modified); err != nil {
 				return err
 			}
-			i.Key, i.LastModified = string(key), time.UnixMilli(modified).UTC()
+			i.Key = string(key)
+			i.LastModified = time.UnixMilli(modified).UTC()
 			out = append(out, i)
 		}
 		return rows.Err()

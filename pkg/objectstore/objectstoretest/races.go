@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// ofMany are the promises to callers who compete.
+// ofMany has the conformance tests with concurrent callers.
 var ofMany = contract.Promises[objectstore.Store]{
 	"of fifty concurrent first writes one wins":                 raceCreate,
 	"of fifty concurrent updates of one version one wins":       raceUpdate,

@@ -26,7 +26,7 @@ func Run(t *testing.T, open func(t *testing.T) objectstore.Store) {
 	ofMany.Check(t, open)
 }
 
-// ofOneCaller are the promises to a caller who is alone.
+// ofOneCaller has the conformance tests with a single caller.
 var ofOneCaller = contract.Promises[objectstore.Store]{
 	"an absent object is not found":                               absent,
 	"what is put can be read":                                     putAndRead,
@@ -131,11 +131,11 @@ func bodies(t *testing.T, s objectstore.Store) {
 	} {
 		etag, err := s.Put(ctx(), "body/"+name, body, objectstore.Condition{})
 		if err != nil {
-			t.Fatalf("%s: %v", name, err)
+			t.Fatalf("%s: got %v, want no error", name, err)
 		}
 		o, err := s.Get(ctx(), "body/"+name)
 		if err != nil {
-			t.Fatalf("%s: %v", name, err)
+			t.Fatalf("%s: got %v, want no error", name, err)
 		}
 		if !bytes.Equal(o.Body, body) || o.Size != int64(len(body)) || o.ETag != etag {
 			t.Fatalf("%s: %d bytes came back as %d (size %d)", name, len(body), len(o.Body), o.Size)
@@ -338,14 +338,14 @@ func listMany(t *testing.T, s objectstore.Store) {
 	want := make([]string, n)
 	var wg sync.WaitGroup
 	var failed sync.Map
-	slots := make(chan struct{}, 16)
+	capacity := make(chan struct{}, 16)
 	for i := range n {
 		want[i] = fmt.Sprintf("many/%04d", i)
 		wg.Add(1)
-		slots <- struct{}{}
+		capacity <- struct{}{}
 		go func() {
 			defer wg.Done()
-			defer func() { <-slots }()
+			defer func() { <-capacity }()
 			if _, err := s.Put(ctx(), want[i], []byte("x"), objectstore.Condition{}); err != nil {
 				failed.Store(want[i], err)
 			}

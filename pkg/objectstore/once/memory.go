@@ -6,25 +6,25 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// generation is the default of Memory.Half.
-const generation = 32 << 20
+// defaultHalf is the default of Memory.Half.
+const defaultHalf = 32 << 20
 
 // Memory caches immutable objects that this process has written or read. When it is full, it evicts the less recently used half. The zero
 // value is ready and safe for concurrent use. Callers must not modify the objects that it returns.
 type Memory struct {
-	// Half is how many bytes are kept before the older half is forgotten, 0 for 32 MiB.
+	// Half is the size in bytes of each half of the cache. It defaults to 32 MiB.
 	Half int
 
-	mu         sync.Mutex
-	young, old map[string]objectstore.Object
-	size       int // of young, in bytes
+	mu          sync.Mutex
+	recent, old map[string]objectstore.Object
+	size        int // of recent, in bytes
 }
 
-// Get returns what is kept under a key.
+// Get returns the cached object for a key.
 func (m *Memory) Get(key string) (objectstore.Object, bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if o, ok := m.young[key]; ok {
+	if o, ok := m.recent[key]; ok {
 		return o, true
 	}
 	o, ok := m.old[key]
@@ -34,7 +34,7 @@ func (m *Memory) Get(key string) (objectstore.Object, bool) {
 	return o, ok
 }
 
-// Put keeps an object.
+// Put caches an object.
 func (m *Memory) Put(key string, o objectstore.Object) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -45,21 +45,23 @@ func (m *Memory) Put(key string, o objectstore.Object) {
 func (m *Memory) Forget(key string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.size -= len(m.young[key].Body)
-	delete(m.young, key)
+	m.size -= len(m.recent[key].Body)
+	delete(m.recent, key)
 	delete(m.old, key)
 }
 
 func (m *Memory) add(key string, o objectstore.Object) {
 	half := m.Half
 	if half == 0 {
-		half = generation
+		half = defaultHalf
 	}
-	if m.size+len(o.Body) > half || m.young == nil {
-		m.young, m.old, m.size = map[string]objectstore.Object{}, m.young, 0
+	if m.size+len(o.Body) > half || m.recent == nil {
+		m.old = m.recent
+		m.recent = map[string]objectstore.Object{}
+		m.size = 0
 	}
-	if _, ok := m.young[key]; !ok {
+	if _, ok := m.recent[key]; !ok {
 		m.size += len(o.Body)
 	}
-	m.young[key] = o
+	m.recent[key] = o
 }

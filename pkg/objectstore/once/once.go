@@ -13,14 +13,14 @@ import (
 type Store struct {
 	objectstore.Store
 	once func(key string) bool
-	// large is the size from which on an object is not kept.
-	large int
-	kept  Memory
+	// maxSize is the size in bytes of the largest object that is cached.
+	maxSize int
+	cache   Memory
 }
 
 // New puts a cache of the given size in front of a store. once reports whether the object under a key is immutable until it is deleted.
 func New(store objectstore.Store, bytes int, once func(key string) bool) *Store {
-	return &Store{Store: store, once: once, large: bytes / 4, kept: Memory{Half: bytes / 2}}
+	return &Store{Store: store, once: once, maxSize: bytes / 4, cache: Memory{Half: bytes / 2}}
 }
 
 // Unwrap returns the wrapped store, for objectstore.VersionsOf.
@@ -31,7 +31,7 @@ func (s *Store) Get(ctx context.Context, key string) (objectstore.Object, error)
 	if !s.once(key) {
 		return s.Store.Get(ctx, key)
 	}
-	if o, ok := s.kept.Get(key); ok && ctx.Err() == nil {
+	if o, ok := s.cache.Get(key); ok && ctx.Err() == nil {
 		return copied(o), nil
 	}
 	o, err := s.Store.Get(ctx, key)
@@ -52,17 +52,17 @@ func (s *Store) Put(ctx context.Context, key string, body []byte, cond objectsto
 
 // Delete implements objectstore.Store.
 func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Condition) error {
-	s.kept.Forget(key)
+	s.cache.Forget(key)
 	return s.Store.Delete(ctx, key, cond)
 }
 
 func (s *Store) keep(key string, o objectstore.Object) {
-	if len(o.Body) <= s.large {
-		s.kept.Put(key, copied(o))
+	if len(o.Body) <= s.maxSize {
+		s.cache.Put(key, copied(o))
 	}
 }
 
-// copied is an object whose body its reader may change.
+// copied returns o with a copy of its body, which the caller may modify.
 func copied(o objectstore.Object) objectstore.Object {
 	o.Body = bytes.Clone(o.Body)
 	return o

@@ -25,11 +25,11 @@ func (d *distant) Get(ctx context.Context, key string) (objectstore.Object, erro
 
 func planned(key string) bool { return strings.HasPrefix(key, "plan") }
 
-func TestAStoreWithAMemoryKeepsTheContract(t *testing.T) {
+func TestACachedStoreKeepsTheContract(t *testing.T) {
 	objectstoretest.Run(t, func(t *testing.T) objectstore.Store { return once.New(&memory.Objects{}, 1<<20, planned) })
 }
 
-func TestWhatIsWrittenOnceIsReadOnce(t *testing.T) {
+func TestImmutableObjectsAreReadOnce(t *testing.T) {
 	far := &distant{Store: &memory.Objects{}}
 	s := once.New(far, 100, planned)
 	read := func(key, want string, reads int) {
@@ -39,7 +39,7 @@ func TestWhatIsWrittenOnceIsReadOnce(t *testing.T) {
 		if err != nil || string(o.Body) != want || o.ETag == "" || far.reads != reads {
 			t.Errorf("%s is %q, %v, after %d reads, want %q after %d", key, o.Body, err, far.reads, want, reads)
 		}
-		clear(o.Body) // a reader's copy is the reader's
+		clear(o.Body) // modifying the result must not affect the cache
 	}
 	put := func(store objectstore.Store, key, body string) {
 		t.Helper()
@@ -57,14 +57,14 @@ func TestWhatIsWrittenOnceIsReadOnce(t *testing.T) {
 	read("state", "it changes", 1)
 	read("state", "it changes", 1)
 
-	// Another process was first: what stands there counts.
+	// Another process wrote the object first, so its content wins.
 	put(far, "plan-c", "first")
 	if _, err := s.Put(t.Context(), "plan-c", []byte("second"), objectstore.Condition{IfNoneMatch: true}); !errors.Is(err, objectstore.ErrPrecondition) {
 		t.Fatal(err)
 	}
 	read("plan-c", "first", 1)
 
-	// What was removed is gone, and a memory has its bounds.
+	// Deleted objects are evicted, and the size of the cache is limited.
 	if err := s.Delete(t.Context(), "plan-a", objectstore.Condition{}); err != nil {
 		t.Fatal(err)
 	}

@@ -33,7 +33,7 @@ func (s *Store) repeat(ctx context.Context, again func(error) bool, f func() err
 		if err == nil || n == attempts-1 || !again(err) {
 			return err
 		}
-		// Between half the wait and all of it, so that contenders spread out.
+		// Add jitter of up to half the delay, to spread out competing writers.
 		wait := firstWait << n
 		wait = wait/2 + rand.N(wait/2)
 		if sleepErr := clk.Sleep(ctx, wait); sleepErr != nil {
@@ -73,7 +73,7 @@ func translate(err error) error {
 	return err
 }
 
-// decodeKey undoes the encoding that a listing says it has.
+// decodeKey decodes a key according to the listing's encoding type.
 func decodeKey(key string, encoding types.EncodingType) (string, error) {
 	if encoding != types.EncodingTypeUrl {
 		return key, nil

@@ -27,7 +27,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 )
 
-// bucket makes an empty bucket of its own for a test.
+// bucket creates an empty bucket for a test.
 func bucket(t *testing.T, client *sdk.Client) string {
 	t.Helper()
 	var b [8]byte
@@ -59,8 +59,8 @@ func TestTheS3StoreKeepsTheContractOnAnEmulator(t *testing.T) {
 	})
 }
 
-// conflicting refuses every seventh conditional request as S3 refuses one that meets another in flight, which
-// no emulator does. More of them, and one racer would now and then be the unlucky one in all its attempts.
+// conflicting fails every seventh conditional request with S3's error for a concurrent request, which no emulator returns. At a higher
+// rate, one racer would sometimes fail in all its attempts.
 type conflicting struct {
 	next http.RoundTripper
 	n    atomic.Int64
@@ -127,7 +127,7 @@ func TestABucketThatIsNotThereIsAFailure(t *testing.T) {
 	}
 }
 
-// capabilities are what S3 does and the suite, or the store, relies on.
+// capabilities lists the S3 behaviours that the suite or the store relies on.
 func capabilities(t *testing.T, client *sdk.Client) []emulators.Capability {
 	name := bucket(t, client)
 	other := aws.String(`"0123456789abcdef0123456789abcdef"`)

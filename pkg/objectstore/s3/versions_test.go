@@ -14,8 +14,8 @@ func TestVersionsAreThoseOfOneKeyNewestFirst(t *testing.T) {
 		return fmt.Sprintf("<%s><Key>%s</Key><VersionId>%s</VersionId><IsLatest>%t</IsLatest><LastModified>2026-05-04T00:00:0%dZ</LastModified></%[1]s>",
 			kind, key, id, latest, second)
 	}
-	page := func(parts ...string) answer {
-		return answer{status: 200, body: "<ListVersionsResult>" + strings.Join(parts, "") + "</ListVersionsResult>"}
+	page := func(parts ...string) response {
+		return response{status: 200, body: "<ListVersionsResult>" + strings.Join(parts, "") + "</ListVersionsResult>"}
 	}
 	s, w, _ := over(t,
 		page("<IsTruncated>true</IsTruncated><NextKeyMarker>k</NextKeyMarker><NextVersionIdMarker>b</NextVersionIdMarker>",
@@ -26,14 +26,14 @@ func TestVersionsAreThoseOfOneKeyNewestFirst(t *testing.T) {
 	for _, v := range versions {
 		got += fmt.Sprintf("%s:%t ", v.ID, v.Deleted)
 	}
-	if want := "e:true d:false c:true b:false a:false "; err != nil || got != want || w.asked[1].URL.Query().Get("version-id-marker") != "b" {
+	if want := "e:true d:false c:true b:false a:false "; err != nil || got != want || w.requests[1].URL.Query().Get("version-id-marker") != "b" {
 		t.Errorf("the versions are %q, %v, want %q", got, err, want)
 	}
 }
 
 func TestAVersionIsReadByItsIDAndADenialNamesItsAction(t *testing.T) {
-	s, w, _ := over(t, answer{status: 200, body: "old"}, refusal(404, "NoSuchVersion"), refusal(403, "AccessDenied"), refusal(403, "AccessDenied"))
-	if body, err := s.GetVersion(t.Context(), "k", "a"); err != nil || string(body) != "old" || w.asked[0].URL.Query().Get("versionId") != "a" {
+	s, w, _ := over(t, response{status: 200, body: "old"}, errorResponse(404, "NoSuchVersion"), errorResponse(403, "AccessDenied"), errorResponse(403, "AccessDenied"))
+	if body, err := s.GetVersion(t.Context(), "k", "a"); err != nil || string(body) != "old" || w.requests[0].URL.Query().Get("versionId") != "a" {
 		t.Errorf("GetVersion = %q, %v", body, err)
 	}
 	if _, err := s.GetVersion(t.Context(), "k", "b"); !errors.Is(err, objectstore.ErrNotFound) {
@@ -52,8 +52,8 @@ func TestDeletedKeysLeavesOutCurrentObjects(t *testing.T) {
 	version := func(key string, latest bool) string {
 		return fmt.Sprintf("<Version><Key>%s</Key><IsLatest>%t</IsLatest></Version>", key, latest)
 	}
-	page := func(parts ...string) answer {
-		return answer{status: 200, body: "<ListVersionsResult>" + strings.Join(parts, "") + "</ListVersionsResult>"}
+	page := func(parts ...string) response {
+		return response{status: 200, body: "<ListVersionsResult>" + strings.Join(parts, "") + "</ListVersionsResult>"}
 	}
 	s, _, _ := over(t,
 		page("<IsTruncated>true</IsTruncated><NextKeyMarker>b</NextKeyMarker>", version("a", false), version("a", false), version("b", true)),
@@ -64,9 +64,9 @@ func TestDeletedKeysLeavesOutCurrentObjects(t *testing.T) {
 }
 
 func TestAVersionIsDeletedByItsID(t *testing.T) {
-	s, w, _ := over(t, answer{status: 204}, refusal(403, "AccessDenied"))
-	if err := s.DeleteVersion(t.Context(), "k", "a"); err != nil || w.asked[0].URL.Query().Get("versionId") != "a" {
-		t.Errorf("DeleteVersion requested %s and returned %v, want the version a", w.asked[0].URL, err)
+	s, w, _ := over(t, response{status: 204}, errorResponse(403, "AccessDenied"))
+	if err := s.DeleteVersion(t.Context(), "k", "a"); err != nil || w.requests[0].URL.Query().Get("versionId") != "a" {
+		t.Errorf("DeleteVersion requested %s and returned %v, want the version a", w.requests[0].URL, err)
 	}
 	err := s.DeleteVersion(t.Context(), "k", "a")
 	if denied, ok := errors.AsType[*objectstore.DeniedError](err); !ok || denied.Action != "s3:DeleteObjectVersion" {
