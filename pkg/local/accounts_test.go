@@ -33,7 +33,8 @@ type placed struct {
 
 func placedApp(t *testing.T, stacks ...placed) *assembly.Assembly {
 	t.Helper()
-	dir, artifacts := t.TempDir(), object{}
+	dir := t.TempDir()
+	artifacts := object{}
 	write(t, filepath.Join(dir, "inner.template.json"), object{
 		"Parameters": object{"Value": object{"Type": "String"}}, "Resources": object{"Copy": holding(ref("Value"))},
 	})
@@ -74,11 +75,11 @@ func newAccounts(t *testing.T) accounts {
 func (a accounts) do(sub run.Submission, want runlog.Result, stacks ...placed) (runlog.Header, string) {
 	a.Helper()
 	h := submit(a.T, a.plane, placedApp(a.T, stacks...), sub)
-	told := story(a.T, a.plane, h)
+	reported := describeRun(a.T, a.plane, h)
 	if h.Result != want {
-		a.Fatalf("%s ended as %s, want %s", sub.Command, told, want)
+		a.Fatalf("%s ended as %s, want %s", sub.Command, reported, want)
 	}
-	return h, told
+	return h, reported
 }
 
 func (a accounts) succeed(command runlog.Command, stacks ...placed) runlog.Counts {
@@ -112,7 +113,8 @@ func (a accounts) wantValues(account, region string, want ...string) {
 			got = append(got, fmt.Sprint(r.Properties["Value"]))
 		}
 	}
-	if slices.Sort(got); !slices.Equal(got, want) {
+	slices.Sort(got)
+	if !slices.Equal(got, want) {
 		a.Errorf("account %s has %q in %s, want %q", account, got, region, want)
 	}
 }
@@ -135,7 +137,8 @@ func (a accounts) wantState(want ...string) {
 
 func TestStacksOfTheSameNamesLiveApartInThreeAccountsAndTwoRegions(t *testing.T) {
 	a := newAccounts(t)
-	all, regions := []string{ownAccount, devAccount, prodAccount}, []string{usRegion, euRegion}
+	all := []string{ownAccount, devAccount, prodAccount}
+	regions := []string{usRegion, euRegion}
 	app := func(version string, accounts ...string) (stacks []placed) {
 		for _, account := range accounts {
 			for _, region := range regions {
@@ -269,9 +272,9 @@ func TestADeployedReferenceOutOfScopeKeepsItsValue(t *testing.T) {
 			}
 			a.succeed(runlog.CommandDeploy, placed{"db", devAccount, usRegion, exporting("dev")})
 
-			h, told := a.do(run.Submission{Command: runlog.CommandDeploy}, runlog.ResultSucceeded, web)
-			if h.Counts != (runlog.Counts{Unchanged: 1}) || !strings.Contains(told, "keeps the value") {
-				t.Errorf("the deploy has the counts %+v and says %s", h.Counts, told)
+			h, reported := a.do(run.Submission{Command: runlog.CommandDeploy}, runlog.ResultSucceeded, web)
+			if h.Counts != (runlog.Counts{Unchanged: 1}) || !strings.Contains(reported, "keeps the value") {
+				t.Errorf("the deploy has the counts %+v and says %s", h.Counts, reported)
 			}
 			for _, description := range []string{"one", "two"} {
 				web.template["Resources"].(object)["P"].(object)["Properties"].(object)["Description"] = description
@@ -341,9 +344,9 @@ func TestTheOrphansOfANestedStackFollowTheirAccount(t *testing.T) {
 
 	for _, account := range []string{ownAccount, devAccount} {
 		if h := deploy(account, false); h.Result != runlog.ResultSucceeded {
-			t.Fatal(story(t, a.plane, h))
+			t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, a.plane, h))
 		}
-		a.wantValues(account, usRegion, account) // dev has taken its orphan back
+		a.wantValues(account, usRegion, account) // dev has adopted its orphan
 	}
 }
 
@@ -359,7 +362,7 @@ func TestBothStacksOfAKeyAreDeployedTogether(t *testing.T) {
 			}
 			shown := submit(t, a.plane, app, run.Submission{Command: runlog.CommandPlan, Of: runlog.CommandDeploy})
 			if h := submit(t, a.plane, app, run.Submission{Command: runlog.CommandDeploy, PlanRun: shown.RunID}); h.Result != runlog.ResultSucceeded {
-				t.Fatal(story(t, a.plane, h))
+				t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, a.plane, h))
 			}
 			a.wantValues(ownAccount, usRegion, "own", "own")
 			a.wantValues(devAccount, usRegion, "dev2", "dev2")
@@ -407,8 +410,8 @@ func TestStateWithoutAnAccountIsAssignedByTheUser(t *testing.T) {
 			if err := states.Objects.Delete(t.Context(), states.SidecarKey("db", usRegion), objectstore.Condition{}); err != nil {
 				t.Fatal(err)
 			}
-			if _, told := a.do(run.Submission{Command: runlog.CommandDeploy}, runlog.ResultFailed, in(devAccount)); !strings.Contains(told, "does not say which account") {
-				t.Errorf("the deploy was refused with %s", told)
+			if _, reported := a.do(run.Submission{Command: runlog.CommandDeploy}, runlog.ResultFailed, in(devAccount)); !strings.Contains(reported, "does not say which account") {
+				t.Errorf("the deploy was refused with %s", reported)
 			}
 			a.do(run.Submission{Command: runlog.CommandDeploy, Options: run.Options{StateAccount: owner}}, runlog.ResultSucceeded, in(devAccount))
 			// The answer is needed only once.

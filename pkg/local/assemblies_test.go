@@ -31,7 +31,7 @@ func TestRealAssembliesDeployRedeployAndDestroy(t *testing.T) {
 			case r.problem == "" && listed:
 				t.Errorf("it deploys, but is listed as not deployable: %s", why)
 			case r.problem != "" && !listed:
-				t.Error(r.problem)
+				t.Errorf("the round trip failed, want it to succeed: %s", r.problem)
 			case r.problem == "":
 				deployed++
 			}

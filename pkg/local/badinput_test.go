@@ -22,7 +22,7 @@ import (
 // badTemplate is something wrong in a template that is otherwise fine.
 type badTemplate struct {
 	spoil func(template, resources object)
-	// Where the one diagnostic must point, and what it must say, summary and detail and next step together.
+	// The location that the single diagnostic must have, and the texts that its summary, detail and next step must contain.
 	logicalID, path string
 	says            []string
 }
@@ -120,8 +120,8 @@ func plainTemplate() object {
 	}}
 }
 
-// TestABadTemplateIsRefusedBeforeAnythingIsTouched gives the engine templates with one mistake each: as a first
-// deploy, and as a change of what stands.
+// TestABadTemplateIsRefusedBeforeAnythingIsTouched gives the engine templates with one mistake each: as a first deploy, and as an update of
+// a deployed stack.
 func TestABadTemplateIsRefusedBeforeAnythingIsTouched(t *testing.T) {
 	good := writeApp(t, map[string]object{"Bad": plainTemplate()}, nil)
 	for _, name := range slices.Sorted(maps.Keys(badTemplates)) {
@@ -135,7 +135,8 @@ func TestABadTemplateIsRefusedBeforeAnythingIsTouched(t *testing.T) {
 
 			refuses := func(when string) {
 				t.Helper()
-				before, files := worldOf(t, p, "Bad"), stackFiles(t, p, "Bad")
+				before := worldOf(t, p, "Bad")
+				files := stackFiles(t, p, "Bad")
 				f.set(nil)
 				h := submit(t, p, asm, run.Submission{Command: runlog.CommandDeploy})
 				checkRefusal(t, h, bad.logicalID, bad.path, bad.says)
@@ -152,7 +153,7 @@ func TestABadTemplateIsRefusedBeforeAnythingIsTouched(t *testing.T) {
 			}
 			refuses("first deploy")
 			if h := submit(t, p, good, run.Submission{Command: runlog.CommandDeploy}); h.Result != runlog.ResultSucceeded {
-				t.Fatal(story(t, p, h))
+				t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 			}
 			refuses("change")
 			unchanged(t, p, good, "the good version afterwards")
@@ -204,9 +205,8 @@ func stackFiles(t *testing.T, p *Plane, stack string) map[string]string {
 	return out
 }
 
-// TestWithoutValidationTheServiceJudgesValues: services widen their enumerations faster than their schemas say. The warning
-// says before what the service will say.
-func TestWithoutValidationTheServiceJudgesValues(t *testing.T) {
+// Services add enum values faster than their schemas do. The warning predicts the error that the service will return.
+func TestWithoutValidationTheServiceChecksValues(t *testing.T) {
 	p := openPlane(t, Options{Dir: t.TempDir()})
 	template := plainTemplate()
 	props(template["Resources"].(object), "Name")["Type"] = "Strng"
@@ -271,7 +271,7 @@ func TestABadAssemblyIsRefusedWhenItIsRead(t *testing.T) {
 	}
 }
 
-func TestATemplateThatIsNoneIsRefused(t *testing.T) {
+func TestAnInvalidTemplateIsRefused(t *testing.T) {
 	for name, text := range map[string]string{
 		"cut short": `{"Resources":{"Queue":{"Type":"AWS::SQS::Queue"`, "a list": `[]`, "a text": `"template"`,
 		"resources that are a list": `{"Resources":[]}`, "a resource that is a text": `{"Resources":{"Queue":"AWS::SQS::Queue"}}`,
@@ -299,7 +299,7 @@ func TestATemplateThatIsNoneIsRefused(t *testing.T) {
 	}
 }
 
-// TestAnErrorAnnotationIsRead: the command refuses a stack by it; what the assembly says of it must be complete.
+// The command rejects a stack with an error annotation, so the assembly must report the annotation completely.
 func TestAnErrorAnnotationIsRead(t *testing.T) {
 	dir := t.TempDir()
 	write(t, filepath.Join(dir, "Bad.template.json"), plainTemplate())
@@ -322,17 +322,17 @@ func shapes(but string) map[string]any {
 	return all
 }
 
-// TestADamagedStateRecordIsRefused damages a good record in every way that the format's description names. Deploy and
-// destroy refuse it and touch nothing; a plan that is only looked at repairs it with a warning.
-func TestADamagedStateRecordIsRefused(t *testing.T) {
+// TestADamagedStateIsRefused damages a valid state in every way that the format's description lists. Deploy and destroy reject it and
+// change nothing. A read-only plan repairs it with a warning.
+func TestADamagedStateIsRefused(t *testing.T) {
 	asm := writeApp(t, map[string]object{"Bad": plainTemplate()}, nil)
 	p := openPlane(t, Options{Dir: t.TempDir()})
 	if h := submit(t, p, asm, run.Submission{Command: runlog.CommandDeploy}); h.Result != runlog.ResultSucceeded {
-		t.Fatal(story(t, p, h))
+		t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 	}
 	ctx := context.Background()
 	key := p.States().StateKey("Bad", p.region)
-	sound := must(p.engine.Objects.Get(ctx, key))(t)
+	valid := must(p.engine.Objects.Get(ctx, key))(t)
 	type damage struct {
 		logicalID, path string
 		do              func(record object)
@@ -363,14 +363,15 @@ func TestADamagedStateRecordIsRefused(t *testing.T) {
 		d := damages[name]
 		t.Run(name, func(t *testing.T) {
 			var record object
-			if err := json.Unmarshal(sound.Body, &record); err != nil {
+			if err := json.Unmarshal(valid.Body, &record); err != nil {
 				t.Fatal(err)
 			}
 			d.do(record)
 			body := must(json.Marshal(record))(t)
 			put(t, p, key, body)
-			defer put(t, p, key, sound.Body)
-			live, files := liveKeys(t, p), stackFiles(t, p, "Bad")
+			defer put(t, p, key, valid.Body)
+			live := liveKeys(t, p)
+			files := stackFiles(t, p, "Bad")
 			for _, command := range []runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy} {
 				h := submit(t, p, asm, run.Submission{Command: command})
 				if h.Result != runlog.ResultFailed {
@@ -408,10 +409,10 @@ func TestADamagedStateRecordIsRefused(t *testing.T) {
 			}
 		})
 	}
-	for name, body := range map[string]string{"text that is not JSON": "broken", "nothing": "", "a record cut short": string(sound.Body[:len(sound.Body)/2])} {
+	for name, body := range map[string]string{"text that is not JSON": "broken", "nothing": "", "a record cut short": string(valid.Body[:len(valid.Body)/2])} {
 		t.Run(name, func(t *testing.T) {
 			put(t, p, key, []byte(body))
-			defer put(t, p, key, sound.Body)
+			defer put(t, p, key, valid.Body)
 			for _, sub := range []run.Submission{
 				{Command: runlog.CommandDeploy}, {Command: runlog.CommandDestroy},
 				{Command: runlog.CommandPlan, Of: runlog.CommandDeploy, Options: run.Options{Lenient: true}},

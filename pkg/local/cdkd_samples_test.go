@@ -13,15 +13,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 )
 
-// TestTheJournalsThatCdkdHasWrittenAreReplayed: from the files that a failed deploy of cdkd's has left, to those that its
-// own rollback leaves where there are such.
+// Each case starts from the files of a failed cdkd deploy. It expects the files of cdkd's own rollback, if the samples have them.
 func TestTheJournalsThatCdkdHasWrittenAreReplayed(t *testing.T) {
 	for _, c := range []struct{ from, to, stack string }{
 		{"06-failures/04-state-show", "06-failures/05-rollback", "Fail"},
 		{"06-failures/06-no-rollback-again", "06-failures/05-rollback", "Fail"},
 		{"06-failures/10-first-deploy-no-rollback", "06-failures/11-first-rollback", "First"},
 		{"06-failures/12-first-auto-rollback-partially-fails", "06-failures/13-first-rollback-after", "First"},
-		// The rest has nothing left to undo, and cdkd was not asked to: the record stays.
+		// These cases have nothing left to roll back, and cdkd ran no rollback, so the state is unchanged.
 		{"06-failures/02-update-fails-auto-rollback", "06-failures/02-update-fails-auto-rollback", "Fail"},
 		{"01-basic/06-replace-reversed-by-rollback", "01-basic/06-replace-reversed-by-rollback", "Basic"},
 		{"01-basic/05-replace-refused", "01-basic/05-replace-refused", "Basic"},
@@ -36,9 +35,9 @@ func TestTheJournalsThatCdkdHasWrittenAreReplayed(t *testing.T) {
 	}
 }
 
-// TestTheRecordsOfANestedStackAreUpToDate puts the records that cdkd has written into a store and compares them with
-// the assembly that was deployed, and with the one before.
-func TestTheRecordsOfANestedStackAreUpToDate(t *testing.T) {
+// TestTheStateOfANestedStackIsUpToDate puts the state files that cdkd has written into a store and compares them with the assembly that was
+// deployed, and with the one before.
+func TestTheStateOfANestedStackIsUpToDate(t *testing.T) {
 	nestedSample := filepath.Join(outsidedata.CdkdSamples(t), "07-nested")
 	const kid = "Parent~KidNestedStackKidNestedStackResource09D9D03C"
 	for _, c := range []struct{ records, app, want string }{
@@ -71,7 +70,7 @@ func TestTheRecordsOfANestedStackAreUpToDate(t *testing.T) {
 			app.Stacks = slices.DeleteFunc(app.Stacks, func(s *assembly.Stack) bool { return s.Name != "Parent" })
 			h, list := recursiveDiff(t, p, app, nil)
 			if got := brief(list); got != c.want {
-				t.Errorf("got\n%swant\n%s%s", got, c.want, story(t, p, h))
+				t.Errorf("got\n%swant\n%s%s", got, c.want, describeRun(t, p, h))
 			}
 			for _, v := range list {
 				if len(v.Outputs) > 0 && c.records[:2] == c.app[:2] {

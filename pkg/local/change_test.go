@@ -23,8 +23,8 @@ type kinds struct{ created, updated, replaced, deleted int }
 var changes = map[string][]kinds{
 	// Updated in place; replaced for its name; renamed in the template; and back.
 	"one-queue": {{1, 0, 0, 0}, {0, 1, 0, 0}, {0, 0, 1, 0}, {1, 0, 0, 1}, {1, 0, 0, 1}, {0, 0, 1, 0}, {0, 1, 0, 0}},
-	// The middle is replaced, which the two links that hold its name see; then the head's value changes, which
-	// the second link, holding the head's name, does not see.
+	// The middle link is replaced, which updates the two links that use its name. Then the first link's value changes, which does not
+	// affect the second, because that uses only its name.
 	"chain-10":          {{10, 0, 0, 0}, {0, 2, 1, 0}, {0, 1, 0, 0}, {0, 1, 0, 0}, {0, 2, 1, 0}},
 	"diamond":           {{4, 0, 0, 0}, {1, 1, 0, 0}, {0, 1, 0, 1}},
 	"fan-out-80":        {{80, 0, 0, 0}, {5, 0, 0, 10}, {10, 0, 0, 5}},
@@ -54,7 +54,8 @@ func TestGeneratedAssembliesChangeAsTheirVersionsSay(t *testing.T) {
 			continue
 		}
 		t.Run(spec.Name, func(t *testing.T) {
-			versions, want := upAndDown(spec.Versions), changes[spec.Name]
+			versions := upAndDown(spec.Versions)
+			want := changes[spec.Name]
 			if len(want) != len(versions) {
 				t.Fatalf("the kinds of %d deploys are stated, %d are made", len(want), len(versions))
 			}
@@ -68,7 +69,7 @@ func TestGeneratedAssembliesChangeAsTheirVersionsSay(t *testing.T) {
 				})
 				where := fmt.Sprintf("deploy %d, of version %d", i+1, v)
 				if h.Result != runlog.ResultSucceeded {
-					t.Fatalf("%s: %s", where, story(t, p, h))
+					t.Fatalf("%s: got %s, want SUCCEEDED: %s", where, h.Result, describeRun(t, p, h))
 				}
 				if got := kindsOf(h); got != want[i] || h.Counts.Failed+h.Counts.Skipped != 0 {
 					t.Errorf("%s: counts %+v, want %+v", where, h.Counts, want[i])
@@ -79,7 +80,7 @@ func TestGeneratedAssembliesChangeAsTheirVersionsSay(t *testing.T) {
 					t.Errorf("%s: %d resources have gone and %d have come, want %d and %d:\n%s\n%s",
 						where, len(gone), len(come), g, c, strings.Join(gone, "\n"), strings.Join(come, "\n"))
 				}
-				sound(t, p, asm, where)
+				checkDeployed(t, p, asm, where)
 				unchanged(t, p, asm, where)
 			}
 			destroyAll(t, p, asm)
@@ -115,28 +116,28 @@ func readAssembly(t *testing.T, dir string) *assembly.Assembly {
 	return must(assembly.Read(dir))(t)
 }
 
-// sound checks what a finished deploy has left: every reference holds, what lives is what is recorded, every
-// run is closed and told of once, and no lock stands.
-func sound(t *testing.T, p *Plane, asm *assembly.Assembly, where string) {
+// checkDeployed checks the result of a finished deploy: every reference is correct, the live resources match the state, every run is closed
+// with one final event, and no lock remains.
+func checkDeployed(t *testing.T, p *Plane, asm *assembly.Assembly, where string) {
 	t.Helper()
 	for _, s := range asm.Stacks {
 		if c := checkStack(t, p, s); len(c.problems) > 0 {
-			t.Errorf("%s: %s", where, strings.Join(c.problems, "\n"))
+			t.Errorf("%s: the live resources differ from the template:\n%s", where, strings.Join(c.problems, "\n"))
 		}
 	}
 	settled(t, p, where)
 }
 
-// settled checks that nothing is half done, whatever has happened before.
+// settled checks that the live resources match the state, and that no run or lock remains open.
 func settled(t *testing.T, p *Plane, where string) {
 	t.Helper()
 	if d := liveDiffers(t, p); d != "" {
-		t.Errorf("%s: %s", where, d)
+		t.Errorf("%s: the live resources differ from the state: %s", where, d)
 	}
 	ended(t, p, where)
 }
 
-// ended checks that every run is closed and told of once, and that no lock stands.
+// ended checks that every run is closed with one final event, and that no lock remains.
 func ended(t *testing.T, p *Plane, where string) {
 	t.Helper()
 	ctx := context.Background()
@@ -172,16 +173,16 @@ func unchanged(t *testing.T, p *Plane, asm *assembly.Assembly, where string) {
 	t.Helper()
 	h := submit(t, p, asm, run.Submission{Command: runlog.CommandDeploy})
 	if c := h.Counts; h.Result != runlog.ResultSucceeded || c.Created+c.Updated+c.Replaced+c.Deleted+c.Failed+c.Skipped != 0 {
-		t.Errorf("%s: a redeploy is not without changes: %+v: %s", where, c, story(t, p, h))
+		t.Errorf("%s: a redeploy is not without changes: %+v: %s", where, c, describeRun(t, p, h))
 	}
 }
 
-// destroyAll destroys the stacks of an assembly and checks that nothing is left: no resource, no record.
+// destroyAll destroys the stacks of an assembly and checks that nothing is left: no resource, no state.
 func destroyAll(t *testing.T, p *Plane, asm *assembly.Assembly) {
 	t.Helper()
 	h := submit(t, p, asm, run.Submission{Command: runlog.CommandDestroy, Options: run.Options{DeleteRetained: true}})
 	if h.Result != runlog.ResultSucceeded {
-		t.Errorf("destroy: %s", story(t, p, h))
+		t.Errorf("destroy: %s", describeRun(t, p, h))
 	}
 	if left := liveKeys(t, p); len(left) != 0 {
 		t.Errorf("destroy has left %s", strings.Join(left, ", "))
@@ -193,7 +194,7 @@ func destroyAll(t *testing.T, p *Plane, asm *assembly.Assembly) {
 	settled(t, p, "destroy")
 }
 
-// liveKeys lists what lives in the sandbox, sorted.
+// liveKeys lists the sandbox's resources, sorted.
 func liveKeys(t *testing.T, p *Plane) []string {
 	t.Helper()
 	live := must(p.Sandbox().List(context.Background(), sandbox.Filter{}))(t)
@@ -205,13 +206,12 @@ func liveKeys(t *testing.T, p *Plane) []string {
 	return keys
 }
 
-// without returns what of a is not in b.
+// without returns the elements of a that are not in b.
 func without(a, b []string) []string {
 	return slices.DeleteFunc(slices.Clone(a), func(s string) bool { return slices.Contains(b, s) })
 }
 
-// liveDiffers compares what lives in the sandbox with what all records hold. It returns "" when they are
-// the same.
+// liveDiffers compares the sandbox's resources with the state of all stacks. It returns "" when they are the same.
 func liveDiffers(t *testing.T, p *Plane) string {
 	t.Helper()
 	ctx := context.Background()
@@ -225,7 +225,7 @@ func liveDiffers(t *testing.T, p *Plane) string {
 		}
 		for _, r := range rec.Resources {
 			if r.ResourceType == "AWS::CloudFormation::Stack" {
-				continue // it is another record
+				continue // a nested stack has its own state
 			}
 			recorded[ref.Region+" "+r.ResourceType+" "+r.PhysicalID]++
 		}

@@ -46,7 +46,7 @@ func TestTwoDeploysOfOneStackExcludeEachOther(t *testing.T) {
 	wins := map[string]int{}
 	for round := range rounds {
 		dir := t.TempDir()
-		// Whoever gets to a provider waits there until the other one has its answer.
+		// The deploy that reaches a provider waits there until the other one has its result.
 		release := make(chan struct{})
 		contenders := []*contender{{name: "alice"}, {name: "bob"}}
 		for _, c := range contenders {
@@ -80,7 +80,7 @@ func TestTwoDeploysOfOneStackExcludeEachOther(t *testing.T) {
 		}
 		wins[winner.name]++
 		if winner.h.Result != runlog.ResultSucceeded || winner.h.Counts.Created != 3 {
-			t.Errorf("round %d: the one that runs is %s with %+v: %s", round, winner.h.Result, winner.h.Counts, story(t, winner.plane, winner.h))
+			t.Errorf("round %d: the one that runs is %s with %+v: %s", round, winner.h.Result, winner.h.Counts, describeRun(t, winner.plane, winner.h))
 		}
 		refusedByLock(t, loser.h, winner.name+"@host (run ")
 		var advice []string
@@ -107,7 +107,7 @@ func TestTwoDeploysOfOneStackExcludeEachOther(t *testing.T) {
 		if created != 3 {
 			t.Errorf("round %d: the sandbox has created %d resources, want 3", round, created)
 		}
-		sound(t, winner.plane, asm, fmt.Sprintf("round %d", round))
+		checkDeployed(t, winner.plane, asm, fmt.Sprintf("round %d", round))
 		unchanged(t, loser.plane, asm, fmt.Sprintf("round %d, the loser once more", round))
 	}
 	t.Logf("%d rounds, won by %v", rounds, wins)
@@ -124,7 +124,7 @@ func deployAs(p *Plane, asm *assembly.Assembly, name string) (runlog.Header, err
 	return p.Wait(ctx, id)
 }
 
-// refusedByLock checks that a run was refused for a lock, and what it says of it.
+// refusedByLock checks that a run failed because of a lock, and checks the message.
 func refusedByLock(t *testing.T, h runlog.Header, says ...string) {
 	t.Helper()
 	if h.Result != runlog.ResultFailed || h.Status != runlog.StatusClosed || h.Failure == nil {
@@ -180,7 +180,7 @@ func TestTwoProcessesExcludeEachOther(t *testing.T) {
 	}
 	refusedByLock(t, loser.result.Header, "child@host (run ")
 	p := openPlane(t, Options{Dir: dir})
-	sound(t, p, asm, "after both")
+	checkDeployed(t, p, asm, "after both")
 	unchanged(t, p, asm, "third process")
 }
 
@@ -210,14 +210,14 @@ func TestDifferentStacksDeployAtOnce(t *testing.T) {
 				t.Fatal(c.err)
 			}
 			if c.h.Result != runlog.ResultSucceeded || c.h.Counts.Created != 3 {
-				t.Errorf("round %d: %s", round, story(t, c.plane, c.h))
+				t.Errorf("round %d: %s", round, describeRun(t, c.plane, c.h))
 			}
-			sound(t, c.plane, apps[i], fmt.Sprintf("round %d", round))
+			checkDeployed(t, c.plane, apps[i], fmt.Sprintf("round %d", round))
 		}
 	}
 }
 
-func TestALockOfAnotherToolRefusesExpiredOrNot(t *testing.T) {
+func TestAnotherToolsLockBlocksEvenIfExpired(t *testing.T) {
 	now := time.Now()
 	for name, lock := range map[string]struct {
 		body string
@@ -251,17 +251,16 @@ func TestALockOfAnotherToolRefusesExpiredOrNot(t *testing.T) {
 				}
 				must(p.States().ForceUnlock(ctx, "Shared", p.region))(t)
 				if h := submit(t, p, asm, run.Submission{Command: runlog.CommandDeploy}); h.Result != runlog.ResultSucceeded {
-					t.Fatalf("after the unlock: %s", story(t, p, h))
+					t.Fatalf("after the unlock: %s", describeRun(t, p, h))
 				}
 			}
-			sound(t, p, asm, "after the unlock")
+			checkDeployed(t, p, asm, "after the unlock")
 		})
 	}
 }
 
-// TestALockThatIsForcedAwayStopsItsRun: a run whose lock was removed and taken by another one stops before it saves
-// anything, and what it has made is not lost.
-func TestALockThatIsForcedAwayStopsItsRun(t *testing.T) {
+// If another run takes over its lock, a run stops before it saves anything, and the resources that it created are not lost.
+func TestAForcedUnlockStopsTheRun(t *testing.T) {
 	ctx := context.Background()
 	var p *Plane
 	var once sync.Once
@@ -285,10 +284,10 @@ func TestALockThatIsForcedAwayStopsItsRun(t *testing.T) {
 	}
 	must(p.States().ForceUnlock(ctx, "Shared", p.region))(t)
 	if h := submit(t, p, asm, run.Submission{Command: runlog.CommandDeploy}); h.Result != runlog.ResultSucceeded {
-		t.Fatalf("the next deploy: %s", story(t, p, h))
+		t.Fatalf("the next deploy: %s", describeRun(t, p, h))
 	}
 	if d := liveDiffers(t, p); d != "" {
-		t.Error(d)
+		t.Errorf("the live resources differ from the state: %s", d)
 	}
-	sound(t, p, asm, "the next deploy")
+	checkDeployed(t, p, asm, "the next deploy")
 }

@@ -24,7 +24,7 @@ func TestGeneratedAssembliesDeployRedeployAndDestroy(t *testing.T) {
 		t.Run(spec.Name, func(t *testing.T) {
 			r := roundTrip(t, spec.Dir)
 			if r.problem != "" {
-				t.Error(r.problem)
+				t.Errorf("the round trip failed, want it to succeed: %s", r.problem)
 			}
 			t.Logf("%-40s %5d made %6d checked %8s", spec.Name, r.created, r.checked, r.took.Round(time.Millisecond))
 		})
@@ -37,7 +37,7 @@ type tripResult struct {
 	problem          string
 }
 
-// roundTrip deploys an assembly, checks what lives, deploys it again and destroys it.
+// roundTrip deploys an assembly, checks the live resources, deploys it again and destroys it.
 func roundTrip(t *testing.T, dir string) tripResult {
 	t.Helper()
 	began := time.Now()
@@ -49,7 +49,7 @@ func roundTrip(t *testing.T, dir string) tripResult {
 	r := tripResult{}
 	h := submit(t, p, asm, run.Submission{Command: runlog.CommandDeploy})
 	if h.Result != runlog.ResultSucceeded {
-		return tripResult{problem: "first deploy: " + story(t, p, h)}
+		return tripResult{problem: "first deploy: " + describeRun(t, p, h)}
 	}
 	r.created = h.Counts.Created
 	for _, s := range asm.Stacks {
@@ -62,12 +62,12 @@ func roundTrip(t *testing.T, dir string) tripResult {
 	}
 	h = submit(t, p, asm, run.Submission{Command: runlog.CommandDeploy})
 	if c := h.Counts; h.Result != runlog.ResultSucceeded || c.Created+c.Updated+c.Replaced+c.Deleted+c.Failed+c.Skipped != 0 {
-		r.problem = "second deploy is not without changes: " + story(t, p, h)
+		r.problem = "second deploy is not without changes: " + describeRun(t, p, h)
 		return r
 	}
 	h = submit(t, p, asm, run.Submission{Command: runlog.CommandDestroy, Options: run.Options{DeleteRetained: true}})
 	if h.Result != runlog.ResultSucceeded {
-		r.problem = "destroy: " + story(t, p, h)
+		r.problem = "destroy: " + describeRun(t, p, h)
 		return r
 	}
 	left := must(p.Sandbox().List(context.Background(), sandbox.Filter{}))(t)
@@ -106,8 +106,8 @@ func submit(t *testing.T, p *Plane, asm *assembly.Assembly, sub run.Submission) 
 	return h
 }
 
-// story tells why a run ended as it did.
-func story(t *testing.T, p *Plane, h runlog.Header) string {
+// describeRun describes why a run ended as it did, for failure messages.
+func describeRun(t *testing.T, p *Plane, h runlog.Header) string {
 	t.Helper()
 	var b strings.Builder
 	b.WriteString(string(h.Result))

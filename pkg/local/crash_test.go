@@ -27,13 +27,13 @@ import (
 
 // childSpec is what a test's child process is to do, as JSON in the environment.
 type childSpec struct {
-	Dir      string // of the plane
+	Dir      string // the local folder
 	Assembly string
 	Command  runlog.Command
 	Options  run.Options
-	// Die is the step at which the process kills itself; empty for one that lives.
+	// Die is the step at which the process kills itself. If it is empty, the process survives.
 	Die string
-	// Fail is a step that fails for good: "create New".
+	// Fail is a step that always fails, such as "create New".
 	Fail string
 	// Start is the moment to begin at.
 	Start time.Time
@@ -41,7 +41,7 @@ type childSpec struct {
 	Gate string
 }
 
-// childResult is what a child that has lived prints.
+// childResult is the output of a child process that has survived.
 type childResult struct {
 	Header runlog.Header
 	Error  string
@@ -177,7 +177,7 @@ func crashTemplates(version int) map[string]object {
 	return map[string]object{"Crash": {"Resources": resources, "Outputs": object{"Queue": object{"Value": ref("Queue")}}}}
 }
 
-// crashPhase is a command that is killed, with what is there before it.
+// crashPhase is a command that is killed, with its starting state.
 type crashPhase struct {
 	name    string
 	base    string // directory of the plane to start from
@@ -185,14 +185,13 @@ type crashPhase struct {
 	command runlog.Command
 	// again is what is deployed after the crash.
 	again *assembly.Assembly
-	// steps are those of an undisturbed run, done what it makes the sandbox do.
+	// steps lists the steps of an uninterrupted run, and done counts its sandbox operations.
 	steps []string
 	done  map[string]int
 }
 
-// TestDeployAfterACrashFinishesAndDuplicatesNothing kills a process after the sandbox has done something and before
-// that is recorded, before it is asked to, and between the engine's own writes; then it deploys again, with no
-// special flag and without waiting for a lock or lease to end.
+// TestDeployAfterACrashFinishesAndDuplicatesNothing kills a process before a provider call, between a call and the recording of its result,
+// and between the engine's own writes. It then deploys again, with no special flag and without waiting for a lock or lease to expire.
 func TestDeployAfterACrashFinishesAndDuplicatesNothing(t *testing.T) {
 	began := time.Now()
 	operations := map[string]bool{}
@@ -221,10 +220,10 @@ func TestDeployAfterACrashFinishesAndDuplicatesNothing(t *testing.T) {
 	t.Logf("%d kills in %s", kills, time.Since(began).Round(time.Second))
 }
 
-// crashOptions: a queue holds data, and it is to be replaced.
+// crashOptions allows the replacement of the queue, which is stateful.
 var crashOptions = run.Options{ForceStatefulRecreation: true}
 
-// crashPhases runs the app's life once without a crash and keeps what stands between the commands.
+// crashPhases runs the app's lifecycle once without a crash, and keeps a copy of the folder before each command.
 func crashPhases(t *testing.T) []*crashPhase {
 	v1, v2 := crashApp(t, 1), crashApp(t, 2)
 	phases := []*crashPhase{
@@ -244,7 +243,7 @@ func crashPhases(t *testing.T) []*crashPhase {
 		}
 		h := submit(t, p, ph.asm, run.Submission{Command: ph.command, Options: crashOptions})
 		if h.Result != runlog.ResultSucceeded {
-			t.Fatalf("%s without a crash: %s", ph.name, story(t, p, h))
+			t.Fatalf("%s without a crash: %s", ph.name, describeRun(t, p, h))
 		}
 		if err := p.Close(); err != nil {
 			t.Fatal(err)
@@ -295,7 +294,7 @@ func killAndRepeat(t *testing.T, ph *crashPhase, step string) {
 	want := cmp.Or(dead.Result, runlog.ResultFailed)
 	h := submit(t, p, ph.asm, run.Submission{Command: ph.command, Options: crashOptions})
 	if h.Result != runlog.ResultSucceeded {
-		t.Fatalf("the next %s: %s", ph.command, story(t, p, h))
+		t.Fatalf("the next %s: %s", ph.command, describeRun(t, p, h))
 	}
 	if got := minus(sandboxWork(t, dir), before); !maps.Equal(got, ph.done) {
 		t.Errorf("both runs together have done something else than one without a crash:\n got %v\nwant %v", got, ph.done)
@@ -319,13 +318,12 @@ func killAndRepeat(t *testing.T, ph *crashPhase, step string) {
 		destroyAll(t, p, ph.asm)
 		return
 	}
-	sound(t, p, ph.asm, "after the second run")
+	checkDeployed(t, p, ph.asm, "after the second run")
 	unchanged(t, p, ph.asm, "third run")
 }
 
-// TestACrashWhileTheDeadAreSettledIsSettledToo kills the process that settles a run of a dead one, at each of its
-// writes and calls.
-func TestACrashWhileTheDeadAreSettledIsSettledToo(t *testing.T) {
+// TestACrashDuringRecoveryIsRecoveredToo kills the process that recovers an interrupted run, at each of its writes and calls.
+func TestACrashDuringRecoveryIsRecoveredToo(t *testing.T) {
 	change := crashPhases(t)[1]
 	first := childSpec{Assembly: change.asm.Dir, Command: change.command, Options: crashOptions, Die: "after create Queue"}
 	first.Dir = t.TempDir()
@@ -333,7 +331,7 @@ func TestACrashWhileTheDeadAreSettledIsSettledToo(t *testing.T) {
 	before := sandboxWork(t, first.Dir)
 	crash(t, first)
 
-	// What the settling of it takes, until the next run begins.
+	// Record the steps of the recovery, up to the start of the next run.
 	dir := t.TempDir()
 	copyPlane(t, first.Dir, dir)
 	tr := &tracer{}
@@ -342,7 +340,7 @@ func TestACrashWhileTheDeadAreSettledIsSettledToo(t *testing.T) {
 		t.Fatal(err)
 	}
 	if h := submit(t, p, change.asm, run.Submission{Command: change.command, Options: crashOptions}); h.Result != runlog.ResultSucceeded {
-		t.Fatal(story(t, p, h))
+		t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 	}
 	if err := p.Close(); err != nil {
 		t.Fatal(err)
@@ -357,23 +355,24 @@ func TestACrashWhileTheDeadAreSettledIsSettledToo(t *testing.T) {
 			dir := t.TempDir()
 			copyPlane(t, first.Dir, dir)
 			second := first
-			second.Dir, second.Die = dir, step
+			second.Dir = dir
+			second.Die = step
 			crash(t, second)
 			p := openPlane(t, Options{Dir: dir})
 			h := submit(t, p, change.asm, run.Submission{Command: change.command, Options: crashOptions})
 			if h.Result != runlog.ResultSucceeded {
-				t.Fatalf("the third deploy: %s", story(t, p, h))
+				t.Fatalf("the third deploy: %s", describeRun(t, p, h))
 			}
 			if got := minus(sandboxWork(t, dir), before); !maps.Equal(got, change.done) {
 				t.Errorf("all runs together have done something else than one without a crash:\n got %v\nwant %v", got, change.done)
 			}
-			sound(t, p, change.asm, "after the third deploy")
+			checkDeployed(t, p, change.asm, "after the third deploy")
 			unchanged(t, p, change.asm, "fourth deploy")
 		})
 	}
 }
 
-// TestACrashWhileRollingBackIsFinishedByTheNextDeploy kills a process at the steps by which a failed change is undone.
+// TestACrashWhileRollingBackIsFinishedByTheNextDeploy kills a process at each step of a rollback.
 func TestACrashWhileRollingBackIsFinishedByTheNextDeploy(t *testing.T) {
 	change := crashPhases(t)[1]
 	const fault = "create New"
@@ -400,9 +399,9 @@ func TestACrashWhileRollingBackIsFinishedByTheNextDeploy(t *testing.T) {
 			p := openPlane(t, Options{Dir: dir})
 			h := submit(t, p, change.asm, run.Submission{Command: change.command, Options: crashOptions})
 			if h.Result != runlog.ResultSucceeded {
-				t.Fatalf("the next deploy: %s", story(t, p, h))
+				t.Fatalf("the next deploy: %s", describeRun(t, p, h))
 			}
-			sound(t, p, change.asm, "after the next deploy")
+			checkDeployed(t, p, change.asm, "after the next deploy")
 			unchanged(t, p, change.asm, "third deploy")
 			destroyAll(t, p, change.asm)
 		})
@@ -475,7 +474,7 @@ func sandboxWork(t *testing.T, dir string) map[string]int {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer rows.Close() //nolint:errcheck // Err tells
+	defer rows.Close() //nolint:errcheck // Err returns the error
 	for rows.Next() {
 		var what string
 		var n int

@@ -31,10 +31,10 @@ func credentialsApp(t *testing.T, status string, serial int, note string) *assem
 	}}, nil)
 }
 
-// toldOnce answers the update of an access key as IAM's provider does: with what the record has.
-type toldOnce struct{ provider.Provider }
+// secretOnlyOnCreate responds to the update of an access key as the IAM provider does, with the values from the state.
+type secretOnlyOnCreate struct{ provider.Provider }
 
-func (o toldOnce) Update(ctx context.Context, req provider.Request) (provider.Progress, error) {
+func (o secretOnlyOnCreate) Update(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	p, err := o.Provider.Update(ctx, req)
 	if _, once := provider.SecretAttribute(req.Type); once {
 		p = provider.Progress{Done: true, PhysicalID: req.PhysicalID, Attributes: req.Attributes}
@@ -42,21 +42,21 @@ func (o toldOnce) Update(ctx context.Context, req provider.Request) (provider.Pr
 	return p, err
 }
 
-func TestCredentialsReachWhatReadsThemAndNoRecord(t *testing.T) {
-	p := openPlane(t, Options{Dir: t.TempDir(), WrapProvider: func(p provider.Provider) provider.Provider { return toldOnce{p} }})
+func TestCredentialsReachTheirReadersButNotTheState(t *testing.T) {
+	p := openPlane(t, Options{Dir: t.TempDir(), WrapProvider: func(p provider.Provider) provider.Provider { return secretOnlyOnCreate{p} }})
 	deploy := func(status string, serial int, note string) {
 		t.Helper()
 		app := credentialsApp(t, status, serial, note)
 		h := deployWith(t, p, app, run.Options{})
 		record, _, err := p.States().Load(t.Context(), "Keys", p.region)
 		if h.Result != runlog.ResultSucceeded || err != nil {
-			t.Fatal(story(t, p, h), err)
+			t.Fatalf("got %v, %v; want SUCCEEDED and no error", describeRun(t, p, h), err)
 		}
-		stored := string(must(json.Marshal(record))(t)) + story(t, p, h)
+		stored := string(must(json.Marshal(record))(t)) + describeRun(t, p, h)
 		for id, attribute := range map[string]string{"Key": "SecretAccessKey", "Client": "ClientSecret"} {
-			told, _ := live(t, p, "Keys", id)[attribute].(string)
-			if kept := live(t, p, "Keys", "Of"+id)["Value"]; kept != told || strings.Contains(stored, told) {
-				t.Errorf("%s is %q, its reader has %q, and stored is %s", attribute, told, kept, stored)
+			reported, _ := live(t, p, "Keys", id)[attribute].(string)
+			if kept := live(t, p, "Keys", "Of"+id)["Value"]; kept != reported || strings.Contains(stored, reported) {
+				t.Errorf("%s is %q, its reader has %q, and stored is %s", attribute, reported, kept, stored)
 			}
 		}
 		if id := record.Resources["Client"].Attributes["ClientId"]; id == secret.Mask {
@@ -67,8 +67,8 @@ func TestCredentialsReachWhatReadsThemAndNoRecord(t *testing.T) {
 	deploy("Active", 1, "one")
 	deploy("Inactive", 1, "one")
 	h := deployWith(t, p, credentialsApp(t, "Inactive", 1, "two"), run.Options{})
-	if told := story(t, p, h); h.Result == runlog.ResultSucceeded || !strings.Contains(told, "Key.SecretAccessKey is needed") {
-		t.Errorf("a reader is changed without the secret: %s", told)
+	if reported := describeRun(t, p, h); h.Result == runlog.ResultSucceeded || !strings.Contains(reported, "Key.SecretAccessKey is needed") {
+		t.Errorf("a reader is changed without the secret: %s", reported)
 	}
 	deploy("Active", 2, "two")
 	deploy("Active", 3, "two")
@@ -84,7 +84,7 @@ func TestAStageMovesToAnotherAPIAndStaysWithCloudControlOnceItIsThere(t *testing
 			"Stage": resource("AWS::ApiGateway::Stage", object{"RestApiId": ref(api), "StageName": "prod", "Description": note}),
 		}}}, nil)
 		if h := deployWith(t, p, app, opts); h.Result != runlog.ResultSucceeded {
-			t.Fatal(story(t, p, h))
+			t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 		}
 		have := records(t, p, "Apis")
 		if live(t, p, "Apis", "Stage")["RestApiId"] != have[api].PhysicalID || have["Stage"].ProvisionedBy != string(want) || len(liveKeys(t, p)) != 3 {

@@ -13,9 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// deployCheck compares what lives in the sandbox with the template, without the resolver: every position that
-// was a Ref or Fn::GetAtt of a resource must hold that resource's identifier or attribute as the sandbox tells
-// it, and no intrinsic function may be left anywhere.
+// deployCheck compares the sandbox's resources with the template, without the resolver: every position that was a Ref or Fn::GetAtt of a
+// resource must hold that resource's identifier or attribute as the sandbox reports it, and no intrinsic function may be left anywhere.
 type deployCheck struct {
 	stack    string
 	template map[string]any
@@ -60,7 +59,7 @@ func checkStack(t *testing.T, p *Plane, s *assembly.Stack) *deployCheck {
 		}
 		c.live[id] = found[0]
 		for _, other := range found[1:] {
-			// Of those with one name it is the one that belongs to what the record says: a stage of its API.
+			// Among resources with the same name, such as the stages of different APIs, choose the one that best matches the state.
 			if agreement(other.Properties, r.Properties) > agreement(c.live[id].Properties, r.Properties) {
 				c.live[id] = other
 			}
@@ -90,7 +89,7 @@ func checkStack(t *testing.T, p *Plane, s *assembly.Stack) *deployCheck {
 	return c
 }
 
-// agreement is how many of the recorded properties are texts that the live resource has, too.
+// agreement counts the string properties that are equal in the state and in the live resource.
 func agreement(live, recorded map[string]any) int {
 	n := 0
 	for name, v := range recorded {
@@ -105,7 +104,7 @@ func (c *deployCheck) problem(where, format string, args ...any) {
 	c.problems = append(c.problems, c.stack+"/"+where+": "+fmt.Sprintf(format, args...))
 }
 
-// compare walks the template's value and what came of it side by side, as far as their shapes agree.
+// compare walks the template's value and the live value side by side, as far as their shapes agree.
 func (c *deployCheck) compare(path string, want, got any) {
 	switch w := want.(type) {
 	case map[string]any:
@@ -170,7 +169,7 @@ func (c *deployCheck) checkReference(path, target, attribute string, got any) {
 			}
 			return
 		}
-		// A custom resource's data is known to its handler and the record only.
+		// A custom resource's data is known to its handler and the state only.
 		if want, ok := lookup(c.record.Resources[target].Attributes, attribute); !ok || !sameScalar(want, got) {
 			c.problem(path, "is not attribute %s of %s, which the sandbox does not show", attribute, target)
 		}
@@ -191,7 +190,7 @@ func (c *deployCheck) checkReference(path, target, attribute string, got any) {
 	c.problem(path, "is neither the identifier nor an attribute of %s (%s)", target, producer.Type)
 }
 
-// wafRef: Ref of a web ACL is "name|id|scope", whose parts are the identifier's and attributes
+// wafRef checks the Ref of a web ACL, which is "name|id|scope" and consists of its identifier and attributes
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-resource-wafv2-webacl.html).
 func wafRef(producer sandbox.Resource, text string) bool {
 	if !strings.Contains(text, "|") {

@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
-// sourceApp makes what dynamicApp refers to.
+// sourceApp creates the resources that dynamicApp refers to.
 func sourceApp(t *testing.T, password string) *assembly.Assembly {
 	return writeApp(t, map[string]object{"Source": {"Resources": object{
 		"Secret": resource("AWS::SecretsManager::Secret", object{"Name": "prod/db", "GenerateSecretString": object{
@@ -39,7 +39,7 @@ func TestDynamicReferencesAreResolvedForTheCallAlone(t *testing.T) {
 		t.Helper()
 		h := submit(t, p, asm, run.Submission{Command: runlog.CommandDeploy})
 		if h.Result != want {
-			t.Fatalf("%s: %s", where, story(t, p, h))
+			t.Fatalf("%s: got %s, want %s: %s", where, h.Result, want, describeRun(t, p, h))
 		}
 		return h
 	}
@@ -101,9 +101,9 @@ func TestDynamicReferencesAreResolvedForTheCallAlone(t *testing.T) {
 		"{{resolve:secretsmanager:prod/db:SecretString:password::absent}}": "no such version",
 	} {
 		h := deploy(reference, dynamicApp(t, "third", reference), runlog.ResultFailed)
-		text := story(t, p, h)
+		text := describeRun(t, p, h)
 		if !strings.Contains(text, reference) || !strings.Contains(text, says) {
-			t.Errorf("%s: %s", reference, text)
+			t.Errorf("%s: got %s, want the reference and %q", reference, text, says)
 		}
 		if strings.Contains(text, password) || strings.Contains(text, fields["password"]) {
 			t.Errorf("%s: the message quotes a secret", reference)
@@ -111,8 +111,8 @@ func TestDynamicReferencesAreResolvedForTheCallAlone(t *testing.T) {
 	}
 }
 
-// TestAnUpdateFollowsItsReferences: a resource keeps what a reference came to until something else of it is updated, and then
-// follows the latest value, on both routes.
+// A resource keeps the resolved value of a dynamic reference until another property is updated. It then gets the latest value, with both
+// kinds of provider.
 func TestAnUpdateFollowsItsReferences(t *testing.T) {
 	p := openPlane(t, Options{Dir: t.TempDir()})
 	source := func(value string) *assembly.Assembly {
@@ -132,7 +132,7 @@ func TestAnUpdateFollowsItsReferences(t *testing.T) {
 		want string
 	}{{source("alpha"), ""}, {reader("one"), "alpha"}, {source("beta"), "alpha"}, {reader("one"), "alpha"}, {reader("two"), "beta"}} {
 		if h := submit(t, p, step.app, run.Submission{Command: runlog.CommandDeploy}); h.Result != runlog.ResultSucceeded {
-			t.Fatal(story(t, p, h))
+			t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 		}
 		if step.want == "" {
 			continue

@@ -18,7 +18,7 @@ func ssmNamed(value any) object {
 	return resource("AWS::SSM::Parameter", object{"Name": "/a/b", "Type": "String", "Value": value})
 }
 
-// readerOf is a template whose topic is called by what a parameter reads from /a/b.
+// readerOf returns a template whose topic gets its name from a parameter that reads /a/b.
 func readerOf(more object) object {
 	template := object{
 		"Parameters": object{"Z": object{"Type": "AWS::SSM::Parameter::Value<String>", "Default": "/a/b"}},
@@ -45,7 +45,7 @@ func planThenDeploy(t *testing.T, p *Plane, app *assembly.Assembly) (map[string]
 	return shown, submit(t, p, app, run.Submission{Command: runlog.CommandDeploy, PlanRun: h.RunID})
 }
 
-func TestAParameterThatAnEarlierStackMakesIsReadAfterIt(t *testing.T) {
+func TestAParameterThatAnEarlierStackCreatesIsReadAfterIt(t *testing.T) {
 	queue := resource("AWS::SQS::Queue", object{"QueueName": "orders"})
 	late := object{"Resources": object{"Queue": queue, "P": ssmNamed(object{"Fn::GetAtt": []any{"Queue", "Arn"}})}}
 	arn := "arn:aws:sqs:us-east-1:123456789012:orders"
@@ -55,7 +55,7 @@ func TestAParameterThatAnEarlierStackMakesIsReadAfterIt(t *testing.T) {
 		name           string
 		maker, reader  object
 		dependsOn      map[string][]string
-		planned        any // nil: not known before
+		planned        any // nil if the value is unknown at plan time
 		undecided, got string
 	}{
 		{"with a value that the template has", object{"Resources": object{"P": ssmNamed("v")}}, readerOf(nil), on, "v", "", "v"},
@@ -73,7 +73,7 @@ func TestAParameterThatAnEarlierStackMakesIsReadAfterIt(t *testing.T) {
 			p := openPlane(t, Options{Dir: t.TempDir()})
 			views, h := planThenDeploy(t, p, writeApp(t, map[string]object{"Maker": c.maker, "Reader": c.reader}, c.dependsOn))
 			if h.Result != runlog.ResultSucceeded {
-				t.Fatal(story(t, p, h))
+				t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 			}
 			v := views["Reader"]
 			if v.Undecided != c.undecided {
@@ -112,7 +112,7 @@ func TestAParameterThatAnEarlierStackChangesIsReadAfterIt(t *testing.T) {
 	for _, value := range []string{"one", "two"} {
 		views, h := planThenDeploy(t, p, writeApp(t, map[string]object{"Maker": {"Resources": object{"P": ssmNamed(value)}}, "Reader": readerOf(nil)}, on))
 		if h.Result != runlog.ResultSucceeded {
-			t.Fatal(story(t, p, h))
+			t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 		}
 		if pc := named(t, views["Reader"], "DisplayName"); pc.New != value {
 			t.Errorf("%s: the plan has %+v", value, pc)
@@ -123,12 +123,12 @@ func TestAParameterThatAnEarlierStackChangesIsReadAfterIt(t *testing.T) {
 	}
 	other := object{"Resources": object{"Q": resource("AWS::SQS::Queue", object{})}}
 	_, h := planThenDeploy(t, p, writeApp(t, map[string]object{"Maker": other, "Reader": readerOf(nil)}, on))
-	if h.Result != runlog.ResultFailed || !strings.Contains(story(t, p, h), "stack Maker, which is deployed before, deletes it") {
-		t.Errorf("what the deploy deletes was read: %s", story(t, p, h))
+	if h.Result != runlog.ResultFailed || !strings.Contains(describeRun(t, p, h), "stack Maker, which is deployed before, deletes it") {
+		t.Errorf("what the deploy deletes was read: %s", describeRun(t, p, h))
 	}
 }
 
-// live is what the simulated account has of a deployed resource.
+// live returns the live properties of a deployed resource.
 func live(t *testing.T, p *Plane, stack, id string) map[string]any {
 	t.Helper()
 	ctx := context.Background()

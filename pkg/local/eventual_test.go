@@ -15,9 +15,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
-// youngApp has, for most rules of package eventual, something that refers to what was made a moment before it. edition is a
-// value that changes.
-func youngApp(t *testing.T, edition string) *assembly.Assembly {
+// eventualApp has a resource that refers to a newly created one for most rules of package eventual. edition is a value that changes between
+// deploys.
+func eventualApp(t *testing.T, edition string) *assembly.Assembly {
 	trusts := func(service string) object {
 		return object{"Version": "2012-10-17", "Statement": []any{object{"Effect": "Allow", "Principal": object{"Service": service}, "Action": "sts:AssumeRole"}}}
 	}
@@ -51,30 +51,30 @@ func youngApp(t *testing.T, edition string) *assembly.Assembly {
 	}}}, nil)
 }
 
-// refusals runs a command to its end, which must be good, and returns what services have refused on the way.
-func refusals(t *testing.T, p *Plane, asm *assembly.Assembly, command runlog.Command) []string {
+// retriedErrors runs a command, which must succeed, and returns the service errors that it retried.
+func retriedErrors(t *testing.T, p *Plane, asm *assembly.Assembly, command runlog.Command) []string {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
 	id := must(p.Submit(ctx, asm, asm.Stacks, run.Submission{Command: command, Caller: "me@host"}))(t)
 	h := must(p.Wait(ctx, id))(t)
-	var told []string
+	var reported []string
 	all := must(p.Engine.Log.ListRuns(ctx, runlog.Filter{Root: id}))(t)
 	for _, one := range all {
 		events := must(p.Engine.Log.Events(ctx, one.RunID, ""))(t)
 		for _, e := range events {
 			if e.Error != nil {
-				told = append(told, fmt.Sprintf("%s: %s: %s", e.LogicalID, e.Error.Code, e.Error.Message))
+				reported = append(reported, fmt.Sprintf("%s: %s: %s", e.LogicalID, e.Error.Code, e.Error.Message))
 			}
 		}
 	}
 	if h.Result != runlog.ResultSucceeded {
-		t.Errorf("%s ended as %s: %+v %v\n%s", command, h.Result, h.Failure, h.Diagnostics, strings.Join(told, "\n"))
+		t.Errorf("%s ended as %s: %+v %v\n%s", command, h.Result, h.Failure, h.Diagnostics, strings.Join(reported, "\n"))
 	}
-	return told
+	return reported
 }
 
-func TestWhatRefersToSomethingNewIsDeployedChangedAndDestroyed(t *testing.T) {
+func TestDeploysAndDestroysSurviveEventualConsistency(t *testing.T) {
 	seeds := uint64(sample.Count(t, 24))
 	if testing.Short() {
 		seeds = 4
@@ -86,7 +86,7 @@ func TestWhatRefersToSomethingNewIsDeployedChangedAndDestroyed(t *testing.T) {
 			t.Run(fmt.Sprint(seed), func(t *testing.T) {
 				t.Parallel()
 				p := openPlane(t, Options{Dir: t.TempDir(), Eventual: true, Seed: seed})
-				first, second := youngApp(t, "one"), youngApp(t, "two")
+				first, second := eventualApp(t, "one"), eventualApp(t, "two")
 				for _, step := range []struct {
 					asm     *assembly.Assembly
 					command runlog.Command
@@ -94,9 +94,9 @@ func TestWhatRefersToSomethingNewIsDeployedChangedAndDestroyed(t *testing.T) {
 					{first, runlog.CommandDeploy}, {second, runlog.CommandDeploy}, {second, runlog.CommandDestroy},
 					{first, runlog.CommandDeploy}, {first, runlog.CommandDestroy}, // the names have not been free for long
 				} {
-					told := refusals(t, p, step.asm, step.command)
+					reported := retriedErrors(t, p, step.asm, step.command)
 					mu.Lock()
-					all.WriteString(strings.Join(told, "\n"))
+					all.WriteString(strings.Join(reported, "\n"))
 					mu.Unlock()
 				}
 				left, err := p.Sandbox().List(t.Context(), sandbox.Filter{})

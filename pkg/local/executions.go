@@ -16,7 +16,7 @@ type executions struct{ db *sql.DB }
 
 var _ asl.Store = (*executions)(nil)
 
-// transact runs fn in a transaction, again while another process holds the file.
+// transact runs fn in a transaction, and retries while another process has locked the file.
 func (s *executions) transact(ctx context.Context, fn func(*sql.Tx) error) error {
 	return localdb.Retry(ctx, func() error {
 		tx, err := s.db.BeginTx(ctx, nil)
@@ -35,7 +35,8 @@ func (s *executions) Create(ctx context.Context, e asl.Execution, _ []asl.Event)
 	err = s.transact(ctx, func(tx *sql.Tx) error {
 		old, err := scanExecution(tx.QueryRowContext(ctx, `SELECT body FROM executions WHERE machine = ? AND name = ?`, e.Machine, e.Name))
 		if err == nil {
-			existing, created = old, false
+			existing = old
+			created = false
 			return nil
 		}
 		if !errors.Is(err, sql.ErrNoRows) {
@@ -45,7 +46,8 @@ func (s *executions) Create(ctx context.Context, e asl.Execution, _ []asl.Event)
 		if err != nil {
 			return err
 		}
-		existing, created = e, true
+		existing = e
+		created = true
 		_, err = tx.ExecContext(ctx, `INSERT INTO executions (arn, machine, name, status, holder, started, body) VALUES (?, ?, ?, ?, ?, ?, ?)`,
 			e.ARN, e.Machine, e.Name, e.Status, e.Holder, e.StartedAt.UnixNano(), body)
 		return err
@@ -69,7 +71,11 @@ func (s *executions) Finish(ctx context.Context, arn string, o asl.Outcome, _ []
 		case e.Status != asl.StatusRunning:
 			return asl.ErrNotRunning
 		}
-		e.Status, e.Output, e.Error, e.Cause, e.StoppedAt = o.Status, o.Output, o.Error, o.Cause, o.StoppedAt
+		e.Status = o.Status
+		e.Output = o.Output
+		e.Error = o.Error
+		e.Cause = o.Cause
+		e.StoppedAt = o.StoppedAt
 		body, err := inprocess.EncodeExecution(e, "")
 		if err != nil {
 			return err
@@ -119,7 +125,7 @@ func (s *executions) List(ctx context.Context, q asl.Query) ([]asl.Execution, er
 		if err != nil {
 			return err
 		}
-		defer rows.Close() //nolint:errcheck // rows.Err tells
+		defer rows.Close() //nolint:errcheck // rows.Err returns the error
 		for rows.Next() {
 			e, err := scanExecution(rows)
 			if err != nil {

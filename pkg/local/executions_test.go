@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/localdb"
 )
 
-// remember keeps the histories of a plane's executions for a test, before the first of them.
+// remember keeps the histories of executions for a test. Call it before the first execution.
 func remember(t *testing.T, p *Plane) {
 	t.Helper()
 	p.Executions = asltest.Remember(p.Executions)

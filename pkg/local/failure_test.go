@@ -22,7 +22,7 @@ import (
 // faults makes steps of resources fail and counts the calls.
 type faults struct {
 	mu sync.Mutex
-	// fail is asked before every call of a step ("create Queue"), with the number of the call.
+	// fail is called before every call of a step ("create Queue"), with the number of the call.
 	fail  func(step string, nth int) *provider.Error
 	calls map[string]int
 }
@@ -70,7 +70,8 @@ func (f *faults) once(step string, kind provider.Kind) {
 func (f *faults) set(fail func(step string, nth int) *provider.Error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.fail, f.calls = fail, map[string]int{}
+	f.fail = fail
+	f.calls = map[string]int{}
 }
 
 func (f *faults) called(step string) int {
@@ -79,7 +80,7 @@ func (f *faults) called(step string) int {
 	return f.calls[step]
 }
 
-// world is everything that a command may change: the record of the stack and what lives.
+// world is everything that a command may change: the stack's state and the live resources.
 type world struct {
 	Record object
 	Live   map[string]object
@@ -100,7 +101,7 @@ func worldOf(t *testing.T, p *Plane, stack string) world {
 			t.Fatal(err)
 		}
 		delete(w.Record, "lastModified")
-		// No rollback gives a name back that has been used.
+		// A rollback never makes a used name available again.
 		delete(w.Record, "retiredNameGenerations")
 		resources, _ := w.Record["resources"].(map[string]any)
 		for _, r := range resources {
@@ -114,7 +115,7 @@ func worldOf(t *testing.T, p *Plane, stack string) world {
 	return w
 }
 
-// reversibleApp changes as crashApp does, without what can't be undone.
+// reversibleApp changes as crashApp does, without the changes that can't be rolled back.
 func reversibleApp(t *testing.T, version int) *assembly.Assembly {
 	templates := crashTemplates(version)
 	resources := templates["Crash"]["Resources"].(object)
@@ -128,7 +129,7 @@ func deployWith(t *testing.T, p *Plane, asm *assembly.Assembly, opts run.Options
 	return submit(t, p, asm, run.Submission{Command: runlog.CommandDeploy, Options: opts})
 }
 
-// leftOver lists the files of a stack beside its record that go with it: lock, journal, sidecar.
+// leftOver lists a stack's files other than its state: the lock, the rollback journal and the sidecar.
 func leftOver(t *testing.T, p *Plane, stack string) []string {
 	t.Helper()
 	infos := must(p.engine.Objects.List(context.Background(), ""))(t)
@@ -151,7 +152,7 @@ func TestAFailedChangeIsRolledBackToWhatWasBefore(t *testing.T) {
 			p := openPlane(t, Options{Dir: t.TempDir(), WrapProvider: f.decorator()})
 			v1, v2 := reversibleApp(t, 1), reversibleApp(t, 2)
 			if h := deployWith(t, p, v1, run.Options{}); h.Result != runlog.ResultSucceeded {
-				t.Fatal(story(t, p, h))
+				t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 			}
 			before := worldOf(t, p, "Crash")
 			f.once(step, provider.KindInvalid)
@@ -163,15 +164,15 @@ func TestAFailedChangeIsRolledBackToWhatWasBefore(t *testing.T) {
 				t.Errorf("the failure names %q, want %q", h.Failure.LogicalID, want)
 			}
 			if d := cmp.Diff(before, worldOf(t, p, "Crash")); d != "" {
-				t.Errorf("the rollback has not restored what was before (-before +after):\n%s\n%s", d, story(t, p, h))
+				t.Errorf("the rollback has not restored what was before (-before +after):\n%s\n%s", d, describeRun(t, p, h))
 			}
 			settled(t, p, "after the rollback")
 			unchanged(t, p, v1, "the old version after the rollback")
 			f.set(nil)
 			if h := deployWith(t, p, v2, run.Options{}); h.Result != runlog.ResultSucceeded {
-				t.Fatalf("the change without the fault: %s", story(t, p, h))
+				t.Fatalf("the change without the fault: %s", describeRun(t, p, h))
 			}
-			sound(t, p, v2, "the change without the fault")
+			checkDeployed(t, p, v2, "the change without the fault")
 			destroyAll(t, p, v2)
 		})
 	}
@@ -196,9 +197,9 @@ func TestAFirstDeployThatFailsLeavesNothing(t *testing.T) {
 			settled(t, p, "after the rollback")
 			f.set(nil)
 			if h := deployWith(t, p, asm, run.Options{}); h.Result != runlog.ResultSucceeded {
-				t.Fatalf("without the fault: %s", story(t, p, h))
+				t.Fatalf("without the fault: %s", describeRun(t, p, h))
 			}
-			sound(t, p, asm, "without the fault")
+			checkDeployed(t, p, asm, "without the fault")
 		})
 	}
 }
@@ -229,7 +230,7 @@ func TestWithoutRollbackTheNextDeployResumes(t *testing.T) {
 	f.set(nil)
 	again := deployWith(t, p, asm, run.Options{})
 	if again.Result != runlog.ResultSucceeded {
-		t.Fatalf("the next deploy: %s", story(t, p, again))
+		t.Fatalf("the next deploy: %s", describeRun(t, p, again))
 	}
 	total := len(crashTemplates(1)["Crash"]["Resources"].(object))
 	if again.Counts.Created != total-h.Counts.Created || again.Counts.Updated+again.Counts.Replaced+again.Counts.Deleted != 0 {
@@ -249,11 +250,11 @@ func TestWithoutRollbackTheNextDeployResumes(t *testing.T) {
 	if _, _, err := p.States().LoadJournal(context.Background(), "Crash", p.region); !state.IsNotFound(err) {
 		t.Errorf("the rollback journal still stands after a success: %v", err)
 	}
-	sound(t, p, asm, "after the next deploy")
+	checkDeployed(t, p, asm, "after the next deploy")
 	unchanged(t, p, asm, "third deploy")
 }
 
-func TestPassingFaultsAreRetried(t *testing.T) {
+func TestTransientFaultsAreRetried(t *testing.T) {
 	t.Parallel() // It mostly waits.
 	for _, kind := range []provider.Kind{provider.KindThrottled, provider.KindUnavailable, provider.KindConflict} {
 		t.Run(string(kind), func(t *testing.T) {
@@ -269,7 +270,7 @@ func TestPassingFaultsAreRetried(t *testing.T) {
 			asm := crashApp(t, 1)
 			h := deployWith(t, p, asm, run.Options{})
 			if h.Result != runlog.ResultSucceeded {
-				t.Fatal(story(t, p, h))
+				t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 			}
 			for id := range crashTemplates(1)["Crash"]["Resources"].(object) {
 				if n := f.called("create " + id); n != 3 {
@@ -279,14 +280,14 @@ func TestPassingFaultsAreRetried(t *testing.T) {
 					t.Errorf("%d events tell that %s is tried again, want 2", n, id)
 				}
 			}
-			sound(t, p, asm, "deploy")
+			checkDeployed(t, p, asm, "deploy")
 			f.set(nil)
 			destroyAll(t, p, asm)
 		})
 	}
 }
 
-func TestLastingFaultsFail(t *testing.T) {
+func TestPersistentFaultsFail(t *testing.T) {
 	t.Parallel() // It mostly waits.
 	for kind, tries := range map[provider.Kind]int{
 		provider.KindAccessDenied: 1, provider.KindInvalid: 1, provider.KindAlreadyExists: 1, provider.KindFailed: 1, provider.KindThrottled: 12,
@@ -321,7 +322,7 @@ func TestADeletionThatFailsLeavesTheRestToTheNextDestroy(t *testing.T) {
 			p := openPlane(t, Options{Dir: t.TempDir(), WrapProvider: f.decorator()})
 			asm := crashApp(t, 1)
 			if h := deployWith(t, p, asm, run.Options{}); h.Result != runlog.ResultSucceeded {
-				t.Fatal(story(t, p, h))
+				t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 			}
 			f.on("delete Role", kind)
 			h := submit(t, p, asm, run.Submission{Command: runlog.CommandDestroy})
@@ -345,12 +346,12 @@ func TestADeletionThatFailsLeavesTheRestToTheNextDestroy(t *testing.T) {
 	}
 }
 
-func TestACleanupThatFailsIsMadeUpForByTheNextDeploy(t *testing.T) {
+func TestTheNextDeployRetriesAFailedCleanup(t *testing.T) {
 	f := &faults{}
 	p := openPlane(t, Options{Dir: t.TempDir(), WrapProvider: f.decorator()})
 	v1, v2 := crashApp(t, 1), crashApp(t, 2)
 	if h := deployWith(t, p, v1, run.Options{}); h.Result != runlog.ResultSucceeded {
-		t.Fatal(story(t, p, h))
+		t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 	}
 	f.set(func(step string, _ int) *provider.Error {
 		if strings.HasPrefix(step, "delete Queue") || step == "delete Gone" {
@@ -360,24 +361,24 @@ func TestACleanupThatFailsIsMadeUpForByTheNextDeploy(t *testing.T) {
 	})
 	h := deployWith(t, p, v2, run.Options{})
 	if h.Result != runlog.ResultPartial || h.Counts.Failed != 2 {
-		t.Fatalf("the deploy is %s with %+v: %s", h.Result, h.Counts, story(t, p, h))
+		t.Fatalf("the deploy is %s with %+v: %s", h.Result, h.Counts, describeRun(t, p, h))
 	}
 	f.set(nil)
 	if h := deployWith(t, p, v2, run.Options{}); h.Result != runlog.ResultSucceeded {
-		t.Fatalf("the next deploy: %s", story(t, p, h))
+		t.Fatalf("the next deploy: %s", describeRun(t, p, h))
 	}
-	sound(t, p, v2, "the next deploy")
+	checkDeployed(t, p, v2, "the next deploy")
 	unchanged(t, p, v2, "third deploy")
 	destroyAll(t, p, v2)
 }
 
-// TestARollbackThatFailsTooTellsWhatIsThere: the fault lasts, and hits the undoing as well.
-func TestARollbackThatFailsTooTellsWhatIsThere(t *testing.T) {
+// The fault persists, so the rollback fails too.
+func TestAFailedRollbackReportsTheCurrentState(t *testing.T) {
 	f := &faults{}
 	p := openPlane(t, Options{Dir: t.TempDir(), WrapProvider: f.decorator()})
 	v1, v2 := reversibleApp(t, 1), reversibleApp(t, 2)
 	if h := deployWith(t, p, v1, run.Options{}); h.Result != runlog.ResultSucceeded {
-		t.Fatal(story(t, p, h))
+		t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 	}
 	f.on("update Function", provider.KindAccessDenied)
 	h := deployWith(t, p, v2, run.Options{})
@@ -385,16 +386,16 @@ func TestARollbackThatFailsTooTellsWhatIsThere(t *testing.T) {
 		t.Fatalf("the deploy is %s with %+v", h.Result, h.Failure)
 	}
 	if len(warningsAbout(t, p, h, "Function")) == 0 {
-		t.Errorf("no warning says that the function could not be put back: %s", story(t, p, h))
+		t.Errorf("no warning says that the function could not be put back: %s", describeRun(t, p, h))
 	}
 	if _, _, err := p.States().LoadJournal(context.Background(), "Crash", p.region); err != nil {
 		t.Errorf("the rollback journal is gone although the rollback is not complete: %v", err)
 	}
 	f.set(nil)
 	if h := deployWith(t, p, v2, run.Options{}); h.Result != runlog.ResultSucceeded {
-		t.Fatalf("the next deploy: %s", story(t, p, h))
+		t.Fatalf("the next deploy: %s", describeRun(t, p, h))
 	}
-	sound(t, p, v2, "the next deploy")
+	checkDeployed(t, p, v2, "the next deploy")
 	unchanged(t, p, v2, "third deploy")
 	destroyAll(t, p, v2)
 }
@@ -414,8 +415,8 @@ func warningsAbout(t *testing.T, p *Plane, h runlog.Header, logicalID string) []
 	return out
 }
 
-// TestAReplacementThatHadToDeleteFirstIsMadeAgain: its rollback deletes the new half and makes the old one again.
-func TestAReplacementThatHadToDeleteFirstIsMadeAgain(t *testing.T) {
+// The rollback deletes the replacement and recreates the old resource.
+func TestARollbackRecreatesAResourceThatWasDeletedFirst(t *testing.T) {
 	f := &faults{}
 	p := openPlane(t, Options{Dir: t.TempDir(), WrapProvider: f.decorator()})
 	v1 := crashApp(t, 1)
@@ -423,7 +424,7 @@ func TestAReplacementThatHadToDeleteFirstIsMadeAgain(t *testing.T) {
 	with(templates["Crash"]["Resources"].(object)["New"].(object), "DependsOn", "Routes")
 	v2 := writeApp(t, templates, nil)
 	if h := deployWith(t, p, v1, run.Options{}); h.Result != runlog.ResultSucceeded {
-		t.Fatal(story(t, p, h))
+		t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 	}
 	before := worldOf(t, p, "Crash")
 	f.on("create New", provider.KindInvalid)
@@ -433,7 +434,7 @@ func TestAReplacementThatHadToDeleteFirstIsMadeAgain(t *testing.T) {
 	}
 	properties := func(w world) any { return w.Record["resources"].(object)["Routes"].(object)["properties"] }
 	if d := cmp.Diff(properties(before), properties(worldOf(t, p, "Crash"))); d != "" {
-		t.Errorf("Routes (-before +after):\n%s\n%s", d, story(t, p, h))
+		t.Errorf("Routes (-before +after):\n%s\n%s", d, describeRun(t, p, h))
 	}
 	if said := warningsAbout(t, p, h, "Routes"); len(said) > 0 {
 		t.Errorf("warnings %v", said)
@@ -442,9 +443,9 @@ func TestAReplacementThatHadToDeleteFirstIsMadeAgain(t *testing.T) {
 	f.set(nil)
 	for _, asm := range []*assembly.Assembly{v1, v2} {
 		if h := deployWith(t, p, asm, run.Options{}); h.Result != runlog.ResultSucceeded {
-			t.Fatal(story(t, p, h))
+			t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 		}
-		sound(t, p, asm, "after the rollback")
+		checkDeployed(t, p, asm, "after the rollback")
 	}
 	destroyAll(t, p, v2)
 }

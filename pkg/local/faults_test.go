@@ -21,7 +21,7 @@ import (
 // object is a JSON object of a template that a test writes itself.
 type object = map[string]any
 
-// must ends the test unless a call has gone well, and returns what it has led to.
+// must returns the result of a call, and fails the test on an error.
 func must[T any](v T, err error) func(*testing.T) T {
 	return func(t *testing.T) T {
 		t.Helper()
@@ -38,7 +38,7 @@ func resource(typ string, properties object) object {
 	return object{"Type": typ, "Properties": properties}
 }
 
-// with adds a member to a resource: DependsOn, DeletionPolicy, Condition.
+// with adds a key to a resource, such as DependsOn, DeletionPolicy, Condition.
 func with(r object, key string, value any) object {
 	r[key] = value
 	return r
@@ -69,8 +69,7 @@ func write(t *testing.T, file string, v any) {
 	}
 }
 
-// intercept stands between the engine and a provider. call makes the step: "create", "update", "delete",
-// "poll" or "read".
+// intercept wraps the engine's calls to a provider. call performs the step: "create", "update", "delete", "poll" or "read".
 type intercept func(step string, req provider.Request, call func() (provider.Progress, error)) (provider.Progress, error)
 
 // through is the decorator for Options.WrapProvider.
@@ -99,8 +98,8 @@ func (i *intercepted) Poll(ctx context.Context, req provider.Request, h provider
 	return i.f("poll", req, func() (provider.Progress, error) { return i.Provider.Poll(ctx, req, h) })
 }
 
-// tracer sees every step by which a run touches the world: the calls of providers ("before create Queue",
-// "after create Queue") and the writes of the engine ("put state.json", "header stack OPEN").
+// tracer sees every side effect of a run: the calls of providers ("before create Queue", "after create Queue") and the writes of the engine
+// ("put state.json", "header stack OPEN").
 type tracer struct {
 	mu   sync.Mutex
 	seen map[string]int
@@ -147,7 +146,7 @@ func (t *tracer) provider(step string, req provider.Request, call func() (provid
 	return progress, err
 }
 
-// failing is a decorator under which one step of one resource ("create Queue") fails for good. Nothing fails for "".
+// failing is a decorator under which one step of one resource ("create Queue") always fails. Nothing fails for "".
 func failing(step string) func(provider.Provider) provider.Provider {
 	return through(func(s string, req provider.Request, call func() (provider.Progress, error)) (provider.Progress, error) {
 		if s+" "+req.LogicalID == step {
@@ -159,7 +158,8 @@ func failing(step string) func(provider.Provider) provider.Provider {
 
 // trace opens a plane whose steps tr sees. A decorator in opts stays the inner one.
 func trace(ctx context.Context, opts Options, tr *tracer) (*Plane, error) {
-	inner, outer := opts.WrapProvider, through(tr.provider)
+	inner := opts.WrapProvider
+	outer := through(tr.provider)
 	opts.WrapProvider = func(p provider.Provider) provider.Provider {
 		if inner != nil {
 			p = inner(p)

@@ -19,7 +19,9 @@ import (
 func withImage(t *testing.T, a assembly.Asset) *assembly.Assembly {
 	t.Helper()
 	asm := writeApp(t, map[string]object{"S": {"Resources": object{"First": resource("AWS::SSM::Parameter", object{"Type": "String", "Value": "v"})}}}, nil)
-	a.ID, a.DisplayName, a.Kind = "img", "S/Image", assembly.AssetImage
+	a.ID = "img"
+	a.DisplayName = "S/Image"
+	a.Kind = assembly.AssetImage
 	a.Destinations = []assembly.Destination{{ID: "d", Repository: "images-${AWS::Region}", Tag: "img"}}
 	asm.Stacks[0].Assets = append(asm.Stacks[0].Assets, a)
 	return asm
@@ -43,7 +45,7 @@ func TestAnImageIsPublishedToTheSimulatedAccount(t *testing.T) {
 	asm := withImage(t, assembly.Asset{Path: archive, Executable: []string{"sh"}})
 	for range 2 {
 		if h := submit(t, p, asm, run.Submission{Command: runlog.CommandDeploy}); h.Result != runlog.ResultSucceeded {
-			t.Fatalf("%s", story(t, p, h))
+			t.Fatalf("got %s, want SUCCEEDED: %s", h.Result, describeRun(t, p, h))
 		}
 	}
 	if _, err := os.Stat(filepath.Join(dir, "assets/_images/123456789012.us-east-1/images-us-east-1/tags/img.json")); err != nil {
@@ -63,11 +65,11 @@ func TestAnImageThatNothingCanBuildIsLeftOutUnlessItIsAskedFor(t *testing.T) {
 	p := openPlane(t, Options{Dir: t.TempDir(), ImageBuilder: "no-such-builder"})
 	asm := withImage(t, assembly.Asset{Path: context, Manifest: manifest})
 	h := submit(t, p, asm, run.Submission{Command: runlog.CommandDeploy, Options: run.Options{BuildImages: true}})
-	if h.Result != runlog.ResultFailed || !strings.Contains(story(t, p, h), "no image builder is available") || len(liveKeys(t, p)) > 0 {
-		t.Fatalf("with --build: %s", story(t, p, h))
+	if h.Result != runlog.ResultFailed || !strings.Contains(describeRun(t, p, h), "no image builder is available") || len(liveKeys(t, p)) > 0 {
+		t.Fatalf("with --build: %s", describeRun(t, p, h))
 	}
 	h = submit(t, p, asm, run.Submission{Command: runlog.CommandDeploy})
-	if h.Result != runlog.ResultSucceeded || !strings.Contains(story(t, p, h), "no image builder is available") {
-		t.Fatalf("without: %s", story(t, p, h))
+	if h.Result != runlog.ResultSucceeded || !strings.Contains(describeRun(t, p, h), "no image builder is available") {
+		t.Fatalf("without: %s", describeRun(t, p, h))
 	}
 }

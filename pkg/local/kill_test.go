@@ -53,7 +53,7 @@ func (v victim) command(speed string) *exec.Cmd {
 	return cmd
 }
 
-// progress counts the steps that the database of a plane shows: every write to the journal, every event.
+// progress counts the operation writes and events in a folder's run log.
 func progress(t *testing.T, dir string) int {
 	t.Helper()
 	n := 0
@@ -70,7 +70,7 @@ func openIntents(t *testing.T, dir string) int {
 	return n
 }
 
-// query reads one number of a plane's database, which other processes may have open; 0 as long as there is none.
+// query reads one number from a folder's database, which other processes may have open. The result is 0 until the database exists.
 func query(t *testing.T, dir, text string, into *int) {
 	t.Helper()
 	file := filepath.Join(dir, "slipway.db")
@@ -157,12 +157,13 @@ func TestADeployThatIsKilledAtAnyMomentIsFinishedByTheNext(t *testing.T) {
 			t.Fatalf("an intent was open at only %d of %d moments:%s", open, total, table.String())
 		}
 		ph := phases[chance.IntN(len(phases))]
-		step, moment := 1+chance.IntN(last[ph.name]), time.Duration(chance.IntN(100))*time.Millisecond
+		step := 1 + chance.IntN(last[ph.name])
+		moment := time.Duration(chance.IntN(100)) * time.Millisecond
 		v := victim{binary: binary, dir: t.TempDir(), asm: ph.asm}
 		copyPlane(t, ph.base, v.dir)
 		began := progress(t, v.dir)
 		if !v.kill(t, began+step, moment) {
-			continue // it was over before the moment had come
+			continue // the deploy ended before the kill
 		}
 		intents := openIntents(t, v.dir)
 		if intents > 0 {
@@ -186,12 +187,13 @@ func (v victim) converges(t *testing.T, ph *crashPhase) {
 	if out, err := v.command("0").CombinedOutput(); err != nil {
 		t.Fatalf("the next deploy: %v\n%s", err, out)
 	}
-	want, got := ph.done, minus(sandboxWork(t, v.dir), sandboxWork(t, ph.base))
+	want := ph.done
+	got := minus(sandboxWork(t, v.dir), sandboxWork(t, ph.base))
 	if !maps.Equal(got, want) {
 		t.Errorf("both deploys together have done something else than one without a kill:\n got %v\nwant %v", got, want)
 	}
 	p := openPlane(t, Options{Dir: v.dir})
-	sound(t, p, v.asm, "after the next deploy")
+	checkDeployed(t, p, v.asm, "after the next deploy")
 	for _, s := range v.asm.Stacks {
 		if lock, err := p.States().ReadLock(t.Context(), s.Name, p.region); err == nil {
 			t.Errorf("stack %s is locked by %s", s.Name, lock.Owner)
@@ -209,7 +211,7 @@ func fromEnvironment(t *testing.T, name string, otherwise int) int {
 	}
 	n, err := strconv.Atoi(v)
 	if err != nil {
-		t.Fatalf("%s: %v", name, err)
+		t.Fatalf("%s: got %v, want no error", name, err)
 	}
 	return n
 }

@@ -66,11 +66,11 @@ func (w tables) app(table object, more object) *assembly.Assembly {
 func (w tables) do(app *assembly.Assembly, sub run.Submission, want runlog.Result) (runlog.Header, string) {
 	w.Helper()
 	h := submit(w.T, w.plane, app, sub)
-	told := story(w.T, w.plane, h)
+	reported := describeRun(w.T, w.plane, h)
 	if h.Result != want {
-		w.Fatalf("%s ended as %s, want %s", sub.Command, told, want)
+		w.Fatalf("%s ended as %s, want %s", sub.Command, reported, want)
 	}
-	return h, told
+	return h, reported
 }
 
 // deploy shows a plan and deploys exactly that. It returns the plan's deletions, as "delete ID" or "retain ID".
@@ -101,7 +101,8 @@ func (w tables) wantLive(want ...string) {
 	for _, r := range must(w.plane.Sandbox().List(w.Context(), sandbox.Filter{Type: tableType}))(w.T) {
 		got = append(got, r.Identifier)
 	}
-	if slices.Sort(got); !slices.Equal(got, slices.Sorted(slices.Values(want))) {
+	slices.Sort(got)
+	if !slices.Equal(got, slices.Sorted(slices.Values(want))) {
 		w.Errorf("the tables are %q, want %q", got, want)
 	}
 }
@@ -151,7 +152,8 @@ func TestADeleteThatWasNotShownIsNotSent(t *testing.T) {
 	w := newTables(t)
 	old, current := w.replaced()
 	// Only the sidecar knows of the old table, so the plan's state stays current while the deletion appears.
-	states, app := w.plane.States(), w.app(keyedTable("b", ""), nil)
+	states := w.plane.States()
+	app := w.app(keyedTable("b", ""), nil)
 	sidecar, etag, err := states.LoadSidecar(t.Context(), "S", sandbox.DefaultRegion)
 	if err != nil {
 		t.Fatal(err)
@@ -162,13 +164,13 @@ func TestADeleteThatWasNotShownIsNotSent(t *testing.T) {
 	shown, _ := w.do(app, run.Submission{Command: runlog.CommandPlan, Of: runlog.CommandDeploy}, runlog.ResultSucceeded)
 	must(states.SaveSidecar(t.Context(), sidecar, etag))(t)
 
-	if _, told := w.do(app, run.Submission{Command: runlog.CommandDeploy, PlanRun: shown.RunID}, runlog.ResultFailed); !strings.Contains(told, "would delete "+old) {
-		t.Errorf("the deploy was refused with %s", told)
+	if _, reported := w.do(app, run.Submission{Command: runlog.CommandDeploy, PlanRun: shown.RunID}, runlog.ResultFailed); !strings.Contains(reported, "would delete "+old) {
+		t.Errorf("the deploy was refused with %s", reported)
 	}
 	w.wantLive(old, current)
 }
 
-func TestTheOriginalIsTakenBackWhenTheTemplateReturnsToIt(t *testing.T) {
+func TestTheOriginalIsReusedWhenTheTemplateReturnsToIt(t *testing.T) {
 	w := newTables(t)
 	first := w.app(keyedTable("a", ""), nil)
 	w.deploy(first, run.Options{}, runlog.ResultSucceeded)
@@ -176,8 +178,8 @@ func TestTheOriginalIsTakenBackWhenTheTemplateReturnsToIt(t *testing.T) {
 	w.deploy(w.app(keyedTable("b", ""), object{"Fails": failsAfter("Name")}), run.Options{NoRollback: true}, runlog.ResultFailed)
 	replacement := w.current()
 
-	if _, told := w.do(first, run.Submission{Command: runlog.CommandDeploy}, runlog.ResultFailed); !strings.Contains(told, replacement+" would be deleted") {
-		t.Errorf("without --force-stateful-recreation the deploy says %s", told)
+	if _, reported := w.do(first, run.Submission{Command: runlog.CommandDeploy}, runlog.ResultFailed); !strings.Contains(reported, replacement+" would be deleted") {
+		t.Errorf("without --force-stateful-recreation the deploy says %s", reported)
 	}
 	w.wantRemovals(w.deploy(first, run.Options{}, runlog.ResultSucceeded), "delete "+replacement)
 	w.wantLive(original)
@@ -189,7 +191,7 @@ func TestTheOriginalIsTakenBackWhenTheTemplateReturnsToIt(t *testing.T) {
 	w.wantLive()
 }
 
-func TestAnOldResourceThatDoesNotFitIsNotTakenBack(t *testing.T) {
+func TestAnOldResourceThatDoesNotFitIsNotReused(t *testing.T) {
 	w := newTables(t)
 	old, _ := w.replaced()
 	w.wantRemovals(w.deploy(w.app(keyedTable("c", ""), nil), run.Options{}, runlog.ResultSucceeded), "delete "+old)
@@ -201,7 +203,8 @@ func TestARollbackRetainsTheReplacement(t *testing.T) {
 		t.Run(fmt.Sprint("by command ", byCommand), func(t *testing.T) {
 			w := newTables(t)
 			w.deploy(w.app(keyedTable("a", "Retain"), nil), run.Options{}, runlog.ResultSucceeded)
-			original, failing := w.current(), w.app(keyedTable("b", "Retain"), object{"Fails": failsAfter("Name")})
+			original := w.current()
+			failing := w.app(keyedTable("b", "Retain"), object{"Fails": failsAfter("Name")})
 			w.deploy(failing, run.Options{NoRollback: byCommand}, runlog.ResultFailed)
 			if byCommand {
 				w.do(failing, run.Submission{Command: runlog.CommandRollback}, runlog.ResultSucceeded)
@@ -276,8 +279,8 @@ func TestAReplacedResourceOutlivesItsImporters(t *testing.T) {
 			w.deploy(w.exportedTable("a", "arn", nested, nil), run.Options{}, runlog.ResultSucceeded)
 			old := w.imported()
 			force := run.Submission{Command: runlog.CommandDeploy, Options: run.Options{ForceStatefulRecreation: true}}
-			if _, told := w.do(w.exportedTable("b", "arn", nested, object{"Fails": failsAfter("P")}), force, runlog.ResultFailed); !strings.Contains(told, "keeps its old resources") {
-				t.Errorf("the deploy says %s", told)
+			if _, reported := w.do(w.exportedTable("b", "arn", nested, object{"Fails": failsAfter("P")}), force, runlog.ResultFailed); !strings.Contains(reported, "keeps its old resources") {
+				t.Errorf("the deploy says %s", reported)
 			}
 			// The importer has rolled back to the old table, so a deploy of the producer alone keeps that too.
 			app := w.exportedTable("b", "arn", nested, nil)
@@ -319,11 +322,12 @@ func TestAnExportMovesToAnotherStackInOneDeploy(t *testing.T) {
 	for name, order := range map[string]map[string][]string{"old owner first": {"B": {"A"}, "Web": {"B"}}, "new owner first": {"A": {"B"}, "Web": {"A", "B"}}} {
 		t.Run(name, func(t *testing.T) {
 			w := newTables(t)
-			plain, web := object{"Resources": object{"P": holding("x")}}, object{"Resources": object{"P": holding(importOf("DbHost"))}}
+			plain := object{"Resources": object{"P": holding("x")}}
+			web := object{"Resources": object{"P": holding(importOf("DbHost"))}}
 			w.deploy(writeApp(t, map[string]object{"A": exporting("a"), "B": plain, "Web": web}, map[string][]string{"Web": {"A"}}), run.Options{}, runlog.ResultSucceeded)
 			both := writeApp(t, map[string]object{"A": exporting("a"), "B": exporting("b"), "Web": web}, order)
-			if _, told := w.do(both, run.Submission{Command: runlog.CommandDeploy}, runlog.ResultFailed); !strings.Contains(told, "already exported by stack A") {
-				t.Errorf("two owners were refused with %s", told)
+			if _, reported := w.do(both, run.Submission{Command: runlog.CommandDeploy}, runlog.ResultFailed); !strings.Contains(reported, "already exported by stack A") {
+				t.Errorf("two owners were refused with %s", reported)
 			}
 			w.deploy(writeApp(t, map[string]object{"A": plain, "B": exporting("b"), "Web": web}, order), run.Options{}, runlog.ResultSucceeded)
 			if rec := recordOf(t, w.plane, "Web"); w.imported() != "b" || rec.Imports[0].SourceStack != "B" || len(recordOf(t, w.plane, "A").ExportNames) != 0 {

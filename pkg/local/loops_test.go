@@ -7,7 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// loopTemplate makes a queue and an output for every name, and a topic that knows one of the queues.
+// loopTemplate creates a queue and an output for every name, and a topic that refers to one of the queues.
 func loopTemplate(names ...any) object {
 	return object{
 		"Transform": "AWS::LanguageExtensions",
@@ -44,7 +44,7 @@ func TestALoopIsDeployedAsIfItWereWrittenOut(t *testing.T) {
 		asm := writeApp(t, map[string]object{"Loops": loopTemplate(step.names...)}, nil)
 		h := submit(t, p, asm, run.Submission{Command: runlog.CommandDeploy, Options: run.Options{ForceStatefulRecreation: true}})
 		if h.Result != runlog.ResultSucceeded {
-			t.Fatalf("%s: %s", step.name, story(t, p, h))
+			t.Fatalf("%s: got %s, want SUCCEEDED: %s", step.name, h.Result, describeRun(t, p, h))
 		}
 		if got := kindsOf(h); got != step.want {
 			t.Errorf("%s: %+v, want %+v", step.name, got, step.want)

@@ -51,7 +51,7 @@ func recursiveDiff(t *testing.T, p *Plane, app *assembly.Assembly, values map[st
 	return h, list
 }
 
-// brief writes views one line each: what a person reads of them.
+// brief summarizes each view in one line.
 func brief(list []plan.StackView) string {
 	var b strings.Builder
 	for _, v := range list {
@@ -82,8 +82,8 @@ func brief(list []plan.StackView) string {
 	return b.String()
 }
 
-// recorded saves records of topics: stack → logical ID → DisplayName. A logical ID that is a stack's nested one is
-// recorded as that.
+// recorded saves the state of stacks that contain topics: stack → logical ID → DisplayName. A logical ID that names a nested stack is saved
+// as one.
 func recorded(t *testing.T, p *Plane, stacks map[string]map[string]any) {
 	t.Helper()
 	for _, stack := range slices.Sorted(maps.Keys(stacks)) {
@@ -94,7 +94,8 @@ func recorded(t *testing.T, p *Plane, stacks map[string]map[string]any) {
 			case string:
 				r.Properties = object{"DisplayName": v}
 			case object:
-				r.ResourceType, r.Properties = "AWS::CloudFormation::Stack", v["Properties"].(object)
+				r.ResourceType = "AWS::CloudFormation::Stack"
+				r.Properties = v["Properties"].(object)
 				r.DeletionPolicy, _ = v["DeletionPolicy"].(string)
 				if on, ok := v["DependsOn"].(string); ok {
 					r.Dependencies = []string{on}
@@ -120,7 +121,7 @@ func TestARecursiveDiffLooksIntoNestedStacks(t *testing.T) {
 	}
 	parent := func(resources object) object { return object{"Resources": resources} }
 	const url = "https://s3.us-east-1.amazonaws.com/assets/Child.json"
-	stands := func(value any) object {
+	existing := func(value any) object {
 		return object{"Properties": object{"TemplateURL": url, "Parameters": object{"P": value}}}
 	}
 
@@ -139,13 +140,13 @@ func TestARecursiveDiffLooksIntoNestedStacks(t *testing.T) {
 		{
 			name:      "everything is as it is deployed",
 			templates: map[string]object{"Parent": parent(object{"Kid": nestedIn("Child", object{"P": "one"})}), "Child": child(nil)},
-			records:   map[string]map[string]any{"Parent": {"Kid": stands("one")}, "Parent~Kid": {"T": "one"}},
+			records:   map[string]map[string]any{"Parent": {"Kid": existing("one")}, "Parent~Kid": {"T": "one"}},
 			want:      "Parent: 1 same\nParent~Kid: 1 same\n",
 		},
 		{
 			name:      "another value is passed",
 			templates: map[string]object{"Parent": parent(object{"Kid": nestedIn("Child", object{"P": "two"})}), "Child": child(nil)},
-			records:   map[string]map[string]any{"Parent": {"Kid": stands("one")}, "Parent~Kid": {"T": "one"}},
+			records:   map[string]map[string]any{"Parent": {"Kid": existing("one")}, "Parent~Kid": {"T": "one"}},
 			want:      "Parent: update Kid Parameters.P 0 same\nParent~Kid: update T DisplayName 0 same\n",
 		},
 		{
@@ -160,7 +161,7 @@ func TestARecursiveDiffLooksIntoNestedStacks(t *testing.T) {
 				"Parent": parent(object{"Own": topicNamed("own"), "Kid": nestedIn("Child", object{"P": object{"Fn::GetAtt": []any{"Own", "TopicName"}}})}),
 				"Child":  child(nil),
 			},
-			records: map[string]map[string]any{"Parent": {"Own": "own", "Kid": with(stands("Own"), "DependsOn", "Own")}, "Parent~Kid": {"T": "Own"}},
+			records: map[string]map[string]any{"Parent": {"Own": "own", "Kid": with(existing("Own"), "DependsOn", "Own")}, "Parent~Kid": {"T": "Own"}},
 			want:    "Parent: 2 same\nParent~Kid: 1 same\n",
 		},
 		{
@@ -169,7 +170,7 @@ func TestARecursiveDiffLooksIntoNestedStacks(t *testing.T) {
 				"Parent": parent(object{"T": topicNamed("own"), "Kid": nestedIn("Child", object{"P": object{"Fn::GetAtt": []any{"T", "TopicName"}}})}),
 				"Child":  child(nil),
 			},
-			records: map[string]map[string]any{"Parent": {"Kid": stands("Own")}, "Parent~Kid": {"T": "Own"}},
+			records: map[string]map[string]any{"Parent": {"Kid": existing("Own")}, "Parent~Kid": {"T": "Own"}},
 			want:    "Parent: update Kid Parameters.P create T 0 same\nParent~Kid: update T perhaps DisplayName 0 same\n",
 		},
 		{
@@ -200,7 +201,7 @@ func TestARecursiveDiffLooksIntoNestedStacks(t *testing.T) {
 				"Grandchild": child(nil),
 			},
 			records: map[string]map[string]any{
-				"Parent":           {"Kid": stands("one")},
+				"Parent":           {"Kid": existing("one")},
 				"Parent~Kid":       {"T": "one", "Grand": object{"Properties": object{"TemplateURL": "https://s3.us-east-1.amazonaws.com/assets/Grandchild.json", "Parameters": object{"P": "one-T"}}, "DependsOn": "T"}},
 				"Parent~Kid~Grand": {"T": "one-T", "Left": "over"},
 			},
@@ -210,8 +211,8 @@ func TestARecursiveDiffLooksIntoNestedStacks(t *testing.T) {
 			name:      "one that is gone takes everything with it",
 			templates: map[string]object{"Parent": parent(object{"Own": topicNamed("own")})},
 			records: map[string]map[string]any{
-				"Parent":           {"Own": "own", "Kid": stands("one")},
-				"Parent~Kid":       {"T": "one", "Grand": stands("one")},
+				"Parent":           {"Own": "own", "Kid": existing("one")},
+				"Parent~Kid":       {"T": "one", "Grand": existing("one")},
 				"Parent~Kid~Grand": {"T": "one"},
 			},
 			want: "Parent: delete Kid 1 same\nParent~Kid (gone): delete Grand delete T 0 same\nParent~Kid~Grand (gone): delete T 0 same\n",
@@ -220,8 +221,8 @@ func TestARecursiveDiffLooksIntoNestedStacks(t *testing.T) {
 			name:      "unless it is retained",
 			templates: map[string]object{"Parent": parent(object{"Own": topicNamed("own")})},
 			records: map[string]map[string]any{
-				"Parent":           {"Own": "own", "Kid": with(stands("one"), "DeletionPolicy", "Retain")},
-				"Parent~Kid":       {"T": "one", "Grand": stands("one")},
+				"Parent":           {"Own": "own", "Kid": with(existing("one"), "DeletionPolicy", "Retain")},
+				"Parent~Kid":       {"T": "one", "Grand": existing("one")},
 				"Parent~Kid~Grand": {"T": "one"},
 			},
 			want: "Parent: delete Kid retained 1 same\nParent~Kid (gone): delete Grand retained delete T retained 0 same\nParent~Kid~Grand (gone): delete T retained 0 same\n",
@@ -232,7 +233,7 @@ func TestARecursiveDiffLooksIntoNestedStacks(t *testing.T) {
 				"Parent": {"Conditions": object{"No": object{"Fn::Equals": []any{"a", "b"}}}, "Resources": object{"Own": topicNamed("own"), "Kid": with(nestedIn("Child", object{"P": "one"}), "Condition", "No")}},
 				"Child":  child(nil),
 			},
-			records: map[string]map[string]any{"Parent": {"Own": "own", "Kid": stands("one")}, "Parent~Kid": {"T": "one"}},
+			records: map[string]map[string]any{"Parent": {"Own": "own", "Kid": existing("one")}, "Parent~Kid": {"T": "one"}},
 			want:    "Parent: delete Kid 1 same\nParent~Kid (gone): delete T 0 same\n",
 		},
 		{
@@ -247,9 +248,9 @@ func TestARecursiveDiffLooksIntoNestedStacks(t *testing.T) {
 			recorded(t, p, c.records)
 			h, list := recursiveDiff(t, p, nestedApp(t, c.templates), nil)
 			if got := brief(list); got != c.want {
-				t.Errorf("got\n%swant\n%s%s", got, c.want, story(t, p, h))
+				t.Errorf("got\n%swant\n%s%s", got, c.want, describeRun(t, p, h))
 			}
-			if text := story(t, p, h); !strings.Contains(text, c.warns) || c.warns == "" && len(h.Diagnostics) > 0 {
+			if text := describeRun(t, p, h); !strings.Contains(text, c.warns) || c.warns == "" && len(h.Diagnostics) > 0 {
 				t.Errorf("it says %s, want %q", text, c.warns)
 			}
 		})
@@ -293,7 +294,7 @@ func TestANestedStackIsComparedAsFarAsItsParametersAreKnown(t *testing.T) {
 					" needs the parameter P, which is known after the deploy of its parent 0 same\n"
 			}
 			if got := brief(list); got != want {
-				t.Errorf("got\n%swant\n%s%s", got, want, story(t, p, h))
+				t.Errorf("got\n%swant\n%s%s", got, want, describeRun(t, p, h))
 			}
 		})
 	}
@@ -329,7 +330,7 @@ func TestARecursiveDiffRefusesWhatNoDeployCouldDo(t *testing.T) {
 					t.Errorf("the command line can't give a nested stack its parameters: %s", d.Next)
 				}
 			}
-			if text := story(t, p, h); h.Result == runlog.ResultSucceeded || !strings.Contains(text, c.says) {
+			if text := describeRun(t, p, h); h.Result == runlog.ResultSucceeded || !strings.Contains(text, c.says) {
 				t.Errorf("it says %s, want %q", text, c.says)
 			}
 		})
@@ -348,7 +349,7 @@ func TestANestedStackThatContainsItselfIsRefused(t *testing.T) {
 	}
 }
 
-func TestTemplatesThatNameEachOtherCanNotMakeEndlesslyManyStacks(t *testing.T) {
+func TestTheNumberOfNestedStacksIsLimited(t *testing.T) {
 	templates := map[string]object{"L6": {"Resources": object{"T": topicNamed("x")}}}
 	for i := range 6 {
 		next := nestedIn(fmt.Sprintf("L%d", i+1), nil)
@@ -380,7 +381,7 @@ func TestASecretOfTheParentIsNotShownInANestedStack(t *testing.T) {
 	p := openPlane(t, Options{Dir: t.TempDir()})
 	h, list := recursiveDiff(t, p, app, map[string]string{"Secret": hidden})
 	if got, want := brief(list), "Parent: create Kid 0 same\nParent~Kid: create T create U 0 same\n"; got != want {
-		t.Errorf("got\n%swant\n%s%s", got, want, story(t, p, h))
+		t.Errorf("got\n%swant\n%s%s", got, want, describeRun(t, p, h))
 	}
 	body := must(json.Marshal(list))(t)
 	if strings.Contains(string(body), hidden) {
@@ -399,6 +400,6 @@ func TestAPlanOfADeployLooksIntoNestedStacks(t *testing.T) {
 	h := submit(t, p, app, run.Submission{Command: runlog.CommandPlan, Of: runlog.CommandDeploy, Options: run.Options{Lenient: true}})
 	list, err := p.PlanViews(context.Background(), h.RunID)
 	if got := brief(list); err != nil || got != "Parent: create Kid 0 same\nParent~Kid: create T 0 same\n" {
-		t.Errorf("got %q, %v", got, err)
+		t.Errorf("got %q, %v; want one create in Parent and one in Parent~Kid", got, err)
 	}
 }

@@ -19,8 +19,8 @@ import (
 // familyStacks are the stacks of familyApp, the outermost first.
 var familyStacks = []string{"Parent", "Parent~Kid", "Parent~Kid~Grand"}
 
-// familyApp is a stack with one nested in it, and another one nested in that. Each version changes something in all of them, and takes
-// something away.
+// familyApp is a stack with one nested in it, and another one nested in that. Each version changes something in all of them, and removes a
+// resource.
 func familyApp(t *testing.T, version int) *assembly.Assembly {
 	t.Helper()
 	v := fmt.Sprint("v", version)
@@ -60,7 +60,7 @@ func familyApp(t *testing.T, version int) *assembly.Assembly {
 	})
 }
 
-// holding is a parameter in SSM.
+// holding returns an SSM parameter with the given value.
 func holding(value any) object {
 	return resource("AWS::SSM::Parameter", object{"Type": "String", "Value": value})
 }
@@ -91,7 +91,7 @@ func TestNestedStacksAreDeployedChangedAndDestroyed(t *testing.T) {
 		app := familyApp(t, version)
 		h := deployWith(t, p, app, run.Options{})
 		if h.Result != runlog.ResultSucceeded || len(h.Diagnostics) > 0 {
-			t.Fatalf("version %d: %s", version, story(t, p, h))
+			t.Fatalf("version %d: %s", version, describeRun(t, p, h))
 		}
 		settled(t, p, fmt.Sprint("version ", version))
 		unchanged(t, p, app, fmt.Sprint("version ", version))
@@ -120,8 +120,8 @@ func TestNestedStacksAreDeployedChangedAndDestroyed(t *testing.T) {
 	destroyAll(t, p, familyApp(t, 1))
 }
 
-// TestAFailureAnywhereTakesAllBack: whatever fails in a parent, in a nested stack or in one nested in that, all are as before.
-func TestAFailureAnywhereTakesAllBack(t *testing.T) {
+// A failure at any nesting level rolls back all the stacks.
+func TestAFailureAtAnyDepthRollsBackAllStacks(t *testing.T) {
 	for _, first := range []bool{true, false} {
 		for _, step := range []string{
 			"create Own", "create Only1", "create Only2", "create Reader", "create Linked", "create InKid", "create G",
@@ -136,7 +136,7 @@ func TestAFailureAnywhereTakesAllBack(t *testing.T) {
 				version := 1
 				if !first {
 					if h := deployWith(t, p, familyApp(t, 1), run.Options{}); h.Result != runlog.ResultSucceeded {
-						t.Fatal(story(t, p, h))
+						t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 					}
 					version = 2
 				}
@@ -144,17 +144,17 @@ func TestAFailureAnywhereTakesAllBack(t *testing.T) {
 				f.once(step, provider.KindInvalid)
 				h := deployWith(t, p, familyApp(t, version), run.Options{})
 				if h.Result != runlog.ResultFailed || f.called(step) == 0 {
-					t.Fatalf("%d calls of %s: %s", f.called(step), step, story(t, p, h))
+					t.Fatalf("%d calls of %s: %s", f.called(step), step, describeRun(t, p, h))
 				}
 				after := familyWorld(t, p)
 				delete(before, "journals")
 				delete(after, "journals")
 				if d := cmp.Diff(before, after); d != "" {
-					t.Errorf("it is not as before (-before +after):\n%s\n%s", d, story(t, p, h))
+					t.Errorf("it is not as before (-before +after):\n%s\n%s", d, describeRun(t, p, h))
 				}
 				f.set(nil)
 				if h := deployWith(t, p, familyApp(t, version), run.Options{}); h.Result != runlog.ResultSucceeded {
-					t.Errorf("the next deploy: %s", story(t, p, h))
+					t.Errorf("the next deploy: %s", describeRun(t, p, h))
 				}
 				if left := familyWorld(t, p)["journals"].([]state.Ref); len(left) > 0 {
 					t.Errorf("journals are left: %v", left)
@@ -165,8 +165,8 @@ func TestAFailureAnywhereTakesAllBack(t *testing.T) {
 	}
 }
 
-// TestWhatAFailureHasLeftOfNestedStacksIsTakenBackLater: by a rollback of the stack around them, or gone on with by its next deploy.
-func TestWhatAFailureHasLeftOfNestedStacksIsTakenBackLater(t *testing.T) {
+// A rollback of the parent reverts the nested stacks' changes, and its next deploy continues them.
+func TestFailedNestedStacksCanBeRolledBackOrResumedLater(t *testing.T) {
 	for _, step := range []string{"update Reader", "update G", "create Only2", "update T"} {
 		for _, first := range []bool{false, true} {
 			if first && strings.HasPrefix(step, "update") {
@@ -177,7 +177,7 @@ func TestWhatAFailureHasLeftOfNestedStacksIsTakenBackLater(t *testing.T) {
 				p := openPlane(t, Options{Dir: t.TempDir(), WrapProvider: f.decorator()})
 				if !first {
 					if h := deployWith(t, p, familyApp(t, 1), run.Options{}); h.Result != runlog.ResultSucceeded {
-						t.Fatal(story(t, p, h))
+						t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 					}
 				}
 				before := familyWorld(t, p)
@@ -185,7 +185,7 @@ func TestWhatAFailureHasLeftOfNestedStacksIsTakenBackLater(t *testing.T) {
 					t.Helper()
 					f.once(step, provider.KindInvalid)
 					if h := deployWith(t, p, familyApp(t, 2), run.Options{NoRollback: true}); h.Result != runlog.ResultFailed || f.called(step) == 0 {
-						t.Fatalf("%d calls of %s: %s", f.called(step), step, story(t, p, h))
+						t.Fatalf("%d calls of %s: %s", f.called(step), step, describeRun(t, p, h))
 					}
 					settled(t, p, "after the failure")
 				}
@@ -193,14 +193,14 @@ func TestWhatAFailureHasLeftOfNestedStacksIsTakenBackLater(t *testing.T) {
 				app := familyApp(t, 2)
 				h := submit(t, p, app, run.Submission{Command: runlog.CommandRollback})
 				if h.Result != runlog.ResultSucceeded {
-					t.Errorf("the rollback: %s", story(t, p, h))
+					t.Errorf("the rollback: %s", describeRun(t, p, h))
 				}
 				if d := cmp.Diff(before, familyWorld(t, p)); d != "" {
 					t.Errorf("the rollback has not brought back what was (-before +after):\n%s", d)
 				}
 				fails()
 				if h := deployWith(t, p, app, run.Options{}); h.Result != runlog.ResultSucceeded {
-					t.Errorf("the next deploy: %s", story(t, p, h))
+					t.Errorf("the next deploy: %s", describeRun(t, p, h))
 				}
 				settled(t, p, "after the next deploy")
 				if left := familyWorld(t, p)["journals"].([]state.Ref); len(left) > 0 {
@@ -245,7 +245,7 @@ func TestASecretReachesANestedStackAndNothingElse(t *testing.T) {
 				t.Errorf("%s has the secret", info.Key)
 			}
 		}
-		if text := story(t, p, h); strings.Contains(text, "horse") {
+		if text := describeRun(t, p, h); strings.Contains(text, "horse") {
 			t.Errorf("it is told: %s", text)
 		}
 		return h
@@ -257,21 +257,21 @@ func TestASecretReachesANestedStackAndNothingElse(t *testing.T) {
 		}
 	}
 	if h := deploy("a", one); h.Result != runlog.ResultSucceeded {
-		t.Fatal(story(t, p, h))
+		t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 	}
 	arrives(one)
 	if h := deploy("b", other); h.Result != runlog.ResultSucceeded {
-		t.Fatal(story(t, p, h))
+		t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 	}
 	arrives(other)
 	f.once("update Late", provider.KindInvalid)
 	if h := deploy("c", other); h.Result != runlog.ResultFailed || live(t, p, "Parent~Kid", "U")["DisplayName"] != "b" {
-		t.Errorf("it is not undone: %s", story(t, p, h))
+		t.Errorf("it is not undone: %s", describeRun(t, p, h))
 	}
 	arrives(other)
 }
 
-func TestWhatMovesBetweenAParentAndItsNestedStackIsRefused(t *testing.T) {
+func TestUnsafeMovesBetweenAParentAndItsNestedStackAreRefused(t *testing.T) {
 	named := resource("AWS::SNS::Topic", object{"TopicName": "fixed"})
 	table := resource("AWS::DynamoDB::Table", object{
 		"KeySchema":            []any{object{"AttributeName": "id", "KeyType": "HASH"}},
@@ -281,7 +281,7 @@ func TestWhatMovesBetweenAParentAndItsNestedStackIsRefused(t *testing.T) {
 		name  string
 		moves object
 		force bool
-		says  string // "" for what may move
+		says  string // "" if the move is allowed
 	}{
 		{"something with a name", named, true, "both have the same name"},
 		{"something with data", table, false, "without the data"},
@@ -292,7 +292,8 @@ func TestWhatMovesBetweenAParentAndItsNestedStackIsRefused(t *testing.T) {
 			t.Run(fmt.Sprintf("%s, up %t", c.name, up), func(t *testing.T) {
 				p := openPlane(t, Options{Dir: t.TempDir()})
 				app := func(inside bool) *assembly.Assembly {
-					outer, inner := object{"Other": topicNamed("outer")}, object{"Else": topicNamed("inner")}
+					outer := object{"Other": topicNamed("outer")}
+					inner := object{"Else": topicNamed("inner")}
 					if inside {
 						inner["Moves"] = c.moves
 					} else {
@@ -304,18 +305,18 @@ func TestWhatMovesBetweenAParentAndItsNestedStackIsRefused(t *testing.T) {
 					return nestedApp(t, map[string]object{"Parent": {"Resources": outer}, "Child": {"Resources": inner}})
 				}
 				if h := deployWith(t, p, app(up), run.Options{}); h.Result != runlog.ResultSucceeded {
-					t.Fatal(story(t, p, h))
+					t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 				}
 				before := liveKeys(t, p)
 				h := submit(t, p, app(!up), run.Submission{Command: runlog.CommandDeploy, Options: run.Options{ForceStatefulRecreation: c.force}})
 				if c.says == "" {
 					if h.Result != runlog.ResultSucceeded {
-						t.Error(story(t, p, h))
+						t.Errorf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 					}
 					settled(t, p, "after the move")
 					return
 				}
-				if text := story(t, p, h); h.Result != runlog.ResultFailed || !strings.Contains(text, c.says) || !strings.Contains(text, "Moves") {
+				if text := describeRun(t, p, h); h.Result != runlog.ResultFailed || !strings.Contains(text, c.says) || !strings.Contains(text, "Moves") {
 					t.Errorf("it says %s", text)
 				}
 				if d := cmp.Diff(before, liveKeys(t, p)); d != "" {
@@ -330,18 +331,18 @@ func TestTheDestroyOfAStackShowsWhatIsNestedInIt(t *testing.T) {
 	p := openPlane(t, Options{Dir: t.TempDir()})
 	app := familyApp(t, 1)
 	if h := deployWith(t, p, app, run.Options{}); h.Result != runlog.ResultSucceeded {
-		t.Fatal(story(t, p, h))
+		t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 	}
 	h := submit(t, p, app, run.Submission{Command: runlog.CommandPlan, Of: runlog.CommandDestroy})
 	want := "Parent: delete Kid delete Only1 delete Own delete Reader 0 same\n" +
 		"Parent~Kid: delete Grand delete InKid delete Linked delete Only1 delete T 0 same\n" +
 		"Parent~Kid~Grand: delete G delete Only1 0 same\n"
 	if got := brief(must(p.PlanViews(context.Background(), h.RunID))(t)); got != want {
-		t.Errorf("got\n%swant\n%s%s", got, want, story(t, p, h))
+		t.Errorf("got\n%swant\n%s%s", got, want, describeRun(t, p, h))
 	}
 }
 
-// TestExportsOfNestedStacksAreKeptWhileTheyAreImported: by a stack elsewhere, whose own nested one may be what imports.
+// The importer is another stack, or one of its nested stacks.
 func TestExportsOfNestedStacksAreKeptWhileTheyAreImported(t *testing.T) {
 	p := openPlane(t, Options{Dir: t.TempDir()})
 	nested := func(stack string, inner object) *assembly.Assembly {
@@ -357,18 +358,18 @@ func TestExportsOfNestedStacksAreKeptWhileTheyAreImported(t *testing.T) {
 	imports := nested("Consumer", object{"Resources": object{"U": topicNamed(object{"Fn::ImportValue": "shared"})}})
 	for _, app := range []*assembly.Assembly{exports, imports} {
 		if h := deployWith(t, p, app, run.Options{}); h.Result != runlog.ResultSucceeded {
-			t.Fatal(story(t, p, h))
+			t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 		}
 	}
 	if got := live(t, p, "Producer~Kid", "T")["DisplayName"]; got != "Producer-Kid" {
 		t.Errorf("the nested stack is called %v", got)
 	}
 	h := submit(t, p, exports, run.Submission{Command: runlog.CommandDestroy})
-	if text := story(t, p, h); h.Result != runlog.ResultFailed || !strings.Contains(text, "still imports shared") || len(liveKeys(t, p)) != 2 {
+	if text := describeRun(t, p, h); h.Result != runlog.ResultFailed || !strings.Contains(text, "still imports shared") || len(liveKeys(t, p)) != 2 {
 		t.Errorf("it is destroyed: %s", text)
 	}
 	if h := submit(t, p, imports, run.Submission{Command: runlog.CommandDestroy}); h.Result != runlog.ResultSucceeded {
-		t.Error(story(t, p, h))
+		t.Errorf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 	}
 	destroyAll(t, p, exports)
 }
@@ -385,7 +386,7 @@ func TestStacksThatAreNestedTooDeeplyAreRefused(t *testing.T) {
 	}
 	templates["L7"] = templates["L8"]
 	if h := deployWith(t, p, nestedApp(t, templates), run.Options{}); h.Result != runlog.ResultSucceeded {
-		t.Error(story(t, p, h))
+		t.Errorf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 	}
 }
 
@@ -402,8 +403,8 @@ func TestOutputsThatANestedStackCanNotGiveAreRefused(t *testing.T) {
 			},
 		})
 		h := deployWith(t, p, app, run.Options{})
-		if text := story(t, p, h); h.Result != runlog.ResultFailed || !strings.Contains(text, "Parent/Kid") || !strings.Contains(text, says) || len(liveKeys(t, p)) > 0 {
-			t.Errorf("%s: %s", output, text)
+		if text := describeRun(t, p, h); h.Result != runlog.ResultFailed || !strings.Contains(text, "Parent/Kid") || !strings.Contains(text, says) || len(liveKeys(t, p)) > 0 {
+			t.Errorf("%s: got %s, want a failure that names Parent/Kid, says %q and leaves no resources", output, text, says)
 		}
 	}
 }

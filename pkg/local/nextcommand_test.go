@@ -19,8 +19,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// nextCommand is what somebody types after a deploy was killed, with the exit codes that are right then: 2 is for a
-// rollback that can't bring back what was deleted.
+// nextCommand is a command that a user runs after a deploy was killed, with its valid exit codes. Code 2 is for a rollback that can't
+// restore a deleted resource.
 type nextCommand struct {
 	name  string
 	args  []string
@@ -39,9 +39,9 @@ func nextCommands(asm *assembly.Assembly) []nextCommand {
 	}
 }
 
-// TestWhateverIsTypedAfterAKillLeavesThingsInOrder kills deploys at random moments and follows each with one of the commands
+// TestAnyCommandAfterAKillLeavesAConsistentState kills deploys at random moments and follows each with one of the commands
 // that people would type next.
-func TestWhateverIsTypedAfterAKillLeavesThingsInOrder(t *testing.T) {
+func TestAnyCommandAfterAKillLeavesAConsistentState(t *testing.T) {
 	kills := fromEnvironment(t, killsVariable, defaultKills)
 	seed := fromEnvironment(t, killSeedVariable, int(sample.Seed(t)))
 	chance := rand.New(rand.NewPCG(uint64(seed), 2))
@@ -52,7 +52,8 @@ func TestWhateverIsTypedAfterAKillLeavesThingsInOrder(t *testing.T) {
 		ph := phases[chance.IntN(len(phases))]
 		next := nextCommands(ph.asm)
 		command := next[n%len(next)]
-		step, moment := 1+chance.IntN(60), time.Duration(chance.IntN(100))*time.Millisecond
+		step := 1 + chance.IntN(60)
+		moment := time.Duration(chance.IntN(100)) * time.Millisecond
 		v := victim{binary: binary, dir: t.TempDir(), asm: ph.asm}
 		copyPlane(t, ph.base, v.dir)
 		if !v.kill(t, progress(t, v.dir)+step, moment) {
@@ -65,7 +66,7 @@ func TestWhateverIsTypedAfterAKillLeavesThingsInOrder(t *testing.T) {
 				t.Fatalf("the deploy after it: %v\n%s", err, out)
 			}
 			p := openPlane(t, Options{Dir: v.dir})
-			sound(t, p, v.asm, "the deploy after it")
+			checkDeployed(t, p, v.asm, "the deploy after it")
 		})
 	}
 }
@@ -122,7 +123,7 @@ func TestCancelRecoversADeadRunThatHasNothingLeftToCancel(t *testing.T) {
 	}
 }
 
-// waits reports whether what differs is the old half of a replacement that the next deploy removes.
+// waits reports whether a difference is a replaced resource that the next deploy will delete.
 func waits(t *testing.T, p *Plane, line string) bool {
 	t.Helper()
 	refs, err := p.States().List(t.Context())
@@ -146,13 +147,13 @@ func waits(t *testing.T, p *Plane, line string) bool {
 	return false
 }
 
-// follow runs a command and checks that state and sandbox agree, no lock stands and no run is open.
+// follow runs a command and checks that state and sandbox agree, no lock remains and no run is open.
 func (v victim) follow(t *testing.T, c nextCommand) {
 	t.Helper()
 	cmd := exec.Command(v.binary, append(c.args, "--local", "--local-dir", v.dir, "--region", "us-east-1")...)
 	cmd.Env = append(os.Environ(), "HOME="+filepath.Dir(v.binary))
 	out, _ := cmd.CombinedOutput()
-	unbegun := c.name == "rollback" && strings.Contains(string(out), "has no state") // it was killed before it had made anything
+	unbegun := c.name == "rollback" && strings.Contains(string(out), "has no state") // it was killed before it had created anything
 	if !slices.Contains(c.codes, cmd.ProcessState.ExitCode()) && !unbegun {
 		t.Errorf("%s ends with %d:\n%s", c.name, cmd.ProcessState.ExitCode(), out)
 	}
@@ -160,7 +161,7 @@ func (v victim) follow(t *testing.T, c nextCommand) {
 	ended(t, p, c.name)
 	for line := range strings.Lines(liveDiffers(t, p)) {
 		if line = strings.TrimSpace(line); !waits(t, p, line) {
-			t.Errorf("%s: %s", c.name, line)
+			t.Errorf("%s: got the difference %q, want only pending deletions", c.name, line)
 		}
 	}
 	if err := p.Close(); err != nil {

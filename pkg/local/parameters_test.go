@@ -24,7 +24,7 @@ func parameterApp(t *testing.T, parameter object, more object) *assembly.Assembl
 	return writeApp(t, map[string]object{"Params": template}, nil)
 }
 
-// shown is the value in the record.
+// shown returns the value in the state.
 func shown(t *testing.T, p *Plane) any {
 	t.Helper()
 	rec, _, err := p.States().Load(context.Background(), "Params", p.region)
@@ -34,7 +34,7 @@ func shown(t *testing.T, p *Plane) any {
 	return rec.Resources["Topic"].Properties["DisplayName"]
 }
 
-func TestAValueIsGivenOrThatOfBeforeOrTheDefault(t *testing.T) {
+func TestAParameterUsesTheGivenThenThePreviousThenTheDefaultValue(t *testing.T) {
 	p := openPlane(t, Options{Dir: t.TempDir()})
 	text := func(members object) object {
 		members["Type"] = "String"
@@ -44,7 +44,7 @@ func TestAValueIsGivenOrThatOfBeforeOrTheDefault(t *testing.T) {
 		name      string
 		parameter object
 		values    map[string]string
-		want      string // "" for a refusal
+		want      string // "" if the deploy must fail
 		says      string
 	}{
 		{"without anything it is refused", text(object{}), nil, "", "P: the parameter has no value"},
@@ -60,13 +60,13 @@ func TestAValueIsGivenOrThatOfBeforeOrTheDefault(t *testing.T) {
 		app := parameterApp(t, step.parameter, nil)
 		h := submit(t, p, app, run.Submission{Command: runlog.CommandDeploy, Parameters: given(app, step.values)})
 		if step.want == "" {
-			if text := story(t, p, h); h.Result != runlog.ResultFailed || !strings.Contains(text, step.says) {
-				t.Errorf("%s: %s", step.name, text)
+			if text := describeRun(t, p, h); h.Result != runlog.ResultFailed || !strings.Contains(text, step.says) {
+				t.Errorf("%s: got %s, want a failure that says %q", step.name, text, step.says)
 			}
 			continue
 		}
 		if h.Result != runlog.ResultSucceeded {
-			t.Fatalf("%s: %s", step.name, story(t, p, h))
+			t.Fatalf("%s: got %s, want SUCCEEDED: %s", step.name, h.Result, describeRun(t, p, h))
 		}
 		if got := shown(t, p); got != step.want {
 			t.Errorf("%s: %v, want %s", step.name, got, step.want)
@@ -80,7 +80,7 @@ func TestARunIsBoundToTheParametersOfItsPlan(t *testing.T) {
 		app := parameterApp(t, object{"Type": "String", "NoEcho": hidden}, nil)
 		planned := submit(t, p, app, run.Submission{Command: runlog.CommandPlan, Of: runlog.CommandDeploy, Parameters: given(app, map[string]string{"P": "one-value"})})
 		h := submit(t, p, app, run.Submission{Command: runlog.CommandDeploy, PlanRun: planned.RunID, Parameters: given(app, map[string]string{"P": "another-value"})})
-		if text := story(t, p, h); h.Result != runlog.ResultFailed || !strings.Contains(text, "has changed since its plan was shown") {
+		if text := describeRun(t, p, h); h.Result != runlog.ResultFailed || !strings.Contains(text, "has changed since its plan was shown") {
 			t.Errorf("NoEcho %v: %s", hidden, text)
 		}
 	}
@@ -104,7 +104,7 @@ func TestAFailedDeployKeepsTheParametersOfTheLastGoodOne(t *testing.T) {
 	} {
 		h := submit(t, p, step.app, run.Submission{Command: runlog.CommandDeploy, Parameters: given(step.app, step.values)})
 		if h.Result != step.want {
-			t.Fatalf("step %d: %s", i, story(t, p, h))
+			t.Fatalf("step %d: %s", i, describeRun(t, p, h))
 		}
 		if got := shown(t, p); got != "is one" {
 			t.Errorf("step %d: %v", i, got)
@@ -130,19 +130,19 @@ func TestConditionsOfANoEchoParameterKeepTheirOutcome(t *testing.T) {
 	first := app("the-big-one")
 	h := submit(t, p, first, run.Submission{Command: runlog.CommandDeploy, Parameters: given(first, map[string]string{"P": "the-big-one"})})
 	if h.Result != runlog.ResultSucceeded || h.Counts.Created != 1 || shown(t, p) != "big" {
-		t.Fatalf("%v %s", shown(t, p), story(t, p, h))
+		t.Fatalf("got %v %s; want the value big and a successful run with one create", shown(t, p), describeRun(t, p, h))
 	}
 	h = submit(t, p, first, run.Submission{Command: runlog.CommandDeploy})
 	if h.Result != runlog.ResultSucceeded || h.Counts.Unchanged != 1 {
-		t.Errorf("without the value: %+v %s", h.Counts, story(t, p, h))
+		t.Errorf("without the value: %+v %s", h.Counts, describeRun(t, p, h))
 	}
 	h = submit(t, p, app("another-one"), run.Submission{Command: runlog.CommandDeploy})
-	if text := story(t, p, h); h.Result != runlog.ResultFailed || !strings.Contains(text, "parameter P is needed: the condition Big") {
+	if text := describeRun(t, p, h); h.Result != runlog.ResultFailed || !strings.Contains(text, "parameter P is needed: the condition Big") {
 		t.Errorf("another condition without the value: %s", text)
 	}
 }
 
-func TestWhatIsMadeFromASecretIsImportedAndNotRecorded(t *testing.T) {
+func TestAValueDerivedFromASecretIsImportedButNotStored(t *testing.T) {
 	p := openPlane(t, Options{Dir: t.TempDir()})
 	app := writeApp(t, map[string]object{
 		"Producer": {
@@ -159,8 +159,9 @@ func TestWhatIsMadeFromASecretIsImportedAndNotRecorded(t *testing.T) {
 		}
 	}
 	h := submit(t, p, app, run.Submission{Command: runlog.CommandDeploy, Parameters: values})
-	if text := story(t, p, h); h.Result != runlog.ResultSucceeded {
-		t.Fatal(text)
+	text := describeRun(t, p, h)
+	if h.Result != runlog.ResultSucceeded {
+		t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, text)
 	}
 	if r := recordOf(t, p, "Consumer").Resources["Topic"]; r.Properties["DisplayName"] != "***" || r.ObservedProperties["DisplayName"] != "***" {
 		t.Errorf("recorded is %+v", r)
@@ -175,7 +176,7 @@ func TestEveryAccountHasThePublicParameters(t *testing.T) {
 		"Other": resource("AWS::SNS::Topic", object{"DisplayName": "{{resolve:ssm:" + name + "}}"}),
 	}})
 	if h := submit(t, p, app, run.Submission{Command: runlog.CommandDeploy}); h.Result != runlog.ResultSucceeded {
-		t.Fatal(story(t, p, h))
+		t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 	}
 	image, _ := shown(t, p).(string)
 	if !strings.HasPrefix(image, "ami-0") {
@@ -200,7 +201,7 @@ func TestRulesReadTheAttributesOfWhatParametersName(t *testing.T) {
 		"Sub":   resource("AWS::EC2::Subnet", object{"CidrBlock": "10.0.1.0/24", "VpcId": object{"Ref": "Vpc"}}),
 	}}}, nil)
 	if h := submit(t, p, network, run.Submission{Command: runlog.CommandDeploy}); h.Result != runlog.ResultSucceeded {
-		t.Fatal(story(t, p, h))
+		t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 	}
 	rec, _, err := p.States().Load(context.Background(), "Net", p.region)
 	if err != nil {
@@ -223,8 +224,8 @@ func TestRulesReadTheAttributesOfWhatParametersName(t *testing.T) {
 		{"what the sandbox has not made", "vpc-0123456789abcdef0", "subnet-0123456789abcdef0,subnet-0123456789abcdef1", ""},
 	} {
 		h := submit(t, p, app, run.Submission{Command: runlog.CommandDeploy, Parameters: given(app, map[string]string{"P": c.vpc, "Subs": c.subnets})})
-		if c.refused == "" && h.Result != runlog.ResultSucceeded || c.refused != "" && !strings.Contains(story(t, p, h), c.refused) {
-			t.Errorf("%s: %s", c.name, story(t, p, h))
+		if c.refused == "" && h.Result != runlog.ResultSucceeded || c.refused != "" && !strings.Contains(describeRun(t, p, h), c.refused) {
+			t.Errorf("%s: got %s, want the error %q (success if empty)", c.name, describeRun(t, p, h), c.refused)
 		}
 	}
 }

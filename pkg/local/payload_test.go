@@ -23,8 +23,8 @@ const (
 	historyBound = 15_000
 )
 
-// TestThreeThousandResourcesKeepPayloadsAndHistoriesSmall deploys them without an order among them, so that all are
-// ready at once, and looks at everything that went in and out of a state.
+// TestThreeThousandResourcesKeepPayloadsAndHistoriesSmall deploys resources without dependencies, so that all are ready at once, and checks
+// the input and output of every state.
 func TestThreeThousandResourcesKeepPayloadsAndHistoriesSmall(t *testing.T) {
 	const n = 3000
 	ctx, cancel := context.WithTimeout(context.Background(), 15*time.Minute)
@@ -48,7 +48,9 @@ func TestThreeThousandResourcesKeepPayloadsAndHistoriesSmall(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	longest, largest, waves := 0, payload{}, 0
+	longest := 0
+	largest := payload{}
+	waves := 0
 	for _, x := range executions {
 		if x.Status != asl.StatusSucceeded {
 			t.Errorf("execution %s is %s", x.Name, x.Status)
@@ -78,13 +80,13 @@ func TestThreeThousandResourcesKeepPayloadsAndHistoriesSmall(t *testing.T) {
 	if largest.size > payloadBound {
 		t.Errorf("%s has %d bytes", largest.where, largest.size)
 	}
-	// The deployment's, the stack's and at least one that went on with it.
+	// Expect the deployment's execution, the stack's, and at least one continuation.
 	if len(executions) < 3 {
 		t.Errorf("there are %d executions: nothing went on in a successor", len(executions))
 	}
 }
 
-// payload is what went in or out somewhere, in bytes.
+// payload describes one input or output, with its size in bytes.
 type payload struct {
 	size  int
 	where string
@@ -127,8 +129,7 @@ func of(e asl.Event) payload {
 	return largest
 }
 
-// independent is an assembly of one stack of n parameters that know nothing of each other. Their logical ids are as
-// long as CDK's often are.
+// independent is an assembly of one stack of n independent parameters. Their logical ids are as long as CDK's often are.
 func independent(t *testing.T, n int) *assembly.Assembly {
 	t.Helper()
 	var resources []string

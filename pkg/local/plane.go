@@ -31,32 +31,32 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/unused"
 )
 
-// Options tune a local plane.
+// Options configures --local.
 type Options struct {
-	// Dir holds everything; package localdir names the files.
+	// Dir is the folder for all local data. Package localdir names the files in it.
 	Dir string
 	// Account and Region are where environment-agnostic stacks go; the sandbox's defaults when empty.
 	Account string
 	Region  string
-	// Speed is the sandbox's: 0 is instant, N is N times real time.
+	// Speed is the speed of the sandbox: 0 is instant, and N is N times faster than real time.
 	Speed float64
-	// Typical has every operation take its median.
+	// Typical makes every operation take its median duration.
 	Typical bool
-	// Eventual makes the sandbox eventually consistent, in a way that depends on Seed; 0 draws one.
+	// Eventual makes the sandbox eventually consistent, in a way that depends on Seed. A Seed of 0 selects a random one.
 	Eventual bool
 	Seed     uint64
 	Logger   *slog.Logger
-	// ImageBuilder is the command that container images are built with, as docker.
+	// ImageBuilder is the command that builds container images, such as docker.
 	ImageBuilder string
 	// Carrier starts the background process of a detached run. If it is nil, runs can't be detached.
 	Carrier inprocess.Carrier
-	// Clock tells the time; nil is this machine's clock. It may go back.
+	// Clock defaults to the system clock. It may jump backwards.
 	Clock clock.Clock
 	// WrapProvider, when set, decorates every provider. Tests inject faults with it.
 	WrapProvider func(provider.Provider) provider.Provider
 }
 
-// Plane is an open local plane. It is safe for concurrent use, and several processes may open one directory.
+// Plane implements --local. It is safe for concurrent use, and several processes may open one directory.
 type Plane struct {
 	*inprocess.Plane
 
@@ -76,10 +76,10 @@ type Plane struct {
 
 var _ plane.Plane = (*Plane)(nil)
 
-// Open opens the plane in a directory, and makes it if it is not there.
+// Open opens a local folder, and creates it if necessary.
 func Open(ctx context.Context, opts Options) (*Plane, error) {
 	p := &Plane{account: cmp.Or(opts.Account, sandbox.DefaultAccount), region: cmp.Or(opts.Region, sandbox.DefaultRegion), dir: opts.Dir}
-	// Neither is touched unless both can be used.
+	// Check both databases first, so that neither is modified unless both are usable.
 	if err := errors.Join(localdb.Check(ctx, filepath.Join(opts.Dir, localdir.Database)), sandbox.CheckDatabase(ctx, opts.Dir)); err != nil {
 		return nil, p.Explain(err)
 	}
@@ -97,7 +97,7 @@ func (p *Plane) open(ctx context.Context, opts Options) error {
 	if p.db, err = localdb.Open(filepath.Join(opts.Dir, localdir.Database)); err != nil {
 		return err
 	}
-	if err := p.tellTime(ctx, opts.Clock); err != nil {
+	if err := p.initClock(ctx, opts.Clock); err != nil {
 		return err
 	}
 	if p.process, err = inprocess.OpenProcess(filepath.Join(opts.Dir, localdir.Processes), ""); err != nil {
@@ -107,7 +107,7 @@ func (p *Plane) open(ctx context.Context, opts Options) error {
 	if p.sandbox, err = sandbox.Open(ctx, opts.Dir, simulated); err != nil {
 		return err
 	}
-	if err := p.keepUp(ctx); err != nil {
+	if err := p.advanceClock(ctx); err != nil {
 		return err
 	}
 	endpoint, err := p.sandbox.Serve()
@@ -163,15 +163,15 @@ func (p *Plane) connectSandbox(endpoint string, opts Options) {
 func (p *Plane) Capabilities() plane.Capabilities {
 	c := p.Plane.Capabilities()
 	c.Simulation = &plane.Simulation{List: p.sandbox.List, StartOver: p.StartOver, SetAlarm: alarms.Simulated{Objects: p.engine.Objects, Clock: p.engine.Clock}.Set}
-	c.Explain, c.Clock = p.Explain, p.time
+	c.Explain = p.Explain
+	c.Clock = p.time
 	c.Published = func(context.Context) ([]unused.Storage, error) {
 		return []unused.Storage{unused.Folder{Dir: filepath.Join(p.dir, localdir.Assets)}}, nil
 	}
 	return c
 }
 
-// Close ends this process's part in its runs. Runs that have not ended are settled by whoever meets them. It may be called
-// again.
+// Close stops this process's work on its runs. The next process that finds an unfinished run recovers it. Close is idempotent.
 func (p *Plane) Close() error {
 	p.closing.Do(func() { p.closed = p.close() })
 	return p.closed

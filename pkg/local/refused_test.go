@@ -73,7 +73,7 @@ func TestAFolderWithAFileThatCannotBeReadStaysAsItIs(t *testing.T) {
 	}
 }
 
-func TestARunThatCannotBeReadIsNotCarriedOn(t *testing.T) {
+func TestAnUnreadableRunIsNotResumed(t *testing.T) {
 	replaced := func(old, now string) func([]byte) []byte {
 		return func(b []byte) []byte { return bytes.Replace(b, []byte(old), []byte(now), 1) }
 	}
@@ -121,15 +121,15 @@ func TestAStackWhoseLastRunIsOfANewerFormatIsLeftAlone(t *testing.T) {
 		return bytes.Replace(b, []byte(`"version":1`), []byte(`"version":2`), 1)
 	})
 	h := submit(t, p, releasedApp(t, "cut"), run.Submission{Command: runlog.CommandDeploy})
-	if told := story(t, p, h); h.Result != runlog.ResultFailed || !strings.Contains(told, key+" has the newer format version 2") {
-		t.Errorf("deploying it: %s", told)
+	if reported := describeRun(t, p, h); h.Result != runlog.ResultFailed || !strings.Contains(reported, key+" has the newer format version 2") {
+		t.Errorf("deploying it: %s", reported)
 	}
 	if h := submit(t, p, releasedApp(t, "steady"), run.Submission{Command: runlog.CommandDeploy}); h.Result != runlog.ResultSucceeded {
-		t.Errorf("deploying another one: %s", story(t, p, h))
+		t.Errorf("deploying another one: %s", describeRun(t, p, h))
 	}
 }
 
-// changeObject rewrites the objects of a run whose keys go on with a part, and returns the last one's key.
+// changeObject rewrites the objects of a run whose keys continue with part, and returns the last one's key.
 func changeObject(t *testing.T, store objectstore.Store, h runlog.Header, part string, change func([]byte) []byte) string {
 	t.Helper()
 	infos := must(store.List(t.Context(), "slipway/"))(t)
@@ -152,7 +152,7 @@ func changeObject(t *testing.T, store objectstore.Store, h runlog.Header, part s
 	return changed
 }
 
-// world is what a run could change: the resources and the stack's record.
+// world is what a run could change: the resources and the stack's state.
 func (u *upgraded) world(t *testing.T) string {
 	t.Helper()
 	resources := must(u.sandbox.List(t.Context(), sandbox.Filter{}))(t)

@@ -33,7 +33,7 @@ import (
 // is in internal/testsupport/releases.
 const firstRelease = "2baf932"
 
-// unpacked returns a directory with what a release has left.
+// unpacked returns a directory with the data that a release wrote.
 func unpacked(t *testing.T, name string) string {
 	t.Helper()
 	packed := must(os.Open(filepath.Join("testdata", "releases", name+".tar.gz")))(t)
@@ -78,7 +78,7 @@ func releasedApp(t *testing.T, names ...string) *assembly.Assembly {
 	return asm
 }
 
-func TestTheFolderOfAReleaseIsWorkedOnWith(t *testing.T) {
+func TestTheFolderOfAnEarlierReleaseStillWorks(t *testing.T) {
 	p := openPlane(t, Options{Dir: unpacked(t, firstRelease)})
 	for _, step := range []struct {
 		name    string
@@ -95,7 +95,7 @@ func TestTheFolderOfAReleaseIsWorkedOnWith(t *testing.T) {
 	} {
 		h := submit(t, p, releasedApp(t, step.stacks...), run.Submission{Command: step.command, Options: run.Options{DeleteRetained: true}})
 		if h.Result != runlog.ResultSucceeded || h.Counts != step.want {
-			t.Fatalf("%s: %+v %s", step.name, h.Counts, story(t, p, h))
+			t.Fatalf("%s: got %+v %s; want SUCCEEDED with %+v", step.name, h.Counts, describeRun(t, p, h), step.want)
 		}
 	}
 	left, err := p.Sandbox().List(t.Context(), sandbox.Filter{})
@@ -113,8 +113,7 @@ func TestTheFolderOfAReleaseIsWorkedOnWith(t *testing.T) {
 	}
 }
 
-// upgraded is a control plane whose functions are today's, over the bucket that a release has worked with and the simulated
-// AWS of then.
+// upgraded is a control plane with the current functions, and with the bucket and the sandbox of an earlier release.
 type upgraded struct {
 	*run.Engine
 	executor *asl.Executor
@@ -190,8 +189,8 @@ func (u *upgraded) Running(ctx context.Context, name string) (bool, error) {
 // HolderAlive implements run.Executions.
 func (u *upgraded) HolderAlive(context.Context, string) bool { return false }
 
-// goOn lets the execution of a run ask for the decision after the last one, and waits for the run's end.
-func (u *upgraded) goOn(t *testing.T, h runlog.Header) runlog.Header {
+// resume continues a run's execution after its last decision, and waits for the run to end.
+func (u *upgraded) resume(t *testing.T, h runlog.Header) runlog.Header {
 	t.Helper()
 	if x := u.execute(t, h); x.Status != asl.StatusSucceeded {
 		t.Fatalf("run %s: %s %s %s", h.RunID, x.Status, x.Error, x.Cause)
@@ -226,13 +225,13 @@ func (u *upgraded) inFlight(t *testing.T) (stack, deployment runlog.Header) {
 	return open[1], open[0]
 }
 
-func TestARunThatAReleaseHasBegunIsCarriedOn(t *testing.T) {
+func TestARunOfAnEarlierReleaseIsResumed(t *testing.T) {
 	u := newUpgraded(t)
 	stack, deployment := u.inFlight(t)
-	if h := u.goOn(t, stack); h.Result != runlog.ResultSucceeded || h.Counts.Created != 4 {
+	if h := u.resume(t, stack); h.Result != runlog.ResultSucceeded || h.Counts.Created != 4 {
 		t.Fatalf("the stack's run: %s %+v %v", h.Result, h.Counts, h.Failure)
 	}
-	if h := u.goOn(t, deployment); h.Result != runlog.ResultSucceeded || h.Status != runlog.StatusClosed {
+	if h := u.resume(t, deployment); h.Result != runlog.ResultSucceeded || h.Status != runlog.StatusClosed {
 		t.Fatalf("the deployment's run: %s %s %v", h.Status, h.Result, h.Failure)
 	}
 	rec, _, err := u.States.Load(t.Context(), "cut", "us-east-1")

@@ -38,14 +38,14 @@ func sampleFile(t *testing.T, root, step, stack, name string) []byte {
 	return body
 }
 
-// identifiers are the properties by which the resources that are changed here are known.
+// identifiers maps each resource type in these tests to its identifier property.
 var identifiers = map[string]string{
 	"AWS::SQS::Queue": "QueueUrl", "AWS::SNS::Topic": "TopicArn", "AWS::SSM::Parameter": "Name", "AWS::Logs::LogGroup": "LogGroupName",
 	"AWS::S3::Bucket": "BucketName",
 }
 
-// bring puts the files of a stack and its resources where the plane finds them, as if it had made them itself.
-func bring(t *testing.T, p *Plane, dir, stack string, record, journal []byte) {
+// install installs a stack's files and resources, as if p had deployed them.
+func install(t *testing.T, p *Plane, dir, stack string, record, journal []byte) {
 	t.Helper()
 	ctx := context.Background()
 	put := func(key string, body []byte) {
@@ -60,12 +60,14 @@ func bring(t *testing.T, p *Plane, dir, stack string, record, journal []byte) {
 	defer db.Close() //nolint:errcheck // what it wrote is read below
 	rec := must(state.Decode(record))(t)
 	for _, r := range rec.Resources {
-		model, filled := map[string]any{}, "[]"
+		model := map[string]any{}
+		filled := "[]"
 		for k, v := range r.Properties {
 			model[k] = v
 		}
 		if key, known := identifiers[r.ResourceType]; known {
-			model[key], filled = r.PhysicalID, `["`+key+`"]`
+			model[key] = r.PhysicalID
+			filled = `["` + key + `"]`
 		}
 		body := must(json.Marshal(model))(t)
 		if _, err := db.Exec(`INSERT INTO resources (account, region, type, identifier, route, direct, model, filled, born) VALUES (?, ?, ?, ?, 'sdk', ?, ?, ?, 0)`,
@@ -83,8 +85,7 @@ func rollBack(t *testing.T, p *Plane, stack string, opts run.Options) runlog.Hea
 	return must(p.Wait(context.Background(), runID))(t)
 }
 
-// comparable is a record without what differs from one deploying tool to the other: the time, what the service was
-// seen to have, and the attributes that a service reports.
+// comparable returns a state without the fields that differ between tools: the time, the observed properties and the attributes.
 func comparable(t *testing.T, body []byte) object {
 	t.Helper()
 	if body == nil {
@@ -117,16 +118,17 @@ func TestAJournalWithoutARunIsRolledBack(t *testing.T) {
 // checkRollback rolls back the stack of the step from, and expects the state of the step to. If to is empty, no state may remain.
 func checkRollback(t *testing.T, root, from, to, stack string) {
 	t.Helper()
-	record, journal := sampleFile(t, root, from, stack, "state.json"), sampleFile(t, root, from, stack, "rollback-journal.json")
+	record := sampleFile(t, root, from, stack, "state.json")
+	journal := sampleFile(t, root, from, stack, "rollback-journal.json")
 	if record == nil || journal == nil {
 		t.Fatal("the sample has no record or no journal")
 	}
 	dir := t.TempDir()
 	p := openPlane(t, Options{Dir: dir, Account: sampleAccount, Region: sampleRegion})
-	bring(t, p, dir, stack, record, journal)
+	install(t, p, dir, stack, record, journal)
 	h := rollBack(t, p, stack, run.Options{})
 	if h.Result != runlog.ResultSucceeded {
-		t.Fatal(story(t, p, h))
+		t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 	}
 	var want []byte
 	if to != "" {
@@ -137,7 +139,7 @@ func checkRollback(t *testing.T, root, from, to, stack string) {
 		got = obj.Body
 	}
 	if d := cmp.Diff(comparable(t, want), comparable(t, got)); d != "" {
-		t.Errorf("the state (-want +got):\n%s\n%s", d, story(t, p, h))
+		t.Errorf("the state (-want +got):\n%s\n%s", d, describeRun(t, p, h))
 	}
 	if _, _, err := p.States().LoadJournal(context.Background(), stack, sampleRegion); !state.IsNotFound(err) {
 		t.Errorf("the journal: %v", err)

@@ -47,7 +47,7 @@ func TestReadersGetTheDocumentedReturnValues(t *testing.T) {
 		t.Helper()
 		h := submit(t, p, writeApp(t, map[string]object{"S": returnsTemplate(comment)}, nil), run.Submission{Command: runlog.CommandDeploy})
 		if h.Result != runlog.ResultSucceeded {
-			t.Fatalf("%s", story(t, p, h))
+			t.Fatalf("got %s, want SUCCEEDED: %s", h.Result, describeRun(t, p, h))
 		}
 		if got := kindsOf(h); got != want {
 			t.Errorf("it did %+v, want %+v", got, want)
@@ -79,7 +79,7 @@ func TestReadersGetTheDocumentedReturnValues(t *testing.T) {
 		t.Errorf("the reader of the revision holds %v, and held %v", got, revision)
 	}
 
-	// A reader that was given the whole identifier instead is an update, and the only one.
+	// A resource that was deployed with the whole identifier needs an update, and no other resource does.
 	_, etag, err := p.States().Load(t.Context(), "S", "us-east-1")
 	if err != nil {
 		t.Fatal(err)

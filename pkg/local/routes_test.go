@@ -40,15 +40,15 @@ func records(t *testing.T, p *Plane, stack string) map[string]*state.Resource {
 	return rec.Resources
 }
 
-func TestRoutesAreThoseOfAWSAndStay(t *testing.T) {
+func TestProviderRoutesMatchAWSAndPersist(t *testing.T) {
 	p := openPlane(t, Options{Dir: t.TempDir()})
 	deploy := func(text string, opts run.Options) {
 		t.Helper()
 		asm := writeApp(t, routedApp(t, text), nil)
 		if h := deployWith(t, p, asm, opts); h.Result != runlog.ResultSucceeded {
-			t.Fatal(story(t, p, h))
+			t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 		}
-		sound(t, p, asm, text)
+		checkDeployed(t, p, asm, text)
 	}
 	via := func(want map[string]provider.Route) {
 		t.Helper()
@@ -85,7 +85,7 @@ func TestRoutesAreThoseOfAWSAndStay(t *testing.T) {
 		t.Errorf("attributes: %v, %v", have["Second"].Attributes, have["Topic"].Attributes)
 	}
 
-	// What another layer has made again stays with it, through a deploy that changes it.
+	// A resource that was recreated through another provider stays with that provider, even after an update.
 	deploy("one", run.Options{RecreateVia: map[string]provider.Route{"Topic": provider.RouteCloudControl}})
 	routes["Topic"] = provider.RouteCloudControl
 	via(routes)

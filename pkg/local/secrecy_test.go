@@ -18,8 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// marker stands in every text of the template that is nobody's name. Names are what events and messages are about:
-// they become physical ids.
+// marker is part of every string in the template except names. Names become physical IDs, so events and messages may contain them.
 const marker = "mArKeR7f3a9c"
 
 // markedTemplate holds the marker wherever a template can hold a text: properties, tags, descriptions, environment,
@@ -105,7 +104,7 @@ func TestNoPropertyValueIsInHistoriesEventsHeadersLogsOrErrors(t *testing.T) {
 		Logger: slog.New(slog.NewJSONHandler(&logs, &slog.HandlerOptions{Level: slog.LevelDebug})),
 	})
 	remember(t, p)
-	// Something to log: one event that can't be written.
+	// Fail the write of one event, so that something is logged.
 	p.engine.Log = &lossyLog{Store: p.engine.Log}
 	v1 := writeApp(t, map[string]object{"Marked": markedTemplate(1)}, nil)
 	v2 := writeApp(t, map[string]object{"Marked": markedTemplate(2)}, nil)
@@ -123,9 +122,9 @@ func TestNoPropertyValueIsInHistoriesEventsHeadersLogsOrErrors(t *testing.T) {
 		t.Helper()
 		h := do()
 		headers = append(headers, h)
-		texts = append(texts, story(t, p, h))
+		texts = append(texts, describeRun(t, p, h))
 		if h.Result != want {
-			t.Errorf("%s is %s, want %s: %s", what, h.Result, want, story(t, p, h))
+			t.Errorf("%s is %s, want %s: %s", what, h.Result, want, describeRun(t, p, h))
 		}
 	}
 	deploy := func() runlog.Header { return deployWith(t, p, v1, run.Options{}) }
@@ -145,7 +144,7 @@ func TestNoPropertyValueIsInHistoriesEventsHeadersLogsOrErrors(t *testing.T) {
 	step("a change that a service refuses", runlog.ResultFailed, func() runlog.Header { return deployWith(t, p, v3, run.Options{}) })
 	f.set(nil)
 
-	// Refusals of the sandbox itself, and of the planner.
+	// Errors from the sandbox and from the planner.
 	for what, spoil := range map[string]func(r object){
 		"a value that is not allowed":        func(r object) { props(r, "Parameter")["Type"] = marker },
 		"a pattern that is not kept":         func(r object) { props(r, "Managed")["Path"] = marker },
@@ -206,11 +205,11 @@ func TestNoPropertyValueIsInHistoriesEventsHeadersLogsOrErrors(t *testing.T) {
 	if histories < 2*4 {
 		t.Errorf("%d histories were looked at", histories)
 	}
-	// As the bytes are stored, not as they are decoded.
+	// Check the stored bytes, not the decoded values.
 	seen := rawRows(t, dir, "slipway.db", map[string]string{
 		"events": "body", "runs": "body", "executions": "body", "heads": "run_id",
 	})
-	seen["deployments"] = rawObjects(t, p, "/deployments/") // what a closed run leaves beside the record
+	seen["deployments"] = rawObjects(t, p, "/deployments/") // the deployment history next to the state
 	t.Logf("%d runs, %d histories, %d types, %v rows looked at, %d bytes of log", len(runs), histories, len(types), seen, len(logs.Bytes()))
 	for _, what := range []string{"events", "runs", "executions", "deployments"} {
 		if seen[what] == 0 {

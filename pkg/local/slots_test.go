@@ -43,7 +43,8 @@ func newSlotAccount(t *testing.T) *slotAccount {
 
 // app has these resources, by stack. Every stack but Base depends on Base, which exports its resource Target.
 func (a *slotAccount) app(stacks map[string]object) *assembly.Assembly {
-	templates, dependsOn := map[string]object{}, map[string][]string{}
+	templates := map[string]object{}
+	dependsOn := map[string][]string{}
 	for name, resources := range stacks {
 		resources["Filler"] = topicNamed(name)
 		templates[name] = object{"Resources": resources}
@@ -59,14 +60,15 @@ func (a *slotAccount) app(stacks map[string]object) *assembly.Assembly {
 var importedTarget = object{"Fn::ImportValue": "Target"}
 
 // deploy deploys after a plan, and fails the test unless that ends with the result.
-func (a *slotAccount) deploy(app *assembly.Assembly, want runlog.Result) (views map[string]plan.StackView, told string) {
+func (a *slotAccount) deploy(app *assembly.Assembly, want runlog.Result) (views map[string]plan.StackView, reported string) {
 	a.t.Helper()
 	a.writes = nil
 	views, h := planThenDeploy(a.t, a.Plane, app)
-	if told = story(a.t, a.Plane, h); h.Result != want {
-		a.t.Fatalf("want %s, got %s", want, told)
+	reported = describeRun(a.t, a.Plane, h)
+	if h.Result != want {
+		a.t.Fatalf("want %s, got %s", want, reported)
 	}
-	return views, told
+	return views, reported
 }
 
 func (a *slotAccount) destroy(stacks ...string) {
@@ -76,7 +78,7 @@ func (a *slotAccount) destroy(stacks ...string) {
 		resources[name] = object{}
 	}
 	if h := submit(a.t, a.Plane, a.app(resources), run.Submission{Command: runlog.CommandDestroy}); h.Result != runlog.ResultSucceeded {
-		a.t.Fatal(story(a.t, a.Plane, h))
+		a.t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(a.t, a.Plane, h))
 	}
 }
 
@@ -102,10 +104,10 @@ func (a *slotAccount) has(typeName string, texts ...string) {
 
 func (a *slotAccount) settled(app *assembly.Assembly) {
 	a.t.Helper()
-	views, told := a.deploy(app, runlog.ResultSucceeded)
+	views, reported := a.deploy(app, runlog.ResultSucceeded)
 	for name, v := range views {
-		if len(v.Changes) > 0 || told != string(runlog.ResultSucceeded) {
-			a.t.Errorf("the next deploy of %s has the changes %+v: %s", name, v.Changes, told)
+		if len(v.Changes) > 0 || reported != string(runlog.ResultSucceeded) {
+			a.t.Errorf("the next deploy of %s has the changes %+v: %s", name, v.Changes, reported)
 		}
 	}
 }
@@ -177,7 +179,8 @@ func TestARenamedPolicyStaysInForce(t *testing.T) {
 }
 
 func TestARollbackRestoresThePolicyThatWasTakenOver(t *testing.T) {
-	a, k := newSlotAccount(t), queuePolicies
+	a := newSlotAccount(t)
+	k := queuePolicies
 	before := a.app(map[string]object{"Base": {"Target": k.target, "Old": k.on(ref("Target"), "first")}})
 	a.deploy(before, runlog.ResultSucceeded)
 	a.deploy(a.app(map[string]object{"Base": {
@@ -216,15 +219,19 @@ func TestAPolicyMovesBetweenStacksInEitherOrder(t *testing.T) {
 }
 
 func TestAPolicyMovesIntoANestedStackAndBack(t *testing.T) {
-	a, k := newSlotAccount(t), queuePolicies
+	a := newSlotAccount(t)
+	k := queuePolicies
 	app := func(parent, child object) *assembly.Assembly {
-		parent["Target"], parent["Child"], child["Filler"] = k.target, nestedIn("Child", object{"Target": ref("Target")}), topicNamed(fmt.Sprint(len(child)))
+		parent["Target"] = k.target
+		parent["Child"] = nestedIn("Child", object{"Target": ref("Target")})
+		child["Filler"] = topicNamed(fmt.Sprint(len(child)))
 		parent["Child"].(object)["Properties"].(object)["TemplateURL"] = fmt.Sprintf("https://s3.us-east-1.amazonaws.com/assets/%d.json", len(child))
 		return nestedApp(t, map[string]object{
 			"Parent": {"Resources": parent}, "Child": {"Parameters": object{"Target": object{"Type": "String"}}, "Resources": child},
 		})
 	}
-	inParent, inChild := app(object{"Policy": k.on(ref("Target"), "first")}, object{}), app(object{}, object{"Policy": k.on(ref("Target"), "second")})
+	inParent := app(object{"Policy": k.on(ref("Target"), "first")}, object{})
+	inChild := app(object{}, object{"Policy": k.on(ref("Target"), "second")})
 	a.deploy(inParent, runlog.ResultSucceeded)
 	a.deploy(inChild, runlog.ResultSucceeded)
 	a.has(k.typeName, "second")
@@ -277,8 +284,8 @@ func TestASecondOwnerIsRefusedBeforeAnythingIsWritten(t *testing.T) {
 			if c.before != nil {
 				a.deploy(a.app(c.before), runlog.ResultSucceeded)
 			}
-			if views, told := a.deploy(a.app(c.after), runlog.ResultFailed); views != nil || !strings.Contains(told, c.says) {
-				t.Errorf("want a plan that fails with %q, got %s", c.says, told)
+			if views, reported := a.deploy(a.app(c.after), runlog.ResultFailed); views != nil || !strings.Contains(reported, c.says) {
+				t.Errorf("want a plan that fails with %q, got %s", c.says, reported)
 			}
 			a.wrote()
 		})
@@ -286,7 +293,8 @@ func TestASecondOwnerIsRefusedBeforeAnythingIsWritten(t *testing.T) {
 }
 
 func TestTwoDeployedOwnersGetAWarningAndRemovingOneKeepsThePolicy(t *testing.T) {
-	a, k := newSlotAccount(t), queuePolicies
+	a := newSlotAccount(t)
+	k := queuePolicies
 	a.deploy(a.app(map[string]object{"Base": {"Target": k.target, "A": k.on(ref("Target"), "first")}, "User": {}}), runlog.ResultSucceeded)
 	// An earlier release would have deployed the second owner.
 	user, etag, err := a.States().Load(context.Background(), "User", a.region)
@@ -294,11 +302,12 @@ func TestTwoDeployedOwnersGetAWarningAndRemovingOneKeepsThePolicy(t *testing.T) 
 		t.Fatal(err)
 	}
 	second := *records(t, a.Plane, "Base")["A"]
-	second.Dependencies, user.Resources["B"] = nil, &second
+	second.Dependencies = nil
+	user.Resources["B"] = &second
 	must(a.States().Save(context.Background(), user, etag))(t)
 
-	if _, told := a.deploy(a.app(map[string]object{"User": {"B": k.on(importedTarget, "first")}}), runlog.ResultSucceeded); !strings.Contains(told, "B and A of stack Base overwrite each other") {
-		t.Errorf("no warning: %s", told)
+	if _, reported := a.deploy(a.app(map[string]object{"User": {"B": k.on(importedTarget, "first")}}), runlog.ResultSucceeded); !strings.Contains(reported, "B and A of stack Base overwrite each other") {
+		t.Errorf("no warning: %s", reported)
 	}
 	views, _ := a.deploy(a.app(map[string]object{"User": {}}), runlog.ResultSucceeded)
 	if c := changeOf(views["User"], "B"); !c.Retain || c.HeldBy != "A of stack Base" {
@@ -316,7 +325,7 @@ func ingressOn(group any, protocol string, port int) object {
 	return resource(ingressType, object{"GroupId": group, "IpProtocol": protocol, "FromPort": port, "ToPort": port, "CidrIp": "10.0.0.0/8"})
 }
 
-func TestASecurityGroupRuleIsRevokedByItsLastHolder(t *testing.T) {
+func TestASecurityGroupRuleIsRevokedByItsLastOwner(t *testing.T) {
 	a := newSlotAccount(t)
 	rule := ingressOn(importedTarget, "tcp", 443)
 	all := a.app(map[string]object{"Base": {"Target": plainGroup}, "One": {"A": rule, "Twin": rule}, "Two": {"B": rule}})
@@ -341,7 +350,8 @@ func TestASecurityGroupRuleIsRevokedByItsLastHolder(t *testing.T) {
 }
 
 func TestAPolicyThatMovesIntoItsRoleIsNotDeleted(t *testing.T) {
-	a, k := newSlotAccount(t), iamPolicies
+	a := newSlotAccount(t)
+	k := iamPolicies
 	a.deploy(a.app(map[string]object{"Base": {"Target": k.target, "Old": k.on(ref("Target"), "first")}}), runlog.ResultSucceeded)
 	views, _ := a.deploy(a.app(map[string]object{"Base": {"Target": resource("AWS::IAM::Role", object{
 		"AssumeRolePolicyDocument": allowing("sts:AssumeRole"), "Policies": []any{object{"PolicyName": "grants", "PolicyDocument": allowing("first")}},
@@ -358,11 +368,11 @@ func TestARollbackLeavesARuleThatAnotherStackHasComeToShare(t *testing.T) {
 	a.deploy(a.app(map[string]object{"Base": {"Target": plainGroup}, "One": {}}), runlog.ResultSucceeded)
 	failing := a.app(map[string]object{"One": {"A": rule, "Fails": with(topicNamed("x"), "DependsOn", "A")}})
 	if h := deployWith(t, a.Plane, failing, run.Options{NoRollback: true}); h.Result != runlog.ResultFailed {
-		t.Fatal(story(t, a.Plane, h))
+		t.Fatalf("got %s, want FAILED: %v", h.Result, describeRun(t, a.Plane, h))
 	}
 	a.deploy(a.app(map[string]object{"Two": {"B": rule}}), runlog.ResultSucceeded)
 	if h := rollBack(t, a.Plane, "One", run.Options{}); h.Result != runlog.ResultSucceeded || records(t, a.Plane, "One")["A"] != nil {
-		t.Fatal(story(t, a.Plane, h))
+		t.Fatalf("got %v, want a successful rollback that removes A", describeRun(t, a.Plane, h))
 	}
 	a.has(ingressType, "Port:443")
 	a.destroy("Two")
@@ -370,18 +380,21 @@ func TestARollbackLeavesARuleThatAnotherStackHasComeToShare(t *testing.T) {
 }
 
 func TestAPolicyIsNotDeletedWhenItsSuccessorsTargetWasUnknown(t *testing.T) {
-	a, k := newSlotAccount(t), queuePolicies
+	a := newSlotAccount(t)
+	k := queuePolicies
 	app := func(version string, parent, child object) *assembly.Assembly {
-		child["Target"], child["Filler"], parent["Child"] = k.target, topicNamed(version), nestedIn("Child", nil)
+		child["Target"] = k.target
+		child["Filler"] = topicNamed(version)
+		parent["Child"] = nestedIn("Child", nil)
 		parent["Child"].(object)["Properties"].(object)["TemplateURL"] = "https://s3.us-east-1.amazonaws.com/assets/" + version + ".json"
 		return nestedApp(t, map[string]object{
 			"Parent": {"Resources": parent}, "Child": {"Resources": child, "Outputs": object{"Url": object{"Value": ref("Target")}}},
 		})
 	}
 	a.deploy(app("one", object{}, object{"Old": k.on(ref("Target"), "first")}), runlog.ResultSucceeded)
-	_, told := a.deploy(app("two", object{"New": k.on(att("Child", "Outputs.Url"), "first")}, object{}), runlog.ResultFailed)
-	if !strings.Contains(told, "deleting Old of stack Parent~Child might also delete New") {
-		t.Error(told)
+	_, reported := a.deploy(app("two", object{"New": k.on(att("Child", "Outputs.Url"), "first")}, object{}), runlog.ResultFailed)
+	if !strings.Contains(reported, "deleting Old of stack Parent~Child might also delete New") {
+		t.Errorf("got %v, want a message that deleting Old might also delete New", reported)
 	}
 	a.wrote()
 }

@@ -17,11 +17,11 @@ func TestADestroyLeavesTheFinalSnapshotsThatPoliciesAskFor(t *testing.T) {
 			"Properties": object{"DBInstanceClass": "db.t4g.micro", "Engine": "postgres", "AllocatedStorage": "20"},
 		}}}}, nil)
 		if h := deployWith(t, p, asm, run.Options{}); h.Result != runlog.ResultSucceeded {
-			t.Fatal(story(t, p, h))
+			t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 		}
 		h := submit(t, p, asm, run.Submission{Command: runlog.CommandDestroy, Options: run.Options{SkipFinalSnapshot: skip}})
 		if h.Result != runlog.ResultSucceeded {
-			t.Fatal(story(t, p, h))
+			t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 		}
 		list := must(p.Sandbox().Snapshots(context.Background()))(t)
 		switch {

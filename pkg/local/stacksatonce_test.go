@@ -18,7 +18,7 @@ func TestNoMoreStacksAreBegunAtOnceThanAllowed(t *testing.T) {
 		p := openPlane(t, Options{Dir: t.TempDir()})
 		h := submit(t, p, asm, run.Submission{Command: runlog.CommandDeploy, Options: run.Options{Stacks: c.asked}})
 		if h.Result != runlog.ResultSucceeded || h.Counts.Created != 7 {
-			t.Fatalf("%s", story(t, p, h))
+			t.Fatalf("got %s, want SUCCEEDED with 7 creates", describeRun(t, p, h))
 		}
 		now, most := 0, 0
 		events := must(p.Log().Events(t.Context(), h.RunID, ""))(t)

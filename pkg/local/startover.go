@@ -10,9 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/localdir"
 )
 
-// StartOver removes the simulated AWS and everything that is recorded of it, so that the next deploy makes all afresh. It
-// closes the plane, also where it then refuses because another process uses the folder. While a run is at work it refuses
-// and leaves the plane open.
+// StartOver deletes the sandbox and all its state, so that the next deploy creates everything again. If a run is in progress, it fails and
+// leaves p open. Otherwise it closes p, even if it then fails because another process uses the folder.
 func (p *Plane) StartOver(ctx context.Context) error {
 	running, err := p.Executions.List(ctx, asl.Query{Status: asl.StatusRunning})
 	if err != nil {
@@ -29,13 +28,15 @@ func (p *Plane) StartOver(ctx context.Context) error {
 		if err := json.Unmarshal(x.Input, &of); err != nil {
 			return fmt.Errorf("reading the input of execution %s: %w", x.ARN, err)
 		}
-		what, cancel := "rollout "+of.Rollout, "cancel "+of.Rollout
+		what := "rollout " + of.Rollout
+		cancel := "cancel " + of.Rollout
 		if of.Rollout == "" {
 			h, err := p.Log().Header(ctx, of.RunID)
 			if err != nil {
 				return fmt.Errorf("reading the header of run %s: %w", of.RunID, err)
 			}
-			what, cancel = "run "+h.Root, "cancel "+h.Root
+			what = "run " + h.Root
+			cancel = "cancel " + h.Root
 		}
 		where := " --local"
 		if p.dir != localdir.DefaultName {

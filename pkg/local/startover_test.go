@@ -11,8 +11,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
-func TestAfterStartingOverADeployMakesEverythingAgain(t *testing.T) {
-	dir, asm := t.TempDir(), smallApp(t, "Shop")
+func TestADeployAfterStartOverRecreatesEverything(t *testing.T) {
+	dir := t.TempDir()
+	asm := smallApp(t, "Shop")
 	for round := range 2 {
 		p := openPlane(t, Options{Dir: dir})
 		if runs, err := p.Log().ListRuns(t.Context(), runlog.Filter{}); err != nil || len(runs) > 0 {
@@ -20,7 +21,7 @@ func TestAfterStartingOverADeployMakesEverythingAgain(t *testing.T) {
 		}
 		h := submit(t, p, asm, run.Submission{Command: runlog.CommandDeploy})
 		if h.Result != runlog.ResultSucceeded || h.Counts.Created != 3 {
-			t.Fatalf("round %d: %+v: %s", round, h.Counts, story(t, p, h))
+			t.Fatalf("round %d: %+v: %s", round, h.Counts, describeRun(t, p, h))
 		}
 		if live, err := p.Sandbox().List(t.Context(), sandbox.Filter{}); err != nil || len(live) != 3 {
 			t.Fatalf("round %d: %d resources live, %v", round, len(live), err)
@@ -31,8 +32,9 @@ func TestAfterStartingOverADeployMakesEverythingAgain(t *testing.T) {
 	}
 }
 
-func TestNothingIsStartedOverUnderARun(t *testing.T) {
-	dir, asm := t.TempDir(), smallApp(t, "Shop")
+func TestStartOverIsRefusedDuringARun(t *testing.T) {
+	dir := t.TempDir()
+	asm := smallApp(t, "Shop")
 	called, release := make(chan struct{}), make(chan struct{})
 	var first sync.Once
 	at := openPlane(t, Options{Dir: dir, WrapProvider: through(func(_ string, _ provider.Request, call func() (provider.Progress, error)) (provider.Progress, error) {
@@ -51,7 +53,7 @@ func TestNothingIsStartedOverUnderARun(t *testing.T) {
 	<-called
 	runs, err := at.Log().ListRuns(t.Context(), runlog.Filter{})
 	if err != nil || len(runs) == 0 {
-		t.Fatal(runs, err)
+		t.Fatalf("got %v, %v; want at least one run", runs, err)
 	}
 	err = openPlane(t, Options{Dir: dir}).StartOver(t.Context())
 	if err == nil || !strings.Contains(err.Error(), runs[len(runs)-1].Root) || !strings.Contains(err.Error(), "is running") {

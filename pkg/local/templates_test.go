@@ -29,7 +29,7 @@ import (
 // planCap is how long planning one template may take.
 const planCap = 10 * time.Second
 
-// refusedTemplates are the templates that must not be planned, and what the refusal has to say.
+// refusedTemplates are the templates that must not be planned, and what the error must contain.
 func refusedTemplates() map[string]string {
 	const (
 		null   = "Fn::GetAZs: null is not allowed here"                    // CloudFormation: null values are not allowed in templates
@@ -51,7 +51,7 @@ func refusedTemplates() map[string]string {
 		"aws-cloudformation-templates--example":                            "needs the macro S3Objects",
 		"aws-cloudformation-templates--macro":                              "needs the macro AWS::Serverless-2016-10-31",
 		"aws-cloudformation-templates--test":                               "needs the macro Explode",
-		// What the translator makes of input that refers to nothing, or has no type at all.
+		// The SAM translator produces these from input that has a dangling reference or no type.
 		"sam--connector_dependson_replace": "DependsOn: nothing in the template is called Foo",
 		"sam--connector_hardcoded_props":   "nothing in the template is called Egg",
 		"sam--layers_with_intrinsics":      "nothing in the template is called LayerRuntimeString",
@@ -76,12 +76,12 @@ func undeployable() map[string]string {
 	}
 }
 
-// templateTrip is one template on its way.
+// templateTrip takes one template through plan, deploy and destroy.
 type templateTrip struct {
 	t     *testing.T
 	plane *Plane
 	asm   *assembly.Assembly
-	// given is what the template needs of others: SSM parameters and exports. nil for nothing.
+	// given deploys the SSM parameters and exports that the template needs. It is nil if there are none.
 	given *assembly.Assembly
 
 	planned, deployed string // for the table
@@ -133,7 +133,7 @@ func (trip *templateTrip) run(file, mustRefuse, mustFail string) (planned bool) 
 		h = trip.plan()
 	}
 	if h.Result != runlog.ResultSucceeded {
-		why := story(t, trip.plane, h)
+		why := describeRun(t, trip.plane, h)
 		trip.planned = "refused: " + strings.TrimSpace(strings.SplitN(why, "\n", 3)[1])
 		if mustRefuse == "" || !strings.Contains(why, mustRefuse) {
 			t.Errorf("it is refused, but not for the reason expected (%q):\n%s", mustRefuse, why)
@@ -169,18 +169,19 @@ func (trip *templateTrip) changes(h runlog.Header) int {
 	return len(views[0].Changes)
 }
 
-// deployAndDestroy carries a planned template to its end and says how far it got.
+// deployAndDestroy deploys and destroys a planned template, and says how far it got.
 func (trip *templateTrip) deployAndDestroy(want int) string {
-	t, p := trip.t, trip.plane
+	t := trip.t
+	p := trip.plane
 	h := submit(t, p, trip.asm, run.Submission{Command: runlog.CommandDeploy})
 	if h.Result != runlog.ResultSucceeded {
-		return "failed: " + oneLine(story(t, p, h))
+		return "failed: " + oneLine(describeRun(t, p, h))
 	}
 	if h.Counts.Created != want {
 		t.Errorf("the plan said %d resources, the deploy made %d", want, h.Counts.Created)
 	}
 	if again := trip.plan(); again.Result != runlog.ResultSucceeded {
-		t.Errorf("the same template again is refused: %s", story(t, p, again))
+		t.Errorf("the same template again is refused: %s", describeRun(t, p, again))
 	} else if n := trip.changes(again); n != 0 {
 		t.Errorf("the same template again would change %d resources", n)
 	}
@@ -190,7 +191,7 @@ func (trip *templateTrip) deployAndDestroy(want int) string {
 		}
 		h = submit(t, p, asm, run.Submission{Command: runlog.CommandDestroy, Options: run.Options{DeleteRetained: true, RemoveProtection: true}})
 		if h.Result != runlog.ResultSucceeded {
-			return "deployed, not destroyed: " + oneLine(story(t, p, h))
+			return "deployed, not destroyed: " + oneLine(describeRun(t, p, h))
 		}
 	}
 	left, err := p.Sandbox().List(context.Background(), sandbox.Filter{})
@@ -227,7 +228,7 @@ func (trip *templateTrip) prepare(body []byte) {
 	}
 }
 
-// secretsOf makes the secrets that the dynamic references of a template name.
+// secretsOf returns resources for the secrets that the dynamic references of a template name.
 func secretsOf(tmpl *template.Template) map[string]any {
 	out := map[string]any{}
 	for _, id := range tmpl.Order {
@@ -273,7 +274,7 @@ func (trip *templateTrip) give(tmpl map[string]any) {
 	}
 	trip.given = assemblyOf(trip.t, "Given", body, nil)
 	if h := submit(trip.t, trip.plane, trip.given, run.Submission{Command: runlog.CommandDeploy}); h.Result != runlog.ResultSucceeded {
-		trip.t.Fatalf("what the template needs does not deploy: %s", story(trip.t, trip.plane, h))
+		trip.t.Fatalf("what the template needs does not deploy: %s", describeRun(trip.t, trip.plane, h))
 	}
 }
 

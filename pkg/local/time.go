@@ -10,10 +10,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/localdb"
 )
 
-// In a folder time never goes back, though the machine's clock may. What was recorded in it stays in the past: the newest
-// run is the last that was started, locks and leases keep their length, and what was made in the simulated AWS is there.
+// A folder's time never goes backwards, even if the system clock does. Everything recorded therefore stays in the past: runs stay in order,
+// locks and leases keep their duration, and resources that were created in the sandbox still exist.
 
-// folderClock is the engine's clock: the folder's time, and waits that are as much shorter as the sandbox is faster.
+// folderClock is the engine's clock. It returns the folder's time, and shortens waits by the sandbox's speed.
 type folderClock struct {
 	clock.Scaled
 	time *clock.Steady
@@ -22,20 +22,20 @@ type folderClock struct {
 // Now implements clock.Clock.
 func (c folderClock) Now() time.Time { return c.time.Now() }
 
-// Time is the clock of what is recorded in the folder. It waits in real time.
+// Time returns the clock that stamps the folder's data. It sleeps in real time.
 //
 // Deprecated: Read the times from the headers and events of runs.
 func (p *Plane) Time() clock.Clock { return p.time }
 
-// tellTime begins with the time that the folder has come to.
-func (p *Plane) tellTime(ctx context.Context, source clock.Clock) error {
+// initClock starts the clock no earlier than the latest time that is stored in the folder.
+func (p *Plane) initClock(ctx context.Context, source clock.Clock) error {
 	if source == nil {
 		source = clock.Real{}
 	}
 	p.time = clock.NewSteady(source)
 	var last sql.NullInt64 // nanoseconds since 1970
 	err := localdb.Retry(ctx, func() error {
-		// The newest objects have the greatest row ids: no table is read as a whole.
+		// The newest objects have the highest row IDs, which avoids a table scan.
 		return p.db.QueryRowContext(ctx, `SELECT max(t) FROM (
 			SELECT max(started) AS t FROM executions
 			UNION ALL SELECT max(created) FROM runs
@@ -50,8 +50,8 @@ func (p *Plane) tellTime(ctx context.Context, source clock.Clock) error {
 	return nil
 }
 
-// keepUp goes on from the last request to the simulated AWS, where that is later.
-func (p *Plane) keepUp(ctx context.Context) error {
+// advanceClock moves the clock to the time of the sandbox's last request, if that is later.
+func (p *Plane) advanceClock(ctx context.Context) error {
 	last, err := p.sandbox.LastRequest(ctx)
 	if err != nil {
 		return err

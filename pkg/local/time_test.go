@@ -34,7 +34,8 @@ func threeNames(t *testing.T, value string) *assembly.Assembly {
 }
 
 func TestAClockThatGoesBackBetweenRunsDoesNoHarm(t *testing.T) {
-	dir, now := t.TempDir(), &machineClock{}
+	dir := t.TempDir()
+	now := &machineClock{}
 	var order []string // the runs, the newest first
 	for round, value := range []string{"one", "two", "three"} {
 		p := openPlane(t, Options{Dir: dir, Clock: now})
@@ -45,7 +46,7 @@ func TestAClockThatGoesBackBetweenRunsDoesNoHarm(t *testing.T) {
 		for _, v := range []string{value, value + " again"} {
 			h := submit(t, p, threeNames(t, v), run.Submission{Command: runlog.CommandDeploy})
 			if changed := h.Counts.Created + h.Counts.Updated; h.Result != runlog.ResultSucceeded || changed != 3 {
-				t.Fatalf("deploying %q: %+v: %s", v, h.Counts, story(t, p, h))
+				t.Fatalf("deploying %q: %+v: %s", v, h.Counts, describeRun(t, p, h))
 			}
 			order = slices.Insert(order, 0, h.RunID)
 			now.set(-time.Hour)
@@ -76,7 +77,7 @@ func TestAClockThatGoesBackInARunDoesNoHarm(t *testing.T) {
 	p := openPlane(t, Options{Dir: t.TempDir(), Clock: now, Speed: 100, WrapProvider: through(set)})
 	h := submit(t, p, threeNames(t, "one"), run.Submission{Command: runlog.CommandDeploy})
 	if h.Result != runlog.ResultSucceeded || h.Counts.Created != 3 || h.FinishedAt.Before(h.StartedAt) {
-		t.Fatalf("%+v from %s to %s: %s", h.Counts, h.StartedAt, h.FinishedAt, story(t, p, h))
+		t.Fatalf("%+v from %s to %s: %s", h.Counts, h.StartedAt, h.FinishedAt, describeRun(t, p, h))
 	}
 	events := must(p.Log().Events(t.Context(), h.RunID, ""))(t)
 	for _, e := range events {
@@ -86,13 +87,13 @@ func TestAClockThatGoesBackInARunDoesNoHarm(t *testing.T) {
 	}
 }
 
-func TestAFunctionHasItsTimeThoughTheSandboxIsInstant(t *testing.T) {
+func TestAnInstantSandboxDoesNotShortenFunctionTimeouts(t *testing.T) {
 	p := openPlane(t, Options{Dir: t.TempDir(), WrapProvider: through(func(_ string, _ provider.Request, call func() (provider.Progress, error)) (provider.Progress, error) {
 		time.Sleep(60 * time.Millisecond) // longer than an instant clock waits for anything
 		return call()
 	})})
 	h := submit(t, p, smallApp(t, "Shop"), run.Submission{Command: runlog.CommandDeploy})
 	if h.Result != runlog.ResultSucceeded {
-		t.Error(story(t, p, h))
+		t.Errorf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 	}
 }

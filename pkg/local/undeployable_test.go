@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// TestThePlanRefusesWhatWillFail: a parameter that would be made first is not, whichever of these stands behind it.
+// In each case the plan fails, so a parameter that comes before the invalid resource is never created.
 func TestThePlanRefusesWhatWillFail(t *testing.T) {
 	network := func(cidr any) object {
 		return object{"V": resource("AWS::EC2::VPC", object{"CidrBlock": "10.0.0.0/24"}), "N": resource("AWS::EC2::Subnet", object{"VpcId": ref("V"), "CidrBlock": cidr})}
@@ -21,7 +21,7 @@ func TestThePlanRefusesWhatWillFail(t *testing.T) {
 		resources   object
 		parameter   object
 		want        []string
-		// compared: a plan that is only looked at warns.
+		// compared is true if a read-only plan only warns.
 		compared bool
 	}{
 		{name: "a value out of its range", resources: object{"N": resource("AWS::SQS::Queue", object{"MessageRetentionPeriod": 4})}, want: []string{"S/N", "MessageRetentionPeriod", "from 60 to 1209600"}},
@@ -60,11 +60,11 @@ func TestThePlanRefusesWhatWillFail(t *testing.T) {
 			} {
 				h := submit(t, p, asm, sub)
 				if refused := h.Result == runlog.ResultFailed; refused == (c.compared && sub.Options.Lenient) {
-					t.Errorf("%s, lenient %v: %s", sub.Command, sub.Options.Lenient, story(t, p, h))
+					t.Errorf("%s, lenient %v: %s", sub.Command, sub.Options.Lenient, describeRun(t, p, h))
 				}
 				for _, want := range c.want {
-					if !strings.Contains(story(t, p, h), want) {
-						t.Errorf("%s does not say %q: %s", sub.Command, want, story(t, p, h))
+					if !strings.Contains(describeRun(t, p, h), want) {
+						t.Errorf("%s does not say %q: %s", sub.Command, want, describeRun(t, p, h))
 					}
 				}
 			}

@@ -9,17 +9,17 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/localdir"
 )
 
-// Explain returns an error of this plane as it is, or, where the folder could not be written to, as one that says what to
-// do about that.
+// Explain adds advice to an error that an unwritable folder has caused. It returns other errors unchanged.
 func (p *Plane) Explain(err error) error { return localdir.Explain(p.dir, err) }
 
 // unwritable reports whether an error comes from a folder that can't be written to.
 func (p *Plane) unwritable(err error) bool {
-	var told *localdir.Unwritable
-	return errors.As(p.Explain(err), &told)
+	var explained *localdir.Unwritable
+	return errors.As(p.Explain(err), &explained)
 }
 
-// bucket explains why an asset could not be written: what the run reports of it is only the text.
+// bucket adds advice to the error of an asset that could not be written. This can't be done later, because the run keeps only the error's
+// text.
 type bucket struct {
 	asset.LocalBucket
 	dir string

@@ -11,10 +11,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-func TestADeployGoesOnOnceAFullDiskHasRoomAgain(t *testing.T) {
+func TestADeployResumesOnceAFullDiskHasSpace(t *testing.T) {
 	for _, room := range []int{0, 1, 2, 3, 4} {
 		t.Run(fmt.Sprint(room, " pages left"), func(t *testing.T) {
-			dir, asm := t.TempDir(), smallApp(t, "Shop")
+			dir := t.TempDir()
+			asm := smallApp(t, "Shop")
 			p, err := Open(t.Context(), Options{Dir: dir})
 			if err != nil {
 				t.Fatal(err)
@@ -27,19 +28,19 @@ func TestADeployGoesOnOnceAFullDiskHasRoomAgain(t *testing.T) {
 				t.Fatal(err)
 			}
 			_, err = deployAs(p, asm, "alice")
-			var told *localdir.Unwritable
-			if err = p.Explain(err); !errors.As(err, &told) || !strings.Contains(told.Summary, dir) {
+			var reported *localdir.Unwritable
+			if err = p.Explain(err); !errors.As(err, &reported) || !strings.Contains(reported.Summary, dir) {
 				t.Errorf("the deploy has ended with %v, want it to name the folder that is full", err)
 			}
 			if err := p.Close(); err != nil {
-				t.Logf("closing: %v", err) // what could not be recorded may be told again
+				t.Logf("closing: %v", err) // Close may report the failed write again
 			}
 
 			p = openPlane(t, Options{Dir: dir})
 			if h := submit(t, p, asm, run.Submission{Command: runlog.CommandDeploy}); h.Result != runlog.ResultSucceeded {
-				t.Fatal(story(t, p, h))
+				t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 			}
-			sound(t, p, asm, "with room again")
+			checkDeployed(t, p, asm, "with room again")
 			unchanged(t, p, asm, "with room again")
 		})
 	}

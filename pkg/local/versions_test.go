@@ -43,7 +43,7 @@ func TestReadersFollowTheVersionsOfWhatIsUpdated(t *testing.T) {
 			for i, content := range []string{"micro", "small", "large"} {
 				app := writeApp(t, map[string]object{"S": {"Resources": c.app(content)}}, nil)
 				if h := submit(t, p, app, run.Submission{Command: runlog.CommandDeploy}); h.Result != runlog.ResultSucceeded {
-					t.Fatal(story(t, p, h))
+					t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 				}
 				if got := live(t, p, "S", "P")["Value"]; got != c.want[i] {
 					t.Errorf("after deploy %d it is %v, want %s", i+1, got, c.want[i])

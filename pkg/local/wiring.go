@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// facts answers from the sandbox.
+// facts serves the engine's lookups from the sandbox.
 type facts struct{ sandbox *sandbox.Sandbox }
 
 var (
@@ -26,7 +26,7 @@ func (facts) Zones(_ context.Context, _, region string) ([]string, error) {
 	return []string{region + "a", region + "b", region + "c"}, nil
 }
 
-// SSMParameter implements run.Facts. Names that begin like those of AWS's public parameters are taken in every account.
+// SSMParameter implements run.Facts. The names of AWS's public parameters resolve in every account.
 func (f facts) SSMParameter(ctx context.Context, account, region, name string) (string, error) {
 	if value, ok := published.Parameter(region, name); ok {
 		return value, nil
@@ -38,13 +38,12 @@ func (f facts) SSMParameter(ctx context.Context, account, region, name string) (
 	return value, nil
 }
 
-// TypeSchema tells the plan of a type that is registered in the sandbox.
+// TypeSchema returns the schema of a type that is registered in the sandbox.
 func (f facts) TypeSchema(_ context.Context, _, _, typeName string) ([]byte, error) {
 	return f.sandbox.TypeSchema(typeName), nil
 }
 
-// Attribute implements run.Attributes. What the sandbox has not made is taken for infrastructure outside of it, of which nothing
-// is known.
+// Attribute implements run.Attributes. A resource that the sandbox did not create is assumed to exist outside it, with unknown attributes.
 func (f facts) Attribute(ctx context.Context, account, region, typeName, id, name string) (string, bool, error) {
 	r, err := f.sandbox.Show(ctx, sandbox.Caller{Account: account, Region: region}, strings.TrimSuffix(typeName, "::Id"), id)
 	if _, ok := errors.AsType[*sandbox.Refusal](err); ok {
@@ -68,8 +67,8 @@ func (f facts) Attribute(ctx context.Context, account, region, typeName, id, nam
 	return "", true, nil
 }
 
-// Parameter implements secret.Source. No simulated parameter is a SecureString: CloudFormation can't make those. A public one has
-// the same value in all versions.
+// Parameter implements secret.Source. No simulated parameter is a SecureString, because CloudFormation can't create those. A public
+// parameter has the same value in all versions.
 func (f facts) Parameter(ctx context.Context, in secret.Where, name, version string) (secret.Parameter, error) {
 	if value, ok := published.Parameter(in.Region, name); ok {
 		return secret.Parameter{Value: value}, nil
@@ -84,13 +83,13 @@ func (f facts) SecretString(ctx context.Context, in secret.Where, id, stage, ver
 	return text, missing(err, stage+version)
 }
 
-// missing gives a refusal of the sandbox its kind. version is what was asked for, "" for the latest.
+// missing converts an error from the sandbox to secret.ErrNotFound. version is the requested version, or "" for the latest.
 func missing(err error, version string) error {
-	var refusal *sandbox.Refusal
-	if errors.As(err, &refusal) && version != "" {
+	var sandboxErr *sandbox.Refusal
+	if errors.As(err, &sandboxErr) && version != "" {
 		return fmt.Errorf("there is no such version: %w in the simulated account", secret.ErrNotFound)
 	}
-	if errors.As(err, &refusal) {
+	if errors.As(err, &sandboxErr) {
 		return fmt.Errorf("%w in the simulated account", secret.ErrNotFound)
 	}
 	return err

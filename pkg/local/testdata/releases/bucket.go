@@ -61,7 +61,7 @@ func write(ctx context.Context, database, dir string) error {
 	return nil
 }
 
-// copyLog repeats every run: a run takes operations only while it is open.
+// copyLog copies every run. It creates each one as OPEN, because only an open run accepts operations.
 func copyLog(ctx context.Context, from, to runlog.Store) error {
 	runs, err := from.ListRuns(ctx, runlog.Filter{})
 	if err != nil {
