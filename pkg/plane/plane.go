@@ -52,7 +52,7 @@ type Plane interface {
 type Capabilities struct {
 	// Reports replace reading the state in a mode whose callers can't access it, such as a control plane.
 	Reports Reports
-	// Queries are answered by a control plane that is newer than release 0.2.0.
+	// Queries are served by a control plane that is newer than release 0.2.0.
 	Queries Queries
 	// RunLinks returns where a run is in the AWS console, in a mode that executes runs in AWS.
 	RunLinks func(runlog.Header) RunLinks
@@ -61,7 +61,7 @@ type Capabilities struct {
 	OwnPlan func(ctx context.Context, runID string) (runlog.Header, []plan.StackView, error)
 	// WatchDelays has the plane report that it is waiting for a throttled control plane, or for the recovery of a run.
 	WatchDelays func(notice func(message string))
-	// Simulation is what the plane deploys to, where that is simulated.
+	// Simulation gives access to the sandbox, in a mode that deploys to it.
 	Simulation *Simulation
 	// Carry executes a detached run to its end, in a mode whose runs depend on a local process. SettleDead recovers the runs whose
 	// process has died.

@@ -24,8 +24,8 @@ type Rollouts interface {
 	Detach(ctx context.Context, id string) error
 }
 
-// RolloutQueries reads what the run log can't have, because not all callers may see it. A control plane responds only about the stacks
-// that the caller is admitted for.
+// RolloutQueries reads the data that is kept out of the run log, because not all callers may see it. A control plane responds only about
+// the stacks that the caller is admitted for.
 type RolloutQueries interface {
 	// Plans returns the plans of the approval that a rollout waits for.
 	Plans(ctx context.Context, id string) (review.Request, error)
