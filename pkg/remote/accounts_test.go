@@ -87,7 +87,8 @@ func taskOf(command runlog.Command, input string) run.Submission {
 
 func TestACallerOfOneAccountNeitherSeesNorChangesAnother(t *testing.T) {
 	withTwoTeams(t, func(w *world) {
-		planned, own := run.Submission{Command: runlog.CommandPlan, Of: runlog.CommandDeploy}, valueTemplate(`"dev"`, true)
+		planned := run.Submission{Command: runlog.CommandPlan, Of: runlog.CommandDeploy}
+		own := valueTemplate(`"dev"`, true)
 		before := w.records()
 		w.by(devTeam, planned, "db", own, runlog.ResultSucceeded)
 		w.by(devTeam, run.Submission{Command: runlog.CommandDestroy}, "db", own, runlog.ResultSucceeded)
@@ -104,7 +105,8 @@ func TestACallerOfOneAccountNeitherSeesNorChangesAnother(t *testing.T) {
 
 func TestEachAccountImportsItsOwnExport(t *testing.T) {
 	withTwoTeams(t, func(w *world) {
-		deployed, importer := run.Submission{Command: runlog.CommandDeploy}, valueTemplate(`{"Fn::ImportValue": "DbHost"}`, false)
+		deployed := run.Submission{Command: runlog.CommandDeploy}
+		importer := valueTemplate(`{"Fn::ImportValue": "DbHost"}`, false)
 		w.by(devTeam, deployed, "db", valueTemplate(`"dev"`, true), runlog.ResultSucceeded)
 		for who, want := range map[team]string{devTeam: "dev", prodTeam: prodValue} {
 			w.by(who, deployed, "web", importer, runlog.ResultSucceeded)

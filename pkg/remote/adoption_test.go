@@ -12,10 +12,12 @@ import (
 
 func TestResourcesChangeOwnersThroughTheControlPlane(t *testing.T) {
 	w := newWorld(t)
-	p, app := w.as(ann), webApp()
+	p := w.as(ann)
+	app := webApp()
 	do := func(command runlog.Command, asked any, want string) runlog.Header {
 		t.Helper()
-		asm, sub := w.synthesized(app), secretValue(command, "")
+		asm := w.synthesized(app)
+		sub := secretValue(command, "")
 		if asked != nil {
 			sub.Options = run.Options{SkipAssets: true, Task: &request.Task{Input: toJSON(t, asked), Templates: true}}
 		}
@@ -25,12 +27,12 @@ func TestResourcesChangeOwnersThroughTheControlPlane(t *testing.T) {
 		}
 		h, err := p.Wait(w.ctx, id)
 		if err != nil || h.Result != runlog.ResultSucceeded {
-			t.Fatalf("%s: %v, %v", command, h.Diagnostics, err)
+			t.Fatalf("%s: got %v, %v; want SUCCEEDED", command, h.Diagnostics, err)
 		}
 		if report, err := p.Capabilities().TaskReport(w.ctx, id); !strings.Contains(string(report.Body), want) {
 			t.Fatalf("%s reports %s, %v", command, report.Body, err)
 		}
-		w.secretive()
+		w.checkNoSecret()
 		return h
 	}
 	first := do(runlog.CommandDeploy, nil, "")

@@ -19,22 +19,23 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/upload/uploadtest"
 )
 
-// nobody starts executions that never begin.
+// nobody is a Starter whose executions never run.
 type nobody struct{}
 
 func (nobody) StartExecution(context.Context, string, []byte) error { return nil }
 
-func TestAControlPlaneThatDoesNotBeginIsNotWaitedForForEver(t *testing.T) {
+func TestSubmitTimesOutIfTheRunNeverStarts(t *testing.T) {
 	w := newWorld(t)
 	p := w.as(ann)
 	clk := clock.NewFake(time.Date(2026, 11, 29, 21, 0, 0, 0, time.UTC))
 	clk.AutoAdvance = true
-	p.Clock, p.Start = clk, nobody{}
+	p.Clock = clk
+	p.Start = nobody{}
 	p.Console = func(name string) string { return "https://console/" + name }
 	asm := w.synthesized(webApp())
 	id, err := p.Submit(w.ctx, asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy})
 	if err == nil || !strings.Contains(err.Error(), "has not started the run") || !run.ValidRunID(id) {
-		t.Errorf("%s: %v", id, err)
+		t.Errorf("got %s: %v; want a valid run ID and an error that the run has not started", id, err)
 	}
 }
 
@@ -56,7 +57,7 @@ func TestAnExecutionThatIsNotTheRunsOwnIsRefused(t *testing.T) {
 		change(&in)
 		var refused *run.HandlerError
 		if _, err := w.plane.Engine.Admit(w.ctx, in); !errors.As(err, &refused) || refused.Name != run.ErrorBadRequest {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want %s", name, err, run.ErrorBadRequest)
 		}
 	}
 	if _, err := w.plane.Log().Header(w.ctx, id); !errors.Is(err, runlog.ErrNotFound) {
@@ -64,7 +65,7 @@ func TestAnExecutionThatIsNotTheRunsOwnIsRefused(t *testing.T) {
 	}
 }
 
-func TestTheLinkIsOfThePartition(t *testing.T) {
+func TestTheConsoleLinkDependsOnThePartition(t *testing.T) {
 	for partition, want := range map[string]string{
 		"aws":        "https://eu-west-1.console.aws.amazon.com/states/home?region=eu-west-1#/v2/executions/details/arn:aws:states:eu-west-1:111122223333:execution:slipway-run:deployment-deploy-x",
 		"aws-cn":     "https://eu-west-1.console.amazonaws.cn/states/home?region=eu-west-1#/v2/executions/details/arn:aws-cn:states:eu-west-1:111122223333:execution:slipway-run:deployment-deploy-x",
@@ -77,7 +78,7 @@ func TestTheLinkIsOfThePartition(t *testing.T) {
 		}
 		p := remote.Connect(aws.Config{Region: "us-east-1"}, d, "AIDAX")
 		if got := p.Link("x", runlog.CommandDeploy); got != want {
-			t.Errorf("%s: %s", partition, got)
+			t.Errorf("%s: got %s, want %q", partition, got, want)
 		}
 		if account, region, err := p.Identity(context.Background()); err != nil || account != "111122223333" || region != "us-east-1" {
 			t.Errorf("the identity is %s in %s, %v", account, region, err)
@@ -85,21 +86,21 @@ func TestTheLinkIsOfThePartition(t *testing.T) {
 	}
 }
 
-func TestAnUploadIsShownFromItsBeginToItsEndHoweverItEnds(t *testing.T) {
+func TestUploadProgressAlwaysStartsAndEnds(t *testing.T) {
 	w := newWorld(t)
 	p := w.as(ann)
-	var told []string
+	var reported []string
 	p.WatchUploads(func() (func(done, total int64), func()) {
-		told = append(told, "watch")
+		reported = append(reported, "watch")
 		return func(done, total int64) {
 				switch done {
 				case 0:
-					told = append(told, "begin")
+					reported = append(reported, "begin")
 				case total:
-					told = append(told, "all")
+					reported = append(reported, "all")
 				}
 			}, func() {
-				told = append(told, "end")
+				reported = append(reported, "end")
 			}
 	})
 	asm := w.synthesized(webApp())
@@ -114,12 +115,12 @@ func TestAnUploadIsShownFromItsBeginToItsEndHoweverItEnds(t *testing.T) {
 		t.Fatal("it has not failed")
 	}
 	w.bucket.Fail = nil
-	for range 2 { // the second time it is there
+	for range 2 { // the second time, the archive already exists
 		if _, err := p.Submit(w.ctx, asm, asm.Stacks, sub); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if want := []string{"watch", "begin", "end", "watch", "begin", "all", "end", "watch", "end"}; !slices.Equal(told, want) {
-		t.Errorf("it is told %v, want %v", told, want)
+	if want := []string{"watch", "begin", "end", "watch", "begin", "all", "end", "watch", "end"}; !slices.Equal(reported, want) {
+		t.Errorf("it is told %v, want %v", reported, want)
 	}
 }

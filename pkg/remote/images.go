@@ -20,26 +20,26 @@ import (
 )
 
 const (
-	// noteVersion is that of the note that tells which image an asset has become.
+	// noteVersion is the format version of note.
 	noteVersion = 1
-	// uploadsAbreast is how many layers are on their way at once.
-	uploadsAbreast = 8
+	// parallelUploads is the number of layers that are uploaded concurrently.
+	parallelUploads = 8
 )
 
-// note is what a caller remembers of an image asset, in its own place of the uploads.
+// note maps an image asset to its uploaded image. It is stored under the caller's prefix in the uploads bucket.
 type note struct {
 	Version int `json:"version"`
 	// Manifest is the digest of the image's manifest.
 	Manifest string `json:"manifest"`
 }
 
-// images brings the container images of stacks to the control plane, and returns the digests of their manifests by the ids of
-// their assets. What is there is neither built nor sent.
+// images uploads the container images of stacks to the control plane, and returns their manifest digests by asset ID. An image that was
+// uploaded before is neither built nor sent.
 func (p *Plane) images(ctx context.Context, stacks []*assembly.Stack) (map[string]string, error) {
-	bringing := &bringing{plane: p, slots: make(chan struct{}, uploadsAbreast)}
+	uploader := &imageUpload{plane: p, capacity: make(chan struct{}, parallelUploads)}
 	if p.watch != nil {
 		var end func()
-		bringing.show, end = p.watch()
+		uploader.show, end = p.watch()
 		defer end()
 	}
 	var mu sync.Mutex
@@ -53,7 +53,7 @@ func (p *Plane) images(ctx context.Context, stacks []*assembly.Stack) (map[strin
 			}
 			seen[a.ID] = true
 			group.Go(func() error {
-				digest, err := bringing.image(ctx, a)
+				digest, err := uploader.image(ctx, a)
 				if err != nil {
 					return inStack(err, s.Name)
 				}
@@ -77,18 +77,18 @@ func inStack(err error, stack string) error {
 	return err
 }
 
-// bringing is the images of one submission on their way.
-type bringing struct {
-	plane *Plane
-	slots chan struct{} // one for each layer that may be on its way
+// imageUpload uploads the images of one submission.
+type imageUpload struct {
+	plane    *Plane
+	capacity chan struct{} // limits the number of concurrent layer uploads
 
 	mu          sync.Mutex
 	show        func(done, total int64)
 	done, total int64
 }
 
-// image returns the digest of an asset's image, once all of it is there.
-func (b *bringing) image(ctx context.Context, a assembly.Asset) (string, error) {
+// image builds and uploads an asset's image if necessary, and returns its digest.
+func (b *imageUpload) image(ctx context.Context, a assembly.Asset) (string, error) {
 	if digest, err := b.noted(ctx, a.ID); err != nil || digest != "" {
 		return digest, err
 	}
@@ -120,10 +120,10 @@ func (b *bringing) image(ctx context.Context, a assembly.Asset) (string, error) 
 	return n.Manifest, b.plane.Uploads.Replace(ctx, admission.ImageKey(b.plane.Who, a.ID), bytes.NewReader(body), int64(len(body)))
 }
 
-func (b *bringing) key(digest string) string { return admission.LayerKey(b.plane.Who, digest) }
+func (b *imageUpload) key(digest string) string { return admission.LayerKey(b.plane.Who, digest) }
 
-// noted returns the digest of an image that an earlier deploy has brought, "" where any part of it is missing.
-func (b *bringing) noted(ctx context.Context, id string) (string, error) {
+// noted returns the digest of an image that an earlier deploy uploaded, or "" if any part of it is missing.
+func (b *imageUpload) noted(ctx context.Context, id string) (string, error) {
 	p := b.plane
 	body, err := p.read(ctx, admission.ImageKey(p.Who, id))
 	var n note
@@ -145,7 +145,7 @@ func (b *bringing) noted(ctx context.Context, id string) (string, error) {
 	}
 	there := make([]bool, len(parts))
 	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(uploadsAbreast)
+	group.SetLimit(parallelUploads)
 	for n, digest := range parts {
 		group.Go(func() (err error) {
 			there[n], err = p.Uploads.Has(ctx, b.key(digest))
@@ -164,10 +164,10 @@ func (b *bringing) noted(ctx context.Context, id string) (string, error) {
 }
 
 // layer uploads a layer unless it is there.
-func (b *bringing) layer(ctx context.Context, l image.Layer) error {
+func (b *imageUpload) layer(ctx context.Context, l image.Layer) error {
 	select {
-	case b.slots <- struct{}{}:
-		defer func() { <-b.slots }()
+	case b.capacity <- struct{}{}:
+		defer func() { <-b.capacity }()
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -176,14 +176,16 @@ func (b *bringing) layer(ctx context.Context, l image.Layer) error {
 		return err
 	}
 	defer f.Close()
-	last, begun := int64(0), false
+	last := int64(0)
+	begun := false
 	var mu sync.Mutex
 	_, err = b.plane.Uploads.File(ctx, b.key(l.Digest), f, l.Size, strings.TrimPrefix(l.Digest, "sha256:"), func(done, total int64) {
 		mu.Lock()
 		defer mu.Unlock()
 		more := int64(0)
 		if !begun {
-			begun, more = true, total
+			begun = true
+			more = total
 		}
 		if done > last || more > 0 {
 			b.progress(max(done-last, 0), more)
@@ -193,11 +195,12 @@ func (b *bringing) layer(ctx context.Context, l image.Layer) error {
 	return err
 }
 
-// progress adds to what is shown.
-func (b *bringing) progress(done, total int64) {
+// progress adds to the byte counts and reports them.
+func (b *imageUpload) progress(done, total int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.done, b.total = b.done+done, b.total+total
+	b.done = b.done + done
+	b.total = b.total + total
 	if b.show != nil {
 		b.show(b.done, b.total)
 	}

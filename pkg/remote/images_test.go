@@ -40,7 +40,7 @@ type aRegistry struct {
 	mu sync.Mutex
 	// layers and tags count how often a digest, and a tag, was written.
 	layers, tags map[string]int
-	// most is how many more layers get through before the connection is lost, again and again; less than 0 is all.
+	// most is the number of further layers that are accepted before every connection drops. A negative value means no limit.
 	most int
 }
 
@@ -153,7 +153,8 @@ func archived(t *testing.T, seed int64) (v1.Image, string) {
 
 func newImageWorld(t *testing.T) (*world, *aRegistry) {
 	t.Helper()
-	w, r := newWorld(t), newRegistry(t)
+	w := newWorld(t)
+	r := newRegistry(t)
 	w.plane.Engine.Uploads.(*admission.Publisher).Registry = r
 	return w, r
 }
@@ -167,7 +168,7 @@ func TestAnImageThatIsInterruptedAtEveryLayerArrivesOnce(t *testing.T) {
 	deploy := func() (string, error) {
 		return me.Submit(w.ctx, asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy})
 	}
-	// On the way into the upload.
+	// Interrupt the upload to the control plane.
 	for range 3 {
 		var most atomic.Int32
 		most.Store(1)
@@ -182,7 +183,7 @@ func TestAnImageThatIsInterruptedAtEveryLayerArrivesOnce(t *testing.T) {
 		}
 	}
 	w.bucket.Fail = nil
-	// On the way into the registry.
+	// Interrupt the push to the registry.
 	for n := range 4 { // three layers, and the configuration
 		r.most = min(n, 1)
 		id, err := deploy()
@@ -203,18 +204,18 @@ func TestAnImageThatIsInterruptedAtEveryLayerArrivesOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	if h := w.header(id); h.Result != runlog.ResultSucceeded {
-		t.Fatalf("%v", h.Failure)
+		t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, h.Failure)
 	}
 	r.has(t, "images-"+w.account(), "server", want)
 	w.sentNothing(before)
 
-	// Once more: nothing is made, nothing is sent.
+	// Another deploy builds nothing and sends nothing.
 	before = len(w.bucket.Calls())
 	if id, err = deploy(); err != nil {
 		t.Fatal(err)
 	}
 	if h := w.header(id); h.Result != runlog.ResultSucceeded {
-		t.Fatalf("%v", h.Failure)
+		t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, h.Failure)
 	}
 	r.has(t, "images-"+w.account(), "server", want)
 	w.sentNothing(before)
@@ -285,13 +286,13 @@ func TestAPipelinesUploadHoldsImages(t *testing.T) {
 			h := w.header(x.RunID)
 			if c.want == "" {
 				if h.Result != runlog.ResultSucceeded {
-					t.Fatalf("%+v %v", h.Failure, h.Diagnostics)
+					t.Fatalf("got %s, want SUCCEEDED: %+v %v", h.Result, h.Failure, h.Diagnostics)
 				}
 				r.has(t, "images-"+w.account(), "server", want)
 				return
 			}
 			if text := fmt.Sprint(h.Failure, h.Diagnostics); h.Result != runlog.ResultFailed || !strings.Contains(text, c.want) || len(r.tags) > 0 || len(w.records()) > 0 {
-				t.Errorf("%s %s", h.Result, text)
+				t.Errorf("got %s %s; want a failure that says %q and leaves no image or state", h.Result, text, c.want)
 			}
 		})
 	}

@@ -55,7 +55,7 @@ func (s stepFunctions) StartExecution(ctx context.Context, in *sfn.StartExecutio
 	return &sfn.StartExecutionOutput{}, s.w.StartExecution(ctx, *in.Name, []byte(*in.Input))
 }
 
-func TestAPlainArchiveInAnInboxIsDeployedOnceHoweverOftenItIsTold(t *testing.T) {
+func TestAPlainArchiveInAnInboxIsDeployedOnceDespiteDuplicateEvents(t *testing.T) {
 	w := newWorld(t)
 	w.policy(`{"version": 1, "rules": [{"inboxes": ["web"], "stacks": ["web-*"], "commands": ["deploy"]}]}`)
 	files := webApp()
@@ -69,7 +69,10 @@ func TestAPlainArchiveInAnInboxIsDeployedOnceHoweverOftenItIsTold(t *testing.T) 
 	}
 	var e trigger.Event
 	e.Time = time.Date(2026, 11, 29, 21, 0, 0, 0, time.UTC)
-	e.Detail.Bucket.Name, e.Detail.Object.Key, e.Detail.Object.VersionID, e.Detail.Object.Size = "uploads", key, version, 10
+	e.Detail.Bucket.Name = "uploads"
+	e.Detail.Object.Key = key
+	e.Detail.Object.VersionID = version
+	e.Detail.Object.Size = 10
 	var ids []string
 	for i := range 3 {
 		e.ID = strings.Repeat("x", i) // every delivery may have an id of its own
@@ -151,7 +154,7 @@ func TestBadArchivesInAnInboxFailWithAReason(t *testing.T) {
 	if left := w.records(); len(left) != 0 {
 		t.Errorf("records were written: %v", left)
 	}
-	// Directly below inbox/ nobody stands for it.
+	// An object directly under inbox/ belongs to no inbox.
 	x := announced(w, run.UploadRef{Key: "inbox/app.zip"})
 	w.startUpload(x)
 	w.failed(x.RunID, "has no known owner")

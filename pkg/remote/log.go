@@ -12,15 +12,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// followed is the run log as a caller may read it: headers and events. The operation journal holds the records of
-// resources, so what is shown of operations is put together from the events; nothing is written.
-type followed struct {
+// callerLog is a caller's read-only view of the run log. Callers may read headers and events, but not operations, which contain resource
+// state. It therefore reconstructs operations from events.
+type callerLog struct {
 	runlog.Store
 	plane *Plane
 }
 
 // Header implements runlog.Store. Like Events and ListRuns, it waits while DynamoDB is throttled.
-func (f followed) Header(ctx context.Context, runID string) (h runlog.Header, err error) {
+func (f callerLog) Header(ctx context.Context, runID string) (h runlog.Header, err error) {
 	err = f.plane.unthrottled(ctx, func() (err error) {
 		h, err = f.Store.Header(ctx, runID)
 		return err
@@ -29,7 +29,7 @@ func (f followed) Header(ctx context.Context, runID string) (h runlog.Header, er
 }
 
 // Events implements runlog.Store.
-func (f followed) Events(ctx context.Context, runID, after string) (events []runlog.Event, err error) {
+func (f callerLog) Events(ctx context.Context, runID, after string) (events []runlog.Event, err error) {
 	err = f.plane.unthrottled(ctx, func() (err error) {
 		events, err = f.Store.Events(ctx, runID, after)
 		return err
@@ -38,7 +38,7 @@ func (f followed) Events(ctx context.Context, runID, after string) (events []run
 }
 
 // ListRuns implements runlog.Store.
-func (f followed) ListRuns(ctx context.Context, filter runlog.Filter) (list []runlog.Header, err error) {
+func (f callerLog) ListRuns(ctx context.Context, filter runlog.Filter) (list []runlog.Header, err error) {
 	err = f.plane.unthrottled(ctx, func() (err error) {
 		list, err = f.Store.ListRuns(ctx, filter)
 		return err
@@ -47,7 +47,7 @@ func (f followed) ListRuns(ctx context.Context, filter runlog.Filter) (list []ru
 }
 
 // Ops implements runlog.Store from the events of a run.
-func (f followed) Ops(ctx context.Context, runID string) ([]runlog.Op, error) {
+func (f callerLog) Ops(ctx context.Context, runID string) ([]runlog.Op, error) {
 	events, err := f.Events(ctx, runID, "")
 	if err != nil {
 		return nil, err
@@ -67,10 +67,13 @@ func (f followed) Ops(ctx context.Context, runID string) ([]runlog.Op, error) {
 		if e.Attempt < op.Attempt || op.Status.Ended() && e.Attempt == op.Attempt {
 			continue
 		}
-		op.Attempt, op.Wave, op.Status = e.Attempt, e.Wave, status
+		op.Attempt = e.Attempt
+		op.Wave = e.Wave
+		op.Status = status
 		op.PhysicalID = cmp.Or(e.PhysicalID, op.PhysicalID)
 		op.ChildRun = cmp.Or(e.ChildRun, op.ChildRun)
-		op.Error, op.Reason = e.Error, e.Message
+		op.Error = e.Error
+		op.Reason = e.Message
 		if status.Ended() {
 			op.FinishedAt = e.Time
 		}
@@ -84,7 +87,7 @@ func (f followed) Ops(ctx context.Context, runID string) ([]runlog.Op, error) {
 }
 
 // Op implements runlog.Store.
-func (f followed) Op(ctx context.Context, runID, opID string) (runlog.Op, error) {
+func (f callerLog) Op(ctx context.Context, runID, opID string) (runlog.Op, error) {
 	ops, err := f.Ops(ctx, runID)
 	if err != nil {
 		return runlog.Op{}, err
@@ -95,7 +98,7 @@ func (f followed) Op(ctx context.Context, runID, opID string) (runlog.Op, error)
 	return runlog.Op{}, fmt.Errorf("operation %s of run %s: %w", opID, runID, runlog.ErrNotFound)
 }
 
-// statusOf is what an event says of its operation; ok is false for the events of runs.
+// statusOf returns the operation status that an event type implies. ok is false for the events of a run itself.
 func statusOf(t runlog.EventType) (s runlog.OpStatus, ok bool) {
 	switch t {
 	case runlog.OpStarted, runlog.AssetStarted, runlog.StackStarted:
@@ -112,7 +115,7 @@ func statusOf(t runlog.EventType) (s runlog.OpStatus, ok bool) {
 	return "", false
 }
 
-// operationOf takes the operation out of an event's id, see runlog.EventID: its ends have no dots.
+// operationOf extracts the operation ID from an event's ID (see runlog.EventID). Only that part can contain dots.
 func operationOf(e runlog.Event) string {
 	_, rest, _ := strings.Cut(e.ID, ".")
 	if i := strings.LastIndexByte(rest, '.'); i >= 0 {
@@ -121,12 +124,12 @@ func operationOf(e runlog.Event) string {
 	return strings.TrimSuffix(rest, "."+string(e.Type))
 }
 
-// unreachable is the state bucket: callers of a control plane have no access to it.
+// unreachable stands in for the state bucket, which callers of a control plane can't access.
 type unreachable struct{}
 
 var _ objectstore.Store = unreachable{}
 
-// ErrUnreachable is what every use of the state bucket is refused with.
+// ErrUnreachable returns the error for any attempt to use the state bucket.
 func ErrUnreachable() diag.Diagnostics {
 	return diag.Diagnostics{{
 		Severity: diag.Error, Summary: "this needs the state of the stacks, which callers of a control plane can't read",

@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-func TestAFileThatACommandMakesIsMadeByTheCallerAlone(t *testing.T) {
+func TestOnlyTheCallerRunsTheCommandOfAnAsset(t *testing.T) {
 	ran := filepath.Join(t.TempDir(), "ran")
 	app := imageApp("")
 	app["web.assets.json"] = fmt.Sprintf(`{"version": "48.0.0", "files": {"site": {
@@ -24,7 +24,7 @@ func TestAFileThatACommandMakesIsMadeByTheCallerAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 	if h := w.header(id); h.Result != runlog.ResultSucceeded {
-		t.Fatalf("%+v %v", h.Failure, h.Diagnostics)
+		t.Fatalf("got %s, want SUCCEEDED: %+v %v", h.Result, h.Failure, h.Diagnostics)
 	}
 
 	w.policy(`{"version": 1, "rules": [{"inboxes": ["web"], "stacks": ["*"]}]}`)

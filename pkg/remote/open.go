@@ -27,12 +27,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/upload"
 )
 
-// ErrNowhere is in the chain of the error where the AWS configuration of this machine names no region, so that nothing
-// can be looked for.
+// ErrNowhere means that no AWS region is configured, so no control plane can be looked up.
 var ErrNowhere = errors.New("no AWS region is configured here")
 
-// Open finds the control plane with a name in the account and region of a configuration, and connects to it. "" is
-// controlplane.DefaultName. The chain of the error has controlplane.ErrNoPlane where there is none.
+// Open finds the named control plane in the account and region of cfg, and connects to it. An empty name means controlplane.DefaultName.
+// The error wraps controlplane.ErrNoPlane if there is none.
 func Open(ctx context.Context, cfg aws.Config, name string) (*Plane, error) {
 	if cfg.Region == "" {
 		return nil, ErrNowhere
@@ -53,7 +52,7 @@ func Open(ctx context.Context, cfg aws.Config, name string) (*Plane, error) {
 	return Connect(cfg, d, aws.ToString(who.UserId)), nil
 }
 
-// Connect connects to the control plane of a descriptor as a caller. It calls nothing.
+// Connect connects to the control plane of a descriptor as a caller. It sends no request.
 func Connect(cfg aws.Config, d descriptor.Descriptor, who string) *Plane {
 	region := cfg.Region
 	cfg = cfg.Copy()
@@ -77,7 +76,7 @@ func Connect(cfg aws.Config, d descriptor.Descriptor, who string) *Plane {
 	return p
 }
 
-// notes is where uploads that are not complete are remembered; "" where there is no such place.
+// notes returns the directory that records incomplete uploads, or "" if the user has no cache directory.
 func notes() string {
 	dir, err := os.UserCacheDir()
 	if err != nil {
@@ -103,7 +102,7 @@ func (m *machine) Running(ctx context.Context, name string, input []byte) (bool,
 	_, err := m.client.StartExecution(ctx, &sfn.StartExecutionInput{
 		StateMachineArn: &m.arn, Name: &name, Input: aws.String(string(input)),
 	})
-	// With the same input, while it runs, Step Functions answers as the first time; this is said of one that has ended
+	// StartExecution is idempotent for a running execution with the same input, so this error means that the execution has ended
 	// (https://docs.aws.amazon.com/step-functions/latest/apireference/API_StartExecution.html).
 	var there *sfntypes.ExecutionAlreadyExists
 	if err != nil && !errors.As(err, &there) {
@@ -112,8 +111,8 @@ func (m *machine) Running(ctx context.Context, name string, input []byte) (bool,
 	return err == nil, nil
 }
 
-// consoleLink is where an execution is in the console of AWS, which has another address in each partition
-// (https://docs.aws.amazon.com/general/latest/gr/rande.html). Where the address is not known it is "".
+// consoleLink returns the URL of an execution in the AWS console, whose host depends on the partition
+// (https://docs.aws.amazon.com/general/latest/gr/rande.html). It returns "" if the host is unknown.
 func consoleLink(d descriptor.Descriptor, execution string) string {
 	host := partition.Named(d.Partition()).Console
 	if host == "" {

@@ -11,7 +11,7 @@ import (
 // ownPlan implements plane.Capabilities.OwnPlan. A deploy reports its plan before it opens, and at about the time that it begins to wait.
 func (p *Plane) ownPlan(ctx context.Context, runID string) (runlog.Header, []plan.StackView, error) {
 	for began := p.Clock.Now(); ; {
-		asked := p.Clock.Now()
+		polled := p.Clock.Now()
 		h, err := p.Log().Header(ctx, runID)
 		if err != nil {
 			return h, nil, fmt.Errorf("reading the header of run %s: %w", runID, err)
@@ -28,7 +28,7 @@ func (p *Plane) ownPlan(ctx context.Context, runID string) (runlog.Header, []pla
 				return h, nil, fmt.Errorf("run %s has no report", runID)
 			}
 		}
-		if err := p.pause(ctx, asked, min(asked.Sub(began)/20, maxWaitPause)); err != nil {
+		if err := p.pause(ctx, polled, min(polled.Sub(began)/20, maxWaitPause)); err != nil {
 			return h, nil, err
 		}
 	}

@@ -18,14 +18,18 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// queries submits runs that the control plane answers while it admits them.
+// queries submits runs that the control plane serves while it admits them.
 type queries struct{ plane *Plane }
 
 var _ plane.Queries = queries{}
 
 // Review implements plane.Queries.
 func (q queries) Review(ctx context.Context, runID, caller string, d approval.Decision) (approval.Request, error) {
-	return ask[approval.Request](ctx, q.plane, tasks.Approve, func(s *admission.Submission) { s.Run, s.Caller, s.Decision = runID, caller, &d })
+	return ask[approval.Request](ctx, q.plane, tasks.Approve, func(s *admission.Submission) {
+		s.Run = runID
+		s.Caller = caller
+		s.Decision = &d
+	})
 }
 
 // Stacks implements plane.Queries.

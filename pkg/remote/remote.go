@@ -48,15 +48,15 @@ type ReportAPI interface {
 
 // Plane is a control plane as one caller sees it. It is safe for concurrent use.
 type Plane struct {
-	// Account and Region are the control plane's; Region may be another one that the caller has chosen for stacks that
-	// name none.
+	// Account is the control plane's account. Region is the caller's region for environment-agnostic stacks, and may differ from the
+	// control plane's.
 	Account, Region string
-	// Who is the caller as IAM knows it: its aws:userid.
+	// Who is the caller's aws:userid.
 	Who string
-	// Uploads puts into the bucket of uploads, Reports reads from it.
+	// Uploads writes to the uploads bucket, and Reports reads from it.
 	Uploads *upload.Client
 	Reports ReportAPI
-	// Runs is the run log. Only what callers may read is read.
+	// Runs is the run log. Plane reads only the parts that callers have access to.
 	Runs  runlog.Store
 	Start Starter
 	// Protocol is the descriptor.Protocol of the control plane.
@@ -66,18 +66,18 @@ type Plane struct {
 	// Sealer seals the values of NoEcho parameters with the control plane's vault key; nil where it has none.
 	Sealer secret.Sealer
 	Clock  clock.Clock
-	// Images makes the container images of assets; without it there can't be any that are new.
+	// Images builds the container images of assets. Without it, only images that were uploaded before can be deployed.
 	Images image.Source
-	// Console is the address of an execution in the console of AWS, by its name; nil is none.
+	// Console returns the AWS console URL for an execution name. It may be nil.
 	Console func(execution string) string
 
 	// logs returns the URL of a run's logs. It may be nil.
 	logs func(runlog.Header) string
 
-	// watch shows an upload to whoever waits for it; nil shows nothing.
+	// watch reports the progress of an upload. It may be nil.
 	watch func() (sent func(done, total int64), end func())
 
-	// notice tells the user of a delay; nil tells nothing.
+	// notice reports a delay to the user. It may be nil.
 	notice func(message string)
 
 	mu     sync.Mutex
@@ -86,7 +86,7 @@ type Plane struct {
 
 var _ plane.Plane = (*Plane)(nil)
 
-// packed is what was gathered of an assembly: a plan and the deploy after it upload the same.
+// packed caches an assembly's package, because a plan and the deploy that follows it upload the same files.
 type packed struct {
 	stacks string
 	pack   *upload.Package
@@ -98,9 +98,9 @@ func (p *Plane) Identity(context.Context) (account, region string, err error) {
 }
 
 // Log is the run log.
-func (p *Plane) Log() runlog.Store { return followed{Store: p.Runs, plane: p} }
+func (p *Plane) Log() runlog.Store { return callerLog{Store: p.Runs, plane: p} }
 
-// States refuses every use: callers of a control plane can't read the state bucket.
+// States returns a store that always fails, because callers of a control plane can't read the state bucket.
 func (p *Plane) States() *state.Store { return &state.Store{Objects: unreachable{}, Clock: p.Clock} }
 
 // Capabilities implements plane.Plane.
@@ -108,7 +108,8 @@ func (p *Plane) Capabilities() plane.Capabilities {
 	c := plane.Capabilities{Reports: p, WatchUploads: p.WatchUploads, FollowEvery: p.FollowEvery(), TaskReport: p.taskReport, RunLinks: p.runLinks}
 	c.WatchDelays = func(notice func(string)) { p.notice = notice }
 	if p.Protocol > 0 {
-		c.Queries, c.OwnPlan = queries{p}, p.ownPlan
+		c.Queries = queries{p}
+		c.OwnPlan = p.ownPlan
 	}
 	if p.StartRollout != nil && p.Sealer != nil {
 		c.Rollouts = rollouts{p}
@@ -119,19 +120,19 @@ func (p *Plane) Capabilities() plane.Capabilities {
 	return c
 }
 
-// Close implements plane.Plane. Nothing of a run is in this process.
+// Close implements plane.Plane. It does nothing, because runs execute in AWS.
 func (p *Plane) Close() error { return nil }
 
-// FollowEvery is how often a run is looked at while it is followed: every look is a request.
+// FollowEvery returns the polling interval for following a run. Each poll is a request.
 func (p *Plane) FollowEvery() time.Duration { return time.Second }
 
-// WatchUploads has uploads shown: watch is called before each, sent with how many bytes of how many are there, end when it
-// is over, however it has ended. It is called before the plane is used.
+// WatchUploads registers progress callbacks, and must be called before p is used. watch is called before each upload, sent with the
+// uploaded and total bytes, and end when the upload has succeeded or failed.
 func (p *Plane) WatchUploads(watch func() (sent func(done, total int64), end func())) {
 	p.watch = watch
 }
 
-// Link is where the execution of a run is in the console of AWS, "" where it is not known.
+// Link returns the AWS console URL of a run's execution, or "" if it is unknown.
 func (p *Plane) Link(runID string, command runlog.Command) string {
 	if p.Console == nil {
 		return ""
@@ -139,11 +140,15 @@ func (p *Plane) Link(runID string, command runlog.Command) string {
 	return p.Console(run.UploadExecution{RunID: runID, Command: command}.Name())
 }
 
-// Submit uploads what is to be done and starts it. It returns when the control plane has begun the run, which may have
-// ended by then: one that is not admitted is CLOSED as failed, with the reason.
+// Submit uploads a request and starts its execution. It returns once the control plane has created the run. The run may already have ended:
+// if it is not admitted, it is CLOSED as failed, with the reason.
 func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission) (string, error) {
 	s := admission.NewSubmission(run.NewRunID(p.Clock.Now()), sub.Command)
-	s.Of, s.Options, s.PlanRun, s.Caller, s.Region = sub.Of, sub.Options, sub.PlanRun, sub.Caller, p.Region
+	s.Of = sub.Of
+	s.Options = sub.Options
+	s.PlanRun = sub.PlanRun
+	s.Caller = sub.Caller
+	s.Region = p.Region
 	if s.Protocol = min(p.Protocol, descriptor.Protocol); s.Protocol > 0 {
 		s.Commit, s.ShowPlan = sub.Commit, sub.ShowPlan
 	}
@@ -155,8 +160,8 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 				DependsOn: stack.DependsOnAmong(stacks), TerminationProtection: stack.TerminationProtection,
 			}
 		}
-		// A destroy does not need the key. But a control plane of release 0.2.0 would take the own account's state for this stack's, and
-		// the key makes it refuse.
+		// A destroy does not need the key. But a control plane of release 0.2.0 would mistake the state in its own account for this
+		// stack's, and the key makes it reject the request.
 		if stack.AccountAssigned && stack.Account != p.Account {
 			s.Account = stack.Account
 		}
@@ -191,15 +196,15 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 	return s.RunID, p.admit(ctx, s)
 }
 
-// parameters divides the values: those that are secret are sealed for this submission.
+// parameters adds the parameter values to a submission, and seals the secret ones.
 func (p *Plane) parameters(ctx context.Context, s *admission.Submission, stacks []*assembly.Stack, sub run.Submission) error {
 	secrets := map[string]map[string]string{}
 	for _, stack := range stacks {
-		_, lies, err := run.DivideParameters(stack.Template, stack.Parameters)
+		_, plaintext, err := run.DivideParameters(stack.Template, stack.Parameters)
 		if err != nil {
 			return diag.From(err).InStack(stack.Name)
 		}
-		for name := range lies {
+		for name := range plaintext {
 			return diag.Diagnostics{{
 				Severity: diag.Error, Stack: stack.Name, Path: "Parameters", Summary: "the assembly holds the value of parameter " + name + " in plaintext",
 				Detail: "it is a NoEcho parameter, or one that the template does not declare, and the app gives it a value: that would be uploaded as it is",
@@ -275,7 +280,7 @@ func (p *Plane) upload(ctx context.Context, archive *upload.Package) error {
 	return err
 }
 
-// begin uploads a submission that has no archive, starts its execution and waits until the run is there. Each step may be repeated.
+// begin uploads a submission that has no archive, starts its execution and waits until the run exists. Each step is idempotent.
 func (p *Plane) begin(ctx context.Context, s admission.Submission) error {
 	if err := p.putSubmission(ctx, s); err != nil {
 		return err
@@ -291,7 +296,7 @@ func (p *Plane) putSubmission(ctx context.Context, s admission.Submission) error
 	return p.Uploads.Put(ctx, admission.SubmissionKey(p.Who, s.RunID), bytes.NewReader(body), int64(len(body)))
 }
 
-// admit starts the execution of an uploaded submission, and waits until the run is there.
+// admit starts the execution of an uploaded submission, and waits until the run exists.
 func (p *Plane) admit(ctx context.Context, s admission.Submission) error {
 	key := admission.SubmissionKey(p.Who, s.RunID)
 	x := run.UploadExecution{RunID: s.RunID, Command: s.Command, Upload: run.UploadRef{Key: key}}
@@ -316,7 +321,7 @@ func (p *Plane) admit(ctx context.Context, s admission.Submission) error {
 func (p *Plane) Wait(ctx context.Context, runID string) (runlog.Header, error) {
 	began := p.Clock.Now()
 	for {
-		asked := p.Clock.Now()
+		polled := p.Clock.Now()
 		h, err := p.Log().Header(ctx, runID)
 		if err != nil {
 			return h, fmt.Errorf("reading the header of run %s: %w", runID, err)
@@ -324,16 +329,17 @@ func (p *Plane) Wait(ctx context.Context, runID string) (runlog.Header, error) {
 		if h.Status == runlog.StatusClosed {
 			return h, nil
 		}
-		if err := p.pause(ctx, asked, min(asked.Sub(began)/100, maxWaitPause)); err != nil {
+		if err := p.pause(ctx, polled, min(polled.Sub(began)/100, maxWaitPause)); err != nil {
 			return h, err
 		}
 	}
 }
 
-// Cancel asks the control plane to end a run, which is a run of its own. The error has run.ErrEnded where it is too late.
+// Cancel asks the control plane to end a run. The request is itself a run. The error wraps run.ErrEnded if the run has already ended.
 func (p *Plane) Cancel(ctx context.Context, runID, by string) error {
 	s := admission.NewSubmission(run.NewRunID(p.Clock.Now()), runlog.CommandCancel)
-	s.Run, s.Caller = runID, by
+	s.Run = runID
+	s.Caller = by
 	if err := p.begin(ctx, s); err != nil {
 		return err
 	}
@@ -367,7 +373,7 @@ func (p *Plane) PlanViews(ctx context.Context, runID string) ([]plan.StackView, 
 	return r.Plans, nil
 }
 
-// Outputs returns the outputs of a stack that a run of it has reported to this caller, nil when it has reported none.
+// Outputs returns the outputs that a stack's run has reported to this caller, or nil.
 func (p *Plane) Outputs(ctx context.Context, runID string) (map[string]any, error) {
 	r, err := p.report(ctx, runID)
 	if err != nil || r == nil {
@@ -382,7 +388,7 @@ func (p *Plane) taskReport(ctx context.Context, runID string) (request.TaskRepor
 	return cmp.Or(r, &admission.Report{}).Task, err
 }
 
-// report reads what the control plane reports of a run, nil when there is nothing.
+// report reads the control plane's report on a run. It returns nil if there is none.
 func (p *Plane) report(ctx context.Context, runID string) (*admission.Report, error) {
 	key := admission.ReportKey(p.Who, runID)
 	body, err := p.read(ctx, key)
@@ -396,12 +402,12 @@ func (p *Plane) report(ctx context.Context, runID string) (*admission.Report, er
 	return r, nil
 }
 
-// read reads a small object of the caller's own, nil when there is none.
+// read reads a small object under the caller's prefix. It returns nil if the object does not exist.
 func (p *Plane) read(ctx context.Context, key string) ([]byte, error) {
 	out, err := p.Reports.GetObject(ctx, &sdk.GetObjectInput{Bucket: &p.Uploads.Bucket, Key: &key, ExpectedBucketOwner: aws.String(p.Uploads.Owner)})
 	var response *smithyhttp.ResponseError
 	if errors.As(err, &response) && (response.HTTPStatusCode() == http.StatusNotFound || response.HTTPStatusCode() == http.StatusForbidden) {
-		return nil, nil // S3 says 403 of an absent object to whoever may not list
+		return nil, nil // without s3:ListBucket, S3 returns 403 for a missing object
 	}
 	if err != nil {
 		return nil, err

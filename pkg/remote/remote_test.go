@@ -68,7 +68,7 @@ func TestADeployThroughTheControlPlane(t *testing.T) {
 	if !slices.Equal(names, []string{"index.js", "lib/a.js"}) || string(w.published("page.html")) != "<html>" {
 		t.Errorf("the asset holds %v", names)
 	}
-	// Outputs come by the report of the stack's run, and operations by the events.
+	// Outputs come from the report of the stack's run, and operations from the events.
 	children, err := p.Log().ListRuns(w.ctx, runlog.Filter{Root: deployed})
 	if err != nil {
 		t.Fatal(err)
@@ -92,13 +92,13 @@ func TestADeployThroughTheControlPlane(t *testing.T) {
 	if n := len(slices.DeleteFunc(w.bucket.Keys(), func(k string) bool { return !strings.HasSuffix(k, ".zip") })); n != 1 {
 		t.Errorf("%d archives were uploaded: %v", n, w.bucket.Keys())
 	}
-	w.secretive()
+	w.checkNoSecret()
 	if r, err := w.plane.Sandbox().Show(w.ctx, sandbox.Caller{Account: sandbox.DefaultAccount, Region: sandbox.DefaultRegion}, "AWS::SSM::Parameter", valueID(t, w)); err != nil || r.Properties["Value"] != password {
 		t.Errorf("the secret has not arrived: %v, %v", r.Properties["Value"], err)
 	}
 }
 
-// valueID is the physical id of the parameter that the app makes.
+// valueID is the physical id of the parameter that the app creates.
 func valueID(t *testing.T, w *world) string {
 	t.Helper()
 	rec, _, err := w.plane.States().Load(w.ctx, "web-app", sandbox.DefaultRegion)
@@ -108,8 +108,8 @@ func valueID(t *testing.T, w *world) string {
 	return rec.Resources["Value"].PhysicalID
 }
 
-// secretive checks that the password stands nowhere that is kept: the uploads, the state bucket, the payloads.
-func (w *world) secretive() {
+// checkNoSecret checks that the password is not in the uploads, the state bucket or the payloads.
+func (w *world) checkNoSecret() {
 	w.Helper()
 	for _, key := range w.bucket.Keys() {
 		body, _ := w.bucket.Body(key)
@@ -246,7 +246,7 @@ func TestAnUploadOfSomebodyElseIsNotARun(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	// A submission of mallory's for ann's run, and ann's for a run of mallory's making.
+	// Mallory's submission is used for Ann's run, and Ann's submission for a run that Mallory starts.
 	w.bucket.Store(admission.SubmissionKey(mallory, theirs), []byte(`{"version":1,"runId":"`+theirs+`","command":"destroy","stacks":[{"id":"web","name":"web-app"}],"options":{}}`))
 	start(theirs, runlog.CommandDestroy, admission.SubmissionKey(mallory, theirs))
 	if after := w.header(theirs); after.Result != before.Result || after.Command != before.Command || after.Owner != before.Owner {
@@ -269,19 +269,19 @@ func TestARunIsAdmittedOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	first := w.header(id)
-	// The planner is asked again, and by then the submission says something else.
+	// The planner is invoked again after the submission has changed.
 	key := admission.SubmissionKey(ann, id)
 	w.bucket.Store(key, []byte(`{}`))
 	step, err := w.plane.Engine.Admit(w.ctx, run.PlannerInput{Action: run.ActionAdmit, RunID: id, Command: runlog.CommandDeploy, Upload: &run.UploadRef{Key: key}, Execution: first.Execution})
 	if err != nil || step.Kind != run.StepDone {
-		t.Errorf("%+v, %v", step, err)
+		t.Errorf("got %+v, %v; want %s", step, err, run.StepDone)
 	}
 	if again := w.header(id); again.Version != first.Version {
 		t.Errorf("the header was written again: %+v", again)
 	}
 }
 
-func TestACrashInTheMiddleOfAnAdmissionIsGoneOnWith(t *testing.T) {
+func TestAnAdmissionResumesAfterACrash(t *testing.T) {
 	w := newWorld(t)
 	asm := w.synthesized(webApp())
 	failing := errors.New("out of order")
@@ -334,7 +334,8 @@ func TestBadUploadsFailWithAReason(t *testing.T) {
 	submit := func(change func(s *admission.Submission)) string {
 		t.Helper()
 		s := admission.NewSubmission(run.NewRunID(time.Now()), runlog.CommandDeploy)
-		s.Assembly, s.Stacks = digest, []admission.Stack{{ID: "web"}}
+		s.Assembly = digest
+		s.Stacks = []admission.Stack{{ID: "web"}}
 		change(&s)
 		body, err := s.Encode()
 		if err != nil {
@@ -382,7 +383,7 @@ func TestBadUploadsFailWithAReason(t *testing.T) {
 	}
 }
 
-func TestStacksThatCannotBeAreRefused(t *testing.T) {
+func TestInvalidStacksAreRefused(t *testing.T) {
 	w := newWorld(t)
 	asm := w.synthesized(webApp())
 	for _, change := range []func(*assembly.Stack){
@@ -409,7 +410,7 @@ func TestImagesAreRefusedBeforeAnythingIsUploaded(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "container image") || len(w.bucket.Keys()) != 0 {
 		t.Errorf("%v; uploaded: %v", err, w.bucket.Keys())
 	}
-	// Whoever goes past the command line is refused by the control plane.
+	// The control plane also rejects a caller who bypasses the command line.
 	x := inboxExecution(w, "web", "app.zip", zipped(t, files))
 	w.policy(`{"version": 1, "rules": [{"inboxes": ["web"], "stacks": ["*"]}]}`)
 	w.startUpload(x)
@@ -452,15 +453,15 @@ func TestCancel(t *testing.T) {
 	}
 }
 
-func TestWhatNeedsTheRecordsNamesDirect(t *testing.T) {
+func TestAccessToTheStateSuggestsDirect(t *testing.T) {
 	w := newWorld(t)
 	_, err := w.as(ann).States().List(w.ctx)
 	var diags diag.Diagnostics
 	if !errors.As(err, &diags) || !strings.Contains(diags[0].Next, "--direct") {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want a diagnostic that suggests --direct", err)
 	}
 	if _, err := w.as(ann).States().ForceUnlock(w.ctx, "web-app", "eu-west-1"); err == nil || errors.Is(err, objectstore.ErrNotFound) {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want an error other than ErrNotFound", err)
 	}
 }
 
@@ -470,14 +471,14 @@ func TestASecretInTheAssemblyIsNotUploaded(t *testing.T) {
 	files["manifest.json"] = strings.ReplaceAll(files["manifest.json"], `"stackName"`, `"parameters": {"Secret": "`+password+`"}, "stackName"`)
 	asm := w.synthesized(files)
 	if _, err := w.as(ann).Submit(w.ctx, asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy}); err == nil || !strings.Contains(err.Error(), "parameter Secret") {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want an error containing %q", err, "parameter Secret")
 	}
 	if len(w.bucket.Keys()) != 0 {
 		t.Errorf("uploaded: %v", w.bucket.Keys())
 	}
 }
 
-func TestStacksThatAreNotMeantAreNotDeployed(t *testing.T) {
+func TestUnselectedStacksAreNotDeployed(t *testing.T) {
 	w := newWorld(t)
 	files := maps.Clone(webApp())
 	files["manifest.json"] = strings.TrimSuffix(files["manifest.json"], "}}") + `,
@@ -494,7 +495,7 @@ func TestStacksThatAreNotMeantAreNotDeployed(t *testing.T) {
 		t.Fatal(err)
 	}
 	if h := w.header(id); h.Result != runlog.ResultSucceeded {
-		t.Fatalf("%v", h.Diagnostics)
+		t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, h.Diagnostics)
 	}
 	for _, key := range w.records() {
 		if strings.Contains(key, "web-app") {

@@ -18,7 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// rollouts sends messages to the control plane, which carries its rollouts itself.
+// rollouts sends messages to the control plane, which executes rollouts itself.
 type rollouts struct{ plane *Plane }
 
 var _ plane.Rollouts = rollouts{}
@@ -31,14 +31,15 @@ func (r rollouts) Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets
 		if len(o.Settings) > 0 && p.notice != nil {
 			p.notice("This control plane does not apply the settings of cdk.json to rollouts. `slipway bootstrap` upgrades it.")
 		}
-		o.Origin.Subject, o.Settings = "", nil
+		o.Origin.Subject = ""
+		o.Settings = nil
 	}
 	if p.Protocol == 0 {
 		o.Origin.Commit = ""
 	}
 	if asm != nil {
 		stacks := spec.Among(asm, o.Targets()...)
-		// It refuses an assembly that has secret values in it.
+		// Reject an assembly that contains secret values.
 		if err := p.parameters(ctx, &admission.Submission{}, stacks, run.Submission{}); err != nil {
 			return err
 		}
@@ -120,7 +121,7 @@ func (r rollouts) sendAs(ctx context.Context, id string, m spec.Message, secrets
 	if err := p.Uploads.Put(ctx, key, bytes.NewReader(body), int64(len(body))); err != nil {
 		return err
 	}
-	input, _ := format.Marshal(map[string]string{"upload": key}) // it is made of texts
+	input, _ := format.Marshal(map[string]string{"upload": key}) // encoding strings can't fail
 	late := diag.Diagnostics{{
 		Severity: diag.Error, Summary: "the control plane has not responded", Detail: "its execution is message-" + id,
 		Next: "Run `slipway doctor`. The request may still succeed: `slipway runs show " + m.Rollout + "` shows whether it has.",

@@ -27,7 +27,7 @@ import (
 
 const (
 	boss = "AIDABOSS"
-	// rules let ann deploy the app to two accounts, her boss approve that, and mallory do all to stacks of her own.
+	// rules let ann deploy the app to two accounts, her boss approve that, and mallory do anything to her own stacks.
 	rules = `{"version":1,"rules":[
 		{"principals":["` + ann + `"],"stacks":["web-*"],"accounts":["111111111111","222222222222"],"origins":["https://*.acme.test"],
 			"functions":["arn:aws:lambda:*:333333333333:function:*"]},
@@ -39,7 +39,7 @@ const (
 	toProduction = `{"type":"com.slipway.steps.deploy","environment":"production"}`
 )
 
-// staging is a world with one rollout, which takes its turns when it is asked where it stands.
+// staging is a world with one rollout, which advances only when the test checks its status.
 type staging struct {
 	*world
 	desk    hosted.Admitter
@@ -95,7 +95,8 @@ func (s *staging) of(who string) plane.Rollouts {
 
 func (s *staging) queries(who string) plane.RolloutQueries {
 	p := s.as(who)
-	p.StartRollout, p.Protocol = s, descriptor.Protocol
+	p.StartRollout = s
+	p.Protocol = descriptor.Protocol
 	return p.Capabilities().RolloutQueries
 }
 
@@ -123,8 +124,8 @@ func (s *staging) execute(execution, runID string) {
 	s.must(err)
 }
 
-// stands lets the rollout go on until it waits or has ended. It checks its status or its failure, and how many stacks there are then.
-func (s *staging) stands(want string, stacks int) []eventlog.Event {
+// advanceTo runs the rollout until it waits or ends. It then checks the status or the failure, and the number of stacks.
+func (s *staging) advanceTo(want string, stacks int) []eventlog.Event {
 	s.Helper()
 	type launch struct{ Execution, RunID string }
 	for kind := ""; kind != "PARK" && kind != "ENDED"; {
@@ -145,34 +146,36 @@ func (s *staging) stands(want string, stacks int) []eventlog.Event {
 	events, err := eventlog.Log{Store: s.plane.Log()}.Events(s.ctx, s.order.ID, 0)
 	s.must(err)
 	var now eventlog.Summary
-	if now.Add(events...); !strings.Contains(string(toJSON(s, now)), want) || len(s.records()) != stacks {
+	now.Add(events...)
+	if !strings.Contains(string(toJSON(s, now)), want) || len(s.records()) != stacks {
 		s.Fatalf("it stands at %s with %v, want %s", toJSON(s, now), s.records(), want)
 	}
 	return events
 }
 
-func TestARolloutIsApprovedByWhoThePolicyNames(t *testing.T) {
+func TestThePolicyNamesTheApproversOfARollout(t *testing.T) {
 	s := newStaging(t, toStaging, approval, toProduction)
 	s.refused(s.begin("AIDANOBODY"), "no rule of this control plane's policy is for")
 	s.must(s.begin(ann))
 	s.refused(s.begin(mallory), "there is another rollout")
-	s.stands("WAITING", 1)
+	s.advanceTo("WAITING", 1)
 	s.refused(s.approve(ann), "allows approve")
 	s.refused(s.approve(mallory), "is for stack web-app")
 	s.refused(s.of(mallory).Cancel(s.ctx, s.order.ID, "m"), "is for stack web-app")
 	s.must(s.approve(boss))
-	told := string(toJSON(t, s.stands("SUCCEEDED", 2)))
+	reported := string(toJSON(t, s.advanceTo("SUCCEEDED", 2)))
 	infos, err := s.plane.Engine.Objects.List(s.ctx, "")
 	s.must(err)
 	for _, info := range infos {
 		obj, _ := s.plane.Engine.Objects.Get(s.ctx, info.Key)
-		told += string(obj.Body)
+		reported += string(obj.Body)
 	}
-	if strings.Contains(told, password) || strings.Contains(told, "forged") || !strings.Contains(told, "somebody as "+boss) {
-		t.Error(told)
+	if strings.Contains(reported, password) || strings.Contains(reported, "forged") || !strings.Contains(reported, "somebody as "+boss) {
+		t.Errorf("got %v, want the verified approver, and neither the password nor the forged name", reported)
 	}
 	live, err := s.plane.Sandbox().List(s.ctx, sandbox.Filter{})
-	if s.must(err); strings.Count(string(toJSON(t, live)), password) != 1 {
+	s.must(err)
+	if strings.Count(string(toJSON(t, live)), password) != 1 {
 		t.Errorf("production has not got its secret alone: %v", live)
 	}
 }
@@ -180,18 +183,18 @@ func TestARolloutIsApprovedByWhoThePolicyNames(t *testing.T) {
 func TestARolloutMayDoWhatItsCallerMayAtThatMoment(t *testing.T) {
 	s := newStaging(t, toStaging, approval, toProduction)
 	s.must(s.begin(ann))
-	s.stands("WAITING", 1)
+	s.advanceTo("WAITING", 1)
 	s.policy(strings.Replace(rules, `,"222222222222"`, "", 1))
 	s.must(s.approve(boss))
-	s.stands("in account 222222222222", 1)
+	s.advanceTo("in account 222222222222", 1)
 }
 
-func TestWhoHasBegunARolloutMayCancelIt(t *testing.T) {
+func TestCallersMayCancelTheirOwnRollouts(t *testing.T) {
 	s := newStaging(t, approval)
 	s.must(s.begin(mallory))
-	s.stands("WAITING", 0)
+	s.advanceTo("WAITING", 0)
 	s.must(s.of(mallory).Cancel(s.ctx, s.order.ID, "m"))
-	s.stands("m as "+mallory+" has cancelled", 0)
+	s.advanceTo("m as "+mallory+" has cancelled", 0)
 }
 
 func TestWhatThePolicyForbidsEndsARolloutBeforeItsFirstStep(t *testing.T) {
@@ -202,7 +205,7 @@ func TestWhatThePolicyForbidsEndsARolloutBeforeItsFirstStep(t *testing.T) {
 	} {
 		s := newStaging(t, toStaging, step)
 		s.must(s.begin(ann))
-		s.stands(why, 0)
+		s.advanceTo(why, 0)
 	}
 }
 
@@ -220,7 +223,8 @@ func TestARunIsRepeatedOnlyAfterACrashAndNotForever(t *testing.T) {
 			s := newStaging(t, toStaging)
 			s.deaths = test.deaths
 			s.must(s.begin(ann))
-			if s.stands(test.want, test.stacks); len(s.deaths) > 0 {
+			s.advanceTo(test.want, test.stacks)
+			if len(s.deaths) > 0 {
 				t.Errorf("the rollout has ended before the errors %v", s.deaths)
 			}
 		})
@@ -241,7 +245,7 @@ func TestTheSweepLeavesTheRolloutsOfOtherModesAlone(t *testing.T) {
 	}
 }
 
-func TestAnOrderGetsNothingByWhatItClaims(t *testing.T) {
+func TestFalseClaimsInAnOrderGrantNoAccess(t *testing.T) {
 	s := newStaging(t, `{"type":"own"}`)
 	for f, why := range map[spec.Function]string{
 		{Program: "true"}: "does not run its callers' programs",
@@ -251,7 +255,8 @@ func TestAnOrderGetsNothingByWhatItClaims(t *testing.T) {
 		s.order.Functions = map[string]spec.Function{"f": f}
 		s.refused(s.begin(ann), why)
 	}
-	s.order.Functions, s.order.Callback = nil, "https://other.test/.acme.test"
+	s.order.Functions = nil
+	s.order.Callback = "https://other.test/.acme.test"
 	s.refused(s.begin(ann), "among its origins")
 
 	s.order.CreatedAt = s.order.CreatedAt.AddDate(1, 0, 0)
@@ -259,11 +264,12 @@ func TestAnOrderGetsNothingByWhatItClaims(t *testing.T) {
 	s.order.CreatedAt = time.Now()
 
 	// A driver without checks, for a stack that the order calls by another name than the assembly does.
-	s.order.Stacks[0].Name, s.order.Callback = "hers", ""
+	s.order.Stacks[0].Name = "hers"
+	s.order.Callback = ""
 	s.order.Drivers = []rollout.Driver{{Name: "own", Source: "def deploy():\n  register('own', run = lambda *_: " +
 		"gl_run('builtin://slipway.deploy', {'environment': 'staging', 'service': 'web'}).get('failure'))"}}
 	s.must(s.begin(mallory))
-	s.stands("is for stack web-app", 0)
+	s.advanceTo("is for stack web-app", 0)
 }
 
 func TestARolloutsDeployWaitsForTheApprovalThatARuleDemands(t *testing.T) {
@@ -276,7 +282,8 @@ func TestARolloutsDeployWaitsForTheApprovalThatARuleDemands(t *testing.T) {
 		s.must(errors.Join(err, format.Unmarshal(out, &next)))
 	}
 	step, err := s.plane.Engine.Open(s.ctx, run.PlannerInput{RunID: next.RunID, Execution: next.Execution})
-	if s.must(err); step.Kind != run.StepWait {
+	s.must(err)
+	if step.Kind != run.StepWait {
 		t.Fatalf("the run goes on with %s", step.Kind)
 	}
 	review := func(who string) error {

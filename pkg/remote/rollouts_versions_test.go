@@ -22,14 +22,20 @@ func withRule(rule string) string {
 // another makes the next rollout the current one. It has the flow of the last one, unless that was a retry or a revert.
 func (s *staging) another(change func(*spec.Order)) {
 	next := *s.order
-	next.ID, next.CreatedAt, next.Retry, next.Revert = spec.NewID(time.Now()), time.Now(), nil, nil
+	next.ID = spec.NewID(time.Now())
+	next.CreatedAt = time.Now()
+	next.Retry = nil
+	next.Revert = nil
 	s.order = &next
 	change(s.order)
 }
 
 // again begins a retry or a revert, which have no assembly and no parameters of their own.
 func (s *staging) again(who string, retry *spec.Retry, revert *spec.Revert) error {
-	s.another(func(o *spec.Order) { o.Retry, o.Revert = retry, revert })
+	s.another(func(o *spec.Order) {
+		o.Retry = retry
+		o.Revert = revert
+	})
 	return s.of(who).Begin(s.ctx, s.order, spec.Secrets{}, nil)
 }
 
@@ -37,9 +43,9 @@ func (s *staging) again(who string, retry *spec.Retry, revert *spec.Revert) erro
 func rejected(t *testing.T) *staging {
 	s := newStaging(t, toStaging, approval, toProduction)
 	s.must(s.begin(ann))
-	s.stands("WAITING", 1)
+	s.advanceTo("WAITING", 1)
 	s.must(s.of(boss).Decide(s.ctx, s.order.ID, spec.Decision{Reply: "reply-1", Result: spec.Reject}))
-	s.stands("FAILED", 1)
+	s.advanceTo("FAILED", 1)
 	return s
 }
 
@@ -63,7 +69,7 @@ func TestPlansAreForThoseWhoMayPlanOrApprove(t *testing.T) {
 	s := newStaging(t, approval, toProduction)
 	s.policy(withRule(`"stacks":["web-*"],"accounts":["*"],"commands":["drift"]`))
 	s.must(s.begin(ann))
-	s.stands("WAITING", 0)
+	s.advanceTo("WAITING", 0)
 	for who, withheld := range map[string]bool{ann: false, boss: false, bob: true, mallory: true} {
 		request, err := s.queries(who).Plans(s.ctx, s.order.ID)
 		s.must(err)
@@ -83,21 +89,22 @@ func TestAnApprovalNeedsNoRuleForPlans(t *testing.T) {
 	s.policy(`{"version":1,"rules":[{"principals":["` + ann + `"],"stacks":["web-*"],"accounts":["*"],"commands":["deploy","destroy","approve"]}]}`)
 	s.must(s.begin(ann))
 	for stacks, want := range []string{"2 to create", "2 to delete"} {
-		s.stands("WAITING", stacks)
+		s.advanceTo("WAITING", stacks)
 		request, err := s.queries(ann).Plans(s.ctx, s.order.ID)
-		if s.must(err); len(request.Plans) != 1 || request.Plans[0].Summary != want {
+		s.must(err)
+		if len(request.Plans) != 1 || request.Plans[0].Summary != want {
 			t.Fatalf("the plans are %+v, want %s", request.Plans, want)
 		}
 		s.must(s.of(ann).Decide(s.ctx, s.order.ID, spec.Decision{Reply: request.Reply, Result: spec.Approve}))
 	}
-	s.stands("SUCCEEDED", 0)
+	s.advanceTo("SUCCEEDED", 0)
 }
 
 func TestCallersSeeTheVersionsOfTheirOwnStacks(t *testing.T) {
 	s := newStaging(t, `{"type":"com.slipway.steps.deploy","environments":["staging","production"]}`)
 	s.policy(withRule(`"stacks":["web-*"],"accounts":["111111111111"],"commands":["drift"]`))
 	s.must(s.begin(ann))
-	s.stands("SUCCEEDED", 2)
+	s.advanceTo("SUCCEEDED", 2)
 	for who, want := range map[string][]string{ann: {"production", "staging"}, bob: {"staging"}, mallory: nil} {
 		list, err := s.queries(who).Versions(s.ctx)
 		s.must(err)
@@ -141,7 +148,7 @@ func TestAnOrderCannotClaimAnotherRolloutsVersionOrUpload(t *testing.T) {
 	// With an assembly of his own he gets his own parameters, and the rank of today.
 	s.another(claim)
 	s.must(s.of(bob).Begin(s.ctx, s.order, spec.Secrets{}, s.synthesized(webApp())))
-	s.stands("SUCCEEDED", 2)
+	s.advanceTo("SUCCEEDED", 2)
 	if stored, err := s.desk.Engine.Order(s.ctx, s.order.ID); err != nil || stored.Version() != stored.ID || stored.Rank() == "9999" {
 		t.Errorf("the control plane has stored %s: %v", toJSON(t, stored), err)
 	}
@@ -150,7 +157,7 @@ func TestAnOrderCannotClaimAnotherRolloutsVersionOrUpload(t *testing.T) {
 	s.another(claim)
 	s.order.Retry = &spec.Retry{Of: first.ID, AllowStale: true}
 	s.send(bob)
-	s.stands("allows deploy in account", 2)
+	s.advanceTo("allows deploy in account", 2)
 	s.wantSecretIn()
 }
 
@@ -158,14 +165,14 @@ func TestARetryNeedsItsOwnCallersPermission(t *testing.T) {
 	s := rejected(t)
 	retry := &spec.Retry{Of: s.order.ID}
 	s.must(s.again(mallory, retry, nil))
-	s.stands("is for stack web-app", 1)
+	s.advanceTo("is for stack web-app", 1)
 
 	s.policy(withRule(`"stacks":["web-*"],"accounts":["*"]`))
 	s.must(s.again(bob, retry, nil))
-	s.stands("WAITING", 1)
+	s.advanceTo("WAITING", 1)
 	s.refused(s.approve(bob), "allows approve")
 	s.must(s.approve(boss))
-	events := s.stands("SUCCEEDED", 2)
+	events := s.advanceTo("SUCCEEDED", 2)
 	s.wantSecretIn("222222222222")
 	for _, e := range events {
 		if e.Run != "" && s.header(e.Run).Audit.Principal != bob {
@@ -177,10 +184,10 @@ func TestARetryNeedsItsOwnCallersPermission(t *testing.T) {
 func TestARevertNeedsItsOwnCallersPermission(t *testing.T) {
 	s := newStaging(t, toProduction)
 	s.must(s.begin(ann))
-	s.stands("SUCCEEDED", 1)
+	s.advanceTo("SUCCEEDED", 1)
 	s.another(func(*spec.Order) {})
 	s.must(s.of(ann).Begin(s.ctx, s.order, spec.Secrets{Parameters: map[string]map[string]map[string]string{"production": {"web": {"Secret": "second"}}}}, s.synthesized(webApp())))
-	s.stands("SUCCEEDED", 1)
+	s.advanceTo("SUCCEEDED", 1)
 	s.wantSecretIn()
 
 	revert := &spec.Revert{Environments: []string{"production"}}
@@ -193,16 +200,16 @@ func TestARevertNeedsItsOwnCallersPermission(t *testing.T) {
 	allowed := withRule(`"stacks":["web-*"],"accounts":["*"]`)
 	s.policy(allowed)
 	s.must(s.again(bob, nil, &spec.Revert{Environments: revert.Environments, Review: true}))
-	s.stands("WAITING", 1)
+	s.advanceTo("WAITING", 1)
 	decision := spec.Decision{Reply: "revert", Result: spec.Approve}
 	s.refused(s.of(mallory).Decide(s.ctx, s.order.ID, decision), "is for stack web-app")
 	s.policy(rules)
 	s.must(s.of(boss).Decide(s.ctx, s.order.ID, decision))
-	s.stands("policy is for "+bob, 1)
+	s.advanceTo("policy is for "+bob, 1)
 	s.wantSecretIn()
 
 	s.policy(allowed)
 	s.must(s.again(bob, nil, revert))
-	s.stands("SUCCEEDED", 1)
+	s.advanceTo("SUCCEEDED", 1)
 	s.wantSecretIn("222222222222")
 }

@@ -34,15 +34,16 @@ func (p *Plane) start(ctx context.Context, machine Starter, name string, input [
 	if err := p.unthrottled(ctx, func() error { return machine.StartExecution(steady, name, input) }); err != nil {
 		return err
 	}
-	began, told := p.Clock.Now(), false
+	began := p.Clock.Now()
+	reported := false
 	for {
-		asked := p.Clock.Now()
+		polled := p.Clock.Now()
 		if ok, err := done(steady); ok || err != nil && !awscall.Throttled(err) {
 			return err
 		}
 		waited := p.Clock.Now().Sub(began)
 		if waited < beginWithin {
-			if err := p.pause(steady, asked, waited/20); err != nil {
+			if err := p.pause(steady, polled, waited/20); err != nil {
 				return err
 			}
 			continue
@@ -53,9 +54,9 @@ func (p *Plane) start(ctx context.Context, machine Starter, name string, input [
 			}
 			return late
 		}
-		if !told {
-			told = true
-			p.tell("The control plane is delayed, probably because Lambda throttles it. Execution " + name + " is waiting, and so is this command.")
+		if !reported {
+			reported = true
+			p.notify("The control plane is delayed, probably because Lambda throttles it. Execution " + name + " is waiting, and so is this command.")
 		}
 		if p.Clock.Sleep(ctx, maxPause) != nil {
 			return late
@@ -72,7 +73,7 @@ func (p *Plane) unthrottled(ctx context.Context, call func() error) error {
 			return err
 		}
 		if pause == time.Second {
-			p.tell("AWS throttles the requests to the control plane. This command is waiting.")
+			p.notify("AWS throttles the requests to the control plane. This command is waiting.")
 		}
 		if p.Clock.Sleep(ctx, pause/2+rand.N(pause/2)) != nil {
 			return errors.Join(err, ctx.Err())
@@ -80,7 +81,7 @@ func (p *Plane) unthrottled(ctx context.Context, call func() error) error {
 	}
 }
 
-func (p *Plane) tell(message string) {
+func (p *Plane) notify(message string) {
 	if p.notice != nil {
 		p.notice(message)
 	}

@@ -61,11 +61,12 @@ func newWorld(t *testing.T) *world {
 	e.Admission = desk
 	e.Uploads = &admission.Publisher{Desk: desk, Bucket: asset.LocalBucket{Dir: filepath.Join(w.dir, "assets")}, TempDir: t.TempDir()}
 	desk.Reports = &admission.Reports{API: w.bucket, Bucket: "uploads", Account: sandbox.DefaultAccount}
-	e.Reports, e.Queries = desk.Reports, desk
+	e.Reports = desk.Reports
+	e.Queries = desk
 	return w
 }
 
-// StartExecution implements remote.Starter. It returns when the execution has ended, so that nobody waits by the clock.
+// StartExecution implements remote.Starter. It returns when the execution has ended, so that no test has to poll.
 func (w *world) StartExecution(ctx context.Context, name string, input []byte) error {
 	w.inputs[name] = string(input)
 	if err := w.plane.StartExecution(ctx, name, input); err != nil {
@@ -74,7 +75,7 @@ func (w *world) StartExecution(ctx context.Context, name string, input []byte) e
 	return w.plane.WaitExecution(ctx, name)
 }
 
-// as is the control plane as somebody sees it.
+// as returns the control plane's client for a caller.
 func (w *world) as(who string) *remote.Plane {
 	return &remote.Plane{
 		Account: sandbox.DefaultAccount, Region: sandbox.DefaultRegion, Who: who, Clock: clock.Real{}, Runs: w.plane.Log(), Start: w, Reports: w.bucket,
@@ -90,7 +91,7 @@ func (w *world) policy(text string) {
 	}
 }
 
-// header is that of a run, which must be closed.
+// header returns the header of a run, which must be closed.
 func (w *world) header(runID string) runlog.Header {
 	w.Helper()
 	h, err := w.plane.Log().Header(w.ctx, runID)
@@ -127,7 +128,7 @@ func (w *world) events(runID string) []runlog.Event {
 	return events
 }
 
-// records are the keys of the stacks' records.
+// records returns the keys of the stacks' state files.
 func (w *world) records() []string {
 	w.Helper()
 	infos, err := w.plane.Engine.Objects.List(w.ctx, "cdkd/")
@@ -185,7 +186,7 @@ func (w *world) synthesized(files map[string]string) *assembly.Assembly {
 	return asm
 }
 
-// zipped is a plain archive, as any tool makes one of a cdk.out.
+// zipped returns a zip archive of a cdk.out without an index, as another tool would create it.
 func zipped(t testing.TB, files map[string]string) []byte {
 	t.Helper()
 	var b bytes.Buffer
