@@ -19,11 +19,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// service answers the calls of every client: by host and, where there is one, target.
+// service serves the requests of every client, by host and optionally by target.
 type service struct {
 	mu      sync.Mutex
 	asked   []string
-	answers map[string]reply
+	replies map[string]reply
 }
 
 type reply struct {
@@ -50,7 +50,7 @@ func (s *service) RoundTrip(r *http.Request) (*http.Response, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.asked = append(s.asked, name+" "+string(body))
-	a, ok := s.answers[name]
+	a, ok := s.replies[name]
 	if !ok {
 		return nil, fmt.Errorf("nobody answers %s", name)
 	}
@@ -71,10 +71,10 @@ func (s *service) config() aws.Config {
 	}
 }
 
-// plane is a plane in account 111111111111 and eu-west-1 whose calls are answered.
-func plane(t *testing.T, answers map[string]reply) (*Plane, *service) {
+// plane returns a Plane in account 111111111111 and eu-west-1 that gets scripted responses.
+func plane(t *testing.T, replies map[string]reply) (*Plane, *service) {
 	t.Helper()
-	s := &service{answers: answers}
+	s := &service{replies: replies}
 	return New(s.config(), environment(t, nil), nil), s
 }
 
@@ -178,7 +178,7 @@ func TestAnotherAccountIsRefusedWithoutACall(t *testing.T) {
 	}
 }
 
-func TestCloudControlIsAskedInTheStacksRegion(t *testing.T) {
+func TestCloudControlIsCalledInTheStacksRegion(t *testing.T) {
 	p, s := plane(t, map[string]reply{"cloudcontrolapi.ap-south-1.amazonaws.com CloudApiService.GetResource": {200, nil,
 		`{"TypeName":"AWS::Athena::WorkGroup","ResourceDescription":{"Identifier":"q","Properties":"{\"Name\":\"q\"}"}}`}})
 	prov, route, err := p.Engine.Providers.For("AWS::Athena::WorkGroup", "", nil)
@@ -241,7 +241,7 @@ func TestAnExecutionRunsAsStepFunctionsSays(t *testing.T) {
 func TestAssetsGoToTheBucketsRegionIfTheAccountOwnsIt(t *testing.T) {
 	const owned = " of 111111111111"
 	west := map[string]string{"X-Amz-Bucket-Region": "us-west-2"}
-	s := &service{answers: map[string]reply{
+	s := &service{replies: map[string]reply{
 		"HEAD assets.s3.eu-west-1.amazonaws.com/" + owned:        {301, west, ""},
 		"HEAD assets.s3.us-west-2.amazonaws.com/new.zip" + owned: {404, nil, ""},
 		"HEAD assets.s3.us-west-2.amazonaws.com/old.zip" + owned: {200, nil, ""},

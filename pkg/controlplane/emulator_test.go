@@ -125,7 +125,7 @@ func (tr *trial) Invoke(ctx context.Context, name string, payload []byte) ([]byt
 	return out, err
 }
 
-// run carries a command on one stack to its end and returns the run of the stack.
+// run runs a command on one stack to completion and returns the run of the stack.
 func (tr *trial) run(t *testing.T, command runlog.Command, template string) runlog.Header {
 	t.Helper()
 	ctx := t.Context()
@@ -177,7 +177,7 @@ func TestAStackIsDeployedChangedAndDestroyedByTheFunctions(t *testing.T) {
 	if err != nil || len(rec.Resources) != 2 {
 		t.Fatalf("the record is %+v, %v", rec, err)
 	}
-	// Its journal expires, its header does not.
+	// The run's events and operations expire, but its header does not.
 	events, err := tr.plane.Engine.Log.Events(ctx, deployed.RunID, "")
 	if err != nil || len(events) == 0 || events[len(events)-1].Type != runlog.RunFinished {
 		t.Fatalf("the events are %v, %v", events, err)

@@ -16,25 +16,24 @@ import (
 
 // The variables of a function's environment.
 const (
-	// StateBucketVariable names the bucket that holds the stacks' records.
+	// StateBucketVariable names the bucket that holds the stacks' state.
 	StateBucketVariable = "STATE_BUCKET"
-	// StateBucketRegionVariable is its region; without it, the function's own.
+	// StateBucketRegionVariable is the state bucket's region. It defaults to the function's region.
 	StateBucketRegionVariable = "STATE_BUCKET_REGION"
 	// TableNameVariable names the table of the run log.
 	TableNameVariable = "TABLE_NAME"
-	// RunStateMachineVariable is the ARN of the state machine that carries runs. Its account is the control
-	// plane's own.
+	// RunStateMachineVariable is the ARN of the state machine that executes runs. Its account is the control plane's own.
 	RunStateMachineVariable = "RUN_STATE_MACHINE_ARN"
-	// RolloutStateMachineVariable is the ARN of the state machine that carries rollouts.
+	// RolloutStateMachineVariable is the ARN of the state machine that executes rollouts.
 	RolloutStateMachineVariable = "ROLLOUT_STATE_MACHINE_ARN"
-	// JournalDaysVariable is for how many days after its end a run's events and operation journal are kept;
-	// 90 without it, 0 for ever.
+	// JournalDaysVariable is the number of days for which the run log keeps a closed run's events and operations. It defaults to 90, and 0
+	// means forever.
 	JournalDaysVariable = "JOURNAL_DAYS"
 	// VaultKeyVariable names the KMS key of the run vault. Without it a stack with NoEcho values is refused.
 	VaultKeyVariable = "VAULT_KEY_ID"
 	// UploadsBucketVariable names the bucket of uploads and inboxes.
 	UploadsBucketVariable = "UPLOADS_BUCKET"
-	// EventBusVariable names the bus of EventBridge that is told of runs; without it none is.
+	// EventBusVariable names the EventBridge bus that receives events about runs. Without it, no events are sent.
 	EventBusVariable = "EVENT_BUS"
 	// PlaneNameVariable is the control plane's name: a dimension of its metrics.
 	PlaneNameVariable = "PLANE_NAME"
@@ -45,7 +44,7 @@ const (
 	// AccountConcurrencyVariable and ConcurrencyLimitVariable are the stack parameters of these names. Without both there is no limit.
 	AccountConcurrencyVariable = "ACCOUNT_CONCURRENCY"
 	ConcurrencyLimitVariable   = "CONCURRENCY_LIMIT"
-	// StateFormatVariable is the version that the records of new stacks get, where a deploy names none.
+	// StateFormatVariable is the state format version for new stacks, unless a deploy specifies one.
 	StateFormatVariable = state.FormatVariable
 )
 
@@ -54,30 +53,30 @@ const journalDays = 90
 // Environment is the configuration that a function receives from its control plane.
 type Environment struct {
 	StateBucket       string
-	StateBucketRegion string // "" is the function's own
+	StateBucketRegion string // "" means the function's region
 	TableName         string
-	VaultKey          string // "" is no vault
-	UploadsBucket     string // "" is none: nothing is admitted
-	EventBus          string // "" is none
+	VaultKey          string // "" means that there is no vault
+	UploadsBucket     string // if it is "", no upload is admitted
+	EventBus          string // optional
 	RunStateMachine   arn.ARN
-	// RolloutStateMachine is "" for all but the function of rollouts.
+	// RolloutStateMachine is set only for the rollout function.
 	RolloutStateMachine string
 	// ResponsesRole signs the URLs for the responses of custom resources; "" is the function's own role.
 	ResponsesRole string
-	// JournalRetention is how long a closed run's events and operation journal are kept; 0 is for ever.
+	// JournalRetention is how long the run log keeps a closed run's events and operations. 0 means forever.
 	JournalRetention time.Duration
-	// StateFormat is the version that the records of new stacks get; 0 is the newest that suits them.
+	// StateFormat is the state format version for new stacks. 0 selects the newest suitable version.
 	StateFormat int
 	// OwnStorage has assets go to Slipway's own storage, in the accounts and regions that have one.
 	OwnStorage bool
 	// Limit is how many operations the control plane runs at once; 0 is no limit.
 	Limit int
-	// FunctionName and LogStream are set by Lambda. The log stream has the name of nobody else's.
+	// FunctionName and LogStream are set by Lambda. LogStream is unique to the execution environment.
 	FunctionName string
 	LogStream    string
 }
 
-// ReadEnvironment reads the variables of a function; get is os.Getenv. All that is wrong is in the error.
+// ReadEnvironment reads the variables of a function; get is os.Getenv. The error lists every problem.
 func ReadEnvironment(get func(string) string) (Environment, error) {
 	e := Environment{
 		StateBucket: get(StateBucketVariable), StateBucketRegion: get(StateBucketRegionVariable), TableName: get(TableNameVariable),
@@ -125,7 +124,7 @@ func ReadEnvironment(get func(string) string) (Environment, error) {
 	return e, nil
 }
 
-// Account is the control plane's own.
+// Account returns the control plane's account.
 func (e Environment) Account() string { return e.RunStateMachine.AccountID }
 
 // executionARN is the ARN of an execution of the run state machine, whichever version or alias of it is named.

@@ -38,7 +38,7 @@ func TestTheEnvironmentNamesThePlane(t *testing.T) {
 	}
 }
 
-func TestEverythingThatIsWrongWithTheEnvironmentIsSaidAtOnce(t *testing.T) {
+func TestAllEnvironmentErrorsAreReportedTogether(t *testing.T) {
 	_, err := ReadEnvironment(variables(map[string]string{StateBucketVariable: "", RunStateMachineVariable: "arn:aws:sqs:eu-west-1:1:q", JournalDaysVariable: "-1"}))
 	if err == nil {
 		t.Fatal("there is no error")
@@ -67,7 +67,7 @@ func TestExecutionsBelongToTheStateMachineWhateverItsAlias(t *testing.T) {
 	}
 }
 
-func TestHoldersAreToldApart(t *testing.T) {
+func TestLeaseHoldersHaveUniqueNames(t *testing.T) {
 	env := environment(t, map[string]string{"AWS_LAMBDA_FUNCTION_NAME": "f", "AWS_LAMBDA_LOG_STREAM_NAME": "2026/11/29/[$LATEST]ab"})
 	if got := holder(env); got != "f/2026/11/29/[$LATEST]ab" {
 		t.Errorf("the holder is %s", got)

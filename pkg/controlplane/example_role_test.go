@@ -28,7 +28,7 @@ func TestTheExampleRoleTrustsTheControlPlaneForItsStacks(t *testing.T) {
 		`{ "Ref": "ExternalId" }`, `"acme-7f3a"`, `{ "Ref": "StackNames" }`, `["web-*"]`,
 		`{ "Fn::Sub": "arn:${AWS::Partition}:iam::${ControlPlaneAccount}:role/${ControlPlaneRoles}" }`, `"arn:aws:iam::111122223333:role/SlipwayControlPlane-*"`,
 		`{ "Fn::Sub": "arn:${AWS::Partition}:iam::${ControlPlaneAccount}:root" }`, `"arn:aws:iam::111122223333:root"`,
-		// A trust policy is the role's own: it has no resource.
+		// A trust policy has no Resource, because it applies to its own role.
 		`"Effect": "Allow",`, `"Effect": "Allow", "Resource": "*",`,
 	).Replace(string(template.Resources.Role.Properties["AssumeRolePolicyDocument"]))
 	policy, err := iampolicy.Parse([]byte(trust))
@@ -57,7 +57,7 @@ func TestTheExampleRoleTrustsTheControlPlaneForItsStacks(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			allowed := true
-			// A session with tags takes both.
+			// A session with tags needs both actions.
 			for _, action := range []string{"sts:AssumeRole", "sts:TagSession"} {
 				d, err := iampolicy.Evaluate(iampolicy.Call{Action: action, Resource: "arn:aws:iam::444455556666:role/slipway-execution-web", Context: c.context}, policy)
 				if err != nil {
@@ -72,7 +72,7 @@ func TestTheExampleRoleTrustsTheControlPlaneForItsStacks(t *testing.T) {
 	}
 }
 
-// For those who use macros the role lets CloudFormation run them, in stacks that are never executed, and nothing else.
+// The role lets CloudFormation run macros, but only in temporary stacks whose change sets are never executed.
 func TestTheExampleRoleRunsMacrosInTransientStacksOnly(t *testing.T) {
 	b, err := os.ReadFile("../../examples/execution-role/template.json")
 	if err != nil {

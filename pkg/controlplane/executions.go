@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// executions asks Step Functions.
+// executions manages the executions of runs in Step Functions.
 type executions struct {
 	client *sfn.Client
 	env    Environment
@@ -66,11 +66,11 @@ func (e executions) Start(ctx context.Context, name string, input []byte) error 
 	return nil
 }
 
-// HolderAlive implements run.Executions: Lambda does not tell whether an execution environment still works,
-// so the lease is waited for.
+// HolderAlive implements run.Executions. It always returns true, because Lambda does not report whether an execution environment is still
+// running. Recovery therefore waits for the lease to expire.
 func (executions) HolderAlive(context.Context, string) bool { return true }
 
-// Wake ends the task that waits under a token, if one still does.
+// Wake completes the task that waits for a token. It succeeds if no task is waiting any more.
 func (e executions) Wake(ctx context.Context, token string) error {
 	_, err := e.client.SendTaskSuccess(ctx, &sfn.SendTaskSuccessInput{TaskToken: &token, Output: aws.String("{}")})
 	if code := awscall.Code(err); code == "TaskTimedOut" || code == "TaskDoesNotExist" || code == "InvalidToken" {

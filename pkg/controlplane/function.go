@@ -24,14 +24,14 @@ import (
 // Handler handles the payload of one invocation.
 type Handler func(p *Plane, ctx context.Context, payload []byte) ([]byte, error)
 
-// The names of failures that are not the engine's. The state machines repeat neither.
+// The error names for failures outside the engine. The state machines retry neither.
 const (
 	errorMisconfigured = "Slipway.Misconfigured"
 	errorPanic         = "Slipway.Panic"
 )
 
-// maxMessage is how much of an error's text leaves the function, in bytes. Step Functions keeps a cause of up
-// to 32,768 characters in the execution's history.
+// maxMessage is the maximum length of an error message that the function returns, in bytes. Step Functions keeps a cause of up to 32,768
+// characters in the execution's history.
 const maxMessage = 4096
 
 // Function serves the invocations of one Lambda function.
@@ -40,7 +40,7 @@ type Function struct {
 	// Open builds the plane; it is called by the first invocation.
 	Open   func(ctx context.Context) (*Plane, error)
 	Logger *slog.Logger
-	// metrics takes what is counted; nil for nobody.
+	// metrics may be nil, which disables metrics.
 	metrics *metrics
 
 	mu    sync.Mutex
@@ -49,7 +49,7 @@ type Function struct {
 
 var _ lambda.Handler = (*Function)(nil)
 
-// ServeOn is Serve with a plane that open makes.
+// ServeOn is like Serve, but calls open to create the Plane.
 func ServeOn(open func(aws.Config, Environment, *slog.Logger) (*Plane, error), handle Handler) {
 	logger := slog.New(slog.NewJSONHandler(os.Stderr, nil)).With("function", lambdacontext.FunctionName)
 	lambda.Start(&Function{
@@ -69,21 +69,26 @@ func ServeOn(open func(aws.Config, Environment, *slog.Logger) (*Plane, error), h
 	})
 }
 
-// Invoke implements lambda.Handler: bytes in, bytes out. A failure reaches the state machine by its name. What
-// is logged is ids, names and times, never the payload.
+// Invoke implements lambda.Handler. It gives each failure an error name that the state machine can match. It logs IDs, names and times, but
+// never the payload.
 func (f *Function) Invoke(ctx context.Context, payload []byte) (out []byte, err error) {
 	logger := f.logger(ctx, payload)
 	began := time.Now()
 	defer func() {
 		failure := messages.InvokeResponse_Error{}
 		if r := recover(); r != nil {
-			// The value may hold anything, and the stack tells where it was.
+			// Log only the type and the stack trace, because the panic value may contain secrets.
 			logger.Error("panic", "kind", fmt.Sprintf("%T", r), "stack", string(debug.Stack()))
-			failure.Type, failure.Message, failure.ShouldExit = errorPanic, "the function panicked: its log says where", true
-			out, err = nil, failure
+			failure.Type = errorPanic
+			failure.Message = "the function panicked: its log says where"
+			failure.ShouldExit = true
+			out = nil
+			err = failure
 		} else if err != nil {
-			failure.Type, failure.Message = nameOf(err), texts.Clip(err.Error(), maxMessage)
-			out, err = nil, failure
+			failure.Type = nameOf(err)
+			failure.Message = texts.Clip(err.Error(), maxMessage)
+			out = nil
+			err = failure
 		}
 		took := slog.Int64("durationMs", time.Since(began).Milliseconds())
 		if err != nil {
@@ -102,7 +107,7 @@ func (f *Function) Invoke(ctx context.Context, payload []byte) (out []byte, err 
 	return f.Handle(plane, ctx, payload)
 }
 
-// open builds the plane once. A failure is not kept: the next invocation tries again.
+// open builds the plane once. After an error, the next invocation tries again.
 func (f *Function) open(ctx context.Context) (*Plane, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -116,20 +121,20 @@ func (f *Function) open(ctx context.Context) (*Plane, error) {
 	return f.plane, nil
 }
 
-// logger adds to every line what the invocation is about, as far as the payload can be read.
+// logger returns a logger with the request ID and the IDs from the payload.
 func (f *Function) logger(ctx context.Context, payload []byte) *slog.Logger {
-	asked := aboutOf(payload)
+	input := aboutOf(payload)
 	var with []any
 	if lc, ok := lambdacontext.FromContext(ctx); ok {
 		with = append(with, "requestId", lc.AwsRequestID)
 	}
-	for _, a := range []struct{ name, value string }{{"runId", asked.RunID}, {"rollout", asked.Rollout}, {"action", asked.Action}, {"op", asked.Op}} {
+	for _, a := range []struct{ name, value string }{{"runId", input.RunID}, {"rollout", input.Rollout}, {"action", input.Action}, {"op", input.Op}} {
 		if a.value != "" {
 			with = append(with, a.name, texts.Clip(a.value, maxMessage))
 		}
 	}
-	if asked.Wave != 0 {
-		with = append(with, "wave", asked.Wave)
+	if input.Wave != 0 {
+		with = append(with, "wave", input.Wave)
 	}
 	logger := f.Logger
 	if logger == nil {
@@ -138,7 +143,7 @@ func (f *Function) logger(ctx context.Context, payload []byte) *slog.Logger {
 	return logger.With(with...)
 }
 
-// about is what an invocation is about.
+// about has the fields of a payload that identify an invocation in logs.
 type about struct {
 	RunID   string `json:"runId"`
 	Rollout string `json:"rollout"`
@@ -147,7 +152,7 @@ type about struct {
 	Wave    int    `json:"wave"`
 }
 
-// aboutOf reads it, as far as the payload can be read: the handler refuses what can't be.
+// aboutOf extracts those fields from a payload. It ignores errors, because the handler rejects an invalid payload.
 func aboutOf(payload []byte) about {
 	var a about
 	_ = json.Unmarshal(payload, &a)

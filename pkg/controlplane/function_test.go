@@ -22,7 +22,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// invoke calls a function whose handler answers, fails or panics, and returns its log too.
+// invoke calls a function whose handler succeeds, fails or panics, and returns its log too.
 func invoke(t *testing.T, payload string, handle Handler) (out []byte, log string, err error) {
 	t.Helper()
 	var b bytes.Buffer
@@ -59,7 +59,7 @@ func TestAFailureReachesTheStateMachineByItsName(t *testing.T) {
 	}
 }
 
-func TestAPanicDoesNotTellWhatItHeld(t *testing.T) {
+func TestAPanicDoesNotRevealItsValue(t *testing.T) {
 	_, log, err := invoke(t, `{}`, func(*Plane, context.Context, []byte) ([]byte, error) { panic("hunter2") })
 	failure, ok := err.(messages.InvokeResponse_Error) //nolint:errorlint // Lambda's own check
 	if !ok || failure.Type != errorPanic || !failure.ShouldExit {
@@ -113,7 +113,7 @@ func TestAPlaneIsOpenedOnceAndAFailureIsNotKept(t *testing.T) {
 	}
 }
 
-func TestTheJournalExpiresOnlyAfterAnAnswerThatEndsTheRun(t *testing.T) {
+func TestTheRunLogExpiresOnlyAfterAResponseThatEndsTheRun(t *testing.T) {
 	for _, c := range []struct {
 		payload, answer string
 		ended           string
@@ -129,7 +129,7 @@ func TestTheJournalExpiresOnlyAfterAnAnswerThatEndsTheRun(t *testing.T) {
 		{`nonsense`, `{}`, ""},
 	} {
 		if ended := strings.Join(endedRuns([]byte(c.payload), []byte(c.answer)), " "); ended != c.ended {
-			t.Errorf("%s → %s: %q", c.payload, c.answer, ended)
+			t.Errorf("%s → %s: got the ended runs %q, want %q", c.payload, c.answer, ended, c.ended)
 		}
 	}
 }
@@ -171,7 +171,7 @@ func (r *runtimeAPI) ServeHTTP(w http.ResponseWriter, q *http.Request) {
 	var failure struct {
 		ErrorType string `json:"errorType"`
 	}
-	_ = json.Unmarshal(body, &failure) // an answer has none
+	_ = json.Unmarshal(body, &failure) // a successful response has no error type
 	w.WriteHeader(http.StatusAccepted)
 	r.outcome <- outcome{path: q.URL.Path, errorType: failure.ErrorType, body: string(body)}
 }

@@ -20,7 +20,7 @@ import (
 
 const snippetKey = "snippet.json"
 
-// including is a template that has its queue's properties from a snippet, and is too large for a call itself.
+// including returns a template that includes its queue's properties from a snippet, and is too large to send inline.
 func (tr *trial) including() string {
 	return fmt.Sprintf(`{"Metadata":{"Long":%q},"Resources":{"Jobs":{"Type":"AWS::SQS::Queue","Properties":{
 		"Fn::Transform":{"Name":"AWS::Include","Parameters":{"Location":"s3://%s/%s"}}}}}}`, strings.Repeat("x", macro.MaxInline), tr.plane.env.StateBucket, snippetKey)

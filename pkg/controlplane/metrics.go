@@ -9,21 +9,21 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// MetricsNamespace is the namespace of the control plane's own metrics in CloudWatch. Durations, failures and throttles
-// of functions and executions are AWS's own metrics and not among them: every metric here costs its keeper.
+// MetricsNamespace is the namespace of the control plane's own metrics in CloudWatch. Durations, failures and throttles of functions and
+// executions are left to AWS's own metrics, because every custom metric costs money.
 const MetricsNamespace = "Slipway"
 
-// Names of metrics, and of the dimensions that divide them. Every metric has PlaneDimension as well.
+// The names of the metrics and their dimensions. Every metric has PlaneDimension as well.
 const (
 	PlaneDimension  = "Plane"
 	ResultDimension = "Result" // of RunsMetric: SUCCEEDED, FAILED, PARTIAL
 	StatusDimension = "Status" // of OperationsMetric: SUCCEEDED, FAILED, SKIPPED
 
-	RunsMetric        = "Runs"             // runs that have ended, those of deployments and of stacks
+	RunsMetric        = "Runs"             // finished runs, of both deployments and stacks
 	RunDurationMetric = "RunDuration"      // from the submission of a run to its end, in seconds
 	OperationsMetric  = "Operations"       // operations on resources and assets that have ended
-	SettledMetric     = "Settled"          // dead runs that were settled
-	DriftedMetric     = "DriftedResources" // those of one stack, at each scheduled look
+	SettledMetric     = "Settled"          // interrupted runs that were recovered
+	DriftedMetric     = "DriftedResources" // drifted resources of one stack, at each scheduled check
 
 	ThrottledMetric = "ThrottledOperations" // attempts at operations that the API of a stack's account has throttled
 	QueuedMetric    = "QueuedRuns"          // runs that wait in the control plane's queue, at each sweep
@@ -45,7 +45,7 @@ type metric struct {
 	of         string // the dimension's value
 }
 
-// write writes metrics, each on a line of its own, with the ids that tell what they are about: ids are no dimensions.
+// write writes one line for each metric. The IDs in about become plain properties, not dimensions.
 func (m *metrics) write(found []metric, about map[string]string) {
 	if m == nil || m.out == nil {
 		return
@@ -71,20 +71,19 @@ func (m *metrics) write(found []metric, about map[string]string) {
 		}
 		b, err := json.Marshal(line)
 		if err != nil {
-			continue // it is made of texts and numbers
+			continue // the line has only strings and numbers
 		}
-		_, _ = m.out.Write(append(b, '\n')) // a number that is lost is no reason to fail
+		_, _ = m.out.Write(append(b, '\n')) // a lost metric must not fail the invocation
 	}
 }
 
-// measured reads from the answer of a function what has come to its end. A repeated invocation counts again, which the
-// alarms and graphs bear.
-func measured(payload, answer []byte, now time.Time) []metric {
-	var asked struct {
+// measured derives metrics from a function's response. A retried invocation is counted twice, which the alarms and graphs tolerate.
+func measured(payload, response []byte, now time.Time) []metric {
+	var input struct {
 		Action string `json:"action"`
 		RunID  string `json:"runId"`
 	}
-	var told struct {
+	var output struct {
 		Kind         run.StepKind    `json:"kind"`
 		Result       runlog.Result   `json:"result"`
 		Status       runlog.OpStatus `json:"status"`
@@ -95,49 +94,49 @@ func measured(payload, answer []byte, now time.Time) []metric {
 		Closed       []run.Ended     `json:"closed"`
 		Before       float64         `json:"before"`
 	}
-	if json.Unmarshal(payload, &asked) != nil || json.Unmarshal(answer, &told) != nil {
+	if json.Unmarshal(payload, &input) != nil || json.Unmarshal(response, &output) != nil {
 		return nil
 	}
-	ended := told.Result
-	if told.Kind == run.StepRefused {
+	ended := output.Result
+	if output.Kind == run.StepRefused {
 		ended = runlog.ResultFailed
 	}
-	unchanged := told.Kind == run.StepEnded && asked.Action != run.ActionAdmit
+	unchanged := output.Kind == run.StepEnded && input.Action != run.ActionAdmit
 	if unchanged {
 		ended = runlog.ResultSucceeded
 	}
 	var out []metric
-	if told.Drifted != nil {
-		out = append(out, metric{name: DriftedMetric, unit: "Count", value: *told.Drifted})
+	if output.Drifted != nil {
+		out = append(out, metric{name: DriftedMetric, unit: "Count", value: *output.Drifted})
 	}
-	if told.Queued != nil && asked.Action == run.ActionSweep {
-		out = append(out, metric{name: QueuedMetric, unit: "Count", value: *told.Queued})
+	if output.Queued != nil && input.Action == run.ActionSweep {
+		out = append(out, metric{name: QueuedMetric, unit: "Count", value: *output.Queued})
 	}
-	if told.Before > 0 {
-		out = append(out, metric{name: OperationsMetric, unit: "Count", value: told.Before, dimension: StatusDimension, of: string(runlog.OpSucceeded)})
+	if output.Before > 0 {
+		out = append(out, metric{name: OperationsMetric, unit: "Count", value: output.Before, dimension: StatusDimension, of: string(runlog.OpSucceeded)})
 	}
-	if told.APIThrottled {
+	if output.APIThrottled {
 		out = append(out, metric{name: ThrottledMetric, unit: "Count", value: 1})
 	}
-	if told.Closed == nil && (asked.Action == run.ActionClose || told.Kind == run.StepRefused || unchanged) {
-		told.Closed = []run.Ended{{RunID: asked.RunID, Result: string(ended)}}
+	if output.Closed == nil && (input.Action == run.ActionClose || output.Kind == run.StepRefused || unchanged) {
+		output.Closed = []run.Ended{{RunID: input.RunID, Result: string(ended)}}
 	}
-	for _, r := range told.Closed {
+	for _, r := range output.Closed {
 		out = append(out, metric{name: RunsMetric, unit: "Count", value: 1, dimension: ResultDimension, of: r.Result})
 		if began, err := time.Parse("20060102T150405.000Z", stampOf(r.RunID)); err == nil && now.After(began) {
 			out = append(out, metric{name: RunDurationMetric, unit: "Seconds", value: now.Sub(began).Seconds()})
 		}
 	}
 	switch {
-	case asked.Action == run.ActionSettle && told.Settled:
+	case input.Action == run.ActionSettle && output.Settled:
 		out = append(out, metric{name: SettledMetric, unit: "Count", value: 1})
-	case asked.Action == "" && told.Status.Ended():
-		out = append(out, metric{name: OperationsMetric, unit: "Count", value: 1, dimension: StatusDimension, of: string(told.Status)})
+	case input.Action == "" && output.Status.Ended():
+		out = append(out, metric{name: OperationsMetric, unit: "Count", value: 1, dimension: StatusDimension, of: string(output.Status)})
 	}
 	return out
 }
 
-// stampOf is the moment in a run id, "20261129T213124236Z-9d519276", as time.Parse reads it.
+// stampOf extracts the timestamp from a run ID such as "20261129T213124236Z-9d519276", in a form that time.Parse accepts.
 func stampOf(runID string) string {
 	if len(runID) < 19 {
 		return ""

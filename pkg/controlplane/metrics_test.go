@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-func TestWhatHasEndedIsCountedInTheFunctionsLog(t *testing.T) {
+func TestFinishedWorkIsLoggedAsMetrics(t *testing.T) {
 	now := time.Date(2026, 11, 29, 21, 32, 24, 236e6, time.UTC) // a minute after the run was submitted
 	const id = "20261129T213124236Z-9d519276"
 	for name, c := range map[string]struct {

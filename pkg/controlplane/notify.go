@@ -20,9 +20,9 @@ import (
 )
 
 const (
-	// noticeSource is the source of the events that tell of runs.
+	// noticeSource is the source of the EventBridge events about runs.
 	noticeSource = "slipway"
-	// noticeTime is how long a run waits for EventBridge, and noticeTries how often an entry is put that it has not taken.
+	// noticeTime is how long a run waits for EventBridge. noticeTries is the number of attempts for an entry that EventBridge rejects.
 	noticeTime  = 5 * time.Second
 	noticeTries = 3
 )
@@ -31,8 +31,8 @@ var noticeTypes = map[runlog.EventType]string{
 	runlog.RunStarted: "Run Started", runlog.ApprovalRequested: "Approval Requested", runlog.RunFinished: "Run Finished",
 }
 
-// notifying is a run log that tells a bus when runs begin and end. The last event of a run is appended until the run is closed, so no
-// crash loses its notice, and one may repeat it.
+// notifying is a run log that sends an EventBridge event when a run starts or ends. A run's final event is appended again until the run is
+// closed, so a crash can duplicate its notice but never lose it.
 type notifying struct {
 	*dynamo.Store
 	bus bus
@@ -80,7 +80,8 @@ func sendInBackground(ctx context.Context) (background context.Context, wait fun
 func (s *sending) start(send func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	before, done := s.last, make(chan struct{})
+	before := s.last
+	done := make(chan struct{})
 	s.last = done
 	go func() {
 		defer close(done)
@@ -100,7 +101,7 @@ func (s *sending) wait() {
 	}
 }
 
-// bus is one of EventBridge.
+// bus is an EventBridge event bus.
 type bus struct {
 	put func(context.Context, *eventbridge.PutEventsInput, ...func(*eventbridge.Options)) (*eventbridge.PutEventsOutput, error)
 	// machine is the ARN by which rules tell control planes apart.
@@ -108,7 +109,7 @@ type bus struct {
 	logger        *slog.Logger
 }
 
-// notifyOfRuns has the plane tell its bus, where it has one.
+// notifyOfRuns enables EventBridge events for runs, if a bus is configured.
 func (p *Plane) notifyOfRuns(cfg aws.Config) {
 	if p.env.EventBus != "" {
 		p.Engine.Log = notifying{p.log, p.bus(cfg)}
@@ -131,7 +132,8 @@ func (p *Plane) AnnounceApproval(ctx context.Context, cfg aws.Config, detail any
 	}
 }
 
-// notify passes on the first and last events, and the requests for approval, of runs that may change something. A bus that is away keeps no lock from being freed.
+// notify passes on the first and last events, and the requests for approval, of runs that may change something. It returns no error, so
+// that an unavailable bus never prevents the release of a lock.
 func (b bus) notify(ctx context.Context, events []runlog.Event) {
 	for _, e := range events {
 		if noticeTypes[e.Type] == "" || e.Command == runlog.CommandPlan || e.Command == tasks.StateList || e.Command == tasks.StackView || e.Command == tasks.Audit {

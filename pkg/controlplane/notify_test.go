@@ -17,7 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
 )
 
-func TestABusIsToldWhenRunsBeginAndEnd(t *testing.T) {
+func TestEventBridgeIsNotifiedWhenRunsStartAndEnd(t *testing.T) {
 	var told []string
 	calls := 0
 	b := bus{name: "team", put: func(_ context.Context, in *eventbridge.PutEventsInput, _ ...func(*eventbridge.Options)) (*eventbridge.PutEventsOutput, error) {
@@ -44,7 +44,8 @@ func TestABusIsToldWhenRunsBeginAndEnd(t *testing.T) {
 func TestAHeaderIsUpdatedOnlyAfterTheNoticesBeforeIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var told []string
-		responses, cloud := make(chan struct{}), fakeaws.New()
+		responses := make(chan struct{})
+		cloud := fakeaws.New()
 		cfg := (&service{}).config()
 		cfg.HTTPClient = &http.Client{Transport: cloud}
 		log := notifying{Store: &dynamo.Store{Client: dynamodb.NewFromConfig(cfg), Table: "t"}}
@@ -67,12 +68,13 @@ func TestAHeaderIsUpdatedOnlyAfterTheNoticesBeforeIt(t *testing.T) {
 			_, err := log.UpdateHeader(ctx, h)
 			updated <- err
 		}()
-		if synctest.Wait(); len(updated) > 0 {
+		synctest.Wait()
+		if len(updated) > 0 {
 			t.Error("the header was updated before EventBridge had responded")
 		}
 		close(responses)
 		if err := <-updated; err != nil || !slices.Equal(told, []string{"Run Started", "Run Finished"}) {
-			t.Errorf("%q, %v", told, err)
+			t.Errorf("got %q, %v; want Run Started and Run Finished", told, err)
 		}
 	})
 }

@@ -33,14 +33,15 @@ type Plane struct {
 	machine executions
 }
 
-// ForAssets is New for ServeOn and a function that works on no resource, and so links no provider.
+// ForAssets is a variant of New, for use with ServeOn, for functions that operate on no resources. It keeps the providers out of their
+// binaries.
 func ForAssets(cfg aws.Config, env Environment, logger *slog.Logger) (*Plane, error) {
 	p, _ := withoutProviders(cfg, env, logger)
 	return p, nil
 }
 
-// ownRoleMacros is what to do where a stack has no execution role and the planner's own may not run macros: it has no
-// permission for them, because whoever may ask for a change set may have any macro of the account run.
+// ownRoleMacros is the advice for a stack that uses macros but has no execution role. The planner's own role may not run macros, because
+// the permission to create a change set allows running any macro in the account.
 const ownRoleMacros = "Name an execution role for the stack in the control plane's policy, and allow it cloudformation:CreateChangeSet, DescribeChangeSet, GetTemplate and DeleteStack on stack/cdkd-macro-expand-*, and CreateChangeSet on transform/*: the functions' own roles may not run macros."
 
 func withoutProviders(cfg aws.Config, env Environment, logger *slog.Logger) (*Plane, *Accounts) {
@@ -54,7 +55,7 @@ func withoutProviders(cfg aws.Config, env Environment, logger *slog.Logger) (*Pl
 	return p, aws
 }
 
-// Stores is New for an engine that asks for runs and carries none out: a program that needs no more links no provider.
+// Stores is a variant of New for an engine that submits runs but executes none. It keeps the providers out of the binary.
 func Stores(cfg aws.Config, env Environment, logger *slog.Logger) *Plane {
 	return newPlane(cfg, env, logger, nil)
 }

@@ -10,18 +10,19 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/custom"
 )
 
-// Serve is the main of a function: it serves invocations until Lambda ends the process.
+// Serve is the entry point of a Lambda function. It serves invocations until Lambda ends the process.
 func Serve(handle Handler) {
 	ServeOn(func(cfg aws.Config, env Environment, logger *slog.Logger) (*Plane, error) {
 		return New(cfg, env, logger), nil
 	}, handle)
 }
 
-// New connects the engine. It calls nothing: clients connect when they are first used. cfg must have the
-// function's own region and credentials.
+// New connects the engine. It sends no request: clients connect when they are first used. cfg must have the function's own region and
+// credentials.
 func New(cfg aws.Config, env Environment, logger *slog.Logger) *Plane {
 	p, accounts := withoutProviders(cfg, env, logger)
 	bucket := responses(cfg, env, p.bucket)
-	p.Engine.Providers, p.Engine.CustomCleaner = accounts.Providers(p.clock, bucket), &custom.Provider{Responses: bucket}
+	p.Engine.Providers = accounts.Providers(p.clock, bucket)
+	p.Engine.CustomCleaner = &custom.Provider{Responses: bucket}
 	return p
 }

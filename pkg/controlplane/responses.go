@@ -14,14 +14,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/custom"
 )
 
-// responseSession is how long a handler can put its response: as long as it may take at most. It is also the longest
-// session of a role that another role has assumed
-// (https://docs.aws.amazon.com/IAM/latest/UserGuide/id_roles.html#iam-term-role-chaining).
+// responseSession is how long a custom resource's response URL is valid, which is the maximum time that its handler may take. It is also
+// the session limit for role chaining (https://docs.aws.amazon.com/IAM/latest/UserGuide/id_roles.html#iam-term-role-chaining).
 const responseSession = time.Hour
 
-// responses are the objects of the state bucket under which the handlers of custom resources answer. A presigned URL has
-// the rights of its signer and ends with the signer's credentials, and Lambda does not tell when those of a function end:
-// each URL is signed with a new session of a role that may put responses and nothing else.
+// responses returns the part of the state bucket to which custom resource handlers send their responses. A presigned URL has its signer's
+// permissions and expires with the signer's credentials, and Lambda does not report when a function's credentials expire. Each URL is
+// therefore signed with a new session of a role that can only put responses.
 func responses(cfg aws.Config, env Environment, client *sdk.Client) *custom.Bucket {
 	b := &custom.Bucket{Client: client, Name: env.StateBucket, Owner: env.Account()}
 	if env.ResponsesRole != "" {
@@ -41,6 +40,7 @@ func (s newSession) Retrieve(ctx context.Context) (aws.Credentials, error) {
 	return stscreds.NewAssumeRoleProvider(s.client, s.role, func(o *stscreds.AssumeRoleOptions) {
 		var b [8]byte
 		_, _ = rand.Read(b[:]) // never fails
-		o.RoleSessionName, o.Duration = "response-"+hex.EncodeToString(b[:]), responseSession
+		o.RoleSessionName = "response-" + hex.EncodeToString(b[:])
+		o.Duration = responseSession
 	}).Retrieve(ctx)
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestAScheduledLookIsMeasuredAlsoWhenItFindsNothing(t *testing.T) {
+func TestAScheduledDriftCheckEmitsAMetricEvenWithoutDrift(t *testing.T) {
 	for answer, want := range map[string][]float64{`{"drifted":3}`: {3}, `{"drifted":0}`: {0}, `{}`: nil} {
 		var got []float64
 		for _, m := range measured([]byte(`{"action":"close"}`), []byte(answer), time.Time{}) {
