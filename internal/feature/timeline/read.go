@@ -106,7 +106,7 @@ func (c *Timeline) merge(r *Run, l poll) {
 	}
 }
 
-// FindAbandoned marks the runs whose process has died. dead is plane.Capabilities.Dead. It is nil for a plane that recovers such runs by
+// FindAbandoned marks the runs whose process has died. dead is plane.Capabilities.Dead. It is nil for a mode that recovers such runs by
 // itself.
 func (c *Timeline) FindAbandoned(ctx context.Context, dead func(context.Context) ([]runlog.Header, error)) error {
 	if dead == nil || c.Finished() {

@@ -119,7 +119,8 @@ func (c *Timeline) changed(r *Run, id string) *Op {
 		if plan.RoleOf(id).Undo { // runs of earlier releases have no outline with the phase
 			op.Phase = string(plan.PhaseRollback)
 		}
-		r.byID[id], r.Ops = op, append(r.Ops, op)
+		r.byID[id] = op
+		r.Ops = append(r.Ops, op)
 	}
 	op.Revision = c.Revision
 	return op
@@ -142,7 +143,8 @@ func (c *Timeline) add(r *Run, e runlog.Event) {
 			op.Name = op.name()
 		}
 	}
-	if e.Outline = nil; e.Type != runlog.PlannedMore {
+	e.Outline = nil
+	if e.Type != runlog.PlannedMore {
 		c.Events = append(c.Events, e)
 	}
 	if e.ChildRun != "" {
@@ -165,14 +167,22 @@ func (op *Op) apply(e runlog.Event, status Status) {
 	if !ends && (op.End != 0 || e.Attempt < op.Attempt || e.Attempt == op.Attempt && op.Status == Retrying) {
 		return
 	}
-	op.LogicalID, op.Type, op.Action = e.LogicalID, e.ResourceType, e.Action
-	op.Origin, op.PhysicalID, op.Child = cmp.Or(e.Origin, op.Origin), cmp.Or(e.PhysicalID, op.PhysicalID), cmp.Or(e.ChildRun, op.Child)
-	op.Name, op.Status, op.Attempt, op.Message = op.name(), status, max(op.Attempt, e.Attempt), e.Message
+	op.LogicalID = e.LogicalID
+	op.Type = e.ResourceType
+	op.Action = e.Action
+	op.Origin = cmp.Or(e.Origin, op.Origin)
+	op.PhysicalID = cmp.Or(e.PhysicalID, op.PhysicalID)
+	op.Child = cmp.Or(e.ChildRun, op.Child)
+	op.Name = op.name()
+	op.Status = status
+	op.Attempt = max(op.Attempt, e.Attempt)
+	op.Message = e.Message
 	if status != Running { // keep the last error while the operation is retried
 		op.Error = e.Error
 	}
 	if ends {
-		op.End, op.StabilizingMs = e.Time.UnixMilli(), e.SettlingMs
+		op.End = e.Time.UnixMilli()
+		op.StabilizingMs = e.SettlingMs
 	}
 }
 
@@ -182,7 +192,9 @@ func (c *Timeline) conclude(r *Run, at time.Time) {
 	left := map[Status]Status{Pending: Skipped, Running: Unfinished, Retrying: Unfinished}
 	for _, op := range r.Ops {
 		if status, open := left[op.Status]; open {
-			op.Status, op.End, op.Revision = status, at.UnixMilli(), c.Revision
+			op.Status = status
+			op.End = at.UnixMilli()
+			op.Revision = c.Revision
 		}
 	}
 }

@@ -35,7 +35,7 @@ func (l *log) Events(_ context.Context, _, after string) (list []runlog.Event, e
 	return list, nil
 }
 
-func (l *log) tell(t *testing.T, c *Timeline, events ...runlog.Event) {
+func (l *log) emit(t *testing.T, c *Timeline, events ...runlog.Event) {
 	t.Helper()
 	l.events = append(l.events, events...)
 	if err := c.Refresh(t.Context(), l); err != nil {
@@ -48,41 +48,47 @@ func event(wave int, id string, kind runlog.EventType, attempt int) runlog.Event
 }
 
 func TestEventsMayComeInAnyOrder(t *testing.T) {
-	story := []runlog.Event{event(1, "A", runlog.OpStarted, 1), event(2, "A", runlog.OpRetry, 1), event(5, "A", runlog.OpStarted, 2), event(9, "A", runlog.OpDone, 2)}
+	sequence := []runlog.Event{event(1, "A", runlog.OpStarted, 1), event(2, "A", runlog.OpRetry, 1), event(5, "A", runlog.OpStarted, 2), event(9, "A", runlog.OpDone, 2)}
 	rapid.Check(t, func(rt *rapid.T) {
-		l, c := &log{status: runlog.StatusOpen}, New("r")
-		for _, e := range rapid.Permutation(story).Draw(rt, "order") {
-			l.tell(t, c, e)
+		l := &log{status: runlog.StatusOpen}
+		c := New("r")
+		for _, e := range rapid.Permutation(sequence).Draw(rt, "order") {
+			l.emit(t, c, e)
 		}
 		l.status = runlog.StatusClosed
-		l.tell(t, c)
-		if op := c.Runs[0].Op("A"); op.Status != Succeeded || op.Start != 1 || op.End != 9 || op.Attempt != 2 || len(c.Events) != len(story) {
+		l.emit(t, c)
+		if op := c.Runs[0].Op("A"); op.Status != Succeeded || op.Start != 1 || op.End != 9 || op.Attempt != 2 || len(c.Events) != len(sequence) {
 			rt.Fatalf("%+v after %d events", op, len(c.Events))
 		}
 	})
 }
 
-func TestNothingGoesOnInAClosedRun(t *testing.T) {
-	planned, nested := event(0, "run", runlog.Planned, 0), event(1, "Begun", runlog.OpStarted, 1)
-	planned.Outline, nested.ChildRun = &runlog.Outline{Operations: []runlog.PlannedOp{{ID: "Never"}}}, "never made"
-	l, c := &log{status: runlog.StatusClosed}, New("r")
-	l.tell(t, c, planned, nested, event(1, "Again", runlog.OpRetry, 1), event(1, "Again", runlog.OpStarted, 1))
+func TestAClosedRunHasNoRunningOperations(t *testing.T) {
+	planned := event(0, "run", runlog.Planned, 0)
+	nested := event(1, "Begun", runlog.OpStarted, 1)
+	planned.Outline = &runlog.Outline{Operations: []runlog.PlannedOp{{ID: "Never"}}}
+	nested.ChildRun = "never made"
+	l := &log{status: runlog.StatusClosed}
+	c := New("r")
+	l.emit(t, c, planned, nested, event(1, "Again", runlog.OpRetry, 1), event(1, "Again", runlog.OpStarted, 1))
 	for id, want := range map[string]Status{"Never": Skipped, "Begun": Unfinished, "Again": Unfinished} {
 		if got := c.Runs[0].Op(id).Status; got != want {
 			t.Errorf("%s is %s, want %s", id, got, want)
 		}
 	}
 	before := l.read
-	if l.tell(t, c); !c.Finished() || l.read != before {
+	l.emit(t, c)
+	if !c.Finished() || l.read != before {
 		t.Error("it is still being read")
 	}
 }
 
-func TestALookCostsNoMoreForALongRun(t *testing.T) {
-	l, c := &log{status: runlog.StatusOpen}, New("r")
+func TestAPollCostsNoMoreForALongRun(t *testing.T) {
+	l := &log{status: runlog.StatusOpen}
+	c := New("r")
 	const waves = 1000
 	for wave := 1; wave <= waves; wave++ {
-		l.tell(t, c, event(wave, fmt.Sprint("R", wave), runlog.OpDone, 1))
+		l.emit(t, c, event(wave, fmt.Sprint("R", wave), runlog.OpDone, 1))
 	}
 	if len(c.Events) != waves || l.read > waves*(perPoll+4) {
 		t.Errorf("%d events were read to find %d", l.read, len(c.Events))
