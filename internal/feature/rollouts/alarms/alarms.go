@@ -27,9 +27,9 @@ type Alarm struct {
 	State string `json:"state"`
 	// Reason explains the state.
 	Reason string `json:"reason,omitempty"`
-	// Fired is true if the alarm is in the state ALARM, or has been at any time since the one that the reader was asked about.
+	// Fired is true if the alarm is in the state ALARM, or has been at any time since the time that was passed to the Reader.
 	Fired bool `json:"-"`
-	// Raised is true if it has entered that state since then. An alarm that is only Fired was firing before.
+	// Raised is true if the alarm has entered ALARM since that time. An alarm that is only Fired was firing before.
 	Raised bool `json:"-"`
 	// Assumed is true for a simulated alarm that nobody has set.
 	Assumed bool `json:"-"`
@@ -83,7 +83,8 @@ func (s Simulated) Set(ctx context.Context, account, region string, to Alarm) er
 	} else if to.State == Firing {
 		a.Entered = s.Clock.Now().UTC()
 	}
-	a.Alarm, a.AfterDeploy = to, to.Raised && to.State == Firing
+	a.Alarm = to
+	a.AfterDeploy = to.Raised && to.State == Firing
 	body, err := spec.Documents.Encode(a)
 	if err == nil {
 		_, err = s.Objects.Put(ctx, key(account, region, to.Name), body, objectstore.Condition{})

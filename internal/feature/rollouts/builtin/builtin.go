@@ -69,7 +69,8 @@ type Need struct {
 
 // Need returns the access that the call requires. The error is a *spec.Failure.
 func (c Call) Need(o *spec.Order) (Need, error) {
-	in, command := c.Inputs, runlog.CommandPlan
+	in := c.Inputs
+	command := runlog.CommandPlan
 	switch {
 	case c.Function == Smoke && in.Service == "":
 		f, err := Declared(o, in.Function)
@@ -85,7 +86,8 @@ func (c Call) Need(o *spec.Order) (Need, error) {
 		return Need{}, spec.Failf("function_not_allowed", "there is no function %s", c.Function)
 	}
 	if c.Function != DeployAll && c.Function != Bake {
-		in.Environments, in.Services = []string{in.Environment}, []string{in.Service}
+		in.Environments = []string{in.Environment}
+		in.Services = []string{in.Service}
 	}
 	if len(in.Environments) == 0 {
 		return Need{}, spec.Failf("step_invalid", "%s needs an environment", c.Function)
@@ -129,7 +131,8 @@ func Declared(o *spec.Order, name string) (spec.Function, error) {
 
 // Address returns the URL that a probe requests, which is in.Path below base, and its origin. The error is a *spec.Failure.
 func (in Inputs) Address(base string) (address, origin string, err error) {
-	if address = base; in.Path != "" {
+	address = base
+	if in.Path != "" {
 		address = strings.TrimRight(base, "/") + "/" + strings.TrimLeft(in.Path, "/")
 	}
 	if origin, err = web.Origin(address); err != nil {

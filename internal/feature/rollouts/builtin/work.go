@@ -24,7 +24,7 @@ type Work struct {
 	// Version is the rollout whose assembly and parameters are used. Returning is true if the stacks have had it before.
 	Version   string
 	Returning bool
-	// Inherits has the parameters that the stacks of a return had in that version, by runlog.StackRef.String.
+	// Inherits has the parameters that the stacks had in the version that they revert to, by runlog.StackRef.String.
 	Inherits map[string]*request.Inherited
 	// StepOptions are the options of the step, with the settings of cdk.json.
 	StepOptions map[string]any
@@ -45,7 +45,9 @@ func NewWork(o *spec.Order, command runlog.Command, targets []spec.Target, optio
 	if i := slices.IndexFunc(targets, func(t spec.Target) bool { return t.Stack.Removed }); i >= 0 && command != runlog.CommandDestroy {
 		return w, spec.Failf("stack_not_found", "the app has no stack %s, so only a destroy step can name it", targets[i].Stack.Name)
 	}
-	w.Command, w.Caller, w.Commit = command, o.Caller+" by rollout "+o.ID, o.Origin.Commit
+	w.Command = command
+	w.Caller = o.Caller + " by rollout " + o.ID
+	w.Commit = o.Origin.Commit
 	switch command {
 	case runlog.CommandDeploy:
 		// The next step relies on the new version, so a deploy waits until its services and distributions serve it.
@@ -78,13 +80,16 @@ func (w Work) Home() (account, region string) {
 
 // Preview returns the plan of the work. The plan reports what would block the run as a warning, so that an approver still sees the changes.
 func (w Work) Preview() Work {
-	w.Command, w.Of, w.Options.Lenient = runlog.CommandPlan, w.Command, true
+	w.Of = w.Command
+	w.Command = runlog.CommandPlan
+	w.Options.Lenient = true
 	return w
 }
 
 // Readiness returns the plan that only checks the roles and the asset storage of a deploy.
 func (w Work) Readiness() Work {
-	w.Command, w.Of = runlog.CommandPlan, w.Command
+	w.Of = w.Command
+	w.Command = runlog.CommandPlan
 	w.Options.AssetsOnly = true
 	return w
 }
@@ -92,7 +97,8 @@ func (w Work) Readiness() Work {
 // Task returns a state command on the stacks of a deploy.
 func (w Work) Task(command runlog.Command, input any) Work {
 	body, _ := json.Marshal(input) // The inputs have only strings and flags.
-	w.Command, w.Of = command, ""
+	w.Command = command
+	w.Of = ""
 	w.Options = run.Options{
 		Task: &request.Task{Input: body, Templates: command == tasks.Refactor}, SkipAssets: true, WaitForLock: w.Options.WaitForLock,
 		StateFormat: w.Options.StateFormat, Tags: w.Options.Tags, StackNameTag: w.Options.StackNameTag, NoCloudFormation: w.Options.NoCloudFormation,
@@ -103,13 +109,15 @@ func (w Work) Task(command runlog.Command, input any) Work {
 // Changes reports whether the work may write the state of its stacks.
 func (w Work) Changes() bool { return w.Command != runlog.CommandPlan && w.Command != tasks.Drift }
 
-// Locate returns the target under whose role an alarm is read, with the alarm's region in its place, and the alarm's name. For an alarm
-// that an output names, it returns the target of that service. The error is a *spec.Failure.
+// Locate returns the target under whose role an alarm is read, with its region set to the alarm's, and the alarm's name. For an alarm that
+// an output names, it returns the target of that service. The error is a *spec.Failure.
 func (w Work) Locate(a Alarm) (spec.Target, string, error) {
 	account, region := w.Home()
 	name := a.Name
 	if parsed, err := arn.Parse(name); err == nil && parsed.Service == "cloudwatch" {
-		account, region, name = parsed.AccountID, parsed.Region, strings.TrimPrefix(parsed.Resource, "alarm:")
+		account = parsed.AccountID
+		region = parsed.Region
+		name = strings.TrimPrefix(parsed.Resource, "alarm:")
 	} else if a.Service != "" {
 		if i := slices.IndexFunc(w.Targets, func(t spec.Target) bool { return t.Service == a.Service }); i >= 0 {
 			return w.Targets[i], name, nil

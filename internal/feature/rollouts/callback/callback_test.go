@@ -17,7 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
-// wire is our sender before a receiver. What it sends may be spoilt on the way: a text in the request is replaced by another.
+// wire connects the sender to a fake receiver. It can corrupt a request by replacing a string in it.
 type wire struct {
 	*callbacktest.Receiver
 	t        *testing.T
@@ -46,7 +46,7 @@ func (w *wire) takes(events ...rollout.Event) *wire {
 	w.t.Helper()
 	for _, e := range events {
 		if err := w.send(fmt.Sprint("key-", len(w.Events)), e); err != nil {
-			w.t.Fatalf("%s: %v", e.Type, err)
+			w.t.Fatalf("%s: got %v, want no error", e.Type, err)
 		}
 	}
 	return w
@@ -59,7 +59,7 @@ func same(t *testing.T, got []string, want ...string) {
 	}
 }
 
-// refused checks that an event is taken as we send it, and refused for good when one thing about it is different.
+// refused checks that an event is accepted as sent, and permanently rejected after one modification.
 func refused(t *testing.T, status int, e rollout.Event, old, new string) {
 	t.Helper()
 	w := newWire(t).takes(e)
@@ -81,19 +81,21 @@ var (
 	request   = rollout.Event{Type: rollout.ApprovalRequested, Data: rollout.Data{Position: []int{1}, Reason: `<"Go?">`, Reply: "c-1"}}
 )
 
-func TestReceiverNeedsAToken(t *testing.T)             { refused(t, 401, started, "Authorization", "Other") }
-func TestReceiverNeedsTheRolloutsToken(t *testing.T)   { refused(t, 401, started, "secret", "other") }
-func TestReceiverNeedsABearer(t *testing.T)            { refused(t, 401, started, "Bearer ", "") }
-func TestReceiverNeedsAKnownRollout(t *testing.T)      { refused(t, 401, started, "/7", "/8") }
-func TestReceiverNeedsTheTopic(t *testing.T)           { refused(t, 400, started, ".deployment", ".x") }
-func TestReceiverNeedsAPosition(t *testing.T)          { refused(t, 400, started, "position", "x") }
-func TestReceiverNeedsAnIdempotencyKey(t *testing.T)   { refused(t, 400, started, "again", "") }
-func TestReceiverNeedsAReasonToApprove(t *testing.T)   { refused(t, 400, request, "reason", "x") }
-func TestReceiverNeedsAReply(t *testing.T)             { refused(t, 400, request, "reply", "x") }
-func TestReceiverNeedsChannelTokens(t *testing.T)      { refused(t, 400, request, "_tokens", "") }
-func TestReceiverNeedsTheRepliesToken(t *testing.T)    { refused(t, 400, request, `name":"c`, `name":"d`) }
-func TestReceiverRefusesAMalformedValue(t *testing.T)  { refused(t, 400, request, "integer_", "list_") }
-func TestReceiverRefusesAValueOfNoObject(t *testing.T) { refused(t, 400, request, "dict_", "list_") }
+func TestReceiverNeedsAToken(t *testing.T)            { refused(t, 401, started, "Authorization", "Other") }
+func TestReceiverNeedsTheRolloutsToken(t *testing.T)  { refused(t, 401, started, "secret", "other") }
+func TestReceiverNeedsABearer(t *testing.T)           { refused(t, 401, started, "Bearer ", "") }
+func TestReceiverNeedsAKnownRollout(t *testing.T)     { refused(t, 401, started, "/7", "/8") }
+func TestReceiverNeedsTheTopic(t *testing.T)          { refused(t, 400, started, ".deployment", ".x") }
+func TestReceiverNeedsAPosition(t *testing.T)         { refused(t, 400, started, "position", "x") }
+func TestReceiverNeedsAnIdempotencyKey(t *testing.T)  { refused(t, 400, started, "again", "") }
+func TestReceiverNeedsAReasonToApprove(t *testing.T)  { refused(t, 400, request, "reason", "x") }
+func TestReceiverNeedsAReply(t *testing.T)            { refused(t, 400, request, "reply", "x") }
+func TestReceiverNeedsChannelTokens(t *testing.T)     { refused(t, 400, request, "_tokens", "") }
+func TestReceiverNeedsTheRepliesToken(t *testing.T)   { refused(t, 400, request, `name":"c`, `name":"d`) }
+func TestReceiverRefusesAMalformedValue(t *testing.T) { refused(t, 400, request, "integer_", "list_") }
+func TestReceiverRefusesAValueThatIsNotAnObject(t *testing.T) {
+	refused(t, 400, request, "dict_", "list_")
+}
 
 func TestReceiverRefusesDataBesideAValue(t *testing.T) {
 	refused(t, 400, request, `"value":`, `"data":{},"value":`)
@@ -114,7 +116,7 @@ func TestReceiverTakesAnUnknownType(t *testing.T) {
 func TestReceiverTakesARedeliveryOnce(t *testing.T) {
 	w := newWire(t).takes(started)
 	if err := w.send("key-0", started); err != nil || len(w.Events) != 1 {
-		t.Errorf("%v, %v", w.Events, err)
+		t.Errorf("got %v, %v; want 1 event and no error", w.Events, err)
 	}
 }
 
@@ -143,7 +145,7 @@ func TestReceiverChangesNothingAfterTheEnd(t *testing.T) {
 	same(t, newWire(t).takes(succeeded, in("eu", rollout.StepFailed)).Changes, "rollout completed")
 }
 
-func TestReceiverTellsEnvironmentsByTheirNames(t *testing.T) {
+func TestReceiverIdentifiesEnvironmentsByName(t *testing.T) {
 	same(t, newWire(t).takes(in("eu-2", rollout.StepStarted), started).Changes, "eu-2 in_progress", "eu in_progress")
 }
 
@@ -181,9 +183,9 @@ func TestReceiverKeepsTheLastTokenOfAChannel(t *testing.T) {
 }
 
 func TestAnIDStaysInItsPlaceAndNoRedirectionIsFollowed(t *testing.T) {
-	var asked []string
+	var requested []string
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		asked = append(asked, r.RequestURI)
+		requested = append(requested, r.RequestURI)
 		http.Redirect(w, r, "/elsewhere?"+r.Header.Get("Authorization"), http.StatusTemporaryRedirect)
 	}))
 	err := Receiver{URL: server.URL, Rollout: "../7?x", Token: "secret"}.Send(t.Context(), "k", started)
@@ -191,5 +193,5 @@ func TestAnIDStaysInItsPlaceAndNoRedirectionIsFollowed(t *testing.T) {
 	if !errors.Is(err, ErrRefused) || strings.Contains(err.Error(), "secret") {
 		t.Errorf("it ends with %v", err)
 	}
-	same(t, asked, "/api/v4/rollouts/%2E%2E%2F7%3Fx")
+	same(t, requested, "/api/v4/rollouts/%2E%2E%2F7%3Fx")
 }

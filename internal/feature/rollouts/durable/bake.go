@@ -74,10 +74,10 @@ func (t *turn) bake(ctx context.Context, c builtin.Call) error {
 	return nil
 }
 
-// alarmWasFiring is the code of the failure that is not held against the version.
+// alarmWasFiring is the failure code for an alarm that was already firing. It does not count against the version.
 const alarmWasFiring = "alarm_was_firing"
 
-// reading has the alarms that are not OK at one reading, and that don't end the bake before its time.
+// reading has the alarms that are not OK at one reading, and that don't end the bake early.
 type reading struct{ noData, stillFiring []string }
 
 // watch reads some alarms once. It returns a *spec.Failure if one has fired or does not exist.
@@ -184,7 +184,8 @@ func (t *turn) alarmsOf(ctx context.Context, w builtin.Work, named []builtin.Ala
 	add := func(at spec.Target, name string) {
 		i := slices.IndexFunc(groups, func(g watched) bool { return g.at.Place == at.Place })
 		if i < 0 {
-			i, groups = len(groups), append(groups, watched{at: at})
+			i = len(groups)
+			groups = append(groups, watched{at: at})
 		}
 		groups[i].names = append(groups[i].names, name)
 	}

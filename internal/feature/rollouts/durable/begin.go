@@ -48,7 +48,8 @@ const longestSubject = 200
 // create completes a spec, and stores it with its version. It returns the spec that is stored.
 func (e *Engine) create(ctx context.Context, o *spec.Order, secrets spec.Secrets) (*spec.Order, error) {
 	o.Start = &spec.Start{Version: o.ID}
-	o.Origin.Commit, o.Origin.Subject = audit.Commit(o.Origin.Commit), texts.Clip(o.Origin.Subject, longestSubject)
+	o.Origin.Commit = audit.Commit(o.Origin.Commit)
+	o.Origin.Subject = texts.Clip(o.Origin.Subject, longestSubject)
 	var err error
 	switch {
 	case o.Retry != nil && o.Revert != nil:
@@ -105,14 +106,26 @@ func (e *Engine) prepareRetry(ctx context.Context, o *spec.Order) error {
 	case failed.Start == nil:
 		return refusal(what, "release 0.2.0 began it, and did not keep its assembly", "Start a new rollout.")
 	}
-	o.Name, o.Drivers, o.Functions, o.Policies, o.Organization = failed.Name, failed.Drivers, failed.Functions, failed.Policies, failed.Organization
-	o.Flow, o.Environments, o.VersionSet, o.Stacks, o.StateFormat = failed.Flow, failed.Environments, failed.VersionSet, failed.Stacks, failed.StateFormat
-	o.PolicyTimeout, o.Settings = failed.PolicyTimeout, failed.Settings
+	o.Name = failed.Name
+	o.Drivers = failed.Drivers
+	o.Functions = failed.Functions
+	o.Policies = failed.Policies
+	o.Organization = failed.Organization
+	o.Flow = failed.Flow
+	o.Environments = failed.Environments
+	o.VersionSet = failed.VersionSet
+	o.Stacks = failed.Stacks
+	o.StateFormat = failed.StateFormat
+	o.PolicyTimeout = failed.PolicyTimeout
+	o.Settings = failed.Settings
 	mine := o.Origin
 	o.Origin = failed.Origin
-	o.Origin.Role, o.Origin.Roles, o.Origin.Upload = mine.Role, mine.Roles, mine.Upload
+	o.Origin.Role = mine.Role
+	o.Origin.Roles = mine.Roles
+	o.Origin.Upload = mine.Upload
 	o.Origin.FirstUpload = cmp.Or(failed.Origin.FirstUpload, failed.Origin.Upload)
-	o.Start.Version, o.Start.FirstStep = failed.Version(), failed.Start.FirstStep
+	o.Start.Version = failed.Version()
+	o.Start.FirstStep = failed.Start.FirstStep
 	// A check before the first step can also fail at a position, although the stages before it have not run.
 	if at := summary.Failure.Position; len(at) > 0 && hasBegun(j.Events) {
 		o.Start.FirstStep = max(at[0], o.Start.FirstStep)
@@ -120,7 +133,8 @@ func (e *Engine) prepareRetry(ctx context.Context, o *spec.Order) error {
 	if o.Retry.AllowStale {
 		return nil
 	}
-	o.Start.Rank, o.Start.Baseline = failed.Start.Rank, failed.Start.Baseline
+	o.Start.Rank = failed.Start.Rank
+	o.Start.Baseline = failed.Start.Baseline
 	reverted, err := e.revertedBefore(ctx, o, []int{o.Start.FirstStep})
 	if err != nil || len(reverted) == 0 {
 		return err
@@ -135,7 +149,13 @@ func hasBegun(events []eventlog.Event) bool {
 
 // prepareRevert works out the deployments that return the environments of a spec to an earlier version.
 func (e *Engine) prepareRevert(ctx context.Context, o *spec.Order) error {
-	o.Drivers, o.Functions, o.Policies, o.Flow, o.Environments, o.Stacks, o.Callback = nil, nil, nil, nil, nil, nil, ""
+	o.Drivers = nil
+	o.Functions = nil
+	o.Policies = nil
+	o.Flow = nil
+	o.Environments = nil
+	o.Stacks = nil
+	o.Callback = ""
 	o.Settings = nil
 	all, err := e.observeRecords(ctx, func(r *versions.Record) bool {
 		return len(r.Versions) > 0 && slices.Contains(o.Revert.Environments, r.Versions[0].Target.Environment)
@@ -148,7 +168,8 @@ func (e *Engine) prepareRevert(ctx context.Context, o *spec.Order) error {
 		if err != nil {
 			return err
 		}
-		returns, why := versions.Restore(stacks, o.Revert.To), "it does not remember the version "+o.Revert.To
+		returns := versions.Restore(stacks, o.Revert.To)
+		why := "it does not remember the version " + o.Revert.To
 		if o.Revert.To == "" {
 			returns, _ = versions.Undo(stacks, versions.Latest(stacks))
 			why = "it remembers no version before " + versions.Latest(stacks)
@@ -169,7 +190,7 @@ func (e *Engine) prepareRevert(ctx context.Context, o *spec.Order) error {
 	return nil
 }
 
-// checkReturn gives a return the roles of the caller who asks for it, and checks that this caller may deploy it.
+// checkReturn assigns the caller's roles to a revert, and checks that the caller may deploy it.
 func (e *Engine) checkReturn(ctx context.Context, o *spec.Order, r *spec.Return) error {
 	w, err := e.returnWork(ctx, o, *r)
 	if failed, ok := errors.AsType[*spec.Failure](err); ok {
@@ -185,7 +206,9 @@ func (e *Engine) checkReturn(ctx context.Context, o *spec.Order, r *spec.Return)
 func started(o *spec.Order) eventlog.Event {
 	e := eventlog.Event{Number: 1, Time: o.CreatedAt, Type: eventlog.Started, Message: o.Name, By: o.Caller, Steps: eventlog.Steps(o)}
 	if o.Revert == nil && len(o.Stacks) > 0 {
-		e.Version, e.Commit, e.Subject = o.Version(), o.Origin.Commit, o.Origin.Subject
+		e.Version = o.Version()
+		e.Commit = o.Origin.Commit
+		e.Subject = o.Origin.Subject
 	}
 	if o.Start != nil {
 		e.Sequence = o.Start.Sequence

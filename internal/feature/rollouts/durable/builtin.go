@@ -99,7 +99,8 @@ func (t *turn) test(ctx context.Context, c builtin.Call) error {
 			t.warn("the output %s of %s is there and was not tested: the simulated AWS runs no code", in.Output, in.Service)
 			return nil
 		}
-		in.URL, need.Function = value, &spec.Function{ARN: value}
+		in.URL = value
+		need.Function = &spec.Function{ARN: value}
 	}
 	if c.Function == builtin.Probe {
 		return t.probe(ctx, in)

@@ -84,7 +84,8 @@ func TestSavesBetweenTheReadsOfStateAndSidecarAreNotBlamedOnAnotherTool(t *testi
 			w.must(err)
 		}
 		save("first")
-		stateRead, overtaken := false, false
+		stateRead := false
+		overtaken := false
 		w.engine.Runs.States = &state.Store{Account: contested.Account, Objects: interpose(states.Objects, func(c intercept.Call) {
 			if stateRead && !overtaken && strings.HasSuffix(c.Of, "/sidecar.json") {
 				overtaken = true
@@ -101,7 +102,8 @@ func TestSavesBetweenTheReadsOfStateAndSidecarAreNotBlamedOnAnotherTool(t *testi
 
 func TestARevertThatWritesOnlyTheSidecarDoesNotHideAChangeOfAnotherTool(t *testing.T) {
 	play(t, func(w *world) {
-		ctx, states := w.t.Context(), &state.Store{Objects: w.engine.Runs.Objects, Account: contested.Account}
+		ctx := w.t.Context()
+		states := &state.Store{Objects: w.engine.Runs.Objects, Account: contested.Account}
 		w.engine.Runs.States = states
 		rolloutOf := func(rank, baseline string) *turn {
 			start := &spec.Start{Rank: rank, Baseline: map[string]string{contested.String(): baseline}}
@@ -116,7 +118,9 @@ func TestARevertThatWritesOnlyTheSidecarDoesNotHideAChangeOfAnotherTool(t *testi
 		// The revert of rollout 1 claims the stack, and its run fails after it has written the sidecar.
 		reverting := rolloutOf("1", "")
 		var work builtin.Work
-		work.Command, work.Returning, work.Targets = runlog.CommandDeploy, true, []spec.Target{{Place: contested}}
+		work.Command = runlog.CommandDeploy
+		work.Returning = true
+		work.Targets = []spec.Target{{Place: contested}}
 		_, err = reverting.claimAll(ctx, work, run.Request{RunID: "revert"}, []observed{hotfix})
 		w.must(err)
 		order, err := json.Marshal(reverting.order)

@@ -1,11 +1,11 @@
 // Package durable executes rollouts in all modes. It implements the Lambda function that statemachine/rollout.asl.json invokes.
 //
-// A rollout advances in turns. A turn replays the rollout's program from the journal and then executes the program's next calls, until
-// one of them has to wait for a run, a timer or a person. The state machine does the waiting and then requests the next turn. The runner
-// is the execution of the state machine that is assigned to the rollout. A signal is an object that is written once from outside: a
-// decision or a request to stop. An execution that waits for a signal is parked on a task token.
+// A rollout advances in turns. A turn replays the rollout's program from the replay log and then executes the program's next calls, until
+// one of them has to wait for a run, a timer or a person. The state machine does the waiting and then requests the next turn. The runner is
+// the execution of the state machine that is assigned to the rollout. A signal is an object that is written once from outside: a decision
+// or a request to stop. An execution that waits for a signal is parked on a task token.
 //
-// A turn may be retried, may crash at any point and may run concurrently with another turn. This is safe because the journal is written
+// A turn may be retried, may crash at any point and may run concurrently with another turn. This is safe because the replay log is written
 // before every side effect: it has an event before the event is sent, the ID of a run before the run is submitted, and a lease before a
 // function is called.
 //
@@ -48,8 +48,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// Engine executes rollouts. It keeps their state in the object store and uses conditional writes instead of locks, so several processes
-// can work on the same rollout. Each turn reads the spec and the whole journal. Engine is safe for concurrent use.
+// Engine executes rollouts. It keeps their state in the object store and uses conditional writes instead of locks, so several processes can
+// work on the same rollout. Each turn reads the spec and the whole replay log. Engine is safe for concurrent use.
 type Engine struct {
 	// Runs provides the stores, the vault and the clock, and accepts the runs that rollouts submit.
 	Runs       *run.Engine
@@ -106,7 +106,7 @@ func (e *Engine) random() uint64 {
 	return e.Random.Uint64()
 }
 
-// journal loads the journal of a rollout and summarizes its events.
+// journal loads the replay log of a rollout and summarizes its events.
 func (e *Engine) journal(ctx context.Context, id string) (*journal.Journal, eventlog.Summary, error) {
 	var s eventlog.Summary
 	j, err := journal.Load(ctx, e.Runs.Objects, id, fmt.Sprintf("%016x", e.random()))

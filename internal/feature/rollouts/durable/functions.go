@@ -26,9 +26,11 @@ const (
 // function executes a gl_run call, or a get_object call by invoking the function of that name. A built-in function returns its failure to
 // the program as a result. The failure of any other function ends the rollout, as the driver contract requires.
 func (t *turn) function(ctx context.Context, c rollout.Call) (any, error) {
-	name, inputs := fmt.Sprint(c.Input["function"]), c.Input["inputs"]
+	name := fmt.Sprint(c.Input["function"])
+	inputs := c.Input["inputs"]
 	if c.Kind == rollout.KindObject {
-		name, inputs = "get_object", c.Input
+		name = "get_object"
+		inputs = c.Input
 	}
 	if !strings.HasPrefix(name, builtin.Prefix) {
 		f, err := builtin.Declared(t.order, name)
@@ -41,11 +43,11 @@ func (t *turn) function(ctx context.Context, c rollout.Call) (any, error) {
 	if err := c.Argument("inputs", &call.Inputs); err != nil {
 		return nil, spec.Failf("program_failed", "%s: the inputs of %s: %v", c.At, name, err)
 	}
-	answer, err := t.builtin(ctx, call)
+	result, err := t.builtin(ctx, call)
 	if failed, ok := errors.AsType[*spec.Failure](err); ok {
 		return map[string]any{"failure": failed}, nil
 	}
-	return answer, err
+	return result, err
 }
 
 // calling reports whether a function call may still be in progress: its lease has not expired and its holder is alive.
@@ -74,10 +76,10 @@ func (t *turn) call(ctx context.Context, f spec.Function, inputs any, read func(
 	if err := errors.Join(t.j.Save(ctx), calling.Err()); err != nil {
 		return nil, err
 	}
-	answer, err := read(do(calling, payload))
+	result, err := read(do(calling, payload))
 	switch {
 	case err == nil:
-		return answer, nil
+		return result, nil
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
 	case calling.Err() != nil:
@@ -87,7 +89,7 @@ func (t *turn) call(ctx context.Context, f spec.Function, inputs any, read func(
 }
 
 // output parses a function's response as JSON. An empty response counts as an empty object.
-func output(body []byte, err error) (answer any, _ error) {
+func output(body []byte, err error) (result any, _ error) {
 	switch {
 	case err != nil:
 		return nil, err
@@ -96,8 +98,8 @@ func output(body []byte, err error) (answer any, _ error) {
 	case len(bytes.TrimSpace(body)) == 0:
 		return map[string]any{}, nil
 	}
-	if body, err = input.JSON(body); err != nil || format.Unmarshal(body, &answer) != nil {
+	if body, err = input.JSON(body); err != nil || format.Unmarshal(body, &result) != nil {
 		return nil, errors.New("its response is not valid JSON")
 	}
-	return answer, nil
+	return result, nil
 }

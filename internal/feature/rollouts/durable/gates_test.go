@@ -21,17 +21,17 @@ func refused(t *testing.T, err error, why string) {
 	}
 }
 
-func TestADecisionIsForOneRequestAndTheFirstStands(t *testing.T) {
+func TestADecisionIsForOneRequestAndTheFirstWins(t *testing.T) {
 	play(t, func(w *world) {
 		w.begin(approval, approval)
 		synctest.Wait()
 		refused(t, w.decide("reply-2", spec.Approve), "does not wait for this")
 		for range 2 {
-			w.tell(w.decide("reply-1", spec.Approve))
+			w.notify(w.decide("reply-1", spec.Approve))
 			synctest.Wait()
 		}
 		refused(t, w.decide("reply-1", spec.Reject), "decided already")
-		w.tell(w.decide("reply-2", spec.Reject))
+		w.notify(w.decide("reply-2", spec.Reject))
 		if s := w.ends("approval_denied", "ann"); !s.FinishedAt.Equal(s.StartedAt) {
 			t.Errorf("it has heard of it after %s", s.FinishedAt.Sub(s.StartedAt))
 		}
@@ -55,7 +55,7 @@ func TestACancellationEndsEveryWait(t *testing.T) {
 		play(t, func(w *world) {
 			w.begin(stage("staging", step), wait("0"))
 			time.Sleep(time.Minute)
-			w.tell(w.engine.Cancel(w.t.Context(), id, "ann"))
+			w.notify(w.engine.Cancel(w.t.Context(), id, "ann"))
 			if s := w.ends("cancelled", "ann"); s.FinishedAt.Sub(s.StartedAt) != time.Minute || s.Stage != nil {
 				t.Errorf("%s ends as %+v", step, s)
 			}
@@ -75,10 +75,10 @@ func TestTheStrictestPolicyCountsAndIsRecordedByName(t *testing.T) {
 			approval == null ? "require_approval" : approval.actor.name == "ann" ? "allow" : "deny"`}}
 		w.begin(stage("staging", wait("0")), stage("production", wait("0")))
 		time.Sleep(time.Minute)
-		w.tell(w.decide("reply-1", spec.Approve))
+		w.notify(w.decide("reply-1", spec.Approve))
 		w.ends("SUCCEEDED", "")
 		var decisions []string
-		_, events := w.story()
+		_, events := w.timeline()
 		for _, e := range events {
 			if below, named := strings.CutPrefix(e.Data.Resource, "organizations/3/rollouts/"+id); named && e.By != "" {
 				decisions = append(decisions, e.By+" "+e.Result+below)
@@ -90,9 +90,10 @@ func TestTheStrictestPolicyCountsAndIsRecordedByName(t *testing.T) {
 	})
 }
 
-func TestAPolicyThatDoesNotAnswerLetsNothingPass(t *testing.T) {
+func TestAPolicyWithoutAVerdictBlocksTheRollout(t *testing.T) {
 	play(t, func(w *world) {
-		w.function, w.order.Policies = func(string) (string, error) { return "", errors.New("away") }, []spec.Policy{{Name: "f"}}
+		w.function = func(string) (string, error) { return "", errors.New("away") }
+		w.order.Policies = []spec.Policy{{Name: "f"}}
 		w.begin(wait("0"))
 		if s := w.ends("policy_verdict_unknown", "deployment_requested"); s.FinishedAt.Sub(s.StartedAt) != time.Minute {
 			t.Errorf("it has waited for %s", s.FinishedAt.Sub(s.StartedAt))
@@ -107,8 +108,9 @@ func TestAnApprovalExpiresWhileNoProcessRuns(t *testing.T) {
 		synctest.Wait()
 		w.must(w.executor.Close())
 		time.Sleep(2*time.Hour + time.Second)
-		s, _ := w.story()
-		if s.Expire(time.Now()); s.Status != eventlog.Expired {
+		s, _ := w.timeline()
+		s.Expire(time.Now())
+		if s.Status != eventlog.Expired {
 			t.Errorf("it is %s", s.Status)
 		}
 		refused(t, w.decide("reply-1", spec.Approve), "has expired")

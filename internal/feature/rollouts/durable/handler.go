@@ -89,7 +89,8 @@ func (e *Engine) Do(ctx context.Context, in Input) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	next.Rollout, next.Turn = in.Rollout, in.Turn+1
+	next.Rollout = in.Rollout
+	next.Turn = in.Turn + 1
 	return next, nil
 }
 

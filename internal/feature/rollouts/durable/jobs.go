@@ -35,7 +35,7 @@ type job struct {
 // errAgain means that the job needs a new run.
 var errAgain = errors.New("the job needs another run")
 
-// progress returns the journal's entry for a job, and creates it if necessary.
+// progress returns the replay log's entry for a job, and creates it if necessary.
 func (t *turn) progress(key string) *journal.Job {
 	if job := t.begun(key); job != nil {
 		return job
@@ -60,13 +60,15 @@ func (t *turn) runJobs(ctx context.Context, jobs []job, limit int) error {
 		failed, _ := errors.AsType[*spec.Failure](err)
 		switch {
 		case errors.Is(err, errAgain):
-			p.Run, waiting = "", &step{Kind: kindAgain}
+			p.Run = ""
+			waiting = &step{Kind: kindAgain}
 		case waits && next.Kind == kindRun:
 			launches = append(launches, next.launch)
 		case waits:
 			waiting = cmp.Or(waiting, next)
 		case err == nil || failed != nil:
-			p.Done, p.Failure = true, failed
+			p.Done = true
+			p.Failure = failed
 		default:
 			return err
 		}
@@ -196,7 +198,9 @@ func (t *turn) runOf(ctx context.Context, j job, p *journal.Job) (runlog.Header,
 		return runlog.Header{}, err
 	}
 	if p.Run == "" {
-		p.Run, p.Execution, p.States = state.DeploymentRunID(t.now(), uint32(t.random())), t.runner.Execution, map[string]journal.State{}
+		p.Run = state.DeploymentRunID(t.now(), uint32(t.random()))
+		p.Execution = t.runner.Execution
+		p.States = map[string]journal.State{}
 		for i, target := range j.work.Targets {
 			p.States[target.Place.String()] = states[i].State
 		}

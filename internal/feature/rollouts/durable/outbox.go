@@ -19,7 +19,7 @@ const (
 	longestRetry = 5 * time.Minute
 )
 
-// flush saves the journal and then delivers its new events to the run log and the receiver. The progress of the delivery is saved only
+// flush saves the replay log and then delivers its new events to the run log and the receiver. The progress of the delivery is saved only
 // with the next write. That is safe because both destinations ignore duplicates.
 func (t *turn) flush(ctx context.Context) error {
 	for {
@@ -101,5 +101,6 @@ func (t *turn) postpone(why error) {
 
 func (t *turn) giveUp(why error) {
 	t.warn("the events from number %d up to here were not reported: %v", t.j.Sent+1, why)
-	t.j.Sent, t.j.Partial = len(t.j.Events), true
+	t.j.Sent = len(t.j.Events)
+	t.j.Partial = true
 }

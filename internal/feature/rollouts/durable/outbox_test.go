@@ -45,7 +45,7 @@ func TestNoStepWaitsOrFailsForTheReceiver(t *testing.T) {
 				}
 				w.begin(wait("30"))
 				time.Sleep(31 * time.Second)
-				if s, _ := w.story(); !s.Complete {
+				if s, _ := w.timeline(); !s.Complete {
 					t.Errorf("it is at %+v", s.Step)
 				}
 				w.ends(test.result, "")
@@ -55,13 +55,13 @@ func TestNoStepWaitsOrFailsForTheReceiver(t *testing.T) {
 	}
 }
 
-func TestTheTokenIsNowhereInClear(t *testing.T) {
+func TestTheTokenIsNeverStoredInPlainText(t *testing.T) {
 	play(t, func(w *world) {
 		ctx := w.t.Context()
-		w.status = func(*http.Request) int { return 400 } // with the token in its answer
+		w.status = func(*http.Request) int { return 400 } // the response contains the token
 		w.begin(approval)
 		synctest.Wait()
-		_, events := w.story()
+		_, events := w.timeline()
 		history, err := w.executor.History(ctx, w.executions("")[0].ARN, 0)
 		w.must(err)
 		all, err := format.Marshal([]any{events, history})
@@ -73,12 +73,12 @@ func TestTheTokenIsNowhereInClear(t *testing.T) {
 			all = append(all, obj.Body...)
 		}
 		if text := string(all); strings.Contains(text, token) || !strings.Contains(text, `"sealed"`) || !strings.Contains(text, "status 400") {
-			t.Error(text)
+			t.Errorf("got %v, want sealed secrets, status 400 and no token", text)
 		}
 	})
 }
 
-func TestAProbeTriesUntilItIsAnswered(t *testing.T) {
+func TestAProbeRetriesUntilItSucceeds(t *testing.T) {
 	for members, want := range map[string][2]string{
 		`"contains":"well"`: {"SUCCEEDED"},
 		`"attempts":2`:      {"probe_failed", "https://app.test responds with status 503, and 200"},
@@ -87,7 +87,8 @@ func TestAProbeTriesUntilItIsAnswered(t *testing.T) {
 	} {
 		play(t, func(w *world) {
 			tries := 0
-			w.order.Callback, w.status = "", func(req *http.Request) int {
+			w.order.Callback = ""
+			w.status = func(req *http.Request) int {
 				if tries++; tries < 3 || req.URL.Path != "/v1/health" {
 					return 503
 				}

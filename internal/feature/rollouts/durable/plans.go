@@ -37,7 +37,7 @@ func (t *turn) planOf(key string) *journal.Plan {
 	return nil
 }
 
-// preview is a plan to make. own are the stacks that it is about; the job may have others, which they read from.
+// preview is a plan to compute. own lists the stacks that it is for. The job may include other stacks that they read from.
 type preview struct {
 	job
 	step rollout.Data
@@ -75,7 +75,8 @@ func (t *turn) approvedPlan(ctx context.Context, w builtin.Work) (*journal.Plan,
 // a *spec.Failure if one of the steps is certain to fail.
 func (t *turn) planReleased(ctx context.Context, request rollout.Data) error {
 	var previews []preview
-	earlier, moves := map[string][]spec.Target{}, map[string][]versions.Move{}
+	earlier := map[string][]spec.Target{}
+	moves := map[string][]versions.Move{}
 	released := t.order.ReleasedBy(request)
 	for _, s := range released {
 		command, changes := map[string]runlog.Command{spec.DeployType: runlog.CommandDeploy, spec.DestroyType: runlog.CommandDestroy}[s.Type]
@@ -160,8 +161,8 @@ func (t *turn) strictJobs(ctx context.Context, previews []preview) ([]job, error
 
 func strictKey(key string) string { return key + "\nstrict" }
 
-// makePlans runs plans, and adds them to the journal under an approval request. A plan that fails is added with its failure: the approver
-// then sees that the changes are unknown, which they may well be until an earlier step has run.
+// makePlans runs plans, and adds them to the replay log under an approval request. A plan that fails is added with its failure: the
+// approver then sees that the changes are unknown, which they may well be until an earlier step has run.
 func (t *turn) makePlans(ctx context.Context, previews []preview, reply string) error {
 	var jobs []job
 	for _, p := range previews {
@@ -213,7 +214,8 @@ func (e *Engine) show(ctx context.Context, p journal.Plan) (review.Plan, error) 
 		}
 	}
 	if p.Failure != nil {
-		shown.Summary, shown.Error = "the changes are not known", p.Failure.Message
+		shown.Summary = "the changes are not known"
+		shown.Error = p.Failure.Message
 		return shown, nil
 	}
 	views, err := e.Runs.PlanViews(ctx, p.Run)
@@ -299,7 +301,8 @@ func (e *Engine) Plans(ctx context.Context, id string, visible func(runlog.Stack
 			return request, err
 		}
 		if slices.ContainsFunc(p.Stacks, func(s runlog.StackRef) bool { return !visible(s) }) {
-			shown.Stacks, shown.Withheld = []plan.StackView{}, true
+			shown.Stacks = []plan.StackView{}
+			shown.Withheld = true
 		}
 		if p.Step.StepType == spec.DestroyType && slices.ContainsFunc(request.Plans, func(earlier review.Plan) bool {
 			return earlier.Step.StepType == spec.DeployType && earlier.Step.Environment == p.Step.Environment

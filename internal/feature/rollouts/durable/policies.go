@@ -48,10 +48,14 @@ func (t *turn) evaluate(ctx context.Context, c rollout.Call) (any, error) {
 			case err != nil && p.Language == "" && left > 0:
 				return nil, pause(kindPark, min(left, pollInterval))
 			case err != nil:
-				verdict, reason = policy.Unknown, err.Error()
+				verdict = policy.Unknown
+				reason = err.Error()
 			}
 			if policy.Stricter(verdict, decided.Result) {
-				decided.Result, decided.By, decided.Message, decided.Data.Environment = verdict, p.Name, reason, located.Environment.Name
+				decided.Result = verdict
+				decided.By = p.Name
+				decided.Message = reason
+				decided.Data.Environment = located.Environment.Name
 			}
 		}
 	}
@@ -63,7 +67,7 @@ func (t *turn) evaluate(ctx context.Context, c rollout.Call) (any, error) {
 func policyInputs(o *spec.Order, in policy.Input) []policy.Input {
 	var position []int
 	for _, index := range strings.Split(in.Resource, "/steps/")[1:] {
-		n, _ := strconv.Atoi(index) // the engine has written it
+		n, _ := strconv.Atoi(index) // the engine wrote the index, so it is valid
 		position = append(position, n)
 	}
 	if len(position) == 0 {

@@ -51,7 +51,7 @@ func TestACancellationEndsAPoll(t *testing.T) {
 	play(t, func(w *world) {
 		w.beginPoll("false", func() {})
 		time.Sleep(90 * time.Second)
-		w.tell(w.engine.Cancel(w.t.Context(), id, "ann"))
+		w.notify(w.engine.Cancel(w.t.Context(), id, "ann"))
 		if s := w.ends("cancelled", "ann"); len(w.calls) != 2 || s.FinishedAt.Sub(s.StartedAt) != 90*time.Second {
 			t.Errorf("it made %d attempts in %s", len(w.calls), s.FinishedAt.Sub(s.StartedAt))
 		}
@@ -69,7 +69,8 @@ func TestAnAttemptWhoseResultIsLostIsRepeated(t *testing.T) {
 			return do(objects)
 		})
 		w.beginPoll("true", func() { cut.Store(len(w.calls) == 1) })
-		if w.ends("SUCCEEDED", ""); len(w.calls) != 2 {
+		w.ends("SUCCEEDED", "")
+		if len(w.calls) != 2 {
 			t.Errorf("the object was read %d times, want 2", len(w.calls))
 		}
 	})

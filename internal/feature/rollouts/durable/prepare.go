@@ -24,7 +24,8 @@ func (t *turn) runDeploys(ctx context.Context, deploys []job) error {
 		first, err := t.nextOf(ctx, j)
 		if failed, ok := errors.AsType[*spec.Failure](err); ok {
 			p := t.progress(j.key)
-			p.Done, p.Failure = true, failed
+			p.Done = true
+			p.Failure = failed
 			continue
 		}
 		if err != nil {

@@ -64,7 +64,8 @@ func (t *turn) checkEnvironments(ctx context.Context) (map[string]*spec.Failure,
 	}
 	unready := map[string]*spec.Failure{}
 	for i, j := range jobs {
-		p, environment := t.progress(j.key), j.work.Environment()
+		p := t.progress(j.key)
+		environment := j.work.Environment()
 		earlier := slices.DeleteFunc(t.order.Steps(), func(s spec.Step) bool { return slices.Compare(s.Position, positions[i]) >= 0 })
 		if p.Failure == nil {
 			continue

@@ -199,8 +199,8 @@ func (t *turn) appOf(ctx context.Context, environment string) (string, error) {
 	return app, nil
 }
 
-// forgetRepeated forgets the previous version of each environment in which a rollout that has succeeded is equal to it in every stack. A
-// rollout that fails must leave it, or its revert would go back too far.
+// forgetRepeated runs after a successful rollout. It forgets an environment's previous version if that equals the new one in every stack. A
+// failed rollout must keep the previous version, or its revert would go back too far.
 func (t *turn) forgetRepeated(ctx context.Context) error {
 	for _, environment := range collections.SortUnique(collections.Map(t.order.Targets(), func(target spec.Target) string { return target.Environment })) {
 		records, err := t.recordsIn(ctx, environment)

@@ -15,7 +15,8 @@ import (
 
 func TestOnlyTheVersionsThatNothingNeedsAreForgotten(t *testing.T) {
 	play(t, func(w *world) {
-		ctx, store := t.Context(), kept.Of(w.engine.Runs)
+		ctx := t.Context()
+		store := kept.Of(w.engine.Runs)
 		keep := func(id string) {
 			w.must(store.PutParameters(ctx, id, spec.Secrets{Parameters: map[string]map[string]map[string]string{"e": nil}}))
 		}

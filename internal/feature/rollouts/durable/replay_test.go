@@ -29,7 +29,7 @@ func TestT84ADuplicatedCompletionIsIgnored(t *testing.T) {
 		w.begin(own)
 		w.ends("SUCCEEDED", "")
 		w.reported("step_started step_succeeded rollout_succeeded")
-		_, events := w.story()
+		_, events := w.timeline()
 		printed := slices.DeleteFunc(events, func(e eventlog.Event) bool { return e.Type != eventlog.Printed })
 		if got := fmt.Sprint(w.calls); got != `[{"n":0} {"n":1} {"n":2}]` || len(printed) != 3 {
 			t.Errorf("the calls are %s, and printed is %v", got, printed)
@@ -75,7 +75,7 @@ func driverFails(t *testing.T, line, reason, message string) {
 	w.reported("stage_started step_started step_failed stage_failed")
 }
 
-func TestARolloutHaltsWhenItIsNotWhatItWas(t *testing.T) {
+func TestARolloutHaltsIfItsReplayDiffers(t *testing.T) {
 	for reason, change := range map[string]func(*world){
 		"program_changed": func(w *world) { w.driver("pass") },
 		"nondeterminism":  func(w *world) { w.order.VersionSet = "2" },
@@ -94,7 +94,7 @@ func TestARolloutHaltsWhenItIsNotWhatItWas(t *testing.T) {
 	}
 }
 
-func TestAFunctionWhoseAnswerIsLostIsCalledAgainOnlyIfItMayBe(t *testing.T) {
+func TestAFunctionWhoseResponseIsLostIsRetriedOnlyIfIdempotent(t *testing.T) {
 	for calls, end := range map[int]string{1: "outcome_unknown", 2: "SUCCEEDED"} {
 		play(t, func(w *world) {
 			var cut atomic.Bool // from the call until the next turn
@@ -107,14 +107,15 @@ func TestAFunctionWhoseAnswerIsLostIsCalledAgainOnlyIfItMayBe(t *testing.T) {
 			})
 			w.function = func(string) (string, error) { cut.Store(len(w.calls) == 1); return "fine", nil }
 			w.begin(fmt.Sprintf(`{"type":"com.slipway.steps.smoke","function":"f","repeatable":%t}`, calls == 2))
-			if w.ends(end, "not repeatable"); len(w.calls) != calls {
+			w.ends(end, "not repeatable")
+			if len(w.calls) != calls {
 				t.Errorf("it was called %d times, want %d", len(w.calls), calls)
 			}
 		})
 	}
 }
 
-func TestAnExecutionOfSomebodyElsesCarriesNothing(t *testing.T) {
+func TestAForeignExecutionCannotAdvanceARollout(t *testing.T) {
 	play(t, func(w *world) {
 		w.begin(approval)
 		synctest.Wait()
@@ -134,7 +135,8 @@ func TestTwoHundredStepsKeepEveryHistoryShort(t *testing.T) {
 		list := w.executions("")
 		for _, x := range list {
 			history, err := w.executor.History(w.t.Context(), x.ARN, 0)
-			if t.Logf("%s has %d events", x.Name, len(history)); err != nil || len(history) >= 5000 || len(list) < 2 {
+			t.Logf("%s has %d events", x.Name, len(history))
+			if err != nil || len(history) >= 5000 || len(list) < 2 {
 				t.Errorf("it is one of %d executions: %v", len(list), err)
 			}
 		}

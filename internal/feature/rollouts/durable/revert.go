@@ -63,7 +63,8 @@ func (t *turn) begunIn(stage int, stepType string) (targets []spec.Target) {
 	return targets
 }
 
-// revertOf returns the revert that takes stacks back from this rollout's version. It skips the environments that the version has not changed.
+// revertOf returns the revert that rolls stacks back from this rollout's version. It skips the environments that the version has not
+// changed.
 func (t *turn) revertOf(ctx context.Context, targets []spec.Target) (*journal.Revert, error) {
 	revert := &journal.Revert{}
 	for len(targets) > 0 {
@@ -79,7 +80,8 @@ func (t *turn) revertOf(ctx context.Context, targets []spec.Target) (*journal.Re
 			continue
 		}
 		returns, left := versions.Undo(stacks, t.order.Version())
-		if revert.Returns = append(revert.Returns, returns...); len(returns) == 0 {
+		revert.Returns = append(revert.Returns, returns...)
+		if len(returns) == 0 {
 			t.warn("%s can't be reverted, because no rollout has deployed an earlier version of %s", environment, stackNames(left))
 		}
 	}
@@ -90,7 +92,7 @@ func stackNames(stacks []runlog.StackRef) string {
 	return strings.Join(collections.Map(stacks, func(s runlog.StackRef) string { return s.Name }), ", ")
 }
 
-// returnWork returns the deployment of a return.
+// returnWork returns the deployment for a spec.Return.
 func (e *Engine) returnWork(ctx context.Context, o *spec.Order, r spec.Return) (builtin.Work, error) {
 	if _, err := kept.Of(e.Runs).Manifest(ctx, r.To); err != nil {
 		return builtin.Work{}, unavailable(r.To, err)
@@ -109,9 +111,13 @@ func (e *Engine) returnWork(ctx context.Context, o *spec.Order, r spec.Return) (
 		return builtin.Work{}, err
 	}
 	asVersion := *o
-	asVersion.Settings = nil // r.Options has those of the version.
+	asVersion.Settings = nil // r.Options already has the version's settings.
 	w, err := builtin.NewWork(&asVersion, runlog.CommandDeploy, targets, r.Options)
-	w.Version, w.Returning, w.Inherits, w.Commit, w.Options.Replace = r.To, true, r.Parameters, source.Origin.Commit, r.Replace
+	w.Version = r.To
+	w.Returning = true
+	w.Inherits = r.Parameters
+	w.Commit = source.Origin.Commit
+	w.Options.Replace = r.Replace
 	w.Options.AllowHandlerChange = true // a revert returns to the earlier handlers, as a rollback does
 	return w, err
 }
@@ -132,11 +138,14 @@ func (t *turn) revert(ctx context.Context) (*step, error) {
 		if err := t.flush(ctx); err != nil {
 			return nil, err
 		}
-		advance, affected := t.deployReturn, r.Returns[r.Next:r.Next+1]
+		advance := t.deployReturn
+		affected := r.Returns[r.Next : r.Next+1]
 		if !r.Planned {
-			advance, affected = t.planRevert, r.Returns
+			advance = t.planRevert
+			affected = r.Returns
 		} else if t.summary.Approval != nil {
-			advance, affected = t.awaitRevertApproval, r.Returns
+			advance = t.awaitRevertApproval
+			affected = r.Returns
 		}
 		err := advance(ctx)
 		if next, waits := errors.AsType[*step](err); waits {
@@ -156,17 +165,21 @@ func (t *turn) revert(ctx context.Context) (*step, error) {
 	return nil, nil
 }
 
-// endReturn reports the result of the next return. failed is nil if it has succeeded. The last one ends the rollout of a revert command.
+// endReturn reports the result of the current spec.Return. failed is nil if it succeeded. In a revert command, the last result ends the
+// rollout.
 func (t *turn) endReturn(r spec.Return, failed *spec.Failure) {
 	e := eventlog.Event{Type: eventlog.RevertSucceeded, Data: rollout.Data{Environment: r.Environment}, Version: r.To}
 	if len(r.Left) > 0 {
 		e.Message = "These stacks are newer than that version, and stay until you destroy them: " + stackNames(r.Left) + "."
 	}
 	if failed != nil {
-		e.Type, e.Data.Reason, e.Data.Error = eventlog.RevertFailed, failed.Reason, failed.Message
+		e.Type = eventlog.RevertFailed
+		e.Data.Reason = failed.Reason
+		e.Data.Error = failed.Message
 	}
 	t.emit(e)
-	if t.j.Revert.Next++; t.j.Revert.Open() || t.order.Revert == nil {
+	t.j.Revert.Next++
+	if t.j.Revert.Open() || t.order.Revert == nil {
 		return
 	}
 	if i := slices.IndexFunc(t.j.Events, func(e eventlog.Event) bool { return e.Type == eventlog.RevertFailed }); i >= 0 {
@@ -248,7 +261,8 @@ func (t *turn) lostSecrets(ctx context.Context, r spec.Return) (lost []string, _
 		if err != nil {
 			return nil, err
 		}
-		was, is := cmp.Or(r.Parameters[target.Place.String()], &request.Inherited{}), cmp.Or(now.parameters, &request.Inherited{})
+		was := cmp.Or(r.Parameters[target.Place.String()], &request.Inherited{})
+		is := cmp.Or(now.parameters, &request.Inherited{})
 		for _, name := range slices.Sorted(maps.Keys(was.NoEcho)) {
 			if _, known := given.Parameters[r.Environment][target.Stack.ID][name]; !known && was.NoEcho[name] != is.NoEcho[name] {
 				lost = append(lost, fmt.Sprintf("The parameter %s of %s does not get its earlier value back, because that rollout was not given it", name, target.Place))
@@ -275,7 +289,8 @@ func (t *turn) awaitRevertApproval(ctx context.Context) error {
 
 // deployReturn deploys the plan of the next return, which has been approved if it replaces a stateful resource.
 func (t *turn) deployReturn(ctx context.Context) error {
-	key, r := returnKey(t.j.Revert.Next), t.j.Revert.Returns[t.j.Revert.Next]
+	key := returnKey(t.j.Revert.Next)
+	r := t.j.Revert.Returns[t.j.Revert.Next]
 	w, err := t.returnWork(ctx, t.order, r)
 	if err != nil {
 		return err

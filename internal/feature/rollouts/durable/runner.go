@@ -150,7 +150,8 @@ func (e *Engine) park(ctx context.Context, in Input) error {
 	if err != nil {
 		return err
 	}
-	c.Token, c.Awaits = in.Token, nil
+	c.Token = in.Token
+	c.Awaits = nil
 	if j.Pending != nil && j.Pending.Lease == nil {
 		c.Awaits = append(c.Awaits, stopKey(in.Rollout))
 	}

@@ -59,7 +59,8 @@ func (t *turn) deployAll(ctx context.Context, c builtin.Call) (any, error) {
 	}
 	failures := map[string]map[string]*spec.Failure{}
 	for _, j := range jobs {
-		p, failed := t.progress(j.key), map[string]*spec.Failure{}
+		p := t.progress(j.key)
+		failed := map[string]*spec.Failure{}
 		for _, target := range j.work.Targets {
 			// A deployment can fail after it has deployed all its stacks. The step has to fail then too.
 			if p.Failure != nil && (!slices.Contains(p.Deployed, target.Service) || len(p.Deployed) == len(j.work.Targets)) {
@@ -107,13 +108,15 @@ func (t *turn) submit(ctx context.Context, j job, p *journal.Job, states []obser
 	if err != nil {
 		return runlog.Header{}, err
 	}
-	asPlanned, seen := true, map[string]string{}
+	asPlanned := true
+	seen := map[string]string{}
 	for i := range req.Stacks {
 		s := &req.Stacks[i]
 		s.Restore = specs[s.StackRef]
 		// The ETag is the one that the run's first submission has checked, because an earlier attempt may have stored the request.
 		if was, known := p.States[s.String()]; known {
-			s.ExpectedState, seen[s.String()] = &was.ETag, was.ETag
+			s.ExpectedState = &was.ETag
+			seen[s.String()] = was.ETag
 			asPlanned = asPlanned && j.approved != nil && j.approved.States[s.String()].ETag == was.ETag
 		}
 	}
@@ -145,7 +148,8 @@ func (t *turn) request(ctx context.Context, w builtin.Work, runID string) (run.R
 	if err != nil {
 		return req, asFailure("run_failed", unavailable(w.Version, err))
 	}
-	stacks, places := stacksByPlace(req), collections.Set(placesOf(w.Targets))
+	stacks := stacksByPlace(req)
+	places := collections.Set(placesOf(w.Targets))
 	byStackID := map[string][]spec.Target{}
 	for _, target := range t.order.Targets() {
 		byStackID[target.Stack.ID] = append(byStackID[target.Stack.ID], target)
@@ -201,7 +205,8 @@ func unavailable(version string, err error) error {
 
 // claimAll claims the stacks of a run, and returns the run of an older rollout that it has to wait for, or "".
 func (t *turn) claimAll(ctx context.Context, w builtin.Work, req run.Request, states []observed) (after string, err error) {
-	pushes, app := (w.Command == runlog.CommandDeploy || w.Command == tasks.Refactor) && !w.Returning && t.order.Start != nil, ""
+	pushes := (w.Command == runlog.CommandDeploy || w.Command == tasks.Refactor) && !w.Returning && t.order.Start != nil
+	app := ""
 	if pushes {
 		if app, err = t.appOf(ctx, w.Environment()); err != nil {
 			return "", err
@@ -334,7 +339,9 @@ func (t *turn) recordStack(ctx context.Context, w builtin.Work, stack runlog.Sta
 		}
 		switch {
 		case w.Command == runlog.CommandDestroy && succeeded:
-			r.Versions, r.Reverted, r.Entries = nil, nil, nil
+			r.Versions = nil
+			r.Reverted = nil
+			r.Entries = nil
 		case w.Command == runlog.CommandDestroy, w.Options.Task != nil && w.Command != tasks.Refactor:
 		case succeeded:
 			r.Deployed(w.Version, left, t.now())

@@ -18,14 +18,15 @@ func TestARepeatedAttemptReportsOnlyItsNewWarnings(t *testing.T) {
 	play(t, func(w *world) {
 		var deploy job
 		deploy.work.Command = runlog.CommandDeploy
-		j, stored := &journal.Journal{}, []byte(`{}`)
+		j := &journal.Journal{}
+		stored := []byte(`{}`)
 		for attempt, warnings := range [][]string{{"first", "both"}, {"both", "second"}} {
 			h := runlog.Header{RunID: fmt.Sprint("run-", attempt), Result: runlog.ResultFailed}
 			for i, message := range warnings {
 				e := runlog.Event{RunID: h.RunID, ID: fmt.Sprint(i), Time: time.Now(), Type: runlog.Warned, Message: message}
 				w.must(w.engine.Runs.Log.Append(t.Context(), e))
 			}
-			// Each attempt ends in another turn, which has only what the journal stores.
+			// Each attempt ends in another turn, which has only what the replay log stores.
 			var p journal.Job
 			w.must(format.Unmarshal(stored, &p))
 			now := &turn{Engine: w.engine, order: w.order, j: j}

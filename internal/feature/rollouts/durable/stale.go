@@ -63,7 +63,8 @@ func (e *Engine) observe(ctx context.Context, stack runlog.StackRef) (observed, 
 	digest, err := state.Digest(rec)
 	now := observed{fingerprint: digest, modified: time.UnixMilli(rec.LastModified), record: rec}
 	if g := sidecar.For(digest); g != nil {
-		now.writer, now.fingerprint = g.RunID, hash(g.TemplateDigest, g.Parameters, g.NoEcho)
+		now.writer = g.RunID
+		now.fingerprint = hash(g.TemplateDigest, g.Parameters, g.NoEcho)
 		now.generation = g
 		now.parameters = &request.Inherited{Parameters: g.Parameters, NoEcho: g.NoEcho}
 	} else if current, err := files.ETag(ctx); err != nil {
@@ -333,7 +334,10 @@ func (t *turn) claim(ctx context.Context, stack runlog.StackRef, runID string, c
 		earlier, err = t.runsWhere(ctx, r.Runs, func(id string, h runlog.Header) bool {
 			return id != runID && h.Status != runlog.StatusClosed && (h.RunID != "" || id > abandoned)
 		})
-		r.Rollout, r.Rank, r.Runs, r.Destroyed = t.order.ID, t.order.Rank(), append(slices.Clone(earlier), runID), command == runlog.CommandDestroy
+		r.Rollout = t.order.ID
+		r.Rank = t.order.Rank()
+		r.Runs = append(slices.Clone(earlier), runID)
+		r.Destroyed = command == runlog.CommandDestroy
 		if err != nil || push == nil {
 			return err
 		}

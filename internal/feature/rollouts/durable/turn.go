@@ -30,7 +30,7 @@ const (
 	pollInterval = 5 * time.Second
 )
 
-// turn is one invocation of a rollout: it replays the journal and continues the program until a call has to wait.
+// turn is one invocation of a rollout: it replays the recorded calls and continues the program until a call has to wait.
 type turn struct {
 	*Engine
 	order   *spec.Order
@@ -50,7 +50,7 @@ func (e *Engine) advance(ctx context.Context, id string, c *runner) (next *step,
 		return nil, err
 	}
 	if t.calling(ctx) {
-		return pause(kindPark, pollInterval), nil // a write to the journal would keep the caller from recording the result
+		return pause(kindPark, pollInterval), nil // a write to the replay log would keep the caller from recording the result
 	}
 	if len(t.j.Events) == 0 {
 		t.emit(started(t.order))
@@ -84,12 +84,14 @@ func (t *turn) late() bool { return t.now().Sub(t.began) > turnTime }
 // runProgram runs the program. It returns the step that the program waits for, or nil if the program has succeeded or failed.
 func (t *turn) runProgram(ctx context.Context) (*step, error) {
 	if t.order.Revert != nil {
-		t.j.ProgramEnded, t.j.Revert = true, &journal.Revert{Returns: t.order.Start.Returns}
+		t.j.ProgramEnded = true
+		t.j.Revert = &journal.Revert{Returns: t.order.Start.Returns}
 		return nil, nil
 	}
 	var err error = spec.Failf("program_changed", "the rollout was started with a program that this release does not have")
 	if job, known := isolated.JobFor(t.order.Hash, t.order.Drivers); known {
-		job.Arguments, job.Recorded = t.order.Arguments(), t.j.Replay()
+		job.Arguments = t.order.Arguments()
+		job.Recorded = t.j.Replay()
 		err = t.Program(ctx, job, rollout.HostFunc(t.execute), t.print)
 	}
 	if next, waits := errors.AsType[*step](err); waits {
@@ -106,7 +108,8 @@ func (t *turn) runProgram(ctx context.Context) (*step, error) {
 	} else if err != nil {
 		return nil, err
 	}
-	t.j.ProgramEnded, t.j.Pending = true, nil
+	t.j.ProgramEnded = true
+	t.j.Pending = nil
 	if t.summary.Complete {
 		return nil, t.forgetRepeated(ctx)
 	}
@@ -114,7 +117,7 @@ func (t *turn) runProgram(ctx context.Context) (*step, error) {
 	return nil, err
 }
 
-// execute executes and records a call that is not in the journal yet. Any error stops the program: a *step until the next turn, an
+// execute executes and records a call that is not in the replay log yet. Any error stops the program: a *step until the next turn, a
 // *spec.Failure permanently.
 func (t *turn) execute(ctx context.Context, c rollout.Call) (any, error) {
 	if c.Seq >= maxCalls {
@@ -135,14 +138,14 @@ func (t *turn) execute(ctx context.Context, c rollout.Call) (any, error) {
 	if err := t.flush(ctx); err != nil {
 		return nil, err
 	}
-	answer, err := t.perform(ctx, c)
+	result, err := t.perform(ctx, c)
 	if err == nil {
-		answer, err = t.record(c, answer)
+		result, err = t.record(c, result)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return answer, t.j.Save(context.WithoutCancel(ctx))
+	return result, t.j.Save(context.WithoutCancel(ctx))
 }
 
 // report emits an event of the program.
@@ -184,11 +187,11 @@ func (t *turn) perform(ctx context.Context, c rollout.Call) (any, error) {
 	return t.function(ctx, c)
 }
 
-// record adds the result of a call to the journal. It returns the result after a JSON round trip, as every replay will see it.
-func (t *turn) record(c rollout.Call, answer any) (any, error) {
+// record adds the result of a call to the replay log. It returns the result after a JSON round trip, as every replay will see it.
+func (t *turn) record(c rollout.Call, result any) (any, error) {
 	entry := journal.Entry{Seq: c.Seq, At: c.At}
 	var plain any
-	body, err := format.Marshal(answer)
+	body, err := format.Marshal(result)
 	if err == nil {
 		err = format.Unmarshal(body, &plain)
 	}
@@ -198,14 +201,17 @@ func (t *turn) record(c rollout.Call, answer any) (any, error) {
 	if t.summary.Step != nil {
 		entry.Step = t.summary.Step.Position
 	}
-	t.j.Entries, t.j.Pending, t.printed = append(t.j.Entries, entry), nil, 0
+	t.j.Entries = append(t.j.Entries, entry)
+	t.j.Pending = nil
+	t.printed = 0
 	return plain, err
 }
 
-// emit numbers events and adds them to the journal.
+// emit numbers events and adds them to the replay log.
 func (t *turn) emit(events ...eventlog.Event) {
 	for _, e := range events {
-		if e.Number = len(t.j.Events) + 1; e.Time.IsZero() {
+		e.Number = len(t.j.Events) + 1
+		if e.Time.IsZero() {
 			e.Time = t.now()
 		}
 		e = fitted(e)
@@ -215,7 +221,9 @@ func (t *turn) emit(events ...eventlog.Event) {
 }
 
 func fitted(e eventlog.Event) eventlog.Event {
-	e.Data, e.Message, e.By = callback.Fit(e.Data), texts.Fit(e.Message, callback.MaxText), texts.Fit(e.By, callback.MaxText)
+	e.Data = callback.Fit(e.Data)
+	e.Message = texts.Fit(e.Message, callback.MaxText)
+	e.By = texts.Fit(e.By, callback.MaxText)
 	return e
 }
 

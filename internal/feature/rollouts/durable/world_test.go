@@ -61,10 +61,10 @@ type world struct {
 	order    *spec.Order
 	receiver *callbacktest.Receiver
 
-	// function is f and every policy that is a function. status, when set and not 0, answers a request in place of the receiver.
+	// function is f and every policy that is a function. status, when set and not 0, responds in place of the receiver.
 	function func(input string) (string, error)
 	status   func(*http.Request) int
-	// twice has every turn taken by two at once.
+	// twice runs every turn twice, concurrently.
 	twice bool
 
 	mu    sync.Mutex
@@ -140,7 +140,7 @@ func (w *world) Function(context.Context, *spec.Order, spec.Function) (invoke.Fu
 	}, nil
 }
 
-// driver gives the steps of the type com.x.own a handler, whose lines are the second and those after it.
+// driver registers a handler for steps of the type com.x.own. Its body starts at line 2.
 func (w *world) driver(lines ...string) {
 	w.order.Drivers = []rollout.Driver{{Name: "own.star", Source: "def _own(step, environment, services, version_set, report):\n  " +
 		strings.Join(lines, "\n  ") + "\ndef deploy():\n  register('com.x.own', run = _own)\n"}}
@@ -149,11 +149,11 @@ func (w *world) driver(lines ...string) {
 func (w *world) begin(steps ...string) {
 	w.t.Helper()
 	w.must(format.Unmarshal([]byte(`{"steps":[`+strings.Join(steps, ",")+`]}`), &w.order.Flow))
-	w.tell(w.engine.Begin(w.t.Context(), w.order, spec.Secrets{Token: token}))
+	w.notify(w.engine.Begin(w.t.Context(), w.order, spec.Secrets{Token: token}))
 }
 
-// tell lets the rollout hear of what somebody has done.
-func (w *world) tell(err error) {
+// notify checks the error of a user's command, and then lets the rollout react to it.
+func (w *world) notify(err error) {
 	w.t.Helper()
 	w.must(err)
 	w.must(w.engine.Reconcile(w.t.Context(), id))
@@ -169,7 +169,7 @@ func (w *world) executions(status asl.Status) []asl.Execution {
 	return list
 }
 
-func (w *world) story() (s eventlog.Summary, events []eventlog.Event) {
+func (w *world) timeline() (s eventlog.Summary, events []eventlog.Event) {
 	events, err := w.engine.log().Events(w.t.Context(), id, 0)
 	w.must(err)
 	s.Add(events...)
@@ -183,7 +183,7 @@ func (w *world) ends(how, message string) eventlog.Summary {
 		_, err := w.executor.Wait(w.t.Context(), x.ARN)
 		w.must(err)
 	}
-	s, _ := w.story()
+	s, _ := w.timeline()
 	if f := s.Failure; s.Status != how && (s.Status != "FAILED" || !strings.HasSuffix(f.Reason, ".reason."+how) || !strings.Contains(f.Error, message)) {
 		w.t.Fatalf("it is %s, %+v; want %s: %s", s.Status, f, how, message)
 	}
@@ -193,7 +193,7 @@ func (w *world) ends(how, message string) eventlog.Summary {
 	return s
 }
 
-// reported checks what the receiver has taken.
+// reported checks the events that the receiver has accepted.
 func (w *world) reported(want string) {
 	w.t.Helper()
 	if got := strings.Join(w.receiver.Taken(), " "); got != want {

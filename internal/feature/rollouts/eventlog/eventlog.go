@@ -130,7 +130,11 @@ func (s *Summary) Add(events ...Event) {
 	for _, e := range events {
 		switch e.Type {
 		case Started:
-			s.Flow, s.Caller, s.StartedAt, s.Status, s.Version = e.Message, e.By, e.Time, Running, e.Version
+			s.Flow = e.Message
+			s.Caller = e.By
+			s.StartedAt = e.Time
+			s.Status = Running
+			s.Version = e.Version
 			s.Commit, s.Subject = e.Commit, e.Subject
 		case rollout.StageStarted:
 			s.Stage = &e.Data
@@ -141,7 +145,8 @@ func (s *Summary) Add(events ...Event) {
 		case rollout.StepSucceeded:
 			s.Step = nil
 		case rollout.StepFailed:
-			s.Step, s.Failure = nil, &e.Data
+			s.Step = nil
+			s.Failure = &e.Data
 			s.setApproval(nil, time.Time{})
 		case rollout.ServiceStarted:
 			s.setServices(append(s.inProgress(), e.Data))
@@ -158,13 +163,17 @@ func (s *Summary) Add(events ...Event) {
 		case rollout.RolloutSucceeded:
 			s.Complete = true
 		case Ended:
-			s.FinishedAt, s.Status = e.Time, e.Result
+			s.FinishedAt = e.Time
+			s.Status = e.Result
 		}
 	}
 }
 
 func (s *Summary) setApproval(request *rollout.Data, until time.Time) {
-	if s.Approval, s.ApprovalUntil, s.Status = request, until, Running; request != nil {
+	s.Approval = request
+	s.ApprovalUntil = until
+	s.Status = Running
+	if request != nil {
 		s.Status = Waiting
 	}
 }
@@ -178,7 +187,9 @@ func (s *Summary) inProgress() []rollout.Data {
 }
 
 func (s *Summary) setServices(services []rollout.Data) {
-	if s.services, s.Service = &services, nil; len(services) > 0 {
+	s.services = &services
+	s.Service = nil
+	if len(services) > 0 {
 		s.Service = &services[0]
 	}
 }
@@ -189,7 +200,8 @@ func (s *Summary) CloseOut(reason, message string) []Event {
 	var out []Event
 	failed := func(event string, about *rollout.Data) {
 		data := *about
-		data.Reason, data.Error = reason, message
+		data.Reason = reason
+		data.Error = message
 		out = append(out, Event{Type: event, Data: data})
 	}
 	for _, service := range s.inProgress() {

@@ -30,10 +30,12 @@ func (l Log) Append(ctx context.Context, id string, events ...Event) error {
 		if err != nil {
 			return err
 		}
-		entry.Type, entry.Time = runlog.EventType(e.Type), e.Time
+		entry.Type = runlog.EventType(e.Type)
+		entry.Time = e.Time
 		entries = append(entries, entry)
 		if e.Type == Started {
-			entry.RunID, entry.ID = index, cmp.Or(e.Sequence, e.Time.UTC().Format(spec.RankTime)+"-"+id)
+			entry.RunID = index
+			entry.ID = cmp.Or(e.Sequence, e.Time.UTC().Format(spec.RankTime)+"-"+id)
 			entry.ChildRun = id
 			e.Steps = nil // keep the entry small: the list is read as a whole
 			listed, err := entryOf(index, entry.ID, e)

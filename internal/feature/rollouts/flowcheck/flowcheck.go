@@ -31,7 +31,9 @@ type finding struct {
 
 // found returns a finding about a step. at has no position if the finding is about the whole rollout.
 func found(at rollout.Data, reason, message string) finding {
-	if at.Reason, at.Error = reason, message; at.Position == nil {
+	at.Reason = reason
+	at.Error = message
+	if at.Position == nil {
 		at.Position = []int{} // receivers require a position
 	}
 	return finding{Data: at}

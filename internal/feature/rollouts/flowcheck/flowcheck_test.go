@@ -117,7 +117,7 @@ func TestAProblemThatTheEngineDescribesIsNotRepeated(t *testing.T) {
 				t.Fatalf("the engine finds %+v, and Problems %+v", engine, own)
 			}
 			if diff := cmp.Diff(engine, flowcheck.Merge(o, engine)); diff != "" {
-				t.Error(diff)
+				t.Errorf("mismatch (-want +got):\n%s", diff)
 			}
 		})
 	}
@@ -140,7 +140,7 @@ func TestAProblemHasTheFieldsOfItsStep(t *testing.T) {
 		Error: "the environment b has the unknown key zone: it may have only account, region, role and parameters",
 	}}
 	if diff := cmp.Diff(want, flowcheck.Problems(o)); diff != "" {
-		t.Error(diff)
+		t.Errorf("mismatch (-want +got):\n%s", diff)
 	}
 }
 
@@ -159,7 +159,7 @@ func TestWhichProblemsAreLeftToTheRollout(t *testing.T) {
 		"misspelt parameters in a service's settings": {`{environments: {a: {services: {web: {params: {}}}}}, steps: [{DEPLOY, environment: a}, {}]}`, twoRegions, true, false},
 	} {
 		if got := flowcheck.LeftToRollout(order(t, test.flow, test.environments), test.engineRejects); got != test.want {
-			t.Errorf("%s: got %v", name, got)
+			t.Errorf("%s: got %v, want %v", name, got, test.want)
 		}
 	}
 }
@@ -258,7 +258,7 @@ func TestTwoEnvironmentsAreTwoPlaces(t *testing.T) {
 				expect(t, problems)
 			} else if len(problems) != 1 || !slices.Equal(problems[0].Position, []int{0}) ||
 				!strings.HasPrefix(problems[0].Error, "the environments a and b would have the same stack "+test.want) {
-				t.Errorf("got %+v", problems)
+				t.Errorf("got %+v, want one problem at step 0 about the shared stack %s", problems, test.want)
 			}
 		})
 	}

@@ -21,12 +21,14 @@ func checkKeys(o *spec.Order, steps []step) []finding {
 		for _, key := range u.unknownKeys(spec.Members(o.Environments, environment), environmentKeys) {
 			subject := "the environment " + environment
 			f := found(u.first, environmentInvalid, unknownKey(subject, key, environmentKeys))
-			f.sameAs, f.secret = mentions(subject+" has "+key+" and no "), closest(key, environmentKeys) == "parameters"
+			f.sameAs = mentions(subject + " has " + key + " and no ")
+			f.secret = closest(key, environmentKeys) == "parameters"
 			out = append(out, f)
 		}
 	}
 	for _, environment := range slices.Sorted(maps.Keys(spec.Members(o.Flow, "environments"))) {
-		services, u := spec.Members(o.Flow, "environments", environment, "services"), useOf(steps, environment)
+		services := spec.Members(o.Flow, "environments", environment, "services")
+		u := useOf(steps, environment)
 		for _, service := range slices.Sorted(maps.Keys(services)) {
 			out = append(out, u.checkService(service, spec.Members(services, service))...)
 		}
@@ -36,7 +38,8 @@ func checkKeys(o *spec.Order, steps []step) []finding {
 
 func (u use) checkService(service string, settings map[string]any) []finding {
 	var out []finding
-	at, subject := u.first, "the service "+service+" of "+u.first.Environment
+	at := u.first
+	subject := "the service " + service + " of " + u.first.Environment
 	at.Service = service
 	for _, key := range u.unknownKeys(settings, serviceKeys) {
 		f := found(at, flowInvalid, unknownKey(subject, key, serviceKeys))

@@ -26,7 +26,8 @@ func Parameters(o *spec.Order, asm *assembly.Assembly, values map[string]map[str
 		return nil
 	}
 	var out []rollout.Data
-	targets, checked := o.Targets(), map[[2]string]bool{}
+	targets := o.Targets()
+	checked := map[[2]string]bool{}
 	for _, s := range stepsOf(o.Flow) {
 		for _, t := range targets {
 			key := [2]string{t.Environment, t.Stack.ID}

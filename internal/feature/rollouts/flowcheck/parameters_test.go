@@ -38,11 +38,11 @@ func TestParameterValuesAreCheckedAgainstTheTemplate(t *testing.T) {
 			expect(t, flowcheck.Parameters(o, app(test.declaration), inB(test.good), unknown))
 			problems := flowcheck.Parameters(o, app(test.declaration), inB(test.bad), unknown)
 			if len(problems) != 1 {
-				t.Fatalf("got %+v", problems)
+				t.Fatalf("got %+v, want one problem", problems)
 			}
 			if p := problems[0]; p.Path() != "steps[1]" || p.Service != "web" || !strings.HasPrefix(p.Error, "the stack web in the environment b: parameter P: ") ||
 				!strings.HasSuffix(p.Error, test.want) || strings.Contains(p.Error, test.bad) {
-				t.Errorf("got %+v", p)
+				t.Errorf("got %+v, want a problem with parameter P of web at steps[1] that ends with %q and omits the value", p, test.want)
 			}
 		})
 	}
@@ -54,7 +54,7 @@ func TestOnlyTheStacksThatAreDeployedOrVerifiedAreChecked(t *testing.T) {
 		`{DEPLOY, environment: b, services: [db, {}]}`: 0, `{DESTROY, environment: b}`: 0, `{ROLL, environment: b}`: 0, `{DEPLOY, environment: a}`: 0,
 	} {
 		if got := flowcheck.Parameters(order(t, withSteps(steps), twoRegions), app(`"Type": "Number"`), inB("x"), unknown); len(got) != want {
-			t.Errorf("%s: got %+v", steps, got)
+			t.Errorf("%s: got %+v, want %d problems", steps, got, want)
 		}
 	}
 }

@@ -56,7 +56,8 @@ func samePlace(at rollout.Data, a, b spec.Target) finding {
 			orDefault("account", a.Place.Account), orDefault("region", a.Place.Region))
 	}
 	f := found(at, environmentInvalid, problem+a.Place.Name+": "+advice)
-	f.sameAs, f.failsRollout = mentions(problem), !a.Placed && !b.Placed
+	f.sameAs = mentions(problem)
+	f.failsRollout = !a.Placed && !b.Placed
 	return f
 }
 

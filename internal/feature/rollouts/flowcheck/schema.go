@@ -40,7 +40,8 @@ func checkSchema(flow any) []finding {
 		return nil
 	}
 	e := &explainer{definitions: flowSchema().Schema().Defs, steps: stepsOf(flow)}
-	if e.explain(flowSchema().Schema(), flow, location{}); len(e.findings) == 0 {
+	e.explain(flowSchema().Schema(), flow, location{})
+	if len(e.findings) == 0 {
 		return []finding{found(rollout.Data{}, flowInvalid, "the flow does not match its schema: "+err.Error())}
 	}
 	return e.findings
@@ -159,7 +160,8 @@ func (e *explainer) explainObject(s *jsonschema.Schema, object map[string]any, a
 		case forbids(s.AdditionalProperties):
 			f := e.finding(at, unknownKey(at.String(), key, known))
 			f.secret = nearMiss(key, "parameters") != ""
-			e.findings, suggested[closest(key, known)] = append(e.findings, f), true
+			e.findings = append(e.findings, f)
+			suggested[closest(key, known)] = true
 		default:
 			e.explain(s.AdditionalProperties, object[key], at.key(key))
 		}

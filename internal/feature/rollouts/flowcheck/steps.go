@@ -83,7 +83,8 @@ func useOf(steps []step, environment string) use {
 		if u.first.Position == nil {
 			u.first = s.in(environment)
 		}
-		u.builtin, u.driver = u.builtin || s.builtin(), u.driver || !s.builtin()
+		u.builtin = u.builtin || s.builtin()
+		u.driver = u.driver || !s.builtin()
 	}
 	return u
 }

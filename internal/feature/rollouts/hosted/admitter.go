@@ -62,12 +62,13 @@ func (d Admitter) admit(ctx context.Context, key string) error {
 	case !spec.ValidID(m.Rollout) && m.Query != spec.QueryVersions:
 		err = unreadable("it names no rollout")
 	case m.Query != "":
-		return d.answer(ctx, grant, key, m)
+		return d.respond(ctx, grant, key, m)
 	case m.Order != nil:
 		err = d.begin(ctx, grant, key, m)
 	case m.Decision != nil:
 		if err = d.authorize(ctx, grant, m.Rollout, admission.Ask{Command: admission.CommandApprove}); err == nil {
-			m.Decision.Name, m.Decision.ID = grant.Caller(m.Caller), grant.Principal()
+			m.Decision.Name = grant.Caller(m.Caller)
+			m.Decision.ID = grant.Principal()
 			err = d.Engine.Decide(ctx, m.Rollout, *m.Decision)
 		}
 	case m.Cancel:
@@ -83,8 +84,9 @@ func (d Admitter) admit(ctx context.Context, key string) error {
 	return d.Engine.Reconcile(ctx, m.Rollout)
 }
 
-// answer writes the response to a query into the caller's reports. A plan has property values, so it needs the right to plan or to approve.
-func (d Admitter) answer(ctx context.Context, grant *admission.Grant, key string, m spec.Message) (err error) {
+// respond writes the response to a query into the caller's reports. A plan has property values, so it needs the right to plan or to
+// approve.
+func (d Admitter) respond(ctx context.Context, grant *admission.Grant, key string, m spec.Message) (err error) {
 	var response any
 	switch m.Query {
 	case spec.QueryVersions:
@@ -123,7 +125,8 @@ func (d Admitter) begin(ctx context.Context, grant *admission.Grant, key string,
 	if o.CreatedAt.After(d.Engine.Runs.Clock.Now().Add(maxSkew)) {
 		return diag.Diagnostics{{Severity: diag.Error, Summary: "the rollout is dated in the future", Next: "Set the clock of this machine."}}
 	}
-	o.ID, o.Caller = m.Rollout, grant.Caller(m.Caller)
+	o.ID = m.Rollout
+	o.Caller = grant.Caller(m.Caller)
 	o.Origin = spec.Origin{
 		Account: d.Admission.Account, Region: cmp.Or(o.Origin.Region, d.Admission.Region), Upload: key, Assembly: o.Origin.Assembly, Images: o.Origin.Images,
 		Commit: o.Origin.Commit, Subject: o.Origin.Subject,

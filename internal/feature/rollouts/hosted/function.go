@@ -24,17 +24,17 @@ import (
 // Serve is the entry point of the Lambda function.
 func Serve() {
 	isolated.Serve()
-	var desk Admitter
+	var admitter Admitter
 	controlplane.ServeOn(func(cfg aws.Config, env controlplane.Environment, logger *slog.Logger) (*controlplane.Plane, error) {
 		if env.RolloutStateMachine == "" || env.UploadsBucket == "" || env.VaultKey == "" {
 			return nil, fmt.Errorf("the environment variables %s, %s and %s are not all set",
 				controlplane.RolloutStateMachineVariable, controlplane.UploadsBucketVariable, controlplane.VaultKeyVariable)
 		}
 		p := controlplane.Stores(cfg, env, logger)
-		desk = New(p, cfg, env)
+		admitter = New(p, cfg, env)
 		return p, nil
 	}, func(_ *controlplane.Plane, ctx context.Context, payload []byte) ([]byte, error) {
-		return durable.Handle(ctx, payload, desk.Do)
+		return durable.Handle(ctx, payload, admitter.Do)
 	})
 }
 

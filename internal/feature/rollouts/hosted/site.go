@@ -39,7 +39,7 @@ func (s Site) MayWork(ctx context.Context, o *spec.Order, w builtin.Work) error 
 	return err
 }
 
-// Request implements durable.Site. A return uses the kept assembly, because the upload may have expired.
+// Request implements durable.Site. A revert uses the kept assembly, because the upload may have expired.
 func (s Site) Request(ctx context.Context, o *spec.Order, w builtin.Work, runID string) (run.Request, error) {
 	grant, err := s.Admission.Grant(ctx, o.Origin.Upload)
 	if err != nil {

@@ -36,7 +36,10 @@ func Program(path string) Function {
 		var stderr child.Output
 		var out head
 		cmd := exec.CommandContext(ctx, path)
-		cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = bytes.NewReader(input), &out, &stderr, 5*time.Second
+		cmd.Stdin = bytes.NewReader(input)
+		cmd.Stdout = &out
+		cmd.Stderr = &stderr
+		cmd.WaitDelay = 5 * time.Second
 		child.Group(cmd)
 		if err := cmd.Run(); err != nil {
 			child.Kill(cmd)
@@ -73,7 +76,8 @@ func (config Accounts) Lambda(function arn.ARN, role acting.Role, rollout string
 	client := lambda.NewFromConfig(config(function.AccountID, function.Region), func(o *lambda.Options) {
 		// Retry only throttling errors: after any other error, the function may have run.
 		o.Retryer = retry.NewStandard(func(o *retry.StandardOptions) {
-			o.MaxAttempts, o.Retryables = 8, []retry.IsErrorRetryable{retry.RetryableErrorCode{Codes: retry.DefaultThrottleErrorCodes}}
+			o.MaxAttempts = 8
+			o.Retryables = []retry.IsErrorRetryable{retry.RetryableErrorCode{Codes: retry.DefaultThrottleErrorCodes}}
 		})
 	})
 	return func(ctx context.Context, input []byte) ([]byte, error) {

@@ -124,7 +124,9 @@ func Run(ctx context.Context, job Job, host rollout.Host, print func(string)) er
 	}
 	var stderr strings.Builder // written only if the process crashes
 	cmd := exec.CommandContext(ctx, self, Argument)
-	cmd.Args[0], cmd.Env, cmd.Stderr = os.Args[0], []string{"GOMAXPROCS=2", "MALLOC_ARENA_MAX=1"}, &stderr
+	cmd.Args[0] = os.Args[0]
+	cmd.Env = []string{"GOMAXPROCS=2", "MALLOC_ARENA_MAX=1"}
+	cmd.Stderr = &stderr
 	child.Group(cmd) // Ctrl-C must not reach the child
 	in, inErr := cmd.StdinPipe()
 	out, outErr := cmd.StdoutPipe()
@@ -158,7 +160,8 @@ var errGone = errors.New("the process for drivers has ended")
 
 // converse sends the job to the child process and serves its calls until the program ends.
 func converse(in io.Writer, out io.Reader, job Job, print func(string), do func(rollout.Call) (any, error)) error {
-	to, from := json.NewEncoder(in), json.NewDecoder(out)
+	to := json.NewEncoder(in)
+	from := json.NewDecoder(out)
 	from.UseNumber()
 	for unwritten := to.Encode(job); unwritten == nil; {
 		var l line

@@ -41,7 +41,8 @@ func TestRolloutsOfEachReleaseReplayWithItsProgram(t *testing.T) {
 				}
 			}
 		})
-		keys, replayed := slices.Sorted(maps.Keys(objects)), 0
+		keys := slices.Sorted(maps.Keys(objects))
+		replayed := 0
 		for _, key := range keys {
 			if !strings.HasPrefix(key, "slipway/rollouts/") || path.Base(key) != "order.json" {
 				continue

@@ -77,7 +77,8 @@ func send(l line) error {
 func watchMemory() {
 	taken := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}}
 	for range time.Tick(5 * time.Millisecond) {
-		if metrics.Read(taken); taken[0].Value.Uint64() > Memory {
+		metrics.Read(taken)
+		if taken[0].Value.Uint64() > Memory {
 			fmt.Fprintln(os.Stderr, "out of memory")
 			os.Exit(1)
 		}

@@ -1,8 +1,8 @@
-// Package journal stores the progress of a rollout: the completed calls, the events that they produced, and the call in progress. One
+// Package journal stores the replay log of a rollout: the completed calls, the events that they produced, and the call in progress. One
 // conditional write updates all three. If two processes record the same call, one of them fails, and an event is never stored without its
 // call.
 //
-// The journal is stored in pages, so that a replay reads few objects. The last page is overwritten, on condition that its ETag is
+// The replay log is stored in pages, so that a replay reads few objects. The last page is overwritten, on condition that its ETag is
 // unchanged, until it is full. Then the next page is created, on condition that it doesn't exist.
 package journal
 
@@ -33,7 +33,7 @@ const (
 	tries         = 4
 )
 
-// ErrConcurrentWrite means that another process has written the journal since it was loaded.
+// ErrConcurrentWrite means that another process has written the replay log since it was loaded.
 var ErrConcurrentWrite = errors.New("another process has continued the rollout")
 
 // Entry is a completed call with its result.
@@ -133,7 +133,7 @@ type Revert struct {
 // Open reports whether returns are left. r may be nil.
 func (r *Revert) Open() bool { return r != nil && r.Next < len(r.Returns) }
 
-// Head is the mutable part of the journal: the call in progress and the delivery status of the events.
+// Head is the mutable part of the replay log: the call in progress and the delivery status of the events.
 type Head struct {
 	Pending *Pending `json:"pending,omitempty"`
 	// Plans are the plans that approvers have been shown, and that steps may still need.
@@ -159,7 +159,7 @@ type page struct {
 	Head    Head             `json:"head"`
 }
 
-// Journal is one process's copy of a rollout's journal. Entries and Events are append-only. It is not safe for concurrent use.
+// Journal is one process's copy of a rollout's replay log. Entries and Events are append-only. It is not safe for concurrent use.
 type Journal struct {
 	Entries []Entry
 	Events  []eventlog.Event
@@ -175,7 +175,7 @@ type Journal struct {
 	saved []byte
 }
 
-// Load reads the journal of a rollout. writer must be unique: it distinguishes this copy's writes from all others.
+// Load reads the replay log of a rollout. writer must be unique: it distinguishes this copy's writes from all others.
 func Load(ctx context.Context, objects objectstore.Store, rollout, writer string) (*Journal, error) {
 	j := &Journal{objects: objects, rollout: rollout, writer: writer}
 	prefix := layout.RolloutJournal.Prefix(rollout)
@@ -203,7 +203,9 @@ func Load(ctx context.Context, objects objectstore.Store, rollout, writer string
 		if err := spec.Documents.Decode(obj.Key, obj.Body, &p); err != nil {
 			return nil, err
 		}
-		j.Entries, j.Events, j.Head = append(j.Entries, p.Entries...), append(j.Events, p.Events...), p.Head
+		j.Entries = append(j.Entries, p.Entries...)
+		j.Events = append(j.Events, p.Events...)
+		j.Head = p.Head
 		j.markStored(obj.Body, obj.ETag)
 	}
 	j.saved, err = j.encode()
@@ -220,12 +222,16 @@ func (j *Journal) encode() ([]byte, error) {
 
 // markStored notes that the current page is stored with this body and ETag, and moves on to the next page if it is full.
 func (j *Journal) markStored(body []byte, etag string) {
-	if j.etag = etag; len(body) >= fullPage {
-		j.number, j.etag, j.entries, j.events = j.number+1, "", len(j.Entries), len(j.Events)
+	j.etag = etag
+	if len(body) >= fullPage {
+		j.number = j.number + 1
+		j.etag = ""
+		j.entries = len(j.Entries)
+		j.events = len(j.Events)
 	}
 }
 
-// Save stores what has changed. After an error, the caller must load the journal again.
+// Save stores what has changed. After an error, the caller must load the replay log again.
 func (j *Journal) Save(ctx context.Context) error {
 	body, err := j.encode()
 	if err != nil || bytes.Equal(body, j.saved) {

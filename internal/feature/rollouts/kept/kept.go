@@ -58,14 +58,15 @@ func partKey(id, archive string, n int) string {
 	return layout.KeptPart.Key(id, archive, fmt.Sprintf("%05d", n))
 }
 
-// PutAssembly stores the documents of an assembly. If whole is not nil, it also stores all files of that.
+// PutAssembly stores the documents of an assembly. If whole is not nil, it also stores all files in whole.
 func (s Store) PutAssembly(ctx context.Context, id string, asm *assembly.Assembly, whole fs.FS) error {
 	var m Manifest
 	var body []byte
 	documents := func(w *tar.Writer) error { return addDocuments(w, asm) }
 	err := s.putArchive(ctx, id, "documents", &m.Documents, documents)
 	if mayStorePlain(err, asm, whole) {
-		m, s.Sealer = Manifest{Plain: true}, unencrypted{}
+		m = Manifest{Plain: true}
+		s.Sealer = unencrypted{}
 		err = s.putArchive(ctx, id, "documents", &m.Documents, documents)
 	}
 	if err == nil && whole != nil {
@@ -125,9 +126,12 @@ func (s Store) Extract(ctx context.Context, id, dir string, assets bool) (whole 
 	if m.Plain {
 		s.Sealer = unencrypted{}
 	}
-	archive, parts, n := "documents", m.Documents, 0
+	archive := "documents"
+	parts := m.Documents
+	n := 0
 	if whole = assets && m.Whole > 0; whole {
-		archive, parts = "whole", m.Whole
+		archive = "whole"
+		parts = m.Whole
 	}
 	err = unpack(dir, func() ([]byte, error) {
 		if n++; n > parts {
@@ -170,7 +174,8 @@ func (s Store) Parameters(ctx context.Context, id string) (spec.Secrets, error) 
 func (s Store) StoredBefore(ctx context.Context, before time.Time) (ids []string, err error) {
 	infos, err := s.Objects.List(ctx, Prefix)
 	for _, info := range infos {
-		if id, _, _ := strings.Cut(strings.TrimPrefix(info.Key, Prefix), "/"); info.LastModified.Before(before) {
+		if info.LastModified.Before(before) {
+			id, _, _ := strings.Cut(strings.TrimPrefix(info.Key, Prefix), "/")
 			ids = append(ids, id)
 		}
 	}

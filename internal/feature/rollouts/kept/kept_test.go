@@ -55,7 +55,8 @@ func TestAVersionComesBackAsItWasStored(t *testing.T) {
 	large, _ := os.ReadFile(filepath.Join(dir, "asset.1", "large"))
 	link, _ := os.Readlink(filepath.Join(dir, "asset.1", "link.sh"))
 	script, err := os.Stat(filepath.Join(dir, "asset.1", "run.sh"))
-	if must(t, err); !whole || !bytes.Equal(large, files["asset.1/large"].Data) || link != "run.sh" || script.Mode()&0o100 == 0 {
+	must(t, err)
+	if !whole || !bytes.Equal(large, files["asset.1/large"].Data) || link != "run.sh" || script.Mode()&0o100 == 0 {
 		t.Errorf("whole: %v; %d bytes, the link %q, the mode %v", whole, len(large), link, script.Mode())
 	}
 

@@ -93,12 +93,15 @@ func (s Site) Keep(ctx context.Context, o *spec.Order) error {
 // fetch returns the directory with the assembly of a version, and whether that has its assets. If this machine has no such directory, fetch
 // extracts it from the state bucket.
 func (s Site) fetch(ctx context.Context, o *spec.Order, version string) (dir string, assets bool, err error) {
-	if dir, assets = s.folder(o.ID), true; version != o.ID {
+	dir = s.folder(o.ID)
+	assets = true
+	if version != o.ID {
 		m, err := kept.Of(s.Runs).Manifest(ctx, version)
 		if err != nil {
 			return "", false, err
 		}
-		dir, assets = dir+"-"+version, m.Whole > 0
+		dir = dir + "-" + version
+		assets = m.Whole > 0
 	}
 	if exists(dir) {
 		return dir, assets, nil

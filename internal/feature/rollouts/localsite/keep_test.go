@@ -11,7 +11,8 @@ import (
 )
 
 func TestOnlyWhatStaysTheSameIsKept(t *testing.T) {
-	dir, site := t.TempDir(), Site{Dir: t.TempDir()}
+	dir := t.TempDir()
+	site := Site{Dir: t.TempDir()}
 	if err := os.CopyFS(dir, fstest.MapFS{"manifest.json": {}, "asset.new/index.js": {}, "asset.old/index.js": {}}); err != nil {
 		t.Fatal(err)
 	}
@@ -20,7 +21,7 @@ func TestOnlyWhatStaysTheSameIsKept(t *testing.T) {
 	}
 	for why, a := range map[string]assembly.Asset{"outside of it": {Path: t.TempDir()}, "built by a command": {Executable: []string{"make"}}} {
 		if err := keep(a); err == nil || !strings.Contains(err.Error(), why) {
-			t.Errorf("%s: %v", why, err)
+			t.Errorf("got %v, want an error containing %q", err, why)
 		}
 	}
 	err := keep(assembly.Asset{Path: filepath.Join(dir, "asset.new")})

@@ -70,8 +70,8 @@ func (s Site) Request(ctx context.Context, o *spec.Order, w builtin.Work, runID 
 			roles[t.Stack.ID] = &run.Role{ARN: t.Role}
 		}
 	}
-	desk := submit.Desk{Engine: s.Runs, Holder: s.Runs.Holder, RunID: runID, OwnStorage: o.Origin.OwnStorage, Accounts: &submit.Accounts{ByStack: roles}}
-	desk.Account, desk.Region = w.Home()
+	submitter := submit.Desk{Engine: s.Runs, Holder: s.Runs.Holder, RunID: runID, OwnStorage: o.Origin.OwnStorage, Accounts: &submit.Accounts{ByStack: roles}}
+	submitter.Account, submitter.Region = w.Home()
 	w.Options.SkipAssets = w.Options.SkipAssets || !assets
 	w.Options.DeleteRetained = s.Accounts == nil && (w.Command == runlog.CommandDestroy || w.Of == runlog.CommandDestroy)
 	stacks := spec.Among(asm, w.Targets...)
@@ -80,7 +80,7 @@ func (s Site) Request(ctx context.Context, o *spec.Order, w builtin.Work, runID 
 			stacks = append(stacks, &assembly.Stack{ID: t.Stack.ID, Name: t.Stack.Name, DisplayName: t.Stack.Path, Account: t.Place.Account, Region: t.Place.Region})
 		}
 	}
-	return desk.Prepare(ctx, asm, stacks, w.Submission)
+	return submitter.Prepare(ctx, asm, stacks, w.Submission)
 }
 
 // Alarms implements durable.Site.

@@ -17,8 +17,8 @@ const maxCost = 1_000_000
 // compileCEL compiles one expression, whose variables are the fields of Input.
 func compileCEL(p spec.Policy) (cel.Program, error) {
 	var variables []cel.EnvOption
-	for member := range reflect.TypeFor[Input]().Fields() {
-		variables = append(variables, cel.Variable(member.Tag.Get("json"), cel.DynType))
+	for field := range reflect.TypeFor[Input]().Fields() {
+		variables = append(variables, cel.Variable(field.Tag.Get("json"), cel.DynType))
 	}
 	env, err := cel.NewEnv(variables...)
 	if err != nil {
@@ -40,12 +40,12 @@ func evalCEL(ctx context.Context, p spec.Policy, input []byte) (any, error) {
 	if err := json.Unmarshal(input, &variables); err != nil {
 		return nil, err
 	}
-	answer, _, err := program.ContextEval(ctx, variables)
+	result, _, err := program.ContextEval(ctx, variables)
 	if err != nil {
 		return nil, err
 	}
-	if answer.Type().TypeName() == "map" {
-		return answer.ConvertToNative(reflect.TypeFor[map[string]any]())
+	if result.Type().TypeName() == "map" {
+		return result.ConvertToNative(reflect.TypeFor[map[string]any]())
 	}
-	return answer.Value(), nil
+	return result.Value(), nil
 }

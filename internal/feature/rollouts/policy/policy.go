@@ -32,7 +32,7 @@ type Input struct {
 	// Ledger lists the stages that have ended, each as {environment, outcome}.
 	Ledger      any         `json:"ledger"`
 	Environment Environment `json:"environment"`
-	// StepType is the type of the step that is judged, or "" for a stage or the whole rollout.
+	// StepType is the type of the step that is evaluated, or "" for a stage or the whole rollout.
 	StepType string `json:"step_type"`
 	// Approval is {decision_id, actor} if an approval was requested and given at this boundary, and null otherwise.
 	Approval   any    `json:"approval"`
@@ -52,12 +52,12 @@ type Environment struct {
 }
 
 // Verdict parses the result of a policy, which is a verdict, a boolean, or an object with "verdict" and "reason".
-func Verdict(answer any) (verdict, reason string) {
-	if object, ok := answer.(map[string]any); ok {
-		answer = object["verdict"]
+func Verdict(result any) (verdict, reason string) {
+	if object, ok := result.(map[string]any); ok {
+		result = object["verdict"]
 		reason, _ = object["reason"].(string)
 	}
-	switch answer {
+	switch result {
 	case true, Allow:
 		return Allow, reason
 	case false, Deny:
@@ -87,7 +87,7 @@ func Check(ctx context.Context, p spec.Policy) (err error) {
 }
 
 // Evaluate evaluates a policy that has passed Check. input is an Input as JSON.
-func Evaluate(ctx context.Context, p spec.Policy, input []byte) (answer any, err error) {
+func Evaluate(ctx context.Context, p spec.Policy, input []byte) (result any, err error) {
 	if p.Language == spec.CEL {
 		return evalCEL(ctx, p, input)
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 )
 
-// judged is the verdict of a policy on a stage after some others, with its reason, or why there is none.
+// judged evaluates a policy for a stage that follows those in ledger. It returns the verdict with its reason, or the error.
 func judged(t *testing.T, p spec.Policy, tier, ledger string) string {
 	in := Input{Ledger: json.RawMessage(ledger), Time: "2026-12-25T10:00:00Z"}
 	in.Environment.Tier = tier
@@ -18,11 +18,11 @@ func judged(t *testing.T, p spec.Policy, tier, ledger string) string {
 	if err := Check(t.Context(), p); err != nil {
 		return err.Error()
 	}
-	answer, err := Evaluate(t.Context(), p, input)
+	result, err := Evaluate(t.Context(), p, input)
 	if err != nil {
 		return err.Error()
 	}
-	verdict, reason := Verdict(answer)
+	verdict, reason := Verdict(result)
 	return strings.TrimSpace(verdict + " " + reason)
 }
 
@@ -69,6 +69,6 @@ func TestPoliciesJudge(t *testing.T) {
 func TestRegoIsRefusedWithoutItsProgram(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
 	if got := judged(t, spec.Policy{Language: spec.Rego}, "", "[]"); !strings.Contains(got, "need the program opa") {
-		t.Error(got)
+		t.Errorf("got %v, want an error that says that opa is needed", got)
 	}
 }

@@ -32,15 +32,18 @@ func evalRego(ctx context.Context, p spec.Policy, input []byte) (any, error) {
 		os.WriteFile(filepath.Join(dir, "policy.rego"), []byte(p.Source), 0o600)); err != nil {
 		return nil, err
 	}
-	var answer any
-	err = opa(ctx, dir, input, &answer, "eval", "--format=pretty", "--stdin-input", "--capabilities=allowed.json", "--data=policy.rego", "data.rollout")
-	return answer, err
+	var result any
+	err = opa(ctx, dir, input, &result, "eval", "--format=pretty", "--stdin-input", "--capabilities=allowed.json", "--data=policy.rego", "data.rollout")
+	return result, err
 }
 
 func opa(ctx context.Context, dir string, input []byte, into any, args ...string) error {
 	cmd := exec.CommandContext(ctx, "opa", args...)
 	var stderr bytes.Buffer
-	cmd.Dir, cmd.Env, cmd.Stdin, cmd.Stderr = dir, []string{}, bytes.NewReader(input), &stderr
+	cmd.Dir = dir
+	cmd.Env = []string{}
+	cmd.Stdin = bytes.NewReader(input)
+	cmd.Stderr = &stderr
 	out, err := cmd.Output()
 	switch out = bytes.TrimSpace(out); {
 	case errors.Is(err, exec.ErrNotFound):

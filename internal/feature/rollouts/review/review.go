@@ -77,7 +77,8 @@ type NoticePlan struct {
 
 // Summarize counts the changes of a plan. It names no value, so the result may be in an event.
 func Summarize(stacks []plan.StackView) string {
-	counts, outputs := map[diff.Action]int{}, 0
+	counts := map[diff.Action]int{}
+	outputs := 0
 	for _, v := range stacks {
 		for _, c := range v.Changes {
 			counts[c.Action]++

@@ -119,7 +119,8 @@ func stackOfService(service string, settings any) string {
 // addServices adds a service for each stack that has none yet. Its name is the stack's own ID in the app, so that it is the same in every
 // Stage. If that is ambiguous, it is the stack's path.
 func addServices(services map[string]any, stacks []*assembly.Stack) {
-	named, count := map[string]bool{}, map[string]int{}
+	named := map[string]bool{}
+	count := map[string]int{}
 	for service, settings := range services {
 		named[stackOfService(service, settings)] = true
 		count[service]++

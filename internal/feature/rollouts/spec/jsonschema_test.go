@@ -12,7 +12,8 @@ func TestJSONSchemas(t *testing.T) {
 	for name, form := range forms {
 		members[name] = &shapes.Schema{Type: "string", Pattern: form.String()}
 	}
-	members["account"].Type, members["account"].Types = "", []string{"string", "integer"}
+	members["account"].Type = ""
+	members["account"].Types = []string{"string", "integer"}
 	shapes.Keep(t, "environments-file", "The file of --environments", shapes.MapOf(&shapes.Schema{Type: "object", Properties: members, Description: "Other fields are for drivers."}))
 	read := func(b []byte) error {
 		var o Order

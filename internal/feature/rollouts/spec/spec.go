@@ -79,7 +79,7 @@ type Revert struct {
 
 // Start is the part of a spec that the engine fills in. It ignores what a caller sends here.
 type Start struct {
-	// Version is the ID of the rollout whose assembly and parameters are deployed. Only a retry has another one than its own.
+	// Version is the ID of the rollout whose assembly and parameters are deployed. It differs from the rollout's own ID only in a retry.
 	Version string `json:"versionId"`
 	// Rank orders rollouts by age. A rollout never overwrites what one with a greater rank has deployed.
 	Rank string `json:"rank"`
@@ -93,7 +93,7 @@ type Start struct {
 	Returns []Return `json:"returns,omitempty"`
 }
 
-// Return is a deployment that takes stacks of one environment back to an earlier version.
+// Return is a deployment that reverts the stacks of one environment to an earlier version.
 type Return struct {
 	Environment string `json:"environment"`
 	// To is the version that the stacks get.
@@ -145,7 +145,7 @@ func (o *Order) RankAfter(others []string) string {
 	return at.Format(RankTime) + "-" + o.ID
 }
 
-// Origin is the part of a spec that the plane fills in.
+// Origin is the part of a spec that the mode fills in.
 type Origin struct {
 	// Account, Region and Role are the defaults for environments that don't set them.
 	Account string `json:"account"`

@@ -49,7 +49,8 @@ func StagesAndSteps(flow any) []Step {
 		children, _ := outer.Fields["steps"].([]any)
 		for j, child := range children {
 			s := stepOf(Members(child), i, j)
-			s.Stage, s.RevertsOnFailure = outer.Stage, outer.Fields["on_failure"] == "revert"
+			s.Stage = outer.Stage
+			s.RevertsOnFailure = outer.Fields["on_failure"] == "revert"
 			steps = append(steps, s)
 		}
 	}
@@ -79,8 +80,8 @@ func (s Step) Within(position []int) bool {
 	return len(position) <= len(s.Position) && slices.Equal(s.Position[:len(position)], position)
 }
 
-// ReleasedBy returns the steps that an approval lets run. An approval step releases all steps up to the next one. The approval that a policy
-// requires releases only the step, the stage or the rollout that the policy has judged.
+// ReleasedBy returns the steps that an approval lets run. An approval step releases all steps up to the next one. The approval that a
+// policy requires releases only the step, the stage or the rollout that the policy has evaluated.
 func (o *Order) ReleasedBy(request rollout.Data) []Step {
 	var released []Step
 	for _, s := range o.Steps() {

@@ -40,7 +40,7 @@ type Target struct {
 	Service     string          `json:"service"`
 	Stack       Stack           `json:"stack"`
 	Place       runlog.StackRef `json:"place"`
-	// Role is the ARN of the requested role, or "" to let the plane choose.
+	// Role is the ARN of the requested role, or "" to let the mode choose.
 	Role string `json:"role,omitempty"`
 	// Placed is true if the environment names an account or a region.
 	Placed bool `json:"-"`
@@ -83,7 +83,8 @@ func (o *Order) Target(environment, service string) (Target, error) {
 			"A stack without lookups can also leave out its env",
 			t.Stack.Path, made, environment, t.Place.Account, t.Place.Region)
 	}
-	t.Role, t.Placed = cmp.Or(where["role"], o.Origin.roleIn(t.Place.Account)), where["account"]+where["region"] != ""
+	t.Role = cmp.Or(where["role"], o.Origin.roleIn(t.Place.Account))
+	t.Placed = where["account"]+where["region"] != ""
 	return t, nil
 }
 
@@ -110,9 +111,9 @@ func (o *Order) where(environment string) (map[string]string, error) {
 // misspelt returns a key whose value looks as if it was meant for the key name, or "". Ignoring such a typo would deploy production to
 // the caller's own account.
 func misspelt(name string, given map[string]any) string {
-	for _, member := range slices.Sorted(maps.Keys(given)) {
-		if forms[name].MatchString(fmt.Sprint(given[member])) {
-			return member
+	for _, field := range slices.Sorted(maps.Keys(given)) {
+		if forms[name].MatchString(fmt.Sprint(given[field])) {
+			return field
 		}
 	}
 	return ""

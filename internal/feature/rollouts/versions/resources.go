@@ -25,8 +25,8 @@ type Entry struct {
 	ByRevert bool `json:"byRevert,omitempty"`
 }
 
-// retains reports whether a policy of a resource can keep it in AWS. Only such a resource is ever used again: another one was deleted, and
-// a resource that has its name now belongs to somebody else.
+// retains reports whether a policy of a resource can keep it in AWS. Only such a resource is ever used again. Any other was deleted, so a
+// resource that has its name now belongs to somebody else.
 func retains(r *state.Resource) bool {
 	return diff.Retained(r.DeletionPolicy) || r.UpdateReplacePolicy == "Retain"
 }

@@ -51,12 +51,16 @@ type placed struct{ account, region, id string }
 
 // Restoring works out the restoration of a version. returning are the stacks that remember it, and others are those that stay as they are.
 func Restoring(id string, returning, others []Current) Restoration {
-	now, had, retained := map[placed][]Address{}, map[placed]int{}, map[placed]Entry{}
-	resources, wanted := map[Address]*state.Resource{}, map[Address]string{}
+	now := map[placed][]Address{}
+	had := map[placed]int{}
+	retained := map[placed]Entry{}
+	resources := map[Address]*state.Resource{}
+	wanted := map[Address]string{}
 	for _, s := range slices.Concat(returning, others) {
 		for name, rec := range s.Family {
 			for logicalID, r := range rec.Resources {
-				at, key := s.address(name, logicalID), s.place(restore.ID(r))
+				at := s.address(name, logicalID)
+				key := s.place(restore.ID(r))
 				resources[at] = r
 				now[key] = append(now[key], at)
 			}
@@ -78,7 +82,8 @@ func Restoring(id string, returning, others []Current) Restoration {
 			spec.Stacks[name] = restore.Stack{Version: &snapshot}
 			for _, logicalID := range slices.Sorted(maps.Keys(snapshot.IDs)) {
 				at := s.address(name, logicalID)
-				addresses, wanted[at] = append(addresses, at), snapshot.IDs[logicalID]
+				addresses = append(addresses, at)
+				wanted[at] = snapshot.IDs[logicalID]
 				had[s.place(wanted[at])]++
 			}
 		}
@@ -109,5 +114,6 @@ func (s Current) place(id string) placed {
 	return placed{s.Record.Stack.Account, s.Record.Stack.Region, id}
 }
 
-// movable reports whether a resource needs a refactor to get another address. A deploy itself hands a slot to its new holder.
+// movable reports whether a resource needs a refactor to get another address. A deploy itself hands a slot to the resource that now
+// occupies it.
 func movable(r *state.Resource) bool { return len(resourcetype.Of(r.ResourceType).Slots) == 0 }

@@ -38,7 +38,8 @@ func InEnvironment(all []Observed, environment, stack string) ([]Observed, error
 		for _, app := range apps {
 			names = append(names, app[0].Stack.String())
 		}
-		d.Summary, d.Detail = "several apps have an environment "+environment, "they have the stacks "+strings.Join(names, ", ")
+		d.Summary = "several apps have an environment " + environment
+		d.Detail = "they have the stacks " + strings.Join(names, ", ")
 		d.Next = "Name one of these stacks with --stack."
 	}
 	return nil, diag.Diagnostics{d}
@@ -46,7 +47,8 @@ func InEnvironment(all []Observed, environment, stack string) ([]Observed, error
 
 // related splits stacks into those that are connected to the first one by their App or by common versions, and the rest.
 func related(stacks []Observed) (app, rest []Observed) {
-	app, rest = []Observed{stacks[0]}, stacks[1:]
+	app = []Observed{stacks[0]}
+	rest = stacks[1:]
 	for i := 0; i < len(app); i++ {
 		rest = slices.DeleteFunc(rest, func(other Observed) bool {
 			shares := app[i].App != "" && app[i].App == other.App || slices.ContainsFunc(app[i].Versions, func(v Version) bool { return other.Index(v.ID) >= 0 })
@@ -73,8 +75,8 @@ func Latest(stacks []Observed) string {
 	}).Versions[0].ID
 }
 
-// Undo returns the deployments that take the stacks whose current version is from back to their previous one. It also returns the stacks
-// that have none, and so stay as they are.
+// Undo returns the deployments that revert stacks from the version named by from to their previous version. It also returns the stacks that
+// have none, and so stay as they are.
 func Undo(stacks []Observed, from string) (returns []spec.Return, left []runlog.StackRef) {
 	to := map[string][]Observed{}
 	for _, s := range stacks {
@@ -92,13 +94,14 @@ func Undo(stacks []Observed, from string) (returns []spec.Return, left []runlog.
 	return returns, left
 }
 
-// Restore returns the deployments that take all stacks which remember a version back to it.
+// Restore returns the deployments that revert to a version every stack that remembers it.
 func Restore(stacks []Observed, to string) []spec.Return {
 	var remembering, others []Observed
 	var rank string
 	for _, s := range stacks {
 		if v, known := s.Find(to); known && v.Complete() {
-			remembering, rank = append(remembering, s), v.rank()
+			remembering = append(remembering, s)
+			rank = v.rank()
 		} else {
 			others = append(others, s)
 		}
@@ -131,15 +134,18 @@ func returnsTo(stacks []Observed, to string, left []runlog.StackRef) []spec.Retu
 			return r.Environment == v.Target.Environment && reflect.DeepEqual(r.Options["tags"], v.Options["tags"])
 		})
 		if i < 0 {
-			i, returns = len(returns), append(returns, spec.Return{
+			i = len(returns)
+			returns = append(returns, spec.Return{
 				Environment: v.Target.Environment, To: to, Left: left,
 				Options: map[string]any{}, Baseline: map[string]string{}, Parameters: map[string]*request.Inherited{},
 			})
 		}
 		r := &returns[i]
 		maps.Copy(r.Options, collections.Omit(v.Options, oneTime...))
-		r.Targets, r.Cautions = append(r.Targets, v.Target), append(r.Cautions, s.cautions(v, crossed)...)
-		r.Baseline[s.Stack.String()], r.Parameters[s.Stack.String()] = s.Content, v.Parameters
+		r.Targets = append(r.Targets, v.Target)
+		r.Cautions = append(r.Cautions, s.cautions(v, crossed)...)
+		r.Baseline[s.Stack.String()] = s.Content
+		r.Parameters[s.Stack.String()] = v.Parameters
 		r.Replace = r.Replace || slices.ContainsFunc(crossed, func(later Version) bool { return later.Options["replace"] == true })
 	}
 	return returns

@@ -43,7 +43,7 @@ type Record struct {
 	Entries []Entry `json:"entries,omitempty"`
 	// Reverting is true if a revert has begun to change the stack while it had its current version, and has not succeeded.
 	Reverting bool `json:"reverting,omitempty"`
-	// Discarding is set while the stack has a change without a rollout that a revert has begun to discard.
+	// Discarding is set while a revert is discarding a change that was made outside a rollout.
 	Discarding *Discarding `json:"discarding,omitempty"`
 }
 
@@ -154,15 +154,21 @@ func (r *Record) Deployed(id string, left Result, now time.Time) {
 	}
 	v := &r.Versions[0]
 	v.DeployedAt = now
-	v.Fingerprint, v.Parameters, v.Stacks = left.Fingerprint, left.Parameters, left.Stacks
-	v.Unhealthy, v.Left, r.Reverting = false, false, false
+	v.Fingerprint = left.Fingerprint
+	v.Parameters = left.Parameters
+	v.Stacks = left.Stacks
+	v.Unhealthy = false
+	v.Left = false
+	r.Reverting = false
 }
 
 // Failed records that the deploy of the current version has failed.
 func (r *Record) Failed(id string, left Result) {
 	if r.Index(id) == 0 {
 		v := &r.Versions[0]
-		v.DeployedAt, v.Fingerprint, v.Untouched = time.Time{}, left.Fingerprint, v.Before == left.Content
+		v.DeployedAt = time.Time{}
+		v.Fingerprint = left.Fingerprint
+		v.Untouched = v.Before == left.Content
 	}
 }
 
@@ -231,10 +237,12 @@ type Deployed struct {
 
 // Describe summarizes records for people. It leaves out the stacks without a version.
 func Describe(stacks []Observed) []Deployed {
-	out, index := []Deployed{}, map[string]int{}
+	out := []Deployed{}
+	index := map[string]int{}
 	for _, s := range stacks {
 		if len(s.Versions) > 0 && s.Versions[0].Untouched {
-			s.Changed, s.Versions = s.Changed || s.Versions[0].Overwrote, s.Versions[1:]
+			s.Changed = s.Changed || s.Versions[0].Overwrote
+			s.Versions = s.Versions[1:]
 		}
 		if len(s.Versions) == 0 {
 			continue
@@ -260,7 +268,8 @@ func Describe(stacks []Observed) []Deployed {
 		}
 		key := fmt.Sprint(d.Environment, "/", d.Account, "/", d.Region, "/", d.Version, "/", d.Status, d.Earlier, d.Reverted)
 		if _, known := index[key]; !known {
-			index[key], out = len(out), append(out, d)
+			index[key] = len(out)
+			out = append(out, d)
 		}
 		out[index[key]].Stacks = append(out[index[key]].Stacks, s.Stack.Name)
 	}

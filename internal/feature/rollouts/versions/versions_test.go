@@ -23,13 +23,16 @@ func history(stack string, events ...string) Observed {
 		id := strings.Trim(event, "<!?")
 		at := epoch.Add(time.Duration(id[0]) * tick)
 		if event == "hotfix" {
-			o.Changed, o.Content = true, event
+			o.Changed = true
+			o.Content = event
 			continue
 		}
 		if !strings.HasPrefix(event, "<") {
 			o.Push(Version{ID: id, Began: at, Before: o.Content, Overwrote: o.Changed, Target: spec.Target{Environment: "production", Service: stack}})
 		}
-		if o.Changed, o.Content = false, id; strings.HasSuffix(event, "!") {
+		o.Changed = false
+		o.Content = id
+		if strings.HasSuffix(event, "!") {
 			o.Failed(id, Result{Content: id})
 		} else {
 			o.Deployed(id, Result{Fingerprint: id, Content: id}, at)
@@ -71,7 +74,7 @@ func TestWhatThePreviousVersionIs(t *testing.T) {
 	} {
 		stacks, err := InEnvironment([]Observed{history("web", test.web...), history("data", test.data...)}, "production", "")
 		if err != nil {
-			t.Fatalf("%s: %v", name, err)
+			t.Fatalf("%s: got %v, want no error", name, err)
 		}
 		if returns, _ := Undo(stacks, Latest(stacks)); describe(returns) != test.want {
 			t.Errorf("%s: got %q, want %q", name, describe(returns), test.want)

@@ -63,7 +63,8 @@ func (a account) DescribeAlarms(_ context.Context, in *sdk.DescribeAlarmsInput, 
 	names, next := page(found, in.NextToken)
 	out := &sdk.DescribeAlarmsOutput{NextToken: next}
 	for _, name := range names {
-		if last := a.alarms[name][len(a.alarms[name])-1]; listed(name, nil) {
+		last := a.alarms[name][len(a.alarms[name])-1]
+		if listed(name, nil) {
 			out.MetricAlarms = append(out.MetricAlarms, types.MetricAlarm{AlarmName: &name, StateValue: last.to, StateUpdatedTimestamp: last.time()})
 		} else {
 			out.CompositeAlarms = append(out.CompositeAlarms, types.CompositeAlarm{AlarmName: &name, StateValue: last.to, StateUpdatedTimestamp: last.time()})
@@ -80,7 +81,8 @@ func (a account) DescribeAlarmHistory(_ context.Context, in *sdk.DescribeAlarmHi
 		if !a.summariesOnly {
 			item.HistoryData = aws.String(fmt.Sprintf(`{"version":"1.0","oldState":{"stateValue":%q},"newState":{"stateValue":%q}}`, from, c.to))
 		}
-		if from = c.to; listed(*in.AlarmName, in.AlarmTypes) && !c.time().Before(aws.ToTime(in.StartDate)) {
+		from = c.to
+		if listed(*in.AlarmName, in.AlarmTypes) && !c.time().Before(aws.ToTime(in.StartDate)) {
 			items = slices.Insert(items, 0, item)
 		}
 	}
@@ -109,7 +111,7 @@ func TestRead(t *testing.T) {
 				api := account{alarms: map[string][]change{"metric": test.changes, "composite": test.changes}, summariesOnly: summariesOnly}
 				list, err := Read(t.Context(), api, []string{"metric", "absent", "composite"}, since)
 				if err != nil || len(list) != 2 {
-					t.Fatalf("got %+v: %v", list, err)
+					t.Fatalf("got %+v: %v; want 2 alarms", list, err)
 				}
 				for _, a := range list {
 					if a.Fired != test.fired || a.Raised != test.raised || a.State != string(test.changes[len(test.changes)-1].to) {
@@ -133,14 +135,14 @@ func TestReadFindsMoreAlarmsThanOneCallTakes(t *testing.T) {
 		got = append(got, a.Name)
 	}
 	if err != nil || !slices.Equal(got, want) {
-		t.Errorf("got %v: %v", got, err)
+		t.Errorf("got %v: %v; want %v", got, err, want)
 	}
 }
 
 func TestReadFailsWithoutTheHistoryOfAChangedAlarm(t *testing.T) {
 	api := account{alarms: map[string][]change{"metric": {{1, types.StateValueOk}}}, historyErr: io.ErrUnexpectedEOF}
 	if list, err := Read(t.Context(), api, []string{"metric"}, since); !errors.Is(err, api.historyErr) {
-		t.Errorf("got %+v: %v", list, err)
+		t.Errorf("got %+v: %v; want %v", list, err, api.historyErr)
 	}
 }
 

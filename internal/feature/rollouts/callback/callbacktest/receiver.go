@@ -104,11 +104,11 @@ func (v value) plain() any {
 		}
 		return items
 	case v.Dict != nil:
-		members := map[string]any{}
+		fields := map[string]any{}
 		for _, pair := range v.Dict.Pairs {
-			members[fmt.Sprint(pair.Key.plain())] = pair.Val.plain()
+			fields[fmt.Sprint(pair.Key.plain())] = pair.Val.plain()
 		}
-		return members
+		return fields
 	}
 	return v.Integer
 }
@@ -143,8 +143,10 @@ func (m *message) valid() bool {
 }
 
 func (r *Receiver) take(m message) {
-	event, environment := m.event(), m.text("environment")
-	r.Events, r.Data = append(r.Events, event), append(r.Data, m.Data)
+	event := m.event()
+	environment := m.text("environment")
+	r.Events = append(r.Events, event)
+	r.Data = append(r.Data, m.Data)
 	if r.States["rollout"] != "" {
 		return
 	}
@@ -164,6 +166,7 @@ func (r *Receiver) take(m message) {
 // move changes the state of a known item, unless the item has reached a final state.
 func (r *Receiver) move(what, to string) {
 	if from, known := r.States[what]; known && to != "" && to != from && slices.Contains([]string{"", "in_progress", "deploying"}, from) {
-		r.States[what], r.Changes = to, append(r.Changes, what+" "+to)
+		r.States[what] = to
+		r.Changes = append(r.Changes, what+" "+to)
 	}
 }
