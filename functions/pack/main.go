@@ -1,6 +1,6 @@
-// Pack builds functions for Lambda and packs each into a zip archive of its own: one file, bootstrap, that the
-// provided.al2023 runtime starts on arm64. The archives of one source tree and one Go release are the same
-// byte for byte, on every machine: a function is deployed again only when it has changed.
+// Pack builds the Lambda functions and writes one zip archive for each. An archive contains a single file, bootstrap, for the
+// provided.al2023 runtime on arm64. The same source tree and Go release give identical archives on every machine, so a function is
+// redeployed only when it has changed.
 //
 //	go run ./functions/pack -out dist                      every function
 //	go run ./functions/pack -out dist planner provisioner
@@ -52,8 +52,8 @@ func main() {
 	}
 }
 
-// tagsOf are the build tags of a function. lambda.norpc leaves out the RPC server of the runtime that provided.al2023 has replaced, and
-// noproviders the clients of the direct providers: the linker drops their calls where they are not used, but not what they do at the start.
+// tagsOf returns the build tags of a function. lambda.norpc omits the RPC server, which only the runtime before provided.al2023 needed.
+// noproviders omits the clients of the SDK providers, because the linker removes their unused calls but not their initialization.
 func tagsOf(name string) string {
 	if name == "publisher" || name == "rollout" {
 		return "lambda.norpc,noproviders"

@@ -72,7 +72,7 @@ func TestTheTriggerLinksNoClientThatItDoesNotCall(t *testing.T) {
 	}
 }
 
-// linked lists what a function links of the SDK's services, sorted, below service/.
+// linked returns the sorted SDK service packages that a function links, relative to service/.
 func linked(t *testing.T, function string) []string {
 	t.Helper()
 	out, err := exec.Command("go", "list", "-deps", "../"+function).Output()
