@@ -13,12 +13,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// accessLog is what the simulation remembers in order to judge each access to the state store.
+// accessLog has the facts that the simulation needs to check each access to the state store.
 type accessLog struct {
 	mu sync.Mutex
 	// requests are the runs, by ID.
 	requests map[string]runRequest
-	// submitted are the stacks that users have named, by deploymentOf their run. Admission reads them before it stores a request.
+	// submitted are the stacks that users have named, keyed by deploymentOf. Admission reads them before it stores a request.
 	submitted map[string][]runlog.StackRef
 	// creators are the accounts that created the existing files under the shared keys, by key.
 	creators map[string]string
@@ -30,7 +30,7 @@ type accessLog struct {
 	partners map[string]string
 	// vacated has, for each legacy stack, the ID of the newest process at the last write while the stack had the shared keys.
 	vacated map[runlog.StackRef]int
-	// named has the same for the moment at which a sidecar under the shared keys came to name an account, by key.
+	// named has, for each sidecar under the shared keys, the ID of the newest process when the sidecar first named an account.
 	named map[string]int
 	// searching are the processes that have listed the shared keys or read their exports index.
 	searching map[*process]bool
@@ -100,7 +100,7 @@ func (a *accessLog) noteDead(p *process, execution string) {
 	}
 }
 
-// requestedBy wraps a write-behind store, so that its later writes are judged as those of the process that requested them.
+// requestedBy wraps a write-behind store, so that its later writes are attributed to the process that requested them.
 func (a *accessLog) requestedBy(p *process, store objectstore.Store) objectstore.Store {
 	return intercept.Objects(func(c intercept.Call, do func(objectstore.Store) error) error {
 		if c.Writes {
@@ -130,7 +130,8 @@ func (a *accessLog) rightsOf(p *process) rights {
 	}
 	for _, id := range append([]string{p.runID}, a.deadRuns[p]...) {
 		req := a.requests[id]
-		if r.reads = append(r.reads, req.Stacks...); req.Root != "" && req.Root != id || a.partners[id] != "" {
+		r.reads = append(r.reads, req.Stacks...)
+		if req.Root != "" && req.Root != id || a.partners[id] != "" {
 			r.writes = append(r.writes, req.Stacks...)
 		}
 	}

@@ -59,7 +59,8 @@ func (w *world) addEnvironments(rng *rand.Rand) {
 		s.shorten(2 + rng.IntN(2))
 	}
 	for _, env := range more {
-		w.environments, w.clouds[env] = append(w.environments, env), newCloud(w, env)
+		w.environments = append(w.environments, env)
+		w.clouds[env] = newCloud(w, env)
 		w.clouds[env].slow, w.clouds[env].strict = w.clouds[home].slow, w.clouds[home].strict
 		for _, s := range app {
 			w.stacks = append(w.stacks, s.copyTo(env))
@@ -85,9 +86,9 @@ func (s *stack) copyTo(env environment) *stack {
 		copied.refs = slices.Clone(r.refs)
 		c.resources = append(c.resources, &copied)
 	}
-	if s.kid != nil {
-		c.kid = s.kid.copyTo(env)
-		c.kid.outer = c
+	if s.child != nil {
+		c.child = s.child.copyTo(env)
+		c.child.outer = c
 	}
 	return c
 }
@@ -157,7 +158,7 @@ func (w *world) upgrade() {
 		}
 		sidecar.Next.Account = ""
 		if _, err := w.states.SaveSidecar(ctx, sidecar, etag); err != nil {
-			panic(err) // memory does not fail
+			panic(err) // the in-memory store never fails
 		}
 	}
 }

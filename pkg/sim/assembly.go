@@ -64,8 +64,8 @@ func (w *world) synthesize(stacks []*stack) cloudAssembly {
 
 // addTemplates adds the templates of a stack and its nested stacks, and returns the name of the first.
 func (a cloudAssembly) addTemplates(s *stack) string {
-	if s.kid != nil {
-		a.addTemplates(s.kid)
+	if s.child != nil {
+		a.addTemplates(s.child)
 	}
 	for _, inner := range s.descendants {
 		if inner.given != nil {

@@ -11,18 +11,20 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog/objects"
 )
 
-// goOn makes a process go on while it writes the records of its runs, as those of --direct do.
-func (pl *plane) goOn() {
+// enableWriteBehind makes a process write its run log in the background, as --direct does.
+func (pl *plane) enableWriteBehind() {
 	pl.writer = pl.w.process(pl.p.name + " writes")
-	pl.writer.machine, pl.writer.prompt, pl.writer.writesBehind = pl, true, true
+	pl.writer.machine = pl
+	pl.writer.prompt = true
+	pl.writer.writesBehind = true
 	pl.adopt(pl.writer)
-	pl.far = behind.New(functionroles.Guard{Errorf: pl.w.denied}.Objects(pl.w.objectsOf(pl.writer)), pl.writer, distant.Kind)
-	pl.far.Lost = pl.carried.Lost
-	pl.log = &objects.Store{Objects: pl.far, Clock: pl.writer, Mark: pl.w.marker(pl.writer, pl.p.name)}
+	pl.writeBehind = behind.New(functionroles.Guard{Errorf: pl.w.denied}.Objects(pl.w.objectsOf(pl.writer)), pl.writer, distant.Kind)
+	pl.writeBehind.Lost = pl.carried.Lost
+	pl.log = &objects.Store{Objects: pl.writeBehind, Clock: pl.writer, Mark: pl.w.marker(pl.writer, pl.p.name)}
 }
 
-// marker makes marks that depend on the history alone. Goroutines that record operations at the same time take turns here, so that
-// the scheduler decides which of them share a write.
+// marker returns a deterministic generator of write marks. Goroutines that record operations at the same time take turns here, so that the
+// scheduler decides which of them share a write.
 func (w *world) marker(p *process, who string) func(of string) string {
 	made := map[string]int{}
 	return func(of string) string {
@@ -34,7 +36,7 @@ func (w *world) marker(p *process, who string) func(of string) string {
 	}
 }
 
-// wakeParent wakes the deployment that waits for the run of a stack, as a process does for its own.
+// wakeParent wakes the deployment that waits for a stack's run, as --local and --direct do.
 func (pl *plane) wakeParent(x asl.Execution) {
 	if x.Machine != runMachine {
 		return
@@ -50,7 +52,7 @@ func (pl *plane) wakeParent(x asl.Execution) {
 
 // inBackground starts work of a --direct process that no step waits for.
 func (pl *plane) inBackground(p *process, do func()) {
-	pl.far.Do(func() {
+	pl.writeBehind.Do(func() {
 		p.run(func() error {
 			p.s.yield(p, "background")
 			do()

@@ -12,42 +12,43 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// cloud is one region of a simulated account: what exists, and the requests that have been made. It is only changed by the
-// goroutine that the scheduler has released.
+// cloud is one region of a simulated account, with its resources and requests. Only the goroutine that the scheduler has released may
+// change it.
 type cloud struct {
 	w        *world
 	env      environment
-	live     map[string]*thing // by type and physical id
-	names    map[string]string // type and name to type and physical id
+	live     map[string]*liveResource // by type and physical id
+	names    map[string]string        // type and name to type and physical id
 	requests map[string]*request
 	tokens   map[string]*request // by API and client token
 	failed   map[string]bool     // the handler of a resource has failed, by API and client token
 	serial   int
-	// mutations counts what has changed anything.
+	// mutations counts the creates, updates and deletes.
 	mutations int
-	// freed is when a name was, by type and name.
+	// freed has the time at which each name was released, by type and name.
 	freed map[string]time.Time
-	// slow is the share of requests that take a while; strict: what is referred to can't be deleted.
+	// slow is the fraction of requests that complete asynchronously. If strict is set, a resource can't be deleted while another refers to
+	// it.
 	slow         float64
 	strict       bool
 	refusedSince map[string]time.Time
 }
 
-// thing is a live resource.
-type thing struct {
+// liveResource is a resource that exists in a simulated account.
+type liveResource struct {
 	typ, id, name string
 	props         map[string]any
 	token         string
 	made          time.Time
 	// owner is "stack/logicalId", read from the properties.
 	owner string
-	// madeBy is the deployment that has created it.
-	madeBy string
+	// createdBy is the deployment that has created it.
+	createdBy string
 	// stackID is the StackId with which a custom resource was created.
 	stackID string
 	// remnant is true if its create has failed, so that it has never worked.
 	remnant bool
-	// foreign: another tool has made it.
+	// foreign is true if another tool created the resource.
 	foreign bool
 }
 
@@ -60,7 +61,7 @@ type request struct {
 
 func newCloud(w *world, env environment) *cloud {
 	return &cloud{
-		w: w, env: env, live: map[string]*thing{}, names: map[string]string{}, requests: map[string]*request{},
+		w: w, env: env, live: map[string]*liveResource{}, names: map[string]string{}, requests: map[string]*request{},
 		tokens: map[string]*request{}, failed: map[string]bool{}, refusedSince: map[string]time.Time{}, freed: map[string]time.Time{},
 	}
 }
@@ -68,16 +69,17 @@ func newCloud(w *world, env environment) *cloud {
 // kind describes a resource type of the simulation.
 type kind struct {
 	name string
-	// text is the property that holds what a resource refers to; fixed the one that can't be changed in place.
+	// text is the property that holds a resource's references. fixed is the property whose change requires replacement.
 	text, fixed string
 	// secret is the property that can have a secret, if there is one.
 	secret string
-	// named: the name, in named, is unique.
+	// named is the property that holds the resource's unique name, if any. Unnamed resources can be retained, because nothing collides with
+	// them.
 	named string
 	route provider.Route
 	// attribute is what Fn::GetAtt reads.
 	attribute string
-	// Unnamed resources can be retained: nothing collides with them.
+	// custom is true for a custom resource.
 	custom bool
 }
 
@@ -101,7 +103,7 @@ func kindOf(typ string) kind {
 	return kind{name: typ}
 }
 
-// textOf is what a resource's properties say of who it is and what it refers to.
+// textOf returns the value of a resource's text property, which names its owner and its references.
 func textOf(typ string, props map[string]any) string {
 	switch v := props[kindOf(typ).text].(type) {
 	case string:
@@ -125,11 +127,11 @@ func ownerOf(text string) string {
 	return owner
 }
 
-// isBad: the service refuses it, whatever happens.
+// isBad reports whether the service always rejects these properties.
 func isBad(props map[string]any, typ string) bool { return strings.Contains(textOf(typ, props), "BAD") }
 
 // make creates a resource. It fails when its name is taken.
-func (c *cloud) make(ctx context.Context, typ string, props map[string]any, token string) (*thing, bool) {
+func (c *cloud) make(ctx context.Context, typ string, props map[string]any, token string) (*liveResource, bool) {
 	name := ""
 	if n := kindOf(typ).named; n != "" {
 		name, _ = props[n].(string)
@@ -146,8 +148,8 @@ func (c *cloud) make(ctx context.Context, typ string, props map[string]any, toke
 	if name != "" {
 		id = name
 	}
-	t := &thing{typ: typ, id: id, name: name, props: props, token: token, made: c.w.s.time(), owner: ownerOf(textOf(typ, props))}
-	t.madeBy = deploymentOf(run.ActingOf(ctx).RunID)
+	t := &liveResource{typ: typ, id: id, name: name, props: props, token: token, made: c.w.s.time(), owner: ownerOf(textOf(typ, props))}
+	t.createdBy = deploymentOf(run.ActingOf(ctx).RunID)
 	c.live[typ+" "+id] = t
 	if name != "" {
 		c.names[typ+" "+name] = typ + " " + id
@@ -155,9 +157,9 @@ func (c *cloud) make(ctx context.Context, typ string, props map[string]any, toke
 	return t, true
 }
 
-func (c *cloud) get(typ, id string) *thing { return c.live[typ+" "+id] }
+func (c *cloud) get(typ, id string) *liveResource { return c.live[typ+" "+id] }
 
-func (c *cloud) change(ctx context.Context, t *thing, props map[string]any) {
+func (c *cloud) change(ctx context.Context, t *liveResource, props map[string]any) {
 	c.w.watchChange(ctx)
 	c.checkImports(t.typ, props)
 	c.checkSentSecret(t.typ, props)
@@ -165,7 +167,7 @@ func (c *cloud) change(ctx context.Context, t *thing, props map[string]any) {
 	t.props = props
 }
 
-func (c *cloud) remove(ctx context.Context, t *thing) {
+func (c *cloud) remove(ctx context.Context, t *liveResource) {
 	c.w.watchChange(ctx)
 	c.w.noteCleanup(t)
 	if t.name != "" {
@@ -174,7 +176,7 @@ func (c *cloud) remove(ctx context.Context, t *thing) {
 	c.removeLocked(t)
 }
 
-func (c *cloud) removeLocked(t *thing) {
+func (c *cloud) removeLocked(t *liveResource) {
 	c.mutations++
 	delete(c.live, t.typ+" "+t.id)
 	if t.name != "" {
@@ -182,17 +184,18 @@ func (c *cloud) removeLocked(t *thing) {
 	}
 }
 
-// patience is how long something that is referred to can't be deleted: who refers to it is on its way out.
-const patience = 45 * time.Second
+// inUseTimeout is how long a reference blocks the deletion of a resource. After that, the referring resource is assumed to be going away
+// too.
+const inUseTimeout = 45 * time.Second
 
 // inUse reports whether a resource can't be deleted, because another one refers to it.
-func (c *cloud) inUse(t *thing) bool {
+func (c *cloud) inUse(t *liveResource) bool {
 	if !c.strict {
 		return false
 	}
 	now := c.w.s.time()
 	since, refused := c.refusedSince[t.typ+" "+t.id]
-	if refused && now.Sub(since) > patience {
+	if refused && now.Sub(since) > inUseTimeout {
 		return false
 	}
 	for _, other := range c.live {
@@ -206,8 +209,8 @@ func (c *cloud) inUse(t *thing) bool {
 	return false
 }
 
-// model is a resource as it is read.
-func (t *thing) model() map[string]any {
+// model returns the resource's properties and attribute, as a read returns them.
+func (t *liveResource) model() map[string]any {
 	m := maps.Clone(t.props)
 	if k := kindOf(t.typ); m[k.attribute] == nil && k.attribute != "" {
 		m[k.attribute] = t.id
@@ -215,7 +218,7 @@ func (t *thing) model() map[string]any {
 	return m
 }
 
-// takes is how long a request takes.
+// takes returns how long a request takes.
 func (c *cloud) takes(token string) time.Duration {
 	h := hashed(c.w.seed, "takes", token)
 	u := float64(h>>11) / (1 << 53)

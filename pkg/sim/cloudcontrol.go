@@ -17,7 +17,7 @@ import (
 	cc "github.com/slipway-cdk/slipway/pkg/provider/cloudcontrol"
 )
 
-// ccAPI is Cloud Control as one process reaches it. A client token finds its request again for 36 hours
+// ccAPI is one process's client for the fake Cloud Control. A client token makes a request idempotent for 36 hours
 // (https://docs.aws.amazon.com/cloudcontrolapi/latest/userguide/resource-operations.html).
 type ccAPI struct {
 	p *process
@@ -33,7 +33,7 @@ func exception(code, message string) error {
 	return &smithy.GenericAPIError{Code: code, Message: message}
 }
 
-var ccAnswers = answers{
+var ccFaults = faultResponses{
 	broken:    exception("ServiceInternalErrorException", "the service did not answer"),
 	throttled: exception("ThrottlingException", "Rate exceeded"),
 }
@@ -47,27 +47,30 @@ func (a ccAPI) CreateResource(ctx context.Context, in *cloudcontrol.CreateResour
 		}
 		// A failed create repeats the name that was requested, also if another resource has it.
 		name, _ := props[kindOf(r.typ).named].(string)
-		if other := a.c.get(r.typ, name); other != nil && !a.c.unseen(other) {
+		if other := a.c.get(r.typ, name); other != nil && !a.c.notYetVisible(other) {
 			r.id = name
 		}
 		bad := isBad(props, *in.TypeName)
 		if (bad || r.code != "") && hashed(a.c.w.seed, "remnant", r.token)%2 == 0 {
 			if bad && r.code == "" {
-				r.code, r.message = "GeneralServiceException", a.c.rejection(r.typ, props)
+				r.code = "GeneralServiceException"
+				r.message = a.c.rejection(r.typ, props)
 			}
 			return nil
 		}
-		if r.refusedBy(a.c.refused(*in.TypeName, props)) {
+		if r.failWith(a.c.refused(*in.TypeName, props)) {
 			return nil
 		}
 		t, ok := a.c.make(ctx, *in.TypeName, props, r.token)
 		if !ok {
-			r.code, r.message = "AlreadyExists", "the name is taken"
+			r.code = "AlreadyExists"
+			r.message = "the name is taken"
 			return nil
 		}
 		r.id = t.id
 		if bad && r.code == "" {
-			r.code, r.message = "GeneralServiceException", a.c.rejection(r.typ, props)
+			r.code = "GeneralServiceException"
+			r.message = a.c.rejection(r.typ, props)
 		}
 		t.remnant = r.code != ""
 		return nil
@@ -93,12 +96,13 @@ func (a ccAPI) UpdateResource(ctx context.Context, in *cloudcontrol.UpdateResour
 			return exception("InvalidRequestException", err.Error())
 		}
 		if isBad(props, r.typ) {
-			r.code, r.message = "GeneralServiceException", a.c.rejection(r.typ, props)
+			r.code = "GeneralServiceException"
+			r.message = a.c.rejection(r.typ, props)
 			if hashed(a.c.w.seed, "half", r.token)%2 == 0 {
 				return nil
 			}
 		}
-		if r.code == "" && r.refusedBy(a.c.unheard(r.typ, props, t.props)) {
+		if r.code == "" && r.failWith(a.c.propagationError(r.typ, props, t.props)) {
 			return nil
 		}
 		a.c.change(ctx, t, props)
@@ -117,12 +121,15 @@ func (a ccAPI) DeleteResource(ctx context.Context, in *cloudcontrol.DeleteResour
 		if t == nil {
 			return exception("ResourceNotFoundException", "there is no "+r.id)
 		}
-		switch a.c.checkDelete(ctx, t); {
+		a.c.checkDelete(ctx, t)
+		switch {
 		case r.code != "":
 		case a.c.protected(t):
-			r.code, r.message = "InvalidRequest", "it is protected"
+			r.code = "InvalidRequest"
+			r.message = "it is protected"
 		case a.c.inUse(t):
-			r.code, r.message = "ResourceConflict", "something uses it"
+			r.code = "ResourceConflict"
+			r.message = "something uses it"
 		default:
 			a.c.remove(ctx, t)
 		}
@@ -134,11 +141,11 @@ func (a ccAPI) DeleteResource(ctx context.Context, in *cloudcontrol.DeleteResour
 	return &cloudcontrol.DeleteResourceOutput{ProgressEvent: ev}, nil
 }
 
-// start makes a request, or finds the one that the token has made.
+// start starts a request, or returns the existing request with the same client token.
 func (a ccAPI) start(operation, typ, id, body, token string, effect func(*request) error) (ev *types.ProgressEvent, err error) {
 	method := "cloudcontrol." + operation[:1] + strings.ToLower(operation[1:]) + "Resource"
-	ans := ccAnswers
-	// A handler that fails is an answer of its own: the request exists.
+	ans := ccFaults
+	// A handler failure is not an API error. The request exists, and reports the failure.
 	ans.refused = errHandler
 	once := func(code string) error {
 		now := a.c.w.s.time()
@@ -184,7 +191,7 @@ var errHandler = fmt.Errorf("the handler of the resource fails")
 
 func requestToken(token string) string { return "request-of-" + token }
 
-// event is how a request stands now.
+// event returns the current progress event of a request.
 func (c *cloud) event(r *request) *types.ProgressEvent {
 	ev := &types.ProgressEvent{
 		Operation: types.Operation(r.operation), TypeName: aws.String(r.typ), RequestToken: aws.String(requestToken(r.token)),
@@ -198,7 +205,9 @@ func (c *cloud) event(r *request) *types.ProgressEvent {
 	case r.ready.After(now):
 		ev.RetryAfter = aws.Time(now.Add(min(r.ready.Sub(now), 30*time.Second)))
 	case r.code != "":
-		ev.OperationStatus, ev.ErrorCode, ev.StatusMessage = types.OperationStatusFailed, types.HandlerErrorCode(r.code), aws.String(r.message)
+		ev.OperationStatus = types.OperationStatusFailed
+		ev.ErrorCode = types.HandlerErrorCode(r.code)
+		ev.StatusMessage = aws.String(r.message)
 	default:
 		ev.OperationStatus = types.OperationStatusSuccess
 	}
@@ -207,9 +216,9 @@ func (c *cloud) event(r *request) *types.ProgressEvent {
 
 // GetResource implements cloudcontrol.API.
 func (a ccAPI) GetResource(_ context.Context, in *cloudcontrol.GetResourceInput, _ ...func(*cloudcontrol.Options)) (out *cloudcontrol.GetResourceOutput, err error) {
-	err = a.c.call(a.p, provides, "cloudcontrol.GetResource", *in.TypeName+" "+*in.Identifier, ccAnswers, func() error {
+	err = a.c.call(a.p, provides, "cloudcontrol.GetResource", *in.TypeName+" "+*in.Identifier, ccFaults, func() error {
 		t := a.c.get(*in.TypeName, *in.Identifier)
-		if t == nil || a.c.unseen(t) {
+		if t == nil || a.c.notYetVisible(t) {
 			return exception("ResourceNotFoundException", "there is no "+*in.Identifier)
 		}
 		out = &cloudcontrol.GetResourceOutput{TypeName: in.TypeName, ResourceDescription: &types.ResourceDescription{
@@ -222,7 +231,7 @@ func (a ccAPI) GetResource(_ context.Context, in *cloudcontrol.GetResourceInput,
 
 // GetResourceRequestStatus implements cloudcontrol.API.
 func (a ccAPI) GetResourceRequestStatus(_ context.Context, in *cloudcontrol.GetResourceRequestStatusInput, _ ...func(*cloudcontrol.Options)) (out *cloudcontrol.GetResourceRequestStatusOutput, err error) {
-	err = a.c.call(a.p, provides, "cloudcontrol.GetResourceRequestStatus", *in.RequestToken, ccAnswers, func() error {
+	err = a.c.call(a.p, provides, "cloudcontrol.GetResourceRequestStatus", *in.RequestToken, ccFaults, func() error {
 		r := a.c.requests[*in.RequestToken]
 		if r == nil {
 			return exception("RequestTokenNotFoundException", "there is no such request")

@@ -17,7 +17,7 @@ type Coverage struct {
 	fails []int
 }
 
-// NewCoverage makes an empty Coverage. It may be used by several histories at once.
+// NewCoverage returns an empty Coverage. It may be used by several histories at once.
 func NewCoverage() *Coverage {
 	return &Coverage{ids: map[string]int{}, byPC: map[uintptr]int{}}
 }
@@ -41,7 +41,7 @@ func (c *Coverage) Sites() []Site {
 
 // site finds the call site on the stack of the goroutine that has come to a gate.
 func (c *Coverage) site(method string) int {
-	// Most callers are a few frames up; to look further costs more than the call that is counted.
+	// Most callers are only a few frames up. Unwinding further would cost more than the call itself.
 	for skip, depth := 4, 4; depth <= 8; skip, depth = skip+depth, depth*2 {
 		var pcs [8]uintptr
 		n := runtime.Callers(skip, pcs[:depth])
@@ -52,7 +52,7 @@ func (c *Coverage) site(method string) int {
 	return -1
 }
 
-// among finds the first of some frames that is the product's.
+// among returns the call site of the first frame that is in product code.
 func (c *Coverage) among(frames []uintptr, method string) (int, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -78,7 +78,9 @@ func (c *Coverage) among(frames []uintptr, method string) (int, bool) {
 		if !ok {
 			id = len(c.names)
 			c.ids[key] = id
-			c.names, c.hits, c.fails = append(c.names, key), append(c.hits, 0), append(c.fails, 0)
+			c.names = append(c.names, key)
+			c.hits = append(c.hits, 0)
+			c.fails = append(c.fails, 0)
 		}
 		c.byPC[pc] = id
 		return id, true

@@ -35,7 +35,7 @@ type custom struct {
 
 var _ provider.Provider = (*custom)(nil)
 
-func (d *custom) once(ctx context.Context, method string, req provider.Request, do func() (*thing, error)) (provider.Progress, error) {
+func (d *custom) once(ctx context.Context, method string, req provider.Request, do func() (*liveResource, error)) (provider.Progress, error) {
 	var out provider.Progress
 	w := d.c.w
 	token := "custom " + req.Token
@@ -48,7 +48,7 @@ func (d *custom) once(ctx context.Context, method string, req provider.Request, 
 			w.violate(oneStackID, "%s of %s has the stack ID %q", method, req.LogicalID, req.StackID)
 		}
 		if isBad(req.Properties, req.Type) {
-			return refusal(provider.KindFailed, d.c.rejection(req.Type, req.Properties))
+			return providerError(provider.KindFailed, d.c.rejection(req.Type, req.Properties))
 		}
 		result := &request{}
 		if !w.s.faults.off && w.s.faults.rate[Refused] > 0 && hashed(w.seed, "times out", req.Token)%12 == 0 {
@@ -83,7 +83,7 @@ func (d *custom) response(req provider.Request, r *request) provider.Progress {
 
 // create creates a resource. In a third of the histories, the ID is one of two names that the properties choose. An update can then
 // return an ID that awaits deletion.
-func (d *custom) create(ctx context.Context, req provider.Request) *thing {
+func (d *custom) create(ctx context.Context, req provider.Request) *liveResource {
 	t, _ := d.c.make(ctx, req.Type, plain(req.Properties), req.Token)
 	t.stackID = req.StackID
 	if hashed(d.c.w.seed, "named things")%3 == 0 {
@@ -96,12 +96,12 @@ func (d *custom) create(ctx context.Context, req provider.Request) *thing {
 
 // Create implements provider.Provider.
 func (d *custom) Create(ctx context.Context, req provider.Request) (provider.Progress, error) {
-	return d.once(ctx, "custom.Create", req, func() (*thing, error) { return d.create(ctx, req), nil })
+	return d.once(ctx, "custom.Create", req, func() (*liveResource, error) { return d.create(ctx, req), nil })
 }
 
 // Update implements provider.Provider.
 func (d *custom) Update(ctx context.Context, req provider.Request) (provider.Progress, error) {
-	return d.once(ctx, "custom.Update", req, func() (*thing, error) {
+	return d.once(ctx, "custom.Update", req, func() (*liveResource, error) {
 		t := d.c.get(req.Type, req.PhysicalID)
 		switch {
 		case t == nil:
@@ -120,13 +120,14 @@ func (d *custom) Update(ctx context.Context, req provider.Request) (provider.Pro
 // Delete implements provider.Provider.
 func (d *custom) Delete(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	req.Properties = nil
-	return d.once(ctx, "custom.Delete", req, func() (*thing, error) {
+	return d.once(ctx, "custom.Delete", req, func() (*liveResource, error) {
 		t := d.c.get(req.Type, req.PhysicalID)
 		if t == nil {
-			return &thing{id: req.PhysicalID}, nil
+			return &liveResource{id: req.PhysicalID}, nil
 		}
-		if d.c.checkDelete(ctx, t); d.c.protected(t) {
-			return nil, refusal(provider.KindFailed, "it is protected")
+		d.c.checkDelete(ctx, t)
+		if d.c.protected(t) {
+			return nil, providerError(provider.KindFailed, "it is protected")
 		}
 		d.c.remove(ctx, t)
 		return t, nil
@@ -139,7 +140,7 @@ func (d *custom) Poll(_ context.Context, req provider.Request, h provider.Handle
 	if err := json.Unmarshal(h.Data, &data); err != nil {
 		return provider.Progress{}, err
 	}
-	err := d.c.call(d.p, provides, "custom.Poll", req.LogicalID+" "+req.Token, directAnswers, func() error {
+	err := d.c.call(d.p, provides, "custom.Poll", req.LogicalID+" "+req.Token, sdkFaults, func() error {
 		if d.c.w.s.time().Before(data.Ready) {
 			return nil
 		}
@@ -150,5 +151,5 @@ func (d *custom) Poll(_ context.Context, req provider.Request, h provider.Handle
 
 // Read implements provider.Provider.
 func (d *custom) Read(context.Context, provider.Request) (provider.Snapshot, error) {
-	return provider.Snapshot{}, refusal(provider.KindUnsupported, "a custom resource can't be read")
+	return provider.Snapshot{}, providerError(provider.KindUnsupported, "a custom resource can't be read")
 }

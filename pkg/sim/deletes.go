@@ -11,8 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// This file checks that a deployment deletes only what its plan has shown. It reads the plan as a person does, from the changes in
-// its views, and not from the list that the engine holds its runs to.
+// This file checks that a deployment deletes only what its plan has shown. It reads the plan as a person does, from the changes in its
+// views, and not from the list that the engine itself enforces.
 
 // shownPlan is a plan that somebody has looked at and approved.
 type shownPlan struct {
@@ -30,7 +30,8 @@ func deploymentOf(runID string) string {
 // showPlan plans an order and binds the order to that plan, as a command does before it asks for approval.
 func (w *world) showPlan(o *order) {
 	planning := *o
-	planning.command, planning.of = runlog.CommandPlan, o.command
+	planning.command = runlog.CommandPlan
+	planning.of = o.command
 	w.quiesce() // so that the state that is read below is the one that was planned
 	w.revive()
 	o.planRun = w.submit(planning)
@@ -52,17 +53,18 @@ func (w *world) showPlan(o *order) {
 }
 
 // checkDelete is called for every delete that reaches a resource, whether or not it succeeds.
-func (c *cloud) checkDelete(ctx context.Context, t *thing) {
+func (c *cloud) checkDelete(ctx context.Context, t *liveResource) {
 	by := deploymentOf(run.ActingOf(ctx).RunID)
 	if by == "" {
 		c.w.violate(deletesAreShown, "%s of %s is deleted by no run", t.id, t.owner)
 		return
 	}
 	shown := c.w.shown[by]
-	if shown == nil || t.madeBy == by {
+	if shown == nil || t.createdBy == by {
 		return
 	}
-	if c.w.s.met[ShownDelete] = true; !shown.deletes(c.env, t) {
+	c.w.s.met[ShownDelete] = true
+	if !shown.deletes(c.env, t) {
 		c.w.violate(deletesAreShown, "run %s deletes %s of %s, and its plan was %s", run.ActingOf(ctx).RunID, t.id, t.owner, encodeJSON(shown.views))
 	}
 }
@@ -70,7 +72,7 @@ func (c *cloud) checkDelete(ctx context.Context, t *thing) {
 const deletesAreShown = "every delete is in the plan that was shown, or rolls back a create of that run"
 
 // deletes reports whether the plan says that a resource is or may be deleted.
-func (p *shownPlan) deletes(env environment, t *thing) bool {
+func (p *shownPlan) deletes(env environment, t *liveResource) bool {
 	stack, logicalID, _ := strings.Cut(t.owner, "/")
 	view, found := p.view(env, stack)
 	if !found {
@@ -99,7 +101,7 @@ func (p *shownPlan) view(env environment, stack string) (plan.StackView, bool) {
 }
 
 // protected reports whether the service refuses to delete a resource during the current command, however often it is asked.
-func (c *cloud) protected(t *thing) bool {
+func (c *cloud) protected(t *liveResource) bool {
 	w := c.w
 	if w.s.faults.off || hashed(w.seed, "protects")%4 > 0 || hashed(w.seed, "protected", t.id, number(w.commands))%3 > 0 {
 		return false

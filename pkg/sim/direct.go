@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// direct is a provider of services' own APIs. A named resource is recovered by its name and a tag that holds the
-// token of the request that made it; an unnamed one by the client token, which its service knows for ever.
+// direct is a fake SDK provider. A retried create finds a named resource by its name and a tag with the request's token. It finds an
+// unnamed resource by the client token, which never expires.
 type direct struct {
 	p *process
 	c *cloud
@@ -17,16 +17,16 @@ type direct struct {
 
 var _ provider.Provider = (*direct)(nil)
 
-var directAnswers = answers{
+var sdkFaults = faultResponses{
 	broken:    &provider.Error{Kind: provider.KindUnavailable, Code: "InternalError", Message: "the service did not answer", Undecided: true},
 	throttled: &provider.Error{Kind: provider.KindThrottled, Code: "Throttling", Message: "Rate exceeded", Undecided: true},
 	refused:   errHandler,
 }
 
-// errFailed is the answer of a service that has failed to carry out a request, and says so.
+// errFailed is the error with which a service reports that a request definitely failed.
 var errFailed = &provider.Error{Kind: provider.KindUnavailable, Code: "InternalFailure", Message: "the service failed"}
 
-func refusal(kind provider.Kind, message string) error {
+func providerError(kind provider.Kind, message string) error {
 	return &provider.Error{Kind: kind, Code: string(kind), Message: message}
 }
 
@@ -40,8 +40,8 @@ func (d *direct) write(ctx context.Context, method string, req provider.Request,
 	return d.c.write(ctx, d.p, method, "direct "+req.Token, req.Type+" "+req.LogicalID+" "+req.PhysicalID, do)
 }
 
-// whileAlive makes a call come to nothing that is made after its context has ended: these services know no tokens, or
-// not for long, and the engine must not rely on them.
+// whileAlive skips a call whose context has ended. These services have no client tokens, or only short-lived ones, so the engine must not
+// rely on tokens.
 func whileAlive(ctx context.Context, do func() error) func() error {
 	return func() error {
 		if err := ctx.Err(); err != nil {
@@ -51,10 +51,9 @@ func whileAlive(ctx context.Context, do func() error) func() error {
 	}
 }
 
-// write makes a call that changes something. A service that has carried a request out does not fail its repetition, and
-// one that has failed it does not carry it out when it comes again.
+// write makes a mutating call. A retry with the same token has the same result as the first request, whether that succeeded or failed.
 func (c *cloud) write(ctx context.Context, p *process, method, token, detail string, do func() error) error {
-	err := c.call(p, provides|writes, method, detail, directAnswers, whileAlive(ctx, func() error {
+	err := c.call(p, provides|writes, method, detail, sdkFaults, whileAlive(ctx, func() error {
 		if c.failed[token] && c.tokens[token] == nil {
 			return errFailed
 		}
@@ -72,55 +71,55 @@ func (c *cloud) write(ctx context.Context, p *process, method, token, detail str
 
 // Create implements provider.Provider.
 func (d *direct) Create(ctx context.Context, req provider.Request) (provider.Progress, error) {
-	var made *thing
+	var created *liveResource
 	err := d.write(ctx, "direct.Create", req, func() error {
 		if known := d.c.tokens["direct "+req.Token]; known != nil && kindOf(req.Type).named == "" {
-			if made = d.c.get(req.Type, known.id); made == nil {
-				return refusal(provider.KindNotFound, "what the token has made is gone")
+			if created = d.c.get(req.Type, known.id); created == nil {
+				return providerError(provider.KindNotFound, "what the token has made is gone")
 			}
 			return nil
 		}
 		if isBad(req.Properties, req.Type) {
-			return refusal(provider.KindInvalid, d.c.rejection(req.Type, req.Properties))
+			return providerError(provider.KindInvalid, d.c.rejection(req.Type, req.Properties))
 		}
 		if e := d.c.refused(req.Type, req.Properties); e != nil {
 			return e
 		}
 		t, ok := d.c.make(ctx, req.Type, plain(req.Properties), req.Token)
 		if !ok {
-			return refusal(provider.KindAlreadyExists, "the name is taken")
+			return providerError(provider.KindAlreadyExists, "the name is taken")
 		}
 		d.c.tokens["direct "+req.Token] = &request{id: t.id}
-		made = t
+		created = t
 		return nil
 	})
 	if provider.IsAlreadyExists(err) {
-		if made, err = d.mine(req, err); err != nil {
+		if created, err = d.findByToken(req, err); err != nil {
 			return provider.Progress{}, err
 		}
 	}
 	if err != nil {
 		return provider.Progress{}, err
 	}
-	return d.started(req, made)
+	return d.started(req, created)
 }
 
-// mine finds what an earlier try of the very request has made.
-func (d *direct) mine(req provider.Request, taken error) (made *thing, err error) {
+// findByToken finds the resource that an earlier attempt of the same request created.
+func (d *direct) findByToken(req provider.Request, taken error) (created *liveResource, err error) {
 	name, _ := req.Properties[kindOf(req.Type).named].(string)
-	err = d.c.call(d.p, provides, "direct.Describe", req.Type+" "+name, directAnswers, func() error {
+	err = d.c.call(d.p, provides, "direct.Describe", req.Type+" "+name, sdkFaults, func() error {
 		t := d.c.live[d.c.names[req.Type+" "+name]]
 		if t == nil || t.token != req.Token {
 			return taken
 		}
-		made = t
+		created = t
 		return nil
 	})
-	return orZero(made, err)
+	return orZero(created, err)
 }
 
-// started is the answer to a request that has begun.
-func (d *direct) started(req provider.Request, t *thing) (provider.Progress, error) {
+// started returns the progress of a request that the service has accepted.
+func (d *direct) started(req provider.Request, t *liveResource) (provider.Progress, error) {
 	takes := d.c.takes(req.Token)
 	if takes == 0 {
 		return d.done(t), nil
@@ -134,25 +133,25 @@ func (d *direct) started(req provider.Request, t *thing) (provider.Progress, err
 	}, nil
 }
 
-func (d *direct) done(t *thing) provider.Progress {
+func (d *direct) done(t *liveResource) provider.Progress {
 	m := t.model()
 	return provider.Progress{Done: true, PhysicalID: t.id, Attributes: m, Observed: m}
 }
 
 // Update implements provider.Provider.
 func (d *direct) Update(ctx context.Context, req provider.Request) (provider.Progress, error) {
-	var t *thing
+	var t *liveResource
 	err := d.write(ctx, "direct.Update", req, func() error {
 		if t = d.c.get(req.Type, req.PhysicalID); t == nil {
-			return refusal(provider.KindNotFound, "there is no "+req.PhysicalID)
+			return providerError(provider.KindNotFound, "there is no "+req.PhysicalID)
 		}
 		if known := d.c.tokens["direct "+req.Token]; known != nil {
 			return nil
 		}
 		if isBad(req.Properties, req.Type) {
-			return refusal(provider.KindInvalid, d.c.rejection(req.Type, req.Properties))
+			return providerError(provider.KindInvalid, d.c.rejection(req.Type, req.Properties))
 		}
-		if e := d.c.unheard(req.Type, req.Properties, t.props); e != nil {
+		if e := d.c.propagationError(req.Type, req.Properties, t.props); e != nil {
 			return e
 		}
 		props := plain(req.Properties)
@@ -176,11 +175,12 @@ func (d *direct) Delete(ctx context.Context, req provider.Request) (provider.Pro
 		if t == nil || d.c.tokens["direct "+req.Token] != nil {
 			return nil
 		}
-		switch d.c.checkDelete(ctx, t); {
+		d.c.checkDelete(ctx, t)
+		switch {
 		case d.c.protected(t):
-			return refusal(provider.KindInvalid, "it is protected")
+			return providerError(provider.KindInvalid, "it is protected")
 		case d.c.inUse(t):
-			return refusal(provider.KindDependencyViolation, "something uses it")
+			return providerError(provider.KindDependencyViolation, "something uses it")
 		default:
 			d.c.remove(ctx, t)
 			d.c.tokens["direct "+req.Token] = &request{id: t.id}
@@ -196,10 +196,10 @@ func (d *direct) Poll(_ context.Context, req provider.Request, h provider.Handle
 	if err := json.Unmarshal(h.Data, &data); err != nil {
 		return provider.Progress{}, err
 	}
-	err = d.c.call(d.p, provides, "direct.Poll", req.Type+" "+data.ID, directAnswers, func() error {
+	err = d.c.call(d.p, provides, "direct.Poll", req.Type+" "+data.ID, sdkFaults, func() error {
 		t := d.c.get(req.Type, data.ID)
 		if t == nil {
-			return refusal(provider.KindNotFound, "there is no "+data.ID)
+			return providerError(provider.KindNotFound, "there is no "+data.ID)
 		}
 		if left := data.Ready.Sub(d.c.w.s.time()); left > 0 {
 			out = provider.Progress{PhysicalID: data.ID, Handle: &h, RetryAfter: min(left, 30*time.Second)}
@@ -213,10 +213,10 @@ func (d *direct) Poll(_ context.Context, req provider.Request, h provider.Handle
 
 // Read implements provider.Provider.
 func (d *direct) Read(_ context.Context, req provider.Request) (out provider.Snapshot, err error) {
-	err = d.c.call(d.p, provides, "direct.Read", req.Type+" "+req.PhysicalID, directAnswers, func() error {
+	err = d.c.call(d.p, provides, "direct.Read", req.Type+" "+req.PhysicalID, sdkFaults, func() error {
 		t := d.c.get(req.Type, req.PhysicalID)
 		if t == nil {
-			return refusal(provider.KindNotFound, "there is no "+req.PhysicalID)
+			return providerError(provider.KindNotFound, "there is no "+req.PhysicalID)
 		}
 		out = provider.Snapshot{PhysicalID: t.id, Properties: t.props, Attributes: t.model()}
 		return nil
@@ -224,7 +224,7 @@ func (d *direct) Read(_ context.Context, req provider.Request) (out provider.Sna
 	return orZero(out, err)
 }
 
-// plain copies properties into values of the cloud's own.
+// plain deep-copies properties through JSON, so that the cloud shares no values with the engine.
 func plain(props map[string]any) map[string]any {
 	out := map[string]any{}
 	if err := json.Unmarshal([]byte(encodeJSON(props)), &out); err != nil {

@@ -78,7 +78,7 @@ func divide(w *world) *divided {
 // withoutFaults prepares a history in which each version is deployed once, under a plan that was shown.
 func withoutFaults(w *world) func() {
 	d := divide(w)
-	w.calm()
+	w.stopFaults()
 	return func() {
 		for range 4 {
 			d.deployAll()
@@ -112,7 +112,7 @@ func withFaults(w *world) func() {
 		d.submitRivals()
 		w.quiesce()
 		w.recover()
-		w.settled("after recovery")
+		w.checkSettled("after recovery")
 		w.next(phaseRedeployed)
 		w.quiesce()
 		w.recover()
@@ -123,7 +123,7 @@ func withFaults(w *world) func() {
 }
 
 func (d *divided) finish() {
-	d.settled("at the end")
+	d.checkSettled("at the end")
 	d.s.mu.Lock()
 	defer d.s.mu.Unlock()
 	d.over = true
@@ -144,7 +144,8 @@ func (d *divided) write(failing string) {
 func (d *divided) submitAny(stacks []*stack, command runlog.Command) {
 	d.commands++
 	d.revive()
-	failing, names := "", d.division.Stacks()
+	failing := ""
+	names := d.division.Stacks()
 	if d.rng.IntN(2) == 0 {
 		failing = names[d.rng.IntN(len(names))]
 	}

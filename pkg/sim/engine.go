@@ -23,9 +23,9 @@ func (pl *plane) engine(p *process) *run.Engine {
 		Holder:     pl.p.name,
 	}
 	switch {
-	case pl.far != nil:
+	case pl.writeBehind != nil:
 		c.Mode = wiring.Direct{Runs: pl.carried, Background: func(do func()) { pl.inBackground(p, do) }}
-		c.Objects = p.yieldingObjects(w.access.requestedBy(p, pl.far.For(c.Objects)))
+		c.Objects = p.yieldingObjects(w.access.requestedBy(p, pl.writeBehind.For(c.Objects)))
 		c.Log = p.yieldingLog(pl.log, w.access)
 	case pl.local:
 		c.Mode = wiring.Local{Runs: pl.carried, RealTime: p, Instant: hashed(w.seed, "instant")%4 == 0}
@@ -36,7 +36,7 @@ func (pl *plane) engine(p *process) *run.Engine {
 		c.Sealer = roles.Vault(&secret.Vault{Sealer: c.Sealer}).Sealer
 	}
 	e := wiring.New(c)
-	e.Vault.Objects = stableHandles{e.Vault.Objects, &w.secrets}
+	e.Vault.Objects = stableVaultKeys{e.Vault.Objects, &w.secrets}
 	w.connectCloud(e, p)
 	pl.shareMemory(e, p)
 

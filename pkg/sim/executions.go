@@ -43,8 +43,8 @@ var machines = sync.OnceValues(func() (map[string]*asl.Machine, error) {
 	})
 })
 
-// plane is whatever runs executions: Step Functions, which never dies, with a Lambda for every invocation; or one
-// process of --local, which takes all of its executions and functions with it.
+// plane runs executions. It is either Step Functions, which never dies and runs each invocation in its own Lambda function, or one --local
+// or --direct process, whose executions and functions die with it.
 type plane struct {
 	w        *world
 	p        *process
@@ -52,14 +52,14 @@ type plane struct {
 	local    bool
 	// running are the invocations that have not ended.
 	running []*process
-	// work is what the invocations of a process know of each other, and carried what they remember of its runs.
+	// work tracks the active invocations of a process, and carried is their shared cache of the run log.
 	work    run.AtWork
 	carried *carried.Memory
-	// far is how the process writes to a distant store, and writer who does.
-	far    *behind.Store
-	log    *objects.Store
-	writer *process
-	// memories are what its processes remember of the runs that they have decided for.
+	// writeBehind is the write-behind store of a --direct process, and writer performs its background writes.
+	writeBehind *behind.Store
+	log         *objects.Store
+	writer      *process
+	// memories are the scheduler caches of its warm processes.
 	memories [2]run.Memory
 }
 
@@ -74,8 +74,8 @@ func (w *world) newPlane(local bool) *plane {
 	}
 	pl.p = w.process(name)
 	pl.p.host = true
-	if w.far {
-		pl.goOn()
+	if w.writeBehind {
+		pl.enableWriteBehind()
 	}
 	definitions, err := machines()
 	if err != nil {
@@ -83,7 +83,7 @@ func (w *world) newPlane(local bool) *plane {
 	}
 	pl.executor = &asl.Executor{
 		Machines: definitions, Functions: pl, Store: executionStore{pl, w.executions}, Clock: pl.p,
-		Rand: &dice{pl: pl}, Holder: pl.p.name,
+		Rand: &seededSource{pl: pl}, Holder: pl.p.name,
 	}
 	pl.executor.Ended = pl.ended
 	if local {
@@ -94,14 +94,14 @@ func (w *world) newPlane(local bool) *plane {
 	return pl
 }
 
-// dice is a source of randomness that depends on the history alone.
-type dice struct {
+// seededSource is a deterministic source of randomness.
+type seededSource struct {
 	pl    *plane
 	rolls int
 }
 
 // Uint64 implements rand.Source.
-func (d *dice) Uint64() uint64 {
+func (d *seededSource) Uint64() uint64 {
 	s := d.pl.w.s
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -126,24 +126,24 @@ var requestID = regexp.MustCompile(` Request ID: [0-9a-f-]+;`)
 func (pl *plane) Invoke(ctx context.Context, function string, payload []byte) ([]byte, error) {
 	v := pl.p.s.park(&gate{p: pl.p, method: "invoke." + function, detail: requestID.ReplaceAllString(string(payload), ""), kind: invokes})
 	if v.fault == Throttled {
-		pl.p.s.told(v.step, "throttled")
+		pl.p.s.setOutcome(v.step, "throttled")
 		return nil, &asl.FunctionError{Type: "Lambda.TooManyRequestsException", Message: "Rate exceeded"}
 	}
 	inv := pl.invocation(function, payload)
-	pl.p.s.told(v.step, "as "+inv.name)
-	answered := pl.carry(ctx, inv, function, payload)
+	pl.p.s.setOutcome(v.step, "as "+inv.name)
+	result := pl.runHandler(ctx, inv, function, payload)
 	if v.fault == Duplicate {
 		twin := pl.invocation(function, payload)
 		twin.name += "'"
 		pl.w.duplicate(inv, twin)
-		pl.carry(ctx, twin, function, payload)
+		pl.runHandler(ctx, twin, function, payload)
 	}
 	lost := &asl.FunctionError{Type: "Lambda.ServiceException", Message: "the answer was lost"}
 	if v.fault == Lost && v.step%2 == 0 {
 		return nil, lost // it still runs
 	}
 	select {
-	case a := <-answered:
+	case a := <-result:
 		if v.fault == Lost {
 			return nil, lost
 		}
@@ -155,7 +155,7 @@ func (pl *plane) Invoke(ctx context.Context, function string, payload []byte) ([
 	}
 }
 
-type answered struct {
+type invokeResult struct {
 	body []byte
 	err  error
 }
@@ -166,7 +166,7 @@ func (pl *plane) invocation(function string, payload []byte) *process {
 		RunID, Execution, Action, Op string
 		Decision                     int
 	}
-	_ = json.Unmarshal(payload, &of) // the payload is the state machine's
+	_ = json.Unmarshal(payload, &of) // the state machine always sends valid JSON
 	what := function
 	if of.Action != "" {
 		what = of.Action
@@ -176,12 +176,17 @@ func (pl *plane) invocation(function string, payload []byte) *process {
 	}
 	inv := pl.w.process(what + " " + of.RunID[max(0, len(of.RunID)-4):])
 	inv.name += "/" + number(inv.id)
-	inv.runID, inv.execution, inv.function, inv.action, inv.decision = of.RunID, of.Execution, function, of.Action, of.Decision
+	inv.runID = of.RunID
+	inv.execution = of.Execution
+	inv.function = function
+	inv.action = of.Action
+	inv.decision = of.Decision
 	inv.steady = pl.p.steady
 	pl.w.s.mu.Lock()
 	defer pl.w.s.mu.Unlock()
 	if pl.local {
-		inv.skew, inv.machine = pl.p.skew, pl
+		inv.skew = pl.p.skew
+		inv.machine = pl
 	} else if pl.w.s.faults.rate[Skew] > 0 && !pl.w.s.faults.off {
 		if inv.skew = pl.w.skew(inv.name); inv.skew != 0 {
 			pl.w.s.met["clock skew"] = true
@@ -191,7 +196,7 @@ func (pl *plane) invocation(function string, payload []byte) *process {
 	return inv
 }
 
-// adopt makes somebody die with the plane.
+// adopt registers a process that dies with the plane.
 func (pl *plane) adopt(p *process) {
 	if pl.p.dead {
 		p.dieLocked()
@@ -199,14 +204,14 @@ func (pl *plane) adopt(p *process) {
 	pl.running = append(pl.running, p)
 }
 
-// carry runs a function's handler. A Lambda does not hear that its task has ended; a handler in a process does.
-func (pl *plane) carry(ctx context.Context, inv *process, function string, payload []byte) <-chan answered {
+// runHandler runs a function's handler. An in-process handler is cancelled when its task ends, but a Lambda function is not.
+func (pl *plane) runHandler(ctx context.Context, inv *process, function string, payload []byte) <-chan invokeResult {
 	e := pl.engine(inv)
 	if !pl.local {
 		ctx = functionroles.As(context.Background(), functionroles.Function(function))
 	}
 	pl.w.checkForSecrets("a payload", payload)
-	out := make(chan answered, 1)
+	out := make(chan invokeResult, 1)
 	go func() {
 		defer pl.over(inv)
 		if function == rolloutFunction {
@@ -222,10 +227,10 @@ func (pl *plane) carry(ctx context.Context, inv *process, function string, paylo
 			outcome = err.Error()
 		}
 		pl.w.checkForSecrets("a response", []byte(outcome))
-		if !inv.isDead() { // else nobody hears it
+		if !inv.isDead() { // a dead process sends no response
 			pl.w.s.note(inv.name, "answers", outcome)
 		}
-		out <- answered{body, err}
+		out <- invokeResult{body, err}
 	}()
 	return out
 }
@@ -254,7 +259,7 @@ func (pl *plane) over(inv *process) {
 	pl.w.s.mu.Lock()
 	defer pl.w.s.mu.Unlock()
 	for i, r := range pl.running {
-		if r == inv && pl.far == nil { // with --direct, its work in the background must still die with the process
+		if r == inv && pl.writeBehind == nil { // with --direct, its work in the background must still die with the process
 			pl.running = append(pl.running[:i], pl.running[i+1:]...)
 			break
 		}
@@ -274,8 +279,7 @@ func (pl *plane) kill() {
 	go pl.executor.Close() //nolint:errcheck // it always returns nil
 }
 
-// ended is what Step Functions tells EventBridge: of an execution that has ended badly, settling is started, unless
-// nobody hears of it.
+// ended simulates the EventBridge rule that starts recovery after an unsuccessful execution. The event may be lost.
 func (pl *plane) ended(x asl.Execution) {
 	if x.Machine != runMachine || x.Status == asl.StatusSucceeded {
 		return
@@ -288,15 +292,15 @@ func (pl *plane) ended(x asl.Execution) {
 		p := pl.w.process("notice of " + x.Name)
 		v := p.s.park(&gate{p: p, method: "notice", detail: x.Name + " " + string(x.Status), kind: notices})
 		if v.fault == NoticeLost {
-			p.s.told(v.step, "nobody hears")
+			p.s.setOutcome(v.step, "nobody hears")
 			return
 		}
 		_, err := pl.executor.Start(context.Background(), settleMachine, "", []byte(`{"runId":"`+of.RunID+`"}`))
-		p.s.told(v.step, outcome(err))
+		p.s.setOutcome(v.step, outcome(err))
 	}()
 }
 
-// executionStore keeps executions as one plane reaches it. What a dead process still has to say is not kept.
+// executionStore is one plane's view of the stored executions. It rejects the writes of a dead process.
 type executionStore struct {
 	pl *plane
 	*asl.MemoryStore
@@ -304,11 +308,13 @@ type executionStore struct {
 
 var errDead = errors.New("the process is dead")
 
-// Create implements asl.Store. It is no gate: the executor holds a mutex across it.
+// Create implements asl.Store. It has no gate, because the executor holds a mutex across it.
 func (x executionStore) Create(ctx context.Context, e asl.Execution, first []asl.Event) (asl.Execution, bool, error) {
 	s := x.pl.w.s
 	s.mu.Lock()
-	dead, rate, off := x.pl.p.dead, s.faults.rate[Broken], s.faults.off || s.faults.n >= s.faults.limit
+	dead := x.pl.p.dead
+	rate := s.faults.rate[Broken]
+	off := s.faults.off || s.faults.n >= s.faults.limit
 	tries := x.pl.w.creates[e.Name]
 	x.pl.w.creates[e.Name]++
 	s.mu.Unlock()
@@ -319,7 +325,7 @@ func (x executionStore) Create(ctx context.Context, e asl.Execution, first []asl
 		return asl.Execution{}, false, errStore
 	}
 	if !off && !x.pl.p.steady && e.Machine == runMachine && hashed(x.pl.w.seed, "refusing")%refusing == 0 && hashed(x.pl.w.seed, "refuses", e.Name)%4 == 0 {
-		return asl.Execution{}, false, errStore // as often as it is asked for
+		return asl.Execution{}, false, errStore // every retry fails too
 	}
 	return x.MemoryStore.Create(ctx, e, first)
 }
@@ -336,25 +342,25 @@ func (x executionStore) Finish(ctx context.Context, arn string, o asl.Outcome, l
 	if !x.pl.local {
 		kind = 0 // Step Functions keeps its own records
 	}
-	err = x.pl.p.callOr(errDead, kind, "executions.Finish", arn[len(runExecutions)-4:]+" "+string(o.Status), storeAnswers, func() error {
+	err = x.pl.p.callOr(errDead, kind, "executions.Finish", arn[len(runExecutions)-4:]+" "+string(o.Status), storeFaults, func() error {
 		e, err = x.MemoryStore.Finish(ctx, arn, o, last)
 		return err
 	})
 	return e, err
 }
 
-// seen is what the engine sees of executions and processes.
+// seen implements run.Executions for one process.
 type seen struct {
 	p *process
 	w *world
 }
 
-// Running implements run.Executions. Of an execution that has just started a stale answer says that it is not known.
+// Running implements run.Executions. A stale read does not find an execution that has just started.
 func (x seen) Running(ctx context.Context, name string) (bool, error) {
 	v := x.p.s.park(&gate{p: x.p, method: "executions.Running", detail: name, kind: reads | lists})
 	switch v.fault {
 	case Broken:
-		x.p.s.told(v.step, outcome(errStore))
+		x.p.s.setOutcome(v.step, outcome(errStore))
 		return false, errStore
 	case CrashBefore:
 		x.p.crash(v)
@@ -370,17 +376,17 @@ func (x seen) Running(ctx context.Context, name string) (bool, error) {
 	if !running {
 		x.w.access.noteDead(x.p, name)
 	}
-	x.p.s.told(v.step, fmt.Sprint(running))
+	x.p.s.setOutcome(v.step, fmt.Sprint(running))
 	return running, nil
 }
 
-// HolderAlive implements run.Executions: of a Lambda nobody can tell.
+// HolderAlive implements run.Executions. A Lambda function always counts as alive, because its status is unknown.
 func (x seen) HolderAlive(_ context.Context, holder string) bool {
 	h := x.w.hosts[holder]
 	return h == nil || !h.p.isDead()
 }
 
-// assets publishes nothing, and counts.
+// assets is a fake publisher that only records the IDs of assets.
 type assets struct {
 	p *process
 	w *world
@@ -388,7 +394,7 @@ type assets struct {
 
 // Publish implements run.Publisher.
 func (a assets) Publish(_ context.Context, of assembly.Asset, _ asset.Env) (out asset.Outcome, err error) {
-	err = a.p.call(provides, "assets.Publish", of.ID, storeAnswers, func() error {
+	err = a.p.call(provides, "assets.Publish", of.ID, storeFaults, func() error {
 		a.w.s.mu.Lock()
 		defer a.w.s.mu.Unlock()
 		out.Status = asset.Published
@@ -406,7 +412,7 @@ func (a assets) PublishUpload(ctx context.Context, _ run.Request, of assembly.As
 	return a.Publish(ctx, of, env)
 }
 
-// noFacts knows no zones and no parameters: no template of the simulation asks.
+// noFacts is a stub, because no simulated template looks up zones or parameters.
 type noFacts struct{}
 
 // Zones implements run.Facts.

@@ -10,21 +10,21 @@ type Fault uint8
 // The faults.
 const (
 	None         Fault = iota
-	CrashBefore        // the process is gone before its call has an effect
-	CrashAfter         // the call has its effect, and the process is gone
+	CrashBefore        // the process dies before its call takes effect
+	CrashAfter         // the process dies after its call takes effect
 	Broken             // an error without an effect: 5xx, a connection that was refused, 409
-	Lost               // the call has its effect, and its answer is lost
-	Echo               // the effect, and a refusal: a repeated request met its own first try (412)
-	Throttled          // a refusal that asks to slow down
+	Lost               // the call takes effect, but its response is lost
+	Echo               // the call takes effect but returns 412, as when a retry conflicts with its own first attempt
+	Throttled          // the call is throttled
 	Refused            // the handler of a resource fails
-	Late               // the call is held back: for a while, beyond every lease, beyond settling
-	Stale              // a list shows what was
+	Late               // the call is delayed: briefly, past every lease, or until after recovery
+	Stale              // a listing returns outdated data
 	Duplicate          // an invocation happens twice
-	Abort              // an execution is aborted; what it has invoked goes on
-	KillProcess        // a whole process is gone, executions and all
+	Abort              // an execution is aborted, but its invocations continue
+	KillProcess        // a process dies with all its executions
 	ForceUnlock        // somebody removes a lock
 	SecondWriter       // another tool works on a stack
-	NoticeLost         // nobody hears of the end of an execution
+	NoticeLost         // the event for the end of an execution is lost
 	Skew               // a clock is off
 	numFaults
 )
@@ -37,21 +37,21 @@ var faultNames = [numFaults]string{
 // String implements fmt.Stringer.
 func (f Fault) String() string { return faultNames[f] }
 
-// faults decides what goes wrong. It draws the same numbers for the same steps whatever it is allowed to do, so that a
-// history with fewer faults is the same up to the first one that is missing.
+// faults decides which faults are injected. It draws the same random numbers even for suppressed faults, so a history with fewer faults is
+// identical up to the first suppressed one.
 type faults struct {
 	rng *rand.Rand
-	// rate is the share of the calls that a fault can hit which it hits.
+	// rate is each fault's probability for a call that it can affect.
 	rate [numFaults]float64
 	off  bool
-	// n counts the faults so far; those from limit on, and those in skip, do not happen.
+	// n counts the faults so far. Faults whose number is above limit or in skip are suppressed.
 	n     int
 	limit int
 	skip  map[int]bool
 	count [numFaults]int
 }
 
-// newFaults draws which faults a history knows, and how often: some histories have one kind, some many.
+// newFaults randomly chooses the kinds of fault in a history and their rates. Some histories have one kind, and others many.
 func newFaults(rng *rand.Rand, limit int, skip map[int]bool) *faults {
 	f := &faults{rng: rng, limit: limit, skip: skip}
 	share := []float64{0.15, 0.35, 0.7}[rng.IntN(3)]
@@ -62,7 +62,8 @@ func newFaults(rng *rand.Rand, limit int, skip map[int]bool) *faults {
 		NoticeLost: 0.4, Skew: 0.1,
 	}
 	for i := range base {
-		enabled, factor := rng.Float64() < share, 0.5+rng.Float64()
+		enabled := rng.Float64() < share
+		factor := 0.5 + rng.Float64()
 		if enabled {
 			f.rate[i] = base[i] * level * factor
 		}
@@ -76,7 +77,7 @@ func (f *faults) happens(kind Fault) bool {
 	return hit && f.take(kind)
 }
 
-// take counts a fault, unless it is not to happen.
+// take counts a fault, and returns false if it is suppressed.
 func (f *faults) take(kind Fault) bool {
 	if f.off {
 		return false

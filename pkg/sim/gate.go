@@ -11,41 +11,41 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// process is whoever makes calls: one invocation of a function, a command line, the execution service, another tool.
+// process is a simulated caller: a function invocation, a command line, Step Functions or another tool.
 type process struct {
 	s    *scheduler
 	id   int
 	name string
-	// host: it stands for a whole machine, whose goroutines come to their own end when it dies.
+	// host is true if the process represents a whole machine. When it dies, its goroutines return by themselves.
 	host bool
-	// steady processes meet no faults; prompt ones, for which the history waits, are not held back.
+	// A steady process gets no faults. A prompt process is never delayed, because the history waits for it.
 	steady, prompt bool
 	// skew is how far its clock is off.
 	skew time.Duration
 
 	dead bool
-	// execution and runID say what an invocation works for; zombie: it has been held back, orphaned: its execution
-	// has been aborted.
+	// execution and runID identify an invocation's work. zombie is set once one of its calls has been delayed, and aborted once its
+	// execution has been aborted.
 	execution, runID string
 	function, action string
 	decision         int
-	zombie, orphaned bool
+	zombie, aborted  bool
 	// reads and writes are the stacks that it acts for without a run: those of a command line, a rollout or another tool.
 	reads, writes []runlog.StackRef
 	// writesBehind is true for the background writer of a --direct process, which acts for all the others in that process.
 	writesBehind bool
 	// moving is true while it holds the lock at the new address of a stack that it moves.
 	moving bool
-	// closing: it has just closed the run of a stack, and has not made another call.
+	// closing is true from when the process closes a stack's run until its next call.
 	closing atomic.Bool
-	// began: it has gone past a gate; ended: it has come to its end. machine is the process that it dies with.
+	// began is set once the process has passed a gate, and ended once it has finished. machine is the host that it dies with.
 	began, ended bool
 	machine      *plane
-	// died ends when the process does.
+	// died is closed when the process dies.
 	died chan struct{}
 }
 
-// die ends a process: nothing of it goes past a gate any more.
+// die kills a process. None of its goroutines passes another gate.
 func (p *process) die() {
 	p.s.mu.Lock()
 	defer p.s.mu.Unlock()
@@ -67,32 +67,32 @@ func (p *process) Sleep(ctx context.Context, d time.Duration) error { return p.s
 
 var _ clock.Clock = (*process)(nil)
 
-// callKind says what a call is to the fault injector.
+// callKind classifies a call, which determines the faults that it can get.
 type callKind uint16
 
 const (
 	reads       callKind = 1 << iota // of a store
 	writes                           // to a store
-	conditional                      // a write whose own effect refuses its repetition
+	conditional                      // a write whose retry fails its condition if the first attempt succeeded
 	provides                         // a call of a service
 	invokes                          // an invocation of a function
 	starts                           // a call of the execution service
-	lists                            // an answer that may lag
+	lists                            // a read that may be stale
 	notices                          // a message that may be lost
 	seldom                           // a call that is rare in a history, and so fails more often
 )
 
-// answers are what a faulty call answers.
-type answers struct {
-	// broken is the failure of a store or service that may have happened or not; throttled and refused are its
-	// refusals; echo is what a repeated conditional write meets when its first try has succeeded.
+// faultResponses has what a call returns under each fault.
+type faultResponses struct {
+	// broken is an error with an unknown outcome. throttled and refused are definite errors. echo is the error of a retried conditional
+	// write whose first attempt succeeded.
 	broken, throttled, refused, echo error
-	// stale answers with what was.
+	// stale performs the call against outdated data.
 	stale func() error
 }
 
-// call makes one call past a gate. do has the effect.
-func (p *process) call(kind callKind, method, detail string, a answers, do func() error) error {
+// call waits at a gate and then performs do, subject to the fault that the scheduler has chosen.
+func (p *process) call(kind callKind, method, detail string, a faultResponses, do func() error) error {
 	v := p.s.park(&gate{p: p, method: method, detail: detail, kind: kind})
 	var err error
 	switch v.fault {
@@ -105,10 +105,10 @@ func (p *process) call(kind callKind, method, detail string, a answers, do func(
 	case CrashBefore:
 		p.crash(v)
 	case CrashAfter:
-		_ = do() // whatever it answers, nobody hears it
+		_ = do() // the process dies before it sees the result
 		p.crash(v)
 	case Lost:
-		_ = do() // the answer is lost
+		_ = do() // the response is lost
 		err = a.broken
 	case Echo:
 		if err = do(); err == nil {
@@ -119,12 +119,12 @@ func (p *process) call(kind callKind, method, detail string, a answers, do func(
 	default:
 		err = do()
 	}
-	p.s.told(v.step, outcome(err))
+	p.s.setOutcome(v.step, outcome(err))
 	return err
 }
 
-// callOr is call for a caller that must go on when its process has died: it is answered with dead.
-func (p *process) callOr(dead error, kind callKind, method, detail string, a answers, do func() error) error {
+// callOr is like call, but returns the error dead instead of exiting the goroutine if the process has died.
+func (p *process) callOr(dead error, kind callKind, method, detail string, a faultResponses, do func() error) error {
 	v := p.s.parkAny(&gate{p: p, method: method, detail: detail, kind: kind})
 	var err error
 	switch {
@@ -133,18 +133,18 @@ func (p *process) callOr(dead error, kind callKind, method, detail string, a ans
 	case v.fault == Broken:
 		err = a.broken
 	case v.fault == Lost:
-		_ = do() // the answer is lost
+		_ = do() // the response is lost
 		err = a.broken
 	default:
 		err = do()
 	}
-	p.s.told(v.step, outcome(err))
+	p.s.setOutcome(v.step, outcome(err))
 	return err
 }
 
 // crash ends the process in the middle of a call.
 func (p *process) crash(v verdict) {
-	p.s.told(v.step, "the process is gone")
+	p.s.setOutcome(v.step, "the process is gone")
 	if p.machine != nil {
 		p.machine.kill()
 	}

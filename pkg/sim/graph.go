@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// stack is what a team has in its app for one stack: the source of its templates.
+// stack is the model of one stack in the app, from which its templates are generated.
 type stack struct {
 	name      string
 	env       environment
@@ -18,21 +18,21 @@ type stack struct {
 	serial    int
 	// password says which of two values its NoEcho parameter has. It is 0 if the stack has no such parameter.
 	password int
-	// kid is the stack that is nested in it, and outer the one that it is nested in.
-	kid, outer *stack
+	// child is the stack that is nested in it, and outer the one that it is nested in.
+	child, outer *stack
 	// badReader is true if the service refuses the resource that reads from the nested stack.
 	badReader bool
 	// given is a template that replaces the generated one. descendants are the stacks that it may nest, at any depth.
 	given       []byte
 	descendants []*stack
-	// ever are the resources that a template has ever had a policy for under which AWS keeps them.
+	// ever has the logical IDs that have had a retaining policy in any version of the template.
 	ever map[string]bool
 }
 
 // resource is one resource of an app.
 type resource struct {
 	id, typ string
-	// text and fixed count the changes: in place, and such that need another resource.
+	// text counts the in-place changes, and fixed counts the changes that require replacement.
 	text, fixed int
 	refs        []string // logical ids, earlier in the stack
 	imports     []string // exports of other stacks
@@ -41,9 +41,9 @@ type resource struct {
 	policy, replacePolicy string
 	// handler counts the changes of a custom resource's ServiceToken.
 	handler int
-	// bad: its service refuses it.
+	// bad makes the service reject the resource.
 	bad bool
-	// pinned: it is exported, and stays.
+	// pinned is true for a resource that is exported, and is therefore never removed.
 	pinned bool
 }
 
@@ -78,7 +78,8 @@ func (s *stack) add(rng *rand.Rand) {
 }
 
 func (s *stack) connect(rng *rand.Rand, r *resource, earlier []*resource) {
-	r.refs, r.dependsOn = nil, ""
+	r.refs = nil
+	r.dependsOn = ""
 	for _, other := range earlier {
 		if rng.IntN(max(2, len(earlier))) == 0 {
 			r.refs = append(r.refs, other.id)
@@ -141,14 +142,14 @@ func (s *stack) remove(i int) {
 	}
 }
 
-// spoil makes the service refuse one resource.
-func (s *stack) spoil(rng *rand.Rand) {
+// breakResource makes the service reject one resource.
+func (s *stack) breakResource(rng *rand.Rand) {
 	r := s.resources[rng.IntN(len(s.resources))]
 	r.bad = true
 	r.text++
 }
 
-// failAfterReplacing makes the service refuse the last resource, after another one that it depends on is replaced.
+// failAfterReplacing makes the service reject the last resource, after another one that it depends on is replaced.
 func (s *stack) failAfterReplacing(rng *rand.Rand) {
 	last := len(s.resources) - 1
 	var can []*resource
@@ -156,7 +157,7 @@ func (s *stack) failAfterReplacing(rng *rand.Rand) {
 		if k := kindOf(r.typ); k.fixed != "" || k.custom {
 			can = append(can, r)
 			if k.route == provider.RouteSDK {
-				can = append(can, r, r, r) // there is one such kind among those of Cloud Control
+				can = append(can, r, r, r) // give this type more weight, because most types use Cloud Control
 			}
 		}
 	}
@@ -189,7 +190,7 @@ func (s *stack) template() ([]byte, string) {
 			s.ever[r.id] = true
 		}
 	}
-	s.renderKid(resources)
+	s.renderChild(resources)
 	out := map[string]any{"Value": map[string]any{"Ref": s.resources[0].id}}
 	parameters := object{}
 	if s.password > 0 {
@@ -235,7 +236,8 @@ func (s *stack) render(r *resource) map[string]any {
 	case "Tags":
 		props["Tags"] = []any{map[string]any{"Key": "text", "Value": text}}
 	case "PolicyDocument":
-		props["PolicyDocument"], props["PolicyName"] = map[string]any{"Text": text}, "policy"
+		props["PolicyDocument"] = map[string]any{"Text": text}
+		props["PolicyName"] = "policy"
 	default:
 		props[k.text] = text
 	}

@@ -12,50 +12,52 @@ import (
 
 func runOf(x asl.Execution) string {
 	var of struct{ RunID string }
-	_ = json.Unmarshal(x.Input, &of) // its input is the simulation's
+	_ = json.Unmarshal(x.Input, &of) // the simulation wrote this input
 	return of.RunID
 }
 
-// direct plays the history: what people do, then recovery, then the proofs.
+// direct plays a history: first the users' commands, then recovery, and then the final checks.
 func (w *world) direct() {
 	commands := 2 + w.rng.IntN(3)
-	if w.byHand {
+	if w.manualRollback {
 		commands = max(commands, 3) // deploy, fail, roll back
 	}
-	if w.oldRelease = w.legacy; w.legacy {
+	w.oldRelease = w.legacy
+	if w.legacy {
 		commands = max(commands, 3)
 	}
 	for i := range commands {
-		if w.command(i); w.oldRelease {
+		w.command(i)
+		if w.oldRelease {
 			w.upgrade()
 		}
 	}
 	w.quiesce()
 	w.recover()
-	w.settled("after recovery")
+	w.checkSettled("after recovery")
 	w.next(phaseSettled)
 	w.renewLostSecrets()
 	last := w.redeploy("the last version")
 	w.quiesce()
 	w.recover()
-	w.settled("after the redeploy")
+	w.checkSettled("after the redeploy")
 	w.next(phaseRedeployed)
 	w.quiesce()
 	w.recover()
-	w.settled("after the last late call")
-	w.converged(last)
+	w.checkSettled("after the last late call")
+	w.checkConverged(last)
 	if w.rng.IntN(3) == 0 {
-		w.redeployNothing()
+		w.destroyAll()
 		w.quiesce()
-		w.settled("after the end")
-		w.nothing()
+		w.checkSettled("after the end")
+		w.checkDestroyed()
 	}
 	w.s.mu.Lock()
 	w.over = true
 	w.s.mu.Unlock()
 }
 
-// next moves the history to its next settled point: the calls that were held back until then go on.
+// next advances the history to a phase, which releases the calls that were delayed until then.
 func (w *world) next(phase int) {
 	w.s.mu.Lock()
 	w.s.phase = phase
@@ -74,7 +76,7 @@ func (w *world) quiesce() {
 // pause lets time pass.
 func (w *world) pause(d time.Duration) { _ = w.s.sleep(context.Background(), w.process("director"), d) }
 
-// command is what somebody does next, alone or beside others.
+// command runs a user's next command, sometimes concurrently with others.
 func (w *world) command(i int) {
 	w.commands++
 	w.revive()
@@ -87,7 +89,8 @@ func (w *world) command(i int) {
 		w.mutateNested()
 		w.rotateSecrets()
 	}
-	if w.lagging = w.log; !w.far { // what is listed in an object store is what stands
+	w.lagging = w.log
+	if !w.writeBehind { // listings of an object store are strongly consistent
 		w.lagging = w.log.(*memory.RunLog).Clone()
 	}
 	selected, separately := w.selectEnvironments()
@@ -97,28 +100,29 @@ func (w *world) command(i int) {
 	o := order{command: runlog.CommandDeploy, stacks: selected}
 	o.options.ForceStatefulRecreation = true
 	o.options.AllowHandlerChange = true
-	o.options.NoRollback = w.rng.IntN(5) < 2 || w.byHand
+	o.options.NoRollback = w.rng.IntN(5) < 2 || w.manualRollback
 	if w.rng.IntN(5) == 0 {
 		o.options.Concurrency = 1 + w.rng.IntN(4)
 	}
-	if w.rng.IntN(4) == 0 && !w.byHand {
-		selected[w.rng.IntN(len(selected))].spoil(w.rng)
+	if w.rng.IntN(4) == 0 && !w.manualRollback {
+		selected[w.rng.IntN(len(selected))].breakResource(w.rng)
 	}
 	destroys := 8
 	if w.legacy && i == 1 {
 		destroys = 3 // later the legacy stacks have mostly been moved
 	}
-	if i > 0 && w.rng.IntN(destroys) == 0 && !w.byHand {
+	if i > 0 && w.rng.IntN(destroys) == 0 && !w.manualRollback {
 		o.command = runlog.CommandDestroy
 	}
-	if i > 0 && w.rng.IntN(5) == 0 && !w.byHand || w.byHand && i > 1 && i%2 == 0 {
+	if i > 0 && w.rng.IntN(5) == 0 && !w.manualRollback || w.manualRollback && i > 1 && i%2 == 0 {
 		o.command = runlog.CommandRollback
-		o.options.RevertFailed, o.options.Force = w.rng.IntN(2) == 0, w.rng.IntN(2) == 0
+		o.options.RevertFailed = w.rng.IntN(2) == 0
+		o.options.Force = w.rng.IntN(2) == 0
 	}
 	if w.rng.IntN(3) == 0 {
 		o.options.WaitForLock = 1 + w.rng.IntN(600)
 	}
-	if w.byHand && i%2 == 1 {
+	if w.manualRollback && i%2 == 1 {
 		selected[w.rng.IntN(len(selected))].failAfterReplacing(w.rng)
 	}
 	if w.rng.IntN(3) == 0 && !separately && !w.oldRelease {
@@ -134,7 +138,7 @@ func (w *world) command(i int) {
 		w.cancel(id)
 	}
 	others := max(0, w.rng.IntN(8)-5)
-	if w.byHand {
+	if w.manualRollback {
 		others = 0
 	}
 	for range others {
@@ -156,7 +160,7 @@ func (w *world) command(i int) {
 	}
 }
 
-// revive starts another process where the last one has died: it settles what that has left.
+// revive starts a new process if the last one has died. The new process recovers the interrupted runs.
 func (w *world) revive() {
 	if !w.plane.local || !w.plane.p.isDead() {
 		return
@@ -167,14 +171,14 @@ func (w *world) revive() {
 		pl.p.skew = w.skew(pl.p.name)
 		w.s.met["clock skew"] = true
 	}
-	w.settleDead(pl)
+	w.recoverDead(pl)
 }
 
-// settleDead settles the runs of dead processes, as a process of --local does when it begins.
-func (w *world) settleDead(pl *plane) {
+// recoverDead recovers the runs of dead processes, as --local does at startup.
+func (w *world) recoverDead(pl *plane) {
 	running, err := w.executions.List(context.Background(), asl.Query{Status: asl.StatusRunning})
 	if err != nil {
-		panic(err) // memory does not fail
+		panic(err) // the in-memory store never fails
 	}
 	done := make(chan struct{})
 	go func() {
@@ -199,16 +203,16 @@ func (w *world) settleDead(pl *plane) {
 	}
 }
 
-// sweep is the janitor's schedule: it settles what nobody has told of. The index that it starts from may lag.
+// sweep runs the janitor's scheduled sweep, which recovers the runs whose failure event was lost. The index that it reads may be stale.
 func (w *world) sweep() {
 	pl := w.plane
 	if pl.p.isDead() {
 		return
 	}
 	before := w.s.faults.count[Stale]
-	inv, answered := w.startSweep(true)
+	inv, result := w.startSweep(true)
 	select {
-	case <-answered:
+	case <-result:
 	case <-inv.died:
 	}
 	if w.s.faults.count[Stale] > before {
@@ -217,16 +221,16 @@ func (w *world) sweep() {
 	w.quiesce()
 }
 
-// startSweep lets the sweep come round, whoever is at work. prompt: it is waited for.
-func (w *world) startSweep(prompt bool) (*process, <-chan answered) {
+// startSweep starts a sweep concurrently with any other work. prompt must be set if the caller waits for it.
+func (w *world) startSweep(prompt bool) (*process, <-chan invokeResult) {
 	payload := []byte(`{"action":"sweep"}`)
 	inv := w.plane.invocation(janitor, payload)
 	inv.prompt = prompt
-	return inv, w.plane.carry(context.Background(), inv, janitor, payload)
+	return inv, w.plane.runHandler(context.Background(), inv, janitor, payload)
 }
 
-// calm ends the faults.
-func (w *world) calm() {
+// stopFaults turns off fault injection.
+func (w *world) stopFaults() {
 	w.s.mu.Lock()
 	w.s.faults.off = true
 	for _, pl := range w.hosts {
@@ -238,9 +242,9 @@ func (w *world) calm() {
 	w.s.mu.Unlock()
 }
 
-// recover ends the faults and lets everybody settle.
+// recover turns off fault injection and waits until all runs have ended or been recovered.
 func (w *world) recover() {
-	w.calm()
+	w.stopFaults()
 	w.revive()
 	w.quiesce()
 	for range 3 {
@@ -260,7 +264,7 @@ func (w *world) redeploy(string) string {
 	return w.submit(o)
 }
 
-// redeployNothing destroys everything.
-func (w *world) redeployNothing() {
+// destroyAll destroys everything.
+func (w *world) destroyAll() {
 	w.submit(order{command: runlog.CommandDestroy, stacks: w.stacks})
 }

@@ -29,7 +29,8 @@ const (
 
 const inboxKey = "inbox/pipeline/app.zip"
 
-// inbox follows the uploads to one key of an inbox. It identifies an upload by deploymentOf its run, which grows with each upload.
+// inbox follows the uploads to one key of an inbox. It identifies an upload by the deploymentOf value of its run, which increases with each
+// upload.
 type inbox struct {
 	// used is true if a pipeline makes some of the history's deploys.
 	used bool

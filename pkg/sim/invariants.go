@@ -23,7 +23,7 @@ func (w *world) watchObject(key string, was, body []byte, conditional bool) {
 		return
 	}
 	ofRun := strings.HasPrefix(key, "slipway/runs/") || strings.HasPrefix(key, "slipway/heads/")
-	// What is named by its digest is the same whoever writes it.
+	// Content-addressed objects need no condition, because every writer writes the same bytes.
 	written := body != nil && !ofRun && !strings.HasPrefix(key, "slipway/templates/") && strings.HasSuffix(key, ".json")
 	if (written || strings.HasSuffix(key, "/state.json")) && !conditional {
 		w.violate("every write of a stack's documents is conditional", "%s is written without a condition", key)
@@ -83,7 +83,7 @@ func (w *world) watchLog(key string) {
 	}
 }
 
-// watchLock: a lock of ours goes, or becomes another's, only after the run is closed.
+// watchLock checks that a run's lock is released or taken over only after the run is closed.
 func (w *world) watchLock(key string, was, body []byte) {
 	if was == nil {
 		return
@@ -114,7 +114,7 @@ func ownerIn(body []byte) string {
 	return owner
 }
 
-// watchOp sees every record of an operation: nobody begins anything on a stack without its lock.
+// watchOp checks that a run starts an operation only while it holds the stack's lock.
 func (w *world) watchOp(runID string, op runlog.Op) {
 	h, err := w.log.Header(context.Background(), runID)
 	if err != nil || h.Kind != runlog.KindStack || op.Status != runlog.OpIntent || op.Lease.Holder == "" || w.forced[environmentOf(h.Stack).qualify(h.Stack.Name)] {
@@ -129,8 +129,8 @@ func (w *world) watchOp(runID string, op runlog.Op) {
 	}
 }
 
-// settled checks what must hold whenever everybody has settled.
-func (w *world) settled(when string) {
+// checkSettled checks the invariants that must hold once all runs have ended or been recovered.
+func (w *world) checkSettled(when string) {
 	w.s.mu.Lock()
 	defer w.s.mu.Unlock()
 	w.checkRuns(when)
@@ -158,7 +158,7 @@ func (w *world) checkEnvironment(env environment, when string) {
 	}
 }
 
-func (w *world) mayBeRetained(env environment, t *thing) bool {
+func (w *world) mayBeRetained(env environment, t *liveResource) bool {
 	stackName, id, _ := strings.Cut(t.owner, "/")
 	for _, s := range stacksIn(env, w.all()) {
 		if s.name == stackName {
@@ -172,7 +172,7 @@ func (w *world) checkRuns(when string) {
 	ctx := context.Background()
 	list, err := w.log.ListRuns(ctx, runlog.Filter{})
 	if err != nil {
-		panic(err) // memory does not fail
+		panic(err) // the in-memory store never fails
 	}
 	for _, h := range list {
 		if h.Status != runlog.StatusClosed {
@@ -181,7 +181,7 @@ func (w *world) checkRuns(when string) {
 		}
 		events, err := w.log.Events(ctx, h.RunID, "")
 		if err != nil {
-			panic(err) // memory does not fail
+			panic(err) // the in-memory store never fails
 		}
 		events = slices.DeleteFunc(events, func(ev runlog.Event) bool { return ev.Type != runlog.RunFinished })
 		for _, ev := range events {
@@ -198,15 +198,16 @@ func (w *world) checkRuns(when string) {
 // checkLocks checks both addresses that a stack can have.
 func (w *world) checkLocks(s *stack, when string) {
 	for _, store := range []*state.Store{w.states, w.states.OfAccount(s.env.account)} {
-		if lock, err := store.ReadLock(context.Background(), s.name, s.env.region); err == nil && !w.leftByTheDead(lock) {
+		if lock, err := store.ReadLock(context.Background(), s.name, s.env.region); err == nil && !w.leftByDeadProcess(lock) {
 			w.violate("no lock is left", "%s: %s is held by %s", when, store.LockKey(s.name, s.env.region), lock.Owner)
 		}
 	}
 }
 
-// checkStack checks the files of a stack and collects what they name.
+// checkStack checks the files of a stack and collects the resources that they refer to.
 func (w *world) checkStack(s *stack, when string, named map[string]string) {
-	ctx, store := context.Background(), w.storeOf(s)
+	ctx := context.Background()
+	store := w.storeOf(s)
 	rec, _, err := store.Load(ctx, s.name, s.env.region)
 	if err != nil && !state.IsNotFound(err) {
 		w.violate("every file loads", "%s: %v", when, err)
@@ -245,7 +246,7 @@ func (w *world) checkStack(s *stack, when string, named map[string]string) {
 		t := w.clouds[s.env].live[key]
 		owner := s.id() + "/" + id
 		switch {
-		case w.touched[owner] || w.untold(s, id, r.ResourceType):
+		case w.touched[owner] || w.undetectablyDeleted(s, id, r.ResourceType):
 		case t == nil && kindOf(r.ResourceType).custom:
 			w.violate(handlersKeepResources, "%s: the state has %s as %s, which its handler has deleted", when, owner, key)
 		case t == nil:
@@ -254,15 +255,15 @@ func (w *world) checkStack(s *stack, when string, named map[string]string) {
 	}
 }
 
-// untold: nobody but its handler could tell that the resource has been removed, by another tool or by a run that has taken
-// the lock of another one that went on. Its name is kept.
-func (w *world) untold(s *stack, id, typ string) bool {
+// undetectablyDeleted reports whether a custom resource may have been deleted by another tool, or by a concurrent run after a forced
+// unlock. Only its handler could detect that, so the state still lists the resource.
+func (w *world) undetectablyDeleted(s *stack, id, typ string) bool {
 	return kindOf(typ).custom && (w.forced[s.id()] || w.touched[s.id()+"/"+id])
 }
 
-// leftByTheDead: the process has died between the end of the run and its lock. Without a control plane there is no
-// sweep, and the next run takes such a lock over.
-func (w *world) leftByTheDead(lock state.StandingLock) bool {
+// leftByDeadProcess reports whether a process died after it closed its run but before it released the lock. Without a control plane there
+// is no sweep, and the next run takes the lock over.
+func (w *world) leftByDeadProcess(lock state.StandingLock) bool {
 	runID, ours := state.RunOfOwner(lock.Owner)
 	if !ours || !w.local || w.s.phase != phaseUnsettled {
 		return false
@@ -271,9 +272,8 @@ func (w *world) leftByTheDead(lock state.StandingLock) bool {
 	return err == nil && h.Status == runlog.StatusClosed
 }
 
-// converged checks that the redeploy has worked, that what is recorded is what is live, and that another deploy finds
-// nothing to do.
-func (w *world) converged(runID string) {
+// checkConverged checks that the redeploy succeeded, that the state matches the live resources, and that another deploy has no changes.
+func (w *world) checkConverged(runID string) {
 	ctx := context.Background()
 	w.s.mu.Lock()
 	h, err := w.log.Header(ctx, runID)
@@ -293,7 +293,7 @@ func (w *world) converged(runID string) {
 				continue
 			}
 			t := w.clouds[s.env].live[is.ResourceType+" "+is.PhysicalID]
-			if t == nil && w.untold(s, r.id, is.ResourceType) {
+			if t == nil && w.undetectablyDeleted(s, r.id, is.ResourceType) {
 				continue
 			}
 			if t == nil {
@@ -320,7 +320,7 @@ func (w *world) converged(runID string) {
 		w.violate("deployed again, nothing changes", "run %s is %s %+v, %d changes: %s", again, h.Result, h.Counts, w.mutations()-before, failureOf(h))
 	}
 	w.s.mu.Unlock()
-	w.settled("after the second deploy")
+	w.checkSettled("after the second deploy")
 }
 
 func failureOf(h runlog.Header) string {
@@ -330,13 +330,13 @@ func failureOf(h runlog.Header) string {
 	return h.Failure.Summary + ": " + h.Failure.Detail
 }
 
-// nothing checks that a destroy has left nothing but what is to be retained.
-func (w *world) nothing() {
+// checkDestroyed checks that a destroy has left only retained resources.
+func (w *world) checkDestroyed() {
 	w.s.mu.Lock()
 	defer w.s.mu.Unlock()
 	for _, s := range w.all() {
 		rec, _, err := w.storeOf(s).Load(context.Background(), s.name, s.env.region)
-		// What a rollback has left standing under its policy is remembered.
+		// The state stays if it lists orphans, which a rollback has retained.
 		if !state.IsNotFound(err) && (err != nil || len(rec.Resources) > 0 || len(rec.Orphans) == 0) {
 			w.violate("a destroy leaves nothing", "stack %s still has a record: %v", s.id(), err)
 		}

@@ -22,7 +22,7 @@ const (
 	storedOnce     = "a stack's state is stored at one address"
 )
 
-// watchRead judges a read that has succeeded.
+// watchRead checks a read that has succeeded.
 func (w *world) watchRead(p *process, c intercept.Call) {
 	f, ok := parseKey(c.Of)
 	if !ok || p.writesBehind {
@@ -61,11 +61,11 @@ func (w *world) mayRead(p *process, f stackFile, owner string) bool {
 	case f.prefix != "":
 		return false
 	case f.name == sidecarName || f.name == stateName && !w.sidecarNamesAccount(p, f):
-		return true // it says whose stack is under the shared keys
+		return true // the sidecar says which account's stack is under the shared keys
 	case f.name == journalName && r.inAccount(second.account) && p.id <= w.lastTenancy(f):
-		return true // the holder of a claim was moved after the process had looked up its address
+		return true // the stack with a claim was moved after the process had looked up its address
 	case f.name == journalName && r.inAccount(account) && w.lastTenancy(f) == 0:
-		return true // the holder of a claim continues a journal that a legacy stack without state has left
+		return true // the stack with a claim continues a journal that a legacy stack without state has left
 	case f.name == stateName && r.searching && (r.inAccount(account) || w.legacy && r.inAccount(second.account)):
 		// An account that uses the shared keys searches them, or rebuilds their index. The engine reads the state before it checks the account.
 		return true
@@ -123,7 +123,7 @@ func (w *world) mayMove(p *process, r rights, f stackFile) bool {
 	}
 	runs, err := w.log.ListRuns(context.Background(), runlog.Filter{})
 	if err != nil {
-		panic(err) // memory does not fail
+		panic(err) // the in-memory store never fails
 	}
 	return slices.ContainsFunc(runs, func(h runlog.Header) bool {
 		if f.stack == "" { // the move updates the account's exports index
@@ -133,7 +133,7 @@ func (w *world) mayMove(p *process, r rights, f stackFile) bool {
 	})
 }
 
-// watchWrite judges a write that has taken effect. was and body are the content before and after it, or nil if there is no file.
+// watchWrite checks a write that has taken effect. was and body are the content before and after it, or nil if there is no file.
 func (w *world) watchWrite(p *process, c intercept.Call, was, body []byte) {
 	f, ok := parseKey(c.Of)
 	if !ok {
@@ -172,12 +172,15 @@ func (w *world) watchWrite(p *process, c intercept.Call, was, body []byte) {
 	}
 }
 
-// writeShared judges a write to a stack's file under the shared keys, and records who has created the file.
+// writeShared checks a write to a stack's file under the shared keys, and records who has created the file.
 func (w *world) writeShared(p *process, r rights, f stackFile, was, body []byte) bool {
-	creator, tenant := w.creator(f.key), w.tenant(f.stack, f.region)
-	writer, newest := w.writerOf(p, r, f, body), w.newestProcess()
+	creator := w.creator(f.key)
+	tenant := w.tenant(f.stack, f.region)
+	writer := w.writerOf(p, r, f, body)
+	newest := w.newestProcess()
 	w.access.mu.Lock()
-	if w.access.creators[f.key] = writer; body == nil {
+	w.access.creators[f.key] = writer
+	if body == nil {
 		delete(w.access.creators, f.key)
 	}
 	if f.name == sidecarName && (was == nil || w.legacy && !namesAccount(was)) {
@@ -222,7 +225,8 @@ func (w *world) newestProcess() int {
 // file of the history belongs to the account of the run that it describes.
 func (w *world) writerOf(p *process, r rights, f stackFile, body []byte) string {
 	legacy := f.in(second.account)
-	forOwn, forLegacy := slices.Contains(r.writes, f.in(account)), w.isLegacy(legacy) && slices.Contains(r.writes, legacy)
+	forOwn := slices.Contains(r.writes, f.in(account))
+	forLegacy := w.isLegacy(legacy) && slices.Contains(r.writes, legacy)
 	switch owner := cmp.Or(w.tenant(f.stack, f.region), w.creator(f.key)); {
 	case forOwn && owner == "" && f.name == sidecarName && accountIn(body) == account:
 		return account

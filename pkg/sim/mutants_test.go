@@ -15,15 +15,15 @@ import (
 	"time"
 )
 
-// mutants is how many histories are played of each mutant at most.
+// mutants is the maximum number of histories per mutant.
 var mutants = flag.Int("mutants", 0, "play up to this many histories of every mutant in testdata/mutants, and fail if one keeps all invariants")
 
 // patches lists the mutants: the product with one documented bug each.
 //
-// Three bugs that looked worth planting break nothing in 5,000 histories, because something else makes up for each: a
-// settler that does not outwait leases (the fence refuses what comes late, and tokens find what was begun), one that folds
-// although the run has been settled meanwhile (saves are conditional, and folding again changes nothing), and results
-// ordered by the clocks of processes. Tests in package run hold those rules.
+// Three candidate bugs break nothing in 5,000 histories, because other mechanisms compensate for them. The first is a recovery that does
+// not wait for leases: the fence rejects late writes, and client tokens find the requests that had started. The second is a recovery that
+// applies results after another has finished: saves are conditional, and applying results is idempotent. The third orders results by the
+// processes' clocks. Tests in package run cover these rules.
 func patches(t *testing.T) []string {
 	t.Helper()
 	list, err := filepath.Glob("testdata/mutants/*.patch")
@@ -66,10 +66,10 @@ func TestTheMutantsStillApply(t *testing.T) {
 
 func TestMutants(t *testing.T) {
 	if *mutants == 0 {
-		return // a matter of many minutes: make sim-mutants
+		return // this takes many minutes; run make sim-mutants
 	}
 	fmt.Printf("%-26s %-10s %-8s %-62s %s\n", "mutant", "seed", "history", "invariant", "seconds")
-	tree := t.TempDir() // one for all: what a bug leaves alone is compiled once
+	tree := t.TempDir() // shared, so that unpatched packages are compiled only once
 	for _, patch := range patches(t) {
 		name := strings.TrimSuffix(filepath.Base(patch), ".patch")
 		t.Run(name, func(t *testing.T) {

@@ -13,26 +13,27 @@ import (
 // nestedStack is the resource type of nested stacks.
 const nestedStack = "AWS::CloudFormation::Stack"
 
-// nest gives the stacks of some histories one that is nested in them, and that one now and then another. They change by draws of their own:
-// histories are the same but for that.
+// nest adds a nested stack in some histories, sometimes two levels deep. Nested stacks use their own random source, so they don't affect
+// the other choices of a seed.
 func (w *world) nest(rng *rand.Rand) {
-	w.kids = rng
+	w.nestedRand = rng
 	if rng.IntN(3) > 0 {
 		return
 	}
 	parent := w.stacks[rng.IntN(len(w.stacks))]
 	for range 1 + rng.IntN(3)/2 {
-		kid := newStack(rng, state.NestedStackName(parent.name, "Kid"), nil)
-		parent.kid, kid.outer = kid, parent
-		parent = kid
+		child := newStack(rng, state.NestedStackName(parent.name, "Kid"), nil)
+		parent.child = child
+		child.outer = parent
+		parent = child
 	}
 }
 
-// all are the stacks of the app, each with those that are nested in it behind it.
+// all returns the stacks of the app, each followed by its nested stacks.
 func (w *world) all() []*stack {
 	var out []*stack
 	for _, s := range w.stacks {
-		for ; s != nil; s = s.kid {
+		for ; s != nil; s = s.child {
 			out = append(out, s)
 			out = append(out, s.descendants...)
 		}
@@ -40,37 +41,37 @@ func (w *world) all() []*stack {
 	return out
 }
 
-// mutateNested changes the nested stacks, and now and then has the service refuse something in one.
+// mutateNested changes the nested stacks, and sometimes makes one of their resources fail.
 func (w *world) mutateNested() {
 	for _, s := range w.all() {
 		if s.outer == nil {
 			continue
 		}
-		s.mutate(w.kids)
-		if w.kids.IntN(5) == 0 && !w.byHand {
-			s.spoil(w.kids)
+		s.mutate(w.nestedRand)
+		if w.nestedRand.IntN(5) == 0 && !w.manualRollback {
+			s.breakResource(w.nestedRand)
 		}
 	}
 }
 
 // nestedTemplates stores the templates of the stacks nested in one.
 func (w *world) nestedTemplates(s *stack) map[string]run.NestedTemplate {
-	if s.kid == nil {
+	if s.child == nil {
 		return nil
 	}
-	body, key := s.kid.template()
+	body, key := s.child.template()
 	if _, err := w.objects.Put(context.Background(), key, body, objectstore.Condition{}); err != nil {
-		panic(err) // memory does not fail
+		panic(err) // the in-memory store never fails
 	}
-	return map[string]run.NestedTemplate{"Kid": {TemplateKey: key, Nested: w.nestedTemplates(s.kid)}}
+	return map[string]run.NestedTemplate{"Kid": {TemplateKey: key, Nested: w.nestedTemplates(s.child)}}
 }
 
-// renderKid puts the nested stack into a template. It is passed what the first resource is, and something reads what it gives back.
-func (s *stack) renderKid(resources map[string]any) {
-	if s.kid == nil {
+// renderChild adds the nested stack to a template. It gets the first resource's ID as a parameter, and another resource reads its output.
+func (s *stack) renderChild(resources map[string]any) {
+	if s.child == nil {
 		return
 	}
-	_, key := s.kid.template()
+	_, key := s.child.template()
 	parameters := object{"In": object{"Ref": s.resources[0].id}}
 	if s.password > 0 {
 		parameters[passwordParameter] = object{"Ref": passwordParameter}

@@ -78,7 +78,7 @@ func (w *world) noteCreator(s *stack) {
 	}
 	infos, err := w.objects.List(context.Background(), strings.TrimSuffix(w.states.StateKey(s.name, s.env.region), stateName))
 	if err != nil {
-		panic(err) // memory does not fail
+		panic(err) // the in-memory store never fails
 	}
 	w.access.mu.Lock()
 	defer w.access.mu.Unlock()
@@ -104,9 +104,11 @@ func (w *world) storeAt(at runlog.StateAddress) *state.Store {
 	return w.states
 }
 
-// storeOf returns the store that has a stack's state now. That of the own account is an empty one while another account has its keys.
+// storeOf returns the store that has a stack's state now. For a stack of the bucket's own account, it returns an empty store while another
+// account occupies the stack's keys.
 func (w *world) storeOf(s *stack) *state.Store {
-	prefixed, tenant := w.states.OfAccount(s.env.account), w.tenant(s.name, s.env.region)
+	prefixed := w.states.OfAccount(s.env.account)
+	tenant := w.tenant(s.name, s.env.region)
 	if s.env.account == account && tenant == "" {
 		return w.states
 	}

@@ -13,7 +13,7 @@ func TestTheEarlierRunsOfALegacyStackBelongToItsAccount(t *testing.T) {
 	w := &world{objects: &memory.Objects{}, access: newAccessLog(), legacy: true, stacks: []*stack{{name: "S1", env: second}}}
 	w.states = &state.Store{Objects: w.objects, Account: account}
 	for rng := rand.New(rand.NewPCG(1, 1)); len(w.objects.Bodies("")) == 0; {
-		w.tellOfThePast(rng) // it stores earlier runs in one history of eight
+		w.addPastRuns(rng) // it stores earlier runs in one history of eight
 	}
 	for key := range w.objects.Bodies("") {
 		if got := w.creator(key); got != second.account {

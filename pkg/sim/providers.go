@@ -46,7 +46,7 @@ func (w *world) mutations() (n int) {
 }
 
 // call makes a call to a service. The detail names the environment, because the scheduler releases equal calls together.
-func (c *cloud) call(p *process, kind callKind, method, detail string, a answers, do func() error) error {
+func (c *cloud) call(p *process, kind callKind, method, detail string, a faultResponses, do func() error) error {
 	return p.call(kind, method, c.env.qualify(detail), a, do)
 }
 

@@ -20,11 +20,11 @@ const queuedRun = "a run waits in the queue"
 
 // queue follows the queue of a control plane.
 type queue struct {
-	// limit is the number of slots, or 0 if there is no queue.
+	// limit is the queue's capacity, or 0 if there is no queue.
 	limit int
 	// runs are the entries of the last write.
 	runs []runqueue.Entry
-	// served says for each run that has joined whether it has been granted slots, by deploymentOf.
+	// served says for each run that has joined whether it has been granted capacity, by deploymentOf.
 	served map[string]bool
 	// sweeping is true while the janitor's schedule is simulated.
 	sweeping bool

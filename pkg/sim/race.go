@@ -62,8 +62,11 @@ func (r *racer) String() string { return strings.TrimSpace(r.kind + " " + r.id) 
 // prepareRace reduces the app to one small stack. Nobody forces its lock, because then no order of the writes can be guaranteed.
 func (w *world) prepareRace() {
 	s := w.stacks[0]
-	s.resources, s.kid = s.resources[:2], nil
-	w.stacks, w.lagging, w.s.faults.rate[ForceUnlock] = []*stack{s}, w.log, 0
+	s.resources = s.resources[:2]
+	s.child = nil
+	w.stacks = []*stack{s}
+	w.lagging = w.log
+	w.s.faults.rate[ForceUnlock] = 0
 	// A race has many steps. At their usual rates, these faults would leave few rollouts undisturbed.
 	w.s.faults.rate[SecondWriter] /= 4
 	w.s.faults.rate[Abort] /= 4
@@ -76,7 +79,9 @@ func (w *world) playRace() {
 	if w.rng.IntN(6) > 0 {
 		w.deployFirstVersion(live)
 	}
-	older, newer, hotfix := w.nextVersion(live), w.nextVersion(live), w.nextVersion(live)
+	older := w.nextVersion(live)
+	newer := w.nextVersion(live)
+	hotfix := w.nextVersion(live)
 	if len(w.race.racers) > 0 && w.rng.IntN(5) < 2 {
 		newer = live
 	}
@@ -86,7 +91,7 @@ func (w *world) playRace() {
 	w.race.requests = w.rng.IntN(3)
 	for round := 0; len(todo) > 0 || hotfix != nil || w.rolloutOpen(); round++ {
 		if round == 60 {
-			w.calm()
+			w.stopFaults()
 		}
 		if hotfix != nil && (round == hotfixRound || len(todo) == 0 && !w.rolloutOpen()) {
 			w.deployHotfix(hotfix)
@@ -138,7 +143,7 @@ func (w *world) nextVersion(of *stack) *stack {
 	app.serial += 10 * w.race.versions
 	app.mutate(w.rng)
 	if w.rng.IntN(8) == 0 {
-		app.spoil(w.rng)
+		app.breakResource(w.rng)
 	}
 	app.resources[0].text = 100 * w.race.versions
 	return &app
@@ -162,11 +167,12 @@ func (w *world) raceOrder(steps ...string) *rollouts.Order {
 		return o
 	}
 	name := w.stacks[0].name
-	o.Stacks, o.Environments = []rollouts.Stack{{ID: name, Name: name}}, map[string]any{"e": map[string]any{}}
+	o.Stacks = []rollouts.Stack{{ID: name, Name: name}}
+	o.Environments = map[string]any{"e": map[string]any{}}
 	o.Functions = map[string]rollouts.Function{"f": {ARN: "f", Repeatable: true}}
 	flow := fmt.Appendf(nil, `{"environments":{"e":{"services":{%q:{}}}},"steps":[%s]}`, name, strings.Join(steps, ","))
 	if err := format.Unmarshal(flow, &o.Flow); err != nil {
-		panic(err) // it is the simulation's
+		panic(err) // the simulation wrote this JSON
 	}
 	return o
 }
@@ -185,10 +191,12 @@ func (w *world) begin(r *racer, o *rollouts.Order) {
 	w.pause(time.Millisecond) // the age of a rollout is its time in milliseconds
 	w.race.racers = append(w.race.racers, r)
 	r.id = fmt.Sprintf("2611292100000000%02d", len(w.race.racers))
-	o.ID, o.CreatedAt = r.id, w.s.time()
+	o.ID = r.id
+	o.CreatedAt = w.s.time()
 	isNew := r.age == 0
 	if isNew {
-		r.age, r.start = len(w.race.racers), w.moment()
+		r.age = len(w.race.racers)
+		r.start = w.moment()
 	}
 	w.s.note("somebody", "begins", r.String())
 	rejected := false
@@ -204,7 +212,8 @@ func (w *world) begin(r *racer, o *rollouts.Order) {
 		})
 	}
 	if rejected {
-		if w.race.racers = w.race.racers[:len(w.race.racers)-1]; o.Revert == nil {
+		w.race.racers = w.race.racers[:len(w.race.racers)-1]
+		if o.Revert == nil {
 			w.violate("a rollout can be begun", "%s is rejected", r)
 		}
 		return
@@ -212,7 +221,7 @@ func (w *world) begin(r *racer, o *rollouts.Order) {
 	if isNew {
 		r.start.writes = len(w.race.writes) // a write during the command may count as before or after it
 	}
-	w.lookAfter(r.id)
+	w.supervise(r.id)
 }
 
 // deployHotfix deploys a version without a rollout.
@@ -224,7 +233,7 @@ func (w *world) deployHotfix(app *stack) {
 
 // attend does what a person may do next about a rollout: approve it, run it again after a failure, or revert it after a success.
 func (w *world) attend(r *racer) {
-	s, _ := w.story(r.id)
+	s, _ := w.rolloutEvents(r.id)
 	mayAsk := w.race.requests > 0 && r.app != nil
 	switch n := w.rng.IntN(24); {
 	case s.Approval != nil && n < 12:
@@ -234,7 +243,8 @@ func (w *world) attend(r *racer) {
 		})
 	case !s.Over():
 	case s.Failure != nil && mayAsk && !r.retried && n < 8:
-		o, retry := w.raceOrder(), &racer{kind: "a retry", of: r, app: r.app}
+		o := w.raceOrder()
+		retry := &racer{kind: "a retry", of: r, app: r.app}
 		if o.Retry = (&rollouts.Retry{Of: r.id, AllowStale: n < 5}); o.Retry.AllowStale {
 			retry.kind = forcedRetry
 		} else {
@@ -250,7 +260,7 @@ func (w *world) attend(r *racer) {
 		w.begin(&racer{kind: "a revert"}, o)
 	}
 	if open, _ := (&durable.Engine{Runs: &run.Engine{Objects: w.objects}}).IsOpen(context.Background(), r.id); open {
-		w.lookAfter(r.id)
+		w.supervise(r.id)
 	}
 }
 

@@ -174,7 +174,7 @@ func (w *world) judgeWrite(ctx context.Context) {
 }
 
 // noteCleanup marks the last write if it deletes a resource that awaits deletion.
-func (w *world) noteCleanup(deleted *thing) {
+func (w *world) noteCleanup(deleted *liveResource) {
 	if w.race == nil || len(w.race.writes) == 0 {
 		return
 	}
@@ -208,7 +208,7 @@ func (r *race) changedBy(from int, matches func(*racer) bool) *racer {
 func (w *world) judgeRace() {
 	var newest *racer
 	for _, r := range w.race.racers {
-		s, events := w.story(r.id)
+		s, events := w.rolloutEvents(r.id)
 		if !s.Over() || s.Complete == (s.Failure != nil) {
 			w.violate("every rollout ends", "%s is %s", r, s.Status)
 		}

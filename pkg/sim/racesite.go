@@ -37,7 +37,8 @@ func (s raceSite) Request(ctx context.Context, o *rollouts.Order, work builtin.W
 func (s raceSite) Function(_ context.Context, o *rollouts.Order, _ rollouts.Function) (invoke.Function, error) {
 	r := s.pl.w.race.racer(o.ID)
 	return func(context.Context, []byte) ([]byte, error) {
-		if r.deployed = true; r.failing {
+		r.deployed = true
+		if r.failing {
 			return nil, rollouts.Failf("function_failed", "the smoke test has failed")
 		}
 		return nil, nil

@@ -9,8 +9,7 @@ import (
 	"time"
 )
 
-// History tells everything that has happened: one numbered line a step, with the virtual time, who, what and how it
-// has come out.
+// History formats the history, with one numbered line per step: the virtual time, the process, the call and its outcome.
 func (r Result) History() string {
 	var b strings.Builder
 	for i, s := range r.history {
@@ -50,7 +49,7 @@ func (r *Report) Add(h Result) {
 	}
 }
 
-// Write prints what was played, and where the calls came from.
+// Write prints the totals, the faults, the scenarios and the call sites.
 func (r *Report) Write(w io.Writer, sites []Site) {
 	fmt.Fprintf(w, "seeds         %d\nsteps         %d\nvirtual time  %s\n\nfaults\n", r.Seeds, r.Steps, r.Elapsed.Round(time.Hour))
 	for f := None + 1; f < numFaults; f++ {
@@ -67,13 +66,13 @@ func (r *Report) Write(w io.Writer, sites []Site) {
 	}
 }
 
-// thorough is how many histories make a simulation that must have come to everything, often how often.
+// A simulation of at least thorough histories must reach each scenario at least often times.
 const (
 	thorough = 20000
 	often    = 100
 )
 
-// Shortfalls says what a thorough simulation has not come to often enough.
+// Shortfalls lists what a thorough simulation has not reached often enough.
 func (r *Report) Shortfalls(sites []Site) []string {
 	if r.Seeds < thorough {
 		return nil

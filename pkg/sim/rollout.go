@@ -19,18 +19,19 @@ import (
 
 const rolloutID = "261129210000000001"
 
-// staged is what a history has that is one rollout.
+// staged has the data of a history that plays one rollout.
 type staged struct {
 	receiver *callbacktest.Receiver
-	// away is when the receiver goes for an hour.
+	// away is when the receiver's one-hour outage starts.
 	away time.Time
 	// called are the inputs that the function was called with.
 	called map[string]bool
-	// disturbed: somebody has tried to end it.
+	// disturbed is true once a user has tried to cancel or abort the rollout.
 	disturbed bool
 }
 
-// rolloutOrder is staging, an approval and production, each stage with the stacks of the history and a function.
+// rolloutOrder returns a flow with a staging stage, an approval and a production stage. Each stage deploys the history's stacks and calls a
+// function.
 func (w *world) rolloutOrder() *rollouts.Order {
 	o := &rollouts.Order{
 		ID: rolloutID, Caller: "me@host", CreatedAt: start, Organization: "1", Callback: "https://receiver.test", ApprovalTimeout: 1 << 20,
@@ -39,19 +40,20 @@ func (w *world) rolloutOrder() *rollouts.Order {
 	}
 	var services []string
 	for _, s := range w.stacks {
-		o.Stacks, services = append(o.Stacks, rollouts.Stack{ID: s.name, Name: s.name}), append(services, `"`+s.name+`":{}`)
+		o.Stacks = append(o.Stacks, rollouts.Stack{ID: s.name, Name: s.name})
+		services = append(services, `"`+s.name+`":{}`)
 	}
 	const stage = `{"type":"com.gitlab.cd.steps.stage","name":%[1]q,"steps":[{"type":"com.slipway.steps.deploy","environment":"e"},
 		{"type":"com.gitlab.cd.steps.wait","seconds":%d},{"type":"com.slipway.steps.smoke","function":"f","payload":{"in":%[1]q}}]}`
 	flow := fmt.Appendf(nil, `{"environments":{"e":{"services":{%s}}},"steps":[%s,{"type":"com.gitlab.cd.steps.approval"},%s]}`,
 		strings.Join(services, ","), fmt.Sprintf(stage, "staging", 60), fmt.Sprintf(stage, "production", 5))
 	if err := format.Unmarshal(flow, &o.Flow); err != nil {
-		panic(err) // it is the simulation's
+		panic(err) // the simulation wrote this JSON
 	}
 	return o
 }
 
-// rollOut plays the history of a rollout: people look after it, approve twice, and now and then end it.
+// rollOut plays the history of a rollout. Users follow it, approve it twice, and sometimes cancel it.
 func (w *world) rollOut() {
 	ctx := context.Background()
 	w.staged = &staged{receiver: callbacktest.New(rolloutID, "token"), called: map[string]bool{}}
@@ -64,17 +66,17 @@ func (w *world) rollOut() {
 	}
 	for round := 0; w.rolloutOpen(); round++ {
 		if round == 40 {
-			w.calm()
+			w.stopFaults()
 		}
 		w.disturb()
-		if s, _ := w.story(rolloutID); s.Approval != nil {
+		if s, _ := w.rolloutEvents(rolloutID); s.Approval != nil {
 			for range 2 {
 				w.somebody(func(e *durable.Engine) error {
 					return e.Decide(ctx, rolloutID, rollouts.Decision{Reply: s.Approval.Reply, Result: rollouts.Approve})
 				})
 			}
 		}
-		w.lookAfter(rolloutID)
+		w.supervise(rolloutID)
 		if round%8 == 7 {
 			w.startSweep(false)
 		}
@@ -90,7 +92,7 @@ func (w *world) finishRollouts(judge func()) {
 	w.next(phaseRedeployed)
 	w.quiesce()
 	w.recover()
-	w.settled("after the rollout")
+	w.checkSettled("after the rollout")
 	judge()
 	w.s.mu.Lock()
 	w.over = true
@@ -102,7 +104,7 @@ func (w *world) rolloutOpen() bool {
 	return len(open) > 0
 }
 
-// somebody does something to the rollout, and may die of it. It reports whether that has succeeded.
+// somebody runs a user's action on the rollout in a new process, which may crash. It reports whether the action succeeded.
 func (w *world) somebody(do func(*durable.Engine) error) bool {
 	w.revive()
 	pl := w.plane
@@ -112,7 +114,8 @@ func (w *world) somebody(do func(*durable.Engine) error) bool {
 	go func() {
 		defer pl.over(p)
 		defer p.ignorePanicIfDead()
-		if err := do(pl.rollouts(pl.engine(p), p)); !p.isDead() {
+		err := do(pl.rollouts(pl.engine(p), p))
+		if !p.isDead() {
 			done <- err == nil
 		}
 	}()
@@ -124,8 +127,9 @@ func (w *world) somebody(do func(*durable.Engine) error) bool {
 	}
 }
 
-// lookAfter is the sweep of a control plane, or a command that follows the rollout and ends when its execution has failed.
-func (w *world) lookAfter(id string) {
+// supervise runs a control plane's sweep. In the other modes it acts as a command that follows the rollout, and exits if its execution has
+// failed.
+func (w *world) supervise(id string) {
 	w.somebody(func(e *durable.Engine) error {
 		if !w.local {
 			return e.Sweep(context.Background())
@@ -153,28 +157,29 @@ func (w *world) disturb() {
 	}
 }
 
-func (w *world) story(id string) (s eventlog.Summary, events []eventlog.Event) {
+func (w *world) rolloutEvents(id string) (s eventlog.Summary, events []eventlog.Event) {
 	events, err := eventlog.Log{Store: w.log}.Events(context.Background(), id, 0)
 	if err != nil {
-		panic(err) // memory does not fail
+		panic(err) // the in-memory store never fails
 	}
 	s.Add(events...)
 	return s, events
 }
 
-// judgeRollout checks the story: that of the whole flow, or its beginning and one described failure.
+// judgeRollout checks that the events are those of the whole flow, or a prefix of them followed by one explained failure.
 func (w *world) judgeRollout() {
-	s, events := w.story(rolloutID)
-	var told []string
+	s, events := w.rolloutEvents(rolloutID)
+	var reported []string
 	for _, e := range events {
 		if e.Reported() {
-			told = append(told, strings.TrimPrefix(e.Type, "com.gitlab.cd."))
+			reported = append(reported, strings.TrimPrefix(e.Type, "com.gitlab.cd."))
 		}
 	}
 	stage := "stage_started step_started " + strings.Repeat("service_started ", len(w.stacks)) + strings.Repeat("service_succeeded ", len(w.stacks)) +
 		"step_succeeded step_started step_succeeded step_started step_succeeded stage_succeeded "
 	whole := stage + "step_started approval_requested step_succeeded " + stage + "rollout_succeeded"
-	got, end := strings.Join(told, " "), rollout.RolloutSucceeded
+	got := strings.Join(reported, " ")
+	end := rollout.RolloutSucceeded
 	good := got == whole && len(w.staged.called) == 2
 	if f := s.Failure; f != nil {
 		before, after, _ := strings.Cut(got, "step_failed")
@@ -188,8 +193,8 @@ func (w *world) judgeRollout() {
 	switch {
 	case !good || !s.Over() || s.Stage != nil || s.Step != nil || s.Service != nil:
 		w.violate("a rollout succeeds once or describes its failure", "it is %s after %s", s.Status, got)
-	case !slices.Equal(w.staged.receiver.Events, told):
-		w.violate("the receiver has every event once, in order", "it has %v of %v", w.staged.receiver.Events, told)
+	case !slices.Equal(w.staged.receiver.Events, reported):
+		w.violate("the receiver has every event once, in order", "it has %v of %v", w.staged.receiver.Events, reported)
 	case s.Failure != nil && (end != "run_failed" && end != "outcome_unknown" || w.s.faults.n == 0) && !w.staged.disturbed && !overtaken:
 		w.violate("a rollout fails for its work alone", "%+v", s.Failure)
 	}

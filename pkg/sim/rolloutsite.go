@@ -20,7 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// rollouts makes the engine of rollouts that reaches the world as one process.
+// rollouts builds the rollout engine of one process.
 func (pl *plane) rollouts(e *run.Engine, p *process) *durable.Engine {
 	s := site{InProcess: durable.InProcess{Executor: pl.executor, Machine: rolloutMachine}, pl: pl, p: p}
 	for _, of := range pl.w.stacks {
@@ -33,7 +33,7 @@ func (pl *plane) rollouts(e *run.Engine, p *process) *durable.Engine {
 	return engine
 }
 
-// site is all that a rollout reaches besides the stores, behind gates. It allows everything.
+// site fakes all dependencies of a rollout except the stores. Its calls pass gates, and it allows everything.
 type site struct {
 	durable.InProcess
 	pl *plane
@@ -46,11 +46,11 @@ func (site) Keep(context.Context, *rollouts.Order) error                  { retu
 func (site) Release(string) error                                         { return nil }
 
 func (s site) Start(ctx context.Context, name string, input []byte) error {
-	return s.p.call(writes, "rollouts.Start", name, storeAnswers, func() error { return s.InProcess.Start(ctx, name, input) })
+	return s.p.call(writes, "rollouts.Start", name, storeFaults, func() error { return s.InProcess.Start(ctx, name, input) })
 }
 
 func (s site) Wake(ctx context.Context, token string) error {
-	return s.p.call(writes, "rollouts.Wake", token, storeAnswers, func() error { return s.InProcess.Wake(ctx, token) })
+	return s.p.call(writes, "rollouts.Wake", token, storeFaults, func() error { return s.InProcess.Wake(ctx, token) })
 }
 
 func (s site) Request(ctx context.Context, _ *rollouts.Order, work builtin.Work, runID string) (run.Request, error) {
@@ -84,16 +84,17 @@ func (site) Alarms(context.Context, *rollouts.Order, rollouts.Target) (alarms.Re
 	return nil, errors.New("the simulation has no alarms")
 }
 
-// Function is one that does not fail, though its caller may die before it or after.
+// Function returns a function that never fails, although its caller may die before or after the call.
 func (s site) Function(context.Context, *rollouts.Order, rollouts.Function) (invoke.Function, error) {
 	w := s.pl.w
 	return func(_ context.Context, input []byte) ([]byte, error) {
 		for called := false; !called; {
-			_ = s.p.call(writes, "function.Invoke", string(input), storeAnswers, func() error {
+			_ = s.p.call(writes, "function.Invoke", string(input), storeFaults, func() error {
 				if w.staged.called[string(input)] {
 					w.violate("no function is called twice", "it is with %s", input)
 				}
-				w.staged.called[string(input)], called = true, true
+				w.staged.called[string(input)] = true
+				called = true
 				return nil
 			})
 		}
@@ -101,10 +102,10 @@ func (s site) Function(context.Context, *rollouts.Order, rollouts.Function) (inv
 	}, nil
 }
 
-// RoundTrip reaches the receiver, unless that is away, or the report or its answer is lost.
-func (s site) RoundTrip(req *http.Request) (answer *http.Response, err error) {
+// RoundTrip delivers an event to the receiver. The receiver may be down, and the request or the response may be lost.
+func (s site) RoundTrip(req *http.Request) (response *http.Response, err error) {
 	w := s.pl.w
-	err = s.p.call(provides, "receiver.Post", req.Header.Get("Idempotency-Key"), storeAnswers, func() error {
+	err = s.p.call(provides, "receiver.Post", req.Header.Get("Idempotency-Key"), storeFaults, func() error {
 		w.s.mu.Lock()
 		defer w.s.mu.Unlock()
 		if since := w.s.now.Sub(w.staged.away); since > 0 && since < time.Hour {
@@ -112,7 +113,8 @@ func (s site) RoundTrip(req *http.Request) (answer *http.Response, err error) {
 			return errStore
 		}
 		had := len(w.staged.receiver.Events)
-		if answer, err = w.staged.receiver.RoundTrip(req); len(w.staged.receiver.Events) == had {
+		response, err = w.staged.receiver.RoundTrip(req)
+		if len(w.staged.receiver.Events) == had {
 			w.s.met["report delivered twice"] = true
 		}
 		if hashed(w.seed, "answer lost", number(len(w.s.steps)))%16 == 0 {
@@ -120,5 +122,5 @@ func (s site) RoundTrip(req *http.Request) (answer *http.Response, err error) {
 		}
 		return err
 	})
-	return orZero(answer, err)
+	return orZero(response, err)
 }

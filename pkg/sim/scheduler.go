@@ -12,14 +12,14 @@ import (
 	"time"
 )
 
-// scheduler decides who goes on. Everything below mu is shared with the goroutines of the play, of which only the
-// ones that the last step has released run at any time.
+// scheduler decides which goroutine runs next. The fields below mu are shared with the simulated goroutines. Only the goroutines that the
+// last step released are running at any time.
 type scheduler struct {
 	mu  sync.Mutex
 	now time.Time
-	// followed is where the clock of the bubble is.
+	// followed is the time to which the clock of the synctest bubble has been advanced.
 	followed time.Time
-	// choose picks who goes on and how much time passes.
+	// choose picks the next goroutine and how much time passes.
 	choose *rand.Rand
 	// order picks which of the goroutines that have yielded runs next.
 	order    *rand.Rand
@@ -27,25 +27,25 @@ type scheduler struct {
 	faults   *faults
 	parked   []*gate
 	sleepers []*sleeper
-	// phase grows as the history comes to its settled points; late calls may wait for one.
+	// phase is the history's current phase. A delayed call may wait for a later one.
 	phase int
 	steps []step
-	// met are the situations that the history has come to.
+	// met has the scenarios that the history has reached.
 	met map[string]bool
-	// ending: the history is over, and whoever comes to a gate ends.
+	// ending is set when the history is over. A goroutine that then reaches a gate exits.
 	ending   bool
 	coverage *Coverage
-	// between is run before every step, while everything stands still.
+	// between is run before every step, while all goroutines are blocked.
 	between func()
-	// punctual: the sweep comes round whenever the run of a stack has closed and goes on to free its lock; sweepDue says
-	// that it has to now.
-	punctual, sweepDue bool
+	// eagerSweep starts a sweep whenever a stack's run has closed and is about to release its lock. sweepDue is set when such a sweep must
+	// start.
+	eagerSweep, sweepDue bool
 }
 
 // maxSteps ends a history that does not come to an end. One in which overlapping sweeps meet 50 queued runs ends after 68,000 steps.
 const maxSteps = 200000
 
-// slowCall is how long a call takes at most to which nothing has happened.
+// slowCall is the maximum duration of a call without a fault.
 const slowCall = 5 * time.Second
 
 // gate is one goroutine that waits to be released.
@@ -58,16 +58,16 @@ type gate struct {
 	idle bool
 	// turn gates only put goroutines in order. They are not calls, so they have no faults and no line in the history.
 	turn bool
-	// until holds a late call back: to a time, or to a phase.
+	// until and phase are the time and the phase that a delayed call waits for.
 	until time.Time
 	phase int
-	// late: it has been held back once.
+	// late is true if the call has already been delayed.
 	late    bool
 	site    int
 	verdict chan verdict
 }
 
-// verdict is what a released goroutine is told.
+// verdict is the scheduler's decision for a goroutine that it releases.
 type verdict struct {
 	fault Fault
 	step  int
@@ -90,7 +90,7 @@ type step struct {
 	outcome        string
 }
 
-// play runs until end is true while everything stands still, or nothing can happen any more.
+// play takes steps until ended returns true. It returns an error after a deadlock or too many steps.
 func (s *scheduler) play(ended func() bool) error {
 	for {
 		s.runYielded()
@@ -112,7 +112,7 @@ func (s *scheduler) play(ended func() bool) error {
 	}
 }
 
-// follow moves the clock of the bubble on to the scheduler's: contexts end by it.
+// follow advances the clock of the synctest bubble to the scheduler's time, because context deadlines use that clock.
 func (s *scheduler) follow() {
 	s.mu.Lock()
 	behind := s.now.Sub(s.followed)
@@ -125,13 +125,13 @@ func (s *scheduler) follow() {
 func (s *scheduler) step() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.buryDead() {
+	if s.stopDead() {
 		return true
 	}
 	ready := s.ready()
 	soonest := s.soonest()
 	if leap := s.choose.IntN(100) == 0; leap && len(ready) > 0 && soonest != nil && soonest.due.Sub(s.now) < slowCall {
-		// Whoever is ready takes longer than who sleeps.
+		// Make the ready calls slow, so that a sleeper wakes first.
 		s.wakeAt(soonest.due)
 		return true
 	}
@@ -161,8 +161,8 @@ func (s *scheduler) step() bool {
 	return false
 }
 
-// buryDead ends the goroutines of processes that have died.
-func (s *scheduler) buryDead() bool {
+// stopDead ends the goroutines of processes that have died.
+func (s *scheduler) stopDead() bool {
 	buried := false
 	s.parked = slices.DeleteFunc(s.parked, func(g *gate) bool {
 		if g.p.dead {
@@ -181,7 +181,7 @@ func (s *scheduler) buryDead() bool {
 	return buried
 }
 
-// ready lists the gates that may be released now, in an order that does not depend on who came first.
+// ready lists the gates that may be released now, in an order that does not depend on their order of arrival.
 func (s *scheduler) ready() []*gate {
 	var out []*gate
 	for _, g := range s.parked {
@@ -192,11 +192,11 @@ func (s *scheduler) ready() []*gate {
 	slices.SortStableFunc(out, func(a, b *gate) int {
 		return cmp.Or(cmp.Compare(a.p.id, b.p.id), cmp.Compare(a.method, b.method), cmp.Compare(a.detail, b.detail), a.until.Compare(b.until), cmp.Compare(a.phase, b.phase))
 	})
-	// Calls that nothing tells apart are one choice.
+	// Identical calls count as one choice.
 	return slices.CompactFunc(out, same)
 }
 
-// same reports whether nothing tells two calls apart. One that was held back is another than the one that repeats it.
+// same reports whether two calls are identical. A delayed call differs from its retry.
 func same(a, b *gate) bool {
 	return a.p == b.p && a.method == b.method && a.detail == b.detail && a.until.Equal(b.until) && a.phase == b.phase
 }
@@ -221,7 +221,7 @@ func (s *scheduler) soonestLate() *gate {
 	return first
 }
 
-// wakeAt moves the time on and wakes whoever sleeps until then.
+// wakeAt advances the time to due, and wakes the sleepers that are due by then.
 func (s *scheduler) wakeAt(due time.Time) {
 	s.now = later(s.now, due)
 	s.sleepers = slices.DeleteFunc(s.sleepers, func(w *sleeper) bool {
@@ -240,7 +240,7 @@ func later(a, b time.Time) time.Time {
 	return a
 }
 
-// release lets one goroutine go on, and those that nothing tells apart from it.
+// release resumes one goroutine, and all others that make an identical call.
 func (s *scheduler) release(chosen *gate) {
 	if chosen.turn {
 		s.parked = slices.DeleteFunc(s.parked, func(g *gate) bool { return g == chosen })
@@ -251,7 +251,8 @@ func (s *scheduler) release(chosen *gate) {
 	if !chosen.idle {
 		v.fault = s.faults.decide(chosen)
 		if s.sweptWhile(chosen) && v.fault == None && s.faults.take(Late) {
-			v.fault, s.sweepDue = Late, true
+			v.fault = Late
+			s.sweepDue = true
 		}
 	}
 	if v.fault == Late {
@@ -263,7 +264,7 @@ func (s *scheduler) release(chosen *gate) {
 		s.coverage.hit(chosen, v.fault)
 	}
 	switch {
-	case chosen.p.orphaned:
+	case chosen.p.aborted:
 		s.met[ZombieAfterAbort] = true
 	case chosen.phase > phaseUnsettled:
 		s.met["late call after settling"] = true
@@ -279,12 +280,12 @@ func (s *scheduler) release(chosen *gate) {
 	})
 }
 
-// sweptWhile chooses calls to be held back while the sweep comes round: those that follow the end of a run.
+// sweptWhile reports whether to delay a call while a sweep runs. It selects the first call after a run has closed.
 func (s *scheduler) sweptWhile(g *gate) bool {
-	return g.p.closing.Swap(false) && s.punctual && !g.late && !g.p.steady && !g.p.prompt
+	return g.p.closing.Swap(false) && s.eagerSweep && !g.late && !g.p.steady && !g.p.prompt
 }
 
-// drain ends everything that waits.
+// drain ends all waiting goroutines.
 func (s *scheduler) drain() {
 	for {
 		synctest.Wait()
@@ -304,7 +305,7 @@ func (s *scheduler) drain() {
 	}
 }
 
-// delay holds a call back: for seconds, for longer than any lease, or until a settled point has passed.
+// delay holds a call back: for seconds, for longer than any lease, or until a later phase.
 func (s *scheduler) delay(g *gate) {
 	g.late = true
 	g.p.zombie = !g.p.host
@@ -331,7 +332,7 @@ func (s *scheduler) park(g *gate) verdict {
 	return v
 }
 
-// parkAny is park for a caller that goes on when its process has died.
+// parkAny is like park, but also returns if the process has died.
 func (s *scheduler) parkAny(g *gate) verdict {
 	s.mu.Lock()
 	if g.p.dead || s.ending {
@@ -383,8 +384,8 @@ func (s *scheduler) sleep(ctx context.Context, p *process, d time.Duration) erro
 	}
 }
 
-// told puts down how a step has come out.
-func (s *scheduler) told(n int, outcome string) {
+// setOutcome records the outcome of step n.
+func (s *scheduler) setOutcome(n int, outcome string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.steps[n].outcome == "" {
@@ -392,12 +393,12 @@ func (s *scheduler) told(n int, outcome string) {
 	}
 }
 
-// note adds a line to the history that is nobody's call.
+// note adds a line to the history that is not a call.
 func (s *scheduler) note(who, what, detail string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.steps = append(s.steps, step{at: s.now, who: who, method: what, detail: detail})
-	// Of those whom one step has released, nobody says who is first.
+	// Goroutines that one step has released run in any order, so sort their lines.
 	for i := len(s.steps) - 1; i > 0; i-- {
 		if last := s.steps[i-1]; last.method != what || !last.at.Equal(s.now) || last.who <= who {
 			break

@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// forceUnlock removes the lock of a stack, whoever has it, as somebody with force-unlock does who thinks that its
-// holder is dead. Sometimes another tool takes it at once.
+// forceUnlock removes a stack's lock, like a user who runs force-unlock in the belief that its owner is dead. Sometimes another tool takes
+// the lock immediately.
 func (w *world) forceUnlock() {
 	rng := w.s.faults.rng
 	s := w.stacks[rng.IntN(len(w.stacks))]
@@ -30,7 +30,7 @@ func (w *world) forceUnlock() {
 		}
 	}
 	if _, err := store.ForceUnlock(context.Background(), s.name, s.env.region); err != nil {
-		panic(err) // memory does not fail
+		panic(err) // the in-memory store never fails
 	}
 	if taken {
 		w.second(s)
@@ -53,16 +53,19 @@ func (w *world) secondWriter() {
 	w.second(w.stacks[w.s.faults.rng.IntN(len(w.stacks))])
 }
 
-// second is another tool: it takes the lock in its own format when that is free, changes one resource, saves the
-// record on condition that it still is what was read, and gives the lock up.
+// second simulates another tool. If the lock is free, the tool takes it in its own format, changes one resource, saves the state
+// conditionally, and releases the lock.
 func (w *world) second(s *stack) {
 	rng := w.s.faults.rng
-	what, at, tag := rng.IntN(4), rng.IntN(100), number(rng.IntN(1<<20))
+	what := rng.IntN(4)
+	at := rng.IntN(100)
+	tag := number(rng.IntN(1 << 20))
 	if w.others[s.id()] {
-		return // what two of them do to each other is not ours to mend
+		return // conflicts between two other tools are not Slipway's concern
 	}
 	p := w.process("cdkd on " + s.id())
-	p.steady, p.writes = true, []runlog.StackRef{s.ref()}
+	p.steady = true
+	p.writes = []runlog.StackRef{s.ref()}
 	prefix := w.storeOf(s).OwnPrefix()
 	w.others[s.id()] = true
 	go func() {
@@ -82,7 +85,7 @@ func (w *world) second(s *stack) {
 			return // cdkd knows no accounts, so its user has to notice that the state has moved
 		}
 		w.s.met[OtherTool] = true
-		removed := "" // what it has removed from the account, in an earlier try
+		removed := "" // the resource that an earlier attempt deleted from the account
 		for range 6 {
 			rec, etag, err := states.Load(ctx, s.name, s.env.region)
 			if err != nil || len(rec.Resources) == 0 {
@@ -98,7 +101,7 @@ func (w *world) second(s *stack) {
 				removed = w.work(s, rec, what, at, tag)
 			}
 			w.s.mu.Unlock()
-			// It rebuilds the top level from what it knows.
+			// The other tool drops the top-level keys that it does not know.
 			rec.Orphans, rec.Extra = nil, nil
 			if _, err = states.Save(ctx, rec, etag); err == nil || !strings.Contains(err.Error(), "modified") {
 				return
@@ -107,7 +110,7 @@ func (w *world) second(s *stack) {
 	}()
 }
 
-// forget takes a resource out of a record, by type and physical id, and reports whether it was there.
+// forget removes a resource from the state, by type and physical id, and reports whether it was there.
 func forget(rec *state.Record, key string) bool {
 	for id, r := range rec.Resources {
 		if r.ResourceType+" "+r.PhysicalID == key {
@@ -118,7 +121,7 @@ func forget(rec *state.Record, key string) bool {
 	return false
 }
 
-// work changes one resource of a record and the account. It returns what it has removed.
+// work changes one resource in both the state and the account. If it deletes the resource, it returns its key.
 func (w *world) work(s *stack, rec *state.Record, what, at int, tag string) (removed string) {
 	ids := slices.Sorted(maps.Keys(rec.Resources))
 	id := ids[at%len(ids)]
@@ -137,11 +140,12 @@ func (w *world) work(s *stack, rec *state.Record, what, at int, tag string) (rem
 			return r.ResourceType + " " + r.PhysicalID
 		}
 	case what == 1:
-		id, typ := "X"+tag, "AWS::EC2::InternetGateway"
+		id := "X" + tag
+		typ := "AWS::EC2::InternetGateway"
 		props := map[string]any{"Tags": []any{map[string]any{"Key": "text", "Value": s.name + "/" + id + " foreign"}}}
 		pid := "foreign-" + tag
 		if c.live[typ+" "+pid] == nil {
-			c.live[typ+" "+pid] = &thing{typ: typ, id: pid, props: props, owner: s.name + "/" + id, foreign: true}
+			c.live[typ+" "+pid] = &liveResource{typ: typ, id: pid, props: props, owner: s.name + "/" + id, foreign: true}
 		}
 		rec.Resources[id] = &state.Resource{PhysicalID: pid, ResourceType: typ, Properties: props, ProvisionedBy: "cc-api", Attributes: map[string]any{"InternetGatewayId": pid}}
 	case t != nil && kindOf(t.typ).text == "Tags":

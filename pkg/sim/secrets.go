@@ -45,7 +45,7 @@ type secrets struct {
 	used bool
 
 	mu sync.Mutex
-	// renamed has the names that stableHandles has given to the keys of vault entries.
+	// renamed has the names that stableVaultKeys has given to the keys of vault entries.
 	renamed map[string]string
 	// sealed has the vault entries that exist and were stored before their run had a result, with the ID of that run.
 	sealed map[string]string
@@ -83,7 +83,7 @@ func (w *world) rotateSecrets() {
 
 // failRotation makes the next deploy fail after its nested stack has got the new password, or else in an SDK provider's update of it.
 func (s *stack) failRotation() {
-	if s.kid != nil {
+	if s.child != nil {
 		s.badReader = true
 		return
 	}
@@ -195,7 +195,7 @@ func (c *cloud) checkSentSecret(typ string, props object) {
 }
 
 // checkLiveSecret checks a resource after the last version has been deployed.
-func (w *world) checkLiveSecret(s *stack, r *resource, live *thing, rec *state.Record) {
+func (w *world) checkLiveSecret(s *stack, r *resource, live *liveResource, rec *state.Record) {
 	var want any
 	switch s.secretSourceOf(r) {
 	case fromHandler:

@@ -1,16 +1,18 @@
 package sim
 
-// Shrink finds the fewest faults of a failing history that still break it. play plays a history. First the shortest
-// prefix of the faults is looked for, after which nothing goes wrong any more; then each of these is left out in turn.
+// Shrink minimizes the faults of a failing history, and calls play for each trial. It first finds the shortest prefix of the faults that
+// still fails, and then tries to omit each of those faults.
 func Shrink(failing Result, play func(seed uint64, opts Options) Result) (Result, Options) {
-	best, opts := failing, Options{Faults: failing.Faults}
+	best := failing
+	opts := Options{Faults: failing.Faults}
 	for n := 0; n < failing.Faults; n++ {
 		bound := n
 		if n == 0 {
 			bound = -1
 		}
 		if r := play(failing.Seed, Options{Faults: bound}); r.Violation != "" {
-			best, opts = r, Options{Faults: bound}
+			best = r
+			opts = Options{Faults: bound}
 			break
 		}
 	}

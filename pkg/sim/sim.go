@@ -26,20 +26,20 @@ const (
 	region  = "eu-west-1"
 )
 
-// The settled points of a history.
+// The phases of a history.
 const (
 	phaseUnsettled  = iota
-	phaseSettled    // everybody has settled, and the faults are over
+	phaseSettled    // the faults have stopped, and all runs have ended or been recovered
 	phaseRedeployed // the last version has been deployed again
 )
 
-// One history in so many has a sweep whenever a run ends, and one in so many has executions that are always refused.
+// One in eagerSweep histories starts a sweep whenever a run ends. One in refusing histories has executions that can never be started.
 const (
-	punctual = 128
-	refusing = 32
+	eagerSweep = 128
+	refusing   = 32
 )
 
-// The situations that a thorough simulation must have come to.
+// The situations that a thorough simulation must reach.
 const (
 	ZombieAfterAbort = "zombie after abort"
 	DuplicateNext    = "concurrent duplicate Next"
@@ -58,9 +58,9 @@ const (
 
 // Options limits the faults of a simulation. The zero value allows all of them.
 type Options struct {
-	// Faults is how many faults happen at most; 0 is no bound, -1 none at all.
+	// Faults is the maximum number of faults. 0 means no limit, and -1 means no faults.
 	Faults int
-	// Skip are the numbers of faults that do not happen.
+	// Skip has the sequence numbers of the faults to suppress.
 	Skip map[int]bool
 	// Coverage counts call sites, where it is set.
 	Coverage *Coverage
@@ -68,7 +68,7 @@ type Options struct {
 	Rollout bool
 	// Race simulates two rollouts and a hotfix that compete for one stack.
 	Race bool
-	// scenario prepares a world for a test, and returns what its people do.
+	// scenario prepares a world for a test, and returns the users' actions.
 	scenario func(*world) func()
 }
 
@@ -94,16 +94,16 @@ type world struct {
 	s       *scheduler
 	objects *memory.Objects
 	log     runlog.Store
-	// lagging is the log as an index shows it that has not caught up.
+	// lagging is an earlier copy of the run log, which simulates a stale index.
 	lagging runlog.Store
-	// far: the log is in the object store, as that of --direct, and processes go on while they write it. seen are the versions of the
-	// operations that were looked at.
-	far        bool
-	seen       map[string]int64
-	executions *asl.MemoryStore
-	plane      *plane
-	hosts      map[string]*plane
-	// states reads what stands, past all gates.
+	// writeBehind is true if the run log is in the object store and is written in the background, as with --direct. seen has the version of
+	// each operation that was last checked.
+	writeBehind bool
+	seen        map[string]int64
+	executions  *asl.MemoryStore
+	plane       *plane
+	hosts       map[string]*plane
+	// states reads the current state without passing a gate.
 	states *state.Store
 	// environments start with home. clouds has the resources of each.
 	environments []environment
@@ -111,15 +111,14 @@ type world struct {
 	// legacy is true if release 0.2.0 runs the first command, in the second environment. oldRelease is true until that command is over.
 	legacy, oldRelease bool
 	access             *accessLog
-	// rng draws what people do.
+	// rng chooses the users' actions.
 	rng    *rand.Rand
 	stacks []*stack
-	// kids draws what becomes of nested stacks.
-	kids *rand.Rand
-	// byHand: nothing is rolled back by itself; every other command replaces something and then fails, and the next one rolls
-	// back.
-	byHand bool
-	local  bool
+	// nestedRand chooses the changes to nested stacks.
+	nestedRand *rand.Rand
+	// manualRollback disables automatic rollback. Every second command replaces a resource and then fails, and the next command rolls back.
+	manualRollback bool
+	local          bool
 	// history is the engine's budget of history events.
 	history   int
 	published map[string]bool
@@ -131,8 +130,8 @@ type world struct {
 	commands  int
 	// shown are the plans that deployments were approved with, by deploymentOf.
 	shown map[string]*shownPlan
-	// forced are the IDs of the stacks whose lock somebody has removed; touched the resources that another tool has changed while
-	// it had no right to.
+	// forced has the IDs of the stacks that were force-unlocked. touched has the resources that another tool has changed without the right
+	// to do so.
 	forced map[string]bool
 	// others are the stacks on which another tool is at work now.
 	others    map[string]bool
@@ -155,7 +154,7 @@ type twin struct{ one, two *process }
 
 var start = time.Date(2026, 11, 29, 21, 0, 0, 0, time.UTC)
 
-// Prepare loads what all histories share. It must be called once before the first of them, outside of any bubble.
+// Prepare loads what all histories share. It must be called once before the first of them, outside of any synctest bubble.
 func Prepare() error {
 	for _, k := range kinds {
 		schema.Lookup(k.name)
@@ -188,10 +187,12 @@ func newWorld(seed uint64, opts Options) *world {
 		order: rand.New(rand.NewPCG(seed, 7)), faults: newFaults(rand.New(rand.NewPCG(seed, 3)), limit, opts.Skip),
 	}
 	w.s.between = w.meanwhile
-	w.s.punctual = hashed(seed, "punctual")%punctual == 0
+	w.s.eagerSweep = hashed(seed, "punctual")%eagerSweep == 0
 	w.objects = &memory.Objects{Now: func() time.Time { return w.s.now }}
 	w.states = &state.Store{Objects: w.objects, Account: account}
-	w.environments, w.clouds, w.access = []environment{home}, map[environment]*cloud{home: newCloud(w, home)}, newAccessLog()
+	w.environments = []environment{home}
+	w.clouds = map[environment]*cloud{home: newCloud(w, home)}
+	w.access = newAccessLog()
 	w.draw()
 	w.nest(rand.New(rand.NewPCG(seed, 5)))
 	if opts.Race {
@@ -201,7 +202,7 @@ func newWorld(seed uint64, opts Options) *world {
 		w.chooseFeatures(rand.New(rand.NewPCG(seed, 8)))
 	}
 	w.putPolicy()
-	w.tellOfThePast(rand.New(rand.NewPCG(seed, 4)))
+	w.addPastRuns(rand.New(rand.NewPCG(seed, 4)))
 	return w
 }
 
@@ -241,10 +242,10 @@ func Run(seed uint64, opts Options) Result {
 // draw chooses the kind of history.
 func (w *world) draw() {
 	w.local = w.rng.IntN(3) == 0
-	if w.far = w.local && hashed(w.seed, "far")%2 == 0; w.far {
+	if w.writeBehind = w.local && hashed(w.seed, "far")%2 == 0; w.writeBehind {
 		w.log = &objects.Store{Objects: w.objects}
 	}
-	w.byHand = w.rng.IntN(10) == 0
+	w.manualRollback = w.rng.IntN(10) == 0
 	w.clouds[home].slow = []float64{0, 0.1, 0.4}[w.rng.IntN(3)]
 	w.clouds[home].strict = w.rng.IntN(3) == 0
 	if w.rng.IntN(3) == 0 {
@@ -252,9 +253,11 @@ func (w *world) draw() {
 	}
 	for i := range 1 + w.rng.IntN(6)/3 + w.rng.IntN(2)*w.rng.IntN(2) {
 		s := newStack(w.rng, "S"+number(i+1), w.stacks)
-		if w.byHand {
-			// One whose service is asked directly, and that can be replaced.
-			s.resources[0].typ, s.resources[0].policy, s.resources[0].replacePolicy = "AWS::SSM::Parameter", "", ""
+		if w.manualRollback {
+			// Use a type that has an SDK provider and can be replaced.
+			s.resources[0].typ = "AWS::SSM::Parameter"
+			s.resources[0].policy = ""
+			s.resources[0].replacePolicy = ""
 		}
 		w.stacks = append(w.stacks, s)
 	}
@@ -274,9 +277,9 @@ func (w *world) chooseFeatures(rng *rand.Rand) {
 	w.inbox.used = rng.IntN(4) == 0
 }
 
-// tellOfThePast gives the stacks of some histories as many earlier runs as are kept, so that each run makes one go. rng is
-// its own: histories are the same but for that.
-func (w *world) tellOfThePast(rng *rand.Rand) {
+// addPastRuns fills the stacks' deployment history to its limit in some histories, so that each new run evicts an old one. It has its own
+// rng, so it doesn't affect the other choices of a seed.
+func (w *world) addPastRuns(rng *rand.Rand) {
 	if rng.IntN(8) > 0 {
 		return
 	}
@@ -289,14 +292,14 @@ func (w *world) tellOfThePast(rng *rand.Rand) {
 			id := fmt.Sprintf("20260101T0000%02d000Z-00000000", i)
 			run := state.DeploymentRun{RunID: id, Command: "deploy", StartedAt: "2026-01-01T00:00:00.000Z", Result: "SUCCEEDED"}
 			if err := store.WriteDeployment(context.Background(), s.name, s.env.region, nil, run); err != nil {
-				panic(err) // memory does not fail
+				panic(err) // the in-memory store never fails
 			}
 		}
 		w.noteCreator(s)
 	}
 }
 
-// process makes somebody who makes calls.
+// process creates a simulated process.
 func (w *world) process(name string) *process {
 	w.s.mu.Lock()
 	defer w.s.mu.Unlock()
@@ -304,7 +307,7 @@ func (w *world) process(name string) *process {
 	return &process{s: w.s, id: w.ids, name: name, died: make(chan struct{})}
 }
 
-// maxSkew is how far a clock is off at most.
+// maxSkew is the maximum clock skew.
 const maxSkew = 10 * time.Second
 
 // skew is how far a process's clock is off.
@@ -312,7 +315,7 @@ func (w *world) skew(name string) time.Duration {
 	return time.Duration(int64(hashed(w.seed, "skew", name)%uint64(2*maxSkew.Milliseconds())))*time.Millisecond - maxSkew
 }
 
-// end lets every goroutine come to its end.
+// end stops all goroutines of the history.
 func (w *world) end(done chan struct{}) {
 	w.s.mu.Lock()
 	for _, pl := range w.hosts {
@@ -330,15 +333,16 @@ func (w *world) end(done chan struct{}) {
 	<-done
 }
 
-// violate notes that an invariant does not hold, once.
+// violate records a violated invariant. It keeps only the first.
 func (w *world) violate(what, why string, args ...any) {
 	if w.violation == "" {
-		w.violation, w.why = what, fmt.Sprintf(why, args...)
+		w.violation = what
+		w.why = fmt.Sprintf(why, args...)
 		w.s.steps = append(w.s.steps, step{at: w.s.now, who: "invariant", method: what, detail: w.why})
 	}
 }
 
-// meet notes that the history has come to a situation.
+// meet records that the history has reached a scenario.
 func (w *world) meet(situation string) {
 	w.s.mu.Lock()
 	defer w.s.mu.Unlock()
@@ -352,7 +356,7 @@ func (w *world) duplicate(one, two *process) {
 	w.twins = append(w.twins, twin{one, two})
 }
 
-// meanwhile is what may happen between any two steps: aborted executions, dead processes, other people.
+// meanwhile injects the faults that can occur between any two steps: aborted executions, killed processes and the actions of other users.
 func (w *world) meanwhile() {
 	w.look()
 	if w.s.sweepDue {
@@ -377,7 +381,7 @@ func (w *world) meanwhile() {
 	}
 }
 
-// look notes the situations that the history has come to.
+// look records whether duplicate invocations are running concurrently.
 func (w *world) look() {
 	w.s.mu.Lock()
 	defer w.s.mu.Unlock()
@@ -390,14 +394,15 @@ func (w *world) look() {
 	})
 }
 
-// abort stops an execution; what it has invoked goes on.
+// abort stops an execution. Its invocations continue.
 func (w *world) abort() {
 	running, err := w.executions.List(context.Background(), asl.Query{Machine: runMachine, Status: asl.StatusRunning})
 	if err != nil || len(running) == 0 || w.plane.p.dead {
 		return
 	}
 	x := running[w.s.faults.rng.IntN(len(running))]
-	held, impatient := w.s.faults.rng.IntN(2) == 0, w.s.faults.rng.IntN(3) == 0
+	held := w.s.faults.rng.IntN(2) == 0
+	impatient := w.s.faults.rng.IntN(3) == 0
 	if held {
 		x = w.holdCall(running, x)
 	}
@@ -406,12 +411,12 @@ func (w *world) abort() {
 	w.s.mu.Lock()
 	for _, inv := range w.plane.running {
 		if w.access.together(runID, inv.runID) {
-			inv.orphaned = true
+			inv.aborted = true
 		}
 	}
 	w.s.mu.Unlock()
 	if impatient {
-		// Somebody wants to be rid of it all, now.
+		// The user immediately destroys all stacks.
 		stacks := w.stacks
 		if w.oldRelease {
 			stacks = stacksIn(second, stacks)
@@ -419,11 +424,11 @@ func (w *world) abort() {
 		go w.submit(order{command: runlog.CommandDestroy, stacks: stacks})
 	}
 	executor := w.plane.executor
-	go executor.Stop(context.Background(), x.ARN, "Aborted", "somebody has aborted it") //nolint:errcheck // whatever it answers, the history goes on
+	go executor.Stop(context.Background(), x.ARN, "Aborted", "somebody has aborted it") //nolint:errcheck // the history continues either way
 }
 
-// holdCall holds back a call that is about to change something in the account, for as long as its lease may last, and
-// returns the execution that it belongs to; another one where there is no such call.
+// holdCall delays a call that is about to change a resource, within the duration of its lease, and returns the call's execution. It returns
+// other if there is no such call.
 func (w *world) holdCall(running []asl.Execution, other asl.Execution) asl.Execution {
 	w.s.mu.Lock()
 	defer w.s.mu.Unlock()
@@ -435,7 +440,8 @@ func (w *world) holdCall(running []asl.Execution, other asl.Execution) asl.Execu
 		if i < 0 {
 			continue
 		}
-		g.late, g.p.zombie = true, true
+		g.late = true
+		g.p.zombie = true
 		g.until = w.s.now.Add(time.Duration(5+w.s.faults.rng.IntN(25)) * time.Second)
 		w.s.steps = append(w.s.steps, step{w.s.now, g.p.name, g.method, g.detail, Late, "held back"})
 		return running[i]
@@ -443,7 +449,7 @@ func (w *world) holdCall(running []asl.Execution, other asl.Execution) asl.Execu
 	return other
 }
 
-// newInstance makes the instance id of a new stack from the seed.
+// newInstance derives the instance id of a new stack from the seed.
 func (w *world) newInstance() string {
 	w.instances++
 	id := uuid.NewHash(sha256.New(), uuid.Nil, fmt.Append(nil, w.seed, w.instances), 4)

@@ -53,7 +53,8 @@ func play(t *testing.T, seed uint64, opts Options) (r Result) {
 
 // playAll plays histories on all cores and reports them. It stops at the first violations.
 func playAll(t *testing.T, first uint64, n int) (*Report, *Coverage) {
-	report, coverage := &Report{}, NewCoverage()
+	report := &Report{}
+	coverage := NewCoverage()
 	opts := Options{Faults: *faultsUp}
 	if *seeds > 0 && !*brief {
 		opts.Coverage = coverage // only a full report shows it
@@ -103,7 +104,7 @@ func playAll(t *testing.T, first uint64, n int) (*Report, *Coverage) {
 	return report, coverage
 }
 
-// explain tells a failure with the fewest faults.
+// explain shrinks a failing history and reports it.
 func explain(t *testing.T, r Result) {
 	small, opts := Shrink(r, func(seed uint64, opts Options) Result { return play(t, seed, opts) })
 	dir := t.ArtifactDir()
@@ -143,7 +144,7 @@ func TestHistories(t *testing.T) {
 			fmt.Print(r.History())
 		}
 		if r.Violation != "" {
-			t.Errorf("%s: %s", r.Violation, r.Why)
+			t.Errorf("the invariant %q is violated: %s", r.Violation, r.Why)
 		}
 		return
 	}
@@ -151,7 +152,7 @@ func TestHistories(t *testing.T) {
 	report, coverage := playAll(t, first, *seeds)
 	report.Write(os.Stdout, coverage.Sites())
 	for _, short := range report.Shortfalls(coverage.Sites()) {
-		t.Error(short)
+		t.Errorf("the simulation's coverage is too low: %s", short)
 	}
 	fmt.Printf("\n%d histories in %s\n", report.Seeds, time.Since(began).Round(time.Second))
 }

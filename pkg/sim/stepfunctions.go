@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// stepFunctions is the API of the run state machine, as one process reaches it.
+// stepFunctions is one process's client for the run state machine.
 type stepFunctions struct {
 	pl *plane
 	p  *process
@@ -18,7 +18,7 @@ type stepFunctions struct {
 
 // Start implements wiring.Machine.
 func (s stepFunctions) Start(_ context.Context, name string, input []byte) error {
-	return s.p.call(writes, "executions.Start", name, storeAnswers, func() error {
+	return s.p.call(writes, "executions.Start", name, storeFaults, func() error {
 		_, err := s.pl.executor.Start(context.Background(), runMachine, name, input)
 		if asl.IsExecutionAlreadyExists(err) {
 			return nil
@@ -37,7 +37,7 @@ func (s stepFunctions) StartExecution(ctx context.Context, in *sfn.StartExecutio
 
 // Ending implements wiring.Machine.
 func (s stepFunctions) Ending(ctx context.Context, name string) (ending *run.Refusal, err error) {
-	err = s.p.call(reads, "executions.Ending", name, storeAnswers, func() error {
+	err = s.p.call(reads, "executions.Ending", name, storeFaults, func() error {
 		x, err := s.pl.w.executions.Get(ctx, runExecutions+name)
 		if err == nil && x.Status != asl.StatusRunning && x.Status != asl.StatusSucceeded {
 			ending = &run.Refusal{Error: cmp.Or(x.Error, string(x.Status)), Cause: x.Cause}
@@ -49,7 +49,7 @@ func (s stepFunctions) Ending(ctx context.Context, name string) (ending *run.Ref
 
 // Wake implements wiring.Machine.
 func (s stepFunctions) Wake(_ context.Context, token string) error {
-	return s.p.call(starts, "executions.Wake", "", storeAnswers, func() error {
+	return s.p.call(starts, "executions.Wake", "", storeFaults, func() error {
 		_ = s.pl.executor.SendTaskSuccess(token, []byte("{}")) // it fails if the task no longer waits
 		return nil
 	})

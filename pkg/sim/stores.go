@@ -11,12 +11,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog/objects"
 )
 
-// errStore is a failure of a store: nobody knows whether the call has had its effect.
+// errStore is a store error with an unknown outcome.
 var errStore = errors.New("the store did not answer")
 
-var storeAnswers = answers{broken: errStore, throttled: errStore, refused: errStore}
+var storeFaults = faultResponses{broken: errStore, throttled: errStore, refused: errStore}
 
-// callStore makes one call of a store past a gate. An index that lags answers with stale.
+// callStore makes one store call through a gate. It calls stale instead of do to simulate a stale index.
 func (p *process) callStore(store string, c intercept.Call, stale, do func() error) error {
 	kind := reads
 	switch {
@@ -27,12 +27,13 @@ func (p *process) callStore(store string, c intercept.Call, stale, do func() err
 	case stale != nil:
 		kind = reads | lists
 	}
-	a := storeAnswers
-	a.echo, a.stale = c.RetryError, stale
+	a := storeFaults
+	a.echo = c.RetryError
+	a.stale = stale
 	return p.call(kind, store+"."+c.Name, strings.TrimSpace(c.Run+" "+c.Of), a, do)
 }
 
-// objectsOf is the object store as one process reaches it.
+// objectsOf returns one process's view of the object store.
 func (w *world) objectsOf(p *process) objectstore.Store {
 	return intercept.Objects(func(c intercept.Call, do func(objectstore.Store) error) error {
 		return p.callStore("objects", c, nil, func() error {
@@ -55,9 +56,9 @@ func (w *world) objectsOf(p *process) objectstore.Store {
 	})
 }
 
-// logOf is the run log as one process reaches it.
+// logOf returns one process's view of the run log.
 func (w *world) logOf(p *process) runlog.Store {
-	if w.far {
+	if w.writeBehind {
 		return &objects.Store{Objects: w.objectsOf(p), Clock: p, Mark: w.marker(p, p.name)}
 	}
 	return intercept.RunLog(func(c intercept.Call, do func(runlog.Store) error) error {
@@ -82,7 +83,7 @@ func (w *world) logOf(p *process) runlog.Store {
 	})
 }
 
-// orZero keeps what a lost answer held from its caller.
+// orZero returns the zero value with an error, so that a caller never sees the content of a lost response.
 func orZero[T any](v T, err error) (T, error) {
 	if err != nil {
 		var none T

@@ -32,8 +32,8 @@ func (w *world) newRunID() (string, time.Time) {
 	return state.DeploymentRunID(at, uint32(w.runs)), at
 }
 
-// submit requests a run as a command line or a pipeline does, and returns its ID. The command line may die on the way. The trigger
-// chooses the ID of an inbox's run, so only deploymentOf the result is right for such a run.
+// submit requests a run as a command line or a pipeline does, and returns its ID. The command line may die on the way. The trigger chooses
+// the ID of an inbox's run, so for such a run only the deploymentOf part of the result is valid.
 func (w *world) submit(o order) string {
 	id, at := w.newRunID()
 	w.shown[deploymentOf(id)] = o.shown

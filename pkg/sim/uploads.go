@@ -76,7 +76,7 @@ func (w *world) uploadsOf(p *process) func(*run.Engine) wiring.Uploads {
 	}
 }
 
-// uploadsAPI is the uploads bucket, as one process reaches it.
+// uploadsAPI is one process's client for the uploads bucket.
 type uploadsAPI struct {
 	p *process
 	w *world
@@ -84,7 +84,7 @@ type uploadsAPI struct {
 
 // HeadObject implements upload.ObjectAPI.
 func (u uploadsAPI) HeadObject(ctx context.Context, in *s3.HeadObjectInput, _ ...func(*s3.Options)) (out *s3.HeadObjectOutput, err error) {
-	err = u.p.call(reads, "uploads.head", *in.Key, storeAnswers, func() error {
+	err = u.p.call(reads, "uploads.head", *in.Key, storeFaults, func() error {
 		out, err = u.w.uploads.HeadObject(ctx, in)
 		return err
 	})
@@ -93,7 +93,7 @@ func (u uploadsAPI) HeadObject(ctx context.Context, in *s3.HeadObjectInput, _ ..
 
 // GetObject implements upload.ObjectAPI.
 func (u uploadsAPI) GetObject(ctx context.Context, in *s3.GetObjectInput, _ ...func(*s3.Options)) (out *s3.GetObjectOutput, err error) {
-	err = u.p.call(reads, "uploads.get", *in.Key, storeAnswers, func() error {
+	err = u.p.call(reads, "uploads.get", *in.Key, storeFaults, func() error {
 		out, err = u.w.uploads.GetObject(ctx, in)
 		return err
 	})
@@ -102,7 +102,7 @@ func (u uploadsAPI) GetObject(ctx context.Context, in *s3.GetObjectInput, _ ...f
 
 // PutObject implements admission.ReportAPI.
 func (u uploadsAPI) PutObject(ctx context.Context, in *s3.PutObjectInput, _ ...func(*s3.Options)) (out *s3.PutObjectOutput, err error) {
-	err = u.p.call(writes, "uploads.put", *in.Key, storeAnswers, func() error {
+	err = u.p.call(writes, "uploads.put", *in.Key, storeFaults, func() error {
 		out, err = u.w.uploads.PutObject(ctx, in)
 		report, _ := u.w.uploads.Body(*in.Key)
 		u.w.checkForSecrets(*in.Key, report)

@@ -41,7 +41,7 @@ func (sealer) Digest(_ context.Context, context string, value []byte) (string, e
 }
 
 func (s sealer) request(method string) error {
-	return s.p.call(reads|seldom, method, "", answers{broken: uploadtest.Status(http.StatusInternalServerError)}, func() error { return nil })
+	return s.p.call(reads|seldom, method, "", faultResponses{broken: uploadtest.Status(http.StatusInternalServerError)}, func() error { return nil })
 }
 
 // secretsManager resolves dynamic references.
@@ -65,14 +65,14 @@ func (secretsManager) Parameter(context.Context, secret.Where, string, string) (
 	return secret.Parameter{}, secret.ErrNotFound
 }
 
-// stableHandles numbers the entries of the vault. Their handles are random, and the scheduler orders calls by their keys, so a seed would
+// stableVaultKeys numbers the entries of the vault. Their IDs are random, and the scheduler orders calls by their keys, so a seed would
 // otherwise not repeat its history. The vault deletes the keys that it has listed, which need no translation.
-type stableHandles struct {
+type stableVaultKeys struct {
 	objectstore.Store
 	secrets *secrets
 }
 
-func (s stableHandles) rename(key string) string {
+func (s stableVaultKeys) rename(key string) string {
 	s.secrets.mu.Lock()
 	defer s.secrets.mu.Unlock()
 	if s.secrets.renamed[key] == "" {
@@ -82,11 +82,11 @@ func (s stableHandles) rename(key string) string {
 }
 
 // Get implements objectstore.Store.
-func (s stableHandles) Get(ctx context.Context, key string) (objectstore.Object, error) {
+func (s stableVaultKeys) Get(ctx context.Context, key string) (objectstore.Object, error) {
 	return s.Store.Get(ctx, s.rename(key))
 }
 
 // Put implements objectstore.Store.
-func (s stableHandles) Put(ctx context.Context, key string, body []byte, cond objectstore.Condition) (string, error) {
+func (s stableVaultKeys) Put(ctx context.Context, key string, body []byte, cond objectstore.Condition) (string, error) {
 	return s.Store.Put(ctx, s.rename(key), body, cond)
 }
