@@ -152,7 +152,10 @@ func (a *account) hear(d delivery, from speaker, answer *answer) {
 			a.news[eventual.News{Type: r.Of, Name: name, Event: r.Event}] = a.clock.Now()
 		}
 	}
-	if role := memberOf(text, "Role"); from.service == "lambda" && role != "" {
+	if from.service != "lambda" { // Searching an upload to S3 would hold up all requests for seconds.
+		return
+	}
+	if role := memberOf(text, "Role"); role != "" {
 		a.roles[memberOf(text, "FunctionName")] = eventual.NameOf(role)
 	}
 }
