@@ -17,6 +17,22 @@ func Code(err error) string {
 	return ""
 }
 
+// Denied reports whether a policy has denied a call.
+func Denied(err error) bool {
+	code := Code(err)
+	return code == "AccessDenied" || code == "AccessDeniedException"
+}
+
+type presigningKey struct{}
+
+// Presigning marks a request for credentials that will sign a URL. The URL expires with them, so their provider should renew them first.
+func Presigning(ctx context.Context) context.Context {
+	return context.WithValue(ctx, presigningKey{}, true)
+}
+
+// IsPresigning reports whether the context has the mark of Presigning.
+func IsPresigning(ctx context.Context) bool { return ctx.Value(presigningKey{}) != nil }
+
 // Status returns the HTTP status of a failed call, or 0 if there was no response.
 func Status(err error) int {
 	if response, ok := errors.AsType[*smithyhttp.ResponseError](err); ok {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
@@ -12,12 +13,15 @@ import (
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 )
 
-// NewClient returns a client for buckets in region; "" is the configuration's own.
+// NewClient returns a client for buckets in region; "" is the configuration's own. Its uploads satisfy a policy that demands the
+// encryption header.
 //
 // Checksums stay at the SDK's default, which sends a CRC and checks the one that comes back. A configuration
 // with an endpoint of its own (an emulator) gets path-style addresses: its host names no buckets.
 func NewClient(cfg aws.Config, region string) *sdk.Client {
-	return sdk.NewFromConfig(cfg, func(o *sdk.Options) {
+	e := &encryption{}
+	e.client = sdk.NewFromConfig(cfg, func(o *sdk.Options) {
+		o.APIOptions = append(slices.Clip(o.APIOptions), e.register)
 		if region != "" {
 			o.Region = region
 		}
@@ -29,6 +33,7 @@ func NewClient(cfg aws.Config, region string) *sdk.Client {
 		// Objects that other tools wrote may have no checksum, which is not worth logging.
 		o.DisableLogOutputChecksumValidationSkipped = true
 	})
+	return e.client
 }
 
 // BucketRegion returns the region of a bucket, whatever the client's region, because S3 includes it even in a redirect

@@ -1,0 +1,140 @@
+package s3
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"sync"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+	"github.com/aws/smithy-go/middleware"
+
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+)
+
+// encryption satisfies policies that deny uploads without the header x-amz-server-side-encryption.
+//
+// After a denial, it reads the bucket's default encryption and repeats the upload with those values. It then sends them with each later
+// upload. Accounts without such a policy therefore need no further request or permission. It never guesses, because the header for S3's key
+// would override a bucket's KMS key.
+type encryption struct {
+	client *sdk.Client
+	// demanded has the header values of each bucket that has needed them.
+	demanded sync.Map
+}
+
+type encryptionHeader struct {
+	algorithm types.ServerSideEncryption
+	key       string
+}
+
+// register leaves out presigned requests, whose senders would not add a signed header.
+func (e *encryption) register(stack *middleware.Stack) error {
+	if stack.ID() != "PutObject" && stack.ID() != "CreateMultipartUpload" {
+		return nil
+	}
+	if _, sent := stack.Finalize.Get("Signing"); !sent {
+		return nil
+	}
+	return stack.Initialize.Add(middleware.InitializeMiddlewareFunc("EncryptionHeader", e.upload), middleware.Before)
+}
+
+func (e *encryption) upload(ctx context.Context, in middleware.InitializeInput, next middleware.InitializeHandler) (middleware.InitializeOutput, middleware.Metadata, error) {
+	u, ok := repeatableUpload(in.Parameters)
+	if !ok {
+		return next.HandleInitialize(ctx, in)
+	}
+	known, _ := e.demanded.Load(u.bucket)
+	sent, _ := known.(encryptionHeader)
+	out, metadata, err := next.HandleInitialize(ctx, u.with(sent))
+	if !awscall.Denied(err) || awscall.Status(err) != http.StatusForbidden {
+		return out, metadata, err
+	}
+	header, unread := e.read(ctx, u)
+	switch {
+	case awscall.Denied(unread):
+		return out, metadata, fmt.Errorf("%w (if a policy demands the encryption header, allow s3:GetEncryptionConfiguration on bucket %s)", err, u.bucket)
+	case awscall.Status(unread) >= http.StatusInternalServerError:
+		return out, metadata, unread // The caller may retry this, but would not retry the denial.
+	case unread != nil || header == sent || u.rewind() != nil:
+		return out, metadata, err
+	}
+	out, metadata, err = next.HandleInitialize(ctx, u.with(header))
+	if !awscall.Denied(err) {
+		e.demanded.Store(u.bucket, header)
+	}
+	return out, metadata, err
+}
+
+// read returns the header that names the bucket's default encryption.
+func (e *encryption) read(ctx context.Context, u upload) (encryptionHeader, error) {
+	header := encryptionHeader{algorithm: types.ServerSideEncryptionAes256}
+	out, err := e.client.GetBucketEncryption(ctx, &sdk.GetBucketEncryptionInput{Bucket: &u.bucket, ExpectedBucketOwner: u.owner})
+	if awscall.Code(err) == "ServerSideEncryptionConfigurationNotFoundError" {
+		return header, nil
+	}
+	if err != nil || out.ServerSideEncryptionConfiguration == nil {
+		return header, err
+	}
+	for _, rule := range out.ServerSideEncryptionConfiguration.Rules {
+		if d := rule.ApplyServerSideEncryptionByDefault; d != nil {
+			header = encryptionHeader{d.SSEAlgorithm, aws.ToString(d.KMSMasterKeyID)}
+		}
+	}
+	return header, nil
+}
+
+// upload is a request that can be sent again with an encryption header.
+type upload struct {
+	input  any
+	bucket string
+	owner  *string
+	body   io.Seeker
+	start  int64
+}
+
+// repeatableUpload returns false for a request that chooses its own encryption, or whose body can be read only once.
+func repeatableUpload(input any) (u upload, ok bool) {
+	switch in := input.(type) {
+	case *sdk.CreateMultipartUploadInput:
+		return upload{input: in, bucket: aws.ToString(in.Bucket), owner: in.ExpectedBucketOwner}, in.ServerSideEncryption == ""
+	case *sdk.PutObjectInput:
+		u = upload{input: in, bucket: aws.ToString(in.Bucket), owner: in.ExpectedBucketOwner}
+		var err error
+		if u.body, ok = in.Body.(io.Seeker); ok {
+			u.start, err = u.body.Seek(0, io.SeekCurrent)
+		}
+		return u, (ok || in.Body == nil) && err == nil && in.ServerSideEncryption == ""
+	}
+	return u, false
+}
+
+func (u upload) rewind() error {
+	if u.body == nil {
+		return nil
+	}
+	_, err := u.body.Seek(u.start, io.SeekStart)
+	return err
+}
+
+// with returns a copy of the request that has the header.
+func (u upload) with(h encryptionHeader) (out middleware.InitializeInput) {
+	var key *string
+	if h.key != "" {
+		key = &h.key
+	}
+	switch in := u.input.(type) {
+	case *sdk.PutObjectInput:
+		changed := *in
+		changed.ServerSideEncryption, changed.SSEKMSKeyId = h.algorithm, key
+		out.Parameters = &changed
+	case *sdk.CreateMultipartUploadInput:
+		changed := *in
+		changed.ServerSideEncryption, changed.SSEKMSKeyId = h.algorithm, key
+		out.Parameters = &changed
+	}
+	return out
+}
