@@ -13,13 +13,13 @@ func TestProfilesWorkAsInTheAWSCLI(t *testing.T) {
 	var requests []string
 	sts := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		requests = append(requests, r.FormValue("DurationSeconds")+" "+r.FormValue("TokenCode"))
-		_, _ = fmt.Fprint(w, `<AssumeRoleResponse><AssumeRoleResult><Credentials><AccessKeyId>a</AccessKeyId><SecretAccessKey>b</SecretAccessKey>
-			<SessionToken>c</SessionToken><Expiration>2999-01-01T00:00:00Z</Expiration></Credentials></AssumeRoleResult></AssumeRoleResponse>`)
+		_, _ = fmt.Fprintf(w, `<%[1]sResponse><%[1]sResult><Credentials><AccessKeyId>a</AccessKeyId><SecretAccessKey>b</SecretAccessKey>
+			<SessionToken>c</SessionToken><Expiration>2999-01-01T00:00:00Z</Expiration></Credentials></%[1]sResult></%[1]sResponse>`, r.FormValue("Action"))
 	}))
 	defer sts.Close()
 	const role = "source_profile = base\nrole_arn = arn:aws:iam::111122223333:role/deployer\n"
 	dir := projectWith(t, map[string]string{"config": "[profile base]\naws_access_key_id = a\naws_secret_access_key = b\n" +
-		"[profile mfa]\nmfa_serial = device\n" + role + "[profile long]\nduration_seconds = 7200\n" + role +
+		"[profile mfa]\nmfa_serial = device\n" + role + "[profile long]\nduration_seconds = 7200\nmfa_serial = device\n" + role +
 		"[profile process]\ncredential_process = echo hunter2\n" +
 		"[profile sso]\nsso_start_url = https://example.invalid\nsso_region = us-east-1\nsso_account_id = 111122223333\nsso_role_name = Deployer\n",
 	})
@@ -41,7 +41,7 @@ func TestProfilesWorkAsInTheAWSCLI(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if got, want := strings.Join(requests, ","), "3600 123456,7200 "; got != want {
+	if got, want := strings.Join(requests, ","), " 123456,3600 ,7200 123456"; got != want {
 		t.Errorf("STS got the durations and codes %q, want %q", got, want)
 	}
 	for profile, want := range map[string]string{

@@ -41,11 +41,13 @@ type globalFlags struct {
 	login *login
 }
 
-// login lets one command ask for the MFA code of a profile only once.
+// login lets one command sign in to each profile only once.
 type login struct {
 	// ask is nil without a terminal.
 	ask func(question string) (string, error)
-	// credentials has the credentials of the profiles that need a code, by name.
+	// end stops the command when its login has ended.
+	end func(error)
+	// credentials has the credentials of each profile, by name.
 	credentials sync.Map
 }
 

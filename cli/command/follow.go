@@ -28,6 +28,7 @@ func (env *environment) follow(ctx context.Context, plane Plane, stacks []*assem
 	if events.view != nil {
 		follower.Renderers = append(follower.Renderers, events.view)
 	}
+	env.unfinished = withoutLogin(plane, stacks, runID, c)
 	root, interrupted, err := env.watchOrCancel(ctx, plane, follower, runID)
 	ctx = context.WithoutCancel(ctx)
 	if err != nil {
@@ -47,6 +48,9 @@ func (env *environment) follow(ctx context.Context, plane Plane, stacks []*assem
 		_, unstored = plane.Wait(ctx, runID)
 	}
 	outcomes, err := env.outcomes(ctx, plane, stacks, root, follower.Runs())
+	if err == nil && unstored == nil {
+		env.unfinished = ""
+	}
 	if err == nil {
 		err = env.report(root, outcomes, view, f.JSON, env.waited)
 		if writing := writeOutputs(outcomes, f.habits.OutputsFile); writing != nil {
@@ -87,6 +91,7 @@ func (env *environment) report(root runlog.Header, outcomes []views.Outcome, vie
 	waited := watch.elapsed()
 	env.reports.Run, env.reports.Stacks, env.reports.Waited = root, outcomes, waited
 	env.streams.FailuresAmong(view.Failures(), views.StacksOf(outcomes))
+	env.adviseOnGuardrails(view.Failures())
 	reported := map[string]bool{}
 	for _, e := range view.Failures() {
 		reported[e.RunID+" "+e.LogicalID] = true

@@ -74,6 +74,9 @@ type environment struct {
 	waited *stopwatch
 	// interrupts tells of a second Ctrl-C; nil where nobody can press it.
 	interrupts *interrupts
+	// stop cancels the command. unfinished says how to continue the run that it follows, if its login ends.
+	stop       context.CancelCauseFunc
+	unfinished string
 }
 
 // exitError ends a command that has already said everything, with its exit code.
@@ -96,6 +99,8 @@ func exitOf(r runlog.Result) error {
 // execute runs one command line and returns its exit code.
 func execute(ctx context.Context, env *environment, args []string) int {
 	env.streams.Asking = env.waited.pause
+	ctx, env.stop = context.WithCancelCause(ctx)
+	defer env.stop(nil)
 	root := newRoot(env)
 	yieldToStack(root, args)
 	root.SetArgs(args)
@@ -108,10 +113,14 @@ func (env *environment) exitCode(ctx context.Context, cmd *cobra.Command, err er
 	if err == nil {
 		return exitDone
 	}
+	list := env.loginProblem(ctx, err)
 	if exit, ok := errors.AsType[exitError](err); ok {
+		env.streams.Diagnostics(list)
 		return exit.code
 	}
-	list := problems(cmd, err)
+	if list == nil {
+		list = withGuardrailAdvice(problems(cmd, err))
+	}
 	code := exitFailed
 	if errors.Is(context.Cause(ctx), errInterrupted) {
 		code = exitInterrupted

@@ -36,7 +36,7 @@ or its construct path. Durations are written as 30d, 12h, 10m or 45s.`,
 		PersistentPreRunE: func(cmd *cobra.Command, _ []string) error {
 			env.streams.Verbose, env.json = global.Verbose, wantsJSON(cmd)
 			env.streams.Quiet, _ = cmd.Flags().GetBool("quiet") // diff and synth have their own, which say more
-			env.mode, global.login = modeFlagsOf(cmd), &login{}
+			env.mode, global.login = modeFlagsOf(cmd), &login{end: env.stop}
 			if env.streams.InTerminal {
 				global.login.ask = func(question string) (string, error) { return env.streams.AskText(cmd.Context(), question) }
 			}

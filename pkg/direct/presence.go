@@ -198,15 +198,15 @@ func (p *presence) Close(ctx context.Context) error {
 	p.mu.Lock()
 	began, stop, done := p.began, p.stop, p.done
 	p.mu.Unlock()
-	var err error
 	if began {
 		stop()
 		<-done
-		if err = p.objects.Delete(ctx, processKey(p.Name()), objectstore.Condition{}); err != nil {
-			err = fmt.Errorf("taking this process out of the state bucket: %w", err)
+		if err := p.objects.Delete(ctx, processKey(p.Name()), objectstore.Condition{}); err != nil {
+			// The process keeps its file, so that the next command on this machine knows at once that it has ended.
+			return fmt.Errorf("taking this process out of the state bucket: %w", err)
 		}
 	}
-	return errors.Join(err, p.process.Close())
+	return p.process.Close()
 }
 
 // guarded is the HTTP client of everything that touches resources: it sends nothing once this process may count as

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
@@ -208,6 +209,9 @@ func (s *writer) perform(ctx context.Context, w *write) {
 	pause := firstPause
 	for n := 1; err == nil; n++ {
 		if etag, err = s.try(ctx, w); err == nil || errors.Is(err, objectstore.ErrPrecondition) || n == tries {
+			break
+		}
+		if awscall.Code(err) == "ExpiredToken" { // The client has already tried to renew its credentials.
 			break
 		}
 		if err = s.clock.Sleep(ctx, pause); err != nil {

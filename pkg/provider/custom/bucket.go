@@ -12,6 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/aws/smithy-go"
 
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/internal/erase"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -53,7 +54,7 @@ func (b *Bucket) ExpiringURL(ctx context.Context, key string) (url string, until
 	if signer == nil {
 		return "", time.Time{}, errors.New("presigning a response: there are no AWS credentials")
 	}
-	signing, err := signer.Retrieve(ctx)
+	signing, err := signer.Retrieve(awscall.Presigning(ctx))
 	if err != nil {
 		return "", time.Time{}, fmt.Errorf("getting the credentials that sign a response's URL: %w", err)
 	}

@@ -1,0 +1,36 @@
+package command
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// guardrailAdvice says how to go on after a denial by AWS Organizations, which no IAM policy of the account can lift.
+const guardrailAdvice = "A service control policy of your organization denies this, so more IAM permissions won't help. Ask its administrators " +
+	"what it demands. Typical demands are a region, tags, a role path or a permissions boundary; docs/guardrails.md says how to meet each."
+
+// deniedByOrganization recognizes AWS's message (https://docs.aws.amazon.com/IAM/latest/UserGuide/troubleshoot_access-denied.html).
+func deniedByOrganization(message string) bool {
+	return strings.Contains(message, "service control policy")
+}
+
+// withGuardrailAdvice replaces the next step of the problems that a service control policy has caused.
+func withGuardrailAdvice(list diag.Diagnostics) diag.Diagnostics {
+	list = slices.Clone(list)
+	for i, d := range list {
+		if deniedByOrganization(d.Error()) {
+			list[i].Next = guardrailAdvice
+		}
+	}
+	return list
+}
+
+// adviseOnGuardrails prints the advice once if a service control policy has failed an operation.
+func (env *environment) adviseOnGuardrails(failures []runlog.Event) {
+	if slices.ContainsFunc(failures, func(e runlog.Event) bool { return e.Error != nil && deniedByOrganization(e.Error.Message) }) {
+		env.streams.Notice("%s", guardrailAdvice)
+	}
+}

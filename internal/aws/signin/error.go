@@ -1,0 +1,43 @@
+package signin
+
+import (
+	"github.com/aws/smithy-go"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+)
+
+// Error reports that there are no valid credentials. It is a smithy.APIError, so that the engine knows that the request had no effect.
+type Error struct {
+	profile string
+	expired bool
+	cause   string
+}
+
+var _ smithy.APIError = (*Error)(nil)
+
+// LoginProblem returns the error as it is shown to the user.
+func (e *Error) LoginProblem() diag.Diagnostic {
+	d := diag.Diagnostic{
+		Severity: diag.Error, Summary: "your AWS credentials could not be loaded", Detail: e.cause,
+		Next: "Log in again, for example with `aws sso login`. `aws sts get-caller-identity` checks the same credentials.",
+	}
+	if e.expired {
+		d.Summary = "your AWS login has ended"
+	}
+	if e.profile != "" {
+		d.Summary += " (profile " + e.profile + ")"
+	}
+	return d
+}
+
+// Error implements error.
+func (e *Error) Error() string { return e.LoginProblem().Error() }
+
+// ErrorCode implements smithy.APIError.
+func (e *Error) ErrorCode() string { return "ExpiredToken" }
+
+// ErrorMessage implements smithy.APIError.
+func (e *Error) ErrorMessage() string { return e.Error() }
+
+// ErrorFault implements smithy.APIError.
+func (e *Error) ErrorFault() smithy.ErrorFault { return smithy.FaultClient }

@@ -1,0 +1,127 @@
+package signin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/aws/retry"
+	"github.com/aws/aws-sdk-go-v2/credentials/processcreds"
+	"golang.org/x/sync/singleflight"
+
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/pkg/clock"
+)
+
+const (
+	// requestMargin is how long credentials should still be valid for a request, and urlMargin for a presigned URL. An hour is the longest
+	// timeout of a custom resource.
+	requestMargin = 5 * time.Minute
+	urlMargin     = time.Hour
+	// renewalPause separates the attempts to renew credentials that are still valid.
+	renewalPause = time.Minute
+)
+
+var errNotRenewed = errors.New("the credentials have expired, and their source has no newer ones")
+
+// session caches the credentials of a profile, and renews them. The SDK's cache would go on with expired credentials when a renewal
+// fails, which hides the cause. A session is safe for concurrent use.
+type session struct {
+	source  aws.CredentialsProvider
+	clock   clock.Clock
+	profile string
+	ended   func(error)
+
+	// accepted is set once a request with the session's credentials has succeeded.
+	accepted atomic.Bool
+	renewal  singleflight.Group
+
+	mu      sync.Mutex
+	current aws.Credentials
+	// rejected is true if AWS has called current expired.
+	rejected  bool
+	attempted time.Time
+}
+
+// Retrieve implements aws.CredentialsProvider.
+func (s *session) Retrieve(ctx context.Context) (c aws.Credentials, err error) {
+	margin := requestMargin
+	if awscall.IsPresigning(ctx) {
+		margin = urlMargin
+	}
+	c, ok := s.cached(margin)
+	if !ok {
+		c, err = s.renew(ctx)
+	}
+	if used, ok := ctx.Value(signerKey{}).(*signer); ok && err == nil {
+		*used = signer{s, c}
+	}
+	return c, err
+}
+
+func (s *session) cached(margin time.Duration) (aws.Credentials, bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.clock.Now().Sub(s.attempted) < renewalPause {
+		margin = 0
+	}
+	return s.current, s.lasts(margin)
+}
+
+// lasts needs the mutex.
+func (s *session) lasts(d time.Duration) bool {
+	return s.current.HasKeys() && !s.rejected && (!s.current.CanExpire || s.current.Expires.Sub(s.clock.Now()) > d)
+}
+
+// reject marks credentials as expired, unless they have been replaced since.
+func (s *session) reject(c aws.Credentials) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.rejected = s.rejected || sameKeys(c, s.current)
+}
+
+func sameKeys(a, b aws.Credentials) bool {
+	return a.AccessKeyID == b.AccessKeyID && a.SessionToken == b.SessionToken
+}
+
+// renew asks the source once for all concurrent callers. It returns the current credentials if they are valid and no others can be had.
+func (s *session) renew(ctx context.Context) (aws.Credentials, error) {
+	done := s.renewal.DoChan("", func() (any, error) { return s.store(s.source.Retrieve(context.WithoutCancel(ctx))) })
+	select {
+	case result := <-done:
+		c, _ := result.Val.(aws.Credentials)
+		return c, result.Err
+	case <-ctx.Done():
+		return aws.Credentials{}, ctx.Err()
+	}
+}
+
+// store takes the result of a renewal.
+func (s *session) store(c aws.Credentials, err error) (aws.Credentials, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.attempted = s.clock.Now()
+	if err == nil {
+		s.rejected = s.rejected && sameKeys(c, s.current)
+		s.current = c
+	}
+	// AWS decides whether credentials from the source have expired, because this machine's clock may be wrong.
+	if err == nil && !s.rejected || s.lasts(0) {
+		return s.current, nil
+	}
+	if _, ofProcess := errors.AsType[*processcreds.ProviderError](err); ofProcess {
+		err = errors.New("the profile's credential_process has failed") // The error may quote the keys that the process has printed.
+	}
+	if err != nil && retry.IsErrorRetryables(retry.DefaultRetryables).IsErrorRetryable(err).Bool() {
+		return aws.Credentials{}, err
+	}
+	failure := &Error{profile: s.profile, expired: s.current.HasKeys(), cause: cmp.Or(err, errNotRenewed).Error()}
+	if s.ended != nil && s.accepted.Load() {
+		s.ended(failure)
+	}
+	return aws.Credentials{}, failure
+}

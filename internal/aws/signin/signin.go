@@ -1,0 +1,125 @@
+// Package signin loads the user's AWS configuration so that profiles work as in the AWS CLI, and keeps their credentials valid for as long
+// as a command runs. The SDK reads the files and calls STS and SSO. This package adds what the SDK does differently: the endpoint and the
+// duration of those calls, MFA, and the detection of a login that has ended.
+package signin
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/config"
+	"github.com/aws/aws-sdk-go-v2/credentials/ec2rolecreds"
+	"github.com/aws/aws-sdk-go-v2/credentials/ssocreds"
+	"github.com/aws/aws-sdk-go-v2/credentials/stscreds"
+	"github.com/aws/aws-sdk-go-v2/service/sso"
+	"github.com/aws/aws-sdk-go-v2/service/ssooidc"
+	"github.com/aws/aws-sdk-go-v2/service/sts"
+	"github.com/aws/smithy-go/logging"
+
+	"github.com/slipway-cdk/slipway/pkg/clock"
+)
+
+// Options choose a configuration.
+type Options struct {
+	Profile, Region string
+	// AskCode asks for the code of an MFA device. It is called at most once for each role.
+	AskCode func(device string) (string, error)
+	// Ended, if set, is called when credentials that AWS has accepted before have expired and can't be renewed.
+	Ended func(error)
+}
+
+// Load reads the configuration, and sends no request. needsCode reports whether the first use of the credentials calls AskCode.
+func Load(ctx context.Context, o Options) (cfg aws.Config, needsCode bool, err error) {
+	common := []func(*config.LoadOptions) error{
+		// The SDK would print its own warnings, such as one about a response body that it could not drain, between the progress lines.
+		config.WithLogger(logging.Nop{}), config.WithRegion(o.Region), config.WithSharedConfigProfile(o.Profile),
+	}
+	// The SDK creates the clients for credentials before it reads the configured endpoint, so the settings are loaded first.
+	settings, err := config.LoadDefaultConfig(ctx, append(common, config.WithCredentialsProvider(aws.AnonymousCredentials{}))...)
+	if err != nil {
+		return cfg, false, err
+	}
+	l := &loader{settings: settings, askCode: o.AskCode}
+	cfg, err = config.LoadDefaultConfig(ctx, append(common,
+		config.WithAssumeRoleCredentialOptions(l.role), config.WithWebIdentityRoleCredentialOptions(l.webIdentity),
+		config.WithSSOProviderOptions(l.ssoRole), config.WithSSOTokenProviderOptions(l.ssoToken),
+	)...)
+	if err != nil {
+		return cfg, false, err
+	}
+	// An instance has no login. The SDK keeps using its credentials during an outage of the metadata service, as AWS intends.
+	if cache, ok := cfg.Credentials.(*aws.CredentialsCache); ok && !cache.IsCredentialsProvider((*ec2rolecreds.Provider)(nil)) {
+		cfg.Credentials = &session{source: uncached(cache), clock: clock.Real{}, profile: o.Profile, ended: o.Ended}
+	}
+	cfg.APIOptions = append(cfg.APIOptions, resendIfExpired)
+	return cfg, l.needsCode, nil
+}
+
+func uncached(cache *aws.CredentialsCache) aws.CredentialsProviderFunc {
+	return func(ctx context.Context) (aws.Credentials, error) {
+		cache.Invalidate()
+		return cache.Retrieve(ctx)
+	}
+}
+
+// loader adjusts the options of the SDK's credential providers.
+type loader struct {
+	settings  aws.Config
+	askCode   func(string) (string, error)
+	needsCode bool
+}
+
+func (l *loader) role(o *stscreds.AssumeRoleOptions) {
+	device := aws.ToString(o.SerialNumber)
+	o.SerialNumber = nil
+	client, ok := o.Client.(*sts.Client)
+	if !ok { // The SDK also calls this function without a client, to validate the options.
+		return
+	}
+	client = l.withEndpoint(client)
+	o.Client = client
+	o.Duration = l.duration(o.RoleARN)
+	if device != "" {
+		l.needsCode = true
+		o.Client = &mfaClient{client: client, device: device, askCode: l.askCode}
+	}
+}
+
+func (l *loader) webIdentity(o *stscreds.WebIdentityRoleOptions) {
+	if client, ok := o.Client.(*sts.Client); ok {
+		o.Client = l.withEndpoint(client)
+		o.Duration = l.duration(o.RoleARN)
+	}
+}
+
+func (l *loader) withEndpoint(client *sts.Client) *sts.Client {
+	return sts.New(client.Options(), func(o *sts.Options) {
+		o.BaseEndpoint = cmp.Or(o.BaseEndpoint, l.settings.BaseEndpoint)
+		o.Region = cmp.Or(o.Region, "aws-global")
+	})
+}
+
+func (l *loader) ssoRole(o *ssocreds.Options) {
+	if client, ok := o.Client.(*sso.Client); ok {
+		o.Client = sso.New(client.Options(), func(o *sso.Options) { o.BaseEndpoint = cmp.Or(o.BaseEndpoint, l.settings.BaseEndpoint) })
+	}
+}
+
+func (l *loader) ssoToken(o *ssocreds.SSOTokenProviderOptions) {
+	o.ClientOptions = append(o.ClientOptions, func(o *ssooidc.Options) { o.BaseEndpoint = cmp.Or(o.BaseEndpoint, l.settings.BaseEndpoint) })
+}
+
+// duration returns the duration_seconds of a role's profile, or an hour. The SDK's default is 15 minutes.
+func (l *loader) duration(role string) time.Duration {
+	for _, source := range l.settings.ConfigSources {
+		shared, _ := source.(config.SharedConfig)
+		for p := &shared; p != nil; p = p.Source {
+			if p.RoleARN == role && p.RoleDurationSeconds != nil {
+				return *p.RoleDurationSeconds
+			}
+		}
+	}
+	return time.Hour
+}
