@@ -16,7 +16,8 @@ func TestJSONSchemas(t *testing.T) {
 	o := shapes.Options{Written: true, Closed: true}
 	type roleObject Role
 	role := shapes.Of(t, roleObject{}, o)
-	role.Type, role.Types, role.Required = "", []string{"string", "object"}, []string{"arn"}
+	role.Type, role.Types = "", []string{"string", "object"}
+	role.AnyOf = []*shapes.Schema{{Required: []string{"arn"}}, {Required: []string{"name"}}}
 	o.Own = map[reflect.Type]*shapes.Schema{reflect.TypeFor[Role](): role}
 
 	policy := shapes.Of(t, Policy{}, o)

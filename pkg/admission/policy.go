@@ -86,7 +86,9 @@ type Rule struct {
 
 // Role is an execution role; in JSON its ARN alone will do.
 type Role struct {
-	ARN        string `json:"arn"`
+	ARN string `json:"arn"`
+	// Name, in place of ARN, means the role of this name in each of the rule's accounts. ParsePolicy returns one Role with an ARN for each.
+	Name       string `json:"name,omitempty"`
 	ExternalID string `json:"externalId,omitempty"`
 	// SourceIdentity makes the role's sessions carry the caller as their source identity. The role's trust policy must allow
 	// sts:SetSourceIdentity.
@@ -186,8 +188,12 @@ func ParsePolicy(b []byte) (Policy, error) {
 	if err := p.CloudFormation.Check(); err != nil {
 		return Policy{}, fmt.Errorf("cloudFormation: %w", err)
 	}
-	for i, r := range p.Rules {
-		if err := r.check(); err != nil {
+	for i := range p.Rules {
+		err := p.Rules[i].expandRoles()
+		if err == nil {
+			err = p.Rules[i].check()
+		}
+		if err != nil {
 			return Policy{}, fmt.Errorf("rule %d: %w", i+1, err)
 		}
 	}

@@ -27,6 +27,12 @@ func unknownTo(release string, p admission.Policy) diag.Diagnostics {
 	if slices.ContainsFunc(p.Rules, inDays) && version.Older(release, "0.4.0-dev") {
 		unknown = append(unknown, `days in "expires"`)
 	}
+	byName := func(r admission.Rule) bool {
+		return slices.ContainsFunc(r.Roles, func(role admission.Role) bool { return role.Name != "" })
+	}
+	if slices.ContainsFunc(p.Rules, byName) && version.Older(release, "0.4.0-dev") {
+		unknown = append(unknown, `"name" in "roles"`)
+	}
 	// note records a name that 0.3.0 has added.
 	note := func(used bool, name string) {
 		if used && version.Older(release, "0.3.0-dev") && !slices.Contains(unknown, `"`+name+`"`) {
