@@ -34,6 +34,7 @@ func newCallers(s settings, kept stores, m machines) {
 		// The name is generated, so that the stack can be deployed without CAPABILITY_NAMED_IAM.
 		// IAM can't update the description. A new one would replace the policy and detach it from all callers.
 		Description:    jsii.String("Slipway: lets whoever has it deploy through the control plane, within its own policy"),
+		Path:           s.rolePath,
 		PolicyDocument: map[string]any{"Version": iampolicy.Version, "Statement": statements},
 	})
 	awscdk.NewCfnOutput(s.stack, jsii.String("CallerPolicyArn"), &awscdk.CfnOutputProps{

@@ -62,7 +62,7 @@ func TestFunctionsRunInAVPCIfThereIsOne(t *testing.T) {
 		// Lambda may make interfaces for the function; the function itself may not.
 		var denied []any
 		for _, s := range f.statements(id + "Role") {
-			if at(s, "Effect") == "Deny" {
+			if at(s, "Effect") == "Deny" && strings.Contains(text(at(s, "Action")), "ec2:") {
 				denied = append(denied, s)
 			}
 		}

@@ -131,7 +131,7 @@ func newFunction(s settings, kept stores, found archives, of size, under []condi
 		// The log group is there; a function that is deleted last must not make it again.
 		{Sid: "Log", Action: []string{"logs:CreateLogStream", "logs:PutLogEvents"}, Resource: []any{log.AttrArn()}},
 		tracing(),
-	}, s.stateAccess(layout.Role(of.name)), uploadsAccess(kept, layout.Role(of.name)), may)
+	}, s.stateAccess(layout.Role(of.name)), uploadsAccess(kept, layout.Role(of.name)), s.selfProtection(), may)
 	role := newRole(s, of.id+"Role", lambdaService, "Slipway: "+of.description, may...)
 	add(role, append(under, s.networkUse(of.name))...)
 	code := awss3assets.NewAsset(s.stack, jsii.String(of.id+"Code"), &awss3assets.AssetProps{Path: jsii.String(found[of.name])})

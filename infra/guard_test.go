@@ -27,11 +27,38 @@ func TestAnExecutionRoleIsDeniedChangesToEveryPart(t *testing.T) {
 			call = iampolicy.Call{Action: "ssm:PutParameter", Resource: "arn:aws:ssm" + here + "parameter" + name("Name")}
 		case "AWS::DynamoDB::Table":
 			call = iampolicy.Call{Action: "dynamodb:PutItem", Resource: "arn:aws:dynamodb" + here + "table/" + bootstrap.StackName("acme") + "-" + id + "-0123456789ab"}
+		case "AWS::Events::Rule":
+			call = iampolicy.Call{Action: "events:DisableRule", Resource: "arn:aws:events" + here + "rule/" + bootstrap.StackName("acme") + "-" + id + "-0123456789ab"}
 		default:
 			continue
 		}
 		if denied, err := guard.Applies(call); err != nil || !denied {
 			t.Errorf("%s is missing from Guard in pkg/bootstrap: %v", call.Resource, err)
+		}
+	}
+}
+
+func TestNoFunctionCanChangeThePolicyOrDeleteAuditRecords(t *testing.T) {
+	f := readTemplate(t)
+	attached := iampolicy.New(iampolicy.Allow("All", []string{"*"}, "*"))
+	for _, name := range functionNames {
+		for _, request := range []string{
+			"PutObject /slipway/policy.json", "DeleteObject /slipway/policy.json", "PutLifecycleConfiguration",
+			"DeleteObject /slipway/audit/a.json", "DeleteObjectVersion /slipway/audit/a.json", "DeleteObject /slipway/audit-reads/a.json",
+		} {
+			action, key, _ := strings.Cut(request, " ")
+			call := iampolicy.Call{Action: "s3:" + action, Resource: "arn:aws:s3:::state-bucket" + key}
+			if d, err := iampolicy.Evaluate(call, policiesOf(t, f, name), attached); err != nil || d.Allowed {
+				t.Errorf("the %s is allowed %s, want a denial: %v", name, request, err)
+			}
+		}
+	}
+}
+
+func TestEventBridgePermissionsNameOnlyTheirRule(t *testing.T) {
+	for id, r := range readTemplate(t).Resources {
+		if r.Type == "AWS::Lambda::Permission" && (r.Properties["SourceAccount"] != nil || r.Properties["SourceArn"] == nil) {
+			t.Errorf("%s has %v, want SourceArn without SourceAccount", id, r.Properties)
 		}
 	}
 }

@@ -205,6 +205,7 @@ func TestEachRoleReachesItsOwnResources(t *testing.T) {
 		bucket:                             " ListBucket", bucket + "/cdkd/*": " GetObject PutObject DeleteObject", bucket + "/slipway/*": " GetObject PutObject DeleteObject",
 		bucket + "/_cdkd-registry/*": " GetObject DeleteObject", bucket + "/custom-resource-responses/*": " GetObject DeleteObject DeleteObjectVersion",
 	}
+	const encryption = " GetEncryptionConfiguration"
 	const uploads = "[Uploads.Arn]"
 	read := map[string]string{uploads + "/uploads/*": " GetObjectVersion", uploads + "/inbox/*": " GetObjectVersion", uploads: " ListBucket"}
 	with := func(a, b map[string]string) map[string]string {
@@ -213,7 +214,7 @@ func TestEachRoleReachesItsOwnResources(t *testing.T) {
 		return both
 	}
 	one := map[string]string{
-		bucket: " ListBucket ListBucketVersions", bucket + "/slipway/runs/*": " GetObject PutObject DeleteObject", bucket + "/custom-resource-responses/*": " GetObject DeleteObject DeleteObjectVersion",
+		bucket: " ListBucket ListBucketVersions" + encryption, bucket + "/slipway/runs/*": " GetObject PutObject DeleteObject", bucket + "/custom-resource-responses/*": " GetObject DeleteObject DeleteObjectVersion",
 	}
 	roles := map[string]string{"arn:[AWS::Partition]:iam::*:role/[ExecutionRoleNames]": " AssumeRole TagSession SetSourceIdentity"}
 	const cdkBucket, ownBucket = "arn:[AWS::Partition]:s3:::cdk-*-assets-[AWS::AccountId]-*", "arn:[AWS::Partition]:s3:::cdkd-assets-[AWS::AccountId]-*"
@@ -230,22 +231,22 @@ func TestEachRoleReachesItsOwnResources(t *testing.T) {
 		want          map[string]string
 	}{
 		{"PlannerRole", "s3", with(with(all, read), map[string]string{uploads + "/uploads/*/reports/*": " PutObject", uploads + "/uploads/*": " GetObjectVersion GetObject",
-			bucket: " ListBucket ListBucketVersions", bucket + "/cdkd/*": all[bucket+"/cdkd/*"] + " GetObjectVersion", bucket + "/slipway/*": all[bucket+"/slipway/*"] + " GetObjectVersion",
+			bucket: " ListBucket ListBucketVersions" + encryption, uploads: " ListBucket" + encryption, bucket + "/cdkd/*": all[bucket+"/cdkd/*"] + " GetObjectVersion", bucket + "/slipway/*": all[bucket+"/slipway/*"] + " GetObjectVersion",
 			cdkBucket: " ListBucket", ownBucket: " ListBucket", bucket + "/cdkd-bootstrap/*.json": " GetObject"})},
 		{"PlannerRole", "ecr", repositories(" DescribeRepositories")},
 		{"PublisherRole", "s3", with(with(map[string]string{bucket + "/slipway/runs/*": " GetObject"}, read), map[string]string{
 			uploads + "/uploads/*": " GetObjectVersion GetObject",
-			cdkBucket:              " ListBucket", cdkBucket + "/*": " GetObject PutObject", ownBucket: " ListBucket", ownBucket + "/*": " GetObject PutObject",
+			cdkBucket:              " ListBucket" + encryption, cdkBucket + "/*": " GetObject PutObject", ownBucket: " ListBucket" + encryption, ownBucket + "/*": " GetObject PutObject",
 		})},
 		{"PublisherRole", "ecr", with(map[string]string{"*": " GetAuthorizationToken"},
 			repositories(" BatchGetImage GetDownloadUrlForLayer BatchCheckLayerAvailability InitiateLayerUpload UploadLayerPart CompleteLayerUpload PutImage"))},
-		{"TriggerRole", "s3", map[string]string{uploads + "/inbox/*": " GetObjectVersion", uploads: " ListBucket", bucket + "/slipway/inbox/notices/*": " PutObject"}},
+		{"TriggerRole", "s3", map[string]string{uploads + "/inbox/*": " GetObjectVersion", uploads: " ListBucket", bucket + "/slipway/inbox/notices/*": " PutObject", bucket: encryption}},
 		{"TriggerRole", "dynamodb", map[string]string{}},
 		{"TriggerRole", "states", map[string]string{states + "stateMachine:[NamePrefix]-run": " StartExecution"}},
 		{"TriggerRole", "sqs", map[string]string{"[Undelivered.Arn]": " SendMessage"}},
 		{"TriggerRole", "sts", map[string]string{}},
 		{"PlannerRole", "sts", roles}, {"ProvisionerRole", "sts", roles}, {"PublisherRole", "sts", roles}, {"JanitorRole", "sts", roles},
-		{"JanitorRole", "s3", with(all, map[string]string{uploads + "/uploads/*/reports/*": " PutObject", bucket: " ListBucket ListBucketVersions"})},
+		{"JanitorRole", "s3", with(all, map[string]string{uploads + "/uploads/*/reports/*": " PutObject", bucket: " ListBucket ListBucketVersions" + encryption, uploads: encryption})},
 		{"ProvisionerRole", "s3", with(one, map[string]string{bucket + "/slipway/keys/digest*": " GetObject PutObject"})},
 		{"ResponsesRole", "s3", map[string]string{bucket + "/custom-resource-responses/*": " PutObject"}},
 		{"ResponsesRole", "kms", map[string]string{"[StateBucketKeyArn]": " GenerateDataKey"}},

@@ -142,6 +142,7 @@ var unrecorded = []struct{ principal, action, resource, why string }{
 	{"*", "logs:PutLogEvents", "*", "Lambda writes the function's log"},
 	{"*", "xray:PutTraceSegments", "*", "Lambda writes the function's traces"},
 	{"*", "xray:PutTelemetryRecords", "*", "Lambda writes the function's traces"},
+	{"*", "s3:GetEncryptionConfiguration", "*", "a writer reads it only where a policy demands the encryption header, as in TestALockedDownAccount"},
 	{"*", "ec2:*", "*", "Lambda makes the network interfaces of functions in a VPC; the functions' own code is denied it"},
 	{"*", "kms:*", "*:key/state", "S3 asks for the use of a key of the team's own, on behalf of the function"},
 	{"*", "kms:*", "*:key/table", "DynamoDB asks for the use of a key of the team's own, on behalf of the function"},

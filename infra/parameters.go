@@ -26,8 +26,10 @@ type parameters struct {
 	accountConcurrency, limit      *string
 	uploadDays                     *float64
 
-	boundary                       *string
-	hasBoundary                    awscdk.CfnCondition
+	boundary    *string
+	hasBoundary awscdk.CfnCondition
+	// rolePath has no value for the default path, because adding the property would replace the roles of an earlier release.
+	rolePath                       *string
 	alarmTopic                     *string
 	hasAlarmTopic, tableProtection awscdk.CfnCondition
 
@@ -105,6 +107,9 @@ func newParameters(scope constructs.Construct) parameters {
 		return awscdk.Fn_ConditionNot(awscdk.Fn_ConditionEquals(v, jsii.String("")))
 	}
 	p.hasBoundary = condition("HasPermissionsBoundary", given(p.boundary))
+	path := text("RolePath", "The IAM path of every role and of the caller policy. It can't be changed later.", `^/([\w+=,.@-]+/)*$`, "/")
+	hasPath := condition("HasRolePath", awscdk.Fn_ConditionNot(awscdk.Fn_ConditionEquals(path, jsii.String("/"))))
+	p.rolePath = awscdk.Token_AsString(when(hasPath, path), nil)
 	p.hasAlarmTopic = condition("HasAlarmTopic", given(p.alarmTopic))
 	p.hasStateKey = condition("HasStateBucketKey", given(p.stateKey))
 	p.hasTableKey = condition("HasTableKey", given(p.tableKey))

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"slices"
 	"strconv"
 
 	"github.com/aws/aws-cdk-go/awscdk/v2"
@@ -65,7 +66,7 @@ func newRole(s settings, id, service, description string, statements ...statemen
 // newRoleFor is a role that those may assume who are named in a statement of its trust policy.
 func newRoleFor(s settings, id string, assume statement, description string, statements ...statement) awsiam.CfnRole {
 	return awsiam.NewCfnRole(s.stack, jsii.String(id), &awsiam.CfnRoleProps{
-		Description: jsii.String(description), AssumeRolePolicyDocument: policy(assume),
+		Description: jsii.String(description), AssumeRolePolicyDocument: policy(assume), Path: s.rolePath,
 		PermissionsBoundary: awscdk.Token_AsString(when(s.hasBoundary, s.boundary), nil),
 		Policies:            []any{&awsiam.CfnRole_PolicyProperty{PolicyName: jsii.String("own"), PolicyDocument: policy(statements...)}},
 	})
@@ -93,7 +94,29 @@ func bucketAccess(role layout.Role, bucket layout.Bucket, sid, arn string) []sta
 		}
 		statements = append(statements, s)
 	}
+	// A writer reads the bucket's default encryption if a policy demands the encryption header. A response's URL has no such header.
+	if role != layout.Responses && slices.ContainsFunc(bucket.Grants(role), func(g layout.Grant) bool { return g.Actions&layout.Write != 0 }) {
+		statements = append(statements, statement{Sid: sid + "Encryption", Action: []string{readEncryption}, Resource: []any{arn}})
+	}
 	return statements
+}
+
+const readEncryption = "s3:GetEncryptionConfiguration"
+
+// selfProtection keeps a function from changing the admission policy and deleting audit records. Every function has these denials,
+// because users may attach further policies to its role.
+func (s settings) selfProtection() []statement {
+	bucket := bucketARN(*s.stateBucket)
+	admissionPolicy := bucket + "/" + layout.PolicyKey
+	return []statement{
+		{Sid: "NoPolicyChange", Effect: "Deny", Action: []string{"s3:PutObject"}, Resource: []any{admissionPolicy}},
+		{Sid: "NoDeletion", Effect: "Deny", Action: []string{"s3:DeleteObject", "s3:DeleteObjectVersion"}, Resource: []any{
+			admissionPolicy, bucket + "/" + layout.Audit.Prefix() + "*", bucket + "/" + layout.AuditOfRead.Prefix() + "*",
+		}},
+		{Sid: "NoBucketChange", Effect: "Deny", Resource: []any{bucket}, Action: []string{
+			"s3:PutLifecycleConfiguration", "s3:PutBucketVersioning", "s3:PutBucketPolicy", "s3:DeleteBucketPolicy",
+		}},
+	}
 }
 
 func (s settings) stateAccess(role layout.Role) []statement {
@@ -239,6 +262,7 @@ func assetBuckets() []statement {
 	return []statement{
 		{Sid: "FindAssetBuckets", Action: []string{"s3:ListBucket"}, Resource: buckets, Condition: own},
 		{Sid: "PublishAssets", Action: []string{"s3:GetObject", "s3:PutObject"}, Resource: objects, Condition: own},
+		{Sid: "AssetEncryption", Action: []string{readEncryption}, Resource: buckets, Condition: own},
 	}
 }
 

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"github.com/aws/aws-cdk-go/awscdk/v2"
 	"github.com/aws/aws-cdk-go/awscdk/v2/awsevents"
 	"github.com/aws/aws-cdk-go/awscdk/v2/awslambda"
 	"github.com/aws/aws-cdk-go/awscdk/v2/awssqs"
@@ -134,10 +133,11 @@ func newInboxRule(s settings, kept stores, trigger function, queue *string) awse
 	return rule
 }
 
-// mayInvoke lets a rule invoke a function.
+// mayInvoke lets a rule invoke a function. The rule's ARN names the account, and AWS advises against SourceAccount
+// (https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-troubleshooting.html).
 func mayInvoke(s settings, id string, fn function, rule awsevents.CfnRule) {
 	awslambda.NewCfnPermission(s.stack, jsii.String(id), &awslambda.CfnPermissionProps{
 		Action: jsii.String("lambda:InvokeFunction"), FunctionName: fn.Ref(),
-		Principal: jsii.String(eventsService), SourceArn: rule.AttrArn(), SourceAccount: awscdk.Aws_ACCOUNT_ID(),
+		Principal: jsii.String(eventsService), SourceArn: rule.AttrArn(),
 	})
 }

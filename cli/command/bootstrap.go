@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -14,6 +15,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/feature/installed"
+	"github.com/slipway-cdk/slipway/internal/feature/storage"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -22,6 +25,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/statebucket"
 )
 
@@ -37,6 +41,13 @@ type bootstrapFlags struct {
 	Parameters []string
 
 	AllowDowngrade bool
+
+	Tags     []string
+	RolePath string
+	Boundary string
+	Standby  string
+	// tags are the parsed Tags.
+	tags map[string]string
 }
 
 func newBootstrap(env *environment, global *globalFlags) *cobra.Command {
@@ -49,6 +60,9 @@ and then deploys the control plane's own stack with --direct. It needs neither C
 Run it again to upgrade, or to complete an interrupted installation. It refuses to install an older release than
 the current one, unless you pass --allow-downgrade. For --direct you need only --bucket-only.
 To prepare another account for an existing control plane, use "slipway onboard".
+
+Other tools may share an existing bucket, so bootstrap lists its changes to one and asks. Without consent it uses the
+bucket as it is, and warns of each missing setting.
 
 A new control plane gets its own asset storage, which cdk gc does not delete from. --parameter AssetStorage=cdk uses
 the storage of cdk bootstrap instead. An upgrade keeps the current storage.
@@ -71,6 +85,11 @@ caller policy from its users, groups and roles first.`,
   # Only the state bucket, in an account that has the asset storage of cdk bootstrap
   slipway bootstrap --bucket-only
 
+  # In an organization that demands tags, a role path and a boundary
+  slipway bootstrap --execution-policy arn:aws:iam::111122223333:policy/deploy \
+    --tags team=platform --role-path /platform/ \
+    --permissions-boundary arn:aws:iam::111122223333:policy/boundary
+
   # Try it in the simulated AWS
   slipway bootstrap --local --no-execution-role --yes`,
 		Args:        noArguments,
@@ -90,6 +109,12 @@ caller policy from its users, groups and roles first.`,
 			if f.NoRole && len(f.Policies) > 0 {
 				return usage("--no-execution-role and --execution-policy exclude each other", "")
 			}
+			if f.Standby != "" && global.Local {
+				return usage("--standby names a control plane in AWS, so it can't be combined with --local", "")
+			}
+			if err := f.checkGuardrails(); err != nil {
+				return err
+			}
 			if global.Local {
 				return env.bootstrapLocal(ctx, *global, f)
 			}
@@ -101,6 +126,10 @@ caller policy from its users, groups and roles first.`,
 		fs.StringArrayVar(&f.Policies, "execution-policy", nil, "`ARN` of an IAM policy for the execution role; may be repeated")
 		fs.BoolVar(&f.NoRole, "no-execution-role", false, "create no execution role; use your own roles or the functions' permissions")
 		fs.StringArrayVar(&f.Parameters, "parameter", nil, "parameter of the control plane's stack, as `NAME=VALUE`; may be repeated")
+		fs.StringArrayVar(&f.Tags, "tags", nil, "tag the control plane and new storage with `KEY=VALUE`; may be repeated")
+		fs.StringVar(&f.RolePath, "role-path", "", "IAM `path` of all roles, such as /platform/")
+		fs.StringVar(&f.Boundary, "permissions-boundary", "", "`ARN` of the permissions boundary of all roles; none removes it")
+		fs.StringVar(&f.Standby, "standby", "", "let the execution role also trust the control plane `NAME@REGION`; none removes it")
 		fs.BoolVar(&f.BucketOnly, "bucket-only", false, "create only the state bucket")
 		fs.BoolVar(&f.Assets, "assets", false, "also create Slipway's own asset storage")
 		fs.BoolVar(&f.AllowDowngrade, "allow-downgrade", false, "replace the control plane even if its release is newer")
@@ -123,6 +152,8 @@ type installation struct {
 	prefix          string // the value of --state-prefix
 	parameters      map[string]string
 	installed       bootstrap.Installed // the control plane before the command
+	before          installed.Stack     // its stack before the command
+	standby         *installed.Standby  // the one that --standby names
 	// judge says what the policies of the execution role lack; nil where there is no IAM to ask. role is what it has said.
 	judge func(ctx context.Context) []doctor.Check
 	role  []doctor.Check
@@ -137,6 +168,9 @@ func (env *environment) newInstallation(ctx context.Context, f *bootstrapFlags) 
 			return nil, usage(fmt.Sprintf("--parameter %q is not NAME=VALUE", p), "")
 		}
 		in.parameters[name] = value
+	}
+	if err := in.applyGuardrailFlags(); err != nil {
+		return nil, err
 	}
 	var err error
 	in.asm, err = env.planeAssembly(ctx, f.Assembly)
@@ -155,6 +189,9 @@ func (env *environment) bootstrapLocal(ctx context.Context, g globalFlags, f *bo
 			return err
 		}
 		in.bucket = statebucket.Found{Name: statebucket.DefaultName(in.account), Region: in.region, Owner: in.account}
+		if err := in.readBefore(ctx, plane.States()); err != nil {
+			return err
+		}
 		return env.install(ctx, plane, in)
 	})
 }
@@ -187,7 +224,7 @@ func (env *environment) bootstrap(ctx context.Context, g globalFlags, f *bootstr
 	case absent:
 		in.bucket = statebucket.Found{Name: cmp.Or(choice.Bucket, statebucket.DefaultName(account)), Region: cfg.Region, Owner: account}
 	case err != nil:
-		return err
+		return cmp.Or(storage.DeniedByOrganization(ctx, s3.NewClient(cfg, ""), cmp.Or(choice.Bucket, statebucket.DefaultName(account))), err)
 	}
 	env.streams.Diagnostics(in.bucket.Warnings)
 	if f.Destroy && absent {
@@ -200,8 +237,20 @@ func (env *environment) bootstrap(ctx context.Context, g globalFlags, f *bootstr
 			return err
 		}
 	}
+	if !f.BucketOnly {
+		var states *state.Store
+		if !absent {
+			states = &state.Store{Objects: objects, Prefix: in.prefix}
+		}
+		if err := in.readBefore(ctx, states); err != nil {
+			return err
+		}
+	}
 	if !f.Destroy {
 		if !f.BucketOnly {
+			if err := in.findStandby(ctx, cfg); err != nil {
+				return err
+			}
 			in.judge = func(ctx context.Context) []doctor.Check {
 				return doctor.ExecutionPolicies(ctx, cfg, account, bootstrap.RoleName(in.name, in.region), f.Policies)
 			}
@@ -236,8 +285,9 @@ func (env *environment) bootstrap(ctx context.Context, g globalFlags, f *bootstr
 		}
 		if marked != "" {
 			assets.Name = marked
-		} else if !f.Destroy && !f.change.DryRun {
-			if _, err := assets.Make(ctx, cfg); err != nil {
+		} else if !f.Destroy {
+			bucket := storage.Bucket{Name: assets.Name, Region: in.region, Account: account}
+			if err := env.prepareBucket(ctx, cfg, in, bucket); err != nil {
 				return err
 			}
 		}
@@ -273,10 +323,7 @@ func (env *environment) makeBuckets(ctx context.Context, cfg aws.Config, in *ins
 		intent.Monthly = bootstrap.Monthly(parts) + bootstrap.MonthlySweeps()
 	}
 	env.streams.BootstrapIntent(intent)
-	if in.f.change.DryRun {
-		return nil
-	}
-	if in.newBucket && !in.f.change.Yes {
+	if in.newBucket && !in.f.change.Yes && !in.f.change.DryRun {
 		if !env.streams.InTerminal {
 			return diag.Diagnostics{{
 				Severity: diag.Error, Summary: "approval is needed, but Slipway can't prompt for it", Detail: "standard input is not a terminal",
@@ -291,8 +338,12 @@ func (env *environment) makeBuckets(ctx context.Context, cfg aws.Config, in *ins
 			return diag.Errorf("nothing was created", "it was not approved")
 		}
 	}
-	made, err := bootstrap.StateBucket(in.bucket.Name, in.bucket.Region, in.account).Make(ctx, cfg)
-	if err == nil && made {
+	bucket := storage.StateBucket(in.bucket.Name, in.bucket.Region, in.account, in.prefix)
+	if days, err := strconv.ParseInt(in.parameter("JournalDays"), 10, 32); err == nil && days >= 0 {
+		bucket.RunDays = cmp.Or(int32(days), storage.Forever)
+	}
+	err := env.prepareBucket(ctx, cfg, in, bucket)
+	if err == nil && in.newBucket && !in.f.change.DryRun {
 		env.streams.Notice("Created bucket %s in %s.", in.bucket.Name, in.bucket.Region)
 	}
 	return err
@@ -345,7 +396,7 @@ func (env *environment) install(ctx context.Context, plane Plane, in *installati
 		return err
 	}
 	// A dry run has not created the bucket for the functions, so its plan must not look for that bucket.
-	options := run.Options{Concurrency: defaultConcurrency, SkipAssets: in.f.change.DryRun}
+	options := run.Options{Concurrency: defaultConcurrency, SkipAssets: in.f.change.DryRun, Tags: in.tags()}
 	return env.change(ctx, plane, in.asm, stacks, in.f.change, change{command: runlog.CommandDeploy, parameters: values, options: options, role: in.role})
 }
 
@@ -388,13 +439,13 @@ func (env *environment) roleStack(ctx context.Context, plane Plane, in *installa
 		}
 		env.judge(ctx, in)
 	}
-	boundary, given := in.parameters[bootstrap.BoundaryParameter]
-	if !given {
-		boundary = in.installed.Boundary
+	standby, err := in.chooseStandby(ctx, plane.States())
+	if err != nil {
+		return nil, err
 	}
 	return bootstrap.ExecutionRole{
 		Installation: bootstrap.Installation{Plane: in.name, Account: in.account, Region: in.region, StateBucket: in.bucket.Name},
-		Policies:     in.f.Policies, Boundary: boundary,
+		Policies:     in.f.Policies, Boundary: in.parameter(bootstrap.BoundaryParameter), Path: in.parameter(rolePathParameter), Standby: standby,
 	}.Stack(in.asm.Stacks[0].Name)
 }
 

@@ -4,16 +4,16 @@ package command
 
 import (
 	"context"
-	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
-	"github.com/slipway-cdk/slipway/pkg/bootstrap"
+	"github.com/slipway-cdk/slipway/internal/feature/storage"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -24,18 +24,22 @@ const assetStorageParameter = "AssetStorage"
 // keeps the storage that the control plane has.
 func (env *environment) prepareStorage(ctx context.Context, cfg aws.Config, objects objectstore.Store, in *installation) error {
 	asked := in.f.Assets || in.parameters[assetStorageParameter] == descriptor.OwnStorage
-	byDefault, err := in.getsOwnStorage(ctx, objects)
+	byDefault, err := in.getsOwnStorage()
 	if err != nil || !asked && !byDefault {
 		return err
 	}
 	if byDefault {
 		in.parameters[assetStorageParameter] = descriptor.OwnStorage
 	}
-	if in.f.change.DryRun {
+	if in.f.change.DryRun && in.newBucket {
 		return nil
 	}
-	own, err := bootstrap.MakeStorage(ctx, cfg, objects, in.account, in.region, env.clock.Now())
-	if !asked && strings.HasPrefix(awscall.Code(err), "AccessDenied") {
+	assets := storage.Assets{Account: in.account, Region: in.region, Tags: in.tags(), Objects: objects}
+	own, marked, err := assets.Prepare(ctx, cfg, func(p *storage.Plan) error { return env.applyStorage(ctx, p, in.f.change) })
+	if err == nil && !marked && !in.f.change.DryRun {
+		own, err = assetstore.Write(ctx, objects, in.region, own, env.clock.Now())
+	}
+	if !asked && awscall.Denied(err) {
 		delete(in.parameters, assetStorageParameter)
 		env.streams.Diagnostics(diag.Diagnostics{{
 			Severity: diag.Warning, Detail: err.Error(),
@@ -45,14 +49,14 @@ func (env *environment) prepareStorage(ctx context.Context, cfg aws.Config, obje
 		}})
 		return nil
 	}
-	if err == nil {
+	if err == nil && !in.f.change.DryRun {
 		env.streams.Notice("Assets of %s go to bucket %s and repository %s.", in.region, own.Bucket, own.Repository)
 	}
 	return err
 }
 
 // getsOwnStorage reports whether the command installs a new control plane without choosing its asset storage.
-func (in *installation) getsOwnStorage(ctx context.Context, objects objectstore.Store) (bool, error) {
+func (in *installation) getsOwnStorage() (bool, error) {
 	if _, chosen := in.parameters[assetStorageParameter]; chosen || in.f.BucketOnly {
 		return false, nil
 	}
@@ -60,12 +64,44 @@ func (in *installation) getsOwnStorage(ctx context.Context, objects objectstore.
 	if t, err := template.Parse(stack.Template); err != nil || t.Parameters[assetStorageParameter] == nil {
 		return false, err // the assembly of an earlier release has no such parameter
 	}
-	if in.newBucket {
-		return true, nil
+	return len(in.before.Resources) == 0, nil
+}
+
+func (env *environment) prepareBucket(ctx context.Context, cfg aws.Config, in *installation, bucket storage.Bucket) error {
+	bucket.Tags = in.tags()
+	p, err := bucket.Plan(ctx, cfg)
+	if err != nil {
+		return err
 	}
-	rec, err := (&state.Store{Objects: objects, Prefix: in.prefix}).Look(ctx, stack.Name, in.region)
-	if state.IsNotFound(err) {
-		return true, nil
+	return env.applyStorage(ctx, p, in.f.change)
+}
+
+// applyStorage creates a bucket or a repository. It lists the changes to one that exists, and makes them only with consent. Without
+// consent it warns and succeeds, because the storage works without them.
+func (env *environment) applyStorage(ctx context.Context, p *storage.Plan, f changeFlags) (err error) {
+	env.streams.Diagnostics(collections.Map(p.Manual, p.ManualWarning))
+	if len(p.Changes) > 0 {
+		env.streams.Notice("Changes to the existing %s, which other tools may share:", p.Resource)
 	}
-	return err == nil && len(rec.Resources) == 0, err
+	for _, c := range p.Changes {
+		env.streams.Notice("  %s", c.Action)
+	}
+	if f.DryRun {
+		return nil
+	}
+	approved := f.Yes || len(p.Changes) == 0
+	if !approved && env.streams.InTerminal {
+		if approved, err = env.streams.Ask(ctx, "Change "+p.Resource+"?"); err != nil {
+			return err
+		}
+	}
+	if approved {
+		denied, err := p.Apply(ctx)
+		env.streams.Diagnostics(denied)
+		return err
+	}
+	for _, c := range p.Changes {
+		env.streams.Diagnostics(diag.Diagnostics{p.Warning(c, "It is used as it is. To make the listed changes, repeat the command with --yes.")})
+	}
+	return nil
 }

@@ -5,6 +5,7 @@ package command
 import (
 	"cmp"
 	"context"
+	"path"
 	"slices"
 	"strings"
 
@@ -28,6 +29,8 @@ import (
 type onboardFlags struct {
 	onboarding.Request
 	Yes, DryRun, JSON bool
+	PrintTemplate     bool
+	TagList           []string
 }
 
 func newOnboard(env *environment, global *globalFlags) *cobra.Command {
@@ -48,6 +51,8 @@ publish to, unless cdk bootstrap has created that. With --qualifier it gets only
 
 Repeat the command to add a region or change the role. A setting that you leave out keeps its value.
 
+--print-template changes nothing, and prints a CloudFormation template that onboards many accounts with StackSets.
+
 --destroy deletes the role, and the storage that onboard created in the named regions if it is empty.`,
 		Example: `  # For the control plane in account 111122223333
   slipway onboard --profile prod --trust 111122223333 \
@@ -58,6 +63,10 @@ Repeat the command to add a region or change the role. A setting that you leave 
   slipway onboard --profile prod \
     --trust-principal arn:aws:iam::111122223333:role/ci \
     --execution-policy arn:aws:iam::444455556666:policy/stacks
+
+  # A template for StackSets, whose role also trusts a standby control plane
+  slipway onboard --print-template --trust 111122223333 --standby standby \
+    --execution-policy arn:aws:iam::aws:policy/PowerUserAccess > onboard.json
 
   # Only asset storage, in two regions
   slipway onboard --assets-only --asset-region eu-west-1 --asset-region us-east-1
@@ -79,6 +88,9 @@ Repeat the command to add a region or change the role. A setting that you leave 
 				}
 				f.Regions = []string{cfg.Region}
 			}
+			if f.PrintTemplate {
+				return env.printOnboardingTemplate(f.Request)
+			}
 			cfg.Region = cmp.Or(cfg.Region, f.Regions[0])
 			if f.Account, err = direct.Account(cmd.Context(), cfg); err != nil {
 				return err
@@ -97,6 +109,10 @@ Repeat the command to add a region or change the role. A setting that you leave 
 		fs.StringArrayVar(&f.Policies, "execution-policy", nil, "`ARN` of an IAM policy that says which resources stacks may have; may be repeated")
 		fs.StringVar(&f.Boundary, "permissions-boundary", "", "`ARN` of the role's permissions boundary; none removes it")
 		fs.StringVar(&f.RoleName, "role-name", "", "`name` of the role, with its path if it has one (default slipway-execution-PLANE)")
+		fs.StringVar(&f.RolePath, "role-path", "", "IAM `path` of the role and of the control plane's roles, such as /platform/")
+		fs.StringArrayVar(&f.TagList, "tags", nil, "tag the role and new storage with `KEY=VALUE`; may be repeated")
+		fs.StringArrayVar(&f.Standbys, "standby", nil, "also trust the control plane of this `name` in the account of --trust; none removes all; may be repeated")
+		fs.BoolVar(&f.PrintTemplate, "print-template", false, "print a CloudFormation template for StackSets, and change nothing")
 		fs.StringVar(&f.ExternalID, "external-id", "", "external `ID` that the control plane must send (default: a random one)")
 		fs.StringArrayVar(&f.PlaneRoles, "control-plane-roles", nil, "`pattern` for the names of the control plane's function roles, if its stack has a name of your own; may be repeated")
 		fs.StringArrayVar(&f.Regions, "asset-region", nil, "`region` that gets asset storage (default: the current region); may be repeated")
@@ -113,12 +129,16 @@ Repeat the command to add a region or change the role. A setting that you leave 
 
 // complete fills in the defaults, and refuses flags that are invalid or contradict each other.
 func (f *onboardFlags) complete(g globalFlags) error {
-	forRole := slices.Concat([]string{f.PlaneAccount, f.Boundary, f.RoleName, f.ExternalID}, f.Principals, f.Policies, f.PlaneRoles)
+	forRole := slices.Concat([]string{f.PlaneAccount, f.Boundary, f.RoleName, f.RolePath, f.ExternalID}, f.Standbys, f.Principals, f.Policies, f.PlaneRoles)
 	switch {
 	case g.Local:
 		return usage("onboard does not work with --local", "The simulated AWS needs no roles and no asset storage.")
 	case g.RoleARN != "":
 		return usage("onboard does not work with --role-arn", "Choose the account with --profile, and name the new role with --role-name.")
+	case f.PrintTemplate && (f.Destroy || len(f.Regions) > 0):
+		return usage("--print-template can't be combined with --destroy or --asset-region", "The stack set decides which accounts and regions have the resources.")
+	case f.PrintTemplate && f.JSON:
+		return usage("--print-template can't be combined with --json", "Leave out --json. The template is JSON already.")
 	case f.DeleteAssets && !f.Destroy:
 		return usage("--delete-assets needs --destroy", "")
 	case f.AssetsOnly && strings.Join(forRole, "") != "":
@@ -126,8 +146,14 @@ func (f *onboardFlags) complete(g globalFlags) error {
 	}
 	f.Plane = g.Plane
 	f.RoleName = cmp.Or(f.RoleName, onboarding.DefaultRoleName(g.Plane))
+	if !strings.Contains(f.RoleName, "/") {
+		f.RoleName = strings.TrimPrefix(f.RolePath, "/") + f.RoleName
+	}
+	var err error
+	if f.Tags, err = parseTags(f.TagList); err != nil {
+		return err
+	}
 	if f.OwnStorage = f.Qualifier == ""; f.OwnStorage {
-		var err error
 		if f.Qualifier, err = projectQualifier(); err != nil {
 			return err
 		}
@@ -195,6 +221,7 @@ func (env *environment) onboard(ctx context.Context, cfg aws.Config, f *onboardF
 			}
 		}
 		err := plan.Apply(ctx, func(s onboarding.Step) { env.streams.Notice("The %s %s was %sd.", s.Type, s.Name, s.Action) })
+		env.streams.Diagnostics(plan.Warnings)
 		if err != nil {
 			return err
 		}
@@ -203,6 +230,20 @@ func (env *environment) onboard(ctx context.Context, cfg aws.Config, f *onboardF
 		return views.WriteJSON(env.streams.Out, doc)
 	}
 	return env.printOnboarded(doc, plan.Role)
+}
+
+// printOnboardingTemplate prints the template, and says how to admit its accounts.
+func (env *environment) printOnboardingTemplate(r onboarding.Request) error {
+	template, err := onboarding.Template(r)
+	if err != nil {
+		return err
+	}
+	if !r.AssetsOnly {
+		env.streams.Notice("Deploy the template with CAPABILITY_NAMED_IAM and a random ExternalId. Only the stack instances in %s create the role. "+
+			`Then list the account IDs in "accounts" of an admission rule, and give it this role:`, r.Regions[0])
+		env.streams.Notice(`  {"name": %q, "externalId": "EXTERNAL_ID", "sourceIdentity": true}`, r.RoleName)
+	}
+	return views.WriteJSON(env.streams.Out, template)
 }
 
 // printOnboarded says how to use the role.
@@ -222,12 +263,16 @@ func (env *environment) printOnboarded(doc views.OnboardDocument, role *onboardi
 // roleNameWarning warns of a name that a control plane with default parameters may not assume. The control plane's actual
 // parameters can't be read from this account.
 func roleNameWarning(role *onboarding.Role) diag.Diagnostics {
-	if role.PlaneAccount == "" || strings.Contains(role.ARN, ":role/"+onboarding.RoleNamePrefix) {
+	if role.PlaneAccount == "" {
+		return nil
+	}
+	planePath, _ := path.Split(role.PlaneRoles[0])
+	if strings.Contains(role.ARN, ":role/"+planePath+onboarding.RoleNamePrefix) {
 		return nil
 	}
 	return diag.Diagnostics{{
 		Severity: diag.Warning, Summary: "the control plane may not be allowed to assume " + role.ARN,
-		Detail: "its parameter ExecutionRoleNames must match the role's path and name, and the default is " + onboarding.RoleNamePrefix + "*",
+		Detail: "its parameter ExecutionRoleNames must match the role's path and name, and the default is " + planePath + onboarding.RoleNamePrefix + "*",
 		Next:   "After you have added the rule, `slipway doctor` in the control plane's account checks this.",
 	}}
 }

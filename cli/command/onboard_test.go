@@ -70,6 +70,9 @@ func TestOnboardChangesNothingForBadInputOrWithoutApproval(t *testing.T) {
 		"--assets-only --asset-region a,b":     "not a valid region",
 		"--assets-only --qualifier UPPER":      "not a valid qualifier",
 		"--assets-only --trust 111122223333":   "--assets-only can't be combined with",
+		"--role-path platform":                 "not a valid role path",
+		"--standby standby":                    "needs --trust",
+		"--print-template":                     "trusts only control planes",
 		"--delete-assets":                      "needs --destroy",
 		"--local":                              "does not work with --local",
 		onboardForPlane:                        "repeat the command with --yes",
@@ -103,4 +106,20 @@ func TestOnboardNamesTheStepThatFailed(t *testing.T) {
 	if code, out, errs := runOnboard(t, onboardForPlane+" --yes"); code != exitFailed || out != "" || !strings.Contains(errs, "could not create role slipway-execution-slipway") {
 		t.Errorf("exit code %d:\n%s%s", code, out, errs)
 	}
+}
+
+func TestTheTemplateOfOnboardDeploysInAnyAccount(t *testing.T) {
+	writes := emptyAccount(t)
+	code, template, errs := runOnboard(t, onboardForPlane+" --print-template --standby standby --role-path /platform/ --tags team=web")
+	if code != exitDone || writes.Load() > 0 || strings.Contains(template, "444455556666") || !strings.Contains(template, `"NoEcho": true`) {
+		t.Fatalf("got exit code %d after %d writes, want a template for any account:\n%s%s", code, writes.Load(), template, errs)
+	}
+	_, template, _ = runOnboard(t, "--trust 111122223333 --print-template --standby standby --role-path /platform/ --tags team=web"+powerUser)
+	app := projectWith(t, map[string]string{"manifest.json": strings.Replace(planeManifest, "SlipwayControlPlane", "Onboard", 1), "t.template.json": template})
+	o := operator{t, t.TempDir()}
+	deploy := "deploy --yes --parameters ExternalId=made-up-id --app " + app
+	o.run(exitDone, deploy+" --region eu-west-1", "4 created")
+	o.run(exitDone, "state show Onboard --json --region eu-west-1", "cdk-slipway-assets-123456789012-eu-west-1",
+		"arn:aws:iam::111122223333:role/platform/SlipwayControlPlane-standby-PlannerRole*")
+	o.run(exitDone, deploy+" --region eu-north-1", "3 created")
 }

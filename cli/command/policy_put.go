@@ -4,13 +4,18 @@ package command
 
 import (
 	"context"
+	"crypto/sha256"
+	"fmt"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/feature/audit"
 	"github.com/slipway-cdk/slipway/internal/feature/policyfile"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 type policyPutFlags struct{ Yes, DryRun bool }
@@ -21,7 +26,8 @@ func newPolicyPut(env *environment, global *globalFlags) *cobra.Command {
 		Use:   "put FILE",
 		Short: "Replace the admission policy with a file",
 		Long: `Put checks a file, shows how it differs from the stored admission policy, asks, and stores it. It stores nothing if
-the policy or one of its plan policies has an error, or if somebody else changes the policy meanwhile.
+the policy or one of its plan policies has an error, or if somebody else changes the policy meanwhile. The audit
+trail records each change.
 
 In "principals" and in "by" of an approval, the file may have the ARNs of IAM roles, users and role sessions. Put
 stores their IDs, and keeps each ARN as a comment. A role that is deleted and recreated has a new ID.`,
@@ -78,9 +84,30 @@ func (env *environment) putPolicy(ctx context.Context, stored *storedPolicy, fil
 		}
 		doc.Stored = true
 		env.streams.Notice("Stored %s. It applies to new requests.", stored.location)
+		unrecorded := env.auditPolicy(ctx, stored, body)
+		env.streams.Diagnostics(unrecorded)
+		doc.Warnings = append(doc.Warnings, unrecorded...)
 	}
 	if env.json {
 		return env.writePolicy(doc, body)
 	}
 	return nil
+}
+
+// auditPolicy records who has stored a policy. The record has only the digest, because every caller can read the audit trail.
+func (env *environment) auditPolicy(ctx context.Context, stored *storedPolicy, body []byte) diag.Diagnostics {
+	now := env.clock.Now()
+	id := run.NewRunID(now)
+	err := audit.Write(context.WithoutCancel(ctx), stored.objects, runlog.Header{
+		RunID: id, Root: id, Kind: runlog.KindDeployment, Command: "policy-put", Result: runlog.ResultSucceeded,
+		CreatedAt: now, StartedAt: now, FinishedAt: now,
+		Audit: &runlog.Audit{Principal: stored.principal, Name: caller(env.getenv), Assembly: fmt.Sprintf("%x", sha256.Sum256(body))},
+	})
+	if err == nil {
+		return nil
+	}
+	return diag.Diagnostics{{
+		Severity: diag.Warning, Summary: "the change is not in the audit trail", Detail: err.Error(),
+		Next: "Allow s3:PutObject on " + audit.Prefix + "* in the state bucket.",
+	}}
 }

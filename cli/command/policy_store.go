@@ -7,15 +7,17 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
+	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
+	"github.com/aws/aws-sdk-go-v2/service/sts"
 
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/feature/policyfile"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/direct"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
@@ -29,6 +31,8 @@ type storedPolicy struct {
 	target    policyfile.Target
 	region    string
 	directory policyfile.Directory
+	// principal is the aws:userid of the caller. It is "" with --local.
+	principal string
 
 	exists bool
 	body   []byte
@@ -81,10 +85,11 @@ func (env *environment) remotePolicy(ctx context.Context, g globalFlags) (*store
 	}
 	region := cmp.Or(cfg.Region, g.PlaneRegion)
 	cfg.Region = cmp.Or(g.PlaneRegion, cfg.Region)
-	account, err := direct.Account(ctx, cfg)
+	who, err := sts.NewFromConfig(cfg).GetCallerIdentity(ctx, &sts.GetCallerIdentityInput{})
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("verifying the AWS credentials: %w", err)
 	}
+	account := aws.ToString(who.Account)
 	d, unread := descriptor.Read(ctx, ssm.NewFromConfig(cfg), g.Plane)
 	bucket := statebucket.Found{Name: d.StateBucket, Region: cmp.Or(d.StateBucketRegion, d.Region)}
 	switch {
@@ -107,7 +112,7 @@ func (env *environment) remotePolicy(ctx context.Context, g globalFlags) (*store
 	p := &storedPolicy{
 		objects:  &s3.Store{Client: s3.NewClient(cfg, bucket.Region), Bucket: bucket.Name, Owner: cmp.Or(bucket.Owner, account), Clock: env.clock},
 		location: "s3://" + bucket.Name + "/" + admission.PolicyKey, target: policyfile.Target{Account: account}, region: region,
-		directory: policyfile.IAM(cfg, account),
+		directory: policyfile.IAM(cfg, account), principal: aws.ToString(who.UserId),
 	}
 	if d.StateBucket == bucket.Name {
 		p.target.Release = d.Release

@@ -23,7 +23,7 @@ type BootstrapPart struct {
 // read before something is decided.
 func (s *Streams) BootstrapIntent(in BootstrapIntent) {
 	say := s.Notice
-	bucket := "exists; missing settings are added"
+	bucket := "exists"
 	if in.NewBucket {
 		bucket = "is created: private, versioned, encrypted, TLS only, for this account only"
 	}

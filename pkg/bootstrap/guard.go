@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -22,32 +23,49 @@ const GuardSid = "ProtectControlPlane"
 // A test in infra compares these names with the template.
 func (in Installation) Guard() iampolicy.Statement {
 	partition := asset.PartitionOf(in.Region)
-	regional := func(service, resource string) string {
-		return "arn:" + partition + ":" + service + ":" + in.Region + ":" + in.Account + ":" + resource
-	}
 	resources := []string{
-		regional("dynamodb", "table/"+GeneratedPrefix("AWS::DynamoDB::Table", in.Plane, "RunLog")+"*"),
-		regional("ssm", "parameter"+descriptor.Parameter(in.Plane)),
+		in.regional("dynamodb", "table/"+GeneratedPrefix("AWS::DynamoDB::Table", in.Plane, "RunLog")+"*"),
+		in.regional("ssm", "parameter"+descriptor.Parameter(in.Plane)),
 	}
 	for _, name := range []string{in.StateBucket, in.Plane + "-" + in.Account + "-" + in.Region} {
 		bucket := "arn:" + partition + ":s3:::" + name
 		resources = append(resources, bucket, bucket+"/*")
 	}
 	for _, name := range []string{"planner", "provisioner", "publisher", "janitor", "trigger", "rollout"} {
-		function := regional("lambda", "function:"+in.Plane+"-"+name)
+		function := in.regional("lambda", "function:"+in.Plane+"-"+name)
 		resources = append(resources, function, function+":*")
 	}
 	for _, name := range []string{"run", "settle", "died", "rollout"} {
-		machine := regional("states", "stateMachine:"+in.Plane+"-"+name)
-		resources = append(resources, machine, machine+":*", regional("states", "execution:"+in.Plane+"-"+name+":*"))
+		machine := in.regional("states", "stateMachine:"+in.Plane+"-"+name)
+		resources = append(resources, machine, machine+":*", in.regional("states", "execution:"+in.Plane+"-"+name+":*"))
+	}
+	for _, id := range []string{"Sweep", "RolloutSweep", "RunDied", "RolloutStopped", "InboxObject", "Drift", "Collect"} {
+		resources = append(resources, in.regional("events", "rule/"+GeneratedPrefix("AWS::Events::Rule", in.Plane, id)+"*"))
 	}
 	return iampolicy.Statement{
 		Sid: GuardSid, Effect: "Deny", Resource: resources,
 		NotAction: []string{
 			"s3:Get*", "s3:List*", "dynamodb:Describe*", "dynamodb:List*", "ssm:Get*", "ssm:List*", "lambda:Get*", "lambda:List*",
-			"states:DescribeStateMachine", "states:List*",
+			"states:DescribeStateMachine", "states:List*", "events:Describe*", "events:List*",
 		},
 	}
+}
+
+// Guards returns Guard, and the statements that deny the role the control plane's secrets. Each Sid begins with GuardSid.
+func (in Installation) Guards() []iampolicy.Statement {
+	// The policy has the external IDs, and so have the documents of runs and rollouts. A response may have NoEcho attributes.
+	secrets := iampolicy.Statement{Sid: GuardSid + "Secrets", Effect: "Deny", Action: []string{"s3:GetObject*"}}
+	for _, prefix := range []string{layout.PolicyKey, layout.RunFolder.Prefix(), layout.RolloutFolder.Prefix(), layout.ResponsesPrefix} {
+		secrets.Resource = append(secrets.Resource, "arn:"+asset.PartitionOf(in.Region)+":s3:::"+in.StateBucket+"/"+prefix+"*")
+	}
+	// The key's ID is not known before the installation. Removing its alias needs a permission on the key, which this denies too
+	// (https://docs.aws.amazon.com/kms/latest/developerguide/alias-access.html).
+	key := iampolicy.Statement{Sid: GuardSid + "Key", Effect: "Deny", Action: []string{"kms:*"}, Resource: []string{in.regional("kms", "key/*")}}
+	return []iampolicy.Statement{in.Guard(), secrets, key.If("ForAnyValue:StringEquals", "kms:ResourceAliases", "alias/"+in.Plane+"-vault")}
+}
+
+func (in Installation) regional(service, resource string) string {
+	return "arn:" + asset.PartitionOf(in.Region) + ":" + service + ":" + in.Region + ":" + in.Account + ":" + resource
 }
 
 // GeneratedPrefix returns how the generated name of one of a control plane's resources begins. The rest is a suffix that differs

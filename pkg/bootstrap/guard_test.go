@@ -12,16 +12,20 @@ import (
 )
 
 func TestTheGuardDeniesChangesToTheControlPlaneOnly(t *testing.T) {
-	guard := Installation{Plane: "slipway", Account: "111122223333", Region: "eu-west-1", StateBucket: "state"}.Guard()
-	policy := iampolicy.New(iampolicy.Allow("All", []string{"*"}, "*"), guard)
+	guard := Installation{Plane: "slipway", Account: "111122223333", Region: "eu-west-1", StateBucket: "state"}.Guards()
+	policy := iampolicy.New(append(guard, iampolicy.Allow("All", []string{"*"}, "*"))...)
 	for call, want := range map[string]bool{
 		"s3:PutObject state/slipway/policy.json": false, "s3:DeleteObjectVersion state/cdkd/a": false, "s3:PutBucketPolicy state": false,
 		"s3:PutLifecycleConfiguration state": false, "s3:PutObject slipway-111122223333-eu-west-1/inbox/web/app.zip": false,
 		"dynamodb:PutItem table/SlipwayControlPlane-RunLog-0123456789ab": false, "dynamodb:DeleteTable table/SlipwayControlPlane-RunLog": false,
 		"lambda:UpdateFunctionCode function:slipway-planner": false, "lambda:InvokeFunction function:slipway-janitor:$LATEST": false,
 		"states:UpdateStateMachine stateMachine:slipway-run": false, "states:StopExecution execution:slipway-run:a": false,
-		"ssm:PutParameter parameter/slipway/control-plane": false,
+		"ssm:PutParameter parameter/slipway/control-plane": false, "events:DisableRule rule/SlipwayControlPlane-Sweep-0123456789ab": false,
+		"s3:GetObject state/slipway/policy.json": false, "s3:GetObjectVersion state/slipway/runs/a/request.json": false,
+		"s3:GetObject state/custom-resource-responses/a.json": false, "s3:DeleteObject state/slipway/audit/a.json": false,
+		"kms:ScheduleKeyDeletion key/slipway-vault": false, "kms:Decrypt key/slipway-vault": false,
 
+		"kms:Decrypt key/mine": true, "events:DisableRule rule/Sweep": true, "s3:GetObject state/slipway/templates/a.json": true,
 		"s3:GetObject state/cdkd/a": true, "s3:PutObject state-of-mine/a": true, "s3:PutObject slipway-111122223333-logs/a": true,
 		"lambda:UpdateFunctionCode function:slipway-planner-of-mine": true, "states:StartExecution stateMachine:slipway-runner": true,
 		"dynamodb:PutItem table/RunLog": true, "ssm:PutParameter parameter/slipway/mine": true, "ssm:GetParameter parameter/slipway/control-plane": true,
@@ -32,13 +36,14 @@ func TestTheGuardDeniesChangesToTheControlPlaneOnly(t *testing.T) {
 		if service == "s3" {
 			arn = "arn:aws:s3:::" + resource
 		}
-		if d, err := iampolicy.Evaluate(iampolicy.Call{Action: action, Resource: arn}, policy); err != nil || d.Allowed != want {
+		aliases := map[string][]string{"kms:ResourceAliases": {strings.Replace(resource, "key/", "alias/", 1)}}
+		if d, err := iampolicy.Evaluate(iampolicy.Call{Action: action, Resource: arn, Context: aliases}, policy); err != nil || d.Allowed != want {
 			t.Errorf("%s is allowed: %t, %v", call, d.Allowed, err)
 		}
 	}
 	// IAM allows a role 10,240 characters of inline policies.
 	longest := Installation{Plane: strings.Repeat("p", 31), Account: "111122223333", Region: "ap-southeast-1", StateBucket: strings.Repeat("b", 63)}
-	if text, err := json.Marshal(longest.Guard()); err != nil || len(text) > 5000 {
+	if text, err := json.Marshal(longest.Guards()); err != nil || len(text) > 5000 {
 		t.Errorf("the statement has %d characters: %v", len(text), err)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
 
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
+	"github.com/slipway-cdk/slipway/internal/feature/installed"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -27,31 +28,12 @@ type Installed struct {
 
 // ReadInstalled reads the state of a control plane's stack. It is not an error if there is none.
 func ReadInstalled(ctx context.Context, states *state.Store, plane, region string) (Installed, error) {
-	var in Installed
-	rec, _, err := states.Load(ctx, StackName(plane), region)
-	if state.IsNotFound(err) {
-		return in, nil
-	}
-	if err != nil {
-		return in, fmt.Errorf("reading the state of control plane %s: %w", plane, err)
-	}
-	for _, r := range rec.Resources {
+	stack, err := installed.Read(ctx, states, StackName(plane), region)
+	in := Installed{Boundary: stack.Parameters[BoundaryParameter]}
+	for _, r := range stack.Resources {
 		if value, ok := r.Properties["Value"].(string); ok && r.Properties["Name"] == descriptor.Parameter(plane) {
 			in.Release = ReleaseIn([]byte(value))
 		}
-	}
-	sidecar, _, err := states.LoadSidecar(ctx, StackName(plane), region)
-	if state.IsNotFound(err) {
-		return in, nil
-	}
-	if err != nil {
-		return in, fmt.Errorf("reading the parameters of control plane %s: %w", plane, err)
-	}
-	digest, err := state.Digest(rec)
-	if gen := sidecar.For(digest); gen != nil {
-		in.Boundary = gen.Parameters[BoundaryParameter]
-	} else if sidecar != nil {
-		in.Boundary = sidecar.Next.Parameters[BoundaryParameter]
 	}
 	return in, err
 }

@@ -42,7 +42,7 @@ func TestLifecycleRulesCoverOnlySlipwaysPrefixes(t *testing.T) {
 		"a shared bucket":        {true, "", "slipway/ custom-resource-responses/" + runs},
 		"the rule of 0.3.0":      {true, other + released, "logs/ slipway/ custom-resource-responses/ cdkd/"},
 		"that rule, edited":      {true, strings.Replace(released, "90", "400", 1), ""},
-		"rules of somebody else": {true, other, ""},
+		"rules of somebody else": {true, other, "logs/ slipway/ custom-resource-responses/" + runs},
 	} {
 		var written []string
 		err := makeStateBucket(t, c.exists, func(w http.ResponseWriter, r *http.Request) bool {
@@ -67,11 +67,12 @@ func TestLifecycleRulesCoverOnlySlipwaysPrefixes(t *testing.T) {
 
 func TestALockedPublicAccessBlockIsAcceptedIfItBlocksEverything(t *testing.T) {
 	const most = "<BlockPublicAcls>true</BlockPublicAcls><IgnorePublicAcls>true</IgnorePublicAcls><BlockPublicPolicy>true</BlockPublicPolicy>"
+	const all = most + "<RestrictPublicBuckets>true</RestrictPublicBuckets>"
 	for _, c := range []struct {
 		exists   bool
 		settings string
 		accepted bool
-	}{{false, "", true}, {true, most + "<RestrictPublicBuckets>true</RestrictPublicBuckets>", true}, {true, most, false}} {
+	}{{false, all, true}, {true, all, true}, {true, most, false}} {
 		err := makeStateBucket(t, c.exists, func(w http.ResponseWriter, r *http.Request) bool {
 			switch {
 			case !r.URL.Query().Has("publicAccessBlock"):

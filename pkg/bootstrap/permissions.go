@@ -15,7 +15,7 @@ func BucketPermissions(partition, bucket, account, region string) iampolicy.Docu
 		iampolicy.Allow("MakeStateBucket", []string{
 			"s3:CreateBucket", "s3:PutBucketOwnershipControls", "s3:PutBucketPublicAccessBlock", "s3:GetBucketPolicy", "s3:PutBucketPolicy",
 			"s3:GetEncryptionConfiguration", "s3:PutEncryptionConfiguration", "s3:PutBucketVersioning",
-			"s3:GetLifecycleConfiguration", "s3:PutLifecycleConfiguration",
+			"s3:GetLifecycleConfiguration", "s3:PutLifecycleConfiguration", "s3:GetBucketVersioning", "s3:GetBucketPublicAccessBlock",
 		}, arn+bucket),
 	)
 }

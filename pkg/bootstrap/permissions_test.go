@@ -47,6 +47,10 @@ func (b *bare) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		absent("ServerSideEncryptionConfigurationNotFoundError")
 	case query.Has("lifecycle"):
 		absent("NoSuchLifecycleConfiguration")
+	case query.Has("publicAccessBlock"):
+		absent("NoSuchPublicAccessBlockConfiguration")
+	case query.Has("versioning"):
+		_, _ = w.Write([]byte(`<VersioningConfiguration/>`))
 	case query.Has("list-type"):
 		_, _ = w.Write([]byte(`<ListBucketResult></ListBucketResult>`))
 	default:

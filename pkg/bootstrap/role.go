@@ -12,7 +12,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
+	"github.com/slipway-cdk/slipway/internal/feature/installed"
 	"github.com/slipway-cdk/slipway/internal/feature/policyfile"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -59,6 +61,10 @@ type ExecutionRole struct {
 	Policies []string
 	// Boundary is the ARN of its permissions boundary, or "".
 	Boundary string
+	// Path is its IAM path, or "".
+	Path string
+	// Standby is another control plane that it trusts and can't change, or nil.
+	Standby *installed.Standby
 }
 
 // Stack returns the role's stack. The role trusts the function roles of the control plane, whose stack has the given name.
@@ -66,6 +72,18 @@ func (r ExecutionRole) Stack(planeStack string) (*assembly.Stack, error) {
 	var trusted []any
 	for _, output := range []string{"PlannerRoleArn", "ProvisionerRoleArn", "PublisherRoleArn", "JanitorRoleArn", "RolloutRoleArn"} {
 		trusted = append(trusted, map[string]any{"Fn::GetStackOutput": map[string]any{"StackName": planeStack, "OutputName": output}})
+	}
+	outputs := map[string]any{"RoleArn": map[string]any{"Value": map[string]any{"Fn::GetAtt": []any{"Role", "Arn"}}}}
+	guards := []any{map[string]any{"PolicyName": "protect-control-plane", "PolicyDocument": iampolicy.New(r.Guards()...)}}
+	if s := r.Standby; s != nil {
+		text, err := json.Marshal(s)
+		if err != nil {
+			return nil, err
+		}
+		outputs[installed.StandbyOutput] = map[string]any{"Value": string(text)}
+		trusted = append(trusted, collections.AnyList(s.Roles)...)
+		standby := Installation{Plane: s.Plane, Account: r.Account, Region: s.Region, StateBucket: s.StateBucket}
+		guards = append(guards, map[string]any{"PolicyName": "protect-standby", "PolicyDocument": iampolicy.New(standby.Guards()...)})
 	}
 	properties := map[string]any{
 		"RoleName": RoleName(r.Plane, r.Region), "Description": "Slipway works on stacks of this account under this role",
@@ -78,7 +96,10 @@ func (r ExecutionRole) Stack(planeStack string) (*assembly.Stack, error) {
 		properties["PermissionsBoundary"] = r.Boundary
 	}
 	if r.StateBucket != "" {
-		properties["Policies"] = []any{map[string]any{"PolicyName": "protect-control-plane", "PolicyDocument": iampolicy.New(r.Guard())}}
+		properties["Policies"] = guards
+	}
+	if r.Path != "" && r.Path != "/" {
+		properties["Path"] = r.Path
 	}
 	template, err := json.Marshal(map[string]any{
 		"Description": "Slipway: the role under which the control plane " + r.Plane + " works on stacks of its own account",
@@ -86,7 +107,7 @@ func (r ExecutionRole) Stack(planeStack string) (*assembly.Stack, error) {
 			"Type": "CommaDelimitedList", "Description": "The IAM policies that say what stacks may be made of.",
 		}},
 		"Resources": map[string]any{"Role": map[string]any{"Type": "AWS::IAM::Role", "Properties": properties}},
-		"Outputs":   map[string]any{"RoleArn": map[string]any{"Value": map[string]any{"Fn::GetAtt": []any{"Role", "Arn"}}}},
+		"Outputs":   outputs,
 	})
 	if err != nil {
 		return nil, err

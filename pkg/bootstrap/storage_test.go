@@ -23,7 +23,7 @@ type willing struct {
 
 func (w *willing) RoundTrip(r *http.Request) (*http.Response, error) {
 	body, status := "", http.StatusOK
-	if w.deleted && strings.HasSuffix(r.Header.Get("X-Amz-Target"), ".DescribeRepositories") {
+	if (w.deleted || w.repositories == 0) && strings.HasSuffix(r.Header.Get("X-Amz-Target"), ".DescribeRepositories") {
 		body, status = `{"__type":"RepositoryNotFoundException"}`, http.StatusBadRequest
 	}
 	if strings.HasSuffix(r.Header.Get("X-Amz-Target"), ".CreateRepository") {

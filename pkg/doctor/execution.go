@@ -76,6 +76,7 @@ func (x *examination) executionRole(ctx context.Context, role string, deployed [
 	}
 	x.judge(role, found.Grants, grants.Session{Role: role, Account: x.account, Region: x.Config.Region}, deployed)
 	x.policyWriter(role, found.Grants)
+	x.unboundedIAM(role, found.Grants)
 }
 
 // roleFromInside judges a role of another account. cfg has the role's own credentials, which may or may not read IAM.
@@ -133,6 +134,7 @@ func (x *examination) managed(ctx context.Context, policies ...string) []iampoli
 
 // judge says what the grants of a role, or policies for one, lack.
 func (x *examination) judge(who string, g iampolicy.Grants, session grants.Session, deployed []grants.Resource) {
+	g = withoutKeyGuard(g)
 	findings, err := grants.Of(g, session, deployed)
 	if len(deployed) == 0 {
 		findings, err = grants.Foreseen(g, session)

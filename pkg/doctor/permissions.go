@@ -3,6 +3,7 @@ package doctor
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -23,6 +24,8 @@ func (x *examination) permissions(ctx context.Context, bucket statebucket.Found,
 	switch {
 	case has:
 		needed = descriptor.CallerPolicy(plane.Scope(x.Plane)).Statement
+		// Only a policy that demands the encryption header makes this necessary, and the error of the upload then names it.
+		needed = slices.DeleteFunc(needed, func(s iampolicy.Statement) bool { return slices.Contains(s.Action, "s3:GetEncryptionConfiguration") })
 	case found:
 		arn := "arn:" + partition(x.arn) + ":s3:::" + bucket.Name
 		needed = []iampolicy.Statement{

@@ -3,11 +3,15 @@ package doctor
 import (
 	"context"
 	"errors"
+	"slices"
+	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/feature/policyfile"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/asset"
+	"github.com/slipway-cdk/slipway/pkg/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -57,4 +61,36 @@ func (x *examination) policyWriter(role string, g iampolicy.Grants) {
 			return
 		}
 	}
+}
+
+// unboundedIAM warns of an execution role in the control plane's account that can give permissions to an identity without a
+// permissions boundary. A stack could use such an identity to get around the role's denials.
+func (x *examination) unboundedIAM(role string, g iampolicy.Grants) {
+	if x.planeBucket == "" {
+		return
+	}
+	var open []string
+	for _, action := range []string{
+		"iam:CreateRole", "iam:PutRolePolicy", "iam:AttachRolePolicy", "iam:DeleteRolePolicy", "iam:CreateUser", "iam:PutUserPolicy", "iam:AttachUserPolicy",
+	} {
+		reach, _, err := g.Reaches(iampolicy.Call{Action: action, Context: map[string][]string{"iam:PermissionsBoundary": nil}})
+		if err == nil && reach != iampolicy.Denied {
+			open = append(open, action)
+		}
+	}
+	if len(open) > 0 {
+		x.say(executionRole, Warning, role+" is allowed "+strings.Join(open, ", ")+" without a permissions boundary on the target, so a stack "+
+			"that is deployed under it can get around the control plane's protection",
+			"Allow these actions only under the condition iam:PermissionsBoundary, or deploy your stacks to other accounts. docs/control-plane.md explains why.")
+	}
+}
+
+// withoutKeyGuard removes the denial of the control plane's key. No stack has that key, but the statement's condition would make the
+// permissions for every other key look uncertain.
+func withoutKeyGuard(g iampolicy.Grants) iampolicy.Grants {
+	g.Policies = collections.Map(g.Policies, func(d iampolicy.Document) iampolicy.Document {
+		d.Statement = slices.DeleteFunc(slices.Clone(d.Statement), func(s iampolicy.Statement) bool { return s.Sid == bootstrap.GuardSid+"Key" })
+		return d
+	})
+	return g
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
+	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 	"github.com/slipway-cdk/slipway/pkg/iampolicy/attached/attachedtest"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
@@ -57,7 +58,7 @@ func TestAnExecutionRoleThatCanWriteThePolicyIsReported(t *testing.T) {
 	cfg := attachedtest.IAM{Roles: map[string]attachedtest.Role{
 		"open": {Inline: map[string]string{"all": all}}, "guarded": {Inline: map[string]string{"all": all, "guard": string(guard)}},
 	}}.Config(t)
-	for role, want := range map[string][]Verdict{"open": {OK, Warning}, "guarded": {OK}} {
+	for role, want := range map[string][]Verdict{"open": {OK, Warning, Warning}, "guarded": {OK, Warning}} {
 		x := &examination{Patient: Patient{Config: cfg}, account: planeAccount, planeBucket: bucket}
 		x.executionRole(t.Context(), "arn:aws:iam::"+planeAccount+":role/"+role, nil)
 		if !slices.EqualFunc(x.checks, want, func(c Check, v Verdict) bool { return c.Verdict == v }) {
@@ -94,5 +95,27 @@ func TestTheLimitIsComparedWithTheAccountsConcurrency(t *testing.T) {
 		x.concurrency(t.Context(), descriptor.Descriptor{AccountConcurrency: c.then, ConcurrencyLimit: c.limit})
 		x.only(t, c.verdict, c.says)
 		server.Close()
+	}
+}
+
+func TestIAMRightsWithoutABoundaryAreReported(t *testing.T) {
+	all := iampolicy.Allow("", []string{"iam:*"}, "*")
+	open := iampolicy.New(all)
+	bounded := iampolicy.New(all.If("StringEquals", "iam:PermissionsBoundary", "boundary"))
+	for name, c := range map[string]struct {
+		policy   iampolicy.Document
+		boundary *iampolicy.Document
+		want     int
+	}{
+		"no boundary":                      {open, nil, 1},
+		"a boundary that is not passed on": {open, &open, 1},
+		"a boundary that demands itself":   {open, &bounded, 0},
+		"a policy that demands a boundary": {bounded, nil, 0},
+	} {
+		x := &examination{planeBucket: "state"}
+		x.unboundedIAM("role", iampolicy.Grants{Policies: []iampolicy.Document{c.policy}, Boundary: c.boundary})
+		if len(x.checks) != c.want {
+			t.Errorf("%s: got %+v, want %d warnings", name, x.checks, c.want)
+		}
 	}
 }

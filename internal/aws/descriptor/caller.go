@@ -61,6 +61,8 @@ func CallerPolicy(s CallerScope) iampolicy.Document {
 	statements := []iampolicy.Statement{
 		iampolicy.Allow("FindControlPlane", []string{"ssm:GetParameter"}, arn("ssm", "parameter"+Parameter(s.Plane))),
 		iampolicy.Allow("Upload", upload.Actions.IAM(), bucket+upload.Resources[0]),
+		// An upload names the bucket's default encryption if a policy demands the encryption header.
+		iampolicy.Allow("UploadEncryption", []string{"s3:GetEncryptionConfiguration"}, bucket),
 		iampolicy.Allow("StartRuns", []string{"states:StartExecution"}, s.StateMachine),
 		// This covers headers and events. The operation journal contains resource properties, so it has other partition keys.
 		iampolicy.Allow("FollowRuns", []string{"dynamodb:GetItem", "dynamodb:BatchGetItem", "dynamodb:Query"}, table).

@@ -17,6 +17,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
@@ -52,6 +53,12 @@ type Request struct {
 	// its function roles.
 	PlaneAccount, Plane string
 	PlaneRoles          []string
+	// Standbys are the names of further control planes in PlaneAccount that the role trusts. None removes them.
+	Standbys []string
+	// RolePath is the IAM path of the control planes' roles.
+	RolePath string
+	// Tags are given to the role and to new storage.
+	Tags map[string]string
 	// Local is the control plane if it is in the same account. The role is then denied changes to it.
 	Local *bootstrap.Installation
 	// ExternalID is what the control plane must send. A role that has none gets a random one.
@@ -78,6 +85,8 @@ var (
 	qualifier  = lazy.Regexp(`^[a-z0-9]{0,10}$`)
 	roleName   = lazy.Regexp(`^([\w+=,.@-]+/)*[\w+=,.@-]{1,64}$`)
 	rolesLike  = lazy.Regexp(`^[\w+=,.@-][\w+=,.@/*?-]*$`)
+	rolePath   = lazy.Regexp(`^/([\w+=,.@-]+/)*$`)
+	planeName  = lazy.Regexp(`^[a-z][a-z0-9-]{0,30}$`)
 	externalID = lazy.Regexp(`^[\w+=,.@:/-]{8,1000}$`)
 )
 
@@ -101,7 +110,17 @@ func (r Request) Check() error {
 			return invalid(p, "a valid principal", "Give --trust-principal the ARN of an IAM role or user, or an account ID.")
 		}
 	}
+	for _, name := range r.Standbys {
+		if !planeName().MatchString(name) || name == None && len(r.Standbys) > 1 {
+			return invalid(name, "a valid name of a control plane", "Give --standby the name that you passed to bootstrap with --plane.")
+		}
+	}
+	if err := CheckGuardrails(r.RolePath, r.Boundary); err != nil {
+		return err
+	}
 	switch {
+	case len(r.Standbys) > 0 && r.PlaneAccount == "":
+		return problem("--standby needs --trust", "", "Add --trust with the account of both control planes.")
 	case !qualifier().MatchString(r.Qualifier):
 		return invalid(r.Qualifier, "a valid qualifier", "A qualifier has at most 10 lowercase letters and digits.")
 	case r.PlaneAccount != "" && !accountID().MatchString(r.PlaneAccount):
@@ -110,10 +129,24 @@ func (r Request) Check() error {
 		return invalid(r.RoleName, "a valid role name", "A name has at most 64 letters, digits and characters of +=,.@_-, and may follow a path: team/deploy.")
 	case r.ExternalID != "" && !externalID().MatchString(r.ExternalID):
 		return invalid(r.ExternalID, "a valid external ID", "Use at least 8 letters, digits and characters of +=,.@:/_-, or leave out --external-id to get a random one.")
-	case r.Boundary != "" && r.Boundary != None:
-		return bootstrap.CheckPolicies(append([]string{r.Boundary}, r.Policies...))
 	}
 	return bootstrap.CheckPolicies(r.Policies)
+}
+
+// CheckGuardrails validates the values of --role-path and --permissions-boundary. Both may be empty.
+func CheckGuardrails(path, boundary string) error {
+	if path != "" && !rolePath().MatchString(path) {
+		return problem(fmt.Sprintf("%q is not a valid role path", path), "", "A path begins and ends with a slash, as in /platform/.")
+	}
+	if boundary == "" || boundary == None {
+		return nil
+	}
+	return bootstrap.CheckPolicies([]string{boundary})
+}
+
+// ownTags returns the user's tags and the tag of onboarding.
+func ownTags(tags map[string]string) map[string]string {
+	return collections.Merge(tags, map[string]string{tagKey: tagValue})
 }
 
 func validPrincipal(p string) bool {
@@ -152,6 +185,8 @@ type Plan struct {
 	Steps []Step
 	// Role is the role as it will be; nil for a request that is AssetsOnly or Destroy.
 	Role *Role
+	// Warnings name the settings of the storage that AWS has denied to Apply.
+	Warnings diag.Diagnostics
 }
 
 // NewPlan reads the account and returns what a request would change. It changes nothing.

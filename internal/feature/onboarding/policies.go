@@ -1,6 +1,8 @@
 package onboarding
 
 import (
+	"encoding/json"
+	"path"
 	"reflect"
 	"slices"
 	"strings"
@@ -9,6 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/accounts"
 	"github.com/slipway-cdk/slipway/internal/model/ownstack"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
@@ -44,9 +47,58 @@ func functionRoles(plane string) []string {
 	return sorted(patterns)
 }
 
+// trustedRoles returns the patterns for the function roles of the request's control planes. If the role trusts the control plane
+// already, have are its patterns, and it keeps its path and its standbys unless the request names others.
+func (r Request) trustedRoles(have []string) []string {
+	names := functionRoles(r.Plane)
+	dir := ""
+	if i := slices.IndexFunc(have, func(pattern string) bool { return path.Base(pattern) == names[0] }); i >= 0 {
+		dir, _ = path.Split(have[i])
+		if len(r.Standbys) == 0 {
+			for _, pattern := range have {
+				if name, ok := strings.CutPrefix(pattern, dir); ok {
+					names = append(names, name)
+				}
+			}
+		}
+	}
+	if r.RolePath != "" {
+		dir = r.RolePath[1:]
+	}
+	if len(r.PlaneRoles) > 0 {
+		names = nil
+	}
+	for _, standby := range without(r.Standbys, []string{None}) {
+		names = append(names, functionRoles(standby)...)
+	}
+	return sorted(append(collections.Map(names, func(name string) string { return dir + name }), r.PlaneRoles...))
+}
+
+// trustPolicyQuota is IAM's default quota for the characters of a trust policy
+// (https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_iam-quotas.html).
+const trustPolicyQuota = 2048
+
 // document returns the trust policy. It matches the function roles by name, because their ARNs can't be read from this account.
 // Anyone who may create a role in the control plane's account could choose such a name, which is why the external ID is required.
+//
+// The patterns of two control planes exceed the quota if all three statements list them. Tags and a source identity are of no use
+// without sts:AssumeRole, so their statements then have only the common prefix.
 func (t Trust) document(partition string) iampolicy.Document {
+	full := t.documentWith(partition, t.PlaneRoles)
+	if text, _ := json.Marshal(full); len(text) <= trustPolicyQuota || len(t.PlaneRoles) == 0 {
+		return full
+	}
+	prefix := t.PlaneRoles[0]
+	for _, pattern := range t.PlaneRoles {
+		for !strings.HasPrefix(pattern, prefix) {
+			prefix = prefix[:len(prefix)-1]
+		}
+	}
+	return t.documentWith(partition, []string{prefix + "*"})
+}
+
+// documentWith returns the trust policy in which the roles that match tagging may set tags and a source identity.
+func (t Trust) documentWith(partition string, tagging []string) iampolicy.Document {
 	allow := func(sid string, principals []string, actions ...string) iampolicy.Statement {
 		return iampolicy.Statement{Sid: sid, Effect: "Allow", Principal: map[string]any{"AWS": principals}, Action: actions}
 	}
@@ -56,16 +108,15 @@ func (t Trust) document(partition string) iampolicy.Document {
 	var statements []iampolicy.Statement
 	if t.PlaneAccount != "" {
 		iam := "arn:" + partition + ":iam::" + t.PlaneAccount + ":"
-		var roles []string
-		for _, pattern := range t.PlaneRoles {
-			roles = append(roles, iam+"role/"+pattern)
-		}
+		roleARN := func(pattern string) string { return iam + "role/" + pattern }
+		roles := collections.Map(t.PlaneRoles, roleARN)
+		tagging = collections.Map(tagging, roleARN)
 		root := []string{iam + "root"}
 		statements = append(statements,
 			allow(sidPlane, root, "sts:AssumeRole").If("ArnLike", "aws:PrincipalArn", roles...).If("StringEquals", "sts:ExternalId", t.ExternalID),
-			ourTags(allow(sidPlane+"Tags", root, "sts:TagSession").If("ArnLike", "aws:PrincipalArn", roles...)))
+			ourTags(allow(sidPlane+"Tags", root, "sts:TagSession").If("ArnLike", "aws:PrincipalArn", tagging...)))
 		if t.SourceIdentity {
-			statements = append(statements, allow(sidIdentity, root, "sts:SetSourceIdentity").If("ArnLike", "aws:PrincipalArn", roles...))
+			statements = append(statements, allow(sidIdentity, root, "sts:SetSourceIdentity").If("ArnLike", "aws:PrincipalArn", tagging...))
 		}
 	}
 	if len(t.Principals) > 0 {
@@ -157,19 +208,16 @@ func BasePolicy(partition, account string) iampolicy.Document {
 		iampolicy.Allow("OwnStacks", ownstack.Actions(), "arn:"+partition+":cloudformation:*:"+account+":stack/"+ownstack.Prefix+"*"),
 		iampolicy.Allow("FindStacks", []string{"cloudformation:DescribeStacks"}, "arn:"+partition+":cloudformation:*:"+account+":stack/*"),
 		iampolicy.Allow("Zones", []string{"ec2:DescribeAvailabilityZones"}, "*"),
-		iampolicy.Allow("FindAssetBuckets", []string{"s3:ListBucket"}, buckets...).If("StringEquals", "aws:ResourceAccount", account),
+		iampolicy.Allow("FindAssetBuckets", []string{"s3:ListBucket", "s3:GetEncryptionConfiguration"}, buckets...).If("StringEquals", "aws:ResourceAccount", account),
 		iampolicy.Allow("PublishAssets", []string{"s3:GetObject", "s3:PutObject"}, objects...).If("StringEquals", "aws:ResourceAccount", account),
 		iampolicy.Allow("LogInToRegistries", []string{"ecr:GetAuthorizationToken"}, "*"),
 		iampolicy.Allow("PublishImages", imageActions(), repositories...),
 	)
 }
 
-// guardOf returns the statement of a role's inline policy that protects the control plane, or nil if it has none.
+// guardOf returns the statements of a role's inline policy that protect the control plane.
 func guardOf(inline iampolicy.Document) []iampolicy.Statement {
-	if i := slices.IndexFunc(inline.Statement, func(s iampolicy.Statement) bool { return s.Sid == bootstrap.GuardSid }); i >= 0 {
-		return inline.Statement[i : i+1]
-	}
-	return nil
+	return slices.DeleteFunc(slices.Clone(inline.Statement), func(s iampolicy.Statement) bool { return !strings.HasPrefix(s.Sid, bootstrap.GuardSid) })
 }
 
 // imageActions are what it takes to check a repository and push to it
@@ -195,13 +243,4 @@ func PublishCalls(partition, account, region string, s assetstore.Storage) []iam
 		calls[i].Context = map[string][]string{"aws:ResourceAccount": {account}, "aws:RequestedRegion": {region}, "aws:SecureTransport": {"true"}}
 	}
 	return calls
-}
-
-// repositoryPolicy lets Lambda pull the images of this account's functions, as the repository of `cdk bootstrap` does
-// (https://docs.aws.amazon.com/lambda/latest/dg/images-create.html#gettingstarted-images-permissions).
-func repositoryPolicy(partition, account, region string) iampolicy.Document {
-	return iampolicy.New(iampolicy.Statement{
-		Sid: "LambdaECRImageRetrievalPolicy", Effect: "Allow", Principal: map[string]any{"Service": "lambda.amazonaws.com"},
-		Action: []string{"ecr:BatchGetImage", "ecr:GetDownloadUrlForLayer"},
-	}.If("StringLike", "aws:sourceArn", "arn:"+partition+":lambda:"+region+":"+account+":function:*"))
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
+	"maps"
 	"net/url"
 	"path"
 	"slices"
@@ -16,6 +17,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/iam/types"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/clock"
@@ -32,7 +34,10 @@ type Role struct {
 	Boundary string
 	// Base is its inline policy.
 	Base iampolicy.Document
+	Tags map[string]string
 }
+
+const roleDescription = "Slipway deploys the stacks of this account under this role"
 
 // Rule returns the admission rule that lets the callers of the trusted control plane deploy to the account, or nil if the role
 // trusts no control plane.
@@ -80,6 +85,8 @@ func (p *Plan) addRole(ctx context.Context, cfg aws.Config, clk clock.Clock, r R
 	case have != nil && r.PlaneAccount != "" && have.PlaneAccount != "" && r.PlaneAccount != have.PlaneAccount:
 		return problem("role "+have.ARN+" trusts the control plane of account "+have.PlaneAccount, "--trust names account "+r.PlaneAccount,
 			"Each control plane needs its own role. Name it with --role-name.")
+	case have != nil && r.RolePath != "" && !strings.HasSuffix(have.ARN, ":role/"+r.RoleName):
+		return problem("role "+have.ARN+" has another path", "IAM can't change the path of a role", "Leave out --role-path, or name a new role with --role-name.")
 	case r.Destroy:
 		step.Action, step.apply = Delete, func(ctx context.Context) error { return c.delete(ctx, have) }
 		step.Details = []string{"stacks that were deployed under it stay, but Slipway can no longer change them"}
@@ -106,6 +113,11 @@ func problem(summary, detail, next string) error {
 	return diag.Diagnostics{{Severity: diag.Error, Summary: summary, Detail: detail, Next: next}}
 }
 
+func noPolicies() error {
+	return problem("the policies of the execution role are needed", "they decide which resources stacks may have, and there is no default",
+		"Name them with --execution-policy ARN, which may be repeated.")
+}
+
 // wanted applies a request to the settings of the role that exists, if one does.
 func (c roleClient) wanted(ctx context.Context, r Request, have *existingRole) (*Role, error) {
 	want := Role{ARN: "arn:" + c.partition + ":iam::" + r.Account + ":role/" + r.RoleName}
@@ -114,16 +126,17 @@ func (c roleClient) wanted(ctx context.Context, r Request, have *existingRole) (
 	}
 	guard := guardOf(want.Base)
 	if r.Local != nil {
-		guard = []iampolicy.Statement{r.Local.Guard()}
+		guard = r.Local.Guards()
 	}
 	want.Base = BasePolicy(c.partition, r.Account)
 	want.Base.Statement = append(want.Base.Statement, guard...)
 	if r.PlaneAccount != "" {
-		want.PlaneAccount, want.PlaneRoles = r.PlaneAccount, functionRoles(r.Plane)
+		want.PlaneAccount = r.PlaneAccount
 	}
-	if len(r.PlaneRoles) > 0 {
-		want.PlaneRoles = sorted(r.PlaneRoles)
+	if r.PlaneAccount != "" || len(r.PlaneRoles) > 0 {
+		want.PlaneRoles = r.trustedRoles(want.PlaneRoles)
 	}
+	want.Tags = collections.Merge(want.Tags, r.Tags)
 	if want.PlaneAccount != "" {
 		want.ExternalID = cmp.Or(r.ExternalID, want.ExternalID, rand.Text())
 		// A trust policy that was edited in IAM is never replaced, so it does not gain the action.
@@ -150,8 +163,7 @@ func (c roleClient) wanted(ctx context.Context, r Request, have *existingRole) (
 			"Give --trust with the account of your control plane, or --trust-principal for --direct. --assets-only creates no role.")
 	}
 	if len(want.Policies) == 0 {
-		return nil, problem("the policies of the execution role are needed", "they decide which resources stacks may have, and there is no default",
-			"Name them with --execution-policy ARN, which may be repeated.")
+		return nil, noPolicies()
 	}
 	return &want, c.policiesExist(ctx, append([]string{want.Boundary}, want.Policies...))
 }
@@ -211,6 +223,9 @@ func differences(have, want *Role) []string {
 	list(have.Principals, want.Principals, "trusts ", "no longer trusts ")
 	list(have.Policies, want.Policies, "gets policy ", "loses policy ")
 	list(without([]string{have.Boundary}, []string{""}), without([]string{want.Boundary}, []string{""}), "gets permissions boundary ", "loses permissions boundary ")
+	for _, tag := range newTags(have.Tags, want.Tags) {
+		lines = append(lines, "gets the tag "+*tag.Key+"="+*tag.Value)
+	}
 	if !samePolicy(have.Base, want.Base) {
 		lines = append(lines, "gets the inline policy "+inlinePolicyName+": publish files and images, call Cloud Control")
 	}
@@ -218,6 +233,16 @@ func differences(have, want *Role) []string {
 		lines = append(lines, "is denied changes to the control plane and its state bucket")
 	}
 	return lines
+}
+
+// newTags returns the tags that are missing or have another value.
+func newTags(have, want map[string]string) (tags []types.Tag) {
+	for _, key := range slices.Sorted(maps.Keys(want)) {
+		if value, ok := have[key]; !ok || value != want[key] {
+			tags = append(tags, types.Tag{Key: &key, Value: new(want[key])})
+		}
+	}
+	return tags
 }
 
 func without(list, others []string) []string {
@@ -234,7 +259,11 @@ func (c roleClient) read(ctx context.Context) (*existingRole, error) {
 		return nil, err
 	}
 	have := &existingRole{Role: Role{ARN: aws.ToString(got.Role.Arn)}}
-	have.ours = slices.ContainsFunc(got.Role.Tags, func(t types.Tag) bool { return aws.ToString(t.Key) == tagKey && aws.ToString(t.Value) == tagValue })
+	have.Tags = map[string]string{}
+	for _, tag := range got.Role.Tags {
+		have.Tags[aws.ToString(tag.Key)] = aws.ToString(tag.Value)
+	}
+	have.ours = have.Tags[tagKey] == tagValue
 	if !have.ours {
 		return have, nil
 	}
@@ -280,8 +309,8 @@ func (c roleClient) create(ctx context.Context, nameWithPath string, want *Role)
 	}
 	in := &iam.CreateRoleInput{
 		RoleName: &c.name, Path: aws.String("/" + strings.TrimSuffix(nameWithPath, c.name)), AssumeRolePolicyDocument: aws.String(string(trust)),
-		Description: aws.String("Slipway deploys the stacks of this account under this role"),
-		Tags:        []types.Tag{{Key: aws.String(tagKey), Value: aws.String(tagValue)}},
+		Description: aws.String(roleDescription),
+		Tags:        newTags(nil, ownTags(want.Tags)),
 	}
 	if want.Boundary != "" {
 		in.PermissionsBoundary = &want.Boundary
@@ -309,6 +338,11 @@ const longestPause = 16 * time.Second
 func (c roleClient) update(ctx context.Context, have, want *Role) error {
 	if want.Boundary != have.Boundary && want.Boundary != "" {
 		if _, err := c.PutRolePermissionsBoundary(ctx, &iam.PutRolePermissionsBoundaryInput{RoleName: &c.name, PermissionsBoundary: &want.Boundary}); err != nil {
+			return err
+		}
+	}
+	if tags := newTags(have.Tags, want.Tags); len(tags) > 0 {
+		if _, err := c.TagRole(ctx, &iam.TagRoleInput{RoleName: &c.name, Tags: tags}); err != nil {
 			return err
 		}
 	}

@@ -1,6 +1,7 @@
 package onboarding
 
 import (
+	"encoding/json"
 	"slices"
 	"testing"
 
@@ -63,5 +64,30 @@ func TestARoleInTheControlPlanesAccountKeepsItsGuard(t *testing.T) {
 	have := existing(t, *created, created.document("aws"))
 	if changes := differences(&have.Role, wantedRole(t, Request{Account: planeAccount}, have)); len(changes) > 0 {
 		t.Errorf("repeating the command without --trust changes the role: %q", changes)
+	}
+}
+
+func TestARoleTrustsAStandbyUntilItIsRemoved(t *testing.T) {
+	var have *existingRole
+	for _, step := range []struct {
+		request Request
+		want    bool
+	}{
+		{Request{Standbys: []string{"standby"}, RolePath: "/platform/"}, true}, {Request{}, true}, {Request{Standbys: []string{None}}, false},
+	} {
+		step.request.Account, step.request.PlaneAccount = prodAccount, planeAccount
+		role := wantedRole(t, step.request, have)
+		have = existing(t, *role, role.document("aws"))
+		if text, err := json.Marshal(role.document("aws")); err != nil || len(text) > trustPolicyQuota {
+			t.Errorf("the trust policy has %d characters, %v; want at most %d", len(text), err, trustPolicyQuota)
+		}
+		for plane, want := range map[string]bool{"slipway": true, "standby": step.want, "other": false} {
+			planner := "arn:aws:iam::" + planeAccount + ":role/platform/" + bootstrap.StackName(plane) + "-PlannerRole-0123456789ab"
+			request := map[string][]string{"aws:PrincipalArn": {planner}, "sts:ExternalId": {role.ExternalID}}
+			trust, err := have.trustPolicy.Trusts("sts:AssumeRole", planner, "arn:aws:iam::"+planeAccount+":root", request)
+			if err != nil || (trust != iampolicy.TrustNone) != want {
+				t.Errorf("after --standby %v, the trust in %s is %v, %v; want %t", step.request.Standbys, plane, trust, err, want)
+			}
+		}
 	}
 }

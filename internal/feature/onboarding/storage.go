@@ -15,9 +15,10 @@ import (
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
-	"github.com/slipway-cdk/slipway/pkg/asset"
+	"github.com/slipway-cdk/slipway/internal/feature/storage"
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	store "github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 )
 
@@ -35,7 +36,7 @@ type found struct {
 type container interface {
 	read(ctx context.Context) (found, error)
 	// create also completes one that is unfinished.
-	create(ctx context.Context) error
+	create(ctx context.Context) (warnings diag.Diagnostics, err error)
 	// delete fails for one that is not empty, unless withAssets is set.
 	delete(ctx context.Context, withAssets bool) error
 }
@@ -46,21 +47,26 @@ func (p *Plan) addStorage(ctx context.Context, cfg aws.Config, r Request, region
 		container
 		typeName, name string
 	}{
-		{bucket{bootstrap.Bucket{Name: names.Bucket, Region: region, Account: r.Account}, cfg, store.NewClient(cfg, region)}, "bucket", names.Bucket},
-		{repository{names.Repository, r.Account, region, ecr.NewFromConfig(cfg, func(o *ecr.Options) { o.Region = region })}, "repository", names.Repository},
+		{bucket{bootstrap.Bucket{Name: names.Bucket, Region: region, Account: r.Account}, cfg, store.NewClient(cfg, region), r.Tags}, "bucket", names.Bucket},
+		{repository{names.Repository, r.Account, region, ecr.NewFromConfig(cfg, func(o *ecr.Options) { o.Region = region }), cfg, r.Tags}, "repository", names.Repository},
 	} {
 		have, err := c.read(ctx)
 		if err != nil {
 			return fmt.Errorf("reading %s %s in %s: %w", c.typeName, c.name, region, err)
 		}
 		step := Step{Action: Keep, Type: c.typeName, Name: c.name, Region: region}
+		create := func(ctx context.Context) error {
+			warnings, err := c.create(ctx)
+			p.Warnings = append(p.Warnings, warnings...)
+			return err
+		}
 		switch {
 		case !have.exists && r.Destroy:
 			continue
 		case !have.exists:
-			step.Action, step.apply = Create, c.create
+			step.Action, step.apply = Create, create
 		case have.unfinished && !r.Destroy:
-			step.Action, step.apply, step.Details = Update, c.create, []string{"an earlier command did not finish configuring it"}
+			step.Action, step.apply, step.Details = Update, create, []string{"an earlier command did not finish configuring it"}
 		case !have.ours:
 			step.Details = []string{"slipway onboard did not create it, and leaves it as it is"}
 		case r.Destroy && !have.empty && !r.DeleteAssets:
@@ -80,6 +86,7 @@ type bucket struct {
 	bootstrap.Bucket
 	cfg    aws.Config
 	client *s3.Client
+	tags   map[string]string
 }
 
 func (b bucket) read(ctx context.Context) (found, error) {
@@ -89,6 +96,9 @@ func (b bucket) read(ctx context.Context) (found, error) {
 	case errors.As(err, &response) && response.HTTPStatusCode() == http.StatusNotFound:
 		return found{}, nil
 	case response != nil && response.HTTPStatusCode() == http.StatusForbidden:
+		if denied := storage.DeniedByOrganization(ctx, b.client, b.Name); denied != nil {
+			return found{}, denied
+		}
 		return found{}, problem("bucket "+b.Name+" exists and can't be used", "it belongs to another account, or your credentials lack s3:ListBucket on it",
 			"If another account owns the name, give your app another qualifier (@aws-cdk/core:bootstrapQualifier) and pass it with --qualifier.")
 	case err != nil:
@@ -108,21 +118,30 @@ func (b bucket) read(ctx context.Context) (found, error) {
 		return found{}, err
 	}
 	empty := len(objects.Contents) == 0
-	// The tag is set last. CloudFormation tags its buckets too, so an empty bucket without any tag is an unfinished one.
+	// The tag is set last. CloudFormation tags its buckets too, so an empty bucket with only the requested tags is an unfinished one.
+	otherTags := slices.ContainsFunc(tags, func(t s3types.Tag) bool {
+		value, requested := b.tags[aws.ToString(t.Key)]
+		return !requested || value != aws.ToString(t.Value)
+	})
 	return found{
-		exists: true, empty: empty, unfinished: empty && len(tags) == 0,
+		exists: true, empty: empty, unfinished: empty && !otherTags,
 		ours: slices.ContainsFunc(tags, func(t s3types.Tag) bool { return aws.ToString(t.Key) == tagKey && aws.ToString(t.Value) == tagValue }),
 	}, nil
 }
 
-func (b bucket) create(ctx context.Context) error {
-	if _, err := b.Make(ctx, b.cfg); err != nil {
-		return err
+func (b bucket) create(ctx context.Context) (diag.Diagnostics, error) {
+	p, err := storage.Bucket{Name: b.Name, Region: b.Region, Account: b.Account, Tags: b.tags}.Plan(ctx, b.cfg)
+	if err != nil {
+		return nil, err
 	}
-	_, err := b.client.PutBucketTagging(ctx, &s3.PutBucketTaggingInput{
-		Bucket: &b.Name, ExpectedBucketOwner: &b.Account, Tagging: &s3types.Tagging{TagSet: []s3types.Tag{{Key: aws.String(tagKey), Value: aws.String(tagValue)}}},
+	warnings, err := p.Apply(ctx)
+	if err != nil {
+		return warnings, err
+	}
+	_, err = b.client.PutBucketTagging(ctx, &s3.PutBucketTaggingInput{
+		Bucket: &b.Name, ExpectedBucketOwner: &b.Account, Tagging: &s3types.Tagging{TagSet: storage.BucketTags(ownTags(b.tags))},
 	})
-	return err
+	return warnings, err
 }
 
 func (b bucket) delete(ctx context.Context, withAssets bool) error {
@@ -136,6 +155,8 @@ func (b bucket) delete(ctx context.Context, withAssets bool) error {
 type repository struct {
 	name, account, region string
 	client                *ecr.Client
+	cfg                   aws.Config
+	tags                  map[string]string
 }
 
 func (r repository) read(ctx context.Context) (found, error) {
@@ -165,19 +186,12 @@ func (r repository) read(ctx context.Context) (found, error) {
 	return have, err
 }
 
-func (r repository) create(ctx context.Context) error {
-	_, err := r.client.CreateRepository(ctx, &ecr.CreateRepositoryInput{
-		RepositoryName: &r.name, ImageTagMutability: ecrtypes.ImageTagMutabilityImmutable,
-		Tags: []ecrtypes.Tag{{Key: aws.String(tagKey), Value: aws.String(tagValue)}},
-	})
-	if err != nil && awscall.Code(err) != "RepositoryAlreadyExistsException" {
-		return err
+func (r repository) create(ctx context.Context) (diag.Diagnostics, error) {
+	p, err := storage.Repository{Name: r.name, Region: r.region, Account: r.account, Tags: ownTags(r.tags)}.Plan(ctx, r.cfg)
+	if err != nil {
+		return nil, err
 	}
-	policy, err := repositoryPolicy(asset.PartitionOf(r.region), r.account, r.region).JSON()
-	if err == nil {
-		_, err = r.client.SetRepositoryPolicy(ctx, &ecr.SetRepositoryPolicyInput{RepositoryName: &r.name, PolicyText: aws.String(string(policy))})
-	}
-	return err
+	return p.Apply(ctx)
 }
 
 func (r repository) delete(ctx context.Context, withAssets bool) error {

@@ -3,12 +3,15 @@ package s3bucket
 import (
 	"cmp"
 	"context"
+	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
@@ -143,7 +146,7 @@ func putAccess(ctx context.Context, c *call) error {
 				return err
 			}
 		}
-		if _, err := c.Client.PutPublicAccessBlock(ctx, &in); err != nil {
+		if _, err := c.Client.PutPublicAccessBlock(ctx, &in); err != nil && !lockedAsWanted(ctx, c, in, err) {
 			return err
 		}
 	}
@@ -151,6 +154,18 @@ func putAccess(ctx context.Context, c *call) error {
 		return putACL(ctx, c, list)
 	}
 	return nil
+}
+
+// lockedAsWanted reports whether a denied request would have changed nothing. Organizations often lock the public access block.
+func lockedAsWanted(ctx context.Context, c *call, in s3.PutPublicAccessBlockInput, failure error) bool {
+	if !awscall.Denied(failure) {
+		return false
+	}
+	if w := in.PublicAccessBlockConfiguration; c.Previous == nil && w != nil { // A new bucket blocks everything.
+		return !slices.Contains(aws.ToBoolSlice([]*bool{w.BlockPublicAcls, w.BlockPublicPolicy, w.IgnorePublicAcls, w.RestrictPublicBuckets}), false)
+	}
+	out, err := c.Client.GetPublicAccessBlock(ctx, &s3.GetPublicAccessBlockInput{Bucket: in.Bucket})
+	return err == nil && reflect.DeepEqual(out.PublicAccessBlockConfiguration, in.PublicAccessBlockConfiguration)
 }
 
 // putOwnership deletes controls that the template has removed, as CloudFormation does. A rollback restores those of a new bucket instead.

@@ -1,0 +1,117 @@
+//go:build !localonly
+
+package command
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+
+	"github.com/slipway-cdk/slipway/internal/feature/installed"
+	"github.com/slipway-cdk/slipway/internal/feature/onboarding"
+	"github.com/slipway-cdk/slipway/pkg/bootstrap"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// These are parameters of the control plane's stack.
+const (
+	rolePathParameter  = "RolePath"
+	roleNamesParameter = "ExecutionRoleNames"
+)
+
+// applyGuardrailFlags turns --role-path and --permissions-boundary into parameters.
+func (in *installation) applyGuardrailFlags() error {
+	for name, value := range map[string]string{rolePathParameter: in.f.RolePath, bootstrap.BoundaryParameter: in.f.Boundary} {
+		_, twice := in.parameters[name]
+		switch {
+		case value == "":
+		case twice:
+			return usage("the parameter "+name+" is also set by a flag", "Leave out --parameter "+name+".")
+		case value == onboarding.None:
+			in.parameters[name] = ""
+		default:
+			in.parameters[name] = value
+		}
+	}
+	return nil
+}
+
+// checkGuardrails validates the flags for an organization's guardrails, and parses the tags.
+func (f *bootstrapFlags) checkGuardrails() (err error) {
+	if f.BucketOnly && f.RolePath+f.Boundary+f.Standby != "" {
+		return usage("--bucket-only creates no role", "Leave out --role-path, --permissions-boundary and --standby.")
+	}
+	if f.NoRole && f.Standby != "" {
+		return usage("--standby changes the execution role, so it can't be combined with --no-execution-role", "")
+	}
+	if f.tags, err = parseTags(f.Tags); err != nil {
+		return err
+	}
+	return onboarding.CheckGuardrails(f.RolePath, f.Boundary)
+}
+
+// parameter returns the value that a parameter will have, or "" for its default.
+func (in *installation) parameter(name string) string {
+	if value, given := in.parameters[name]; given {
+		return value
+	}
+	return in.before.Parameters[name]
+}
+
+// tags returns those of the command, or else those that the control plane has.
+func (in *installation) tags() map[string]string {
+	if len(in.f.tags) > 0 {
+		return in.f.tags
+	}
+	return in.before.Tags()
+}
+
+// readBefore reads the installed control plane, and checks the role path against it. states is nil if there is no state bucket yet.
+func (in *installation) readBefore(ctx context.Context, states *state.Store) (err error) {
+	if states != nil {
+		if in.before, err = installed.Read(ctx, states, bootstrap.StackName(in.name), in.region); err != nil {
+			return err
+		}
+	}
+	want := cmp.Or(in.parameter(rolePathParameter), "/")
+	if role := in.before.Resources["PlannerRole"]; role != nil {
+		have, _ := role.Properties["Path"].(string)
+		if cmp.Or(have, "/") != want && !in.f.Destroy {
+			return usage("the control plane's roles have the path "+cmp.Or(have, "/")+", and IAM can't change the path of a role",
+				"Leave out --role-path, or remove the control plane with --destroy and install it again.")
+		}
+		return nil
+	}
+	if _, given := in.parameters[roleNamesParameter]; !given && want != "/" {
+		in.parameters[roleNamesParameter] = want[1:] + onboarding.RoleNamePrefix + "*"
+	}
+	return nil
+}
+
+// findStandby looks up the control plane that --standby names.
+func (in *installation) findStandby(ctx context.Context, cfg aws.Config) (err error) {
+	if in.f.Standby == "" || in.f.Standby == onboarding.None {
+		return nil
+	}
+	name, region, _ := strings.Cut(in.f.Standby, "@")
+	if name == "" || region == "" || name == in.name {
+		return usage("--standby takes the NAME@REGION of another control plane", "For example, pass --standby standby@us-west-2.")
+	}
+	cfg.Region = region
+	in.standby, err = installed.FindStandby(ctx, cfg, name)
+	return err
+}
+
+// chooseStandby returns the standby of the command, or else the one that the execution role trusts already.
+func (in *installation) chooseStandby(ctx context.Context, states *state.Store) (*installed.Standby, error) {
+	if in.f.Standby != "" {
+		return in.standby, nil
+	}
+	role, err := installed.Read(ctx, states, bootstrap.RoleStackName(in.name), in.region)
+	if err != nil {
+		return nil, err
+	}
+	return role.Standby()
+}

@@ -1,0 +1,55 @@
+// Package installed reads the choices that a control plane was installed with from the state of its stack, so that an upgrade keeps them.
+package installed
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// Stack is a deployed stack of a control plane. It is the zero value if there is none.
+type Stack struct {
+	Resources  map[string]*state.Resource
+	Outputs    map[string]any
+	Parameters map[string]string
+}
+
+// Read reads a stack's state and parameters.
+func Read(ctx context.Context, states *state.Store, name, region string) (Stack, error) {
+	rec, _, err := states.Load(ctx, name, region)
+	if state.IsNotFound(err) {
+		return Stack{}, nil
+	}
+	if err != nil {
+		return Stack{}, fmt.Errorf("reading the state of stack %s: %w", name, err)
+	}
+	s := Stack{Resources: rec.Resources, Outputs: rec.Outputs}
+	sidecar, _, err := states.LoadSidecar(ctx, name, region)
+	if state.IsNotFound(err) {
+		return s, nil
+	}
+	if err != nil {
+		return s, fmt.Errorf("reading the parameters of stack %s: %w", name, err)
+	}
+	digest, err := state.Digest(rec)
+	if gen := sidecar.For(digest); gen != nil {
+		s.Parameters = gen.Parameters
+	} else if sidecar != nil {
+		s.Parameters = sidecar.Next.Parameters
+	}
+	return s, err
+}
+
+// Tags returns the stack tags of a control plane. The template gives the planner's role no other tags.
+func (s Stack) Tags() map[string]string {
+	tags := map[string]string{}
+	if role := s.Resources["PlannerRole"]; role != nil {
+		for _, tag := range jsonvalue.Objects(role.Properties["Tags"]) {
+			key, _ := tag["Key"].(string)
+			tags[key], _ = tag["Value"].(string)
+		}
+	}
+	return tags
+}

@@ -1,0 +1,62 @@
+package installed
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/lambda"
+	"github.com/aws/aws-sdk-go-v2/service/ssm"
+
+	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
+	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+)
+
+// StandbyOutput is the output of the execution role's stack that has its Standby as JSON. An upgrade reads it, and so does not depend on
+// the standby's region.
+const StandbyOutput = "Standby"
+
+// Standby is a control plane in another region of the same account, which an execution role also trusts.
+type Standby struct {
+	Plane       string `json:"plane"`
+	Region      string `json:"region"`
+	StateBucket string `json:"stateBucket"`
+	// Roles are the ARNs of its function roles that assume execution roles.
+	Roles []string `json:"roles"`
+}
+
+// FindStandby looks up a control plane in the region of cfg.
+func FindStandby(ctx context.Context, cfg aws.Config, name string) (*Standby, error) {
+	d, err := descriptor.Read(ctx, ssm.NewFromConfig(cfg), name)
+	if err != nil {
+		return nil, diag.Diagnostics{{
+			Severity: diag.Error, Summary: "the standby " + name + " was not found in " + cfg.Region, Detail: err.Error(),
+			Next: "Install it first. docs/recovery.md has the steps.",
+		}}
+	}
+	s := &Standby{Plane: name, Region: cfg.Region, StateBucket: d.StateBucket}
+	functions := lambda.NewFromConfig(cfg)
+	for _, role := range []layout.Role{layout.Planner, layout.Provisioner, layout.Publisher, layout.Janitor, layout.Rollout} {
+		out, err := functions.GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: new(name + "-" + string(role))})
+		if err != nil {
+			return nil, fmt.Errorf("reading the role of the standby's %s function: %w", role, err)
+		}
+		s.Roles = append(s.Roles, aws.ToString(out.Role))
+	}
+	return s, nil
+}
+
+// Standby returns the standby of an execution role's stack, or nil.
+func (s Stack) Standby() (*Standby, error) {
+	text, ok := s.Outputs[StandbyOutput].(string)
+	if !ok {
+		return nil, nil
+	}
+	var standby Standby
+	if err := json.Unmarshal([]byte(text), &standby); err != nil {
+		return nil, fmt.Errorf("reading the execution role's standby: %w", err)
+	}
+	return &standby, nil
+}

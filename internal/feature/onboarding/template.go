@@ -1,0 +1,126 @@
+package onboarding
+
+import (
+	"encoding/json"
+	"path"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/feature/storage"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/assetstore"
+)
+
+// These placeholders become references in Fn::Sub. No valid input contains their delimiter, so users' text is never substituted.
+const (
+	anyPartition  = "\x00{AWS::Partition}"
+	anyAccount    = "\x00{AWS::AccountId}"
+	anyRegion     = "\x00{AWS::Region}"
+	anyExternalID = "\x00{ExternalId}"
+)
+
+type object = map[string]any
+
+// Template returns a CloudFormation template that onboards any account, for StackSets. It calls nothing.
+//
+// Each stack instance gets one asset storage: Slipway's own, unless the request chooses a qualifier. The CDK's names may be taken in some
+// accounts. Roles are global, so only the instance in the request's first region gets the role.
+func Template(r Request) (any, error) {
+	names := assetstore.CDKNames(r.Qualifier, anyAccount, anyRegion)
+	if r.OwnStorage {
+		names = assetstore.OnboardedNames(anyAccount, anyRegion)
+	}
+	resources := object{
+		// S3 makes a new bucket private and encrypted. Organizations often deny the requests that would say so again.
+		"Bucket": retained(r.resource("AWS::S3::Bucket", object{"BucketName": names.Bucket})),
+		"BucketPolicy": retained(object{"Type": "AWS::S3::BucketPolicy", "Properties": object{
+			"Bucket":         object{"Ref": "Bucket"},
+			"PolicyDocument": storage.BucketPolicy("arn:"+anyPartition+":s3:::"+names.Bucket, anyAccount),
+		}}),
+		"Repository": retained(r.resource("AWS::ECR::Repository", object{
+			"RepositoryName": names.Repository, "ImageTagMutability": "IMMUTABLE",
+			"RepositoryPolicyText": storage.RepositoryPolicy(anyPartition, anyAccount, anyRegion),
+		})),
+	}
+	template := object{"AWSTemplateFormatVersion": "2010-09-09", "Description": "Prepares an account for deploys with Slipway", "Resources": resources}
+	if !r.AssetsOnly {
+		role, err := r.roleResource()
+		if err != nil {
+			return nil, err
+		}
+		resources["Role"] = role
+		template["Parameters"] = object{
+			"ExternalId": object{
+				"Type": "String", "NoEcho": true, "AllowedPattern": externalID().String(),
+				"Description": "The external ID that the control plane must send. Its admission policy has the same value.",
+			},
+			"RoleRegion": object{"Type": "String", "Default": r.Regions[0], "Description": "The one region whose stack instance creates the role."},
+		}
+		// A role in the control plane's own account needs the denials that bootstrap and onboard add.
+		template["Conditions"] = object{"HasRole": object{"Fn::And": []any{
+			object{"Fn::Equals": []any{object{"Ref": "AWS::Region"}, object{"Ref": "RoleRegion"}}},
+			object{"Fn::Not": []any{object{"Fn::Equals": []any{object{"Ref": "AWS::AccountId"}, r.PlaneAccount}}}},
+		}}}
+	}
+	var plain any
+	text, err := json.Marshal(template)
+	if err == nil {
+		err = json.Unmarshal(text, &plain)
+	}
+	return jsonvalue.Map(plain, substituted), err
+}
+
+func (r Request) roleResource() (object, error) {
+	switch {
+	case r.PlaneAccount == "" || len(r.Principals) > 0:
+		return nil, problem("the template's role trusts only control planes", "", "Pass --trust ACCOUNT, and leave out --trust-principal.")
+	case r.ExternalID != "":
+		return nil, problem("the template must not contain the external ID", "", "Leave out --external-id, and set the template's parameter ExternalId.")
+	case len(r.Policies) == 0:
+		return nil, noPolicies()
+	}
+	trust := Trust{PlaneAccount: r.PlaneAccount, PlaneRoles: r.trustedRoles(nil), ExternalID: anyExternalID, SourceIdentity: true}
+	rolePath, name := path.Split("/" + r.RoleName)
+	properties := object{
+		"RoleName": name, "Path": rolePath, "Description": roleDescription,
+		"AssumeRolePolicyDocument": trust.document(anyPartition),
+		"ManagedPolicyArns":        sorted(collections.Map(r.Policies, inAnyAccount)),
+		"Policies":                 []any{object{"PolicyName": inlinePolicyName, "PolicyDocument": BasePolicy(anyPartition, anyAccount)}},
+	}
+	if r.Boundary != "" && r.Boundary != None {
+		properties["PermissionsBoundary"] = inAnyAccount(r.Boundary)
+	}
+	role := r.resource("AWS::IAM::Role", properties)
+	role["Condition"] = "HasRole"
+	return role, nil
+}
+
+// resource returns a resource with the request's tags. It lacks the tag of onboarding, so that the command leaves it to CloudFormation.
+func (r Request) resource(typeName string, properties object) object {
+	if len(r.Tags) > 0 {
+		properties["Tags"] = storage.BucketTags(r.Tags)
+	}
+	return object{"Type": typeName, "Properties": properties}
+}
+
+func retained(resource object) object {
+	resource["DeletionPolicy"] = "RetainExceptOnCreate"
+	resource["UpdateReplacePolicy"] = "Retain"
+	return resource
+}
+
+// inAnyAccount turns the ARN of a customer managed policy into that of its namesake in the stack's account.
+func inAnyAccount(policy string) string {
+	head, name, _ := strings.Cut(policy, ":policy/")
+	if strings.HasSuffix(head, ":aws") {
+		return policy
+	}
+	return "arn:" + anyPartition + ":iam::" + anyAccount + ":policy/" + name
+}
+
+func substituted(leaf any) any {
+	if text, _ := leaf.(string); strings.Contains(text, "\x00") {
+		return object{"Fn::Sub": strings.NewReplacer("${", "${!", "\x00", "$").Replace(text)}
+	}
+	return leaf
+}

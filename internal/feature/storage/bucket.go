@@ -1,0 +1,195 @@
+package storage
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"net/http"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/model/layout"
+	store "github.com/slipway-cdk/slipway/pkg/objectstore/s3"
+)
+
+// Bucket is the desired configuration of a bucket: private, encrypted, and accessible only over TLS and from its own account.
+type Bucket struct {
+	Name, Region, Account string
+	// Tags are given to a new bucket.
+	Tags      map[string]string
+	Versioned bool
+	// Prefixes are where Slipway writes. Without any, it writes everywhere, as in an asset bucket.
+	Prefixes []string
+	// Expires are the prefixes whose objects expire after Days.
+	Expires []string
+	Days    int32
+	// RunDays keeps the documents of runs for longer than Days. It may be Forever.
+	RunDays int32
+}
+
+// Forever is the RunDays of a control plane that keeps all runs.
+const Forever = -1
+
+// StateBucket returns the configuration of a state bucket. prefix is the value of --state-prefix, or "".
+func StateBucket(name, region, account, prefix string) Bucket {
+	return Bucket{
+		Name: name, Region: region, Account: account, Versioned: true, Expires: layout.StateBucket.ExpiringPrefixes(), Days: 90,
+		Prefixes: []string{
+			strings.TrimSuffix(cmp.Or(prefix, layout.DefaultPrefix), "/") + "/",
+			layout.SlipwayPrefix, layout.ResponsesPrefix, layout.MarkerPrefix, layout.Registry.Prefix(),
+		},
+	}
+}
+
+// bucketClient reads and writes the settings of one bucket.
+type bucketClient struct {
+	Bucket
+	*s3.Client
+	isNew bool
+}
+
+// Plan reads the bucket, and changes nothing.
+func (b Bucket) Plan(ctx context.Context, cfg aws.Config) (*Plan, error) {
+	c := bucketClient{Bucket: b, Client: store.NewClient(cfg, b.Region)}
+	_, err := c.HeadBucket(ctx, &s3.HeadBucketInput{Bucket: &b.Name, ExpectedBucketOwner: &b.Account})
+	c.isNew = awscall.Status(err) == http.StatusNotFound
+	if awscall.Status(err) == http.StatusForbidden {
+		err = cmp.Or(DeniedByOrganization(ctx, c.Client, b.Name), err)
+	}
+	if err != nil && !c.isNew {
+		return nil, fmt.Errorf("looking for bucket %s: %w", b.Name, err)
+	}
+	p := &Plan{
+		Resource: "bucket " + b.Name, New: c.isNew, create: c.create,
+		settings: []setting{c.publicAccess, c.policy, c.encryption, c.versioning, c.lifecycle},
+	}
+	return p, p.read(ctx)
+}
+
+// DeniedByOrganization returns AWS's error if a service control policy denies looking for a bucket, and otherwise nil. The response
+// to a HEAD request has no message that would say so.
+func DeniedByOrganization(ctx context.Context, client *s3.Client, bucket string) error {
+	_, err := client.ListObjectsV2(ctx, &s3.ListObjectsV2Input{Bucket: &bucket, MaxKeys: new(int32(0))})
+	if err != nil && strings.Contains(err.Error(), "service control policy") {
+		return err
+	}
+	return nil
+}
+
+// create sends the tags with the request, because a policy that demands tags tests aws:RequestTag.
+func (c bucketClient) create(ctx context.Context) error {
+	in := &s3.CreateBucketInput{Bucket: &c.Name, ObjectOwnership: types.ObjectOwnershipBucketOwnerEnforced}
+	configuration := types.CreateBucketConfiguration{Tags: BucketTags(c.Tags)}
+	if c.Region != "us-east-1" { // S3 rejects this region as a location constraint.
+		configuration.LocationConstraint = types.BucketLocationConstraint(c.Region)
+	}
+	if configuration.LocationConstraint != "" || len(c.Tags) > 0 {
+		in.CreateBucketConfiguration = &configuration
+	}
+	_, err := c.CreateBucket(ctx, in)
+	if awscall.Code(err) == "BucketAlreadyOwnedByYou" { // The response to an earlier attempt was lost.
+		return nil
+	}
+	return err
+}
+
+// BucketTags returns tags as S3 takes them.
+func BucketTags(tags map[string]string) (list []types.Tag) {
+	for _, key := range slices.Sorted(maps.Keys(tags)) {
+		list = append(list, types.Tag{Key: &key, Value: new(tags[key])})
+	}
+	return list
+}
+
+func (c bucketClient) publicAccess(ctx context.Context) (*Change, error) {
+	all := &types.PublicAccessBlockConfiguration{
+		BlockPublicAcls: new(true), BlockPublicPolicy: new(true), IgnorePublicAcls: new(true), RestrictPublicBuckets: new(true),
+	}
+	change := &Change{Problem: "public access is not fully blocked", Action: "block public access to the whole bucket"}
+	switch out, err := c.GetPublicAccessBlock(ctx, &s3.GetPublicAccessBlockInput{Bucket: &c.Name, ExpectedBucketOwner: &c.Account}); {
+	case awscall.Denied(err) && c.isNew: // S3 blocks public access to every new bucket.
+		return nil, nil
+	case awscall.Denied(err):
+		change.Problem = "its public access block can't be read without s3:GetBucketPublicAccessBlock"
+	case unset(err):
+	case err != nil:
+		return nil, err
+	case reflect.DeepEqual(out.PublicAccessBlockConfiguration, all):
+		return nil, nil
+	}
+	if c.mayHaveOtherObjects(ctx) {
+		change.Action += ", unless its other objects must be public"
+		return change, nil
+	}
+	change.write = func(ctx context.Context) error {
+		_, err := c.PutPublicAccessBlock(ctx, &s3.PutPublicAccessBlockInput{Bucket: &c.Name, ExpectedBucketOwner: &c.Account, PublicAccessBlockConfiguration: all})
+		return err
+	}
+	return change, nil
+}
+
+// mayHaveOtherObjects is false only if all objects are known to be below Slipway's prefixes.
+func (c bucketClient) mayHaveOtherObjects(ctx context.Context) bool {
+	if c.isNew || len(c.Prefixes) == 0 {
+		return false
+	}
+	top, err := c.ListObjectsV2(ctx, &s3.ListObjectsV2Input{Bucket: &c.Name, ExpectedBucketOwner: &c.Account, Delimiter: new("/")})
+	if err != nil || len(top.Contents) > 0 || aws.ToBool(top.IsTruncated) {
+		return true
+	}
+	return slices.ContainsFunc(top.CommonPrefixes, func(p types.CommonPrefix) bool { return !slices.Contains(c.Prefixes, aws.ToString(p.Prefix)) })
+}
+
+func (c bucketClient) encryption(ctx context.Context) (*Change, error) {
+	switch out, err := c.GetBucketEncryption(ctx, &s3.GetBucketEncryptionInput{Bucket: &c.Name, ExpectedBucketOwner: &c.Account}); {
+	case unset(err):
+	case err != nil:
+		return unreadable("its default encryption", "s3:GetEncryptionConfiguration", err)
+	case out.ServerSideEncryptionConfiguration != nil && len(out.ServerSideEncryptionConfiguration.Rules) > 0:
+		return nil, nil
+	}
+	write := func(ctx context.Context) error {
+		_, err := c.PutBucketEncryption(ctx, &s3.PutBucketEncryptionInput{
+			Bucket: &c.Name, ExpectedBucketOwner: &c.Account,
+			ServerSideEncryptionConfiguration: &types.ServerSideEncryptionConfiguration{Rules: []types.ServerSideEncryptionRule{{
+				ApplyServerSideEncryptionByDefault: &types.ServerSideEncryptionByDefault{SSEAlgorithm: types.ServerSideEncryptionAes256},
+			}}},
+		})
+		return err
+	}
+	return &Change{Problem: "it has no default encryption", Action: "encrypt new objects in the whole bucket with S3's key", write: write}, nil
+}
+
+func (c bucketClient) versioning(ctx context.Context) (*Change, error) {
+	if !c.Versioned {
+		return nil, nil
+	}
+	change := &Change{Problem: "versioning is off, so overwritten state can't be restored", Action: "turn on versioning for the whole bucket"}
+	switch out, err := c.GetBucketVersioning(ctx, &s3.GetBucketVersioningInput{Bucket: &c.Name, ExpectedBucketOwner: &c.Account}); {
+	case awscall.Denied(err):
+		change.Problem = "its versioning can't be read without s3:GetBucketVersioning"
+	case unset(err):
+	case err != nil:
+		return nil, err
+	case out.Status == types.BucketVersioningStatusEnabled:
+		return nil, nil
+	}
+	change.write = func(ctx context.Context) error {
+		_, err := c.PutBucketVersioning(ctx, &s3.PutBucketVersioningInput{
+			Bucket: &c.Name, ExpectedBucketOwner: &c.Account,
+			VersioningConfiguration: &types.VersioningConfiguration{Status: types.BucketVersioningStatusEnabled},
+		})
+		return err
+	}
+	return change, nil
+}
+
+// unset reports whether a bucket lacks the setting that was read. S3 has another error code for each, with the same status.
+func unset(err error) bool { return awscall.Status(err) == http.StatusNotFound }

@@ -1,0 +1,161 @@
+package storage
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+
+	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+)
+
+const (
+	// overwrittenRule is the ID of the rule with which releases up to 0.3.0 expired the old versions in the whole bucket.
+	overwrittenRule = "slipway-overwritten"
+	runsRule        = "slipway-runs"
+	abortDays       = 7
+)
+
+// lifecycle narrows overwrittenRule if nobody has edited it, and adds Slipway's rules, each for one of its prefixes. It keeps all other
+// rules. S3 applies the shortest expiration, so it adds none where the user has chosen one.
+func (c bucketClient) lifecycle(ctx context.Context) (*Change, error) {
+	if len(c.Expires) == 0 {
+		return nil, nil
+	}
+	current, err := c.GetBucketLifecycleConfiguration(ctx, &s3.GetBucketLifecycleConfigurationInput{Bucket: &c.Name, ExpectedBucketOwner: &c.Account})
+	if unset(err) {
+		current = &s3.GetBucketLifecycleConfigurationOutput{}
+	} else if err != nil {
+		return unreadable("its lifecycle", "s3:GetLifecycleConfiguration", err)
+	}
+	rules := collections.Map(current.Rules, withFilter)
+	var problems, actions []string
+	if i := slices.IndexFunc(rules, c.isUneditedOverwrittenRule); i >= 0 {
+		rules = slices.Replace(rules, i, i+1, c.versionRules(true)...)
+		problems = append(problems, "the lifecycle rule "+overwrittenRule+" deletes old versions in the whole bucket, also those of other tools")
+		actions = append(actions, "narrow the lifecycle rule "+overwrittenRule+" to Slipway's prefixes")
+	}
+	for i := range rules {
+		if c.keepRuns(&rules[i]) {
+			problems = append(problems, "the documents of runs expire before JournalDays")
+			actions = append(actions, describe(rules[i]))
+		}
+	}
+	// If the bucket has some of Slipway's rules, the user has removed the others.
+	if !slices.ContainsFunc(rules, func(r types.LifecycleRule) bool { return strings.HasPrefix(aws.ToString(r.ID), "slipway-") }) {
+		// In an existing bucket, the old versions of the state may be cdkd's history.
+		for _, rule := range append(c.versionRules(c.isNew), c.runRules()...) {
+			if !slices.ContainsFunc(rules, func(r types.LifecycleRule) bool { return competes(r, rule) }) {
+				c.keepRuns(&rule)
+				rules = append(rules, rule)
+				problems = []string{"no lifecycle rule expires Slipway's old files"}
+				actions = append(actions, describe(rule))
+			}
+		}
+	}
+	if len(actions) == 0 {
+		return nil, nil
+	}
+	write := func(ctx context.Context) error {
+		_, err := c.PutBucketLifecycleConfiguration(ctx, &s3.PutBucketLifecycleConfigurationInput{
+			Bucket: &c.Name, ExpectedBucketOwner: &c.Account, LifecycleConfiguration: &types.BucketLifecycleConfiguration{Rules: rules},
+			TransitionDefaultMinimumObjectSize: current.TransitionDefaultMinimumObjectSize,
+		})
+		return err
+	}
+	return &Change{Problem: strings.Join(problems, "; "), Action: strings.Join(actions, "; "), write: write}, nil
+}
+
+// withFilter returns the same rule in the current syntax, because S3 rejects a configuration that mixes both.
+//
+//nolint:staticcheck // Existing rules may have the deprecated field Prefix.
+func withFilter(r types.LifecycleRule) types.LifecycleRule {
+	if r.Filter == nil {
+		r.Filter = &types.LifecycleRuleFilter{Prefix: new(aws.ToString(r.Prefix))}
+		r.Prefix = nil
+	}
+	return r
+}
+
+func prefixOf(r types.LifecycleRule) string {
+	if r.Filter.And != nil {
+		return aws.ToString(r.Filter.And.Prefix)
+	}
+	return aws.ToString(r.Filter.Prefix)
+}
+
+// competes reports whether two rules may expire the same objects or versions.
+func competes(a, b types.LifecycleRule) bool {
+	overlap := strings.HasPrefix(prefixOf(a), prefixOf(b)) || strings.HasPrefix(prefixOf(b), prefixOf(a))
+	return overlap && (a.Expiration != nil && b.Expiration != nil || a.NoncurrentVersionExpiration != nil && b.NoncurrentVersionExpiration != nil)
+}
+
+// keepRuns extends Slipway's rule for the documents of runs to RunDays, and reports whether it has changed r. It never shortens the
+// time, because another control plane may share the bucket.
+func (b Bucket) keepRuns(r *types.LifecycleRule) bool {
+	ours := strings.HasPrefix(aws.ToString(r.ID), runsRule) && prefixOf(*r) == layout.RunFolder.Prefix()
+	switch {
+	case !ours || r.Status != types.ExpirationStatusEnabled || r.Expiration == nil || r.Expiration.Days == nil:
+		return false
+	case b.RunDays == Forever:
+		r.Status = types.ExpirationStatusDisabled
+	case b.RunDays > max(b.Days, *r.Expiration.Days):
+		r.Expiration = &types.LifecycleExpiration{Days: &b.RunDays}
+	default:
+		return false
+	}
+	return true
+}
+
+// describe says what one of Slipway's rules does.
+func describe(r types.LifecycleRule) string {
+	switch {
+	case r.Status != types.ExpirationStatusEnabled:
+		return "keep " + prefixOf(r) + " forever"
+	case r.Expiration != nil:
+		return fmt.Sprintf("expire %s after %d days", prefixOf(r), *r.Expiration.Days)
+	}
+	return fmt.Sprintf("expire old versions in %s after %d days", prefixOf(r), *r.NoncurrentVersionExpiration.NoncurrentDays)
+}
+
+// versionRules expire the old versions of Slipway's own files, and optionally those of the state.
+func (b Bucket) versionRules(ofState bool) (rules []types.LifecycleRule) {
+	prefixes := []string{layout.SlipwayPrefix, layout.ResponsesPrefix}
+	if ofState {
+		prefixes = append(prefixes, layout.DefaultPrefix+"/")
+	}
+	for i, prefix := range prefixes {
+		rule := prefixRule(fmt.Sprintf("%s-%d", overwrittenRule, i+1), prefix)
+		rule.NoncurrentVersionExpiration = &types.NoncurrentVersionExpiration{NoncurrentDays: &b.Days}
+		rule.AbortIncompleteMultipartUpload = &types.AbortIncompleteMultipartUpload{DaysAfterInitiation: aws.Int32(abortDays)}
+		rules = append(rules, rule)
+	}
+	return rules
+}
+
+func (b Bucket) runRules() (rules []types.LifecycleRule) {
+	for i, prefix := range b.Expires {
+		rule := prefixRule(fmt.Sprintf("%s-%d", runsRule, i+1), prefix)
+		rule.Expiration = &types.LifecycleExpiration{Days: &b.Days}
+		rules = append(rules, rule)
+	}
+	return rules
+}
+
+func prefixRule(id, prefix string) types.LifecycleRule {
+	return types.LifecycleRule{ID: &id, Status: types.ExpirationStatusEnabled, Filter: &types.LifecycleRuleFilter{Prefix: &prefix}}
+}
+
+func (b Bucket) isUneditedOverwrittenRule(r types.LifecycleRule) bool {
+	f, versions, uploads := r.Filter, r.NoncurrentVersionExpiration, r.AbortIncompleteMultipartUpload
+	return aws.ToString(r.ID) == overwrittenRule && r.Status == types.ExpirationStatusEnabled &&
+		f != nil && aws.ToString(f.Prefix) == "" && f.And == nil && f.Tag == nil && f.ObjectSizeGreaterThan == nil && f.ObjectSizeLessThan == nil &&
+		versions != nil && aws.ToInt32(versions.NoncurrentDays) == b.Days && versions.NewerNoncurrentVersions == nil &&
+		uploads != nil && aws.ToInt32(uploads.DaysAfterInitiation) == abortDays &&
+		r.Expiration == nil && len(r.Transitions)+len(r.NoncurrentVersionTransitions) == 0
+}

@@ -1,0 +1,116 @@
+// Package storage creates and configures the state bucket, asset buckets and image repositories, for bootstrap and for onboard.
+//
+// It reads before it writes. A Plan lists the settings that a resource lacks, and nothing changes until the plan is applied. Other
+// tools may share a resource that exists, so the caller must have the user's consent to apply such a plan.
+package storage
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+)
+
+// Change is a setting that a resource lacks.
+type Change struct {
+	// Problem says what is wrong without the change.
+	Problem string
+	// Action says what the change does, as in "turn on versioning".
+	Action string
+	// write is nil if the user has to make the change.
+	write func(context.Context) error
+}
+
+// setting reads one setting, and returns the change that it needs, or nil.
+type setting func(context.Context) (*Change, error)
+
+// Plan is what a bucket or a repository needs.
+type Plan struct {
+	// Resource is its type and name, as in "bucket state".
+	Resource string
+	// New is true if it does not exist. It then gets all settings, and Changes is empty.
+	New bool
+	// Unknown is true if New is only assumed, because the caller may not look for the resource.
+	Unknown bool
+	// Changes are what Apply does to a resource that exists, and Manual are the changes that it leaves to the user.
+	Changes, Manual []Change
+
+	create   func(context.Context) error
+	settings []setting
+}
+
+// read fills in the changes of a resource that exists, and keeps only the settings that need one.
+func (p *Plan) read(ctx context.Context) error {
+	if p.New {
+		return nil
+	}
+	var needed []setting
+	for _, read := range p.settings {
+		switch change, err := read(ctx); {
+		case err != nil:
+			return fmt.Errorf("reading the settings of %s: %w", p.Resource, err)
+		case change == nil:
+		case change.write == nil:
+			p.Manual = append(p.Manual, *change)
+		default:
+			p.Changes = append(p.Changes, *change)
+			needed = append(needed, read)
+		}
+	}
+	p.settings = needed
+	return nil
+}
+
+// Apply creates the resource, or makes the listed changes. It returns a warning for each change that AWS has denied.
+//
+// S3 replaces a policy or a lifecycle as a whole, and unconditionally. Apply therefore reads each setting again, so that it keeps an edit
+// that was made while the user considered the plan.
+func (p *Plan) Apply(ctx context.Context) (warnings diag.Diagnostics, err error) {
+	if p.New {
+		if err := p.create(ctx); err != nil {
+			return nil, fmt.Errorf("creating %s: %w", p.Resource, err)
+		}
+	}
+	for i, read := range p.settings {
+		change, err := read(ctx)
+		switch {
+		case err != nil:
+			return warnings, fmt.Errorf("reading the settings of %s: %w", p.Resource, err)
+		case change == nil:
+			continue
+		case !p.New && change.Action != p.Changes[i].Action:
+			return warnings, fmt.Errorf("somebody else has changed %s meanwhile; repeat the command", p.Resource)
+		case change.write == nil:
+			warnings = append(warnings, p.ManualWarning(*change))
+			continue
+		}
+		switch err := change.write(ctx); {
+		case awscall.Denied(err):
+			warning := p.ManualWarning(*change)
+			warning.Detail = err.Error()
+			warnings = append(warnings, warning)
+		case err != nil:
+			return warnings, fmt.Errorf("setting up %s: could not %s: %w", p.Resource, change.Action, err)
+		}
+	}
+	return warnings, nil
+}
+
+// Warning reports a change that was not made.
+func (p *Plan) Warning(c Change, next string) diag.Diagnostic {
+	return diag.Diagnostic{Severity: diag.Warning, Summary: p.Resource + ": " + c.Problem, Next: next}
+}
+
+// ManualWarning reports a change that Slipway can't make.
+func (p *Plan) ManualWarning(c Change) diag.Diagnostic {
+	return p.Warning(c, "Ask an administrator to "+c.Action+".")
+}
+
+// unreadable is the result of a setting whose read has failed.
+func unreadable(what, action string, err error) (*Change, error) {
+	if !awscall.Denied(err) {
+		return nil, err
+	}
+	return &Change{Problem: what + " can't be read", Action: "allow " + action}, nil
+}
