@@ -17,6 +17,7 @@ import (
 
 func newDoctor(env *environment, global *globalFlags) *cobra.Command {
 	asJSON, printPolicy := false, false
+	var actions doctorActions
 	cmd := &cobra.Command{
 		Use:   "doctor",
 		Short: "Check credentials, state bucket, control plane and permissions",
@@ -26,8 +27,17 @@ policy, and the permissions of the execution roles. It also checks each other ac
 names a role, and lists what your credentials could not check. To find out why one run failed, use
 "slipway diagnose".
 
+It also checks that the control plane's sweep runs, and lists the events that could not be delivered.
+--retry-undelivered delivers them again.
+
+--self-test proves an installation. It asks, and then deploys, changes, rolls back and destroys a few empty SQS queues,
+both as the command line does and through an inbox. It prints the overhead of each run, or the admission rule that it needs.
+
 It exits with 1 if a check fails. Warnings alone are not a failure.`,
 		Example: `  slipway doctor
+
+  # Try a new control plane with real deploys
+  slipway doctor --self-test
 
   # Print the IAM policy that callers of the control plane need
   slipway doctor --print-caller-policy`,
@@ -37,6 +47,13 @@ It exits with 1 if a check fails. Warnings alone are not a failure.`,
 			cfg, err := awsConfig(ctx, *global)
 			if err != nil {
 				return err
+			}
+			if actions.SelfTest || actions.Retry {
+				checks, err := env.doctorAction(ctx, cfg, *global, actions)
+				if err != nil {
+					return err
+				}
+				return env.printChecks(checks, asJSON)
 			}
 			if printPolicy {
 				d, err := descriptor.Read(ctx, ssm.NewFromConfig(cfg), global.Plane)
@@ -64,22 +81,33 @@ It exits with 1 if a check fails. Warnings alone are not a failure.`,
 					return clients.Providers(clock.Real{}, nil)
 				},
 			})
-			if asJSON {
-				err = views.WriteJSON(env.streams.Out, views.NewDoctorDocument(checks))
-			} else {
-				env.streams.Checks(checks)
-			}
-			for _, c := range checks {
-				if err == nil && c.Verdict == doctor.Failed {
-					err = exitError{exitFailed}
-				}
-			}
-			return err
+			return env.printChecks(checks, asJSON)
 		},
 	}
 	grouped(cmd.Flags(), groupOutput, func(fs *pflag.FlagSet) {
 		fs.BoolVar(&printPolicy, "print-caller-policy", false, "print the IAM policy that callers of the control plane need")
 	})
+	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
+		fs.BoolVar(&actions.SelfTest, "self-test", false, "deploy and destroy test stacks through the control plane")
+		fs.BoolVar(&actions.Retry, "retry-undelivered", false, "deliver the events in the control plane's dead-letter queue again")
+		fs.BoolVarP(&actions.Yes, "yes", "y", false, "don't ask")
+	})
+	cmd.MarkFlagsMutuallyExclusive("self-test", "retry-undelivered", "print-caller-policy")
 	jsonFlag(cmd, &asJSON, "print one JSON document")
 	return cmd
+}
+
+// printChecks prints checks, and fails the command if one has failed.
+func (env *environment) printChecks(checks []doctor.Check, asJSON bool) (err error) {
+	if asJSON {
+		err = views.WriteJSON(env.streams.Out, views.NewDoctorDocument(checks))
+	} else {
+		env.streams.Checks(checks)
+	}
+	for _, c := range checks {
+		if err == nil && c.Verdict == doctor.Failed {
+			err = exitError{exitFailed}
+		}
+	}
+	return err
 }

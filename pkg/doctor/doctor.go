@@ -19,7 +19,9 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
+	"github.com/slipway-cdk/slipway/internal/feature/delivery"
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
+	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/doctor/finding"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -91,6 +93,9 @@ func Examine(ctx context.Context, p Patient) []Check {
 		x.planeBucket = plane.StateBucket
 		client := store.NewClient(x.Config, cmp.Or(plane.StateBucketRegion, plane.Region))
 		x.policy(ctx, &store.Store{Client: client, Bucket: plane.StateBucket, Owner: plane.Account}, plane)
+		events := delivery.Plane{Config: x.Config, Descriptor: plane}
+		x.checks = append(x.checks, events.CheckRules(ctx)...)
+		x.checks = append(x.checks, events.CheckSweep(ctx, clock.Real{}.Now()), events.CheckUndelivered(ctx))
 	}
 	if found && has {
 		x.executionRoles(ctx, objects)
@@ -164,7 +169,7 @@ func (x *examination) setting(name string, err error, ok bool, good, bad string)
 	case ok:
 		x.say(name, OK, good, "")
 	default:
-		x.say(name, Warning, bad, "`slipway bootstrap --bucket-only` adds the missing settings. It does not change a bucket policy of your own.")
+		x.say(name, Warning, bad, "`slipway bootstrap --bucket-only` lists the missing settings, and asks before it adds them.")
 	}
 }
 

@@ -1,0 +1,117 @@
+// Package delivery checks that EventBridge reaches a control plane's functions, and lists and retries the events that it could not deliver.
+// It finds everything through the descriptor, so it also works for a control plane that CloudFormation has installed.
+package delivery
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/cloudwatchlogs"
+	"github.com/aws/aws-sdk-go-v2/service/eventbridge"
+	"github.com/aws/aws-sdk-go-v2/service/eventbridge/types"
+
+	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
+	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/pkg/doctor/finding"
+)
+
+// Plane is a control plane, as its administrator can reach it.
+type Plane struct {
+	Config     aws.Config
+	Descriptor descriptor.Descriptor
+}
+
+// sweepTarget is the ID of the target with which a rule starts the sweep, and inboxTarget that of the rule for uploads.
+const (
+	sweepTarget = "sweep"
+	inboxTarget = "deploy"
+)
+
+// function returns the ARN of one of the functions.
+func (p Plane) function(role layout.Role) string {
+	return strings.TrimSuffix(p.Descriptor.Janitor, string(layout.Janitor)) + string(role)
+}
+
+// rule returns the name of the rule that invokes a function through a target, and that target. The name is "" if there is none.
+func (p Plane) rule(ctx context.Context, role layout.Role, targetID string) (string, types.Target, error) {
+	rules, err := eventbridge.NewFromConfig(p.Config).ListRuleNamesByTarget(ctx, &eventbridge.ListRuleNamesByTargetInput{TargetArn: new(p.function(role))})
+	if err != nil {
+		return "", types.Target{}, fmt.Errorf("events:ListRuleNamesByTarget: %w", err)
+	}
+	for _, name := range rules.RuleNames {
+		target, err := p.target(ctx, name, p.function(role))
+		if err != nil || aws.ToString(target.Id) == targetID {
+			return name, target, err
+		}
+	}
+	return "", types.Target{}, nil
+}
+
+// target returns a rule's target for a function, or the zero value.
+func (p Plane) target(ctx context.Context, rule, function string) (types.Target, error) {
+	out, err := eventbridge.NewFromConfig(p.Config).ListTargetsByRule(ctx, &eventbridge.ListTargetsByRuleInput{Rule: &rule})
+	if err != nil {
+		return types.Target{}, fmt.Errorf("events:ListTargetsByRule: %w", err)
+	}
+	for _, target := range out.Targets {
+		if aws.ToString(target.Arn) == function {
+			return target, nil
+		}
+	}
+	return types.Target{}, nil
+}
+
+// CheckRules checks that the rules for the sweep and for inboxes are enabled.
+func (p Plane) CheckRules(ctx context.Context) []finding.Check {
+	return []finding.Check{p.checkRule(ctx, "sweep rule", layout.Janitor, sweepTarget), p.checkRule(ctx, "inbox rule", layout.Trigger, inboxTarget)}
+}
+
+func (p Plane) checkRule(ctx context.Context, check string, role layout.Role, targetID string) finding.Check {
+	name, _, err := p.rule(ctx, role, targetID)
+	if err != nil {
+		return unknown(check, err)
+	}
+	if name == "" {
+		return finding.Check{Name: check, Verdict: finding.Warning, Detail: "no such rule invokes " + p.function(role), Next: "docs/recovery.md says how to recreate it."}
+	}
+	rule, err := eventbridge.NewFromConfig(p.Config).DescribeRule(ctx, &eventbridge.DescribeRuleInput{Name: &name})
+	if err != nil {
+		return unknown(check, fmt.Errorf("events:DescribeRule: %w", err))
+	}
+	if rule.State == types.RuleStateDisabled {
+		return finding.Check{Name: check, Verdict: finding.Warning, Detail: name + " is disabled", Next: "Run `aws events enable-rule --name " + name + "`."}
+	}
+	return finding.Check{Name: check, Verdict: finding.OK, Detail: name + " is enabled"}
+}
+
+func unknown(check string, err error) finding.Check {
+	return finding.Check{Name: check, Verdict: finding.Unknown, Detail: "it could not be checked: " + err.Error()}
+}
+
+// CheckSweep looks in the janitor's log for a sweep that has succeeded within three of its intervals.
+func (p Plane) CheckSweep(ctx context.Context, now time.Time) finding.Check {
+	const check = "sweep"
+	_, function, _ := strings.Cut(p.Descriptor.Janitor, ":function:")
+	group := "/aws/lambda/" + function
+	pages := cloudwatchlogs.NewFilterLogEventsPaginator(cloudwatchlogs.NewFromConfig(p.Config), &cloudwatchlogs.FilterLogEventsInput{
+		LogGroupName: &group, FilterPattern: new("sweep"), StartTime: new(now.Add(-15 * time.Minute).UnixMilli()),
+	})
+	for pages.HasMorePages() {
+		page, err := pages.NextPage(ctx)
+		if err != nil {
+			return unknown(check, fmt.Errorf("logs:FilterLogEvents: %w", err))
+		}
+		for _, event := range page.Events {
+			if line := aws.ToString(event.Message); strings.Contains(line, `"action":"sweep"`) && strings.Contains(line, `"invocation done"`) {
+				return finding.Check{Name: check, Verdict: finding.OK, Detail: "one has succeeded in the last 15 minutes"}
+			}
+		}
+	}
+	return finding.Check{
+		Name: check, Verdict: finding.Warning, Detail: "none has succeeded in the last 15 minutes, so interrupted runs may keep their locks",
+		Next: "A new control plane sweeps within five minutes. Otherwise, read the log group " + group + ".",
+	}
+}

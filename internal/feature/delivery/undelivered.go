@@ -1,0 +1,212 @@
+package delivery
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/lambda"
+	lambdatypes "github.com/aws/aws-sdk-go-v2/service/lambda/types"
+	"github.com/aws/aws-sdk-go-v2/service/sqs"
+	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
+
+	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/doctor/finding"
+)
+
+const (
+	undeliveredCheck = "undelivered events"
+	// maxListed is how many messages doctor reads to list them, and maxRetried how many one command retries.
+	maxListed  = 20
+	maxRetried = 1000
+	// hiddenSeconds is how long other readers don't see a message if the command dies.
+	hiddenSeconds = 300
+)
+
+// message is an event in the dead-letter queue. EventBridge describes its failure in attributes
+// (https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-rule-dlq.html), and Lambda wraps the event in a record
+// (https://docs.aws.amazon.com/lambda/latest/dg/invocation-async-retain-records.html).
+type message struct {
+	receipt *string
+	// target is the ARN of the function or state machine. rule is "" in a message from Lambda.
+	target, rule string
+	payload      []byte
+	cause        string
+}
+
+func parse(m types.Message) message {
+	attribute := func(name string) string { return aws.ToString(m.MessageAttributes[name].StringValue) }
+	body := []byte(aws.ToString(m.Body))
+	if rule := attribute("RULE_ARN"); rule != "" {
+		return message{receipt: m.ReceiptHandle, target: attribute("TARGET_ARN"), rule: path.Base(rule), payload: body, cause: attribute("ERROR_CODE")}
+	}
+	var record struct {
+		RequestContext  struct{ FunctionARN, Condition string }
+		RequestPayload  json.RawMessage
+		ResponsePayload struct{ ErrorType string }
+	}
+	_ = json.Unmarshal(body, &record) // A message without a target is listed, and is not retried.
+	return message{
+		receipt: m.ReceiptHandle, target: strings.TrimSuffix(record.RequestContext.FunctionARN, ":$LATEST"), payload: record.RequestPayload,
+		cause: cmp.Or(record.ResponsePayload.ErrorType, record.RequestContext.Condition),
+	}
+}
+
+func (m message) String() string {
+	if m.target == "" {
+		return "a message of unknown format"
+	}
+	var event struct {
+		Action string
+		Detail struct{ Object struct{ Key string } }
+	}
+	_ = json.Unmarshal(m.payload, &event) // The description does without these fields.
+	return cmp.Or(event.Detail.Object.Key, event.Action, "an event") + " for " + m.target[strings.LastIndex(m.target, ":")+1:] + " (" + m.cause + ")"
+}
+
+// queue is the dead-letter queue, with the messages that have been received and not deleted.
+type queue struct {
+	client *sqs.Client
+	url    *string
+	// total is SQS's estimate of all messages.
+	total int
+	held  []message
+}
+
+// receive reads about limit messages. The caller must release them, also after an error.
+func (q *queue) receive(ctx context.Context, p Plane, limit int) error {
+	_, target, err := p.rule(ctx, layout.Janitor, sweepTarget)
+	if err != nil || target.DeadLetterConfig == nil {
+		return cmp.Or(err, errors.New("the sweep rule names no dead-letter queue"))
+	}
+	q.client = sqs.NewFromConfig(p.Config)
+	arn := aws.ToString(target.DeadLetterConfig.Arn)
+	found, err := q.client.GetQueueUrl(ctx, &sqs.GetQueueUrlInput{QueueName: new(arn[strings.LastIndex(arn, ":")+1:])})
+	if err != nil {
+		return fmt.Errorf("sqs:GetQueueUrl: %w", err)
+	}
+	q.url = found.QueueUrl
+	counts, err := q.client.GetQueueAttributes(ctx, &sqs.GetQueueAttributesInput{QueueUrl: q.url, AttributeNames: []types.QueueAttributeName{
+		types.QueueAttributeNameApproximateNumberOfMessages, types.QueueAttributeNameApproximateNumberOfMessagesNotVisible,
+	}})
+	if err != nil {
+		return fmt.Errorf("sqs:GetQueueAttributes: %w", err)
+	}
+	for _, count := range counts.Attributes {
+		n, _ := strconv.Atoi(count)
+		q.total += n
+	}
+	for len(q.held) < min(limit, q.total) {
+		out, err := q.client.ReceiveMessage(ctx, &sqs.ReceiveMessageInput{
+			QueueUrl: q.url, MaxNumberOfMessages: 10, WaitTimeSeconds: 1, VisibilityTimeout: hiddenSeconds, MessageAttributeNames: []string{"All"},
+		})
+		if err != nil {
+			return fmt.Errorf("sqs:ReceiveMessage: %w", err)
+		}
+		if len(out.Messages) == 0 {
+			break
+		}
+		q.held = append(q.held, collections.Map(out.Messages, parse)...)
+	}
+	return nil
+}
+
+// release makes the held messages visible again. If that fails, they reappear after hiddenSeconds.
+func (q *queue) release(ctx context.Context) {
+	for _, m := range q.held {
+		if _, err := q.client.ChangeMessageVisibility(context.WithoutCancel(ctx), &sqs.ChangeMessageVisibilityInput{QueueUrl: q.url, ReceiptHandle: m.receipt}); err != nil {
+			return
+		}
+	}
+}
+
+// descriptions lists each distinct held message once.
+func (q *queue) descriptions() []string {
+	return collections.SortUnique(collections.Map(q.held, message.String))
+}
+
+// CheckUndelivered lists the events in the dead-letter queue, and leaves them there.
+func (p Plane) CheckUndelivered(ctx context.Context) finding.Check {
+	q := &queue{}
+	defer q.release(ctx)
+	if err := q.receive(ctx, p, maxListed); err != nil {
+		return unknown(undeliveredCheck, err)
+	}
+	if q.total == 0 {
+		return finding.Check{Name: undeliveredCheck, Verdict: finding.OK, Detail: "there are none"}
+	}
+	return finding.Check{
+		Name: undeliveredCheck, Verdict: finding.Warning,
+		Detail: strings.Join(append([]string{fmt.Sprintf("the dead-letter queue has %d", q.total)}, q.descriptions()...), "; "),
+		Next:   "Fix the cause, and run `slipway doctor --retry-undelivered`.",
+	}
+}
+
+// Retry delivers the events of the dead-letter queue again, if confirm returns nil for their descriptions. It deletes each one that Lambda
+// has accepted. An event that fails again returns to the queue, and one that is delivered twice has no further effect.
+func (p Plane) Retry(ctx context.Context, confirm func([]string) error) ([]finding.Check, error) {
+	q := &queue{}
+	defer q.release(ctx)
+	if err := q.receive(ctx, p, maxRetried); err != nil {
+		return nil, fmt.Errorf("reading the dead-letter queue: %w", err)
+	}
+	if len(q.held) > 0 {
+		if err := confirm(q.descriptions()); err != nil {
+			return nil, err
+		}
+	}
+	var checks []finding.Check
+	received := q.held
+	q.held = nil
+	sent := map[string]bool{}
+	for _, m := range received {
+		err := p.deliver(ctx, m, sent)
+		if err == nil {
+			_, err = q.client.DeleteMessage(ctx, &sqs.DeleteMessageInput{QueueUrl: q.url, ReceiptHandle: m.receipt})
+		}
+		if err != nil {
+			q.held = append(q.held, m)
+			checks = append(checks, finding.Check{
+				Name: undeliveredCheck, Verdict: finding.Failed, Detail: m.String() + " stays in the queue: " + err.Error(),
+				Next: "Fix the cause and repeat the command, or delete the message from " + aws.ToString(q.url) + ".",
+			})
+		}
+	}
+	detail := fmt.Sprintf("%d of %d were delivered again and deleted", len(received)-len(q.held), max(q.total, len(received)))
+	return append(checks, finding.Check{Name: undeliveredCheck, Verdict: finding.OK, Detail: detail}), nil
+}
+
+// deliver invokes a message's function, which must be the control plane's. sent has the earlier invocations, so that a day of missed
+// sweeps starts only one.
+func (p Plane) deliver(ctx context.Context, m message, sent map[string]bool) error {
+	switch {
+	case m.target == strings.TrimSuffix(p.Descriptor.StateMachine, "run")+"died":
+		// A sweep recovers every run whose execution has died.
+		m = message{target: p.Descriptor.Janitor, payload: []byte(`{"action":"sweep"}`)}
+	case !slices.Contains([]string{p.function(layout.Trigger), p.function(layout.Janitor), p.function(layout.Rollout)}, m.target):
+		return errors.New("it is not for this control plane")
+	case m.rule != "":
+		target, err := p.target(ctx, m.rule, m.target)
+		if err != nil {
+			return err
+		}
+		if target.Input != nil {
+			m.payload = []byte(*target.Input)
+		}
+	}
+	key := m.target + " " + string(m.payload)
+	if sent[key] {
+		return nil
+	}
+	_, err := lambda.NewFromConfig(p.Config).Invoke(ctx, &lambda.InvokeInput{FunctionName: &m.target, Payload: m.payload, InvocationType: lambdatypes.InvocationTypeEvent})
+	sent[key] = err == nil
+	return err
+}

@@ -1,0 +1,63 @@
+package selftest
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/admission"
+	"github.com/slipway-cdk/slipway/pkg/doctor/finding"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// admitted checks that the admission policy allows every run of the test without an approval. Otherwise it names the rule to add.
+func (t *Test) admitted(ctx context.Context, submitted, uploaded string) finding.Check {
+	c := finding.Check{Name: checkName + ": admission", Verdict: finding.Failed}
+	policy, err := admission.ReadPolicy(ctx, t.State)
+	if err != nil {
+		c.Detail = err.Error()
+		c.Next = "The self-test needs a valid admission policy, and an administrator's access to the state bucket."
+		return c
+	}
+	me := admission.Who{Principal: t.Principal}
+	for _, ask := range []admission.Ask{
+		{Who: me, Command: runlog.CommandDeploy, Stack: t.ref(submitted)},
+		{Who: me, Command: runlog.CommandDestroy, Stack: t.ref(submitted)},
+		{Who: admission.Who{Inbox: Inbox}, Command: runlog.CommandDeploy, Stack: t.ref(uploaded)},
+		{Who: me, Command: runlog.CommandDestroy, Stack: t.ref(uploaded)},
+	} {
+		ask.Own = t.Descriptor.Account
+		if i := slices.Index(policy.Explain(ask), ""); i < 0 || policy.Rules[i].Approval != nil {
+			c.Detail = fmt.Sprintf("no rule lets %s %s %s* without an approval", ask.Who, ask.Command, StackPrefix)
+			c.Next = "Make this the first rule of the admission policy, with `slipway policy put FILE`: " + t.rule(policy)
+			return c
+		}
+	}
+	return finding.Check{Name: c.Name, Verdict: finding.OK, Detail: "the policy admits the test"}
+}
+
+func (t *Test) ref(stack string) runlog.StackRef {
+	return runlog.StackRef{Account: t.Descriptor.Account, Region: t.Descriptor.Region, Name: stack}
+}
+
+// rule returns the rule that the test needs, with the policy's first role in the control plane's account. It leaves out the external ID.
+func (t *Test) rule(policy admission.Policy) string {
+	rule := admission.Rule{
+		Name: checkName, Principals: []string{t.Principal}, Inboxes: []string{Inbox}, Stacks: []string{StackPrefix + "*"},
+		Commands: []string{string(runlog.CommandDeploy), string(runlog.CommandDestroy)},
+	}
+	for _, r := range policy.Rules {
+		for _, role := range r.Roles {
+			if rule.Roles == nil && strings.Contains(role.ARN, "::"+t.Descriptor.Account+":") {
+				rule.Roles = []admission.Role{{ARN: role.ARN, SourceIdentity: role.SourceIdentity}}
+				if role.ExternalID != "" {
+					rule.Roles[0].ExternalID = "EXTERNAL_ID"
+				}
+			}
+		}
+	}
+	text, _ := json.Marshal(rule) // It has only strings and booleans.
+	return string(text)
+}

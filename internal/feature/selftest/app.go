@@ -1,0 +1,57 @@
+package selftest
+
+import (
+	"archive/zip"
+	"bytes"
+	"encoding/json"
+	"errors"
+	"os"
+	"path/filepath"
+
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/upload"
+)
+
+// The versions of the test's stack. Queues cost nothing while they are unused.
+const (
+	created = `{"First": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": 1}}, "Second": {"Type": "AWS::SQS::Queue"}}`
+	changed = `{"First": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": 2}}, "Second": {"Type": "AWS::SQS::Queue"}}`
+	// Clash fails after an update and a create, because it asks for the name of another queue. No plan can know that name.
+	failing = `{"First": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": 3}}, "Second": {"Type": "AWS::SQS::Queue"},
+		"Third": {"Type": "AWS::SQS::Queue", "DependsOn": "First"},
+		"Clash": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": 4, "QueueName": {"Fn::GetAtt": ["Third", "QueueName"]}}}}`
+)
+
+// writeApp writes a cloud assembly with one stack into a new folder. commit identifies the run of an upload.
+func (t *Test) writeApp(stack, resources, commit string) (*assembly.Assembly, error) {
+	dir, err := os.MkdirTemp(t.dir, "")
+	if err != nil {
+		return nil, err
+	}
+	type object = map[string]any
+	for name, document := range map[string]any{
+		"manifest.json": object{"version": "36.0.0", "artifacts": object{stack: object{
+			"type": "aws:cloudformation:stack", "environment": "aws://" + t.Descriptor.Account + "/" + t.Descriptor.Region,
+			"properties": object{"templateFile": "stack.template.json", "tags": collections.Merge(t.Tags)},
+		}}},
+		"stack.template.json": object{"Resources": json.RawMessage(resources)},
+		upload.OptionsFile:    object{"version": 1, "commit": commit},
+	} {
+		body, err := json.Marshal(document)
+		if err == nil {
+			err = os.WriteFile(filepath.Join(dir, name), body, 0o600)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return assembly.Read(dir)
+}
+
+func zipped(dir string) ([]byte, error) {
+	var archive bytes.Buffer
+	w := zip.NewWriter(&archive)
+	err := errors.Join(w.AddFS(os.DirFS(dir)), w.Close())
+	return archive.Bytes(), err
+}

@@ -1,0 +1,173 @@
+package selftest
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// deliveryPatience is how long an upload may take to become a run. A new bucket's notifications can take some minutes to begin.
+const deliveryPatience = 5 * time.Minute
+
+// uploadKey is the same in every test, because the control plane keeps a file for each key of an inbox.
+func uploadKey() string { return layout.InboxUpload.Key(Inbox, "app.zip") }
+
+func (t *Test) deploy(ctx context.Context, stack, resources string) (string, error) {
+	return t.submit(ctx, runlog.CommandDeploy, stack, resources)
+}
+
+// submit does not stop for an interrupt, so that the ID of a started run is always known.
+func (t *Test) submit(ctx context.Context, command runlog.Command, stack, resources string) (string, error) {
+	asm, err := t.writeApp(stack, resources, "")
+	if err != nil {
+		return "", err
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), runPatience)
+	defer cancel()
+	return t.Plane.Submit(ctx, asm, asm.Stacks, run.Submission{Command: command, Caller: t.Caller, Options: run.Options{WaitForLock: int(runPatience.Seconds())}})
+}
+
+// upload puts an app into the inbox, and waits for the run that it starts. Like submit, it does not stop for an interrupt.
+func (t *Test) upload(ctx context.Context, stack, resources string) (string, error) {
+	ctx = context.WithoutCancel(ctx)
+	commit := randomHex()
+	asm, err := t.writeApp(stack, resources, commit)
+	if err != nil {
+		return "", err
+	}
+	archive, err := zipped(asm.Dir)
+	if err == nil {
+		_, err = t.Uploads.Put(ctx, uploadKey(), archive, objectstore.Condition{})
+	}
+	if err != nil {
+		return "", err
+	}
+	for deadline := t.Clock.Now().Add(deliveryPatience); t.Clock.Now().Before(deadline); {
+		recent, err := t.Plane.Log().ListRuns(ctx, runlog.Filter{Limit: 100})
+		if err != nil {
+			return "", err
+		}
+		if i := slices.IndexFunc(recent, func(h runlog.Header) bool { return h.Audit != nil && h.Audit.Commit == commit }); i >= 0 {
+			return cmp.Or(recent[i].Root, recent[i].RunID), nil
+		}
+		if err := t.Clock.Sleep(ctx, 500*time.Millisecond); err != nil {
+			return "", err
+		}
+	}
+	return "", fmt.Errorf("the upload to %s was not admitted as a run within %.0f minutes", uploadKey(), deliveryPatience.Minutes())
+}
+
+// await returns the header of a run that has ended. It cancels a run that it stops waiting for, which could otherwise follow the destroy.
+func (t *Test) await(ctx context.Context, runID string) (runlog.Header, error) {
+	waiting, stop := context.WithTimeout(ctx, runPatience)
+	defer stop()
+	h, err := t.Plane.Wait(waiting, runID)
+	if err == nil {
+		return h, nil
+	}
+	cancelling, done := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
+	defer done()
+	if t.Plane.Cancel(cancelling, runID, t.Caller) == nil {
+		_, _ = t.Plane.Wait(cancelling, runID) // The destroy waits for the stack's lock in any case.
+	}
+	return h, fmt.Errorf("waiting for run %s: %w", runID, err)
+}
+
+// verify waits for the run of a step, and describes its timing.
+func (t *Test) verify(ctx context.Context, runID string, s step, began time.Time) (string, error) {
+	h, err := t.await(ctx, runID)
+	if err != nil {
+		return "", err
+	}
+	took := t.Clock.Now().Sub(began)
+	events, err := t.stackEvents(ctx, runID)
+	if err != nil {
+		return "", err
+	}
+	rolledBack := slices.ContainsFunc(events, func(e runlog.Event) bool { return e.Type == runlog.RollbackStarted })
+	fails := s.want.Failed > 0
+	if h.Counts != s.want || rolledBack != fails || (h.Result == runlog.ResultSucceeded) == fails {
+		return "", fmt.Errorf("%w; it counts %+v, and should count %+v", unexpected(h), h.Counts, s.want)
+	}
+	detail := fmt.Sprintf("%.1f s, with an overhead of %.1f s", took.Seconds(), max(took-busy(events), 0).Seconds())
+	if s.model > 0 {
+		detail += fmt.Sprintf(" (the model has about %d s)", s.model)
+	}
+	return detail, nil
+}
+
+func unexpected(h runlog.Header) error {
+	if h.Failure == nil {
+		return fmt.Errorf("run %s ended as %s", h.RunID, h.Result)
+	}
+	return fmt.Errorf("run %s ended as %s: %s", h.RunID, h.Result, diag.Diagnostic{Summary: h.Failure.Summary, Detail: h.Failure.Detail}.Error())
+}
+
+// stackEvents returns the events of a deployment's only stack.
+func (t *Test) stackEvents(ctx context.Context, runID string) ([]runlog.Event, error) {
+	events, err := t.Plane.Log().Events(ctx, runID, "")
+	for _, e := range events {
+		if e.ChildRun != "" {
+			return t.Plane.Log().Events(ctx, e.ChildRun, "")
+		}
+	}
+	return nil, err
+}
+
+// busy returns for how long at least one operation was in progress.
+func busy(events []runlog.Event) (total time.Duration) {
+	start := func(e runlog.Event) time.Time { return e.Time.Add(-time.Duration(e.DurationMs) * time.Millisecond) }
+	var counted time.Time
+	for _, e := range slices.SortedFunc(slices.Values(events), func(a, b runlog.Event) int { return start(a).Compare(start(b)) }) {
+		if (e.Type == runlog.OpDone || e.Type == runlog.OpFail) && e.Time.After(counted) {
+			total += min(e.Time.Sub(start(e)), e.Time.Sub(counted))
+			counted = e.Time
+		}
+	}
+	return total
+}
+
+// remove deletes the uploads, so that a late event can't deploy them. It then destroys the stack, and deletes its history.
+func (t *Test) remove(ctx context.Context, stack string) error {
+	return errors.Join(erase(ctx, t.Uploads, uploadKey()), t.destroy(ctx, stack))
+}
+
+func (t *Test) destroy(ctx context.Context, stack string) error {
+	id, err := t.submit(ctx, runlog.CommandDestroy, stack, changed)
+	if err != nil {
+		return err
+	}
+	h, err := t.await(ctx, id)
+	if err != nil {
+		return err
+	}
+	if h.Result != runlog.ResultSucceeded {
+		return unexpected(h)
+	}
+	left, err := t.State.List(ctx, layout.State.Prefix(layout.DefaultPrefix, stack))
+	if slices.ContainsFunc(left, func(info objectstore.Info) bool { return layout.State.Matches(info.Key) }) {
+		return errors.New("the destroy has left the stack's state")
+	}
+	for _, info := range left {
+		err = errors.Join(err, t.State.Delete(ctx, info.Key, objectstore.Condition{}))
+	}
+	return err
+}
+
+func erase(ctx context.Context, bucket *s3.Store, key string) error {
+	versions, err := bucket.Versions(ctx, key)
+	for _, v := range versions {
+		err = errors.Join(err, bucket.DeleteVersion(ctx, key, v.ID))
+	}
+	return err
+}

@@ -1,0 +1,167 @@
+// Package selftest proves that a control plane works in its account. It takes two small stacks through their life, one as the command line
+// does and one through an inbox, and then removes them.
+package selftest
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
+	"github.com/slipway-cdk/slipway/internal/feature/delivery"
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/doctor/finding"
+	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
+	"github.com/slipway-cdk/slipway/pkg/plane"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+const (
+	// StackPrefix begins the names of the test's stacks, and Inbox is the name of its inbox.
+	StackPrefix = "SlipwaySelfTest-"
+	Inbox       = "self-test"
+
+	checkName = "self-test"
+	// runPatience is how long one run may take, and sweepPatience a little more than the time between two sweeps.
+	runPatience   = 10 * time.Minute
+	sweepPatience = 6 * time.Minute
+)
+
+// Test is one self-test. It needs an administrator's credentials.
+type Test struct {
+	Plane      plane.Plane
+	Descriptor descriptor.Descriptor
+	Delivery   delivery.Plane
+	// State and Uploads are the control plane's buckets.
+	State, Uploads *s3.Store
+	// Principal is the caller's aws:userid, and Caller is user@host.
+	Principal, Caller string
+	// Tags are given to the queues.
+	Tags     map[string]string
+	Clock    clock.Clock
+	Progress func(string)
+
+	dir    string
+	checks []finding.Check
+}
+
+// step is one run, and how it must end.
+type step struct {
+	name      string
+	resources string
+	want      runlog.Counts
+	// model is the overhead of the nearest scenario of docs/performance.md with warm functions, in whole seconds. It is 0 if there is none.
+	model int
+}
+
+func steps() []step {
+	return []step{
+		{"deploy", created, runlog.Counts{Created: 2}, 4},
+		{"change", changed, runlog.Counts{Updated: 1, Unchanged: 1}, 4},
+		{"rollback", failing, runlog.Counts{Created: 1, Updated: 1, Unchanged: 1, Failed: 1}, 0},
+		// This step also shows that the rollback has restored the stack.
+		{"no change", changed, runlog.Counts{Unchanged: 2}, 2},
+	}
+}
+
+// route is a way to start a deploy.
+type route struct {
+	name, stack string
+	start       func(ctx context.Context, stack, resources string) (runID string, err error)
+}
+
+// Run performs the test. It calls confirm before it changes anything, and returns confirm's error. It cleans up even if ctx ends.
+func (t *Test) Run(ctx context.Context, confirm func(stacks []string) error) (_ []finding.Check, err error) {
+	routes := []route{{"command line", StackPrefix + randomHex(), t.deploy}, {"inbox", StackPrefix + randomHex(), t.upload}}
+	stacks := []string{routes[0].stack, routes[1].stack}
+	t.checks = []finding.Check{t.admitted(ctx, stacks[0], stacks[1])}
+	for _, rule := range t.Delivery.CheckRules(ctx) {
+		if rule.Verdict == finding.Warning {
+			t.require(rule)
+		}
+	}
+	if t.failed() {
+		return t.checks, nil
+	}
+	if err := confirm(stacks); err != nil {
+		return nil, err
+	}
+	if t.dir, err = os.MkdirTemp("", "slipway-self-test-"); err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(t.dir)
+	deadline := t.Clock.Now().Add(sweepPatience)
+	for _, r := range routes {
+		if !t.failed() {
+			t.live(ctx, r)
+		}
+	}
+	if !t.failed() {
+		t.require(t.awaitSweep(ctx, deadline))
+	}
+	return t.checks, nil
+}
+
+func randomHex() string {
+	var b [4]byte
+	_, _ = rand.Read(b[:]) // It never fails.
+	return fmt.Sprintf("%x", b)
+}
+
+func (t *Test) failed() bool {
+	return slices.ContainsFunc(t.checks, func(c finding.Check) bool { return c.Verdict == finding.Failed })
+}
+
+// require adds one of doctor's checks, which fails the test unless it is OK.
+func (t *Test) require(c finding.Check) {
+	c.Name = checkName + ": " + c.Name
+	if c.Verdict != finding.OK {
+		c.Verdict = finding.Failed
+	}
+	t.checks = append(t.checks, c)
+}
+
+// live takes a stack through the steps until one fails, and destroys it.
+func (t *Test) live(ctx context.Context, r route) {
+	for _, s := range steps() {
+		name := r.name + ", " + s.name
+		t.Progress(name)
+		began := t.Clock.Now()
+		id, err := r.start(ctx, r.stack, s.resources)
+		var detail string
+		if err == nil {
+			detail, err = t.verify(ctx, id, s, began)
+		}
+		if err != nil {
+			t.require(finding.Check{Name: name, Detail: err.Error(), Next: diagnose(id)})
+			break
+		}
+		t.require(finding.Check{Name: name, Verdict: finding.OK, Detail: detail})
+	}
+	c := finding.Check{Name: r.name + ", destroy", Verdict: finding.OK, Detail: "stack " + r.stack + " and its state are deleted"}
+	t.Progress(c.Name)
+	if err := t.remove(context.WithoutCancel(ctx), r.stack); err != nil {
+		c = finding.Check{Name: c.Name, Detail: err.Error(), Next: "If the stack remains, run `slipway destroy " + r.stack + " --from-state`."}
+	}
+	t.require(c)
+}
+
+func diagnose(runID string) string {
+	if runID == "" {
+		return "`slipway doctor` checks your permissions, and lists undelivered events."
+	}
+	return "Run `slipway diagnose " + runID + "`. The execution role must be allowed to manage SQS queues."
+}
+
+func (t *Test) awaitSweep(ctx context.Context, deadline time.Time) finding.Check {
+	t.Progress("looking for a sweep, which runs every five minutes")
+	for {
+		c := t.Delivery.CheckSweep(ctx, t.Clock.Now())
+		if c.Verdict != finding.Warning || t.Clock.Now().After(deadline) || t.Clock.Sleep(ctx, 5*time.Second) != nil {
+			return c
+		}
+	}
+}
