@@ -92,13 +92,19 @@ func (g *guard) signer(ctx context.Context, r *http.Request, function string) (c
 		return c, false, nil
 	}
 	// A function's own access key is the id of its account (environment).
-	role, err := g.roles.of(ctx, s.AccessKey, function)
+	role, err := g.roles.of(ctx, s.AccessKey, g.roles.base.Region, function)
+	if err != nil { // A standby is in another region.
+		role, err = g.roles.of(ctx, s.AccessKey, s.Region, function)
+	}
 	return caller{role: role, account: s.AccessKey}, err == nil, err
 }
 
 // holds returns what is to be answered instead to a request: before it is sent (status 0), and when the emulator has answered
 // with a status. What could not be decided is noted in c. A presigned request is signed anew for the emulator.
 func (g *guard) holds(r *http.Request, body []byte, function string, c *Call) func(status int) *denial {
+	if no := g.organization(r, body); no != nil {
+		return func(int) *denial { return no }
+	}
 	pass := func(int) *denial { return nil }
 	ctx := r.Context()
 	by, signed, err := g.signer(ctx, r, function)

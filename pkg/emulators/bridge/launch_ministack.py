@@ -39,6 +39,7 @@ EXPECTED = [
     ("ministack.services.documentdb", "_instance_xml", ["i"]),
     ("ministack.services.glue", "_create_job", ["data"]),
     ("ministack.services.glue", "_arn", ["resource_type", "name"]),
+    ("ministack.services.cloudwatch", "_validate_alarm_tag_arn", ["arn", "is_json", "is_cbor"]),
     ("ministack.app", "main", []),
     ("hypercorn.asyncio", "serve", ["app", "config", "shutdown_trigger", "mode"]),
 ]
@@ -215,6 +216,16 @@ def tag_new_jobs(glue: Any) -> None:
     glue._create_job = create
 
 
+def tag_dashboards(cloudwatch: Any) -> None:
+    """Accepts the tagging calls for dashboards in the accounts of organization.go, which demand tags. MiniStack tags only alarms."""
+    theirs = cloudwatch._validate_alarm_tag_arn
+
+    def validate(arn: str, is_json: bool = False, is_cbor: bool = False) -> Any:
+        return None if re.search(r":7777\d{8}:dashboard/", arn) else theirs(arn, is_json, is_cbor)
+
+    cloudwatch._validate_alarm_tag_arn = validate
+
+
 def serve_with_uvicorn() -> None:
     """Replaces MiniStack's HTTP server. Hypercorn parses HTTP in Python, which takes more time than MiniStack's services do."""
 
@@ -243,6 +254,7 @@ def main():
     heed_timeout_paths(importlib.import_module("ministack.services.stepfunctions"))
     trim_documentdb_values(importlib.import_module("ministack.services.documentdb"))
     tag_new_jobs(importlib.import_module("ministack.services.glue"))
+    tag_dashboards(importlib.import_module("ministack.services.cloudwatch"))
     registry_at("http://127.0.0.1:" + os.environ["GATEWAY_PORT"])
     services = importlib.import_module("ministack.services.lambda_svc")
     # It keeps every new and every changed function pending for half a second; the suites make hundreds.

@@ -60,10 +60,10 @@ func (r *roles) in(account string) aws.Config {
 }
 
 // of returns the ARN of a function's role.
-func (r *roles) of(ctx context.Context, account, function string) (string, error) {
+func (r *roles) of(ctx context.Context, account, region, function string) (string, error) {
 	ctx = context.WithoutCancel(ctx) // what is read is for others, too
-	return recall(r, &r.functions, account+" "+function, func() (string, error) {
-		out, err := lambda.NewFromConfig(r.in(account)).GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: &function})
+	return recall(r, &r.functions, account+" "+region+" "+function, func() (string, error) {
+		out, err := lambda.NewFromConfig(r.in(account), func(o *lambda.Options) { o.Region = region }).GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: &function})
 		if err != nil {
 			return "", fmt.Errorf("reading the role of function %s: %w", function, err)
 		}

@@ -3,8 +3,8 @@
 package endtoend
 
 import (
-	"bytes"
 	"encoding/json"
+	"errors"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -12,11 +12,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+	"github.com/aws/aws-sdk-go-v2/service/iam"
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
 
 	install "github.com/slipway-cdk/slipway/pkg/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/emulators"
+	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -120,44 +123,101 @@ func (r *recovery) loseTableAndFunctions() {
 	}
 }
 
-func (r *recovery) loseRegion() {
-	const otherRegion = "eu-west-1"
-	standby := "s" + randomHex(4)
-	admin, copied := userOf(r.T, standby).with("AWS_REGION="+otherRegion), "slipway-"+standby
-	admin.must(r.T, "bootstrap", "--bucket-only", "--state-bucket", copied, "--yes")
-	from, to := r.plane.Engine.Objects, &s3.Store{Client: s3.NewClient(r.cfg, otherRegion), Bucket: copied}
-	objects, err := from.List(r.Context(), "")
-	for _, info := range objects {
-		if err != nil || strings.HasPrefix(info.Key, "slipway/keys/") || strings.HasPrefix(info.Key, "slipway/log/") || strings.HasPrefix(info.Key, "slipway/rollouts/") {
-			continue
+// iamOf returns the roles of the accounts with their trust policies.
+func (r *recovery) iamOf(accounts ...string) (roles []string) {
+	for _, id := range accounts {
+		cfg := r.cfg.Copy()
+		cfg.Credentials = credentials.NewStaticCredentialsProvider(id, "testing", "")
+		out, err := iam.NewFromConfig(cfg).ListRoles(r.Context(), &iam.ListRolesInput{MaxItems: new(int32(1000))})
+		if err != nil {
+			r.Fatal(err)
 		}
-		var obj objectstore.Object
-		if obj, err = from.Get(r.Context(), info.Key); err == nil {
-			_, err = to.Put(r.Context(), info.Key, obj.Body, objectstore.Condition{})
+		for _, role := range out.Roles {
+			if text := *role.Arn + *role.AssumeRolePolicyDocument; strings.Contains(text, r.prefix) {
+				roles = append(roles, text)
+			}
 		}
 	}
+	return roles
+}
+
+// sync does what the runbook's `aws s3 sync --delete` does.
+func (r *recovery) sync(to objectstore.Store, excluded ...string) {
+	each := func(in objectstore.Store, do func(key string) error) {
+		objects, err := in.List(r.Context(), "")
+		for _, info := range objects {
+			if !slices.ContainsFunc(excluded, func(pattern string) bool { return iampolicy.Matches(pattern, info.Key) }) {
+				err = errors.Join(err, do(info.Key))
+			}
+		}
+		if err != nil {
+			r.Fatal(err)
+		}
+	}
+	from := r.plane.Engine.Objects
+	each(to, func(key string) error { return to.Delete(r.Context(), key, objectstore.Condition{}) })
+	each(from, func(key string) error {
+		obj, err := from.Get(r.Context(), key)
+		if err == nil {
+			_, err = to.Put(r.Context(), key, obj.Body, objectstore.Condition{})
+		}
+		return err
+	})
+}
+
+func (r *recovery) loseRegion() {
+	const otherRegion, prodID = "eu-west-1", "555566667777"
+	standby := r.prefix + "s"
+	admin := userOf(r.T, standby).with("AWS_REGION=" + otherRegion)
+	installStandby := []string{
+		"bootstrap", "--assembly", need(r.T, planeVariable), "--state-bucket", "slipway-" + standby, "--no-execution-role", "--parameter", "DriftSchedule=off",
+	}
+	r.change(admin, installStandby...)
+	admin.putRules(r.T)
+	r.change(r.admin, append(installing(r.T, r.prefix), "--standby", standby+"@"+otherRegion)...)
+	if c := r.change(r.admin, installing(r.T, r.prefix)...); !nothing(c) {
+		r.Errorf("a bootstrap without --standby counts %+v, want no changes", c)
+	}
+	rule := r.admin.with("AWS_ACCESS_KEY_ID="+prodID).must(r.T, "onboard", "--trust", account, "--standby", standby, "--execution-policy", deployer, "--yes")
+	var first struct{ Rules []json.RawMessage }
+	if err := json.Unmarshal(r.admin.must(r.T, "policy", "show"), &first); err != nil {
+		r.Fatal(err)
+	}
+	r.admin.putRules(r.T, string(first.Rules[0]), string(rule))
+	prod := company{T: r.T, id: prodID}.app("Prod" + r.prefix)
+	r.change(r.admin, "deploy", prod)
+
+	page, err := os.ReadFile("../../../docs/recovery.md")
 	if err != nil {
 		r.Fatal(err)
 	}
-	r.change(r.admin, append(installing(r.T, r.prefix), "--destroy")...)
+	var excluded []string
+	for _, m := range regexp.MustCompile(`--exclude '(.*?)'`).FindAllStringSubmatch(string(page), -1) {
+		excluded = append(excluded, strings.NewReplacer("standby", standby, "REGION", otherRegion).Replace(m[1]))
+	}
+	r.sync(&s3.Store{Client: s3.NewClient(r.cfg, otherRegion), Bucket: "slipway-" + standby}, excluded...)
+	saved := folderWith(r.T, map[string]string{"policy.json": string(r.admin.must(r.T, "policy", "show"))})
+	admin.prints(r.T, []string{"deploy", prod, "--yes"}, 1, "the control plane does not allow this")
+	if c := r.change(admin, installStandby...); !nothing(c) {
+		r.Errorf("after the copy, an upgrade of the standby counts %+v, want no changes", c)
+	}
 
-	r.change(admin, installing(r.T, standby)...)
-	// The copied policy names the execution role of the lost control plane.
-	policy := bytes.ReplaceAll(admin.must(r.T, "policy", "show"), []byte(install.RoleName(r.prefix, region)), []byte(install.RoleName(standby, otherRegion)))
-	if err := os.WriteFile(filepath.Join(admin.dir, "policy.json"), policy, 0o600); err != nil {
-		r.Fatal(err)
-	}
-	var put struct{ Stored bool }
-	if err := json.Unmarshal(admin.must(r.T, "policy", "put", "policy.json", "--yes", "--json"), &put); err != nil || !put.Stored {
-		r.Fatalf("the policy was not stored: %v", err)
-	}
-	// The secret counts as changed once, because the new control plane has another key.
+	r.change(r.admin, "bootstrap", "--assembly", need(r.T, planeVariable), "--state-bucket", r.descriptor.StateBucket, "--destroy", "--no-execution-role")
+	before := r.iamOf(account, prodID)
+	admin.must(r.T, "policy", "put", filepath.Join(saved, "policy.json"), "--yes")
+	// The secret counts as changed once, because the standby has another key.
 	if c := r.deploy(admin, "60"); c.Updated != 1 || c.Unchanged != 1 {
 		r.Errorf("the first deploy from the other region: %+v", c)
 	}
 	if c := r.deploy(admin, "60"); c.Unchanged != 2 {
 		r.Errorf("the second deploy from the other region: %+v", c)
 	}
+	if c := r.change(admin, "destroy", prod); c.Deleted != 2 {
+		r.Errorf("the destroy in the onboarded account counts %+v, want 2 deleted", c)
+	}
+	if after := r.iamOf(account, prodID); !slices.Equal(before, after) {
+		r.Errorf("the roles are %q, want them unchanged: %q", after, before)
+	}
 	r.change(admin, "destroy", "--all", "--app", r.app)
-	r.change(admin, append(installing(r.T, standby), "--destroy")...)
+	r.change(admin, append(installStandby, "--destroy")...)
 }

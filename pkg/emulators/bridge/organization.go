@@ -1,0 +1,52 @@
+package bridge
+
+import (
+	"bytes"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
+	"github.com/slipway-cdk/slipway/pkg/iampolicy/calls"
+)
+
+// lockedDown begins the IDs of the accounts that have the guardrails of a company. They apply to every caller, as service control policies do.
+const lockedDown = "7777"
+
+// organization returns the denial of a request that breaks a guardrail, or nil.
+func (g *guard) organization(r *http.Request, body []byte) *denial {
+	s, _ := calls.SignatureOf(r)
+	g.mu.Lock()
+	role := g.sessions[s.AccessKey].role
+	g.mu.Unlock()
+	if !strings.HasPrefix(s.AccessKey, lockedDown) && !strings.Contains(role, ":iam::"+lockedDown) {
+		return nil
+	}
+	broken := brokenGuardrail(r, body, s.Region)
+	if broken == "" {
+		return nil
+	}
+	return &denial{message: "User is not authorized to perform " + broken + " with an explicit deny in a service control policy"}
+}
+
+func brokenGuardrail(r *http.Request, body []byte, region string) string {
+	service, operation := faultproxy.Name(r, body)
+	if service == "s3" {
+		operation = strings.TrimSpace(s3Operation(r))
+	}
+	creates := []string{"PUT bucket", "CreateRole", "CreateRepository", "CreateQueue", "CreateTable", "CreateKey", "CreateStateMachine", "CreateLogGroup"}
+	has := func(text string) bool { return bytes.Contains(body, []byte(text)) }
+	switch {
+	case region != "us-east-1" && region != "eu-west-1" && service != "sts":
+		return "a call in " + region
+	case r.URL.Query().Has("publicAccessBlock") && r.Method != http.MethodGet:
+		return "s3:PutBucketPublicAccessBlock"
+	case (operation == "PutObject" || operation == "CreateMultipartUpload") && r.Header.Get("X-Amz-Server-Side-Encryption") == "":
+		return "s3:PutObject without the encryption header"
+	case (slices.Contains(creates, operation) || r.Method == http.MethodPost && strings.HasSuffix(r.URL.Path, "/functions")) && !has("CostCenter"):
+		return operation + " without the tag CostCenter"
+	case operation == "CreateRole" && !(has("PermissionsBoundary=arn") && has("Path=%2Fcompany%2F")):
+		return "iam:CreateRole without a boundary or outside /company/"
+	}
+	return ""
+}
