@@ -75,6 +75,7 @@ func TestPutKeepsWhatSomebodyElseHasStoredMeanwhile(t *testing.T) {
 
 func TestPutFindsTheBucketAndTheReleaseInTheDescriptor(t *testing.T) {
 	written := make(chan string, 2)
+	audited := make(chan string, 2)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		switch {
@@ -83,6 +84,8 @@ func TestPutFindsTheBucketAndTheReleaseInTheDescriptor(t *testing.T) {
 				"region": "eu-west-1", "account": "111122223333", "stateMachineArn": "arn:aws:states:eu-west-1:111122223333:stateMachine:slipway-run"}`)
 		case strings.Contains(string(body), "Action=GetUser"):
 			_, _ = io.WriteString(w, `<GetUserResponse><GetUserResult><User><UserId>AIDAANN</UserId></User></GetUserResult></GetUserResponse>`)
+		case strings.HasPrefix(r.URL.Path, "/planes-state/slipway/audit/"):
+			audited <- string(body)
 		case r.URL.Path == "/planes-state/slipway/policy.json":
 			if w.Header().Set("ETag", `"1"`); r.Method == http.MethodPut {
 				written <- r.Header.Get("If-Match") + string(body)
@@ -103,8 +106,11 @@ func TestPutFindsTheBucketAndTheReleaseInTheDescriptor(t *testing.T) {
 			t.Fatalf("exit code %d:\n%s%s", code, out, errs)
 		}
 	}
-	if len(written) != 1 {
-		t.Fatalf("the policy was written %d times", len(written))
+	if len(written) != 1 || len(audited) != 1 {
+		t.Fatalf("the policy was written %d times with %d audit records, want one of each", len(written), len(audited))
+	}
+	if got := <-audited; !strings.Contains(got, `"principal":"AIDA"`) || strings.Contains(got, "AIDAANN") {
+		t.Errorf("the audit record is %s, want the caller and nothing of the policy", got)
 	}
 	if got := <-written; !strings.HasPrefix(got, `"1"`) || !strings.Contains(got, `"AIDAANN"`) {
 		t.Errorf("the condition and the policy are %s", got)
