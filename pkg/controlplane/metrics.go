@@ -84,15 +84,16 @@ func measured(payload, response []byte, now time.Time) []metric {
 		RunID  string `json:"runId"`
 	}
 	var output struct {
-		Kind         run.StepKind    `json:"kind"`
-		Result       runlog.Result   `json:"result"`
-		Status       runlog.OpStatus `json:"status"`
-		Settled      bool            `json:"settled"`
-		Drifted      *float64        `json:"drifted"`
-		Queued       *float64        `json:"queued"`
-		APIThrottled bool            `json:"apiThrottled"`
-		Closed       []run.Ended     `json:"closed"`
-		Before       float64         `json:"before"`
+		Kind         run.StepKind      `json:"kind"`
+		Result       runlog.Result     `json:"result"`
+		Status       runlog.OpStatus   `json:"status"`
+		Settled      bool              `json:"settled"`
+		Drifted      *float64          `json:"drifted"`
+		Queued       *float64          `json:"queued"`
+		APIThrottled bool              `json:"apiThrottled"`
+		Closed       []run.Ended       `json:"closed"`
+		Ended        []runlog.OpStatus `json:"ended"`
+		Before       float64           `json:"before"`
 	}
 	if json.Unmarshal(payload, &input) != nil || json.Unmarshal(response, &output) != nil {
 		return nil
@@ -114,6 +115,9 @@ func measured(payload, response []byte, now time.Time) []metric {
 	}
 	if output.Before > 0 {
 		out = append(out, metric{name: OperationsMetric, unit: "Count", value: output.Before, dimension: StatusDimension, of: string(runlog.OpSucceeded)})
+	}
+	for _, status := range output.Ended {
+		out = append(out, metric{name: OperationsMetric, unit: "Count", value: 1, dimension: StatusDimension, of: string(status)})
 	}
 	if output.APIThrottled {
 		out = append(out, metric{name: ThrottledMetric, unit: "Count", value: 1})

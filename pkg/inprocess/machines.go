@@ -6,6 +6,7 @@ import (
 	"errors"
 	"sync"
 
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/asl/shipped"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -79,7 +80,11 @@ func (f functions) Invoke(ctx context.Context, name string, payload []byte) ([]b
 		f.plane.leave(err)
 	}
 	if failed, ok := errors.AsType[*run.HandlerError](err); ok {
-		return nil, &asl.FunctionError{Type: failed.Name, Message: failed.Error()}
+		name := failed.Name
+		if name == run.ErrorUnavailable && !awscall.Temporary(err) {
+			name = run.ErrorRejected // The user's disk, network or credentials don't recover by themselves, as AWS does.
+		}
+		return nil, &asl.FunctionError{Type: name, Message: failed.Error()}
 	}
 	return out, err
 }

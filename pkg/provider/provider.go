@@ -93,6 +93,9 @@ type Request struct {
 	// Release is closed when other work is waiting for the step to return. An operation that continues on its own should then return a
 	// handle. A nil channel never releases.
 	Release <-chan struct{}
+	// Peek is set only for the Poll of a passive handle, which must then change nothing. It returns the same handle if the operation is
+	// where it was. After any other result, which is discarded, the engine polls again without Peek.
+	Peek bool
 }
 
 // Schema returns the schema of the resource's type, or an empty schema if the type is unknown.
@@ -126,6 +129,8 @@ type Handle struct {
 	Version  int             `json:"version"`
 	Provider string          `json:"provider"`
 	Data     json.RawMessage `json:"data"`
+	// Passive is true if the operation only waits for the service, and the provider supports Request.Peek for this handle.
+	Passive bool `json:"passive,omitempty"`
 }
 
 // Progress is the result of a step. Either the operation is done and Progress describes the resource, or Handle continues it.

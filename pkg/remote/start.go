@@ -38,7 +38,7 @@ func (p *Plane) start(ctx context.Context, machine Starter, name string, input [
 	reported := false
 	for {
 		polled := p.Clock.Now()
-		if ok, err := done(steady); ok || err != nil && !awscall.Throttled(err) {
+		if ok, err := done(steady); ok || err != nil && !awscall.Temporary(err) {
 			return err
 		}
 		waited := p.Clock.Now().Sub(began)
@@ -48,7 +48,7 @@ func (p *Plane) start(ctx context.Context, machine Starter, name string, input [
 			}
 			continue
 		}
-		if runs, err := running(steady, machine, name, input); waited > throttledFor || !runs && !awscall.Throttled(err) {
+		if runs, err := running(steady, machine, name, input); waited > throttledFor || !runs && !awscall.Temporary(err) {
 			if ok, _ := done(steady); ok {
 				return nil // the execution has ended since the last check
 			}
@@ -64,16 +64,16 @@ func (p *Plane) start(ctx context.Context, machine Starter, name string, input [
 	}
 }
 
-// unthrottled repeats a call while AWS throttles it.
+// unthrottled repeats a call while AWS throttles it or responds with server errors.
 func (p *Plane) unthrottled(ctx context.Context, call func() error) error {
 	began := p.Clock.Now()
 	for pause := time.Second; ; pause = min(2*pause, maxPause) {
 		err := call()
-		if !awscall.Throttled(err) || p.Clock.Now().Sub(began) > throttledFor {
+		if !awscall.Temporary(err) || p.Clock.Now().Sub(began) > throttledFor {
 			return err
 		}
 		if pause == time.Second {
-			p.notify("AWS throttles the requests to the control plane. This command is waiting.")
+			p.notify("AWS throttles the requests to the control plane, or responds with server errors. This command is waiting.")
 		}
 		if p.Clock.Sleep(ctx, pause/2+rand.N(pause/2)) != nil {
 			return errors.Join(err, ctx.Err())

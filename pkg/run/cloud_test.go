@@ -198,7 +198,7 @@ func (c *cloud) answer(verb string, req provider.Request, o outcome, s script) (
 			return provider.Progress{}, err
 		}
 		return provider.Progress{
-			PhysicalID: o.physicalID, Handle: &provider.Handle{Version: 1, Provider: "test", Data: data},
+			PhysicalID: o.physicalID, Handle: &provider.Handle{Version: 1, Provider: "test", Data: data, Passive: true},
 			RetryAfter: min(left, 10*time.Second),
 		}, nil
 	}

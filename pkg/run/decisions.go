@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
@@ -25,11 +26,12 @@ func (e *Engine) decide(
 		return step.Step{}, &HandlerError{Name: ErrorBadRequest, Err: fmt.Errorf("run %s is at decision %d, and %d was requested", h.RunID, h.Decision, in.Decision)}
 	}
 	t := e.turn(h, in.Decision)
+	in.Last.report(t)
 	if err := t.Load(ctx); err != nil {
 		return step.Step{}, err
 	}
-	t.Throttled, t.Chaining = in.Last.throttled(), invocationOf(ctx) != nil
-	t.Decision.History += historyOfRetries(t, in.Retries)
+	t.Chaining = invocationOf(ctx) != nil
+	t.Decision.History += historyOfRetries(t, in.Retries) + historyOfPolls(t.Polled)
 	if h.Inline && in.Decision == 1 {
 		used, err := scheduler.HistoryOf(ctx, e.Objects, e.runs(), h.Parent)
 		if err != nil {
@@ -108,7 +110,7 @@ func (e *Engine) commitDecision(ctx context.Context, t *scheduler.Turn, next ste
 // step, and for every item an iteration, a Choice state and a task with one retry.
 func historyOf(s step.Step) int {
 	n := 12
-	if len(s.Stacks) > 0 || s.Kind == step.Wave && s.Seconds > 0 {
+	if len(s.Stacks) > 0 || s.Park || s.Kind == step.Wave && s.Seconds > 0 {
 		n += 6 // the wait is a task, or comes before a wave
 	}
 	if s.Kind == step.Wave {
@@ -121,16 +123,26 @@ func historyOf(s step.Step) int {
 // and those of the throttled items of the last wave.
 func historyOfRetries(t *scheduler.Turn, retries int) int {
 	// A try is scheduled, started and failed. A function is tried three times, and the start of a stack seven times and then reported.
+	// Server errors have retries of their own, so they count like the latter.
 	const perTry, ofFunction, ofStack = 3, 3, 10
 	tries := max(retries, 0)
 	for _, it := range t.Last.Step.Items {
 		switch {
 		case !t.Throttled[it.Op]:
-		case it.Kind == string(plan.KindStack):
+		case it.Kind == string(plan.KindStack), slices.Contains(t.Unavailable, it.Op):
 			tries += ofStack
 		default:
 			tries += ofFunction
 		}
 	}
 	return tries * perTry
+}
+
+// historyOfPolls estimates the history events of the polls since the last decision. Each has a Choice state, a Wait state and a task
+// with one retry. The last one may have failed.
+func historyOfPolls(p *step.Polling) int {
+	if p == nil {
+		return 0
+	}
+	return 12 * (p.Polls + 1)
 }

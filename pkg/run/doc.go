@@ -46,7 +46,7 @@
 //
 //   - engine.go has the Engine. mode.go derives its mode from its fields, and components.go builds the internal packages' types.
 //   - handlers.go has the functions' entry points and error names, and messages.go has their payloads.
-//   - admit.go, open.go, next.go, provision.go, unstarted.go, close.go and cancel.go each have one step.
+//   - admit.go, open.go, next.go, provision.go, poll.go, unstarted.go, close.go and cancel.go each have one step.
 //   - proceed.go takes consecutive steps in one invocation, and showplan.go reports plans to the caller.
 //   - decisions.go stores the decisions, and estimates the size of an execution's history.
 //   - header.go moves the header from NEW to CLOSED.

@@ -15,11 +15,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// These are the error names that the state machine sees when a function fails. Its Retry rules retry Unavailable for a minute and
-// Throttled for hours. The other errors end the execution, and the settle state machine then recovers the run.
+// These are the error names that the state machine sees when a function fails. Its Retry rules retry Unavailable and Throttled for
+// hours, and Rejected for less than a minute, which lets a new IAM policy take effect. The other errors
+// end the execution, and the settle state machine then recovers the run.
 const (
 	ErrorUnavailable = "Slipway.Unavailable" // a store or service failed, and the same call may succeed later
 	ErrorThrottled   = "Slipway.Throttled"   // AWS has throttled a request of the function
+	ErrorRejected    = "Slipway.Rejected"    // AWS has denied a request of the function, or found it invalid
 	ErrorFenced      = "Slipway.Fenced"      // another process is recovering this run
 	ErrorLockLost    = "Slipway.LockLost"    // this run no longer holds the stack's lock
 	ErrorBadRequest  = "Slipway.BadRequest"  // the payload is not valid
@@ -54,6 +56,8 @@ func withErrorName(err error) error {
 		return &HandlerError{Name: ErrorThrottled, Err: err}
 	case format.IsRefused(err):
 		return &HandlerError{Name: ErrorUnreadable, Err: err}
+	case awscall.Rejected(err), errors.Is(err, runlog.ErrNotFound), runstore.IsAbsent(err):
+		return &HandlerError{Name: ErrorRejected, Err: err}
 	}
 	return &HandlerError{Name: ErrorUnavailable, Err: err}
 }
@@ -110,7 +114,12 @@ func (e *Engine) HandlePlanner(ctx context.Context, payload []byte) ([]byte, err
 
 // HandleProvisioner is the provisioner function.
 func (e *Engine) HandleProvisioner(ctx context.Context, payload []byte) ([]byte, error) {
-	return handle(ctx, payload, e.Provision)
+	return handle(ctx, payload, func(ctx context.Context, in ProvisionInput) (any, error) {
+		if in.Polling != nil {
+			return e.poll(ctx, in)
+		}
+		return e.Provision(ctx, in)
+	})
 }
 
 // HandlePublisher is the publisher function.

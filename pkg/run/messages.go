@@ -1,6 +1,10 @@
 package run
 
-import "github.com/slipway-cdk/slipway/pkg/runlog"
+import (
+	"github.com/slipway-cdk/slipway/pkg/run/internal/scheduler"
+	"github.com/slipway-cdk/slipway/pkg/run/step"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
 
 // Actions of the planner and janitor functions.
 const (
@@ -37,33 +41,40 @@ type PlannerInput struct {
 	Op      string   `json:"op,omitempty"`
 	Epoch   int      `json:"epoch,omitempty"`
 	Refusal *Refusal `json:"refusal,omitempty"`
-	// Token is the task token of a wait. The wait is for stacks, before Decision (await), or for an approval or the queue (park).
+	// Token is the task token of a wait. The wait is for stacks, before Decision (await), or for what runlog.Waiting names (park).
 	Token string `json:"token,omitempty"`
 }
 
 // LastStep is the planner's last step after the state machine has executed it. The results of a wave have replaced its items.
 type LastStep struct {
 	Items []ItemResult `json:"items,omitempty"`
+	// Polling is set after a wait during which the provisioner may have polled.
+	Polling *step.Polling `json:"polling,omitempty"`
 }
 
-// throttled returns the operations that the state machine has given up on because of throttling.
-func (l *LastStep) throttled() map[string]bool {
+// report tells a turn what has happened in the last step. l may be nil.
+func (l *LastStep) report(t *scheduler.Turn) {
 	if l == nil {
-		return nil
+		return
 	}
-	ops := map[string]bool{}
+	t.Polled = l.Polling
+	t.Throttled = map[string]bool{}
 	for _, it := range l.Items {
 		if it.Throttled != "" {
-			ops[it.Throttled] = true
+			t.Throttled[it.Throttled] = true
+		}
+		if it.Unavailable != "" {
+			t.Unavailable = append(t.Unavailable, it.Unavailable)
 		}
 	}
-	return ops
 }
 
 // ItemResult is the result of one item of a wave.
 type ItemResult struct {
 	// Throttled is the item's operation if the state machine has given up on it because of throttling.
 	Throttled string `json:"throttled,omitempty"`
+	// Unavailable is the same after server errors.
+	Unavailable string `json:"unavailable,omitempty"`
 }
 
 // Refusal is an error in the form in which Step Functions passes it to a catcher
@@ -86,6 +97,8 @@ type ProvisionInput struct {
 	Epoch int    `json:"epoch"`
 	Slice int    `json:"slice"`
 	Op    string `json:"op"`
+	// Polling replaces Wave, Slice and Op in a request to poll the operations that a run waits for.
+	Polling *step.Polling `json:"polling,omitempty"`
 	// The remaining fields are for people who look at the execution. The provisioner reads the operation from the wave's input object.
 	LogicalID string `json:"logicalId,omitempty"`
 	Type      string `json:"type,omitempty"`

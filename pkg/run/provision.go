@@ -45,13 +45,13 @@ func (e *Engine) Publish(ctx context.Context, in PublishInput) (OperationStatus,
 }
 
 // itemInput reads the input of a wave's item. On a control plane it also assumes the stack's role, whose session the provider then
-// reuses. So throttling by STS is waited out, and uses none of the operation's attempts. The operation reports any other error of the role.
+// reuses. So throttling and server errors of STS use none of the operation's attempts. The operation reports any other error of the role.
 func (e *Engine) itemInput(ctx context.Context, runID string, n int, op string) (runstore.OperationInput, error) {
 	input, err := e.waves().Operation(ctx, runID, n, op)
 	if err != nil || !e.mode().Distributed || e.Roles == nil || input.Role == nil {
 		return input, err
 	}
-	if _, err := e.Roles.Check(input.Acting(ctx, runID), input.Account); awscall.Throttled(err) {
+	if _, err := e.Roles.Check(input.Acting(ctx, runID), input.Account); awscall.Temporary(err) {
 		return input, err
 	}
 	return input, nil

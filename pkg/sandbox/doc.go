@@ -7,8 +7,7 @@
 //   - Resource semantics, without I/O: model.go (paths, patches, create-only and read-only rules), scope.go (partitions, global
 //     services), shapes.go and shapes.txt (identifiers and attributes in AWS's formats), physical.go (physical IDs that differ from
 //     Cloud Control's identifiers), fallback.go (formats for types that are not in the table), pattern.go (strings that match a
-//     pattern), references.go and relations.txt (references between resources, and what they keep from being deleted), latency.go and
-//     latency.tsv.
+//     pattern), references.go and relations.txt (references between resources, and what they keep from being deleted), and latency.go.
 //   - The lifecycle of a request: engine.go (acceptance), lifecycle.go (create, update, cancel), deletion.go (delete and cascading
 //     deletes), requests.go (operations and client tokens), custom.go (custom resource handlers), eventual.go (eventual consistency, by
 //     the rules of package eventual).

@@ -1,12 +1,13 @@
 package sandbox
 
 import (
-	_ "embed"
 	"fmt"
 	"hash/fnv"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 )
 
 // route is the API that a request uses. It determines the latency.
@@ -29,8 +30,7 @@ const (
 	opDelete = "DELETE"
 )
 
-//go:embed latency.tsv
-var latencyTable string
+var latencyTable = resourcetype.LatencyTable
 
 // span is the median and the 90th percentile of a latency.
 type span struct{ p50, p90 time.Duration }

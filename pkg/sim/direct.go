@@ -129,7 +129,7 @@ func (d *direct) started(req provider.Request, t *liveResource) (provider.Progre
 		return provider.Progress{}, err
 	}
 	return provider.Progress{
-		PhysicalID: t.id, Handle: &provider.Handle{Version: 1, Provider: "direct", Data: data}, RetryAfter: min(takes, 30*time.Second),
+		PhysicalID: t.id, Handle: &provider.Handle{Version: 1, Provider: "direct", Data: data, Passive: true}, RetryAfter: min(takes, 30*time.Second),
 	}, nil
 }
 

@@ -179,6 +179,9 @@ func (p *Provider) progress(ctx context.Context, req provider.Request, ev *types
 	h.RequestToken = aws.ToString(ev.RequestToken)
 	h.Operation = string(ev.Operation)
 	h.Identifier = cmp.Or(aws.ToString(ev.Identifier), req.PhysicalID)
+	if req.Peek && ev.OperationStatus != types.OperationStatusInProgress && ev.OperationStatus != types.OperationStatusPending {
+		return provider.Progress{}, nil
+	}
 	switch ev.OperationStatus {
 	case types.OperationStatusSuccess:
 		if ev.Operation == types.OperationDelete {
@@ -232,7 +235,7 @@ func unfinished(req provider.Request, h handle, retry time.Duration) (provider.P
 	}
 	return provider.Progress{
 		PhysicalID: h.Identifier,
-		Handle:     &provider.Handle{Version: handleVersion, Provider: providerName, Data: data},
+		Handle:     &provider.Handle{Version: handleVersion, Provider: providerName, Data: data, Passive: !h.Unsent},
 		RetryAfter: retry,
 	}, nil
 }

@@ -234,7 +234,9 @@ func (p *Provider) wait(req provider.Request, at handle) (provider.Progress, err
 			Message: fmt.Sprintf("the handler has not responded to the %s request in %s; see its log", at.Request, limit),
 		}
 	}
-	at.Polls++
+	if !req.Peek {
+		at.Polls++
+	}
 	return unfinished(at, provider.AskAgain(at.Polls-1))
 }
 
@@ -244,7 +246,7 @@ func unfinished(at handle, retry time.Duration) (provider.Progress, error) {
 		return provider.Progress{}, fmt.Errorf("encoding the handle of a custom resource: %w", err)
 	}
 	return provider.Progress{
-		Handle:     &provider.Handle{Version: handleVersion, Provider: providerName, Data: data},
+		Handle:     &provider.Handle{Version: handleVersion, Provider: providerName, Data: data, Passive: at.Phase != phaseReady},
 		RetryAfter: retry,
 	}, nil
 }

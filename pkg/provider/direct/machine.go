@@ -73,7 +73,24 @@ func (m *machine[C]) Poll(ctx context.Context, req provider.Request, h provider.
 	if err != nil {
 		return provider.Progress{}, err
 	}
+	if req.Peek {
+		return m.peek(ctx, req, pos)
+	}
 	return m.run(ctx, req, pos)
+}
+
+// peek checks once whether a resource is stable or gone, and does not go on to the next phase. It counts no try, so that the handle
+// stays the same while the service is at work.
+func (m *machine[C]) peek(ctx context.Context, req provider.Request, pos position) (provider.Progress, error) {
+	_, wait, err := m.step(ctx, m.call(req, &pos), &pos)
+	if err != nil {
+		return provider.Progress{}, m.errors.wrap(err)
+	}
+	if m.clock.Now().Add(wait).Sub(pos.Begun) > orElse(m.kind.Deadline, defaultDeadline) {
+		return provider.Progress{}, nil // run reports the timeout
+	}
+	h, err := pos.handle()
+	return provider.Progress{PhysicalID: pos.ID, Handle: h, RetryAfter: wait}, err
 }
 
 // Read implements provider.Provider.

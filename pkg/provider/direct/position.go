@@ -82,7 +82,8 @@ func (p *position) handle() (*provider.Handle, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &provider.Handle{Version: handleVersion, Provider: providerName, Data: data}, nil
+	passive := p.Stumbles == 0 && (p.Phase == phaseStable || p.Phase == phaseAwait || p.Phase == phaseGone)
+	return &provider.Handle{Version: handleVersion, Provider: providerName, Data: data, Passive: passive}, nil
 }
 
 // open decodes a handle of this package, which may come from another process.

@@ -151,7 +151,7 @@ func unfinished(req provider.Request, ev sandbox.ProgressEvent, reads int, retry
 	}
 	return provider.Progress{
 		PhysicalID: ev.Identifier,
-		Handle:     &provider.Handle{Version: handleVersion, Provider: providerName, Data: data},
+		Handle:     &provider.Handle{Version: handleVersion, Provider: providerName, Data: data, Passive: true},
 		RetryAfter: retry,
 	}, nil
 }

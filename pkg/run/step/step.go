@@ -1,7 +1,11 @@
 // Package step defines the planner function's responses to the state machine.
 package step
 
-import "github.com/slipway-cdk/slipway/pkg/construct"
+import (
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/construct"
+)
 
 // Kind tells the state machine what to do next.
 type Kind string
@@ -33,10 +37,27 @@ type Step struct {
 	Seconds int `json:"seconds,omitempty"`
 	// Stacks lists the stack runs that end the wait early when they finish.
 	Stacks []string `json:"stacks,omitempty"`
-	// Park is true if the run waits for an approval or in the queue. Either can end the wait early.
+	// Park is true if the run waits with a task token, which is sent when the cause of the wait ends.
 	Park bool `json:"park,omitempty"`
+	// Polling is set if the run waits only for resources to stabilize. The provisioner then polls them after the wait. A state machine
+	// that does not know this field requests the next decision instead.
+	Polling *Polling `json:"polling,omitempty"`
 	// Successor is the name of the execution to continue in.
 	Successor string `json:"successor,omitempty"`
+}
+
+// Polling is a series of polls between two decisions. The provisioner receives it and returns it, so that nothing has to be stored.
+type Polling struct {
+	// Decision is the number of the decision that follows the series.
+	Decision int `json:"decision"`
+	// Ops are the operations to poll.
+	Ops []string `json:"ops"`
+	// Since is when an operation of the run last ended. Until is when the planner is due even if none has ended, to renew the lock.
+	Since time.Time `json:"since"`
+	Until time.Time `json:"until"`
+	// Polls counts the invocations so far, and Over is true if the last of them has ended the series.
+	Polls int  `json:"polls,omitempty"`
+	Over  bool `json:"over,omitempty"`
 }
 
 // Item is one operation of a wave as the state machine sees it. The Step Functions console shows it as a Map item.

@@ -110,6 +110,8 @@ func Handle(ctx context.Context, payload []byte, do func(context.Context, Input)
 		return nil, &run.HandlerError{Name: run.ErrorThrottled, Err: err}
 	case format.IsRefused(err):
 		return nil, &run.HandlerError{Name: run.ErrorUnreadable, Err: err}
+	case awscall.Rejected(err):
+		return nil, &run.HandlerError{Name: run.ErrorRejected, Err: err}
 	}
 	return nil, &run.HandlerError{Name: run.ErrorUnavailable, Err: err}
 }

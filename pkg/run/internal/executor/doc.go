@@ -15,6 +15,7 @@
 //   - baseline.go and former.go: the values that are read before an update, for drift detection and for a rollback.
 //   - failures.go: errors, and what a failed create or update leaves behind.
 //   - recovery.go and atwork.go: finishing the open operations of an interrupted run.
+//   - poll.go: polling an operation between two waves.
 //   - chain.go: one provisioner's part of a wave, which is an operation and the links that follow it.
 //   - release.go and release_remote.go: ending a wave early, within one process and across processes.
 package executor

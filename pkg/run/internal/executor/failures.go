@@ -100,7 +100,7 @@ func (e Executor) withoutSecrets(ctx context.Context, o Invocation, op runlog.Op
 	switch {
 	case ctx.Err() != nil:
 		return op, interrupted(op, ctx.Err())
-	case errors.Is(cause, secret.ErrVaultUnread) || awscall.Throttled(cause):
+	case errors.Is(cause, secret.ErrVaultUnread) || awscall.Temporary(cause):
 		return op, cause // the state machine retries the invocation, as after any error of a store
 	case !o.resumed:
 		return failed(op, perr), nil

@@ -68,6 +68,8 @@ type Decision struct {
 	Strikes map[string]int `json:"strikes,omitempty"`
 	// ThrottledWaves counts the consecutive waves in which every item was throttled.
 	ThrottledWaves int `json:"throttledWaves,omitempty"`
+	// FailingSince is when the consecutive waves with server errors began.
+	FailingSince time.Time `json:"failingSince,omitzero"`
 	// Round is the current round of polls, on a control plane.
 	Round Round `json:"round,omitzero"`
 	// Held counts the consecutive decisions in which pacing held back every operation, on a control plane.

@@ -66,11 +66,12 @@ func startErrorOf(why *runlog.OpError) *startError {
 	return nil
 }
 
-// Throttled reports whether Step Functions has rejected the start of an execution only because of a quota. Turn.Strike does not count such
-// starts for the duration of startPatience.
+// Throttled reports whether Step Functions has rejected the start of an execution only because of a quota or a server error.
+// Turn.Strike does not count such starts for the duration of startPatience.
 func Throttled(name, cause string) bool {
 	name, _, _ = strings.Cut(StartErrorText(name, cause), ":")
-	return strings.Contains(name, "Throttling") || strings.Contains(name, "ExecutionLimitExceeded")
+	serverError := strings.Contains(cause, "Status Code: 5") || strings.Contains(name, "SdkClientException")
+	return serverError || strings.Contains(name, "Throttling") || strings.Contains(name, "ExecutionLimitExceeded")
 }
 
 // startsOf returns the maximum number of attempts to start an execution after the error why, which may be nil.

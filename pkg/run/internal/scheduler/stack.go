@@ -110,7 +110,7 @@ func (s *StackTurn) Decide(ctx context.Context) (step.Step, error) {
 	case s.followed > 0:
 		return s.waitForNested(next.Wait), nil
 	}
-	return s.WaitFor(next.Wait), nil
+	return s.waitForResources(next), nil
 }
 
 // advance applies finished operations to the state and ends every ready operation that needs no provider. It repeats both until only work

@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -15,6 +16,9 @@ import (
 const (
 	// startPatience is how long throttled starts of a stack's execution are repeated without being counted.
 	startPatience = 2 * time.Hour
+	// errorPatience is how long the server errors of a wave's functions count as throttling. It is limited because an error that
+	// Slipway does not know also counts as a server error, and may never end.
+	errorPatience = 2 * time.Hour
 	// warnAfter is the number of throttled waves in a row after which the user sees a warning.
 	warnAfter = 5
 )
@@ -31,6 +35,9 @@ func (t *Turn) BackOff(ctx context.Context) int {
 		ev := runstore.RunEvent(t.Header, t.Number, runlog.Warned)
 		ev.ID = runlog.EventID(0, "throttled", runlog.Warned, 0) // once for each run
 		ev.Wave, ev.Message = t.Number, "AWS is throttling the control plane; the run waits, and continues by itself"
+		if len(t.Unavailable) > 0 {
+			ev.Message = "the control plane gets server errors from AWS; the run waits, and continues by itself"
+		}
 		t.Events.Write(ctx, ev)
 	}
 	return min(1<<min(t.Decision.ThrottledWaves, 5), int(maxWait/time.Second))
@@ -46,4 +53,19 @@ func (t *Turn) forgiveStart(item step.Item) {
 	maps.Copy(strikes, t.Last.Strikes)
 	strikes[item.Op]--
 	t.Last.Strikes = strikes
+}
+
+// outwaitServerErrors treats the operations that have met server errors as throttled, so that they get no strikes.
+func (t *Turn) outwaitServerErrors() {
+	if t.Last.Step.Kind != step.Wave {
+		t.Decision.FailingSince = t.Last.FailingSince
+	}
+	if len(t.Unavailable) == 0 {
+		return
+	}
+	now := t.Clock.Now().UTC()
+	t.Decision.FailingSince = cmp.Or(t.Last.FailingSince, now)
+	for _, id := range t.Unavailable {
+		t.Throttled[id] = now.Sub(t.Decision.FailingSince) < errorPatience
+	}
 }

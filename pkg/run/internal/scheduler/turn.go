@@ -63,7 +63,11 @@ type Turn struct {
 	// Mode is where the engine runs.
 	Mode mode.Mode
 	// Throttled has the operations of the last wave that the state machine gave up on because of throttling.
-	Throttled map[string]bool
+	// Load adds those of Unavailable, which have met server errors, for as long as the run waits for their end.
+	Throttled   map[string]bool
+	Unavailable []string
+	// Polled says how far the polls of the last wait have got. It is nil after any other step.
+	Polled *step.Polling
 
 	// Memory is the cache that may have the previous turn. It may be nil.
 	Memory *Memory
@@ -101,6 +105,7 @@ func (t *Turn) Load(ctx context.Context) error {
 		Decision: t.Number, Phase: t.Last.Phase, Waves: t.Last.Waves, History: t.Last.History,
 		Folded: t.Last.Folded, Pending: t.Last.Pending, Strikes: map[string]int{}, Round: t.nextRound(),
 	}
+	t.outwaitServerErrors()
 	return nil
 }
 
@@ -179,14 +184,14 @@ func (t *Turn) stateOf(op runlog.Op) plan.OpState {
 		}
 		return s
 	}
-	if stabilizing(op) && t.inRounds() {
+	if Stabilizing(op) && t.inRounds() {
 		s := plan.OpState{Status: plan.StatusRunning, NotBefore: op.NotBefore}
 		if t.Decision.Round.At.After(s.NotBefore) {
 			s.NotBefore = t.Decision.Round.At
 		}
 		return s
 	}
-	patient := t.Await != nil && stabilizing(op) && op.Doubts == 0
+	patient := t.Await != nil && Stabilizing(op) && op.Doubts == 0
 	return plan.OpState{Status: plan.StatusRunning, NotBefore: op.NotBefore, Patient: patient}
 }
 

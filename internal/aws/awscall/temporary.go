@@ -1,0 +1,28 @@
+package awscall
+
+import (
+	"net/http"
+	"strings"
+)
+
+// Temporary reports whether AWS has throttled a request or responded with a server error. The same request can succeed later.
+func Temporary(err error) bool {
+	status := Status(err)
+	return Throttled(err) || status >= http.StatusInternalServerError && status != http.StatusNotImplemented
+}
+
+// Rejected reports whether AWS has denied a request or found it invalid, so that waiting does not help. A request without a response was
+// not rejected, and neither was one that timed out or met a concurrent one.
+func Rejected(err error) bool {
+	switch Code(err) {
+	case "RequestTimeout", "RequestTimeoutException", "ConditionalRequestConflict", "OperationAborted",
+		"TransactionConflictException", "TransactionInProgressException":
+		return false
+	case "TransactionCanceledException": // its message lists the reasons
+		return strings.Contains(err.Error(), "ValidationError")
+	case "AccessDenied", "AccessDeniedException":
+		return true
+	}
+	status := Status(err)
+	return status >= http.StatusMultipleChoices && status != http.StatusRequestTimeout && status != http.StatusTooManyRequests && !Temporary(err)
+}
