@@ -65,13 +65,17 @@ func newUploads(s settings) awss3.CfnBucket {
 	return bucket
 }
 
+// replacedUploadDays is how long an upload stays readable after it was replaced or has expired. A run reads the version that it has
+// admitted, and may wait a week for an earlier upload's approval and another week for its own.
+const replacedUploadDays = 15
+
 // uploadsLifecycle returns the rules that expire the folders which the table of stored files marks.
 func uploadsLifecycle(s settings) []any {
 	var rules []any
 	for _, prefix := range layout.UploadsBucket.ExpiringPrefixes() {
 		rule := &awss3.CfnBucket_RuleProperty{
 			Id: jsii.String("expire"), Status: jsii.String("Enabled"), ExpirationInDays: s.uploadDays,
-			NoncurrentVersionExpiration:    &awss3.CfnBucket_NoncurrentVersionExpirationProperty{NoncurrentDays: jsii.Number(1)},
+			NoncurrentVersionExpiration:    &awss3.CfnBucket_NoncurrentVersionExpirationProperty{NoncurrentDays: jsii.Number(replacedUploadDays)},
 			AbortIncompleteMultipartUpload: &awss3.CfnBucket_AbortIncompleteMultipartUploadProperty{DaysAfterInitiation: jsii.Number(1)},
 		}
 		if prefix != "" {

@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/approval"
 	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/internal/feature/timeline"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -190,6 +191,7 @@ func withNested(ctx context.Context, log runlog.Store, h runlog.Header) ([]runlo
 func runEntry(h runlog.Header, children []runlog.Header) views.RunEntry {
 	e := views.NewRunEntry(h)
 	firstBegunFirst(children)
+	e.Waiting = timeline.WaitingRun(h, children).Waiting
 	for _, c := range children {
 		e.AddStack(c.Stack)
 	}

@@ -2,6 +2,7 @@ package command
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/approval"
+	"github.com/slipway-cdk/slipway/internal/feature/timeline"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -63,6 +65,10 @@ func (env *environment) review(ctx context.Context, plane Plane, h runlog.Header
 			Next: "To approve a step of a rollout, give the rollout's ID. `slipway rollout list` shows it.",
 		}}
 	}
+	h, err := runToReview(ctx, plane.Log(), h)
+	if err != nil {
+		return err
+	}
 	first := decision
 	if f.DryRun || !f.Yes {
 		first = approval.Decision{}
@@ -95,6 +101,29 @@ func (env *environment) review(ctx context.Context, plane Plane, h runlog.Header
 	return nil
 }
 
+// runToReview returns the run that a review of h is for, with the audit record of its deployment. Once a deployment has begun, that is
+// the run of the stack that waits for an approval.
+func runToReview(ctx context.Context, log runlog.Store, h runlog.Header) (runlog.Header, error) {
+	if h.Kind == runlog.KindDeployment && h.Status == runlog.StatusOpen {
+		stacks, err := log.ListRuns(ctx, runlog.Filter{Root: h.RunID})
+		if err != nil {
+			return h, fmt.Errorf("listing the runs of %s: %w", h.RunID, err)
+		}
+		if waiter := timeline.WaitingRun(h, stacks); waiter.Waiting.Kind() == runlog.ForApproval {
+			h = waiter
+		}
+	}
+	if h.Kind != runlog.KindStack {
+		return h, nil
+	}
+	root, err := log.Header(ctx, h.Root)
+	if err != nil {
+		return h, fmt.Errorf("reading the header of run %s: %w", h.Root, err)
+	}
+	h.Audit = root.Audit
+	return h, nil
+}
+
 // noticeApproval tells the user if a task has to wait for approval. It returns once the task has begun, or done is closed.
 func (env *environment) noticeApproval(ctx context.Context, log runlog.Store, runID string, done <-chan struct{}) {
 	every := time.NewTicker(2 * time.Second)
@@ -104,7 +133,7 @@ func (env *environment) noticeApproval(ctx context.Context, log runlog.Store, ru
 		if err != nil || h.Status != runlog.StatusNew {
 			return // the wait for the run reports errors
 		}
-		if h.Waiting != nil {
+		if h.Waiting.Kind() == runlog.ForApproval {
 			env.streams.Notice("Run %s needs an approval. An approver can run `slipway runs approve %s`. Ctrl-C cancels the run.", runID, runID)
 			return
 		}

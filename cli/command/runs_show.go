@@ -12,6 +12,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
+	"github.com/slipway-cdk/slipway/internal/feature/timeline"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -100,9 +101,14 @@ func describeRun(ctx context.Context, log runlog.Store, h runlog.Header, home di
 // nextStep returns the advice for a run. stacks are the runs of its stacks.
 func nextStep(h runlog.Header, stacks []runlog.Header) string {
 	command := string(h.Command)
-	switch {
-	case h.Waiting != nil && h.Waiting.Place == 0:
-		return "An approver can run `slipway runs approve " + h.RunID + "` until " + h.Waiting.ApprovalUntil.Format(time.RFC3339) + "."
+	waiter := timeline.WaitingRun(h, stacks)
+	switch w := waiter.Waiting; {
+	case w.Kind() == runlog.ForApproval:
+		return "An approver can run `slipway runs approve " + waiter.RunID + "` until " + w.ApprovalUntil.Format(time.RFC3339) + "."
+	case w != nil && w.Reason != "":
+		return "It waits: " + w.Reason + ". `slipway runs watch " + h.RunID + "` follows it, `slipway cancel " + h.RunID + "` ends it."
+	case h.Result == runlog.ResultPartial && h.Epoch == 0 && len(h.Diagnostics) > 0: // a superseded upload
+		return h.Diagnostics[0].Next
 	case h.Status != runlog.StatusClosed:
 		return "`slipway runs watch " + h.RunID + "` follows it, `slipway cancel " + h.RunID + "` ends it."
 	case h.Command == runlog.CommandPlan || h.Result == runlog.ResultSucceeded:

@@ -31,7 +31,7 @@ type RunEntry struct {
 	Error      *ErrorDocument `json:"error,omitempty"`
 	// Cancelled is true if the result is FAILED because the run was cancelled.
 	Cancelled bool `json:"cancelled,omitempty"`
-	// Waiting is set while the run waits for an approval or in the queue.
+	// Waiting is set while the run, or that of one of its stacks, waits for an earlier run, an approval, the queue or a lock.
 	Waiting *runlog.Waiting `json:"waiting,omitempty"`
 	// Audit says who requested the run. The run of a stack has that of its deployment in a list.
 	Audit *runlog.Audit `json:"audit,omitempty"`
@@ -168,18 +168,27 @@ func stateOf(e RunEntry) string {
 	case runlog.StatusClosed:
 		return runlog.Ending(e.Result, e.ended().Failure)
 	case runlog.StatusNew:
-		switch {
-		case e.Waiting == nil:
-			return "WAITING"
-		case e.Waiting.Place > 0:
-			return fmt.Sprintf("QUEUED (%d)", e.Waiting.Place)
-		}
-		return "NEEDS APPROVAL"
+		return cmp.Or(waitingState(e.Waiting), "WAITING")
 	case runlog.StatusSettling:
 		return "SETTLING"
 	default:
-		return "RUNNING"
+		return cmp.Or(waitingState(e.Waiting), "RUNNING")
 	}
+}
+
+// waitingState says what a run waits for. It is empty if w is nil.
+func waitingState(w *runlog.Waiting) string {
+	switch w.Kind() {
+	case runlog.ForApproval:
+		return "NEEDS APPROVAL"
+	case runlog.ForQueue:
+		return fmt.Sprintf("QUEUED (%d)", w.Place)
+	case runlog.ForRun:
+		return "WAITING FOR " + Clean(w.Run)
+	case runlog.ForLock:
+		return "WAITING FOR LOCK"
+	}
+	return ""
 }
 
 // RunTable prints runs, one a line.

@@ -32,6 +32,9 @@ func (a *admitting) review(ctx context.Context, sub Submission) (approval.Reques
 	notWaiting := refusal("run "+clip(sub.Run)+" is not waiting for approval", "it does not exist, needs none, has been decided, or has ended",
 		"`slipway runs list` shows the runs that wait.")
 	req, err := a.desk.requestOf(ctx, sub, notWaiting)
+	if err == nil && req.Root != "" { // the run of a stack is judged by what the caller has submitted
+		req, err = engine.Request(ctx, req.Root)
+	}
 	if err != nil {
 		return approval.Request{}, err
 	}

@@ -141,23 +141,40 @@ func (e *Engine) admitRequest(ctx context.Context, h runlog.Header, upload prove
 	if !repeated || runstore.IsAbsent(err) {
 		var after, instead string
 		if upload.Sequencer != "" {
-			if after, instead, err = runstore.ClaimInboxUpload(ctx, e.Objects, h.RunID, upload.Key, upload.Sequencer); err != nil {
+			_, err := runstore.UpdateInboxLine(ctx, e.Objects, upload.Key, func(line *runstore.InboxLine) error {
+				after, instead = line.Join(h.RunID, upload.Sequencer)
+				return nil
+			})
+			if err != nil {
 				return step.Step{}, err
 			}
 		}
 		if instead != "" {
 			h.Audit = &runlog.Audit{Principal: upload.caller, Uploader: upload.uploader}
-			return e.closeSuperseded(ctx, h, upload.UploadRef, instead)
+			return e.closeSuperseded(ctx, h, upload.Key, instead)
 		}
 		if req, err = e.Admission.Request(ctx, h.RunID, h.Command, upload.UploadRef); req.Audit != nil {
 			req.Audit.Uploader = upload.uploader
 		}
-		if req.After = after; err == nil {
+		if upload.Sequencer != "" {
+			req.After, req.InboxKey = after, upload.Key
+		}
+		if err == nil {
 			_, err = e.storeRequest(ctx, req)
 		}
 	}
+	successor := ""
+	if err == nil && req.InboxKey != "" && h.Status == runlog.StatusNew {
+		successor, err = e.admitToLine(ctx, req)
+	}
 	recorded := h.Audit != nil || req.Audit == nil
 	h.Audit = cmp.Or(h.Audit, req.Audit)
+	if successor != "" {
+		return e.closeSuperseded(ctx, h, upload.Key, successor)
+	}
+	if err != nil && h.Audit == nil && upload.uploader != nil {
+		h.Audit = &runlog.Audit{Principal: upload.caller, Uploader: upload.uploader}
+	}
 	if err == nil && !recorded && h.Status == runlog.StatusNew {
 		var stored runlog.Header
 		if stored, err = e.Log.UpdateHeader(ctx, h); err == nil {
@@ -178,22 +195,6 @@ func (e *Engine) refuseUpload(ctx context.Context, h runlog.Header, why error) (
 	}
 	e.events().Write(ctx, runstore.RunEvent(h, 0, runlog.RunStarted))
 	return e.refuse(ctx, h, diags)
-}
-
-// closeSuperseded closes the run of an inbox upload that is a duplicate or older than another one. The run does nothing, and does not
-// fail.
-func (e *Engine) closeSuperseded(ctx context.Context, h runlog.Header, ref UploadRef, instead string) (step.Step, error) {
-	h.Diagnostics = diag.Diagnostics{{
-		Severity: diag.Warning, Summary: "the upload was skipped", Path: ref.Key,
-		Detail: "its event is a duplicate, or came after that of a newer upload with the same key, which is deployed by run " + instead,
-		Next:   "`slipway runs show " + instead + "` shows its result.",
-	}}
-	e.events().Write(ctx, runstore.RunEvent(h, 0, runlog.RunStarted))
-	h, err := e.closeHeader(ctx, h, runlog.ResultPartial)
-	if err != nil {
-		return step.Step{}, err
-	}
-	return e.finishClosed(ctx, h)
 }
 
 // admitCancel cancels another run on behalf of this run's caller, and then closes this run.

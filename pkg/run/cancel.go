@@ -35,10 +35,10 @@ func (e *Engine) Cancel(ctx context.Context, runID, by string) error {
 		return fmt.Errorf("cancelling run %s: its work is done, and it is about to end: %w", runID, ErrEnded)
 	}
 	err = runstore.PutOnce(ctx, e.Objects, runstore.CancelKey(runID), &scheduler.Cancellation{By: state.Printable(by), At: e.Clock.Now().UTC()})
-	if err == nil && h.Status == runlog.StatusNew && h.Kind == runlog.KindDeployment {
-		e.wakeAtGate(ctx, runID)
+	if err != nil || !e.mode().Distributed {
+		return err
 	}
-	return err
+	return e.wakeCancelled(ctx, runID)
 }
 
 // Cancellation returns the cancellation of a run or of its deployment, or nil if neither was cancelled.

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -37,8 +36,8 @@ func (e deploymentRun) next(ctx context.Context, h runlog.Header, in PlannerInpu
 
 // makePlan plans a deployment. It checks every stack before anything is changed, and writes the request and header of each stack's run.
 func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req request.Request) (step.Step, error) {
-	if wait, err := e.awaitEarlier(ctx, h, req.After); err != nil || wait > 0 {
-		return step.Step{RunID: h.RunID, Kind: step.Wait, Decision: h.Decision + 1, Seconds: wait}, err
+	if held, err := e.awaitEarlier(ctx, h, req, false); held != nil || err != nil {
+		return *cmp.Or(held, &step.Step{}), err
 	}
 	if h.Command == runlog.CommandPlan {
 		return e.openPlan(ctx, h, req)
@@ -213,6 +212,9 @@ func (e deploymentRun) conclude(ctx context.Context, h *runlog.Header) (runlog.R
 	if err := e.abandon(ctx, *h); err != nil {
 		return "", err
 	}
+	if err := e.copyLateReviews(ctx, h); err != nil {
+		return "", err
+	}
 	return e.closer().Deployment(ctx, h)
 }
 
@@ -337,27 +339,3 @@ func (e deploymentRun) neverStarted(ctx context.Context, h runlog.Header, why *r
 
 // unlock has nothing to do, because only the runs of stacks hold locks.
 func (e deploymentRun) unlock(context.Context, runlog.Header) error { return nil }
-
-// awaitEarlier makes an inbox's run wait for the run of the previous upload, and recovers that run if it has died. It returns the number
-// of seconds to wait, or 0 if it is this run's turn.
-func (e *Engine) awaitEarlier(ctx context.Context, h runlog.Header, after string) (int, error) {
-	if after == "" {
-		return 0, nil
-	}
-	earlier, err := e.runs().Header(ctx, after)
-	switch {
-	case errors.Is(err, runlog.ErrNotFound):
-		return 0, nil
-	case err != nil:
-		return 0, err
-	case earlier.Status == runlog.StatusClosed:
-		return 0, nil
-	}
-	if ended, wait, err := e.recoverIfDead(ctx, earlier); err != nil || ended || wait > 0 {
-		return wait, err
-	}
-	// The earlier run may wait for days, for an approval. Growing pauses keep this run's history short.
-	waited := e.Clock.Now().Sub(h.CreatedAt)
-	seconds := max(lock.PollSeconds(waited), int(waited.Seconds())/20)
-	return seconds, e.sleepRealTime(ctx, time.Duration(seconds)*time.Second/3)
-}

@@ -39,9 +39,7 @@ func (e *Engine) approvePlans(ctx context.Context, h *runlog.Header, req request
 		return nil, err
 	}
 	asked := e.newApproval(req, func(s request.Stack) bool {
-		risks := planrisk.Of(planrisk.Family(first.Views, s.StackRef))
-		a := s.Approval
-		return !a.Destructive && !a.Broadening || a.Destructive && risks.MayDestroy() || a.Broadening && risks.MayBroaden()
+		return planner.NeedsApproval(*s.Approval, planrisk.Family(first.Views, s.StackRef))
 	})
 	asked.Plans = first.Views
 	if why := (planfile.File{Plan: first.Views}).CheckFresh(now.Views); why != nil {
@@ -116,7 +114,10 @@ func (e *Engine) newApproval(req request.Request, needs func(request.Stack) bool
 // awaitApproval copies the reviews into the header. It returns nil if the run is approved, and otherwise the step that waits or ends it.
 func (e *Engine) awaitApproval(ctx context.Context, h *runlog.Header, req request.Request, asked approval.Request) (*step.Step, error) {
 	setReviews(h, asked)
-	const again = "Nothing was changed. Run the command again to request another approval."
+	again := "Nothing was changed. Run the command again to request another approval."
+	if h.Kind == runlog.KindStack {
+		again = "This run has not changed the stack. Run the command again to request another approval."
+	}
 	var names []string
 	for _, s := range asked.Unreviewed() {
 		names = append(names, s.Name)
@@ -132,10 +133,10 @@ func (e *Engine) awaitApproval(ctx context.Context, h *runlog.Header, req reques
 			Severity: diag.Error, Summary: "the request for approval has expired", Detail: "nobody approved " + strings.Join(names, ", ") + " by " + expires, Next: again,
 		}})
 	}
-	ev := runstore.RunEvent(*h, 0, runlog.ApprovalRequested)
-	ev.Message = fmt.Sprintf("the admission policy demands an approval for %s; an approver can run `slipway runs approve %s` until %s",
+	why := runlog.Waiting{For: runlog.ForApproval, ApprovalUntil: asked.Expires}
+	why.Reason = fmt.Sprintf("the admission policy demands an approval for %s; an approver can run `slipway runs approve %s` until %s",
 		strings.Join(names, ", "), h.RunID, expires)
-	return e.waitAtGate(ctx, *h, req, runlog.Waiting{ApprovalUntil: asked.Expires}, ev, asked.Expires.Sub(now))
+	return e.waitAtGate(ctx, *h, req, why, asked.Expires.Sub(now))
 }
 
 // copyReviews copies the reviews into the header of a deployment that was approved by a call which died before it could store them there.

@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/scheduler"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/run/step"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -75,12 +76,50 @@ func (e *Engine) joinQueue(ctx context.Context, h runlog.Header, req request.Req
 }
 
 func (e *Engine) awaitSlots(ctx context.Context, h runlog.Header, req request.Request, place int) (*step.Step, error) {
-	ev := runstore.RunEvent(h, 0, runlog.Queued)
-	ev.Message = fmt.Sprintf("the control plane is busy, and this run is number %d in its queue", place)
-	return e.waitAtGate(ctx, h, req, runlog.Waiting{Place: place}, ev, maxGateCheck)
+	return e.waitAtGate(ctx, h, req, inQueue(place), maxGateCheck)
 }
 
-// leaveQueue frees the slots of a deployment that has ended. If that fails, the next sweep frees them.
+func inQueue(place int) runlog.Waiting {
+	return runlog.Waiting{For: runlog.ForQueue, Place: place, Reason: fmt.Sprintf("the control plane is busy, and this run is number %d in its queue", place)}
+}
+
+// returnSlots removes runs that are about to wait from the queue.
+func (e *Engine) returnSlots(ctx context.Context, runIDs ...string) error {
+	if e.Limit == 0 {
+		return nil
+	}
+	return e.runQueue().Leave(ctx, runIDs...)
+}
+
+// stackSlots implements scheduler.Queue for one turn. A stack's run uses the slots of its deployment until one of the deployment's stacks
+// has to wait, and returns them all. From then on, each stack that has work joins the queue by itself. Every turn reads the queue, so an
+// entry that a crash or a duplicate invocation has left lasts for one turn at most.
+type stackSlots struct {
+	*Engine
+	t *scheduler.Turn
+}
+
+func (s stackSlots) Take(ctx context.Context, operations int) (int, error) {
+	h, req := &s.t.Header, s.t.Request
+	entry := runqueue.Entry{RunID: h.RunID, Caller: h.Root, Class: runqueue.Large, Wants: min(req.Width, operations), Begun: true}
+	if operations <= runqueue.SmallRun {
+		entry.Class = runqueue.Small
+	}
+	at, err := s.runQueue().JoinUnlessServed(ctx, entry, h.Root)
+	if err == nil && at.Slots == 0 {
+		s.reportWait(ctx, h, req, inQueue(at.Place))
+	}
+	return min(at.Slots, req.Width), err
+}
+
+func (s stackSlots) Return(ctx context.Context, ofDeployment bool) error {
+	if ofDeployment {
+		return s.returnSlots(ctx, s.t.Header.RunID, s.t.Header.Root)
+	}
+	return s.returnSlots(ctx, s.t.Header.RunID)
+}
+
+// leaveQueue frees the slots of a run that has ended. If that fails, the next sweep frees them.
 func (e *Engine) leaveQueue(ctx context.Context, h runlog.Header) {
 	mayHaveJoined := []runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback, tasks.Drift}
 	if e.Limit == 0 || !slices.Contains(mayHaveJoined, h.Command) {
@@ -96,11 +135,5 @@ func (e *Engine) pruneQueue(ctx context.Context) (int, error) {
 	if e.Limit == 0 {
 		return 0, nil
 	}
-	return e.runQueue().Prune(ctx, func(runID string) (bool, error) {
-		h, err := e.runs().Header(ctx, runID)
-		if errors.Is(err, runlog.ErrNotFound) {
-			return true, nil
-		}
-		return h.Status == runlog.StatusClosed, err
-	})
+	return e.runQueue().Prune(ctx, func(runID string) (bool, error) { return e.hasEnded(ctx, runID) })
 }

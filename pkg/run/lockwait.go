@@ -6,11 +6,12 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/lock"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/run/step"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -41,33 +42,30 @@ func (e *Engine) waitsForLock(ctx context.Context, runID string) (bool, error) {
 	return running, nil
 }
 
-// awaitLock takes the stack's lock if it is this run's turn. Otherwise it returns the number of seconds to wait, or a diagnostic if the
-// run does not wait or has timed out.
-func (e *Engine) awaitLock(ctx context.Context, h runlog.Header, req request.Request) (refused *diag.Diagnostic, wait int, err error) {
+// lockCheck is the longest wait for a holder that wakes the run when it ends. It bounds how long a dead holder goes unnoticed.
+const lockCheck = 30 * time.Second
+
+// awaitLock takes the stack's lock if it is this run's turn, and returns nil. Otherwise it returns the step that waits, or that ends a
+// run which does not wait or has timed out.
+func (e *Engine) awaitLock(ctx context.Context, h runlog.Header, req request.Request) (*step.Step, error) {
 	r := lock.RunOf(h)
 	r.Timeout = time.Duration(min(req.Options.WaitForLock, MaxWaitForLock)) * time.Second
 	result, err := e.locker().Take(ctx, r)
 	switch {
 	case err != nil || result.Taken:
-		return nil, 0, err
+		return nil, err
 	case result.Seconds == 0:
-		return e.locker().Diagnostic(ctx, h.Stack.Name, result), 0, nil
-	case result.Held == nil && result.Ahead == 0:
-		return nil, result.Seconds, nil // a dead run is being recovered
+		return e.refuseAtGate(ctx, h, diag.Diagnostics{*e.locker().Diagnostic(ctx, h.Stack.Name, result)})
+	case result.Held == nil && result.Ahead == 0: // a dead run is being recovered
+		return &step.Step{RunID: h.RunID, Kind: step.Wait, Decision: h.Decision + 1, Seconds: result.Seconds}, e.returnSlots(ctx, h.Root)
 	}
-	e.reportWaiting(ctx, h, result)
-	return nil, result.Seconds, e.sleepRealTime(ctx, time.Duration(result.Seconds)*time.Second/3)
-}
-
-// reportWaiting emits an event whenever the lock's holder or the run's place in the line changes.
-func (e *Engine) reportWaiting(ctx context.Context, h runlog.Header, result lock.Result) {
-	ev := runstore.RunEvent(h, 0, runlog.WaitingForLock)
-	ev.Message = fmt.Sprintf("place %d in the line", result.Ahead+1)
-	if result.Held != nil {
-		ev.Message = "the lock is held by " + result.Held.Standing.Who() + "; " + ev.Message
+	why := e.locker().Waiting(ctx, result)
+	why.Reason = texts.JoinNonEmpty("; ", why.Reason, fmt.Sprintf("place %d in the line", why.Place))
+	pause := time.Duration(result.Seconds) * time.Second
+	if e.mode().Distributed && why.Run != "" {
+		pause = min(lockCheck, result.Left)
 	}
-	ev.ID = runlog.EventID(0, "lock."+runstore.Digest(ev.Message)[:8], runlog.WaitingForLock, 0)
-	e.events().Write(ctx, ev)
+	return e.waitAtGate(ctx, h, req, why, pause)
 }
 
 // prefetchLock starts the reads that unlock needs, so that they overlap with the closing of the run. That is safe because the release is
@@ -79,5 +77,11 @@ func (e *Engine) prefetchLock(ctx context.Context, h runlog.Header) context.Cont
 	return ahead.Read(ctx, e.Objects, lock.ArrivalKey(h.RunID), e.states().Of(h.State()).LockKey())
 }
 
-// unlock releases the locks that a closed run still holds.
-func (e *Engine) unlock(ctx context.Context, h runlog.Header) error { return e.work(h).unlock(ctx, h) }
+// unlock releases the locks that a closed run still holds, and wakes the runs that wait for it.
+func (e *Engine) unlock(ctx context.Context, h runlog.Header) error {
+	if err := e.work(h).unlock(ctx, h); err != nil {
+		return err
+	}
+	e.wakeFollowers(ctx, h)
+	return nil
+}

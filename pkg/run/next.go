@@ -35,6 +35,9 @@ func (e *Engine) next(ctx context.Context, h runlog.Header, in PlannerInput) (st
 		if e.mode().Distributed {
 			ctx = ahead.Read(ctx, e.Objects, runstore.PacesKey(h.Stack.Account))
 		}
+		if e.Limit > 0 {
+			ctx = ahead.Read(ctx, e.Objects, e.runQueue().Key())
+		}
 	}
 	var stored scheduler.Decision
 	switch err := runstore.Get(ctx, e.Objects, runstore.DecisionKey(in.RunID, in.Decision), &stored); {

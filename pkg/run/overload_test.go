@@ -132,7 +132,9 @@ func TestStrikesEndAPollThatCrashesBetweenWaits(t *testing.T) {
 			if !strings.HasPrefix(call, "provisioner ") || time.Since(began) < time.Minute {
 				return nil
 			}
-			crashes++
+			if !strings.Contains(call, `"polling"`) { // after that crash, the operation is polled in waves
+				crashes++
+			}
 			return &asl.FunctionError{Type: "Runtime.ExitError"}
 		}
 		stack := h.execute(h.submitDeploy(topics(h.world, "T", 1, time.Hour), noRollback))

@@ -1,6 +1,7 @@
 package run
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -42,14 +43,12 @@ func (e stackRun) makePlan(ctx context.Context, h runlog.Header, req request.Req
 			return step.Step{}, err
 		}
 	}
-	held, wait, err := e.awaitLock(ctx, h, req)
-	switch {
-	case err != nil:
-		return step.Step{}, err
-	case wait > 0:
-		return step.Step{RunID: h.RunID, Kind: step.Wait, Decision: h.Decision + 1, Seconds: wait}, nil
-	case held != nil:
-		return e.refuse(ctx, h, diag.Diagnostics{*held})
+	held, err := e.awaitOwnApproval(ctx, h, req)
+	if held == nil && err == nil {
+		held, err = e.awaitLock(ctx, h, req)
+	}
+	if held != nil || err != nil {
+		return *cmp.Or(held, &step.Step{}), err
 	}
 	if occupant := req.Stacks[0].Displaces; occupant != "" {
 		var refused diag.Diagnostics
@@ -80,6 +79,9 @@ func (e stackRun) makePlan(ctx context.Context, h runlog.Header, req request.Req
 	if headErr := setHead.Wait(); headErr != nil {
 		return step.Step{}, fmt.Errorf("recording the run on stack %s: %w", h.Stack.Name, headErr)
 	}
+	if unapproved, ok := errors.AsType[*planner.Unapproved](err); ok {
+		return e.requestOwnApproval(ctx, h, req, unapproved.Views)
+	}
 	switch {
 	case err != nil:
 		return step.Step{}, err
@@ -102,7 +104,7 @@ func (e stackRun) plannerOf(ctx context.Context) planner.Planner {
 // endUnchanged ends a deploy that has nothing to do and nothing to write, without taking the lock. It does so only if no other run holds
 // the lock or waits for it. It ignores problems, because the normal path finds and reports them under the lock.
 func (e stackRun) endUnchanged(ctx context.Context, h runlog.Header, req request.Request) (ended bool, err error) {
-	if !req.Stacks[0].Unchanged {
+	if !req.Stacks[0].Unchanged || h.Waiting.Kind() == runlog.ForApproval {
 		return false, nil
 	}
 	h.StartedAt = e.Clock.Now().UTC()
@@ -135,6 +137,9 @@ func (e stackRun) choose(ctx context.Context, t *scheduler.Turn) (step.Step, err
 			return deploymentRun(e).deploymentTurn(t).CheckChild(ctx, opID, child)
 		},
 	}}
+	if e.Limit > 0 && t.Request.Width > 0 {
+		s.Queue = stackSlots{e.Engine, t}
+	}
 	return s.Decide(t.Request.Stacks[0].Acting(ctx, t.Header.RunID))
 }
 
@@ -147,6 +152,7 @@ func (e stackRun) abandon(context.Context, runlog.Header) error { return nil }
 
 // recoverRun recovers the open operations of a stack's run, merges their results into the state, and closes the run.
 func (e stackRun) recoverRun(ctx context.Context, h runlog.Header) (Settled, error) {
+	e.leaveQueue(ctx, h)
 	lock, err := e.states().Of(h.State()).Attach(ctx, h.Owner)
 	lockLost := errors.Is(err, state.ErrLockLost)
 	switch {

@@ -19,7 +19,7 @@ func TaskReport(ctx context.Context, e *Engine, runID string) (request.TaskRepor
 func (e *Engine) taskRunner() statecmd.Runner {
 	return statecmd.Runner{
 		Planner: e.planner(), Clock: e.Clock, Events: e.events(), Locker: e.locker(), Mover: e.mover(),
-		Reports: orReleased(e.TaskReports, e.Reports), Linger: e.sleepRealTime, Close: e.closeHeader,
+		Reports: orReleased(e.TaskReports, e.Reports), Linger: e.sleepRealTime, Close: e.closeHeader, Parks: e.mode().Distributed,
 	}
 }
 
@@ -34,7 +34,7 @@ func (e taskRun) open(ctx context.Context, h runlog.Header) (step.Step, error) {
 		if held != nil || err != nil {
 			return *cmp.Or(held, &step.Step{}), err
 		}
-		runner.Approved, h.Waiting = seen, nil
+		runner.Approved = seen
 	}
 	return runner.Turn(ctx, h, taskKinds[h.Command])
 }

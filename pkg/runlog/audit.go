@@ -49,11 +49,3 @@ type Review struct {
 	// Stacks are the stacks that the decision is for.
 	Stacks []StackRef `json:"stacks"`
 }
-
-// Waiting says why a run has not begun.
-type Waiting struct {
-	// ApprovalUntil is when the run's request for approval expires. It is zero for a run in the queue.
-	ApprovalUntil time.Time `json:"approvalUntil,omitzero"`
-	// Place is the run's place in the queue, counted from 1.
-	Place int `json:"place,omitempty"`
-}

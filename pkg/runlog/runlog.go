@@ -134,7 +134,7 @@ type Header struct {
 	Audit *Audit `json:"audit,omitempty"`
 	// Cause is the error that ended the run's execution early, if that is known.
 	Cause string `json:"cause,omitempty"`
-	// Waiting says what a NEW run waits for. It is nil for a run that waits for neither an approval nor the queue.
+	// Waiting says what the run waits for. It is nil while the run works or waits for AWS.
 	Waiting *Waiting `json:"waiting,omitempty"`
 	// StateETag and SidecarETag are those of the last save by this run.
 	StateETag   string `json:"stateEtag,omitempty"`

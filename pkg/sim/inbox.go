@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/trigger"
@@ -17,14 +18,17 @@ import (
 
 // The invariants of inboxes.
 const (
-	oneRunPerUpload = "every upload that the trigger has announced has exactly one run"
-	lateUploadIdle  = "an upload that is announced after a newer one has begun changes nothing"
+	oneRunPerUpload    = "every upload that the trigger has announced has exactly one run"
+	lateUploadIdle     = "an upload that is announced after a newer one of its stacks has begun changes nothing"
+	newestUploadWins   = "an inbox's stacks have the newest upload that was admitted and succeeded"
+	coveredBySuccessor = "every superseded upload has a newer successor with all of its stacks"
 )
 
 // The situations of inboxes that a thorough simulation must reach.
 const (
-	inboxChange = "an upload to an inbox changes a resource"
-	lateUpload  = "an upload is announced after a newer one"
+	inboxChange      = "an upload to an inbox changes a resource"
+	lateUpload       = "an upload is announced after a newer one"
+	supersededUpload = "an upload is superseded"
 )
 
 const inboxKey = "inbox/pipeline/app.zip"
@@ -34,10 +38,30 @@ const inboxKey = "inbox/pipeline/app.zip"
 type inbox struct {
 	// used is true if a pipeline makes some of the history's deploys.
 	used bool
-	// announced has the uploads whose notice the trigger has stored. The value is what newest was at that time.
+	// announced has the uploads whose notice the trigger has stored. The value is a newer upload that had changed one of their
+	// stacks at that time, or "".
 	announced map[string]string
-	// newest is the newest upload that has changed a resource.
-	newest string
+	// uploads has all uploads, in their order.
+	uploads []*inboxUpload
+}
+
+type inboxUpload struct {
+	id     string
+	stacks []runlog.StackRef
+	// changed is true once the upload has changed a resource.
+	changed bool
+	// overwrittenBy is the run of an older upload that has changed a resource after this one had done so, or had succeeded.
+	overwrittenBy string
+}
+
+func (b *inbox) upload(id string) *inboxUpload {
+	return b.uploads[slices.IndexFunc(b.uploads, func(u *inboxUpload) bool { return u.id == id })]
+}
+
+// newer returns the later uploads that share a stack with an upload.
+func (b *inbox) newer(id string) []*inboxUpload {
+	shared := func(s runlog.StackRef) bool { return slices.Contains(b.upload(id).stacks, s) }
+	return slices.DeleteFunc(slices.Clone(b.uploads), func(u *inboxUpload) bool { return u.id <= id || !slices.ContainsFunc(u.stacks, shared) })
 }
 
 // choosesInbox reports whether the pipeline makes a deploy. An upload can't be bound to a plan.
@@ -47,6 +71,7 @@ func (w *world) choosesInbox(id string, o order) bool {
 
 // uploadToInbox puts an order's archive into the inbox. Its event reaches the trigger once or twice, up to minutes later.
 func (w *world) uploadToInbox(id string, at time.Time, o order) {
+	w.inbox.uploads = append(w.inbox.uploads, &inboxUpload{id: deploymentOf(id), stacks: collections.Map(o.stacks, (*stack).ref)})
 	files := w.synthesize(o.stacks)
 	files.add(upload.OptionsFile, []byte(encodeJSON(admission.Options{Version: 1, Options: o.options})))
 	event := trigger.Event{Time: at}
@@ -91,9 +116,12 @@ func (w *world) watchNotice(runID string) {
 	if _, repeated := w.inbox.announced[id]; repeated {
 		return
 	}
-	w.inbox.announced[id] = w.inbox.newest
-	if w.inbox.newest > id {
-		w.meet(lateUpload)
+	w.inbox.announced[id] = ""
+	for _, u := range w.inbox.newer(id) {
+		if u.changed {
+			w.inbox.announced[id] = u.id
+			w.meet(lateUpload)
+		}
 	}
 }
 
@@ -108,14 +136,40 @@ func (w *world) checkUploadOrder(runID string) {
 	if newest > id {
 		w.violate(lateUploadIdle, "run %s changes a resource, and was announced after %s had changed one", runID, newest)
 	}
-	w.inbox.newest = max(w.inbox.newest, id)
+	w.inbox.upload(id).changed = true
+	for _, u := range w.inbox.newer(id) {
+		if u.changed || slices.ContainsFunc(w.runsOf(u.id), func(h runlog.Header) bool { return h.Result == runlog.ResultSucceeded }) {
+			u.overwrittenBy = runID
+		}
+	}
 }
 
 // checkInbox is called when all runs have ended and the janitor has swept.
 func (w *world) checkInbox(when string) {
 	for _, id := range slices.Sorted(maps.Keys(w.inbox.announced)) {
-		if n := len(w.runsOf(id)); n != 1 {
-			w.violate(oneRunPerUpload, "%s: upload %s has %d runs", when, id, n)
+		runs := w.runsOf(id)
+		if len(runs) != 1 {
+			w.violate(oneRunPerUpload, "%s: upload %s has %d runs", when, id, len(runs))
+			continue
 		}
+		h, u := runs[0], w.inbox.upload(id)
+		if h.Result == runlog.ResultSucceeded && u.overwrittenBy != "" {
+			w.violate(newestUploadWins, "%s: upload %s has succeeded, and the older run %s has changed a resource after it", when, id, u.overwrittenBy)
+		}
+		if h.Result == runlog.ResultPartial && h.Epoch == 0 {
+			w.checkSuccessor(when, u, anyRunID.FindString(h.Failure.Detail))
+		}
+	}
+}
+
+// checkSuccessor checks the run that a superseded upload names.
+func (w *world) checkSuccessor(when string, u *inboxUpload, successor string) {
+	w.meet(supersededUpload)
+	covers := func(newer *inboxUpload) bool {
+		lacks := func(s runlog.StackRef) bool { return !slices.Contains(newer.stacks, s) }
+		return newer.id == deploymentOf(successor) && !slices.ContainsFunc(u.stacks, lacks)
+	}
+	if u.changed || !slices.ContainsFunc(w.inbox.newer(u.id), covers) {
+		w.violate(coveredBySuccessor, "%s: upload %+v is superseded by run %q", when, *u, successor)
 	}
 }

@@ -51,9 +51,9 @@ type Client struct {
 	Clock clock.Clock
 }
 
-// lasting is the remaining lifetime that an existing object needs in order to be reused. It equals the time that a submission may wait for
-// admission. An object that the bucket's lifecycle rules expire sooner is uploaded again.
-const lasting = 24 * time.Hour
+// lasting is how much longer an object must exist to be used again: a day for the submission to be admitted, and a week for the longest
+// approval. An object that the bucket's lifecycle expires earlier is sent again.
+const lasting = 8 * 24 * time.Hour
 
 // Outcome is what Upload has done.
 type Outcome struct {
@@ -131,7 +131,7 @@ func (c *Client) present(ctx context.Context, key string) (there, expires bool, 
 	out, err := c.API.HeadObject(ctx, &sdk.HeadObjectInput{Bucket: &c.Bucket, Key: &key, ExpectedBucketOwner: &c.Owner})
 	switch {
 	case err == nil:
-		expires = c.expires(out.Expiration)
+		expires = c.expires(out.Expiration, aws.ToTime(out.LastModified))
 		return !expires, expires, nil
 	case awscall.Status(err) == http.StatusNotFound, awscall.Status(err) == http.StatusForbidden:
 		// S3 returns 403 for a missing object unless the caller may list the bucket, which callers may not
@@ -145,8 +145,8 @@ func (c *Client) present(ctx context.Context, key string) (there, expires bool, 
 // (https://docs.aws.amazon.com/AmazonS3/latest/API/API_HeadObject.html, x-amz-expiration).
 var expiryDate = lazy.Regexp(`expiry-date="([^"]+)"`)
 
-// expires reports whether an object will be gone soon.
-func (c *Client) expires(expiration *string) bool {
+// expires reports whether an object will be gone soon, and a new copy would last longer. S3 counts whole days in UTC.
+func (c *Client) expires(expiration *string, stored time.Time) bool {
 	m := expiryDate().FindStringSubmatch(aws.ToString(expiration))
 	if m == nil {
 		return false
@@ -156,7 +156,12 @@ func (c *Client) expires(expiration *string) bool {
 	if c.Clock != nil {
 		clk = c.Clock
 	}
-	return err == nil && at.Before(clk.Now().Add(lasting))
+	const day = 24 * time.Hour
+	now := clk.Now()
+	if stored.Truncate(day).Equal(now.Truncate(day)) {
+		return err == nil && at.Before(now.Add(day))
+	}
+	return err == nil && at.Before(now.Add(lasting))
 }
 
 func (c *Client) put(ctx context.Context, key string, body io.ReadSeeker, size int64, overwrite bool) error {

@@ -305,7 +305,8 @@ func (a *activity) needingAttention(r row, runs *history, now time.Time) (list [
 		}
 		run := a.headingOf(root)
 		switch {
-		case root.Result == "" && root.Waiting != nil:
+		case root.Result == "" && (root.Waiting != nil || h.Waiting != nil && !a.abandoned[root.RunID]):
+			run.describeWait(h)
 			list = append(list, run)
 		case root.Result == "" && holder != "" && holder != root.RunID && !a.abandoned[root.RunID]:
 			run.Standing = queued

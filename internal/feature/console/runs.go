@@ -48,6 +48,9 @@ type heading struct {
 	// Until is when the run's request for approval expires, and Place its place in the queue.
 	Until int64 `json:"until,omitempty"`
 	Place int   `json:"place,omitempty"`
+	// WaitReason describes a wait for a lock or an earlier run, and WaitsFor is that run or the holder of the lock.
+	WaitReason string `json:"waitReason,omitempty"`
+	WaitsFor   string `json:"waitsFor,omitempty"`
 	// Absent is true for a run that the run log does not have, because cdkd ran it or it has expired.
 	Absent bool `json:"absent,omitempty"`
 }
@@ -98,12 +101,27 @@ func headingOf(h *timeline.Run, root runlog.Header) heading {
 			out.Owner = a.Name + " as " + h.Owner // as in the runs of its stacks
 		}
 	}
-	if w := h.Waiting; w != nil && h.Result == "" && h.Status == runlog.StatusNew {
-		if out.Standing, out.Until, out.Place = queued, millis(w.ApprovalUntil), w.Place; out.Until > 0 {
-			out.Standing = needsApproval
-		}
-	}
+	out.describeWait(h.Header)
 	return out
+}
+
+// describeWait shows the wait of a run, if it has one. That is the heading's own run, or the run of one of its stacks.
+func (h *heading) describeWait(of runlog.Header) {
+	w := of.Waiting
+	if w == nil || of.Result != "" || of.Status == runlog.StatusSettling {
+		return
+	}
+	h.Standing = queued
+	switch w.Kind() {
+	case runlog.ForApproval:
+		h.Standing = needsApproval
+		h.Until = millis(w.ApprovalUntil)
+	case runlog.ForQueue:
+		h.Place = w.Place
+	default:
+		h.WaitReason = w.Reason
+		h.WaitsFor = w.Run
+	}
 }
 
 func millis(t time.Time) int64 { return max(0, t.UnixMilli()) }
@@ -136,6 +154,7 @@ func (s *Server) runsAmong(ctx context.Context, limit int, all bool) (any, error
 			continue
 		}
 		entry := headingOf(&timeline.Run{Header: h}, h)
+		entry.describeWait(timeline.WaitingRun(h, headers))
 		entry.describeStacks(stacks[h.RunID])
 		list = append(list, &entry)
 	}

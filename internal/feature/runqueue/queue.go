@@ -44,7 +44,8 @@ type stored struct {
 	Runs entries `json:"runs"`
 }
 
-func (q Queue) key() string { return layout.Queue.Key(q.Name) }
+// Key returns the key of the queue's object.
+func (q Queue) Key() string { return layout.Queue.Key(q.Name) }
 
 func (list entries) position(runID string) Position {
 	switch at := list.index(runID); {
@@ -65,13 +66,21 @@ func (q Queue) Position(ctx context.Context, runID string) (Position, error) {
 
 // Join adds a run unless it is in the queue, and returns where it is.
 func (q Queue) Join(ctx context.Context, e Entry) (Position, error) {
+	return q.JoinUnlessServed(ctx, e, e.RunID)
+}
+
+// JoinUnlessServed is Join for a run that can also use the slots of another run. If that run has slots, it returns that run's position.
+func (q Queue) JoinUnlessServed(ctx context.Context, e Entry, other string) (Position, error) {
 	e.Wants, e.Slots = max(e.Wants, 1), 0
 	list, err := q.update(ctx, e.RunID, func(list entries) entries {
-		if list.index(e.RunID) >= 0 {
+		if list.index(e.RunID) >= 0 || list.position(other).Slots > 0 {
 			return list
 		}
 		return append(list, e)
 	})
+	if shared := list.position(other); shared.Slots > 0 {
+		return shared, err
+	}
 	return list.position(e.RunID), err
 }
 
@@ -144,7 +153,7 @@ func (q Queue) backoff(attempt int, wanted entries) time.Duration {
 }
 
 func (q Queue) read(ctx context.Context) (list entries, etag string, err error) {
-	obj, err := q.Objects.Get(ctx, q.key())
+	obj, err := q.Objects.Get(ctx, q.Key())
 	if errors.Is(err, objectstore.ErrNotFound) {
 		return nil, "", nil
 	}
@@ -152,14 +161,14 @@ func (q Queue) read(ctx context.Context) (list entries, etag string, err error) 
 		return nil, "", fmt.Errorf("reading the queue: %w", err)
 	}
 	var doc stored
-	err = document.Decode(q.key(), obj.Body, &doc)
+	err = document.Decode(q.Key(), obj.Body, &doc)
 	return doc.Runs, obj.ETag, err
 }
 
 func (q Queue) write(ctx context.Context, list entries, etag string) error {
 	body, err := document.Encode(stored{Runs: list})
 	if err == nil {
-		_, err = q.Objects.Put(ctx, q.key(), body, objectstore.Condition{IfMatch: etag, IfNoneMatch: etag == ""})
+		_, err = q.Objects.Put(ctx, q.Key(), body, objectstore.Condition{IfMatch: etag, IfNoneMatch: etag == ""})
 	}
 	if err != nil {
 		return fmt.Errorf("writing the queue: %w", err)

@@ -1,5 +1,6 @@
 // Package runqueue limits how many operations a control plane runs at once. A slot is one invocation of a function. A deployment gets
-// its slots before it takes any lock, and keeps them until it ends.
+// its slots before it takes any lock, and returns them when it has to wait for anything else. Its stacks then join the queue again when
+// they have work. They hold locks, so they go before the runs that have not begun.
 //
 // Three rules keep the queue fair. Callers take turns, so that one caller's backlog does not delay the others. A quarter of the slots is
 // kept for small runs, which therefore never wait for large ones. Scheduled runs start only while no other run waits.
@@ -32,6 +33,8 @@ type Entry struct {
 	// Wants is how many slots the run can use. Slots is how many it has, which is 0 while it waits.
 	Wants int `json:"wants"`
 	Slots int `json:"slots,omitempty"`
+	// Begun is true for the run of a stack whose deployment has had slots before.
+	Begun bool `json:"begun,omitempty"`
 }
 
 // entries are in the order of their arrival.
@@ -59,6 +62,9 @@ func (list entries) waiting() []int {
 		ahead[e.Caller]++
 		if e.Class == Scheduled {
 			turn[i] += len(list)
+		}
+		if e.Begun {
+			turn[i] -= len(list)
 		}
 	}
 	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(turn[a], turn[b]) })

@@ -214,7 +214,11 @@ var (
 	})
 	Parked = add(Entry{
 		Pattern: "slipway/runs/{run}/parked.json", Order: Private, Retention: WithRun,
-		Contents: "the task token of a wait for an approval or in the queue",
+		Contents: "the task token of a wait for an approval, the queue or another run",
+	})
+	Follower = add(Entry{
+		Pattern: "slipway/runs/{run}/followers/{follower}", Order: Private, Retention: WithRun,
+		Contents: "nothing; the key names a run that waits for this one",
 	})
 	Approval = add(Entry{
 		Pattern: "slipway/runs/{run}/approval.json", Order: Private, Retention: WithRun,
@@ -387,7 +391,7 @@ var (
 	})
 	NewestUpload = add(Entry{
 		Pattern:  "slipway/inbox/{hash}.json",
-		Contents: "the newest upload to a key of an inbox",
+		Contents: "the order of the uploads to a key of an inbox",
 	})
 	_ = add(Entry{
 		Pattern: "slipway/inbox/notices/",

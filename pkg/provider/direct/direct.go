@@ -83,7 +83,7 @@ type Kind[C any] struct {
 	// Found.
 	Find func(ctx context.Context, c *Call[C]) (Found, error)
 	// Stable returns how far the resource has stabilized. If it is nil, the resource is Settled as soon as the call returns. An error
-	// ends the operation, because the resource will not stabilize. Stable and Gone must only read (see provider.Request.Peek).
+	// ends the operation, because the resource will not stabilize. Stable and Gone must only read if Call.Peek is set.
 	Stable func(ctx context.Context, c *Call[C]) (Level, error)
 	// Facets are the groups of properties that can be updated, in the order in which they are applied.
 	Facets []Facet[C]

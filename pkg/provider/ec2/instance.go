@@ -115,6 +115,9 @@ func instanceLevel(ctx context.Context, c *call) (direct.Level, error) {
 		return direct.Settled, nil
 	case c.Has("IamInstanceProfile") && i.IamInstanceProfile == nil:
 		// If the instance profile is only seconds old, the instance can launch without it.
+		if c.Peek {
+			return direct.NotYet, direct.ErrWait
+		}
 		if err := putProfile(ctx, c); err != nil {
 			return direct.NotYet, err
 		}

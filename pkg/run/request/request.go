@@ -50,8 +50,10 @@ type Request struct {
 	Upload *Upload `json:"upload,omitempty"`
 	// Images are the digests of the container images that were uploaded separately from the archive, by asset ID.
 	Images map[string]string `json:"images,omitempty"`
-	// After is the run of the previous upload to the same key of an inbox. This run starts when that one has ended.
+	// After is the run of the previous upload to the same key of an inbox, or that of an older rollout. This run starts when it has ended.
 	After string `json:"after,omitempty"`
+	// InboxKey is the key of an upload to an inbox. The line of that key then says which runs come first, in place of After.
+	InboxKey string `json:"inboxKey,omitempty"`
 	// Of is the command whose plan a plan run computes: deploy or destroy.
 	Of runlog.Command `json:"of,omitempty"`
 	// PlanRun binds the run to a plan that was shown. The run refuses a stack whose state or template has changed since.

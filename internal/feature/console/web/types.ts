@@ -38,6 +38,8 @@ export interface Heading {
   reviews?: { approved: boolean; principal: string; name?: string; at: string; comment?: string }[];
   until?: number;
   place?: number;
+  waitReason?: string;
+  waitsFor?: string;
   absent?: boolean;
 }
 

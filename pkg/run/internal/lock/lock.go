@@ -54,6 +54,8 @@ type Result struct {
 	Ahead int
 	// TimedOut is true if the run has waited for its whole timeout.
 	TimedOut bool
+	// Left is the rest of the timeout of a run in the line.
+	Left time.Duration
 }
 
 // Take makes one attempt to take the lock, and does not wait. If the lock is held or other runs are ahead, a run with a timeout joins the
@@ -92,7 +94,23 @@ func (l Locker) Take(ctx context.Context, r Run) (Result, error) {
 		return result, l.Leave(ctx, r)
 	}
 	result.Seconds = PollSeconds(now.Sub(a.At))
+	result.Left = a.Until.Sub(now)
 	return result, nil
+}
+
+// Waiting describes the wait for a lock that was not taken. It names the holder's run only if this engine's log has it.
+func (l Locker) Waiting(ctx context.Context, result Result) runlog.Waiting {
+	why := runlog.Waiting{For: runlog.ForLock, Place: result.Ahead + 1}
+	if result.Held == nil {
+		return why
+	}
+	why.Reason = "the lock is held by " + result.Held.Standing.Who()
+	if runID, ours := state.RunOfOwner(result.Held.Standing.Owner); ours {
+		if h, err := l.Header(ctx, runID); err == nil && h.Status != runlog.StatusClosed {
+			why.Run = runID
+		}
+	}
+	return why
 }
 
 // Free reports whether no run holds the lock or waits for it. It returns false if a read fails.

@@ -40,6 +40,7 @@ func (p Provider) childRequest(ctx context.Context, parentReq request.Request, i
 		StackRef: RefOf(a.Stack, step.LogicalID), AccountPrefix: parent.AccountPrefix, DisplayName: parent.DisplayName + "/" + step.LogicalID, Role: parent.Role,
 		Passed: &request.Passed{Parent: a.Stack.Name, LogicalID: step.LogicalID}, Constructs: parent.Constructs.In(step.LogicalID),
 	}
+	s.Approval = parent.Approval
 	s.Restore = parent.Restore.Below(s.Name)
 	var err error
 	switch {

@@ -164,7 +164,7 @@ func nestedRequest(s request.Stack, n nestedStack) request.Stack {
 		StackRef: nested.RefOf(s.StackRef, n.logicalID), AccountPrefix: s.AccountPrefix, Label: s.ID(), DisplayName: s.DisplayName + "/" + n.logicalID,
 		TemplateKey: inner.TemplateKey, Defaults: inner.Defaults, Nested: inner.Nested, Parameters: n.parameters, Tags: n.tags,
 		NotificationARNs: n.topics, Passed: &request.Passed{Unknown: n.unknown, Same: n.same}, Constructs: s.Constructs.In(n.logicalID),
-		Restore: s.Restore, Role: s.Role,
+		Restore: s.Restore, Role: s.Role, Approval: s.Approval,
 	}
 }
 
@@ -354,6 +354,7 @@ func (planner Planner) planGone(ctx context.Context, req request.Request, child 
 	cp.nested = cp.goneNested()
 	more, err := planner.keepHeldSlots(ctx, req, child, cp)
 	cp.nameRetained()
+	cp.noteLiftedLimits(child)
 	return cp, append(warnings, more...).InStack(child.Name), err
 }
 

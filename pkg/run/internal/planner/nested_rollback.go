@@ -53,6 +53,7 @@ func (planner Planner) planRevertedAndGone(ctx context.Context, req request.Requ
 		return nil, diags, err
 	}
 	gone.View.Changes = append(reverted.View.Changes, gone.View.Changes...)
+	gone.View.Broadened = append(reverted.View.Broadened, gone.View.Broadened...)
 	for _, inner := range reverted.nested {
 		if at := slices.IndexFunc(gone.nested, func(n nestedStack) bool { return n.logicalID == inner.logicalID }); at >= 0 {
 			gone.nested[at].reverts = inner.reverts

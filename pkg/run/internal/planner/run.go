@@ -32,7 +32,7 @@ func (planner Planner) Run(ctx context.Context, h runlog.Header, req request.Req
 	if diags = append(diags, more...); diags.HasErrors() {
 		return File{}, diags, nil
 	}
-	if refused, err := planner.checkShown(ctx, h, req, p); err != nil || refused != nil {
+	if refused, err := planner.checkApproved(ctx, h, req, p); err != nil || refused != nil {
 		return File{}, refused, err
 	}
 	if s.Passed == nil || h.Command == runlog.CommandDeploy { // a nested stack is also destroyed to roll back its creation

@@ -176,6 +176,7 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 			p.nested = p.goneNested()
 		}
 		more, err := planner.keepHeldSlots(ctx, req, s, p)
+		p.noteLiftedLimits(s)
 		return p, append(warnings, from.locate(append(diags, more...)).InStack(s.Name)...), err
 	case runlog.CommandRollback:
 		passed := request.Passed{}
@@ -209,6 +210,7 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 		p.Binding.Journal = etag
 		p.file.Initial, p.file.Plan, p.file.Replay = false, replay.Plan, &replay
 		p.View.Changes, p.View.Replay = workingstate.ReplayChanges(p.file.Facts.Types, replay, ws.Persisted), replay.Entries
+		p.View.Broadened = workingstate.ReplayBroadened(p.file.Facts.Types, replay, ws.Persisted)
 		diags = append(diags, planner.checkDeleteOptions(req.Options, ws, p.View.Changes, nestedRun)...)
 		if earlier != nil {
 			p.nested = nestedInReplay(replay)

@@ -51,10 +51,9 @@ type policy struct {
 var policies = map[provider.Kind]policy{
 	// Decorrelated jitter keeps requests that were throttled together from being retried together.
 	provider.KindThrottled: {tries: 12, pause: jittered(time.Second, 30*time.Second)},
-	// A server error gets as many attempts as throttling, over about three and a half minutes.
-	provider.KindUnavailable: {tries: 12, pause: doubling(time.Second, 30*time.Second)},
 	// The same call may succeed soon: retry after 1, 2, 4 and 8 seconds.
-	provider.KindConflict: {tries: 5, pause: doubling(time.Second, 8*time.Second)},
+	provider.KindUnavailable: {tries: 5, pause: doubling(time.Second, 8*time.Second)},
+	provider.KindConflict:    {tries: 5, pause: doubling(time.Second, 8*time.Second)},
 	// A change in IAM usually reaches every service within seconds, but sometimes takes a minute or two. Retry every two seconds for the
 	// first 30 seconds and then every three, for about three minutes in total
 	// (https://docs.aws.amazon.com/IAM/latest/UserGuide/troubleshoot.html#troubleshoot_general_eventual-consistency).

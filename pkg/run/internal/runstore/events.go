@@ -83,3 +83,20 @@ func TerminalEvent(h runlog.Header) runlog.Event {
 	ev.DurationMs = h.FinishedAt.Sub(h.StartedAt).Milliseconds()
 	return ev
 }
+
+// WaitEvent returns the event that reports a wait. The same reason before the same decision has the same ID.
+func WaitEvent(h runlog.Header, why runlog.Waiting) runlog.Event {
+	subject := "wait."
+	kind := runlog.Queued
+	switch why.For {
+	case runlog.ForApproval:
+		kind = runlog.ApprovalRequested
+	case runlog.ForLock:
+		subject = "lock."
+		kind = runlog.WaitingForLock
+	}
+	ev := RunEvent(h, 0, kind)
+	ev.ID = runlog.EventID(h.Decision, subject+Digest(why.Reason)[:8], kind, 0)
+	ev.Message = why.Reason
+	return ev
+}

@@ -28,7 +28,7 @@ func WaveEndKey(runID string, n int) string {
 // FetchedKey returns the key of the document that records which template a deployment has read from a TemplateURL.
 func FetchedKey(runID, digest string) string { return layout.Fetched.Key(runID, digest) }
 
-// ParkedKey returns the key of the task token of a run that waits for an approval or in the queue. Each wait overwrites it.
+// ParkedKey returns the key of the task token of a run that waits for an approval, the queue or another run. Each wait overwrites it.
 func ParkedKey(runID string) string { return layout.Parked.Key(runID) }
 
 // PreviewKey is TaskKey for a dry run that is made for an approval.

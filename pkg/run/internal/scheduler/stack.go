@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -25,7 +26,11 @@ type StackTurn struct {
 	Journal workingstate.Journal
 	Writer  StateWriter
 	Nested  Nested
+	// Queue is nil if the run needs no slots.
+	Queue Queue
 
+	// width is how many provisioners the wave may have. 0 is no limit.
+	width int
 	// followed counts the runs of nested stacks in flight.
 	followed int
 	*stackCache
@@ -94,6 +99,9 @@ func (s *StackTurn) Decide(ctx context.Context) (step.Step, error) {
 	s.Decision.Folded, s.Decision.Pending = s.working.Results.Recorded, s.working.Results.Pending
 	s.Header.StateETag, s.Header.SidecarETag = s.working.StateETag, s.working.SidecarETag
 	s.reportConflicts(ctx)
+	if held, err := s.useQueue(ctx, next); held != nil || err != nil {
+		return *cmp.Or(held, &step.Step{}), err
+	}
 	if next.Done {
 		if s.Await != nil {
 			s.Await(nil)

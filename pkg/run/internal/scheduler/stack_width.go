@@ -8,10 +8,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 )
 
-// narrow limits a wave to the request's width, and returns the operations that it has left out. Starts come first, and then the
+// narrow limits a wave to the run's slots, and returns the operations that it has left out. Starts come first, and then the
 // operations that were polled least recently. A nested stack needs no provisioner, so it is never left out.
 func (s *StackTurn) narrow(next plan.Wave) (_ plan.Wave, left []string) {
-	room := s.Request.Width
+	room := s.width
 	if room <= 0 || room >= plan.MapWidth || len(next.Start)+len(next.Poll) <= room { // the Map state never runs more than its width
 		return next, nil
 	}

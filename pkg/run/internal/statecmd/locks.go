@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -72,12 +73,24 @@ func (s *Session) acquire(ctx context.Context, ref runlog.StateAddress) error {
 		attempt.TimedOut = limit > 0
 		return diag.Diagnostics{*s.runner.Locker.Diagnostic(ctx, ref.Name, attempt)}
 	case attempt.Held != nil:
-		ev := runstore.RunEvent(h, 0, runlog.WaitingForLock)
-		ev.Message = "the lock is held by " + attempt.Held.Standing.Who()
-		ev.ID = runlog.EventID(0, "lock."+runstore.Digest(ev.Message)[:8], ev.Type, 0)
-		s.runner.Events.Write(ctx, ev)
+		why := s.runner.Locker.Waiting(ctx, attempt)
+		s.runner.Events.Write(ctx, runstore.WaitEvent(h, why))
+		s.waiting = &why
 	}
 	return s.pause(ctx, attempt.Seconds)
+}
+
+// recordWait stores in the header which lock this turn has waited for, if that has changed.
+func (s *Session) recordWait(ctx context.Context) error {
+	var none runlog.Waiting
+	if *cmp.Or(s.waiting, &none) == *cmp.Or(s.header.Waiting, &none) {
+		return nil
+	}
+	s.header.Waiting = s.waiting
+	if _, err := s.Planner.Runs.UpdateHeader(ctx, s.header); err != nil {
+		return fmt.Errorf("recording what run %s waits for: %w", s.header.RunID, err)
+	}
+	return nil
 }
 
 func (s *Session) lockWait() time.Duration {

@@ -48,6 +48,8 @@ type Runner struct {
 	Reports Reports // nil if there is no caller to report to
 	// Approved has the ETags of the states that an approver has seen. It overrides request.Task.Seen.
 	Approved map[string]string
+	// Parks is true if the end of a run wakes the tasks that wait for its lock.
+	Parks bool
 	// Linger waits in real time, even if the clock is scaled.
 	Linger func(context.Context, time.Duration) error
 	// Close closes a run with a result.
@@ -83,7 +85,9 @@ func (r Runner) Turn(ctx context.Context, h runlog.Header, kind Kind) (step.Step
 		if err := s.unlockOwners(ctx); err != nil {
 			return step.Step{}, err
 		}
-		return s.nextTurn(), nil
+		wait := s.nextTurn()
+		wait.Park = r.Parks && s.waiting != nil && s.waiting.Run != ""
+		return wait, s.recordWait(ctx)
 	}
 	return step.Step{RunID: h.RunID, Kind: step.Done, Decision: h.Decision + 1}, s.end(ctx)
 }
@@ -161,6 +165,7 @@ func (s *Session) work(ctx context.Context, kind Kind) error {
 	if h := s.header; h.Status == runlog.StatusNew {
 		s.runner.Events.Write(ctx, runstore.RunEvent(h, 0, runlog.RunStarted))
 		h.Status, h.Epoch, h.StartedAt = runlog.StatusOpen, 1, s.Clock.Now().UTC()
+		h.Waiting = nil
 		var err error
 		if s.header, err = s.Planner.Runs.UpdateHeader(ctx, h); err != nil {
 			return fmt.Errorf("opening run %s: %w", h.RunID, err)

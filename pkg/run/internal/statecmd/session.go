@@ -44,6 +44,8 @@ type Session struct {
 	again  time.Duration
 	// creates is true if this turn may write the first state of a stack.
 	creates bool
+	// waiting describes the lock that has ended this turn, if one has.
+	waiting *runlog.Waiting
 }
 
 // maxDiagnostics limits the diagnostics that a run keeps, because they are stored in its header, whose size is limited. Errors are still

@@ -2,6 +2,7 @@ package workingstate
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -13,6 +14,34 @@ import (
 // ReplayChanges converts a replay to the changes that a plan displays. They describe resources, not the journal's entries.
 func ReplayChanges(types schema.Registered, r plan.Replay, rec *state.Record) []diff.Change {
 	var out []diff.Change
+	eachChange(types, r, rec, func(c diff.Change, _, _ *state.Resource) { out = append(out, c) })
+	return out
+}
+
+// ReplayBroadened lists the IAM and security group changes of a replay that may allow more than before. A rollback of several deploys
+// passes through the state between them, so each step counts.
+func ReplayBroadened(types schema.Registered, r plan.Replay, rec *state.Record) []diff.Broadening {
+	var out []diff.Broadening
+	step := &state.Record{Resources: map[string]*state.Resource{}}
+	if rec != nil {
+		maps.Copy(step.Resources, rec.Resources)
+	}
+	eachChange(types, r, rec, func(c diff.Change, from, to *state.Resource) {
+		if from != nil {
+			step.Resources[c.LogicalID] = from
+		}
+		desired := map[string]map[string]any{}
+		if to != nil {
+			c.Type = to.ResourceType
+			desired[c.LogicalID] = to.Properties
+		}
+		out = append(out, diff.Broadened([]diff.Change{c}, step, desired)...)
+	})
+	return out
+}
+
+// eachChange calls visit for each change of a replay, with the resource's entry before and after it. Either may be nil.
+func eachChange(types schema.Registered, r plan.Replay, rec *state.Record, visit func(c diff.Change, from, to *state.Resource)) {
 	reverted, _ := statesOf(r)
 	for _, op := range r.Plan.Operations {
 		if plan.RoleOf(op.ID) == (plan.Role{Old: true, Undo: true}) && op.Undoes == "" && slices.ContainsFunc(r.Plan.Operations, func(first plan.Operation) bool {
@@ -46,9 +75,8 @@ func ReplayChanges(types schema.Registered, r plan.Replay, rec *state.Record) []
 		default:
 			c.Action = diff.ActionCreate
 		}
-		out = append(out, c)
+		visit(c, current, undone.Before)
 	}
-	return out
 }
 
 // Restored returns the state of each resource that a replay reverts, by logical ID. It is nil for a resource whose creation is reverted.

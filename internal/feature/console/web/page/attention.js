@@ -33,7 +33,9 @@ function ofRun(run) {
     ? `It expires ${moment(run.until)}.`
     : run.place
       ? `It is number ${run.place} in the queue.`
-      : "It waits for a lock.";
+      : run.waitReason
+        ? `It waits: ${run.waitReason}.`
+        : "It waits for a lock.";
   return {
     status: run.standing.toLowerCase(),
     link: href({ run: run.id }),

@@ -59,7 +59,8 @@ function Loaded({ run }) {
   // These runs have a plan, and no operations.
   if (top.standing === "NEEDS APPROVAL") return html`${summary}<${RunApproval} run=${top} />`;
   if (top.command === "plan" && top.standing === "SUCCEEDED") return html`${summary}<${PlanOfRun} run=${top} />`;
-  return html`${summary}
+  const asking = run.runs.find((r) => r.standing === "NEEDS APPROVAL");
+  return html`${summary}${asking && html`<${RunApproval} key=${asking.id} run=${asking} />`}
     <div class="card work">
       <div class="tools">${tabList(tabNames)}<${Search} /></div>
       <div class="split">
@@ -78,6 +79,7 @@ function related({ runs, links }) {
       (r) => r.label ?? `${r.stack.region}/${r.stack.name}`,
     ).values(),
   ].map(([r]) => r);
+  const waiter = runs.find((r) => r.standing === "QUEUED");
   const items = [
     ...stacks.slice(0, stacksLinked).map((r) => html`<a href=${stackHref(r.stack)}>Stack ${stackTitle(r.label ?? r.stack.name)}</a>`),
     top.parent && html`<a href=${href({ run: top.parent })}>Parent run</a>`,
@@ -85,7 +87,9 @@ function related({ runs, links }) {
     outside(links?.execution, "Step Functions"),
     outside(links?.logs, "Logs"),
     commit(top),
-    top.place && html`<span>Number ${top.place} in the queue</span>`,
+    waiter?.place && html`<span>Number ${waiter.place} in the queue</span>`,
+    waiter?.waitReason && html`<span>It waits: ${waiter.waitReason}</span>`,
+    waiter?.waitsFor && html`<a href=${href({ run: waiter.waitsFor })}>Awaited run</a>`,
   ].filter(Boolean);
   return items.length > 0 && html`<p class="related">${items}</p>`;
 }

@@ -1,0 +1,97 @@
+package planner
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/feature/approval"
+	"github.com/slipway-cdk/slipway/internal/feature/planrisk"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// Unapproved is the error of Run for a plan that needs an approval which the run does not have.
+type Unapproved struct {
+	// Views has the plan to approve.
+	Views runstore.PlanViews
+}
+
+func (*Unapproved) Error() string { return "the plan needs an approval" }
+
+// NeedsApproval reports whether an admission rule demands an approval for the plans of a stack and its nested stacks.
+func NeedsApproval(rule request.Approval, views []plan.StackView) bool {
+	risks := planrisk.Of(views)
+	return !rule.Destructive && !rule.Broadening || rule.Destructive && risks.MayDestroy() || rule.Broadening && risks.MayBroaden()
+}
+
+// checkApproved is checkShown under an admission rule's approval. A stack that an approver has seen is held to the plan that was
+// approved. Any other stack is judged by the rule again, and the error is *Unapproved if it needs an approval now.
+//
+// The run that destroys or rolls back a nested stack is not judged. It is either part of an automatic rollback, or it is determined by
+// the state and the rollback journal that its parent's plan is bound to.
+func (planner Planner) checkApproved(ctx context.Context, h runlog.Header, req request.Request, p *Stack) (diag.Diagnostics, error) {
+	s := req.Stacks[0]
+	if s.Approval == nil || s.Passed != nil && h.Command != runlog.CommandDeploy {
+		return planner.checkShown(ctx, h, req, p)
+	}
+	approvedIn, err := planner.approvalOf(ctx, req)
+	switch {
+	case err != nil:
+		return nil, err
+	case approvedIn == req.RunID:
+		req.PlanRun = approvedIn
+	case approvedIn != "":
+		req.ShownIn = approvedIn
+	}
+	refused, err := planner.checkShown(ctx, h, req, p)
+	view := p.View
+	view.Changes = slices.DeleteFunc(slices.Clone(view.Changes), func(c diff.Change) bool { return slices.Contains(p.ownLeftovers, c.Leftover) })
+	if err != nil || approvedIn != "" || !NeedsApproval(*s.Approval, []plan.StackView{view}) {
+		return refused, err
+	}
+	if refused != nil && s.ExpectedState != nil { // a rollout's own approvers have seen another plan
+		return refused, nil
+	}
+	views := ViewsToStore(req, []*Stack{p})
+	if changed, err := planner.CheckBases(ctx, req, views); err != nil || changed != nil {
+		return changed, err
+	}
+	return nil, &Unapproved{Views: views}
+}
+
+// approvalOf returns the run whose approval covers a stack's run, or "". That is its deployment, the run itself, or for a deferred
+// cleanup the stack's first run.
+func (planner Planner) approvalOf(ctx context.Context, req request.Request) (string, error) {
+	s := req.Stacks[0]
+	outermost := s.StackRef
+	outermost.Name = state.OutermostStack(s.Name)
+	runIDs := []string{req.VaultRun(), req.RunID}
+	if req.Cleanup {
+		runIDs = append(runIDs, runstore.ChildRunID(req.SaltedRoot(), s.Name, s.StackRef))
+	}
+	approves := func(r runlog.Review) bool { return r.Approved && slices.Contains(r.Stacks, outermost) }
+	for _, id := range runIDs {
+		asked, err := approval.Read(ctx, planner.Objects, id)
+		if err != nil && !errors.Is(err, approval.ErrAbsent) {
+			return "", err
+		}
+		if slices.Contains(asked.Stacks, outermost) && slices.ContainsFunc(asked.Reviews, approves) {
+			return id, nil
+		}
+	}
+	return "", nil
+}
+
+// noteLiftedLimits adds to the plan of a stack's deletion the Deny statements that end with it, if the stack's admission rule asks about
+// them. A deploy that removes the same resources shows them too.
+func (p *Stack) noteLiftedLimits(s request.Stack) {
+	if s.Approval != nil && s.Approval.Broadening {
+		p.View.Broadened = diff.Broadened(p.View.Changes, p.current, nil)
+	}
+}

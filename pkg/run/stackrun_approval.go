@@ -1,0 +1,78 @@
+package run
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/feature/approval"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/run/step"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// A stack's own run plans again. If that plan needs an approval which the deployment did not need for the stack, the stack's run requests
+// one under its own ID. It waits without its lock, and is then held to the approved plan as a deployment is.
+
+// requestOwnApproval stores the plan to approve, releases the stack's lock and begins to wait.
+func (e stackRun) requestOwnApproval(ctx context.Context, h runlog.Header, req request.Request, views runstore.PlanViews) (step.Step, error) {
+	if err := runstore.PutOnce(ctx, e.Objects, runstore.ViewsKey(h.RunID), &views); err != nil {
+		return step.Step{}, err
+	}
+	if err := e.unlock(ctx, h); err != nil {
+		return step.Step{}, err
+	}
+	asked := e.newApproval(req, func(request.Stack) bool { return true })
+	asked.Plans = views.Views
+	asked.Stacks[0].Name = state.OutermostStack(h.Stack.Name) // the admission policy names no nested stacks
+	if _, err := approval.Create(ctx, e.Objects, h.RunID, asked); err != nil {
+		return step.Step{}, err
+	}
+	held, err := e.awaitOwnApproval(ctx, h, req)
+	return *cmp.Or(held, &step.Step{RunID: h.RunID, Kind: step.Wait, Decision: h.Decision + 1, Seconds: 1}), err
+}
+
+// awaitOwnApproval returns nil unless a stack's run has requested an approval and does not have it. It adds the reviews to those of the
+// deployment, which has the audit record.
+func (e stackRun) awaitOwnApproval(ctx context.Context, h runlog.Header, req request.Request) (*step.Step, error) {
+	if !demandsApproval(req) {
+		return nil, nil
+	}
+	asked, err := approval.Read(ctx, e.Objects, h.RunID)
+	if errors.Is(err, approval.ErrAbsent) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	_, err = approval.Update(ctx, e.Objects, h.Root, func(all approval.Request) ([]runlog.Review, error) {
+		return slices.DeleteFunc(slices.Clone(asked.Reviews), func(own runlog.Review) bool {
+			return slices.ContainsFunc(all.Reviews, func(r runlog.Review) bool {
+				return r.Principal == own.Principal && r.At.Equal(own.At) && slices.Equal(r.Stacks, own.Stacks)
+			})
+		}), nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	root, err := e.Request(ctx, h.Root)
+	if err != nil {
+		return nil, err
+	}
+	return e.awaitApproval(ctx, &h, root, asked)
+}
+
+// copyLateReviews copies the reviews of the runs of its stacks into the header of a deployment that ends.
+func (e deploymentRun) copyLateReviews(ctx context.Context, h *runlog.Header) error {
+	if !e.mode().Admits || h.Decision == 0 {
+		return nil
+	}
+	req, err := e.Request(ctx, h.RunID)
+	if err != nil || !demandsApproval(req) {
+		return err
+	}
+	return e.copyReviews(ctx, h)
+}
