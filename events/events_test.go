@@ -32,6 +32,7 @@ var samples = map[string]struct {
 	"planner-park.json":      {func() any { return &run.PlannerInput{} }, statemachine.Run, "Wait for approval or a turn"},
 	"planner-close.json":     {func() any { return &run.PlannerInput{} }, statemachine.Run, "Close run"},
 	"provisioner.json":       {func() any { return &run.ProvisionInput{} }, statemachine.Run, "Provision resource"},
+	"provisioner-poll.json":  {func() any { return &run.ProvisionInput{} }, statemachine.Run, "Poll resources"},
 	"publisher.json":         {func() any { return &run.PublishInput{} }, statemachine.Run, "Publish asset"},
 	"janitor.json":           {func() any { return &run.SettleInput{} }, statemachine.Settle, "Settle run"},
 	"janitor-sweep.json":     {into: func() any { return &run.SettleInput{} }}, // sent by a schedule

@@ -19,9 +19,13 @@ func (e *Engine) Provision(ctx context.Context, in ProvisionInput) (OperationSta
 	if err != nil {
 		return OperationStatus{}, err
 	}
-	done, err := e.executor().ExecuteInWave(ctx, executor.Invocation{
+	inv := executor.Invocation{
 		RunID: in.RunID, Wave: in.Wave, Epoch: in.Epoch, RunStatus: runlog.StatusOpen, Slice: time.Duration(max(in.Slice, 1)) * time.Second,
-	}, input)
+	}
+	if e.mode().Distributed {
+		inv = inv.Patiently()
+	}
+	done, err := e.executor().ExecuteInWave(ctx, inv, input)
 	if err != nil {
 		return OperationStatus{}, err
 	}

@@ -110,7 +110,7 @@ func (f *functions) open(function, name string) (*controlplane.Plane, error) {
 	if err != nil {
 		return nil, err
 	}
-	transport, logger := network{cloud: f.world.cloud, trace: f.world.trace, actor: name}, slog.New(slog.DiscardHandler)
+	transport, logger := network{cloud: f.world.cloud, trace: f.world.trace, actor: name, conflicts: f.world.conflicts}, slog.New(slog.DiscardHandler)
 	if function == publisher {
 		return controlplane.ForAssets(fakeplane.Config(transport), env, logger)
 	}

@@ -2,9 +2,9 @@
 // stores in this process, on an in-memory AWS that has the latencies of latency.go. The target is the sandbox. Time is virtual, so the
 // results don't depend on the machine, and they leave out processor time. docs/performance.md explains the method and the columns.
 //
-//	go run ./internal/tools/benchplane [-rounds 5] [-only 'serverless|no change'] [-modes warm] [-trace] [-json] [-distance 20ms]
+//	go run ./internal/tools/benchplane [-rounds 5] [-only 'serverless|no change'] [-modes warm] [-trace] [-json] [-distance 20ms] [-conflicts]
 //
-// It exits with 1 if a time or a number of requests has regressed. Figures are recorded only for the default distance.
+// It exits with 1 if a time or a number of requests has regressed. Figures are recorded only for the default distance, without conflicts.
 package main
 
 import (
@@ -38,6 +38,7 @@ type options struct {
 	modes       []mode
 	distance    time.Duration
 	trace, json bool
+	conflicts   bool
 }
 
 func main() {
@@ -52,7 +53,7 @@ func main() {
 		if err == nil {
 			err = show(os.Stdout, rows, o)
 		}
-		if err == nil && o.distance == callerDistance {
+		if err == nil && o.distance == callerDistance && !o.conflicts {
 			err = figures.Check("bench-plane", figuresOf(rows))
 		}
 		exit(err)
@@ -74,6 +75,7 @@ func parseOptions(args []string) (o options, err error) {
 	modes := flags.String("modes", "warm,cold,direct", "the modes to measure, separated by commas")
 	flags.DurationVar(&o.distance, "distance", callerDistance, "the round trip between the caller and the region")
 	flags.BoolVar(&o.trace, "trace", false, "print every transition, invocation and request to standard error")
+	flags.BoolVar(&o.conflicts, "conflicts", false, "cancel DynamoDB transactions that meet on an item; the retries are random")
 	flags.BoolVar(&o.json, "json", false, "print JSON")
 	if err := flags.Parse(args); err != nil {
 		return o, err

@@ -22,6 +22,8 @@ type network struct {
 	trace    *trace
 	actor    string
 	distance time.Duration
+	// conflicts is nil if transactions never conflict.
+	conflicts *conflicts
 }
 
 // RoundTrip implements http.RoundTripper. A request takes effect after half of its latency.
@@ -47,6 +49,12 @@ func (n network) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	if err := (clock.Real{}).Sleep(r.Context(), half); err != nil {
 		return nil, err
+	}
+	if n.conflicts != nil && s.items > 0 {
+		if cancelled := n.conflicts.cancel(body, half); cancelled != nil {
+			s.what += " -> conflict"
+			return cancelled, (clock.Real{}).Sleep(r.Context(), half)
+		}
 	}
 	response, err := n.cloud.RoundTrip(r)
 	if err != nil {

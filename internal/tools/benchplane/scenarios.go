@@ -120,6 +120,9 @@ func play(dir string, session []scenario, m mode, round int, o options) (rows []
 	if err != nil {
 		return nil, err
 	}
+	if o.conflicts {
+		w.conflicts = &conflicts{until: map[string]time.Time{}}
+	}
 	defer func() { err = errors.Join(err, w.close()) }()
 	for _, s := range session {
 		d, err := w.deploy(s)

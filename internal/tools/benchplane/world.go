@@ -41,6 +41,7 @@ type world struct {
 	executor  *asl.Executor
 	functions *functions
 	trace     *trace
+	conflicts *conflicts
 	// entered has the names of the executions that have entered their first state.
 	entered sync.Map
 }

@@ -68,3 +68,10 @@ func UsualDuration(input runstore.OperationInput, op runlog.Op) time.Duration {
 	}
 	return usual
 }
+
+// Patiently returns an invocation that waits until its operation's next poll is due, even if nothing can end its wave early. The
+// scheduler includes an operation in a wave shortly before that. Polling it at once would only begin another such wave.
+func (o Invocation) Patiently() Invocation {
+	o.released = make(chan struct{})
+	return o
+}
