@@ -30,13 +30,19 @@ func TestEveryTaskOutsideAWaveOutlastsAnHourOfThrottling(t *testing.T) {
 			t.Fatal(err)
 		}
 		for name, s := range machine.States {
-			// If that task is throttled, a Wait state takes its place.
-			if s.Type != "Task" || name == "Wait for the end of a stack" {
+			// If that task is throttled, a Wait state takes its place. After a failed poll, the planner uses a wave.
+			if s.Type != "Task" || name == "Wait for the end of a stack" || name == "Poll resources" {
 				continue
 			}
 			want := []string{"Lambda.TooManyRequestsException", "Slipway.Throttled"}
+			if !strings.HasSuffix(s.Resource, "waitForTaskToken") { // such a task catches server errors, and waits
+				want = append(want, "Lambda.ServiceException", "Lambda.SdkClientException", "Slipway.Unavailable")
+			}
 			if strings.Contains(s.Resource, "startExecution") {
-				want = []string{"StepFunctions.AWSStepFunctionsException", "StepFunctions.ThrottlingException", "StepFunctions.ExecutionLimitExceededException"}
+				want = []string{
+					"StepFunctions.AWSStepFunctionsException", "StepFunctions.ThrottlingException", "StepFunctions.ExecutionLimitExceededException",
+					"StepFunctions.SdkClientException",
+				}
 			}
 			// Full jitter halves the delays on average.
 			if len(s.Retry) == 0 || !slices.Equal(s.Retry[0].ErrorEquals, want) || s.Retry[0].MaxAttempts*s.Retry[0].MaxDelaySeconds/2 < 100*60 {

@@ -1,6 +1,7 @@
 package direct
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -465,5 +466,33 @@ func TestAFacetOfSeveralCallsWaitsBetweenThem(t *testing.T) {
 	req.Previous = map[string]any{"QueueName": "q", "RedrivePolicy": "r"}
 	if _, err := b.runStep(b.p.Update, req); provider.KindOf(err) != provider.KindTimeout {
 		t.Errorf("a facet without end ends with %v", err)
+	}
+}
+
+func TestAPeekOnlyChecksTheResourceAndKeepsTheHandleUntilThatHasMoved(t *testing.T) {
+	b := newBench(t, kind(ByName))
+	b.store.looks = 5
+	req := request(map[string]any{"QueueName": "q", "RedrivePolicy": `{"a":1}`})
+	begun, err := b.p.Create(t.Context(), req)
+	if err != nil || begun.Handle == nil || !begun.Handle.Passive {
+		t.Fatalf("Create returned %+v and %v, want a passive handle", begun, err)
+	}
+	b.store.fail = func(call string, _ bool) error {
+		if call != "Stable" {
+			t.Errorf("a peek called %s, want only Stable", call)
+		}
+		return nil
+	}
+	req.Peek = true
+	var same []bool
+	for range 10 {
+		got, err := b.p.Poll(t.Context(), req, *begun.Handle)
+		if err != nil {
+			t.Fatal(err)
+		}
+		same = append(same, bytes.Equal(got.Handle.Data, begun.Handle.Data))
+	}
+	if !same[0] || same[9] {
+		t.Errorf("the handle was the same: %v, want true at first and false at last", same)
 	}
 }
