@@ -38,7 +38,10 @@ func (e *Engine) Cancel(ctx context.Context, runID, by string) error {
 	if err != nil || !e.mode().Distributed {
 		return err
 	}
-	return e.wakeCancelled(ctx, runID)
+	if err := e.wakeCancelled(ctx, runID); err != nil { // they notice the cancellation at their next check
+		e.logger().WarnContext(ctx, "the waiting runs of a cancelled run could not be woken", "run", runID, "error", err)
+	}
+	return nil
 }
 
 // Cancellation returns the cancellation of a run or of its deployment, or nil if neither was cancelled.

@@ -119,7 +119,7 @@ func (s stackSlots) Return(ctx context.Context, ofDeployment bool) error {
 	return s.returnSlots(ctx, s.t.Header.RunID)
 }
 
-// leaveQueue frees the slots of a run that has ended. If that fails, the next sweep frees them.
+// leaveQueue frees the slots of a run that has ended or died. If that fails, the next sweep frees them.
 func (e *Engine) leaveQueue(ctx context.Context, h runlog.Header) {
 	mayHaveJoined := []runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback, tasks.Drift}
 	if e.Limit == 0 || !slices.Contains(mayHaveJoined, h.Command) {

@@ -93,10 +93,10 @@ type Ended struct {
 // ProvisionInput is the payload of the provisioner function.
 type ProvisionInput struct {
 	RunID string `json:"runId"`
-	Wave  int    `json:"wave"`
+	Wave  int    `json:"wave,omitempty"`
 	Epoch int    `json:"epoch"`
-	Slice int    `json:"slice"`
-	Op    string `json:"op"`
+	Slice int    `json:"slice,omitempty"`
+	Op    string `json:"op,omitempty"`
 	// Polling replaces Wave, Slice and Op in a request to poll the operations that a run waits for.
 	Polling *step.Polling `json:"polling,omitempty"`
 	// The remaining fields are for people who look at the execution. The provisioner reads the operation from the wave's input object.

@@ -36,16 +36,13 @@ func (e *Engine) poll(ctx context.Context, in ProvisionInput) (polled, error) {
 	if h.Status != runlog.StatusOpen || h.Epoch != in.Epoch || h.Decision >= series.Decision {
 		return polled{}, fmt.Errorf("polling run %s: %w", h.RunID, runlog.ErrFenced)
 	}
-	ops, err := runlog.Some(ctx, e.Log, h.RunID, series.Ops)
-	if err != nil {
-		return polled{}, fmt.Errorf("reading the journal of run %s: %w", h.RunID, err)
-	}
+	ops := make([]runlog.Op, len(series.Ops))
 	pauses := make([]time.Duration, max(len(ops), 1))
 	var polls errgroup.Group
 	polls.SetLimit(concurrentPolls)
 	for i := range ops {
 		polls.Go(func() (err error) {
-			ops[i], pauses[i], err = e.pollOperation(ctx, h, ops[i], series.Since)
+			ops[i], pauses[i], err = e.pollOperation(ctx, h, series.Ops[i], series.Since)
 			return err
 		})
 	}
@@ -69,7 +66,11 @@ func (e *Engine) poll(ctx context.Context, in ProvisionInput) (polled, error) {
 }
 
 // pollOperation polls one operation if that is due. It returns the pause before the next poll, or 0 if the operation needs the planner.
-func (e *Engine) pollOperation(ctx context.Context, h runlog.Header, op runlog.Op, idleSince time.Time) (runlog.Op, time.Duration, error) {
+func (e *Engine) pollOperation(ctx context.Context, h runlog.Header, opID string, idleSince time.Time) (runlog.Op, time.Duration, error) {
+	op, err := e.Log.Op(ctx, h.RunID, opID)
+	if err != nil {
+		return op, 0, fmt.Errorf("reading %s of run %s: %w", opID, h.RunID, err)
+	}
 	if !scheduler.Stabilizing(op) {
 		return op, 0, nil
 	}

@@ -162,9 +162,9 @@ func (w *world) checkInbox(when string) {
 	}
 }
 
-// checkSuccessor checks the run that a superseded upload names.
+// checkSuccessor checks the run that a superseded upload names. The caller holds the scheduler's mutex.
 func (w *world) checkSuccessor(when string, u *inboxUpload, successor string) {
-	w.meet(supersededUpload)
+	w.s.met[supersededUpload] = true
 	covers := func(newer *inboxUpload) bool {
 		lacks := func(s runlog.StackRef) bool { return !slices.Contains(newer.stacks, s) }
 		return newer.id == deploymentOf(successor) && !slices.ContainsFunc(u.stacks, lacks)
