@@ -19,9 +19,13 @@ func (e *Engine) Provision(ctx context.Context, in ProvisionInput) (OperationSta
 	if err != nil {
 		return OperationStatus{}, err
 	}
-	done, err := e.executor().ExecuteInWave(ctx, executor.Invocation{
+	inv := executor.Invocation{
 		RunID: in.RunID, Wave: in.Wave, Epoch: in.Epoch, RunStatus: runlog.StatusOpen, Slice: time.Duration(max(in.Slice, 1)) * time.Second,
-	}, input)
+	}
+	if e.mode().Distributed {
+		inv = inv.Patiently()
+	}
+	done, err := e.executor().ExecuteInWave(ctx, inv, input)
 	if err != nil {
 		return OperationStatus{}, err
 	}
@@ -45,13 +49,13 @@ func (e *Engine) Publish(ctx context.Context, in PublishInput) (OperationStatus,
 }
 
 // itemInput reads the input of a wave's item. On a control plane it also assumes the stack's role, whose session the provider then
-// reuses. So throttling by STS is waited out, and uses none of the operation's attempts. The operation reports any other error of the role.
+// reuses. So throttling and server errors of STS use none of the operation's attempts. The operation reports any other error of the role.
 func (e *Engine) itemInput(ctx context.Context, runID string, n int, op string) (runstore.OperationInput, error) {
 	input, err := e.waves().Operation(ctx, runID, n, op)
 	if err != nil || !e.mode().Distributed || e.Roles == nil || input.Role == nil {
 		return input, err
 	}
-	if _, err := e.Roles.Check(input.Acting(ctx, runID), input.Account); awscall.Throttled(err) {
+	if _, err := e.Roles.Check(input.Acting(ctx, runID), input.Account); awscall.Temporary(err) {
 		return input, err
 	}
 	return input, nil
