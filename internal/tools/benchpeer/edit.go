@@ -17,39 +17,27 @@ import (
 	"github.com/slipway-cdk/slipway/internal/tools/figures"
 )
 
-const (
-	// editAway is the added latency of the case "edit".
-	editAway = 100 * time.Millisecond
-	// editRatio is the goal for Slipway's wall time as a part of that of the CDK CLI, and editCallsToS3 the goal for its requests to S3.
-	editRatio     = 0.25
-	editCallsToS3 = 60
-)
+// editAway is the added latency of the cases that change a function.
+const editAway = 100 * time.Millisecond
 
 // editTools returns the tools of the case "edit". Each deploys the assembly cdk.out in its own directory.
 func (b bench) editTools() []tool {
-	slipway := func(name, program string) tool {
-		t := slipwayAt(program, "cdk.out")
-		t.name, t.setUp, t.edit = name, append(t.setUp, "--assets"), t.deploy
-		return t
-	}
-	tools := []tool{slipway("slipway", b.slipway)}
-	if b.before != "" {
-		tools = append(tools, slipway("before", b.before))
-	}
+	tools := b.slipways("cdk.out")
 	if b.cdk != "" {
 		deploy := []string{"deploy", "--all", "--app", "cdk.out", "--require-approval", "never"}
 		tools = append(tools, tool{
 			name: "cdk", program: []string{"node", b.cdk, "--no-notices"},
 			setUp: []string{"bootstrap", "aws://000000000000/us-east-1"}, deploy: deploy, edit: append(slices.Clone(deploy), "--hotswap"),
+			watch: []string{"watch", "--no-logs"}, deployed: "Total time",
 		})
 	}
 	return tools
 }
 
 // compareEdits measures the case "edit".
-func (b bench) compareEdits(ctx context.Context) error {
+func (b bench) compareEdits(ctx context.Context, s site) error {
 	tools := b.editTools()
-	costs, err := b.measureEdits(ctx, tools)
+	costs, err := b.measureEdits(ctx, s, tools)
 	if err != nil {
 		return err
 	}
@@ -63,53 +51,37 @@ func (b bench) compareEdits(ctx context.Context) error {
 		fmt.Fprintf(w, "%s\t%.2f s\t× %.2f\t%.2f s\t%.1f s\t%d MB\t%d\t%s\n", t.name, c.WallS, ours.WallS/c.WallS, c.StartS, c.CPUS, c.MemoryMB,
 			middle(all, func(c cost) int { return roundTrips(c.calls) }), medianCalls(all))
 	}
-	results := []figures.Figure{{Name: "edit: calls to S3", Value: float64(ours.S3), Goal: editCallsToS3, Tolerance: tolerance}}
+	results := []figures.Figure{{Name: "edit: calls to S3", Value: float64(ours.S3), Tolerance: tolerance}}
 	if b.cdk != "" {
 		ratio := ours.WallS / median(costs["cdk"]).WallS
-		results = append(results, figures.Figure{Name: "edit: times cdk deploy --hotswap", Value: ratio, Goal: editRatio, Tolerance: tolerance})
+		results = append(results, figures.Figure{Name: "edit: times cdk deploy --hotswap", Value: ratio, Tolerance: tolerance})
 	}
 	return errors.Join(w.Flush(), b.writeCalls(tools, costs), figures.Check("bench-peer", results))
 }
 
 // measureEdits returns the cost of each round by tool. Each tool has its own stack, and the tools take turns.
-func (b bench) measureEdits(ctx context.Context, tools []tool) (map[string][]cost, error) {
-	work, err := os.MkdirTemp("", "slipway-peer-")
-	if err != nil {
-		return nil, err
-	}
-	defer os.RemoveAll(work)
-	e, err := startEmulator(ctx, b.emulators, work)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = e.stop() }()
-	at, err := startLatencyProxy(e.url, editAway)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = at.stop() }()
+func (b bench) measureEdits(ctx context.Context, s site, tools []tool) (map[string][]cost, error) {
+	s.proxy.setDistance(editAway)
 	costs := map[string][]cost{}
 	for edit := range b.rounds + 1 { // version 0 creates the stack
 		for _, t := range tools {
 			fmt.Fprintf(os.Stderr, "edit %d: %s\n", edit, t.name)
-			home := filepath.Join(work, t.name)
+			home := filepath.Join(s.work, t.name)
 			if _, err := gen.Edited(filepath.Join(home, "cdk.out"), "Edited-"+t.name, edit); err != nil {
 				return nil, err
 			}
 			if edit == 0 {
-				for _, args := range [][]string{t.setUp, t.deploy} {
-					if _, err := t.run(ctx, at, home, args); err != nil {
-						return nil, err
-					}
+				if err := t.create(ctx, s.proxy, home); err != nil {
+					return nil, err
 				}
 				continue
 			}
-			c, err := t.run(ctx, at, home, t.edit)
+			c, err := t.run(ctx, s.proxy, home, t.edit)
 			if err != nil {
 				return nil, err
 			}
-			if n := codeUpdates(c.calls); n != 1 {
-				return nil, fmt.Errorf("%s updated the code of %d functions, and not of one", t.name, n)
+			if _, err := onlyCodeUpdate(c.calls); err != nil {
+				return nil, fmt.Errorf("%s: %w", t.name, err)
 			}
 			costs[t.name] = append(costs[t.name], c)
 		}
@@ -117,14 +89,18 @@ func (b bench) measureEdits(ctx context.Context, tools []tool) (map[string][]cos
 	return costs, nil
 }
 
-// codeUpdates counts the requests of UpdateFunctionCode.
-func codeUpdates(calls []call) (n int) {
+// onlyCodeUpdate returns the request of UpdateFunctionCode, of which there must be exactly one.
+func onlyCodeUpdate(calls []call) (call, error) {
+	var updates []call
 	for _, c := range calls {
 		if c.service == "lambda" && strings.HasPrefix(c.operation, "PUT ") && strings.HasSuffix(c.operation, "/code") {
-			n++
+			updates = append(updates, c)
 		}
 	}
-	return n
+	if len(updates) != 1 {
+		return call{}, fmt.Errorf("the code of %d functions was updated, and not of one", len(updates))
+	}
+	return updates[0], nil
 }
 
 // medianCalls lists the median number of requests to each service.
@@ -142,9 +118,6 @@ func medianCalls(all []cost) string {
 
 // writeCalls writes the requests of each tool's last round to the file of -calls, with their start and end in milliseconds.
 func (b bench) writeCalls(tools []tool, costs map[string][]cost) error {
-	if b.calls == "" {
-		return nil
-	}
 	var text bytes.Buffer
 	for _, t := range tools {
 		calls := costs[t.name][b.rounds-1].calls
@@ -152,5 +125,13 @@ func (b bench) writeCalls(tools []tool, costs map[string][]cost) error {
 			fmt.Fprintf(&text, "%s %5d %5d %s %s\n", t.name, c.began.Sub(calls[0].began).Milliseconds(), c.ended.Sub(calls[0].began).Milliseconds(), c.service, c.operation)
 		}
 	}
-	return os.WriteFile(b.calls, text.Bytes(), 0o644)
+	return b.saveCalls(text.Bytes())
+}
+
+// saveCalls writes the file of -calls, if there is one.
+func (b bench) saveCalls(text []byte) error {
+	if b.calls == "" {
+		return nil
+	}
+	return os.WriteFile(b.calls, text, 0o644)
 }

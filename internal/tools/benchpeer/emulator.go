@@ -61,3 +61,29 @@ func (e *emulator) stop() error {
 	_ = e.cmd.Wait() // it was killed
 	return err
 }
+
+// site is where one case runs: a temporary directory, and a new emulator behind a proxy.
+type site struct {
+	work  string
+	proxy *latencyProxy
+}
+
+// atNewSite calls measure with a site, and removes that afterwards.
+func (b bench) atNewSite(ctx context.Context, measure func(context.Context, site) error) error {
+	work, err := os.MkdirTemp("", "slipway-peer-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(work)
+	e, err := startEmulator(ctx, b.emulators, work)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = e.stop() }()
+	proxy, err := startLatencyProxy(e.url)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = proxy.stop() }()
+	return measure(ctx, site{work: work, proxy: proxy})
+}

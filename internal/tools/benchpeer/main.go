@@ -1,5 +1,5 @@
-// Command benchpeer compares the duration of Slipway's deploys with those of other tools, on one emulator. It has two cases, and prints
-// the figures of each, including how much of a tool's time has passed before its first request.
+// Command benchpeer compares the duration of Slipway's deploys with those of other tools, on one emulator. A proxy delays each request by
+// one round trip, and the first request of a connection by two more.
 //
 //	make bench-peer CDKD=cdkd.mjs CDK=node_modules/aws-cdk/bin/cdk
 //
@@ -9,6 +9,9 @@
 //
 // In the case "edit", the code of one function changes in a stack of 40 resources, 100 ms away. CDK is the CDK CLI's program for Node.js,
 // which deploys the change with --hotswap. BEFORE is a second Slipway program to compare with. Both are optional.
+//
+// The cases "source" and "init" start at a saved file of examples/functions, and end when Lambda has accepted the function's code. They
+// differ in the command of the app. The case "trips" counts the round trips in a row that Slipway needs for the same app.
 //
 // The command exits with 1 if the number of calls or a ratio of times has regressed. Ratios are checked only against a tool that was
 // measured in the same run.
@@ -22,6 +25,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -74,9 +78,10 @@ func main() {
 	flag.StringVar(&b.emulators, "emulators", "pkg/emulators", "the directory of the emulators' launchers and Python environment")
 	flag.IntVar(&b.rounds, "rounds", 3, "how often each is measured; medians are printed")
 	flag.StringVar(&b.cdk, "cdk", "", "the CDK CLI's program, a `file` for Node.js")
-	flag.StringVar(&b.before, "before", "", "a second Slipway `program` for the case edit")
-	flag.StringVar(&b.calls, "calls", "", "write the requests of each tool's last edit to `file`")
-	only := flag.String("case", "", "measure only this case: stack or edit")
+	flag.StringVar(&b.before, "before", "", "a second Slipway `program` to compare with")
+	flag.StringVar(&b.calls, "calls", "", "write the requests of the case edit or trips to `file`")
+	only := flag.String("case", "", "measure only this case: stack, edit, source, init or trips")
+	flag.BoolVar(&b.farOnly, "far", false, "in the case stack, skip the rounds without added latency")
 	write := flag.String("write", "", "write what cdkd took to `file`, as the new baseline")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -91,9 +96,10 @@ type bench struct {
 	slipway, before, cdkd, cdk string
 	emulators, calls           string
 	rounds                     int
+	farOnly                    bool
 }
 
-// run measures one case, or both if only is empty.
+// run measures one case, or all if only is empty.
 func (b bench) run(ctx context.Context, only, write string) error {
 	if b.rounds < 1 {
 		return errors.New("-rounds must be at least 1")
@@ -110,24 +116,33 @@ func (b bench) run(ctx context.Context, only, write string) error {
 			return err
 		}
 	}
-	switch only {
-	case "":
-		return errors.Join(b.compare(ctx, write), b.compareEdits(ctx))
-	case "stack":
-		return b.compare(ctx, write)
-	case "edit":
-		return b.compareEdits(ctx)
+	cases := map[string]func(context.Context, site) error{
+		"stack":  func(ctx context.Context, s site) error { return b.compare(ctx, s, write) },
+		"edit":   b.compareEdits,
+		"source": func(ctx context.Context, s site) error { return b.compareFromSource(ctx, s, tsxCommand) },
+		"init":   func(ctx context.Context, s site) error { return b.compareFromSource(ctx, s, initCommand) },
+		"trips":  b.countTrips,
 	}
-	return fmt.Errorf("%q is not a valid case; use stack or edit", only)
+	names := slices.Sorted(maps.Keys(cases))
+	if only != "" && cases[only] == nil {
+		return fmt.Errorf("%q is not a valid case; use one of %s", only, strings.Join(names, ", "))
+	}
+	var problems []error
+	for _, name := range names {
+		if only == "" || only == name {
+			problems = append(problems, b.atNewSite(ctx, cases[name]))
+		}
+	}
+	return errors.Join(problems...)
 }
 
 // compare measures the case "stack".
-func (b bench) compare(ctx context.Context, write string) error {
+func (b bench) compare(ctx context.Context, s site, write string) error {
 	var peer baseline
 	if err := json.Unmarshal(baselineJSON, &peer); err != nil {
 		return fmt.Errorf("reading the baseline: %w", err)
 	}
-	taken, err := b.measure(ctx)
+	taken, err := b.measure(ctx, s)
 	if err != nil {
 		return err
 	}
@@ -138,8 +153,15 @@ func (b bench) compare(ctx context.Context, write string) error {
 	} else {
 		fmt.Printf("CDKD names no program. Slipway / %s as it was measured before, on %s\n", peer.Peer, peer.Machine)
 	}
+	peer.Rows = slices.DeleteFunc(peer.Rows, func(r row) bool { return b.farOnly && r.AwayMS == 0 })
 	if err := show(taken["slipway"], peer.Rows); err != nil {
 		return err
+	}
+	if b.before != "" {
+		fmt.Println("Slipway / before")
+		if err := show(taken["slipway"], taken["before"]); err != nil {
+			return err
+		}
 	}
 	results := callFigures(taken["slipway"])
 	if !measured {
@@ -167,29 +189,22 @@ func (b bench) version(ctx context.Context) string {
 }
 
 // measure returns the medians of each tool. The tools take turns, so that load on the machine affects both equally.
-func (b bench) measure(ctx context.Context) (map[string][]row, error) {
-	work, err := os.MkdirTemp("", "slipway-peer-")
-	if err != nil {
-		return nil, err
-	}
-	defer os.RemoveAll(work)
-	published, err := gen.Published(filepath.Join(work, "assemblies"))
+func (b bench) measure(ctx context.Context, s site) (map[string][]row, error) {
+	published, err := gen.Published(filepath.Join(s.work, "assemblies"))
 	if err != nil {
 		return nil, err
 	}
 	app := published[slices.IndexFunc(published, func(s gen.Spec) bool { return s.Name == "wide" })].Dir
-	tools := []tool{slipwayAt(b.slipway, app)}
+	tools := b.slipways(app)
 	if b.cdkd != "" {
 		tools = append(tools, cdkdAt(b.cdkd, app))
 	}
-	e, err := startEmulator(ctx, b.emulators, work)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = e.stop() }()
 	medians := map[string][]row{}
 	for _, away := range []int{0, 100} {
-		costs, err := b.runRounds(ctx, e, time.Duration(away)*time.Millisecond, work, tools)
+		if b.farOnly && away == 0 {
+			continue
+		}
+		costs, err := b.runRounds(ctx, s, time.Duration(away)*time.Millisecond, tools)
 		if err != nil {
 			return nil, err
 		}
@@ -203,23 +218,19 @@ func (b bench) measure(ctx context.Context) (map[string][]row, error) {
 }
 
 // runRounds runs all rounds with one added latency.
-func (b bench) runRounds(ctx context.Context, e *emulator, away time.Duration, work string, tools []tool) (map[string][]cost, error) {
-	at, err := startLatencyProxy(e.url, away)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = at.stop() }()
+func (b bench) runRounds(ctx context.Context, s site, away time.Duration, tools []tool) (map[string][]cost, error) {
 	for _, t := range tools {
-		if _, err := t.run(ctx, at, work, t.setUp); err != nil {
+		if _, err := t.run(ctx, s.proxy, s.work, t.setUp); err != nil {
 			return nil, err
 		}
 	}
+	s.proxy.setDistance(away)
 	costs := map[string][]cost{}
 	for round := range b.rounds {
 		for _, t := range tools {
 			fmt.Fprintf(os.Stderr, "%d ms away, round %d: %s\n", away.Milliseconds(), round+1, t.name)
 			for i, args := range [][]string{t.deploy, t.deploy, t.destroy} {
-				c, err := t.run(ctx, at, work, args)
+				c, err := t.run(ctx, s.proxy, s.work, args)
 				if err != nil {
 					return nil, err
 				}
@@ -239,7 +250,7 @@ func median(all []cost) cost {
 	}
 }
 
-func middle[T cmp.Ordered](all []cost, of func(cost) T) T {
+func middle[E any, T cmp.Ordered](all []E, of func(E) T) T {
 	values := collections.Map(all, of)
 	slices.Sort(values)
 	return values[(len(values)-1)/2]
@@ -276,6 +287,12 @@ func timeFigures(ours, theirs []row) (results []figures.Figure) {
 		results = append(results, figures.Figure{
 			Name: o.name() + ": times cdkd", Value: o.WallS / theirs[i].WallS, Goal: goals[o.AwayMS][o.Command], Tolerance: tolerance,
 		})
+		if o.AwayMS > 0 && o.Command == "deploy" {
+			results = append(results, figures.Figure{
+				Name: o.name() + ": times cdkd, both without their start", Value: (o.WallS - o.StartS) / (theirs[i].WallS - theirs[i].StartS),
+				Goal: goals[o.AwayMS][o.Command], Tolerance: tolerance,
+			})
+		}
 	}
 	return results
 }

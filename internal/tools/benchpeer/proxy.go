@@ -2,12 +2,16 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"io"
+	"maps"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
@@ -17,32 +21,59 @@ import (
 type call struct {
 	service, operation string
 	began, ended       time.Time
+	// trip is the number of its round trip in a lockstep.
+	trip int
 }
+
+// handshakes is how many round trips a new connection costs: one for TCP, and one for TLS 1.3.
+const handshakes = 2
+
+// endpointSuffixes complete the variable AWS_ENDPOINT_URL. Each gets a port, because on AWS a connection serves only one service.
+var endpointSuffixes = []string{"", "_S3", "_STS", "_IAM", "_LAMBDA", "_SQS", "_SNS", "_SSM", "_DYNAMODB", "_CLOUDWATCH_LOGS", "_CLOUDFORMATION"}
 
 // latencyProxy is a proxy in front of the emulator that delays and records every request.
 type latencyProxy struct {
 	next   *faultproxy.Proxy
-	away   time.Duration
 	server *http.Server
-	url    string
+	// endpoints are the environment variables that lead to the proxy.
+	endpoints []string
+	// steps takes the place of the delay while it is set.
+	steps atomic.Pointer[lockstep]
 
 	mu    sync.Mutex
+	away  time.Duration
 	calls []*call
 }
 
-func startLatencyProxy(emulator string, away time.Duration) (*latencyProxy, error) {
+// openedKey is the context key of the time at which a request's connection was accepted.
+type openedKey struct{}
+
+// startLatencyProxy starts a proxy that adds no latency yet.
+func startLatencyProxy(emulator string) (*latencyProxy, error) {
 	next, err := faultproxy.Start(emulator)
 	if err != nil {
 		return nil, err
 	}
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return nil, errors.Join(err, next.Close())
+	p := &latencyProxy{next: next}
+	p.server = &http.Server{Handler: p, ConnContext: func(ctx context.Context, _ net.Conn) context.Context {
+		return context.WithValue(ctx, openedKey{}, time.Now())
+	}}
+	for _, suffix := range endpointSuffixes {
+		l, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			return nil, errors.Join(err, p.stop())
+		}
+		p.endpoints = append(p.endpoints, "AWS_ENDPOINT_URL"+suffix+"=http://"+l.Addr().String())
+		go func() { _ = p.server.Serve(l) }()
 	}
-	p := &latencyProxy{next: next, away: away, url: "http://" + l.Addr().String()}
-	p.server = &http.Server{Handler: p} //nolint:gosec // it serves this machine's bench
-	go func() { _ = p.server.Serve(l) }()
 	return p, nil
+}
+
+// setDistance sets the duration of a round trip.
+func (p *latencyProxy) setDistance(away time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.away = away
 }
 
 func (p *latencyProxy) stop() error { return errors.Join(p.server.Close(), p.next.Close()) }
@@ -61,9 +92,23 @@ func (p *latencyProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	p.mu.Lock()
 	c.began = time.Now()
-	c.ended, p.calls = c.began.Add(p.away), append(p.calls, c)
+	opened, _ := r.Context().Value(openedKey{}).(time.Time)
+	delay := p.away + max(0, handshakes*p.away-c.began.Sub(opened))
+	c.ended = c.began.Add(delay)
+	p.calls = append(p.calls, c)
 	p.mu.Unlock()
-	time.Sleep(p.away)
+	if steps := p.steps.Load(); steps != nil {
+		response := httptest.NewRecorder()
+		trip := steps.hold(r.Context(), func() { p.next.ServeHTTP(response, r.WithContext(context.WithoutCancel(r.Context()))) })
+		p.mu.Lock()
+		c.trip = trip
+		p.mu.Unlock()
+		maps.Copy(w.Header(), response.Header())
+		w.WriteHeader(response.Code)
+		_, _ = response.Body.WriteTo(w) // the caller may be gone
+		return
+	}
+	time.Sleep(delay)
 	p.next.ServeHTTP(w, r)
 	p.mu.Lock()
 	c.ended = time.Now()

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -19,20 +20,35 @@ type tool struct {
 	setUp, deploy, destroy []string
 	// edit deploys a change to the code of a function.
 	edit []string
+	// watch deploys after every change, and then prints a line that contains deployed. It is nil if the tool has no such command.
+	watch    []string
+	deployed string
 }
 
 func slipwayAt(bin, assembly string) tool {
 	flags := []string{"--all", "--direct", "--yes", "--app", assembly}
 	return tool{
-		name: "slipway", program: []string{bin}, setUp: []string{"bootstrap", "--bucket-only", "--yes"},
+		name: "slipway", program: []string{bin}, setUp: []string{"bootstrap", "--bucket-only", "--assets", "--yes"},
+		edit: append([]string{"deploy"}, flags...), watch: []string{"watch", "--direct", "--no-logs"}, deployed: "Waiting for a change",
 		deploy: append([]string{"deploy"}, flags...), destroy: append([]string{"destroy"}, flags...),
 	}
+}
+
+// slipways returns the program to measure, and the one of -before if there is one.
+func (b bench) slipways(assembly string) []tool {
+	tools := []tool{slipwayAt(b.slipway, assembly)}
+	if b.before != "" {
+		before := slipwayAt(b.before, assembly)
+		before.name = "before"
+		tools = append(tools, before)
+	}
+	return tools
 }
 
 func cdkdAt(bundle, assembly string) tool {
 	flags := []string{"--all", "-y", "--app", assembly}
 	return tool{
-		name: "cdkd", program: []string{"node", bundle}, setUp: []string{"bootstrap", "-y"},
+		name: "cdkd", program: []string{"node", bundle}, setUp: []string{"bootstrap", "-y"}, edit: append([]string{"deploy"}, flags...),
 		deploy: append([]string{"deploy"}, flags...), destroy: append([]string{"destroy"}, flags...),
 	}
 }
@@ -50,12 +66,28 @@ type cost struct {
 	calls []call
 }
 
+// command returns a command of the tool that reaches only the proxy.
+func (t tool) command(ctx context.Context, at *latencyProxy, home string, args []string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, t.program[0], slices.Concat(t.program[1:], args)...)
+	cmd.Dir = home
+	cmd.Env = environment(at.endpoints, home)
+	return cmd
+}
+
+// create bootstraps the account and deploys the assembly.
+func (t tool) create(ctx context.Context, at *latencyProxy, home string) error {
+	if _, err := t.run(ctx, at, home, t.setUp); err != nil {
+		return err
+	}
+	_, err := t.run(ctx, at, home, t.deploy)
+	return err
+}
+
 // run runs one command of the tool against an emulator.
 func (t tool) run(ctx context.Context, at *latencyProxy, home string, args []string) (cost, error) {
-	program := append(append([]string{}, t.program...), args...)
-	cmd := exec.CommandContext(ctx, program[0], program[1:]...)
+	cmd := t.command(ctx, at, home, args)
 	var output bytes.Buffer
-	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.Env = home, &output, &output, environment(at.url, home)
+	cmd.Stdout, cmd.Stderr = &output, &output
 	at.take()
 	began := time.Now()
 	err := cmd.Run()
@@ -78,15 +110,15 @@ func (t tool) run(ctx context.Context, at *latencyProxy, home string, args []str
 func seconds(d time.Duration) float64 { return float64(d.Milliseconds()) / 1000 }
 
 // environment returns this process's environment without the variables that could lead to a real account, and points it at the emulator.
-// It turns off the requests that the CDK CLI sends to other hosts.
-func environment(endpoint, home string) []string {
-	var env []string
+// It turns off the requests that the CDK CLI and npm send to other hosts.
+func environment(endpoints []string, home string) []string {
+	env := slices.Clone(endpoints)
 	for _, v := range os.Environ() {
 		if !strings.HasPrefix(v, "AWS_") && !strings.HasPrefix(v, "SLIPWAY_") && !strings.HasPrefix(v, "CDK") && !strings.HasPrefix(v, "HOME=") &&
 			!strings.HasPrefix(v, "XDG_") {
 			env = append(env, v)
 		}
 	}
-	return append(env, "HOME="+home, "AWS_ENDPOINT_URL="+endpoint, "AWS_ACCESS_KEY_ID=test", "AWS_SECRET_ACCESS_KEY=test",
+	return append(env, "HOME="+home, "npm_config_update_notifier=false", "npm_config_offline=true", "AWS_ACCESS_KEY_ID=test", "AWS_SECRET_ACCESS_KEY=test",
 		"AWS_REGION=us-east-1", "AWS_EC2_METADATA_DISABLED=true", "NO_COLOR=1", "CDK_DISABLE_CLI_TELEMETRY=true", "CDK_DISABLE_VERSION_CHECK=true")
 }

@@ -1,0 +1,35 @@
+// A stack of 40 resources with eight bundled functions. `make bench-peer` copies it, and writes handlers/0.ts to handlers/7.ts.
+import {
+  App,
+  aws_dynamodb as dynamodb,
+  aws_lambda as lambda,
+  aws_logs as logs,
+  aws_lambda_nodejs as nodejs,
+  Stack,
+  aws_sns as sns,
+  aws_sqs as sqs,
+  aws_sns_subscriptions as subscriptions,
+} from "aws-cdk-lib";
+
+const app = new App();
+const stack = new Stack(app, app.node.getContext("stack"));
+const table = new dynamodb.Table(stack, "Table", {
+  partitionKey: { name: "id", type: dynamodb.AttributeType.STRING },
+  billingMode: dynamodb.BillingMode.PAY_PER_REQUEST,
+});
+const queue = new sqs.Queue(stack, "Queue", { deadLetterQueue: { queue: new sqs.Queue(stack, "Failed"), maxReceiveCount: 3 } });
+const topic = new sns.Topic(stack, "Topic");
+topic.addSubscription(new subscriptions.SqsSubscription(queue));
+
+for (let i = 0; i < 8; i++) {
+  const handler = new nodejs.NodejsFunction(stack, `Handler${i}`, {
+    entry: `handlers/${i}.ts`,
+    runtime: lambda.Runtime.NODEJS_22_X,
+    environment: { TABLE: table.tableName },
+    logGroup: new logs.LogGroup(stack, `Logs${i}`),
+  });
+  table.grantReadWriteData(handler);
+  if (i === 7) {
+    topic.addSubscription(new subscriptions.LambdaSubscription(handler));
+  }
+}

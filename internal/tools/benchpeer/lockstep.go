@@ -1,0 +1,115 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+)
+
+const (
+	// appRuns is a file in the project that exists while the app runs.
+	appRuns = "synthesizing"
+	// A process is waiting once it was idle in idleSamples samples in a row. It is waiting for its app after appSamples.
+	sampleEvery = 3 * time.Millisecond
+	idleSamples = 8
+	appSamples  = 50
+)
+
+// lockstep counts round trips without timing them. It withholds all responses until the process can do nothing more without one, and then
+// releases them together. A thread that waits for a processor is not idle, so load lengthens a round trip but does not split it.
+type lockstep struct {
+	mu sync.Mutex
+	// arrived counts the requests of this round trip, and answered those to which the emulator has responded.
+	arrived, answered int
+	release           chan struct{}
+	// trips counts all round trips, and duringApp those that ended while the app was running.
+	trips, duringApp int
+}
+
+// hold calls forward, and returns the number of the request's round trip when that is over.
+func (l *lockstep) hold(ctx context.Context, forward func()) int {
+	l.mu.Lock()
+	l.arrived++
+	trip := l.trips + 1
+	release := l.release
+	l.mu.Unlock()
+	forward()
+	l.mu.Lock()
+	l.answered++
+	l.mu.Unlock()
+	select {
+	case <-release:
+	case <-ctx.Done():
+	}
+	return trip
+}
+
+// conduct ends the round trips of a process, and its app, until ctx ends.
+func (l *lockstep) conduct(ctx context.Context, pid int, appFile string) {
+	var quiet, seen int
+	for ctx.Err() == nil {
+		time.Sleep(sampleEvery)
+		waits := idle(fmt.Sprint(pid))
+		l.mu.Lock()
+		quiet++
+		switch {
+		case !waits || l.arrived != seen || l.answered < l.arrived:
+			quiet = 0
+		case l.arrived > 0 && quiet >= idleSamples:
+			l.trips++
+			if _, err := os.Stat(appFile); err == nil {
+				l.duringApp++
+			}
+			close(l.release)
+			l.release = make(chan struct{})
+			l.arrived, l.answered = 0, 0
+			quiet = 0
+		case quiet >= appSamples:
+			os.Remove(appFile)
+		}
+		seen = l.arrived
+		l.mu.Unlock()
+	}
+}
+
+// idle reports whether all threads of a process sleep. It needs the /proc of Linux.
+func idle(pid string) bool {
+	threads, _ := filepath.Glob("/proc/" + pid + "/task/*/stat") // the pattern is valid
+	for _, file := range threads {
+		if stat, err := os.ReadFile(file); err == nil && !bytes.Contains(stat, []byte(") S ")) {
+			return false
+		}
+	}
+	return true
+}
+
+// runInLockstep runs one command of the tool, and returns its round trips and its requests.
+func (t tool) runInLockstep(ctx context.Context, at *latencyProxy, dir string, args []string) (*lockstep, []call, error) {
+	if _, err := os.Stat("/proc/self/task"); err != nil {
+		return nil, nil, fmt.Errorf("counting round trips needs Linux: %w", err)
+	}
+	steps := &lockstep{release: make(chan struct{})}
+	at.take()
+	at.steps.Store(steps)
+	defer at.steps.Store(nil)
+	cmd := t.command(ctx, at, dir, args)
+	var output bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &output, &output
+	if err := cmd.Start(); err != nil {
+		return nil, nil, err
+	}
+	running, stop := context.WithCancel(ctx)
+	var conducting sync.WaitGroup
+	conducting.Go(func() { steps.conduct(running, cmd.Process.Pid, filepath.Join(dir, appRuns)) })
+	err := cmd.Wait()
+	stop()
+	conducting.Wait()
+	if err != nil {
+		return nil, nil, fmt.Errorf("%s %s: %w\n%s", t.name, args[0], err, output.String())
+	}
+	return steps, at.take(), nil
+}

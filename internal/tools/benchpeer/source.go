@@ -1,0 +1,178 @@
+package main
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/tools/figures"
+	"github.com/slipway-cdk/slipway/internal/util/child"
+)
+
+// These are the commands of the app in the cases "source" and "init". The second is the one that `cdk init` writes.
+const (
+	tsxCommand  = "npx tsx app.ts"
+	initCommand = "npx tsc && npx tsx app.ts"
+)
+
+// sourceGoals are the goals for Slipway's time as a part of that of the CDK CLI, with tsxCommand.
+var sourceGoals = map[string]float64{"watch": 0.25, "deploy": 0.5}
+
+// contender is a tool with a project of its own.
+type contender struct {
+	tool
+	project *project
+	// live has the seconds from each save until the function had its code, by "watch" or "deploy".
+	live map[string][]float64
+}
+
+// compareFromSource measures the time from saving a handler until Lambda has accepted its code.
+func (b bench) compareFromSource(ctx context.Context, s site, command string) error {
+	tools := b.editTools()
+	if b.cdkd != "" {
+		tools = append(tools, cdkdAt(b.cdkd, "cdk.out"))
+	}
+	var all []contender
+	for _, t := range tools {
+		p, err := newProject(s.work, "Source-"+t.name)
+		if err != nil {
+			return err
+		}
+		if err := p.synthesize(ctx, b.slipway, command, s.proxy); err != nil {
+			return err
+		}
+		if err := t.create(ctx, s.proxy, p.dir); err != nil {
+			return err
+		}
+		all = append(all, contender{tool: t, project: p, live: map[string][]float64{}})
+	}
+	s.proxy.setDistance(editAway)
+	if err := b.measureWatches(ctx, s.proxy, all); err != nil {
+		return err
+	}
+	for range b.rounds {
+		for _, c := range all {
+			err := c.measure("deploy", func() ([]call, error) {
+				took, err := c.run(ctx, s.proxy, c.project.dir, withApp(c.edit, command))
+				return took.calls, err
+			})
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return b.showFromSource(all, command)
+}
+
+// withApp returns the arguments with another value of --app.
+func withApp(args []string, app string) []string {
+	args = slices.Clone(args)
+	args[slices.Index(args, "--app")+1] = app
+	return args
+}
+
+// measure saves a handler, and records when one of the requests that deploy returns has updated the function.
+func (c contender) measure(how string, deploy func() ([]call, error)) error {
+	saved := time.Now()
+	if err := c.project.edit(); err != nil {
+		return err
+	}
+	calls, err := deploy()
+	if err != nil {
+		return err
+	}
+	update, err := onlyCodeUpdate(calls)
+	if err != nil {
+		return fmt.Errorf("%s %s: %w", c.name, how, err)
+	}
+	took := seconds(update.ended.Sub(saved))
+	c.live[how] = append(c.live[how], took)
+	fmt.Fprintf(os.Stderr, "%s %s: live after %.2f s, done after %.2f s\n", c.name, how, took, time.Since(saved).Seconds())
+	return nil
+}
+
+// measureWatches starts the watch of every tool that has one. The tools then take turns.
+func (b bench) measureWatches(ctx context.Context, at *latencyProxy, all []contender) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Duration(b.rounds+1)*5*time.Minute)
+	defer cancel()
+	all = slices.DeleteFunc(slices.Clone(all), func(c contender) bool { return c.watch == nil })
+	var outputs []*bufio.Scanner
+	for _, c := range all {
+		cmd := c.command(ctx, at, c.project.dir, c.watch)
+		output, err := cmd.StdoutPipe()
+		if err != nil {
+			return err
+		}
+		cmd.Stderr = cmd.Stdout
+		child.Group(cmd)
+		if err := cmd.Start(); err != nil {
+			return err
+		}
+		defer func() {
+			child.Kill(cmd)
+			_ = cmd.Wait() // it was killed
+		}()
+		outputs = append(outputs, bufio.NewScanner(output))
+	}
+	for i, c := range all {
+		if err := c.awaitDeploy(outputs[i]); err != nil {
+			return err
+		}
+	}
+	for range b.rounds {
+		for i, c := range all {
+			at.take()
+			err := c.measure("watch", func() ([]call, error) {
+				err := c.awaitDeploy(outputs[i])
+				return at.take(), err
+			})
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// awaitDeploy reads the output of a watch up to the end of its next deploy.
+func (t tool) awaitDeploy(output *bufio.Scanner) error {
+	var lines []string
+	for output.Scan() {
+		if strings.Contains(output.Text(), t.deployed) {
+			return nil
+		}
+		lines = append(lines, output.Text())
+	}
+	return fmt.Errorf("%s watch has ended:\n%s", t.name, strings.Join(lines, "\n"))
+}
+
+func (b bench) showFromSource(all []contender, command string) error {
+	fmt.Printf("From a saved file to a live function with `%s`, %d ms away, medians of %d; cdk hotswaps\n", command, editAway.Milliseconds(), b.rounds)
+	w := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(w, "command\ttime\tslipway / tool")
+	var results []figures.Figure
+	itself := func(s float64) float64 { return s }
+	for _, how := range []string{"watch", "deploy"} {
+		ours := middle(all[0].live[how], itself)
+		for _, c := range all {
+			if len(c.live[how]) == 0 {
+				continue
+			}
+			theirs := middle(c.live[how], itself)
+			fmt.Fprintf(w, "%s %s\t%.2f s\t× %.2f\n", c.name, how, theirs, ours/theirs)
+			if c.name == "cdk" && command == tsxCommand {
+				results = append(results, figures.Figure{Name: "source: times cdk " + how, Value: ours / theirs, Goal: sourceGoals[how], Tolerance: tolerance})
+			}
+		}
+	}
+	if len(results) == 0 {
+		return w.Flush()
+	}
+	return errors.Join(w.Flush(), figures.Check("bench-peer", results))
+}

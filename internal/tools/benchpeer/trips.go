@@ -1,0 +1,76 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"text/tabwriter"
+
+	"github.com/slipway-cdk/slipway/internal/tools/figures"
+)
+
+// standIn takes the place of the app. It copies an assembly once the lockstep has removed its file, so it lasts as long as Slipway has
+// something to do in the meantime.
+const standIn = `touch ` + appRuns + `; while [ -e ` + appRuns + ` ]; do sleep 0.05; done; cp -R cdk.out/. "$CDK_OUTDIR"`
+
+// countedDeploys are the deploys of the case "trips" in their order, with the goals for their round trips.
+var countedDeploys = []struct {
+	name   string
+	edited bool
+	goal   float64
+}{{"first deploy", true, 30}, {"no change", false, 3}, {"one function", true, 12}}
+
+// countTrips measures the case "trips".
+func (b bench) countTrips(ctx context.Context, s site) error {
+	fmt.Println("Round trips in a row of deploy --direct, for 40 resources, from the start of the process to its exit")
+	w := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(w, "tool\tdeploy\tround trips\tfurther ones during synthesis\tcalls")
+	var results []figures.Figure
+	var log bytes.Buffer
+	for _, t := range b.slipways("cdk.out") {
+		p, err := newProject(s.work, "Trips-"+t.name)
+		if err != nil {
+			return err
+		}
+		if err := t.prepareAccount(ctx, s.proxy, p.dir); err != nil {
+			return err
+		}
+		for _, d := range countedDeploys {
+			if d.edited {
+				if err := errors.Join(p.edit(), p.synthesize(ctx, b.slipway, tsxCommand, s.proxy)); err != nil {
+					return err
+				}
+			}
+			steps, calls, err := t.runInLockstep(ctx, s.proxy, p.dir, append(withApp(t.deploy, standIn), "--output", "copy.out"))
+			if err != nil {
+				return err
+			}
+			fmt.Fprintf(w, "%s\t%s\t%d\t%d\t%s\n", t.name, d.name, steps.trips-steps.duringApp, steps.duringApp, medianCalls([]cost{{calls: calls}}))
+			for _, c := range calls {
+				fmt.Fprintf(&log, "%s, %s: %d %s %s\n", t.name, d.name, c.trip, c.service, c.operation)
+			}
+			if t.name == "slipway" {
+				results = append(results, figures.Figure{Name: d.name + ": round trips", Value: float64(steps.trips - steps.duringApp), Goal: d.goal, Tolerance: 0.1, Slack: 1})
+			}
+		}
+	}
+	return errors.Join(w.Flush(), b.saveCalls(log.Bytes()), figures.Check("bench-peer", results))
+}
+
+// prepareAccount bootstraps the account and deploys another stack, so that no count has the work that an account needs only once.
+func (t tool) prepareAccount(ctx context.Context, at *latencyProxy, dir string) error {
+	out := filepath.Join(dir, "cdk.out")
+	manifest := `{"version": "36.0.0", "artifacts": {"Other": {"type": "aws:cloudformation:stack", "properties": {"templateFile": "other.json"}}}}`
+	err := errors.Join(
+		os.MkdirAll(out, 0o755),
+		os.WriteFile(filepath.Join(out, "manifest.json"), []byte(manifest), 0o644),
+		os.WriteFile(filepath.Join(out, "other.json"), []byte(`{"Resources": {"Queue": {"Type": "AWS::SQS::Queue"}}}`), 0o644),
+	)
+	if err != nil {
+		return err
+	}
+	return t.create(ctx, at, dir)
+}
