@@ -140,7 +140,7 @@ func (env *environment) appForAddresses(ctx context.Context, plane Plane, withRe
 	if env.addressed != nil && (env.addressed.resources != nil || !withResources) {
 		return *env.addressed, nil
 	}
-	opts, err := env.synthOptions(ctx, plane, env.app, *env.global)
+	opts, err := env.synthOptions(ctx, plane, env.app.withoutFindings(), *env.global)
 	if err != nil {
 		return app, err
 	}
@@ -152,7 +152,7 @@ func (env *environment) appForAddresses(ctx context.Context, plane Plane, withRe
 	}
 	defer os.RemoveAll(opts.Output)
 	if !withResources {
-		opts.Context = merged(opts.Context, map[string]any{"aws:cdk:bundling-stacks": []any{}})
+		opts.Needed = noStacks
 	}
 	defer env.streams.Waiting("Looking up the address in the app", env.clock)()
 	asm, err := synth.Run(ctx, opts)

@@ -30,15 +30,20 @@ func (env *environment) synthesize(ctx context.Context, plane Plane, a appFlags,
 	}
 	opts.Notice = func(text string) { env.streams.Notice("%s", text) }
 	defer env.streams.Waiting("Synthesizing the app", env.clock)()
-	if env.ownOutput != nil {
-		return env.ownOutput.synthesize(ctx, func() (*assembly.Assembly, error) { return synth.Run(ctx, opts) })
+	command, ready, err := synth.FindApp(opts)
+	if err != nil || ready || command == "" {
+		return synth.Run(ctx, opts)
 	}
-	return synth.Run(ctx, opts)
+	run := func() (*assembly.Assembly, error) { return env.runApp(ctx, command, opts, a.meanwhile) }
+	if env.ownOutput != nil {
+		return env.ownOutput.synthesize(ctx, run)
+	}
+	return run()
 }
 
 // synthOptions returns the options for running the app without showing its output.
 func (env *environment) synthOptions(ctx context.Context, plane Plane, a appFlags, g globalFlags) (opts synth.Options, err error) {
-	opts = synth.Options{App: a.App, Output: a.Output, Account: g.Account, Region: g.Region}
+	opts = synth.Options{App: a.App, Output: a.Output, Account: g.Account, Region: g.Region, Env: a.environment(), Needed: a.needed}
 	if opts.Context, err = synth.ParseContext(a.Context); err != nil {
 		return opts, err
 	}

@@ -136,7 +136,7 @@ the Stages of pipelines, and "**" includes them.`,
 			deploy := func(ctx context.Context, logs *watchedLogs) error {
 				began := env.clock.Now()
 				return env.withPlane(ctx, global, func(plane Plane) error {
-					d, err := env.desired(ctx, plane, args, *global, f.app, f.selection, f.values)
+					d, err := env.desired(ctx, plane, args, *global, env.forDeploy(plane, args, f.app, f.selection, f.change.instead != nil), f.selection, f.values)
 					if err != nil {
 						return err
 					}

@@ -30,7 +30,7 @@ func (env *environment) stacksToDestroy(ctx context.Context, plane Plane, args [
 		withApp = app != ""
 	}
 	if withApp {
-		if asm, err = env.synthesize(ctx, plane, f.app, g); err != nil {
+		if asm, err = env.synthesize(ctx, plane, env.forDestroy(f.app), g); err != nil {
 			return nil, nil, err
 		}
 	}

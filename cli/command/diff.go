@@ -78,7 +78,7 @@ Use diff for a quick look or as a check in CI. Use "slipway plan" to save the ch
 			}
 			f.selection.All = f.selection.All || len(args) == 0 // looking harms nobody
 			return env.withPlane(ctx, global, func(plane Plane) error {
-				d, err := env.desired(ctx, plane, args, *global, f.app, f.selection, f.values)
+				d, err := env.desired(ctx, plane, args, *global, env.forSelection(plane, args, f.app, f.selection), f.selection, f.values)
 				if err != nil {
 					return err
 				}

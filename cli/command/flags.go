@@ -144,6 +144,7 @@ type appFlags struct {
 	Output       string
 	Strict       bool
 	IgnoreErrors bool
+	synthesisFlags
 }
 
 func (a *appFlags) register(fs *pflag.FlagSet) {
@@ -154,6 +155,7 @@ func (a *appFlags) register(fs *pflag.FlagSet) {
 		fs.BoolVar(&a.Strict, "strict", false, "fail if a construct reports a warning")
 		fs.BoolVar(&a.IgnoreErrors, "ignore-errors", false, "continue even if a construct reports an error")
 	})
+	a.synthesisFlags.register(fs)
 }
 
 // selectionFlags say which of the app's stacks are meant.

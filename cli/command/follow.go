@@ -97,6 +97,7 @@ func (env *environment) report(root runlog.Header, outcomes []views.Outcome, vie
 
 	if json {
 		doc := views.ResultDocument{Result: root.Result, Runs: []views.RunDocument{}, Cancelled: root.Cancelled(), WaitedMs: waited.Milliseconds()}
+		doc.SynthesisMs = watch.synthesis().Milliseconds()
 		explained := false
 		for _, o := range outcomes {
 			d := views.NewRunDocument(o)
@@ -112,6 +113,7 @@ func (env *environment) report(root runlog.Header, outcomes []views.Outcome, vie
 		}
 	} else {
 		env.streams.ResultAfter(waited, root, outcomes)
+		env.showSynthesis(watch.synthesis(), waited, root.Command)
 	}
 	env.advise(root, outcomes)
 	return exitOf(root.Result)

@@ -25,10 +25,10 @@ var instead = []struct{ flags, advice string }{
 	{"ca-bundle-path", "Set AWS_CA_BUNDLE."},
 	{"ec2creds", "Leave it out: an instance's role is found unless AWS_EC2_METADATA_DISABLED=true."},
 	{"trace debug debug-app debug-cli", "Pass --verbose, and set CDK_DEBUG=true for the app."},
-	{"validation", "Pass --ignore-errors to continue when a construct reports an error."},
+	{"revert-drift", "Pass --on-drift revert to a deploy."},
 	{"express", "Pass --no-wait to a deploy."},
 	{"show-dependencies", "Pass --json."},
-	{"template processed context-lines include-moves revert-drift", "Leave it out: the app is compared with the stack's state, property by property."},
+	{"template processed context-lines include-moves", "Leave it out: the app is compared with the stack's state, property by property."},
 	{"build-exclude notices unstable telemetry-file ignore-no-stacks", "Leave it out: Slipway has no equivalent."},
 	{"hotswap-ecs-minimum-healthy-percent hotswap-ecs-maximum-healthy-percent hotswap-ecs-stabilization-timeout-seconds", "Set it on the service in the app."},
 }

@@ -29,7 +29,7 @@ func newList(env *environment, global *globalFlags) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
 			return env.withOptionalPlane(ctx, global, func(plane Plane) error {
-				asm, err := env.synthesize(ctx, plane, f.app, *global)
+				asm, err := env.synthesize(ctx, plane, f.app.withoutFindings(), *global)
 				if err != nil {
 					return err
 				}

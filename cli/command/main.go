@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
+	"github.com/slipway-cdk/slipway/internal/util/child"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -30,11 +31,12 @@ func Main() int {
 	isolated.Serve()
 	saveMemory()
 	env := &environment{
-		streams: views.NewStreams(os.Stdin, os.Stdout, os.Stderr, os.Getenv),
-		getenv:  os.Getenv,
-		clock:   clock.Real{},
-		open:    openPlane,
-		waited:  startStopwatch(clock.Real{}),
+		streams:  views.NewStreams(os.Stdin, os.Stdout, os.Stderr, os.Getenv),
+		getenv:   os.Getenv,
+		clock:    clock.Real{},
+		open:     openPlane,
+		waited:   startStopwatch(clock.Real{}),
+		atPrompt: child.LeadsGroup(),
 	}
 	ctx, interrupts, stop := interruptible(context.Background())
 	env.interrupts = interrupts
@@ -70,6 +72,10 @@ type environment struct {
 	addressed *addressedApp
 	// ownOutput is set while watch runs an app.
 	ownOutput *ownOutput
+	// atPrompt is true if the process is a job of its own, as it is when an interactive shell starts it, and not a step of a script.
+	atPrompt bool
+	// advised is true once the user was told how to speed up the app.
+	advised bool
 	// waited measures the time that a command reports. If it is nil, the command reports the duration of its run.
 	waited *stopwatch
 	// interrupts tells of a second Ctrl-C; nil where nobody can press it.

@@ -11,6 +11,8 @@ import (
 type stopwatch struct {
 	clock clock.Clock
 	began time.Time
+	// app is the part of the time in which the app ran.
+	app time.Duration
 }
 
 func startStopwatch(clk clock.Clock) *stopwatch { return &stopwatch{clock: clk, began: clk.Now()} }
@@ -19,6 +21,7 @@ func startStopwatch(clk clock.Clock) *stopwatch { return &stopwatch{clock: clk, 
 func (w *stopwatch) restart() {
 	if w != nil {
 		w.began = w.clock.Now()
+		w.app = 0
 	}
 }
 
@@ -37,4 +40,19 @@ func (w *stopwatch) elapsed() time.Duration {
 		return 0
 	}
 	return w.clock.Now().Sub(w.began)
+}
+
+// addSynthesis records a run of the app.
+func (w *stopwatch) addSynthesis(took time.Duration) {
+	if w != nil {
+		w.app += took
+	}
+}
+
+// synthesis returns how long the app has run, or 0 for a nil stopwatch.
+func (w *stopwatch) synthesis() time.Duration {
+	if w == nil {
+		return 0
+	}
+	return w.app
 }

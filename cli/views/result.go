@@ -49,6 +49,8 @@ type ResultDocument struct {
 	// WaitedMs is how long the command has taken up to this result, with synthesis, uploads and planning, and without the time at prompts.
 	// Only the command that started the run has it.
 	WaitedMs int64 `json:"waitedMs,omitempty"`
+	// SynthesisMs is the part of WaitedMs in which the app ran. It is missing for a ready assembly.
+	SynthesisMs int64 `json:"synthesisMs,omitempty"`
 	// Plan is there on a dry run, and when approval is what was missing.
 	Plan []plan.StackView `json:"plan,omitempty"`
 	// Error and Diagnostics are there when the deployment failed outside of any stack's run.

@@ -64,6 +64,8 @@ type Stack struct {
 	files map[string]fileSource
 	// stage is the construct path of the innermost Stage around the stack.
 	stage string
+	// unbundled has the IDs of the assets that ReadPartial has left out.
+	unbundled []string
 }
 
 // Dependencies returns the stacks that s depends on directly, as Read found them.

@@ -79,6 +79,10 @@ func (r *reader) assets(dir, file string, s *Stack) ([]Asset, error) {
 		if isTemplate(f.Value.Source.Path) {
 			continue
 		}
+		if r.skipsUnbundled(path, f.Value) {
+			s.unbundled = append(s.unbundled, f.Key)
+			continue
+		}
 		a, err := r.fileAsset(path, f.Key, f.Value)
 		if err != nil {
 			return nil, err

@@ -22,7 +22,7 @@ const fsRoot = string(filepath.Separator) + "assembly"
 // ReadFS is like Read for an fs.FS. Paths in the result begin with Assembly.Dir, which does not exist on disk. Rel converts them to
 // names in fsys.
 func ReadFS(fsys fs.FS) (*Assembly, error) {
-	return read(fsRoot, files{fsys: fsys, root: fsRoot})
+	return read(fsRoot, files{fsys: fsys, root: fsRoot}, false)
 }
 
 // Rel returns a path relative to the assembly's Dir, with forward slashes.

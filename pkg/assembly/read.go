@@ -21,11 +21,11 @@ func Read(dir string) (*Assembly, error) {
 	if err != nil {
 		return nil, fmt.Errorf("finding the cloud assembly %s: %w", dir, err)
 	}
-	return read(root, files{})
+	return read(root, files{}, false)
 }
 
-func read(root string, from files) (*Assembly, error) {
-	r := reader{root: root, files: from, asm: &Assembly{Dir: root, files: from}, visited: map[string]bool{}}
+func read(root string, from files, partial bool) (*Assembly, error) {
+	r := reader{root: root, files: from, partial: partial, asm: &Assembly{Dir: root, files: from}, visited: map[string]bool{}}
 	if _, err := r.directory(root, ""); err != nil {
 		return nil, err
 	}
@@ -47,6 +47,8 @@ type reader struct {
 	files  files
 	asm    *Assembly
 	report validationReport
+	// partial accepts assets that the app has not bundled.
+	partial bool
 	// visited holds the directories that were read: none may be nested twice, least of all in itself.
 	visited map[string]bool
 	// edges are the dependencies still to be turned into Stack.deps: stack → stacks.

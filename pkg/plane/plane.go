@@ -79,6 +79,8 @@ type Capabilities struct {
 	RolloutPaused func(ctx context.Context, id string) (bool, error)
 	// Ready waits for the lookups that began when the plane was opened, and returns their diagnostics.
 	Ready func(ctx context.Context) (diag.Diagnostics, error)
+	// WarmUp prepares a deploy while the app is synthesized, until ctx ends. It returns an error only if no deploy can succeed.
+	WarmUp func(ctx context.Context) error
 	// WatchUploads registers progress callbacks. The plane calls watch before each upload, sent with the uploaded and total bytes, and
 	// end when the upload is over.
 	WatchUploads func(watch func() (sent func(done, total int64), end func()))

@@ -35,12 +35,14 @@ type section struct {
 	CloudFormation []string `json:"cloudFormation,omitempty"`
 	// StackNameTag is the key of a tag that every resource gets, with the name of its stack as the value.
 	StackNameTag string `json:"stackNameTag,omitempty"`
+	// AlwaysUseNpx has the real npx start every program of the app, also one that is installed locally.
+	AlwaysUseNpx bool `json:"alwaysUseNpx,omitempty"`
 }
 
 func invalidSection(detail string) error {
 	return diag.Diagnostics{{
 		Severity: diag.Error, Summary: `"slipway" in the context of cdk.json is not valid`, Detail: detail,
-		Next: `It may have "mode", "stateBucket", "stackNameTag", the lists "cloudControl" and "cloudFormation", ` +
+		Next: `It may have "mode", "stateBucket", "stackNameTag", "alwaysUseNpx", the lists "cloudControl" and "cloudFormation", ` +
 			`and "accounts" such as {"111122223333": {"roleArn": "ARN"}, "444455556666": {"profile": "prod"}}.`,
 	}}
 }

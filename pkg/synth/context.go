@@ -35,6 +35,8 @@ type contextFiles struct {
 	session     map[string]any
 	commandLine map[string]any
 	path        string
+	// bundled has the construct paths of the stacks that the app bundles. If it is nil, the app bundles all.
+	bundled []string
 }
 
 func readContext(workDir, homeDir string, commandLine map[string]any) (*contextFiles, error) {
@@ -88,6 +90,9 @@ func (c *contextFiles) merged() map[string]any {
 		"aws:cdk:enable-asset-metadata": true,
 		"aws:cdk:version-reporting":     c.command.VersionReporting != false,
 		"aws:cdk:bundling-stacks":       []any{"**"},
+	}
+	if c.bundled != nil {
+		out["aws:cdk:bundling-stacks"] = c.bundled
 	}
 	for _, source := range []map[string]any{c.home, c.project, c.saved, c.session, c.commandLine} {
 		maps.Copy(out, source)

@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/synth/internal/npx"
 )
 
 const (
@@ -35,6 +36,11 @@ func (s *session) exec(ctx context.Context, what, line string) error {
 		return err
 	}
 	defer cleanup()
+	if settings, err := readSection(s.context.merged()); err == nil && !settings.AlwaysUseNpx {
+		var remove func()
+		env, remove = npx.Forward(s.workDir, env)
+		defer remove()
+	}
 	command, err := withNode(line)
 	if err != nil {
 		return err

@@ -61,6 +61,9 @@ type Options struct {
 	Grace time.Duration
 	// Lookup performs the app's context lookups, several at a time. If it is nil, no lookups are available.
 	Lookup Lookup
+	// Needed selects the stacks whose assets the caller needs. The app may then skip the bundling of other stacks, and leave an assembly
+	// that assembly.Read refuses. If it is nil, all stacks are bundled.
+	Needed func(*assembly.Assembly) ([]*assembly.Stack, error)
 }
 
 // Lookup answers context queries; *lookup.Registry is one.
@@ -97,6 +100,7 @@ func Run(ctx context.Context, opts Options) (*assembly.Assembly, error) {
 			return nil, err
 		}
 	}
+	s.limitBundling()
 	var before map[string]bool
 	var failures []failure
 	for {
@@ -105,7 +109,11 @@ func Run(ctx context.Context, opts Options) (*assembly.Assembly, error) {
 			return nil, err
 		}
 		if len(asm.Missing) == 0 {
-			return asm, nil
+			if s.hasNeeded(asm) {
+				return asm, nil
+			}
+			s.context.bundled = nil
+			continue
 		}
 		missing := keys(asm.Missing)
 		// The app asks for just what it was answered last time: another run would not help.
@@ -173,7 +181,7 @@ func (s *session) readyAssembly() (string, bool) {
 // readReady reads an assembly that someone else synthesized. The app is not there to be run again, so what it
 // is missing stays missing, and templates made of placeholder values are not for deploying.
 func readReady(ctx context.Context, dir string) (*assembly.Assembly, error) {
-	asm, err := readAssembly(ctx, dir)
+	asm, err := readAssembly(ctx, dir, assembly.Read)
 	if err != nil {
 		return nil, err
 	}
@@ -190,12 +198,14 @@ func readReady(ctx context.Context, dir string) (*assembly.Assembly, error) {
 
 // runOnce runs the app with the context known so far and reads what it wrote.
 func (s *session) runOnce(ctx context.Context) (*assembly.Assembly, error) {
-	before := fingerprint(s.outDir)
+	manifest := filepath.Join(s.outDir, assembly.ManifestFile)
+	report := filepath.Join(s.outDir, validationReport)
+	oldManifest, oldReport := fingerprint(manifest), fingerprint(report)
 	if err := s.exec(ctx, "app", s.app); err != nil {
 		return nil, err
 	}
 	// A manifest of an earlier run must not pass for this one's.
-	if after := fingerprint(s.outDir); after == nil || before != nil && os.SameFile(before, after) && before.ModTime().Equal(after.ModTime()) {
+	if !rewritten(manifest, oldManifest) {
 		return nil, diag.Diagnostics{{
 			Severity: diag.Error,
 			Summary:  "the app wrote no cloud assembly",
@@ -203,21 +213,39 @@ func (s *session) runOnce(ctx context.Context) (*assembly.Assembly, error) {
 			Next:     "Check that the app calls synth() at its end and that it does not set its own outdir.",
 		}}
 	}
-	return readAssembly(ctx, s.outDir)
+	// Without its built-in validator the app may write no report, and that of an earlier run would pass for this one's.
+	if s.env.get("CDK_VALIDATION") == "false" && oldReport != nil && !rewritten(report, oldReport) {
+		if err := os.Remove(report); err != nil && !isMissing(err) {
+			return nil, fmt.Errorf("removing the validation report of an earlier synthesis: %w", err)
+		}
+	}
+	if s.context.bundled != nil {
+		return readAssembly(ctx, s.outDir, assembly.ReadPartial)
+	}
+	return readAssembly(ctx, s.outDir, assembly.Read)
 }
 
-// readAssembly is assembly.Read that ends with ctx.
-func readAssembly(ctx context.Context, dir string) (*assembly.Assembly, error) {
-	asm, err := input.Until(ctx, func() (*assembly.Assembly, error) { return assembly.Read(dir) })
+// readAssembly calls read, and returns early if ctx ends.
+func readAssembly(ctx context.Context, dir string, read func(string) (*assembly.Assembly, error)) (*assembly.Assembly, error) {
+	asm, err := input.Until(ctx, func() (*assembly.Assembly, error) { return read(dir) })
 	if err != nil && ctx.Err() != nil {
 		return nil, fmt.Errorf("reading the cloud assembly was stopped: %w", ctx.Err())
 	}
 	return asm, err
 }
 
-// fingerprint is the state of the manifest before the app runs, nil when there is none.
-func fingerprint(dir string) fs.FileInfo {
-	info, err := os.Stat(filepath.Join(dir, assembly.ManifestFile))
+// validationReport is the file of an assembly that has the findings of validators.
+const validationReport = "validation-report.json"
+
+// rewritten reports whether a file exists, and was written since its fingerprint was taken.
+func rewritten(path string, before fs.FileInfo) bool {
+	after := fingerprint(path)
+	return after != nil && (before == nil || !os.SameFile(before, after) || !before.ModTime().Equal(after.ModTime()))
+}
+
+// fingerprint returns the state of a file, or nil if there is none.
+func fingerprint(path string) fs.FileInfo {
+	info, err := os.Stat(path)
 	if err != nil {
 		return nil
 	}

@@ -1,0 +1,86 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/synth"
+)
+
+// slowSynthesis is the duration from which advice on the app's speed is worth a line.
+const slowSynthesis = 5 * time.Second
+
+// runApp runs the app's command and measures it. meanwhile may be nil. Its error stops the app, and its context ends with the app.
+func (env *environment) runApp(ctx context.Context, command string, opts synth.Options, meanwhile func(context.Context) error) (*assembly.Assembly, error) {
+	ctx, stop := context.WithCancel(ctx)
+	background, ctx := errgroup.WithContext(ctx)
+	if meanwhile != nil {
+		background.Go(func() error { return meanwhile(ctx) })
+	}
+	output := &dockerDetector{next: cmp.Or(opts.Stderr, io.Discard)}
+	opts.Stderr = output
+	began := env.clock.Now()
+	asm, err := synth.Run(ctx, opts)
+	took := env.clock.Now().Sub(began)
+	stop()
+	if err := cmp.Or(background.Wait(), err); err != nil {
+		return nil, err
+	}
+	env.waited.addSynthesis(took)
+	if took >= slowSynthesis && !env.advised && !env.streams.Quiet {
+		for _, advice := range speedAdvice(command, output.found) {
+			env.advised = true
+			env.streams.Notice("%s", advice)
+		}
+	}
+	return asm, nil
+}
+
+// showSynthesis divides the time of a result between the app and the rest.
+func (env *environment) showSynthesis(synthesis, total time.Duration, command runlog.Command) {
+	if synthesis > 0 && !env.streams.Quiet {
+		env.streams.Notice("Synthesis took %s, and the %s %s.", views.Elapsed(synthesis), command, views.Elapsed(max(total-synthesis, 0)))
+	}
+}
+
+var (
+	runsTsNode     = lazy.Regexp(`\bts-node(/register|/esm)?(\s|$)`)
+	skipsTypeCheck = lazy.Regexp(`\s(-T|--swc|--transpile-?[oO]nly)\b`)
+	runsTsc        = lazy.Regexp(`\btsc\b.*&&.*\btsx\b`)
+	// dockerBundling matches the CDK's build images, and its message when it can't bundle locally.
+	dockerBundling = lazy.Regexp(`/sam/build-|Switching to Docker bundling`)
+)
+
+// speedAdvice returns what would shorten the synthesis of an app.
+func speedAdvice(command string, usedDocker bool) (advice []string) {
+	switch {
+	case runsTsNode().MatchString(command) && !skipsTypeCheck().MatchString(command):
+		advice = append(advice, `ts-node slows down every synthesis. Install tsx, use "npx tsx" in the app's command, and check the types separately.`)
+	case runsTsc().MatchString(command):
+		advice = append(advice, "tsc checks the types in every synthesis. To save that time, remove it from the app's command and run it separately.")
+	}
+	if usedDocker {
+		advice = append(advice, "The app bundles in Docker, which is slow. Install esbuild in the project for a NodejsFunction, or set bundling.local for other assets.")
+	}
+	return advice
+}
+
+// dockerDetector passes on the app's output, and notices whether the app bundles in Docker.
+type dockerDetector struct {
+	next  io.Writer
+	found bool
+}
+
+// Write implements io.Writer.
+func (d *dockerDetector) Write(p []byte) (int, error) {
+	d.found = d.found || dockerBundling().Match(p)
+	return d.next.Write(p)
+}

@@ -1,0 +1,92 @@
+package command
+
+import (
+	"context"
+	"os"
+
+	"github.com/spf13/pflag"
+
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+)
+
+// synthesisFlags say which of its work the app may skip. The zero value skips nothing.
+type synthesisFlags struct {
+	Validation, NoValidation bool
+	// flags has the two, and is nil if they were not registered.
+	flags *pflag.FlagSet
+	// noFindings is true for a command that skips the CDK's built-in validator by default.
+	noFindings bool
+	// needed is synth.Options.Needed.
+	needed func(*assembly.Assembly) ([]*assembly.Stack, error)
+	// meanwhile runs while the app does. It may be nil.
+	meanwhile func(context.Context) error
+}
+
+func (s *synthesisFlags) register(fs *pflag.FlagSet) {
+	s.flags = fs
+	grouped(fs, groupApp, func(fs *pflag.FlagSet) {
+		fs.BoolVar(&s.NoValidation, "no-validation", false, "skip the CDK's built-in template validator")
+	})
+	hidden(fs, func(fs *pflag.FlagSet) {
+		fs.BoolVar(&s.Validation, "validation", false, "the opposite of --no-validation")
+	})
+}
+
+// environment returns the environment of the app. A flag wins over the user's CDK_VALIDATION, and that over the command's default.
+func (s synthesisFlags) environment() []string {
+	switch {
+	case s.Validation:
+		return append(os.Environ(), "CDK_VALIDATION=true")
+	case s.NoValidation, s.flags != nil && s.flags.Changed("validation"), s.noFindings && os.Getenv("CDK_VALIDATION") == "":
+		return append(os.Environ(), "CDK_VALIDATION=false")
+	}
+	return os.Environ()
+}
+
+// withoutFindings skips the CDK's built-in validator, unless --strict asks for its warnings.
+func (a appFlags) withoutFindings() appFlags {
+	a.noFindings = !a.Strict
+	return a
+}
+
+// noStacks is synth.Options.Needed for a command that needs no assets.
+func noStacks(*assembly.Assembly) ([]*assembly.Stack, error) { return nil, nil }
+
+// mayLeavePartial reports whether the command may leave an assembly that can't be deployed. The next line of a script may deploy it.
+func (env *environment) mayLeavePartial(a appFlags) bool {
+	return a.Output == "" && (env.ownOutput != nil || env.atPrompt && env.streams.InTerminal)
+}
+
+// forDestroy returns the flags with which destroy runs the app.
+func (env *environment) forDestroy(a appFlags) appFlags {
+	if env.mayLeavePartial(a) {
+		a.needed = noStacks
+	}
+	return a.withoutFindings()
+}
+
+// forSelection limits bundling to the selected stacks, for watch and --exclusively. A control plane reads the whole assembly, so it never
+// gets a partial one.
+func (env *environment) forSelection(plane Plane, patterns []string, a appFlags, selection selectionFlags) appFlags {
+	narrow := len(patterns) > 0 && (selection.Exclusively || env.ownOutput != nil)
+	if narrow && env.mayLeavePartial(a) && plane.Capabilities().Reports == nil && env.scope.account == "" {
+		a.needed = func(asm *assembly.Assembly) ([]*assembly.Stack, error) {
+			stacks, _, err := assembly.Select(asm, patterns, env.atHome(assembly.SelectOptions{All: selection.All}))
+			return stacks, err
+		}
+	}
+	return a
+}
+
+// forDeploy returns the flags with which deploy and watch run the app. The commands plan and rehearse only look ahead, and a later deploy
+// uses their assembly.
+func (env *environment) forDeploy(plane Plane, patterns []string, a appFlags, selection selectionFlags, looksAhead bool) appFlags {
+	if looksAhead {
+		return a
+	}
+	a.meanwhile = plane.Capabilities().WarmUp
+	if env.ownOutput != nil {
+		a = a.withoutFindings()
+	}
+	return env.forSelection(plane, patterns, a, selection)
+}

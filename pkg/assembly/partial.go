@@ -1,0 +1,60 @@
+package assembly
+
+import (
+	"bytes"
+	"fmt"
+	"path/filepath"
+	"slices"
+)
+
+// ReadPartial is like Read, but accepts an assembly whose app has skipped the bundling of some stacks. It leaves out their unbundled assets.
+// Only stacks for which Bundled is true may be deployed from the result.
+func ReadPartial(dir string) (*Assembly, error) {
+	root, err := filepath.Abs(dir)
+	if err != nil {
+		return nil, fmt.Errorf("finding the cloud assembly %s: %w", dir, err)
+	}
+	return read(root, files{}, true)
+}
+
+// skipsUnbundled reports whether an asset is left out. The CDK gives an unbundled asset a placeholder hash, and the path of its sources.
+func (r *reader) skipsUnbundled(manifest string, f fileAsset) bool {
+	if !r.partial || f.Source.Path == "" {
+		return false
+	}
+	_, outside := resolve(r.root, filepath.Dir(manifest), f.Source.Path, "")
+	return outside != nil
+}
+
+// Bundled reports whether the stacks have all of their assets, and none of their templates has the placeholder hash of an unbundled one.
+// Include the stacks that they depend on, because the name of an export can be derived from a hash.
+func (a *Assembly) Bundled(stacks []*Stack) bool {
+	var placeholders []string
+	for _, s := range a.Stacks {
+		placeholders = append(placeholders, s.unbundled...)
+	}
+	if len(placeholders) == 0 {
+		return true
+	}
+	hasPlaceholder := func(template []byte) bool {
+		return slices.ContainsFunc(placeholders, func(hash string) bool { return bytes.Contains(template, []byte(hash)) })
+	}
+	for _, s := range stacks {
+		if len(s.unbundled) > 0 || hasPlaceholder(s.Template) {
+			return false
+		}
+		for _, source := range s.files {
+			if !isTemplate(source.path) {
+				continue
+			}
+			path, err := resolve(a.Dir, source.dir, source.path, "")
+			if err != nil {
+				return false
+			}
+			if nested, err := a.ReadFile(path); err != nil || hasPlaceholder(nested) {
+				return false
+			}
+		}
+	}
+	return true
+}

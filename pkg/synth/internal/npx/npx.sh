@@ -1,0 +1,51 @@
+#!/bin/sh
+# Slipway puts this npx first in the PATH of a CDK app. It starts a locally installed program without starting npm.
+own=${0%/*}
+
+# forward replaces this process with the program, or returns if the real npx has to decide.
+forward() {
+	if [ "$1" = --no-install ]; then shift; fi
+	case $1 in '' | [-.]* | *[!A-Za-z0-9._-]*) return ;; esac
+	[ -z "$npm_config_node_options$NPM_CONFIG_NODE_OPTIONS$npm_config_script_shell$NPM_CONFIG_SCRIPT_SHELL" ] || return
+	[ -z "$npm_config_workspace$npm_config_workspaces$npm_config_package$npm_config_call" ] || return
+	here=$(pwd -P)
+	dir=$here
+	bins=
+	found=
+	while :; do
+		bins=$bins$dir/node_modules/.bin:
+		if [ -z "$found" ] && [ -f "$dir/node_modules/.bin/$1" ]; then found=$dir/node_modules/.bin; fi
+		[ -n "$dir" ] || break
+		dir=${dir%/*}
+	done
+	[ -n "$found" ] && [ -x "$found/$1" ] || return
+	# shellcheck disable=SC3013 # Every sh has -nt, and POSIX has had it since 2024.
+	if [ package.json -nt "$0" ]; then return; fi
+	# shellcheck source=/dev/null
+	. "$own/packages"
+	enter_package "$here" "$1" || return
+	export PATH="$found:$bins$PATH" INIT_CWD="$here" npm_command=exec npm_lifecycle_event=npx
+	exec "$@"
+}
+forward "$@"
+
+others=:$PATH:
+while :; do
+	case $others in
+	*":$own:"*) others=${others%%":$own:"*}:${others#*":$own:"} ;;
+	*) break ;;
+	esac
+done
+others=${others#:}
+others=${others%:}
+real=$(
+	PATH=$others
+	command -v npx
+) || {
+	echo 'npx: command not found' >&2
+	exit 127
+}
+# The npx of a version manager may search the PATH again. This script must not be found a third time.
+if [ -n "$SLIPWAY_IN_NPX" ]; then PATH=$others; fi
+export SLIPWAY_IN_NPX=1
+exec "$real" "$@"
