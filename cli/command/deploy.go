@@ -133,6 +133,7 @@ the Stages of pipelines, and "**" includes them.`,
 			if err != nil {
 				return err
 			}
+			global.deploys = true
 			deploy := func(ctx context.Context, logs *watchedLogs) error {
 				began := env.clock.Now()
 				return env.withPlane(ctx, global, func(plane Plane) error {

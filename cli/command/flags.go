@@ -37,6 +37,8 @@ type globalFlags struct {
 	// PlaneRegion is the control plane's region; "" is Region.
 	PlaneRegion string
 	Verbose     bool
+	// deploys is true for a command that waits for the plane to be ready after it has run the app.
+	deploys bool
 	// login may be nil.
 	login *login
 }
@@ -47,6 +49,8 @@ type login struct {
 	ask func(question string) (string, error)
 	// credentials has the credentials of the profiles that need a code, by name.
 	credentials sync.Map
+	// connections has the HTTP client of each profile, so that the deploys of a watch share their connections.
+	connections sync.Map
 }
 
 // askedRegion is the region that the command was asked for, or "". Only that narrows a search: a stack may name its own.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
+	"github.com/slipway-cdk/slipway/internal/aws/connections"
 	"github.com/slipway-cdk/slipway/pkg/direct"
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
@@ -16,6 +17,10 @@ func openDirect(ctx context.Context, g globalFlags) (*direct.Plane, error) {
 	cfg, err := awsConfig(ctx, g)
 	if err != nil {
 		return nil, err
+	}
+	if g.login != nil {
+		shared, _ := g.login.connections.LoadOrStore(g.Profile, connections.Shared(cfg.HTTPClient))
+		cfg.HTTPClient, _ = shared.(aws.HTTPClient)
 	}
 	choice, err := stateBucketChoice(g)
 	if err != nil {
@@ -38,7 +43,7 @@ func openDirect(ctx context.Context, g globalFlags) (*direct.Plane, error) {
 	opts := direct.Options{
 		CDKStorage: g.CDKStorage || stays,
 		Config:     cfg, Bucket: choice, Dir: dir, ControlPlane: g.Plane, ControlPlaneRegion: g.PlaneRegion, ImageBuilder: os.Getenv(imageBuilder),
-		Carrier: carrier(dir, flags...),
+		Carrier: carrier(dir, flags...), VerifyLater: g.deploys,
 	}
 	if err := chooseCredentials(&opts, g, appContext); err != nil {
 		return nil, err

@@ -88,6 +88,8 @@ type Publisher struct {
 	Commands bool
 	// Images publishes container images. If it is nil, an image asset is an error.
 	Images Images
+	// Create, when set, stores an object unless it exists. A small asset then takes one request and not two.
+	Create func(ctx context.Context, at Location, body io.ReadSeeker, size int64) (created bool, err error)
 }
 
 // Publish uploads an asset to each destination that does not have it yet. It is idempotent, so an interrupted call can be retried.
@@ -103,6 +105,9 @@ func (p *Publisher) Publish(ctx context.Context, a assembly.Asset, env Env) (Out
 			return Outcome{}, diag.Diagnostics{{Severity: diag.Error, Summary: "the container image " + label(a) + " cannot be published", Detail: "nothing here publishes images"}}
 		}
 		return p.Images.PublishImage(ctx, a, env)
+	}
+	if out, ok := p.createSmall(ctx, a, env); ok {
+		return out, nil
 	}
 	out := Outcome{Status: Present}
 	type missing struct {

@@ -38,11 +38,42 @@ func findBucket(ctx context.Context, opts Options) (account string, bucket *stat
 	if guess != "" {
 		bucket = bucketOf(ctx, guess, opts)
 	}
+	if guess != "" && opts.VerifyLater && !isConfiguredAccount(ctx, opts.Config) {
+		return guess, verified(ctx, bucket, guess, opts.Config, remember), nil
+	}
 	if account, err = Account(ctx, opts.Config); err != nil || bucket != nil && account == guess {
 		return account, bucket, err
 	}
 	remember(account)
 	return account, bucketOf(ctx, account, opts), nil
+}
+
+// isConfiguredAccount reports whether the credentials name an account that the user has written down, which may be wrong every time.
+func isConfiguredAccount(ctx context.Context, cfg aws.Config) bool {
+	if cfg.Credentials == nil {
+		return true
+	}
+	credentials, err := cfg.Credentials.Retrieve(ctx)
+	return err != nil || credentials.AccountID != "" && !credentials.CanExpire
+}
+
+// verified returns a store that uses the bucket of a guessed account once STS has confirmed the guess.
+func verified(ctx context.Context, bucket *statebucket.Store, guess string, cfg aws.Config, remember func(string)) *statebucket.Store {
+	return statebucket.NewStore(ctx, func(ctx context.Context) (objectstore.Store, statebucket.Found, error) {
+		account, err := Account(ctx, cfg)
+		if err != nil {
+			return nil, statebucket.Found{}, err
+		}
+		if account != guess {
+			remember(account)
+			return nil, statebucket.Found{}, diag.Diagnostics{{
+				Severity: diag.Error, Summary: "the credentials belong to account " + account + ", and not to " + guess,
+				Detail: "the app was started for the account that they had before, or that their source has named", Next: "Nothing was changed. Run the command again.",
+			}}
+		}
+		found, err := bucket.Found(ctx)
+		return bucket, found, err
+	})
 }
 
 // guessAccount is the account that the credentials name, or that their key had when it was the last one used here; "" for neither.
@@ -51,7 +82,7 @@ func guessAccount(ctx context.Context, opts Options) (guess string, remember fun
 	if from := opts.Config.Credentials; from != nil {
 		credentials, _ = from.Retrieve(ctx) // the first call tells what is wrong with them
 	}
-	file, key := filepath.Join(opts.Dir, "account"), fmt.Sprintf("v1 %x ", sha256.Sum256([]byte(credentials.AccessKeyID)))
+	file, key := filepath.Join(opts.Dir, "account"), fmt.Sprintf("v1 %x ", sha256.Sum256([]byte(credentials.AccessKeyID+aws.ToString(opts.Config.BaseEndpoint))))
 	last, _ := os.ReadFile(file) // without it there is no guess
 	if account, same := strings.CutPrefix(string(last), key); same {
 		guess = account

@@ -5,15 +5,18 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"os"
 	"path/filepath"
 	"regexp"
+	"sync/atomic"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
 	"github.com/slipway-cdk/slipway/internal/aws/accounts"
+	"github.com/slipway-cdk/slipway/internal/aws/connections"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms/cloudwatch"
 	"github.com/slipway-cdk/slipway/pkg/asl"
@@ -66,6 +69,9 @@ type Options struct {
 	ImageBuilder string
 	// Carrier starts the background process of a detached run. If it is nil, runs can't be detached.
 	Carrier inprocess.Carrier
+	// VerifyLater lets Open return before STS has responded, if the account of the credentials is known. Ready and every use of the state
+	// bucket then wait for that response, and fail if it does.
+	VerifyLater bool
 	// WrapProvider, when set, decorates every provider. Tests inject faults with it.
 	WrapProvider func(provider.Provider) provider.Provider
 }
@@ -83,6 +89,9 @@ type Plane struct {
 	presence    *presence
 	// behind is the bucket as this process writes the records of its runs to it.
 	behind *behind.Store
+	// transient has the ID of the last transient plan run. commit is set during a deploy that expects no changes.
+	transient atomic.Value
+	commit    atomic.Pointer[func(context.Context)]
 }
 
 var _ plane.Plane = (*Plane)(nil)
@@ -93,6 +102,7 @@ const followEvery = 500 * time.Millisecond
 // Open asks whose the credentials are, begins to look for the state bucket, and returns. The bucket is waited for where
 // it is first needed.
 func Open(ctx context.Context, opts Options) (*Plane, error) {
+	opts.Config.HTTPClient = connections.Shared(opts.Config.HTTPClient)
 	cfg, logger := opts.Config, opts.Logger
 	if logger == nil {
 		logger = slog.New(slog.DiscardHandler)
@@ -123,7 +133,13 @@ func Open(ctx context.Context, opts Options) (*Plane, error) {
 	engine.AssetTargets = storage
 	engine.Assets = &asset.Publisher{
 		Commands: true,
-		Bucket:   asset.AtMost(asset.Uploads, storage), Images: &image.Publisher{Registry: clients.Registry(), Source: &image.Builder{Command: opts.ImageBuilder}},
+		Create: func(ctx context.Context, at asset.Location, body io.ReadSeeker, size int64) (bool, error) {
+			if p.commit.Load() != nil {
+				return false, errors.ErrUnsupported // nothing has changed, so the asset probably exists
+			}
+			return storage.Create(ctx, at, body, size)
+		},
+		Bucket: asset.AtMost(asset.Uploads, storage), Images: &image.Publisher{Registry: clients.Registry(), Source: &image.Builder{Command: opts.ImageBuilder}},
 	}
 	clients.Connect(engine, templates{plane: p}, clk, "")
 	p.Plane = p.carrying(engine)
@@ -160,7 +176,7 @@ func (p *Plane) carrying(engine *run.Engine) *inprocess.Plane {
 	engine.Alias = func(ctx context.Context, name, runID string) error { return records.alias(ctx, p.Alias(name, runID)) }
 	return &inprocess.Plane{
 		Engine: engine, Holder: p.presence, Fresh: p.presence.Fresh, Announce: p.presence.Begin, Glances: true, Clock: engine.Clock, Logger: engine.Logger, Poll: followEvery,
-		Executions: registered{executions: records, presence: p.presence}, Transient: p.behind.Hold,
+		Executions: registered{executions: records, presence: p.presence}, Transient: p.holdTransient,
 	}
 }
 
@@ -192,6 +208,7 @@ func hostname() string {
 func (p *Plane) Capabilities() plane.Capabilities {
 	c := p.Plane.Capabilities()
 	c.Ready, c.FollowEvery, c.Remembers, c.Published = p.Ready, followEvery, true, p.published
+	c.WarmUp = p.warmUp
 	c.FunctionLogs = p.functionLogs
 	return c
 }
@@ -229,6 +246,7 @@ func (p *Plane) Wait(ctx context.Context, runID string) (runlog.Header, error) {
 		p.behind.Apart(runID)
 		return h, nil
 	}
+	p.commitBatch(ctx)
 	if err := p.behind.Flush(ctx); err != nil {
 		return h, fmt.Errorf("recording the end of run %s: %w", runID, err)
 	}

@@ -40,6 +40,9 @@ type Holder interface {
 // lookAgain is how long after a look for dead runs a command that carries its plan out does without another one.
 const lookAgain = 10 * time.Second
 
+// snapshotStacks is the most stacks that a plan takes a snapshot of. With more, it would expire before their runs could use it.
+const snapshotStacks = 8
+
 // Plane executes runs in this process. Set its exported fields before Start, and don't change them afterwards. It is safe for concurrent
 // use.
 type Plane struct {
@@ -172,7 +175,12 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 				// This guesses the address. A stack that an earlier release stored is read when it is planned.
 				at := runlog.StateAddress{StackRef: desk.Place(s)}
 				at.AccountPrefix = at.Account != p.Account
-				ahead.Wait(stackstate.New(p.States(), p.Log()).Of(at).AheadOfPlan(ctx))
+				files := stackstate.New(p.States(), p.Log()).Of(at)
+				if sub.Transient && sub.Of == runlog.CommandDeploy && !sub.Options.Lenient && len(stacks) <= snapshotStacks {
+					files.Snapshot(ctx)
+				} else {
+					ahead.Wait(files.AheadOfPlan(ctx))
+				}
 				return nil
 			})
 		}

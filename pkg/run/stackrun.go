@@ -60,6 +60,9 @@ func (e stackRun) makePlan(ctx context.Context, h runlog.Header, req request.Req
 		}
 	}
 	ctx = e.states().Of(h.State()).AheadOfPlan(ctx)
+	if inv := invocationOf(ctx); inv != nil && inv.planned.IsNew() {
+		ctx = e.states().Of(h.State()).AheadOfFirstDeploy(ctx)
+	}
 	// A late invocation may have taken the lock for a run that has ended. The process that ended the run did not see that lock.
 	now, err := e.runs().UncachedHeader(ctx, h.RunID)
 	switch {

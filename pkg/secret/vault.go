@@ -34,7 +34,7 @@ func (v *Vault) Put(ctx context.Context, root string, value any) (entryID string
 	}
 	entryID = hex.EncodeToString(random[:])
 	if err = v.create(ctx, root, entryID, value); errors.Is(err, objectstore.ErrPrecondition) {
-		// The ID is new, so the response was lost, or a write-behind store has reported the failure of another write instead of writing.
+		// The ID is new, so the response was probably lost. The second write makes sure that the value is stored.
 		err = v.PutAt(ctx, root, entryID, value)
 	}
 	if err != nil {

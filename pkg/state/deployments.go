@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
 )
 
 // KeptDeployments is how many runs of a stack keep their events (docs/state-format.md#events).
@@ -162,21 +163,27 @@ func (s *Store) WriteDeployment(ctx context.Context, stack, region string, event
 	if err != nil {
 		return fail(err)
 	}
+	// The index is read first, so that a missing one need not be derived from the events that are written here.
+	x, etag, loadErr := s.LoadDeployments(ctx, stack, region)
 	if _, err := s.Objects.Put(ctx, s.eventsKey(stack, region, run.RunID), body, objectstore.Condition{}); err != nil {
 		return fail(err)
 	}
 	run.EventCount = len(events)
-	x, err := s.indexDeployment(ctx, stack, region, run)
-	if err != nil {
+	if loadErr != nil {
+		return fail(loadErr)
+	}
+	before := x.Runs
+	if x, err = s.indexDeployment(ctx, stack, region, run, x, etag); err != nil {
 		return fail(err)
 	}
 	if len(x.Runs) < KeptDeployments {
 		return nil
 	}
-	return s.pruneDeployments(ctx, stack, region, x.Runs[len(x.Runs)-1].RunID)
+	return s.pruneDeployments(ctx, stack, region, x.Runs[len(x.Runs)-1].RunID, before)
 }
 
-func (s *Store) indexDeployment(ctx context.Context, stack, region string, run DeploymentRun) (*DeploymentIndex, error) {
+// indexDeployment adds a run to the index x, which was read with the given ETag. After a conflict it reads the index again.
+func (s *Store) indexDeployment(ctx context.Context, stack, region string, run DeploymentRun, x *DeploymentIndex, etag string) (*DeploymentIndex, error) {
 	key := s.stackKey(stack, region, layout.DeploymentIndex)
 	var putErr error
 	for attempt := range exportAttempts {
@@ -184,10 +191,10 @@ func (s *Store) indexDeployment(ctx context.Context, stack, region string, run D
 			if err := s.clock().Sleep(ctx, exportBackoff<<attempt); err != nil {
 				return nil, err
 			}
-		}
-		x, etag, err := s.LoadDeployments(ctx, stack, region)
-		if err != nil {
-			return nil, err
+			var err error
+			if x, etag, err = s.LoadDeployments(ctx, stack, region); err != nil {
+				return nil, err
+			}
 		}
 		runs := []DeploymentRun{run}
 		for _, have := range x.Runs {
@@ -281,16 +288,25 @@ func (s *Store) LoadDeploymentEvents(ctx context.Context, stack, region, runID s
 	return events, nil
 }
 
-// pruneDeployments deletes the events of every run whose id sorts before oldest.
-func (s *Store) pruneDeployments(ctx context.Context, stack, region, oldest string) error {
+// pruneDeployments deletes the events of every run whose id sorts before oldest. It begins with the last of the indexed runs,
+// while it lists the others.
+func (s *Store) pruneDeployments(ctx context.Context, stack, region, oldest string, indexed []DeploymentRun) error {
 	base := s.eventsPrefix(stack, region)
+	ctx = ahead.List(ctx, s.Objects, base)
+	deleted := ""
+	if len(indexed) > 0 {
+		last := indexed[len(indexed)-1].RunID
+		if last != "" && last < oldest && !strings.ContainsAny(last, "/\\") && s.Objects.Delete(ctx, s.eventsKey(stack, region, last), objectstore.Condition{}) == nil {
+			deleted = last
+		}
+	}
 	infos, err := s.Objects.List(ctx, base)
 	if err != nil {
 		return fmt.Errorf("pruning the deployment events of stack %s: %w", stack, err)
 	}
 	for _, info := range infos {
 		runID := layout.DeploymentEvents.Value(info.Key, "run")
-		if runID == "" || runID >= oldest {
+		if runID == "" || runID >= oldest || runID == deleted {
 			continue
 		}
 		if err := s.Objects.Delete(ctx, info.Key, objectstore.Condition{}); err != nil {

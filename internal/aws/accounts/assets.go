@@ -130,6 +130,19 @@ func (b *AssetStorage) Exists(ctx context.Context, bucket, key string) (bool, er
 
 // Put implements asset.Bucket. It is idempotent, because the key contains the hash of the content.
 func (b *AssetStorage) Put(ctx context.Context, bucket, key string, body io.ReadSeeker, size int64) error {
+	return b.put(ctx, bucket, key, body, size, nil)
+}
+
+// Create is for asset.Publisher.Create.
+func (b *AssetStorage) Create(ctx context.Context, at asset.Location, body io.ReadSeeker, size int64) (created bool, err error) {
+	err = b.put(ctx, at.Bucket, at.Key, body, size, aws.String("*"))
+	if awscall.Status(err) == http.StatusPreconditionFailed {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+func (b *AssetStorage) put(ctx context.Context, bucket, key string, body io.ReadSeeker, size int64, ifNoneMatch *string) error {
 	if size > maxAsset {
 		return fmt.Errorf("an asset of %d bytes is larger than the %d that one upload takes", size, int64(maxAsset))
 	}
@@ -140,7 +153,7 @@ func (b *AssetStorage) Put(ctx context.Context, bucket, key string, body io.Read
 	}
 	_, err = client.PutObject(ctx, &sdk.PutObjectInput{
 		Bucket: &bucket, Key: &key, Body: body, ContentLength: aws.Int64(size), ExpectedBucketOwner: &owner,
-		ContentType: aws.String(contenttype.From(ctx)),
+		ContentType: aws.String(contenttype.From(ctx)), IfNoneMatch: ifNoneMatch,
 	})
 	if err != nil {
 		return fmt.Errorf("writing an object to bucket %s: %w", bucket, err)

@@ -14,6 +14,9 @@ import (
 const (
 	// historyDelay is how long a run is followed before any history is read, so that a short run costs no requests.
 	historyDelay = 2 * time.Second
+	// An edit has at most editOperations, and is usually over before an estimate could help. Its delay is editDelay.
+	editOperations = 5
+	editDelay      = 10 * time.Second
 	// An operation counts as slow once it exceeds its earlier duration by a quarter plus leeway.
 	leeway = 5 * time.Second
 )
@@ -120,7 +123,11 @@ func (f *Forecast) Tick(now time.Time) {
 		f.learn(runs)
 	default:
 	}
-	if f.reading != nil || f.offPlan || now.Sub(f.since) < historyDelay {
+	delay := historyDelay
+	if !f.planUnknown && len(f.left)+len(f.ended) <= editOperations {
+		delay = editDelay
+	}
+	if f.reading != nil || f.offPlan || now.Sub(f.since) < delay {
 		return
 	}
 	for stack, requested := range f.requested {

@@ -119,7 +119,7 @@ func (s *stuck) ListRuns(ctx context.Context, _ runlog.Filter) ([]runlog.Header,
 }
 
 func TestAShortRunAsksNothingAndNoneWaitsForHistory(t *testing.T) {
-	for seconds, want := range map[int]int{2: 0, 60: 1} {
+	for seconds, want := range map[int]int{2: 0, 9: 0, 60: 1} {
 		log := &stuck{}
 		f := New(log, planOf("A"))
 		for second := range seconds {

@@ -10,3 +10,13 @@ func Reads(ctx context.Context) context.Context { return context.WithValue(ctx, 
 
 // Required reports whether a context derives from Reads.
 func Required(ctx context.Context) bool { return ctx.Value(key{}) != nil }
+
+type snapshotKey struct{}
+
+// Snapshot is like Reads, and also lets the store keep the results briefly for the run that is about to start.
+func Snapshot(ctx context.Context) context.Context {
+	return context.WithValue(Reads(ctx), snapshotKey{}, true)
+}
+
+// IsSnapshot reports whether a context derives from Snapshot.
+func IsSnapshot(ctx context.Context) bool { return ctx.Value(snapshotKey{}) != nil }

@@ -26,14 +26,22 @@ func (s Store) Unwrap() objectstore.Store { return s.Store }
 
 // Read prefetches objects if the store supports it. The next Get of each key with the returned context uses the prefetched result.
 func Read(ctx context.Context, store objectstore.Store, keys ...string) context.Context {
-	return ask(ctx, store, keys, func(key string) string { return key }, objectstore.Store.Get)
+	return ask(ctx, store, keys, func(key string) string { return key }, func(s objectstore.Store, key string, into *prefetch) {
+		into.object, into.err = s.Get(ctx, key)
+	})
 }
 
 // Look is like Read, but prefetches only the metadata, for Head.
 func Look(ctx context.Context, store objectstore.Store, keys ...string) context.Context {
-	return ask(ctx, store, keys, metadataKey, func(s objectstore.Store, ctx context.Context, key string) (objectstore.Object, error) {
-		info, err := s.Head(ctx, key)
-		return objectstore.Object{Info: info}, err
+	return ask(ctx, store, keys, metadataKey, func(s objectstore.Store, key string, into *prefetch) {
+		into.object.Info, into.err = s.Head(ctx, key)
+	})
+}
+
+// List prefetches a listing, for the next List of that prefix. A write below the prefix does not discard it.
+func List(ctx context.Context, store objectstore.Store, prefix string) context.Context {
+	return ask(ctx, store, []string{prefix}, listingKey, func(s objectstore.Store, prefix string, into *prefetch) {
+		into.list, into.err = s.List(ctx, prefix)
 	})
 }
 
@@ -54,7 +62,10 @@ func Wait(ctx context.Context) {
 // metadataKey returns the map key for a prefetch of an object's metadata.
 func metadataKey(key string) string { return "\x00" + key }
 
-func ask(ctx context.Context, store objectstore.Store, keys []string, named func(string) string, read func(objectstore.Store, context.Context, string) (objectstore.Object, error)) context.Context {
+// listingKey returns the map key for a prefetch of a listing.
+func listingKey(prefix string) string { return "\x01" + prefix }
+
+func ask(ctx context.Context, store objectstore.Store, keys []string, named func(string) string, read func(objectstore.Store, string, *prefetch)) context.Context {
 	s, ok := store.(Store)
 	if !ok {
 		return ctx
@@ -68,7 +79,7 @@ func ask(ctx context.Context, store objectstore.Store, keys []string, named func
 		q.of[named(key)] = one
 		go func() {
 			defer close(one.done)
-			one.object, one.err = read(s.Store, ctx, key)
+			read(s.Store, key, one)
 			one.answered = true
 		}()
 	}
@@ -90,6 +101,7 @@ type prefetch struct {
 	fresh    bool
 	answered bool
 	object   objectstore.Object
+	list     []objectstore.Info
 	err      error
 }
 
@@ -136,6 +148,18 @@ func (s Store) Head(ctx context.Context, key string) (objectstore.Info, error) {
 	}
 	o, err := one.answer(ctx)
 	return o.Info, err
+}
+
+// List implements objectstore.Store.
+func (s Store) List(ctx context.Context, prefix string) ([]objectstore.Info, error) {
+	one := asked(ctx).take(listingKey(prefix))
+	if one == nil || !one.fresh && fresh.Required(ctx) {
+		return s.Store.List(ctx, prefix)
+	}
+	if _, err := one.answer(ctx); err != nil {
+		return nil, err
+	}
+	return one.list, nil
 }
 
 func (one *prefetch) answer(ctx context.Context) (objectstore.Object, error) {

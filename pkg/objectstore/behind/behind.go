@@ -14,6 +14,7 @@ package behind
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -88,16 +89,25 @@ type writer struct {
 	lost, apart map[string]bool
 	// held are the runs whose writes are kept in memory.
 	held map[string]*hold
+	// batch delays the writes of all other runs. It may be nil.
+	batch *hold
 	// private are the runs that have private files.
 	private map[string]bool
 	// failed is the error of a background write, until it is returned to a caller.
 	failed error
+	// failures has the error with which each run was lost.
+	failures map[string]error
+	// announced is the position of the last write that has created a head or an Own object.
+	announced int
 	// guards are the locks that this process holds, by group. signs has the time at which each sign was last read.
 	guards map[string]*guard
 	signs  map[string]time.Time
 	// glanced caches guarded files that were read without their lock. changed is when this process last wrote a guarded file.
 	glanced map[string]known
 	changed time.Time
+	// snapshot has the results of a snapshot. wrote is when the last synchronous write ended.
+	snapshot map[string]known
+	wrote    time.Time
 }
 
 // object is one that this process has made and writes again.
@@ -122,6 +132,7 @@ func New(store objectstore.Store, clk clock.Clock, kind func(key string) (k Kind
 		latest: map[string]*write{}, ours: map[string]*object{}, made: map[string]bool{},
 		carried: map[string]time.Time{}, lost: map[string]bool{}, apart: map[string]bool{}, private: map[string]bool{},
 		held: map[string]*hold{}, guards: map[string]*guard{}, signs: map[string]time.Time{}, glanced: map[string]known{},
+		failures: map[string]error{}, snapshot: map[string]known{},
 	}}
 }
 
@@ -157,6 +168,7 @@ func (s *Store) Put(ctx context.Context, key string, body []byte, cond objectsto
 	case kind == Own || kind == Head:
 		w.of = s.newObject()
 		s.ours[key] = w.of
+		s.announced = s.order + 1
 		if kind == Head {
 			s.carried[run] = s.wall()
 		}
@@ -198,6 +210,7 @@ func (s *Store) putNow(ctx context.Context, kind Kind, group, key string, body [
 	if err := s.before(ctx, kind, key); err != nil {
 		return "", err
 	}
+	defer s.outdateSnapshot(kind, key)
 	if kind == Lock || kind == Guarded {
 		return s.putGuarded(ctx, kind, group, key, body, cond)
 	}
@@ -209,15 +222,23 @@ func (s *Store) putNow(ctx context.Context, kind Kind, group, key string, body [
 // A process that finds a lock or a private file must also be able to find the run and its request. It does not need the run's latest
 // progress, and neither does a reader of a guarded file: the run records each operation that it starts, and recovery checks those again.
 func (s *writer) before(ctx context.Context, kind Kind, key string) error {
-	return s.wait(ctx, func(w *write) bool {
+	err := s.wait(ctx, func(w *write) bool {
 		switch kind {
 		case Listed, Guarded:
 			return w.key == key
 		case Lock, Private:
+			if w.place > s.announced && w.run != "" && (w.kind == Document || w.kind == Note) {
+				return false
+			}
 			return !w.apart && !w.trails() && (w.kind != Head || w.cond.IfNoneMatch)
 		}
 		return !w.apart && !w.trails()
 	})
+	if errors.Is(err, objectstore.ErrPrecondition) || errors.Is(err, objectstore.ErrNotFound) {
+		// The caller would take either for the result of its own condition, and might conclude that its object exists.
+		return fmt.Errorf("%s was not written, because an earlier write has failed: %s", key, err.Error())
+	}
+	return err
 }
 
 // Delete implements objectstore.Store.
@@ -249,6 +270,7 @@ func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Conditi
 	if err := s.before(ctx, kind, key); err != nil {
 		return err
 	}
+	defer s.outdateSnapshot(kind, key)
 	return s.Store.Delete(ctx, key, cond)
 }
 
@@ -270,7 +292,7 @@ func (s *writer) Amend(ctx context.Context, key string, change func() error, ren
 		return true, err
 	}
 	if of.next == nil {
-		of.next = &write{key: key, run: run, kind: Head, of: of, render: render, follows: true, apart: s.apart[run], hold: s.held[run]}
+		of.next = &write{key: key, run: run, kind: Head, of: of, render: render, follows: true, apart: s.apart[run], hold: s.holdOf(run)}
 		of.next.due, of.next.done = make(chan []*write, 1), make(chan struct{})
 		of.next.unwanted, of.next.wanted = context.WithCancel(context.WithoutCancel(ctx))
 		s.heads = append(s.heads, of.next)
@@ -284,6 +306,14 @@ func (s *writer) Amend(ctx context.Context, key string, change func() error, ren
 // that write.
 func (s *writer) Flush(ctx context.Context) error {
 	return s.wait(ctx, func(w *write) bool { return !w.apart && !w.trails() })
+}
+
+// Failure returns the error of the background write with which a run was lost, or nil. Flush returns that error only to one caller, so
+// every caller that is about to rely on its run's head asks here as well.
+func (s *writer) Failure(run string) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.failures[run]
 }
 
 // FlushAll is like Flush, but includes the runs that were passed to Apart. Only cleanup writes remain afterwards.
@@ -311,6 +341,9 @@ func (s *writer) await(ctx context.Context, which func(*write) bool) error {
 	s.mu.Lock()
 	waits := slices.DeleteFunc(slices.Concat(s.open, s.heads), func(w *write) bool { return !which(w) })
 	for _, w := range waits {
+		if w.hold == s.batch || w.follows {
+			s.endBatch()
+		}
 		s.release(w.run)
 		s.want(w)
 	}
@@ -389,11 +422,14 @@ func (s *Store) Get(ctx context.Context, key string) (objectstore.Object, error)
 	asked := s.wall()
 	o, err := s.Store.Get(ctx, key)
 	s.learn(key, asked, &o, err)
+	if fresh.IsSnapshot(ctx) {
+		s.addToSnapshot(key, asked, o, err)
+	}
 	return o, err
 }
 
 // Head implements objectstore.Store, as Get does. Callers use it to check that an earlier read is still current, so it ignores files that
-// were cached without their lock.
+// were cached without their lock, unless they belong to a snapshot.
 func (s *Store) Head(ctx context.Context, key string) (objectstore.Info, error) {
 	if k, ok, err := s.cachedOrWait(ctx, key, 0); ok || err != nil {
 		return k.Info, err
@@ -406,7 +442,11 @@ func (s *Store) cachedOrWait(ctx context.Context, key string, age time.Duration)
 	if err := ctx.Err(); err != nil {
 		return o, false, err
 	}
-	if k, ok := s.knows(key, age); ok {
+	k, ok := s.knows(key, age)
+	if !ok && !fresh.Required(ctx) {
+		k, ok = s.inSnapshot(key)
+	}
+	if ok {
 		o, err = k.answer()
 		return o, true, err
 	}
@@ -425,6 +465,9 @@ func (s *Store) cachedOrWait(ctx context.Context, key string, age time.Duration)
 
 // List implements objectstore.Store.
 func (s *Store) List(ctx context.Context, prefix string) ([]objectstore.Info, error) {
+	if _, empty := s.inSnapshot(listingKey(prefix)); empty && !fresh.Required(ctx) {
+		return nil, ctx.Err()
+	}
 	kind, run := s.kind(prefix)
 	s.mu.Lock()
 	if kind == Private && !s.carried[run].IsZero() && !s.lost[run] && !s.private[run] {
@@ -444,6 +487,10 @@ func (s *Store) List(ctx context.Context, prefix string) ([]objectstore.Info, er
 	if err := s.await(ctx, listed); err != nil {
 		return nil, err
 	}
+	asked := s.wall()
 	list, err := s.Store.List(ctx, prefix)
+	if fresh.IsSnapshot(ctx) {
+		s.addListingToSnapshot(prefix, asked, err == nil && len(list) == 0)
+	}
 	return slices.DeleteFunc(list, func(i objectstore.Info) bool { return gone[i.Key] }), err
 }

@@ -231,8 +231,11 @@ func TestARunThatOthersHaveTakenOverIsWrittenNoMore(t *testing.T) {
 			t.Fatal(err)
 		}
 		put(t, s, "r/last")
-		if _, err := s.Put(t.Context(), "shared", nil, objectstore.Condition{}); !errors.Is(err, objectstore.ErrPrecondition) {
-			t.Errorf("what others share is written, %v", err)
+		if _, err := s.Put(t.Context(), "shared", nil, objectstore.Condition{}); err == nil || errors.Is(err, objectstore.ErrPrecondition) {
+			t.Errorf("the write of a shared object returned %v, want an error that is not a conflict of its own", err)
+		}
+		if lost, other := s.Failure("r"), s.Failure("other"); lost == nil || other != nil {
+			t.Errorf("the failures are %v and %v, want one only for the lost run", lost, other)
 		}
 		if ours, err := h.add(t.Context(), "more"); ours || err != nil || lost != "r" {
 			t.Errorf("%v, %v, lost is %q", ours, err, lost)

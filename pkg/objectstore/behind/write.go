@@ -132,7 +132,7 @@ func (s *writer) finalize(w *write) {
 
 // begin starts a write whose content is final.
 func (s *writer) begin(ctx context.Context, w *write) {
-	w.done, w.apart, w.hold = make(chan struct{}), s.apart[w.run], s.held[w.run]
+	w.done, w.apart, w.hold = make(chan struct{}), s.apart[w.run], s.holdOf(w.run)
 	if before := s.latest[w.key]; before != nil {
 		w.after = max(w.after, before.place)
 	}
@@ -286,6 +286,7 @@ func (s *writer) ended(w *write, etag string, err error) {
 		first = !s.lost[w.run]
 		s.lost[w.run] = true
 		if first {
+			s.failures[w.run] = err
 			s.failed = err
 		}
 	}

@@ -116,6 +116,9 @@ func (m *machine[C]) run(ctx context.Context, req provider.Request, pos position
 	for {
 		c := m.call(req, &pos)
 		phase, facet := pos.Phase, pos.Facet
+		if phase != phaseRead {
+			pos.described = nil
+		}
 		live, wait, err := m.step(ctx, c, &pos)
 		if errors.Is(err, ErrWait) {
 			wait = pause(pos.Tries)

@@ -60,6 +60,8 @@ type position struct {
 	Begun    time.Time `json:"begun,omitzero"`
 	// Notes has the strings that the Kind's steps saved with Call.Note.
 	Notes map[string]string `json:"notes,omitempty"`
+	// described is the response that Describe has got in the current or the last step. It is not stored.
+	described any
 }
 
 // created records the ID of the new resource and advances to phaseStable.

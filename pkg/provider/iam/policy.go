@@ -26,8 +26,11 @@ func policy() direct.Kind[*iam.Client] {
 		Facets: []direct.Facet[*iam.Client]{{
 			Properties: []string{"PolicyName", "PolicyDocument", "Roles", "Users", "Groups"},
 			Put: func(ctx context.Context, c *call) error {
-				if c.Previous == nil || !c.Changed("PolicyName") {
-					return move(ctx, c, inlineOn, c.Previous == nil || c.Changed("PolicyDocument"))
+				if c.Previous == nil {
+					return putOnOthers(ctx, c)
+				}
+				if !c.Changed("PolicyName") {
+					return move(ctx, c, inlineOn, c.Changed("PolicyDocument"))
 				}
 				return exchange([]string{*policyName(c)}, []string{*formerName(c)},
 					func(string) error { return move(ctx, c, inlineOn, true) },
@@ -36,6 +39,21 @@ func policy() direct.Kind[*iam.Client] {
 		}},
 		Read: readPolicy, Delete: removePolicy,
 	}
+}
+
+// putOnOthers puts a new policy on all principals but the first, which has it from Create.
+func putOnOthers(ctx context.Context, c *call) error {
+	first := c.Creating()
+	for _, k := range inlineOn {
+		for _, name := range direct.Texts(c.Properties[k.property]) {
+			if first {
+				first = false
+			} else if err := k.put(ctx, c, name); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 var inlineOn = []principals{

@@ -144,10 +144,11 @@ func functionLevel(ctx context.Context, c *call) (direct.Level, error) {
 	if created && !active {
 		return direct.Ready, nil
 	}
-	out, err := c.Client.GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: &c.PhysicalID})
-	switch {
-	case err != nil:
+	described, err := getFunction(ctx, c)
+	if err != nil {
 		return direct.NotYet, err
+	}
+	switch out := described.Configuration; {
 	case out.State == types.StateFailed:
 		return direct.NotYet, failed(string(out.StateReasonCode), out.StateReason, "the function could not be created")
 	case !created && out.LastUpdateStatus == types.LastUpdateStatusFailed:

@@ -13,10 +13,16 @@ import (
 // functionNames lists the fields that the API names differently.
 var functionNames = direct.Renames{"ImageConfig": "ImageConfigResponse"}
 
+func getFunction(ctx context.Context, c *call) (*lambda.GetFunctionOutput, error) {
+	return direct.Describe(c, func() (*lambda.GetFunctionOutput, error) {
+		return c.Client.GetFunction(ctx, &lambda.GetFunctionInput{FunctionName: &c.PhysicalID})
+	})
+}
+
 // readFunction reads a function. It reads the properties that need extra calls only if the template or the state has them, or if the request
 // has no properties. Code is not read, because Lambda returns its digest but not its origin.
 func readFunction(ctx context.Context, c *call) (direct.Live, error) {
-	out, err := c.Client.GetFunction(ctx, &lambda.GetFunctionInput{FunctionName: &c.PhysicalID})
+	out, err := getFunction(ctx, c)
 	if err != nil {
 		return direct.Live{}, err
 	}

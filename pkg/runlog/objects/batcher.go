@@ -132,6 +132,7 @@ func known(err error, answered bool) error {
 type writeBehind interface {
 	Amend(ctx context.Context, key string, change func() error, render func() ([]byte, error)) (ours bool, err error)
 	Flush(ctx context.Context) error
+	Failure(run string) error
 }
 
 // amend changes a run that this process created and no other has written to. The store writes the change in the background.
@@ -148,14 +149,20 @@ func (d *batcher) amend(ctx context.Context, c change) (ours bool, err error) {
 
 // submitAndFlush is like submit, but also flushes a write-behind store, so that other processes see the change before the caller continues.
 func (d *batcher) submitAndFlush(ctx context.Context, arrived func(), c change) error {
-	if err := d.submit(ctx, arrived, c); err != nil {
-		return err
-	}
 	a, ok := d.store.Objects.(writeBehind)
 	if !ok {
-		return nil
+		return d.submit(ctx, arrived, c)
 	}
-	err := a.Flush(ctx)
+	amended, err := d.amend(ctx, c)
+	if !amended {
+		err = d.submit(ctx, arrived, c)
+	}
+	if err != nil {
+		return err
+	}
+	if err = a.Flush(ctx); err == nil && amended {
+		err = a.Failure(d.runID)
+	}
 	if err != nil {
 		// If another process has written to the run, apply the change to the stored object.
 		err = errors.Join(d.submit(ctx, arrived, c), err)

@@ -17,6 +17,8 @@ func (planner Planner) checkCloudFormation(ctx context.Context, req request.Requ
 	if planner.CloudFormation == nil {
 		return nil, nil
 	}
+	// The plan run has warned of stacks with the same name. Only the refusal of an exported stack is checked again.
+	req.Options.NoCloudFormation = req.Options.NoCloudFormation || req.PlanRun != ""
 	var group errgroup.Group
 	group.SetLimit(checksAtOnce)
 	for i, s := range req.Stacks {

@@ -7,3 +7,6 @@ func (f File) Idle() bool {
 
 // Idle reports whether the stack's plan file is idle.
 func (p *Stack) Idle() bool { return p.file.Idle() }
+
+// IsNew reports whether the stack had no state when it was planned. p may be nil.
+func (p *Stack) IsNew() bool { return p != nil && p.isNew }

@@ -1,0 +1,28 @@
+// Package connections lets AWS clients share their connections. The SDK gives each client a pool of its own with ten idle connections for
+// each host, and a new connection costs two round trips.
+package connections
+
+import (
+	"net/http"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
+)
+
+// idlePerHost is enough for the concurrent writes of a wave.
+const idlePerHost = 128
+
+// Shared returns an HTTP client with one pool for all AWS clients that use it. It keeps the settings of the given client, which may be nil.
+func Shared(client aws.HTTPClient) aws.HTTPClient {
+	if client == nil {
+		client = awshttp.NewBuildableClient()
+	}
+	buildable, ok := client.(*awshttp.BuildableClient)
+	if !ok {
+		return client // the SDK does not copy it
+	}
+	return buildable.WithTransportOptions(func(t *http.Transport) {
+		t.MaxIdleConnsPerHost = idlePerHost
+		t.MaxIdleConns = 4 * idlePerHost
+	}).Freeze()
+}

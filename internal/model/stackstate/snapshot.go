@@ -1,0 +1,30 @@
+package stackstate
+
+import (
+	"context"
+
+	"github.com/slipway-cdk/slipway/internal/util/fresh"
+	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// Snapshot reads at once everything that a deploy reads before it takes the lock, for a store that obeys fresh.Snapshot. The deploy
+// repeats a read that fails.
+func (f Files) Snapshot(ctx context.Context) {
+	ctx = fresh.Snapshot(ctx)
+	objects := f.store.Objects
+	for _, started := range []context.Context{
+		f.AheadOfPlan(ctx), f.AheadOfEnd(ctx), f.AheadOfFirstDeploy(ctx),
+		ahead.Read(ctx, objects, f.LockKey(), f.exportedKey()), ahead.List(ctx, objects, f.QueuePrefix()),
+	} {
+		ahead.Wait(started)
+	}
+}
+
+// AheadOfFirstDeploy prefetches the listing that Occupant needs for a stack without state.
+func (f Files) AheadOfFirstDeploy(ctx context.Context) context.Context {
+	if f.AccountPrefix || f.bucket.Account() == "" {
+		return ctx
+	}
+	return ahead.List(ctx, f.bucket.shared.Objects, keyBase(f.bucket.shared, (*state.Store).SidecarKey)+f.Name+"~")
+}

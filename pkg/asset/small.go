@@ -1,0 +1,56 @@
+package asset
+
+import (
+	"context"
+	"io"
+	"os"
+
+	"github.com/slipway-cdk/slipway/internal/model/contenttype"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+)
+
+// smallSource is the size in bytes up to which a needless upload costs about as much as the request that would avoid it.
+const smallSource = 1 << 20
+
+// createSmall publishes a small asset with one conditional request. If ok is false, the caller publishes it in the usual way, which also
+// reports any error. That way a role that may only read an existing asset keeps working.
+func (p *Publisher) createSmall(ctx context.Context, a assembly.Asset, env Env) (_ Outcome, ok bool) {
+	if p.Create == nil || p.Source != nil || Made(a) || len(a.Destinations) != 1 || !isSmall(a.Path) {
+		return Outcome{}, false
+	}
+	loc, err := Resolve(a.Destinations[0], env)
+	if err != nil {
+		return Outcome{}, false
+	}
+	if ctx, _, err = To(ctx, a.Destinations[0], env); err != nil {
+		return Outcome{}, false
+	}
+	body, size, cleanup, err := p.open(ctx, a)
+	if err != nil {
+		return Outcome{}, false
+	}
+	defer cleanup()
+	if _, err := body.Seek(0, io.SeekStart); err != nil {
+		return Outcome{}, false
+	}
+	created, err := p.Create(contenttype.With(ctx, contentType(a)), loc, body, size)
+	if !created {
+		return Outcome{Status: Present, Destinations: []Location{loc}}, err == nil
+	}
+	return Outcome{Status: Published, Bytes: size, Destinations: []Location{loc}}, true
+}
+
+func isSmall(source string) bool {
+	files, err := Files(source)
+	var total int64
+	for _, f := range files {
+		info, err := os.Stat(f.Path)
+		if err != nil {
+			return false
+		}
+		if total += info.Size(); total > smallSource {
+			return false
+		}
+	}
+	return err == nil
+}

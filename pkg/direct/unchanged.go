@@ -1,0 +1,48 @@
+package direct
+
+import (
+	"context"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// Submit implements plane.Plane. A deploy whose plan has no changes is recorded in one batch when it has ended.
+func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission) (string, error) {
+	if !p.expectsNoChanges(ctx, sub) {
+		return p.Plane.Submit(ctx, asm, stacks, sub)
+	}
+	commit := p.behind.Batch()
+	p.commit.Store(&commit)
+	id, err := p.Plane.Submit(ctx, asm, stacks, sub)
+	if err != nil {
+		p.commitBatch(ctx)
+	}
+	return id, err
+}
+
+// expectsNoChanges reports whether a deploy follows a transient plan without changes. Its submitter then waits for it in this process.
+func (p *Plane) expectsNoChanges(ctx context.Context, sub run.Submission) bool {
+	if sub.Command != runlog.CommandDeploy || sub.Detach || p.transient.Load() != sub.PlanRun {
+		return false
+	}
+	views, err := p.PlanViews(ctx, sub.PlanRun)
+	return err == nil && !slices.ContainsFunc(views, func(v plan.StackView) bool { return len(v.Changes) > 0 || v.Undecided != "" })
+}
+
+// holdTransient keeps a transient plan run in memory.
+func (p *Plane) holdTransient(runID string) {
+	p.transient.Store(runID)
+	p.behind.Hold(runID)
+}
+
+// commitBatch begins to write the batch, if there is one.
+func (p *Plane) commitBatch(ctx context.Context) {
+	if commit := p.commit.Load(); commit != nil {
+		(*commit)(ctx)
+		p.commit.CompareAndSwap(commit, nil)
+	}
+}

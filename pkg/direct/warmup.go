@@ -1,0 +1,52 @@
+package direct
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/pkg/asset"
+	"github.com/slipway-cdk/slipway/pkg/assetstore"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+const (
+	// warmConnections is about how many requests a small deploy sends to the state bucket at once. Each needs a connection of its own.
+	warmConnections = 20
+	// S3 closes idle connections, so they are used again every warmEvery, at most warmRounds times.
+	warmEvery  = 5 * time.Second
+	warmRounds = 12
+)
+
+// warmUp implements plane.Capabilities.WarmUp. It opens the connections to S3, each of which would cost the deploy two round trips. It does
+// not keep the state, because confirming that takes the same round trip as reading it.
+func (p *Plane) warmUp(ctx context.Context) error {
+	if _, err := p.bucket.Found(ctx); err != nil && ctx.Err() == nil {
+		return err
+	}
+	// The deploy reports the errors that matter to it.
+	for range warmRounds {
+		var requests sync.WaitGroup
+		for range warmConnections {
+			requests.Go(func() { _, _ = p.bucket.Head(ctx, layout.StorageMarker.Key(p.Region)) })
+		}
+		if p.OwnStorage && p.Role == nil && p.Roles[p.Account] == "" {
+			requests.Go(func() { p.findAssetBucket(ctx) })
+		}
+		requests.Wait()
+		if p.Clock.Sleep(ctx, warmEvery) != nil {
+			break
+		}
+	}
+	return nil
+}
+
+// findAssetBucket looks for the region's asset bucket with the caller's credentials.
+func (p *Plane) findAssetBucket(ctx context.Context) {
+	if own, err := assetstore.Read(ctx, p.bucket, p.Region); err == nil && own.Bucket != "" {
+		ctx = run.WithActing(ctx, run.Acting{Stack: runlog.StackRef{Account: p.Account, Region: p.Region}})
+		_ = p.Engine.AssetTargets.CheckTarget(ctx, asset.Target{Account: p.Account, Region: p.Region, Bucket: own.Bucket})
+	}
+}

@@ -1,0 +1,57 @@
+package behind
+
+import (
+	"bytes"
+	"errors"
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+)
+
+// A snapshot is a set of concurrent reads under fresh.Snapshot. A command takes one for its plan, and its deploy uses the results for
+// the duration of a glance, as if it had read them itself and was then delayed. The first synchronous write, which is normally the
+// attempt to take a lock, discards it.
+
+// listingKey returns the key under which a snapshot records that a listing was empty.
+func listingKey(prefix string) string { return "\x00" + prefix }
+
+// addToSnapshot records the result of a read that began at the given time. An existing lock is always read again.
+func (s *writer) addToSnapshot(key string, asked time.Time, o objectstore.Object, err error) {
+	absent := errors.Is(err, objectstore.ErrNotFound)
+	kind, _ := s.kind(key)
+	o.Body = bytes.Clone(o.Body)
+	s.setInSnapshot(key, known{object: o, absent: absent, asked: asked}, absent || err == nil && kind != Lock)
+}
+
+// addListingToSnapshot records a listing if it was empty.
+func (s *writer) addListingToSnapshot(prefix string, asked time.Time, empty bool) {
+	s.setInSnapshot(listingKey(prefix), known{absent: true, asked: asked}, empty)
+}
+
+func (s *writer) setInSnapshot(key string, k known, usable bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.snapshot, key)
+	if usable && k.asked.After(s.wrote) && len(s.guards) == 0 {
+		s.snapshot[key] = k
+	}
+}
+
+// inSnapshot returns what a recent snapshot has for a key.
+func (s *writer) inSnapshot(key string) (k known, ok bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	k, ok = s.snapshot[key]
+	return k, ok && s.wall().Sub(k.asked) < glance
+}
+
+// outdateSnapshot is called after a synchronous write, whether or not that has succeeded.
+func (s *writer) outdateSnapshot(kind Kind, key string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.wrote = s.wall()
+	delete(s.snapshot, key)
+	if kind != Listed && kind != Private {
+		clear(s.snapshot)
+	}
+}

@@ -1,0 +1,50 @@
+package objects_test
+
+import (
+	"fmt"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
+	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/objectstore/behind"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/runlog/objects"
+)
+
+// The intents of a wave share one write of the run's object, and so its one conflict.
+func TestAFenceRejectsEveryIntentOfAWave(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		bucket := &memory.Objects{}
+		far := behind.New(intercept.Objects(func(_ intercept.Call, do func(objectstore.Store) error) error {
+			time.Sleep(100 * time.Millisecond)
+			return do(bucket)
+		}), clock.Real{}, objects.Kind)
+		log := &objects.Store{Objects: far}
+		h, err := log.CreateRun(t.Context(), runlog.Header{RunID: "r", Status: runlog.StatusOpen, Epoch: 1, CreatedAt: time.Now()})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := far.Wait(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		h.Status, h.Epoch = runlog.StatusSettling, 2
+		if _, err := (&objects.Store{Objects: bucket}).UpdateHeader(t.Context(), h); err != nil {
+			t.Fatal(err)
+		}
+		var wave sync.WaitGroup
+		for i := range 5 {
+			wave.Go(func() {
+				intent := runlog.Op{OpID: fmt.Sprint("op", i), Epoch: 1, Lease: runlog.Lease{Holder: "me"}}
+				if _, err := log.PutOp(t.Context(), "r", runlog.StatusOpen, intent); err == nil {
+					t.Errorf("the intent of %s was accepted, want an error", intent.OpID)
+				}
+			})
+		}
+		wave.Wait()
+	})
+}
