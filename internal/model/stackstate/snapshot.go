@@ -2,7 +2,9 @@ package stackstate
 
 import (
 	"context"
+	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/util/fresh"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -13,9 +15,10 @@ import (
 func (f Files) Snapshot(ctx context.Context) {
 	ctx = fresh.Snapshot(ctx)
 	objects := f.store.Objects
+	index := layout.DeploymentIndex.Key(strings.TrimSuffix(keyBase(f.store, (*state.Store).StateKey), "/"), f.Name, state.Region(f.Region))
 	for _, started := range []context.Context{
-		f.AheadOfPlan(ctx), f.AheadOfEnd(ctx), f.AheadOfFirstDeploy(ctx),
-		ahead.Read(ctx, objects, f.LockKey(), f.exportedKey()), ahead.List(ctx, objects, f.QueuePrefix()),
+		f.AheadOfPlan(ctx), f.AheadOfFirstDeploy(ctx),
+		ahead.Read(ctx, objects, f.LockKey(), f.store.ExportsKey(f.Region), index), ahead.List(ctx, objects, f.QueuePrefix()),
 	} {
 		ahead.Wait(started)
 	}
@@ -27,4 +30,9 @@ func (f Files) AheadOfFirstDeploy(ctx context.Context) context.Context {
 		return ctx
 	}
 	return ahead.List(ctx, f.bucket.shared.Objects, keyBase(f.bucket.shared, (*state.Store).SidecarKey)+f.Name+"~")
+}
+
+// SnapshotExported prefetches the file of ExportedTo, and adds it to the snapshot. Only a stack without state needs it.
+func (f Files) SnapshotExported(ctx context.Context) context.Context {
+	return ahead.Read(fresh.Snapshot(ctx), f.store.Objects, f.exportedKey())
 }

@@ -159,7 +159,9 @@ func (s *writer) performHead(ctx context.Context, w *write) {
 	predecessors := <-w.due
 	stopWaiting()
 	// Changes that arrive during this wait are included in the same write.
-	outwait(predecessors)
+	if dropped := w.hold.wait(); !dropped {
+		outwait(predecessors)
+	}
 	_ = s.clock.Sleep(w.unwanted, grace) // the owner may be waiting for the same writes, and then changes the head again
 	s.mu.Lock()
 	if w.place == 0 {

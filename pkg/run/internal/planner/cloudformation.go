@@ -45,35 +45,43 @@ func InCloudFormation(plans []*Stack) (diags diag.Diagnostics) {
 // checkNewStack refuses a stack that was exported to CloudFormation, and warns if CloudFormation has a stack of the same name. In both
 // cases the deploy would create a second copy of every resource.
 func (planner Planner) checkNewStack(ctx context.Context, s request.Stack, o request.Options) (diag.Diagnostics, error) {
-	exported, err := planner.States.Of(s.State()).ExportedTo(ctx)
+	files := planner.States.Of(s.State())
+	service := planner.CloudFormation.CloudFormation(ctx, nil)
+	var warnings diag.Diagnostics
+	if !o.NoCloudFormation {
+		ctx = files.SnapshotExported(ctx)
+		warnings = planner.checkStackName(ctx, s, o)
+	}
+	exported, err := files.ExportedTo(ctx)
 	if err != nil {
 		return runstore.AsDiagnostics(err)
 	}
-	service := planner.CloudFormation.CloudFormation(ctx, nil)
 	if exported != "" {
 		existing, err := service.Stack(ctx, exported)
 		if err != nil || existing != nil {
 			return exportedRefusal(s, cfn.Name(exported), o.Severity(), err)
 		}
 	}
-	if o.NoCloudFormation {
-		return nil, nil
-	}
-	switch existing, err := service.Stack(ctx, s.Name); {
+	return warnings, nil
+}
+
+// checkStackName warns if CloudFormation has a stack of the same name.
+func (planner Planner) checkStackName(ctx context.Context, s request.Stack, o request.Options) diag.Diagnostics {
+	switch existing, err := planner.CloudFormation.CloudFormation(ctx, nil).Stack(ctx, s.Name); {
 	case err != nil && !o.Lenient: // a diff often runs with few permissions, and creates nothing
 		return diag.Diagnostics{{
 			Severity: diag.Warning, Summary: "it could not be checked whether CloudFormation already has this stack",
 			Detail: cmp.Or(diag.From(err)[0].Detail, err.Error()),
 			Next:   "Allow cloudformation:DescribeStacks for the role that deploys the stack. The deploy goes on without this check.",
-		}}, nil
+		}}
 	case existing != nil && !existing.Empty():
 		return diag.Diagnostics{{
 			Severity: diag.Warning, Summary: "CloudFormation already has a stack named " + s.Name + " in this account and region",
 			Detail: "Slipway has no state for it, so this deploy creates a second copy of its resources",
 			Next:   "To take over the existing resources instead, run `" + migration(s, s.Name) + "`.",
-		}}, nil
+		}}
 	}
-	return nil, nil
+	return nil
 }
 
 // exportedRefusal returns the diagnostic for an exported stack. readErr is set if the check whether CloudFormation still has it failed.

@@ -35,16 +35,24 @@ type StateWriter struct {
 	ReadsLock bool
 }
 
-// renewAfter is the age at which a lock is renewed even if nothing else requires that.
-const renewAfter = time.Minute
+// renewAfter is the age at which a lock is renewed even if nothing else requires that. A process that remembers its lock learns of a
+// force-unlock only by renewing, so it does that after renewRememberedAfter, which is less than a chain may run without any check.
+const (
+	renewAfter           = time.Minute
+	renewRememberedAfter = 2 * time.Second
+)
 
 // confirmLock makes sure that a working state was read under the run's lock, normally by renewing the lock. A process that was suspended
 // while another run worked on the stack stops here. If it is suspended later, the ETags keep it from overwriting that run's files.
 //
-// The files that the run has saved itself need no such proof. It is then enough that the lock was just read.
+// The files that the run has saved itself need no such proof. It is then enough that the lock was just read or written.
 func (w StateWriter) confirmLock(ctx context.Context, lock *state.Lock, ws *workingstate.State, h runlog.Header) error {
 	own := ws.StateETag != "" && ws.StateETag == h.StateETag && ws.SidecarETag == h.SidecarETag && ws.JournalETag == ""
-	if left := time.UnixMilli(lock.Info().ExpiresAt).Sub(w.Clock.Now()); w.ReadsLock && own && left > state.LockTTL-renewAfter {
+	maxAge := renewRememberedAfter
+	if w.ReadsLock {
+		maxAge = renewAfter
+	}
+	if left := time.UnixMilli(lock.Info().ExpiresAt).Sub(w.Clock.Now()); own && left > state.LockTTL-maxAge {
 		return nil
 	}
 	return lock.Renew(ctx)
