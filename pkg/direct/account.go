@@ -38,7 +38,7 @@ func findBucket(ctx context.Context, opts Options) (account string, bucket *stat
 	if guess != "" {
 		bucket = bucketOf(ctx, guess, opts)
 	}
-	if guess != "" && opts.VerifyLater && !isConfiguredAccount(ctx, opts.Config) {
+	if guess != "" && opts.VerifyLater && guessIsReliable(ctx, opts.Config) {
 		return guess, verified(ctx, bucket, guess, opts.Config, remember), nil
 	}
 	if account, err = Account(ctx, opts.Config); err != nil || bucket != nil && account == guess {
@@ -48,13 +48,15 @@ func findBucket(ctx context.Context, opts Options) (account string, bucket *stat
 	return account, bucketOf(ctx, account, opts), nil
 }
 
-// isConfiguredAccount reports whether the credentials name an account that the user has written down, which may be wrong every time.
-func isConfiguredAccount(ctx context.Context, cfg aws.Config) bool {
+// guessIsReliable reports whether the guess comes from AWS. The account of static credentials is what the user has written down, and only
+// a key that AWS has issued always belongs to the same account.
+func guessIsReliable(ctx context.Context, cfg aws.Config) bool {
 	if cfg.Credentials == nil {
-		return true
+		return false
 	}
 	credentials, err := cfg.Credentials.Retrieve(ctx)
-	return err != nil || credentials.AccountID != "" && !credentials.CanExpire
+	issued := strings.HasPrefix(credentials.AccessKeyID, "AKIA") || strings.HasPrefix(credentials.AccessKeyID, "ASIA")
+	return err == nil && issued && (credentials.AccountID == "" || credentials.CanExpire)
 }
 
 // verified returns a store that uses the bucket of a guessed account once STS has confirmed the guess.
@@ -82,7 +84,7 @@ func guessAccount(ctx context.Context, opts Options) (guess string, remember fun
 	if from := opts.Config.Credentials; from != nil {
 		credentials, _ = from.Retrieve(ctx) // the first call tells what is wrong with them
 	}
-	file, key := filepath.Join(opts.Dir, "account"), fmt.Sprintf("v1 %x ", sha256.Sum256([]byte(credentials.AccessKeyID+aws.ToString(opts.Config.BaseEndpoint))))
+	file, key := filepath.Join(opts.Dir, "account"), fmt.Sprintf("v1 %x ", sha256.Sum256([]byte(credentials.AccessKeyID)))
 	last, _ := os.ReadFile(file) // without it there is no guess
 	if account, same := strings.CutPrefix(string(last), key); same {
 		guess = account

@@ -20,7 +20,7 @@ func TestAGuessedAccountIsUsedOnlyOnceItIsVerified(t *testing.T) {
 	opts := Options{Dir: t.TempDir(), VerifyLater: true, Config: aws.Config{Region: "eu-west-1", BaseEndpoint: &server.URL}}
 	opts.Bucket.Bucket = "state"
 	opts.Config.Credentials = aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) {
-		return aws.Credentials{AccessKeyID: "test", SecretAccessKey: "test"}, nil
+		return aws.Credentials{AccessKeyID: "AKIAEXAMPLE", SecretAccessKey: "test"}, nil
 	})
 	_, remember := guessAccount(t.Context(), opts)
 	remember("222222222222")
