@@ -211,7 +211,7 @@ func resolve(root, dir, path, what string) (string, error) {
 			Severity: diag.Error,
 			Summary:  fmt.Sprintf("%s lies outside of the cloud assembly", what),
 			Detail:   fmt.Sprintf("%q %s", path, why),
-			Next:     "Synthesize the app into one directory, with asset staging on. If the last command has bundled only some stacks, run `slipway synth`.",
+			Next:     "Synthesize the app into one directory, with asset staging on. If the last command has bundled only some stacks, synthesize the whole app first.",
 		}}
 	}
 	switch {

@@ -44,10 +44,14 @@ func (b bench) compareFromSource(ctx context.Context, s site, command string) er
 		if err != nil {
 			return err
 		}
+		// This comes before the project has an app, because `cdk bootstrap` would run it without bundling.
+		if _, err := t.run(ctx, s.proxy, p.dir, t.setUp); err != nil {
+			return err
+		}
 		if err := p.synthesize(ctx, b.slipway, command, s.proxy); err != nil {
 			return err
 		}
-		if err := t.create(ctx, s.proxy, p.dir); err != nil {
+		if _, err := t.run(ctx, s.proxy, p.dir, t.deploy); err != nil {
 			return err
 		}
 		all = append(all, contender{tool: t, project: p, live: map[string][]float64{}})
