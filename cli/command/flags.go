@@ -37,6 +37,8 @@ type globalFlags struct {
 	// PlaneRegion is the control plane's region; "" is Region.
 	PlaneRegion string
 	Verbose     bool
+	// deploys is true for a command that waits for the plane to be ready after it has run the app.
+	deploys bool
 	// login may be nil.
 	login *login
 }
@@ -49,6 +51,8 @@ type login struct {
 	end func(error)
 	// credentials has the credentials of each profile, by name.
 	credentials sync.Map
+	// connections has the HTTP client of each profile, so that the deploys of a watch share their connections.
+	connections sync.Map
 }
 
 // askedRegion is the region that the command was asked for, or "". Only that narrows a search: a stack may name its own.
@@ -146,6 +150,7 @@ type appFlags struct {
 	Output       string
 	Strict       bool
 	IgnoreErrors bool
+	synthesisFlags
 }
 
 func (a *appFlags) register(fs *pflag.FlagSet) {
@@ -156,6 +161,7 @@ func (a *appFlags) register(fs *pflag.FlagSet) {
 		fs.BoolVar(&a.Strict, "strict", false, "fail if a construct reports a warning")
 		fs.BoolVar(&a.IgnoreErrors, "ignore-errors", false, "continue even if a construct reports an error")
 	})
+	a.synthesisFlags.register(fs)
 }
 
 // selectionFlags say which of the app's stacks are meant.

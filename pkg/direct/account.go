@@ -38,11 +38,44 @@ func findBucket(ctx context.Context, opts Options) (account string, bucket *stat
 	if guess != "" {
 		bucket = bucketOf(ctx, guess, opts)
 	}
+	if guess != "" && opts.VerifyLater && guessIsReliable(ctx, opts.Config) {
+		return guess, verified(ctx, bucket, guess, opts.Config, remember), nil
+	}
 	if account, err = Account(ctx, opts.Config); err != nil || bucket != nil && account == guess {
 		return account, bucket, err
 	}
 	remember(account)
 	return account, bucketOf(ctx, account, opts), nil
+}
+
+// guessIsReliable reports whether the guess comes from AWS. The account of static credentials is what the user has written down, and only
+// a key that AWS has issued always belongs to the same account.
+func guessIsReliable(ctx context.Context, cfg aws.Config) bool {
+	if cfg.Credentials == nil {
+		return false
+	}
+	credentials, err := cfg.Credentials.Retrieve(ctx)
+	issued := strings.HasPrefix(credentials.AccessKeyID, "AKIA") || strings.HasPrefix(credentials.AccessKeyID, "ASIA")
+	return err == nil && issued && (credentials.AccountID == "" || credentials.CanExpire)
+}
+
+// verified returns a store that uses the bucket of a guessed account once STS has confirmed the guess.
+func verified(ctx context.Context, bucket *statebucket.Store, guess string, cfg aws.Config, remember func(string)) *statebucket.Store {
+	return statebucket.NewStore(ctx, func(ctx context.Context) (objectstore.Store, statebucket.Found, error) {
+		account, err := Account(ctx, cfg)
+		if err != nil {
+			return nil, statebucket.Found{}, err
+		}
+		if account != guess {
+			remember(account)
+			return nil, statebucket.Found{}, diag.Diagnostics{{
+				Severity: diag.Error, Summary: "the credentials belong to account " + account + ", and not to " + guess,
+				Detail: "the app was started for the account that they had before, or that their source has named", Next: "Nothing was changed. Run the command again.",
+			}}
+		}
+		found, err := bucket.Found(ctx)
+		return bucket, found, err
+	})
 }
 
 // guessAccount is the account that the credentials name, or that their key had when it was the last one used here; "" for neither.

@@ -133,7 +133,7 @@ func (s *writer) finalize(w *write) {
 
 // begin starts a write whose content is final.
 func (s *writer) begin(ctx context.Context, w *write) {
-	w.done, w.apart, w.hold = make(chan struct{}), s.apart[w.run], s.held[w.run]
+	w.done, w.apart, w.hold = make(chan struct{}), s.apart[w.run], s.holdOf(w.run)
 	if before := s.latest[w.key]; before != nil {
 		w.after = max(w.after, before.place)
 	}
@@ -160,7 +160,9 @@ func (s *writer) performHead(ctx context.Context, w *write) {
 	predecessors := <-w.due
 	stopWaiting()
 	// Changes that arrive during this wait are included in the same write.
-	outwait(predecessors)
+	if dropped := w.hold.wait(); !dropped {
+		outwait(predecessors)
+	}
 	_ = s.clock.Sleep(w.unwanted, grace) // the owner may be waiting for the same writes, and then changes the head again
 	s.mu.Lock()
 	if w.place == 0 {
@@ -290,6 +292,7 @@ func (s *writer) ended(w *write, etag string, err error) {
 		first = !s.lost[w.run]
 		s.lost[w.run] = true
 		if first {
+			s.failures[w.run] = err
 			s.failed = err
 		}
 	}
