@@ -111,8 +111,8 @@ func TestItDeploysInTheSandboxRedeploysAsNoChangesAndGoesAway(t *testing.T) {
 		"LogRetentionDays": "7", "JournalDays": "30", "TableDeletionProtection": "false",
 		"PermissionsBoundaryArn": "arn:aws:iam::111122223333:policy/boundary", "AlarmTopicArn": "arn:aws:sns:us-east-1:111122223333:alarms",
 	})
-	// Ten logs, six functions, twelve roles, ten alarms and the table.
-	if changed.Updated != 10+6+12+10+1 || changed.Created+changed.Replaced+changed.Deleted+changed.Failed != 0 {
+	// Ten logs, six functions, twelve roles, eleven alarms and the table.
+	if changed.Updated != 10+6+12+11+1 || changed.Created+changed.Replaced+changed.Deleted+changed.Failed != 0 {
 		t.Errorf("the change of parameters has done %+v", changed)
 	}
 

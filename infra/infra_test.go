@@ -389,7 +389,7 @@ func TestTheSweepComesRoundEveryFiveMinutes(t *testing.T) {
 
 func TestAlarmsReachTheTopicIfThereIsOne(t *testing.T) {
 	f := readTemplate(t)
-	for id, r := range f.of(t, "AWS::CloudWatch::Alarm", 10) {
+	for id, r := range f.of(t, "AWS::CloudWatch::Alarm", 11) {
 		if got := text(r.Properties["AlarmActions"]); got != `{"Fn::If":["HasAlarmTopic",[{"Ref":"AlarmTopicArn"}],{"Ref":"AWS::NoValue"}]}` {
 			t.Errorf("%s: the actions are %s", id, got)
 		}

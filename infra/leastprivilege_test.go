@@ -165,6 +165,7 @@ var unrecorded = []struct{ principal, action, resource, why string }{
 	{"provisioner", "s3:DeleteObject", "*/slipway/runs/*", "takes back what was too large for the table, when its item is refused"},
 	{"provisioner", "s3:PutObject", "*/slipway/keys/digest*", "the planner creates the key first, unless release 0.2.0 has admitted the run"},
 	{"rollout", "s3:PutObject", "*/slipway/keys/digest*", "it creates the key if a rollout is a control plane's first run"},
+	{"rollout", "s3:GetObject", "*/slipway/groups/*", "it finds the stacks that a deploy step prunes; the recording has no group"},
 	{"janitor", "sts:SetSourceIdentity", "*", "it recovers a run under the same session settings as the planner, whose call is recorded"},
 	{"rollout", "sts:SetSourceIdentity", "*", "it assumes roles with the same code as the planner, whose call is recorded"},
 	{"planner", "ecr:DescribeRepositories", "*", "checks the repository of a container image; the recording has no images"},

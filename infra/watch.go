@@ -27,6 +27,8 @@ func newWatch(s settings, kept stores, fns functions, m machines, undelivered aw
 			"AWS/States", "ExecutionsFailed", "StateMachineArn", m.settle.AttrArn(), "Sum", 1},
 		{"SettleNotStarted", "The recovery of an interrupted run could not be started.",
 			"AWS/States", "ExecutionsFailed", "StateMachineArn", m.died.AttrArn(), "Sum", 1},
+		{"PreviewCleanupFailed", "An expired preview could not be destroyed. The janitor's log names it and its run.",
+			controlplane.MetricsNamespace, controlplane.FailedCleanupsMetric, controlplane.PlaneDimension, s.prefix, "Maximum", 1},
 		{"UndeliveredEvents", "An event about an interrupted run or an inbox upload could not be delivered. See the dead-letter queue.",
 			"AWS/SQS", "ApproximateNumberOfMessagesVisible", "QueueName", undelivered.AttrQueueName(), "Maximum", 1},
 	}

@@ -75,6 +75,8 @@ type change struct {
 	role       []finding.Check              // of a bootstrap: what was found out about the execution role
 	// saved is true if the plan is for a later command, so that its run must be stored.
 	saved bool
+	// ignoresDeleteRetained is true if the user has passed --delete-retained outside the sandbox.
+	ignoresDeleteRetained bool
 	// holds, when set, refuses another plan than the one that was approved before.
 	holds func([]plan.StackView) error
 }
@@ -159,6 +161,9 @@ func (env *environment) carryOut(ctx context.Context, plane Plane, asm *assembly
 	if c.command == runlog.CommandDestroy && !views.CountPlan(p.views).Any() {
 		env.warnDeployedElsewhere(ctx, plane, stacks)
 	}
+	if c.ignoresDeleteRetained {
+		env.warnOfDeleteRetained(p.views)
+	}
 	if env.settings.requireApproval != "" && f.keepsStateful != "watch" {
 		env.streams.Notice("Using %s.", env.settings.requireApproval)
 	}
@@ -201,6 +206,9 @@ func (env *environment) carryOut(ctx context.Context, plane Plane, asm *assembly
 			names = append(names, s.Name)
 		}
 		return env.detached(runID, c, f, names)
+	}
+	if c.command == runlog.CommandDeploy {
+		defer env.reportExpiry(ctx, plane, c.options.Group)
 	}
 	rehearsed := rehearsal.Key(p.views) // now, so that the plan need not stay in memory during the run
 	if err := env.follow(ctx, plane, stacks, runID, p, f, c, events); err != nil {

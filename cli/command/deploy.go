@@ -19,6 +19,7 @@ type deployFlags struct {
 	selection selectionFlags
 	change    changeFlags
 	values    parameterFlags
+	group     groupFlags
 
 	Plan                    string
 	NoCloudFormation        bool
@@ -103,6 +104,9 @@ the Stages of pipelines, and "**" includes them.`,
   # Queue behind another deploy of the stack, and return without waiting for the result
   slipway deploy Prod/Web --wait-for-lock 10m --detach --yes --local
 
+  # Deploy a disposable copy of the app for a pull request
+  slipway deploy --all --preview pr-12 --expires 3d --local
+
   # Deploy a plan that slipway plan has saved
   slipway deploy --plan plan.json --local
 
@@ -133,6 +137,10 @@ the Stages of pipelines, and "**" includes them.`,
 			if err != nil {
 				return err
 			}
+			group, contextDigest, err := f.group.resolve(cmd.Flags(), &f.app, f.selection.All && len(args) == 0)
+			if err != nil {
+				return err
+			}
 			deploy := func(ctx context.Context, logs *watchedLogs) error {
 				began := env.clock.Now()
 				return env.withPlane(ctx, global, func(plane Plane) error {
@@ -159,6 +167,7 @@ the Stages of pipelines, and "**" includes them.`,
 							SkipFinalSnapshot: f.change.SkipFinalSnapshot, Tags: merged(d.tags, tags), StackNameTag: d.stackNameTag, NoCloudFormation: f.NoCloudFormation,
 							Concurrency: f.change.Concurrency, NoRollback: f.NoRollback, ForceStatefulRecreation: f.ForceStatefulRecreation,
 							Replace: f.Replace, RelaxVPCRoutes: f.RelaxVPCRoutes, Wait: wait, RecreateVia: via, AllowHandlerChange: f.AllowHandlerChange,
+							Group: group, Context: contextDigest,
 							DisableValidation: f.DisableValidation, BuildImages: f.BuildImages, SkipAssets: f.SkipAssets, Stacks: f.Stacks,
 						},
 					})
@@ -176,6 +185,7 @@ the Stages of pipelines, and "**" includes them.`,
 		},
 	}
 	f.selection.register(cmd.Flags(), "their dependencies")
+	f.group.register(cmd.Flags())
 	f.change.register(cmd, "deploy")
 	f.change.habits.register(cmd, &f.change.DryRun)
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {

@@ -39,6 +39,7 @@ func (env *environment) deploySaved(cmd *cobra.Command, args []string, global *g
 		if err := file.CheckTarget(account, region, plane.Capabilities().Simulation != nil); err != nil {
 			return err
 		}
+		f.app.inPreview(file.Options.Group)
 		d, err := env.savedDesire(ctx, plane, *global, file, f)
 		if err != nil {
 			return err

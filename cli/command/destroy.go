@@ -17,6 +17,21 @@ type destroyFlags struct {
 	RemoveProtection bool
 	DeleteRetained   bool
 	FromState        bool
+	Group            string
+	// deleteRetainedGiven tells the flag from its default.
+	deleteRetainedGiven bool
+}
+
+// asChange returns the destroy that the flags request.
+func (f destroyFlags) asChange(plane Plane) change {
+	simulated := plane.Capabilities().Simulation != nil
+	return change{
+		command: runlog.CommandDestroy, ignoresDeleteRetained: f.DeleteRetained && f.deleteRetainedGiven && !simulated,
+		options: run.Options{
+			SkipFinalSnapshot: f.change.SkipFinalSnapshot, Concurrency: f.change.Concurrency, RemoveProtection: f.RemoveProtection,
+			DeleteRetained: f.DeleteRetained && simulated,
+		},
+	}
 }
 
 func newDestroy(env *environment, global *globalFlags) *cobra.Command {
@@ -32,34 +47,37 @@ To destroy a stack that is no longer in the app, give its name. Slipway then wor
 app. --from-state skips an app that no longer synthesizes.
 
 Resources with DeletionPolicy: Retain are removed from the stack and stay in AWS. With --local they are deleted too,
-and the plan marks them. --delete-retained=false keeps them.`,
+and the plan marks them. --delete-retained=false keeps them.
+
+A preview is always destroyed with everything that it has created, including retained and protected resources.`,
 		Example: `  # Destroy everything that the app has deployed
   slipway destroy --all --local
 
   # Destroy one stack without asking
-  slipway destroy Dev/Web --yes --local`,
+  slipway destroy Dev/Web --yes --local
+
+  # Destroy a preview
+  slipway destroy --group pr-12 --local`,
 		Annotations:       map[string]string{jsonShape: jsonResult},
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
+			f.deleteRetainedGiven = cmd.Flags().Changed("delete-retained")
 			return env.withPlane(ctx, global, func(plane Plane) error {
+				if cmd.Flags().Changed("group") {
+					return env.destroyGroup(ctx, plane, args, *f)
+				}
 				asm, stacks, err := env.stacksToDestroy(ctx, plane, args, *global, *f)
 				if err != nil {
 					return err
 				}
-				return env.change(ctx, plane, asm, stacks, f.change, change{
-					command: runlog.CommandDestroy,
-					options: run.Options{
-						SkipFinalSnapshot: f.change.SkipFinalSnapshot,
-						Concurrency:       f.change.Concurrency, RemoveProtection: f.RemoveProtection,
-						DeleteRetained: f.DeleteRetained && plane.Capabilities().Simulation != nil,
-					},
-				})
+				return env.change(ctx, plane, asm, stacks, f.change, f.asChange(plane))
 			})
 		},
 	}
 	f.selection.register(cmd.Flags(), "the stacks that depend on them")
 	grouped(cmd.Flags(), groupSelection, func(fs *pflag.FlagSet) {
+		fs.StringVar(&f.Group, "group", "", "destroy the group or preview `NAME`, without running the app")
 		fs.BoolVar(&f.FromState, "from-state", false, "find the named stacks in the state, without running the app")
 	})
 	f.change.register(cmd, "destroy")

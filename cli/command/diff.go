@@ -17,6 +17,7 @@ type diffFlags struct {
 	app       appFlags
 	selection selectionFlags
 	values    parameterFlags
+	group     groupFlags
 
 	Fail              bool
 	FailOn            []string
@@ -77,6 +78,10 @@ Use diff for a quick look or as a check in CI. Use "slipway plan" to save the ch
 				return err
 			}
 			f.selection.All = f.selection.All || len(args) == 0 // looking harms nobody
+			group, contextDigest, err := f.group.resolve(cmd.Flags(), &f.app, len(args) == 0)
+			if err != nil {
+				return err
+			}
 			return env.withPlane(ctx, global, func(plane Plane) error {
 				d, err := env.desired(ctx, plane, args, *global, f.app, f.selection, f.values)
 				if err != nil {
@@ -85,10 +90,12 @@ Use diff for a quick look or as a check in CI. Use "slipway plan" to save the ch
 				p, err := env.plan(ctx, plane, d.asm, d.stacks, change{command: runlog.CommandDeploy, parameters: d.parameters, options: run.Options{
 					Lenient: true, Recursive: f.Recursive, DisableValidation: f.DisableValidation, NoCloudFormation: f.NoCloudFormation,
 					StateAccount: env.scope.stateAccount, Tags: merged(d.tags, env.settings.tags), StackNameTag: d.stackNameTag,
+					Group: group, Context: contextDigest,
 				}})
 				if err != nil {
 					return err
 				}
+				defer env.reportExpiry(ctx, plane, group)
 				risks := views.RisksOf(p.views)
 				reached := slices.DeleteFunc(levels, func(level string) bool { return !reachesLevel(level, p.views) })
 				if f.Quiet && !f.JSON && !f.SecurityOnly {
@@ -132,6 +139,7 @@ Use diff for a quick look or as a check in CI. Use "slipway plan" to save the ch
 		fs.BoolVarP(&f.Quiet, "quiet", "q", false, "leave out stacks without differences")
 	})
 	jsonFlag(cmd, &f.JSON, "print the differences as one JSON document")
+	f.group.register(cmd.Flags())
 	f.values.register(cmd.Flags())
 	f.app.register(cmd.Flags())
 	return cmd

@@ -18,7 +18,7 @@ func newGC(env *environment, global *globalFlags) *cobra.Command {
 	f := &gcFlags{OlderThan: 30 * oneDay}
 	cmd := &cobra.Command{
 		Use:   "gc",
-		Short: "Find and delete unused assets or old runs",
+		Short: "Find and delete unused assets, old runs or expired previews",
 		Long: `Gc lists the files and container images that are older than --older-than and no longer in use. It deletes them only
 with --delete.
 
@@ -31,15 +31,24 @@ touches the storage of cdk bootstrap, because CloudFormation stacks use that too
 
 With --runs it checks finished runs and their uploaded templates instead. It keeps the last run that changed each
 stack, and the runs that a lock, a rollback journal or a rollout refers to. A control plane does this every day.
-To delete only the events of one stack, use "slipway events prune".`,
+To delete only the events of one stack, use "slipway events prune".
+
+With --previews it lists the previews instead, and --delete destroys those that have expired. A control plane does
+that by itself. No other form of gc destroys a stack.`,
 		Example: `  # List unused assets
   slipway gc --direct
 
   # Delete unused assets and runs that are older than 90 days
   slipway gc --older-than 90d --delete --yes --direct
-  slipway gc --runs --older-than 90d --delete --yes --direct`,
+  slipway gc --runs --older-than 90d --delete --yes --direct
+
+  # Destroy the previews that have expired
+  slipway gc --previews --delete --yes --direct`,
 		Args: noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if f.Previews && (f.Runs || cmd.Flags().Changed("older-than")) {
+				return usage("--previews excludes --runs and --older-than", "Each preview has its own expiry.")
+			}
 			if f.OlderThan < oneDay {
 				return usage("--older-than must be at least 1 day", "A deploy publishes an asset before it saves the state that refers to it.")
 			}
@@ -49,6 +58,7 @@ To delete only the events of one stack, use "slipway events prune".`,
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.Var(duration{value: &f.OlderThan, bareDays: true, inDays: true}, "older-than", "keep everything newer than `AGE`, such as 30d or 720h; a number alone means days")
 		fs.BoolVar(&f.Runs, "runs", false, "find old runs instead of assets")
+		fs.BoolVar(&f.Previews, "previews", false, "find expired previews instead of assets")
 		fs.BoolVar(&f.Delete, "delete", false, "delete what was found")
 		fs.BoolVarP(&f.Yes, "yes", "y", false, "don't ask")
 	})
@@ -60,6 +70,7 @@ To delete only the events of one stack, use "slipway events prune".`,
 type gcFlags struct {
 	OlderThan time.Duration
 	Runs      bool
+	Previews  bool
 	Delete    bool
 	Yes       bool
 	JSON      bool
@@ -67,6 +78,9 @@ type gcFlags struct {
 
 // collect finds what is not needed, and deletes it where that is asked for.
 func (env *environment) collect(ctx context.Context, plane Plane, f gcFlags) error {
+	if f.Previews {
+		return env.collectPreviews(ctx, plane, f)
+	}
 	own, _, err := plane.Identity(ctx)
 	if err := cmp.Or(err, onlyOwnAccount("gc", env.scope.account, own)); err != nil {
 		return err

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/slipway-cdk/slipway/internal/model/stackgroup"
 )
 
 // modeFlag is a flag that says where a command works, and its text on a command line, with a leading blank.
@@ -100,7 +102,7 @@ func requestOf(cmd *cobra.Command, more ...string) appRequest {
 			r.Stacks = append(r.Stacks, "--"+name)
 		}
 	}
-	for _, name := range append([]string{"app", "context", "parameters", "parameters-file"}, more...) {
+	for _, name := range append([]string{"app", "context", "parameters", "parameters-file", "group", "preview", "expires"}, more...) {
 		f := cmd.Flags().Lookup(name)
 		if f == nil || !f.Changed {
 			continue
@@ -133,8 +135,13 @@ func (r appRequest) completeCommand(root *cobra.Command, line string) string {
 	}
 	words := append([]string{line}, r.stacksFor(commandName(target), rest)...)
 	for _, flag := range r.Flags {
-		name, _, _ := strings.Cut(strings.TrimPrefix(flag, "--"), "=")
-		if target.Flag(name) != nil && !hasFlag(rest, name) {
+		name, value, _ := strings.Cut(strings.TrimPrefix(flag, "--"), "=")
+		switch {
+		case commandName(target) == "destroy" && (name == "group" && len(rest) > 0 || hasFlag(rest, "group") && name == "preview"):
+			// The command already says what it destroys.
+		case name == "preview" && target.Flag(name) == nil:
+			words = append(words, "--context="+stackgroup.ContextKey+"="+value) // Without it, the app has the permanent stacks.
+		case target.Flag(name) != nil && !hasFlag(rest, name):
 			words = append(words, flag)
 		}
 	}

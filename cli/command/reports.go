@@ -28,7 +28,8 @@ var (
 // reports tell a pipeline what a command has done. They are written when it has ended, however it has.
 type reports struct {
 	pipeline.Report
-	junit, trace, gitlab string
+	junit, trace, gitlab, markdown string
+	markdownValues                 bool
 
 	// wanted: somebody gets a report, and all is ready for it.
 	wanted    bool
@@ -71,6 +72,10 @@ func takeReports(root *cobra.Command, env *environment) {
 	give(reportPlans, func(fs *pflag.FlagSet) {
 		fs.StringVar(&r.gitlab, "gitlab-report", "", "write the plan's counts into `FILE`, for GitLab's reports:terraform")
 	})
+	give([]string{"diff", "deploy", "destroy"}, func(fs *pflag.FlagSet) {
+		fs.StringVar(&r.markdown, "markdown", "", "write a comment for a pull request into `FILE`")
+		fs.BoolVar(&r.markdownValues, "markdown-values", false, "include property values in --markdown; secrets are redacted")
+	})
 	give(reportRuns, func(fs *pflag.FlagSet) {
 		fs.StringVar(&r.junit, "junit", "", "write the result into `FILE` as JUnit XML")
 		fs.StringVar(&r.trace, "trace", "", "send the run's OpenTelemetry trace to `TARGET`: a file, or a collector's URL for OTLP/HTTP (env OTEL_EXPORTER_OTLP_HEADERS, OTEL_SERVICE_NAME, TRACEPARENT)")
@@ -112,7 +117,13 @@ func (r *reports) prepare(cmd *cobra.Command, streams *views.Streams) (err error
 	if detach && r.junit+r.trace != "" {
 		return usage("--junit and --trace can't be written if the command returns before the run ends", "Leave out --detach, or give them to `slipway runs watch`.")
 	}
+	if r.markdownValues && r.markdown == "" {
+		return usage("--markdown-values needs --markdown", "Name the file with --markdown FILE.")
+	}
 	if watch, _ := cmd.Flags().GetBool("watch"); watch || cmd.CommandPath() == "slipway watch" {
+		if r.markdown != "" {
+			return usage("--markdown describes a single run", "Leave out --watch.")
+		}
 		if r.junit+r.trace+r.gitlab != "" {
 			return usage("--junit, --trace and --gitlab-report describe a single run", "Leave out --watch.")
 		}
@@ -125,7 +136,7 @@ func (r *reports) prepare(cmd *cobra.Command, streams *views.Streams) (err error
 		r.trace = ""
 	}
 	r.files = map[string]*os.File{}
-	for _, path := range []string{r.junit, r.trace, r.gitlab} {
+	for _, path := range []string{r.junit, r.trace, r.gitlab, r.markdown} {
 		if path == "" {
 			continue
 		}
@@ -176,6 +187,8 @@ func (r *reports) writeFile(path string, file io.Writer) (err error) {
 	switch {
 	case path == r.junit:
 		err = r.JUnit(file, r.checkout)
+	case path == r.markdown:
+		_, err = io.WriteString(file, r.Comment(r.markdownValues))
 	case path == r.trace:
 		_, err = file.Write(r.Trace(r.tracing))
 	case r.Plans != nil: // else it stays empty: zeros would say that nothing changes

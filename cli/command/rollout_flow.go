@@ -12,11 +12,14 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/model/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
 // flowFlags say what a rollout is made of, for validate and run.
@@ -99,6 +102,12 @@ func needsApp(flow any) bool {
 	})
 }
 
+// hasGroup reports whether a flow or a stage has a step with the option group.
+func hasGroup(flow any) bool {
+	steps, _ := spec.Members(flow)["steps"].([]any)
+	return spec.Members(flow, "options")["group"] != nil || slices.ContainsFunc(steps, hasGroup)
+}
+
 // addApp synthesizes the app where the flow needs one or --app names one, and tells the order of its stacks. It takes the values of
 // parameters out of the order: they are secrets. p may be nil.
 func (env *environment) addApp(ctx context.Context, p Plane, g globalFlags, f *flowFlags, o *spec.Order) (asm *assembly.Assembly, s spec.Secrets, err error) {
@@ -114,6 +123,10 @@ func (env *environment) addApp(ctx context.Context, p Plane, g globalFlags, f *f
 	}
 	if o.Settings, err = env.rolloutSettings(); err != nil {
 		return nil, s, err
+	}
+	if hasGroup(o.Flow) {
+		given, _ := synth.ParseContext(f.app.Context) // The synthesis has checked it.
+		o.Settings[builtin.ContextSetting] = stackgroup.ContextDigest(given)
 	}
 	assignAccount(o, g.Account)
 	stacks := spec.Among(asm, o.Targets()...)

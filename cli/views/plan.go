@@ -69,11 +69,14 @@ type planPrinter struct {
 	width   int
 	style   PlanStyle
 	verbose bool
+	// preview is true while the destroy of a preview is printed.
+	preview bool
 }
 
 func (p planPrinter) line(s string) { p.to.say(s, tailHang) }
 
 func (p planPrinter) stack(v plan.StackView) {
+	p.preview = v.Preview != ""
 	where := Clean(v.Region)
 	if v.Account != "" {
 		where = Clean(v.Account) + ", " + where
@@ -131,6 +134,9 @@ func stackTitle(name string) string { return addrs.Title(Clean(name)) }
 
 // title names the stack of a plan.
 func title(v plan.StackView) string {
+	if v.Pruned {
+		return Clean(v.Stack) + ", not in the app any more"
+	}
 	if v.Nested == nil {
 		return Clean(v.Stack)
 	}
@@ -198,6 +204,8 @@ func (p planPrinter) heading(c diff.Change) []string {
 		note("stays in AWS: UpdateReplacePolicy")
 	case c.Retain:
 		note("stays in AWS: DeletionPolicy")
+	case p.preview && diff.Retained(c.DeletionPolicy):
+		note("a preview retains nothing")
 	case c.Action == diff.ActionDelete && diff.Retained(c.DeletionPolicy):
 		note("its DeletionPolicy would keep it in AWS; a simulated account keeps nothing")
 	case c.MayReplace && c.Stateful && c.UpdateReplacePolicy != "Retain":

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/retention"
+	"github.com/slipway-cdk/slipway/internal/model/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/unused"
 )
@@ -27,6 +28,8 @@ type UnusedDocument struct {
 	Withheld int `json:"withheld,omitempty"`
 	// Old is what was found with --runs.
 	Old *retention.Found `json:"old,omitempty"`
+	// Previews is what was found with --previews.
+	Previews []stackgroup.Status `json:"previews,omitzero"`
 }
 
 // NewUnused is the document of a search.

@@ -350,8 +350,9 @@ func (a *admitting) request(ctx context.Context, asm *assembly.Assembly, stacks 
 		return req, err
 	}
 	req.From, req.Audit, req.RoleAsked = a.ref.Key, a.audit, role
-	for i := range req.Stacks {
+	for i := range stacks {
 		req.Stacks[i].Approval = approvals[i]
 	}
-	return req, nil
+	err = a.admitGroup(ctx, &req)
+	return req, err
 }

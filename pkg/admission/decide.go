@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"maps"
-	"path"
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
@@ -12,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -88,6 +88,7 @@ func (a Ask) conditions() []condition {
 		allowing(func(r Rule) bool { return a.Role == "" || r.role(a) != nil }, forIt, "role "+clip(a.Role)),
 		{func(r Rule) bool { return len(r.Roles) == 0 || r.role(a) != nil }, "it has no role of account " + a.Stack.Account, none + forIt + "has a role of account " + a.Stack.Account},
 	}
+	list = append(list, a.previewConditions()...)
 	set := guarded(a.Options)
 	for _, option := range slices.Sorted(maps.Keys(set)) {
 		if set[option] {
@@ -204,10 +205,7 @@ func (r Rule) role(a Ask) *Role {
 }
 
 func matches(patterns []string, s string) bool {
-	return slices.ContainsFunc(patterns, func(p string) bool {
-		ok, err := path.Match(p, s)
-		return err == nil && ok
-	})
+	return texts.MatchesAny(patterns, s)
 }
 
 func doing(a Ask) string {

@@ -46,6 +46,9 @@ var accounted = map[string]string{
 		tasks.VersionsInput: stack
 		tasks.RestoreInput: stack
 		tasks.Move: from to account region`,
+	"a rule must allow a preview, its life and the destroy of each pruned stack, and the rest only selects or refuses": `request.Options: group context
+		stackgroup.Spec: name preview seconds prune change ifExpired
+		stackview.Query: group`,
 	"the rules of the run that it names decide": `admission.Submission: run decision
 		approval.Decision: verdict comment`,
 	"it is read from the caller's own prefix, or belongs to this one run": `admission.Submission: version runId assembly images sealed protocol

@@ -61,7 +61,7 @@ func (a *admitting) inbox(ctx context.Context) (run.Request, error) {
 	if err != nil {
 		return req, err
 	}
-	for i := range req.Stacks {
+	for i := range stacks {
 		req.Stacks[i].Warnings = warnings[i]
 	}
 	if body, err := fs.ReadFile(arch.reader.FS(), upload.OptionsFile); err == nil && len(req.Stacks) > 0 {

@@ -82,6 +82,8 @@ type Rule struct {
 	Origins   []string `json:"origins,omitempty"`
 	// Approval makes the runs that this rule allows wait until another principal has approved their plan.
 	Approval *Approval `json:"approval,omitempty"`
+	// Previews makes the rule one for previews, and limits their life and their number.
+	Previews *Previews `json:"previews,omitempty"`
 }
 
 // Role is an execution role; in JSON its ARN alone will do.
@@ -215,6 +217,9 @@ func (r Rule) check() error {
 		if a := role.account(); len(a) != 12 || !strings.Contains(role.ARN, ":iam::") || !strings.Contains(role.ARN, ":role/") {
 			return fmt.Errorf("%q is not the ARN of a role", role.ARN)
 		}
+	}
+	if err := r.Previews.check(); err != nil {
+		return err
 	}
 	if r.Approval != nil {
 		if err := r.Approval.check(); err != nil {

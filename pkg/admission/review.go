@@ -91,7 +91,11 @@ func (a *admitting) reviewable(req run.Request, asked approval.Request) (mine []
 	from, _ := placeOf(req.From) // without a place, no rule matches
 	me, why := a.place.who.Principal, "it needs no approval"
 	for _, s := range asked.Stacks {
-		rule, no := a.policy.ruleFor(Ask{Who: from.who, Command: req.Command, Stack: s, Options: req.Options, Role: req.RoleAsked, Own: a.desk.Account})
+		ask := Ask{Who: from.who, Command: req.Command, Stack: s, Options: req.Options, Role: req.RoleAsked, Own: a.desk.Account}
+		if slices.ContainsFunc(req.Stacks, func(other run.StackRequest) bool { return other.StackRef == s && other.Part.Pruned }) {
+			ask.Command = runlog.CommandDestroy
+		}
+		rule, no := a.policy.ruleFor(ask)
 		switch {
 		case no != nil || rule.Approval == nil:
 			why = "the admission policy has changed since the run was admitted, so the run has to be cancelled and started again"

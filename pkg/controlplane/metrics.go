@@ -93,6 +93,7 @@ func measured(payload, response []byte, now time.Time) []metric {
 		APIThrottled bool            `json:"apiThrottled"`
 		Closed       []run.Ended     `json:"closed"`
 		Before       float64         `json:"before"`
+		Cleanups     float64         `json:"failedCleanups"`
 	}
 	if json.Unmarshal(payload, &input) != nil || json.Unmarshal(response, &output) != nil {
 		return nil
@@ -111,6 +112,9 @@ func measured(payload, response []byte, now time.Time) []metric {
 	}
 	if output.Queued != nil && input.Action == run.ActionSweep {
 		out = append(out, metric{name: QueuedMetric, unit: "Count", value: *output.Queued})
+	}
+	if output.Cleanups > 0 {
+		out = append(out, metric{name: FailedCleanupsMetric, unit: "Count", value: output.Cleanups})
 	}
 	if output.Before > 0 {
 		out = append(out, metric{name: OperationsMetric, unit: "Count", value: output.Before, dimension: StatusDimension, of: string(runlog.OpSucceeded)})

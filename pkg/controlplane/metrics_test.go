@@ -27,6 +27,7 @@ func TestFinishedWorkIsLoggedAsMetrics(t *testing.T) {
 		"a dead run that was settled":    {`{"action":"settle","runId":"` + id + `"}`, `{"runId":"` + id + `","settled":true}`, []string{"Settled 1"}},
 		"one that is not settled yet":    {`{"action":"settle","runId":"` + id + `"}`, `{"runId":"` + id + `","seconds":3}`, nil},
 		"a sweep":                        {`{"action":"sweep"}`, `{"ended":[]}`, nil},
+		"a failed clean-up":              {`{"action":"sweep"}`, `{"failedCleanups":2}`, []string{"FailedPreviewCleanups 2"}},
 		"a sweep that counts the queue":  {`{"action":"sweep"}`, `{"ended":[],"queued":0}`, []string{"QueuedRuns 0"}},
 		"a throttled operation":          {`{"runId":"` + id + `","op":"Queue"}`, `{"op":"Queue","status":"INTENT","apiThrottled":true}`, []string{"ThrottledOperations 1"}},
 		"a run id of another form":       {`{"action":"close","runId":"r"}`, `{"result":"FAILED"}`, []string{"Runs Result=FAILED 1"}},

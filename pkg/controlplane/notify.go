@@ -112,7 +112,8 @@ type bus struct {
 // notifyOfRuns enables EventBridge events for runs, if a bus is configured.
 func (p *Plane) notifyOfRuns(cfg aws.Config) {
 	if p.env.EventBus != "" {
-		p.Engine.Log = notifying{p.log, p.bus(cfg)}
+		p.events = new(p.bus(cfg))
+		p.Engine.Log = notifying{p.log, *p.events}
 	}
 }
 

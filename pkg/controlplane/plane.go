@@ -31,6 +31,8 @@ type Plane struct {
 	log     *dynamo.Store
 	clock   clock.Clock
 	machine executions
+	// events is nil without an event bus.
+	events *bus
 }
 
 // ForAssets is a variant of New, for use with ServeOn, for functions that operate on no resources. It keeps the providers out of their

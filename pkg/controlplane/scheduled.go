@@ -35,6 +35,7 @@ func (p *Plane) checkDrift(ctx context.Context) ([]byte, error) {
 // sweep runs the engine's sweep, and then continues the scheduled jobs that are unfinished.
 func (p *Plane) sweep(ctx context.Context, payload []byte) ([]byte, error) {
 	out, sweepErr := p.expire(ctx, p.Engine.HandleJanitor, payload)
+	out, sweepErr = p.withPreviews(ctx, out, sweepErr)
 	_, err := schedule.Continue(ctx, p.Engine, p.env.Account(), p.env.JournalRetention)
 	return out, errors.Join(sweepErr, err)
 }

@@ -134,6 +134,10 @@ type StackView struct {
 	Replay []Entry `json:"replay,omitempty"`
 	// Nested is set for a nested stack, which follows its parent.
 	Nested *NestedView `json:"nested,omitempty"`
+	// Preview names the preview of a stack that is destroyed.
+	Preview string `json:"preview,omitempty"`
+	// Pruned is true if a deploy destroys the stack, because the app no longer has it.
+	Pruned bool `json:"pruned,omitempty"`
 	// Outline is set only on request.
 	Outline *Outline `json:"outline,omitempty"`
 }

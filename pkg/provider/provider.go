@@ -77,6 +77,8 @@ type Request struct {
 	// FinalSnapshot is the name of the final snapshot that Delete takes first, or "" for none. A repeated deletion uses the same name
 	// for the same snapshot. A provider that can't take one returns NoFinalSnapshot and deletes nothing.
 	FinalSnapshot string
+	// DeleteContents makes Delete empty a bucket or a repository. It is set only for a resource that a preview has created.
+	DeleteContents bool
 	// NameSuffix is set when a resource with a generated name is replaced, so that the replacement's name differs from that of the old
 	// resource, which still exists.
 	NameSuffix string

@@ -21,6 +21,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
+	"github.com/slipway-cdk/slipway/internal/model/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/clock"
@@ -151,6 +152,14 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 	s.Region = p.Region
 	if s.Protocol = min(p.Protocol, descriptor.Protocol); s.Protocol > 0 {
 		s.Commit, s.ShowPlan = sub.Commit, sub.ShowPlan
+	}
+	if p.Protocol < descriptor.Groups {
+		s.Options.Context = ""
+		if s.Options.Group != (stackgroup.Spec{}) {
+			return "", diag.Diagnostics{{
+				Severity: diag.Error, Summary: "this control plane does not support groups and previews", Next: "Upgrade it with `slipway bootstrap`.",
+			}}
+		}
 	}
 	for _, stack := range stacks {
 		d := admission.Stack{ID: stack.ID}

@@ -66,6 +66,9 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 		req.Again = planner.NestedStacksToRun(plans)
 		order.Assets = planner.AssetsToPublish(ctx, planned, plans)
 		req.Assets = order.Assets // the others need no place in the queue
+		if order.Stacks, err = e.planner().OrderPruned(ctx, order.Stacks); err != nil {
+			return step.Step{}, err
+		}
 		order.Stacks, cleanups = resolver.OrderByExports(order.Stacks, planner.Exchanges(plans))
 	}
 	if h.Command != runlog.CommandDeploy && !req.Options.AssetsOnly {
@@ -113,6 +116,7 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 		own, id := req, children[runstore.StackID(s.StackRef)]
 		own.RunID, own.Root, own.Stacks, own.Assets, own.After, own.Audit = id, h.Root, []request.Stack{s}, nil, "", nil
 		own.Forecast = plans[i].Forecast
+		own = partOf(own, plans[i], order.Stacks[len(order.Stacks)-1].Part.Pruned)
 		_, own.DeferCleanup = cleanups[s.ID()]
 		if readers[s.ID()] && own.Options.Wait == provider.WaitDefault {
 			own.Options.Wait = provider.WaitFull // its services may use something that a deferred cleanup deletes

@@ -74,6 +74,11 @@ func (e stackRun) makePlan(ctx context.Context, h runlog.Header, req request.Req
 	setHead.Go(func() error { return e.Log.SetHead(ctx, h.Stack, h.RunID) })
 	file, diags, wait, err := e.planAndClaim(ctx, h, req)
 	if err == nil && !diags.HasErrors() {
+		var refused diag.Diagnostics
+		refused, err = e.enterGroup(ctx, req)
+		diags = append(diags, refused...)
+	}
+	if err == nil && !diags.HasErrors() {
 		file.Warnings = diags
 		err = runstore.PutOnce(ctx, e.Objects, runstore.PlanKey(h.RunID), &file)
 	}

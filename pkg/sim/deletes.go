@@ -59,6 +59,9 @@ func (c *cloud) checkDelete(ctx context.Context, t *liveResource) {
 		c.w.violate(deletesAreShown, "%s of %s is deleted by no run", t.id, t.owner)
 		return
 	}
+	if c.w.onDelete != nil {
+		c.w.onDelete(run.ActingOf(ctx).RunID, t)
+	}
 	shown := c.w.shown[by]
 	if shown == nil || t.createdBy == by {
 		return

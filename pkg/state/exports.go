@@ -41,10 +41,12 @@ func (v *ExportsIndex) UnmarshalJSON(data []byte) error {
 // Export is one output and the stack that produces it.
 type Export struct {
 	// Value is nil where the producer could not resolve the output: cdkd then writes no value.
-	Value          any                        `json:"value,omitzero"`
-	ProducerStack  string                     `json:"producerStack"`
-	ProducerRegion string                     `json:"producerRegion"`
-	Extra          map[string]json.RawMessage `json:"-"`
+	Value          any    `json:"value,omitzero"`
+	ProducerStack  string `json:"producerStack"`
+	ProducerRegion string `json:"producerRegion"`
+	// Preview is the Record.Preview of the producer. Only a lookup sets it.
+	Preview string                     `json:"-"`
+	Extra   map[string]json.RawMessage `json:"-"`
 }
 
 type plainExport Export
@@ -225,6 +227,7 @@ func (s *Store) LookupExportIn(ctx context.Context, scope Scope, indexRegion, na
 		e := Export{Value: value, ProducerStack: r.ref.Stack, ProducerRegion: r.ref.Region}
 		// This update is best effort. The result does not depend on it.
 		indexed := e
+		e.Preview = r.rec.Preview()
 		indexed.Value = r.rec.ResolvedExports()[name]
 		_ = s.changeExports(ctx, indexRegion, Ref{}, func(x *ExportsIndex) { x.Exports[name] = indexed })
 		return e, nil
@@ -253,6 +256,7 @@ func (s *Store) indexedExport(ctx context.Context, scope Scope, indexRegion, nam
 	if err != nil {
 		return e, false
 	}
+	e.Preview = rec.Preview()
 	e.Value, ok = rec.Exports()[name]
 	return e, ok
 }

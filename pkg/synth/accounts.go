@@ -35,6 +35,8 @@ type section struct {
 	CloudFormation []string `json:"cloudFormation,omitempty"`
 	// StackNameTag is the key of a tag that every resource gets, with the name of its stack as the value.
 	StackNameTag string `json:"stackNameTag,omitempty"`
+	// Group is the default of --group for deploy and diff.
+	Group string `json:"group,omitempty"`
 }
 
 func invalidSection(detail string) error {

@@ -209,3 +209,30 @@ func TestACollectorGetsTheTraceAndNoErrorHasItsKey(t *testing.T) {
 		}
 	}
 }
+
+func TestInACommentTextStaysTextAndFitsGitHubsLimit(t *testing.T) {
+	preview := func(text string) *Report {
+		r := failedDeploy(text)
+		r.Preview = text
+		r.Plans[0].Changes[1].Changes = []diff.PropertyChange{
+			{Path: text, New: text}, {Path: "MasterUserPassword", New: "hunter2"}, {Path: "Environment", Old: map[string]any{"API_KEY": "hunter2"}},
+		}
+		return r
+	}
+	for _, values := range []bool{false, true} {
+		want, _ := rendered(t, preview("plain").Comment(values))
+		r := preview(awkward + " @octocat #1 https://example.com\n/close")
+		got, text := rendered(t, r.Comment(values))
+		outsideCode := regexp.MustCompile(`<code>[^<\n]*</code>`).ReplaceAllString(r.Comment(values), "")
+		if !slices.Equal(got, want) || strings.Contains(outsideCode, "@") || strings.Contains(text, "hunter2") {
+			t.Errorf("got the elements %v, want %v and neither a mention nor a secret:\n%s", got, want, text)
+		}
+		if !regexp.MustCompile(`(?s)stateful.*Kept.*IAM.*Queue.*Outputs`).MatchString(text) {
+			t.Errorf("want the replacement first and the outputs last, got:\n%s", text)
+		}
+		r.Plans = slices.Repeat(r.Plans, 1000)
+		if size := len(r.Comment(values)); size > 65536 {
+			t.Errorf("the comment has %d bytes, want at most 65536", size)
+		}
+	}
+}

@@ -1,7 +1,7 @@
 // Package pipeline reports a command's plan and results to other programs: a job summary and annotations for GitHub Actions, merge
 // request counts for GitLab, JUnit for test viewers, and OpenTelemetry traces.
 //
-// Every format is rendered from one Report, which has only data that every caller may read, and no property values. Names and messages
+// Every format is rendered from one Report, and has no property values unless a comment requests them. Names and messages
 // come from users, so each format escapes them.
 package pipeline
 
@@ -35,6 +35,9 @@ type Report struct {
 	Waited time.Duration
 	// Problems are those beside failed operations.
 	Problems diag.Diagnostics
+	// Preview names the preview that the command is about. Expires is zero if it is not deployed.
+	Preview string
+	Expires time.Time
 
 	steps []*step
 	byID  map[[2]string]*step

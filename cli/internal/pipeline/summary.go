@@ -31,7 +31,9 @@ const (
 // Summary is GitHub's job summary in at most room bytes: what has failed, then what is lost, then the rest.
 //
 // Users' text stands in code elements of HTML blocks. No Markdown is read in such a block, and no link or mention is made in code.
-func (r *Report) Summary(room int) string {
+func (r *Report) Summary(room int) string { return r.markdown(room, style{}) }
+
+func (r *Report) markdown(room int, as style) string {
 	if room < frameBytes {
 		return ""
 	}
@@ -45,14 +47,21 @@ func (r *Report) Summary(room int) string {
 	default:
 		fmt.Fprintf(s, "\n### %s: %s\n\n", r.Command, views.CountPlan(r.Plans))
 	}
+	s.WriteString(r.previewLine())
 	var problems, stacks, outputs, allowed []string
 	names := r.stacks()
 	for _, d := range r.findings() {
+		if as.hidesValues() {
+			d.Detail = ""
+		}
 		problems = append(problems, row(code(string(d.Severity)), code(d.Where(), d.ConstructPath), code(d.Summary, d.Detail, d.Next)))
 	}
 	for _, o := range r.Stacks {
 		h := o.Header
 		stacks = append(stacks, row(code(names.Label(h.Stack)), code(h.Stack.Region), runlog.Ending(h.Result, h.Failure), views.OutcomeLine(h)))
+		if as.hidesValues() && r.Preview == "" {
+			continue
+		}
 		for _, name := range slices.Sorted(maps.Keys(o.Outputs)) {
 			outputs = append(outputs, row(code(names.Label(h.Stack)), code(name), code(fmt.Sprint(o.Outputs[name]))))
 		}
@@ -65,7 +74,7 @@ func (r *Report) Summary(room int) string {
 	for _, n := range views.RisksOf(r.Plans).NotCompared {
 		allowed = append(allowed, row(code(n.Stack), code("not compared: "+n.Why), "", "", "", ""))
 	}
-	losses, others := r.changeRows()
+	losses, others := r.changeRows(as)
 	s.table("Problems", problems, "", "where", "what")
 	s.table("Stacks", stacks, "stack", "region", "result", "resources")
 	s.table("Planned replacements and deletions", losses, "action", "stack", "resource", "type", "properties")
@@ -75,10 +84,15 @@ func (r *Report) Summary(room int) string {
 	return s.String()
 }
 
-// changeRows are those of the changes that end a resource's life, and of all others.
-func (r *Report) changeRows() (losses, others []string) {
+// changeRows are those of the changes that end a resource's life, and of all others. A comment has them in the order of their
+// constructs, with the replacements first.
+func (r *Report) changeRows(as style) (losses, others []string) {
+	var replacements []string
 	names := r.stacks()
 	for _, v := range r.Plans {
+		if as.comment {
+			v.Changes = slices.SortedStableFunc(slices.Values(v.Changes), func(a, b diff.Change) int { return cmp.Compare(a.ConstructPath, b.ConstructPath) })
+		}
 		for _, c := range v.Changes {
 			var paths []string
 			for _, p := range c.Changes {
@@ -92,6 +106,8 @@ func (r *Report) changeRows() (losses, others []string) {
 				continue
 			case c.Action == diff.ActionNone:
 				action, into = "record", &others
+			case as.comment && c.Action == diff.ActionUpdate && c.MayReplace:
+				action += ", may replace"
 			case c.Action != diff.ActionReplace && c.Action != diff.ActionDelete:
 				into = &others
 			case c.Retain:
@@ -99,10 +115,17 @@ func (r *Report) changeRows() (losses, others []string) {
 			case c.Stateful:
 				action += ", <strong>stateful</strong>"
 			}
-			*into = append(*into, row(action, code(names.Label(planaddrs.Stack(v))), code(c.Label(""), c.LogicalID), code(c.Type), code(strings.Join(paths, ", "))))
+			if as.comment && c.Action == diff.ActionReplace {
+				into = &replacements
+			}
+			properties := code(strings.Join(paths, ", "))
+			if as.values {
+				properties = valuesCell(c.Changes)
+			}
+			*into = append(*into, row(action, code(names.Label(planaddrs.Stack(v))), code(c.Label(""), c.LogicalID), code(c.Type), properties))
 		}
 	}
-	return losses, others
+	return append(replacements, losses...), others
 }
 
 type summary struct {

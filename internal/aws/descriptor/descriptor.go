@@ -64,7 +64,10 @@ type Descriptor struct {
 }
 
 // Protocol is the Descriptor.Protocol of this release. Protocol 1 adds commits, approvals and queries to submissions.
-const Protocol = RolloutSettings
+const Protocol = Groups
+
+// Groups is the protocol that adds groups, previews and the digest of the context to submissions.
+const Groups = 3
 
 // RolloutSettings is the protocol that adds the settings of cdk.json and the commit's subject to rollouts.
 const RolloutSettings = 2

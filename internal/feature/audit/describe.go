@@ -19,6 +19,13 @@ func OptionNames(o request.Options) []string {
 	}
 	o.Task = nil
 	o.Outline = false // the command line sets it by itself
+	o.Context = "" // The command line always sends it.
+	if o.Group.Preview {
+		names = append(names, "preview")
+	}
+	if o.Group.Prune {
+		names = append(names, "prune")
+	}
 	if o.Concurrency == plan.MapWidth {
 		o.Concurrency = 0 // the command line always sends the default
 	}

@@ -15,6 +15,7 @@ import (
 type row struct {
 	runlog.StackRef
 	Status string `json:"status"`
+	Group  string `json:"group,omitempty"`
 	// Problem says why the stack's files can't be used.
 	Problem string `json:"problem,omitempty"`
 	// Last is the last deploy, destroy or rollback. If the run log does not have that, Modified is its time or that of the state.
@@ -51,7 +52,7 @@ func (a *activity) lastDeploy(s *history) *runlog.Header {
 
 // rowOf joins what the bucket said about a stack at the time listed with the stack's runs, which may be newer.
 func (a *activity) rowOf(e stackview.Entry, s *history, listed, now time.Time) row {
-	r := row{StackRef: e.StackRef, Status: "deployed", Drift: a.driftOf(e.StackRef, s), Lock: a.lockOf(e, s, listed, now)}
+	r := row{StackRef: e.StackRef, Group: e.Group, Status: "deployed", Drift: a.driftOf(e.StackRef, s), Lock: a.lockOf(e, s, listed, now)}
 	last := a.lastDeploy(s)
 	if _, known := a.headers[e.LastRun]; last != nil && !known && last.Status == runlog.StatusClosed && timeOfRun(e.LastRun).After(last.FinishedAt) {
 		last = nil // cdkd has deployed the stack since

@@ -18,7 +18,7 @@ func bypassWarnings(p admission.Policy, i int, own string) (found diag.Diagnosti
 		return nil
 	}
 	for j, lax := range p.Rules {
-		if lax.Approval != nil || !rulesOverlap(strict, lax, own) {
+		if lax.Approval != nil || (lax.Previews == nil) != (strict.Previews == nil) || !rulesOverlap(strict, lax, own) {
 			continue
 		}
 		name, other := RuleName(p, i), RuleName(p, j)

@@ -27,6 +27,9 @@ func unknownTo(release string, p admission.Policy) diag.Diagnostics {
 	if slices.ContainsFunc(p.Rules, inDays) && version.Older(release, "0.4.0-dev") {
 		unknown = append(unknown, `days in "expires"`)
 	}
+	if slices.ContainsFunc(p.Rules, func(r admission.Rule) bool { return r.Previews != nil }) && version.Older(release, "0.4.0-dev") {
+		unknown = append(unknown, `"previews"`)
+	}
 	// note records a name that 0.3.0 has added.
 	note := func(used bool, name string) {
 		if used && version.Older(release, "0.3.0-dev") && !slices.Contains(unknown, `"`+name+`"`) {

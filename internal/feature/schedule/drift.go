@@ -154,16 +154,21 @@ func (r *round) awaitSlot(ctx context.Context, e *run.Engine, until time.Time) (
 	return true, nil
 }
 
-func start(ctx context.Context, e *run.Engine, stack run.StackRequest, hour time.Time) (string, error) {
-	seed := e.Plane + "/" + stack.String()
+// seedOf returns the random bytes for the ID of the run that the schedule starts for a subject at a time.
+func seedOf(ctx context.Context, e *run.Engine, subject string, at time.Time) (_ [sha256.Size]byte, err error) {
+	seed := e.Plane + "/" + subject
 	if e.Vault != nil { // callers must not be able to compute the ID
-		var err error
-		if seed, err = e.Vault.Sealer.Digest(ctx, "schedule", []byte(seed+"/"+hour.String())); err != nil {
-			return "", err
-		}
+		seed, err = e.Vault.Sealer.Digest(ctx, "schedule", []byte(seed+"/"+at.String()))
+	}
+	return sha256.Sum256([]byte(seed)), err
+}
+
+func start(ctx context.Context, e *run.Engine, stack run.StackRequest, hour time.Time) (string, error) {
+	sum, err := seedOf(ctx, e, stack.String(), hour)
+	if err != nil {
+		return "", err
 	}
 	// The 32 random bits of an ID would collide about once a year among 5,000 daily checks, so its milliseconds are random too.
-	sum := sha256.Sum256([]byte(seed))
 	id := state.DeploymentRunID(hour.Add(time.Duration(binary.BigEndian.Uint16(sum[4:]))*time.Millisecond), binary.BigEndian.Uint32(sum[:]))
 	h, err := e.Submit(ctx, run.Request{
 		Version: run.RequestVersion, RunID: id, Command: tasks.Drift, Caller: run.Schedule, Region: stack.Region, Stacks: []run.StackRequest{stack},

@@ -1,4 +1,5 @@
-// Package schedule does the jobs that a control plane performs on a schedule: the drift checks and the collection of old runs.
+// Package schedule does the jobs that a control plane performs on a schedule: the drift checks, the collection of old runs and the expiry
+// of previews.
 //
 // A job can take longer than one invocation of the janitor. So its schedule only begins it, its progress is stored in the state bucket,
 // and every sweep continues it. The work is idempotent. If an invocation dies or two of them overlap, some of it is only repeated.

@@ -26,6 +26,8 @@ type Listing struct {
 // Entry is what is known of a stack without reading its state.
 type Entry struct {
 	runlog.StackRef
+	// Group is the name of the stack's group or preview.
+	Group string `json:"group,omitempty"`
 	// ETag and Modified describe the state. They are empty if the stack has none.
 	ETag     string    `json:"etag,omitempty"`
 	Modified time.Time `json:"modified,omitzero"`
@@ -74,6 +76,10 @@ func (r Reader) list(ctx context.Context, named []runlog.StackRef) (*Listing, er
 			out.Stacks[i].readLock(ctx, r.bucket().Of(all[i].StateAddress))
 		}
 	})
+	groups := r.groupNames(ctx)
+	for i, e := range out.Stacks {
+		out.Stacks[i].Group = groups[e.StackRef]
+	}
 	for _, ref := range named {
 		rights := r.rights(ref)
 		if rights.Names {

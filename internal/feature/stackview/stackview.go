@@ -11,6 +11,7 @@ import (
 	"context"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -35,6 +36,8 @@ const (
 	Template  Subject = "template"
 	// Changes returns the property changes of Query.Runs, which are runs of stacks.
 	Changes Subject = "changes"
+	// Groups returns the group that Query.Group names, or all groups.
+	Groups Subject = "groups"
 )
 
 // MaxReads is how many stacks one Check may name, and how many runs one Changes.
@@ -48,6 +51,7 @@ type Query struct {
 	Subject Subject           `json:"subject"`
 	Stacks  []runlog.StackRef `json:"stacks,omitempty"`
 	Runs    []string          `json:"runs,omitempty"`
+	Group   string            `json:"group,omitempty"`
 }
 
 // Response is the result of a Query.
@@ -60,6 +64,7 @@ type Response struct {
 	Template string `json:"template,omitempty"`
 	// Changes is keyed by run ID. It leaves out the runs whose values the caller may not read.
 	Changes map[string][]diff.Change `json:"changes,omitempty"`
+	Groups  []stackgroup.Group       `json:"groups,omitempty"`
 }
 
 // Rights are what a caller may do with a stack and with the stacks that are nested in it.
@@ -91,6 +96,8 @@ func (r Reader) Read(ctx context.Context, q Query) (out Response, err error) {
 	switch {
 	case q.Subject == List:
 		out.List, err = r.list(ctx, q.Stacks)
+	case q.Subject == Groups:
+		out.Groups, err = r.groups(ctx, q.Group)
 	case q.Subject == Check && len(q.Stacks) <= MaxReads:
 		out.Check = r.check(ctx, q.Stacks)
 	case q.Subject == Changes && len(q.Runs) <= MaxReads:

@@ -148,6 +148,11 @@ var (
 		Pattern:  "slipway/claims/{prefix...}/{account}.json",
 		Contents: "the [claims](#claims) of an account's runs on exports and slots",
 	})
+	Groups = add(Entry{
+		Pattern:  "slipway/groups/{prefix...}/groups.json",
+		Access:   Access{Rollout: Read},
+		Contents: "the stacks of each [group](previews.md), and the expiry of each preview",
+	})
 	RetainedAssets = add(Entry{
 		Pattern: RetainedAssetsPrefix + "{stack}.{region}.{hash}.json", Keeps: KeepsAssets,
 		Contents: "the assets of resources that outlived the state of their stack",

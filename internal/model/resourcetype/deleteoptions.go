@@ -18,6 +18,8 @@ type DeleteOption struct {
 	LosesData bool
 	// Snapshot is true if the property requests a final snapshot, which the user may choose to skip.
 	Snapshot bool
+	// Backups is true if the property keeps automated backups.
+	Backups bool
 
 	// only limits the entry to one value of the property.
 	only string
@@ -43,7 +45,7 @@ func IsDeleteOption(typeName, property string) bool {
 
 var (
 	finalSnapshot    = DeleteOption{Property: "FinalSnapshotName", Without: "no final snapshot is taken", LosesData: true, Snapshot: true}
-	automatedBackups = DeleteOption{Property: "DeleteAutomatedBackups", Default: "true", Without: "the automated backups are deleted", LosesData: true}
+	automatedBackups = DeleteOption{Property: "DeleteAutomatedBackups", Default: "true", Without: "the automated backups are deleted", LosesData: true, Backups: true}
 	pendingWindow    = DeleteOption{Property: "PendingWindowInDays", Default: "30", Without: "the key is deleted after 30 days"}
 )
 

@@ -42,7 +42,7 @@ const (
 // SandboxPages are the pages with steps for the sandbox.
 var SandboxPages = []string{
 	"README.md", "docs/getting-started.md", "docs/accounts.md", "docs/plans.md", "docs/drift-and-state.md", "docs/renaming.md",
-	"docs/recovery.md", "docs/rollouts.md", "docs/pipelines.md",
+	"docs/recovery.md", "docs/rollouts.md", "docs/pipelines.md", "docs/previews.md",
 }
 
 // AWSPages are the pages with steps that need AWS.
@@ -283,7 +283,8 @@ func (r *Reader) expect(command string, code int) {
 
 // Try runs a command on the recorded assembly, and returns its exit code.
 func (r *Reader) Try(command string) int {
-	r.unpackAssembly(strings.Join(contextFlag.FindAllString(command, -1), ""))
+	withContext := strings.ReplaceAll(command, " --preview ", " -c slipway:preview=")
+	r.unpackAssembly(strings.Join(contextFlag.FindAllString(withContext, -1), ""))
 	code := r.shell(command, `SLIPWAY_APP=mkdir -p "$CDK_OUTDIR" && cp recorded/* "$CDK_OUTDIR"`)
 	r.t.Logf("$ %s\n%s", command, r.Output)
 	return code

@@ -2,6 +2,7 @@
 package texts
 
 import (
+	"path"
 	"slices"
 	"strings"
 )
@@ -35,3 +36,11 @@ func EscapePointer(key string) string {
 
 // IsDigits reports whether s consists of one or more ASCII digits, as the index of a list does.
 func IsDigits(s string) bool { return s != "" && strings.Trim(s, "0123456789") == "" }
+
+// MatchesAny reports whether s matches one of the patterns of path.Match. A pattern that is not valid matches nothing.
+func MatchesAny(patterns []string, s string) bool {
+	return slices.ContainsFunc(patterns, func(p string) bool {
+		ok, err := path.Match(p, s)
+		return err == nil && ok
+	})
+}

@@ -57,7 +57,7 @@ func repository() mapped.Kind {
 		mapped.After("EmptyOnDelete", func(context.Context, *mapped.Call) error { return nil }),
 	)
 	k.Delete = func(ctx context.Context, c *mapped.Call) error {
-		return r.Do(ctx, c, "DeleteRepository", mapped.Doc{"force": mapped.True(c.Previous, "EmptyOnDelete")})
+		return r.Do(ctx, c, "DeleteRepository", mapped.Doc{"force": c.DeleteContents || mapped.True(c.Previous, "EmptyOnDelete")})
 	}
 	return k
 }

@@ -122,16 +122,16 @@ const (
 	maxPages = 10
 )
 
-// deleteBucket empties the bucket first only if the template has the autoDelete tag. The CDK's handler has already emptied it by then, but
-// objects may have been written since.
+// deleteBucket empties the bucket first only for a preview, or if the template has the autoDelete tag. The CDK's handler has then already
+// emptied it, but objects may have been written since.
 func deleteBucket(ctx context.Context, c *call) error {
 	in := s3.DeleteBucketInput{Bucket: &c.PhysicalID}
 	_, err := c.Client.DeleteBucket(ctx, &in)
-	if awscall.Code(err) != "BucketNotEmpty" || direct.TagsOf(c.Previous["Tags"])[autoDelete] != "true" {
+	if awscall.Code(err) != "BucketNotEmpty" || !c.DeleteContents && direct.TagsOf(c.Previous["Tags"])[autoDelete] != "true" {
 		return err
 	}
 	// Removing the tag from the live bucket is the way to save its objects from the CDK's handler, so it saves them here too.
-	if tags, tagsErr := bucketTags(ctx, c, c.PhysicalID); tagsErr != nil || tags[autoDelete] != "true" {
+	if tags, tagsErr := bucketTags(ctx, c, c.PhysicalID); tagsErr != nil || !c.DeleteContents && tags[autoDelete] != "true" {
 		return cmp.Or(tagsErr, err)
 	}
 	for range maxPages {

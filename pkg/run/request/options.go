@@ -1,6 +1,7 @@
 package request
 
 import (
+	"github.com/slipway-cdk/slipway/internal/model/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -79,6 +80,10 @@ type Options struct {
 	// StateAccount is the account of existing state that names none. Without it a stack outside the bucket's own account is refused if
 	// such state has its name and region.
 	StateAccount string `json:"stateAccount,omitempty"`
+	// Group names the group or preview of a deploy or destroy.
+	Group stackgroup.Spec `json:"group,omitzero"`
+	// Context is a digest of the context that the command line has given to the app. It is empty if that is not known.
+	Context string `json:"context,omitempty"`
 }
 
 // Severity returns the severity of a problem that blocks a deploy. It is only a warning in a lenient plan.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/model/restore"
+	"github.com/slipway-cdk/slipway/internal/model/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -40,6 +41,8 @@ type Request struct {
 	Region string `json:"region"`
 	// Stacks are the selected stacks in dependency order. A stack's own run has exactly one.
 	Stacks []Stack `json:"stacks"`
+	// App lists all stacks of a deployment's cloud assembly, sorted. It is empty without Options.Group and Options.Context.
+	App []runlog.StackRef `json:"app,omitempty"`
 	// Assets are the assets to publish for the stacks.
 	Assets    []Asset   `json:"assets,omitempty"`
 	Options   Options   `json:"options"`
@@ -171,6 +174,8 @@ type Stack struct {
 	Inherits *Inherited `json:"inherits,omitempty"`
 	// Restore has the resources and values of earlier versions. Only a rollout sets it.
 	Restore *restore.Spec `json:"restore,omitempty"`
+	// Part is the stack's part in its app and its group. Pruned stacks come last in a request.
+	Part stackgroup.Part `json:"part,omitzero"`
 }
 
 // Inherited are the parameters that a stack had after a deploy. All others had their default.

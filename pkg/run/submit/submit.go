@@ -50,6 +50,13 @@ type Accounts struct {
 // Prepare builds the request of a deployment of the given stacks, which must be in dependency order. It stores the templates and secrets,
 // but not the request, which run.Engine.Submit stores. It is idempotent.
 func (d Desk) Prepare(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission) (run.Request, error) {
+	command := sub.Command
+	if command == runlog.CommandPlan {
+		command = sub.Of
+	}
+	if err := sub.Options.Group.Check(command); err != nil {
+		return run.Request{}, err
+	}
 	stacks, redirects, err := d.redirected(ctx, stacks, sub)
 	if err != nil {
 		return run.Request{}, err
@@ -79,7 +86,8 @@ func (d Desk) Prepare(ctx context.Context, asm *assembly.Assembly, stacks []*ass
 		templates = append(templates, req.Stacks[i].TemplateKey) // the key has the digest of the template without its secrets
 	}
 	req.Audit.Assembly = runstore.Digest(templates...)
-	return req, nil
+	err = d.describeApp(ctx, &req, asm, stacks)
+	return req, err
 }
 
 // Place returns a stack's account, region and name. An environment-agnostic stack gets d.Account and d.Region.

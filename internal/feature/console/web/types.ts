@@ -273,6 +273,7 @@ export interface Lock {
 
 export interface Row extends StackRef {
   status: string;
+  group?: string;
   problem?: string;
   last?: Heading;
   modified?: number;

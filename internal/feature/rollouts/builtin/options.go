@@ -1,6 +1,7 @@
 package builtin
 
 import (
+	"cmp"
 	"encoding/json"
 	"maps"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
+	"github.com/slipway-cdk/slipway/internal/model/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/input"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -15,11 +17,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// options lists what a step may set. They are the JSON keys of run.Options, except for moves, onDrift and stackConcurrency.
+// options lists what a step may set. They are the JSON keys of run.Options, except for group, moves, onDrift, prune and stackConcurrency.
 var options = []string{
 	"allowHandlerChange", "buildImages", "cloudControl", "cloudFormation", "concurrency", "disableValidation", "forceStatefulRecreation",
-	"moves", "noCfnFallback", "noRollback", "onDrift", "policies", "recreateVia", "relaxVpcRoutes", "removeProtection", "replace", "skipAssets",
-	"skipFinalSnapshot", "stackConcurrency", "stackNameTag", "tags", "wait", "waitForLock",
+	"group", "moves", "noCfnFallback", "noRollback", "onDrift", "policies", "prune", "recreateVia", "relaxVpcRoutes", "removeProtection",
+	"replace", "skipAssets", "skipFinalSnapshot", "stackConcurrency", "stackNameTag", "tags", "wait", "waitForLock",
 }
 
 // The values of the option onDrift.
@@ -34,12 +36,15 @@ func (w *Work) readOptions() error {
 	for _, name := range slices.Sorted(maps.Keys(w.StepOptions)) {
 		var err error
 		switch value := w.StepOptions[name]; {
+		case name == ContextSetting:
 		case !slices.Contains(options, name):
 			err = spec.Failf("step_invalid", "there is no option %s: a step may have %s", name, strings.Join(options, ", "))
-		case name != "moves" && name != "onDrift":
+		case !slices.Contains([]string{"group", "moves", "onDrift", "prune"}, name):
 			err = readRunOption(name, value, &w.Options)
 		case w.Command != runlog.CommandDeploy:
 			err = spec.Failf("step_invalid", "only a deploy step can have the option %s", name)
+		case name == "group" || name == "prune":
+			err = w.readGroup()
 		case name == "moves":
 			err = w.readMoves(value)
 		case value == WarnOfDrift || value == FailOnDrift || value == RevertDrift:
@@ -78,6 +83,25 @@ func checkRunOptions(o *run.Options) error {
 		o.Wait = provider.WaitDefault
 	default:
 		return spec.Failf("step_invalid", "the option wait can't be %s: it is full, default or none", o.Wait)
+	}
+	return nil
+}
+
+// ContextSetting is the key of spec.Order.Settings with the digest of the command line's context, if a step has a group.
+const ContextSetting = "contextDigest"
+
+// readGroup reads the options group and prune. Each environment has a group of its own, so that its step can't prune another one's stacks.
+func (w *Work) readGroup() error {
+	name, _ := w.StepOptions["group"].(string)
+	prune, isBool := w.StepOptions["prune"].(bool)
+	if name == "" || !isBool && w.StepOptions["prune"] != nil {
+		return spec.Failf("step_invalid", "the option group must be a name, and the option prune is a boolean that needs it")
+	}
+	digest, _ := w.StepOptions[ContextSetting].(string)
+	w.Options.Context = cmp.Or(digest, stackgroup.ContextDigest(nil))
+	w.Options.Group = stackgroup.Spec{Name: name + "-" + w.Environment(), Prune: prune}
+	if err := w.Options.Group.Check(runlog.CommandDeploy); err != nil {
+		return spec.Failf("step_invalid", "the option group can't be %s: %v", name, err)
 	}
 	return nil
 }

@@ -154,7 +154,7 @@ func (t *turn) request(ctx context.Context, w builtin.Work, runID string) (run.R
 	for _, target := range t.order.Targets() {
 		byStackID[target.Stack.ID] = append(byStackID[target.Stack.ID], target)
 	}
-	hasOthers := slices.ContainsFunc(req.Stacks, func(s request.Stack) bool { return !places[s.StackRef] })
+	hasOthers := slices.ContainsFunc(req.Stacks, func(s request.Stack) bool { return !places[s.StackRef] && !s.Part.Pruned })
 	for _, target := range w.Targets {
 		s := stacks[target.Place]
 		if s == nil || hasOthers {

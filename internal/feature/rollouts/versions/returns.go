@@ -116,7 +116,7 @@ func Restore(stacks []Observed, to string) []spec.Return {
 }
 
 // oneTime are the options that allowed something for one deploy. A return does not repeat them.
-var oneTime = []string{"forceStatefulRecreation", "moves", "noRollback", "onDrift", "recreateVia", "removeProtection", "replace", "skipFinalSnapshot", "waitForLock"}
+var oneTime = []string{"forceStatefulRecreation", "group", "moves", "noRollback", "onDrift", "prune", "recreateVia", "removeProtection", "replace", "skipFinalSnapshot", "waitForLock"}
 
 // returnsTo returns one deployment for the stacks, because exports can change only together with their importers. It returns several only
 // if the stacks got different tags, or got the version under different environment names. The stacks that were deployed last then go first.

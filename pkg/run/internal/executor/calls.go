@@ -45,6 +45,9 @@ func (e Executor) callProvider(ctx context.Context, o Invocation, input runstore
 		req.FinalSnapshot = input.FinalSnapshot
 		op.PhysicalID = req.PhysicalID
 	}
+	if input.Dispose {
+		p = disposer{p}
+	}
 	deleting := input.Operation.DeleteFirst && op.Stage == ""
 	if deleting && before == nil {
 		deleting, op.Stage = false, retry.StageDeleted

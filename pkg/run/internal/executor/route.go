@@ -51,6 +51,8 @@ func routeOf(input runstore.OperationInput, op runlog.Op, before *state.Resource
 	deleteOptions := input.FinalSnapshot != "" || before != nil && len(resourcetype.DeleteOptions(op.Type, before.Properties)) > 0
 	needsSDK := action == plan.ActionDelete && deleteOptions || input.UpdatePolicy != nil || input.CreationPolicy != nil
 	switch preferred := input.CloudControl && !needsSDK; {
+	case input.Dispose && resourcetype.EmptiedBySDK(op.Type):
+		return provider.RouteSDK
 	case (begun || preferred) && input.Route == provider.RouteSDK && !input.Creates():
 		return provider.RouteHandOver
 	case begun, preferred && input.Creates():

@@ -49,7 +49,7 @@ func (planner Planner) predicting(ctx context.Context, req request.Request) ([]*
 
 // acrossStacks applies the prediction to the plans of a deploy, and gives each its forecast.
 func (planner Planner) acrossStacks(ctx context.Context, req request.Request, plans []*Stack, diags diag.Diagnostics) ([]*Stack, diag.Diagnostics, error) {
-	pr := predict(plans)
+	pr := predict(plans[:deployedCount(req.Stacks)])
 	if pr.unplanned || len(pr.again) > 0 {
 		planner.predicted, req.Again = pr.replacements, pr.again
 		var err error
@@ -61,7 +61,7 @@ func (planner Planner) acrossStacks(ctx context.Context, req request.Request, pl
 	for _, p := range all {
 		p.exportChanges = pr.exports[runstore.StackID(p.ref())]
 	}
-	for i, s := range req.Stacks {
+	for i, s := range req.Stacks[:deployedCount(req.Stacks)] {
 		plans[i].Forecast.Replacements = pr.replacements[familyID(s.StackRef)]
 		plans[i].Forecast.Approved = isApproved(req, s)
 		for _, p := range withNested(plans[i : i+1]) {
@@ -73,20 +73,25 @@ func (planner Planner) acrossStacks(ctx context.Context, req request.Request, pl
 		}
 		diags = append(diags, inAccount(s, more)...)
 	}
-	return plans, diags, nil
+	more, err := planner.checkApp(ctx, req, plans)
+	return plans, append(diags, more...), err
 }
 
 // inOrder plans the stacks of a deployment in order. Each stack sees the values that earlier stacks will publish as pending.
 func (planner Planner) inOrder(ctx context.Context, req request.Request, command runlog.Command) ([]*Stack, diag.Diagnostics, error) {
 	earlier := resolver.NoEarlierStacks()
+	pruned, diags, err := planner.planPruned(ctx, req, command, earlier)
+	if err != nil || diags.HasErrors() {
+		return nil, diags, err
+	}
+	stacks := req.Stacks[:len(req.Stacks)-len(pruned)]
 	var plans []*Stack
-	var diags diag.Diagnostics
 	if command != runlog.CommandRollback { // a rollback must recover an interrupted run before it reads the state
-		for _, s := range req.Stacks {
+		for _, s := range stacks {
 			ctx = planner.prefetch(ctx, s)
 		}
 	}
-	for i, s := range req.Stacks {
+	for i, s := range stacks {
 		ctx := s.Acting(ctx, req.RunID)
 		more, err := planner.checkRole(ctx, s)
 		if err != nil {
@@ -101,7 +106,7 @@ func (planner Planner) inOrder(ctx context.Context, req request.Request, command
 		req.Forecast.Replacements = planner.predicted[familyID(s.StackRef)]
 		p, more, err := planner.Stack(ctx, req, s, command, earlier)
 		if running := resolver.MacroStillRunning(err); running != nil {
-			return nil, nil, planner.startOtherMacros(ctx, req, req.Stacks[i+1:], running)
+			return nil, nil, planner.startOtherMacros(ctx, req, stacks[i+1:], running)
 		}
 		if err != nil {
 			return nil, nil, err
@@ -133,7 +138,7 @@ func (planner Planner) inOrder(ctx context.Context, req request.Request, command
 		diags = append(diags, earlier.OpenClaims()...)
 		diags = append(diags, traceSecrets(plans, earlier)...)
 	}
-	return plans, diags, nil
+	return append(plans, pruned...), diags, nil
 }
 
 // inAccount adds the account to the diagnostics of a stack whose name is not unique in its deployment.
@@ -205,7 +210,7 @@ func (planner Planner) checkRole(ctx context.Context, s request.Stack) (diag.Dia
 func notCompared(s request.Stack, p *Stack) (*Stack, diag.Diagnostics) {
 	return &Stack{
 			View:    plan.StackView{Stack: s.Name, Region: s.Region, Account: s.Account, Command: p.View.Command, Undecided: p.undecided},
-			Binding: p.Binding, Occupant: p.Occupant, isNew: p.isNew, undecided: p.undecided, Reads: p.Reads, stackExports: p.stackExports,
+			Binding: p.Binding, Occupant: p.Occupant, app: p.app, isNew: p.isNew, undecided: p.undecided, Reads: p.Reads, stackExports: p.stackExports,
 		}, diag.Diagnostics{{
 			Severity: diag.Warning, Stack: s.Name, Summary: "the stack can't be compared before the deploy", Detail: p.undecided,
 		}}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/model/livemodel"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/model/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -87,7 +88,7 @@ func (planner Planner) checkDeleteOptions(o request.Options, ws *workingstate.St
 				Next:    "Pass --cloudformation " + r.ResourceType + " to delete it with the property.",
 			}
 			switch {
-			case !option.LosesData, warnOnly, option.Snapshot && o.SkipFinalSnapshot:
+			case !option.LosesData, warnOnly, option.Snapshot && o.SkipFinalSnapshot, ws.Group.Disposable(stackgroup.KeyOf(r)):
 			case option.Snapshot:
 				d.Severity = o.Severity()
 				d.Next += " To delete it without a snapshot, pass --skip-final-snapshot."

@@ -7,6 +7,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
+	"github.com/slipway-cdk/slipway/internal/model/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -63,6 +64,11 @@ func (planner Planner) checkNewStack(ctx context.Context, s request.Stack, o req
 			Severity: diag.Warning, Summary: "it could not be checked whether CloudFormation already has this stack",
 			Detail: cmp.Or(diag.From(err)[0].Detail, err.Error()),
 			Next:   "Allow cloudformation:DescribeStacks for the role that deploys the stack. The deploy goes on without this check.",
+		}}, nil
+	case existing != nil && !existing.Empty() && o.Group.Preview:
+		return diag.Diagnostics{{
+			Severity: diag.Error, Summary: "stack " + s.Name + " exists in CloudFormation, outside preview " + o.Group.Name,
+			Next: "Put the context value " + stackgroup.ContextKey + " into the stack's name.",
 		}}, nil
 	case existing != nil && !existing.Empty():
 		return diag.Diagnostics{{

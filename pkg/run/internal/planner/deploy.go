@@ -55,7 +55,7 @@ type comparison struct {
 func (c *comparison) run(ctx context.Context) error {
 	steps := []func(context.Context) error{
 		c.gather, c.prepareRestore, c.compareWithSlots, c.reportRestore, c.planCustomResources, c.checkChanges, c.buildOperations, c.readOutside,
-		c.planOutputs,
+		c.planOutputs, c.findAbsentLogGroups,
 	}
 	for _, next := range steps {
 		if err := next(ctx); err != nil || c.diags.HasErrors() {

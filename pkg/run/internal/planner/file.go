@@ -35,6 +35,8 @@ type File struct {
 	Initial bool `json:"initial,omitempty"`
 	// Identity identifies this instance of the stack. It is empty in plans from releases that had no instance IDs.
 	Identity workingstate.Identity `json:"identity,omitzero"`
+	// Group is what the run does about the stack's group.
+	Group GroupPlan `json:"group,omitzero"`
 	// Parameters are the values that were passed to this or an earlier deploy. Like the sidecar, it omits NoEcho parameters.
 	Parameters map[string]string `json:"parameters,omitempty"`
 	// StackTags are the stack's tags, which its resources get as well.

@@ -345,6 +345,10 @@ func (planner Planner) planGone(ctx context.Context, req request.Request, child 
 	if command := cmp.Or(req.Of, req.Command); command == runlog.CommandDestroy || command == runlog.CommandRollback {
 		cp.View.Command = string(command)
 	}
+	if err := planner.findLeftovers(ctx, child, ws, cp); err != nil {
+		diags, err := runstore.AsDiagnostics(err)
+		return nil, diags.InStack(child.Name), err
+	}
 	warnings = append(warnings, cp.destroy(ws, destroys(req) && req.Options.DeleteRetained)...)
 	_, cp.removed = moveCandidates(nil, child.Name, cp.View.Changes, ws.Persisted, nil)
 	for i := range cp.View.Changes {

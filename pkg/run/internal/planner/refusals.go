@@ -87,7 +87,7 @@ func (planner Planner) checkClaims(ctx context.Context, s request.Stack, ws *wor
 
 // checkProtection refuses to destroy a protected stack.
 func checkProtection(ws *workingstate.State, s request.Stack, o request.Options) diag.Diagnostics {
-	if o.RemoveProtection || !ws.Protected(s.TerminationProtection) {
+	if o.RemoveProtection || ws.Group.Preview || !ws.Protected(s.TerminationProtection) {
 		return nil
 	}
 	return diag.Diagnostics{{

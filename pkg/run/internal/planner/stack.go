@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
+	"github.com/slipway-cdk/slipway/internal/model/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -73,6 +74,8 @@ type Stack struct {
 	Binding runstore.PlanBinding
 	// Occupant is the account whose stack uses this stack's state key. The stack was planned as one that does not exist.
 	Occupant string
+	// app is what the stack remembers of its app, and App is what it will remember after a deploy. Both may be nil.
+	app, App *stackgroup.App
 	// isNew is true for a stack's first deploy. inCloudFormation has the diagnostics of checkNewStack.
 	isNew            bool
 	inCloudFormation diag.Diagnostics
@@ -161,6 +164,9 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 		identity.Parent, identity.LogicalID = s.Passed.Parent, s.Passed.LogicalID
 	}
 	p.file = File{Version: runstore.Version, Initial: ws.Persisted == nil, Identity: identity}
+	if refused := p.planMembership(req, s, command, ws); refused != nil {
+		return nil, append(warnings, refused...).InStack(s.Name), nil
+	}
 	from := &origins{tree: s.Constructs, record: ws.Persisted}
 	defer p.display(from, req.PlanRun)
 	// The deployment's plan has checked the deletes of a nested stack. Its own run may also be an automatic rollback, which must go on.
@@ -169,6 +175,10 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 	case runlog.CommandDestroy:
 		p.file.Identity.Ends = true
 		ws.AdoptReceiver()
+		if err := planner.findLeftovers(ctx, s, ws, p); err != nil {
+			diags, err := runstore.AsDiagnostics(err)
+			return nil, diags.InStack(s.Name), err
+		}
 		diags := append(checkProtection(ws, s, req.Options), p.destroy(ws, req.Options.DeleteRetained)...)
 		diags = append(diags, planner.checkOwnStackRemovals(req.Options, p, ws.Cleanup)...)
 		diags = append(diags, planner.checkDeleteOptions(req.Options, ws, p.View.Changes, nestedRun)...)
@@ -246,23 +256,25 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 }
 
 // destroy plans the deletion of every resource in the state. A retained resource is only removed from the state, unless deleteRetained is
-// true.
+// true or a preview has created it.
 func (p *Stack) destroy(ws *workingstate.State, deleteRetained bool) diag.Diagnostics {
+	deleteRetained = deleteRetained && !ws.Group.Preview
 	decisions, orphans, diags := workingstate.OrphansOfDestroy(ws, deleteRetained)
 	p.file.Orphans, p.current = decisions, ws.Persisted
 	pending := slices.Concat(ws.Cleanup, orphans)
 	unused := leftoverChanges(pending, ws.Persisted, nil)
 	for i := range unused {
-		unused[i].Retain = unused[i].Retain && !deleteRetained
+		unused[i].Retain = unused[i].Retain && !deleteRetained && !ws.Group.Disposable(stackgroup.KeyOf(pending[i].Resource))
 	}
 	for i, o := range orphans {
 		unused[len(ws.Cleanup)+i].DeletionPolicy, unused[len(ws.Cleanup)+i].UpdateReplacePolicy = o.Resource.DeletionPolicy, ""
 	}
 	p.View.Changes = append(p.View.Changes, unused...)
 	p.file.Plan = plan.BuildDestroy(ws.Persisted, deleteEdges(ws), leftovers(pending, unused)...)
+	p.dispose(ws)
 	for i := range p.file.Plan.Operations {
 		op := &p.file.Plan.Operations[i]
-		if op.Action == plan.ActionForget && deleteRetained {
+		if op.Action == plan.ActionForget && (deleteRetained || ws.Group.Disposable(stackgroup.Key(op.Type, op.PhysicalID))) {
 			op.Action = plan.ActionDelete
 		}
 		if !plan.RoleOf(op.ID).Old {

@@ -220,15 +220,20 @@ func (g ExportGuard) GuardDestroy(ctx context.Context, req request.Request) (dia
 	if req.Command != runlog.CommandDestroy && req.Of != runlog.CommandDestroy {
 		return nil, nil
 	}
+	return g.GuardRemoval(ctx, req.Stacks, req.Stacks)
+}
+
+// GuardRemoval rejects the removal of stacks whose exports are imported by a stack that is not among those of the deployment.
+func (g ExportGuard) GuardRemoval(ctx context.Context, removed, deployment []request.Stack) (diag.Diagnostics, error) {
 	var diags diag.Diagnostics
-	for _, s := range req.Stacks {
+	for _, s := range removed {
 		importers, unread, err := g.States.Of(s.State()).FindImporters(ctx, nil)
 		if err != nil {
 			return nil, err
 		}
 		diags = append(diags, warnUnread(s, unread)...)
 		for _, i := range importers {
-			if importerID(req.Stacks, s, i) == "" {
+			if importerID(deployment, s, i) == "" {
 				diags = append(diags, diag.Diagnostic{
 					Severity: diag.Error, Stack: s.Name,
 					Summary: fmt.Sprintf("stack %s (%s) still imports %s from %s", i.Stack, i.Region, i.ExportName, s.Name),

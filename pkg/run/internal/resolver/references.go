@@ -89,6 +89,9 @@ func (r references) export(ctx context.Context, name string) error {
 	case err != nil:
 		return fmt.Errorf("looking up the export %s: %w", name, err)
 	default:
+		if err := r.refusePreview(found.ProducerStack, found.Preview); err != nil {
+			return err
+		}
 		f.Imports[name], f.producers[intrinsic.ExportPrefix+name] = found.Value, producer{at, name}
 		f.ImportedFrom = append(f.ImportedFrom, state.Import{SourceStack: found.ProducerStack, SourceRegion: found.ProducerRegion, ExportName: name})
 	}
@@ -151,6 +154,9 @@ func (r references) currentOutput(ctx context.Context, o intrinsic.StackOutput, 
 		return v, err
 	}
 	if err != nil {
+		return nil, err
+	}
+	if err := r.refusePreview(o.Stack, rec.Preview()); err != nil {
 		return nil, err
 	}
 	v, ok := rec.Outputs[o.Output]

@@ -29,7 +29,7 @@ func (c Closer) finishDestroy(ctx context.Context, h *runlog.Header, req request
 		return err
 	}
 	c.indexExports(ctx, h, req, nil)
-	return nil
+	return c.leaveGroup(ctx, *h, file.Group.Leaves)
 }
 
 // finishReplay removes the reverted operations from the rollback journal. If they were those of the stack's first deploy and the stack is
@@ -48,7 +48,7 @@ func (c Closer) finishReplay(ctx context.Context, h *runlog.Header, req request.
 		}
 	}
 	left, err := c.Journal.Pop(ctx, h.State(), file.Replay, ops)
-	if err != nil || left > 0 || !file.Replay.Initial || !ws.Empty() {
+	if err != nil || left > 0 || !file.Replay.Initial || !ws.Empty() || ws.Group.HasLeftovers() {
 		return result, err
 	}
 	if err := c.deleteStackFiles(ctx, h, ws); err != nil {
@@ -154,7 +154,7 @@ func (c Closer) reportDestroyed(ctx context.Context, h *runlog.Header, ws *worki
 		return
 	}
 	problems := []error{c.States.Of(h.State()).Unregister(ctx)}
-	if ws.Persisted.StackInstanceID != "" {
+	if ws.Persisted.StackInstanceID != "" && (len(kept) > 0 || !ws.Group.Preview) {
 		problems = append(problems, c.States.Of(h.State()).KeepRetained(ctx, kept))
 	}
 	for _, err := range problems {

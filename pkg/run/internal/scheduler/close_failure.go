@@ -38,7 +38,7 @@ func (c Closer) finishFailure(ctx context.Context, h *runlog.Header, file planne
 		// The completed operations were reverted. The failed ones stay in the journal, as in cdkd (docs/state-format.md#rollback-journal).
 		seg.Operations = []state.CompletedOperation{}
 	}
-	if rolledBack && file.Initial && ws.Empty() {
+	if rolledBack && file.Initial && ws.Empty() && !ws.Group.HasLeftovers() {
 		// A first deploy that was rolled back completely leaves no files.
 		return c.deleteStackFiles(ctx, h, ws)
 	}

@@ -46,6 +46,7 @@ func PlanDeployment(req request.Request, command runlog.Command, children map[st
 		}
 	}
 	orderCleanups(p)
+	orderPrunes(p, req.Stacks, operationOf)
 	return p
 }
 

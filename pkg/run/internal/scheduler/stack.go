@@ -59,6 +59,9 @@ func (s *StackTurn) Decide(ctx context.Context) (step.Step, error) {
 		planner.ApplySlotEdits(s.working, s.File.Slots)
 		workingstate.ApplyOrphanDecisions(s.working, s.File.Orphans)
 		recordCrossStack(s.working, s.Request, s.File)
+		if err := recordGroup(s.working, s.Request, s.File); err != nil {
+			return step.Step{}, err
+		}
 	}
 	s.foreign = s.working.StateETag != s.Header.StateETag
 	if err := s.Strike(ctx, s.byID); err != nil {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/ownstack"
+	"github.com/slipway-cdk/slipway/internal/model/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -111,6 +112,7 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 		why := fmt.Sprintf("it is %s (%s) now, and the plan deletes a resource of type %s", before.PhysicalID, before.ResourceType, planned.Type)
 		return in, intrinsic.InResource(diag.Errorf("another process has replaced the resource during the run", why), planned.LogicalID)
 	case planned.Action == plan.ActionDelete || planned.Action == plan.ActionForget:
+		in.Dispose = s.Header.Command == runlog.CommandDestroy && before != nil && s.working.Group.Disposable(stackgroup.KeyOf(before))
 		in.FinalSnapshot, in.Signals = s.finalSnapshot(planned, before, ""), s.signalsAfterUndo(planned, before)
 		return in, nil
 	case plan.RoleOf(planned.ID).Undo:

@@ -179,6 +179,11 @@ func (s *Session) work(ctx context.Context, kind Kind) error {
 	if err := s.lockAll(ctx); err != nil {
 		return err
 	}
+	if kind.Creates {
+		if err := s.refusePreviews(ctx); err != nil {
+			return err
+		}
+	}
 	return kind.Turn(ctx, s)
 }
 

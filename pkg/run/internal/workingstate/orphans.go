@@ -8,13 +8,13 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/template"
-
+	"github.com/slipway-cdk/slipway/internal/model/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
 // The values of OrphanDecision.Action. An orphan without a decision stays an orphan.
@@ -231,7 +231,7 @@ func OrphansOfDestroy(ws *State, deleteRetained bool) (decisions []OrphanDecisio
 		return nil, nil, nil
 	}
 	for _, o := range ws.Persisted.Orphans {
-		if !deleteRetained {
+		if !deleteRetained && !ws.Group.Disposable(stackgroup.KeyOf(o.Resource)) {
 			diags = append(diags, orphanWarning(ws.Persisted.StackName, o, "its policy is Retain; the stack's state is kept too, because it names the resource"))
 			continue
 		}

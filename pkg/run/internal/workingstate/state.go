@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/model/restore"
+	"github.com/slipway-cdk/slipway/internal/model/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -74,6 +75,11 @@ type State struct {
 	Results Results
 	// Assets is what the run knows about the stack's assets.
 	Assets Assets
+	// Group is the stack's membership of a group. groupChanged is true if the sidecar does not have it yet, and deletedKeys has the
+	// resources that a preview has deleted since the last save.
+	Group        stackgroup.Member
+	groupChanged bool
+	deletedKeys  map[string]bool
 }
 
 // Load reads a stack's state and sidecar. A stack that has no state gets an empty Record.
@@ -109,6 +115,7 @@ func Load(ctx context.Context, files stackstate.Files) (*State, error) {
 		maps.Copy(ws.Masked, ws.Generation.Masked)
 	}
 	ws.CrossStack = ws.storedCrossStack()
+	ws.Group = stackgroup.MemberOf(ws.Persisted, ws.Sidecar)
 	ws.Cleanup = ws.Sidecar.Pending(ws.Persisted)
 	ws.adoptSuperseded()
 	ws.Record = CopyRecord(ws.Persisted, files.StackRef)
@@ -178,6 +185,9 @@ func (ws *State) Save(ctx context.Context, files stackstate.Files, now time.Time
 	ws.Sidecar.Cleanup = ws.dropReceiver()
 	if ws.Changed {
 		ws.keepGenerations()
+	}
+	if err := ws.storeGroup(); err != nil {
+		return done, err
 	}
 	gen.RunID, gen.Masked = runID, ws.Masked
 	gen.Extra = ws.withCrossStack(gen.Extra)
@@ -304,6 +314,9 @@ func (ws *State) applyAll(w Work, foreign bool) ([]string, error) {
 			continue
 		}
 		if err := ws.Assets.note(op); err != nil {
+			return nil, err
+		}
+		if err := ws.noteForPreview(op, w.ByID[op.OpID]); err != nil {
 			return nil, err
 		}
 		if err := ws.applyResult(op, w.ByID[op.OpID], w.Ops, again, foreign); err != nil {

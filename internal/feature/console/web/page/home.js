@@ -56,13 +56,14 @@ function filter(key, label, all, values) {
 export function Home() {
   /** @type {ReturnType<typeof useRefreshable<Overview>>} */
   const known = useRefreshable("stacks?");
-  const { account, region, status, all } = place.value;
+  const { account, region, group, status, all } = place.value;
   const stacks = known.value?.stacks ?? [];
   const partial = Boolean(known.value?.partial);
   const matches = searched();
   const placed = stacks.filter((r) => (!account || r.account === account) && (!region || r.region === region));
   const rows = placed.filter(
     (r) =>
+      (!group || r.group === group) &&
       (!status || statusesOf(r).includes(status)) &&
       matches(r.name, r.account, r.region, r.status, r.last?.owner, r.last?.commit, r.last?.subject),
   );
@@ -70,6 +71,7 @@ export function Home() {
   useAccounts([...placed.map((r) => r.account), ...runs.flatMap((run) => run.accounts ?? [])]);
   const accounts = stacks.map((r) => r.account);
   const regions = stacks.map((r) => r.region);
+  const groupNames = stacks.flatMap((r) => r.group ?? []);
   const none = stacks.length ? "No stack matches." : "No stack is deployed yet: slipway deploy creates one.";
   const list = () =>
     html`<table class="stacks" aria-label="Stacks" aria-busy=${partial}>${headRow(heads)}${groups(rows, all ? Infinity : shownAtFirst, partial)}</table>`;
@@ -80,6 +82,7 @@ export function Home() {
       html`<${Attention} stacks=${placed} runs=${runs} />
       <div class="title" role="search">
         ${filter("account", "Account", "All accounts", accounts)}${filter("region", "Region", "All regions", regions)}
+        ${(group || groupNames.length > 0) && filter("group", "Group", "All groups", groupNames)}
         ${filter("status", "Status", "Any status", stacks.flatMap(statusesOf))}
         <span class="count" aria-live="polite">${rows.length < stacks.length && `${rows.length} of `}${plural(stacks.length, "stack")}</span><${Search} />
       </div>

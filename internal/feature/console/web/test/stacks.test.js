@@ -49,6 +49,21 @@ test("the list of 240 stacks reads only the state that no run accounts for, and 
   });
 });
 
+test("the list can be filtered by group", async (t) => {
+  const plane = await standin();
+  t.after(plane.stop);
+  const fleet = new Fleet();
+  for (const name of ["Web", "Web-pr-1"]) fleet.deployed(ref(name), 500);
+  const groups = { "pr-1": { name: "pr-1", preview: true, stacks: [ref("Web-pr-1")] } };
+  fleet.objects["slipway/groups/cdkd/groups.json"] = JSON.stringify({ version: 1, groups });
+  await visit(browser, await plane.tell(fleet), async (page) => {
+    await complete(page);
+    await page.getByLabel("Group", { exact: true }).selectOption("pr-1");
+    await page.getByText("1 of 2 stacks").waitFor();
+    assert.equal(await page.locator(".stacks td:first-child").innerText(), "Web-pr-1");
+  });
+});
+
 test("damaged state, an account out of reach, locks, waiting runs and stacks without runs each show what they are", async (t) => {
   const plane = await standin();
   t.after(plane.stop);

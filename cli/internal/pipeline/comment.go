@@ -1,0 +1,75 @@
+package pipeline
+
+import (
+	"fmt"
+
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/format"
+)
+
+// CommentMarker is the first line of a comment. A workflow finds its earlier comment by it.
+const CommentMarker = "<!-- slipway -->"
+
+// commentLimit is below the 65,536 characters that GitHub allows in a comment.
+const commentLimit = 60_000
+
+// A resource shows at most shownValues properties, each with at most valueBytes of its old and its new value.
+const (
+	shownValues = 12
+	valueBytes  = 120
+)
+
+// Comment is the Markdown for a pull request. More people read that than a job's log, so it has the values of properties, and the outputs
+// of permanent stacks, only if values is true.
+func (r *Report) Comment(values bool) string {
+	return CommentMarker + "\n" + r.markdown(commentLimit, style{comment: true, values: values})
+}
+
+// style says which kind of Markdown is written.
+type style struct{ comment, values bool }
+
+// hidesValues reports whether the text must leave out the details that may quote a value.
+func (s style) hidesValues() bool { return s.comment && !s.values }
+
+// previewLine describes the preview, if there is one.
+func (r *Report) previewLine() string {
+	switch {
+	case r.Preview == "":
+		return ""
+	case r.Expires.IsZero():
+		return "<p>Preview " + code(r.Preview) + "</p>\n\n"
+	}
+	return "<p>Preview " + code(r.Preview) + " expires on " + r.Expires.UTC().Format("2006-01-02 at 15:04") + " UTC.</p>\n\n"
+}
+
+// The plan has redacted the secrets that Slipway knows of. secretName finds those that an app has put into its template as plain text.
+var secretName = lazy.Regexp(`(?i)passw|secret|token|credential|(private|api|access).?key|://[^/@\s]+:[^/@\s]+@`)
+
+// valuesCell shows the old and the new value of each changed property.
+func valuesCell(changes []diff.PropertyChange) string {
+	var lines []string
+	for _, p := range changes[:min(len(changes), shownValues)] {
+		next := valueText(p.Path, p.New)
+		if p.Unknown {
+			next = "(known after the deploy)"
+		}
+		lines = append(lines, texts.Clip(p.Path, valueBytes)+": "+valueText(p.Path, p.Old)+" → "+next)
+	}
+	if more := len(changes) - shownValues; more > 0 {
+		lines = append(lines, fmt.Sprintf("and %d more", more))
+	}
+	return code(lines...)
+}
+
+func valueText(name string, value any) string {
+	if value == nil {
+		return "(none)"
+	}
+	text, err := format.Marshal(value)
+	if err != nil || secretName().MatchString(name) || secretName().Match(text) {
+		return "***"
+	}
+	return texts.Clip(string(text), valueBytes)
+}

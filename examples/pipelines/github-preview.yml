@@ -1,0 +1,60 @@
+# .github/workflows/preview.yml: a preview of every pull request, through a control plane. See docs/previews.md.
+# Variables of the repository: AWS_REGION, PLAN_ROLE (an output of roles.yaml), PREVIEW_ACCOUNT, SLIPWAY_VERSION (a tag such as v0.4.0).
+name: preview
+
+on:
+  pull_request:
+    types: [opened, reopened, synchronize, closed]
+
+permissions: {}
+
+concurrency:
+  group: preview-${{ github.event.number }}
+  cancel-in-progress: false
+
+jobs:
+  preview:
+    # A fork gets no credentials.
+    if: github.event.pull_request.head.repo.full_name == github.repository
+    runs-on: ubuntu-latest
+    permissions: {contents: read, id-token: write, pull-requests: write}
+    env:
+      PREVIEW: web-pr-${{ github.event.number }}
+      SLIPWAY_ACCOUNT: ${{ vars.PREVIEW_ACCOUNT }}
+      SLIPWAY_VERSION: ${{ vars.SLIPWAY_VERSION }}
+    steps:
+      - if: github.event.action != 'closed'
+        uses: actions/checkout@v5
+        with: {persist-credentials: false}
+      - name: Install Slipway
+        run: |
+          cd "$(mktemp -d)"
+          package="slipway_${SLIPWAY_VERSION#v}_linux_amd64.tar.gz"
+          curl -fsSL --remote-name-all "https://github.com/slipway-cdk/slipway/releases/download/$SLIPWAY_VERSION/{$package,checksums.txt}"
+          sha256sum --check --ignore-missing checksums.txt
+          tar -xzf "$package"
+          echo "$PWD" >>"$GITHUB_PATH"
+      - if: github.event.action != 'closed'
+        run: npm ci
+      - uses: aws-actions/configure-aws-credentials@v5
+        with:
+          role-to-assume: ${{ vars.PLAN_ROLE }}
+          aws-region: ${{ vars.AWS_REGION }}
+      - if: github.event.action != 'closed'
+        run: exec slipway deploy --all --prune --preview "$PREVIEW" --expires 3d --yes --wait-for-lock 30m --markdown comment.md
+      - if: github.event.action == 'closed'
+        run: exec slipway destroy --group "$PREVIEW" --yes --wait-for-lock 30m --markdown comment.md
+      - name: Update the comment
+        if: ${{ !cancelled() && hashFiles('comment.md') != '' }}
+        env:
+          GH_TOKEN: ${{ github.token }}
+          NUMBER: ${{ github.event.number }}
+        run: |
+          issues="repos/$GITHUB_REPOSITORY/issues"
+          ids=$(gh api --paginate "$issues/$NUMBER/comments" \
+            --jq '.[] | select(.user.login == "github-actions[bot]" and (.body | startswith("<!-- slipway -->"))) | .id')
+          if [ -n "$ids" ]; then
+            gh api --silent --method PATCH "$issues/comments/$(echo "$ids" | head -n 1)" --field body=@comment.md
+          else
+            gh api --silent "$issues/$NUMBER/comments" --field body=@comment.md
+          fi

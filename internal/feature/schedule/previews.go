@@ -1,0 +1,165 @@
+package schedule
+
+import (
+	"cmp"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/feature/audit"
+	"github.com/slipway-cdk/slipway/internal/model/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/admission"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+const (
+	// An expiry is announced in the last quarter of a preview's life, and at most maxNotice before its end.
+	maxNotice = 24 * time.Hour
+	// The pause after a failed destroy starts at firstPause and doubles up to maxDoublings times, to about four hours.
+	firstPause   = 4 * time.Minute
+	maxDoublings = 6
+	// maxStarts is how many destroys one sweep starts.
+	maxStarts = 25
+)
+
+// Expiring is the detail of the event that announces the expiry of a preview.
+type Expiring struct {
+	Preview string            `json:"preview"`
+	Expires time.Time         `json:"expires"`
+	Stacks  []runlog.StackRef `json:"stacks"`
+}
+
+// Previews destroys the expired previews that a control plane has admitted.
+type Previews struct {
+	Engine *run.Engine
+	// Announce emits the event. A preview is not destroyed before that has succeeded.
+	Announce func(context.Context, Expiring) error
+}
+
+// Expire announces the previews that expire soon, and starts a destroy for those that have expired. It is idempotent. It returns the
+// runs that it has started, and an error for each preview whose clean-up has failed. Without previews it costs one read.
+func (p Previews) Expire(ctx context.Context) (started []string, failures []error) {
+	all, err := p.index().Read(ctx)
+	if err != nil {
+		return nil, []error{err}
+	}
+	for _, g := range all.Sorted() {
+		if !g.Preview || g.Plane != p.Engine.Plane || len(started) == maxStarts {
+			continue
+		}
+		id, err := p.advance(ctx, g)
+		if id != "" {
+			started = append(started, id)
+		}
+		if err != nil && !errors.Is(err, errChanged) {
+			failures = append(failures, fmt.Errorf("cleaning up preview %s: %w", g.Name, err))
+		}
+	}
+	return started, failures
+}
+
+func (p Previews) index() stackgroup.Index {
+	return stackgroup.Index{Objects: p.Engine.Objects, States: stackstate.New(p.Engine.States, p.Engine.Log)}
+}
+
+// advance takes the next step of one preview's expiry. It returns the ID of the run that it has started, if any.
+func (p Previews) advance(ctx context.Context, g stackgroup.Group) (string, error) {
+	now := p.Engine.Clock.Now().UTC()
+	if !g.Cleanup.Announced && g.Expires.Sub(now) <= min(g.Expires.Sub(g.Deployed)/4, maxNotice) {
+		stacks := collections.Map(g.Stacks, func(e stackgroup.Entry) runlog.StackRef { return e.StackRef })
+		if err := p.Announce(ctx, Expiring{Preview: g.Name, Expires: g.Expires, Stacks: stacks}); err != nil {
+			return "", fmt.Errorf("announcing its expiry: %w", err)
+		}
+		if err := p.record(ctx, &g, stackgroup.Cleanup{Announced: true}); err != nil {
+			return "", err
+		}
+	}
+	if !g.Expired(now) {
+		return "", nil
+	}
+	var failure error
+	if last := g.Cleanup; last.RunID != "" {
+		h, err := p.Engine.Log.Header(ctx, last.RunID)
+		switch {
+		case errors.Is(err, runlog.ErrNotFound), err == nil && h.Status == runlog.StatusNew && h.Waiting == nil:
+			return p.start(ctx, g) // The sweep that recorded the run may have died before it started it.
+		case err != nil || h.Status != runlog.StatusClosed:
+			return "", err
+		case h.Result != runlog.ResultSucceeded:
+			failure = fmt.Errorf("run %s ended as %s", h.RunID, h.Result)
+		}
+		if now.Sub(last.Started) < firstPause<<min(max(last.Attempts-1, 0), maxDoublings) {
+			return "", failure
+		}
+	}
+	seed, err := seedOf(ctx, p.Engine, "preview/"+g.Name, now)
+	if err != nil {
+		return "", err
+	}
+	id := state.DeploymentRunID(now, binary.BigEndian.Uint32(seed[:]))
+	next := stackgroup.Cleanup{Announced: true, RunID: id, Started: now, Attempts: g.Cleanup.Attempts + 1}
+	if err := p.record(ctx, &g, next); err != nil {
+		return "", err
+	}
+	id, err = p.start(ctx, g)
+	return id, errors.Join(failure, err)
+}
+
+// errChanged means that a deploy, a destroy or another sweep has changed a preview since it was read.
+var errChanged = errors.New("the preview has changed")
+
+// record stores the progress of a clean-up in the index and in g.
+func (p Previews) record(ctx context.Context, g *stackgroup.Group, next stackgroup.Cleanup) error {
+	was := *g
+	return p.index().Update(ctx, func(all stackgroup.Groups) error {
+		*g = all[was.Name]
+		if !g.Deployed.Equal(was.Deployed) || g.Cleanup.RunID != was.Cleanup.RunID && g.Cleanup.RunID != next.RunID {
+			return errChanged
+		}
+		g.Cleanup = next
+		all[g.Name] = *g
+		return nil
+	})
+}
+
+// start starts the destroy that the index names, under the roles with which the stacks were admitted.
+func (p Previews) start(ctx context.Context, g stackgroup.Group) (string, error) {
+	policy, err := admission.ReadPolicy(ctx, p.Engine.Objects)
+	if err != nil {
+		return "", err
+	}
+	members, err := p.index().Members(ctx, g)
+	if err != nil {
+		return "", err
+	}
+	if len(members) == 0 {
+		return "", p.index().Forget(ctx, g)
+	}
+	req := run.Request{
+		Version: run.RequestVersion, RunID: g.Cleanup.RunID, Command: runlog.CommandDestroy, Caller: run.Schedule, Region: members[0].Region,
+		CreatedAt: g.Cleanup.Started, Audit: &runlog.Audit{Principal: run.Schedule, Name: "expiry of preview " + g.Name},
+		Options: run.Options{
+			Group:    stackgroup.Spec{Name: g.Name, Preview: true, IfExpired: true},
+			Policies: policy.Plans, CloudControl: policy.CloudControl, CloudFormation: policy.CloudFormation,
+		},
+	}
+	for _, m := range members {
+		if m.Role != nil && m.Role.SourceIdentity != "" {
+			m.Role.SourceIdentity = run.Schedule
+		}
+		req.Stacks = append(req.Stacks, run.StackRequest{StackRef: m.StackRef, DisplayName: m.Name, DependsOn: m.DependsOn, Role: m.Role})
+		req.Audit.Stacks = append(req.Audit.Stacks, runlog.AuditedStack{StackRef: m.StackRef, Role: cmp.Or(m.Role, &run.Role{}).ARN})
+	}
+	req.Audit.Options = audit.OptionNames(run.Options{Group: req.Options.Group})
+	h, err := p.Engine.Submit(ctx, req)
+	if err != nil || h.Status != runlog.StatusNew {
+		return "", err
+	}
+	return req.RunID, p.Engine.Start(ctx, h.Execution, []byte(`{"runId":"`+req.RunID+`"}`))
+}

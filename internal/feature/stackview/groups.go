@@ -1,0 +1,49 @@
+package stackview
+
+import (
+	"context"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/model/stackgroup"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// groups returns the groups in which the caller may see every stack, without their roles. With a name it returns only that group, with the
+// stacks that its destroy has.
+func (r Reader) groups(ctx context.Context, name string) ([]stackgroup.Group, error) {
+	index := stackgroup.Index{Objects: r.States.Objects, States: r.bucket()}
+	all, err := index.Read(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var visible []stackgroup.Group
+	for _, g := range all.Sorted() {
+		hidden := func(e stackgroup.Entry) bool { return !r.rights(e.StackRef).Names }
+		if name != "" && g.Name != name || slices.ContainsFunc(g.Stacks, hidden) {
+			continue
+		}
+		if name != "" {
+			if g.Stacks, err = index.Members(ctx, g); err != nil {
+				return nil, err
+			}
+		}
+		g.Context = ""
+		for i := range g.Stacks {
+			g.Stacks[i].Role = nil
+		}
+		visible = append(visible, g)
+	}
+	return visible, nil
+}
+
+// groupNames returns the group of each stack that the index lists. A list is still useful without them, so it ignores an error.
+func (r Reader) groupNames(ctx context.Context) map[runlog.StackRef]string {
+	all, _ := stackgroup.Index{Objects: r.States.Objects, States: r.bucket()}.Read(ctx)
+	names := map[runlog.StackRef]string{}
+	for _, g := range all.Sorted() {
+		for _, e := range g.Stacks {
+			names[e.StackRef] = g.Name
+		}
+	}
+	return names
+}

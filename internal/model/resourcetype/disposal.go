@@ -1,0 +1,90 @@
+package resourcetype
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+)
+
+// This file has what the destroy of a preview needs to know, so that it leaves nothing behind.
+
+// LogGroup is the type of the log groups that ImplicitLogGroup names.
+const LogGroup = "AWS::Logs::LogGroup"
+
+// protectionSwitches are the names that the registry's schemas give to deletion protection.
+var protectionSwitches = []string{
+	"DeleteProtection", "DeletionProtection", "DeletionProtectionEnabled", "DisableApiTermination", "TerminationProtectionEnabled",
+}
+
+// protectionOff maps each value with which a switch protects to the value that turns it off.
+var protectionOff = map[string]any{
+	"true": false, "ACTIVE": "INACTIVE", "ENABLED": "DISABLED", "prevent-force-deletion": "none", "prevent-all-deletion": "none",
+}
+
+// protectionLists names the list property whose items have the switch, for the types without one at the top level.
+var protectionLists = map[string]string{
+	"AWS::DynamoDB::GlobalTable":                "Replicas",
+	"AWS::ElasticLoadBalancingV2::LoadBalancer": "LoadBalancerAttributes",
+}
+
+// MayProtect reports whether a property can have the deletion protection of a type.
+func MayProtect(typeName, property string) bool {
+	return slices.Contains(protectionSwitches, property) || protectionLists[typeName] == property
+}
+
+// Unprotected returns the value of a property for which MayProtect is true, with deletion protection turned off. It reports whether the
+// protection was on.
+func Unprotected(value any) (_ any, wasOn bool) {
+	switch v := value.(type) {
+	case []any:
+		items := slices.Clone(v)
+		for i, item := range v {
+			if off, on := Unprotected(item); on {
+				items[i] = off
+				wasOn = true
+			}
+		}
+		return items, wasOn
+	case map[string]any:
+		object := maps.Clone(v)
+		if v["Key"] == "deletion_protection.enabled" && fmt.Sprint(v["Value"]) == "true" {
+			object["Value"] = "false"
+			return object, true
+		}
+		for _, name := range []string{"DeletionProtectionEnabled", "Mode"} { // These are a table's replica, and a policy store.
+			if off, on := Unprotected(v[name]); on {
+				object[name] = off
+				wasOn = true
+			}
+		}
+		return object, wasOn
+	}
+	if off, on := protectionOff[fmt.Sprint(value)]; on {
+		return off, true
+	}
+	return value, false
+}
+
+// EmptiedBySDK reports whether the SDK provider of a type can delete a resource with its contents, even if Cloud Control has created it.
+func EmptiedBySDK(typeName string) bool { return typeName == S3Bucket || typeName == ECRRepository }
+
+// ImplicitLogGroup returns the log group that AWS creates when a resource first logs, or "" if there is none or its name is not known.
+// physicalID may be empty before the resource exists. shared is true if the template chooses the group, which others may then use too
+// (https://docs.aws.amazon.com/lambda/latest/dg/monitoring-cloudwatchlogs-loggroups.html).
+func ImplicitLogGroup(typeName, physicalID string, properties map[string]any) (name string, shared bool) {
+	if typeName != "AWS::Lambda::Function" {
+		return "", false
+	}
+	if chosen, set := jsonvalue.Field(properties, "LoggingConfig", "LogGroup"); set {
+		name, _ = chosen.(string)
+		return name, true
+	}
+	custom, _ := properties["FunctionName"].(string)
+	if function := cmp.Or(physicalID, custom); function != "" {
+		return "/aws/lambda/" + function, false
+	}
+	return "", false
+}

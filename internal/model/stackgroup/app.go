@@ -1,0 +1,70 @@
+package stackgroup
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// maxSiblings is how many other stacks of its app a stack remembers, so that the sidecars of an app grow linearly with it.
+const maxSiblings = 32
+
+// App is what a stack remembers of the app that has deployed it.
+type App struct {
+	// Context is the digest of the command line's context.
+	Context string `json:"context"`
+	// Siblings are stacks that were synthesized together with this one.
+	Siblings []runlog.StackRef `json:"siblings,omitempty"`
+	// Left are former siblings that are still deployed.
+	Left []runlog.StackRef `json:"left,omitempty"`
+}
+
+// ContextDigest identifies the context of a command line. It is not empty, even without any context.
+func ContextDigest(values map[string]any) string {
+	body, _ := json.Marshal(collections.Merge(values)) // The values are strings or decoded JSON.
+	sum := sha256.Sum256(body)
+	return hex.EncodeToString(sum[:8])
+}
+
+// Compare orders stacks by name, account and region.
+func Compare(a, b runlog.StackRef) int {
+	return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Account, b.Account), cmp.Compare(a.Region, b.Region))
+}
+
+// Siblings returns the stacks that self remembers: those that follow it in the sorted list of the app's stacks, which wraps around.
+func Siblings(sorted []runlog.StackRef, self runlog.StackRef) []runlog.StackRef {
+	at, _ := slices.BinarySearchFunc(sorted, self, Compare)
+	var siblings []runlog.StackRef
+	for i := 1; i < len(sorted) && i <= maxSiblings; i++ {
+		siblings = append(siblings, sorted[(at+i)%len(sorted)])
+	}
+	return siblings
+}
+
+// Names returns the set of the stacks' names. A stack has left an app only if the app has no stack with its name, because the account and
+// the region of a stack often follow the caller's credentials.
+func Names(stacks []runlog.StackRef) map[string]bool {
+	return collections.Set(collections.Map(stacks, func(s runlog.StackRef) string { return s.Name }))
+}
+
+// Unrelated reports whether the app is known to have had none of the named stacks. a may be nil.
+func (a *App) Unrelated(names map[string]bool) bool {
+	return a != nil && len(a.Siblings) < maxSiblings && !slices.ContainsFunc(a.Siblings, func(s runlog.StackRef) bool { return names[s.Name] })
+}
+
+// TakenFrom reports whether the stack was last deployed by an app that lacks the named stacks, which were its siblings before.
+func (a *App) TakenFrom(names map[string]bool) bool {
+	return a.Unrelated(names) && slices.ContainsFunc(a.Left, func(s runlog.StackRef) bool { return names[s.Name] })
+}
+
+// AppOf returns what a sidecar has about the app, or nil.
+func AppOf(sidecar *state.Sidecar) *App { return read[App](sidecar, appKey) }
+
+// Store puts the app into a sidecar.
+func (a *App) Store(sidecar *state.Sidecar) error { return write(sidecar, appKey, a) }

@@ -1,0 +1,221 @@
+package stackgroup
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/run/acting"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// Group is a group in the index.
+type Group struct {
+	Name    string `json:"name"`
+	Preview bool   `json:"preview,omitempty"`
+	// Context is the digest of the command line's context in the group's last deploy.
+	Context string `json:"context,omitempty"`
+	// Deployed is when a preview was last deployed, and Expires is when it may be destroyed.
+	Deployed time.Time `json:"deployed,omitzero"`
+	Expires  time.Time `json:"expires,omitzero"`
+	// Plane is the control plane that has admitted a preview and will destroy it. It is empty for --local and --direct.
+	Plane   string  `json:"plane,omitempty"`
+	Cleanup Cleanup `json:"cleanup,omitzero"`
+	Stacks  []Entry `json:"stacks"`
+}
+
+// Entry is a stack in the index.
+type Entry struct {
+	runlog.StackRef
+	// DependsOn is Part.DependsOn. It orders a destroy that has no app.
+	DependsOn []string `json:"dependsOn,omitempty"`
+	// Role is the execution role under which a control plane has admitted the stack of a preview.
+	Role *acting.Role `json:"role,omitempty"`
+}
+
+// Cleanup is how far a control plane has come with the expiry of a preview. Each deploy resets it.
+type Cleanup struct {
+	Announced bool `json:"announced,omitempty"`
+	// RunID is the latest destroy, Started is when it was requested, and Attempts counts the destroys.
+	RunID    string    `json:"runId,omitempty"`
+	Started  time.Time `json:"started,omitzero"`
+	Attempts int       `json:"attempts,omitempty"`
+}
+
+// Expired reports whether the group is a preview whose time is over.
+func (g Group) Expired(now time.Time) bool {
+	return g.Preview && !g.Expires.IsZero() && !now.Before(g.Expires)
+}
+
+// Groups is the content of the index, by name.
+type Groups map[string]Group
+
+// Sorted returns the groups in the order of their names.
+func (all Groups) Sorted() []Group {
+	return slices.SortedFunc(maps.Values(all), func(a, b Group) int { return cmp.Compare(a.Name, b.Name) })
+}
+
+// Admits returns diag.Diagnostics if no stack can be deployed to a group. limit may be nil.
+func (all Groups) Admits(spec Spec, limit *Limit) diag.Diagnostics {
+	g, exists := all[spec.Name]
+	if exists && g.Preview != spec.Preview {
+		return diag.Diagnostics{{
+			Severity: diag.Error, Summary: "the name " + spec.Name + " is taken by " + Title(g.Name, g.Preview),
+			Detail: "a group can't become a preview, and a preview can't become permanent", Next: "Choose another name.",
+		}}
+	}
+	if limit == nil || limit.counts(g) {
+		return nil
+	}
+	count := 0
+	for _, other := range all {
+		if limit.counts(other) {
+			count++
+		}
+	}
+	if count < limit.Max {
+		return nil
+	}
+	return diag.Diagnostics{{
+		Severity: diag.Error, Summary: "the admission rule allows no further preview", Detail: fmt.Sprintf("its limit is %d, and it has %d", limit.Max, count),
+		Next: "Destroy one with `slipway destroy --group NAME`, or wait until one expires. `slipway gc --previews` lists them.",
+	}}
+}
+
+// Joining describes the deploy of one stack to a group.
+type Joining struct {
+	Spec    Spec
+	Stack   Entry
+	Context string
+	Plane   string
+	Now     time.Time
+}
+
+// Join adds a stack to its group, removes it from other permanent groups, and extends the expiry of a preview. It never shortens it.
+func (all Groups) Join(j Joining) {
+	for name, other := range all {
+		if name != j.Spec.Name && !other.Preview {
+			all.Remove(name, j.Stack.StackRef)
+		}
+	}
+	if j.Spec.Name == "" {
+		return
+	}
+	g := all[j.Spec.Name]
+	g.Name = j.Spec.Name
+	g.Preview = j.Spec.Preview
+	g.Context = j.Context
+	if g.Preview {
+		g.Plane = cmp.Or(j.Plane, g.Plane)
+		g.Cleanup = Cleanup{}
+		g.Deployed = j.Now.UTC()
+		if end := g.Deployed.Add(j.Spec.Life()); end.After(g.Expires) {
+			g.Expires = end
+		}
+	}
+	at, found := slices.BinarySearchFunc(g.Stacks, j.Stack, func(a, b Entry) int { return Compare(a.StackRef, b.StackRef) })
+	if !found {
+		g.Stacks = slices.Insert(g.Stacks, at, Entry{StackRef: j.Stack.StackRef})
+	}
+	g.Stacks[at].DependsOn = j.Stack.DependsOn
+	if g.Preview && j.Plane != "" {
+		g.Stacks[at].Role = j.Stack.Role
+	}
+	all[g.Name] = g
+}
+
+// Remove takes a stack out of a group. A group ends with its last stack.
+func (all Groups) Remove(name string, stack runlog.StackRef) {
+	g := all[name]
+	g.Stacks = slices.DeleteFunc(g.Stacks, func(e Entry) bool { return e.StackRef == stack })
+	all[name] = g
+	if len(g.Stacks) == 0 {
+		delete(all, name)
+	}
+}
+
+// Index is the file that lists all groups. It is one file, so that a limit holds for concurrent deploys and a sweep needs one read.
+type Index struct {
+	Objects objectstore.Store
+	States  stackstate.Bucket
+}
+
+type indexFile struct {
+	Groups Groups `json:"groups"`
+}
+
+var indexFormat = format.Document{Member: "version", Newest: 1}
+
+// maxAttempts limits the conditional writes. Each failed one means that another run has succeeded.
+const maxAttempts = 100
+
+func (x Index) key() string { return layout.Groups.Key(x.States.Prefix()) }
+
+// Read returns all groups. The result is not nil.
+func (x Index) Read(ctx context.Context) (Groups, error) {
+	all, _, err := x.load(ctx)
+	return all, err
+}
+
+func (x Index) load(ctx context.Context) (Groups, objectstore.Condition, error) {
+	var file indexFile
+	stored, err := x.Objects.Get(ctx, x.key())
+	if errors.Is(err, objectstore.ErrNotFound) {
+		return Groups{}, objectstore.Condition{IfNoneMatch: true}, nil
+	}
+	if err == nil {
+		err = indexFormat.Decode(x.key(), stored.Body, &file)
+	}
+	return collections.Merge(file.Groups), objectstore.Condition{IfMatch: stored.ETag}, x.explain(err)
+}
+
+// Update applies a change with a conditional write, unless the change has no effect. It calls change again after a conflict.
+func (x Index) Update(ctx context.Context, change func(Groups) error) error {
+	for range maxAttempts {
+		all, condition, err := x.load(ctx)
+		if err != nil {
+			return err
+		}
+		before, err := indexFormat.Encode(indexFile{all})
+		if err != nil {
+			return err
+		}
+		if err := change(all); err != nil {
+			return err
+		}
+		after, err := indexFormat.Encode(indexFile{all})
+		if err != nil || bytes.Equal(before, after) {
+			return err
+		}
+		_, err = x.Objects.Put(ctx, x.key(), after, condition)
+		if !errors.Is(err, objectstore.ErrPrecondition) && !errors.Is(err, objectstore.ErrNotFound) {
+			return x.explain(err)
+		}
+	}
+	return fmt.Errorf("writing %s: other runs have changed it %d times", x.key(), maxAttempts)
+}
+
+func (x Index) explain(err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case awscall.Code(err) == "AccessDenied":
+		return diag.Diagnostics{{
+			Severity: diag.Error, Summary: "access to the index of groups is denied", Detail: err.Error(),
+			Next: "Allow s3:GetObject and s3:PutObject on " + x.key() + " in the state bucket.",
+		}}
+	}
+	return fmt.Errorf("accessing the index of groups: %w", err)
+}

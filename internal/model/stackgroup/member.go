@@ -1,0 +1,99 @@
+package stackgroup
+
+import (
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// These are keys of the sidecar. Earlier releases keep them as they are.
+const (
+	memberKey = "group"
+	appKey    = "app"
+)
+
+// Membership says which group a stack belongs to.
+type Membership struct {
+	Name    string `json:"name"`
+	Preview bool   `json:"preview,omitempty"`
+	// Instance is the stack's instance ID. A sidecar can outlive its state, and must not apply to a later stack with the same name.
+	Instance string `json:"instance,omitempty"`
+	// Context is the digest of the command line's context in the group's last deploy of the stack.
+	Context string `json:"context,omitempty"`
+}
+
+// Member is what a sidecar has about its stack's group. Only a preview has the fields after Membership.
+type Member struct {
+	Membership
+	// Created has the Key of each resource that the stack has created and has not deleted.
+	Created map[string]bool `json:"created,omitempty"`
+	// Retained has the last entries of those that have left the state because a policy retains them, by Key.
+	Retained map[string]state.OldHalf `json:"retained,omitempty"`
+	// LogGroups has the log groups that AWS creates for those resources, by name.
+	LogGroups map[string]LogSource `json:"logGroups,omitempty"`
+	// AbsentLogGroups are the log groups with custom names that did not exist when the latest deploy began.
+	AbsentLogGroups []string `json:"absentLogGroups,omitempty"`
+}
+
+// LogSource is the resource that writes to a log group.
+type LogSource struct {
+	LogicalID string `json:"logicalId"`
+	Key       string `json:"key"`
+}
+
+// Key identifies a resource within an account and region.
+func Key(typeName, physicalID string) string { return typeName + " " + physicalID }
+
+// KeyOf returns the Key of a state entry.
+func KeyOf(r *state.Resource) string { return Key(r.ResourceType, r.PhysicalID) }
+
+// MemberOf returns the membership of a stack, or the zero value. rec is nil if the stack has no state. It can then still belong to a
+// preview, whose first deploy has not saved any.
+func MemberOf(rec *state.Record, sidecar *state.Sidecar) Member {
+	m := read[Member](sidecar, memberKey)
+	if m == nil || rec != nil && rec.StackInstanceID != m.Instance {
+		return Member{}
+	}
+	return *m
+}
+
+// Store puts the membership into a sidecar. The zero value removes it.
+func (m Member) Store(sidecar *state.Sidecar) error {
+	if m.Name == "" {
+		return write[Member](sidecar, memberKey, nil)
+	}
+	return write(sidecar, memberKey, &m)
+}
+
+// PreviewName returns the name of the stack's preview, or "".
+func (m Membership) PreviewName() string {
+	if !m.Preview {
+		return ""
+	}
+	return m.Name
+}
+
+// Disposable reports whether the stack belongs to a preview and has created a resource. Nothing else may be deleted against its policy.
+func (m Member) Disposable(key string) bool { return m.Preview && m.Created[key] }
+
+// HasLeftovers reports whether a preview may have resources that its state does not list.
+func (m Member) HasLeftovers() bool { return len(m.Retained)+len(m.LogGroups) > 0 }
+
+// read returns nil for a value that is absent or damaged. Neither allows a deletion.
+func read[T any](sidecar *state.Sidecar, key string) *T {
+	var value *T
+	if sidecar == nil || sidecar.Extra[key] == nil || format.Unmarshal(sidecar.Extra[key], &value) != nil {
+		return nil
+	}
+	return value
+}
+
+func write[T any](sidecar *state.Sidecar, key string, value *T) (err error) {
+	sidecar.Extra = collections.Merge(sidecar.Extra)
+	if value == nil {
+		delete(sidecar.Extra, key)
+		return nil
+	}
+	sidecar.Extra[key], err = format.Marshal(value)
+	return err
+}

@@ -1,0 +1,121 @@
+// Package stackgroup describes groups and previews. A group is a named set of stacks that are deployed together. A preview is a group
+// that expires, and whose destroy overrides the protections of the resources that it has created.
+//
+// A stack's sidecar decides whether it belongs to a group (member.go). The index only finds the stacks of a group, and has its expiry
+// (index.go). A stack's run adds the stack to the index before its first operation, and removes it after its last one, both under the
+// stack's lock. After a crash the index may therefore list too many stacks, but never too few.
+//
+// app.go has what a stack remembers of its app, with or without a group.
+package stackgroup
+
+import (
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// ContextKey is the context key under which an app gets the name of its preview.
+const ContextKey = "slipway:preview"
+
+// MaxLife is the longest time from the deploy of a preview to its expiry.
+const MaxLife = 365 * 24 * time.Hour
+
+// Spec is what a deploy or destroy requests for its group.
+type Spec struct {
+	// Name is the name of the group. It is empty only with Change, which then takes the stacks out of their groups.
+	Name string `json:"name,omitempty"`
+	// Preview is true if the group is a preview.
+	Preview bool `json:"preview,omitempty"`
+	// Seconds is how long a preview lives after this deploy.
+	Seconds int64 `json:"seconds,omitempty"`
+	// Prune makes a deploy destroy the stacks of the group that the app no longer has.
+	Prune bool `json:"prune,omitempty"`
+	// Change lets a deploy take stacks from another group.
+	Change bool `json:"change,omitempty"`
+	// IfExpired makes a destroy fail unless the preview has expired.
+	IfExpired bool `json:"ifExpired,omitempty"`
+}
+
+// Life returns Seconds as a duration.
+func (s Spec) Life() time.Duration { return time.Duration(s.Seconds) * time.Second }
+
+// An app puts the name of a preview into the names of stacks and buckets, so it has only the characters that both allow.
+var (
+	previewName = lazy.Regexp(`^[a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?$`)
+	groupName   = lazy.Regexp(`^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$`)
+)
+
+// Check returns diag.Diagnostics if the spec is not valid for a command.
+func (s Spec) Check(command runlog.Command) error {
+	invalid := func(summary, next string) error {
+		return diag.Diagnostics{{Severity: diag.Error, Summary: summary, Next: next}}
+	}
+	deploys := command == runlog.CommandDeploy
+	name := strconv.Quote(texts.Clip(s.Name, 130))
+	switch {
+	case s == Spec{}, deploys && s == Spec{Change: true}:
+		return nil
+	case !deploys && command != runlog.CommandDestroy, deploys && s.IfExpired, !deploys && (s.Prune || s.Change || s.Seconds != 0):
+		return invalid("the options of the group don't apply to "+string(command), "Leave them out.")
+	case s.Preview && !previewName().MatchString(s.Name):
+		return invalid(name+" is not a valid name for a preview", "Use up to 40 lower-case letters, digits and inner hyphens, such as pr-12.")
+	case !s.Preview && (s.Seconds != 0 || s.IfExpired):
+		return invalid("only a preview can expire", "Name one with --preview, or leave out --expires.")
+	case s.Name == "" && s.Prune:
+		return invalid("only the stacks of a group can be pruned", "Name the group with --group, or with context.slipway.group in cdk.json.")
+	case !groupName().MatchString(s.Name):
+		return invalid(name+" is not a valid name for a group", "Use up to 128 letters, digits, hyphens, dots and underscores, starting with a letter or digit.")
+	case s.Preview && s.Change:
+		return invalid("a stack can't be moved into a preview", "Leave out --change-group.")
+	case s.Preview && deploys && (s.Seconds < 1 || s.Seconds > int64(MaxLife.Seconds())):
+		return invalid("a preview must expire after 1s to 365d", "Pass a duration such as --expires 3d.")
+	}
+	return nil
+}
+
+// Title returns "group NAME" or "preview NAME".
+func Title(name string, preview bool) string {
+	if preview {
+		return "preview " + name
+	}
+	return "group " + name
+}
+
+// Limit is how many previews an admission rule allows. A preview counts if it has a stack that matches the rule's patterns.
+type Limit struct {
+	Stacks   []string `json:"stacks"`
+	Accounts []string `json:"accounts"`
+	Max      int      `json:"max"`
+}
+
+func (l Limit) counts(g Group) bool {
+	return g.Preview && slices.ContainsFunc(g.Stacks, func(e Entry) bool {
+		return texts.MatchesAny(l.Stacks, e.Name) && texts.MatchesAny(l.Accounts, e.Account)
+	})
+}
+
+// Part is what a request says about one stack's part in its app and its group.
+type Part struct {
+	// Pruned is true if a deploy destroys the stack, because the app no longer has it.
+	Pruned bool `json:"pruned,omitempty"`
+	// DependsOn has the names of the stacks that the app declares as dependencies, whether or not they are selected.
+	DependsOn []string `json:"dependsOn,omitempty"`
+	// App is what the stack's run stores about the app. The plan of the deployment sets it.
+	App *App `json:"app,omitempty"`
+	// Limit is set by the admission of a preview.
+	Limit *Limit `json:"limit,omitempty"`
+}
+
+// Status describes a preview for gc.
+type Status struct {
+	Name    string    `json:"name"`
+	Expires time.Time `json:"expires"`
+	// State is "active" or "expired". With --delete an expired preview becomes "destroyed" or "failed".
+	State  string   `json:"state"`
+	Stacks []string `json:"stacks"`
+}

@@ -1,0 +1,107 @@
+package stackgroup
+
+import (
+	"context"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// concurrentReads is how many stacks are read at once.
+const concurrentReads = 16
+
+// Stored is what the files of a stack say about its group and its app.
+type Stored struct {
+	// Exists is true if the stack has a state.
+	Exists bool
+	Member Member
+	App    *App
+}
+
+// Inspect reads the state and the sidecar of each stack.
+func Inspect(ctx context.Context, states stackstate.Bucket, stacks []runlog.StackRef) ([]Stored, error) {
+	found := make([]Stored, len(stacks))
+	var reads errgroup.Group
+	reads.SetLimit(concurrentReads)
+	for i, ref := range stacks {
+		reads.Go(func() error {
+			files, err := states.Find(ctx, ref)
+			if err != nil {
+				return err
+			}
+			ctx := files.AheadOfWork(ctx)
+			rec, err := files.Look(ctx)
+			if err != nil && !state.IsNotFound(err) {
+				return err
+			}
+			sidecar, _, err := files.LoadSidecar(ctx)
+			if err != nil && !state.IsNotFound(err) {
+				return err
+			}
+			found[i] = Stored{Exists: rec != nil, Member: MemberOf(rec, sidecar), App: AppOf(sidecar)}
+			return nil
+		})
+	}
+	return found, reads.Wait()
+}
+
+// Members returns the stacks that a destroy of a group has, dependencies first. It leaves out the entries whose address another stack
+// has taken. It keeps those without a stack, because their destroy recovers an interrupted first deploy and removes the entry.
+func (x Index) Members(ctx context.Context, g Group) ([]Entry, error) {
+	found, err := Inspect(ctx, x.States, collections.Map(g.Stacks, func(e Entry) runlog.StackRef { return e.StackRef }))
+	if err != nil {
+		return nil, err
+	}
+	var members []Entry
+	for i, s := range found {
+		if s.Member.Name == g.Name && s.Member.Preview == g.Preview || !s.Exists && !s.Member.Preview {
+			members = append(members, g.Stacks[i])
+		}
+	}
+	return ordered(members), nil
+}
+
+// Forget removes a group for which Members has found no stack, unless it has been deployed since it was read.
+func (x Index) Forget(ctx context.Context, g Group) error {
+	return x.Update(ctx, func(all Groups) error {
+		if now := all[g.Name]; now.Preview && now.Deployed.Equal(g.Deployed) {
+			delete(all, g.Name)
+		}
+		return nil
+	})
+}
+
+// ordered puts dependencies first, and keeps only the dependencies on earlier entries. Entries from different deploys can form a cycle.
+func ordered(entries []Entry) []Entry {
+	unvisited := map[string][]Entry{}
+	for _, e := range entries {
+		unvisited[e.Name] = append(unvisited[e.Name], e)
+	}
+	var list []Entry
+	listed := map[string]bool{}
+	var visit func(name string)
+	visit = func(name string) {
+		namesakes := unvisited[name]
+		if namesakes == nil {
+			return
+		}
+		delete(unvisited, name)
+		for _, e := range namesakes {
+			for _, dependency := range e.DependsOn {
+				visit(dependency)
+			}
+			e.DependsOn = slices.DeleteFunc(slices.Clone(e.DependsOn), func(dependency string) bool { return !listed[dependency] })
+			list = append(list, e)
+		}
+		listed[name] = true
+	}
+	for _, e := range entries {
+		visit(e.Name)
+	}
+	return list
+}

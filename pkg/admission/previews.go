@@ -1,0 +1,115 @@
+package admission
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/model/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/internal/util/userfile"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// Previews makes a rule one for previews. Such a rule allows no change to any other stack, and no other rule allows the deploy of a preview.
+type Previews struct {
+	// MaxLife is the longest --expires, such as "7d".
+	MaxLife string `json:"maxLife"`
+	// MaxCount is how many previews may have stacks that match the rule's stacks and accounts.
+	MaxCount int `json:"maxCount"`
+}
+
+// check validates the settings. p may be nil.
+func (p *Previews) check() error {
+	switch {
+	case p == nil:
+	case p.life() < time.Second || p.life() > stackgroup.MaxLife:
+		return fmt.Errorf(`previews: "maxLife" is %q, and must be a duration from 1s to 365d`, p.MaxLife)
+	case p.MaxCount < 1:
+		return errors.New(`previews: "maxCount" must be at least 1`)
+	}
+	return nil
+}
+
+// life returns MaxLife, or 0 if it is not a valid duration.
+func (p *Previews) life() time.Duration {
+	life, _ := userfile.ParseDuration(p.MaxLife)
+	return life
+}
+
+// previewConditions returns what a rule must allow about previews. The engine checks under each stack's lock that a request for a preview
+// changes only the stacks of that preview.
+func (a Ask) previewConditions() []condition {
+	const none = "none of your rules for the stack allows "
+	group := a.Options.Group
+	switch {
+	case group.Preview && (a.Command == runlog.CommandDeploy || a.Command == runlog.CommandPlan && a.Of == runlog.CommandDeploy):
+		long := "a preview that expires after " + group.Life().String()
+		return []condition{
+			{func(r Rule) bool { return r.Previews != nil }, "it does not allow previews", none + "previews"},
+			{func(r Rule) bool { return r.Previews != nil && group.Life() <= r.Previews.life() }, "it does not allow " + long, none + long},
+		}
+	case group.Preview && a.Command == runlog.CommandDestroy, !Changes(a.Command):
+		return nil
+	}
+	return []condition{{func(r Rule) bool { return r.Previews == nil }, "it is only for previews", none + doing(a) + " outside a preview"}}
+}
+
+// admitGroup admits what a deploy does besides deploying its stacks. Each pruned stack needs a rule that allows its destroy. A deploy
+// extends the life of all stacks of a preview, so it needs a rule for each of them.
+func (a *admitting) admitGroup(ctx context.Context, req *run.Request) error {
+	group := req.Options.Group
+	if group.Name == "" || !(run.Submission{Command: req.Command, Of: req.Of}).Deploys() {
+		return nil
+	}
+	deploy := Ask{Who: a.place.who, Command: req.Command, Of: req.Of, Options: req.Options, Role: req.RoleAsked, Own: a.desk.Account}
+	var refused diag.Diagnostics
+	for i := range req.Stacks {
+		s := &req.Stacks[i]
+		rule, no := a.policy.ruleFor(deploy.about(*s))
+		switch {
+		case no != nil:
+			refused = append(refused, *no)
+		case s.Part.Pruned:
+			s.Role = rule.role(deploy.about(*s)).assumedBy(deploy.Who)
+			s.Approval = rule.Approval.demand()
+		case group.Preview:
+			s.Part.Limit = &stackgroup.Limit{Stacks: rule.Stacks, Accounts: rule.Accounts, Max: rule.Previews.MaxCount}
+			if len(rule.Accounts) == 0 {
+				s.Part.Limit.Accounts = []string{deploy.Own}
+			}
+		}
+		if s.Part.Pruned && i < maxAuditedStacks {
+			a.audit.Stacks = append(a.audit.Stacks, runlog.AuditedStack{StackRef: s.StackRef, Role: cmp.Or(s.Role, &run.Role{}).ARN})
+		}
+	}
+	if refused != nil || !group.Preview {
+		return refused.Err()
+	}
+	e := a.desk.Engine
+	all, err := stackgroup.Index{Objects: e.Objects, States: stackstate.New(e.States, e.Log)}.Read(ctx)
+	for _, member := range all[group.Name].Stacks {
+		extend := Ask{Who: deploy.Who, Command: req.Command, Of: req.Of, Stack: member.StackRef, Options: run.Options{Group: group}, Own: deploy.Own}
+		if _, no := a.policy.ruleFor(extend); no != nil {
+			return refusal("the name "+group.Name+" is taken", "its group has a stack for which your rules don't allow this preview", "Choose another name.")
+		}
+	}
+	return err
+}
+
+// about returns what a request asks for one of its stacks. For a pruned stack that is a destroy.
+func (a Ask) about(s run.StackRequest) Ask {
+	a.Stack = s.StackRef
+	switch {
+	case !s.Part.Pruned:
+	case a.Command == runlog.CommandPlan:
+		a.Of = runlog.CommandDestroy
+	default:
+		a.Command = runlog.CommandDestroy
+	}
+	return a
+}

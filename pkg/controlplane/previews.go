@@ -1,0 +1,40 @@
+package controlplane
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+
+	"github.com/slipway-cdk/slipway/internal/feature/schedule"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
+)
+
+// FailedCleanupsMetric counts the expired previews whose clean-up has failed. A sweep writes it only if there are any.
+const FailedCleanupsMetric = "FailedPreviewCleanups"
+
+// withPreviews starts the clean-up of expired previews after a sweep, and adds the number of failures to the sweep's response.
+func (p *Plane) withPreviews(ctx context.Context, response []byte, sweepErr error) ([]byte, error) {
+	_, failures := schedule.Previews{Engine: p.Engine, Announce: p.announceExpiry}.Expire(ctx)
+	if len(failures) == 0 {
+		return response, sweepErr
+	}
+	if logger := p.Engine.Logger; logger != nil {
+		for _, err := range failures {
+			logger.ErrorContext(ctx, "an expired preview could not be destroyed", "error", texts.Clip(err.Error(), maxMessage))
+		}
+	}
+	fields := map[string]any{}
+	if err := cmp.Or(sweepErr, json.Unmarshal(response, &fields)); err != nil {
+		return nil, err
+	}
+	fields["failedCleanups"] = len(failures)
+	return json.Marshal(fields)
+}
+
+// announceExpiry sends the event "Preview Expiring", if the control plane has an event bus.
+func (p *Plane) announceExpiry(ctx context.Context, detail schedule.Expiring) error {
+	if p.events == nil {
+		return nil
+	}
+	return p.events.send(ctx, "Preview Expiring", p.clock.Now(), detail)
+}

@@ -1,0 +1,61 @@
+package planner
+
+import (
+	"context"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/model/stackgroup"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// noticeLeft warns of the deployed stacks that were synthesized together with a planned one, under the same context, and that the app no
+// longer has. It also decides what each planned stack remembers of the app. It reads nothing unless a stack is missing.
+func (planner Planner) noticeLeft(ctx context.Context, req request.Request, plans []*Stack) diag.Diagnostics {
+	if req.Options.Context == "" || len(req.App) == 0 {
+		return nil // The caller has not said how the app was synthesized.
+	}
+	names := stackgroup.Names(req.App)
+	missing := make([][]runlog.StackRef, len(plans))
+	pruned := map[runlog.StackRef]bool{}
+	for i, p := range plans {
+		pruned[req.Stacks[i].StackRef] = req.Stacks[i].Part.Pruned
+		if p.app != nil && p.app.Context == req.Options.Context {
+			missing[i] = slices.DeleteFunc(slices.Concat(p.app.Left, p.app.Siblings), func(s runlog.StackRef) bool { return names[s.Name] })
+		}
+	}
+	all := slices.Compact(slices.SortedFunc(slices.Values(slices.Concat(missing...)), stackgroup.Compare))
+	// A note must not fail a deploy. After an error the stacks are remembered, and the next plan looks again.
+	found, err := stackgroup.Inspect(ctx, planner.States, all)
+	var notes diag.Diagnostics
+	forget := map[runlog.StackRef]bool{}
+	for i, ref := range all {
+		switch {
+		case !found[i].Exists || found[i].App.TakenFrom(names):
+			forget[ref] = err == nil
+		case !pruned[ref]:
+			notes = append(notes, leftNote(ref, found[i].Member.Name, req.Options.Group))
+		}
+	}
+	for i, p := range plans {
+		left := slices.DeleteFunc(missing[i], func(s runlog.StackRef) bool { return forget[s] })
+		siblings := stackgroup.Siblings(req.App, req.Stacks[i].StackRef)
+		if !req.Stacks[i].Part.Pruned && (p.app != nil || len(siblings) > 0) {
+			p.App = &stackgroup.App{Context: req.Options.Context, Siblings: siblings, Left: left}
+		}
+	}
+	return notes
+}
+
+func leftNote(ref runlog.StackRef, group string, requested stackgroup.Spec) diag.Diagnostic {
+	command := "run `slipway destroy " + ref.String() + "`."
+	if group != "" && group == requested.Name && !requested.Prune {
+		command = "deploy with --all --prune, or " + command
+	}
+	return diag.Diagnostic{
+		Severity: diag.Warning, Summary: "stack " + ref.Name + " is still deployed, but the app did not synthesize it this time",
+		Detail: "it may have been removed from the app, or may depend on something that Slipway can't see, such as an environment variable",
+		Next:   "If you no longer need it, " + command,
+	}
+}

@@ -1,0 +1,107 @@
+package planner
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/model/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// deployedCount returns how many stacks of a request are not pruned. They come first.
+func deployedCount(stacks []request.Stack) int {
+	if i := slices.IndexFunc(stacks, func(s request.Stack) bool { return s.Part.Pruned }); i >= 0 {
+		return i
+	}
+	return len(stacks)
+}
+
+// planPruned plans the destroy of the stacks that a deploy prunes, and withdraws their exports from the plans of the other stacks.
+func (planner Planner) planPruned(ctx context.Context, req request.Request, command runlog.Command, earlier *resolver.EarlierStacks) ([]*Stack, diag.Diagnostics, error) {
+	req.Stacks = req.Stacks[deployedCount(req.Stacks):]
+	if command != runlog.CommandDeploy || len(req.Stacks) == 0 {
+		return nil, nil, nil
+	}
+	req.Command = runlog.CommandPlan
+	req.Of = runlog.CommandDestroy
+	plans, diags, err := planner.inOrder(ctx, req, runlog.CommandDestroy)
+	for _, p := range withNested(plans) {
+		var withdrawn diff.OutputSet
+		for name := range p.exported {
+			withdrawn.Changes = append(withdrawn.Changes, diff.OutputChange{Name: name, Export: true, Kind: "remove"})
+		}
+		earlier.Add(request.Stack{StackRef: p.ref()}, withdrawn, nil, nil)
+		_, p.removed = moveCandidates(nil, p.View.Stack, p.View.Changes, p.current, nil)
+	}
+	return plans, diags, err
+}
+
+// checkPruned refuses to prune a stack that another stack still needs, or that the plan which was shown does not have.
+func (planner Planner) checkPruned(ctx context.Context, req request.Request, plans []*Stack) (diag.Diagnostics, error) {
+	first := deployedCount(req.Stacks)
+	if first == len(req.Stacks) {
+		return nil, nil
+	}
+	diags, err := planner.Exports.GuardRemoval(ctx, req.Stacks[first:], req.Stacks)
+	if err != nil {
+		return nil, err
+	}
+	var shown runstore.PlanViews
+	planRun := cmp.Or(req.PlanRun, req.ShownIn)
+	if planRun != "" {
+		if err := runstore.Get(ctx, planner.Objects, runstore.ViewsKey(planRun), &shown); err != nil && !runstore.IsAbsent(err) {
+			return nil, err
+		}
+	}
+	readers := map[runlog.StackRef]string{}
+	for _, p := range withNested(plans[:first]) {
+		for _, read := range p.file.Facts.OutputsFrom {
+			readers[runlog.StackRef{Account: p.View.Account, Region: read.SourceRegion, Name: read.SourceStack}] = p.View.Stack
+		}
+	}
+	names := stackgroup.Names(req.App)
+	for i, s := range req.Stacks[first:] {
+		_, wasShown := shown.Bindings[runstore.StackID(s.StackRef)]
+		switch p := plans[first+i]; {
+		case planRun != "" && !wasShown:
+			diags = append(diags, notShown(req, s, "", "the run would prune stack "+s.Name+", and the plan that was shown does not", "it has joined the group since")...)
+		case readers[s.StackRef] != "":
+			diags = append(diags, diag.Diagnostic{
+				Severity: req.Options.Severity(), Stack: s.Name, Summary: "stack " + readers[s.StackRef] + " still reads an output of " + s.Name,
+				Next: "Remove the reference, or deploy without --prune.",
+			})
+		case req.Options.Context != "" && p.current != nil && (p.app == nil || p.app.Unrelated(names)):
+			diags = append(diags, diag.Diagnostic{
+				Severity: diag.Warning, Stack: s.Name, Summary: "the stack is pruned, but it was last deployed without any stack of this app",
+				Next: "If another app uses the group name " + req.Options.Group.Name + " too, choose another one.",
+			})
+		}
+	}
+	return diags, nil
+}
+
+// OrderPruned makes the pruned stacks of a deploy wait for all deployed stacks, and for the pruned stacks that depend on them.
+func (planner Planner) OrderPruned(ctx context.Context, stacks []request.Stack) ([]request.Stack, error) {
+	first := deployedCount(stacks)
+	pruned, err := planner.Exports.ImportersFirst(ctx, stacks[first:])
+	if err != nil {
+		return nil, err
+	}
+	dependents := map[string][]string{}
+	for _, s := range pruned {
+		for _, id := range s.DependsOn {
+			dependents[id] = append(dependents[id], s.ID())
+		}
+	}
+	for i, s := range pruned {
+		pruned[i].DependsOn = append(collections.Map(stacks[:first], request.Stack.ID), dependents[s.ID()]...)
+	}
+	return slices.Concat(stacks[:first], pruned), nil
+}

@@ -1,0 +1,74 @@
+package submit
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/model/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// describeApp adds the stacks of the whole assembly to the request of a deploy, and appends the stacks that it prunes.
+func (d Desk) describeApp(ctx context.Context, req *run.Request, asm *assembly.Assembly, stacks []*assembly.Stack) error {
+	group := req.Options.Group
+	if asm == nil || req.Options.AssetsOnly || group.Name == "" && req.Options.Context == "" {
+		return nil
+	}
+	req.App = collections.Map(asm.Stacks, d.Place)
+	slices.SortFunc(req.App, stackgroup.Compare)
+	if group.Name == "" {
+		return nil
+	}
+	for i, s := range stacks {
+		req.Stacks[i].Part.DependsOn = s.DependsOn
+	}
+	if !group.Prune {
+		return nil
+	}
+	pruned, err := d.pruned(ctx, *req)
+	for _, e := range pruned {
+		role := d.role(&assembly.Stack{Account: e.Account, Region: e.Region, Name: e.Name})
+		if role == nil {
+			// The roles of a rollout are by stack. Admission replaces this one.
+			role = req.Stacks[slices.IndexFunc(req.Stacks, func(s run.StackRequest) bool { return s.Account == e.Account })].Role
+		}
+		req.Stacks = append(req.Stacks, run.StackRequest{
+			StackRef: e.StackRef, DisplayName: e.Name, DependsOn: e.DependsOn, Role: role, Part: stackgroup.Part{Pruned: true},
+		})
+		req.Audit.Stacks = append(req.Audit.Stacks, runlog.AuditedStack{StackRef: e.StackRef, Role: cmp.Or(role, &run.Role{}).ARN})
+	}
+	return err
+}
+
+// pruned returns the stacks of a deploy's group that the whole assembly lacks, in the accounts and regions that it deploys to.
+func (d Desk) pruned(ctx context.Context, req run.Request) ([]stackgroup.Entry, error) {
+	index := stackgroup.Index{Objects: d.Engine.Objects, States: stackstate.New(d.Engine.States, d.Engine.Log)}
+	all, err := index.Read(ctx)
+	g, exists := all[req.Options.Group.Name]
+	if err != nil || !exists {
+		return nil, err
+	}
+	if refused := all.Admits(req.Options.Group, nil); refused != nil {
+		return nil, refused
+	}
+	if g.Context != req.Options.Context {
+		return nil, diag.Diagnostics{{
+			Severity: diag.Error, Summary: stackgroup.Title(g.Name, g.Preview) + " was last deployed with other context, so it is not pruned",
+			Detail: "an app can have other stacks under other context",
+			Next:   "Pass the same --context values as then, or deploy without --prune. Give each context a group of its own.",
+		}}
+	}
+	names := stackgroup.Names(req.App)
+	places := map[[2]string]bool{}
+	for _, s := range req.Stacks {
+		places[[2]string{s.Account, s.Region}] = true
+	}
+	g.Stacks = slices.DeleteFunc(g.Stacks, func(e stackgroup.Entry) bool { return names[e.Name] || !places[[2]string{e.Account, e.Region}] })
+	return index.Members(ctx, g)
+}

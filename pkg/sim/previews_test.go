@@ -1,0 +1,174 @@
+package sim
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/feature/schedule"
+	"github.com/slipway-cdk/slipway/internal/model/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/internal/testsupport/functionroles"
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/admission"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+const previewLife = 12 * time.Hour
+
+// TestPreviews deploys a preview beside a permanent stack, with faults. One of its deploys races its expiry.
+func TestPreviews(t *testing.T) {
+	playAll(t, max(*seed, 1), cmp.Or(*seeds, sample.Count(t, 40)))
+}
+
+// previewHistory is a world whose app is deployed as a preview.
+type previewHistory struct {
+	*world
+	app       []*stack
+	permanent *stack
+	// disposable has the deploymentOf each deploy of the preview.
+	disposable map[string]bool
+}
+
+func withPreviews(w *world) func() {
+	h := &previewHistory{world: w, app: w.stacks, permanent: newStack(w.rng, "Permanent", nil), disposable: map[string]bool{}}
+	w.stacks = append(slices.Clone(w.stacks), h.permanent)
+	for _, s := range w.all() {
+		s.resources = append(s.resources, &resource{id: "Kept", typ: "AWS::EC2::DHCPOptions", policy: "Retain", replacePolicy: "Retain"})
+	}
+	// A preview does not delete what another tool has created, and its record of what it has created needs the lock.
+	w.s.faults.rate[SecondWriter] = 0
+	w.s.faults.rate[ForceUnlock] = 0
+	w.onDelete = h.checkDelete
+
+	all := []string{"*"}
+	ordinary := admission.Rule{Principals: all, Stacks: all, Options: all, Commands: []string{"deploy", "destroy"}}
+	previews := ordinary
+	previews.Previews = &admission.Previews{MaxLife: "1d", MaxCount: 1}
+	policy := encodeJSON(admission.Policy{Version: 1, Rules: []admission.Rule{ordinary, previews}})
+	must(w.objects.Put(context.Background(), admission.PolicyKey, []byte(policy), objectstore.Condition{}))
+	return h.play
+}
+
+func (h *previewHistory) play() {
+	permanent := []*stack{h.permanent}
+	h.submit(order{command: runlog.CommandDeploy, stacks: permanent})
+	h.deploy(permanent) // Whichever deploy creates the stack decides what it is.
+	h.quiesce()
+	for range 1 + h.rng.IntN(2) {
+		h.edit()
+		h.deploy(h.app)
+		h.quiesce()
+	}
+
+	h.pause(previewLife + time.Minute)
+	h.edit()
+	rivals := []func(){h.expire, func() { h.deploy(h.app) }}
+	first := h.rng.IntN(2)
+	rivals[first]()
+	h.pause(time.Duration(h.rng.IntN(2)*h.rng.IntN(3000)) * time.Millisecond)
+	rivals[1-first]()
+	h.quiesce()
+
+	h.recover()
+	h.next(phaseRedeployed)
+	h.quiesce()
+	h.recover()
+	h.settled("after the race")
+	for range 2 {
+		h.pause(previewLife + time.Minute)
+		h.expire()
+		h.quiesce()
+	}
+	h.checkNothingIsLeft()
+	h.submit(order{command: runlog.CommandDestroy, stacks: permanent})
+	h.quiesce()
+	h.settled("after the expiry")
+	h.s.mu.Lock()
+	defer h.s.mu.Unlock()
+	h.over = true
+}
+
+func (h *previewHistory) edit() {
+	h.commands++
+	for _, s := range h.app {
+		s.mutate(h.rng)
+		if h.rng.IntN(5) == 0 {
+			s.spoil(h.rng)
+		}
+	}
+	h.mutateNested()
+}
+
+func (h *previewHistory) deploy(stacks []*stack) {
+	h.revive()
+	id := h.submit(order{command: runlog.CommandDeploy, stacks: stacks, options: run.Options{
+		Group:      stackgroup.Spec{Name: "pr", Preview: true, Seconds: int64(previewLife.Seconds())},
+		NoRollback: h.rng.IntN(3) == 0, WaitForLock: h.rng.IntN(2) * 600, ForceStatefulRecreation: true, AllowHandlerChange: true,
+	}})
+	h.disposable[deploymentOf(id)] = true
+}
+
+// expire does what the janitor does after each sweep.
+func (h *previewHistory) expire() {
+	h.revive()
+	pl := h.plane
+	ctx := context.Background()
+	p := h.commandLine("expiry")
+	p.reads = collections.Map(h.stacks, (*stack).ref)
+	if pl.local {
+		p.machine = pl
+		h.s.mu.Lock()
+		pl.adopt(p)
+		h.s.mu.Unlock()
+	} else {
+		ctx = functionroles.As(ctx, functionroles.Function(janitor))
+	}
+	p.run(func() error {
+		e := pl.engine(p)
+		e.Start = stepFunctions{pl, p}.Start
+		_, failures := schedule.Previews{Engine: e, Announce: func(context.Context, schedule.Expiring) error { return nil }}.Expire(ctx)
+		return errors.Join(failures...)
+	})
+}
+
+func (h *previewHistory) checkDelete(runID string, t *thing) {
+	ctx := context.Background()
+	req, _ := (&run.Engine{Objects: h.objects}).Request(ctx, runID) // A run has stored its request before it deletes anything.
+	expiry := req.Options.Group.IfExpired
+	retained := t.owner == "Permanent/Kept" && !t.remnant && t.madeBy != deploymentOf(runID)
+	if !h.disposable[t.madeBy] && t.madeBy != deploymentOf(runID) && (retained || expiry) {
+		h.violate("no resource outside a preview is deleted against its policy", "run %s deletes %s of %s", runID, t.id, t.owner)
+	}
+	if !expiry {
+		return
+	}
+	for _, deploy := range must(h.log.ListRuns(ctx, runlog.Filter{Stack: req.Stacks[0].StackRef})) {
+		if deploy.Command == runlog.CommandDeploy && deploy.Result == runlog.ResultSucceeded && h.s.time().Sub(deploy.CreatedAt) < previewLife-2*maxSkew {
+			h.violate("a deploy extends the life of its preview", "run %s deletes %s of %s after the deploy %s", runID, t.id, t.owner, deploy.RunID)
+		}
+	}
+}
+
+func (h *previewHistory) checkNothingIsLeft() {
+	const invariant = "an expired preview leaves nothing"
+	groups := must(stackgroup.Index{Objects: h.objects, States: stackstate.New(h.states, h.log)}.Read(context.Background()))
+	h.s.mu.Lock()
+	defer h.s.mu.Unlock()
+	live := h.clouds[home].live
+	for _, key := range slices.Sorted(maps.Keys(live)) {
+		if h.disposable[live[key].madeBy] {
+			h.violate(invariant, "%s of %s is still live", key, live[key].owner)
+		}
+	}
+	if len(groups) > 0 {
+		h.violate(invariant, "the index has %s", encodeJSON(groups))
+	}
+}
