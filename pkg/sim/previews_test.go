@@ -81,7 +81,7 @@ func (h *previewHistory) play() {
 	h.next(phaseRedeployed)
 	h.quiesce()
 	h.recover()
-	h.settled("after the race")
+	h.checkSettled("after the race")
 	for range 2 {
 		h.pause(previewLife + time.Minute)
 		h.expire()
@@ -90,7 +90,7 @@ func (h *previewHistory) play() {
 	h.checkNothingIsLeft()
 	h.submit(order{command: runlog.CommandDestroy, stacks: permanent})
 	h.quiesce()
-	h.settled("after the expiry")
+	h.checkSettled("after the expiry")
 	h.s.mu.Lock()
 	defer h.s.mu.Unlock()
 	h.over = true
@@ -101,7 +101,7 @@ func (h *previewHistory) edit() {
 	for _, s := range h.app {
 		s.mutate(h.rng)
 		if h.rng.IntN(5) == 0 {
-			s.spoil(h.rng)
+			s.breakResource(h.rng)
 		}
 	}
 	h.mutateNested()
@@ -139,12 +139,12 @@ func (h *previewHistory) expire() {
 	})
 }
 
-func (h *previewHistory) checkDelete(runID string, t *thing) {
+func (h *previewHistory) checkDelete(runID string, t *liveResource) {
 	ctx := context.Background()
 	req, _ := (&run.Engine{Objects: h.objects}).Request(ctx, runID) // A run has stored its request before it deletes anything.
 	expiry := req.Options.Group.IfExpired
-	retained := t.owner == "Permanent/Kept" && !t.remnant && t.madeBy != deploymentOf(runID)
-	if !h.disposable[t.madeBy] && t.madeBy != deploymentOf(runID) && (retained || expiry) {
+	retained := t.owner == "Permanent/Kept" && !t.remnant && t.createdBy != deploymentOf(runID)
+	if !h.disposable[t.createdBy] && t.createdBy != deploymentOf(runID) && (retained || expiry) {
 		h.violate("no resource outside a preview is deleted against its policy", "run %s deletes %s of %s", runID, t.id, t.owner)
 	}
 	if !expiry {
@@ -164,7 +164,7 @@ func (h *previewHistory) checkNothingIsLeft() {
 	defer h.s.mu.Unlock()
 	live := h.clouds[home].live
 	for _, key := range slices.Sorted(maps.Keys(live)) {
-		if h.disposable[live[key].madeBy] {
+		if h.disposable[live[key].createdBy] {
 			h.violate(invariant, "%s of %s is still live", key, live[key].owner)
 		}
 	}

@@ -131,7 +131,7 @@ type world struct {
 	// shown are the plans that deployments were approved with, by deploymentOf.
 	shown map[string]*shownPlan
 	// onDelete lets a scenario check every delete. It may be nil.
-	onDelete func(runID string, t *thing)
+	onDelete func(runID string, t *liveResource)
 	// forced has the IDs of the stacks that were force-unlocked. touched has the resources that another tool has changed without the right
 	// to do so.
 	forced map[string]bool
