@@ -37,6 +37,8 @@ type section struct {
 	StackNameTag string `json:"stackNameTag,omitempty"`
 	// AlwaysUseNpx has the real npx start every program of the app, also one that is installed locally.
 	AlwaysUseNpx bool `json:"alwaysUseNpx,omitempty"`
+	// Group is the default of --group for deploy and diff.
+	Group string `json:"group,omitempty"`
 }
 
 func invalidSection(detail string) error {

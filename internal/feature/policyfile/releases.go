@@ -33,6 +33,9 @@ func unknownTo(release string, p admission.Policy) diag.Diagnostics {
 	if slices.ContainsFunc(p.Rules, byName) && version.Older(release, "0.4.0-dev") {
 		unknown = append(unknown, `"name" in "roles"`)
 	}
+	if slices.ContainsFunc(p.Rules, func(r admission.Rule) bool { return r.Previews != nil }) && version.Older(release, "0.4.0-dev") {
+		unknown = append(unknown, `"previews"`)
+	}
 	// note records a name that 0.3.0 has added.
 	note := func(used bool, name string) {
 		if used && version.Older(release, "0.3.0-dev") && !slices.Contains(unknown, `"`+name+`"`) {
