@@ -88,7 +88,7 @@ var (
 	// For these, --account was released as "the account of the stacks". It therefore also names the account of state that names none.
 	stateAccountImplied = []string{"drift", "rollback", "scrub", "events prune", "state browse", "state pull", "state push", "state mv", "state rm"}
 	stateAccountOthers  = []string{
-		"deploy", "watch", "outputs", "diff", "plan", "rehearse", "destroy", "import", "orphan", "refactor", "export", "state list", "state show", "force-unlock",
+		"deploy", "watch", "outputs", "diff", "plan", "rehearse", "destroy", "import", "migrate", "orphan", "refactor", "export", "state list", "state show", "force-unlock",
 		"state versions", "state restore",
 	}
 )

@@ -30,6 +30,8 @@ type deployFlags struct {
 	NoWait                  bool
 	FullWait                bool
 	ViaCloudControl         []string
+	Recreate                []string
+	ImportExisting          bool
 	ViaDirect               []string
 	DisableValidation       bool
 	OnDrift                 onDrift
@@ -145,6 +147,10 @@ the Stages of pipelines, and "**" includes them.`,
 							return err
 						}
 					}
+					recreate, err := env.resourcesToRecreate(d, f.Recreate)
+					if err != nil {
+						return err
+					}
 					tags, err := parseTags(f.change.habits.Tags)
 					if err != nil {
 						return err
@@ -159,6 +165,7 @@ the Stages of pipelines, and "**" includes them.`,
 							SkipFinalSnapshot: f.change.SkipFinalSnapshot, Tags: merged(d.tags, tags), StackNameTag: d.stackNameTag, NoCloudFormation: f.NoCloudFormation,
 							Concurrency: f.change.Concurrency, NoRollback: f.NoRollback, ForceStatefulRecreation: f.ForceStatefulRecreation,
 							Replace: f.Replace, RelaxVPCRoutes: f.RelaxVPCRoutes, Wait: wait, RecreateVia: via, AllowHandlerChange: f.AllowHandlerChange,
+							Recreate: recreate, ImportExisting: f.ImportExisting,
 							DisableValidation: f.DisableValidation, BuildImages: f.BuildImages, SkipAssets: f.SkipAssets, Stacks: f.Stacks,
 						},
 					})
@@ -167,6 +174,9 @@ the Stages of pipelines, and "**" includes them.`,
 			watching := f.Watch || cmd.CalledAs() == "watch"
 			if cmd.Flags().Changed("logs") && f.Logs && !(watching && global.Direct) {
 				env.streams.Notice("Only `slipway watch --direct` shows logs. Follow them with `aws logs tail --follow`.")
+			}
+			if watching && len(f.Recreate) > 0 {
+				return usage("--recreate would replace the resource after every edit", "Use it with a single deploy.")
 			}
 			if watching {
 				f.change.Yes, f.change.keepsStateful = true, "watch"
@@ -184,6 +194,8 @@ the Stages of pipelines, and "**" includes them.`,
 		fs.BoolVar(&f.RelaxVPCRoutes, "relax-vpc-routes", false, "create functions and roles without waiting for VPC routes that only DependsOn names")
 		fs.BoolVar(&f.NoWait, "no-wait", false, "don't wait for databases, gateways and load balancers to stabilize")
 		fs.BoolVar(&f.FullWait, "full-wait", false, "wait for everything that CloudFormation waits for, including distributions")
+		fs.BoolVar(&f.ImportExisting, "import-existing-resources", false, "import new resources whose custom names exist, if their DeletionPolicy retains them")
+		fs.StringArrayVar(&f.Recreate, "recreate", nil, "replace the resource with this logical `ID` or path; may be repeated")
 		fs.StringArrayVar(&f.ViaCloudControl, "recreate-via-cc-api", nil, "recreate the resource with this logical `ID` or path through Cloud Control; may be repeated")
 		fs.StringArrayVar(&f.ViaDirect, "recreate-via-sdk-provider", nil, "recreate the resource with this logical `ID` or path through its SDK provider; may be repeated")
 		fs.BoolVar(&f.Watch, "watch", false, "deploy now, and whenever a file of the app changes")

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -15,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/timeline"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 func newDiagnose(env *environment, global *globalFlags) *cobra.Command {
@@ -23,7 +25,8 @@ func newDiagnose(env *environment, global *globalFlags) *cobra.Command {
 		Short: "Explain why a run failed, and what to do",
 		Long: `Diagnose shows the root cause of a failed run: the construct, the line of the app that creates it, the error from AWS,
 and the next command to run. For every operation of the run, use "slipway runs show" or "slipway events".
-Diagnose changes nothing, and exits with 0 whatever it finds.
+With your own credentials, it also fetches the log of a failed handler, the reason and log of a stopped ECS task, and
+the decoded message of an EC2 authorization failure. Diagnose changes nothing, and exits with 0 whatever it finds.
 
 RUN is a run ID, a prefix or suffix of one, a stack, or the name or ARN of a Step Functions execution. The default is
 the latest deploy, destroy, rollback or failed run.
@@ -48,7 +51,9 @@ and for Python with JSII_HOST_STACK_TRACES=1. It records none for Go.`,
 				if err := c.FindAbandoned(ctx, p.Capabilities().Dead); err != nil {
 					return err
 				}
-				report := env.diagnosisReader(cmd, global).Diagnose(c)
+				reader := env.diagnosisReader(cmd, global)
+				report := reader.Diagnose(c)
+				reader.AddEvidence(ctx, report.Causes)
 				if env.json {
 					return views.WriteJSON(env.streams.Out, report)
 				}
@@ -72,6 +77,9 @@ func optionalRun(cmd *cobra.Command, args []string) error {
 func (env *environment) diagnosisReader(cmd *cobra.Command, global *globalFlags) diagnosis.Reader {
 	r := diagnosis.Reader{Home: env.home, Profile: global.Profile, Simulated: global.Local, Checkout: os.DirFS(".")}
 	r.WithRequest = env.requests.completeCommand
+	if env.evidence != nil {
+		r.Fetch = env.evidence(*global).Remembering(env.clock)
+	}
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		switch {
 		case !slices.Contains(f.Annotations[flagGroup], groupWhere):
@@ -141,4 +149,24 @@ func (s scope) runInQuestion(ctx context.Context, log runlog.Store, args []strin
 // refusedIn reports whether a run without a stack of its own was refused because of a stack that may be in the scope.
 func (s scope) refusedIn(h runlog.Header) bool {
 	return h.Stack.Name == "" && slices.ContainsFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return s.refuses(d, d.Stack) })
+}
+
+// showEvidence follows the errors of a run with the logs that explain them. They go only to standard error, and into no report.
+func (env *environment) showEvidence(ctx context.Context, p Plane, root runlog.Header, failures []runlog.Event) {
+	denied := func(e runlog.Event) bool { return e.Error != nil && diagnosis.Denied(*e.Error) }
+	if i := slices.IndexFunc(failures, denied); i >= 0 && root.Command == runlog.CommandDeploy {
+		defer env.streams.Notice("To find all missing permissions at once, run `slipway rehearse %s`.", cmp.Or(state.OutermostStack(failures[i].Stack), "--all"))
+	}
+	promising := func(e runlog.Event) bool { return e.Error != nil && diagnosis.HasLead(*e.Error) }
+	if env.evidence == nil || env.global.Local || root.Result != runlog.ResultPartial && !slices.ContainsFunc(failures, promising) {
+		return
+	}
+	events := timeline.New(root.RunID)
+	if events.Refresh(ctx, p.Log()) != nil {
+		return // The errors have been shown, and the last line names `slipway diagnose`.
+	}
+	reader := diagnosis.Reader{Home: env.home, Profile: env.global.Profile, Fetch: env.evidence(*env.global)}
+	causes := reader.Diagnose(events).Causes
+	reader.AddEvidence(ctx, causes)
+	env.streams.Evidence(causes)
 }

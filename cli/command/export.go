@@ -14,7 +14,7 @@ func newExport(env *environment, global *globalFlags) *cobra.Command {
 		Short: "Migrate a stack to CloudFormation",
 		Long: `Export imports the resources of a stack into CloudFormation, nested stacks first, and then removes Slipway's state.
 After that you deploy the stack with cdk deploy. The app must match the deployed version, and you must pass the values
-of NoEcho parameters. For the other direction, use "slipway import --migrate-from-cloudformation".
+of NoEcho parameters. For the other direction, use "slipway migrate".
 
 CloudFormation can't import the policies of roles, queues and topics. It creates them again, and no permission is
 missing meanwhile. A failed import is rolled back. If the command is interrupted, run it again.`,

@@ -173,7 +173,7 @@ func (s *selectionFlags) register(fs *pflag.FlagSet, others string) {
 
 // validationFlag adds --disable-validation to a command that plans a deploy.
 func validationFlag(fs *pflag.FlagSet, into *bool) {
-	fs.BoolVar(into, "disable-validation", false, "treat schema validation errors as warnings")
+	fs.BoolVar(into, "disable-validation", false, "treat schema validation errors as warnings, and don't look for taken names")
 }
 
 // fallbackFlag adds --no-cfn-fallback to a command that plans a deploy.

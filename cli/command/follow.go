@@ -48,7 +48,7 @@ func (env *environment) follow(ctx context.Context, plane Plane, stacks []*assem
 	}
 	outcomes, err := env.outcomes(ctx, plane, stacks, root, follower.Runs())
 	if err == nil {
-		err = env.report(root, outcomes, view, f.JSON, env.waited)
+		err = env.report(ctx, plane, root, outcomes, view, f.JSON, env.waited)
 		if writing := writeOutputs(outcomes, f.habits.OutputsFile); writing != nil {
 			env.streams.Diagnostics(diag.From(writing))
 			err = exitError{exitFailed}
@@ -83,10 +83,11 @@ func (env *environment) follower(plane Plane, title string, expect views.Expecta
 }
 
 // report says how a run that was followed has ended, and returns that as an exitError. watch is nil if another command started the run.
-func (env *environment) report(root runlog.Header, outcomes []views.Outcome, view views.ProgressView, json bool, watch *stopwatch) error {
+func (env *environment) report(ctx context.Context, plane Plane, root runlog.Header, outcomes []views.Outcome, view views.ProgressView, json bool, watch *stopwatch) error {
 	waited := watch.elapsed()
 	env.reports.Run, env.reports.Stacks, env.reports.Waited = root, outcomes, waited
 	env.streams.FailuresAmong(view.Failures(), views.StacksOf(outcomes))
+	env.showEvidence(ctx, plane, root, view.Failures())
 	reported := map[string]bool{}
 	for _, e := range view.Failures() {
 		reported[e.RunID+" "+e.LogicalID] = true

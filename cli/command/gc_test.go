@@ -136,7 +136,7 @@ func TestGCKeepsWhatARollbackNeeds(t *testing.T) {
 	a := newAssetApp(t)
 	a.deploy("one", userOf("A", "one", ""), taken)
 	a.synth("two", userOf("A", "two", ""), taken, failsLast)
-	a.does("deploy --yes --no-rollback --app @", exitFailed)
+	a.does("deploy --disable-validation --yes --no-rollback --app @", exitFailed)
 	a.collectLater("one two")
 	a.deploy("three", userOf("A", "three", ""), taken)
 	a.collectLater("three")
@@ -154,7 +154,7 @@ func TestGCKeepsTheAssetsOfNestedStacks(t *testing.T) {
 	// The nested stack succeeds, and is rolled back because its parent fails.
 	a.write("Child.json", secretTemplate(userOf("B", "three", "")))
 	a.synth("three", fmt.Sprintf(child, "v3"), taken, failsLast)
-	a.does("deploy --yes --app @", exitFailed)
+	a.does("deploy --disable-validation --yes --app @", exitFailed)
 	a.collectLater("three two")
 
 	// An unchanged nested stack of an earlier release is covered by the list of its parent.

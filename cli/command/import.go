@@ -27,7 +27,7 @@ func newImport(env *environment, global *globalFlags) *cobra.Command {
 	f := &importFlags{}
 	cmd := &cobra.Command{
 		Use:   "import [STACK]",
-		Short: "Import existing resources, or migrate a CloudFormation stack",
+		Short: "Import existing resources into a stack",
 		Long: `Import adds existing resources to a stack's state, and does not change them. Either all of them are imported or none.
 Without flags it finds the resources that have a custom name in the template. If a resource differs from the template,
 import lists the properties, and the next deploy updates them. A resource that belongs to another stack is refused:
@@ -36,12 +36,9 @@ use "slipway refactor" to move it. The opposite of import is "slipway orphan".
 ID is a logical ID, NESTED/ID in a nested stack, or a construct path. VALUE is a physical ID, a name, an ARN, or
 tag:KEY=VALUE. A mapping file is {"ID": "VALUE"}, or as cdk import writes it: {"ID": {"BucketName": "logs"}}.
 
---migrate-from-cloudformation imports a whole CloudFormation stack with its nested stacks. It sets every resource to
-Retain, and then deletes the CloudFormation stack. It needs the values of NoEcho parameters. If it is interrupted,
-run it again.`,
+To take over a whole CloudFormation stack, use "slipway migrate".`,
 		Example: `  slipway import Data --dry-run --local
-  slipway import Data --resource Logs6819BB44=my-logs --resource Data/Jobs=tag:team=shop
-  slipway import Data --migrate-from-cloudformation --yes`,
+  slipway import Data --resource Logs6819BB44=my-logs --resource Data/Jobs=tag:team=shop`,
 		Args: argumentsBetween(0, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			t, question, err := f.call(cmd.Context())
@@ -59,7 +56,7 @@ run it again.`,
 		fs.StringVarP(&f.Mapping, "resource-mapping", "m", "", "JSON `FILE` with resources to import")
 		fs.StringArrayVar(&f.Tags, "tag", nil, "find resources by the tag `KEY=VALUE`; may be repeated")
 		fs.BoolVar(&f.Auto, "auto", false, "also find the other resources by their custom names")
-		fs.BoolVar(&f.Migrate, "migrate-from-cloudformation", false, "migrate the whole stack from CloudFormation")
+		fs.BoolVar(&f.Migrate, "migrate-from-cloudformation", false, "the same as slipway migrate")
 	})
 	handoverFlags(cmd, &f.handover)
 	f.register(cmd)
@@ -71,11 +68,9 @@ func (f *importFlags) call(ctx context.Context) (t taskCall, question string, er
 	switch {
 	case f.Migrate && (selects || f.Auto):
 		return t, "", usage("--migrate-from-cloudformation takes the whole stack", "Leave out the flags that select resources.")
-	case f.Migrate && f.handover.Abort:
-		return taskCall{command: tasks.Migrate, input: f.handover}, "Leave these with CloudFormation?", nil
 	case f.Migrate:
-		const outcome = "Slipway now manages the stack, and its CloudFormation stack is deleted."
-		return taskCall{command: tasks.Migrate, input: f.handover, outcome: outcome}, "Migrate these, and delete the stack in CloudFormation?", nil
+		t, question = migration(f.handover)
+		return t, question, nil
 	case f.handover != tasks.HandoverInput{}:
 		return t, "", usage("--abort and --cfn-stack-name belong to --migrate-from-cloudformation", "Add that flag.")
 	}

@@ -10,7 +10,7 @@ var instead = []struct{ flags, advice string }{
 	{"method change-set-name change-set changeset execute", "Leave it out: there are no change sets. --dry-run shows the plan and stops."},
 	{"toolkit-stack-name toolkit-bucket-name", "Leave it out: no bootstrap stack is needed."},
 	{"notification-arns", "Subscribe to the events of the control plane."},
-	{"import-existing-resources", "Run `slipway import` first."},
+	{"import-existing-resources", "Only a deploy imports, and only with --import-existing-resources."},
 	{"previous-parameters", "Leave it out: parameters that are not given keep their values."},
 	{"asset-parallelism asset-prebuild asset-build-concurrency", "Leave it out: assets are published in parallel."},
 	{"rollback", "Leave it out: a failed deploy is rolled back unless --no-rollback is given."},

@@ -7,6 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
+	"github.com/slipway-cdk/slipway/internal/feature/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lookup"
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
@@ -26,6 +28,12 @@ func openRemote(context.Context, globalFlags) (Plane, error) { return nil, local
 func (*environment) lookups(opts *synth.Options, _ Plane, _ globalFlags) {
 	opts.Lookup = lookup.Local()
 }
+
+func (*environment) checkStacks(context.Context, globalFlags, []string) ([]tasks.CheckedStack, error) {
+	return nil, localOnly()
+}
+
+func ownEvidence(globalFlags) diagnosis.Fetcher { return nil }
 
 func prepareInstallation(*cobra.Command, *globalFlags) error { return nil }
 

@@ -30,11 +30,12 @@ func Main() int {
 	isolated.Serve()
 	saveMemory()
 	env := &environment{
-		streams: views.NewStreams(os.Stdin, os.Stdout, os.Stderr, os.Getenv),
-		getenv:  os.Getenv,
-		clock:   clock.Real{},
-		open:    openPlane,
-		waited:  startStopwatch(clock.Real{}),
+		streams:  views.NewStreams(os.Stdin, os.Stdout, os.Stderr, os.Getenv),
+		getenv:   os.Getenv,
+		clock:    clock.Real{},
+		open:     openPlane,
+		evidence: ownEvidence,
+		waited:   startStopwatch(clock.Real{}),
 	}
 	ctx, interrupts, stop := interruptible(context.Background())
 	env.interrupts = interrupts
@@ -49,6 +50,8 @@ type environment struct {
 	getenv  func(string) string
 	clock   clock.Clock
 	open    func(context.Context, globalFlags) (Plane, error)
+	// evidence fetches the logs of failures. It may be nil.
+	evidence func(globalFlags) diagnosis.Fetcher
 	// json: the command prints a document.
 	json bool
 	// mode are the flags that are added to suggested commands.

@@ -21,12 +21,13 @@ import (
 
 func newRehearse(env *environment, global *globalFlags) *cobra.Command {
 	var failAt string
-	var asJSON bool
+	var asJSON, printPolicy bool
 	cmd := &cobra.Command{
 		Use:   "rehearse [STACK…]",
-		Short: "Estimate a deploy's duration, and check names and quotas",
+		Short: "Estimate a deploy's duration, and check names, quotas and permissions",
 		Long: `Rehearse plans a deploy and simulates it with the times that AWS typically takes, not counting assets. It changes
-nothing. It exits with 1 if a custom name is already in use, and warns if the deploy would exceed a default quota.
+nothing. It exits with 1 if a custom name is already in use, and warns if the deploy would exceed a default quota, or if
+the role lacks a permission that the deploy or its rollback needs.
 The next deploy of the same changes from this machine reports how accurate the estimate was.
 
 Use rehearse before a large or first deploy. To see the changes property by property, use "slipway diff".`,
@@ -34,9 +35,13 @@ Use rehearse before a large or first deploy. To see the changes property by prop
   slipway rehearse Prod/Web --local
 
   # What would be rolled back if the service failed to start?
-  slipway rehearse Prod/Web --fail-at Service9571FDD8 --local`,
+  slipway rehearse Prod/Web --fail-at Service9571FDD8 --local
+
+  # Which permissions does the app need?
+  slipway rehearse --all --print-policy --direct`,
 	}
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
+		fs.BoolVar(&printPolicy, "print-policy", false, "print the IAM policy that the stacks need for their whole life, and nothing else")
 		fs.StringVar(&failAt, "fail-at", "", "simulate a failure of the resource `[STACK/]ID` or construct path, and the rollback")
 	})
 	jsonFlag(cmd, &asJSON, "print the rehearsal as one JSON document")
@@ -45,6 +50,14 @@ Use rehearse before a large or first deploy. To see the changes property by prop
 		p, err := env.plan(ctx, plane, d.asm, d.stacks, c)
 		if err != nil {
 			return err
+		}
+		if printPolicy {
+			policy, problems := rehearsal.Policy(p.views)
+			if problems.HasErrors() {
+				return problems
+			}
+			env.streams.Diagnostics(problems)
+			return views.WriteJSON(env.streams.Out, policy)
 		}
 		failing, err := resolveFailAt(p.views, d, failAt)
 		if err != nil {

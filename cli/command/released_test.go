@@ -187,6 +187,7 @@ var documents = map[string]struct {
 	"diff":      {views.DiffDocument{}, []string{"diff"}},
 	"plan":      {planfile.File{}, []string{"plan", "show"}},
 	"rehearsal": {rehearsal.Rehearsal{}, []string{"rehearse"}},
+	"check":     {views.MigrationCheckDocument{}, nil}, // migrate --check
 	"stacks":    {[]views.StackEntry{}, []string{"list"}},
 	"synth":     {synthDocument{}, []string{"synth"}},
 	"events":    {[]views.EventEntry{}, []string{"events"}},
@@ -199,7 +200,7 @@ var documents = map[string]struct {
 	"records":   {[]views.StateEntry{}, []string{"state list"}},
 	"record":    {json.RawMessage{}, []string{"state show", "state pull", "state browse"}}, // as it is stored: docs/compatibility.md
 	"drift":     {views.TaskDocument[tasks.DriftReport]{}, []string{"drift"}},
-	"edits":     {views.TaskDocument[tasks.EditReport]{}, []string{"import", "orphan", "export", "refactor", "state mv", "state rm", "state push", "state restore", "scrub"}},
+	"edits":     {views.TaskDocument[tasks.EditReport]{}, []string{"import", "migrate", "orphan", "export", "refactor", "state mv", "state rm", "state push", "state restore", "scrub"}},
 	"versions":  {views.TaskDocument[tasks.VersionsReport]{}, []string{"state versions"}},
 	"pruned":    {views.TaskDocument[tasks.PruneReport]{}, []string{"events prune"}},
 	"resources": {[]views.SandboxEntry{}, []string{"sandbox list"}},

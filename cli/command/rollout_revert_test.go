@@ -20,7 +20,7 @@ type replacedTable struct {
 
 func newReplacedTable(t *testing.T) replacedTable {
 	t.Parallel()
-	w := replacedTable{revertWalk: &revertWalk{walkWorld: newWalkWorld(t), versions: map[string]revertVersion{}}}
+	w := replacedTable{revertWalk: &revertWalk{walkWorld: newWalkWorld(t), failsLate: true, versions: map[string]revertVersion{}}}
 	account, _, err := w.plane.Identity(t.Context())
 	w.must(err)
 	w.at = walkPlace{account, "B", "Orders"}

@@ -68,7 +68,7 @@ or its construct path. Durations are written as 30d, 12h, 10m or 45s.`,
 	group("Deploy and delete", newDeploy(env, global), newWatch(env, global), newRollout(env, global), newPublishAssets(env, global), newRollback(env, global), newDestroy(env, global))
 	group("Manage runs and rollouts", newRuns(env, global), newEvents(env, global), newDiagnose(env, global), newConsole(env, global), newCancel(env, global, "cancel"))
 	group("Manage deployed stacks", newOutputs(env, global), newDrift(env, global), newState(env, global),
-		newImport(env, global), newOrphan(env, global), newRefactor(env, global), newExport(env, global))
+		newImport(env, global), newOrphan(env, global), newRefactor(env, global), newMigrate(env, global), newExport(env, global))
 	group("Clean up and repair", newGC(env, global), newScrub(env, global), newForceUnlock(env, global))
 	group("Set up", newBootstrap(env, global), newOnboard(env, global), newPolicy(env, global), newDoctor(env, global), newSandbox(env, global))
 	const other = "Other"

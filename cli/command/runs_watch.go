@@ -49,7 +49,7 @@ also resumes a rollout whose process has ended.`,
 				if err != nil {
 					return err
 				}
-				return env.report(root, outcomes, view, asJSON, nil)
+				return env.report(ctx, plane, root, outcomes, view, asJSON, nil)
 			})
 		},
 	}

@@ -25,7 +25,8 @@ import (
 
 // occasions are when the documents are written whose commands don't say it all.
 var occasions = map[string]string{
-	"plan": "plan, show; the file of deploy --plan", "deployed": "rollout list --versions",
+	"check": "migrate --check; the file of --share",
+	"plan":  "plan, show; the file of deploy --plan", "deployed": "rollout list --versions",
 	"started": "deploy, destroy, rollback with --detach", "failure": "A command that has failed", "event": "A line of --json-into", "outputs": "outputs; the file of --outputs-file",
 }
 
@@ -162,7 +163,7 @@ var tour = []struct{ document, line string }{
 	{"result", "deploy --yes --json-into events.jsonl --outputs-file outputs.json"},
 	{"records", "state list"}, {"record", "state show line"}, {"record", "state pull line"}, {"drift", "drift line"}, {"outputs", "outputs line"},
 	{"resources", "sandbox list"}, {"resource", "sandbox show AWS::Logs::LogGroup taken"}, {"unused", "gc"},
-	{"result", "deploy --yes --no-rollback --parameters Name=taken"}, {"diagnosis", "diagnose"},
+	{"result", "deploy --yes --no-rollback --disable-validation --parameters Name=taken"}, {"diagnosis", "diagnose"},
 	{"runs", "runs list"}, {"run", "runs show line"}, {"events", "events line"}, {"result", "rollback line --yes"},
 	{"edits", "state mv line Behind Later --dry-run"}, {"versions", "state versions line"}, {"pruned", "events prune line --all --yes"},
 	{"flow", "rollout validate app/flow.json"}, {"program", "rollout assemble"},
@@ -200,6 +201,7 @@ func TestEveryDocumentThatIsPrintedFitsItsSchema(t *testing.T) {
 			runID = regexp.MustCompile(`\d{8}T\w+-\w+`).FindString(x.stdout.String())
 		}
 	}
+	delete(unseen, "check")     // it needs CloudFormation, so the everyday apps check it
 	delete(unseen, "reviewed")  // it needs a control plane, so the test of approvals checks it
 	delete(unseen, "onboarded") // it needs AWS, so the tests of onboard check it
 	for name, list := range map[string][]string{

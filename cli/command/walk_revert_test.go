@@ -59,10 +59,12 @@ type revertVersion struct {
 
 type revertWalk struct {
 	*walkWorld
-	rng      *rand.Rand
-	counter  int
-	app      map[int]revertResource
-	versions map[string]revertVersion
+	// failsLate makes a taken name fail a deploy, and not its plan.
+	failsLate bool
+	rng       *rand.Rand
+	counter   int
+	app       map[int]revertResource
+	versions  map[string]revertVersion
 	// hasExtra is true once the app has its third stack, which imports an export that only then exists.
 	hasExtra bool
 }
@@ -196,7 +198,7 @@ func (w *revertWalk) changeSetting() {
 func (w *revertWalk) release() { w.rollOut(w.edit()) }
 
 func (w *revertWalk) rollOut(moves map[string]string) {
-	options := jsonObject{"forceStatefulRecreation": true, "moves": moves}
+	options := jsonObject{"forceStatefulRecreation": true, "moves": moves, "disableValidation": w.failsLate}
 	flow := w.writeJSON("flow.json", jsonObject{
 		"environments": jsonObject{"prod": nil},
 		"steps":        []any{jsonObject{"type": "com.slipway.steps.deploy", "environment": "prod", "options": options}},

@@ -59,9 +59,31 @@ func (s *Streams) diagnosedCause(head string, c diagnosis.Cause) {
 		part("attempts", fmt.Sprint(c.Attempts))
 	}
 	part("why", s.hint(c.Detail))
+	for _, e := range c.Evidence {
+		part("from AWS", evidenceText(e))
+	}
 	part("next", s.hint(c.Advice))
 	for _, command := range c.Commands { // never broken: they are copied
 		fmt.Fprintln(s.Out, margin+p.cyan(Clean(command)))
 	}
 	fmt.Fprintln(s.Out)
+}
+
+func evidenceText(e diagnosis.Evidence) string {
+	if e.Problem != "" {
+		return e.Title + " is not available: " + e.Problem
+	}
+	return e.Title + "\n| " + strings.Join(e.Lines, "\n| ")
+}
+
+// Evidence prints the logs of a run's failures on standard error. Where one is not available, it prints the AWS CLI's command for it.
+func (s *Streams) Evidence(causes []diagnosis.Cause) {
+	for _, c := range causes {
+		for _, e := range c.Evidence {
+			fmt.Fprintln(s.Err, CleanLines(texts.JoinNonEmpty("/", c.Stack, c.LogicalID)+": "+evidenceText(e)))
+		}
+		if len(c.Evidence) > 0 && c.Evidence[0].Problem != "" {
+			fmt.Fprintln(s.Err, "  "+Clean(c.Commands[0]))
+		}
+	}
 }

@@ -164,7 +164,12 @@ func (p planPrinter) heading(c diff.Change) []string {
 	mark, word := p.symbol(action)
 	notes := ""
 	note := func(s string) { notes += "  " + p.dim("("+s+")") }
-	if c.Adopted {
+	if c.Imported != "" {
+		if c.Action == diff.ActionNone {
+			word = p.cyan("import")
+		}
+		note("imports the existing " + Clean(c.Imported))
+	} else if c.Adopted {
 		note("reused: an earlier run left it in AWS")
 	} else if c.TakesOver != "" {
 		note("takes over from " + Clean(c.TakesOver) + ", which is not deleted")

@@ -19,7 +19,7 @@ const context = {
   "aws:cdk:enable-path-metadata": true,
 };
 
-/** failLast adds a parameter whose name is taken. It depends on everything else, so the whole change has to be rolled back. */
+/** failLast adds a parameter whose name is taken after the plan. It depends on everything else, so the whole change is rolled back. */
 function failLast(stack: Stack): void {
   const others = stack.node.children;
   const last = new ssm.StringParameter(stack, "Taken", { parameterName: "/foreign/parameter", stringValue: "ours" });

@@ -63,6 +63,7 @@ func newPlane(t *testing.T) *local.Plane {
 func deploy(t *testing.T, p *local.Plane, asm *assembly.Assembly, opts run.Options) runlog.Header {
 	t.Helper()
 	ctx := context.Background()
+	opts.DisableValidation = true // The taken name has to fail the deploy, and not its plan.
 	id, err := p.Submit(ctx, asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy, Options: opts, Caller: "test@host"})
 	if err != nil {
 		t.Fatal(err)

@@ -88,6 +88,10 @@ func (a Ask) conditions() []condition {
 		allowing(func(r Rule) bool { return a.Role == "" || r.role(a) != nil }, forIt, "role "+clip(a.Role)),
 		{func(r Rule) bool { return len(r.Roles) == 0 || r.role(a) != nil }, "it has no role of account " + a.Stack.Account, none + forIt + "has a role of account " + a.Stack.Account},
 	}
+	if a.Options.ImportExisting {
+		imports := func(r Rule) bool { return slices.Contains(r.Commands, string(tasks.Import)) }
+		list = append(list, allowing(imports, forIt, "the command import, which --import-existing-resources needs"))
+	}
 	set := guarded(a.Options)
 	for _, option := range slices.Sorted(maps.Keys(set)) {
 		if set[option] {

@@ -37,6 +37,7 @@ var accounted = map[string]string{
 	"a rule must allow it": `admission.Submission: command of stacks region account role
 		admission.Stack: id name account region
 		admission.Options: stacks exclusively region role
+		request.Options: recreate importExistingResources
 		tasks.HandoverInput: name`,
 	"it must name a stack of the request, and so of a rule": `tasks.MoveInput: stack
 		tasks.PullInput: stack

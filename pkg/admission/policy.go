@@ -132,7 +132,7 @@ func guarded(o run.Options) map[string]bool {
 		"deleteRetained":          o.DeleteRetained,
 		"skipFinalSnapshot":       o.SkipFinalSnapshot,
 		"force":                   o.Force,
-		"recreateVia":             len(o.RecreateVia) > 0,
+		"recreateVia":             len(o.RecreateVia)+len(o.Recreate) > 0,
 		"noRollback":              o.NoRollback,
 		"stateAccount":            o.StateAccount != "",
 	}

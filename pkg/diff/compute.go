@@ -261,16 +261,18 @@ func (d *differ) addUncertain(change *Change, r *template.Resource, was *state.R
 	}
 }
 
-// recreate makes a replacement of a resource that another layer is to take over.
+// recreate replaces a resource on request. With an empty route, it keeps its provider.
 func (d *differ) recreate(change *Change, was *state.Resource) {
 	via, wanted := d.in.Recreate[change.LogicalID]
 	if !wanted {
 		return
 	}
 	change.Action, change.Speculative = ActionReplace, false
-	change.Changes = append([]PropertyChange{{
-		Path: "provisionedBy", Old: was.ProvisionedBy, New: via, Replacement: schema.ReplaceAlways,
-	}}, change.Changes...)
+	reason := PropertyChange{Path: "provisionedBy", Old: was.ProvisionedBy, New: via, Replacement: schema.ReplaceAlways}
+	if via == "" {
+		reason = PropertyChange{Path: "physicalId", Old: was.PhysicalID, Unknown: true, Replacement: schema.ReplaceAlways}
+	}
+	change.Changes = append([]PropertyChange{reason}, change.Changes...)
 }
 
 // decide compares properties and chooses no action, an update or a replacement. For an unknown value, cause returns the resource whose

@@ -38,6 +38,8 @@ type Change struct {
 	RetainedID string `json:"retainedId,omitempty"`
 	// Adopted is true if the stack adopts a resource that a rollback or an earlier replacement left in AWS.
 	Adopted bool `json:"adopted,omitempty"`
+	// Imported is the physical ID of an existing resource that the deploy imports instead of creating one.
+	Imported string `json:"imported,omitempty"`
 	// Leftover is the physical ID of a resource that the stack no longer uses and that this change deletes or retains: the old resource
 	// of an earlier replacement, what a failed create left, or an orphan. The logical ID may have another change too.
 	Leftover string `json:"leftover,omitempty"`

@@ -150,17 +150,8 @@ func (x *examination) ask(of Resource, action, purpose, arn string, lacks *[]Lac
 	if x.seen[purpose+" "+action] || x.err != nil {
 		return
 	}
-	call := iampolicy.Call{Action: action, Resource: arn, Context: x.session.context(action, purpose)}
-	if of.Stack != "" {
-		call.Context["aws:PrincipalTag/slipway:stack"] = []string{of.Stack}
-	}
-	if _, regional := call.Context["aws:RequestedRegion"]; regional && of.Region != "" {
-		call.Context["aws:RequestedRegion"] = []string{of.Region}
-	}
-	if lacks == &x.found.Listed { // a handler calls, on behalf of the role
-		delete(call.Context, "aws:ViaAWSService")
-		delete(call.Context, "aws:CalledVia")
-	}
+	call := x.session.call(of, action, purpose, lacks == &x.found.Listed)
+	call.Resource = arn
 	reach, keys, err := x.grants.Reaches(call)
 	if reach == iampolicy.Denied && err == nil && arn != "" {
 		// Denied everywhere, or only there?
@@ -191,6 +182,22 @@ func (x *examination) result() (Findings, error) {
 		slices.SortStableFunc(list, func(a, b Lack) int { return cmp.Compare(a.For, b.For) })
 	}
 	return x.found, nil
+}
+
+// call returns a call of the role for a resource, without its ARN.
+func (s Session) call(of Resource, action, purpose string, byHandler bool) iampolicy.Call {
+	call := iampolicy.Call{Action: action, Context: s.context(action, purpose)}
+	if of.Stack != "" {
+		call.Context["aws:PrincipalTag/slipway:stack"] = []string{of.Stack}
+	}
+	if _, regional := call.Context["aws:RequestedRegion"]; regional && of.Region != "" {
+		call.Context["aws:RequestedRegion"] = []string{of.Region}
+	}
+	if byHandler { // a handler calls, on behalf of the role
+		delete(call.Context, "aws:ViaAWSService")
+		delete(call.Context, "aws:CalledVia")
+	}
+	return call
 }
 
 // context are the condition keys that requests under the role have, as far as they are known before.

@@ -16,6 +16,20 @@ type Outline struct {
 	After []string `json:"after,omitempty"`
 	// Obstacles reports names that are taken and quotas that would be exceeded, if those were checked.
 	Obstacles diag.Diagnostics `json:"obstacles,omitempty"`
+	// Needs are the permissions for the stack's whole life. Only a rehearsal has them.
+	Needs []Need `json:"needs,omitempty"`
+}
+
+// Need is a group of IAM actions that the deploying role needs on one resource.
+type Need struct {
+	// LogicalID and Type are those of the resource that needs them. They are empty for what the stack as a whole needs.
+	LogicalID string   `json:"logicalId,omitempty"`
+	Type      string   `json:"type,omitempty"`
+	Actions   []string `json:"actions"`
+	// Resources are the forms of the resource's ARN, which may have wildcards, or "*".
+	Resources []string `json:"resources"`
+	// Listed is true if the actions come from the type's schema, which does not say when its handlers use each.
+	Listed bool `json:"listed,omitempty"`
 }
 
 // Basis has digests of all inputs that determine the plan of a stack.

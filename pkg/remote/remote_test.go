@@ -166,7 +166,7 @@ func TestARollbackIsAskedForByName(t *testing.T) {
 		"First": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "one-name"}},
 		"Second": {"Type": "AWS::SQS::Queue", "DependsOn": "First", "Properties": {"QueueName": "one-name"}}}}`
 	asm := w.synthesized(files)
-	id, err := p.Submit(w.ctx, asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy, Options: run.Options{NoRollback: true}})
+	id, err := p.Submit(w.ctx, asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy, Options: run.Options{NoRollback: true, DisableValidation: true}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -20,7 +20,7 @@ func (e *Engine) lookups() resolver.Lookups {
 	l := e.Lookups
 	return resolver.Lookups{
 		Attributes: orReleased(l.Attributes, e.Facts), TypeSchemas: orReleased(l.TypeSchemas, e.Facts), Inventory: orReleased(l.Inventory, e.Facts),
-		ExternalStacks: orReleased(l.ExternalStacks, e.Facts), Roles: orReleased(l.Roles, e.Facts),
+		ExternalStacks: orReleased(l.ExternalStacks, e.Facts), Roles: orReleased(l.Roles, e.Facts), Permissions: l.Permissions,
 	}
 }
 

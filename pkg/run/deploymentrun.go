@@ -129,7 +129,7 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 	case req.ShowPlan || req.Audit != nil && req.Audit.Rollout != "":
 		file.Warnings = warnings // no plan run has reported them
 	default:
-		file.Warnings = planner.InCloudFormation(plans)
+		file.Warnings = append(planner.InCloudFormation(plans), planner.UncheckedNames(plans)...)
 	}
 	if err := runstore.PutOnce(ctx, e.Objects, runstore.PlanKey(h.RunID), &file); err != nil {
 		return step.Step{}, err

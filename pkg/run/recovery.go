@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/scheduler"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -183,6 +184,9 @@ func (e *Engine) recoverLockHolder(ctx context.Context, held state.StandingLock)
 	}
 	if err != nil {
 		return false, 0, err
+	}
+	if h.Status == runlog.StatusClosed && h.Kind == runlog.KindStack && held.Stack == statecmd.OwnersLock.Name {
+		return true, 0, stackRun{e}.release(ctx, statecmd.OwnersLock, h) // An invocation of the run has taken it and died.
 	}
 	return e.recoverIfDead(ctx, h)
 }

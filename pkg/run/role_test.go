@@ -86,7 +86,7 @@ func (w *watched) only(what, stack string, runs ...string) {
 func TestEachStackIsWorkedOnUnderItsOwnRole(t *testing.T) {
 	w := watch(newWorld(t))
 	zones := func(id string) object {
-		return resources(object{id: queue(object{"QueueName": object{"Fn::Select": []any{0, object{"Fn::GetAZs": ""}}}})})
+		return resources(object{id: queue(object{"KmsMasterKeyId": object{"Fn::Select": []any{0, object{"Fn::GetAZs": ""}}}})})
 	}
 	req := run.Request{
 		Version: run.RequestVersion, RunID: w.newRunID(), Command: runlog.CommandDeploy, Caller: caller, Region: region, CreatedAt: w.clk.Now(),

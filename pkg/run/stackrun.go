@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/scheduler"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/run/step"
@@ -72,7 +73,7 @@ func (e stackRun) makePlan(ctx context.Context, h runlog.Header, req request.Req
 	}
 	var setHead errgroup.Group
 	setHead.Go(func() error { return e.Log.SetHead(ctx, h.Stack, h.RunID) })
-	file, diags, wait, err := e.planAndClaim(ctx, h, req)
+	file, diags, wait, err := e.planAndImport(ctx, h, req)
 	if err == nil && !diags.HasErrors() {
 		file.Warnings = diags
 		err = runstore.PutOnce(ctx, e.Objects, runstore.PlanKey(h.RunID), &file)
@@ -135,7 +136,11 @@ func (e stackRun) choose(ctx context.Context, t *scheduler.Turn) (step.Step, err
 			return deploymentRun(e).deploymentTurn(t).CheckChild(ctx, opID, child)
 		},
 	}}
-	return s.Decide(t.Request.Stacks[0].Acting(ctx, t.Header.RunID))
+	next, err := s.Decide(t.Request.Stacks[0].Acting(ctx, t.Header.RunID))
+	if err == nil && t.Number == 1 && t.File.Imports() {
+		err = e.release(ctx, statecmd.OwnersLock, t.Header)
+	}
+	return next, err
 }
 
 func (e stackRun) conclude(ctx context.Context, h *runlog.Header) (runlog.Result, error) {
@@ -281,7 +286,15 @@ func (e stackRun) unlock(ctx context.Context, h runlog.Header) error {
 	if err := e.mover().Finish(ctx, h); err != nil {
 		return err
 	}
-	lock, err := e.states().Of(h.State()).Attach(ctx, h.Owner)
+	if err := e.unlockImports(ctx, h); err != nil {
+		return err
+	}
+	return e.release(ctx, h.State(), h)
+}
+
+// release releases a lock if the run holds it.
+func (e stackRun) release(ctx context.Context, at runlog.StateAddress, h runlog.Header) error {
+	lock, err := e.states().Of(at).Attach(ctx, h.Owner)
 	if errors.Is(err, state.ErrLockLost) {
 		return nil
 	}

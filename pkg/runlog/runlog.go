@@ -183,6 +183,8 @@ type OpError struct {
 	Code      string        `json:"code,omitempty"`
 	Message   string        `json:"message"`
 	RequestID string        `json:"requestId,omitempty"`
+	// Source is the ARN of the function or service whose logs may show the cause.
+	Source string `json:"source,omitempty"`
 }
 
 // Op is the journal record of one operation of one run.

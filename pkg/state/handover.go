@@ -50,7 +50,7 @@ func (h *Handover) Refusal(stack string, severity diag.Severity) diag.Diagnostic
 	way := "to"
 	again := "slipway export " + OutermostStack(stack)
 	if h.Command == "import" {
-		way, again = "from", "slipway import "+OutermostStack(stack)+" --migrate-from-cloudformation"
+		way, again = "from", "slipway migrate "+OutermostStack(stack)
 	}
 	return diag.Diagnostics{{
 		Severity: severity, Stack: stack, Summary: "stack " + stack + " is being migrated " + way + " CloudFormation",

@@ -28,7 +28,7 @@ func TestAnUnreadableMigrationMarkStillBlocksTheStack(t *testing.T) {
 
 func TestTheRefusalNamesTheCommandThatFinishesAMigration(t *testing.T) {
 	for _, c := range []struct{ command, summary, next string }{
-		{"import", "stack App~Child is being migrated from CloudFormation", "`slipway import App --migrate-from-cloudformation`"},
+		{"import", "stack App~Child is being migrated from CloudFormation", "`slipway migrate App`"},
 		{"export", "stack App~Child is being migrated to CloudFormation", "`slipway export App`"},
 	} {
 		t.Run(c.command, func(t *testing.T) {

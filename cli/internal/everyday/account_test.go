@@ -25,6 +25,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/internal/everyday/slow"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
+	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 )
 
 const region = "us-east-1"
@@ -46,6 +47,7 @@ type account struct {
 	laws     laws
 	standIns standIns
 	census   census
+	enforcer enforcer
 	// writes are the calls that may have changed a resource.
 	writes []string
 }
@@ -66,6 +68,7 @@ func newAccount(t *testing.T, emulator string) *account {
 		HTTPClient: a, Retryer: func() aws.Retryer { return aws.NopRetryer{} },
 	}
 	a.standIns, a.census = newStandIns(a), census{}
+	a.enforcer.printed = map[string]*iampolicy.Document{}
 	a.createForeign()
 	a.laws = newLaws(a)
 
@@ -114,9 +117,11 @@ func (a *account) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		a.clock.Advance(max(signed.Sub(a.clock.Now()), 0))
 	}
 	answer := httptest.NewRecorder()
-	if strings.HasPrefix(r.URL.Path, "/cdkd-state-") || strings.HasPrefix(r.URL.Path, "/cdk-hnb659fds-") {
+	switch {
+	case a.denies(answer, r, c):
+	case strings.HasPrefix(r.URL.Path, "/cdkd-state-") || strings.HasPrefix(r.URL.Path, "/cdk-hnb659fds-"):
 		a.slow.ServeHTTP(answer, r)
-	} else {
+	default:
 		a.serve(answer, r, c)
 	}
 	maps.Copy(w.Header(), answer.Header())

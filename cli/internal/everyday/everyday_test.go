@@ -65,6 +65,9 @@ func TestApps(t *testing.T) {
 	}
 	running := newEmulators(t)
 	for _, name := range chosen {
+		t.Run(name+"-check", func(t *testing.T) {
+			checkApp(t, newAccount(t, running.url(t, "ministack")), name, filepath.Join(assemblies, name, "first"))
+		})
 		t.Run(name, func(t *testing.T) {
 			committed := results[name]
 			l := life{account: newAccount(t, running.url(t, committed.Emulator)), name: name, assemblies: filepath.Join(assemblies, name)}
@@ -126,6 +129,7 @@ func (l *life) live() (fails []string) {
 		{"no change, no drift after the update", func() error { return l.quiet("changed") }},
 		{"destroy", l.destroy},
 		{"nothing left", l.nothingLeft},
+		{"a missing action", l.missingAction},
 	} {
 		l.logf("== %s", step.name)
 		err := step.run()
@@ -149,7 +153,7 @@ func (l *life) live() (fails []string) {
 // run runs a command on a version of the app, and expects an exit code.
 func (l *life) run(command, version string, code int) (outcome, error) {
 	l.writes = nil
-	o := l.slipway(command + " --all --direct --app " + filepath.Join(l.assemblies, version))
+	o := l.underPolicy(command, version)
 	if o.code != code {
 		return o, fmt.Errorf("%s of the %s version ends with exit code %d, want %d:\n%s", strings.Fields(command)[0], version, o.code, code, o.summary())
 	}

@@ -63,6 +63,12 @@ func (s *standIns) serve(w http.ResponseWriter, r *http.Request, c slow.Call) bo
 	switch _, function, part := c.Function(); {
 	case part == "invocations":
 		s.handle(w, c, function)
+	case c.String() == "ssm GetParameter" && c.Field("Name") == foreignParameter && len(s.writes) == 0:
+		// The failing versions need a name that is taken only after the plan has checked it.
+		faultproxy.Refuse(w, r, c.Body, http.StatusBadRequest, "ParameterNotFound", "")
+	case c.String() == "sts GetCallerIdentity":
+		fmt.Fprintf(w, `<GetCallerIdentityResponse><GetCallerIdentityResult><Account>%s</Account><UserId>AROA:test</UserId>
+			<Arn>arn:aws:sts::%[1]s:assumed-role/%s/test</Arn></GetCallerIdentityResult></GetCallerIdentityResponse>`, s.id, deployer)
 	case c.Service == "cloudcontrolapi":
 		if err := s.control(w, r, c); err != nil {
 			faultproxy.Refuse(w, r, c.Body, http.StatusBadRequest, "InvalidRequestException", err.Error())

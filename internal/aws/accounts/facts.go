@@ -81,5 +81,5 @@ func (f facts) TypeSchema(ctx context.Context, account, region, typeName string)
 func (a *Accounts) Connect(e *run.Engine, templates macro.Templates, clk clock.Clock, denied string) {
 	f, m := facts{aws: a}, macros{aws: a, templates: templates, clock: clk, denied: denied}
 	e.Facts, e.Roles, e.Secrets, e.Templates, e.Macros, e.CloudFormation = f, a, a.Secrets(), a.Templates(), m, m
-	e.Lookups = run.Lookups{Attributes: f, TypeSchemas: f, Inventory: f, ExternalStacks: f, Roles: f}
+	e.Lookups = run.Lookups{Attributes: f, TypeSchemas: f, Inventory: f, ExternalStacks: f, Roles: f, Permissions: f}
 }

@@ -59,6 +59,9 @@ type Stack struct {
 	Tags                 map[string]string
 	Outputs              map[string]string
 	Topics, Exports      []string
+	// Role is the service role, and Alarms are the rollback triggers.
+	Role   string
+	Alarms []string
 }
 
 // Busy reports whether an operation is in progress.

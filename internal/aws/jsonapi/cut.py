@@ -18,6 +18,7 @@ Doc = dict[str, Any]
 HERE = Path(__file__).resolve().parent
 PROVIDERS = HERE.parents[2] / "pkg" / "provider"
 CENSUS = "".join(file.read_text("utf-8") for file in (PROVIDERS / "conformance").glob("census_*_test.go"))
+EVIDENCE = HERE.parent / "evidence"
 NUMBERS = {"integer", "long", "float", "double"}
 
 
@@ -82,6 +83,8 @@ def main() -> None:
         source = "".join(file.read_text("utf-8") for file in package.glob("*.go") if not file.name.endswith("_test.go"))
         for service in re.findall(r'(?:mapped\.Service\(|jsonapi\.New\(cfg, )"([\w-]+)"', source):
             names = re.findall(r'"([A-Z]\w+)"', source) + re.findall(rf'"{service}", "(\w+)"', CENSUS)
+            for file in EVIDENCE.glob(f"{service}.go"):
+                names += re.findall(r'"([A-Z]\w+)"', file.read_text("utf-8"))
             (HERE / "models" / f"{service}.json").write_text(cut(loader, service, set(names)), "utf-8")
 
 

@@ -126,6 +126,7 @@ func resourceChange(stack string, c diff.Change) change {
 		}
 	}
 	note(c.OldType != "" && c.OldType != c.Type, "its type was "+c.OldType)
+	note(c.Imported != "", "imports the existing "+c.Imported)
 	note(c.Adopted, "reuses the resource that an earlier run left in AWS")
 	note(c.TakesOver != "", "takes over from "+c.TakesOver+", which is not deleted")
 	note(c.SharedWith != "", "shared with "+c.SharedWith)

@@ -126,6 +126,7 @@ func (s *Server) changes(ctx context.Context, n *update, w *watchedRun, since in
 	report := s.options.Reader.Diagnose(w.Timeline)
 	report.Causes = slices.DeleteFunc(report.Causes, func(c diagnosis.Cause) bool { return c.Retrying && c.Attempts <= routineAttempts })
 	report.Causes = report.Causes[:min(len(report.Causes), causesSent)]
+	s.options.Reader.AddEvidence(ctx, report.Causes)
 	n.Report = &report
 	if s.can.RunLinks != nil {
 		n.Links = s.can.RunLinks(w.Runs[0].Header)

@@ -1,5 +1,5 @@
 // Package diagnosis explains why a run failed. It separates the causes from their consequences, and suggests what to do about each cause.
-// It makes no requests.
+// It makes no requests itself: a Fetcher gets the logs.
 package diagnosis
 
 import (
@@ -57,6 +57,10 @@ type Cause struct {
 	// Advice says what to do. Commands are the matching commands for a POSIX shell.
 	Advice   string   `json:"advice"`
 	Commands []string `json:"commands"`
+	// Evidence has the logs and other details that the reader's credentials could fetch.
+	Evidence []Evidence `json:"evidence,omitempty"`
+
+	lead *Lead
 }
 
 // rank sorts operations that are still being retried after those that have failed.
@@ -81,6 +85,8 @@ type Reader struct {
 	// WithRequest adds the app, the context and the parameters of a deployment to a command line, and its stacks if the line has none.
 	// It reports whether it knows them. It may be nil.
 	WithRequest func(runID, line string) (string, bool)
+	// Fetch uses the reader's credentials. It may be nil.
+	Fetch Fetcher
 
 	// stacks are those of the run that is being diagnosed.
 	stacks addrs.Set
@@ -136,6 +142,13 @@ func (rd Reader) Source(o construct.Origin) string {
 // failure explains an operation that returned an error.
 func (rd Reader) failure(top, r *timeline.Run, op *timeline.Op) Cause {
 	f := rd.explain(r, op)
+	lead := leadOf(r, op)
+	if lead != nil {
+		f.commands = rd.byHand(lead)
+	}
+	if f.kind == kindPermission && r.Command == runlog.CommandDeploy && r.Stack.Name != "" {
+		f.commands = append(f.commands, rd.onApp("rehearse", r.Header))
+	}
 	verb, next := "could not", rd.again(r.Header)
 	switch {
 	case op.End == 0:
@@ -149,7 +162,7 @@ func (rd Reader) failure(top, r *timeline.Run, op *timeline.Op) Cause {
 	return Cause{
 		Kind: f.kind, Summary: fmt.Sprintf("%s %s %s: %s", verb, op.Action, op.Name, f.why), Time: time.UnixMilli(cmp.Or(op.End, op.Start)).UTC(),
 		RunID: r.RunID, Operation: op.ID, Stack: r.Stack.Name, LogicalID: op.LogicalID, Type: op.Type, Origin: op.Origin,
-		ServiceError: op.Error, Attempts: op.Attempt, Retrying: op.End == 0, Advice: f.advice, Commands: append(f.commands, next),
+		ServiceError: op.Error, Attempts: op.Attempt, Retrying: op.End == 0, Advice: f.advice, Commands: append(f.commands, next), lead: lead,
 	}
 }
 
@@ -187,6 +200,10 @@ func (rd Reader) ending(r *timeline.Run) []Cause {
 		c.Summary, c.Detail, c.Time = "the run was interrupted", "its process has ended", r.CreatedAt
 	case r.Result == runlog.ResultPartial:
 		c.Kind, c.Summary, c.Detail = "left-behind", "something was skipped or left behind", leftBehind(r)
+		for _, op := range r.Ops {
+			c.lead = cmp.Or(c.lead, leadOf(r, op))
+		}
+		c.Commands = append(rd.byHand(c.lead), c.Commands...)
 		return []Cause{c}
 	default:
 		return nil

@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/timeline"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // finding is the interpretation of an error. Unlike the engine, this package may match the text of error messages, because a finding is
@@ -77,9 +78,16 @@ func quotaOfThrottled(message string) bool {
 	return quota.MatchString(message) && !strings.Contains(lower, "request") && !strings.Contains(lower, "rate")
 }
 
+const kindPermission = "permission"
+
+// Denied reports whether an error says that the deploying role lacks a permission. A handler's message is about its own role.
+func Denied(e runlog.OpError) bool {
+	return !expired.MatchString(e.Code) && (e.Kind == provider.KindAccessDenied || e.Source == "" && deniedAction.MatchString(e.Message))
+}
+
 func permission(message string) finding {
 	who, what := "the role that deploys", "the call"
-	f := finding{kind: "permission", why: "a permission is missing"}
+	f := finding{kind: kindPermission, why: "a permission is missing"}
 	if m := deniedRole.FindStringSubmatch(message); m != nil {
 		who = "the role " + m[1]
 	}

@@ -65,6 +65,9 @@ type Gap struct {
 // NotRead is the reason for a property that the provider does not read.
 const NotRead = "not read unless the template sets it"
 
+// NotReturned is the reason for a property that the live model lacks although it was read.
+const NotReturned = "not returned by AWS"
+
 func (s Subject) shape() shape {
 	t, _ := schema.Lookup(s.ResourceType)
 	return shape{cmp.Or(t, &schema.Type{})}
@@ -113,7 +116,7 @@ func (s Subject) compare(name string, live map[string]any) ([]Difference, Gap) {
 	case s.asSent(name, own), sent != nil && off(sent) && !observed && !returned:
 		return nil, Gap{}
 	case sent != nil && !observed && !returned:
-		return nil, Gap{Reason: "not returned by AWS"}
+		return nil, Gap{Reason: NotReturned}
 	case sent != nil && !observed:
 		return differences(nil, name, sent, restrictTo(sent, now)), Gap{}
 	case t.isTags(path) && (sent != nil || was != nil || s.knownUnset(name)):
@@ -159,7 +162,7 @@ func (s Subject) removed(name string, was any) ([]Difference, Gap) {
 	case slices.Contains(s.AlsoRead(), name), s.ResourceType == "AWS::S3::Bucket":
 		return []Difference{{Path: name, Expected: was}}, Gap{}
 	}
-	return nil, Gap{Reason: "not returned by AWS"}
+	return nil, Gap{Reason: NotReturned}
 }
 
 // hidden returns why a part of the template's value for a property can't be compared, or "" if all of it can.

@@ -31,7 +31,7 @@ type Rehearsal struct {
 	Stacks []Stack `json:"stacks"`
 	// SlowestPath is the critical path: the steps that determine the duration. Each waits for the previous one.
 	SlowestPath []Step `json:"slowestPath"`
-	// Obstacles lists names that are already in use (errors) and quotas that may be exceeded (warnings).
+	// Obstacles lists names that are already in use (errors), and quotas that may be exceeded and missing permissions (warnings).
 	Obstacles diag.Diagnostics `json:"obstacles,omitempty"`
 }
 

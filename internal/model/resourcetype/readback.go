@@ -27,3 +27,25 @@ const (
 	background = "AWS applies it in the background, which can take hours"
 	ignored    = "AWS may ignore it, depending on other settings"
 )
+
+// NeverReturned reports whether the SDK provider's read lacks a property even if it is set. The schema may not call it write-only. The
+// source is "unread" in the conformance cases.
+func NeverReturned(typeName, property string) bool {
+	const templates = "CodeS3Location RequestMappingTemplateS3Location ResponseMappingTemplateS3Location"
+	names := map[string]string{
+		"AWS::AppSync::FunctionConfiguration": templates,
+		"AWS::AppSync::GraphQLSchema":         "Definition DefinitionS3Location",
+		"AWS::AppSync::Resolver":              templates,
+		"AWS::CloudFormation::WaitCondition":  "Count Handle Timeout",
+		"AWS::DAX::Cluster":                   "AvailabilityZones",
+		"AWS::DMS::ReplicationInstance":       "AllowMajorVersionUpgrade",
+		"AWS::DocDB::DBCluster":               "MasterUserPassword RotateMasterUserPassword",
+		"AWS::DocDB::DBInstance":              "CertificateRotationRestart",
+		"AWS::EC2::FlowLog":                   "ResourceType",
+		"AWS::ElastiCache::ReplicationGroup":  "CacheParameterGroupName EngineVersion NotificationTopicArn PreferredMaintenanceWindow SecurityGroupIds",
+		"AWS::IAM::AccessKey":                 "Serial",
+		"AWS::Route53::RecordSet":             "Comment",
+		"AWS::Route53::RecordSetGroup":        "Comment",
+	}
+	return slices.Contains(strings.Fields(names[typeName]), property)
+}

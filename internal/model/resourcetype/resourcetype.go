@@ -96,6 +96,8 @@ type Facts struct {
 	FreeToKeep bool
 	// FailsLate reports whether a write can still fail after AWS has accepted it, so that only a full wait shows its result. It may be nil.
 	FailsLate func(Write) bool
+	// RunsTasks is true if the stopped ECS tasks of a resource show why it has failed.
+	RunsTasks bool
 	// DeletedAfter lists the types whose related resources must be deleted first, even without a recorded dependency.
 	DeletedAfter []string
 	// HoldsInterfaces is true if leftover network interfaces can block a delete, which is then retried for longer.

@@ -45,6 +45,7 @@ var ecsTypes = []Facts{
 				about("the error for a deleted cluster"),
 		},
 		ServesOldConfiguration: true,
+		RunsTasks:              true,
 		FailsLate:              serviceFailsLate,
 	},
 	{

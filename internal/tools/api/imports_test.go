@@ -34,7 +34,7 @@ const (
 	engineImports = assemblyImports + diffImports + ` pkg/run/... internal/aws/awscall internal/aws/cfn
 		internal/feature/approval internal/feature/audit internal/feature/drift internal/feature/inboxnotice
 		internal/feature/planfile internal/feature/planrisk internal/feature/runqueue internal/feature/tasks
-		pkg/assembly pkg/asset pkg/diff pkg/internal/erase pkg/macro pkg/plan pkg/provider/coverage pkg/provider/pace pkg/secret
+		pkg/assembly pkg/asset pkg/diff pkg/internal/erase pkg/macro pkg/plan pkg/provider/coverage pkg/provider/pace pkg/schema/permissions pkg/secret
 		github.com/aws/aws-sdk-go-v2/aws/... github.com/aws/smithy-go/... golang.org/x/time/rate `
 )
 

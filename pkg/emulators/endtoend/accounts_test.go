@@ -93,7 +93,8 @@ func (e *estate) synthesize(version string, environments ...string) {
 	}
 	e.write("db.json", `{"Conditions": {"Fails": {"Fn::Equals": [{"Fn::Sub": "${AWS::AccountId}${AWS::Region}`+fmt.Sprint(e.failing)+`"}, "`+devAccount+region+`true"]}},
 		"Resources": {"Db": `+parameter("db", `{"Fn::If": ["Fails", "broken", {"Fn::Sub": "${AWS::AccountId} ${AWS::Region} `+version+`"}]}`)+`,
-			"Taken": {"Type": "AWS::SSM::Parameter", "Condition": "Fails", "Properties": {"Name": {"Ref": "Db"}, "Type": "String", "Value": "x"}}},
+			"First": {"Type": "AWS::SSM::Parameter", "Condition": "Fails", "DependsOn": "Db", "Properties": {"Type": "String", "Value": "x"}},
+			"Taken": {"Type": "AWS::SSM::Parameter", "Condition": "Fails", "Properties": {"Name": {"Ref": "First"}, "Type": "String", "Value": "x"}}},
 		"Outputs": {"Host": {"Value": {"Fn::Sub": "${AWS::AccountId} ${AWS::Region}"}, "Export": {"Name": "NAME-host"}}}}`)
 	host := `{"Fn::Join": [" ", [{"Fn::ImportValue": "NAME-host"}, "` + version + `"]]}`
 	e.write("web.json", `{"Resources": {"Web": `+parameter("web", host)+`, "Inner": {"Type": "AWS::CloudFormation::Stack",

@@ -166,8 +166,8 @@ func (app example) lives(w *world, u user, mode string, versions map[string]stri
 		w.Errorf("the second deploy: %+v", c)
 	}
 	deploy(runlog.ResultSucceeded, "two", "two")
-	deploy(runlog.ResultFailed, "three", "two")
-	deploy(runlog.ResultFailed, "three", "two", "--no-rollback")
+	deploy(runlog.ResultFailed, "three", "two", "--disable-validation")
+	deploy(runlog.ResultFailed, "three", "two", "--disable-validation", "--no-rollback")
 	if app.published != nil && mode != "local" {
 		app.published(w, strings.Fields(parameter("/apps/"+app.name)))
 	}

@@ -80,7 +80,7 @@ func TestAFailureIsDiagnosedAndShownInBothPlanesOfAnAccount(t *testing.T) {
 		get, app := u.console(t), written(t, stack, first).Dir
 		u.must(t, "deploy", "--all", "--yes", "--app", app)
 		get("runs") // what comes later must not be hidden by what is remembered
-		if _, err := u.changes(t, runlog.ResultFailed, "deploy", "--all", "--app", written(t, stack, second).Dir); err != nil {
+		if _, err := u.changes(t, runlog.ResultFailed, "deploy", "--disable-validation", "--all", "--app", written(t, stack, second).Dir); err != nil {
 			t.Fatal(err)
 		}
 		var report diagnosis.Report

@@ -49,6 +49,7 @@ var exceptUsedNames = cmpopts.IgnoreFields(state.Record{}, "RetiredNameGeneratio
 func failing(taken string) []string {
 	return []string{
 		"--force-stateful-recreation", "-c", "message=Hi", "-c", "visibility=120", "-c", "route=/notes", "-c", "archive=true", "-c", "queue=" + taken,
+		"--disable-validation", // Otherwise the plan finds the name.
 	}
 }
 

@@ -163,7 +163,7 @@ func (a *handlersApp) change(want runlog.Result, variant string, args ...string)
 // fail deploys the failing version of one stack.
 func (a *handlersApp) fail(stack string) {
 	a.t.Helper()
-	r := a.change(runlog.ResultFailed, "failing", "deploy", stack, "--exclusively", "--force-stateful-recreation")
+	r := a.change(runlog.ResultFailed, "failing", "deploy", stack, "--disable-validation", "--exclusively", "--force-stateful-recreation")
 	if len(r.Runs) != 1 || r.Runs[0].Error == nil || r.Runs[0].Error.LogicalID != "Taken" {
 		a.t.Fatalf("the runs are %+v, want one that fails at Taken", r.Runs)
 	}

@@ -113,7 +113,7 @@ func TestMotoAcceptsTheDefinitionsAndRunsThemToTheSameEnd(t *testing.T) {
 		{"a deploy that fails", written(t, stack, bad), runlog.CommandDeploy, runlog.ResultFailed, types.ExecutionStatusFailed, "Run failed"},
 		{"destroy", written(t, stack, good), runlog.CommandDestroy, runlog.ResultSucceeded, types.ExecutionStatusSucceeded, "Run finished"},
 	} {
-		h := w.run(step.assembly, run.Submission{Command: step.command}, step.result)
+		h := w.run(step.assembly, run.Submission{Command: step.command, Options: run.Options{DisableValidation: true}}, step.result)
 		arn := w.descriptor.Execution(h.Execution)
 		var x *sfn.DescribeExecutionOutput
 		w.until("the execution has ended", func(ctx context.Context) (bool, error) {

@@ -171,10 +171,10 @@ func TestAResourceLivesInItsOwnStack(t *testing.T) {
 				for _, shape := range []string{"a", "b"} {
 					s.write(w, 3, shape, "Delete", true)
 					if killed {
-						w.refuses(deployInOwnStacks+" --no-rollback", "Taken")
+						w.refuses(deployInOwnStacks+" --disable-validation --no-rollback", "Taken")
 						do("rollback App --yes")
 					} else {
-						w.refuses(deployInOwnStacks, "Taken")
+						w.refuses(deployInOwnStacks+" --disable-validation", "Taken")
 					}
 					s.checkKept(w, 2, first)
 				}

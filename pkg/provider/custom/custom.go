@@ -169,7 +169,7 @@ func unlessDeleted(req provider.Request, progress provider.Progress, err error) 
 	case kind == provider.KindNotFound:
 		return provider.Progress{Done: true, PhysicalID: req.PhysicalID}, nil
 	}
-	return provider.Progress{Done: true, Skipped: "its handler has not deleted it: " + err.Error()}, nil
+	return provider.Progress{Done: true, Skipped: fmt.Sprintf("its handler has not deleted it: %v (handler: %v)", err, req.Previous[serviceToken])}, nil
 }
 
 // RequestID derives the request ID from a token. It is a UUID, as in CloudFormation.

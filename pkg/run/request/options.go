@@ -22,7 +22,7 @@ type Options struct {
 	// Replace allows a replacement that keeps a custom name: the old resource is deleted first.
 	Replace bool `json:"replace,omitempty"`
 	// DisableValidation leaves the validation of property values to AWS. A value that violates an enumeration, pattern or range of its
-	// schema is only a warning.
+	// schema is only a warning, and custom names are not looked up.
 	DisableValidation bool `json:"disableValidation,omitempty"`
 	// RelaxVPCRoutes drops the DependsOn edges from functions and roles to routes, which the CDK adds as a precaution.
 	RelaxVPCRoutes bool `json:"relaxVpcRoutes,omitempty"`
@@ -41,6 +41,10 @@ type Options struct {
 	Orphans      []string `json:"orphans,omitempty"`
 	// RecreateVia lists existing resources, by logical ID, that are replaced so that another kind of provider manages them.
 	RecreateVia map[string]provider.Route `json:"recreateVia,omitempty"`
+	// Recreate lists existing resources that are replaced, whatever their provider: "ID", or "NESTED/ID" in a nested stack.
+	Recreate []string `json:"recreate,omitempty"`
+	// ImportExisting imports a new resource instead of creating it, if its custom name exists and its DeletionPolicy retains it.
+	ImportExisting bool `json:"importExistingResources,omitempty"`
 	// CloudControl selects the types that are created, updated and deleted through Cloud Control although they have an SDK provider.
 	CloudControl provider.TypePatterns `json:"cloudControl,omitempty"`
 	// CloudFormation selects the types whose resources each get a CloudFormation stack of their own. It takes precedence over CloudControl.

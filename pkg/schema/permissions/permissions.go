@@ -12,6 +12,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/archive"
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
 
 // Need is an action that a resource needs.
@@ -65,6 +66,23 @@ const (
 func On(occasion, typeName string) []Need {
 	return added(nil, typeName, direct()[typeName][occasion])
 }
+
+// Occasional returns what the SDK provider of a type needs only to recover, to clean up or to detect drift.
+func Occasional(typeName string) []Need {
+	by := direct()[typeName]
+	needs := added(nil, typeName, by[seldom]+by[driftOnly])
+	// Drift detection and imports also read the properties that a template leaves out.
+	for _, key := range slices.Sorted(maps.Keys(by)) {
+		for action := range strings.FieldsSeq(by[key]) {
+			if !strings.HasPrefix(key, "+") && readsSetting().MatchString(action) && !strings.HasSuffix(action, ":GetObject") {
+				needs = added(needs, typeName, action)
+			}
+		}
+	}
+	return needs
+}
+
+var readsSetting = lazy.Regexp(`:(Describe|Get|List)`)
 
 // added are needs with those of a list of actions that they lack.
 func added(needs []Need, typeName, actions string) []Need {

@@ -68,12 +68,17 @@ func (c Client) Stack(ctx context.Context, name string) (*cfn.Stack, error) {
 	from := out.Stacks[0]
 	s := &cfn.Stack{
 		ID: aws.ToString(from.StackId), Name: aws.ToString(from.StackName), Status: string(from.StackStatus), Parent: aws.ToString(from.ParentId),
-		Protected: aws.ToBool(from.EnableTerminationProtection), Topics: from.NotificationARNs,
+		Protected: aws.ToBool(from.EnableTerminationProtection), Topics: from.NotificationARNs, Role: aws.ToString(from.RoleARN),
 		Parameters: map[string]string{}, Resolved: map[string]string{}, Tags: map[string]string{}, Outputs: map[string]string{},
 	}
 	for _, p := range from.Parameters {
 		if s.Parameters[aws.ToString(p.ParameterKey)] = aws.ToString(p.ParameterValue); p.ResolvedValue != nil {
 			s.Resolved[aws.ToString(p.ParameterKey)] = *p.ResolvedValue
+		}
+	}
+	if from.RollbackConfiguration != nil {
+		for _, trigger := range from.RollbackConfiguration.RollbackTriggers {
+			s.Alarms = append(s.Alarms, aws.ToString(trigger.Arn))
 		}
 	}
 	for _, tag := range from.Tags {

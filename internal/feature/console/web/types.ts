@@ -92,6 +92,13 @@ export interface Cause {
   detail?: string;
   advice: string;
   commands: string[];
+  evidence?: Evidence[];
+}
+
+export interface Evidence {
+  title: string;
+  lines?: string[];
+  problem?: string;
 }
 
 export interface Report {

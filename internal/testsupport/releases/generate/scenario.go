@@ -27,7 +27,7 @@ func (u *user) deployStacks(beforeDestroy func()) {
 	}
 	u.run("deploy network web europe planned retained --yes --parameters network:Size=large --json-into events.jsonl" + withPassword)
 	u.run("deploy partner partner-web --exclusively --yes" + withPassword + partnerRole)
-	u.fail("deploy failed --yes --no-rollback")
+	u.fail("deploy failed --yes --disable-validation --no-rollback")
 	u.fail("deploy rolled-back --yes")
 	beforeDestroy()
 	u.run("destroy retained --yes --delete-retained=false")

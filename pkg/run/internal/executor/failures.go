@@ -71,8 +71,13 @@ func (e Executor) fail(ctx context.Context, p provider.Provider, req provider.Re
 	if perr.RetryAfter > 0 {
 		op.NotBefore = e.Clock.Now().Add(clock.Wall(e.Clock)(perr.RetryAfter))
 	}
+	ended := func(op runlog.Op) runlog.Op {
+		op = failed(op, perr)
+		op.Error.Source = logSource(call, perr)
+		return op
+	}
 	if !call.creates {
-		return e.recordPartialUpdate(ctx, p, req, call, failed(op, perr))
+		return e.recordPartialUpdate(ctx, p, req, call, ended(op))
 	}
 	op.PhysicalID, op.After = "", nil
 	if perr.PhysicalID != "" && e.removeRemnant(ctx, p, req, perr.PhysicalID, call.until) != nil {
@@ -90,7 +95,7 @@ func (e Executor) fail(ctx context.Context, p provider.Provider, req provider.Re
 		}
 		op.PhysicalID, op.After = perr.PhysicalID, remnant
 	}
-	return failed(op, perr), nil
+	return ended(op), nil
 }
 
 // withoutSecrets returns an operation whose secrets could not be read. That says nothing about a request that the attempt may already have

@@ -7,6 +7,8 @@ import (
 	"maps"
 	"slices"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
 	"github.com/slipway-cdk/slipway/internal/model/customresource"
 	"github.com/slipway-cdk/slipway/internal/util/scalar"
@@ -19,10 +21,15 @@ import (
 // deployed is a stack and its nested stacks as CloudFormation has them. The state is built from that and not from the app, so the first
 // diff shows what the app has changed since its last cdk deploy.
 type deployed struct {
-	*handover
+	*adopter
+	cfn cfn.Service
 	// stacks and ids, the physical IDs of their resources, are keyed by Slipway's names for the stacks.
 	stacks map[string]*cfn.Stack
 	ids    map[string]map[string]string
+}
+
+func newDeployed(s *statecmd.Session, service cfn.Service, name string, root *cfn.Stack) deployed {
+	return deployed{newAdopter(s), service, map[string]*cfn.Stack{name: root}, map[string]map[string]string{}}
 }
 
 // buildState builds the state of each stack, with its marker. It returns no stacks if the migration has already been completed.
@@ -36,16 +43,13 @@ func (h *handover) buildState(ctx context.Context) (family []*statecmd.Stack, er
 	case old.Parent != "":
 		return nil, h.root.Refusal("", old.Name+" is nested in "+cfn.Name(old.Parent), "Take over the outermost stack.")
 	case old.Protected:
-		return nil, h.root.Refusal("", "CloudFormation protects its stack "+old.Name+" against termination",
-			"Turn that off: aws cloudformation update-termination-protection --no-enable-termination-protection --stack-name "+old.Name)
+		return nil, protected(h.root, old)
 	}
 	if err := h.LockOwners(ctx); err != nil {
 		return nil, err
 	}
-	from, adopter := deployed{h, map[string]*cfn.Stack{h.root.Name: old}, map[string]map[string]string{}}, newAdopter(h.Session)
-	walk := drafter{Session: h.Session, Deployed: from.read, Claim: func(ctx context.Context, d *stackDraft, want *wantedResource) (*state.Resource, error) {
-		return adopter.FromCloudFormation(ctx, d, want, from.ids[d.Name][want.LogicalID])
-	}}
+	from := newDeployed(h.Session, h.cfn.Service, h.root.Name, old)
+	walk := drafter{Session: h.Session, Deployed: from.read, Prepare: from.prepare, Claim: from.FromCloudFormation}
 	root, err := walk.Stack(ctx, h.root)
 	if err != nil {
 		return nil, err
@@ -56,11 +60,11 @@ func (h *handover) buildState(ctx context.Context) (family []*statecmd.Stack, er
 	for _, d := range root.Family() {
 		for _, id := range slices.Sorted(maps.Keys(from.ids[d.Name])) {
 			if d.Added[id] == nil {
-				return nil, d.Refusal(id, "CloudFormation has "+id+", and its template does not", "Deploy the stack with cdk once more, so that it is deleted.")
+				return nil, notInTemplate(d, id)
 			}
 			customresource.SetStackID(d.Added[id], from.stacks[d.Name].ID)
 		}
-		if err := adopter.Apply(ctx, d); err != nil {
+		if err := from.Apply(ctx, d); err != nil {
 			return nil, err
 		}
 		setMark(d.Stack, &state.Handover{
@@ -73,15 +77,47 @@ func (h *handover) buildState(ctx context.Context) (family []*statecmd.Stack, er
 	return family, nil
 }
 
-// read implements drafter.Deployed.
+func protected(st *statecmd.Stack, old *cfn.Stack) diag.Diagnostics {
+	return st.Refusal("", "CloudFormation protects its stack "+old.Name+" against termination",
+		"Turn that off: aws cloudformation update-termination-protection --no-enable-termination-protection --stack-name "+old.Name)
+}
+
+func notInTemplate(d *stackDraft, id string) diag.Diagnostics {
+	return d.Refusal(id, "CloudFormation has "+id+", and its template does not", "Deploy the stack with cdk once more, so that it is deleted.")
+}
+
+// prepare implements drafter.Prepare.
+func (from deployed) prepare(ctx context.Context, d *stackDraft, want *wantedResource) {
+	want.Located = from.locate(ctx, d, want, from.ids[d.Name][want.LogicalID])
+}
+
+// read implements drafter.Deployed for a migration.
 func (from deployed) read(ctx context.Context, d *stackDraft) (resolved map[string]string, err error) {
+	missing, err := from.load(ctx, d)
+	if err != nil {
+		return nil, err
+	}
+	inUse, err := from.exportsInUse(ctx, d)
+	switch {
+	case err != nil:
+		return nil, err
+	case len(inUse) > 0:
+		return nil, inUse[:1]
+	case len(missing) > 0:
+		return nil, valueNeeded(d.Stack, missing[0])
+	}
+	return from.stacks[d.Name].Resolved, nil
+}
+
+// load gives a draft its deployed template and parameters. It returns the NoEcho parameters that have no value.
+func (from deployed) load(ctx context.Context, d *stackDraft) (missing []string, err error) {
 	if in := d.Requested.Passed; in != nil {
 		if from.stacks[d.Name], err = from.cfn.Stack(ctx, cmp.Or(from.ids[in.Parent][in.LogicalID], d.Name)); err != nil {
 			return nil, err
 		}
 	}
 	old := from.stacks[d.Name]
-	if err := from.check(ctx, d, old); err != nil {
+	if err := checkSteady(d, old); err != nil {
 		return nil, err
 	}
 	from.warnStackPolicy(ctx, d, old)
@@ -97,7 +133,7 @@ func (from deployed) read(ctx context.Context, d *stackDraft) (resolved map[stri
 	}
 	d.Working.Record.SetFormer(formerly(old, body))
 	if d.Requested.Defaults = nil; d.Requested.Passed != nil {
-		return old.Resolved, nil
+		return nil, nil
 	}
 	given := d.Requested.NoEcho
 	d.Requested.Tags, d.Requested.NotificationARNs, d.Requested.Parameters, d.Requested.NoEcho = old.Tags, old.Topics, map[string]string{}, map[string]string{}
@@ -107,12 +143,12 @@ func (from deployed) read(ctx context.Context, d *stackDraft) (resolved map[stri
 		case given[name] != "":
 			d.Requested.NoEcho[name] = given[name]
 		case p.NoEcho:
-			return nil, valueNeeded(d.Stack, name)
+			missing = append(missing, name)
 		case !has || defaultValue != old.Parameters[name]:
 			d.Requested.Parameters[name] = old.Parameters[name]
 		}
 	}
-	return old.Resolved, nil
+	return missing, nil
 }
 
 // formerly returns CloudFormation's values of AWS::StackId and AWS::StackName, each only if the template uses it.
@@ -126,8 +162,8 @@ func formerly(old *cfn.Stack, body []byte) (f state.Former) {
 	return f
 }
 
-// check refuses a stack that CloudFormation could not delete, or that already has state in Slipway.
-func (from deployed) check(ctx context.Context, d *stackDraft, old *cfn.Stack) error {
+// checkSteady refuses a stack that CloudFormation can't update, or that already has state in Slipway.
+func checkSteady(d *stackDraft, old *cfn.Stack) error {
 	switch {
 	case d.Working.Persisted != nil:
 		return d.Refusal("", "stack "+d.Name+" already has state, in addition to the stack in CloudFormation", "Destroy it, or remove its state with `slipway state rm`.")
@@ -136,21 +172,42 @@ func (from deployed) check(ctx context.Context, d *stackDraft, old *cfn.Stack) e
 	case !old.Steady():
 		return d.Refusal("", "CloudFormation's stack "+old.Name+" is "+old.Status, "Wait for it, or repair it there.")
 	}
-	for _, export := range old.Exports {
-		importers, err := from.cfn.Importers(ctx, export)
-		if err != nil {
+	return nil
+}
+
+// concurrentListings limits the concurrent requests to CloudFormation, whose rate limits are low.
+const concurrentListings = 4
+
+// exportsInUse returns an error for each CloudFormation stack that imports from a stack.
+func (from deployed) exportsInUse(ctx context.Context, d *stackDraft) (diag.Diagnostics, error) {
+	exports := from.stacks[d.Name].Exports
+	importers := make([][]string, len(exports))
+	var group errgroup.Group
+	group.SetLimit(concurrentListings)
+	for i, export := range exports {
+		group.Go(func() (err error) {
+			importers[i], err = from.cfn.Importers(ctx, export)
 			return err
-		}
-		if len(importers) > 0 {
-			return d.Refusal("", "CloudFormation's stack "+importers[0]+" imports "+export, "Migrate "+importers[0]+" first. CloudFormation can't delete a stack while its exports are in use.")
+		})
+	}
+	err := group.Wait()
+	var inUse diag.Diagnostics
+	seen := map[string]bool{}
+	for i, export := range exports {
+		for _, importer := range importers[i] {
+			if !seen[importer] {
+				seen[importer] = true
+				inUse = append(inUse, d.Refusal("", "CloudFormation's stack "+importer+" imports "+export,
+					"Migrate "+importer+" first. CloudFormation can't delete a stack while its exports are in use.")...)
+			}
 		}
 	}
-	return nil
+	return inUse, err
 }
 
 // warnStackPolicy warns that a migration ends the protection of a stack policy. The user sees that before approving the migration.
 func (from deployed) warnStackPolicy(ctx context.Context, d *stackDraft, old *cfn.Stack) {
-	reader, ok := from.cfn.Service.(cfn.PolicyReader)
+	reader, ok := from.cfn.(cfn.PolicyReader)
 	if !ok {
 		return
 	}
@@ -164,6 +221,6 @@ func (from deployed) warnStackPolicy(ctx context.Context, d *stackDraft, old *cf
 		warning.Detail = err.Error()
 	}
 	if err != nil || policy != "" {
-		from.Note(warning)
+		from.session.Note(warning)
 	}
 }

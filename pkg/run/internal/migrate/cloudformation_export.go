@@ -212,7 +212,7 @@ func dropPolicies(ctx context.Context, family []*statecmd.Stack) (done bool, err
 func (h *handover) abortExport(ctx context.Context, family []*statecmd.Stack) error {
 	if h.mark.Decided {
 		if s, err := h.cfn.Stack(ctx, h.in.Name); err != nil || s != nil {
-			return cmp.Or(err, h.root.Refusal("", "CloudFormation has all resources already", "Finish the export, without --abort. `slipway import --migrate-from-cloudformation` then returns the stack to Slipway.").Err())
+			return cmp.Or(err, h.root.Refusal("", "CloudFormation has all resources already", "Finish the export, without --abort. `slipway migrate` then returns the stack to Slipway.").Err())
 		}
 	}
 	if h.report(family, false, always(tasks.Aborted)); h.DryRun {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/feature/tasks"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
@@ -61,6 +60,8 @@ type wantedResource struct {
 	Digests map[string]string
 	// Read lists the resource's attributes that the template refers to.
 	Read []string
+	// Located is the live resource of a CloudFormation stack, once drafter.Prepare has looked for it.
+	Located located
 }
 
 // Family returns the draft and the drafts of all its nested stacks, parents first.
@@ -70,12 +71,6 @@ func (d *stackDraft) Family() []*stackDraft {
 		family = append(family, d.Nested[id].Family()...)
 	}
 	return family
-}
-
-// resourceAddress returns the name of a resource on the command line: the logical IDs of the enclosing nested stacks and its own, joined
-// with slashes.
-func resourceAddress(stack, id string) string {
-	return strings.Join(append(strings.Split(stack, "~")[1:], id), "/")
 }
 
 // constructPath returns the construct path of a resource, or "" if the template has none.

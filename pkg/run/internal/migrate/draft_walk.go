@@ -32,6 +32,9 @@ type drafter struct {
 	// Claim returns the entry for a resource that the stack's state lacks, or nil. The drafter collects the diagnostics that it returns,
 	// and continues. If Claim is nil, no resources are claimed.
 	Claim func(context.Context, *stackDraft, *wantedResource) (*state.Resource, error)
+	// Prepare, if set, is called before Claim, concurrently for the resources that need no value of each other. It may change only the
+	// wanted resource.
+	Prepare func(context.Context, *stackDraft, *wantedResource)
 	// Deployed, if set, gives a draft the template and the parameters that the stack was deployed with, instead of the app's. It returns
 	// the resolved values of the parameters that name SSM parameters.
 	Deployed func(context.Context, *stackDraft) (resolved map[string]string, err error)
@@ -73,13 +76,18 @@ func (w *drafter) draft(ctx context.Context, d *stackDraft) error {
 	d.want(first)
 	scope.Resources = map[string]intrinsic.Resource{}
 	d.Resolver = intrinsic.NewResolver(scope)
-	for _, id := range order {
-		r, err := w.resource(ctx, d, d.Wanted[id])
-		if err != nil {
+	for _, batch := range w.batches(d, order) {
+		if err := w.prepare(ctx, d, batch); err != nil {
 			return inStack(d, err)
 		}
-		scope.Resources[id] = d.readable(d.Wanted[id], r)
-		d.incomplete = d.incomplete || r == nil || len(r.UnsettledProperties)+len(d.Wanted[id].Unknown) > 0
+		for _, id := range batch {
+			r, err := w.resource(ctx, d, d.Wanted[id])
+			if err != nil {
+				return inStack(d, err)
+			}
+			scope.Resources[id] = d.readable(d.Wanted[id], r)
+			d.incomplete = d.incomplete || r == nil || len(r.UnsettledProperties)+len(d.Wanted[id].Unknown) > 0
+		}
 	}
 	d.Outputs = diff.EvaluateOutputs(d.Input)
 	if exceeded := budget.Exceeded(d.Outputs.Diagnostics); exceeded != nil {
@@ -159,9 +167,17 @@ func (w *drafter) source(ctx context.Context, d *stackDraft) (resolved map[strin
 	return nil, err
 }
 
+// references returns the references of the template's outputs and resources.
+func (d *stackDraft) references() []template.Reference {
+	all := d.Template.OutputReferences()
+	for _, id := range d.Template.Order {
+		all = append(all, d.Input.Dependencies[id]...)
+	}
+	return all
+}
+
 // want fills in d.Wanted with what is known before any properties are resolved.
 func (d *stackDraft) want(first diff.Result) {
-	reads := d.Template.OutputReferences()
 	for _, c := range first.Changes {
 		t, _ := d.Facts.Types.Lookup(c.Type)
 		d.Wanted[c.LogicalID] = &wantedResource{
@@ -171,9 +187,8 @@ func (d *stackDraft) want(first diff.Result) {
 				DeletionPolicy: c.DeletionPolicy, UpdateReplacePolicy: c.UpdateReplacePolicy,
 			},
 		}
-		reads = append(reads, d.Input.Dependencies[c.LogicalID]...)
 	}
-	for _, ref := range reads {
+	for _, ref := range d.references() {
 		if of := d.Wanted[ref.Target]; of != nil && ref.Attribute != "" {
 			of.Read = append(of.Read, ref.Attribute)
 		}
@@ -183,9 +198,6 @@ func (d *stackDraft) want(first diff.Result) {
 // resource returns the existing or claimed entry of a wanted resource, or nil if there is none.
 func (w *drafter) resource(ctx context.Context, d *stackDraft, want *wantedResource) (*state.Resource, error) {
 	id := want.LogicalID
-	if err := d.resolve(ctx, want); err != nil {
-		return nil, err
-	}
 	r := d.Working.Record.Resources[id]
 	switch {
 	case r != nil && r.ResourceType != want.Type:

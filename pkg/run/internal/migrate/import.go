@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -64,7 +65,7 @@ type importer struct {
 // selector returns the mapping's entry for a resource.
 func (im importer) selector(d *stackDraft, want *wantedResource) (tasks.Selector, bool) {
 	path := constructPath(want.Resource)
-	for _, key := range []string{resourceAddress(d.Name, want.LogicalID), path, strings.TrimSuffix(path, "/Resource")} {
+	for _, key := range []string{planner.ResourceAddress(d.Name, want.LogicalID), path, strings.TrimSuffix(path, "/Resource")} {
 		if selector, given := im.in.Resources[key]; given && key != "" {
 			im.used[key] = true
 			return selector, true
@@ -94,17 +95,11 @@ func (im importer) claim(ctx context.Context, d *stackDraft, want *wantedResourc
 	if err != nil || f == nil {
 		return nil, err
 	}
-	if !q.hasName(f) {
-		return nil, q.refusal(f.PhysicalID+" has another name than the template gives it", "Give it its name in the app, or none.")
-	}
-	r, err := q.entry(f)
+	r, differing, err := q.imported(f)
 	if err != nil {
 		return nil, err
 	}
-	if err := q.refuseReplacement(r, f); err != nil {
-		return nil, err
-	}
-	im.differing[r] = append(q.reconcile(r, f), want.Unknown...)
+	im.differing[r] = differing
 	if err := im.own(ctx, d, want.LogicalID, r); err != nil {
 		return nil, err
 	}
@@ -120,7 +115,7 @@ func (im importer) checkUnusedEntries(ctx context.Context, root *stackDraft) err
 			selector, given := im.selector(d, d.Wanted[id])
 			recorded := d.Working.Record.Resources[id]
 			if given && d.Wanted[id].Type == nested.Type {
-				refused = append(refused, d.Refusal(id, id+" is a nested stack", "Name its resources: "+resourceAddress(d.Name, id)+"/ID.")...)
+				refused = append(refused, d.Refusal(id, id+" is a nested stack", "Name its resources: "+planner.ResourceAddress(d.Name, id)+"/ID.")...)
 				continue
 			}
 			if !given || recorded == nil || recorded.PhysicalID == selector.Name {
@@ -134,7 +129,7 @@ func (im importer) checkUnusedEntries(ctx context.Context, root *stackDraft) err
 				return err
 			} else if f.PhysicalID != recorded.PhysicalID {
 				refused = append(refused, d.Refusal(id, id+" is "+recorded.PhysicalID+" already",
-					"Remove that resource from the stack with `slipway orphan "+root.Name+" "+resourceAddress(d.Name, id)+"`, which leaves it in AWS. Then import the other one.")...)
+					"Remove that resource from the stack with `slipway orphan "+root.Name+" "+planner.ResourceAddress(d.Name, id)+"`, which leaves it in AWS. Then import the other one.")...)
 			}
 		}
 	}

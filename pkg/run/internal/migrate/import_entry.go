@@ -48,6 +48,21 @@ func (q *search) entry(f *found) (*state.Resource, error) {
 	return &r, nil
 }
 
+// imported returns the entry for a resource that was not created from the template, and the properties that the next deploy will send.
+func (q *search) imported(f *found) (_ *state.Resource, differing []string, _ error) {
+	if !q.hasName(f) {
+		return nil, nil, q.refusal(f.PhysicalID+" has another name than the template gives it", "Give it its name in the app, or none.")
+	}
+	r, err := q.entry(f)
+	if err != nil {
+		return nil, nil, err
+	}
+	if err := q.refuseReplacement(r, f); err != nil {
+		return nil, nil, err
+	}
+	return r, append(q.reconcile(r, f), q.want.Unknown...), nil
+}
+
 func (q *search) warn(path, summary, detail string) {
 	q.adopter.session.Note(diag.Diagnostic{Severity: diag.Warning, Stack: q.draft.Name, LogicalID: q.want.LogicalID, Path: path, Summary: summary, Detail: detail})
 }

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"sync"
+	"time"
 
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
 	"github.com/slipway-cdk/slipway/internal/feature/tasks"
@@ -20,35 +22,56 @@ import (
 )
 
 // adopter finds live resources, and makes sure that none gets two owners. It caches what it reads, so it is valid for one turn, which must
-// have called LockOwners. It is not safe for concurrent use.
+// have called LockOwners. Only locate is safe for concurrent use.
 type adopter struct {
 	session *statecmd.Session
 	secrets *secret.Resolver
 	// owners is keyed by physical.Keys. It is nil until it is first needed, because loading it reads every state of the account.
 	owners map[string][]statecmd.OwnedResource
 	// listed caches identifiers by type. seen caches the resources that searches by tag have read.
-	listed map[string][]string
+	listed map[string]func() ([]string, error)
 	seen   map[[2]string]*found
+	mu     sync.Mutex // guards listed
 }
 
 func newAdopter(s *statecmd.Session) *adopter {
-	return &adopter{session: s, secrets: &secret.Resolver{Source: s.Planner.Sealing.Secrets}, listed: map[string][]string{}, seen: map[[2]string]*found{}}
+	return &adopter{session: s, secrets: &secret.Resolver{Source: s.Planner.Sealing.Secrets}, listed: map[string]func() ([]string, error){}, seen: map[[2]string]*found{}}
 }
 
-// FromCloudFormation returns the entry for a resource that CloudFormation has created from the draft's template.
-func (a *adopter) FromCloudFormation(ctx context.Context, d *stackDraft, want *wantedResource, physicalID string) (*state.Resource, error) {
+// located is the outcome of looking for a resource of a CloudFormation stack. search is nil if the resource has no provider.
+type located struct {
+	search *search
+	live   *found
+	err    error
+}
+
+// readAttempts limits the attempts to read a resource while its service throttles or fails.
+const readAttempts = 6
+
+// locate reads a resource that CloudFormation has created from the draft's template.
+func (a *adopter) locate(ctx context.Context, d *stackDraft, want *wantedResource, physicalID string) located {
 	q, err := a.search(ctx, d, want)
 	if err != nil {
-		return nil, err
+		return located{err: err}
 	}
-	f, err := q.byName(ctx, q.Derived())
-	if err == nil && f == nil {
-		f, err = q.selected(ctx, tasks.Selector{Name: physicalID})
+	for attempt := 1; ; attempt++ {
+		f, err := q.byName(ctx, q.Derived())
+		if err == nil && f == nil {
+			f, err = q.selected(ctx, tasks.Selector{Name: physicalID})
+		}
+		_, transient := runstore.AsDiagnostics(err)
+		if transient == nil || attempt == readAttempts || a.session.Clock.Sleep(ctx, time.Duration(attempt)*time.Second) != nil {
+			return located{q, f, err}
+		}
 	}
-	if err != nil {
-		return nil, err
+}
+
+// FromCloudFormation returns the entry for a resource that locate has read.
+func (a *adopter) FromCloudFormation(ctx context.Context, d *stackDraft, want *wantedResource) (*state.Resource, error) {
+	if want.Located.err != nil {
+		return nil, want.Located.err
 	}
-	r, err := q.entry(f)
+	r, err := want.Located.search.entry(want.Located.live)
 	if err != nil {
 		return nil, err
 	}
@@ -131,5 +154,5 @@ func (a *adopter) refuseIfInCloudFormation(ctx context.Context, d *stackDraft, r
 		return err
 	}
 	return d.Refusal("", r.PhysicalID+" would have two owners: CloudFormation has it in stack "+stack,
-		"Take that stack over with --migrate-from-cloudformation, or remove the resource from it under the DeletionPolicy Retain.")
+		"Take that stack over with `slipway migrate`, or remove the resource from it under the DeletionPolicy Retain.")
 }

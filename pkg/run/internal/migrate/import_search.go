@@ -12,10 +12,12 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/feature/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/secret"
@@ -38,6 +40,8 @@ type search struct {
 	plain  []state.Resolved
 	hidden []any
 	named  map[string]string
+	// denied is true if a read has lacked a permission.
+	denied bool
 }
 
 // found is a live resource, with its secrets in plaintext.
@@ -126,7 +130,7 @@ func (q *search) ambiguous(ids []string) error {
 		return nil
 	}
 	return q.refusal(fmt.Sprintf("%d resources could be %s, among them %s and %s", len(ids), q.want.LogicalID, ids[0], ids[1]),
-		"Say which: --resource "+resourceAddress(q.draft.Name, q.want.LogicalID)+"=ID.")
+		"Say which: --resource "+planner.ResourceAddress(q.draft.Name, q.want.LogicalID)+"=ID.")
 }
 
 // tryIDs reads the resource under each physical ID that it may have. If a service accepts several IDs, it prefers the one that a deploy
@@ -167,6 +171,7 @@ func (q *search) read(ctx context.Context, id string) (*found, error) {
 	case provider.IsNotFound(err), provider.KindOf(err) == provider.KindInvalid:
 		return nil, nil
 	}
+	q.denied = provider.KindOf(err) == provider.KindAccessDenied
 	refused := q.refusal(q.Type.Name+" "+id+" can't be read: "+err.Error(), "")
 	if provider.IsThrottled(err) || provider.IsUnavailable(err) {
 		return nil, errors.New(refused[0].Summary)
@@ -174,13 +179,24 @@ func (q *search) read(ctx context.Context, id string) (*found, error) {
 	return nil, refused
 }
 
-func (q *search) list(ctx context.Context) (ids []string, err error) {
+// list returns the identifiers of all resources of the type. It lists each type once, unless that fails.
+func (q *search) list(ctx context.Context) ([]string, error) {
 	a := q.adopter
-	ids, known := a.listed[q.Type.Name]
-	if inventory := a.session.Planner.Facts.Lookups.Inventory; inventory != nil && !known {
-		if ids, err = inventory.Identifiers(ctx, q.Account, q.Region, q.Type.Name); err == nil {
-			a.listed[q.Type.Name] = ids
-		}
+	inventory := a.session.Planner.Facts.Lookups.Inventory
+	if inventory == nil {
+		return nil, nil
+	}
+	a.mu.Lock()
+	if a.listed[q.Type.Name] == nil {
+		a.listed[q.Type.Name] = lazy.Shared(func() ([]string, error) { return inventory.Identifiers(ctx, q.Account, q.Region, q.Type.Name) })
+	}
+	list := a.listed[q.Type.Name]
+	a.mu.Unlock()
+	ids, err := list()
+	if err != nil {
+		a.mu.Lock()
+		delete(a.listed, q.Type.Name)
+		a.mu.Unlock()
 	}
 	return ids, err
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/feature/tasks"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -73,11 +74,11 @@ func (o *orphaner) matches(path string) (selected bool) {
 func (o *orphaner) releaseUnused(st *statecmd.Stack) {
 	for _, name := range slices.Sorted(maps.Keys(o.matched)) {
 		id := name[strings.LastIndexByte(name, '/')+1:]
-		if resourceAddress(st.Name, id) != name {
+		if planner.ResourceAddress(st.Name, id) != name {
 			id = name
 		}
 		for _, unused := range st.Working.Unused(id) {
-			if unused.Resource.PhysicalID == name || resourceAddress(st.Name, unused.LogicalID) == name {
+			if unused.Resource.PhysicalID == name || planner.ResourceAddress(st.Name, unused.LogicalID) == name {
 				o.matched[name] = true
 				st.Working.Release(unused.Resource)
 				o.report.Edits = append(o.report.Edits, emitEdit(st, describeEdit(st, tasks.Forgotten, unused.LogicalID, unused.Resource)))
@@ -98,7 +99,7 @@ func (o *orphaner) stack(ctx context.Context, st *statecmd.Stack, source request
 	}
 	o.releaseUnused(st)
 	for _, id := range slices.Sorted(maps.Keys(st.Working.Record.Resources)) {
-		r, wanted, address := st.Working.Record.Resources[id], declared[id], resourceAddress(st.Name, id)
+		r, wanted, address := st.Working.Record.Resources[id], declared[id], planner.ResourceAddress(st.Name, id)
 		byPath := wanted != nil && o.matches(constructPath(wanted))
 		selected := o.matches(address) || byPath || st.Remove
 		if statecmd.IsNested(r) {

@@ -39,12 +39,16 @@ func (planner Planner) predicting(ctx context.Context, req request.Request) ([]*
 			return nil, nil, err
 		}
 		diags = append(diags, duplicates...)
-		checks := &preflight{Providers: planner.Providers, Inventory: planner.Facts.Lookups.Inventory}
+		checks, err := planner.newPreflight(ctx, req, plans)
+		if err != nil {
+			return nil, nil, err
+		}
+		diags = append(diags, checkRecreateTargets(req.Options, plans)...)
 		for i, s := range req.Stacks {
 			diags = append(diags, inAccount(s, planner.review(s.Acting(ctx, req.RunID), req, s, plans[i], checks))...)
 		}
 	}
-	return plans, append(diags, checkRecreateTargets(req.Options.RecreateVia, plans)...), nil
+	return plans, diags, nil
 }
 
 // acrossStacks applies the prediction to the plans of a deploy, and gives each its forecast.

@@ -92,7 +92,7 @@ func exportedRefusal(s request.Stack, name string, severity diag.Severity, readE
 
 // migration returns the command that takes over CloudFormation's stack of the given name.
 func migration(s request.Stack, name string) string {
-	command := "slipway import " + s.Name + " --migrate-from-cloudformation"
+	command := "slipway migrate " + s.Name
 	if name != s.Name {
 		command += " --cfn-stack-name " + name
 	}

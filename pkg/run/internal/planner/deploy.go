@@ -54,8 +54,8 @@ type comparison struct {
 // run executes the steps in order, until one adds an error to c.diags. A returned error is the failure of a store.
 func (c *comparison) run(ctx context.Context) error {
 	steps := []func(context.Context) error{
-		c.gather, c.prepareRestore, c.compareWithSlots, c.reportRestore, c.planCustomResources, c.checkChanges, c.buildOperations, c.readOutside,
-		c.planOutputs,
+		c.gather, c.prepareRestore, c.compareWithSlots, c.reportRestore, c.planCustomResources, c.orderRecreations, c.checkChanges,
+		c.buildOperations, c.readOutside, c.planOutputs,
 	}
 	for _, next := range steps {
 		if err := next(ctx); err != nil || c.diags.HasErrors() {
@@ -119,6 +119,7 @@ func (c *comparison) compare(ctx context.Context) error {
 		failure = errors.Join(failure, err)
 		return value, same
 	}
+	imports := newImporter(c, &orphans)
 	for recorded := ws.Persisted; ; {
 		ws.Persisted = orphans.Into(recorded, c.stack.StackRef)
 		c.in = diff.Input{
@@ -131,7 +132,7 @@ func (c *comparison) compare(ctx context.Context) error {
 			},
 		}
 		var found, more diag.Diagnostics
-		if c.in.Recreate, found = c.recreated(o.RecreateVia, t, ws.Persisted); found.HasErrors() {
+		if c.in.Recreate, found = c.toRecreate(); found.HasErrors() {
 			c.add(found)
 			return nil
 		}
@@ -153,7 +154,13 @@ func (c *comparison) compare(ctx context.Context) error {
 		if c.add(append(found, more...)) {
 			return nil
 		}
-		break
+		imported, err := imports.next(ctx)
+		if err != nil {
+			return err
+		}
+		if !imported {
+			break
+		}
 	}
 	c.plan.file.Orphans = orphans.Decisions
 	c.pending, c.displaced = orphans.Pending(ws)
@@ -164,7 +171,7 @@ func (c *comparison) compare(ctx context.Context) error {
 
 // replaceable returns the changes for which an earlier resource may be reused. It returns none if the user asks to recreate resources.
 func (c *comparison) replaceable() []diff.Change {
-	if len(c.req.Options.RecreateVia) > 0 {
+	if len(c.req.Options.RecreateVia)+len(c.req.Options.Recreate) > 0 {
 		return nil
 	}
 	return c.result.Changes
@@ -219,6 +226,8 @@ func (c *comparison) buildOperations(ctx context.Context) error {
 	c.plan.View.Changes, c.plan.View.Unchanged = slices.Concat(c.result.Changes, unused), c.result.Unchanged
 	c.plan.ownLeftovers = leftByDeployment(c.pending, c.req)
 	c.plan.current, c.plan.wanted = ws.Persisted, c.redacted()
+	c.plan.unused = c.pending
+	c.startNameChecks(ctx)
 	file.ReleasesImports = slices.ContainsFunc(c.plan.imported, c.facts.Supersedes)
 	c.plan.dropsImports = slices.ContainsFunc(c.plan.imported, func(v crossstack.Import) bool { return v.Digest != "" && c.facts.Supersedes(v) })
 	importers, err := c.findImporters(ctx)

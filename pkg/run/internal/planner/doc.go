@@ -39,7 +39,8 @@
 //   - Loading state: load.go, cdkd_references.go, overwritten.go, sidecar_mismatch.go.
 //   - Checks: refusals.go (data loss, termination protection), routes.go (providers), resourcepolicies.go and signals.go (CreationPolicy,
 //     UpdatePolicy, cfn-init), destinations.go (asset storage), cloudformation.go, moved.go and move_suggestions.go (resources that change
-//     stacks), review.go (plan policies), shown.go (the approved plan), preflight*.go (rehearsals).
+//     stacks), review.go (plan policies), shown.go (the approved plan), preflight*.go (taken names, quotas, permissions).
+//   - Options of a deploy: imports.go and recreate.go.
 //   - When resources are deleted: pending.go decides. leftovers.go, exports.go, deferred_cleanup.go and inuse*.go find the resources and
 //     their users.
 //   - Between stacks: predict.go follows changed values, and claims.go lists what a run must claim.

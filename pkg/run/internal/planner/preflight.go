@@ -2,42 +2,29 @@ package planner
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"maps"
 	"slices"
-	"strings"
-	"sync"
 
-	"golang.org/x/sync/errgroup"
-
-	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/fresh"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
-	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
-	"github.com/slipway-cdk/slipway/pkg/schema"
-	"github.com/slipway-cdk/slipway/pkg/secret"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// concurrentLookups limits how many resources are looked up at once.
-const concurrentLookups = 8
-
-// preflight checks an account for problems that would make a planned deploy fail: names that are taken and quotas that would be exceeded.
-// It only reads from AWS, and only rehearsals use it. Call check for each stack of one deployment, in order and not concurrently.
+// preflight checks an account for problems that would make a planned deploy fail: names that are taken and, for a rehearsal, quotas that
+// would be exceeded. It only reads from AWS. Call its checks for each stack of one deployment, in order and not concurrently.
 type preflight struct {
-	Providers workingstate.Providers
-	Inventory resolver.Inventory // nil if resources cannot be listed
-
+	*nameSearch
 	// named maps each custom name to the resource that gets it. grown is the net number of resources that earlier stacks add, by kind.
 	named map[name]string
 	grown map[kind]int
-	mu    sync.Mutex
-	lists map[kind]func() ([]string, error)
+	// freed has the custom names and the physical IDs that the deployment gives up.
+	freed map[name]bool
+	// unsure is true if the plans may lack a resource that their stacks own.
+	unsure bool
 }
 
 // kind is a resource type in the scope in which AWS counts its resources and requires unique names.
@@ -55,96 +42,101 @@ func kindOf(v plan.StackView, typeName string) kind {
 	return kind{v.Account, v.Region, typeName}
 }
 
-// check returns errors for the changes of a plan that will fail, and warnings for those that may fail or could not be checked.
-func (s *preflight) check(ctx context.Context, v plan.StackView, wanted map[string]map[string]any, types schema.Registered) diag.Diagnostics {
-	if s.named == nil {
-		s.named, s.grown, s.lists = map[name]string{}, map[kind]int{}, map[kind]func() ([]string, error){}
+// newPreflight waits for the lookups of names. It sends further requests only if one of the names exists.
+func (planner Planner) newPreflight(ctx context.Context, req request.Request, plans []*Stack) (*preflight, error) {
+	s := &preflight{nameSearch: planner.names, named: map[name]string{}, grown: map[kind]int{}, freed: map[name]bool{}}
+	all := withNested(plans)
+	if !slices.ContainsFunc(all, func(p *Stack) bool { return slices.ContainsFunc(p.newNames, newName.exists) }) {
+		return s, nil
 	}
-	found := make([]diag.Diagnostics, len(v.Changes))
-	var group errgroup.Group
-	group.SetLimit(concurrentLookups)
-	for i, c := range v.Changes {
-		t, known := types.Lookup(c.Type)
-		if !known || !adds(c) {
+	for _, p := range all {
+		s.noteFreed(p)
+		s.unsure = s.unsure || p.isUndecided() && p.Binding.StateETag != ""
+	}
+	for i := 0; i < len(plans) && !s.unsure; i++ {
+		var err error
+		if s.unsure, err = planner.outdated(fresh.Reads(ctx), req.Stacks[i], plans[i]); err != nil {
+			return nil, err
+		}
+	}
+	return s, nil
+}
+
+// outdated reports whether another run, live or interrupted, may have created resources of a stack that its plan does not know. The
+// deployment plans without the lock, and must not refuse the run that would wait for the other one or recover it.
+func (planner Planner) outdated(ctx context.Context, s request.Stack, p *Stack) (bool, error) {
+	if p.Occupant != "" {
+		return false, nil
+	}
+	files := planner.States.Of(s.State())
+	if _, err := files.ReadLock(ctx); !state.IsNotFound(err) {
+		return true, err
+	}
+	etag, err := files.ETag(ctx)
+	if state.IsNotFound(err) {
+		err = nil
+	}
+	return etag != p.Binding.StateETag, err
+}
+
+// noteFreed records the resources that a plan deletes, replaces or renames.
+func (s *preflight) noteFreed(p *Stack) {
+	for _, c := range p.View.Changes {
+		if c.Retain && c.HeldBy == "" {
 			continue
 		}
-		property, fixed := diff.FixedName(t, wanted[c.LogicalID])
-		if fixed == "" || strings.Contains(fixed, secret.Mask) || secret.HasReference(fixed) {
-			continue
+		k := kindOf(p.View, c.Type)
+		removed := c.Action == diff.ActionDelete || c.Action == diff.ActionReplace
+		if removed {
+			s.freed[name{k, p.physicalID(c)}] = true
 		}
-		d := diag.Diagnostic{
-			Severity: diag.Error, LogicalID: c.LogicalID, Path: "Properties." + property,
-			Summary: "the name " + physical.Text(wanted[c.LogicalID][property]) + " is taken", Next: "Give it another name.",
+		if before := workingstate.Entry(p.current, c.LogicalID); before != nil && c.Leftover == "" {
+			t, _ := p.file.Facts.Types.Lookup(c.Type)
+			_, was := diff.FixedName(t, before.Properties)
+			if _, now := diff.FixedName(t, p.wanted[c.LogicalID]); removed || now != was {
+				s.freed[name{k, was}] = true
+			}
 		}
-		key := name{kindOf(v, c.Type), fixed}
-		if other, twice := s.named[key]; twice {
+	}
+}
+
+// checkNames returns an error for each custom name of a plan that is taken, and a warning for each type whose names could not be checked.
+func (s *preflight) checkNames(p *Stack) diag.Diagnostics {
+	var diags diag.Diagnostics
+	unread := map[kind]bool{}
+	for _, n := range p.newNames {
+		other, twice := s.named[n.name]
+		s.named[n.name] = n.change.LogicalID + " of stack " + p.View.Stack
+		id, err := n.lookup()
+		d := n.taken(id, p.notImported[n.change.LogicalID])
+		d.Origin = p.file.Display.Origins[d.LogicalID]
+		switch {
+		case twice:
 			d.Detail = other + " gets it, too"
-			found[i] = diag.Diagnostics{d}
+			d.Next = "Give it another name."
+		case err != nil && !unread[n.kind]:
+			unread[n.kind] = true
+			d.Severity = diag.Warning
+			d.Summary = "it is not known whether " + d.Summary
+			d.Detail = err.Error()
+			d.Next = "Allow that read to the role that deploys. The deploy goes on without this check, and does not import the resource."
+		case !n.exists() || s.unsure || s.freed[n.name] || s.freed[name{n.kind, id}]:
 			continue
 		}
-		s.named[key] = c.LogicalID + " of stack " + v.Stack
-		group.Go(func() error {
-			found[i] = s.checkNameTaken(ctx, v, physical.Described{Type: t, Account: v.Account, Region: v.Region, Properties: wanted[c.LogicalID]}, d)
-			return nil
-		})
+		diags = append(diags, d)
 	}
-	_ = group.Wait() // the goroutines return no errors
-	return append(slices.Concat(found...), s.checkQuotas(ctx, v)...).InStack(v.Stack)
+	return diags.InStack(p.View.Stack)
+}
+
+// UncheckedNames returns the warnings of the name checks. The runs of the stacks don't repeat those checks.
+func UncheckedNames(plans []*Stack) (diags diag.Diagnostics) {
+	for _, p := range plans {
+		diags = append(diags, p.nameProblems...)
+	}
+	return diags
 }
 
 // adds reports whether a change creates a resource while all existing ones are still there.
 func adds(c diff.Change) bool {
 	return c.Action == diff.ActionCreate && !c.Adopted || c.Action == diff.ActionReplace && !c.DeleteFirst && !c.Speculative
-}
-
-// checkNameTaken completes and returns d if AWS already has a resource with the name. If the lookup fails, it returns a warning.
-func (s *preflight) checkNameTaken(ctx context.Context, v plan.StackView, r physical.Described, d diag.Diagnostic) diag.Diagnostics {
-	switch id, err := s.find(ctx, v, r); {
-	case err != nil:
-		d.Severity, d.Summary, d.Detail, d.Next = diag.Warning, "it is not known whether "+d.Summary, err.Error(), ""
-	case id == "":
-		return nil
-	default:
-		d.Detail, d.Next = fmt.Sprintf("%s %s is there", r.Type.Name, id), "Give it another name, or take that one over with `slipway import`."
-	}
-	return diag.Diagnostics{d}
-}
-
-// find returns the ID of the existing resource that has the same name as r, or "".
-func (s *preflight) find(ctx context.Context, v plan.StackView, r physical.Described) (string, error) {
-	called := r.Name()
-	if resourcetype.FoundByListing(r.Type.Name) {
-		ids, err := s.list(ctx, v, r.Type.Name)
-		if i := slices.IndexFunc(ids, func(id string) bool { return r.Means(id, called) }); i >= 0 {
-			return ids[i], nil
-		}
-		return "", err
-	}
-	p, route, err := s.Providers.For(r.Type.Name, "", provider.Given(r.Type.Name, r.Properties))
-	guesses := r.Guesses(called, route)
-	if err != nil || called == "" || len(guesses) == 0 {
-		return "", err
-	}
-	known := maps.Clone(r.Properties)
-	maps.DeleteFunc(known, func(_ string, v any) bool { return intrinsic.HasUnknown(v) != nil })
-	_, err = p.Read(ctx, provider.Request{Stack: v.Stack, Account: v.Account, Region: v.Region, Type: r.Type.Name, PhysicalID: guesses[0], Previous: known})
-	if provider.IsNotFound(err) {
-		return "", nil
-	}
-	return guesses[0], err
-}
-
-// list returns the identifiers of all resources of a kind. It lists each kind only once, and is safe for concurrent use.
-func (s *preflight) list(ctx context.Context, v plan.StackView, typeName string) ([]string, error) {
-	if s.Inventory == nil {
-		return nil, errors.New("resources can't be listed here")
-	}
-	k := kindOf(v, typeName)
-	s.mu.Lock()
-	if s.lists[k] == nil {
-		s.lists[k] = sync.OnceValues(func() ([]string, error) { return s.Inventory.Identifiers(ctx, v.Account, v.Region, typeName) })
-	}
-	list := s.lists[k]
-	s.mu.Unlock()
-	return list()
 }

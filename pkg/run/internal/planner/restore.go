@@ -111,16 +111,18 @@ type ownerSearch struct {
 	unread []state.Ref
 }
 
+func (s *ownerSearch) note(o workingstate.Owner, owned *state.Resource) {
+	for _, key := range physical.Keys(o.Region, owned) {
+		s.byKey[key] = o
+	}
+}
+
 // obstacle says why a resource may have another owner. It returns "" if it has none.
 func (s *ownerSearch) obstacle(ctx context.Context, r *state.Resource) (string, error) {
 	if s.byKey == nil {
 		s.byKey = map[string]workingstate.Owner{}
 		var err error
-		s.unread, err = workingstate.VisitTracked(ctx, s.States, s.stack.Account, func(o workingstate.Owner, owned *state.Resource) {
-			for _, key := range physical.Keys(o.Region, owned) {
-				s.byKey[key] = o
-			}
-		})
+		s.unread, err = workingstate.VisitOwned(ctx, s.Runs.Store, s.States, s.stack.Account, s.note)
 		if err != nil {
 			return "", err
 		}

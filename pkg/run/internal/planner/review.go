@@ -13,12 +13,17 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// review evaluates the plan policies for a stack and its nested stacks, and adds their outlines if the request asks for them. checks is
+// review checks the plan policies and the custom names of a stack and its nested stacks, and adds their outlines on request. checks is
 // shared by the whole deployment.
 func (planner Planner) review(ctx context.Context, req request.Request, s request.Stack, root *Stack, checks *preflight) diag.Diagnostics {
 	var diags diag.Diagnostics
 	for _, p := range append([]*Stack{root}, root.Children...) {
 		diags = append(diags, planner.evaluatePolicies(ctx, req, p)...)
+		taken := checks.checkNames(p)
+		if !req.Options.Rehearse {
+			diags = append(diags, taken...)
+			root.nameProblems = append(root.nameProblems, taken...)
+		}
 		if !req.Options.Outline && !req.Options.Rehearse {
 			continue
 		}
@@ -26,7 +31,9 @@ func (planner Planner) review(ctx context.Context, req request.Request, s reques
 		if p.View.Outline = o; req.Options.Rehearse {
 			o.Operations, o.After = p.file.Plan.Operations, slices.Concat(s.DependsOn, p.Reads)
 			o.Routes = planner.routesOf(p, req.Options)
-			o.Obstacles = checks.check(ctx, p.View, p.wanted, p.file.Facts.Types)
+			var missing diag.Diagnostics
+			o.Needs, missing = planner.checkPermissions(ctx, req, s, p)
+			o.Obstacles = slices.Concat(taken, checks.checkQuotas(ctx, p.View).InStack(p.View.Stack), missing)
 		}
 	}
 	return diags

@@ -7,6 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/model/ownstack"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -53,12 +54,12 @@ func (planner Planner) recreated(via map[string]provider.Route, t *template.Temp
 var routeNames = map[provider.Route]string{provider.RouteSDK: "SDK provider", provider.RouteCloudControl: "Cloud Control handler"}
 
 // checkRecreateTargets reports an error for each resource to recreate that no planned stack has in both its template and its state.
-func checkRecreateTargets(via map[string]provider.Route, plans []*Stack) diag.Diagnostics {
+func checkRecreateTargets(o request.Options, plans []*Stack) diag.Diagnostics {
 	var diags diag.Diagnostics
-	for _, id := range slices.Sorted(maps.Keys(via)) {
-		found := slices.ContainsFunc(plans, func(p *Stack) bool {
+	for _, id := range collections.UnionKeys(o.RecreateVia, collections.Set(o.Recreate)) {
+		found := slices.ContainsFunc(withNested(plans), func(p *Stack) bool {
 			return slices.ContainsFunc(p.View.Changes, func(c diff.Change) bool {
-				return c.LogicalID == id && c.Action == diff.ActionReplace
+				return ResourceAddress(p.View.Stack, c.LogicalID) == id && c.Action == diff.ActionReplace
 			})
 		})
 		if !found {

@@ -88,6 +88,9 @@ func (planner Planner) checkShown(ctx context.Context, h runlog.Header, req requ
 	for _, d := range shown {
 		known[d] = true
 	}
+	if id := p.unshownImport(views); listed && id != "" {
+		return notShown(req, s, id, "the run would import "+id+", and the plan that was shown does not", "its name was free or not yet known then"), nil
+	}
 	for _, d := range p.deletions() {
 		if listed && !known[d] {
 			return notShown(req, s, d.LogicalID, "the run would delete "+cmp.Or(d.PhysicalID, d.LogicalID)+", and the plan that was shown does not",

@@ -273,7 +273,7 @@ func (d *decision) release(held []holding) {
 		old++
 		switch next, ok := d.successor(h); {
 		case h.Change == request.SlotKept && replaced && !change.DeleteFirst && !change.Speculative && !h.slot.Secret && d.keepsForCertain(id, h):
-			kept, by = append(kept, h.slot), "its replacement"
+			kept, by = append(kept, h.slot), heldByReplacement
 		case !h.leaves() || !ok:
 		case h.Change == request.SlotRemoved && next.Change == request.SlotCreated && !next.Inline:
 			d.HeldBy[id] = d.name(next) // it takes over the whole entry

@@ -33,6 +33,8 @@ type slotPlan struct {
 // for the others.
 func (planner Planner) All(ctx context.Context, req request.Request) ([]*Stack, diag.Diagnostics, error) {
 	planner.holders, req.Slots = &slotSearch{States: planner.States}, nil
+	planner.names = planner.newNameSearch()
+	defer planner.names.running.Wait()
 	plans, diags, err := planner.predicting(ctx, req)
 	if err != nil {
 		return nil, nil, err

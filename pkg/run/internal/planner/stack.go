@@ -52,6 +52,8 @@ type Planner struct {
 	Targets    asset.TargetChecker
 	// CloudFormation is nil in the simulated AWS, which has none.
 	CloudFormation cfn.Connector
+	// ImportEntry returns the state entry for an existing resource that a deploy imports. Diagnostics say why it can't be imported.
+	ImportEntry func(context.Context, Planner, Import) (*state.Resource, error)
 	// RecoverFirst recovers an interrupted run of a stack before the stack's rollback journal is replayed.
 	RecoverFirst func(ctx context.Context, req request.Request, s request.Stack) (diag.Diagnostics, error)
 	// Closed is true in the simulated AWS, which rejects everything that the schemas forbid. See diff.Input.Closed.
@@ -59,6 +61,8 @@ type Planner struct {
 
 	// holders finds the holders of slots for all stacks of a deployment. It is nil in a stack's own run.
 	holders *slotSearch
+	// names looks up custom names for all stacks of a deployment. It is nil in a stack's own run.
+	names *nameSearch
 	// predicted has prediction.replacements when a deployment is planned for the second time.
 	predicted map[string]map[string]schema.Replacement
 	// known is the plan to reuse, if any.
@@ -89,6 +93,13 @@ type Stack struct {
 	wanted  map[string]map[string]any
 	// recordedAssets are the assets that the sidecar lists for the resources of current. It is set only in the plan of a deployment.
 	recordedAssets map[string][]string
+	// newNames are the custom names that the plan needs. notImported says why an existing resource is not imported, by logical ID.
+	newNames    []newName
+	notImported map[string]string
+	// nameProblems are the results of the name checks of an outermost stack and its nested stacks.
+	nameProblems diag.Diagnostics
+	// unused are the resources that await deletion.
+	unused []state.OldHalf
 	// added and removed are the resources that the stack gains and loses.
 	added, removed []moveCandidate
 	// undecided says why the template can't be evaluated before the deploy. If it is set, the plan has no changes. Reads are the IDs of the

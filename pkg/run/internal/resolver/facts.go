@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
@@ -48,6 +49,14 @@ type Lookups struct {
 	ExternalStacks ExternalStacks
 	// Roles checks the RoleArn of a reference. The sandbox has no trust policies, and leaves it nil.
 	Roles Roles
+	// Permissions checks a rehearsal against the role's policies. The sandbox has none, and leaves it nil.
+	Permissions Permissions
+}
+
+// Permissions evaluates the policies of the role that deploys the context's stack.
+type Permissions interface {
+	// MissingPermissions returns a warning for each resource whose needs the policies don't allow, or one that says why that is not known.
+	MissingPermissions(ctx context.Context, needs []plan.Need) diag.Diagnostics
 }
 
 // Account makes the requests to AWS that every plan may need. It uses the stack's role.

@@ -59,8 +59,8 @@ func (s *Session) acquire(ctx context.Context, ref runlog.StateAddress) error {
 	h.Stack, h.AccountPrefix = ref.StackRef, ref.AccountPrefix
 	attempt, err := s.runner.Locker.Take(ctx, lock.RunOf(h))
 	limit := s.lockWait()
-	if ref == ownersLock {
-		limit += ownersLockWait
+	if ref == OwnersLock {
+		limit += OwnersLockWait
 	}
 	switch {
 	case err != nil:

@@ -105,7 +105,7 @@ func (r *restoration) checkCurrent(ctx context.Context) error {
 			return err
 		}
 		return st.Refusal("", "stack "+st.Name+" was exported to CloudFormation, which may still manage its resources",
-			"Migrate it again with `slipway import "+state.OutermostStack(st.Name)+" --migrate-from-cloudformation`. If CloudFormation no longer has the stack, pass --force.")
+			"Migrate it again with `slipway migrate "+state.OutermostStack(st.Name)+"`. If CloudFormation no longer has the stack, pass --force.")
 	case current.StackInstanceID != r.Record.StackInstanceID:
 		return st.Refusal("", "the version belongs to an earlier stack of the same name, which was destroyed or removed from the state",
 			"Choose a later version, or pass --force to forget the resources of the current stack.")

@@ -35,6 +35,8 @@ type OrphanDecision struct {
 	// rollback switches back to.
 	Resource  *state.Resource `json:"resource,omitempty"`
 	Displaces string          `json:"displaces,omitempty"`
+	// Imported is true if the resource has never belonged to the stack. A rollback then releases it.
+	Imported bool `json:"imported,omitempty"`
 }
 
 func (f OrphanDecision) matches(o state.Orphan) bool {
@@ -118,7 +120,11 @@ func (a *OrphanAdoption) Show(result *diff.Result, t *template.Template) {
 			result.Unchanged--
 			at = len(result.Changes) - 1
 		}
-		result.Changes[at].Adopted = true
+		if slices.ContainsFunc(a.Decisions, func(f OrphanDecision) bool { return f.Imported && f.LogicalID == id }) {
+			result.Changes[at].Imported = a.adopted[id].PhysicalID
+		} else {
+			result.Changes[at].Adopted = true
+		}
 	}
 }
 
@@ -214,7 +220,11 @@ func RevertAdoptions(ws *State, decisions []OrphanDecision, now time.Time) (chan
 		if r == nil || !f.matches(state.Orphan{LogicalID: f.LogicalID, Resource: r}) || f.Action != orphanAdopt && f.Displaces == "" {
 			continue
 		}
-		ws.Orphan(f.LogicalID, now)
+		if f.Imported {
+			ws.Forget(f.LogicalID)
+		} else {
+			ws.Orphan(f.LogicalID, now)
+		}
 		for _, displaced := range ws.Cleanup {
 			if displaced.LogicalID == f.LogicalID && displaced.Resource.PhysicalID == f.Displaces {
 				swap(ws, decisionFor(state.Orphan{LogicalID: f.LogicalID, Resource: displaced.Resource}, orphanSwap))

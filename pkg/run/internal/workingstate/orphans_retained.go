@@ -31,6 +31,15 @@ func (a *OrphanAdoption) require(ws *State, id string, r *state.Resource) {
 	a.Decisions = append(a.Decisions, decision)
 }
 
+// Import adopts a resource that no stack owns, under a logical ID that the state does not have.
+func (a *OrphanAdoption) Import(id string, r *state.Resource) {
+	decision := decisionFor(state.Orphan{LogicalID: id, Resource: r}, orphanAdopt)
+	decision.Resource = r
+	decision.Imported = true
+	a.adopted[id] = r
+	a.Decisions = append(a.Decisions, decision)
+}
+
 // track makes the resource of a decision an orphan, unless the state already has it.
 func (ws *State) track(f OrphanDecision) {
 	if f.Resource != nil && !SameResource(ws.Record.Resources[f.LogicalID], f.Resource) && !slices.ContainsFunc(ws.Unused(f.PhysicalID), f.matches) {

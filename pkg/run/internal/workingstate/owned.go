@@ -6,7 +6,9 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -47,4 +49,43 @@ func VisitTracked(ctx context.Context, states stackstate.Bucket, account string,
 		}
 	}
 	return unread, nil
+}
+
+// VisitOwned is like VisitTracked, and also visits the resources that a running or interrupted run has not saved yet.
+func VisitOwned(ctx context.Context, log runlog.Store, states stackstate.Bucket, account string, visit func(Owner, *state.Resource)) (unread []state.Ref, _ error) {
+	// The runs are read first, because a run that ends in between has saved its state by then.
+	if err := visitUnsaved(ctx, log, account, visit); err != nil {
+		return nil, err
+	}
+	return VisitTracked(ctx, states, account, visit)
+}
+
+// visitUnsaved visits the resources that open runs have changed or are creating.
+func visitUnsaved(ctx context.Context, log runlog.Store, account string, visit func(Owner, *state.Resource)) error {
+	open, err := log.ListRuns(ctx, runlog.Filter{Open: true})
+	if err != nil {
+		return err
+	}
+	for _, h := range open {
+		if h.Kind != runlog.KindStack || h.Stack.Account != account {
+			continue
+		}
+		ops, err := log.Ops(ctx, h.RunID)
+		if err != nil {
+			return err
+		}
+		for _, op := range ops {
+			r, err := DecodeResource(op.After)
+			if err != nil {
+				return err
+			}
+			if r == nil && op.PhysicalID != "" && !op.Status.Ended() && op.Action != string(plan.ActionDelete) {
+				r = &state.Resource{ResourceType: op.Type, PhysicalID: op.PhysicalID}
+			}
+			if r != nil {
+				visit(Owner{Ref: state.Ref{Stack: h.Stack.Name, Region: state.Region(h.Stack.Region)}, Label: op.LogicalID + " (by run " + h.RunID + ")"}, r)
+			}
+		}
+	}
+	return nil
 }

@@ -43,7 +43,7 @@ test("a deploy, and one that fails and is rolled back", async () => {
   const { dir, slipway, look } = project();
   slipway("deploy --all --yes --sandbox-speed 10");
   synthesize(dir, 2);
-  slipway("deploy --all --yes --sandbox-speed 2", 1);
+  slipway("deploy --all --yes --disable-validation --sandbox-speed 2", 1);
   await look([], async (page) => {
     /** @type {Promise<string>[]} */
     const answers = [];

@@ -1,0 +1,97 @@
+package command
+
+import (
+	"context"
+	"slices"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	build "github.com/slipway-cdk/slipway/internal/util/version"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+)
+
+func newMigrate(env *environment, global *globalFlags) *cobra.Command {
+	var f ownershipFlags
+	var handover tasks.HandoverInput
+	var check bool
+	var share string
+	cmd := &cobra.Command{
+		Use:   "migrate [STACK…]",
+		Short: "Check CloudFormation stacks, or migrate one to Slipway",
+		Long: `Migrate takes over a CloudFormation stack with its nested stacks. It sets every resource to Retain, and then deletes
+the CloudFormation stack. It needs the app, and the values of NoEcho parameters. If it is interrupted, run it again.
+The opposite is "slipway export".
+
+--check only reads, with your own credentials, and needs no app and no bootstrap. It compares the IDs, outputs and
+properties that Slipway resolves with those in AWS, and lists what a migration would refuse or change. STACK is then a
+CloudFormation stack or a glob; the default is every stack in the region. It exits with 1 unless all are ready.`,
+		Example: `  slipway migrate --check
+  slipway migrate --check Data --share report.json
+  slipway migrate Data --direct`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if check {
+				for _, flag := range []string{"abort", "cfn-stack-name", "parameters", "parameters-file"} {
+					if cmd.Flags().Changed(flag) {
+						return usage("--check does not take --"+flag, "Leave it out, and name the stacks as CloudFormation does.")
+					}
+				}
+				return env.checkMigration(cmd.Context(), *global, args, share)
+			}
+			if share != "" {
+				return usage("--share belongs to --check", "Add that flag.")
+			}
+			if len(args) > 1 {
+				return usage("migrate works on one stack at a time", "Name one, or add --check.")
+			}
+			t, question := migration(handover)
+			return env.changeOwners(cmd.Context(), global, args, f, t, question, nil)
+		},
+	}
+	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
+		fs.BoolVar(&check, "check", false, "only read the stacks, and report whether Slipway understands them")
+	})
+	grouped(cmd.Flags(), groupOutput, func(fs *pflag.FlagSet) {
+		fs.StringVar(&share, "share", "", "save the result of --check in `FILE`, without names, IDs or values")
+	})
+	handoverFlags(cmd, &handover)
+	f.register(cmd)
+	return cmd
+}
+
+// migration returns the task that migrates a stack from CloudFormation, and the question before it.
+func migration(in tasks.HandoverInput) (_ taskCall, question string) {
+	if in.Abort {
+		return taskCall{command: tasks.Migrate, input: in}, "Leave these with CloudFormation?"
+	}
+	const outcome = "Slipway now manages the stack, and its CloudFormation stack is deleted."
+	return taskCall{command: tasks.Migrate, input: in, outcome: outcome}, "Migrate these, and delete the stack in CloudFormation?"
+}
+
+func (env *environment) checkMigration(ctx context.Context, g globalFlags, patterns []string, share string) error {
+	checked, err := env.checkStacks(ctx, g, patterns)
+	if err != nil {
+		return err
+	}
+	doc := views.MigrationCheckDocument{Release: build.Number, Stacks: checked}
+	if !env.json {
+		env.streams.MigrationCheck(checked)
+	} else if err := views.WriteJSON(env.streams.Out, doc); err != nil {
+		return err
+	}
+	if share != "" {
+		doc.Stacks = collections.Map(checked, tasks.CheckedStack.Shareable)
+		if err := saveJSON(share, doc); err != nil {
+			env.streams.Diagnostics(diag.Errorf("the report can't be saved", err.Error()))
+			return exitError{exitFailed}
+		}
+		env.streams.Notice("Saved %s, which has no names, IDs or values.", share)
+	}
+	if slices.ContainsFunc(checked, func(s tasks.CheckedStack) bool { return s.Verdict != tasks.VerdictReady }) {
+		return exitError{exitFailed}
+	}
+	return nil
+}

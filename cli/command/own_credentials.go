@@ -1,0 +1,78 @@
+//go:build !localonly
+
+package command
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+
+	"github.com/slipway-cdk/slipway/cli/internal/migratecheck"
+	"github.com/slipway-cdk/slipway/internal/aws/accounts"
+	"github.com/slipway-cdk/slipway/internal/aws/evidence"
+	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
+	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/pkg/direct"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/synth"
+)
+
+// ownClients returns clients with the user's credentials, and with the roles and profiles that --direct would use in other accounts. They
+// need no state bucket and no control plane. adjust is applied to every configuration.
+func ownClients(ctx context.Context, g globalFlags, adjust func(aws.Config) aws.Config) (*accounts.Accounts, error) {
+	cfg, err := awsConfig(ctx, g)
+	if err != nil {
+		return nil, err
+	}
+	if cfg.Region == "" {
+		return nil, usage("no region is known", "Give --region, or set AWS_REGION.")
+	}
+	appContext, err := projectContext()
+	if err != nil {
+		return nil, err
+	}
+	var chosen direct.Options
+	if err := chooseCredentials(&chosen, g, appContext); err != nil {
+		return nil, err
+	}
+	clients := &accounts.Accounts{Base: adjust(cfg), Direct: true, Roles: chosen.Roles, Profiles: map[string]*accounts.Profile{}}
+	for account, name := range chosen.Profiles {
+		clients.Profiles[account] = &accounts.Profile{Name: name, Load: func(ctx context.Context, name string) (aws.Config, error) {
+			other, err := chosen.LoadProfile(ctx, name)
+			other.Region = cmp.Or(other.Region, cfg.Region)
+			return adjust(other), err
+		}}
+	}
+	clients.Own, err = direct.Account(ctx, clients.Base)
+	return clients, err
+}
+
+// checkStacks runs migrate --check.
+func (env *environment) checkStacks(ctx context.Context, g globalFlags, patterns []string) ([]tasks.CheckedStack, error) {
+	clients, err := ownClients(ctx, g, migratecheck.ReadOnly)
+	if err != nil {
+		return nil, err
+	}
+	in := request.Stack{StackRef: runlog.StackRef{Name: "check", Account: cmp.Or(g.Account, synth.RoleAccount(g.RoleARN), clients.Own), Region: clients.Base.Region}}
+	if role := clients.Roles[in.Account]; role != "" {
+		in.Role = &run.Role{ARN: role}
+	}
+	return migratecheck.Run(ctx, clients, in, patterns, func(stack string) { env.streams.Working("Checking " + stack) })
+}
+
+// ownEvidence returns a fetcher that uses the user's credentials. It loads them when a failure first needs them.
+func ownEvidence(g globalFlags) diagnosis.Fetcher {
+	return func(ctx context.Context, lead diagnosis.Lead) []diagnosis.Evidence {
+		there := g
+		there.Region = lead.Stack.Region
+		clients, err := ownClients(ctx, there, func(cfg aws.Config) aws.Config { return cfg })
+		if err != nil {
+			return []diagnosis.Evidence{{Title: "the details of the failure", Problem: err.Error()}}
+		}
+		ctx = request.Stack{StackRef: lead.Stack}.Acting(ctx, lead.RunID)
+		return evidence.Fetch(ctx, clients.Config(lead.Stack.Account, lead.Stack.Region), lead)
+	}
+}

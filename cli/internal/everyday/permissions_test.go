@@ -1,0 +1,99 @@
+//go:build emulators
+
+package everyday
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/iam"
+
+	"github.com/slipway-cdk/slipway/cli/internal/everyday/slow"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
+	"github.com/slipway-cdk/slipway/pkg/iampolicy"
+)
+
+const deployer = "deployer"
+
+// enforcer holds the program to a policy.
+type enforcer struct {
+	// policy is nil while everything is allowed. printed has the policy of each version of the app.
+	policy  *iampolicy.Document
+	printed map[string]*iampolicy.Document
+	// denied are the calls that the policy has not allowed. creating are the writing actions of the first deploy.
+	denied, creating []string
+}
+
+// denies answers a call that the policy does not allow. The state bucket is the caller's, so the role's policy does not cover it.
+func (a *account) denies(w http.ResponseWriter, r *http.Request, c slow.Call) bool {
+	e := &a.enforcer
+	if e.policy == nil || strings.HasPrefix(r.URL.Path, "/cdkd-state-") {
+		return false
+	}
+	all := authorizations(a.id, r, c)
+	denied := firstDenied(*e.policy, all)
+	if denied == "" {
+		if c.Writes() && len(e.printed) == 1 {
+			e.creating = append(e.creating, all[0].Action)
+		}
+		return false
+	}
+	if c.String() != "ecs ListTasks" { // The details of a failure need the user's permissions, and are optional.
+		e.denied = append(e.denied, denied)
+	}
+	faultproxy.Deny(w, r, c.Body, deployer+" is not authorized to perform: "+denied)
+	return true
+}
+
+// underPolicy runs a command under the policy that was printed for a version of the app, just before that version's first deploy.
+func (l *life) underPolicy(command, version string) outcome {
+	e := &l.enforcer
+	flags := " --all --direct --app " + filepath.Join(l.assemblies, version)
+	if e.printed[version] == nil {
+		o := l.slipway("rehearse --print-policy --force-stateful-recreation" + flags)
+		if o.code != 0 {
+			return o
+		}
+		e.printed[version] = new(must(iampolicy.Parse([]byte(o.stdout))))
+	}
+	e.policy = e.printed[version]
+	o := l.slipway(command + flags)
+	if len(e.denied) > 0 {
+		l.t.Errorf("%s of the %s version: the printed policy denies %q", strings.Fields(command)[0], version, collections.SortUnique(e.denied))
+	}
+	e.policy, e.denied = nil, nil
+	return o
+}
+
+var lacking = regexp.MustCompile(`the role ` + deployer + ` (?:lacks|may lack) (.*) on `)
+
+// missingAction gives a role the first version's policy without one action that its deploy has called. A rehearsal must name only that.
+func (l *life) missingAction() error {
+	called := collections.SortUnique(l.enforcer.creating)
+	removed := called[len(l.name)%len(called)]
+	var kept []iampolicy.Statement
+	for _, s := range l.enforcer.printed["first"].Statement {
+		s.Action = slices.DeleteFunc(s.Action, func(action string) bool { return strings.EqualFold(action, removed) })
+		if len(s.Action) > 0 {
+			kept = append(kept, s)
+		}
+	}
+	client := iam.NewFromConfig(l.plain)
+	document := string(must(json.Marshal(iampolicy.New(kept...))))
+	must(client.CreateRole(l.t.Context(), &iam.CreateRoleInput{RoleName: new(deployer), AssumeRolePolicyDocument: new(trustsEC2)}))
+	must(client.PutRolePolicy(l.t.Context(), &iam.PutRolePolicyInput{RoleName: new(deployer), PolicyName: new("printed"), PolicyDocument: &document}))
+	l.clock.Advance(time.Hour)
+	o := l.slipway("rehearse --all --direct --app " + filepath.Join(l.assemblies, "first"))
+	reported := collections.SortUnique(collections.Map(lacking.FindAllStringSubmatch(o.stderr, -1), func(m []string) string { return m[1] }))
+	if o.code != 0 || len(reported) != 1 || !strings.EqualFold(reported[0], removed) {
+		return fmt.Errorf("rehearse ends with %d and names %q, want 0 and %s:\n%s", o.code, reported, removed, o.stderr)
+	}
+	return nil
+}

@@ -1,0 +1,140 @@
+// Package migratecheck runs `slipway migrate --check`. It builds an engine that needs no state bucket, and whose AWS clients can only read.
+package migratecheck
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
+	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
+	"github.com/aws/smithy-go/middleware"
+
+	"github.com/slipway-cdk/slipway/internal/aws/accounts"
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/aws/cfn"
+	"github.com/slipway-cdk/slipway/internal/aws/cfn/client"
+	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/ownstack"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/localdb"
+	"github.com/slipway-cdk/slipway/pkg/localdir"
+	objects "github.com/slipway-cdk/slipway/pkg/objectstore/local"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	logs "github.com/slipway-cdk/slipway/pkg/runlog/local"
+	"github.com/slipway-cdk/slipway/pkg/secret"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// Run checks the CloudFormation stacks that the patterns match, or all without a pattern. in has their account, region and role. clients
+// must have been created from ReadOnly configurations. begin is called before each stack.
+func Run(ctx context.Context, clients *accounts.Accounts, in request.Stack, patterns []string, begin func(stack string)) (_ []tasks.CheckedStack, err error) {
+	dir, err := os.MkdirTemp("", "slipway-check-")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dir)
+	db, err := localdb.Open(filepath.Join(dir, localdir.Database))
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = cmp.Or(err, db.Close()) }()
+	e := &run.Engine{Clock: clock.Real{}}
+	if e.Objects, err = objects.New(db, e.Clock); err != nil {
+		return nil, err
+	}
+	if e.Log, err = logs.New(db); err != nil {
+		return nil, err
+	}
+	e.States = &state.Store{Objects: e.Objects, Clock: e.Clock, Account: in.Account}
+	e.Vault = &secret.Vault{Objects: e.Objects, Sealer: &secret.KeyFile{Path: filepath.Join(dir, localdir.Key)}}
+	e.Providers = clients.Providers(e.Clock, nil)
+	clients.Connect(e, nil, e.Clock, "")
+	e.Secrets = withoutSecrets{e.Secrets}
+
+	names, err := selectStacks(in.Acting(ctx, run.NewRunID(e.Clock.Now())), clients.Config(in.Account, in.Region), patterns)
+	if err != nil {
+		return nil, err
+	}
+	var checked []tasks.CheckedStack
+	for _, name := range names {
+		begin(name)
+		in.Name = name
+		checked = append(checked, run.CheckMigration(ctx, e, in))
+		if ctx.Err() != nil {
+			return nil, context.Cause(ctx)
+		}
+	}
+	return checked, nil
+}
+
+// withoutSecrets reads no value from Secrets Manager. Properties with secrets are not compared, and ReadOnlyAccess does not allow it.
+type withoutSecrets struct{ secret.Source }
+
+// SecretString implements secret.Source.
+func (withoutSecrets) SecretString(context.Context, secret.Where, string, string, string) (string, error) {
+	return "", secret.ErrDenied
+}
+
+var reading = regexp.MustCompile(`^((Batch)?(Get|Describe)|List|Head|AssumeRole$)`)
+
+// ReadOnly returns a configuration whose clients refuse every operation that is not a read, before they send it.
+func ReadOnly(cfg aws.Config) aws.Config {
+	cfg.APIOptions = append(slices.Clip(cfg.APIOptions), func(stack *middleware.Stack) error {
+		if !reading.MatchString(stack.ID()) {
+			return fmt.Errorf("the check only reads, so it does not call %s", stack.ID())
+		}
+		return nil
+	})
+	return cfg
+}
+
+// selectStacks returns the sorted names that the patterns mean. It lists the stacks only for a glob.
+func selectStacks(ctx context.Context, cfg aws.Config, patterns []string) ([]string, error) {
+	if len(patterns) == 0 {
+		patterns = []string{"*"}
+	}
+	list := sync.OnceValues(func() ([]types.Stack, error) {
+		pages := cloudformation.NewDescribeStacksPaginator(cloudformation.NewFromConfig(cfg), &cloudformation.DescribeStacksInput{})
+		return awscall.All(ctx, pages, func(page *cloudformation.DescribeStacksOutput) []types.Stack { return page.Stacks })
+	})
+	var names []string
+	for _, pattern := range patterns {
+		if !strings.ContainsAny(pattern, "*?[") {
+			names = append(names, cfn.Name(pattern))
+			continue
+		}
+		all, err := list()
+		if err != nil {
+			return nil, client.WrapError("cloudformation:DescribeStacks", err)
+		}
+		before := len(names)
+		for _, s := range all {
+			if matches, _ := path.Match(pattern, aws.ToString(s.StackName)); matches && migratable(s) { // A malformed glob matches nothing.
+				names = append(names, aws.ToString(s.StackName))
+			}
+		}
+		if len(names) == before {
+			return nil, diag.Diagnostics{{Severity: diag.Error, Summary: "no CloudFormation stack in " + cfg.Region + " matches " + pattern, Next: "Check --region and --profile."}}
+		}
+	}
+	return collections.SortUnique(names), nil
+}
+
+// migratable is false for nested and deleted stacks, and for those that belong to the CDK's bootstrap, a stack set or Slipway.
+func migratable(s types.Stack) bool {
+	name := aws.ToString(s.StackName)
+	managed := name == "CDKToolkit" || strings.HasPrefix(name, "StackSet-") || strings.HasPrefix(name, ownstack.Prefix)
+	return !managed && s.ParentId == nil && s.StackStatus != types.StackStatusDeleteComplete
+}

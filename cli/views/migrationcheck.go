@@ -1,0 +1,78 @@
+package views
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
+)
+
+// MigrationCheckDocument is the result of migrate --check.
+type MigrationCheckDocument struct {
+	// Release is the version of Slipway.
+	Release string               `json:"release"`
+	Stacks  []tasks.CheckedStack `json:"stacks"`
+}
+
+// MigrationCheck prints the resources and findings of each stack, and then the verdicts.
+func (s *Streams) MigrationCheck(checked []tasks.CheckedStack) {
+	for _, stack := range checked {
+		s.Text("Stack %s", stack.Stack)
+		var rows [][]string
+		for _, r := range stack.Resources {
+			skipped := strings.Join(r.NotCompared, ", ")
+			if !r.Read && r.Route != "nested" {
+				skipped = "all"
+			}
+			rows = append(rows, []string{r.Resource, r.Type, r.Route, skipped})
+		}
+		if len(rows) > 0 {
+			s.table([]string{"resource", "type", "route", "not compared"}, rows)
+		}
+		s.Text("Compared %s, %s and %s.", plural(stack.Compared.Refs, "physical ID"), plural(stack.Compared.Outputs, "output"), plural(stack.Compared.Properties, "property value"))
+		for _, f := range stack.Findings {
+			s.checkFinding(f)
+		}
+		fmt.Fprintln(s.Out)
+	}
+	for _, stack := range checked {
+		s.Text("%s: %s. %s", stack.Stack, stack.Verdict, nextStep(stack))
+	}
+	s.Text("Nothing was changed. The check does not test creates, updates or deletes.")
+}
+
+func (s *Streams) checkFinding(f tasks.CheckFinding) {
+	s.Text("%s", texts.JoinNonEmpty(": ", f.Kind, texts.JoinNonEmpty(" ", f.Resource, f.Path), f.Summary))
+	value := func(v any) string {
+		text, err := jsonvalue.Encode(v, "")
+		if v == nil || err != nil {
+			return "(none)"
+		}
+		return strings.TrimSpace(string(text))
+	}
+	if f.Slipway != nil || f.Actual != nil {
+		s.Text("  Slipway: %s", value(f.Slipway))
+		s.Text("  AWS:     %s", value(f.Actual))
+	}
+	if f.Next != "" {
+		s.Text("  next: %s", f.Next)
+	}
+}
+
+func nextStep(stack tasks.CheckedStack) string {
+	switch stack.Verdict {
+	case tasks.VerdictBlocked:
+		return "A migration or a later deploy would be refused. Resolve the findings above, or report them with --share FILE."
+	case tasks.VerdictDiffers:
+		return "Each difference is either drift or Slipway's mistake. Run `cdk drift`, and report what it does not show with --share FILE."
+	case tasks.VerdictIncomplete:
+		return "A part could not be checked. Resolve the `unchecked` findings, and check again."
+	}
+	if slices.ContainsFunc(stack.Findings, func(f tasks.CheckFinding) bool { return f.Kind == tasks.FoundStep }) {
+		return "Take the `prepare` steps, and then run `slipway migrate " + stack.Stack + "`."
+	}
+	return "To migrate it, run `slipway migrate " + stack.Stack + "`."
+}

@@ -1,0 +1,61 @@
+package accounts
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/iam"
+	"github.com/aws/aws-sdk-go-v2/service/sts"
+
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/model/physical"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/grants"
+	"github.com/slipway-cdk/slipway/pkg/iampolicy/attached"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// MissingPermissions compares needs with the policies and the permissions boundary of the role that deploys the context's stack.
+func (f facts) MissingPermissions(ctx context.Context, needs []plan.Need) diag.Diagnostics {
+	at := run.ActingOf(ctx).Stack
+	name, role, err := f.deployingRole(ctx, at)
+	var missing diag.Diagnostics
+	if err == nil {
+		session := grants.Session{Role: run.ActingOf(ctx).Role.ARN, Account: at.Account, Region: at.Region}
+		missing, err = grants.Missing(role.Grants, session, name, at.Name, needs)
+	}
+	if err == nil {
+		return missing
+	}
+	d := diag.Diagnostic{Severity: diag.Warning, Summary: "the permissions for the deploy were not checked", Detail: err.Error()}
+	if strings.HasPrefix(awscall.Code(err), "AccessDenied") {
+		d.Next = "Allow the role iam:GetRole, ListRolePolicies, GetRolePolicy and ListAttachedRolePolicies on itself, and iam:GetPolicy and GetPolicyVersion on its policies."
+	}
+	return diag.Diagnostics{d}
+}
+
+// deployingRole reads the role of a stack with that role's credentials. With --direct, it falls back to the user's own.
+func (f facts) deployingRole(ctx context.Context, at runlog.StackRef) (name string, role attached.Role, _ error) {
+	cfg := f.aws.Config(at.Account, at.Region)
+	if name = physical.Last(run.ActingOf(ctx).Role.ARN); name == "" {
+		identity, err := sts.NewFromConfig(cfg).GetCallerIdentity(ctx, &sts.GetCallerIdentityInput{})
+		if err != nil {
+			return "", role, err
+		}
+		_, session, assumed := strings.Cut(aws.ToString(identity.Arn), ":assumed-role/")
+		if !assumed {
+			return "", role, fmt.Errorf("%s is not a role; --role-arn names one", aws.ToString(identity.Arn))
+		}
+		name, _, _ = strings.Cut(session, "/")
+	}
+	role, err := attached.ReadRole(ctx, iam.NewFromConfig(cfg), name)
+	if cmp.Or(err, role.Unread) != nil && f.aws.Direct && at.Account == f.aws.Own {
+		role, err = attached.ReadRole(ctx, iam.NewFromConfig(f.aws.Base), name)
+	}
+	return name, role, cmp.Or(err, role.Unread)
+}

@@ -1,0 +1,72 @@
+// Package evidence fetches the details of a failure from AWS: the log of a handler, the stopped task of an ECS service, or a decoded
+// authorization message. Only the command line uses it, with the user's credentials, because logs can contain secrets.
+package evidence
+
+import (
+	"context"
+	"encoding/json"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/sts"
+
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
+)
+
+// Fetch follows a lead with the clients of its account and region.
+func Fetch(ctx context.Context, cfg aws.Config, lead diagnosis.Lead) []diagnosis.Evidence {
+	switch {
+	case lead.Function != "":
+		return handlerLogs(ctx, cfg, lead)
+	case lead.Service != "":
+		return stoppedTask(ctx, cfg, lead)
+	}
+	return []diagnosis.Evidence{decoded(ctx, cfg, lead.Encoded)}
+}
+
+// unavailable returns the evidence for a call that has failed.
+func unavailable(title, action string, err error) diagnosis.Evidence {
+	e := diagnosis.Evidence{Title: title, Problem: err.Error()}
+	switch code := awscall.Code(err); {
+	case strings.HasPrefix(code, "AccessDenied"):
+		e.Problem = "your credentials lack " + action
+	case strings.HasSuffix(code, "NotFoundException"):
+		e.Problem = "it does not exist; if the rollback has deleted it, deploy again with --no-rollback"
+	}
+	return e
+}
+
+// decoded returns the facts of an authorization failure
+// (https://docs.aws.amazon.com/STS/latest/APIReference/API_DecodeAuthorizationMessage.html).
+func decoded(ctx context.Context, cfg aws.Config, encoded string) diagnosis.Evidence {
+	const title = "the decoded authorization failure"
+	out, err := sts.NewFromConfig(cfg).DecodeAuthorizationMessage(ctx, &sts.DecodeAuthorizationMessageInput{EncodedMessage: &encoded})
+	if err != nil {
+		return unavailable(title, "sts:DecodeAuthorizationMessage", err)
+	}
+	var message struct {
+		ExplicitDeny      bool
+		MatchedStatements struct {
+			Items []struct{ StatementID string }
+		}
+		Context struct {
+			Principal        struct{ ARN string }
+			Action, Resource string
+		}
+	}
+	text := aws.ToString(out.DecodedMessage)
+	if json.Unmarshal([]byte(text), &message) != nil || message.Context.Action == "" {
+		return diagnosis.Evidence{Title: title, Lines: []string{text}}
+	}
+	reason := "no statement allows it"
+	if message.ExplicitDeny {
+		reason = "an explicit deny"
+		for _, statement := range message.MatchedStatements.Items {
+			reason = texts.JoinNonEmpty(", statement ", reason, statement.StatementID)
+		}
+	}
+	call := message.Context
+	return diagnosis.Evidence{Title: title, Lines: []string{"principal: " + call.Principal.ARN, "action: " + call.Action, "resource: " + call.Resource, "reason: " + reason}}
+}

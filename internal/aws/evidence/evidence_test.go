@@ -1,0 +1,66 @@
+package evidence
+
+import (
+	"bytes"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/credentials"
+
+	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
+)
+
+// canned responds to each request with the body whose key is in the request, and denies the others.
+type canned map[string]string
+
+func (c canned) Do(r *http.Request) (*http.Response, error) {
+	sent, err := httputil.DumpRequest(r, true)
+	w := httptest.NewRecorder()
+	for key, body := range c {
+		if bytes.Contains(sent, []byte(key)) {
+			fmt.Fprint(w, body)
+			return w.Result(), err
+		}
+	}
+	w.WriteHeader(http.StatusBadRequest)
+	fmt.Fprint(w, `{"__type": "AccessDeniedException"}`)
+	return w.Result(), err
+}
+
+func TestFetch(t *testing.T) {
+	for name, test := range map[string]struct {
+		lead      diagnosis.Lead
+		responses canned
+		want      string
+	}{
+		"the logs of the Provider framework, without the secrets of the request": {diagnosis.Lead{Function: "framework"}, canned{
+			"/framework/configuration": `{"LoggingConfig": {"LogGroup": "own"}, "Environment": {"Variables": {"USER_ON_EVENT_FUNCTION_ARN": "arn:aws:lambda:r:1:function:user"}}}`,
+			`"own"`:                    `{"events": [{"message": "START RequestId: 1"}, {"message": "?X-Amz-Signature=abc 'ResourceProperties': {\n'Password': 'hush'}"}]}`,
+			"/aws/lambda/user":         `{"events": [{"message": "KeyError\rline 3"}]}`,
+		}, "[{the log own [?X-Amz-Signature=*** 'ResourceProperties': ***] } {the log /aws/lambda/user [KeyError line 3] }]"},
+		"a denied log": {diagnosis.Lead{Function: "f"}, nil, "[{the log /aws/lambda/f [] your credentials lack logs:FilterLogEvents}]"},
+		"a task that the operation has started": {diagnosis.Lead{Cluster: "c", Service: "s", From: time.Unix(100, 0), To: time.Unix(200, 0)}, canned{
+			"ListTasks": `{"taskArns": ["task/c/old", "task/c/new"]}`,
+			"DescribeTasks": `{"tasks": [{"taskArn": "task/c/old", "createdAt": 1}, {"taskArn": "task/c/new", "taskDefinitionArn": "d", "createdAt": 150.5,
+				"stoppedReason": "It exited.", "containers": [{"name": "web", "exitCode": 1}, {"name": "proxy", "exitCode": 0}]}]}`,
+			"DescribeTaskDefinition": `{"taskDefinition": {"containerDefinitions": [{"name": "web", "logConfiguration": {"options": {"awslogs-group": "g", "awslogs-stream-prefix": "p"}}}]}}`,
+			"p/web/new":              `{"events": [{"message": "no database"}]}`,
+		}, "[{the stopped task new [It exited. container web: exit code 1] } {the log g, stream p/web/new [no database] }]"},
+		"an authorization failure": {diagnosis.Lead{Encoded: "abc"}, canned{
+			"EncodedMessage=abc": `<R><DecodeAuthorizationMessageResult><DecodedMessage>{"explicitDeny": true, "matchedStatements": {"items": [{"statementId": "No"}]},
+				"context": {"principal": {"arn": "me"}, "action": "ec2:CreateVpc", "resource": "vpc/*"}}</DecodedMessage></DecodeAuthorizationMessageResult></R>`,
+		}, "[{the decoded authorization failure [principal: me action: ec2:CreateVpc resource: vpc/* reason: an explicit deny, statement No] }]"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			cfg := aws.Config{Region: "eu-west-1", BaseEndpoint: new("http://127.0.0.1"), HTTPClient: test.responses, Credentials: credentials.NewStaticCredentialsProvider("a", "b", "")}
+			if got := fmt.Sprint(Fetch(t.Context(), cfg, test.lead)); got != test.want {
+				t.Errorf("got  %s\nwant %s", got, test.want)
+			}
+		})
+	}
+}

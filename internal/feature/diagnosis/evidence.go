@@ -1,0 +1,138 @@
+package diagnosis
+
+import (
+	"cmp"
+	"context"
+	"regexp"
+	"sync"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/feature/timeline"
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// Evidence is what AWS knows about a cause beyond its error. It may contain secrets, so it is fetched with the reader's own credentials
+// and never stored.
+type Evidence struct {
+	// Title says what it is, such as the log of a function.
+	Title string   `json:"title"`
+	Lines []string `json:"lines,omitempty"`
+	// Problem says why there are no lines.
+	Problem string `json:"problem,omitempty"`
+}
+
+// Lead says where to look for evidence. One of Function, Service and Encoded is set.
+type Lead struct {
+	RunID string
+	Stack runlog.StackRef
+	// From and To are the start and the end of the operation.
+	From, To time.Time
+	// Function is the name of a custom resource's handler.
+	Function string
+	// Cluster and Service name an ECS service.
+	Cluster, Service string
+	// Encoded is the message of an EC2 authorization failure.
+	Encoded string
+}
+
+// Fetcher follows a lead. It reports its own failures as Evidence.Problem.
+type Fetcher func(context.Context, Lead) []Evidence
+
+var (
+	functionARN    = regexp.MustCompile(`^arn:[\w-]+:lambda:[\w-]+:(\d+):function:([\w-]+)`)
+	serviceARN     = regexp.MustCompile(`^arn:[\w-]+:ecs:[\w-]+:\d+:service/([\w-]+)/([\w-]+)$`)
+	encodedMessage = regexp.MustCompile(`Encoded authorization failure message: ([\w-]+)`)
+	// A handler's failed Delete is not an error. The operation is skipped with this message.
+	skippedByHandler = regexp.MustCompile(`\(handler: (\S+)\)$`)
+)
+
+// HasLead reports whether there may be evidence for an error.
+func HasLead(e runlog.OpError) bool { return e.Source != "" || encodedMessage.MatchString(e.Message) }
+
+// leadOf returns the lead of an operation that has ended, or nil.
+func leadOf(r *timeline.Run, op *timeline.Op) *Lead {
+	e := cmp.Or(op.Error, &runlog.OpError{})
+	source := e.Source
+	if m := skippedByHandler.FindStringSubmatch(op.Message); m != nil {
+		source = m[1]
+	}
+	lead := &Lead{RunID: r.RunID, Stack: r.Stack, From: time.UnixMilli(cmp.Or(op.Start, op.End)).UTC(), To: time.UnixMilli(op.End).UTC()}
+	function := functionARN.FindStringSubmatch(source)
+	service := serviceARN.FindStringSubmatch(source)
+	encoded := encodedMessage.FindStringSubmatch(e.Message)
+	switch {
+	case op.End == 0:
+		return nil
+	case encoded != nil:
+		lead.Encoded = encoded[1]
+	case e.Kind == provider.KindAccessDenied || e.Kind == provider.KindInvalid:
+		return nil // No code has run.
+	case function != nil:
+		lead.Stack.Account, lead.Function = function[1], function[2]
+	case service != nil:
+		lead.Cluster, lead.Service = service[1], service[2]
+	default:
+		return nil
+	}
+	return lead
+}
+
+// byHand returns the command that follows a lead, for a reader who has to use other credentials.
+func (rd Reader) byHand(lead *Lead) []string {
+	switch {
+	case lead == nil:
+		return nil
+	case lead.Function != "":
+		return rd.aws(lead.Stack.Region, "logs", "tail", "/aws/lambda/"+lead.Function, "--since", lead.From.Format(time.RFC3339))
+	case lead.Service != "":
+		return rd.aws(lead.Stack.Region, "ecs", "list-tasks", "--cluster", lead.Cluster, "--service-name", lead.Service, "--desired-status", "STOPPED")
+	}
+	return rd.aws(lead.Stack.Region, "sts", "decode-authorization-message", "--encoded-message="+lead.Encoded)
+}
+
+const (
+	// mostLeads and fetchTimeout keep a failed deploy from waiting long for its evidence.
+	mostLeads    = 3
+	fetchTimeout = 15 * time.Second
+)
+
+// AddEvidence fetches the evidence for the first causes that have a lead.
+func (rd Reader) AddEvidence(ctx context.Context, causes []Cause) {
+	if rd.Fetch == nil || rd.Simulated {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
+	defer cancel()
+	followed := 0
+	for i, c := range causes {
+		if c.lead != nil && followed < mostLeads {
+			followed++
+			causes[i].Evidence = rd.Fetch(ctx, *c.lead)
+		}
+	}
+}
+
+// Remembering returns a Fetcher that keeps its results in memory for a while, for a page that polls. It is safe for concurrent use.
+func (fetch Fetcher) Remembering(clk clock.Clock) Fetcher {
+	if fetch == nil {
+		return nil
+	}
+	const lifetime = 10 * time.Second // Logs arrive with a delay.
+	var mu sync.Mutex
+	var expires time.Time
+	known := map[Lead][]Evidence{}
+	return func(ctx context.Context, lead Lead) []Evidence {
+		mu.Lock()
+		defer mu.Unlock()
+		if clk.Now().After(expires) {
+			clear(known)
+		}
+		if known[lead] == nil {
+			known[lead] = fetch(ctx, lead)
+			expires = clk.Now().Add(lifetime)
+		}
+		return known[lead]
+	}
+}

@@ -1,0 +1,119 @@
+package rehearsal
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/feature/planrisk"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/assetstore"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/iampolicy"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// inlineLimit is IAM's limit for the inline policies of a role, in characters without white space.
+const inlineLimit = 10_240
+
+// Policy returns the IAM policy that the stacks of a rehearsal's plan need for their whole life, with warnings about its gaps and its size.
+func Policy(plans []plan.StackView) (iampolicy.Document, diag.Diagnostics) {
+	var warnings diag.Diagnostics
+	for _, v := range plans {
+		if v.Outline == nil || len(v.Outline.Needs) == 0 {
+			return iampolicy.Document{}, diag.Diagnostics{{Severity: diag.Error, Summary: "this control plane can't work out a policy", Next: "Upgrade it, or add --direct."}}
+		}
+		if why := planrisk.Undecided(v); why != "" {
+			warnings = append(warnings, diag.Diagnostic{Severity: diag.Warning, Stack: v.Stack, Summary: "the policy lacks the resources of this stack", Detail: why})
+		}
+	}
+	policy := merge(plans, func(_, resource string) string { return resource })
+	if size(policy) <= inlineLimit {
+		return policy, warnings
+	}
+	policy = merge(plans, widened)
+	d := diag.Diagnostic{
+		Severity: diag.Warning, Summary: "the policy allows all names that begin with a stack's name",
+		Detail: fmt.Sprintf("a policy that names each resource would exceed IAM's limit of %d characters", inlineLimit),
+	}
+	if size(policy) > inlineLimit {
+		d.Next = "It is still too large. Divide its statements among several managed policies."
+	}
+	return policy, append(warnings, d)
+}
+
+func size(policy iampolicy.Document) int {
+	text, _ := json.Marshal(policy) // It consists of strings.
+	return len(text)
+}
+
+// widened replaces a generated name in an ARN with the pattern for all generated names of its stack.
+func widened(stack, resource string) string {
+	parts := strings.SplitN(resource, ":", 6)
+	if len(parts) < 6 {
+		return resource
+	}
+	prefix := state.OutermostStack(stack) + "-"
+	if at := regexp.MustCompile(`(?i)(^|[:/])` + regexp.QuoteMeta(prefix) + `([A-Za-z0-9-]*\*)`).FindStringSubmatchIndex(parts[5]); at != nil {
+		parts[5] = parts[5][:at[4]] + "*"
+	}
+	return strings.Join(parts, ":")
+}
+
+// merge returns one statement for each set of resources, with all the actions that need exactly that set.
+func merge(plans []plan.StackView, pattern func(stack, resource string) string) iampolicy.Document {
+	resources := map[string][]string{}
+	for _, v := range plans {
+		for _, n := range append(storageProbe(v), v.Outline.Needs...) {
+			patterns := collections.Map(n.Resources, func(resource string) string { return pattern(v.Stack, resource) })
+			for _, action := range n.Actions {
+				resources[action] = append(resources[action], patterns...)
+			}
+		}
+	}
+	var statements []iampolicy.Statement
+	at := map[string]int{}
+	for _, action := range slices.Sorted(maps.Keys(resources)) {
+		on := widest(resources[action])
+		key := strings.Join(on, "\n")
+		if _, known := at[key]; !known {
+			at[key] = len(statements)
+			statements = append(statements, iampolicy.Allow("", nil, on...))
+		}
+		statements[at[key]].Action = append(statements[at[key]].Action, action)
+	}
+	return iampolicy.New(statements...)
+}
+
+// storageProbe returns the need of a stack with assets to find out whether its account has Slipway's own asset storage.
+func storageProbe(v plan.StackView) []plan.Need {
+	publishes := func(n plan.Need) bool {
+		return n.LogicalID == "" && (slices.Contains(n.Actions, "s3:PutObject") || slices.Contains(n.Actions, "ecr:PutImage"))
+	}
+	if !slices.ContainsFunc(v.Outline.Needs, publishes) {
+		return nil
+	}
+	buckets := "arn:" + intrinsic.PartitionOf(v.Region) + ":s3:::"
+	return []plan.Need{{
+		Actions:   []string{"s3:ListBucket"},
+		Resources: []string{buckets + assetstore.OwnNames(v.Account, v.Region).Bucket, buckets + assetstore.OnboardedNames(v.Account, v.Region).Bucket},
+	}}
+}
+
+// widest sorts patterns, and drops those that another one includes by its final wildcard.
+func widest(patterns []string) []string {
+	all := collections.Set(patterns)
+	return slices.DeleteFunc(collections.SortUnique(patterns), func(p string) bool {
+		for end := range len(p) + 1 {
+			if wider := p[:end] + "*"; wider != p && all[wider] && !strings.HasSuffix(p[:end], "*") {
+				return true
+			}
+		}
+		return false
+	})
+}

@@ -1,0 +1,129 @@
+package tasks
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/schema"
+)
+
+// CheckedStack is the result of migrate --check for one CloudFormation stack and its nested stacks.
+type CheckedStack struct {
+	Stack string `json:"stack,omitempty"`
+	// Verdict is ready, incomplete, differs or blocked.
+	Verdict   string            `json:"verdict"`
+	Resources []CheckedResource `json:"resources"`
+	Compared  Compared          `json:"compared"`
+	Findings  []CheckFinding    `json:"findings"`
+}
+
+// Compared counts the values that were compared.
+type Compared struct {
+	Refs       int `json:"refs"`
+	Outputs    int `json:"outputs"`
+	Properties int `json:"properties"`
+}
+
+// CheckedResource is a resource of a checked stack.
+type CheckedResource struct {
+	// Resource is the logical ID, or NESTED/ID.
+	Resource string `json:"resource,omitempty"`
+	Type     string `json:"type"`
+	// Route is sdk, cc-api, handler, nested or none.
+	Route string `json:"route"`
+	// Read is true if a provider has read the resource.
+	Read bool `json:"read"`
+	// NotCompared lists the properties that are write-only, secret, unknown or set by something else, in whole or in part.
+	NotCompared []string `json:"notCompared,omitempty"`
+}
+
+// CheckFinding is something that a user should know before a migration.
+type CheckFinding struct {
+	// Kind is refused, ref, attribute, output, export, property, unchecked, prepare or behavior.
+	Kind     string `json:"kind"`
+	Resource string `json:"resource,omitempty"`
+	Type     string `json:"type,omitempty"`
+	// Path names the property, attribute, output or export.
+	Path    string `json:"path,omitempty"`
+	Summary string `json:"summary,omitempty"`
+	Next    string `json:"next,omitempty"`
+	// Slipway is the value that Slipway resolves. Actual is that of CloudFormation or of the live resource.
+	Slipway any `json:"slipway,omitempty"`
+	Actual  any `json:"actual,omitempty"`
+}
+
+// The kinds of findings.
+const (
+	FoundRefusal   = "refused"
+	FoundRef       = "ref"
+	FoundAttribute = "attribute"
+	FoundOutput    = "output"
+	FoundExport    = "export"
+	FoundProperty  = "property"
+	FoundUnchecked = "unchecked"
+	FoundStep      = "prepare"
+	FoundBehavior  = "behavior"
+)
+
+// The verdicts, from the best to the worst.
+const (
+	VerdictReady      = "ready"
+	VerdictIncomplete = "incomplete"
+	VerdictDiffers    = "differs"
+	VerdictBlocked    = "blocked"
+)
+
+// VerdictOf returns the verdict of the worst finding.
+func VerdictOf(findings []CheckFinding) string {
+	has := func(kinds ...string) bool {
+		return slices.ContainsFunc(findings, func(f CheckFinding) bool { return slices.Contains(kinds, f.Kind) })
+	}
+	switch {
+	case has(FoundRefusal, FoundAttribute):
+		return VerdictBlocked
+	case has(FoundRef, FoundOutput, FoundExport, FoundProperty):
+		return VerdictDiffers
+	case has(FoundUnchecked):
+		return VerdictIncomplete
+	}
+	return VerdictReady
+}
+
+// Shareable returns the result without names, IDs and values. It copies only counts, Slipway's own words, and the names that AWS's public
+// schemas have, so a new field is left out until it is added here.
+func (s CheckedStack) Shareable() CheckedStack {
+	out := CheckedStack{Verdict: s.Verdict, Compared: s.Compared, Resources: []CheckedResource{}, Findings: []CheckFinding{}}
+	for _, r := range s.Resources {
+		shared := CheckedResource{Type: publicType(r.Type), Route: r.Route, Read: r.Read}
+		for _, name := range r.NotCompared {
+			if publicName(r.Type, name) == name {
+				shared.NotCompared = append(shared.NotCompared, name)
+			}
+		}
+		out.Resources = append(out.Resources, shared)
+	}
+	for _, f := range s.Findings {
+		out.Findings = append(out.Findings, CheckFinding{Kind: f.Kind, Type: publicType(f.Type), Path: publicName(f.Type, f.Path)})
+	}
+	return out
+}
+
+func publicType(name string) string {
+	if provider.IsCustom(name) {
+		return "Custom"
+	}
+	if _, public := schema.Lookup(name); public || name == "" {
+		return name
+	}
+	return "Private"
+}
+
+// publicName returns the top-level property or attribute of a path if the type's schema has it. Deeper keys may be the user's own.
+func publicName(typeName, at string) string {
+	name, _, _ := strings.Cut(strings.TrimPrefix(at, "Properties."), ".")
+	if t, public := schema.Lookup(typeName); public && (t.Properties[name] != nil || t.IsReadOnly([]string{name})) {
+		return name
+	}
+	return ""
+}

@@ -1,0 +1,110 @@
+package resourcetype
+
+import (
+	"sync"
+)
+
+// PolicyScope says how an IAM policy names the resources that a type's actions apply to
+// (https://docs.aws.amazon.com/service-authorization/latest/reference/). The actions of a type without one are allowed on "*".
+type PolicyScope struct {
+	// ARNs have the form "SERVICE:RESOURCE", with {name} and {path} in place of the resource's. Those without {name} are other resources
+	// that the same calls are authorized against.
+	ARNs []string
+	// Name is the property with the name, for a type without a NameRule.
+	Name string
+	// NoRegion and NoAccount say which parts of the ARNs are empty.
+	NoRegion, NoAccount bool
+	// AnyRegion is true if the resource has replicas in other regions.
+	AnyRegion bool
+	// Targets are the resources that some of the actions apply to instead.
+	Targets []PolicyTarget
+	// Unscoped has parts of the names of the actions that have to be allowed on "*", with spaces between them.
+	Unscoped string
+}
+
+// PolicyTarget is a resource that a property names, with the actions that apply to it.
+type PolicyTarget struct {
+	// Actions is a part of the names of those actions. Property is dotted.
+	Actions, Property, Type string
+}
+
+// The types that other resources pass to a service or invoke.
+const (
+	IAMRole        = "AWS::IAM::Role"
+	LambdaFunction = "AWS::Lambda::Function"
+)
+
+// PolicyScopeOf returns the scope of a type, or the zero value.
+func PolicyScopeOf(typeName string) PolicyScope { return policyScopes()[typeName] }
+
+var policyScopes = sync.OnceValue(func() map[string]PolicyScope {
+	const user, group, topic, queue = "AWS::IAM::User", "AWS::IAM::Group", "AWS::SNS::Topic", "AWS::SQS::Queue"
+	own := func(arns ...string) PolicyScope { return PolicyScope{ARNs: arns} }
+	partOf := func(actions, property, typeName string) PolicyScope {
+		return PolicyScope{Targets: []PolicyTarget{{actions, property, typeName}}}
+	}
+	entity := func(kind string, targets ...PolicyTarget) PolicyScope {
+		// IAM authorizes a call on an entity that does not exist against the ARN without a path.
+		return PolicyScope{ARNs: []string{"iam:" + kind + "{path}{name}", "iam:" + kind + "/{name}"}, NoRegion: true, Targets: targets}
+	}
+	described := func(arns ...string) PolicyScope { return PolicyScope{ARNs: arns, Unscoped: "Describe"} }
+	holders := []PolicyTarget{{"RolePolicy", "Roles", IAMRole}, {"UserPolicy", "Users", user}, {"GroupPolicy", "Groups", group}}
+	ofFunction := partOf("lambda:", "FunctionName", LambdaFunction)
+	return map[string]PolicyScope{
+		"AWS::AutoScaling::AutoScalingGroup":        described("autoscaling:autoScalingGroup:*:autoScalingGroupName/{name}"),
+		"AWS::CloudWatch::Alarm":                    described("cloudwatch:alarm:{name}"),
+		"AWS::CloudWatch::Dashboard":                {ARNs: []string{"cloudwatch:dashboard/{name}"}, NoRegion: true},
+		"AWS::CodeBuild::Project":                   {ARNs: []string{"codebuild:project/{name}"}, Name: "Name"},
+		"AWS::DynamoDB::GlobalTable":                {ARNs: []string{"dynamodb:table/{name}", "dynamodb:table/{name}/*"}, AnyRegion: true},
+		"AWS::DynamoDB::Table":                      own("dynamodb:table/{name}", "dynamodb:table/{name}/*"),
+		ECRRepository:                               own("ecr:repository/{name}"),
+		"AWS::ECS::Cluster":                         own("ecs:cluster/{name}"),
+		"AWS::ECS::Service":                         own("ecs:service/*/{name}"),
+		"AWS::ElasticLoadBalancingV2::LoadBalancer": described("elasticloadbalancing:loadbalancer/*/{name}/*"),
+		"AWS::ElasticLoadBalancingV2::TargetGroup":  described("elasticloadbalancing:targetgroup/{name}/*"),
+		"AWS::Events::EventBus":                     {ARNs: []string{"events:event-bus/{name}"}, Name: "Name", Unscoped: "Permission"},
+		"AWS::Events::Rule":                         own("events:rule/{name}", "events:rule/*/{name}"),
+		"AWS::IAM::AccessKey":                       partOf("iam:", "UserName", user),
+		group:                                       entity("group"),
+		"AWS::IAM::InstanceProfile":                 entity("instance-profile"),
+		"AWS::IAM::ManagedPolicy":                   entity("policy", holders...),
+		IAMPolicy:                                   {Targets: holders},
+		IAMRole:                                     entity("role"),
+		user:                                        entity("user", PolicyTarget{"UserToGroup", "Groups", group}, PolicyTarget{"UserFromGroup", "Groups", group}),
+		"AWS::IAM::UserToGroupAddition":             partOf("iam:", "GroupName", group),
+		"AWS::Kinesis::Stream":                      {ARNs: []string{"kinesis:stream/{name}"}, Unscoped: "Monitoring Update Encryption"},
+		"AWS::KinesisFirehose::DeliveryStream":      own("firehose:deliverystream/{name}"),
+		"AWS::Lambda::Alias":                        ofFunction,
+		"AWS::Lambda::EventInvokeConfig":            ofFunction,
+		LambdaFunction:                              {ARNs: []string{"lambda:function:{name}", "lambda:function:{name}:*"}, Targets: []PolicyTarget{{"s3:", "Code.S3Bucket", S3Bucket}}, Unscoped: "CodeSigning"},
+		"AWS::Lambda::LayerVersion":                 {ARNs: []string{"lambda:layer:{name}", "lambda:layer:{name}:*"}, Targets: []PolicyTarget{{"s3:", "Content.S3Bucket", S3Bucket}}, Unscoped: "List"},
+		"AWS::Lambda::Permission":                   ofFunction,
+		"AWS::Lambda::Url":                          partOf("lambda:", "TargetFunctionArn", LambdaFunction),
+		"AWS::Lambda::Version":                      ofFunction,
+		"AWS::Logs::LogGroup":                       {ARNs: []string{"logs:log-group:{name}", "logs:log-group:{name}:*"}, Unscoped: "Describe IndexPolicy"},
+		"AWS::Logs::LogStream":                      partOf("logs:", "LogGroupName", "AWS::Logs::LogGroup"),
+		"AWS::RDS::DBCluster":                       described("rds:cluster:{name}", "rds:cluster-pg:*", "rds:cluster-snapshot:*", "rds:og:*", "rds:pg:*", "rds:subgrp:*"),
+		"AWS::RDS::DBClusterParameterGroup":         described("rds:cluster-pg:{name}"),
+		"AWS::RDS::DBInstance":                      described("rds:db:{name}", "rds:cluster:*", "rds:og:*", "rds:pg:*", "rds:snapshot:*", "rds:subgrp:*"),
+		"AWS::RDS::DBParameterGroup":                described("rds:pg:{name}"),
+		"AWS::RDS::DBSubnetGroup":                   described("rds:subgrp:{name}"),
+		S3Bucket:                                    {ARNs: []string{"s3:{name}", "s3:{name}/*"}, NoRegion: true, NoAccount: true},
+		"AWS::S3::BucketPolicy":                     partOf("s3:", "Bucket", S3Bucket),
+		"AWS::Scheduler::Schedule":                  own("scheduler:schedule/*/{name}"),
+		Secret:                                      {ARNs: []string{"secretsmanager:secret:{name}-??????", "secretsmanager:secret:{name}"}, Unscoped: "GetRandomPassword"},
+		topic:                                       {ARNs: []string{"sns:{name}"}, Unscoped: "Unsubscribe"},
+		"AWS::SNS::TopicPolicy":                     partOf("sns:", "Topics", topic),
+		queue:                                       own("sqs:{name}"),
+		"AWS::SQS::QueuePolicy":                     partOf("sqs:", "Queues", queue),
+		SSMParameter:                                described("ssm:parameter/{name}"),
+		"AWS::StepFunctions::StateMachine":          {ARNs: []string{"states:stateMachine:{name}"}, Targets: []PolicyTarget{{"s3:", "DefinitionS3Location.Bucket", S3Bucket}}},
+	}
+})
+
+// ListActions returns the actions that list the resources of a type that is FoundByListing.
+func ListActions(typeName string) []string {
+	if typeName == "AWS::SQS::Queue" {
+		return []string{"sqs:ListQueues"}
+	}
+	return []string{"cloudformation:ListResources"}
+}

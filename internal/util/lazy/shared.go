@@ -1,0 +1,23 @@
+package lazy
+
+import (
+	"sync/atomic"
+)
+
+// Shared is like sync.OnceValues, for a function that may sleep. The other callers wait on a channel and not on a mutex, so the virtual
+// time of testing/synctest can pass meanwhile.
+func Shared[T any](f func() (T, error)) func() (T, error) {
+	var started atomic.Bool
+	var value T
+	var err error
+	done := make(chan struct{})
+	return func() (T, error) {
+		if started.Swap(true) {
+			<-done
+			return value, err
+		}
+		defer close(done)
+		value, err = f()
+		return value, err
+	}
+}

@@ -1,0 +1,179 @@
+package migrate
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/feature/drift"
+	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/physical"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/secret"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/template"
+)
+
+// differs reports a value that Slipway resolves differently. id is empty for an output or an export.
+func (c *checker) differs(d *stackDraft, id string, f tasks.CheckFinding) {
+	f.Resource = strings.TrimSuffix(planner.ResourceAddress(d.Name, id), "/")
+	if id != "" {
+		f.Type = d.Wanted[id].Type
+	}
+	c.report.Findings = append(c.report.Findings, f)
+}
+
+// checkAttributes reports the attributes that the template reads and Slipway can't resolve, and makes them unknown.
+func (c *checker) checkAttributes(d *stackDraft, want *wantedResource, r *state.Resource) {
+	scope := *d.Input.Scope
+	scope.Resources = map[string]intrinsic.Resource{want.LogicalID: d.readable(want, r)}
+	for _, name := range collections.SortUnique(slices.Clone(want.Read)) {
+		if _, err := intrinsic.NewResolver(&scope).Resolve(map[string]any{"Fn::GetAtt": []any{want.LogicalID, name}}, name); err != nil {
+			c.differs(d, want.LogicalID, tasks.CheckFinding{Kind: tasks.FoundAttribute, Path: name, Summary: "the template reads this attribute, and Slipway can't resolve it"})
+			setUnknown(r, want.LogicalID, name)
+		}
+	}
+}
+
+// attachments returns the resources that may change another resource of the stacks, by the physical ID of that one.
+func attachments(family []*stackDraft) map[string][]*state.Resource {
+	attached := map[string][]*state.Resource{}
+	for _, d := range family {
+		for _, id := range slices.Sorted(maps.Keys(d.Added)) {
+			r := d.Added[id]
+			targets := drift.AttachedTo(r)
+			for _, on := range r.Dependencies {
+				if d.Added[on] != nil {
+					targets = append(targets, d.Added[on].PhysicalID)
+				}
+			}
+			for _, target := range collections.SortUnique(targets) {
+				attached[target] = append(attached[target], r)
+			}
+		}
+	}
+	return attached
+}
+
+// compareResources lists the resources of a stack, and compares those that were read.
+func (c *checker) compareResources(d *stackDraft, attached map[string][]*state.Resource) {
+	referred := referredTo(d)
+	for _, id := range collections.UnionKeys(d.Wanted, c.ids[d.Name]) {
+		want := d.Wanted[id]
+		if want == nil {
+			c.add(tasks.FoundRefusal, d, notInTemplate(d, id))
+			continue
+		}
+		listed := tasks.CheckedResource{Resource: planner.ResourceAddress(d.Name, id), Type: want.Type, Route: "none"}
+		switch {
+		case want.Type == nested.Type:
+			listed.Route = "nested"
+		case provider.IsCustom(want.Type):
+			listed.Route = "handler"
+		case want.Located.search != nil:
+			listed.Route = string(want.Located.search.route)
+			listed.Read = want.Located.err == nil
+		}
+		// The ID of a nested stack changes by design, and so do those that CloudFormation makes up. That matters only if they are used.
+		ownID := want.Type == nested.Type || listed.Read && want.Located.search.Derived() != ""
+		if ownID && referred[id] || listed.Read && !ownID {
+			c.compareRef(d, id)
+		}
+		if listed.Read {
+			listed.NotCompared = c.compareProperties(d, want, attached[d.Added[id].PhysicalID])
+		}
+		c.report.Resources = append(c.report.Resources, listed)
+	}
+}
+
+// referredTo returns the resources whose Ref the template uses.
+func referredTo(d *stackDraft) map[string]bool {
+	referred := map[string]bool{}
+	for _, ref := range d.references() {
+		if ref.Attribute == "" && ref.Kind != template.RefDependsOn {
+			referred[ref.Target] = true
+		}
+	}
+	return referred
+}
+
+func (c *checker) compareRef(d *stackDraft, id string) {
+	c.report.Compared.Refs++
+	ref, _ := intrinsic.Ref(d.Input.Scope, diff.Readable(d.Added[id]))
+	if actual := c.ids[d.Name][id]; physical.Text(ref) != actual {
+		c.differs(d, id, tasks.CheckFinding{Kind: tasks.FoundRef, Summary: "Ref is not CloudFormation's physical ID", Slipway: ref, Actual: actual})
+	}
+}
+
+// compareProperties compares the properties that the template sets with the live ones, and returns those that it could not compare in full.
+func (c *checker) compareProperties(d *stackDraft, want *wantedResource, dependents []*state.Resource) (notCompared []string) {
+	declared := *d.Added[want.LogicalID]
+	live := declared.ObservedProperties
+	declared.ObservedProperties = nil
+	declared.Properties = declared.ResolvedProperties()
+	subject := drift.Subject{Resource: &declared, Dependents: dependents, Unread: map[string]string{}}
+	for _, name := range want.Located.live.Unread {
+		subject.Unread[name] = drift.NotRead
+	}
+	differences, gaps := subject.Compare(live)
+	skipped := map[string]bool{}
+	for _, gap := range gaps {
+		if gap.Reason == drift.NotReturned && !touches(want.Schema.WriteOnly, gap.Property) && !resourcetype.NeverReturned(want.Type, gap.Property) {
+			differences = append(differences, drift.Difference{Path: gap.Property, Expected: declared.Properties[gap.Property]})
+		} else {
+			skipped[gap.Property] = true
+		}
+	}
+	hidden := func(name string) bool {
+		return want.Record.Properties[name] == nil || want.Located.search.hasSecret(name)
+	}
+	for _, name := range slices.Sorted(maps.Keys(want.Plaintext)) {
+		if skipped[name] || hidden(name) {
+			notCompared = append(notCompared, name)
+		} else {
+			c.report.Compared.Properties++
+		}
+	}
+	for _, found := range differences {
+		name, _, _ := strings.Cut(found.Path, ".")
+		// A secret such as the user name "postgres" is also redacted inside other values.
+		onlyRedacted := jsonvalue.Contains(found.Actual, secret.Mask) && satisfies(want.Located.live.Properties[name], declared.Properties[name])
+		if !hidden(name) && !onlyRedacted {
+			c.differs(d, want.LogicalID, tasks.CheckFinding{Kind: tasks.FoundProperty, Path: found.Path, Summary: "the live value differs", Slipway: found.Expected, Actual: found.Actual})
+		}
+	}
+	return notCompared
+}
+
+// compareOutputs compares the outputs and the names of the exports with CloudFormation's. An export has the value of its output.
+func (c *checker) compareOutputs(d *stackDraft) {
+	old := c.stacks[d.Name]
+	for _, name := range collections.UnionKeys(old.Outputs, d.Template.Outputs) {
+		value := d.Outputs.Values[name]
+		actual, exists := old.Outputs[name]
+		if value == nil && !exists || slices.Contains(d.Outputs.Unknown, name) || secrets.HasMask(value) || secret.HasReference(value) {
+			continue
+		}
+		c.report.Compared.Outputs++
+		if physical.Text(value) != actual {
+			c.differs(d, "", tasks.CheckFinding{Kind: tasks.FoundOutput, Path: name, Summary: "the output is not CloudFormation's", Slipway: value, Actual: actual})
+		}
+	}
+	exported := collections.Set(old.Exports)
+	for _, name := range collections.UnionKeys(exported, d.Outputs.Exports) {
+		switch {
+		case !exported[name]:
+			c.differs(d, "", tasks.CheckFinding{Kind: tasks.FoundExport, Path: name, Summary: "only Slipway has this export"})
+		case !d.Outputs.Exports[name] && len(d.Outputs.Unknown) == 0:
+			c.differs(d, "", tasks.CheckFinding{Kind: tasks.FoundExport, Path: name, Summary: "only CloudFormation has this export"})
+		}
+	}
+}

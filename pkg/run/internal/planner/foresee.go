@@ -1,0 +1,30 @@
+package planner
+
+import (
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+)
+
+// Foresee returns the errors and warnings that later deploys of a template will meet, when they create or update its resources. in must
+// have no state. It makes no request.
+func (planner Planner) Foresee(s request.Stack, facts resolver.FactSet, places *secrets.Places, in diff.Input) diag.Diagnostics {
+	in.Scope = places.Scope()
+	c := &comparison{
+		Planner: planner, stack: s, working: &workingstate.State{Record: workingstate.CopyRecord(nil, s.StackRef)}, plan: &Stack{},
+		template: in.Template, facts: facts, places: places, in: in,
+	}
+	c.result, c.diags = diff.Compute(in)
+	c.add(diff.Check(in))
+	_, err := c.withReceiver(in.Template)
+	c.add(diag.From(err))
+	c.add(c.resourcePolicies())
+	for i := range c.result.Changes {
+		c.result.Changes[i].Action = diff.ActionUpdate
+	}
+	c.add(c.resourcePolicies())
+	return c.diags.InStack(s.Name)
+}

@@ -1,0 +1,136 @@
+package planner
+
+import (
+	"context"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// Import is an existing resource that a deploy imports instead of creating one.
+type Import struct {
+	Request    request.Request
+	Stack      request.Stack
+	PhysicalID string
+	Route      provider.Route
+	// Change is the create that the import replaces. It is one of Result, whose input was Input.
+	Change diff.Change
+	Input  diff.Input
+	Result diff.Result
+	Facts  resolver.FactSet
+	Places *secrets.Places
+}
+
+// importer implements request.Options.ImportExisting for one comparison. An import is an adoption, like that of an orphan: the plan starts
+// from a state that has the resource, so it has no create that a rollback could revert with a delete.
+type importer struct {
+	*comparison
+	adoption *workingstate.OrphanAdoption
+	owners   ownerSearch
+	// before are the diagnostics from before the comparison, which every repetition starts from.
+	before diag.Diagnostics
+}
+
+func newImporter(c *comparison, adoption *workingstate.OrphanAdoption) *importer {
+	c.plan.notImported = map[string]string{}
+	return &importer{comparison: c, adoption: adoption, owners: ownerSearch{comparison: c}, before: c.diags}
+}
+
+// next imports the resources that the comparison would create although they exist, and reports whether there were any. The caller then
+// compares again, which may reveal further names.
+func (im *importer) next(ctx context.Context) (imported bool, _ error) {
+	if !im.req.Options.ImportExisting {
+		return false, nil
+	}
+	search := im.names
+	if search == nil {
+		search = im.newNameSearch()
+		defer search.running.Wait()
+	}
+	retained := func(c diff.Change) bool { return c.Action == diff.ActionCreate && diff.Retained(c.DeletionPolicy) }
+	var refused diag.Diagnostics
+	for _, n := range im.lookUpNames(ctx, search, im.redacted(), retained) {
+		physicalID, err := n.lookup()
+		if provider.IsThrottled(err) || provider.IsUnavailable(err) {
+			return false, err
+		}
+		if !n.exists() {
+			continue
+		}
+		obstacle, err := im.adopt(ctx, n.change, physicalID)
+		if err != nil {
+			return false, err
+		}
+		im.plan.notImported[n.change.LogicalID] = obstacle
+		imported = imported || obstacle == ""
+		refused = append(refused, n.taken(physicalID, obstacle))
+	}
+	if imported {
+		im.diags = im.before
+	} else if im.names == nil { // A deployment reports them later, when it knows which names its stacks give up.
+		im.add(refused)
+	}
+	return imported, nil
+}
+
+// adopt imports one resource, or returns why it can't.
+func (im *importer) adopt(ctx context.Context, change diff.Change, physicalID string) (obstacle string, _ error) {
+	id := change.LogicalID
+	if why, tried := im.plan.notImported[id]; tried && why == "" || why == wouldReplace {
+		return wouldReplace, nil // OrphanAdoption.Release has cancelled the import.
+	}
+	route, err := im.route(im.req.Options, nil, id, change.Type, im.result.Desired[id])
+	if err != nil {
+		return "", err
+	}
+	entry, err := im.ImportEntry(ctx, im.Planner, Import{
+		Request: im.req, Stack: im.stack, PhysicalID: physicalID, Route: route, Change: change, Input: im.in, Result: im.result, Facts: im.facts, Places: im.places,
+	})
+	refused, err := runstore.AsDiagnostics(err)
+	if err != nil {
+		return "", err
+	}
+	if len(refused) > 0 {
+		return refused[0].Summary, nil
+	}
+	if obstacle, err = im.owners.obstacle(ctx, entry); err != nil || obstacle != "" {
+		return obstacle, err
+	}
+	entry.Dependencies = slices.DeleteFunc(slices.Clone(entry.Dependencies), func(on string) bool { return workingstate.Entry(im.working.Persisted, on) == nil })
+	im.adoption.Import(id, entry)
+	im.owners.note(workingstate.Owner{Ref: state.Ref{Stack: im.stack.Name, Region: im.stack.Region}, Label: id}, entry)
+	return "", nil
+}
+
+const wouldReplace = "the deploy would have to replace it"
+
+// Imports reports whether the run imports existing resources.
+func (f File) Imports() bool {
+	return slices.ContainsFunc(f.Orphans, func(d workingstate.OrphanDecision) bool { return d.Imported })
+}
+
+// unshownImport returns the logical ID of a resource that the plan imports and the shown plan did not, or "".
+func (p *Stack) unshownImport(shown runstore.PlanViews) string {
+	announced := map[string]string{}
+	for _, v := range shown.Views {
+		if v.Stack == p.View.Stack && v.Account == p.View.Account && v.Region == p.View.Region {
+			for _, c := range v.Changes {
+				announced[c.LogicalID] += c.Imported
+			}
+		}
+	}
+	for _, c := range p.View.Changes {
+		if c.Imported != "" && c.Imported != announced[c.LogicalID] {
+			return c.LogicalID
+		}
+	}
+	return ""
+}

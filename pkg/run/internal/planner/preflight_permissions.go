@@ -1,0 +1,112 @@
+package planner
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/aws/cfn"
+	"github.com/slipway-cdk/slipway/internal/model/needs"
+	"github.com/slipway-cdk/slipway/internal/model/restore"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/secret"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/template"
+)
+
+// checkPermissions returns what a stack needs for its whole life, and warnings for what its plan needs and its role lacks. s is the
+// outermost stack.
+func (planner Planner) checkPermissions(ctx context.Context, req request.Request, s request.Stack, p *Stack) ([]plan.Need, diag.Diagnostics) {
+	facts := p.file.Facts
+	described := needs.Stack{
+		Name: p.View.Stack, Account: p.View.Account, Region: p.View.Region, Resources: planner.resourcesOf(req.Options, p),
+		Zones: len(facts.Zones) > 0, Imports: len(facts.Imports) > 0, Macros: p.Binding.Macros != "", PrivateTypes: len(facts.Types) > 0,
+		Signals: len(p.file.Signals) > 0, Parameters: facts.WrittenSSM(),
+	}
+	for _, key := range slices.Sorted(maps.Keys(facts.Outside)) {
+		if restore.IsSSMKey(key) {
+			described.Parameters = append(described.Parameters, key)
+		}
+	}
+	for i, key := range described.Parameters {
+		described.Parameters[i] = strings.TrimPrefix(key, restore.SSMKey(""))
+	}
+	for _, n := range p.nested {
+		if n.url != "" {
+			described.Templates = append(described.Templates, n.url)
+		}
+	}
+	if p.parent == nil {
+		req.Stacks = []request.Stack{s}
+		for _, d := range destinationsOf(ctx, req) {
+			described.Storage = append(described.Storage, needs.Storage(d.target))
+		}
+	}
+	var missing diag.Diagnostics
+	if checker := planner.Facts.Lookups.Permissions; checker != nil && len(p.View.Changes) > 0 {
+		missing = checker.MissingPermissions(ctx, needs.Planned(described))
+	}
+	return needs.WholeLife(described), missing.InStack(p.View.Stack)
+}
+
+// resourcesOf lists the resources of a plan's template and state, without nested stacks.
+func (planner Planner) resourcesOf(o request.Options, p *Stack) []needs.Resource {
+	var all []needs.Resource
+	actions := map[string]diff.Action{}
+	for _, c := range p.View.Changes {
+		if c.Leftover == "" && c.Action != diff.ActionNone && !(c.Retain && c.Action == diff.ActionDelete) {
+			actions[c.LogicalID] = worstCase(c).Action
+		}
+	}
+	existing := func(id string, r *state.Resource, action diff.Action) {
+		route, _ := planner.route(o, &state.Record{Resources: map[string]*state.Resource{id: r}}, id, r.ResourceType, nil) // Without one, the handlers' actions count.
+		all = append(all, needs.Resource{
+			LogicalID: id, Type: r.ResourceType, Route: route, PhysicalID: r.PhysicalID, Properties: r.Properties, Dependencies: r.Dependencies, Action: action,
+		})
+	}
+	for _, id := range collections.UnionKeys(p.wanted, cmp.Or(p.current, &state.Record{}).Resources) {
+		if properties, wanted := p.wanted[id]; wanted {
+			declared := p.input.Template.Resources[id]
+			route, _ := planner.route(o, p.current, id, declared.Type, properties)
+			all = append(all, needs.Resource{
+				LogicalID: id, Type: declared.Type, Route: route, Properties: properties, Dependencies: p.file.Dependencies[id], Action: actions[id],
+				Shifted: declared.UpdatePolicy != nil, PendingSecrets: pendingSecrets(declared, properties),
+			})
+		}
+		if r := workingstate.Entry(p.current, id); r != nil {
+			existing(id, r, actions[id])
+		}
+	}
+	for _, old := range p.unused {
+		existing(old.LogicalID, old.Resource, diff.ActionDelete)
+	}
+	return slices.DeleteFunc(all, func(r needs.Resource) bool { return r.Type == nested.Type || r.Type == cfn.MetadataType })
+}
+
+// pendingSecrets returns the unknown values whose expressions build a dynamic reference to Secrets Manager.
+func pendingSecrets(declared *template.Resource, resolved map[string]any) []any {
+	var pending []any
+	jsonvalue.Walk(resolved, nil, func(at []string, leaf any) {
+		if _, unknown := leaf.(intrinsic.Unknown); !unknown {
+			return
+		}
+		expression, found := secret.At(declared.Properties, at)
+		if !found { // The path leads through a function.
+			expression = declared.Properties[at[0]]
+		}
+		if jsonvalue.Contains(expression, "{{resolve:secretsmanager:") {
+			pending = append(pending, leaf)
+		}
+	})
+	return pending
+}

@@ -1,0 +1,28 @@
+package statecmd
+
+import (
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// Reading returns a session that belongs to no task, for code that only reads. It takes no locks and is never saved.
+func Reading(p planner.Planner, clk clock.Clock, req request.Request) *Session {
+	req.Options.WaitForLock = 0
+	return &Session{Request: req, Planner: p, Clock: clk, DryRun: true, header: runlog.Header{RunID: req.RunID}, file: &taskFile{}}
+}
+
+// Blank returns a stack with an empty state, without reading the stored one.
+func (s *Session) Blank(stack request.Stack) *Stack {
+	return &Stack{Stack: stack, session: s, Working: &workingstate.State{Record: workingstate.CopyRecord(nil, stack.StackRef)}}
+}
+
+// TakeNotes returns and removes the problems that Note has collected.
+func (s *Session) TakeNotes() diag.Diagnostics {
+	notes := s.file.Diagnostics
+	s.file.Diagnostics = nil
+	return notes
+}

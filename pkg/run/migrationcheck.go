@@ -1,0 +1,17 @@
+package run
+
+import (
+	"context"
+
+	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/migrate"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+)
+
+// CheckMigration compares a CloudFormation stack with what a migration would make of it. It starts no run and only reads from AWS. The
+// engine needs CloudFormation, and stores that are empty and temporary.
+func CheckMigration(ctx context.Context, e *Engine, stack request.Stack) tasks.CheckedStack {
+	req := request.Request{RunID: NewRunID(e.Clock.Now()), Command: tasks.Migrate, Region: stack.Region, Stacks: []request.Stack{stack}}
+	return migrate.Check(ctx, statecmd.Reading(e.planner(), e.Clock, req))
+}
