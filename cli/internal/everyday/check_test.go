@@ -32,6 +32,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/tasks"
 	"github.com/slipway-cdk/slipway/internal/testsupport/shapes"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
 )
@@ -140,7 +141,7 @@ func checkApp(t *testing.T, a *account, name, dir string) {
 		terminal{a}.slipway(t, "publish-assets --direct --all --app "+dir).mustSucceed(t)
 	}
 	for _, file := range must(filepath.Glob(filepath.Join(dir, "*.nested.template.json"))) { // Slipway does not publish these.
-		inner := must(os.ReadFile(file))
+		inner := bytes.TrimSpace(must(jsonvalue.Encode(json.RawMessage(must(os.ReadFile(file))), ""))) // The CDK hashes the compact form.
 		key := fmt.Sprintf("%x.json", sha256.Sum256(inner))
 		must(a.s3().PutObject(t.Context(), &s3.PutObjectInput{Bucket: new("cdk-hnb659fds-assets-" + a.id + "-" + region), Key: &key, Body: bytes.NewReader(inner)}))
 	}
