@@ -34,6 +34,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/shapes"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
 )
 
@@ -122,8 +123,17 @@ def handler(event, context):
     urllib.request.urlopen(urllib.request.Request(event["ResponseURL"], body, method="PUT"))
 `
 
-// checkApp deploys an app with CloudFormation and checks it.
+// checkApp deploys the stacks of an app with CloudFormation and checks them. The stack with the app's name may depend on the others.
 func checkApp(t *testing.T, a *account, name, dir string) {
+	for _, s := range must(assembly.Read(dir)).Stacks {
+		if s.Name != name {
+			checkStack(t, a, s.Name, dir)
+		}
+	}
+	checkStack(t, a, name, dir)
+}
+
+func checkStack(t *testing.T, a *account, name, dir string) {
 	document := decode[object](must(os.ReadFile(filepath.Join(dir, name+".template.json"))))
 	resources := document["Resources"].(object)
 	for _, r := range resources {
