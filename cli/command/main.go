@@ -35,6 +35,7 @@ func Main() int {
 		getenv:   os.Getenv,
 		clock:    clock.Real{},
 		open:     openPlane,
+		evidence: ownEvidence,
 		waited:   startStopwatch(clock.Real{}),
 		atPrompt: child.LeadsGroup(),
 	}
@@ -51,6 +52,8 @@ type environment struct {
 	getenv  func(string) string
 	clock   clock.Clock
 	open    func(context.Context, globalFlags) (Plane, error)
+	// evidence fetches the logs of failures. It may be nil.
+	evidence func(globalFlags) diagnosis.Fetcher
 	// json: the command prints a document.
 	json bool
 	// mode are the flags that are added to suggested commands.

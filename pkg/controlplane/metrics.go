@@ -94,7 +94,7 @@ func measured(payload, response []byte, now time.Time) []metric {
 		Closed       []run.Ended       `json:"closed"`
 		Ended        []runlog.OpStatus `json:"ended"`
 		Before       float64           `json:"before"`
-		Cleanups     float64         `json:"failedCleanups"`
+		Cleanups     float64           `json:"failedCleanups"`
 	}
 	if json.Unmarshal(payload, &input) != nil || json.Unmarshal(response, &output) != nil {
 		return nil
@@ -121,7 +121,9 @@ func measured(payload, response []byte, now time.Time) []metric {
 		out = append(out, metric{name: OperationsMetric, unit: "Count", value: output.Before, dimension: StatusDimension, of: string(runlog.OpSucceeded)})
 	}
 	for _, status := range output.Ended {
-		out = append(out, metric{name: OperationsMetric, unit: "Count", value: 1, dimension: StatusDimension, of: string(status)})
+		if status.Ended() { // a sweep lists run IDs under the same key
+			out = append(out, metric{name: OperationsMetric, unit: "Count", value: 1, dimension: StatusDimension, of: string(status)})
+		}
 	}
 	if output.APIThrottled {
 		out = append(out, metric{name: ThrottledMetric, unit: "Count", value: 1})

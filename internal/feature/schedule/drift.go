@@ -88,7 +88,7 @@ func (r *round) startChecks(ctx context.Context, e *run.Engine, own string, unti
 		} else {
 			failures = errors.Join(failures, fmt.Errorf("starting the drift check of stack %s: %w", stack.Name, err))
 		}
-		if awscall.Throttled(err) || awscall.Status(err) >= 500 {
+		if awscall.Temporary(err) {
 			return started, failures
 		}
 		r.After = position(stack.StackRef)
