@@ -58,6 +58,8 @@ func (p *Stack) planMembership(req request.Request, s request.Stack, command run
 		return nil
 	}
 	switch {
+	case spec.Preview && req.Options.ImportExisting:
+		return refuse("can't import resources", "nothing can be imported into a preview", "Leave out --import-existing-resources.")
 	case other && was.Preview:
 		return refuse("belongs to preview "+was.Name, "it is destroyed with all its data when that preview expires",
 			"Pass --preview "+was.Name+", or first run `slipway destroy --group "+was.Name+"`.")
