@@ -9,7 +9,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/slipway-cdk/slipway/internal/feature/planebuild"
+	"github.com/slipway-cdk/slipway/cli/internal/planebuild"
 	built "github.com/slipway-cdk/slipway/internal/util/version"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/feature/audit"
+	"github.com/slipway-cdk/slipway/internal/core/audit"
 )
 
 // gitTimeout bounds the time that a command spends on finding its commit.

@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/feature/planfile"
+	"github.com/slipway-cdk/slipway/internal/core/planfile"
 )
 
 func newShow(env *environment) *cobra.Command {

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
 )
 
 // StateVersions prints the versions of a stack's state.

@@ -15,8 +15,8 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
-	"github.com/slipway-cdk/slipway/internal/aws/accounts"
 	"github.com/slipway-cdk/slipway/internal/aws/connections"
+	"github.com/slipway-cdk/slipway/internal/feature/accounts"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms/cloudwatch"
 	"github.com/slipway-cdk/slipway/pkg/asl"

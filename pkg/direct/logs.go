@@ -1,7 +1,7 @@
 package direct
 
 import (
-	"github.com/slipway-cdk/slipway/internal/aws/accounts"
+	"github.com/slipway-cdk/slipway/internal/feature/accounts"
 	"github.com/slipway-cdk/slipway/internal/feature/functionlogs"
 	"github.com/slipway-cdk/slipway/internal/feature/functionlogs/cloudwatch"
 	"github.com/slipway-cdk/slipway/pkg/run"

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
-	decision "github.com/slipway-cdk/slipway/internal/feature/approval"
+	decision "github.com/slipway-cdk/slipway/internal/core/approval"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/hosted"

@@ -11,8 +11,8 @@ import (
 
 	"github.com/aws/smithy-go"
 
-	"github.com/slipway-cdk/slipway/internal/feature/runqueue"
-	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/internal/core/runqueue"
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
 	"github.com/slipway-cdk/slipway/pkg/asl"

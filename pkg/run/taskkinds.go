@@ -4,13 +4,13 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/migrate"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// taskKinds lists the state commands. Their inputs and reports are in internal/feature/tasks.
+// taskKinds lists the state commands. Their inputs and reports are in internal/core/tasks.
 var taskKinds = map[runlog.Command]statecmd.Kind{
 	tasks.Drift:         {Turn: statecmd.Drift, ReadOnly: true},
 	tasks.DriftAccept:   {Turn: statecmd.Drift},

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/feature/runqueue"
+	"github.com/slipway-cdk/slipway/internal/core/runqueue"
 )
 
 // The invariants of the queue.

@@ -26,7 +26,7 @@ var notProduct = []string{
 // lookalikes are the strings, by file, that look like a part of a key and are something else.
 var lookalikes = map[string][]string{
 	"cli/command/flags.go":                      {"slipway/json", "slipway/group"}, // annotations of flags
-	"internal/feature/planebuild/build.go":      {"manifest.json"},                 // a cloud assembly
+	"cli/internal/planebuild/build.go":          {"manifest.json"},                 // a cloud assembly
 	"internal/feature/selftest/app.go":          {"manifest.json"},
 	"pkg/assembly/manifest.go":                  {"manifest.json"},
 	"pkg/bootstrap/assembly.go":                 {"manifest.json"},

@@ -32,8 +32,8 @@ const (
 
 	// The engine links no mode, no provider and no implementation of a store.
 	engineImports = assemblyImports + diffImports + ` pkg/run/... internal/aws/awscall internal/aws/cfn
-		internal/feature/approval internal/feature/audit internal/feature/drift internal/feature/inboxnotice
-		internal/feature/planfile internal/feature/planrisk internal/feature/runqueue internal/feature/tasks
+		internal/core/approval internal/core/audit internal/core/drift internal/core/inboxnotice
+		internal/core/planfile internal/core/planrisk internal/core/runqueue internal/core/tasks
 		pkg/assembly pkg/asset pkg/diff pkg/internal/erase pkg/macro pkg/plan pkg/provider/coverage pkg/provider/pace pkg/schema/permissions pkg/secret
 		github.com/aws/aws-sdk-go-v2/aws/... github.com/aws/smithy-go/... golang.org/x/time/rate `
 )

@@ -1,7 +1,7 @@
 package request
 
 import (
-	"github.com/slipway-cdk/slipway/internal/model/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"

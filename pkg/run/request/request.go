@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/model/restore"
-	"github.com/slipway-cdk/slipway/internal/model/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diag"

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
-	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
-	"github.com/slipway-cdk/slipway/internal/model/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/diag"

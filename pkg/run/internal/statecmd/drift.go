@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/feature/drift"
-	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/internal/core/drift"
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -54,7 +54,7 @@ type driftCheck struct {
 	attachments attachments
 }
 
-// Drift detects drift. Depending on the run's command, it also accepts or reverts it. Package internal/feature/drift decides what counts as
+// Drift detects drift. Depending on the run's command, it also accepts or reverts it. Package internal/core/drift decides what counts as
 // drift.
 func Drift(ctx context.Context, s *Session) error {
 	c := &driftCheck{Session: s, began: s.Clock.Now(), driftProgress: driftProgress{Report: tasks.DriftReport{Stacks: []tasks.DriftStack{}}, Cursors: map[string]*driftCursor{}}}

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"sync"
 
-	"github.com/slipway-cdk/slipway/internal/feature/drift"
+	"github.com/slipway-cdk/slipway/internal/core/drift"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 

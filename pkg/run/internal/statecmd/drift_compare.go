@@ -5,8 +5,8 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/slipway-cdk/slipway/internal/feature/drift"
-	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/internal/core/drift"
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )

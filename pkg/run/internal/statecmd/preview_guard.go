@@ -3,7 +3,7 @@ package statecmd
 import (
 	"context"
 
-	"github.com/slipway-cdk/slipway/internal/model/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )

@@ -3,7 +3,7 @@ package statecmd
 import (
 	"context"
 
-	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 

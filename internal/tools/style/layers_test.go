@@ -1,0 +1,72 @@
+package style
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+)
+
+const module = "github.com/slipway-cdk/slipway/"
+
+// eachFile parses the Go files of the module.
+func eachFile(t *testing.T, mode parser.Mode, visit func(path string, positions *token.FileSet, file *ast.File)) {
+	t.Helper()
+	root := os.DirFS("../../..")
+	err := fs.WalkDir(root, ".", func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || path == "." {
+			return err
+		}
+		if name := entry.Name(); entry.IsDir() && (name[0] == '.' || name == "node_modules" || name == "testdata") {
+			return fs.SkipDir
+		}
+		if !strings.HasSuffix(path, ".go") {
+			return nil
+		}
+		source, err := fs.ReadFile(root, path)
+		if err != nil {
+			return err
+		}
+		positions := token.NewFileSet()
+		file, err := parser.ParseFile(positions, path, source, mode|parser.SkipObjectResolution)
+		if err == nil {
+			visit(path, positions, file)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// layers are the folders from the bottom to the top.
+var layers = []string{"internal/util/", "internal/model/", "internal/aws/", "internal/core/", "pkg/run/", "internal/feature/", "cli/"}
+
+// sharedTypes are below pkg/run, but only declare what the engine exchanges with other layers.
+var sharedTypes = []string{"pkg/run/acting", "pkg/run/execution", "pkg/run/request"}
+
+func layerOf(path string) int {
+	return slices.IndexFunc(layers, func(folder string) bool { return strings.HasPrefix(path+"/", folder) })
+}
+
+func TestImportsGoDownwards(t *testing.T) {
+	eachFile(t, parser.ImportsOnly, func(path string, _ *token.FileSet, file *ast.File) {
+		if strings.HasSuffix(path, "_test.go") || strings.HasPrefix(path, "internal/testsupport/") || strings.HasPrefix(path, "internal/tools/") {
+			return
+		}
+		own := layerOf(path)
+		if own < 0 && strings.HasPrefix(path, "internal/") {
+			t.Errorf("%s is on no layer, want one of %q", path, layers)
+		}
+		for _, spec := range file.Imports {
+			imported, ours := strings.CutPrefix(strings.Trim(spec.Path.Value, `"`), module)
+			if ours && own >= 0 && layerOf(imported) > own && !slices.Contains(sharedTypes, imported) {
+				t.Errorf("%s imports %s, which is on a higher layer", path, imported)
+			}
+		}
+	})
+}
