@@ -73,7 +73,8 @@ func (g *globalFlags) checkRoles() error {
 func (g *globalFlags) checkAccounts(getenv func(string) string) error {
 	from := "--account"
 	if g.Account == "" {
-		g.Account, from = getenv(accountVariable), accountVariable
+		g.Account = getenv(accountVariable)
+		from = accountVariable
 	}
 	for _, given := range [][2]string{{from, g.Account}, {"--state-account", g.StateAccount}} {
 		if id := given[1]; id != "" && !synth.ValidAccount(id) {

@@ -121,7 +121,8 @@ func (o *organization) hasResourcesIn(want ...string) {
 	for _, r := range resources {
 		got = append(got, r.Account)
 	}
-	if slices.Sort(got); err != nil || !slices.Equal(got, want) {
+	slices.Sort(got)
+	if err != nil || !slices.Equal(got, want) {
 		o.Fatalf("there are resources in %v, want %v: %v", got, want, err)
 	}
 }

@@ -116,7 +116,8 @@ func (env *environment) pathOf(s *assembly.Stack) string {
 }
 
 func (d *deployedResources) keep(logicalID string, r *state.Resource) {
-	if d.unused[logicalID] = true; r != nil {
+	d.unused[logicalID] = true
+	if r != nil {
 		d.unused[r.PhysicalID] = true
 	}
 }

@@ -159,7 +159,8 @@ func (env *environment) appForAddresses(ctx context.Context, plane Plane, withRe
 	if err != nil {
 		return app, err
 	}
-	if app.stacks = asm.Stacks; withResources {
+	app.stacks = asm.Stacks
+	if withResources {
 		app.resources = env.declaredResources(asm, asm.Stacks)
 	}
 	env.addressed = &app

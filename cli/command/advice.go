@@ -37,7 +37,9 @@ func waysOn(root runlog.Header, stacks []runlog.Header, home diagnosis.Home) []s
 	ways := []string{"To continue, run the same `slipway " + string(root.Command) + "` again. It skips the completed changes."}
 	changed := func(c runlog.Counts) bool { return c.Created+c.Updated+c.Replaced > 0 }
 	// One command rolls back the stacks that need the same flags.
-	names, whole, several := map[string]string{}, false, addrs.OfRuns(stacks)
+	names := map[string]string{}
+	whole := false
+	several := addrs.OfRuns(stacks)
 	for _, h := range stacks {
 		switch {
 		case h.Command != runlog.CommandDeploy || !changed(h.Counts) && !changed(h.Nested) || strings.Contains(h.Stack.Name, "~"):

@@ -26,7 +26,8 @@ func (env *environment) synthesize(ctx context.Context, plane Plane, a appFlags,
 		return nil, err
 	}
 	if g.Verbose || !env.json { // with --json the document quotes an app that fails
-		opts.Stderr, opts.Shown = env.streams.Passthrough(), !env.json
+		opts.Stderr = env.streams.Passthrough()
+		opts.Shown = !env.json
 	}
 	opts.Notice = func(text string) { env.streams.Notice("%s", text) }
 	defer env.streams.Waiting("Synthesizing the app", env.clock)()
@@ -64,7 +65,8 @@ func (env *environment) synthOptions(ctx context.Context, plane Plane, a appFlag
 
 // atHome tells a selection where the stacks go that name no account or region.
 func (env *environment) atHome(opts assembly.SelectOptions) assembly.SelectOptions {
-	opts.Home, opts.HomeRegion = env.home.Account, env.home.Region
+	opts.Home = env.home.Account
+	opts.HomeRegion = env.home.Region
 	return opts
 }
 
@@ -85,7 +87,8 @@ func (env *environment) chooseStacks(ctx context.Context, plane Plane, asm *asse
 	asm.AssignAccount(env.scope.account)
 	opts = env.atHome(opts)
 	everywhere, _, _ := assembly.Select(asm, patterns, opts) // the selection that counts reports the errors
-	opts.Account, opts.Unambiguous = env.scope.account, true
+	opts.Account = env.scope.account
+	opts.Unambiguous = true
 	if plane != nil {
 		var err error
 		if opts.Home, _, err = plane.Identity(ctx); err != nil {

@@ -213,7 +213,8 @@ func (env *environment) bootstrap(ctx context.Context, g globalFlags, f *bootstr
 		}
 		in.plane(g)
 	}
-	in.account, in.region = account, cfg.Region
+	in.account = account
+	in.region = cfg.Region
 	choice, err := stateBucketChoice(g)
 	if err != nil {
 		return err
@@ -230,7 +231,8 @@ func (env *environment) bootstrap(ctx context.Context, g globalFlags, f *bootstr
 	if f.Destroy && absent {
 		return diag.Errorf("there is nothing to remove", "account "+account+" has no state bucket")
 	}
-	in.newBucket, in.prefix = absent, choice.Prefix
+	in.newBucket = absent
+	in.prefix = choice.Prefix
 	objects := &s3.Store{Client: s3.NewClient(cfg, in.bucket.Region), Bucket: in.bucket.Name, Owner: account, Clock: env.clock}
 	if !f.Destroy && !f.BucketOnly && !absent {
 		if err := env.checkStoredPolicies(ctx, objects, in); err != nil {
@@ -275,7 +277,8 @@ func (env *environment) bootstrap(ctx context.Context, g globalFlags, f *bootstr
 			return views.WriteJSON(env.streams.Out, views.ResultDocument{Result: runlog.ResultSucceeded, Runs: []views.RunDocument{}, ExecutionRole: in.role})
 		}
 	}
-	g.Direct, g.StateBucket = true, in.bucket.Name
+	g.Direct = true
+	g.StateBucket = in.bucket.Name
 	env.mode = env.mode.with("direct", " --direct") // the control plane does not know the runs that install it
 	return env.withPlane(ctx, &g, func(plane Plane) error {
 		assets := bootstrap.AssetBucket(account, in.region)

@@ -178,7 +178,8 @@ func TestBootstrapReadsTheAccountsConcurrency(t *testing.T) {
 		if err := errors.Join(err, unread); err != nil {
 			t.Fatal(err)
 		}
-		if in.region = cfg.Region; c.given != "" {
+		in.region = cfg.Region
+		if c.given != "" {
 			in.parameters[bootstrap.ConcurrencyParameter] = c.given
 		}
 		if err := env.fitConcurrency(t.Context(), cfg, in); err != nil || in.parameters[bootstrap.ConcurrencyParameter] != c.want || !strings.Contains(errs.String(), c.says) {

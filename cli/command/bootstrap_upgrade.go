@@ -22,7 +22,8 @@ func (in *installation) release() string {
 
 // checkDowngrade refuses to replace a control plane with an older release, unless --allow-downgrade is given.
 func (env *environment) checkDowngrade(in *installation) error {
-	have, want := in.installed.Release, in.release()
+	have := in.installed.Release
+	want := in.release()
 	if in.f.Destroy || !built.Older(want, have) {
 		return nil
 	}
@@ -34,7 +35,9 @@ func (env *environment) checkDowngrade(in *installation) error {
 	if !in.f.AllowDowngrade {
 		return diag.Diagnostics{d}
 	}
-	d.Severity, d.Summary, d.Next = diag.Warning, "this downgrades the control plane from "+have+" to "+want, ""
+	d.Severity = diag.Warning
+	d.Summary = "this downgrades the control plane from " + have + " to " + want
+	d.Next = ""
 	env.streams.Diagnostics(diag.Diagnostics{d})
 	return nil
 }

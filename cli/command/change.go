@@ -123,7 +123,8 @@ func (env *environment) change(ctx context.Context, plane Plane, asm *assembly.A
 	if err != nil {
 		return err
 	}
-	if c.options.Policies = policies; f.instead != nil {
+	c.options.Policies = policies
+	if f.instead != nil {
 		return f.instead(ctx, plane, desired{asm: asm, stacks: stacks, parameters: c.parameters}, c)
 	}
 	return env.carryOut(ctx, plane, asm, stacks, f, c)
@@ -353,7 +354,8 @@ func inAccount(list diag.Diagnostics, account string) diag.Diagnostics {
 
 // expectation counts the operations that each stack's plan announces.
 func expectation(list []plan.StackView) views.Expectation {
-	e, names := views.Expectation{}, planaddrs.Set(list)
+	e := views.Expectation{}
+	names := planaddrs.Set(list)
 	for _, v := range list {
 		for _, c := range v.Changes {
 			if c.Action != diff.ActionNone || c.RecordOnly {

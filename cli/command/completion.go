@@ -24,7 +24,8 @@ func newCompletion(env *environment) *cobra.Command {
 		Args:      oneArgument("the name of a SHELL: " + strings.Join(shells, ", ")),
 		ValidArgs: shells,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			root, out := cmd.Root(), env.streams.Out
+			root := cmd.Root()
+			out := env.streams.Out
 			switch args[0] {
 			case "bash":
 				return root.GenBashCompletionV2(out, true)

@@ -83,7 +83,8 @@ func (env *environment) announceConsole(link string, open bool) error {
 	env.streams.Notice("The link works once. Press Ctrl-C to stop the console.")
 	// Over ssh a browser would begin on the wrong machine, or in this terminal.
 	if open && env.streams.Out.Terminal && env.getenv("SSH_CONNECTION") == "" {
-		browser.Stdout, browser.Stderr = io.Discard, io.Discard
+		browser.Stdout = io.Discard
+		browser.Stderr = io.Discard
 		go func() { _ = browser.OpenURL(link) }() // where there is none, the link is on the screen
 	}
 	return nil

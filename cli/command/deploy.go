@@ -189,7 +189,8 @@ the Stages of pipelines, and "**" includes them.`,
 				return usage("--recreate would replace the resource after every edit", "Use it with a single deploy.")
 			}
 			if watching {
-				f.change.Yes, f.change.keepsStateful = true, "watch"
+				f.change.Yes = true
+				f.change.keepsStateful = "watch"
 				return env.redeploy(ctx, *f, *global, deploy)
 			}
 			return deploy(ctx, nil)

@@ -49,7 +49,8 @@ func (env *environment) deploySaved(cmd *cobra.Command, args []string, global *g
 			return err
 		}
 		c := change{command: runlog.CommandDeploy, options: file.Options, parameters: d.parameters, holds: file.CheckFresh}
-		c.options.Outline, f.change.Yes = true, true
+		c.options.Outline = true
+		f.change.Yes = true
 		return env.change(ctx, plane, d.asm, d.stacks, f.change, c)
 	})
 }
@@ -74,7 +75,8 @@ func decidedByPlan(cmd *cobra.Command, args []string) (name string) {
 
 // savedDesire finds the stacks of a plan. The app is run only where --app says so: nothing in a file is a command.
 func (env *environment) savedDesire(ctx context.Context, plane Plane, global globalFlags, file planfile.File, f deployFlags) (d desired, err error) {
-	if global.Account = file.OnlyAccount; f.app.App != "" {
+	global.Account = file.OnlyAccount
+	if f.app.App != "" {
 		d.asm, err = env.synthesize(ctx, plane, f.app, global)
 	} else if d.asm, err = assembly.Read(file.Assembly); err != nil {
 		err = diag.Diagnostics{{

@@ -195,7 +195,8 @@ func orderByState(ctx context.Context, plane Plane, stacks []*assembly.Stack) (o
 			if !slices.Contains(reads[s], source.Name) {
 				continue
 			}
-			if visit(source); slices.Contains(ordered, source) { // it is missing only if the stacks read each other
+			visit(source)
+			if slices.Contains(ordered, source) { // it is missing only if the stacks read each other
 				s.DependsOn = append(s.DependsOn, source.Name)
 			}
 		}

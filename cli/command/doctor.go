@@ -16,7 +16,8 @@ import (
 )
 
 func newDoctor(env *environment, global *globalFlags) *cobra.Command {
-	asJSON, printPolicy := false, false
+	asJSON := false
+	printPolicy := false
 	var actions doctorActions
 	cmd := &cobra.Command{
 		Use:   "doctor",

@@ -144,14 +144,16 @@ func (env *environment) drift(ctx context.Context, plane Plane, stacks []*assemb
 		return err
 	}
 	report := cmp.Or(out.Report, &tasks.DriftReport{})
-	if out.dryRun = true; !f.JSON {
+	out.dryRun = true
+	if !f.JSON {
 		env.streams.DriftAmong(env.streams.Out, *report, refsOf(stacks)...)
 	}
 	err = out.end(env, f.JSON)
 	if out.interrupted {
 		return err
 	}
-	if env.streams.DriftAdvice(*report); report.Drifted() == 0 {
+	env.streams.DriftAdvice(*report)
+	if report.Drifted() == 0 {
 		return err
 	}
 	return exitError{exitFailed}

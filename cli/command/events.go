@@ -113,7 +113,8 @@ func (s scope) findRun(ctx context.Context, log runlog.Store, stack, runID strin
 	var candidates []runlog.StackRef
 	for _, h := range runs {
 		if h.Command != runlog.CommandPlan {
-			changes, candidates = append(changes, h), append(candidates, h.Stack)
+			changes = append(changes, h)
+			candidates = append(candidates, h.Stack)
 		}
 	}
 	if runID != "" {

@@ -142,7 +142,8 @@ func (l sharedLog) Events(ctx context.Context, runID, after string) ([]runlog.Ev
 		return events, err
 	}
 	stored, reported := l.reported[runID]
-	if err = nil; !reported {
+	err = nil
+	if !reported {
 		stored, err = l.states.Of(h.State()).LoadDeploymentEvents(ctx, runID)
 	}
 	for i, d := range stored {

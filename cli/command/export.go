@@ -8,7 +8,8 @@ import (
 )
 
 func newExport(env *environment, global *globalFlags) *cobra.Command {
-	f, in := &ownershipFlags{}, &tasks.HandoverInput{}
+	f := &ownershipFlags{}
+	in := &tasks.HandoverInput{}
 	cmd := &cobra.Command{
 		Use:   "export [STACK]",
 		Short: "Migrate a stack to CloudFormation",
@@ -22,9 +23,11 @@ missing meanwhile. A failed import is rolled back. If the command is interrupted
   slipway export Data --parameters-file values.json --yes`,
 		Args: argumentsBetween(0, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			question, outcome := "Migrate these to CloudFormation?", "CloudFormation now manages the stack, and Slipway's state of it is deleted."
+			question := "Migrate these to CloudFormation?"
+			outcome := "CloudFormation now manages the stack, and Slipway's state of it is deleted."
 			if in.Abort {
-				question, outcome = "Keep these with Slipway?", ""
+				question = "Keep these with Slipway?"
+				outcome = ""
 			}
 			return env.changeOwners(cmd.Context(), global, args, *f, taskCall{command: tasks.Export, input: in, outcome: outcome}, question, nil)
 		},

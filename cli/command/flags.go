@@ -116,11 +116,13 @@ func (g *globalFlags) choose(fs *pflag.FlagSet) error {
 	if !g.Local || !g.Direct {
 		return nil
 	}
-	local, direct := fs.Changed("local"), fs.Changed("direct")
+	local := fs.Changed("local")
+	direct := fs.Changed("direct")
 	if local == direct {
 		return usage("--local and --direct exclude each other", "")
 	}
-	g.Local, g.Direct = local, direct
+	g.Local = local
+	g.Direct = direct
 	return nil
 }
 

@@ -89,7 +89,9 @@ func (env *environment) follower(plane Plane, title string, expect views.Expecta
 // report says how a run that was followed has ended, and returns that as an exitError. watch is nil if another command started the run.
 func (env *environment) report(ctx context.Context, plane Plane, root runlog.Header, outcomes []views.Outcome, view views.ProgressView, json bool, watch *stopwatch) error {
 	waited := watch.elapsed()
-	env.reports.Run, env.reports.Stacks, env.reports.Waited = root, outcomes, waited
+	env.reports.Run = root
+	env.reports.Stacks = outcomes
+	env.reports.Waited = waited
 	env.streams.FailuresAmong(view.Failures(), views.StacksOf(outcomes))
 	env.adviseOnGuardrails(view.Failures())
 	env.showEvidence(ctx, plane, root, view.Failures())
@@ -160,7 +162,8 @@ func onlyErrors(list diag.Diagnostics) diag.Diagnostics {
 // say: that nothing carries the run any more.
 func watch(ctx context.Context, plane Plane, follower *views.Follower, runID string) (runlog.Header, error) {
 	watching, stop := context.WithCancelCause(ctx)
-	ended, closed := make(chan struct{}), make(chan runlog.Header, 1)
+	ended := make(chan struct{})
+	closed := make(chan runlog.Header, 1)
 	follower.Ended = closed
 	go func() {
 		defer close(ended)
@@ -253,7 +256,8 @@ func readOutcome(ctx context.Context, plane Plane, stacks []*assembly.Stack, run
 		return o, fmt.Errorf("reading the header of run %s: %w", runID, err)
 	case h.Kind != runlog.KindStack || h.Command != runlog.CommandDeploy || h.Result == runlog.ResultFailed:
 	case reports != nil:
-		o.Outputs, err = reported, reportErr
+		o.Outputs = reported
+		err = reportErr
 	default:
 		o.Outputs, err = outputsOf(ctx, plane, h, templateOf(stacks, h.Stack))
 	}

@@ -101,7 +101,8 @@ func (env *environment) collect(ctx context.Context, plane Plane, f gcFlags) err
 	if len(storage) == 0 {
 		env.streams.Notice("The state bucket names no asset storage in this region, so gc has nothing to check.")
 	}
-	objects, now := plane.States().Objects, env.clock.Now()
+	objects := plane.States().Objects
+	now := env.clock.Now()
 	found, err := unused.Find(ctx, objects, storage, now.Add(-f.OlderThan), now)
 	if err != nil {
 		return err

@@ -83,7 +83,8 @@ func (a assetApp) collectLater(want string, says ...string) {
 		}
 		left = append(left, string(body))
 	}
-	if slices.Sort(left); err != nil || strings.Join(left, " ") != want {
+	slices.Sort(left)
+	if err != nil || strings.Join(left, " ") != want {
 		a.Errorf("gc left the assets %q, want %q: %v", left, want, err)
 	}
 }

@@ -47,7 +47,8 @@ func (h *habitFlags) register(cmd *cobra.Command, dryRun *bool) {
 func takeHabits(root *cobra.Command, streams *views.Streams) {
 	root.Version = releaseName()
 	hidden(root.Flags(), func(fs *pflag.FlagSet) { fs.Bool("version", false, "slipway version") })
-	ci, rest := false, root.PersistentPreRunE
+	ci := false
+	rest := root.PersistentPreRunE
 	for _, cmd := range root.Commands() {
 		hidden(cmd.Flags(), func(fs *pflag.FlagSet) { fs.BoolVar(&ci, "ci", false, "progress as lines") })
 	}

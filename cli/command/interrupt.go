@@ -89,7 +89,8 @@ func (env *environment) watchOrCancel(ctx context.Context, plane Plane, follower
 	defer leave(nil)
 	notices := make(chan string, 8)
 	follower.Notices = notices
-	done, over := make(chan struct{}), make(chan struct{})
+	done := make(chan struct{})
+	over := make(chan struct{})
 	go func() {
 		defer close(over)
 		env.cancelOnInterrupt(ctx, plane, runID, done, func(text string) { notices <- text }, leave)

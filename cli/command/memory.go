@@ -21,7 +21,8 @@ func saveMemory() {
 	}
 	debug.SetMemoryLimit(roomy)
 	go func() {
-		limit, rarely := int64(roomy), os.Getenv("GOGC") != ""
+		limit := int64(roomy)
+		rarely := os.Getenv("GOGC") != ""
 		live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 		for range time.Tick(time.Second / 4) {
 			metrics.Read(live)

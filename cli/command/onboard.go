@@ -167,7 +167,8 @@ func (env *environment) localPlane(ctx context.Context, cfg aws.Config, g global
 	cfg.Region = cmp.Or(g.PlaneRegion, cfg.Region)
 	in := &bootstrap.Installation{Plane: g.Plane, Account: account, Region: cfg.Region}
 	d, unread := descriptor.Read(ctx, ssm.NewFromConfig(cfg), g.Plane)
-	if in.StateBucket = d.StateBucket; unread == nil {
+	in.StateBucket = d.StateBucket
+	if unread == nil {
 		return in, nil
 	}
 	choice, err := stateBucketChoice(g)

@@ -46,7 +46,8 @@ func (env *environment) withPlane(ctx context.Context, g *globalFlags, f func(Pl
 	}
 	can := plane.Capabilities()
 	defer func() {
-		if closing := plane.Close(); err == nil {
+		closing := plane.Close()
+		if err == nil {
 			err = closing
 		}
 		// Whatever the plane has failed at, it may know the reason that lies behind it.

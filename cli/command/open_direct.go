@@ -58,7 +58,8 @@ func chooseCredentials(opts *direct.Options, g globalFlags, appContext map[strin
 	if err != nil {
 		return err
 	}
-	opts.Roles, opts.Profiles = map[string]string{}, map[string]string{}
+	opts.Roles = map[string]string{}
+	opts.Profiles = map[string]string{}
 	for account, c := range configured {
 		if c.Profile != "" {
 			opts.Profiles[account] = c.Profile

@@ -48,7 +48,8 @@ func openRemote(ctx context.Context, g globalFlags) (Plane, error) {
 
 // prepareInstallation applies --plane-region and --account to the commands that set up or examine the account of the credentials.
 func prepareInstallation(cmd *cobra.Command, g *globalFlags) error {
-	name, given := strings.TrimPrefix(cmd.CommandPath(), "slipway "), cmd.Flags().Changed
+	name := strings.TrimPrefix(cmd.CommandPath(), "slipway ")
+	given := cmd.Flags().Changed
 	if g.Local || !slices.Contains([]string{"bootstrap", "doctor", "onboard"}, name) {
 		return nil
 	}

@@ -30,7 +30,8 @@ RESOURCE is a logical ID, NESTED/ID in a nested stack, or a construct path.`,
   slipway orphan Data Logs6819BB44 JobsDF1CC2D4 --yes --json`,
 		Args: argumentsBetween(2, limits.Resources),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, in := cmd.Context(), &tasks.OrphanInput{}
+			ctx := cmd.Context()
+			in := &tasks.OrphanInput{}
 			t := taskCall{command: tasks.Orphan, input: in}
 			return env.changeOwners(ctx, global, args[:1], *f, t, "Remove these from the stack? They stay in AWS.", func(plane Plane, d desired) (err error) {
 				in.Resources, err = env.resolveOrphans(ctx, plane, d, args[1:])

@@ -69,7 +69,8 @@ func (env *environment) printOutputs(stack string, outputs map[string]any, names
 		if !ok {
 			return usage(fmt.Sprintf("stack %s has no output %q", stack, name), "Its outputs are: "+orNone(slices.Sorted(maps.Keys(outputs)))+".")
 		}
-		if outputs = map[string]any{name: v}; !env.json {
+		outputs = map[string]any{name: v}
+		if !env.json {
 			return env.streams.OutputValue(v)
 		}
 	}

@@ -43,7 +43,11 @@ func (env *environment) changeOwners(ctx context.Context, global *globalFlags, s
 				return err
 			}
 		}
-		t.asm, t.stacks, t.parameters, t.options.Tags, t.options.SkipAssets = d.asm, d.stacks, d.parameters, d.tags, true
+		t.asm = d.asm
+		t.stacks = d.stacks
+		t.parameters = d.parameters
+		t.options.Tags = d.tags
+		t.options.SkipAssets = true
 		t.options.StackNameTag = d.stackNameTag
 		if t.command == tasks.Import {
 			return changeRecords(ctx, env, plane, t, f.task, question, views.Imports)

@@ -176,7 +176,8 @@ func (f parameterFlags) readFlags() ([]given, error) {
 		left, value, found := strings.Cut(text, "=")
 		stack, key, prefixed := strings.Cut(left, ":")
 		if !prefixed {
-			stack, key = "", left
+			stack = ""
+			key = left
 		}
 		if !found || key == "" || prefixed && stack == "" {
 			d := diag.Diagnostic{Severity: diag.Error, Summary: "--parameters takes KEY=VALUE or STACK:KEY=VALUE", Next: "For example: --parameters Size=3"}

@@ -22,7 +22,8 @@ type lookAhead func(ctx context.Context, plane Plane, d desired, c change) error
 // beforeDeploy gives a command the arguments of deploy, and those of its flags that decide what is deployed.
 func beforeDeploy(env *environment, global *globalFlags, cmd *cobra.Command, instead lookAhead) {
 	deploy, f := deployCommand(env, global)
-	f.change.instead, f.change.DryRun = instead, true
+	f.change.instead = instead
+	f.change.DryRun = true
 	deploy.Flags().VisitAll(func(flag *pflag.Flag) {
 		if flag.Hidden || ofTheRun(flag) || flag.Name == "watch" || flag.Name == "plan" {
 			return
@@ -32,7 +33,8 @@ func beforeDeploy(env *environment, global *globalFlags, cmd *cobra.Command, ins
 		}
 		cmd.Flags().AddFlag(flag)
 	})
-	cmd.RunE, cmd.ValidArgsFunction = deploy.RunE, deploy.ValidArgsFunction
+	cmd.RunE = deploy.RunE
+	cmd.ValidArgsFunction = deploy.ValidArgsFunction
 }
 
 // ofTheRun reports whether a flag of deploy is about how its run is begun and followed.

@@ -87,7 +87,8 @@ func TestPutFindsTheBucketAndTheReleaseInTheDescriptor(t *testing.T) {
 		case strings.HasPrefix(r.URL.Path, "/planes-state/slipway/audit/"):
 			audited <- string(body)
 		case r.URL.Path == "/planes-state/slipway/policy.json":
-			if w.Header().Set("ETag", `"1"`); r.Method == http.MethodPut {
+			w.Header().Set("ETag", `"1"`)
+			if r.Method == http.MethodPut {
 				written <- r.Header.Get("If-Match") + string(body)
 				return
 			}

@@ -102,7 +102,8 @@ func explanationOf(policy admission.Policy, ask admission.Ask) views.Explanation
 		if reason != "" || doc.Allowed {
 			continue
 		}
-		doc.Allowed, doc.Rule = true, i+1
+		doc.Allowed = true
+		doc.Rule = i + 1
 		if a := rule.Approval; a != nil && policyfile.Changes(doc.Command) {
 			doc.Approval = &views.ExplainedApproval{By: a.By, When: a.When}
 		}

@@ -131,7 +131,9 @@ func (p *storedPolicy) read(ctx context.Context) error {
 			Next: "Use an administrator's credentials, with s3:GetObject and s3:ListBucket on the state bucket. Callers can't read the policy.",
 		}}
 	}
-	p.exists, p.body, p.etag = true, obj.Body, obj.ETag
+	p.exists = true
+	p.body = obj.Body
+	p.etag = obj.ETag
 	return nil
 }
 

@@ -321,7 +321,8 @@ func TestThoseWhoWaitForALockHaveTheirTurn(t *testing.T) {
 		t.Errorf("the runs: %v", order)
 	}
 	var live []views.SandboxEntry
-	if p.slipway(&live, "sandbox", "list"); len(live) > 0 {
+	p.slipway(&live, "sandbox", "list")
+	if len(live) > 0 {
 		t.Errorf("the destroy has left %+v", live)
 	}
 }

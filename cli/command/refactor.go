@@ -16,7 +16,8 @@ import (
 )
 
 func newRefactor(env *environment, global *globalFlags) *cobra.Command {
-	f, in := &ownershipFlags{}, &tasks.RefactorInput{}
+	f := &ownershipFlags{}
+	in := &tasks.RefactorInput{}
 	var file string
 	var moves []string
 	cmd := &cobra.Command{
@@ -81,7 +82,8 @@ func (env *environment) resolveMoves(ctx context.Context, plane Plane, d desired
 			sources = append(sources, m.From)
 		}
 	}
-	deployed, declared := env.readResources(ctx, plane, d.stacks, sources).list, env.declaredResources(d.asm, d.stacks)
+	deployed := env.readResources(ctx, plane, d.stacks, sources).list
+	declared := env.declaredResources(d.asm, d.stacks)
 	for i := range moves {
 		m := &moves[i]
 		for _, side := range []struct {
@@ -98,7 +100,9 @@ func (env *environment) resolveMoves(ctx context.Context, plane Plane, d desired
 				return err
 			}
 			if ok {
-				*side.address, m.Account, m.Region = r.Stack.Name+"."+r.LogicalID, r.Stack.Account, r.Stack.Region
+				*side.address = r.Stack.Name + "." + r.LogicalID
+				m.Account = r.Stack.Account
+				m.Region = r.Stack.Region
 			}
 		}
 		if err := checkMove(m.From + "=" + m.To); err != nil {

@@ -88,7 +88,8 @@ Use rehearse before a large or first deploy. To see the changes property by prop
 func resolveFailAt(plans []plan.StackView, d desired, address string) (string, error) {
 	var changed []addrs.Resource
 	for _, v := range plans {
-		stack, outermost := planaddrs.Stack(v), planaddrs.Stack(v)
+		stack := planaddrs.Stack(v)
+		outermost := planaddrs.Stack(v)
 		outermost.Name = state.OutermostStack(stack.Name)
 		path := ""
 		if i := position(d.stacks, outermost); i < len(d.stacks) {

@@ -60,7 +60,8 @@ func readPipelineSettings(getenv func(string) string) pipelineSettings {
 
 // takeReports gives the commands their flags for reports, and has those prepared before a command begins.
 func takeReports(root *cobra.Command, env *environment) {
-	r, reporting := &env.reports, map[*cobra.Command]bool{}
+	r := &env.reports
+	reporting := map[*cobra.Command]bool{}
 	r.pipelineSettings = readPipelineSettings(env.getenv)
 	give := func(commands []string, flags func(*pflag.FlagSet)) {
 		for _, name := range commands {

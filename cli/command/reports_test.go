@@ -58,7 +58,8 @@ func TestAFailedDeployIsReportedInEveryWay(t *testing.T) {
 	defer collector.Close()
 	t.Setenv("SLIPWAY_GITHUB", "0")
 	_, errs = p.piped(exitFailed, "runs watch line --trace "+collector.URL)
-	if errs.has("status 503").lacks("::error"); t.Failed() {
+	errs.has("status 503").lacks("::error")
+	if t.Failed() {
 		return
 	}
 	printed{t, string(<-got)}.has(regexp.MustCompile(`"traceId":"\w+"`).FindString(p.file("trace.json").text), "create First")

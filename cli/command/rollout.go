@@ -53,7 +53,8 @@ func rolloutQueriesOf(p Plane) (plane.RolloutQueries, error) {
 
 // aboutRollout makes cmd a command about the rollout that its argument names.
 func (env *environment) aboutRollout(cmd *cobra.Command, global *globalFlags, do func(context.Context, Plane, *views.RolloutDocument) error) *cobra.Command {
-	cmd.Args, cmd.ValidArgsFunction = oneArgument("a ROLLOUT"), cobra.NoFileCompletions
+	cmd.Args = oneArgument("a ROLLOUT")
+	cmd.ValidArgsFunction = cobra.NoFileCompletions
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		ctx := cmd.Context()
 		return env.withPlane(ctx, global, func(p Plane) error {
@@ -118,7 +119,8 @@ func readPlans(ctx context.Context, p Plane, r *views.RolloutDocument) error {
 	}
 	request, err := queries.Plans(ctx, r.ID)
 	if err == nil && request.Reply == r.Approval.Reply {
-		r.Plans, r.Reverted = request.Plans, request.Reverted
+		r.Plans = request.Plans
+		r.Reverted = request.Reverted
 	}
 	return err
 }

@@ -14,7 +14,8 @@ import (
 )
 
 func newRolloutRetry(env *environment, global *globalFlags) *cobra.Command {
-	f, allowStale := &rolloutRunFlags{}, false
+	f := &rolloutRunFlags{}
+	allowStale := false
 	cmd := &cobra.Command{
 		Use:   "retry ROLLOUT",
 		Short: "Run a failed rollout again from the stage that failed",
@@ -38,7 +39,8 @@ The retry is as old as the failed rollout, so it fails as stale if something new
 }
 
 func newRolloutRevert(env *environment, global *globalFlags) *cobra.Command {
-	f, revert := &rolloutRunFlags{}, &spec.Revert{}
+	f := &rolloutRunFlags{}
+	revert := &spec.Revert{}
 	cmd := &cobra.Command{
 		Use:   "revert ENVIRONMENT…",
 		Short: "Return environments to their previous version",
@@ -89,7 +91,8 @@ To roll back a single failed deploy, use "slipway rollback".`,
 // versionOf returns the version that a rollout has deployed, which is not its own ID if it is a retry. The run log may have forgotten the
 // rollout of a version that a stack still remembers, so a full ID is always accepted.
 func (env *environment) versionOf(ctx context.Context, p Plane, word string) (id string, err error) {
-	if id = word; word == "" {
+	id = word
+	if word == "" {
 		return "", nil
 	}
 	if !spec.ValidID(word) {

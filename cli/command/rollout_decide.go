@@ -15,7 +15,8 @@ import (
 
 // newRolloutDecide is `slipway rollout approve` and `slipway rollout reject`.
 func newRolloutDecide(env *environment, global *globalFlags, result, short string) *cobra.Command {
-	d, yes := spec.Decision{Result: result}, false
+	d := spec.Decision{Result: result}
+	yes := false
 	cmd := &cobra.Command{
 		Use:   result + " ROLLOUT",
 		Short: short,

@@ -14,7 +14,8 @@ import (
 )
 
 func newRolloutList(env *environment, global *globalFlags) *cobra.Command {
-	limit, onlyVersions := 0, false
+	limit := 0
+	onlyVersions := false
 	cmd := &cobra.Command{
 		Use:     "list",
 		Aliases: []string{"ls"},

@@ -59,7 +59,8 @@ func (e *example) release(p *local.Plane, most int, draw func(time.Duration) tim
 		id, err := findRollout(ctx, p, "latest")
 		r.ID = id
 		e.must(errors.Join(err, env.readOn(ctx, p, r)))
-		if life = life * 5 / 4; len(r.Events) > before {
+		life = life * 5 / 4
+		if len(r.Events) > before {
 			life /= 2
 		}
 		if r.Approval != nil {
@@ -96,7 +97,8 @@ func TestProductionReturnsAfterAnAlarmAlthoughTheRolloutIsKilledThirtyTimes(t *t
 		for _, r := range live {
 			values = append(values, fmt.Sprint(r.Account, "/", r.Region, "=", r.Properties["Value"]))
 		}
-		if slices.Sort(values); fmt.Sprint(values) != "[111111111111/eu-west-1=two 222222222222/eu-west-1=one 222222222222/us-east-1=one]" {
+		slices.Sort(values)
+		if fmt.Sprint(values) != "[111111111111/eu-west-1=two 222222222222/eu-west-1=one 222222222222/us-east-1=one]" {
 			t.Fatalf("after %d kills the environments have %v", n, values)
 		}
 	}

@@ -176,7 +176,8 @@ func (e *example) killed(app string, most int, draw func(time.Duration) time.Dur
 		r.ID, err = findRollout(ctx, p, "latest")
 		e.must(errors.Join(err, (&environment{clock: clock.Real{}}).readOn(ctx, p, r)))
 		// Lives are as long as it takes this machine to get a little further.
-		if life = life * 5 / 4; len(r.Events) > before {
+		life = life * 5 / 4
+		if len(r.Events) > before {
 			life /= 3
 		}
 		if r.Approval != nil {
@@ -184,7 +185,8 @@ func (e *example) killed(app string, most int, draw func(time.Duration) time.Dur
 		}
 	}
 	calls := e.calls()
-	if e.Logf("%s after %d kills: %+v", r.Status, kills, r.Failure); r.Failure != nil && strings.HasSuffix(r.Failure.Reason, "outcome_unknown") && len(slices.Compact(e.calls())) == len(calls) {
+	e.Logf("%s after %d kills: %+v", r.Status, kills, r.Failure)
+	if r.Failure != nil && strings.HasSuffix(r.Failure.Reason, "outcome_unknown") && len(slices.Compact(e.calls())) == len(calls) {
 		return 0
 	}
 	const step, stacks = "step_started step_succeeded ", "step_started service_started service_succeeded service_started service_succeeded step_succeeded "
@@ -202,7 +204,8 @@ func (e *example) killed(app string, most int, draw func(time.Duration) time.Dur
 func (e *example) live(cmd *exec.Cmd, d time.Duration, mortal bool) bool {
 	said, err := cmd.StderrPipe()
 	e.must(errors.Join(err, cmd.Start()))
-	if _, _ = said.Read(make([]byte, 1)); mortal {
+	_, _ = said.Read(make([]byte, 1))
+	if mortal {
 		defer time.AfterFunc(d, func() { _ = cmd.Process.Kill() }).Stop()
 	}
 	text, _ := io.ReadAll(said)

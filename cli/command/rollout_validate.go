@@ -18,7 +18,8 @@ import (
 )
 
 func newRolloutValidate(env *environment, global *globalFlags) *cobra.Command {
-	f, all := &flowFlags{}, false
+	f := &flowFlags{}
+	all := false
 	cmd := &cobra.Command{
 		Use:   "validate FLOW",
 		Short: "Validate a flow without running it",
@@ -35,7 +36,8 @@ its drivers. It deploys nothing. It reports the first problem and its location, 
 			}
 			var problems []rollout.Data
 			err = env.withOptionalPlane(ctx, global, func(p Plane) (err error) {
-				if o.Origin.Region = global.Region; p != nil {
+				o.Origin.Region = global.Region
+				if p != nil {
 					if o.Origin.Account, o.Origin.Region, err = p.Identity(ctx); err != nil {
 						return err
 					}

@@ -47,12 +47,14 @@ func (env *environment) auditedRuns(ctx context.Context, plane Plane, f *runsLis
 	if f.audit.until < 0 || f.audit.since < 0 || f.audit.since != 0 && f.audit.since <= f.audit.until {
 		return nil, usage("--since must be longer ago than --until, and neither can be negative", "")
 	}
-	filter, now := f.audit.filter, env.clock.Now()
+	filter := f.audit.filter
+	now := env.clock.Now()
 	filter.Since = now.Add(-cmp.Or(f.audit.since, f.audit.until+defaultAuditPeriod))
 	if f.audit.until > 0 {
 		filter.Until = now.Add(-f.audit.until)
 	}
-	filter.Stack, filter.Limit = stack, f.Limit
+	filter.Stack = stack
+	filter.Limit = f.Limit
 	filter.Stack.Account = env.scope.account
 	if !f.All {
 		filter.Except = readingCommands

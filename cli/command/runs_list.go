@@ -51,7 +51,8 @@ has the runs that have expired from the run log.`,
 					if err != nil {
 						return err
 					}
-					env.scope, stack = within, runlog.StackRef{Region: within.region, Name: name}
+					env.scope = within
+					stack = runlog.StackRef{Region: within.region, Name: name}
 				}
 				list := env.loggedRuns
 				if f.audit.given() {

@@ -18,7 +18,8 @@ import (
 
 // newRunsReview is `slipway runs approve` and `slipway runs reject`.
 func newRunsReview(env *environment, global *globalFlags, verdict string) *cobra.Command {
-	f, decision := &taskFlags{}, approval.Decision{Verdict: verdict}
+	f := &taskFlags{}
+	decision := approval.Decision{Verdict: verdict}
 	cmd := &cobra.Command{
 		Use:   "reject RUN",
 		Short: "Reject a run or a rollout that waits for approval",
@@ -35,7 +36,8 @@ With the ID of a rollout, it ends the rollout at the step that it waits at.`,
 		},
 	}
 	if verdict == approval.Approve {
-		cmd.Use, cmd.Short = "approve RUN", "Approve a run or a rollout that waits for approval"
+		cmd.Use = "approve RUN"
+		cmd.Short = "Approve a run or a rollout that waits for approval"
 		cmd.Long = `Approve shows the plan of a run that waits for the approval which an admission rule demands, and approves it. The control
 plane then deploys exactly that plan, or refuses the run as stale. Only the rule's approvers may approve, and never the
 principal who requested the run.

@@ -61,7 +61,8 @@ events, what the rollout is waiting for, and the plans that an approval would re
 
 // describeRun reads a run, the runs of its stacks and all their operations.
 func describeRun(ctx context.Context, log runlog.Store, h runlog.Header, home diagnosis.Home) (views.RunDetailDocument, error) {
-	stacks, err := []runlog.Header{h}, error(nil)
+	stacks := []runlog.Header{h}
+	var err error
 	if h.Kind == runlog.KindStack {
 		if stacks, err = withNested(ctx, log, h); err != nil {
 			return views.RunDetailDocument{}, err

@@ -48,7 +48,8 @@ func (env *environment) listSchemas(names []string) error {
 	list := make([]views.SchemaEntry, len(names))
 	for i, name := range names {
 		body, err := schemas.Files.ReadFile(name + ".json")
-		if list[i].Name = name; err == nil {
+		list[i].Name = name
+		if err == nil {
 			err = json.Unmarshal(body, &list[i])
 		}
 		if err != nil {

@@ -197,7 +197,8 @@ func TestEveryDocumentThatIsPrintedFitsItsSchema(t *testing.T) {
 		if name, err := documentOf(args, x.cmd.ProcessState.ExitCode(), x.stdout.Bytes()); name != stop.document {
 			t.Errorf("%s has printed %q and no %s: %v\n%s", stop.line, name, stop.document, err, x.stderr.String())
 		}
-		if delete(unseen, stop.document); stop.document == "started" {
+		delete(unseen, stop.document)
+		if stop.document == "started" {
 			runID = regexp.MustCompile(`\d{8}T\w+-\w+`).FindString(x.stdout.String())
 		}
 	}

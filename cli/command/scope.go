@@ -165,7 +165,8 @@ func deployedStacks(runs []runlog.Header) (deployed []runlog.StackRef) {
 		if !slices.Contains(deploying, h.Command) || seen[h.Stack] {
 			continue
 		}
-		if seen[h.Stack] = true; h.Command != runlog.CommandDestroy || h.Result != runlog.ResultSucceeded {
+		seen[h.Stack] = true
+		if h.Command != runlog.CommandDestroy || h.Result != runlog.ResultSucceeded {
 			deployed = append(deployed, h.Stack)
 		}
 	}
@@ -184,7 +185,8 @@ func identities(list []runlog.StateAddress) []runlog.StackRef {
 func unambiguous(name string, candidates []runlog.StackRef) error {
 	var regions, places []string
 	for _, ref := range candidates {
-		regions, places = append(regions, ref.Region), append(places, "account "+ref.Account+" in "+ref.Region)
+		regions = append(regions, ref.Region)
+		places = append(places, "account "+ref.Account+" in "+ref.Region)
 	}
 	slices.Sort(regions)
 	slices.Sort(places)

@@ -85,14 +85,16 @@ func TestNoCommandCallsAWSOrSavesInventedValuesWithLocal(t *testing.T) {
 		}
 	})
 	for _, words := range lines {
-		if out := asProcess(t, dir, append(env, "SLIPWAY_LOCAL=1"), words...); requests.Swap(0) > 0 {
+		out := asProcess(t, dir, append(env, "SLIPWAY_LOCAL=1"), words...)
+		if requests.Swap(0) > 0 {
 			t.Errorf("%q has called AWS:\n%s", words, out)
 		}
 	}
 	if saved, err := os.ReadFile(filepath.Join(dir, "cdk.context.json")); err == nil {
 		t.Errorf("the sandbox has saved the context %s", saved)
 	}
-	if out := asProcess(t, dir, env, "doctor"); requests.Load() == 0 {
+	out := asProcess(t, dir, env, "doctor")
+	if requests.Load() == 0 {
 		t.Errorf("the test can't see requests to AWS:\n%s", out)
 	}
 }

@@ -366,7 +366,8 @@ func TestASecretIsFoundNowhereButInTheCallToAWS(t *testing.T) {
 			defer db.Close() //nolint:errcheck // it was only read
 		}
 		s.files(db)
-		if heard.text.Reset(); c.live > 0 {
+		heard.text.Reset()
+		if c.live > 0 {
 			s.live(c.live)
 		}
 	}

@@ -92,7 +92,8 @@ func (env *environment) applyMode(cmd *cobra.Command, g *globalFlags, settings s
 			return nil
 		}
 	}
-	g.Local, g.Direct = mode == "local", mode == "direct"
+	g.Local = mode == "local"
+	g.Direct = mode == "direct"
 	env.streams.Notice("Using %s.", describeSetting("mode", s))
 	return nil
 }
@@ -137,7 +138,8 @@ func (env *environment) applyPlace(cmd *cobra.Command, g *globalFlags, settings 
 func (env *environment) applyDeploySettings(cmd *cobra.Command, settings *synth.Settings) error {
 	detached, _ := cmd.Flags().GetBool("detach")
 	for _, pair := range [][2]string{{"tags", "tags"}, {"outputsFile", "outputs-file"}, {"requireApproval", "require-approval"}, {"progress", "progress"}} {
-		key, flag := pair[0], cmd.Flags().Lookup(pair[1])
+		key := pair[0]
+		flag := cmd.Flags().Lookup(pair[1])
 		s, ok := settings.Flags[key]
 		switch {
 		case !ok || flag == nil || flag.Changed:

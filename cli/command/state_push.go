@@ -45,7 +45,8 @@ export that another stack imports.`,
 					return err
 				}
 				within := env.scope
-				within.region, t.input = ref.Region, tasks.PushInput{Stack: stack, Record: body}
+				within.region = ref.Region
+				t.input = tasks.PushInput{Stack: stack, Record: body}
 				if t.stacks, err = within.recordedOrNew(ctx, plane, ref.Stack); err != nil {
 					return err
 				}

@@ -27,7 +27,8 @@ account or has a resource of another stack.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
 			return env.withVersionedStack(ctx, global, args[0], func(plane Plane, stack string, stacks []*assembly.Stack) error {
-				t.input, t.stacks = tasks.RestoreInput{Stack: stack, Version: args[1]}, stacks
+				t.input = tasks.RestoreInput{Stack: stack, Version: args[1]}
+				t.stacks = stacks
 				return changeRecords(ctx, env, plane, t, *f, "Restore this version?", views.Edits)
 			})
 		},

@@ -145,7 +145,8 @@ func (o taskOutcome[R]) end(env *environment, asJSON bool) error {
 // changeRecords shows what a task would do, asks, and carries it out on the records that were shown. With --yes it is carried out at
 // once. show prints a report, and says whether it has anything to do.
 func changeRecords[R any](ctx context.Context, env *environment, plane Plane, t taskCall, f taskFlags, question string, show func(io.Writer, R) bool) error {
-	t.options.WaitForLock, t.dryRun = int(f.WaitForLock.Seconds()), f.DryRun || !f.Yes
+	t.options.WaitForLock = int(f.WaitForLock.Seconds())
+	t.dryRun = f.DryRun || !f.Yes
 	out, err := runTask[R](ctx, env, plane, t)
 	if err != nil {
 		return err
@@ -160,7 +161,8 @@ func changeRecords[R any](ctx context.Context, env *environment, plane Plane, t 
 		if err := env.confirm(ctx, question); err != nil {
 			return err
 		}
-		t.dryRun, t.seen = false, out.seen
+		t.dryRun = false
+		t.seen = out.seen
 		if out, err = runTask[R](ctx, env, plane, t); err != nil {
 			return err
 		}

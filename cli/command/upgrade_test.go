@@ -91,7 +91,8 @@ func TestUpgradeOfAStaleRollout(t *testing.T) {
 	const production = releases.PartnerAccount + " eu-central-1 service "
 	for name, destroyed := range map[string]bool{"deployed": false, "destroyed": true} {
 		test := func(u *upgrade) {
-			if u.backgroundExit = exitFailed; u.plane != nil {
+			u.backgroundExit = exitFailed
+			if u.plane != nil {
 				u.openRunsFinish() // This also resumes the rollout's execution.
 			}
 			app := u.appWith("service", "service", releases.PartnerAccount, "eu-central-1")

@@ -64,7 +64,8 @@ func mayBeIn(s *assembly.Stack, account string, all []*assembly.Stack) bool {
 // written is the value at the place of a problem, or "" if it is not known.
 func written(t *template.Template, d diag.Diagnostic, values map[string]string) string {
 	path := strings.Split(d.Path, ".")
-	if name := path[len(path)-1]; path[0] == "Parameters" && d.LogicalID == "" {
+	name := path[len(path)-1]
+	if path[0] == "Parameters" && d.LogicalID == "" {
 		return valueOfParameter(t.Parameters[name], values)
 	}
 	r := t.Resources[d.LogicalID]

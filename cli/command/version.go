@@ -33,7 +33,8 @@ func versionOf(b built.Build) version {
 }
 
 func versionLine(b built.Build) string {
-	v, commit := versionOf(b), cmp.Or(b.ShortCommit(), "not recorded")
+	v := versionOf(b)
+	commit := cmp.Or(b.ShortCommit(), "not recorded")
 	if b.Modified {
 		commit += " with changes"
 	}

@@ -263,7 +263,8 @@ func (w *walk) checkDeployed() {
 			if got := fmt.Sprint(w.live[walkPlace{account: account, id: id}][r.value]); got != want {
 				w.broken("%s/%s in account %s has the value %s, want %s", r.stack, r.id, account, got, want)
 			}
-			if w.kept[r][account] = id; before[account] != "" && before[account] != id {
+			w.kept[r][account] = id
+			if before[account] != "" && before[account] != id {
 				w.broken("%s/%s in account %s was %s and is %s, although no edit replaces it", r.stack, r.id, account, before[account], id)
 			}
 		}
@@ -294,7 +295,8 @@ func (w *walk) deployWithFailingDeletes() {
 // rollback rolls back a stack whose last deploy has failed, if there is one.
 func (w *walk) rollback() {
 	failed, err := stackstate.New(w.plane.States(), nil).ListJournals(w.Context())
-	if w.must(err); len(failed) == 0 {
+	w.must(err)
+	if len(failed) == 0 {
 		return
 	}
 	at := choose(w, failed)

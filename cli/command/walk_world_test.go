@@ -236,7 +236,8 @@ func (w *walkWorld) checkNoSecretIsStored() {
 	w.must(err)
 	for _, name := range files {
 		body, err := os.ReadFile(name)
-		if w.must(err); bytes.Contains(body, []byte(walkSecret)) {
+		w.must(err)
+		if bytes.Contains(body, []byte(walkSecret)) {
 			w.broken("%s contains a secret", filepath.Base(name))
 		}
 	}

@@ -14,7 +14,8 @@ import (
 // newWatch is deploy --watch under the name that cdk has for it.
 func newWatch(env *environment, global *globalFlags) *cobra.Command {
 	cmd := newDeploy(env, global)
-	cmd.Use, cmd.Short = "watch [STACK…]", "Deploy whenever a file of the app changes"
+	cmd.Use = "watch [STACK…]"
+	cmd.Short = "Deploy whenever a file of the app changes"
 	cmd.Long = `Watch deploys now, and again whenever a file of the app changes. It is the same as "slipway deploy --watch". Use it for
 your own development stacks. To follow a deploy that is already running, use "slipway runs watch".
 

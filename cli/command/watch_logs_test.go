@@ -48,7 +48,8 @@ type stopAt struct {
 func (s *stopAt) Write(p []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.text.Write(p); strings.Contains(s.text.String(), s.want) {
+	s.text.Write(p)
+	if strings.Contains(s.text.String(), s.want) {
 		s.stop()
 	}
 	return len(p), nil

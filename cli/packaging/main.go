@@ -16,7 +16,8 @@ func main() {
 	if len(os.Args) != 2 {
 		log.Fatal("usage: packaging FOLDER")
 	}
-	root, completions := command.Tree(), filepath.Join(os.Args[1], "completions", "slipway")
+	root := command.Tree()
+	completions := filepath.Join(os.Args[1], "completions", "slipway")
 	root.DisableAutoGenTag = true
 	err := errors.Join(
 		doc.GenManTree(root, &doc.GenManHeader{Source: "Slipway", Manual: "Slipway"}, filepath.Join(os.Args[1], "man")),

@@ -49,7 +49,8 @@ func printAudit(w io.Writer, a *runlog.Audit) {
 	}
 	var accounts, roles []string
 	for _, s := range a.Stacks {
-		if accounts = append(accounts, s.Account); s.Role != "" {
+		accounts = append(accounts, s.Account)
+		if s.Role != "" {
 			roles = append(roles, s.Role)
 		}
 	}

@@ -77,7 +77,8 @@ func membersOf(v any) (members []secret.Path) {
 func placesWith(at secret.Path, v any, text string) (found []secret.Path) {
 	for _, name := range membersOf(v) {
 		member, _ := secret.At(v, name)
-		path, words := slices.Concat(at, name), name[0]
+		path := slices.Concat(at, name)
+		words := name[0]
 		if len(membersOf(member)) == 0 {
 			words += "\n" + fmt.Sprint(member)
 		}

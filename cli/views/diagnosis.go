@@ -36,7 +36,8 @@ func (s *Streams) Diagnosis(r diagnosis.Report) {
 
 func (s *Streams) diagnosedCause(head string, c diagnosis.Cause) {
 	const labels = 11
-	p, margin := s.Out.palette(), strings.Repeat(" ", labels+2)
+	p := s.Out.palette()
+	margin := strings.Repeat(" ", labels+2)
 	fmt.Fprintln(s.Out, p.red(head)+p.bold(Clean(c.Summary)))
 	part := func(label, text string) {
 		text = strings.TrimSpace(CleanLines(text))

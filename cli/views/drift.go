@@ -87,7 +87,8 @@ func printRecordable(w io.Writer, entries []tasks.NotCompared, limit int) (rest 
 				others = append(others, g)
 			}
 		}
-		if n.Properties = others; len(others) > 0 {
+		n.Properties = others
+		if len(others) > 0 {
 			rest = append(rest, n)
 		}
 	}

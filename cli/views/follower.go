@@ -119,7 +119,8 @@ func (f *Follower) Follow(ctx context.Context, runID string) (runlog.Header, err
 	}()
 	var failingSince time.Time
 	for {
-		current, known := open, closed.Load()
+		current := open
+		known := closed.Load()
 		if known != nil {
 			current = ctx
 		}
@@ -200,7 +201,8 @@ func (f *Follower) poll(ctx context.Context, root string, closed *runlog.Header)
 	for next := 0; next < len(f.runs) && err == nil; {
 		var list []runlog.Event
 		list, err = f.readAll(ctx, f.runs[next:], last)
-		next, batch = len(f.runs), append(batch, list...)
+		next = len(f.runs)
+		batch = append(batch, list...)
 		for _, e := range list {
 			f.add(e.ChildRun)
 		}

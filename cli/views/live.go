@@ -178,7 +178,8 @@ func (l *Live) draw(block []string, width int) {
 	for _, s := range l.pending {
 		b.WriteString(strings.ReplaceAll(wrap(s, limit, tailHang)+"\n", "\n", "\r\n"))
 	}
-	l.pending, l.drawn = nil, block
+	l.pending = nil
+	l.drawn = block
 	if len(block) > 0 {
 		b.WriteString("\x1b[?7l")
 		for _, s := range block {

@@ -178,7 +178,8 @@ func TestResizingWith200InFlightLeavesTheScrollbackWhole(t *testing.T) {
 			l.Events([]runlog.Event{resource(runlog.OpDone, float64(i), name(i), "", "create")})
 			want += "✓ created shop/" + name(i)
 		}
-		if l.Finish(); squeezed(v.text()) != squeezed(want) || v.wrapped > 0 {
+		l.Finish()
+		if squeezed(v.text()) != squeezed(want) || v.wrapped > 0 {
 			t.Errorf("reflow %t: the terminal has more or less than each line once:\n%s", reflow, v.text())
 		}
 	}

@@ -32,7 +32,8 @@ func (s *Streams) Progress(title string, expect Expectation, left func(time.Time
 	m := manner{quiet: s.Quiet, verbose: s.Verbose && !s.Quiet, left: left}
 	if s.Live {
 		v := NewLive(s.Err, title, expect)
-		v.p.manner, v.p.oneStack = m, len(expect) == 1
+		v.p.manner = m
+		v.p.oneStack = len(expect) == 1
 		return v
 	}
 	v := NewPlain(s.Err, title, expect)
@@ -64,7 +65,8 @@ func (m *manner) timeLeft(now time.Time) string {
 		return m.said
 	}
 	e := m.left(now)
-	m.said, m.asOf = "", now
+	m.said = ""
+	m.asOf = now
 	switch {
 	case e.Slow:
 		m.said = "slower than before"

@@ -46,12 +46,15 @@ func (s *Streams) KeepAlive(clk clock.Clock) (stop func()) {
 	over := make(chan struct{})
 	go func() {
 		defer close(over)
-		began, silence := clk.Now(), time.Duration(0)
+		began := clk.Now()
+		silence := time.Duration(0)
 		for clk.Sleep(ctx, time.Minute) == nil {
-			if silence += time.Minute; s.log.used.Swap(false) {
+			silence += time.Minute
+			if s.log.used.Swap(false) {
 				silence = 0
 			}
-			if now := clk.Now(); silence > maxHeartbeat {
+			now := clk.Now()
+			if silence > maxHeartbeat {
 				_, _ = io.WriteString(s.log, now.UTC().Format(time.TimeOnly)+"  still running after "+Elapsed(now.Sub(began))+"\n")
 			}
 		}

@@ -43,7 +43,8 @@ func (v *Plain) Events(list []runlog.Event) {
 			continue
 		}
 		v.print(ln)
-		v.spoke, v.wait = time.Time{}, firstHeartbeat
+		v.spoke = time.Time{}
+		v.wait = firstHeartbeat
 	}
 }
 

@@ -224,7 +224,8 @@ func (p planPrinter) heading(c diff.Change) []string {
 	if c.DeleteFirst {
 		note("the old one is deleted before the new one is created")
 	}
-	name, other := c.LogicalID, ""
+	name := c.LogicalID
+	other := ""
 	switch label := c.Label(c.LogicalID); {
 	case label == c.LogicalID:
 	case p.width == 0:
@@ -232,7 +233,8 @@ func (p planPrinter) heading(c diff.Change) []string {
 	case c.Action == diff.ActionCreate && p.style == Summary && !p.verbose:
 		name = label
 	default:
-		name, other = label, c.LogicalID
+		name = label
+		other = c.LogicalID
 	}
 	return []string{"  " + mark + " " + pad(word, 7), p.bold(Clean(name)), p.dim(Clean(texts.JoinNonEmpty("  ", c.Type, other))) + notes}
 }
@@ -389,7 +391,8 @@ func (p planPrinter) output(o diff.OutputChange) {
 	if o.Export {
 		name += " (export)"
 	}
-	oldText, newText := p.old(o.Old), ""
+	oldText := p.old(o.Old)
+	newText := ""
 	if o.Withheld {
 		oldText = "(withheld: it may be a secret)"
 	}

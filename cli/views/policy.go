@@ -71,7 +71,8 @@ type ExplainedRule struct {
 func (s *Streams) Explanation(d ExplanationDocument) {
 	s.Text("%s of stack %s (%s, %s) by %s", d.Command, d.Stack, d.Account, d.Region, d.Caller)
 	for i, r := range d.Rules {
-		name, verdict := "", r.Reason
+		name := ""
+		verdict := r.Reason
 		if r.Name != "" {
 			name = " (" + r.Name + ")"
 		}

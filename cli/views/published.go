@@ -35,7 +35,8 @@ func NewPublished(root runlog.Header, events []runlog.Event) PublishedDocument {
 		case runlog.AssetPublished:
 			a.Status = "published"
 			if e.Message == alreadyThere {
-				a.Status, a.Reason = "present", ""
+				a.Status = "present"
+				a.Reason = ""
 			}
 		case runlog.AssetSkipped:
 			a.Status = "skipped"

@@ -50,9 +50,12 @@ func (s *Streams) rehearsedStack(stack rehearsal.Stack, among *addrs.Set) {
 	s.Text("%s (%s) %s", stack.Stack, where, rehearsedOutcomes[stack.Outcome])
 	var rows [][]string
 	for rest := stack.Steps; len(rest) > 0; {
-		first, end, ids := rest[0], 0.0, []string{}
+		first := rest[0]
+		end := 0.0
+		ids := []string{}
 		for ; len(rest) > 0 && rest[0].Wave == first.Wave; rest = rest[1:] {
-			end, ids = max(end, rest[0].Start+rest[0].Seconds), append(ids, rest[0].LogicalID)
+			end = max(end, rest[0].Start+rest[0].Seconds)
+			ids = append(ids, rest[0].LogicalID)
 		}
 		rows = append(rows, []string{strconv.Itoa(first.Wave), predicted(first.Start), predicted(end), someOf(ids)})
 	}
@@ -80,7 +83,8 @@ func (s *Streams) rehearsedStack(stack rehearsal.Stack, among *addrs.Set) {
 func (s *Streams) steps(list []rehearsal.Step, withStack bool, among *addrs.Set) {
 	var rows [][]string
 	for _, step := range list {
-		name, action := step.LogicalID, string(step.Action)
+		name := step.LogicalID
+		action := string(step.Action)
 		if withStack {
 			name = among.Label(runlog.StackRef{Account: step.Account, Name: step.Stack}) + "/" + name
 		}

@@ -189,7 +189,8 @@ func (s *Streams) ResultAfter(waited time.Duration, root runlog.Header, list []O
 	}
 	listed := map[runlog.StackRef]bool{}
 	for _, o := range list {
-		h, title := o.Header, "Stack "
+		h := o.Header
+		title := "Stack "
 		cleanup := listed[h.Stack] // a stack has a second run if its cleanup waited for other stacks
 		if cleanup {
 			title = "Cleanup of stack "

@@ -83,7 +83,8 @@ func (s *Streams) Versions(list []versions.Deployed, asJSON bool) error {
 	}
 	var rows [][]string
 	for _, d := range list {
-		previous, since := "", ""
+		previous := ""
+		since := ""
 		if len(d.Earlier) > 0 {
 			previous = d.Earlier[0]
 		}
@@ -105,7 +106,8 @@ func (s *Streams) Versions(list []versions.Deployed, asJSON bool) error {
 
 func shortCommit(commit string) string {
 	hash, dirty := strings.CutSuffix(commit, "-dirty")
-	if hash = hash[:min(len(hash), 8)]; dirty {
+	hash = hash[:min(len(hash), 8)]
+	if dirty {
 		hash += "-dirty"
 	}
 	return hash
@@ -178,7 +180,8 @@ func (s *Streams) rolloutEvents(to Stream, r *RolloutDocument, shown int, quiet 
 		if e.Type == eventlog.Ended || quiet && e.Type != rollout.ApprovalRequested && e.Type != eventlog.Warned {
 			continue
 		}
-		what, paint := strings.ReplaceAll(lastWord(e.Type), "_", " "), to.palette().dim
+		what := strings.ReplaceAll(lastWord(e.Type), "_", " ")
+		paint := to.palette().dim
 		switch {
 		case strings.HasSuffix(what, "failed"):
 			paint = to.palette().red

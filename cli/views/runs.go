@@ -233,7 +233,8 @@ func (s *Streams) RunDetail(d RunDetailDocument) {
 		}
 		var rows [][]string
 		for _, o := range r.Operations {
-			took, detail := "", o.Reason
+			took := ""
+			detail := o.Reason
 			if o.DurationMs > 0 {
 				took = Elapsed(time.Duration(o.DurationMs) * time.Millisecond)
 			}

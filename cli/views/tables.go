@@ -34,7 +34,8 @@ func (s *Streams) tableWithAccounts(header []string, rows [][]string, account fu
 	for i := range rows {
 		accounts[account(i)] = true
 	}
-	if delete(accounts, ""); len(accounts) > 1 {
+	delete(accounts, "")
+	if len(accounts) > 1 {
 		column := slices.Index(header, "region")
 		header = slices.Insert(header, column, "account")
 		for i := range rows {

@@ -88,7 +88,9 @@ type Streams struct {
 // NewStreams describes the process's own streams. getenv reads the environment: NO_COLOR turns colours off
 // (https://no-color.org), CI and TERM=dumb turn drawing in place off.
 func NewStreams(in, out, errs *os.File, getenv func(string) string) *Streams {
-	dumb, colourless, ci := getenv("TERM") == "dumb", getenv("NO_COLOR") != "", isSet(getenv("CI"))
+	dumb := getenv("TERM") == "dumb"
+	colourless := getenv("NO_COLOR") != ""
+	ci := isSet(getenv("CI"))
 	stream := func(f *os.File) Stream {
 		fd := int(f.Fd())
 		terminal := term.IsTerminal(fd)

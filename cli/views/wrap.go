@@ -31,7 +31,8 @@ func wrap(line string, width, hang int) string {
 			continue
 		}
 		word := strings.TrimLeft(spaced, " ")
-		if column = hang; i > 0 {
+		column = hang
+		if i > 0 {
 			b.WriteString(next)
 		} else {
 			column = min(hang, len(spaced)-len(word))
@@ -41,7 +42,8 @@ func wrap(line string, width, hang int) string {
 		if !strings.Contains(word, "`") && !strings.Contains(word, "://") {
 			rows = strings.Split(ansi.Hardwrap(word, width-hang, true), "\n")
 		}
-		if b.WriteString(strings.Join(rows, next)); len(rows) > 1 {
+		b.WriteString(strings.Join(rows, next))
+		if len(rows) > 1 {
 			column = hang
 		}
 		column += ansi.StringWidth(rows[len(rows)-1])
@@ -103,7 +105,8 @@ func columnStarts(rows [][]string, limit int) []int {
 }
 
 func columnRow(cells []string, starts []int, width int) string {
-	above, line := "", ""
+	above := ""
+	line := ""
 	for i, cell := range cells {
 		if cell == "" {
 			continue
@@ -113,7 +116,8 @@ func columnRow(cells []string, starts []int, width int) string {
 			return above + columnTail(line, texts.JoinNonEmpty("  ", slices.Clone(cells[i:])...), starts[i], width, crowded)
 		}
 		if crowded {
-			above, line = above+line+"\n", ""
+			above = above + line + "\n"
+			line = ""
 		}
 		line = pad(line, starts[i]) + cell
 	}

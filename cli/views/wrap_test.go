@@ -30,7 +30,8 @@ func TestAtAnyWidthNothingIsCutAndNothingSticksOut(t *testing.T) {
 		v := newTerminal(t, width, 50)
 		to := v.stream()
 		to.Color = width%2 == 0
-		if show(&Streams{Out: to, Err: to}); v.wrapped > 0 || squeezed(v.text()) != squeezed(whole.String()) {
+		show(&Streams{Out: to, Err: to})
+		if v.wrapped > 0 || squeezed(v.text()) != squeezed(whole.String()) {
 			t.Errorf("width %d, %d lines too wide:\n%s", width, v.wrapped, cmp.Diff(squeezed(whole.String()), squeezed(v.text())))
 		}
 	}
@@ -80,7 +81,8 @@ func TestQuietAndVerboseProgress(t *testing.T) {
 		events := eventful()
 		events[6].PhysicalID = "shop-queue-1"
 		view := s.Progress("Deploying shop", nil, nil)
-		if view.Events(events); len(view.Failures()) != 1 {
+		view.Events(events)
+		if len(view.Failures()) != 1 {
 			t.Errorf("quiet %t: the failures are %v", quiet, view.Failures())
 		}
 		log.WriteString("---\n")

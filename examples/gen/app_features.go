@@ -2,9 +2,11 @@ package gen
 
 func parameters(a *app) {
 	s := a.stack("Parameters")
-	text, number := "hello", 42
+	text := "hello"
+	number := 42
 	if a.since(2) {
-		text, number = "good day", 43
+		text = "good day"
+		number = 43
 	}
 	s.parameter("Text", object{"Type": "String", "Default": text, "MinLength": 1, "MaxLength": 20, "AllowedPattern": "[a-z ]*"})
 	s.parameter("Empty", object{"Type": "String", "Default": ""})

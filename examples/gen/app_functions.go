@@ -69,9 +69,11 @@ func nestedAttributes(a *app) {
 
 func conditions(a *app) {
 	s := a.stack("Conditions")
-	stage, prod := "test", false
+	stage := "test"
+	prod := false
 	if a.since(2) {
-		stage, prod = "prod", true
+		stage = "prod"
+		prod = true
 	}
 	s.parameter("Stage", object{"Type": "String", "Default": stage, "AllowedValues": texts("test", "prod")})
 	s.condition("IsProd", equals(ref("Stage"), "prod"), prod)

@@ -43,9 +43,11 @@ func indirectTypes(a *app) {
 
 func httpAPI(a *app) {
 	s := a.stack("HttpApi")
-	code, path := "exports.handler = async () => ({ statusCode: 200, body: 'one' });\n", "/hello"
+	code := "exports.handler = async () => ({ statusCode: 200, body: 'one' });\n"
+	path := "/hello"
 	if a.since(2) {
-		code, path = "exports.handler = async () => ({ statusCode: 200, body: 'two' });\n", "/hello/{name}"
+		code = "exports.handler = async () => ({ statusCode: 200, body: 'two' });\n"
+		path = "/hello/{name}"
 	}
 	bucket, key := s.directory("Handler/Code", map[string]string{"index.js": code, "lib/util.js": "module.exports = {};\n"})
 	s.role("Role", "lambda.amazonaws.com", lambdaBasics)

@@ -74,9 +74,11 @@ func lattice(a *app) {
 func fanOut(a *app) {
 	s := a.stack("FanOut")
 	s.topic("News", nil)
-	first, last := 1, 79
+	first := 1
+	last := 79
 	if a.since(2) {
-		first, last = 11, 84
+		first = 11
+		last = 84
 	}
 	for i := first; i <= last; i++ {
 		s.parameterOf(fmt.Sprintf("Reader%02d", i), sub(fmt.Sprintf("reader %d of ${News.TopicName}", i)))

@@ -54,11 +54,13 @@ func stages(a *app) {
 	for _, name := range []string{"Beta", "Prod"} {
 		st := a.stage(name)
 		data := st.stack(name + "DataA1B2C3D4")
-		data.path, data.name = name+"/Data", name+"-Data"
+		data.path = name + "/Data"
+		data.name = name + "-Data"
 		data.queue("Queue", nil)
 		url := data.export("ExportsOutputRefQueue", ref("Queue"))
 		web := st.stack(name + "WebE5F6A7B8")
-		web.path, web.name = name+"/Web", name+"-Web"
+		web.path = name + "/Web"
+		web.name = name + "-Web"
 		web.role("Role", "lambda.amazonaws.com", lambdaBasics)
 		bucket, key := web.directory("Code", map[string]string{"index.js": "exports.handler = async () => process.env.QUEUE;\n"})
 		web.function("Function", "Role", object{
@@ -71,7 +73,8 @@ func stages(a *app) {
 func regions(a *app) {
 	for _, region := range []string{"eu-west-1", "us-east-1"} {
 		s := a.stack("Regional-" + region)
-		s.name, s.region = "Regional", region
+		s.name = "Regional"
+		s.region = region
 		s.topic("Topic", nil)
 		s.parameterOf("Where", join(" ", ref("AWS::Region"), pick(0, zones("")), ref("Topic")))
 	}

@@ -233,9 +233,11 @@ func (s *stack) write(dir, assets string, artifacts object) error {
 		if err != nil {
 			return err
 		}
-		packaging, ext := "file", filepath.Ext(a.name)
+		packaging := "file"
+		ext := filepath.Ext(a.name)
 		if a.zip {
-			packaging, ext = "zip", ".zip"
+			packaging = "zip"
+			ext = ".zip"
 		}
 		files[a.hash] = s.manifestEntry(filepath.ToSlash(source), packaging, a.name, a.hash+ext)
 	}

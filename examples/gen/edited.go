@@ -8,7 +8,8 @@ func Edited(dir, name string, edit int) (Spec, error) {
 	return entry{"edited", "ten functions with assets, of which one is edited", 1, func(a *app) {
 		s := a.stack(name)
 		for i := range 10 {
-			id, version := fmt.Sprint("Fn", i), 0
+			id := fmt.Sprint("Fn", i)
+			version := 0
 			if i == 0 {
 				version = edit
 			}

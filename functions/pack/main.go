@@ -82,7 +82,8 @@ func (p packer) pack(name string) error {
 	defer os.RemoveAll(dir)
 	bootstrap := filepath.Join(dir, "bootstrap")
 	build := p.command(name, bootstrap)
-	build.Stdout, build.Stderr = os.Stderr, os.Stderr
+	build.Stdout = os.Stderr
+	build.Stderr = os.Stderr
 	if err := build.Run(); err != nil {
 		return fmt.Errorf("building it: %w", err)
 	}

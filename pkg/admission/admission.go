@@ -349,7 +349,9 @@ func (a *admitting) request(ctx context.Context, asm *assembly.Assembly, stacks 
 	if err != nil {
 		return req, err
 	}
-	req.From, req.Audit, req.RoleAsked = a.ref.Key, a.audit, role
+	req.From = a.ref.Key
+	req.Audit = a.audit
+	req.RoleAsked = role
 	for i := range stacks {
 		req.Stacks[i].Approval = approvals[i]
 	}

@@ -106,7 +106,8 @@ func (a Ask) conditions() []condition {
 // Explain returns, for each rule, the first reason why it does not allow a request, or "" if it does. The first rule that allows a
 // request decides its role and its approval.
 func (p Policy) Explain(a Ask) []string {
-	reasons, conditions := make([]string, len(p.Rules)), a.conditions()
+	reasons := make([]string, len(p.Rules))
+	conditions := a.conditions()
 	for i, r := range p.Rules {
 		if at := slices.IndexFunc(conditions, func(c condition) bool { return !c.holds(r) }); at >= 0 {
 			reasons[i] = conditions[at].lacking

@@ -64,7 +64,8 @@ func (g *Grant) Read(ctx context.Context, into any) error { return asRefusal(g.a
 
 // Stack says whether an ask of the sender's is granted.
 func (g *Grant) Stack(ask Ask) error {
-	ask.Who, ask.Own = g.a.place.who, g.a.desk.Account
+	ask.Who = g.a.place.who
+	ask.Own = g.a.desk.Account
 	if why := illegal(ask.Stack); why != "" && ask.Command != CommandApprove && ask.Command != runlog.CommandCancel {
 		return refusal("the rollout names an invalid stack", clip(ask.Stack.Name)+": "+why, "Synthesize the app again.")
 	}
@@ -97,7 +98,8 @@ func (g *Grant) Function(arn, account, role string) (run.Role, error) {
 // s has what it is about; sub says what is done, and has the parameters.
 func (g *Grant) Request(ctx context.Context, s Submission, sub run.Submission, account string) (run.Request, error) {
 	a := g.a
-	a.runID, a.account = s.RunID, account
+	a.runID = s.RunID
+	a.account = account
 	sub.Commit = s.Commit
 	a.record(s.Caller, sub)
 	req, err := a.submitted(ctx, s, sub)
@@ -107,8 +109,10 @@ func (g *Grant) Request(ctx context.Context, s Submission, sub run.Submission, a
 // RequestFrom is Request for an assembly that is not in an upload. The run publishes no assets.
 func (g *Grant) RequestFrom(ctx context.Context, asm *assembly.Assembly, s Submission, sub run.Submission, account string) (run.Request, error) {
 	a := g.a
-	a.runID, a.account = s.RunID, account
-	sub.Commit, sub.Options.SkipAssets = s.Commit, true
+	a.runID = s.RunID
+	a.account = account
+	sub.Commit = s.Commit
+	sub.Options.SkipAssets = true
 	a.record(s.Caller, sub)
 	stacks, err := s.among(asm)
 	if err != nil {
@@ -138,7 +142,8 @@ func (g *Grant) Assembly(ctx context.Context, digest string, use func(*assembly.
 
 // Role returns the role under which an ask of the sender's is granted. The zero value means the control plane's own permissions.
 func (g *Grant) Role(ask Ask) (run.Role, error) {
-	ask.Who, ask.Own = g.a.place.who, g.a.desk.Account
+	ask.Who = g.a.place.who
+	ask.Own = g.a.desk.Account
 	role, no := g.a.policy.Decide(ask)
 	if no != nil {
 		return run.Role{}, diag.Diagnostics{*no}

@@ -22,7 +22,8 @@ const maxComment = 1000
 // review stores an approver's decision, if the submission has one. It returns the request for approval with only those stacks and plans
 // that this approver may review.
 func (a *admitting) review(ctx context.Context, sub Submission) (approval.Request, error) {
-	engine, decision := a.desk.Engine, *cmp.Or(sub.Decision, &approval.Decision{})
+	engine := a.desk.Engine
+	decision := *cmp.Or(sub.Decision, &approval.Decision{})
 	if !slices.Contains([]string{"", approval.Approve, approval.Reject}, decision.Verdict) {
 		return approval.Request{}, refusal("the submission can't be read", "its verdict is neither approve nor reject", "")
 	}
@@ -92,7 +93,8 @@ func digestOf(runID string, stacks []runlog.StackRef) string {
 // can't approve the runs that were already waiting.
 func (a *admitting) reviewable(req run.Request, asked approval.Request) (mine []runlog.StackRef, err error) {
 	from, _ := placeOf(req.From) // without a place, no rule matches
-	me, why := a.place.who.Principal, "it needs no approval"
+	me := a.place.who.Principal
+	why := "it needs no approval"
 	for _, s := range asked.Stacks {
 		ask := Ask{Who: from.who, Command: req.Command, Stack: s, Options: req.Options, Role: req.RoleAsked, Own: a.desk.Account}
 		if slices.ContainsFunc(req.Stacks, func(other run.StackRequest) bool { return other.StackRef == s && other.Part.Pruned }) {

@@ -159,7 +159,8 @@ type place struct {
 
 // placeOf takes a key apart. ok is false for one that no caller can have written.
 func placeOf(key string) (p place, ok bool) {
-	kind, in := "", false
+	kind := ""
+	in := false
 	if kind, in = strings.CutPrefix(key, layout.UploadsPrefix); in {
 		p.who.Principal, p.rest, ok = strings.Cut(kind, "/")
 		return p, ok && p.who.Principal != "" && p.rest != ""

@@ -12,7 +12,8 @@ import (
 // task's result. length is the length of the response body.
 func (v *visit) enveloped(response map[string]any, length int, headers map[string]string) map[string]any {
 	id := v.requestID()
-	one, all := map[string]any{}, map[string]any{}
+	one := map[string]any{}
+	all := map[string]any{}
 	set := func(name, value string) {
 		one[name] = value
 		all[name] = []any{value}

@@ -190,7 +190,8 @@ func alreadyExists(existing Execution, in doc) error {
 // uuid makes a version 4 UUID from the executor's source.
 func (e *Executor) uuid() string {
 	e.mu.Lock()
-	high, low := e.random.Uint64(), e.random.Uint64()
+	high := e.random.Uint64()
+	low := e.random.Uint64()
 	e.mu.Unlock()
 	high = high&^0xf000 | 0x4000
 	low = low&^(3<<62) | 2<<62

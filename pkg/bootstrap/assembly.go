@@ -40,7 +40,8 @@ func FindAssembly(named, program, workDir string) (*assembly.Assembly, error) {
 	if target, err := filepath.EvalSymlinks(program); err == nil {
 		program = target // what is on the PATH may be a link
 	}
-	packaged, synthesized := filepath.Join(filepath.Dir(program), "control-plane"), filepath.Join(workDir, "infra", "cdk.out")
+	packaged := filepath.Join(filepath.Dir(program), "control-plane")
+	synthesized := filepath.Join(workDir, "infra", "cdk.out")
 	if _, err := os.Stat(filepath.Join(packaged, "manifest.json")); !errors.Is(err, os.ErrNotExist) {
 		return readAssembly(packaged)
 	}
@@ -77,7 +78,8 @@ func Redirect(s *assembly.Stack, bucket string) {
 				continue
 			}
 			s.Template = bytes.ReplaceAll(s.Template, []byte(`"`+d.Bucket+`"`), []byte(`"`+bucket+`"`))
-			s.Assets[i].Destinations[j].Bucket, s.Assets[i].Destinations[j].AssumeRoleARN = bucket, ""
+			s.Assets[i].Destinations[j].Bucket = bucket
+			s.Assets[i].Destinations[j].AssumeRoleARN = ""
 		}
 	}
 }

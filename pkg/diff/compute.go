@@ -267,7 +267,8 @@ func (d *differ) recreate(change *Change, was *state.Resource) {
 	if !wanted {
 		return
 	}
-	change.Action, change.Speculative = ActionReplace, false
+	change.Action = ActionReplace
+	change.Speculative = false
 	reason := PropertyChange{Path: "provisionedBy", Old: was.ProvisionedBy, New: via, Replacement: schema.ReplaceAlways}
 	if via == "" {
 		reason = PropertyChange{Path: "physicalId", Old: was.PhysicalID, Unknown: true, Replacement: schema.ReplaceAlways}

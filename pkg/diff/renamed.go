@@ -119,7 +119,8 @@ func (l *removedResources) find(desired map[string]any) string {
 	for len(l.rest) > 0 && l.taken[l.rest[0]] {
 		l.rest = l.rest[1:]
 	}
-	compared, passed := 0, 0
+	compared := 0
+	passed := 0
 	defer func() {
 		if passed > 4*candidates {
 			l.rest = slices.DeleteFunc(l.rest, func(id string) bool { return l.taken[id] })

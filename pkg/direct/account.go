@@ -84,7 +84,8 @@ func guessAccount(ctx context.Context, opts Options) (guess string, remember fun
 	if from := opts.Config.Credentials; from != nil {
 		credentials, _ = from.Retrieve(ctx) // the first call tells what is wrong with them
 	}
-	file, key := filepath.Join(opts.Dir, "account"), fmt.Sprintf("v1 %x ", sha256.Sum256([]byte(credentials.AccessKeyID)))
+	file := filepath.Join(opts.Dir, "account")
+	key := fmt.Sprintf("v1 %x ", sha256.Sum256([]byte(credentials.AccessKeyID)))
 	last, _ := os.ReadFile(file) // without it there is no guess
 	if account, same := strings.CutPrefix(string(last), key); same {
 		guess = account

@@ -103,7 +103,8 @@ const followEvery = 500 * time.Millisecond
 // it is first needed.
 func Open(ctx context.Context, opts Options) (*Plane, error) {
 	opts.Config.HTTPClient = connections.Shared(opts.Config.HTTPClient)
-	cfg, logger := opts.Config, opts.Logger
+	cfg := opts.Config
+	logger := opts.Logger
 	if logger == nil {
 		logger = slog.New(slog.DiscardHandler)
 	}
@@ -144,7 +145,8 @@ func Open(ctx context.Context, opts Options) (*Plane, error) {
 	clients.Connect(engine, templates{plane: p}, clk, "")
 	p.Plane = p.carrying(engine)
 	p.Account, p.Region, p.Carrier, p.OwnStorage = account, cfg.Region, p.handingOver(opts.Carrier), !opts.CDKStorage
-	p.RolloutDir, p.Accounts = filepath.Join(opts.Dir, "rollouts"), clients.Config
+	p.RolloutDir = filepath.Join(opts.Dir, "rollouts")
+	p.Accounts = clients.Config
 	p.CloudWatch = func(as run.Acting) alarms.Reader { return cloudwatch.Reader(clients.Config, as) }
 	p.useCredentials(opts)
 	if err := p.Start(); err != nil {
@@ -207,7 +209,10 @@ func hostname() string {
 // Capabilities implements plane.Plane.
 func (p *Plane) Capabilities() plane.Capabilities {
 	c := p.Plane.Capabilities()
-	c.Ready, c.FollowEvery, c.Remembers, c.Published = p.Ready, followEvery, true, p.published
+	c.Ready = p.Ready
+	c.FollowEvery = followEvery
+	c.Remembers = true
+	c.Published = p.published
 	c.WarmUp = p.warmUp
 	c.FunctionLogs = p.functionLogs
 	return c

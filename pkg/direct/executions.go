@@ -143,7 +143,8 @@ func (s *executions) Finish(ctx context.Context, arn string, o asl.Outcome, _ []
 
 func (s *executions) finish(ctx context.Context, arn string, o asl.Outcome) (asl.Execution, error) {
 	l, ours := s.left(arn)
-	e, etag := l.execution, l.etag
+	e := l.execution
+	etag := l.etag
 	if !ours || etag == "" {
 		var err error
 		if e, _, etag, err = s.read(ctx, arn); err != nil {
@@ -153,7 +154,11 @@ func (s *executions) finish(ctx context.Context, arn string, o asl.Outcome) (asl
 	if e.Status != asl.StatusRunning {
 		return e, asl.ErrNotRunning
 	}
-	e.Status, e.Output, e.Error, e.Cause, e.StoppedAt = o.Status, o.Output, o.Error, o.Cause, o.StoppedAt
+	e.Status = o.Status
+	e.Output = o.Output
+	e.Error = o.Error
+	e.Cause = o.Cause
+	e.StoppedAt = o.StoppedAt
 	mark := newMark()
 	body, err := inprocess.EncodeExecution(e, mark)
 	if err != nil {

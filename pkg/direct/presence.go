@@ -86,9 +86,11 @@ func (p *presence) Begin(ctx context.Context) error {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.began, p.last = true, now
+	p.began = true
+	p.last = now
 	beating, stop := context.WithCancel(context.WithoutCancel(ctx))
-	p.stop, p.done = stop, make(chan struct{})
+	p.stop = stop
+	p.done = make(chan struct{})
 	go p.beats(beating)
 	return nil
 }
@@ -114,7 +116,8 @@ func (p *presence) measure(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("reading the clock of the state bucket: %w", err)
 	}
-	p.ahead, p.known = info.LastModified.Sub(p.wall()), true
+	p.ahead = info.LastModified.Sub(p.wall())
+	p.known = true
 	return nil
 }
 
@@ -196,7 +199,9 @@ func (p *presence) Close(ctx context.Context) error {
 	p.beginning.Lock()
 	defer p.beginning.Unlock()
 	p.mu.Lock()
-	began, stop, done := p.began, p.stop, p.done
+	began := p.began
+	stop := p.stop
+	done := p.done
 	p.mu.Unlock()
 	if began {
 		stop()

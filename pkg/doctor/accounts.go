@@ -42,7 +42,8 @@ func (x *examination) otherAccountsOf(policy admission.Policy, stacks []deployed
 			a := byID[id]
 			if a == nil {
 				a = &otherAccount{id: id}
-				byID[id], all = a, append(all, a)
+				byID[id] = a
+				all = append(all, a)
 			}
 			if !slices.ContainsFunc(a.roles, func(have admission.Role) bool { return have.ARN == role.ARN }) {
 				a.roles = append(a.roles, role)
@@ -163,7 +164,8 @@ func (x *examination) otherStorage(ctx context.Context, name string, inside *aws
 		return
 	}
 	// S3 tells everybody whether a bucket name is taken. This request uses the caller's own credentials.
-	bucket, repository := targets[0], targets[1]
+	bucket := targets[0]
+	repository := targets[1]
 	err := accounts.NewAssetStorage(&accounts.Accounts{Base: x.Config, Own: account}, false).CheckTarget(ctx, bucket)
 	if missing, ok := errors.AsType[*asset.MissingTargetError](err); ok {
 		x.say(name, Warning, "missing "+bucket.String()+", so a deploy that publishes assets there fails", missing.Next)

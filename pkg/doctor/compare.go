@@ -23,7 +23,8 @@ import (
 func compare(typeName string, whole bool, recorded, live map[string]any) (differ, unsure []string) {
 	t, _ := schema.Lookup(typeName)
 	for _, name := range slices.Sorted(maps.Keys(recorded)) {
-		want, got := recorded[name], live[name]
+		want := recorded[name]
+		got := live[name]
 		switch {
 		case hidden(want), empty(want), direct.Covers(typeName, name, got, want):
 		case got == nil:
@@ -140,7 +141,8 @@ func plain(v any) bool {
 
 // samePlain: services return numbers and truth values as texts at times, and numbers in other notations.
 func samePlain(a, b any) bool {
-	x, y := fmt.Sprint(a), fmt.Sprint(b)
+	x := fmt.Sprint(a)
+	y := fmt.Sprint(b)
 	if x == y {
 		return true
 	}

@@ -36,9 +36,11 @@ func (x *examination) policy(ctx context.Context, objects objectstore.Store, d d
 		x.say(admissionPolicy, OK, admission.PolicyKey+" has no errors", "")
 	}
 	for _, problem := range found {
-		verdict, next := Warning, problem.Next
+		verdict := Warning
+		next := problem.Next
 		if problem.Severity == diag.Error {
-			verdict, next = Failed, "The control plane refuses every deploy. Get the file with `slipway policy show`, correct it, and store it with `slipway policy put FILE`."
+			verdict = Failed
+			next = "The control plane refuses every deploy. Get the file with `slipway policy show`, correct it, and store it with `slipway policy put FILE`."
 		}
 		x.say(admissionPolicy, verdict, problem.Summary+": "+problem.Detail, next)
 	}

@@ -28,7 +28,8 @@ func Told(lacks []Lack) string {
 	}
 	parts := make([]string, 0, len(purposes))
 	for _, p := range purposes {
-		named, more := actions[p], ""
+		named := actions[p]
+		more := ""
 		if len(named) > most {
 			named, more = named[:most], fmt.Sprintf(" and %d more", len(named)-most)
 		}

@@ -57,7 +57,8 @@ func not(c comparison) comparison {
 
 // arnLike compares ARNs part by part. A wildcard matches a colon only in the resource part.
 func arnLike(pattern, value string) bool {
-	p, v := strings.SplitN(pattern, ":", 6), strings.SplitN(value, ":", 6)
+	p := strings.SplitN(pattern, ":", 6)
+	v := strings.SplitN(value, ":", 6)
 	if len(p) != 6 || len(v) != 6 {
 		return Matches(pattern, value)
 	}

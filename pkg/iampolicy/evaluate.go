@@ -81,18 +81,23 @@ func (s *Statement) names(action string) bool {
 // (https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_elements_resource.html).
 func Matches(pattern, text string) bool {
 	// p and t are the positions at the last "*". On a mismatch, backtrack there and let it match one more character.
-	i, j, p, t := 0, 0, -1, 0
+	i := 0
+	j := 0
+	p := -1
+	t := 0
 	for j < len(text) {
 		switch {
 		case i < len(pattern) && pattern[i] == '*':
-			p, t = i, j
+			p = i
+			t = j
 			i++
 		case i < len(pattern) && (pattern[i] == '?' || pattern[i] == text[j]):
 			i++
 			j++
 		case p >= 0:
 			t++
-			i, j = p+1, t
+			i = p + 1
+			j = t
 		default:
 			return false
 		}

@@ -39,7 +39,8 @@ func (p *Plane) settleDead(ctx context.Context) error {
 		if p.Holder.Alive(ctx, x.Holder) {
 			continue
 		}
-		dead, unlooked = nil, errSettled
+		dead = nil
+		unlooked = errSettled
 		var of struct {
 			RunID string `json:"runId"`
 		}

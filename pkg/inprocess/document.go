@@ -19,7 +19,8 @@ type document struct {
 // EncodeExecution renders an execution for a store. A mark tells by which call it was written, "" where nobody asks.
 func EncodeExecution(e asl.Execution, mark string) ([]byte, error) {
 	d := document{Execution: e, RawInput: e.Input, RawOutput: e.Output, Mark: mark}
-	d.Input, d.Output = nil, nil
+	d.Input = nil
+	d.Output = nil
 	return documents.Encode(d)
 }
 
@@ -28,6 +29,7 @@ func DecodeExecution(name string, body []byte) (e asl.Execution, mark string, er
 	var d document
 	err = documents.Decode(name, body, &d)
 	e = d.Execution
-	e.Input, e.Output = d.RawInput, d.RawOutput
+	e.Input = d.RawInput
+	e.Output = d.RawOutput
 	return e, d.Mark, err
 }

@@ -145,7 +145,9 @@ func (p *Plane) Capabilities() plane.Capabilities {
 	c.WatchDelays = func(notice func(string)) { p.notice.Store(&notice) }
 	if p.RolloutDir != "" {
 		r := p.rollouts()
-		c.Rollouts, c.RolloutQueries, c.RolloutPaused = r, rolloutQueries{r.Engine}, r.Paused
+		c.Rollouts = r
+		c.RolloutQueries = rolloutQueries{r.Engine}
+		c.RolloutPaused = r.Paused
 	}
 	return c
 }
@@ -196,7 +198,8 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 		return nil
 	})
 	req, err := desk.Prepare(ctx, asm, stacks, sub)
-	if known := before.Wait(); err == nil {
+	known := before.Wait()
+	if err == nil {
 		err = known
 	}
 	if err != nil {

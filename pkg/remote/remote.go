@@ -151,7 +151,8 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 	s.Caller = sub.Caller
 	s.Region = p.Region
 	if s.Protocol = min(p.Protocol, descriptor.Protocol); s.Protocol > 0 {
-		s.Commit, s.ShowPlan = sub.Commit, sub.ShowPlan
+		s.Commit = sub.Commit
+		s.ShowPlan = sub.ShowPlan
 	}
 	if p.Protocol < descriptor.Groups {
 		s.Options.Context = ""

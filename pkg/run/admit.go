@@ -125,7 +125,8 @@ func (e *Engine) proveUpload(ctx context.Context, in PlannerInput) (provenUpload
 			}}
 			return u, nil
 		}
-		u.UploadRef, u.uploader = notice.Execution.Upload, &notice.Uploader
+		u.UploadRef = notice.Execution.Upload
+		u.uploader = &notice.Uploader
 	}
 	u.caller, u.refusal = e.Admission.Caller(u.UploadRef)
 	return u, nil
@@ -157,7 +158,8 @@ func (e *Engine) admitRequest(ctx context.Context, h runlog.Header, upload prove
 			req.Audit.Uploader = upload.uploader
 		}
 		if upload.Sequencer != "" {
-			req.After, req.InboxKey = after, upload.Key
+			req.After = after
+			req.InboxKey = upload.Key
 		}
 		if err == nil {
 			_, err = e.storeRequest(ctx, req)

@@ -36,7 +36,8 @@ func (w *world) cancelAhead(n int, m *machine, refused *bool) {
 			return
 		}
 		err := w.canceller().Cancel(w.Context(), m.runID, "you@desk")
-		if *refused = err != nil; err != nil && !errors.Is(err, run.ErrEnded) {
+		*refused = err != nil
+		if err != nil && !errors.Is(err, run.ErrEnded) {
 			w.Error(err)
 		}
 	}

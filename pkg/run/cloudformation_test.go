@@ -24,7 +24,8 @@ func (c *cloudFormation) CloudFormation(context.Context, func(context.Context, [
 }
 
 func (c *cloudFormation) Stack(_ context.Context, name string) (*cfn.Stack, error) {
-	if c.asked++; c.stacks[name] == "" {
+	c.asked++
+	if c.stacks[name] == "" {
 		return nil, c.err
 	}
 	return &cfn.Stack{Status: c.stacks[name]}, nil

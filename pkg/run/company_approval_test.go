@@ -106,7 +106,8 @@ func TestARunThatIsNotApprovedChangesNothing(t *testing.T) {
 				id := c.requestDeploy(ann, "web", template)
 				c.waiting(id)
 				test.meanwhile(c, id)
-				if c.fails(id, test.reason); strings.Contains(c.stateOf("web"), `"New"`) {
+				c.fails(id, test.reason)
+				if strings.Contains(c.stateOf("web"), `"New"`) {
 					c.Error("the run has changed the stack")
 				}
 			})

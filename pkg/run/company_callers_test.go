@@ -48,7 +48,8 @@ func (c *company) startByHand(name string, input any) {
 func (c *company) readable(who string) string {
 	var all bytes.Buffer
 	for _, key := range c.bucket.Keys() {
-		if body, _ := c.bucket.Body(key); strings.HasPrefix(key, "uploads/"+who+"/") {
+		body, _ := c.bucket.Body(key)
+		if strings.HasPrefix(key, "uploads/"+who+"/") {
 			all.Write(body)
 		}
 	}

@@ -81,7 +81,8 @@ func TestABacklogIsWorkedOffAndASmallDeployDoesNotWaitForIt(t *testing.T) {
 				var lastCheck time.Time
 				for _, id := range checks {
 					h := c.outcome(id)
-					if lastCheck = later(lastCheck, h.FinishedAt); h.Result == runlog.ResultFailed {
+					lastCheck = later(lastCheck, h.FinishedAt)
+					if h.Result == runlog.ResultFailed {
 						c.Errorf("a drift check has failed: %v", h.Diagnostics)
 					}
 					if concurrency == 10 && h.StartedAt.After(asked) && h.StartedAt.Before(lastBegun.Add(-time.Minute)) {

@@ -50,7 +50,8 @@ func breaking(t *testing.T, calls []string, out func(k int, name string) bool, p
 					continue
 				}
 				b.call = k + 1
-				if play(t, b); t.Failed() {
+				play(t, b)
+				if t.Failed() {
 					t.Fatalf("with call %d of %d broken: %s", b.call, len(calls), name)
 				}
 			}

@@ -57,7 +57,9 @@ func (e *Engine) repeatDecision(ctx context.Context, h runlog.Header, stored sch
 	if h.Decision >= stored.Decision || h.Status != runlog.StatusOpen {
 		return stored.Step, nil
 	}
-	h.Decision, h.Phase, h.Waves = stored.Decision, string(stored.Phase), stored.Waves
+	h.Decision = stored.Decision
+	h.Phase = string(stored.Phase)
+	h.Waves = stored.Waves
 	if _, err := e.Log.UpdateHeader(ctx, h); err != nil && !errors.Is(err, runlog.ErrConflict) {
 		return step.Step{}, fmt.Errorf("updating the header of run %s: %w", h.RunID, err)
 	}
@@ -66,7 +68,9 @@ func (e *Engine) repeatDecision(ctx context.Context, h runlog.Header, stored sch
 
 // commitDecision stores the decision unless it exists, and advances the header.
 func (e *Engine) commitDecision(ctx context.Context, t *scheduler.Turn, next step.Step) (step.Step, error) {
-	next.RunID, next.Epoch, next.Decision = t.Header.RunID, t.Header.Epoch, t.Number+1
+	next.RunID = t.Header.RunID
+	next.Epoch = t.Header.Epoch
+	next.Decision = t.Number + 1
 	t.Decision.History += historyOf(next)
 	if t.Decision.History > cmp.Or(e.History, defaultHistory) && t.Last.History > 0 && (next.Kind == step.Wave || next.Kind == step.Wait) {
 		// The successor's first decision does the work of this one. A step that exceeds the budget by itself would exceed the successor's

@@ -45,7 +45,8 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 	if held, err := e.resumeAtGate(ctx, &h, req); held != nil || err != nil {
 		return *cmp.Or(held, &step.Step{}), err
 	}
-	order, planned := req, req
+	order := req
+	planned := req
 	if req.Options.AssetsOnly {
 		order.Stacks, planned.Stacks = nil, nil
 	}
@@ -95,7 +96,8 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 		return *cmp.Or(held, &step.Step{}), errors.Join(err, showing())
 	}
 	order.Stacks = scheduler.ShareKeys(order.Stacks, h.Command, planner.Occupants(plans))
-	children, readers := map[string]string{}, map[string]bool{}
+	children := map[string]string{}
+	readers := map[string]bool{}
 	for _, id := range slices.Concat(slices.Collect(maps.Values(cleanups))...) {
 		readers[id] = true
 	}
@@ -106,14 +108,21 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 	planner.AwaitDestinations(ctx, file.Plan.Operations, req, plans, children)
 	inline := ""
 	if inv := invocationOf(ctx); inv != nil && endsWithItsOnlyStack(file.Plan) {
-		inline, inv.planned = h.Execution, plans[0]
+		inline = h.Execution
+		inv.planned = plans[0]
 	}
 	var preparing errgroup.Group
 	preparing.SetLimit(prepareConcurrency)
 	for i, s := range order.Stacks {
 		s.Unchanged = h.Command == runlog.CommandDeploy && plans[i].Idle() && s.Displaces == ""
-		own, id := req, children[runstore.StackID(s.StackRef)]
-		own.RunID, own.Root, own.Stacks, own.Assets, own.After, own.Audit = id, h.Root, []request.Stack{s}, nil, "", nil
+		own := req
+		id := children[runstore.StackID(s.StackRef)]
+		own.RunID = id
+		own.Root = h.Root
+		own.Stacks = []request.Stack{s}
+		own.Assets = nil
+		own.After = ""
+		own.Audit = nil
 		own.Forecast = plans[i].Forecast
 		own = partOf(own, plans[i], order.Stacks[len(order.Stacks)-1].Part.Pruned)
 		_, own.DeferCleanup = cleanups[s.ID()]
@@ -159,9 +168,13 @@ func (e deploymentRun) prepare(ctx context.Context, req request.Request, planned
 		return err
 	}
 	if req.DeferCleanup {
-		s, second := req.Stacks[0], req
+		s := req.Stacks[0]
+		second := req
 		s.Unchanged, s.Displaces, s.AccountPrefix = false, "", s.AccountPrefix || moved
-		second.RunID, second.Stacks, second.DeferCleanup, second.Cleanup = scheduler.CleanupRun(req.SaltedRoot(), s.StackRef), []request.Stack{s}, false, true
+		second.RunID = scheduler.CleanupRun(req.SaltedRoot(), s.StackRef)
+		second.Stacks = []request.Stack{s}
+		second.DeferCleanup = false
+		second.Cleanup = true
 		second.PlanRun, second.ShownIn, second.Again, second.Options.RecreateVia = "", cmp.Or(req.PlanRun, req.ShownIn), planned.NestedWithCleanup(), nil
 		second.Forecast = req.Forecast.ForCleanup()
 		second = second.Versioned()

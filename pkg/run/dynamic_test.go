@@ -30,7 +30,8 @@ func (s *secrets) Parameter(context.Context, secret.Where, string, string) (secr
 }
 
 func (s *secrets) SecretString(_ context.Context, _ secret.Where, id, _, _ string) (string, error) {
-	if s.asked++; s.fails != nil {
+	s.asked++
+	if s.fails != nil {
 		return "", s.fails
 	}
 	if v, ok := s.values[id]; ok {

@@ -119,7 +119,8 @@ func TestAStackOfNothingIsRecorded(t *testing.T) {
 		"Conditions": object{"Never": object{"Fn::Equals": []any{"a", "b"}}},
 		"Resources":  object{"A": with(topic(object{}), object{"Condition": "Never"})},
 	}
-	if w.succeeded(w.deploy(nothing)); w.record("App") == nil {
+	w.succeeded(w.deploy(nothing))
+	if w.record("App") == nil {
 		t.Error("there is no record")
 	}
 	w.succeeded(w.destroy(), unrecorded)

@@ -233,7 +233,8 @@ func struck(w *world, _ runlog.Header) string {
 // cut checks that a run has ended because it was cancelled.
 func (w *world) cut(h runlog.Header, all ...so) runlog.Header {
 	w.Helper()
-	if w.failed(h, all...); h.Failure == nil || h.Failure.Summary != cancelledByYou {
+	w.failed(h, all...)
+	if h.Failure == nil || h.Failure.Summary != cancelledByYou {
 		w.Errorf("run %s ended with %+v: %s", h.RunID, h.Failure, w.story(h.RunID))
 	}
 	return h

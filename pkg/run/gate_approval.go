@@ -122,7 +122,8 @@ func (e *Engine) awaitApproval(ctx context.Context, h *runlog.Header, req reques
 	for _, s := range asked.Unreviewed() {
 		names = append(names, s.Name)
 	}
-	expires, now := asked.Expires.Format(time.RFC3339), e.Clock.Now()
+	expires := asked.Expires.Format(time.RFC3339)
+	now := e.Clock.Now()
 	switch rejection := asked.Rejection(); {
 	case rejection != nil:
 		return e.refuseAtGate(ctx, *h, diag.Diagnostics{{Severity: diag.Error, Summary: "the run was rejected by " + rejection.Principal, Detail: rejection.Comment, Next: again}})

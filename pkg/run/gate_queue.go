@@ -26,7 +26,8 @@ func (e *Engine) runQueue() runqueue.Queue {
 
 // entryOf returns a deployment's entry in the queue, or nil if it has no operation.
 func entryOf(req request.Request, plans []*planner.Stack) *runqueue.Entry {
-	total, widest := 0, 0
+	total := 0
+	widest := 0
 	for _, p := range plans {
 		counts := p.Operations()
 		for _, n := range counts { // a stack and its nested stacks divide their slots evenly
@@ -100,7 +101,8 @@ type stackSlots struct {
 }
 
 func (s stackSlots) Take(ctx context.Context, operations int) (int, error) {
-	h, req := &s.t.Header, s.t.Request
+	h := &s.t.Header
+	req := s.t.Request
 	entry := runqueue.Entry{RunID: h.RunID, Caller: h.Root, Class: runqueue.Large, Wants: min(req.Width, operations), Begun: true}
 	if operations <= runqueue.SmallRun {
 		entry.Class = runqueue.Small

@@ -34,7 +34,8 @@ func TestARunThatEndsBetweenTwoAttemptsRecordsHowFarAnUpdateHasCome(t *testing.T
 		half := object{"DisplayName": "two", "SignatureVersion": "1"}
 		w.cloud.script("update A", script{fails: fails(provider.KindUnavailable), leaves: half})
 		m := w.submitDeploy(next)
-		if m.until(m.atNext); cancelled {
+		m.until(m.atNext)
+		if cancelled {
 			w.cancel(m.runID)
 			w.finish(m)
 		} else {

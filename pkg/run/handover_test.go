@@ -15,7 +15,8 @@ type foreignIDs struct{ *layer }
 
 func ownID(req provider.Request) provider.Request {
 	id, translated := strings.CutPrefix(req.PhysicalID, "cc|")
-	if req.PhysicalID = id; !translated {
+	req.PhysicalID = id
+	if !translated {
 		req.PhysicalID = "unknown"
 	}
 	return req

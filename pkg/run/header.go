@@ -39,7 +39,10 @@ func (e *Engine) ownHeader(ctx context.Context, in PlannerInput) (runlog.Header,
 
 // markOpen sets the header's status to OPEN, and emits the events of the plan.
 func (e *Engine) markOpen(ctx context.Context, h runlog.Header, file planner.File) (step.Step, error) {
-	h.Status, h.Epoch, h.Diagnostics, h.Waiting = runlog.StatusOpen, 1, file.Warnings, nil
+	h.Status = runlog.StatusOpen
+	h.Epoch = 1
+	h.Diagnostics = file.Warnings
+	h.Waiting = nil
 	h.StartedAt = e.Clock.Now().UTC()
 	stored, err := e.Log.UpdateHeader(ctx, h)
 	if errors.Is(err, runlog.ErrConflict) {
@@ -118,7 +121,8 @@ func firstFailure(diags diag.Diagnostics) *runlog.Failure {
 // setResult stores the result in the header, which makes it final. If two processes race, the write of one fails, and that process returns
 // the header with the other's result.
 func (e *Engine) setResult(ctx context.Context, h runlog.Header, result runlog.Result) (runlog.Header, error) {
-	h.Result, h.Waiting = result, nil
+	h.Result = result
+	h.Waiting = nil
 	h.FinishedAt = e.Clock.Now().UTC()
 	if h.StartedAt.IsZero() {
 		h.StartedAt = h.FinishedAt

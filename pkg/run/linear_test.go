@@ -65,7 +65,8 @@ func TestWhatAFailedAttemptLeavesIsRecordedBeforeTheNext(t *testing.T) {
 			return
 		}
 		m.buried()
-		if w.accounted(); t.Failed() {
+		w.accounted()
+		if t.Failed() {
 			t.Fatalf("at point %d", at)
 		}
 	}
@@ -87,7 +88,8 @@ func TestWhatIsWrittenOfARecordIsAFewTimesItsSize(t *testing.T) {
 	}
 	w.succeeded(w.deploy(resources(chain)))
 	times := float64(written) / float64(len(w.objects.Bodies(key)[key]))
-	if t.Logf("%.1f times its size", times); times < 1 || times > 10 {
+	t.Logf("%.1f times its size", times)
+	if times < 1 || times > 10 {
 		t.Fail()
 	}
 }

@@ -250,7 +250,8 @@ func TestARunThatIsCancelledWhileItsMacrosRunLeavesNothing(t *testing.T) {
 		mw.cancel(m.runID)
 		mw.cut(mw.finish(m))
 		mw.clean()
-		if mw.service.Polls = 0; !deployment {
+		mw.service.Polls = 0
+		if !deployment {
 			mw.succeeded(mw.deploy(queuesOf("A")))
 		}
 	}

@@ -92,7 +92,9 @@ func (e *Engine) awaitMacros(ctx context.Context, h runlog.Header, running *reso
 	for _, s := range running.Stacks {
 		ev := runstore.RunEvent(h, 0, runlog.RunningMacros)
 		ev.ID = runlog.EventID(0, "macros."+runstore.Digest(runstore.StackID(s))[:8], runlog.RunningMacros, 0)
-		ev.Stack, ev.Account, ev.Region = s.Name, s.Account, s.Region
+		ev.Stack = s.Name
+		ev.Account = s.Account
+		ev.Region = s.Region
 		ev.Message = "CloudFormation runs the macros of its template"
 		e.events().Write(ctx, ev)
 	}

@@ -87,7 +87,8 @@ func TestAThrottledWideWaveContinuesInSuccessorsBeforeItsHistoryIsFull(t *testin
 		total := 0
 		for _, x := range must(h.x.Store.List(h.Context(), asl.Query{}))(h) {
 			n := len(must(h.x.History(h.Context(), x.ARN, 0))(h))
-			if total += n; n > 14000 {
+			total += n
+			if n > 14000 {
 				h.Errorf("execution %s has %d events, more than the planner allows", x.Name, n)
 			}
 		}

@@ -53,7 +53,8 @@ func (inv *invocation) takeHeader(runID string) (h runlog.Header, ok bool) {
 	if inv == nil || inv.header == nil {
 		return h, false
 	}
-	h, inv.header = *inv.header, nil
+	h = *inv.header
+	inv.header = nil
 	return h, h.RunID == runID
 }
 
@@ -81,10 +82,12 @@ func (e *Engine) proceed(ctx context.Context, in PlannerInput) (proceeded, error
 			next.Action = ActionOpen
 		case s.Kind == step.Next && !isTask(h.Command):
 			s.Decision = 1 // a repeated invocation must not skip the decision that the first one has stored
-			next.Action, next.Decision = ActionNext, s.Decision
+			next.Action = ActionNext
+			next.Decision = s.Decision
 		case s.Kind == step.Wave && len(s.Items) == 1 && s.Items[0].Inline:
 			s = step.Step{RunID: s.Items[0].ChildRun, Kind: step.Open}
-			next.Action, next.RunID = ActionOpen, s.RunID
+			next.Action = ActionOpen
+			next.RunID = s.RunID
 		case s.Kind == step.Done:
 			next.Action = ActionClose
 		case s.Kind == step.Ended && in.Action == ActionAdmit: // a query
@@ -99,7 +102,8 @@ func (e *Engine) proceed(ctx context.Context, in PlannerInput) (proceeded, error
 				return proceeded{}, err
 			}
 			inv.handOn(parent)
-			next, finishing = PlannerInput{Action: ActionNext, RunID: parent.RunID, Decision: parent.Decision + 1}, true
+			next = PlannerInput{Action: ActionNext, RunID: parent.RunID, Decision: parent.Decision + 1}
+			finishing = true
 		default:
 			return proceeded{Step: s, Closed: closed}, nil
 		}
@@ -126,7 +130,8 @@ func (e *Engine) takeStep(ctx context.Context, in PlannerInput) (h runlog.Header
 		s, err = e.next(ctx, h, in)
 	default:
 		h, err = e.close(ctx, h)
-		if s = (step.Step{RunID: in.RunID, Kind: step.Ended}); h.Result == runlog.ResultFailed {
+		s = (step.Step{RunID: in.RunID, Kind: step.Ended})
+		if h.Result == runlog.ResultFailed {
 			s.Kind = step.Refused
 		}
 	}

@@ -62,7 +62,8 @@ func TestTheOnlyStackIsPlannedAgainOnlyIfItsStateHasChanged(t *testing.T) {
 		w.succeeded(w.finish(w.proceeding(reading("one"))))
 		w.ssm["name"] = "planned"
 		w.faults.meanwhile("put "+w.states.LockKey("App", region), func() {
-			if w.ssm["name"] = "later"; stateChanges {
+			w.ssm["name"] = "later"
+			if stateChanges {
 				w.edit(func(rec *state.Record) { rec.Resources["B"].Properties = object{"DisplayName": "two"} })
 			}
 		})

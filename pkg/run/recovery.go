@@ -160,7 +160,8 @@ func (e *Engine) interruptionCause(ctx context.Context, h runlog.Header, caught 
 	if caught == nil {
 		return ""
 	}
-	name, cause := caught.Error, caught.Cause
+	name := caught.Error
+	cause := caught.Cause
 	for {
 		// A function's error has its message in JSON. The error of a successor is nested in a description of its execution.
 		var inner struct{ ErrorMessage, Error, Cause, Status string }

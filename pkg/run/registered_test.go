@@ -88,7 +88,8 @@ func TestWhatARegisteredTypeDoesNotAllowIsRefused(t *testing.T) {
 		{resource: sound, schema: `{"properties": {"Site": {}}, "primaryIdentifier": ["/properties/Site"]}`, says: "lacks one of the handlers"},
 	} {
 		w, r := registryWorld(t)
-		if r.refusal = c.refusal; c.schema != "" {
+		r.refusal = c.refusal
+		if c.schema != "" {
 			r.schemas[monitorType] = []byte(c.schema)
 		}
 		w.failed(w.deploy(resources(object{"A": showing("a"), "M": c.resource})), calls(), warns("M", c.says))

@@ -156,7 +156,8 @@ func TestACancelledRollbackIsGoneOnWith(t *testing.T) {
 			h = w.succeeded(w.rollback())
 		}
 		w.holds(h, back, noJournal)
-		if w.accounted(); t.Failed() {
+		w.accounted()
+		if t.Failed() {
 			t.Fatalf("ahead of call %d", k+1)
 		}
 	}

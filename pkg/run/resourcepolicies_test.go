@@ -105,7 +105,8 @@ func TestThePlanTellsWhatBecomesOfAnUpdatePolicy(t *testing.T) {
 		layered(w)
 		w.deploy(resources(object{"G": scalingGroup("one", object{})}))
 		w.cloud.forget()
-		if h := w.deploy(resources(object{"G": c.next})); c.touches {
+		h := w.deploy(resources(object{"G": c.next}))
+		if c.touches {
 			w.succeeded(h, says(c.says), calls("update G"))
 		} else {
 			w.failed(h, says(c.says), calls())

@@ -175,7 +175,8 @@ func TestAWaveThatIsTooMuchForTheBudgetIsDoneAllTheSame(t *testing.T) {
 		all[name(i)] = topic(object{})
 	}
 	m := w.submitDeploy(resources(all))
-	if w.succeeded(w.finish(m)); len(m.steps) > 10 {
+	w.succeeded(w.finish(m))
+	if len(m.steps) > 10 {
 		t.Errorf("it took %d steps", len(m.steps))
 	}
 }

@@ -32,7 +32,8 @@ func (e *Engine) showOwnPlans(ctx context.Context, req *request.Request, plans [
 	if !req.ShowPlan {
 		return showing.Wait
 	}
-	own, views := *req, planner.ViewsToStore(*req, plans)
+	own := *req
+	views := planner.ViewsToStore(*req, plans)
 	showing.Go(func() error { return e.showPlans(ctx, own, views) })
 	if demandsApproval(own) {
 		_ = showing.Wait() // the approval stores the same plans, and binds the request itself; wait returns the error again

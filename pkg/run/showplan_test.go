@@ -28,7 +28,8 @@ func TestADeployShowsItsOwnPlanAlsoWhileItWaitsForAnApproval(t *testing.T) {
 			if len(views) != 1 || len(views[0].Changes) != 1 || views[0].Changes[0].LogicalID != "A" {
 				c.Errorf("the plan is %+v", views)
 			}
-			if equal(c, policy != everybody, h.Waiting != nil, "it waits: %v"); h.Waiting != nil {
+			equal(c, policy != everybody, h.Waiting != nil, "it waits: %v")
+			if h.Waiting != nil {
 				must(c.review(olivia, h.RunID, approval.Approve))(c)
 			}
 			c.succeeds(h.RunID)

@@ -31,7 +31,8 @@ func receiving(w *world) *[]*provider.Signals {
 	w.cloud.around = func(_ context.Context, _ string, req provider.Request, do try) (provider.Progress, error) {
 		progress, err := do()
 		if req.LogicalID == "G" {
-			if sent = append(sent, req.Signals); req.Signals != nil && progress.Done {
+			sent = append(sent, req.Signals)
+			if req.Signals != nil && progress.Done {
 				progress.Attributes[provider.SignalsAttribute] = req.Signals.Metadata
 			}
 		}

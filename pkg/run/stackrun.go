@@ -260,7 +260,8 @@ func (e stackRun) mergeDead(ctx context.Context, h runlog.Header, file planner.F
 	if err := e.stateWriter().Save(ctx, l, h, file.Interim(l)); err != nil {
 		return Settled{}, err
 	}
-	h.StateETag, h.SidecarETag = l.StateETag, l.SidecarETag
+	h.StateETag = l.StateETag
+	h.SidecarETag = l.SidecarETag
 	if file.Replay != nil {
 		if _, err := e.journal().Pop(ctx, h.State(), file.Replay, ops); err != nil {
 			return Settled{}, err

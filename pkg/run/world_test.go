@@ -280,7 +280,8 @@ func (w *world) finish(m *machine) runlog.Header {
 func (w *world) finishOnly(m *machine) runlog.Header {
 	w.Helper()
 	for i := 0; !m.ended; i++ {
-		if m.step(); i > 2000 {
+		m.step()
+		if i > 2000 {
 			w.Fatalf("run %s does not come to an end", m.runID)
 		}
 	}

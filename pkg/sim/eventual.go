@@ -35,7 +35,8 @@ func (c *cloud) refuses(r eventual.Rule, name string, event eventual.Event, at t
 // propagationError returns the error for a reference to a resource that has not propagated yet, or nil. It ignores the references in
 // previous, which is nil for a create.
 func (c *cloud) propagationError(typ string, props, previous map[string]any) *provider.Error {
-	text, before := strings.Fields(textOf(typ, props)), strings.Fields(textOf(typ, previous))
+	text := strings.Fields(textOf(typ, props))
+	before := strings.Fields(textOf(typ, previous))
 	for _, name := range slices.Sorted(maps.Keys(c.live)) {
 		t := c.live[name]
 		if !slices.Contains(text, t.id) || slices.Contains(before, t.id) {

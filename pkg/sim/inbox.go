@@ -152,7 +152,8 @@ func (w *world) checkInbox(when string) {
 			w.violate(oneRunPerUpload, "%s: upload %s has %d runs", when, id, len(runs))
 			continue
 		}
-		h, u := runs[0], w.inbox.upload(id)
+		h := runs[0]
+		u := w.inbox.upload(id)
 		if h.Result == runlog.ResultSucceeded && u.overwrittenBy != "" {
 			w.violate(newestUploadWins, "%s: upload %s has succeeded, and the older run %s has changed a resource after it", when, id, u.overwrittenBy)
 		}

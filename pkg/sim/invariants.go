@@ -88,7 +88,8 @@ func (w *world) watchLock(key string, was, body []byte) {
 	if was == nil {
 		return
 	}
-	before, after := ownerIn(was), ownerIn(body)
+	before := ownerIn(was)
+	after := ownerIn(body)
 	if before == after {
 		return
 	}
@@ -301,7 +302,8 @@ func (w *world) checkConverged(runID string) {
 				continue
 			}
 			w.checkLiveSecret(s, r, t, rec)
-			recorded, live := textOf(is.ResourceType, is.Properties), textOf(t.typ, t.props)
+			recorded := textOf(is.ResourceType, is.Properties)
+			live := textOf(t.typ, t.props)
 			if recorded != live && !w.touched[s.id()+"/"+r.id] {
 				w.violate("what is recorded is what is live", "%s/%s is recorded as %q and is %q", s.id(), r.id, recorded, live)
 			}

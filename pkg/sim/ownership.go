@@ -42,7 +42,9 @@ func parseKey(key string) (stackFile, bool) {
 		rest = strings.TrimPrefix(rest, "stacks/")
 	}
 	if parts := strings.SplitN(rest, "/", 3); len(parts) == 3 && !strings.HasPrefix(rest, "_") {
-		f.stack, f.region, f.name = parts[0], parts[1], parts[2]
+		f.stack = parts[0]
+		f.region = parts[1]
+		f.name = parts[2]
 	}
 	return f, true
 }

@@ -248,7 +248,8 @@ func (w *world) attend(r *racer) {
 		if o.Retry = (&rollouts.Retry{Of: r.id, AllowStale: n < 5}); o.Retry.AllowStale {
 			retry.kind = forcedRetry
 		} else {
-			retry.age, retry.start = r.age, r.start
+			retry.age = r.age
+			retry.start = r.start
 		}
 		r.retried = true
 		w.race.requests--

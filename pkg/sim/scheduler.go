@@ -297,7 +297,8 @@ func (s *scheduler) drain() {
 		for _, w := range s.sleepers {
 			close(w.wake)
 		}
-		s.parked, s.sleepers = nil, nil
+		s.parked = nil
+		s.sleepers = nil
 		s.mu.Unlock()
 		if n == 0 {
 			return

@@ -102,7 +102,8 @@ func (w *world) second(s *stack) {
 			}
 			w.s.mu.Unlock()
 			// The other tool drops the top-level keys that it does not know.
-			rec.Orphans, rec.Extra = nil, nil
+			rec.Orphans = nil
+			rec.Extra = nil
 			if _, err = states.Save(ctx, rec, etag); err == nil || !strings.Contains(err.Error(), "modified") {
 				return
 			}

@@ -238,7 +238,8 @@ func (s *Store) AppendSegment(ctx context.Context, stack, region string, seg Seg
 	}
 	j, etag, err := s.LoadJournal(ctx, stack, region)
 	if errors.Is(err, ErrNotFound) {
-		j, err = &Journal{StackName: stack, Region: Region(region)}, nil
+		j = &Journal{StackName: stack, Region: Region(region)}
+		err = nil
 	}
 	if err != nil {
 		return err

@@ -275,11 +275,14 @@ func (s *Store) SaveWithSidecar(ctx context.Context, save Save) (Saved, error) {
 	if err != nil {
 		return saved, err
 	}
-	saved.Sidecar, saved.SidecarETag = c, sidecarETag
+	saved.Sidecar = c
+	saved.SidecarETag = sidecarETag
 	stateETag, stood, err := s.save(ctx, rec, save.StateETag)
 	if err != nil {
 		return saved, err
 	}
-	saved.StateETag, saved.Digest, saved.Stood = stateETag, digest, stood
+	saved.StateETag = stateETag
+	saved.Digest = digest
+	saved.Stood = stood
 	return saved, nil
 }

@@ -51,7 +51,8 @@ func (s *Store) Load(ctx context.Context, stack, region string) (*Record, string
 	}
 	own(rec, stack, region)
 	if legacy {
-		rec.LegacyETag, etag = etag, ""
+		rec.LegacyETag = etag
+		etag = ""
 	}
 	return rec, etag, nil
 }
@@ -77,7 +78,8 @@ func (s *Store) LoadLenient(ctx context.Context, stack, region string) (*Record,
 	}
 	own(rec, stack, region)
 	if legacy {
-		rec.LegacyETag, etag = etag, ""
+		rec.LegacyETag = etag
+		etag = ""
 	}
 	return rec, etag, named(warnings, stack), nil
 }

@@ -102,7 +102,8 @@ type resolver struct {
 
 // defaults looks for both default names at once.
 func (r resolver) defaults(ctx context.Context, region string) (Found, error) {
-	name, legacy := DefaultName(r.account), LegacyName(r.account, region)
+	name := DefaultName(r.account)
+	legacy := LegacyName(r.account, region)
 	var now, before place
 	group, looking := errgroup.WithContext(ctx)
 	group.Go(func() (err error) { now, err = r.look(looking, name); return err })

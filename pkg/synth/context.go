@@ -57,7 +57,10 @@ func readContext(workDir, homeDir string, commandLine map[string]any) (*contextF
 	if _, err := readOptional(c.path, &c.saved); err != nil {
 		return nil, err
 	}
-	c.command, c.watch, c.project, c.home = project.command, project.Watch, project.Context, home.Context
+	c.command = project.command
+	c.watch = project.Watch
+	c.project = project.Context
+	c.home = home.Context
 	return c, nil
 }
 
@@ -115,7 +118,8 @@ func (c *contextFiles) add(found map[string]any) error {
 		if c.saved == nil {
 			c.saved = map[string]any{}
 		}
-		c.saved[k], save[k] = v, v
+		c.saved[k] = v
+		save[k] = v
 	}
 	if len(save) == 0 {
 		return nil

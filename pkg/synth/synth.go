@@ -200,7 +200,8 @@ func readReady(ctx context.Context, dir string) (*assembly.Assembly, error) {
 func (s *session) runOnce(ctx context.Context) (*assembly.Assembly, error) {
 	manifest := filepath.Join(s.outDir, assembly.ManifestFile)
 	report := filepath.Join(s.outDir, validationReport)
-	oldManifest, oldReport := fingerprint(manifest), fingerprint(report)
+	oldManifest := fingerprint(manifest)
+	oldReport := fingerprint(report)
 	if err := s.exec(ctx, "app", s.app); err != nil {
 		return nil, err
 	}
@@ -275,7 +276,8 @@ func (f failure) reason() string {
 // reported should the app not get by without.
 func (s *session) answer(ctx context.Context, missing []assembly.MissingContext) ([]failure, error) {
 	missing = distinct(missing)
-	values, errs := make([]any, len(missing)), make([]error, len(missing))
+	values := make([]any, len(missing))
+	errs := make([]error, len(missing))
 	var asking errgroup.Group
 	asking.SetLimit(concurrentLookups)
 	for i, m := range missing {

@@ -115,10 +115,12 @@ func (l listing) ofPlan(key string) bool {
 // addStack checks that the assets of a state are recorded, and adds those that a rollback would return to.
 func (b bucket) addStack(n *needs, all listing, key string) {
 	folder := path.Dir(key)
-	stack, region := path.Base(path.Dir(folder)), path.Base(folder)
+	stack := path.Base(path.Dir(folder))
+	region := path.Base(folder)
 	store := state.Store{Prefix: path.Dir(path.Dir(folder))}
 	outermost := state.OutermostStack(stack)
-	d, sidecar := b.documents[key], b.documents[store.SidecarKey(stack, region)]
+	d := b.documents[key]
+	sidecar := b.documents[store.SidecarKey(stack, region)]
 	if sidecar == nil {
 		sidecar = &document{}
 	}

@@ -124,7 +124,8 @@ func deletedBy(c slow.Call) string {
 
 func (l *laws) observe(c slow.Call, holder string, now []string) {
 	for _, grant := range l.grants[holder] {
-		if key := holder + " " + grant; !slices.Contains(now, grant) {
+		key := holder + " " + grant
+		if !slices.Contains(now, grant) {
 			l.revoked[key] = cmp.Or(l.revoked[key], c.String())
 		}
 	}

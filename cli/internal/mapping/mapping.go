@@ -128,7 +128,8 @@ func Moves(body []byte) (moves []tasks.Move, err error) {
 				return fmt.Errorf("%s must be a string", from)
 			}
 			m, err := Move(from + "=" + to)
-			m.Account, m.Region = e.Account, e.Region
+			m.Account = e.Account
+			m.Region = e.Region
 			moves = append(moves, m)
 			return err
 		})

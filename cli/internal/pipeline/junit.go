@@ -74,7 +74,8 @@ func (r *Report) JUnit(w io.Writer, checkout fs.FS) error {
 	for _, d := range r.Problems {
 		if d.Severity == diag.Error {
 			file, _ := sourceIn(d.Origin, checkout)
-			name, text := texts.JoinNonEmpty(": ", d.Where(), d.Summary), texts.JoinNonEmpty("\n", d.Error(), d.Next)
+			name := texts.JoinNonEmpty(": ", d.Where(), d.Summary)
+			text := texts.JoinNonEmpty("\n", d.Error(), d.Next)
 			own.add(testCase{Name: views.Clean(name), File: file, Error: because(views.CleanLines(text))})
 		}
 	}

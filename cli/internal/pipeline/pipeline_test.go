@@ -99,7 +99,8 @@ func TestALargeRunStaysWithinGitHubsLimits(t *testing.T) {
 		}
 	}
 	var log strings.Builder
-	if r.Annotations(&log, checkout); !strings.HasPrefix(log.String(), "::error ") || strings.Count(log.String(), "\n::warning ") != annotationsShown {
+	r.Annotations(&log, checkout)
+	if !strings.HasPrefix(log.String(), "::error ") || strings.Count(log.String(), "\n::warning ") != annotationsShown {
 		t.Error(log.String())
 	}
 }

@@ -64,7 +64,8 @@ func (r *Report) Events(list []runlog.Event) {
 			s.retries = append(s.retries, e)
 		case runlog.OpDone, runlog.OpFail, runlog.OpSkip, runlog.OpRetain, runlog.AssetPublished, runlog.AssetFailed, runlog.AssetSkipped:
 			s := r.step(e)
-			s.Event, s.ended = e, true
+			s.Event = e
+			s.ended = true
 		case runlog.Warned:
 			same := func(d diag.Diagnostic) bool {
 				return strings.Contains(e.Message, d.Summary) && (d.Account == "" || e.Account == "" || d.Account == e.Account)
@@ -122,7 +123,8 @@ func (s *step) skipped() bool { return s.Type == runlog.OpSkip || s.Type == runl
 
 // name is the same from run to run, and no two steps of a stack share it: "create Jobs", "delete Jobs (undo)".
 func (s *step) name() string {
-	name, role := s.Action+" "+s.Label(s.LogicalID), plan.RoleOf(s.Subject())
+	name := s.Action + " " + s.Label(s.LogicalID)
+	role := plan.RoleOf(s.Subject())
 	if role.Old {
 		name += " (replaced)"
 	}

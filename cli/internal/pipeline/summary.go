@@ -100,12 +100,14 @@ func (r *Report) changeRows(as style) (losses, others []string) {
 					paths = append(paths, p.Path)
 				}
 			}
-			action, into := string(c.Action), &losses
+			action := string(c.Action)
+			into := &losses
 			switch {
 			case c.Action == diff.ActionNone && !c.RecordOnly:
 				continue
 			case c.Action == diff.ActionNone:
-				action, into = "record", &others
+				action = "record"
+				into = &others
 			case as.comment && c.Action == diff.ActionUpdate && c.MayReplace:
 				action += ", may replace"
 			case c.Action != diff.ActionReplace && c.Action != diff.ActionDelete:
@@ -164,7 +166,8 @@ func row(cells ...string) string {
 func code(cells ...string) string {
 	for i, text := range cells {
 		text = texts.Clip(views.Clean(text), cellBytes)
-		if cells[i] = ""; text != "" {
+		cells[i] = ""
+		if text != "" {
 			cells[i] = "<code>" + html.EscapeString(text) + "</code>"
 		}
 	}

@@ -80,13 +80,16 @@ type Tracing struct {
 
 // Trace is the run as one line of OTLP's JSON: a span for it, below that one for each stack, below those one for each operation.
 func (r *Report) Trace(of Tracing) []byte {
-	traceID, outside := idOf(16, "trace", r.Run.Root), ""
+	traceID := idOf(16, "trace", r.Run.Root)
+	outside := ""
 	if m := traceParent.FindStringSubmatch(of.Parent); m != nil && strings.Trim(m[1], "0") != "" && strings.Trim(m[2], "0") != "" {
-		traceID, outside = m[1], m[2]
+		traceID = m[1]
+		outside = m[2]
 	}
 	spans := []span{}
 	for i, run := range r.runs() {
-		if spans = append(spans, run.span()); i == 0 {
+		spans = append(spans, run.span())
+		if i == 0 {
 			spans[0].Parent = outside
 		}
 		for _, s := range run.steps {

@@ -61,7 +61,8 @@ func (b Builder) Assembly(ctx context.Context) (string, error) {
 	defer os.RemoveAll(work)
 
 	b.Progress("Building the control plane of Slipway %s from its source. This is done once and can take 10 minutes.", b.Release)
-	source, out := filepath.Join(work, "source"), filepath.Join(work, "assembly")
+	source := filepath.Join(work, "source")
+	out := filepath.Join(work, "assembly")
 	if err := b.fetch(ctx, work, source); err != nil {
 		return "", failure(ctx, "the source of this version was not found", err)
 	}

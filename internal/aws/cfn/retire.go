@@ -51,7 +51,8 @@ func withPolicy(s *Stack, body []byte, policy string) (c Change, needed bool, er
 	doc := format.Clone(t.Document)
 	for _, r := range Section(doc, "Resources") {
 		if r["DeletionPolicy"] != policy && r["Type"] != MetadataType {
-			r["DeletionPolicy"], needed = policy, true
+			r["DeletionPolicy"] = policy
+			needed = true
 		}
 	}
 	c = Change{Stack: s.ID, Parameters: map[string]string{}, PoliciesOnly: true}
@@ -61,13 +62,15 @@ func withPolicy(s *Stack, body []byte, policy string) (c Change, needed bool, er
 		if value, resolved := s.Resolved[name]; resolved && !p.NoEcho {
 			// An update would read the SSM parameter again, and it may name another AMI by now. The current value is pinned instead.
 			clear(declared[name])
-			declared[name]["Type"], c.Parameters[name] = "String", value
+			declared[name]["Type"] = "String"
+			c.Parameters[name] = value
 			if p.IsList() {
 				declared[name]["Type"] = "CommaDelimitedList"
 			}
 			continue
 		}
-		if c.Kept = append(c.Kept, name); p.NoEcho {
+		c.Kept = append(c.Kept, name)
+		if p.NoEcho {
 			delete(declared[name], "Default") // a large template is stored before it is sent, and the default is a secret
 		}
 	}

@@ -151,10 +151,12 @@ func (c *Client) All(ctx context.Context, operation string, in Doc, path string)
 			return nil, err
 		}
 		items, _ := At(page, path).([]any)
-		all, more = append(all, items...), false
+		all = append(all, items...)
+		more = false
 		for _, name := range []string{"NextToken", "NextMarker", "position"} {
 			if token, _ := At(page, name).(string); token != "" && token != request[name] {
-				request[name], more = token, true
+				request[name] = token
+				more = true
 			}
 		}
 	}

@@ -25,9 +25,11 @@ import (
 type Tags map[string]string
 
 func (t Tags) as(s shape) any {
-	byKey, list := Doc{}, []any{}
+	byKey := Doc{}
+	list := []any{}
 	for _, k := range slices.Sorted(maps.Keys(t)) {
-		byKey[k], list = t[k], append(list, Doc{"Key": k, "Value": t[k]})
+		byKey[k] = t[k]
+		list = append(list, Doc{"Key": k, "Value": t[k]})
 	}
 	if s.Type == "list" {
 		return list
@@ -82,7 +84,8 @@ func (m *model) object(s shape, v Doc, path string, called func(own string) stri
 		if v[name] == nil {
 			continue
 		}
-		own, of := name, s.Item
+		own := name
+		of := s.Item
 		if s.Type == "structure" {
 			if own = s.named(name); own == "" {
 				return nil, invalidField(path+"."+name, "is nothing that the call takes")

@@ -49,7 +49,8 @@ func (m *mfaClient) AssumeRole(ctx context.Context, in *sts.AssumeRoleInput, opt
 		viaSession = err
 	}
 	withCode := *in
-	withCode.SerialNumber, withCode.TokenCode = &m.device, &code
+	withCode.SerialNumber = &m.device
+	withCode.TokenCode = &code
 	if m.only, err = m.client.AssumeRole(ctx, &withCode, opts...); err != nil {
 		return nil, cmp.Or(viaSession, err)
 	}

@@ -50,7 +50,8 @@ var document = format.Document{Member: "version", Newest: 1}
 
 // Write stores the record of a finished run. It is idempotent.
 func Write(ctx context.Context, objects objectstore.Store, h runlog.Header) error {
-	h.Status, h.Diagnostics = runlog.StatusClosed, nil
+	h.Status = runlog.StatusClosed
+	h.Diagnostics = nil
 	body, err := document.Encode(h)
 	if err == nil {
 		key := FileOf(h.Command).Key(h.CreatedAt.UTC().Format(keyTime), h.RunID)
@@ -64,7 +65,8 @@ func Write(ctx context.Context, objects objectstore.Store, h runlog.Header) erro
 
 // Search returns the records that match a filter, newest first.
 func Search(ctx context.Context, objects objectstore.Store, f Filter, now time.Time) ([]runlog.Header, error) {
-	found, read := []runlog.Header{}, 0
+	found := []runlog.Header{}
+	read := 0
 	for _, folder := range f.folders(now) {
 		infos, err := f.list(ctx, objects, folder)
 		if err != nil {

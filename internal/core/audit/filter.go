@@ -75,7 +75,8 @@ func (f Filter) folders(now time.Time) (list []string) {
 		last = f.Until.UTC()
 	}
 	for month := time.Date(last.Year(), last.Month(), 1, 0, 0, 0, 0, time.UTC); ; month = month.AddDate(0, -1, 0) {
-		if list = append(list, month.Format(monthTime)); !month.After(f.Since) || !month.After(firstRecord) {
+		list = append(list, month.Format(monthTime))
+		if !month.After(f.Since) || !month.After(firstRecord) {
 			return list
 		}
 	}

@@ -12,7 +12,8 @@ import (
 
 // Accepted returns the resource with the live values of some properties in its baseline. The rest of the baseline stays as it is.
 func (s Subject) Accepted(live map[string]any, properties []string) *state.Resource {
-	accepted, baseline := *s.Resource, maps.Clone(s.ObservedProperties)
+	accepted := *s.Resource
+	baseline := maps.Clone(s.ObservedProperties)
 	if baseline == nil {
 		baseline = maps.Clone(live)
 	}
@@ -26,7 +27,8 @@ func (s Subject) Accepted(live map[string]any, properties []string) *state.Resou
 
 // Completed returns the resource with a complete baseline, which has the live values of the recordable gaps. It accepts no drift.
 func (s Subject) Completed(live map[string]any, gaps []Gap) *state.Resource {
-	completed, baseline := *s.Resource, map[string]any{}
+	completed := *s.Resource
+	baseline := map[string]any{}
 	complete, _ := s.Baseline()
 	for name, was := range s.ObservedProperties {
 		// A value that only another tool reads would count as removed from now on.
@@ -63,7 +65,8 @@ type Update struct {
 // Revert returns the update that restores the given properties to their baseline. All other properties have the value that was last sent or
 // accepted, because a provider may send them too.
 func (s Subject) Revert(live map[string]any, properties []string) Update {
-	t, u := s.shape(), Update{Desired: map[string]any{}}
+	t := s.shape()
+	u := Update{Desired: map[string]any{}}
 	for name, sent := range s.Properties {
 		u.Desired[name] = sent
 		if !slices.Contains(t.CreateOnly, name) && !s.asSent(name, live[name]) {
@@ -89,7 +92,9 @@ func (s Subject) Revert(live map[string]any, properties []string) Update {
 // baseline returns the baseline of a property in a form that can be sent. That is the template's value if the baseline lacks the property,
 // means the same or is entirely redacted, or if the property has write-only parts.
 func (s Subject) baseline(name string) any {
-	t, path, sent := s.shape(), []string{name}, s.Properties[name]
+	t := s.shape()
+	path := []string{name}
+	sent := s.Properties[name]
 	observed, was := s.ObservedProperties[name]
 	observed, _ = s.attached(name, observed)
 	unread := text(without(path, sent, t.IsWriteOnly)) != text(sent)
@@ -135,7 +140,8 @@ func without(path []string, v any, drops func([]string) bool) any {
 }
 
 func put(object map[string]any, name string, v any) {
-	if object[name] = v; v == nil {
+	object[name] = v
+	if v == nil {
 		delete(object, name)
 	}
 }

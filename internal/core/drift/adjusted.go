@@ -56,7 +56,8 @@ func (s Subject) minorUpgrade(name string, live map[string]any) bool {
 
 // majorVersion is "16" for PostgreSQL 16.3, and "8.0" for MySQL 8.0.42.
 func majorVersion(engine, version string) string {
-	parts, length := strings.Split(version, "."), 2
+	parts := strings.Split(version, ".")
+	length := 2
 	if strings.Contains(engine, "postgres") {
 		length = 1
 	}

@@ -51,7 +51,8 @@ func MayHaveSideEffects(before *state.Resource, desired map[string]any) bool {
 
 // Changed lists the properties in which a live model differs from the baseline. The result is never nil.
 func Changed(r *state.Resource, live map[string]any) []string {
-	t, changed := Subject{Resource: r}.shape(), []string{}
+	t := Subject{Resource: r}.shape()
+	changed := []string{}
 	for _, name := range collections.UnionKeys(r.ObservedProperties, live) {
 		if !t.same(name, r.ObservedProperties[name], live[name]) {
 			changed = append(changed, name)
@@ -73,7 +74,8 @@ func AfterUpdate(before, after *state.Resource, drifted, unread []string) {
 	u := update{Subject: Subject{Resource: before}, sentBefore: before.ResolvedProperties(), sent: after.ResolvedProperties()}
 	// Cloud Control returns properties that an SDK provider does not, so their absence from the old baseline means nothing.
 	sameReader := u.byCloudControl() == Subject{Resource: after}.byCloudControl()
-	t, baseline := u.shape(), maps.Clone(live)
+	t := u.shape()
+	baseline := maps.Clone(live)
 	var stillUnread []string
 	for _, name := range unread {
 		if was := before.ObservedProperties[name]; t.normalize([]string{name}, was) != nil {
@@ -83,7 +85,8 @@ func AfterUpdate(before, after *state.Resource, drifted, unread []string) {
 		}
 	}
 	for _, name := range collections.UnionKeys(before.ObservedProperties, live) {
-		was, now := before.ObservedProperties[name], live[name]
+		was := before.ObservedProperties[name]
+		now := live[name]
 		inSync := t.same(name, was, now) || drifted != nil && !slices.Contains(drifted, name)
 		neverRecorded := t.normalize([]string{name}, was) == nil && u.sentBefore[name] == nil && !(sameReader && u.knownUnset(name))
 		if !inSync && !neverRecorded && !slices.Contains(unread, name) {
@@ -101,7 +104,8 @@ type update struct {
 
 // baselineOf returns the new baseline of a property that may have drifted. was is its old baseline, and now is its live value.
 func (u update) baselineOf(name string, was, now any) any {
-	t, sent := u.shape(), u.sent[name]
+	t := u.shape()
+	sent := u.sent[name]
 	written := text(u.sentBefore[name]) != text(sent) || slices.Contains(u.UnsettledProperties, name)
 	switch {
 	case was != nil && redacted(now) && !redacted(was):
@@ -122,7 +126,10 @@ func (u update) baselineOf(name string, was, now any) any {
 
 // mergeTags keeps the baseline of each tag that the update did not write. Providers add and remove tags one by one.
 func (u update) mergeTags(name string, was, now any) any {
-	old, live, sentBefore, sent := tagsByKey(was), tagsByKey(now), tagsByKey(u.sentBefore[name]), tagsByKey(u.sent[name])
+	old := tagsByKey(was)
+	live := tagsByKey(now)
+	sentBefore := tagsByKey(u.sentBefore[name])
+	sent := tagsByKey(u.sent[name])
 	if old == nil || live == nil {
 		return now
 	}
@@ -168,7 +175,8 @@ func tagsByKey(v any) map[string]any {
 // mergeItems keeps the baseline of the items that the update did not write. Providers add and remove policies and rules one by one, so
 // an item that somebody added outside of Slipway survives the update.
 func (u update) mergeItems(name string, was, now any) any {
-	t, path := u.shape(), []string{name, "*"}
+	t := u.shape()
+	path := []string{name, "*"}
 	old, _ := was.([]any)
 	live, _ := now.([]any)
 	sent, _ := u.sent[name].([]any)

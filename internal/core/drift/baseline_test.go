@@ -167,7 +167,8 @@ func TestAnUpdateRecordsWhatItReadsAndKeepsWhatItSkips(t *testing.T) {
 func TestAnUpdateKeepsNoValueThatHasBecomeSecret(t *testing.T) {
 	before := created(t, "SNS::Topic", ``, `"DisplayName":"hunter2"`).Resource
 	after := &state.Resource{ResourceType: before.ResourceType, ObservedProperties: parsed(t, `"DisplayName":"***"`)}
-	if AfterUpdate(before, after, nil, nil); after.ObservedProperties["DisplayName"] != "***" {
+	AfterUpdate(before, after, nil, nil)
+	if after.ObservedProperties["DisplayName"] != "***" {
 		t.Errorf("the baseline is %v", after.ObservedProperties)
 	}
 }

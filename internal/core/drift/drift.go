@@ -81,7 +81,8 @@ func (s Subject) Compare(live map[string]any) (found []Difference, gaps []Gap) {
 		differing, gap := s.compare(name, live)
 		if len(differing) > 0 {
 			if by := s.setBy(name); by != "" {
-				differing, gap = nil, Gap{Reason: "set by " + by}
+				differing = nil
+				gap = Gap{Reason: "set by " + by}
 			}
 		}
 		found = append(found, differing...)
@@ -95,11 +96,14 @@ func (s Subject) Compare(live map[string]any) (found []Difference, gaps []Gap) {
 
 // compare compares one property. The gap has no reason if the property was compared.
 func (s Subject) compare(name string, live map[string]any) ([]Difference, Gap) {
-	t, path := s.shape(), []string{name}
+	t := s.shape()
+	path := []string{name}
 	before, _ := s.attached(name, s.ObservedProperties[name])
 	own, _ := s.attached(name, live[name])
 	before = s.withAdjustedIndexes(name, before, own)
-	sent, was, now := t.normalize(path, s.withAdjustedIndexes(name, s.Properties[name], own)), t.normalize(path, before), t.normalize(path, own)
+	sent := t.normalize(path, s.withAdjustedIndexes(name, s.Properties[name], own))
+	was := t.normalize(path, before)
+	now := t.normalize(path, own)
 	_, observed := s.ObservedProperties[name]
 	_, returned := live[name]
 	switch {
@@ -190,7 +194,8 @@ func off(v any) bool {
 // asSent reports whether a property is exactly what the template says. That is never drift: the baseline may have been read too early,
 // or in part.
 func (s Subject) asSent(name string, live any) bool {
-	t, path := s.shape(), []string{name}
+	t := s.shape()
+	path := []string{name}
 	sent := t.normalize(path, s.Properties[name])
 	return sent != nil && text(sent) == text(t.normalize(path, live))
 }

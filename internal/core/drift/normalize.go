@@ -143,7 +143,8 @@ func tags(list []any) (map[string]any, bool) {
 		if !ok || byKey[key] != nil {
 			return nil, false
 		}
-		if byKey[key] = tag; len(tag) == 2 && tag["Value"] != nil {
+		byKey[key] = tag
+		if len(tag) == 2 && tag["Value"] != nil {
 			byKey[key] = tag["Value"]
 		}
 	}

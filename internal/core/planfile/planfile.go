@@ -79,7 +79,8 @@ func (f File) CheckTarget(account, region string, simulated bool) error {
 		}
 		return "account " + account + " in " + region
 	}
-	was, is := place(f.Account, f.Region, f.Simulated), place(account, region, simulated)
+	was := place(f.Account, f.Region, f.Simulated)
+	is := place(account, region, simulated)
 	if was == is {
 		return nil
 	}
@@ -154,7 +155,8 @@ func changedInput(was, is plan.Basis) string {
 
 // otherChange returns the first resource whose action differs from the saved plan, and describes the difference.
 func otherChange(was, is []diff.Change) (id, why string) {
-	actions, key := map[[2]string][2]diff.Action{}, func(c diff.Change) [2]string { return [2]string{c.LogicalID, c.Leftover} }
+	actions := map[[2]string][2]diff.Action{}
+	key := func(c diff.Change) [2]string { return [2]string{c.LogicalID, c.Leftover} }
 	for i, changes := range [][]diff.Change{was, is} {
 		for _, c := range changes {
 			both := actions[key(c)]

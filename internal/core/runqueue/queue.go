@@ -71,7 +71,8 @@ func (q Queue) Join(ctx context.Context, e Entry) (Position, error) {
 
 // JoinUnlessServed is Join for a run that can also use the slots of another run. If that run has slots, it returns that run's position.
 func (q Queue) JoinUnlessServed(ctx context.Context, e Entry, other string) (Position, error) {
-	e.Wants, e.Slots = max(e.Wants, 1), 0
+	e.Wants = max(e.Wants, 1)
+	e.Slots = 0
 	list, err := q.update(ctx, e.RunID, func(list entries) entries {
 		if list.index(e.RunID) >= 0 || list.position(other).Slots > 0 {
 			return list

@@ -58,7 +58,8 @@ func (list entries) waiting() []int {
 		if e.Slots > 0 {
 			continue
 		}
-		order, turn[i] = append(order, i), ahead[e.Caller]
+		order = append(order, i)
+		turn[i] = ahead[e.Caller]
 		ahead[e.Caller]++
 		if e.Class == Scheduled {
 			turn[i] += len(list)
@@ -96,7 +97,8 @@ func (list entries) grant(limit int) (granted []string) {
 	}
 	reserved := max(limit/4, 1)
 	least := min(max((limit-reserved)/3, 1), leastShare)
-	order, blocked := list.waiting(), false
+	order := list.waiting()
+	blocked := false
 	for n, i := range order {
 		e := &list[i]
 		free := limit - used[Large] - used[Small] - used[Scheduled]

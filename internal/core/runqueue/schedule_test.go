@@ -25,7 +25,8 @@ func TestCallersTakeTurnsAndScheduledRunsComeLast(t *testing.T) {
 
 func TestARunAloneGetsAllItWantsOfAnAccountsDefaultConcurrency(t *testing.T) {
 	list := entries{{RunID: "a", Class: Large, Wants: 160}}
-	if list.grant(500); list[0].Slots != 160 {
+	list.grant(500)
+	if list[0].Slots != 160 {
 		t.Errorf("it has %d slots", list[0].Slots)
 	}
 }

@@ -74,7 +74,8 @@ func (a *Accounts) withDestinationRole(ctx context.Context) context.Context {
 		return ctx
 	}
 	acting := run.ActingOf(ctx)
-	acting.Stack.Account, acting.Role = to.Account, run.Role{ARN: to.Role}
+	acting.Stack.Account = to.Account
+	acting.Role = run.Role{ARN: to.Role}
 	return run.WithActing(ctx, acting)
 }
 

@@ -96,7 +96,8 @@ func (e notAssumed) Error() string { return string(e) }
 // never does this with the role of its own functions, because anyone who can upload an assembly could then choose among the roles that
 // trust them.
 func (f facts) configForRole(ctx context.Context, account, role, region string) (aws.Config, error) {
-	cfg, acting := f.aws.Config(account, region), run.ActingOf(ctx)
+	cfg := f.aws.Config(account, region)
+	acting := run.ActingOf(ctx)
 	if role == "" {
 		return cfg, nil
 	}

@@ -79,7 +79,8 @@ func (f facts) TypeSchema(ctx context.Context, account, region, typeName string)
 
 // Connect sets the fields through which an engine reads from AWS. The other arguments are those of Macros.
 func (a *Accounts) Connect(e *run.Engine, templates macro.Templates, clk clock.Clock, denied string) {
-	f, m := facts{aws: a}, macros{aws: a, templates: templates, clock: clk, denied: denied}
+	f := facts{aws: a}
+	m := macros{aws: a, templates: templates, clock: clk, denied: denied}
 	e.Facts, e.Roles, e.Secrets, e.Templates, e.Macros, e.CloudFormation = f, a, a.Secrets(), a.Templates(), m, m
 	e.Lookups = run.Lookups{Attributes: f, TypeSchemas: f, Inventory: f, ExternalStacks: f, Roles: f, Permissions: f}
 }

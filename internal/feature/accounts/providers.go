@@ -26,7 +26,8 @@ func (a *Accounts) Providers(clk clock.Clock, responses custom.Responses) *provi
 	env := direct.Env{Config: a.Config, Clock: clk}
 	own := services.Providers(env)
 	for typeName, p := range own {
-		if own[typeName] = buckets.Wrap(p); signals.Receives(typeName) {
+		own[typeName] = buckets.Wrap(p)
+		if signals.Receives(typeName) {
 			own[typeName] = services.WithSignals(own[typeName], env)
 		}
 	}

@@ -41,7 +41,9 @@ func (t templates) Template(ctx context.Context, address string) ([]byte, error)
 	if host == nil {
 		return nil, unreadable("it is not the https URL of an object in S3", "Use a URL such as https://BUCKET.s3.REGION.amazonaws.com/KEY.")
 	}
-	bucket, region, key := host[1], host[2], strings.TrimPrefix(u.Path, "/")
+	bucket := host[1]
+	region := host[2]
+	key := strings.TrimPrefix(u.Path, "/")
 	if bucket == "" {
 		bucket, key, _ = strings.Cut(key, "/")
 	}

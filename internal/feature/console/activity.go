@@ -81,7 +81,8 @@ func (a *activity) read(ctx context.Context, ids []string) error {
 		}
 		return h, err
 	})
-	if a.add(found...); err != nil {
+	a.add(found...)
+	if err != nil {
 		return fmt.Errorf("reading the runs: %w", err)
 	}
 	for i, id := range ids {
@@ -123,7 +124,8 @@ func (a *activity) examine(ctx context.Context, dead func(context.Context) ([]ru
 		return nil
 	}
 	list, err := dead(ctx)
-	a.abandoned, a.examined = map[string]bool{}, now
+	a.abandoned = map[string]bool{}
+	a.examined = now
 	for _, h := range list {
 		a.abandoned[h.RunID] = true
 	}
@@ -153,7 +155,8 @@ func (a *activity) byStack(only *runlog.StackRef) map[runlog.StackRef]*history {
 		root  string
 		stack runlog.StackRef
 	}
-	all, reached := map[runlog.StackRef]*history{}, map[visit]bool{}
+	all := map[runlog.StackRef]*history{}
+	reached := map[visit]bool{}
 	of := func(ref runlog.StackRef) *history {
 		if all[ref] == nil {
 			all[ref] = &history{}
@@ -166,10 +169,12 @@ func (a *activity) byStack(only *runlog.StackRef) map[runlog.StackRef]*history {
 		}
 		reached[visit{h.Root, h.Stack}] = true
 		outer := h.Stack
-		if outer.Name = state.OutermostStack(outer.Name); only != nil {
+		outer.Name = state.OutermostStack(outer.Name)
+		if only != nil {
 			outer = *only
 		}
-		if s := of(outer); outer == h.Stack {
+		s := of(outer)
+		if outer == h.Stack {
 			s.own = append(s.own, h)
 		} else {
 			s.nested = append(s.nested, h)

@@ -57,7 +57,8 @@ func (s *Server) review(ctx context.Context, id string, d approval.Decision) (an
 	if err != nil {
 		return nil, err
 	}
-	out, among := runApproval{Digest: asked.Digest, Plan: planOf(asked.Plans)}, addrs.Of(asked.Stacks...)
+	out := runApproval{Digest: asked.Digest, Plan: planOf(asked.Plans)}
+	among := addrs.Of(asked.Stacks...)
 	for _, stack := range asked.Unreviewed() {
 		out.Unreviewed = append(out.Unreviewed, among.Label(stack))
 	}
@@ -124,7 +125,8 @@ func dryRunOf(command runlog.Command, body []byte) (stepPlan, error) {
 
 // addDrift adds what accepting or reverting drift would do. Old is what is overwritten: the baseline, or the value in AWS.
 func (p *stepPlan) addDrift(command runlog.Command, stack tasks.DriftStack) {
-	title, action := stackTitle(stack.Account, stack.Stack), strings.TrimPrefix(string(command), "drift-")
+	title := stackTitle(stack.Account, stack.Stack)
+	action := strings.TrimPrefix(string(command), "drift-")
 	for _, f := range stack.Resources {
 		if f.Status != tasks.Modified {
 			p.Warnings = append(p.Warnings, texts.JoinNonEmpty(": ", f.LogicalID+" in "+title+" is "+f.Status+", and stays as it is", f.Reason))

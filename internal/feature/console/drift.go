@@ -34,7 +34,8 @@ type findings struct {
 }
 
 func findingsOf(events []runlog.Event) (f findings) {
-	resolved, drifted := map[string]bool{}, map[string]bool{}
+	resolved := map[string]bool{}
+	drifted := map[string]bool{}
 	for _, e := range events {
 		f.complete = f.complete || e.Type == runlog.DriftChecked
 		resolved[e.LogicalID] = resolved[e.LogicalID] || e.Type == runlog.OpDone
@@ -101,7 +102,8 @@ func (a *activity) driftOf(ref runlog.StackRef, s *history) *drift {
 		if !read {
 			return nil
 		}
-		if d.Count += len(f.drifted); f.skipped > 0 || !f.complete || h.Result != runlog.ResultSucceeded && len(f.drifted) == 0 {
+		d.Count += len(f.drifted)
+		if f.skipped > 0 || !f.complete || h.Result != runlog.ResultSucceeded && len(f.drifted) == 0 {
 			d.Status, d.Problem = "incomplete", cmp.Or(d.Problem, problemFor(h, h.Stack))
 		}
 		if !f.complete && h.Result == runlog.ResultSucceeded {

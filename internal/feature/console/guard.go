@@ -48,7 +48,8 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h.Set("Cross-Origin-Resource-Policy", "same-origin")
 	h.Set("Referrer-Policy", "same-origin")
 	h.Set("X-Content-Type-Options", "nosniff")
-	host, origin := (&url.URL{Host: r.Host}).Hostname(), r.Header.Get("Origin")
+	host := (&url.URL{Host: r.Host}).Hostname()
+	origin := r.Header.Get("Origin")
 	if host != "127.0.0.1" && host != "localhost" || origin != "" && origin != "http://"+r.Host {
 		http.Error(w, "the console accepts requests only from its own page, on 127.0.0.1 or localhost", http.StatusForbidden)
 		return

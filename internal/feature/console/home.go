@@ -66,13 +66,17 @@ func (s *Server) listStacks(ctx context.Context, r *http.Request) (any, error) {
 	defer h.mu.Unlock()
 	fresh := h.activity == nil || len(h.headers) > mostKept
 	if fresh {
-		h.activity, h.query, h.searched = newActivity(s.plane.Log()), cachedQuery{}, false
-		h.named, h.checks = map[runlog.StackRef]bool{}, map[runlog.StackRef]stackview.Entry{}
+		h.activity = newActivity(s.plane.Log())
+		h.query = cachedQuery{}
+		h.searched = false
+		h.named = map[runlog.StackRef]bool{}
+		h.checks = map[runlog.StackRef]stackview.Entry{}
 	}
 	var out overview
 	runsErr := cmp.Or(h.poll(ctx), h.examine(ctx, s.can.Dead, s.now()))
 	s.list(ctx, h, r.URL.Query().Has("refresh"))
-	if out.Partial = fresh; !fresh && runsErr == nil {
+	out.Partial = fresh
+	if !fresh && runsErr == nil {
 		out.Partial, runsErr = s.step(ctx, h)
 	}
 	for _, err := range []error{h.query.err, runsErr} {
@@ -86,7 +90,8 @@ func (s *Server) listStacks(ctx context.Context, r *http.Request) (any, error) {
 	}
 	body, err := json.Marshal(out)
 	if out.Digest = fmt.Sprintf("%x", sha256.Sum256(body)); out.Digest == r.URL.Query().Get("have") {
-		out.Stacks, out.Runs = nil, nil
+		out.Stacks = nil
+		out.Runs = nil
 	}
 	return out, err
 }
@@ -107,7 +112,8 @@ func (h *home) poll(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	limit, newest := newestPerPoll, []runlog.Header(nil)
+	limit := newestPerPoll
+	var newest []runlog.Header
 	if len(h.headers) == 0 {
 		limit = newestAtFirst
 	}
@@ -127,7 +133,8 @@ func (h *home) poll(ctx context.Context) error {
 			continue
 		}
 		// The stacks' runs of a task have its time of creation, so they may never be among the newest.
-		if ended = append(ended, run.RunID); run.Kind == runlog.KindDeployment && run.Command != runlog.CommandPlan && purposeOf(run) != query {
+		ended = append(ended, run.RunID)
+		if run.Kind == runlog.KindDeployment && run.Command != runlog.CommandPlan && purposeOf(run) != query {
 			family, err := h.list(ctx, runlog.Filter{Root: run.RunID})
 			if err != nil {
 				return err
@@ -161,7 +168,8 @@ func (s *Server) list(ctx context.Context, h *home, forced bool) {
 	named := slices.Collect(maps.Keys(h.named))
 	response, err := s.ask(ctx, &h.query, h.changes, stackview.Query{Subject: stackview.List, Stacks: named})
 	if err == nil && response.List != nil {
-		h.listing, h.checked = *response.List, false
+		h.listing = *response.List
+		h.checked = false
 	}
 	for _, ref := range named {
 		h.named[ref] = true // even after an error, which would otherwise start one execution after another
@@ -177,7 +185,8 @@ func (s *Server) step(ctx context.Context, h *home) (more bool, err error) {
 		}
 		changes := h.changes // these runs ended before the listing
 		h.add(older...)
-		h.changes, h.searched = changes, true
+		h.changes = changes
+		h.searched = true
 	}
 	var ids []string
 	var checks []runlog.Header
@@ -253,14 +262,17 @@ func (h *home) entries(s *Server) []stackview.Entry {
 
 // summarize returns the stacks that the caller may see, and the runs that need attention.
 func (s *Server) summarize(h *home) (rows []row, attention []heading) {
-	now, histories, shown := s.time(), h.byStack(nil), map[runlog.StackRef]row{}
+	now := s.time()
+	histories := h.byStack(nil)
+	shown := map[runlog.StackRef]row{}
 	for _, e := range h.entries(s) {
 		if check := h.checks[e.StackRef]; check.ETag == e.ETag {
 			e.Problem = cmp.Or(e.Problem, check.Problem)
 		}
 		shown[e.StackRef] = h.rowOf(e, cmp.Or(histories[e.StackRef], &history{}), h.query.at, now)
 	}
-	visible, approves := collections.Set(h.listing.Admitted), collections.Set(h.listing.Approves)
+	visible := collections.Set(h.listing.Admitted)
+	approves := collections.Set(h.listing.Approves)
 	waiting := map[string]heading{}
 	for ref, runs := range histories {
 		r, listed := shown[ref]

@@ -74,7 +74,8 @@ func (w *world) overview() string {
 		}
 		parts := o.Problems
 		for _, r := range o.Stacks {
-			if parts = append(parts, r.Name+" "+r.Status); r.Last != nil {
+			parts = append(parts, r.Name+" "+r.Status)
+			if r.Last != nil {
 				parts[len(parts)-1] += " " + r.Last.Commit
 			}
 		}

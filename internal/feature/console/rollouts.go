@@ -91,7 +91,8 @@ func (s *Server) decide(ctx context.Context, r *http.Request) (any, error) {
 	if d.Reply == "" || d.Result != spec.Approve && d.Result != spec.Reject {
 		return nil, clientError{http.StatusBadRequest, "a decision needs the reply channel of its request, and the result approve or reject"}
 	}
-	d.Name, d.ID = s.options.Caller, s.options.Caller
+	d.Name = s.options.Caller
+	d.ID = s.options.Caller
 	return s.signalRollout(ctx, r, func(to plane.Rollouts, id string) error { return to.Decide(ctx, id, d) })
 }
 

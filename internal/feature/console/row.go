@@ -99,7 +99,8 @@ func (a *activity) lockOf(e stackview.Entry, s *history, listed, now time.Time) 
 	}
 	l := &lock{Owner: e.Lock.Owner, Since: millis(e.Lock.Since), Expired: !e.Lock.Expires.IsZero() && now.After(e.Lock.Expires)}
 	if id, ours := state.RunOfOwner(l.Owner); ours {
-		if l.Run = id; a.headers[id].Status == runlog.StatusClosed && a.headers[id].FinishedAt.After(listed.Add(-releaseTime)) {
+		l.Run = id
+		if a.headers[id].Status == runlog.StatusClosed && a.headers[id].FinishedAt.After(listed.Add(-releaseTime)) {
 			return nil
 		}
 	}

@@ -107,7 +107,8 @@ func (s *Server) run(ctx context.Context, r *http.Request) (any, error) {
 	if err != nil {
 		n.Problem = errorText(err)
 	}
-	since, events := 0, 0
+	since := 0
+	events := 0
 	if r.URL.Query().Get("reading") == w.reading {
 		since, events = number(r, "since"), min(number(r, "events"), len(w.Events))
 	}

@@ -96,7 +96,9 @@ func headingOf(h *timeline.Run, root runlog.Header) heading {
 		Start: millis(h.CreatedAt), Opened: millis(h.StartedAt), End: millis(h.FinishedAt), Counts: h.Counts, Failure: h.Failure,
 	}
 	if a := root.Audit; a != nil {
-		out.Commit, out.Rollout, out.Reviews = a.Commit, a.Rollout, a.Reviews
+		out.Commit = a.Commit
+		out.Rollout = a.Rollout
+		out.Reviews = a.Reviews
 		if a.Name != "" && a.Principal != "" && strings.HasPrefix(h.Owner, a.Principal+":") {
 			out.Owner = a.Name + " as " + h.Owner // as in the runs of its stacks
 		}

@@ -73,7 +73,9 @@ func (s *Server) diff(ctx context.Context, r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	out, planRun, read := map[string][]difference{}, "", map[string][]plan.StackView{}
+	out := map[string][]difference{}
+	planRun := ""
+	read := map[string][]plan.StackView{}
 	byRun := map[string][]diff.Change{}
 	for _, run := range runs {
 		planRun = cmp.Or(run.PlanRun, planRun) // a nested stack is part of the plan of a stack that precedes it
@@ -160,7 +162,8 @@ func (s *Server) state(ctx context.Context, r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	list, seen := []stateRow{}, map[runlog.StackRef]bool{}
+	list := []stateRow{}
+	seen := map[runlog.StackRef]bool{}
 	var names addrs.Set
 	for _, run := range runs {
 		names.Add(run.Stack)

@@ -137,7 +137,8 @@ func (w *watchedStack) poll(ctx context.Context, ref runlog.StackRef, depth int)
 
 // readPast reads the deploys that drift checks have pushed out of the newest runs, and the findings of the last check.
 func (s *Server) readPast(ctx context.Context, w *watchedStack, ref runlog.StackRef) error {
-	details, changes := cmp.Or(w.details, &stackview.Stack{}), w.changes
+	details := cmp.Or(w.details, &stackview.Stack{})
+	changes := w.changes
 	var ids []string
 	for _, past := range details.Past {
 		ids = append(ids, past.RunID)
@@ -201,7 +202,8 @@ func driftDifferences(f tasks.Finding) (list []difference) {
 }
 
 func (s *Server) pageOf(w *watchedStack, ref runlog.StackRef) stackPage {
-	runs, entry := w.historyOf(ref), stackview.Entry{StackRef: ref, ETag: unknownETag}
+	runs := w.historyOf(ref)
+	entry := stackview.Entry{StackRef: ref, ETag: unknownETag}
 	out := stackPage{Drifted: w.drifted, Older: w.older}
 	for _, h := range runs.own {
 		out.History = append(out.History, w.headingOf(h))

@@ -149,7 +149,8 @@ func (rd Reader) failure(top, r *timeline.Run, op *timeline.Op) Cause {
 	if f.kind == kindPermission && r.Command == runlog.CommandDeploy && r.Stack.Name != "" {
 		f.commands = append(f.commands, rd.onApp("rehearse", r.Header))
 	}
-	verb, next := "could not", rd.again(r.Header)
+	verb := "could not"
+	next := rd.again(r.Header)
 	switch {
 	case op.End == 0:
 		verb = "still trying to"
@@ -195,9 +196,13 @@ func (rd Reader) ending(r *timeline.Run) []Cause {
 	c.Advice = "Run the same command again. It continues from the saved state."
 	switch {
 	case r.Failure != nil && !r.Failure.NotBegun():
-		c.Summary, c.Detail, c.LogicalID = r.Failure.Summary, r.Failure.Detail, r.Failure.LogicalID
+		c.Summary = r.Failure.Summary
+		c.Detail = r.Failure.Detail
+		c.LogicalID = r.Failure.LogicalID
 	case r.Abandoned && r.Result == "":
-		c.Summary, c.Detail, c.Time = "the run was interrupted", "its process has ended", r.CreatedAt
+		c.Summary = "the run was interrupted"
+		c.Detail = "its process has ended"
+		c.Time = r.CreatedAt
 	case r.Result == runlog.ResultPartial:
 		c.Kind, c.Summary, c.Detail = "left-behind", "something was skipped or left behind", leftBehind(r)
 		for _, op := range r.Ops {
@@ -250,7 +255,8 @@ func aftermath(r *timeline.Run, stack string) string {
 	for _, op := range r.Ops {
 		switch {
 		case op.Phase == string(plan.PhaseRollback) && r.Command != runlog.CommandRollback:
-			if undos++; op.Status == timeline.Succeeded {
+			undos++
+			if op.Status == timeline.Succeeded {
 				undone++
 			}
 		case op.Status == timeline.Skipped && !partOfUnfinished[op.ID]:

@@ -84,7 +84,8 @@ func failed(t *testing.T, resources string, aws refusing) *timeline.Timeline {
 		check(t, err)
 		h, err := p.Wait(ctx, id)
 		check(t, err)
-		if c := timeline.New(id); h.Result != runlog.ResultSucceeded {
+		c := timeline.New(id)
+		if h.Result != runlog.ResultSucceeded {
 			check(t, c.Refresh(ctx, p.Log()))
 			return c
 		}

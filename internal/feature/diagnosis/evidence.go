@@ -70,9 +70,11 @@ func leadOf(r *timeline.Run, op *timeline.Op) *Lead {
 	case e.Kind == provider.KindAccessDenied || e.Kind == provider.KindInvalid:
 		return nil // No code has run.
 	case function != nil:
-		lead.Stack.Account, lead.Function = function[1], function[2]
+		lead.Stack.Account = function[1]
+		lead.Function = function[2]
 	case service != nil:
-		lead.Cluster, lead.Service = service[1], service[2]
+		lead.Cluster = service[1]
+		lead.Service = service[2]
 	default:
 		return nil
 	}

@@ -21,7 +21,8 @@ type Home struct {
 // If all of them are in one other region, they may have got it from --region, so the command needs that flag too. It must not move their
 // dependencies, so a stack that was deployed alone is selected alone.
 func (h Home) AppFlags(stack runlog.StackRef, among *addrs.Set) []string {
-	flags, all := h.accountFlags(stack, among), addrs.All(among)
+	flags := h.accountFlags(stack, among)
+	all := addrs.All(among)
 	otherRegion := func(other runlog.StackRef) bool { return other.Region != stack.Region }
 	if h.Region == "" || stack.Region == "" || stack.Region == h.Region || slices.ContainsFunc(all, otherRegion) {
 		return flags

@@ -44,7 +44,8 @@ var (
 )
 
 func (rd Reader) explain(r *timeline.Run, op *timeline.Op) finding {
-	e, region := op.Error, r.Stack.Region
+	e := op.Error
+	region := r.Stack.Region
 	if f, ok := assetStorage(e.Message); ok && op.Action == string(plan.ActionPublish) {
 		return f
 	}
@@ -86,13 +87,15 @@ func Denied(e runlog.OpError) bool {
 }
 
 func permission(message string) finding {
-	who, what := "the role that deploys", "the call"
+	who := "the role that deploys"
+	what := "the call"
 	f := finding{kind: kindPermission, why: "a permission is missing"}
 	if m := deniedRole.FindStringSubmatch(message); m != nil {
 		who = "the role " + m[1]
 	}
 	if m := deniedAction.FindStringSubmatch(message); m != nil {
-		what, f.why = m[1], m[1]+" is not allowed"
+		what = m[1]
+		f.why = m[1] + " is not allowed"
 	}
 	switch by := deniedBy.FindString(message); {
 	case by != "":

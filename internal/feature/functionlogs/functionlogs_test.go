@@ -65,7 +65,8 @@ func (w *watcher) expect(t *testing.T, seconds time.Duration, want ...string) {
 	ctx, cancel := context.WithTimeout(t.Context(), seconds*time.Second)
 	defer cancel()
 	w.shown = nil
-	if w.Follow(ctx); !slices.Equal(w.shown, want) {
+	w.Follow(ctx)
+	if !slices.Equal(w.shown, want) {
 		t.Errorf("shown %q, want %q", w.shown, want)
 	}
 }

@@ -37,7 +37,8 @@ func addGroups(ctx context.Context, groups map[string]string, states stackstate.
 			// https://docs.aws.amazon.com/lambda/latest/dg/monitoring-cloudwatchlogs-loggroups.html
 			config, _ := r.Properties["LoggingConfig"].(map[string]any)
 			custom, _ := config["LogGroup"].(string)
-			name, label := cmp.Or(custom, "/aws/lambda/"+r.PhysicalID), path+"/"+id
+			name := cmp.Or(custom, "/aws/lambda/"+r.PhysicalID)
+			label := path + "/" + id
 			if groups[name] != "" {
 				label = name
 			}

@@ -74,10 +74,14 @@ func (t *Tail) Set(stack runlog.StackRef, labels map[string]string, read Reader,
 			return g.name == name && g.stack.Account == stack.Account && g.stack.Region == stack.Region
 		})
 		if i < 0 {
-			i, t.groups = len(t.groups), append(t.groups, &group{stack: stack, name: name, since: since, seen: map[string]time.Time{}})
+			i = len(t.groups)
+			t.groups = append(t.groups, &group{stack: stack, name: name, since: since, seen: map[string]time.Time{}})
 		}
 		g := t.groups[i]
-		if g.label, g.read, g.denied = labels[name], read, false; g.stack != stack {
+		g.label = labels[name]
+		g.read = read
+		g.denied = false
+		if g.stack != stack {
 			g.label = name // functions of several stacks write to it
 		}
 	}
@@ -91,7 +95,8 @@ func (t *Tail) Follow(ctx context.Context) {
 			if g.denied {
 				continue
 			}
-			if t.poll(ctx, g); t.Clock.Sleep(ctx, requestEvery) != nil {
+			t.poll(ctx, g)
+			if t.Clock.Sleep(ctx, requestEvery) != nil {
 				return
 			}
 		}

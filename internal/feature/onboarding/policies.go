@@ -197,7 +197,8 @@ func BasePolicy(partition, account string) iampolicy.Document {
 	var buckets, objects, repositories []string
 	for _, s := range []assetstore.Storage{assetstore.CDKNames("*", account, "*"), assetstore.OwnNames(account, "*")} {
 		bucket := "arn:" + partition + ":s3:::" + s.Bucket
-		buckets, objects = append(buckets, bucket), append(objects, bucket+"/*")
+		buckets = append(buckets, bucket)
+		objects = append(objects, bucket+"/*")
 		repositories = append(repositories, "arn:"+partition+":ecr:*:"+account+":repository/"+s.Repository)
 	}
 	return iampolicy.New(

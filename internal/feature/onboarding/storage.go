@@ -64,9 +64,12 @@ func (p *Plan) addStorage(ctx context.Context, cfg aws.Config, r Request, region
 		case !have.exists && r.Destroy:
 			continue
 		case !have.exists:
-			step.Action, step.apply = Create, create
+			step.Action = Create
+			step.apply = create
 		case have.unfinished && !r.Destroy:
-			step.Action, step.apply, step.Details = Update, create, []string{"an earlier command did not finish configuring it"}
+			step.Action = Update
+			step.apply = create
+			step.Details = []string{"an earlier command did not finish configuring it"}
 		case !have.ours:
 			step.Details = []string{"slipway onboard did not create it, and leaves it as it is"}
 		case r.Destroy && !have.empty && !r.DeleteAssets:

@@ -57,7 +57,8 @@ func correct(source string, positions *ast.SourceInfo, mistakes []mistake) strin
 	for _, m := range slices.SortedFunc(slices.Values(mistakes), func(a, b mistake) int { return cmp.Compare(start(b), start(a)) }) {
 		runes := []rune(source) // CEL counts code points
 		from := min(max(start(m), 0), len(runes))
-		head, tail := string(runes[:from]), string(runes[from:])
+		head := string(runes[:from])
+		tail := string(runes[from:])
 		// The position of a field is that of its dot or of the has() around it, so the name comes at or after it.
 		found := regexp.MustCompile(`["']?\b` + regexp.QuoteMeta(m.at.text) + `\b["']?`).FindStringIndex(tail)
 		if found == nil || m.correction == "" {

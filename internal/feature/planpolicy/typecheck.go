@@ -55,7 +55,8 @@ func (c *checker) infer(e ast.Expr, vars scope) *valueType {
 		}
 	case ast.SelectKind:
 		sel := e.AsSelect()
-		if t := c.field(c.infer(sel.Operand(), vars), literal{text: sel.FieldName(), id: e.ID()}, false); !sel.IsTestOnly() {
+		t := c.field(c.infer(sel.Operand(), vars), literal{text: sel.FieldName(), id: e.ID()}, false)
+		if !sel.IsTestOnly() {
 			return t
 		}
 	case ast.ListKind:
@@ -96,7 +97,8 @@ func (c *checker) declared(e ast.Expr) *valueType {
 
 // loop checks what a macro such as all, filter or map expands to.
 func (c *checker) loop(loop ast.ComprehensionExpr, vars scope) *valueType {
-	over, initial := c.infer(loop.IterRange(), vars), c.infer(loop.AccuInit(), vars)
+	over := c.infer(loop.IterRange(), vars)
+	initial := c.infer(loop.AccuInit(), vars)
 	inner := maps.Clone(vars)
 	inner[loop.AccuVar()], inner[loop.IterVar()] = initial, nil
 	if over != nil && over.item != nil && over.item.kind != kindNothing {
@@ -210,7 +212,8 @@ func (c *checker) compare(e ast.Expr, a, b *valueType) {
 		a, b = b, a
 	}
 	if a.kind != b.kind {
-		at, correction := literal{id: e.ID()}, ""
+		at := literal{id: e.ID()}
+		correction := ""
 		if a.kind == kindBool && len(b.literals) == 1 {
 			at, correction = b.literals[0], template.Closest(b.literals[0].text, []string{"true", "false"})
 		}

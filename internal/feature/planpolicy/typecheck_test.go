@@ -105,7 +105,8 @@ func TestTheManualDescribesEveryFieldAndItsPoliciesPassTheCheck(t *testing.T) {
 		}
 		described(v.item)
 		for name, field := range v.fields {
-			if described(field); !strings.Contains(string(body), "`"+name+"`") {
+			described(field)
+			if !strings.Contains(string(body), "`"+name+"`") {
 				t.Errorf("the manual does not describe the field %s", name)
 			}
 		}

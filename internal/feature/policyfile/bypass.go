@@ -21,7 +21,8 @@ func bypassWarnings(p admission.Policy, i int, own string) (found diag.Diagnosti
 		if lax.Approval != nil || (lax.Previews == nil) != (strict.Previews == nil) || !rulesOverlap(strict, lax, own) {
 			continue
 		}
-		name, other := RuleName(p, i), RuleName(p, j)
+		name := RuleName(p, i)
+		other := RuleName(p, j)
 		if j < i {
 			found = append(found, warning(other+" shadows the approval of "+name,
 				"the first rule that allows a request decides, so a request that both rules allow needs no approval",
@@ -120,7 +121,8 @@ func symbols(pattern string) []rune {
 		case symbol == '[':
 			symbol, rest = '?', rest[max(slices.Index(rest, ']'), 0):]
 		case symbol == '\\' && len(rest) > 1:
-			symbol, rest = '?', rest[1:]
+			symbol = '?'
+			rest = rest[1:]
 		}
 		out = append(out, symbol)
 	}
@@ -129,10 +131,12 @@ func symbols(pattern string) []rune {
 
 func patternsOverlap(a, b []rune) bool {
 	// below[j] and row[j] say whether a[i+1:] and a[i:] overlap b[j:].
-	below, row := make([]bool, len(b)+1), make([]bool, len(b)+1)
+	below := make([]bool, len(b)+1)
+	row := make([]bool, len(b)+1)
 	for i := len(a); i >= 0; i-- {
 		for j := len(b); j >= 0; j-- {
-			inA, inB := i < len(a), j < len(b)
+			inA := i < len(a)
+			inB := j < len(b)
 			switch {
 			case inA && a[i] == '*', inB && b[j] == '*':
 				row[j] = inA && below[j] || inB && row[j+1]

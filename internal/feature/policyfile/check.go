@@ -65,7 +65,8 @@ func warning(summary, detail, next string) diag.Diagnostic {
 
 // principalWarnings finds the principals and approvers of a rule that don't match the callers that they seem to name.
 func principalWarnings(p admission.Policy, i int) (found diag.Diagnostics) {
-	rule, name := p.Rules[i], RuleName(p, i)
+	rule := p.Rules[i]
+	name := RuleName(p, i)
 	var approvers []string
 	if rule.Approval != nil {
 		approvers = rule.Approval.By

@@ -45,20 +45,23 @@ func align(a, b []string) (lines []string) {
 	}
 	for len(a) > 0 && len(b) > 0 && a[0] == b[0] {
 		mark("  ", a[0])
-		a, b = a[1:], b[1:]
+		a = a[1:]
+		b = b[1:]
 	}
 	same := 0
 	for same < min(len(a), len(b)) && a[len(a)-1-same] == b[len(b)-1-same] {
 		same++
 	}
 	a, b, end := a[:len(a)-same], b[:len(b)-same], b[len(b)-same:]
-	i, j := 0, 0
+	i := 0
+	j := 0
 	if len(a)*len(b) <= maxCells {
 		for common := commonLengths(a, b); i < len(a) && j < len(b); {
 			switch {
 			case a[i] == b[j]:
 				mark("  ", a[i])
-				i, j = i+1, j+1
+				i++
+				j++
 			case common[i+1][j] >= common[i][j+1]:
 				mark("- ", a[i])
 				i++
@@ -81,7 +84,8 @@ func commonLengths(a, b []string) [][]int32 {
 	for i := len(a) - 1; i >= 0; i-- {
 		common[i] = make([]int32, len(b)+1)
 		for j := len(b) - 1; j >= 0; j-- {
-			if common[i][j] = max(common[i+1][j], common[i][j+1]); a[i] == b[j] {
+			common[i][j] = max(common[i+1][j], common[i][j+1])
+			if a[i] == b[j] {
 				common[i][j] = common[i+1][j+1] + 1
 			}
 		}

@@ -80,13 +80,15 @@ func (d Directory) id(ctx context.Context, principal string) (string, error) {
 	case "iam:user":
 		name = path.Base(name)
 	case "iam:role":
-		name, session = path.Base(name), ":*"
+		name = path.Base(name)
+		session = ":*"
 	case "sts:assumed-role":
 		var ok bool
 		if name, session, ok = strings.Cut(name, "/"); !ok || session == "" {
 			return "", errors.New("the ARN of a session ends in assumed-role/ROLE/SESSION")
 		}
-		kind, session = "role", ":"+session
+		kind = "role"
+		session = ":" + session
 	default:
 		return "", errors.New("it is not the ARN of an IAM role, an IAM user or a role's session")
 	}

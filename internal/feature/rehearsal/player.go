@@ -98,7 +98,8 @@ func (p *player) deploy(s *played) (took time.Duration, failed bool) {
 // count as not started.
 func (p *player) rollBack(s *played) time.Duration {
 	s.done = slices.DeleteFunc(s.done, func(t *timed) bool { return t.Phase == plan.PhaseCleanup })
-	stateful, outcomes := map[string]bool{}, map[string]plan.Outcome{}
+	stateful := map[string]bool{}
+	outcomes := map[string]plan.Outcome{}
 	for _, c := range s.Changes {
 		stateful[c.LogicalID] = c.Stateful
 	}
@@ -107,7 +108,8 @@ func (p *player) rollBack(s *played) time.Duration {
 		outcomes[t.ID] = plan.Outcome{Succeeded: !t.failed, Touched: own, Gone: own && t.DeleteFirst, Stateful: stateful[t.LogicalID]}
 	}
 	back := plan.BuildRollback(plan.Plan{Operations: s.Outline.Operations}, outcomes)
-	s.outcome, s.irreversible = RolledBack, back.Irreversible
+	s.outcome = RolledBack
+	s.irreversible = back.Irreversible
 	s.undone = schedule(back.Operations, p.width(), func(op plan.Operation) (time.Duration, bool) {
 		if inner := p.inner(s, op); inner != nil && op.Action != plan.ActionForget {
 			return p.rollBack(inner), false
@@ -195,7 +197,8 @@ func (s *played) result() Stack {
 	}
 	for _, op := range s.Outline.Operations {
 		if !seen[op.LogicalID] {
-			out.NotBegun, seen[op.LogicalID] = append(out.NotBegun, op.LogicalID), true
+			out.NotBegun = append(out.NotBegun, op.LogicalID)
+			seen[op.LogicalID] = true
 		}
 	}
 	return out

@@ -109,7 +109,8 @@ func Play(in Input) (Rehearsal, error) {
 	for _, t := range stacks {
 		p.place(p.stacks[t.ID], t.start)
 	}
-	r.Seconds, r.SlowestPath = length(stacks).Seconds(), []Step{}
+	r.Seconds = length(stacks).Seconds()
+	r.SlowestPath = []Step{}
 	for _, t := range slowest(stacks) {
 		r.SlowestPath = append(r.SlowestPath, p.path(p.stacks[t.ID])...)
 	}
@@ -136,7 +137,8 @@ func (in Input) failing() (resource, error) {
 			id = strings.TrimPrefix(id, v.Stack+"/")
 		}
 		if slices.ContainsFunc(v.Outline.Operations, func(op plan.Operation) bool { return op.LogicalID == id }) {
-			found, names = append(found, resource{keyOf(v), id}), append(names, label+"/"+id)
+			found = append(found, resource{keyOf(v), id})
+			names = append(names, label+"/"+id)
 		}
 	}
 	d := diag.Diagnostic{Severity: diag.Error, LogicalID: in.FailAt}
@@ -144,7 +146,8 @@ func (in Input) failing() (resource, error) {
 	case in.FailAt == "":
 		return resource{}, nil
 	case len(found) == 0:
-		d.Summary, d.Next = "the deploy does nothing to "+in.FailAt, "Give --fail-at a logical ID or construct path that `slipway diff` shows."
+		d.Summary = "the deploy does nothing to " + in.FailAt
+		d.Next = "Give --fail-at a logical ID or construct path that `slipway diff` shows."
 	case len(slices.Compact(names)) > 1:
 		d.Summary, d.Next = "several stacks have a "+in.FailAt, fmt.Sprintf("Give --fail-at the stack too, as in %s.", names[0])
 	default:

@@ -71,14 +71,16 @@ func (s *scheduler) run(ops []plan.Operation) {
 			t := &timed{Operation: ops[ready[0]], start: s.last.end, wave: s.last.wave + 1, cause: s.last}
 			takes, fails := s.play(t.Operation)
 			s.delay(t, takes)
-			t.end, t.failed = t.start+takes, fails
+			t.end = t.start + takes
+			t.failed = fails
 			running = append(running, t)
 		}
 		if len(running) == 0 {
 			return
 		}
 		slices.SortStableFunc(running, func(a, b *timed) int { return cmp.Compare(a.end, b.end) })
-		s.last, running = running[0], running[1:]
+		s.last = running[0]
+		running = running[1:]
 		s.ended = append(s.ended, s.last)
 		s.stopped = s.stopped || s.last.failed && s.last.Phase == plan.PhaseForward
 		for _, i := range waiting[s.last.ID] {
@@ -95,7 +97,8 @@ func (s *scheduler) run(ops []plan.Operation) {
 
 // dependents returns, by index, how many of ops each operation waits for and, by ID, the indexes of the operations that wait for it.
 func dependents(ops []plan.Operation) (left []int, waiting map[string][]int) {
-	left, waiting = make([]int, len(ops)), map[string][]int{}
+	left = make([]int, len(ops))
+	waiting = map[string][]int{}
 	for _, op := range ops {
 		waiting[op.ID] = nil
 	}

@@ -122,7 +122,8 @@ func (c *Collection) chooseRuns(newestFirst []runlog.Header, before time.Time) {
 	}
 	for _, h := range slices.Backward(newestFirst) {
 		if !stays[h.Root] {
-			c.Runs, c.expired[h.RunID] = append(c.Runs, h.RunID), h
+			c.Runs = append(c.Runs, h.RunID)
+			c.expired[h.RunID] = h
 		}
 	}
 }
@@ -155,7 +156,8 @@ func (c *Collection) scan(ctx context.Context, infos []objectstore.Info, wanted 
 	var keys []string
 	for _, info := range infos {
 		if wanted(info.Key) && c.read[info.Key] != info.ETag {
-			keys, c.read[info.Key] = append(keys, info.Key), info.ETag
+			keys = append(keys, info.Key)
+			c.read[info.Key] = info.ETag
 		}
 	}
 	var mu sync.Mutex

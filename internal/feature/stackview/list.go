@@ -72,7 +72,8 @@ func (r Reader) list(ctx context.Context, named []runlog.StackRef) (*Listing, er
 	})
 	out := &Listing{Stacks: make([]Entry, len(all))}
 	each(len(all), func(i int) {
-		if out.Stacks[i] = entryOf(all[i]); all[i].Locked {
+		out.Stacks[i] = entryOf(all[i])
+		if all[i].Locked {
 			out.Stacks[i].readLock(ctx, r.bucket().Of(all[i].StateAddress))
 		}
 	})

@@ -90,10 +90,12 @@ func (r Reader) details(ctx context.Context, ref runlog.StackRef) (*Stack, error
 	if len(warnings) > 0 {
 		err = &state.DamagedError{Diagnostics: warnings}
 	}
-	if s.Problem = cmp.Or(problemOf(err, rights), s.Problem); rec == nil {
+	s.Problem = cmp.Or(problemOf(err, rights), s.Problem)
+	if rec == nil {
 		return s, nil
 	}
-	s.ETag, s.Protected = cmp.Or(etag, rec.LegacyETag), rec.TerminationProtection
+	s.ETag = cmp.Or(etag, rec.LegacyETag)
+	s.Protected = rec.TerminationProtection
 	if s.Modified.IsZero() {
 		s.Modified = time.UnixMilli(rec.LastModified).UTC()
 	}
@@ -136,7 +138,10 @@ func (s *Stack) readFamily(ctx context.Context, files stackstate.Files) {
 	for _, l := range family {
 		if l.Name != s.Name {
 			s.Nested = append(s.Nested, l.Name)
-		} else if s.Entry = entryOf(l); l.Locked {
+			continue
+		}
+		s.Entry = entryOf(l)
+		if l.Locked {
 			s.readLock(ctx, files)
 		}
 	}
@@ -182,7 +187,8 @@ var outputName = lazy.Regexp(`^[A-Za-z0-9]+$`)
 // outputsOf separates outputs from exports, which the state has in one map (docs/state-format.md#outputs-and-exports).
 func outputsOf(rec *state.Record, declared *template.Template) (outputs, exports []Value) {
 	for _, name := range slices.Sorted(maps.Keys(rec.Outputs)) {
-		v, out := Value{Name: name, Text: text(rec.Outputs[name])}, declared.Outputs[name]
+		v := Value{Name: name, Text: text(rec.Outputs[name])}
+		out := declared.Outputs[name]
 		exported := slices.Contains(rec.ExportNames, name) || !outputName().MatchString(name)
 		if exported {
 			exports = append(exports, v)

@@ -111,7 +111,8 @@ func (r Reader) templateText(ctx context.Context, ref runlog.StackRef) (string, 
 }
 
 func (r Reader) changes(ctx context.Context, runIDs []string) (map[string][]diff.Change, error) {
-	found, errs := make([][]diff.Change, len(runIDs)), make([]error, len(runIDs))
+	found := make([][]diff.Change, len(runIDs))
+	errs := make([]error, len(runIDs))
 	each(len(runIDs), func(i int) { found[i], errs[i] = r.changesOf(ctx, runIDs[i]) })
 	out := map[string][]diff.Change{}
 	for i, id := range runIDs {

@@ -152,7 +152,9 @@ func prefixRule(id, prefix string) types.LifecycleRule {
 }
 
 func (b Bucket) isUneditedOverwrittenRule(r types.LifecycleRule) bool {
-	f, versions, uploads := r.Filter, r.NoncurrentVersionExpiration, r.AbortIncompleteMultipartUpload
+	f := r.Filter
+	versions := r.NoncurrentVersionExpiration
+	uploads := r.AbortIncompleteMultipartUpload
 	return aws.ToString(r.ID) == overwrittenRule && r.Status == types.ExpirationStatusEnabled &&
 		f != nil && aws.ToString(f.Prefix) == "" && f.And == nil && f.Tag == nil && f.ObjectSizeGreaterThan == nil && f.ObjectSizeLessThan == nil &&
 		versions != nil && aws.ToInt32(versions.NoncurrentDays) == b.Days && versions.NewerNoncurrentVersions == nil &&

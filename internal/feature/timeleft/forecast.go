@@ -104,7 +104,9 @@ func (f *Forecast) Events(list []runlog.Event) {
 // expect adds the operations that a stack's run has announced.
 func (f *Forecast) expect(op Operation, planned []runlog.PlannedOp) {
 	for _, p := range planned {
-		op.LogicalID, op.Type, op.Action = p.LogicalID, p.Type, p.Action
+		op.LogicalID = p.LogicalID
+		op.Type = p.Type
+		op.Action = p.Action
 		if _, known := f.left[op]; !known && !f.ended[op] {
 			f.await(op, time.Time{})
 		}
@@ -134,7 +136,9 @@ func (f *Forecast) Tick(now time.Time) {
 		if !requested {
 			ctx, stop := context.WithCancel(context.Background())
 			reading := make(chan []timings, 1)
-			f.requested[stack], f.reading, f.stop = true, reading, stop
+			f.requested[stack] = true
+			f.reading = reading
+			f.stop = stop
 			go func() { reading <- history(ctx, f.log, stack) }()
 			return
 		}
@@ -188,7 +192,8 @@ func (f *Forecast) Estimate(now time.Time) Estimate {
 			inFlight = append(inFlight, interval{t.start.Add(elapsed), t.end})
 			e.Left = max(e.Left, took-elapsed)
 		case elapsed > took+took/4+leeway:
-			e.Slow, e.AtLeast = true, true
+			e.Slow = true
+			e.AtLeast = true
 		}
 	}
 	e.Left += covered(append(waiting, inFlight...)) - covered(inFlight)

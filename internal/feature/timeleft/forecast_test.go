@@ -125,7 +125,8 @@ func TestAShortRunAsksNothingAndNoneWaitsForHistory(t *testing.T) {
 		for second := range seconds {
 			f.Tick(at(second))
 		}
-		if f.Finish(); log.asked != want {
+		f.Finish()
+		if log.asked != want {
 			t.Errorf("in %d s the log was asked %d times", seconds, log.asked)
 		}
 	}

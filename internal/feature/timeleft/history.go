@@ -52,7 +52,8 @@ type timings map[Operation]timing
 // timingsOf extracts the timings from the events of one run.
 func timingsOf(events []runlog.Event) timings {
 	runlog.InOrder(events)
-	begun, done := timings{}, timings{}
+	begun := timings{}
+	done := timings{}
 	var ends []time.Time
 	for _, e := range events {
 		op := operationOf(e)
@@ -64,7 +65,8 @@ func timingsOf(events []runlog.Event) timings {
 			if before := sort.Search(len(ends), func(i int) bool { return ends[i].After(t.start) }); before > 0 {
 				t.free = ends[before-1]
 			}
-			t.end, ends = e.Time, append(ends, e.Time)
+			t.end = e.Time
+			ends = append(ends, e.Time)
 			done[op], done[op.kind()] = t, t
 		}
 	}
@@ -105,7 +107,8 @@ func covered(list []interval) (sum time.Duration) {
 			reached = i.from
 		}
 		if i.to.After(reached) {
-			sum, reached = sum+i.to.Sub(reached), i.to
+			sum += i.to.Sub(reached)
+			reached = i.to
 		}
 	}
 	return sum

@@ -62,7 +62,8 @@ func FindAll(list []Resource, address string) ([]Resource, error) {
 		}
 		return false
 	})
-	if slices.Sort(constructs); len(slices.Compact(constructs)) > 1 {
+	slices.Sort(constructs)
+	if len(slices.Compact(constructs)) > 1 {
 		return nil, ambiguous(address, found)
 	}
 	return found, nil

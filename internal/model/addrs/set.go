@@ -56,7 +56,8 @@ func (s *Set) Add(ref runlog.StackRef) {
 		return
 	}
 	if s.byName == nil {
-		s.accounts, s.byName = map[string]bool{}, map[string][]runlog.StackRef{}
+		s.accounts = map[string]bool{}
+		s.byName = map[string][]runlog.StackRef{}
 	}
 	s.accounts[ref.Account], s.byName[ref.Name] = true, append(s.byName[ref.Name], ref)
 }

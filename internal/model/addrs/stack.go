@@ -36,7 +36,9 @@ func Title(name string) string { return strings.ReplaceAll(name, "~", nestedTitl
 func ParseStack(text string) Stack {
 	a := Stack{Name: strings.ReplaceAll(text, nestedTitle, "~")}
 	if m := environment().FindStringSubmatch(a.Name); m != nil {
-		a.Account, a.Region, a.Name = m[1], m[2], m[3]
+		a.Account = m[1]
+		a.Region = m[2]
+		a.Name = m[3]
 	}
 	if i := strings.IndexByte(a.Name, '~'); i > 0 {
 		a.Name, a.Nested = a.Name[:i], a.Name[i:]

@@ -70,7 +70,8 @@ func (s *Size) measure(v any) (fits bool) {
 		}
 	case map[string]any:
 		for key, item := range v {
-			if s.Bytes += len(key); !s.measure(item) {
+			s.Bytes += len(key)
+			if !s.measure(item) {
 				return false
 			}
 		}

@@ -80,7 +80,8 @@ func generatedPrefix(rule provider.NameRule, stack string, r Resource) string {
 // format returns the ARNs of the resources of a type with a name, which may have wildcards.
 func (c *collector) format(typeName, folder, name string) []target {
 	scope := resourcetype.PolicyScopeOf(typeName)
-	region, account := c.Region, c.Account
+	region := c.Region
+	account := c.Account
 	if scope.NoRegion {
 		region = ""
 	} else if scope.AnyRegion && c.wholeLife {

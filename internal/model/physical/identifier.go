@@ -14,7 +14,8 @@ import (
 // Identifier returns the parts of the primary identifier of a resource in the state, which an import into CloudFormation needs. If the
 // state does not have a part, missing names it.
 func Identifier(t *schema.Type, r *state.Resource) (parts map[string]string, missing string) {
-	key, own := t.PrimaryIdentifier, strings.Split(r.PhysicalID, "|")
+	key := t.PrimaryIdentifier
+	own := strings.Split(r.PhysicalID, "|")
 	parts = map[string]string{}
 	if r.ProvisionedBy == string(provider.RouteCloudControl) && len(own) == len(key) {
 		for i, path := range key {
@@ -42,7 +43,8 @@ func Identifier(t *schema.Type, r *state.Resource) (parts map[string]string, mis
 		case len(own) == len(key):
 			part = own[i]
 		case spare:
-			part, spare = r.PhysicalID, false
+			part = r.PhysicalID
+			spare = false
 		default:
 			return nil, path
 		}

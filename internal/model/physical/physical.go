@@ -122,7 +122,8 @@ func (d Described) Means(listed, called string) bool {
 		}
 		return slices.Contains(parts, called)
 	}
-	if fields := strings.Split(called, ":"); d.Type.Name == queue && isARN(called) {
+	fields := strings.Split(called, ":")
+	if d.Type.Name == queue && isARN(called) {
 		return fields[3] == d.Region && strings.HasSuffix(listed, "/"+fields[4]+"/"+fields[5])
 	}
 	if strings.HasPrefix(d.Type.Name, "AWS::ElasticLoadBalancingV2::") {
@@ -146,7 +147,8 @@ func Fits(called string, attributes map[string]any) bool {
 
 // CanonicalID returns the physical ID that a deploy would store, for a resource that its service has also found by a name or an alias.
 func (d Described) CanonicalID(id string, attributes map[string]any) string {
-	if key := d.Type.PrimaryIdentifier; d.knownByARN() && !isARN(id) && d.ownID(id)+d.Derived() == "" || d.Type.Name == "AWS::KMS::Key" {
+	key := d.Type.PrimaryIdentifier
+	if d.knownByARN() && !isARN(id) && d.ownID(id)+d.Derived() == "" || d.Type.Name == "AWS::KMS::Key" {
 		return cmp.Or(Text(attributes[key[0]]), id)
 	}
 	return id
@@ -200,7 +202,8 @@ func (d Described) identifier(own string) string {
 	for _, path := range d.Type.PrimaryIdentifier {
 		part := Text(d.Properties[path])
 		if part == "" {
-			part, own = own, ""
+			part = own
+			own = ""
 		}
 		if part == "" {
 			return ""

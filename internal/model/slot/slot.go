@@ -48,16 +48,19 @@ func Of(region, typeName string, properties map[string]any) []Slot {
 	var slots []Slot
 	for _, r := range resourcetype.Of(typeName).Slots {
 		names := strings.Fields(r.On)
-		targets, list := []any{nil}, ""
+		targets := []any{nil}
+		list := ""
 		if len(names) > 0 {
 			targets = []any{properties[names[0]]}
 			if items, isList := targets[0].([]any); isList {
-				targets, list = items, names[0]
+				targets = items
+				list = names[0]
 			}
 		}
 		for _, target := range targets {
 			s, ok := slotOf(r, region, typeName, names, target, properties)
-			if s.list = list; ok && !slices.ContainsFunc(slots, s.Same) {
+			s.list = list
+			if ok && !slices.ContainsFunc(slots, s.Same) {
 				slots = append(slots, s)
 			}
 		}
@@ -87,7 +90,8 @@ func slotOf(r resourcetype.Slot, region, typeName string, names []string, target
 		}
 		switch value := value.(type) {
 		case Placeholder:
-			s.Pending, key = true, append(key, "?"+string(value))
+			s.Pending = true
+			key = append(key, "?"+string(value))
 		case nil:
 			if !optional {
 				return s, false

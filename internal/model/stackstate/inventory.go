@@ -96,18 +96,22 @@ func (f Files) Family(ctx context.Context) ([]Listed, error) {
 
 // byStack groups the keys below the bucket's prefix by stack. version1 is true if a state has a key without a region.
 func (b Bucket) byStack(infos []objectstore.Info) (all []Listed, version1 bool) {
-	found, prefix := map[runlog.StateAddress]Listed{}, b.Prefix()+"/"
+	found := map[runlog.StateAddress]Listed{}
+	prefix := b.Prefix() + "/"
 	for _, info := range infos {
 		var at runlog.StateAddress
 		parts := strings.Split(strings.TrimPrefix(info.Key, prefix), "/")
 		if len(parts) > 2 && parts[0] == state.AccountsFolder {
-			at.Account, at.AccountPrefix, parts = parts[1], true, parts[2:]
+			at.Account = parts[1]
+			at.AccountPrefix = true
+			parts = parts[2:]
 		}
 		if len(parts) < 3 || strings.HasPrefix(parts[0], "_") { // the folders of indexes and of other locks begin with an underscore
 			version1 = version1 || len(parts) == 2 && parts[1] == layout.LegacyState.Name()
 			continue
 		}
-		at.Name, at.Region = parts[0], parts[1]
+		at.Name = parts[0]
+		at.Region = parts[1]
 		l := found[at]
 		switch l.StateAddress = at; parts[2] {
 		case layout.State.Name():

@@ -261,7 +261,8 @@ func (b Bucket) runAccount(ctx context.Context, runID string) (string, error) {
 
 // arnAccount returns the account that the ARNs of a stack's resources name: own if any of them does, and "" if they name none or several.
 func arnAccount(rec *state.Record, own string) string {
-	found, several := "", false
+	found := ""
+	several := false
 	for _, r := range rec.Resources {
 		id, _ := r.Attributes["Arn"].(string)
 		parsed, err := arn.Parse(cmp.Or(id, r.PhysicalID))

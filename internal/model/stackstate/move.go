@@ -32,7 +32,8 @@ type Mover struct {
 // the header of the run that holds the shared lock, and MakeRoom returns its current version. A diag.Diagnostics error means that nothing
 // was moved.
 func (m Mover) MakeRoom(ctx context.Context, h runlog.Header, stack runlog.StackRef, occupant string) (runlog.Header, error) {
-	if stack.Account = occupant; !slices.Contains(h.Moving, stack) {
+	stack.Account = occupant
+	if !slices.Contains(h.Moving, stack) {
 		if err := m.checkIdle(ctx, stack); err != nil {
 			return h, err
 		}
@@ -174,7 +175,8 @@ func (m move) transfer(ctx context.Context) error {
 func (m move) read(ctx context.Context) (files []movedFile, stacks []string, err error) {
 	from, to := m.ends()
 	for _, key := range []func(*state.Store, string, string) string{(*state.Store).StateKey, (*state.Store).SidecarKey} {
-		oldBase, newBase := keyBase(from.store, key), keyBase(to.store, key)
+		oldBase := keyBase(from.store, key)
+		newBase := keyBase(to.store, key)
 		infos, err := from.store.Objects.List(ctx, oldBase+from.Name)
 		if err != nil {
 			return nil, nil, fmt.Errorf("listing the files of stack %s: %w", from.Name, err)

@@ -118,11 +118,13 @@ func (h *History) Load(ctx context.Context, i, further int) (Snapshot, error) {
 			return snap, err
 		}
 		if gen := sidecar.For(digest); gen != nil {
-			snap.Generation, snap.Sidecar = gen, sidecar
+			snap.Generation = gen
+			snap.Sidecar = sidecar
 			break
 		}
 		if !reached && !v.LastModified.After(version.LastModified) {
-			reached, snap.Sidecar = true, sidecar
+			reached = true
+			snap.Sidecar = sidecar
 		}
 		if v.LastModified.Before(version.LastModified) {
 			if further--; further < 0 {

@@ -26,7 +26,8 @@ func (s *statistics) String() string {
 // mergeType merges both sources' descriptions of one type. If they disagree about what is valid, the more permissive one wins. If they
 // disagree about replacement, chooseReplacement decides (see internal/tools/difforacle/decisions.md).
 func mergeType(name string, spec *serviceSpec, reg *registry, stats *statistics) *schema.Type {
-	s, r := spec.resources[name], reg.types[name]
+	s := spec.resources[name]
+	r := reg.types[name]
 	m := &merger{
 		spec: spec, reg: r, stats: stats,
 		named: map[pair]string{}, out: map[string]*schema.Definition{},
@@ -69,9 +70,11 @@ func mergeType(name string, spec *serviceSpec, reg *registry, stats *statistics)
 // loosen allows unknown properties and requires none, for a type that a transform expands (AWS::Serverless::*). The service
 // specification's copy of such a schema is outdated, and the transform validates the resource anyway.
 func loosen(t *schema.Type) {
-	t.Open, t.Required = true, nil
+	t.Open = true
+	t.Required = nil
 	for _, def := range t.Definitions {
-		def.Open, def.Required = true, nil
+		def.Open = true
+		def.Required = nil
 	}
 }
 
@@ -97,7 +100,9 @@ func (m *merger) registryFacts(t *schema.Type) {
 }
 
 func (m *merger) specFacts(t *schema.Type, s *specResource) {
-	t.ARN, t.Stateful, t.Transform = s.ARNTemplate, s.Stateful, s.Transform
+	t.ARN = s.ARNTemplate
+	t.Stateful = s.Stateful
+	t.Transform = s.Transform
 	if len(t.PrimaryIdentifier) == 0 {
 		t.PrimaryIdentifier = s.PrimaryIdentifier
 	}

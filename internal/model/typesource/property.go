@@ -61,7 +61,8 @@ func (m *merger) value(s *specType, r *regSchema, hint string) *schema.Property 
 	}
 	defer func(around []*regSchema) { m.within = around }(m.within)
 	m.within = append(m.within, r)
-	fromSpec, fromReg := m.specShapes(s), m.regShapes(r, 0)
+	fromSpec := m.specShapes(s)
+	fromReg := m.regShapes(r, 0)
 	all := m.match(fromSpec, fromReg)
 	both := len(fromSpec) > 0 && len(fromReg) > 0
 	if both && len(all) > max(len(fromSpec), len(fromReg)) {
@@ -250,7 +251,9 @@ func (m *merger) shape(a alternative, both bool, hint string) *schema.Property {
 				values = a.reg.AdditionalProperties.schema
 			}
 			if len(a.reg.PatternProperties) > 1 {
-				element, values = nil, nil // each key pattern has its own value schema, which schema.Property can't express
+				// each key pattern has its own value schema, which schema.Property can't express
+				element = nil
+				values = nil
 			}
 		}
 		p.Elem = m.value(element, values, a.name)
@@ -270,7 +273,9 @@ func (m *merger) limits(p *schema.Property, a alternative, both bool) {
 	if a.reg != nil {
 		reg = literals(a.reg.Enum)
 		if len(a.reg.AnyCase) > 0 {
-			spec, reg = nil, nil // the enum is case-insensitive, so an exact comparison would be wrong
+			// the enum is case-insensitive, so an exact comparison would be wrong
+			spec = nil
+			reg = nil
 		}
 	}
 	switch {
@@ -289,7 +294,8 @@ func (m *merger) limits(p *schema.Property, a alternative, both bool) {
 		return
 	}
 	if isNumber(a.kind) {
-		p.Minimum, p.Maximum = a.reg.Minimum, a.reg.Maximum
+		p.Minimum = a.reg.Minimum
+		p.Maximum = a.reg.Maximum
 	}
 	if a.kind != schema.KindString {
 		return
@@ -324,7 +330,8 @@ func (m *merger) relate(p *schema.Property, s *specProperty, r *regSchema) {
 	}
 	switch {
 	case s != nil && len(s.Refs) > 0:
-		p.RelationType, p.RelationProperty = s.Refs[0].Type, s.Refs[0].Property
+		p.RelationType = s.Refs[0].Type
+		p.RelationProperty = s.Refs[0].Property
 	case r != nil && r.Relationship != nil:
 		p.RelationType = r.Relationship.Type
 		p.RelationProperty = strings.ReplaceAll(strings.TrimPrefix(r.Relationship.Property, "/properties/"), "/", ".")
@@ -332,7 +339,8 @@ func (m *merger) relate(p *schema.Property, s *specProperty, r *regSchema) {
 		// cfn-lint has formats such as AWS::KMS::Key.Arn. The formats that end in Ids and Names describe lists.
 		kind, property, found := strings.Cut(r.Format, ".")
 		if found && property != "Ids" && property != "Names" {
-			p.RelationType, p.RelationProperty = kind, property
+			p.RelationType = kind
+			p.RelationProperty = property
 		}
 	}
 }
@@ -351,7 +359,8 @@ func (m *merger) define(a alternative) string {
 		name = fmt.Sprintf("%s%d", strings.ReplaceAll(a.name, ".", ""), n)
 	}
 	defer func(around []*regSchema) { m.within = around }(m.within)
-	m.named[key], m.within = name, nil
+	m.named[key] = name
+	m.within = nil
 	m.out[name] = &schema.Definition{} // reserve the name, because the definition may refer to itself
 	var properties map[string]*specProperty
 	if key.spec != nil {
@@ -385,7 +394,8 @@ func (m *merger) object(inSpec bool, spec map[string]*specProperty, r *regSchema
 		def.Open = !r.AdditionalProperties.closed || len(r.PatternProperties) > 0
 	}
 	for _, name := range collections.UnionKeys(spec, members) {
-		s, member := spec[name], members[name]
+		s := spec[name]
+		member := members[name]
 		def.Properties[name] = m.property(s, member, name)
 		inRegistry := r != nil && slices.Contains(required, name)
 		switch {

@@ -217,14 +217,16 @@ func (t *regType) resolve(s *regSchema) (*regSchema, string) {
 		}
 		local, found := strings.CutPrefix(s.Ref, "#/definitions/")
 		if found {
-			name, s = local, t.Definitions[local]
+			name = local
+			s = t.Definitions[local]
 			continue
 		}
 		local, found = strings.CutPrefix(s.Ref, "#/properties/")
 		if !found {
 			return nil, ""
 		}
-		name, s = local, t.Properties[local]
+		name = local
+		s = t.Properties[local]
 	}
 	return s, name
 }
@@ -243,7 +245,8 @@ func (t *regType) path(pointer string) string {
 				continue
 			}
 			if element := t.element(at); element != nil {
-				out, at = append(out, "*"), element
+				out = append(out, "*")
+				at = element
 				if segment == "*" || segment == "items" || segment == "patternProperties" || texts.IsDigits(segment) {
 					continue
 				}

@@ -129,7 +129,8 @@ func (s synthesis) join(stack, separator, first string, positions []int) any {
 
 // reference returns the expression for a topic's name in a stack. It adds the exports, outputs and parameters on the way.
 func (s synthesis) reference(stack string, at int) any {
-	owner, key := s.stacks[at], fmt.Sprint("P", at)
+	owner := s.stacks[at]
+	key := fmt.Sprint("P", at)
 	below, isBelow := strings.CutPrefix(owner, stack+"~")
 	switch {
 	case owner == stack:
@@ -143,7 +144,8 @@ func (s synthesis) reference(stack string, at int) any {
 			owner = outermost(owner)
 		}
 		if s.relays && outermost(owner) == "S1" && outermost(stack) == "S3" {
-			owner, key = "S2", "Relayed"+key
+			owner = "S2"
+			key = "Relayed" + key
 		}
 		s.drafts[owner].Outputs["Export"+key] = object{"Value": s.reference(owner, at), "Export": object{"Name": "export:" + key}}
 		if reader := outermost(stack); !slices.Contains(s.DependsOn[reader], outermost(owner)) {

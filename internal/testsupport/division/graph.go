@@ -124,7 +124,8 @@ func (live Live) Dangling() string {
 
 // Difference describes how the live topics differ from the graph, or returns "". It ignores which stack has a topic.
 func (g *Graph) Difference(live Live) string {
-	got, want := map[string]string{}, map[string]string{}
+	got := map[string]string{}
+	want := map[string]string{}
 	for name, text := range live {
 		if strings.HasPrefix(name, "t") {
 			_, got[name], _ = strings.Cut(text, "/")

@@ -20,7 +20,8 @@ func TestAFileChangesOnlyWithTheSwitch(t *testing.T) {
 	}{{"1", "old", false}, {"", "old", false}, {"", "new", true}, {"", "old", false}, {"1", "new", false}, {"", "new", false}} {
 		t.Setenv("SLIPWAY_TEST_UPDATE", step.update)
 		r := &recorder{TB: t}
-		if Check(r, file, step.got); r.failed != step.fails {
+		Check(r, file, step.got)
+		if r.failed != step.fails {
 			t.Errorf("step %d, %+v: failed is %v", i, step, r.failed)
 		}
 	}

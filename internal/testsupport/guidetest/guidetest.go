@@ -294,7 +294,8 @@ func (r *Reader) shell(command string, env ...string) (code int) {
 	ctx, cancel := context.WithTimeout(r.t.Context(), commandTimeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "sh", "-ec", command)
-	cmd.Dir, cmd.WaitDelay = r.Dir, time.Minute
+	cmd.Dir = r.Dir
+	cmd.WaitDelay = time.Minute
 	cmd.Env = slices.Concat(env, r.Env, []string{
 		"AWS_EC2_METADATA_DISABLED=true", "HOME=" + r.Dir, "TMPDIR=" + r.bin, "PATH=" + r.bin + ":" + os.Getenv("PATH"),
 		"GOGC=" + os.Getenv("GOGC"),

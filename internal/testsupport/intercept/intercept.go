@@ -133,7 +133,8 @@ func (f RunLog) Some(ctx context.Context, runID string, ids []string) ([]runlog.
 func (f RunLog) Append(ctx context.Context, events ...runlog.Event) error {
 	c := Call{Name: "append", Writes: true, Entry: events}
 	if len(events) > 0 {
-		c.Of, c.Run = events[0].ID, events[0].RunID
+		c.Of = events[0].ID
+		c.Run = events[0].RunID
 	}
 	return f(c, func(s runlog.Store) error { return s.Append(ctx, events...) })
 }

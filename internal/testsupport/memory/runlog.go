@@ -29,7 +29,8 @@ type entries struct {
 // of returns the entries of a run. It creates empty ones for an unknown run.
 func (m *RunLog) of(runID string) *entries {
 	if m.runs == nil {
-		m.runs, m.heads = map[string]*entries{}, map[runlog.StackRef]string{}
+		m.runs = map[string]*entries{}
+		m.heads = map[runlog.StackRef]string{}
 	}
 	if m.runs[runID] == nil {
 		m.runs[runID] = &entries{ops: map[string][]byte{}, events: map[string][]byte{}, versions: map[string]int64{}}
@@ -159,7 +160,8 @@ func (m *RunLog) PutOp(_ context.Context, runID string, in runlog.Status, op run
 		return runlog.Op{}, err
 	}
 	op.Version++
-	e.ops[op.OpID], e.versions[op.OpID] = body, op.Version
+	e.ops[op.OpID] = body
+	e.versions[op.OpID] = op.Version
 	return op, nil
 }
 

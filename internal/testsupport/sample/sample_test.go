@@ -24,7 +24,8 @@ func TestConsecutiveSeedsCoverEveryCaseOnce(t *testing.T) {
 		t.Setenv(seedVariable, strconv.Itoa(seed+17))
 		all = append(all, Of(t, cases)...)
 	}
-	if slices.Sort(all); !slices.Equal(all, cases) {
+	slices.Sort(all)
+	if !slices.Equal(all, cases) {
 		t.Errorf("four samples have %v", all)
 	}
 }

@@ -17,9 +17,11 @@ func pathOf(name string) string { return inCheckout("cli/schemas/" + name + ".js
 // Keep fails a test unless the committed schema with this name equals s. With SLIPWAY_TEST_UPDATE set, it rewrites the file instead.
 func Keep(t testing.TB, name, title string, s *Schema) {
 	t.Helper()
-	s.Schema, s.Title = "https://json-schema.org/draft/2020-12/schema", title
+	s.Schema = "https://json-schema.org/draft/2020-12/schema"
+	s.Title = title
 	want, err := json.MarshalIndent(s, "", "\t")
-	if want = append(want, '\n'); err == nil && golden.Update() {
+	want = append(want, '\n')
+	if err == nil && golden.Update() {
 		err = os.WriteFile(pathOf(name), want, 0o644)
 	}
 	if err != nil {

@@ -72,7 +72,8 @@ func (o Options) describe(t testing.TB, s *Schema, of reflect.Type) {
 	case reflect.Slice, reflect.Array:
 		o.describe(t, s.Items, of.Elem())
 	case reflect.Map:
-		s.Type, s.Types = "", []string{"null", "object"}
+		s.Type = ""
+		s.Types = []string{"null", "object"}
 		o.describe(t, s.AdditionalProperties, of.Elem())
 	case reflect.Struct:
 		o.describeMembers(t, s, of)
@@ -86,14 +87,16 @@ func (o Options) describeMembers(t testing.TB, s *Schema, of reflect.Type) {
 	if o.Written {
 		s.Required = nil
 	}
-	fields, names := reflect.VisibleFields(of), map[string]string{}
+	fields := reflect.VisibleFields(of)
+	names := map[string]string{}
 	for _, f := range fields {
 		if name, _, _ := strings.Cut(f.Tag.Get("json"), ","); !f.Anonymous && f.IsExported() && name != "-" {
 			names[f.Name] = cmp.Or(name, f.Name)
 		}
 	}
 	for _, f := range fields {
-		member, owner := s.Properties[names[f.Name]], of
+		member := s.Properties[names[f.Name]]
+		owner := of
 		if member == nil {
 			continue
 		}
@@ -110,6 +113,7 @@ func (o Options) describeMembers(t testing.TB, s *Schema, of reflect.Type) {
 
 func neverNull(s *Schema) {
 	if len(s.Types) == 2 && s.Types[0] == "null" {
-		s.Type, s.Types = s.Types[1], nil
+		s.Type = s.Types[1]
+		s.Types = nil
 	}
 }

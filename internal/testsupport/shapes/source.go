@@ -83,7 +83,8 @@ var word = regexp.MustCompile(`\w+(?:\.\w+)*`)
 
 // commentsOf returns the comment of each field. A field without one gets the nearest comment above it, if that mentions the field.
 func commentsOf(s *ast.StructType) map[string]string {
-	comments, above := map[string]string{}, ""
+	comments := map[string]string{}
+	above := ""
 	for _, f := range s.Fields.List {
 		own := strings.Join(strings.Fields(f.Doc.Text()+f.Comment.Text()), " ")
 		above = cmp.Or(own, above)

@@ -120,7 +120,8 @@ func (names releasedNames) in(text string, p *types.Package) string {
 // breaks compares the released type with the type in its new package.
 func (m move) breaks(now map[string]*types.Package, names releasedNames) []string {
 	// apidiff looks up the type, and the types that it refers to, under their old names in the new package.
-	place, left := m.to.Pkg(), now[m.from.Pkg().Path()].Scope()
+	place := m.to.Pkg()
+	left := now[m.from.Pkg().Path()].Scope()
 	for _, name := range left.Names() {
 		if t, ok := left.Lookup(name).(*types.TypeName); ok && t.Exported() {
 			alias := types.NewTypeName(t.Pos(), place, name, nil)

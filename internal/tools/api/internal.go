@@ -23,7 +23,8 @@ func isInternal(path string) bool { return slices.Contains(strings.Split(path, "
 // pairPackage pairs the internal types that the exported names of a package lead to.
 func (x *internalTypes) pairPackage(old, now *types.Package) {
 	for _, name := range old.Scope().Names() {
-		from, to := old.Scope().Lookup(name), now.Scope().Lookup(name)
+		from := old.Scope().Lookup(name)
+		to := now.Scope().Lookup(name)
 		if !from.Exported() || to == nil {
 			continue
 		}
@@ -68,9 +69,11 @@ func (x *internalTypes) pairNamed(from, to *types.Named, usable bool) {
 	if from.Obj().Pkg() == nil || to.Obj().Pkg() == nil || !isInternal(from.Obj().Pkg().Path()) {
 		return
 	}
-	was, is := fullName(from.Obj()), fullName(to.Obj())
+	was := fullName(from.Obj())
+	is := fullName(to.Obj())
 	if x.current[was] == "" && x.names[is] == "" {
-		x.current[was], x.names[is] = is, was
+		x.current[was] = is
+		x.names[is] = was
 	}
 	known := slices.ContainsFunc(x.usable, func(p [2]*types.Named) bool { return fullName(p[0].Obj()) == was })
 	if usable && !known && x.current[was] == is {
@@ -92,7 +95,8 @@ func (x *internalTypes) pairMembers(from, to types.Type) {
 // breaks lists the incompatible changes of the usable types.
 func (x *internalTypes) breaks() (list []string) {
 	for _, p := range x.usable {
-		from, to := p[0], p[1]
+		from := p[0]
+		to := p[1]
 		report := func(member, change string) {
 			list = append(list, fmt.Sprintf("%s%s: %s", fullName(from.Obj()), member, change))
 		}
@@ -101,7 +105,8 @@ func (x *internalTypes) breaks() (list []string) {
 				report(member, "changed from "+a+" to "+b)
 			}
 		}
-		before, now := membersOf(from), membersOf(to)
+		before := membersOf(from)
+		now := membersOf(to)
 		for name, t := range before {
 			if now[name] == nil {
 				report("."+name, "removed")

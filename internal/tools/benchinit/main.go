@@ -60,13 +60,15 @@ func measure(archives []string, rounds int, asJSON bool) error {
 	}
 	b := bridge.New(bridge.Options{Dir: dir})
 	defer func() { _ = b.Close() }()
-	names, codes := []string{"hello"}, [][]byte{hello}
+	names := []string{"hello"}
+	codes := [][]byte{hello}
 	for _, file := range archives {
 		archive, err := os.ReadFile(file)
 		if err != nil {
 			return err
 		}
-		names, codes = append(names, strings.TrimSuffix(filepath.Base(file), ".zip")), append(codes, archive)
+		names = append(names, strings.TrimSuffix(filepath.Base(file), ".zip"))
+		codes = append(codes, archive)
 	}
 	taken := make([][]time.Duration, len(names))
 	for round := range rounds {

@@ -50,7 +50,8 @@ func grow(bin, work string, rounds int) error {
 			if err != nil {
 				return err
 			}
-			seconds[i], megabytes[i] = append(seconds[i], u.seconds), append(megabytes[i], u.megabytes)
+			seconds[i] = append(seconds[i], u.seconds)
+			megabytes[i] = append(megabytes[i], u.megabytes)
 		}
 	}
 	const goalSeconds = 6

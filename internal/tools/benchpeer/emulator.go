@@ -39,7 +39,9 @@ func startEmulator(ctx context.Context, dir, work string) (*emulator, error) {
 	}
 	var output bytes.Buffer
 	e := &emulator{cmd: exec.CommandContext(ctx, python, launcher), url: "http://" + address.String()}
-	e.cmd.Dir, e.cmd.Stdout, e.cmd.Stderr = work, &output, &output
+	e.cmd.Dir = work
+	e.cmd.Stdout = &output
+	e.cmd.Stderr = &output
 	// The IoT and SFTP servers ignore BIND_HOST and would listen on all interfaces.
 	e.cmd.Env = append(os.Environ(), fmt.Sprint("GATEWAY_PORT=", address.Port), "BIND_HOST=127.0.0.1", "IOT_MTLS_ENABLED=0", "SFTP_ENABLED=0",
 		"LOG_LEVEL=WARNING", "TMPDIR="+work)

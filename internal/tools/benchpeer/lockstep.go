@@ -66,7 +66,8 @@ func (l *lockstep) conduct(ctx context.Context, pid int, appFile string) {
 			}
 			close(l.release)
 			l.release = make(chan struct{})
-			l.arrived, l.answered = 0, 0
+			l.arrived = 0
+			l.answered = 0
 			quiet = 0
 		case quiet >= appSamples:
 			os.Remove(appFile)
@@ -98,7 +99,8 @@ func (t tool) runInLockstep(ctx context.Context, at *latencyProxy, dir string, a
 	defer at.steps.Store(nil)
 	cmd := t.command(ctx, at, dir, args)
 	var output bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &output, &output
+	cmd.Stdout = &output
+	cmd.Stderr = &output
 	if err := cmd.Start(); err != nil {
 		return nil, nil, err
 	}

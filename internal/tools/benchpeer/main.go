@@ -261,7 +261,9 @@ func show(ours, theirs []row) error {
 	w := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(w, "away\tcommand\twall time\t\tof that, start\tCPU\t\tmemory\t\tcalls to S3\t\tother calls\t\t")
 	for i, o := range ours {
-		t, start := theirs[i], "?" // the baseline may not have it
+		// the baseline may not have it
+		t := theirs[i]
+		start := "?"
 		if t.StartS > 0 {
 			start = fmt.Sprintf("%.2f", t.StartS)
 		}

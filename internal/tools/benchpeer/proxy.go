@@ -143,7 +143,8 @@ func roundTrips(calls []call) (n int) {
 	var last time.Time
 	for _, c := range slices.SortedFunc(slices.Values(calls), func(a, b call) int { return a.ended.Compare(b.ended) }) {
 		if !c.began.Before(last) {
-			n, last = n+1, c.ended
+			n++
+			last = c.ended
 		}
 	}
 	return n

@@ -87,7 +87,8 @@ func (t tool) create(ctx context.Context, at *latencyProxy, home string) error {
 func (t tool) run(ctx context.Context, at *latencyProxy, home string, args []string) (cost, error) {
 	cmd := t.command(ctx, at, home, args)
 	var output bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &output, &output
+	cmd.Stdout = &output
+	cmd.Stderr = &output
 	at.take()
 	began := time.Now()
 	err := cmd.Run()

@@ -56,7 +56,8 @@ func (w *world) deploy(s scenario) (deployed, error) {
 		return w.open(ctx, network{cloud: w.cloud, trace: w.trace, actor: caller, distance: w.distance})
 	}
 
-	d, before := deployed{began: time.Now()}, processorTime()
+	d := deployed{began: time.Now()}
+	before := processorTime()
 	code := command.Run(ctx, views.NewStreams(output, output, output, getenv), getenv, open, args...)
 	d.ended = time.Now()
 	w.trace.add(span{start: d.began, actor: caller, kind: spanCommand, what: fmt.Sprint("exit code ", code)})

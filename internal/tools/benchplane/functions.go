@@ -51,14 +51,17 @@ type instance struct {
 func (f *functions) Invoke(ctx context.Context, function string, payload []byte) ([]byte, error) {
 	in, isNew := f.acquire(function)
 	defer f.release(function, in)
-	s, latency := span{start: time.Now(), actor: in.name, kind: spanInvocation, what: string(warm)}, warmInvocation
+	s := span{start: time.Now(), actor: in.name, kind: spanInvocation, what: string(warm)}
+	latency := warmInvocation
 	if isNew && f.world.mode == cold {
-		s.what, latency = string(cold), coldInvocation
+		s.what = string(cold)
+		latency = coldInvocation
 	}
 	time.Sleep(latency)
 	f.world.trace.add(s)
 
-	s.start, s.kind = time.Now(), spanHandler
+	s.start = time.Now()
+	s.kind = spanHandler
 	out, err := in.Invoke(ctx, payload)
 	s.what = texts.Clip(string(payload), 160) + " -> " + texts.Clip(string(out), 160)
 	if failed, ok := errors.AsType[messages.InvokeResponse_Error](err); ok {
@@ -110,7 +113,8 @@ func (f *functions) open(function, name string) (*controlplane.Plane, error) {
 	if err != nil {
 		return nil, err
 	}
-	transport, logger := network{cloud: f.world.cloud, trace: f.world.trace, actor: name, conflicts: f.world.conflicts}, slog.New(slog.DiscardHandler)
+	transport := network{cloud: f.world.cloud, trace: f.world.trace, actor: name, conflicts: f.world.conflicts}
+	logger := slog.New(slog.DiscardHandler)
 	if function == publisher {
 		return controlplane.ForAssets(fakeplane.Config(transport), env, logger)
 	}

@@ -39,7 +39,8 @@ func (n network) RoundTrip(r *http.Request) (*http.Response, error) {
 	r = r.Clone(r.Context())
 	r.Body = io.NopCloser(bytes.NewReader(body))
 	s, latency := describe(r, body)
-	s.start, s.actor = time.Now(), n.actor
+	s.start = time.Now()
+	s.actor = n.actor
 	defer func() { n.trace.add(s) }()
 
 	half := (latency + n.distance) / 2
@@ -89,7 +90,8 @@ func describe(r *http.Request, body []byte) (span, time.Duration) {
 	case s.kind == "dynamodb":
 		var in dynamoRequest
 		_ = json.Unmarshal(body, &in) // The cloud rejects a request that is not valid.
-		s.what, s.items = operation+in.keys(), len(in.TransactItems)
+		s.what = operation + in.keys()
+		s.items = len(in.TransactItems)
 		if s.items > 0 {
 			return s, dynamoTransaction + time.Duration(max(s.items-5, 0))*dynamoTransactionItem
 		}

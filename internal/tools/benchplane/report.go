@@ -55,7 +55,8 @@ func (d deployed) row(s scenario, m mode) row {
 		Time: d.ended.Sub(d.began).Seconds(), Ideal: c.Ideal.Seconds(), Processor: d.processor.Seconds(),
 		Calls: c.Lost.Calls.Seconds(), Unnoticed: c.Lost.Unnoticed.Seconds(), Held: c.Lost.Held.Seconds(),
 	}
-	if r.Before = r.Time; c.Operations > 0 {
+	r.Before = r.Time
+	if c.Operations > 0 {
 		r.Before, r.After = c.First.Sub(d.began).Seconds(), d.ended.Sub(c.Last).Seconds()
 	}
 	if m == warm && s.goal != nil {

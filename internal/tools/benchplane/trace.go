@@ -72,7 +72,8 @@ func covered(spans []span, end time.Time, matches func(span) bool) time.Duration
 	var sum time.Duration
 	var reached time.Time
 	for _, s := range spans {
-		from, to := s.start, s.end
+		from := s.start
+		to := s.end
 		if from.Before(reached) {
 			from = reached
 		}
@@ -80,7 +81,8 @@ func covered(spans []span, end time.Time, matches func(span) bool) time.Duration
 			to = end
 		}
 		if to.After(from) && matches(s) {
-			sum, reached = sum+to.Sub(from), to
+			sum += to.Sub(from)
+			reached = to
 		}
 	}
 	return sum

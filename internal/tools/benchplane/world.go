@@ -122,7 +122,8 @@ func (w *world) addServices() {
 
 // transition waits for as long as Step Functions takes for a state.
 func (w *world) transition(_ context.Context, execution, state, kind string) {
-	s, latency := span{start: time.Now(), actor: stepFunctions, kind: spanTransition, what: state}, otherTransition
+	s := span{start: time.Now(), actor: stepFunctions, kind: spanTransition, what: state}
+	latency := otherTransition
 	if kind == "Task" {
 		latency = taskTransition
 	}

@@ -21,7 +21,8 @@ func mutations(t *schema.Type, properties map[string]any) []pair {
 		out = append(out, pair{Path: path, Kind: kind, Property: name, New: next})
 	}
 	for _, name := range slices.Sorted(maps.Keys(t.Properties)) {
-		p, value := t.Properties[name], properties[name]
+		p := t.Properties[name]
+		value := properties[name]
 		if value == nil {
 			add(name, "add", synthesize(t, p, 1, false))
 			continue
@@ -120,7 +121,8 @@ func edited(value any, path []string, member func(value any, there bool) (any, b
 				continue
 			}
 			out := maps.Clone(value)
-			if out[key] = next; next == nil {
+			out[key] = next
+			if next == nil {
 				delete(out, key)
 			}
 			return out, true

@@ -85,7 +85,9 @@ func fromTemplates(source, dir string, emit func(subject) error) error {
 		return err
 	}
 	slices.Sort(files)
-	resolvable, resources, left := 0, 0, map[string][]string{}
+	resolvable := 0
+	resources := 0
+	left := map[string][]string{}
 	for _, file := range files {
 		text, err := os.ReadFile(file)
 		if err != nil {

@@ -189,7 +189,8 @@ func (r *report) print(w io.Writer) {
 func printPlaces(w io.Writer, places map[place]int) {
 	list := slices.Collect(maps.Keys(places))
 	sort.Slice(list, func(i, j int) bool {
-		a, b := list[i], list[j]
+		a := list[i]
+		b := list[j]
 		return strings.Join([]string{a.typ, a.path, a.ours, a.cfndiff}, " ") < strings.Join([]string{b.typ, b.path, b.ours, b.cfndiff}, " ")
 	})
 	for _, p := range list {

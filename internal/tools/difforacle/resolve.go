@@ -75,7 +75,8 @@ func resolve(source []byte) (*template.Template, map[string]map[string]any, erro
 			if properties == nil {
 				properties = map[string]any{}
 			}
-			resolved[id], made.Properties = properties, properties
+			resolved[id] = properties
+			made.Properties = properties
 		}
 		scope.Resources[id] = made
 	}

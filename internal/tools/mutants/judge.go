@@ -46,7 +46,8 @@ func prepare(root, work string, stride uint64) (*trial, error) {
 	if packages.PrintErrors(loaded) > 0 {
 		return nil, fmt.Errorf("%s does not compile", root)
 	}
-	t, planted := &trial{root: root, work: work, sources: map[string][]byte{}}, map[string][]byte{}
+	t := &trial{root: root, work: work, sources: map[string][]byte{}}
+	planted := map[string][]byte{}
 	var p planter
 	for _, pkg := range loaded {
 		for i, name := range pkg.CompiledGoFiles {
@@ -117,7 +118,8 @@ func (t *trial) tryCompiled(m *mutant, tests []test) (verdict, error) {
 		return "", err
 	}
 	defer os.RemoveAll(work)
-	name, at := m.at.Filename, m.at.Offset
+	name := m.at.Filename
+	at := m.at.Offset
 	text := slices.Concat(t.sources[name][:at], []byte(m.to.String()), t.sources[name][at+len(m.from.String()):])
 	s, err := compile(work, tests[0].dir, map[string][]byte{name: text})
 	switch {
@@ -142,7 +144,8 @@ func (t *trial) try(s suite, tests []test, number int) (verdict, error) {
 		var names []string
 		var cpu time.Duration
 		for ; len(tests) > 0 && cpu < budget; tests = tests[1:] {
-			names, cpu = append(names, tests[0].name), cpu+tests[0].cpu
+			names = append(names, tests[0].name)
+			cpu += tests[0].cpu
 		}
 		out, _, err := s.run(3*cpu+2*time.Second, fmt.Sprint(fault.Chosen, "=", number), "-test.run=^("+strings.Join(names, "|")+")$")
 		var exit *exec.ExitError

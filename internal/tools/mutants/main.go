@@ -161,7 +161,8 @@ func score(name string, mutants []*mutant) float64 {
 	for _, m := range mutants {
 		n[m.verdict]++
 	}
-	noticed, all := n[killed]+n[endless], len(mutants)-n[unbuilt]
+	noticed := n[killed] + n[endless]
+	all := len(mutants) - n[unbuilt]
 	percent := 100.0
 	if all > 0 {
 		percent = 100 * float64(noticed) / float64(all)

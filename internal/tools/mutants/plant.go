@@ -53,7 +53,10 @@ type edit struct {
 
 // plant returns the instrumented source of a file. Line numbers do not change.
 func (p *planter) plant(files *token.FileSet, info *types.Info, file *ast.File, source []byte) []byte {
-	p.files, p.info, p.source, p.edits = files, info, source, nil
+	p.files = files
+	p.info = info
+	p.source = source
+	p.edits = nil
 	for _, p.decl = range file.Decls {
 		ast.PreorderStack(p.decl, nil, func(n ast.Node, around []ast.Node) bool {
 			p.visit(n, around)
@@ -67,7 +70,8 @@ func (p *planter) plant(files *token.FileSet, info *types.Info, file *ast.File, 
 	var out []byte
 	done := 0
 	for _, e := range p.edits {
-		out, done = append(append(out, source[done:e.at]...), e.text...), e.at+e.drop
+		out = append(append(out, source[done:e.at]...), e.text...)
+		done = e.at + e.drop
 	}
 	return append(out, source[done:]...)
 }
@@ -75,7 +79,8 @@ func (p *planter) plant(files *token.FileSet, info *types.Info, file *ast.File, 
 func (p *planter) visit(node ast.Node, around []ast.Node) {
 	switch x := node.(type) {
 	case *ast.IncDecStmt:
-		n, op := p.add(x.TokPos, x.Tok, true), x.Tok.String()[:1]
+		n := p.add(x.TokPos, x.Tok, true)
+		op := x.Tok.String()[:1]
 		p.put(x.TokPos, 2, " = fault_.Compute(%d, %s, %q, %q, 1)", n, p.text(x.X), op, wrong[x.Tok][0].String()[:1])
 	case *ast.UnaryExpr:
 		if x.Op != token.SUB {
@@ -98,7 +103,8 @@ func (p *planter) binary(x *ast.BinaryExpr, around []ast.Node) {
 		p.mutants[len(p.mutants)-1].verdict = unbuilt // strings can't be subtracted
 		return
 	}
-	n, width := p.add(x.OpPos, x.Op, p.switchable(x, around)), len(x.Op.String())
+	n := p.add(x.OpPos, x.Op, p.switchable(x, around))
+	width := len(x.Op.String())
 	switch {
 	case n == 0:
 		return

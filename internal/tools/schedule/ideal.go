@@ -11,7 +11,8 @@ type graph map[string][]string
 // ideal returns the duration of a deploy that starts every resource as soon as its dependencies are done. At most width resources run at
 // once, and those with the longest remaining path start first.
 func ideal(g graph, takes map[string]time.Duration, width int) time.Duration {
-	waiting, left := map[string][]string{}, map[string]int{}
+	waiting := map[string][]string{}
+	left := map[string]int{}
 	for id, needs := range g {
 		left[id] = len(needs)
 		for _, n := range needs {

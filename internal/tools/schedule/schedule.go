@@ -44,7 +44,8 @@ func Compare(ctx context.Context, log runlog.Store, runs []runlog.Header, target
 		return Comparison{}, err
 	}
 	c := Comparison{Resources: len(g)}
-	resources, takes := map[string]done{}, map[string]time.Duration{}
+	resources := map[string]done{}
+	takes := map[string]time.Duration{}
 	for _, h := range runs {
 		if h.Kind != runlog.KindStack {
 			continue
@@ -90,7 +91,8 @@ func graphOf(s *assembly.Stack) (graph, error) {
 		g[id] = nil
 		for _, n := range needs {
 			if !seen[n.Target] {
-				g[id], seen[n.Target] = append(g[id], n.Target), true
+				g[id] = append(g[id], n.Target)
+				seen[n.Target] = true
 			}
 		}
 	}

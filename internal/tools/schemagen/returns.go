@@ -46,7 +46,9 @@ func readReturns(text string) (map[string]returned, error) {
 
 // apply sets the fields of a type that describe its Ref.
 func (r returned) apply(t *schema.Type) {
-	t.RefProperty, t.RefIdentifier, t.RefTemplate = "", nil, ""
+	t.RefProperty = ""
+	t.RefIdentifier = nil
+	t.RefTemplate = ""
 	switch {
 	case strings.Contains(r.ref, "${"):
 		t.RefTemplate = r.ref

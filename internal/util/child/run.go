@@ -38,11 +38,15 @@ func (c Command) Run(ctx context.Context) (last string, err error) {
 	defer timer.Stop()
 	out := &Output{To: c.Output, Wrote: func() { timer.Reset(c.Silence) }}
 	cmd := exec.CommandContext(ctx, c.Line[0], c.Line[1:]...)
-	cmd.Dir, cmd.Stdin, cmd.Stdout, cmd.Stderr = c.Dir, c.Stdin, out, out
+	cmd.Dir = c.Dir
+	cmd.Stdin = c.Stdin
+	cmd.Stdout = out
+	cmd.Stderr = out
 	if c.Stdout != nil {
 		cmd.Stdout = io.MultiWriter(c.Stdout, out)
 	}
-	cmd.Env, cmd.WaitDelay = append(cmd.Environ(), c.Env...), grace
+	cmd.Env = append(cmd.Environ(), c.Env...)
+	cmd.WaitDelay = grace
 	Group(cmd)
 	err = cmd.Run()
 	if ctx.Err() != nil {

@@ -64,7 +64,8 @@ var errNotADuration = errors.New("must be a duration such as 30d, 12h or 10m")
 func ParseDuration(text string) (time.Duration, error) {
 	number, rest, hasDays := strings.Cut(text, "d")
 	if !hasDays {
-		number, rest = "0", text
+		number = "0"
+		rest = text
 	} else if rest == "" {
 		rest = "0"
 	}

@@ -39,7 +39,8 @@ func of(info *debug.BuildInfo) Build {
 	// Slipway is a dependency in a program that embeds its command line.
 	for _, m := range append([]*debug.Module{&info.Main}, info.Deps...) {
 		if m.Path == Module && m.Replace == nil && m.Sum != "" {
-			b.ModuleVersion, b.Sum = m.Version, m.Sum
+			b.ModuleVersion = m.Version
+			b.Sum = m.Sum
 			b.Commit, _ = module.PseudoVersionRev(m.Version) // A tag names no commit.
 			return b
 		}

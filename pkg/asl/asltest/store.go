@@ -268,9 +268,12 @@ func unnumbered(t *testing.T, s asl.Store) {
 	if _, err := s.Finish(t.Context(), e.ARN, asl.Outcome{Status: asl.StatusAborted, StoppedAt: start}, given); err != nil {
 		t.Fatal(err)
 	}
-	first, second := end, end
-	first.ID, first.PreviousEventID = 4, 3
-	second.ID, second.PreviousEventID = 5, 4
+	first := end
+	second := end
+	first.ID = 4
+	first.PreviousEventID = 3
+	second.ID = 5
+	second.PreviousEventID = 4
 	same(t, "History", events(t, s, e.ARN, 3), []asl.Event{first, second})
 	if given[0].ID != 0 {
 		t.Error("the caller's events were changed")

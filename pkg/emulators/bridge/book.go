@@ -92,5 +92,7 @@ func (b *Bridge) Book() Book {
 func (b *Bridge) Forget() {
 	b.book.mu.Lock()
 	defer b.book.mu.Unlock()
-	b.book.invocations, b.book.calls, b.book.unheard = nil, nil, 0
+	b.book.invocations = nil
+	b.book.calls = nil
+	b.book.unheard = 0
 }

@@ -210,7 +210,8 @@ func (b *Bridge) cold(f Function, dir string, e Event) (Result, error) {
 			if !delivered {
 				r = p.exitFailure(e.RequestID)
 			}
-			r.Init, r.Cold = init, true
+			r.Init = init
+			r.Cold = true
 			return b.settle(f, p, r)
 		case failure.ErrorType == ErrorTimeout && limit == initLimit:
 			continue
@@ -243,7 +244,8 @@ func (b *Bridge) settle(f Function, p *process, r Result) (Result, error) {
 
 // take returns an idle process, or nil. Processes of an older definition are ended.
 func (b *Bridge) take(f Function) *process {
-	key, definition := f.ARN+f.version(), f.definition()
+	key := f.ARN + f.version()
+	definition := f.definition()
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	have := b.pools[key]

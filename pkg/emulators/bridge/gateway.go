@@ -65,7 +65,8 @@ func (g *Gateway) Through(proxy *url.URL) { g.next.Proxy = http.ProxyURL(proxy) 
 func (g *Gateway) Record(b *Bridge) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.book, g.kills = &b.book, &b.kills
+	g.book = &b.book
+	g.kills = &b.kills
 }
 
 // Endpoint returns the address of AWS for a function.
@@ -114,7 +115,8 @@ func (g *Gateway) pass(w http.ResponseWriter, r *http.Request, function string) 
 	c.Service, c.Operation = faultproxy.Name(r, sent)
 	asked := r.Clone(r.Context()) // what the book tells of, whatever becomes of its signature
 	g.mu.Lock()
-	book, kills := g.book, g.kills
+	book := g.book
+	kills := g.kills
 	g.mu.Unlock()
 	denied := func(int) *denial { return nil }
 	if g.guard != nil {

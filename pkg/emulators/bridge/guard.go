@@ -221,7 +221,8 @@ func presigned(r *http.Request) bool { return r.URL.Query().Has("X-Amz-Signature
 
 // ended refuses what comes through a presigned URL after its end, which is that of the credentials at the latest.
 func (g *guard) ended(r *http.Request, by caller) *denial {
-	q, now := r.URL.Query(), g.clock.Now()
+	q := r.URL.Query()
+	now := g.clock.Now()
 	signed, err := time.Parse("20060102T150405Z", q.Get("X-Amz-Date"))
 	valid, err2 := time.ParseDuration(q.Get("X-Amz-Expires") + "s")
 	switch {

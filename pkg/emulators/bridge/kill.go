@@ -19,7 +19,8 @@ type kills struct {
 func (b *Bridge) KillAt(calls ...int) {
 	b.kills.mu.Lock()
 	defer b.kills.mu.Unlock()
-	b.kills.at, b.kills.calls = slices.Sorted(slices.Values(calls)), 0
+	b.kills.at = slices.Sorted(slices.Values(calls))
+	b.kills.calls = 0
 }
 
 // serve has a process serve an event, and lets KillAt find the process in the meantime.

@@ -70,7 +70,8 @@ func (t *tail) more() []byte {
 func (t *tail) close() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.rest, t.closed = t.more(), true
+	t.rest = t.more()
+	t.closed = true
 	_ = t.file.Close()
 	_ = os.Remove(t.file.Name())
 }

@@ -149,7 +149,8 @@ func TestTheConsoleOfACaller(t *testing.T) {
 	})
 	link := u.startConsole(t, "--allow-actions")
 	out, err := exec.CommandContext(t.Context(), "node", "../../../internal/feature/console/web/test/plane.js", link, suffix).CombinedOutput()
-	if t.Logf("%s", out); err != nil {
+	t.Logf("%s", out)
+	if err != nil {
 		t.Fatal("the page has failed its test, for which `make test-console-plane` installs the npm packages:", err)
 	}
 	succeed(pending)

@@ -92,7 +92,8 @@ func TestAStackComesFromCloudFormationAndGoesBackThroughThePlane(t *testing.T) {
 		t.Errorf("CloudFormation has %v, %v", ids, err)
 	}
 	for _, name := range []string{stack, stack + "~Kid"} {
-		if w.unlocked(name); w.record(name) != nil {
+		w.unlocked(name)
+		if w.record(name) != nil {
 			t.Errorf("the record of %s is left", name)
 		}
 	}

@@ -93,7 +93,8 @@ func live(t *testing.T, shared *world) {
 			t.Errorf("%s calls %s of %s, and nobody can tell whether it may: %s", c.Function, c.Operation, c.Service, c.Unread)
 		}
 	}
-	if t.Logf("%d calls were refused for what was new", book.Unheard); book.Unheard == 0 {
+	t.Logf("%d calls were refused for what was new", book.Unheard)
+	if book.Unheard == 0 {
 		t.Error("everything was known at once")
 	}
 	if _, err := changes(t, plane, runlog.ResultSucceeded, append(installing(t, plane), "--destroy")...); err != nil {

@@ -222,7 +222,8 @@ func (r release) expireUploads() {
 	}
 	client, bucket := s3.NewClient(r.cfg, ""), &r.descriptor.UploadsBucket
 	list, err := client.ListObjectVersions(r.Context(), &sdk.ListObjectVersionsInput{Bucket: bucket, Prefix: aws.String(controlplane.UploadsPrefix)})
-	if r.check(err); len(list.Versions) == 0 || aws.ToBool(list.IsTruncated) {
+	r.check(err)
+	if len(list.Versions) == 0 || aws.ToBool(list.IsTruncated) {
 		r.Fatalf("the bucket lists %d uploads", len(list.Versions))
 	}
 	for _, v := range list.Versions {
@@ -273,7 +274,8 @@ func (r release) wantNoSecrets() {
 	r.check(err)
 	for _, info := range infos {
 		object, err := r.plane.Engine.Objects.Get(r.Context(), info.Key)
-		if r.check(err); strings.Contains(string(object.Body), secretPrefix) {
+		r.check(err)
+		if strings.Contains(string(object.Body), secretPrefix) {
 			r.Errorf("%s has a secret", info.Key)
 		}
 	}

@@ -162,7 +162,8 @@ func TestMotoCarriesARolloutThroughItsApproval(t *testing.T) {
 	var s eventlog.Summary
 	w.until("the rollout has ended", func(ctx context.Context) (bool, error) {
 		events, err := eventlog.Log{Store: w.plane.Engine.Log}.Events(ctx, o.ID, 0)
-		if s.Add(events...); s.Approval != nil {
+		s.Add(events...)
+		if s.Approval != nil {
 			err = rollouts.Decide(ctx, o.ID, spec.Decision{Reply: s.Approval.Reply, Result: spec.Approve})
 		}
 		return s.Over(), err

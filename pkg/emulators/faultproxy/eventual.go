@@ -100,7 +100,8 @@ type unheard struct {
 
 // unheard finds the refusal of a request.
 func (a *account) unheard(d delivery, from speaker) (u unheard, refused bool) {
-	names, text := namesOf(d, from), textOf(d)
+	names := namesOf(d, from)
+	text := textOf(d)
 	makes := eventual.ReportsOf(names...)
 	for _, rule := range eventual.ForCall(names...) {
 		for n, at := range a.news {
@@ -187,7 +188,8 @@ func mentions(text, name string, byARN bool) bool {
 		if i < 0 {
 			return false
 		}
-		begin, end := from+i, from+i+len(name)
+		begin := from + i
+		end := from + i + len(name)
 		whole := (begin == 0 || !partOfName(text[begin-1])) && (end == len(text) || !partOfName(text[end]))
 		if whole && (!byARN || begin > 0 && strings.IndexByte("/:", text[begin-1]) >= 0) {
 			return true

@@ -110,7 +110,8 @@ func (p *Proxy) Use(rule func(Call) Fault) {
 	p.Deliver()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.rule, p.calls = rule, nil
+	p.rule = rule
+	p.calls = nil
 }
 
 // Calls returns those since the last Use.
@@ -308,7 +309,8 @@ func (p *Proxy) send(ctx context.Context, d delivery) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.Header, r.Host = d.header.Clone(), d.host
+	r.Header = d.header.Clone()
+	r.Host = d.host
 	for _, name := range []string{"Connection", "Expect", "Transfer-Encoding"} {
 		r.Header.Del(name)
 	}

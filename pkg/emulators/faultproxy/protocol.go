@@ -47,9 +47,11 @@ func speakerOf(d delivery) speaker {
 			s.operation = values.Get("Action")
 		}
 	case s.service == "s3":
-		s.protocol, s.operation = s3XML, d.method+" "+path
+		s.protocol = s3XML
+		s.operation = d.method + " " + path
 	case s.service == "cloudfront" || s.service == "route53": // their errors have the same envelope
-		s.protocol, s.operation = query, d.method+" "+path
+		s.protocol = query
+		s.operation = d.method + " " + path
 	default:
 		s.operation = d.method + " " + path
 	}

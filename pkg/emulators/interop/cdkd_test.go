@@ -133,7 +133,8 @@ func (w *world) life(app string, actor, other tool) {
 		"Added":  object{"Type": "AWS::SNS::Topic"},
 		"Broken": object{"Type": "AWS::SNS::Topic", "DependsOn": []string{"Knob", "Added"}, "Properties": object{"DisplayName": "{{resolve:secretsmanager:missing}}"}},
 	})
-	if w.run(1, actor.command(w, "deploy --all --no-rollback --yes")); w.record("App").Resources["Added"] == nil {
+	w.run(1, actor.command(w, "deploy --all --no-rollback --yes"))
+	if w.record("App").Resources["Added"] == nil {
 		w.Fatal("the failed deploy has left nothing to undo")
 	}
 	w.write(app, 2, 2, nil)

@@ -141,7 +141,8 @@ func TestAStackMovesToSlipwayAndBackThoughItIsKilled(t *testing.T) {
 			looks++
 			return kills < 30 && random.IntN(5) == 0
 		}) {
-			if kills++; w.record("App").Handover() != nil && len(w.named()) > 0 {
+			kills++
+			if w.record("App").Handover() != nil && len(w.named()) > 0 {
 				w.destroysNothing(first)
 			}
 		}

@@ -108,7 +108,8 @@ func (w *world) revert(p *remote.Plane) {
 		s = w.follow(p, o, asm)
 	}
 	list, err := p.Capabilities().RolloutQueries.Versions(w.Context())
-	if w.must(err); s.Failure == nil || s.Failure.Reason != "com.slipway.reason.alarm_no_data" || len(list) != 2 ||
+	w.must(err)
+	if s.Failure == nil || s.Failure.Reason != "com.slipway.reason.alarm_no_data" || len(list) != 2 ||
 		slices.ContainsFunc(list, func(d versions.Deployed) bool { return d.Version == s.Version }) {
 		w.Errorf("the versions are %+v after the failure %+v", list, s.Failure)
 	}
@@ -140,7 +141,8 @@ func (w *world) follow(p *remote.Plane, o *spec.Order, asm *assembly.Assembly) (
 		events, err := eventlog.Log{Store: p.Log()}.Events(ctx, o.ID, 0)
 		w.must(err)
 		s = eventlog.Summary{}
-		if s.Add(events...); s.Approval != nil {
+		s.Add(events...)
+		if s.Approval != nil {
 			_, err := p.Capabilities().RolloutQueries.Plans(ctx, o.ID)
 			w.must(errors.Join(err, rollouts.Decide(ctx, o.ID, spec.Decision{Reply: s.Approval.Reply, Result: spec.Approve})))
 		}

@@ -50,7 +50,8 @@ func (s *writer) endBatch() {
 // mergeBatch returns one write for each object that the batch leaves. It returns none unless all of its runs began and ended in it.
 func (s *writer) mergeBatch() (merged []*write, closed bool) {
 	writes := slices.DeleteFunc(slices.Concat(s.open, s.heads), func(w *write) bool { return w.hold != s.batch })
-	created, ended := map[string]bool{}, map[string]bool{}
+	created := map[string]bool{}
+	ended := map[string]bool{}
 	for _, w := range writes {
 		created[w.run] = created[w.run] || w.kind == Head && w.cond.IfNoneMatch
 		ended[w.run] = ended[w.run] || w.kind == Last
@@ -66,7 +67,9 @@ func (s *writer) mergeBatch() (merged []*write, closed bool) {
 			byKey[w.key] = m
 			merged = append(merged, m)
 		}
-		m.body, m.removes, m.err = w.body, w.removes, w.err
+		m.body = w.body
+		m.removes = w.removes
+		m.err = w.err
 	}
 	return slices.DeleteFunc(merged, func(w *write) bool { return w.removes }), true
 }

@@ -293,7 +293,8 @@ func (s *writer) Amend(ctx context.Context, key string, change func() error, ren
 	}
 	if of.next == nil {
 		of.next = &write{key: key, run: run, kind: Head, of: of, render: render, follows: true, apart: s.apart[run], hold: s.holdOf(run)}
-		of.next.due, of.next.done = make(chan []*write, 1), make(chan struct{})
+		of.next.due = make(chan []*write, 1)
+		of.next.done = make(chan struct{})
 		of.next.unwanted, of.next.wanted = context.WithCancel(context.WithoutCancel(ctx))
 		s.heads = append(s.heads, of.next)
 		go s.performHead(context.WithoutCancel(ctx), of.next)

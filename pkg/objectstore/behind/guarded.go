@@ -126,7 +126,8 @@ func (s *writer) learn(key string, asked time.Time, o *objectstore.Object, err e
 			delete(s.ours, key)
 			return
 		}
-		g.seen, o.ETag = later(g.seen, asked), s.ours[key].tag
+		g.seen = later(g.seen, asked)
+		o.ETag = s.ours[key].tag
 	case Guarded:
 		k := known{absent: err != nil, asked: asked}
 		if err == nil {
@@ -188,7 +189,9 @@ func (s *Store) putGuarded(ctx context.Context, kind Kind, of, key string, body 
 	case g != nil && err == nil:
 		g.files[key] = written
 	case g != nil:
-		g.files, g.seen = map[string]known{}, time.Time{} // the other writer may also have taken the lock
+		// the other writer may also have taken the lock
+		g.files = map[string]known{}
+		g.seen = time.Time{}
 	}
 	return etag, err
 }

@@ -16,7 +16,8 @@ func (s *writer) Hold(run string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !s.private[run] && s.carried[run].IsZero() && s.held[run] == nil {
-		s.held[run], s.apart[run] = &hold{over: make(chan struct{})}, true
+		s.held[run] = &hold{over: make(chan struct{})}
+		s.apart[run] = true
 	}
 }
 

@@ -104,7 +104,8 @@ func TestWritingAHeadReplacesReadingIt(t *testing.T) {
 		h := &head{store: s, key: "r/head"}
 		h.make(t)
 		_, err := h.add(t.Context(), "a")
-		if read(t, s, "r/head", "a"); err != nil || reads != 0 {
+		read(t, s, "r/head", "a")
+		if err != nil || reads != 0 {
 			t.Errorf("%d reads, %v", reads, err)
 		}
 		_, fenced := d.Put(t.Context(), "r/head", []byte("fenced"), objectstore.Condition{})

@@ -115,7 +115,8 @@ func (s *writer) follow(w *write) {
 		s.finalize(h)
 		s.want(h)
 	}
-	w.after, w.follows = s.order, true
+	w.after = s.order
+	w.follows = true
 }
 
 // finalize fixes the content of a write and its position in the order.
@@ -267,7 +268,9 @@ func (s *writer) ended(w *write, etag string, err error) {
 	if s.latest[w.key] == w {
 		delete(s.latest, w.key)
 	}
-	w.answered, w.etag, w.err = true, etag, err
+	w.answered = true
+	w.etag = etag
+	w.err = err
 	first := false
 	switch {
 	case w.removes:

@@ -129,11 +129,13 @@ func (u upload) with(h encryptionHeader) (out middleware.InitializeInput) {
 	switch in := u.input.(type) {
 	case *sdk.PutObjectInput:
 		changed := *in
-		changed.ServerSideEncryption, changed.SSEKMSKeyId = h.algorithm, key
+		changed.ServerSideEncryption = h.algorithm
+		changed.SSEKMSKeyId = key
 		out.Parameters = &changed
 	case *sdk.CreateMultipartUploadInput:
 		changed := *in
-		changed.ServerSideEncryption, changed.SSEKMSKeyId = h.algorithm, key
+		changed.ServerSideEncryption = h.algorithm
+		changed.SSEKMSKeyId = key
 		out.Parameters = &changed
 	}
 	return out

@@ -20,7 +20,9 @@ func (p *patcher) tags(name string, was, is, live any) bool {
 	if !strings.HasSuffix(name, "Tags") || p.t.IsWriteOnly(at) {
 		return false
 	}
-	previous, desired, current := tagsByKey(was), tagsByKey(is), tagsByKey(live)
+	previous := tagsByKey(was)
+	desired := tagsByKey(is)
+	current := tagsByKey(live)
 	// Other properties with such a name may select resources, so only AWS's own tags are known to be foreign there.
 	own := name == cmp.Or(p.t.TagProperty, "Tags")
 	// The same holds if the previous keys are secret, because any live tag may then be one of them.

@@ -63,7 +63,8 @@ func project() mapped.Kind {
 
 // putWebhook recreates the webhook if its repository or scope changes, because UpdateWebhook can't change those.
 func (r projects) putWebhook(ctx context.Context, c *call) error {
-	was, is := mapped.True(c.Previous, "Triggers/Webhook"), mapped.True(c.Properties, "Triggers/Webhook")
+	was := mapped.True(c.Previous, "Triggers/Webhook")
+	is := mapped.True(c.Properties, "Triggers/Webhook")
 	moved := slices.ContainsFunc([]string{"Source/Location", "Triggers/ScopeConfiguration"}, func(path string) bool {
 		return mapped.Text(c.Previous, path) != mapped.Text(c.Properties, path)
 	})

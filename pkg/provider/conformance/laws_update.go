@@ -67,7 +67,8 @@ func plainlyDiffers(was, is any) bool {
 			return !slices.ContainsFunc(before, func(old any) bool { return !plainlyDiffers(old, item) })
 		})
 	}
-	a, b := direct.Text(was), direct.Text(is)
+	a := direct.Text(was)
+	b := direct.Text(is)
 	return !strings.Contains(a, b) && !strings.Contains(b, a) && strings.HasPrefix(a, "arn:") == strings.HasPrefix(b, "arn:")
 }
 

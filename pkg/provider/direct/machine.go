@@ -132,7 +132,8 @@ func (m *machine[C]) run(ctx context.Context, req provider.Request, pos position
 	}
 	for {
 		c := m.call(req, &pos)
-		phase, facet := pos.Phase, pos.Facet
+		phase := pos.Phase
+		facet := pos.Facet
 		if phase != phaseRead {
 			pos.described = nil
 		}

@@ -46,7 +46,8 @@ func readBack[C any](c *Call[C], live Live) (time.Duration, error) {
 // stillPrevious reports whether a changed property certainly has its previous value. Services normalize values, so one that merely differs
 // from the template proves nothing. The live value has to equal the previous one, and the change has to be more than another spelling.
 func stillPrevious[C any](c *Call[C], name string, live any) bool {
-	was, is := c.Previous[name], c.Properties[name]
+	was := c.Previous[name]
+	is := c.Properties[name]
 	if was == nil || is == nil || !Covers(c.Type, name, live, was) || Covers(c.Type, name, live, is) {
 		return false
 	}
@@ -104,7 +105,8 @@ func scalarsDiffer(was, is string) bool {
 	words := func(s string) []string {
 		return strings.FieldsFunc(s, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) && r != '*' })
 	}
-	a, b := " "+strings.Join(words(was), " ")+" ", " "+strings.Join(words(is), " ")+" "
+	a := " " + strings.Join(words(was), " ") + " "
+	b := " " + strings.Join(words(is), " ") + " "
 	switch {
 	case strings.HasPrefix(was, "arn:") != strings.HasPrefix(is, "arn:"), strings.Contains(a, b), strings.Contains(b, a):
 		return false // an ARN and a name, or a version and its prefix

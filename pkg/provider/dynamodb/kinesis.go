@@ -48,8 +48,10 @@ func destinations(ctx context.Context, c *call) (map[string]types.KinesisDataStr
 
 // putKinesis sends the next request that leads to the template's destination, and waits until that destination is active.
 func putKinesis(ctx context.Context, c *call) error {
-	before, now := object(c.Previous["KinesisStreamSpecification"]), object(c.Properties["KinesisStreamSpecification"])
-	was, is := direct.Text(before["StreamArn"]), direct.Text(now["StreamArn"])
+	before := object(c.Previous["KinesisStreamSpecification"])
+	now := object(c.Properties["KinesisStreamSpecification"])
+	was := direct.Text(before["StreamArn"])
+	is := direct.Text(now["StreamArn"])
 	live, err := destinations(ctx, c)
 	if err != nil {
 		return err

@@ -108,7 +108,8 @@ func putReplica(ctx context.Context, c *call, region string) error {
 	if err != nil {
 		return err
 	}
-	before, now := replicaIn(c.Previous, region), replicaIn(c.Properties, region)
+	before := replicaIn(c.Previous, region)
+	now := replicaIn(c.Properties, region)
 	if states[region] == "" {
 		before = nil
 	}

@@ -145,7 +145,8 @@ func putPolicy(ctx context.Context, c *call, arn string, given any) error {
 
 // putStream puts the policy and the tags of a stream. A stream that has been replaced has neither.
 func putStream(ctx context.Context, c *call) error {
-	before, now := object(c.Previous["StreamSpecification"]), object(c.Properties["StreamSpecification"])
+	before := object(c.Previous["StreamSpecification"])
+	now := object(c.Properties["StreamSpecification"])
 	if direct.Text(before["StreamViewType"]) != direct.Text(now["StreamViewType"]) {
 		before = nil
 	}

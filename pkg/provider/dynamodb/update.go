@@ -113,7 +113,8 @@ func previousIndex(c *call, name *string) map[string]any {
 // indexChanged reports whether the template has changed one of the given fields of an index. The live index may differ from the template
 // for other reasons, such as auto scaling, and an update leaves those differences alone.
 func indexChanged(c *call, name *string, fields ...string) bool {
-	before, now := previousIndex(c, name), itemWith(c.Properties["GlobalSecondaryIndexes"], "IndexName", *name)
+	before := previousIndex(c, name)
+	now := itemWith(c.Properties["GlobalSecondaryIndexes"], "IndexName", *name)
 	return slices.ContainsFunc(fields, func(field string) bool { return !direct.Same(c.Type, field, before[field], now[field]) })
 }
 

@@ -48,7 +48,8 @@ func each(names []string, do func(name string) error) error {
 // it skips the principals that had the policy before.
 func move(ctx context.Context, c *call, kinds []principals, again bool) error {
 	for _, k := range kinds {
-		before, now := direct.Texts(c.Previous[k.property]), direct.Texts(c.Properties[k.property])
+		before := direct.Texts(c.Previous[k.property])
+		now := direct.Texts(c.Properties[k.property])
 		granted := now
 		if !again {
 			granted = direct.Without(now, before)

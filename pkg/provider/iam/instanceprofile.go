@@ -76,7 +76,8 @@ func putRole(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
-	have, want := roleNames(p), direct.Texts(c.Properties["Roles"])
+	have := roleNames(p)
+	want := direct.Texts(c.Properties["Roles"])
 	for _, name := range direct.Without(have, want) {
 		if err := gone(removeRole(ctx, c, name)); err != nil {
 			return err

@@ -64,7 +64,8 @@ func putBoundary(ctx context.Context, c *call) error {
 }
 
 func attachPolicies(ctx context.Context, c *call) error {
-	before, now := direct.Texts(c.Previous["ManagedPolicyArns"]), direct.Texts(c.Properties["ManagedPolicyArns"])
+	before := direct.Texts(c.Previous["ManagedPolicyArns"])
+	now := direct.Texts(c.Properties["ManagedPolicyArns"])
 	return exchange(direct.Without(now, before), direct.Without(before, now),
 		func(arn string) error {
 			return direct.Err(c.Client.AttachRolePolicy(ctx, &iam.AttachRolePolicyInput{RoleName: &c.PhysicalID, PolicyArn: &arn}))

@@ -46,9 +46,11 @@ type Difference struct {
 
 // Compare returns how many values were compared, and those that differ. Generated names and IDs are replaced by logical ids first.
 func Compare(stage string, ours, theirs Stack) (values int, out []Difference) {
-	a, b := ours.plain(), theirs.plain()
+	a := ours.plain()
+	b := theirs.plain()
 	for _, id := range collections.UnionKeys(a.Resources, b.Resources) {
-		x, y := a.Resources[id], b.Resources[id]
+		x := a.Resources[id]
+		y := b.Resources[id]
 		typeName := cmp.Or(x.Type, y.Type)
 		differ := func(what string, ours, theirs any) {
 			values++

@@ -95,7 +95,8 @@ func putTags(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
-	before, now := direct.TagsOf(c.Previous["Tags"]), direct.TagsOf(c.Properties["Tags"])
+	before := direct.TagsOf(c.Previous["Tags"])
+	now := direct.TagsOf(c.Properties["Tags"])
 	for k := range before {
 		if !strings.HasPrefix(k, "aws:") {
 			delete(tags, k)

@@ -158,7 +158,8 @@ func replicas(v any) map[string]string {
 
 // putReplicas compares with the live replicas, because the service rejects adding an existing replica or removing a missing one.
 func putReplicas(ctx context.Context, c *call) error {
-	before, now := replicas(c.Previous["ReplicaRegions"]), replicas(c.Properties["ReplicaRegions"])
+	before := replicas(c.Previous["ReplicaRegions"])
+	now := replicas(c.Properties["ReplicaRegions"])
 	there, err := replicated(ctx, c)
 	if err != nil {
 		return err

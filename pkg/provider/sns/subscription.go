@@ -102,7 +102,8 @@ func findSubscription(ctx context.Context, c *call) (direct.Found, error) {
 func putSubscriptionAttributes(ctx context.Context, c *call) error {
 	names := slices.Sorted(maps.Keys(subscriptionAttributes))
 	if c.Text("FilterPolicyScope") == "MessageBody" {
-		i, j := slices.Index(names, "FilterPolicy"), slices.Index(names, "FilterPolicyScope")
+		i := slices.Index(names, "FilterPolicy")
+		j := slices.Index(names, "FilterPolicyScope")
 		names[i], names[j] = names[j], names[i]
 	}
 	for _, name := range names {

@@ -182,7 +182,8 @@ func endpoints(v any) []endpoint {
 // putSubscriptions adds and removes the template's inline subscriptions. It leaves all others, because other resources also subscribe to a
 // topic. Subscribe is idempotent.
 func putSubscriptions(ctx context.Context, c *call) error {
-	before, now := endpoints(c.Previous["Subscription"]), endpoints(c.Properties["Subscription"])
+	before := endpoints(c.Previous["Subscription"])
+	now := endpoints(c.Properties["Subscription"])
 	if gone := slices.DeleteFunc(slices.Clone(before), func(e endpoint) bool { return slices.Contains(now, e) }); len(gone) > 0 {
 		arns, err := subscribed(ctx, c, c.PhysicalID)
 		if err != nil {

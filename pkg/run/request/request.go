@@ -114,7 +114,8 @@ func (r *Request) Missing() string {
 
 // Versioned returns the request with the lowest version that can describe it.
 func (r Request) Versioned() Request {
-	if r.Version = Version; slices.ContainsFunc(r.Stacks, func(s Stack) bool { return s.AccountPrefix }) {
+	r.Version = Version
+	if slices.ContainsFunc(r.Stacks, func(s Stack) bool { return s.AccountPrefix }) {
 		r.Version = AccountsVersion
 	}
 	return r

@@ -38,7 +38,8 @@ type nestedWalk struct {
 func (w *nestedWalk) store(ctx context.Context, parent string, paths map[string]string, outer []string) (map[string]run.NestedTemplate, error) {
 	var out map[string]run.NestedTemplate
 	for _, id := range slices.Sorted(maps.Keys(paths)) {
-		path, what := paths[id], "nested stack "+id+" of "+parent
+		path := paths[id]
+		what := "nested stack " + id + " of " + parent
 		refuse := func(summary, detail string) error {
 			return diag.Diagnostics{{
 				Severity: diag.Error, Stack: w.stack.Name, LogicalID: id, Summary: summary, Detail: detail,

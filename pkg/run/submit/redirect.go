@@ -35,13 +35,15 @@ func (d Desk) redirected(ctx context.Context, stacks []*assembly.Stack, sub run.
 		if len(s.Assets) == 0 {
 			continue
 		}
-		at, role := d.Place(s), *cmp.Or(d.role(s), &run.Role{})
+		at := d.Place(s)
+		role := *cmp.Or(d.role(s), &run.Role{})
 		own, ok := known[user{at.Account, at.Region, role}]
 		var err error
 		if !ok {
 			checked := d.prefetchOwnBucket(ctx, s, role, sub)
 			own, err = d.ownStorage(ctx, at, role)
-			if checked(); err != nil {
+			checked()
+			if err != nil {
 				return nil, nil, err
 			}
 			known[user{at.Account, at.Region, role}] = own

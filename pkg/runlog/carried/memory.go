@@ -96,7 +96,8 @@ func (m *Memory) wrote(h runlog.Header, now time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if r := m.runs[h.RunID]; r != nil && h.Version > r.header.Version {
-		r.header, r.at = h, now
+		r.header = h
+		r.at = now
 		r.header = r.copy()
 	}
 }
@@ -115,7 +116,8 @@ func (m *Memory) invalidate(runID string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if r := m.runs[runID]; r != nil {
-		r.at, r.journal = time.Time{}, nil
+		r.at = time.Time{}
+		r.journal = nil
 	}
 }
 

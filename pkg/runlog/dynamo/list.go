@@ -79,7 +79,8 @@ func (s *Store) findRuns(ctx context.Context, f runlog.Filter) ([]map[string]typ
 
 // queriesFor chooses the queries that read the fewest items for a filter. Each finds older runs than the one before it.
 func (s *Store) queriesFor(ctx context.Context, f runlog.Filter) ([]*dynamodb.QueryInput, error) {
-	from, to := firstSort, lastSort
+	from := firstSort
+	to := lastSort
 	var queries []*dynamodb.QueryInput
 	switch {
 	case !f.Since.IsZero() || !f.Before.IsZero():
@@ -96,7 +97,8 @@ func (s *Store) queriesFor(ctx context.Context, f runlog.Filter) ([]*dynamodb.Qu
 		if err != nil {
 			return nil, err
 		}
-		if from = timeSort(root.CreatedAt.Add(-clockSkew)); root.Status == runlog.StatusClosed && root.FinishedAt.After(root.CreatedAt) {
+		from = timeSort(root.CreatedAt.Add(-clockSkew))
+		if root.Status == runlog.StatusClosed && root.FinishedAt.After(root.CreatedAt) {
 			to = timeSort(root.FinishedAt.Add(outliving))
 		}
 	case f.Stack.Name != "":
@@ -114,9 +116,11 @@ func (s *Store) queriesFor(ctx context.Context, f runlog.Filter) ([]*dynamodb.Qu
 
 // indexQuery finds the runs that were created between two bounds.
 func indexQuery(f runlog.Filter, from, to string) *dynamodb.QueryInput {
-	index, partition := RunsIndex, "listing"
+	index := RunsIndex
+	partition := "listing"
 	if f.Open {
-		index, partition = OpenIndex, "unclosed"
+		index = OpenIndex
+		partition = "unclosed"
 	}
 	in := &dynamodb.QueryInput{
 		IndexName:                 &index,
@@ -124,7 +128,8 @@ func indexQuery(f runlog.Filter, from, to string) *dynamodb.QueryInput {
 		ExpressionAttributeValues: map[string]types.AttributeValue{":listing": text(listingRun), ":from": text(from), ":to": text(to)},
 		ScanIndexForward:          aws.Bool(false),
 	}
-	if narrow(in, f); in.FilterExpression == nil && f.Limit > 0 {
+	narrow(in, f)
+	if in.FilterExpression == nil && f.Limit > 0 {
 		in.Limit = aws.Int32(int32(min(f.Limit, maxPage)))
 	}
 	return in

@@ -193,9 +193,11 @@ func (s *Store) PutOp(ctx context.Context, runID string, in runlog.Status, op ru
 	if err != nil {
 		return runlog.Op{}, fmt.Errorf("encoding operation %s: %w", op.OpID, err)
 	}
-	stmt, args := s.stmt.insertOp, []any{runID, op.OpID, body, string(in), op.Epoch}
+	stmt := s.stmt.insertOp
+	args := []any{runID, op.OpID, body, string(in), op.Epoch}
 	if op.Version != 0 {
-		stmt, args = s.stmt.updateOp, append(args, op.Version)
+		stmt = s.stmt.updateOp
+		args = append(args, op.Version)
 	}
 	n, err := s.group.Exec(ctx, stmt, args)
 	if err == nil && n == 0 {

@@ -73,7 +73,8 @@ func (d *batcher) begin(doc runDocument, etag string) {
 	d.turn <- struct{}{}
 	defer func() { <-d.turn }()
 	if d.etag == "" {
-		d.doc, d.etag = doc, etag
+		d.doc = doc
+		d.etag = etag
 	}
 }
 
@@ -210,14 +211,17 @@ func (d *batcher) write(ctx context.Context, batch []*queuedChange) {
 				answer(batch, err)
 				return
 			}
-			d.doc, d.etag = doc, etag
+			d.doc = doc
+			d.etag = etag
 		}
 		next := d.doc
 		next.Ops = maps.Clone(d.doc.Ops)
 		var accepted []*queuedChange
 		refused := map[*queuedChange]error{}
 		for _, h := range batch {
-			done, err := false, h.ctx.Err() // skip a change whose caller has stopped waiting
+			// skip a change whose caller has stopped waiting
+			done := false
+			err := h.ctx.Err()
 			if err == nil {
 				done, err = h.change(&next)
 			}
@@ -249,7 +253,8 @@ func (d *batcher) write(ctx context.Context, batch []*queuedChange) {
 		d.timed(d.store.clock().Now().Sub(began))
 		switch {
 		case err == nil:
-			d.doc, d.etag = next, etag
+			d.doc = next
+			d.etag = etag
 			answer(batch, nil)
 			return
 		case !errors.Is(err, objectstore.ErrPrecondition):

@@ -20,7 +20,8 @@ func (s *Store) ForgetEvents(ctx context.Context, runID string) error {
 	if err == nil {
 		defer s.dismiss(runID)
 		err = s.batcher(runID).submit(ctx, func() {}, func(doc *runDocument) (done bool, _ error) {
-			done, doc.Events = len(doc.Events) == 0, nil
+			done = len(doc.Events) == 0
+			doc.Events = nil
 			return done, nil
 		})
 	}

@@ -125,7 +125,8 @@ func (s *Store) listRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header,
 		if err != nil {
 			return nil, err
 		}
-		out, entries = append(out, found...), entries[n:]
+		out = append(out, found...)
+		entries = entries[n:]
 	}
 	// Two entries may have come in the same moment, and a creation that was refused may have left one of its own.
 	slices.SortStableFunc(out, func(a, b runlog.Header) int {

@@ -175,7 +175,8 @@ func (s *Store) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Heade
 	if h.RunID == "" {
 		return runlog.Header{}, errors.New("updating a run: it has no run id")
 	}
-	read, mark := h.Version, s.newMark(h.RunID)
+	read := h.Version
+	mark := s.newMark(h.RunID)
 	h.Version = read + 1
 	d := s.batcher(h.RunID)
 	hand := d.submit
@@ -192,7 +193,9 @@ func (s *Store) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Heade
 		case doc.HeaderVersion != read:
 			return false, runlog.ErrConflict
 		}
-		doc.Header, doc.HeaderVersion, doc.HeaderMark = h, h.Version, mark
+		doc.Header = h
+		doc.HeaderVersion = h.Version
+		doc.HeaderMark = mark
 		return false, nil
 	})
 	if err == nil && h.Status == runlog.StatusClosed {

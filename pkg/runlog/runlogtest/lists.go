@@ -50,7 +50,8 @@ func listOrder(t *testing.T, s runlog.Store) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h.Status, h.Result = runlog.StatusClosed, runlog.ResultFailed
+	h.Status = runlog.StatusClosed
+	h.Result = runlog.ResultFailed
 	h = update(t, s, h)
 	wantRuns(t, s, runlog.Filter{}, "c", "a", "b", "d")
 	runs, err := s.ListRuns(ctx(), runlog.Filter{})
@@ -64,7 +65,8 @@ func listOpen(t *testing.T, s runlog.Store) {
 	statuses := []runlog.Status{runlog.StatusNew, runlog.StatusOpen, runlog.StatusSettling, runlog.StatusClosed}
 	for i, status := range statuses {
 		h := header(string(status))
-		h.CreatedAt, h.Status = at(i), status
+		h.CreatedAt = at(i)
+		h.Status = status
 		create(t, s, h)
 	}
 	wantRuns(t, s, runlog.Filter{Open: true}, "SETTLING", "OPEN", "NEW")
@@ -75,7 +77,8 @@ func listOpen(t *testing.T, s runlog.Store) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		h.Status, h.Result = runlog.StatusClosed, runlog.ResultFailed
+		h.Status = runlog.StatusClosed
+		h.Result = runlog.ResultFailed
 		update(t, s, h)
 	}
 	wantRuns(t, s, runlog.Filter{Open: true}, "OPEN")
@@ -85,7 +88,9 @@ func listOpen(t *testing.T, s runlog.Store) {
 func listFilter(t *testing.T, s runlog.Store) {
 	add := func(id string, created int, root string, ref runlog.StackRef) {
 		h := header(id)
-		h.CreatedAt, h.Root, h.Stack = at(created), root, ref
+		h.CreatedAt = at(created)
+		h.Root = root
+		h.Stack = ref
 		create(t, s, h)
 	}
 	west := stack("A")

@@ -75,7 +75,8 @@ func TestEveryWriteOfAHandlerIsMadeOrExplained(t *testing.T) {
 					continue
 				}
 				i := slices.IndexFunc(explanations, func(e explanation) bool { return e.covers(name, operation, action) })
-				if used[i] = true; i < 0 {
+				used[i] = true
+				if i < 0 {
 					lacking = append(lacking, action)
 				}
 			}

@@ -68,7 +68,8 @@ func (d distributions) follow(c Call, r *response, now time.Time) {
 		delete(d, id)
 	}
 	if all := d[id]; len(all) > 0 {
-		from, to := "InProgress", "Deployed"
+		from := "InProgress"
+		to := "Deployed"
 		if now.Before(all[len(all)-1].deployed) {
 			from, to = to, from
 		}

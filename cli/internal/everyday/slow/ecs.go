@@ -62,7 +62,8 @@ func (e *containers) follow(c Call, r *response, now time.Time) {
 	if c.Service != "ecs" || !r.ok() {
 		return
 	}
-	request, answer := parse(c.Body), parse(r.body)
+	request := parse(c.Body)
+	answer := parse(r.body)
 	described, _ := answer["service"].(object)
 	name := text(described, "serviceName")
 	switch c.Operation {
@@ -156,12 +157,14 @@ func (e *containers) describe(s *service, now time.Time) object {
 		}
 		switch d.state {
 		case completed:
-			one["runningCount"], s.described["runningCount"] = desired, desired
+			one["runningCount"] = desired
+			s.described["runningCount"] = desired
 		case failed:
 			one["rolloutStateReason"] = "ECS deployment circuit breaker: tasks failed to start."
 		}
 		if i == len(s.deployments)-1 {
-			one["status"], s.described["taskDefinition"] = "PRIMARY", d.definition
+			one["status"] = "PRIMARY"
+			s.described["taskDefinition"] = d.definition
 		}
 		listed = append(listed, one)
 	}

@@ -30,7 +30,8 @@ func (c Client) Propose(ctx context.Context, name string, change cfn.Change) (st
 		if err != nil {
 			return "", err
 		}
-		in.TemplateBody, in.TemplateURL = nil, &url
+		in.TemplateBody = nil
+		in.TemplateURL = &url
 	}
 	if change.New {
 		in.ChangeSetType = types.ChangeSetTypeCreate

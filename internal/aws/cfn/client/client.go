@@ -72,7 +72,8 @@ func (c Client) Stack(ctx context.Context, name string) (*cfn.Stack, error) {
 		Parameters: map[string]string{}, Resolved: map[string]string{}, Tags: map[string]string{}, Outputs: map[string]string{},
 	}
 	for _, p := range from.Parameters {
-		if s.Parameters[aws.ToString(p.ParameterKey)] = aws.ToString(p.ParameterValue); p.ResolvedValue != nil {
+		s.Parameters[aws.ToString(p.ParameterKey)] = aws.ToString(p.ParameterValue)
+		if p.ResolvedValue != nil {
 			s.Resolved[aws.ToString(p.ParameterKey)] = *p.ResolvedValue
 		}
 	}
@@ -178,7 +179,8 @@ func (c Client) Failure(ctx context.Context, stack string) (logicalID, reason st
 			case own && reason == "":
 				reason = message
 			case !own && strings.HasSuffix(string(e.ResourceStatus), "_FAILED"):
-				logicalID, reason = aws.ToString(e.LogicalResourceId), message
+				logicalID = aws.ToString(e.LogicalResourceId)
+				reason = message
 			}
 		}
 	}

@@ -191,7 +191,8 @@ func (o *operation) proceed() error {
 
 // checkResource returns an error if the stack has another resource than the state.
 func (o *operation) checkResource() error {
-	was, now := o.req.OwnStack.Ref, o.stack.Outputs[refOutput]
+	was := o.req.OwnStack.Ref
+	now := o.stack.Outputs[refOutput]
 	if o.stack.ID != o.req.OwnStack.ID || was == now {
 		return nil
 	}

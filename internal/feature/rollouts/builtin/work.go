@@ -66,7 +66,8 @@ func (w Work) Environment() string { return w.Targets[0].Environment }
 
 // Home returns the account and the region that the environment-agnostic stacks go to.
 func (w Work) Home() (account, region string) {
-	account, region = w.Targets[0].Place.Account, w.Targets[0].Place.Region
+	account = w.Targets[0].Place.Account
+	region = w.Targets[0].Place.Region
 	for _, t := range w.Targets {
 		if t.Stack.Account == "" {
 			account = t.Place.Account

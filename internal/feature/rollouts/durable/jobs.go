@@ -42,7 +42,8 @@ func (t *turn) progress(key string) *journal.Job {
 	}
 	p := t.j.Pending
 	p.Jobs = append(p.Jobs, &journal.Job{Key: key, Run: p.Run, Execution: p.Execution})
-	p.Run, p.Execution = "", ""
+	p.Run = ""
+	p.Execution = ""
 	return p.Jobs[len(p.Jobs)-1]
 }
 

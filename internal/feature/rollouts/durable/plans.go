@@ -253,7 +253,8 @@ func (e *Engine) showWithCommit(ctx context.Context, o *spec.Order, p journal.Pl
 		o, err = e.Order(ctx, p.Version)
 	}
 	if err == nil {
-		shown.Commit, shown.Subject = o.Origin.Commit, o.Origin.Subject
+		shown.Commit = o.Origin.Commit
+		shown.Subject = o.Origin.Subject
 	}
 	return shown, err
 }

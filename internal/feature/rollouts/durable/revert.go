@@ -101,7 +101,8 @@ func (e *Engine) returnWork(ctx context.Context, o *spec.Order, r spec.Return) (
 	if err != nil {
 		return builtin.Work{}, asFailure("version_unavailable", err)
 	}
-	source.Origin.Role, source.Origin.Roles = o.Origin.Role, o.Origin.Roles
+	source.Origin.Role = o.Origin.Role
+	source.Origin.Roles = o.Origin.Roles
 	var services []string
 	for _, target := range r.Targets {
 		services = append(services, target.Service)

@@ -135,7 +135,8 @@ func (s *Summary) Add(events ...Event) {
 			s.StartedAt = e.Time
 			s.Status = Running
 			s.Version = e.Version
-			s.Commit, s.Subject = e.Commit, e.Subject
+			s.Commit = e.Commit
+			s.Subject = e.Subject
 		case rollout.StageStarted:
 			s.Stage = &e.Data
 		case rollout.StageSucceeded, rollout.StageFailed:

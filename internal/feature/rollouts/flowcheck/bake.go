@@ -28,7 +28,8 @@ func Bakes(o *spec.Order, asm *assembly.Assembly) []rollout.Data {
 			if len(stacks) > 0 && !slices.ContainsFunc(stacks, func(stack *assembly.Stack) bool { return mayHaveAlarms().Match(stack.Template) }) {
 				failure := spec.Failf("alarm_not_found", "the stacks of %s have no alarms: name some in the step's alarms, or use a wait step", environment)
 				at := s.in(environment)
-				at.Reason, at.Error = failure.Reason, failure.Message
+				at.Reason = failure.Reason
+				at.Error = failure.Message
 				out = append(out, at)
 			}
 		}

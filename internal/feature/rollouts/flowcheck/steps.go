@@ -94,7 +94,8 @@ func (u use) onlyBuiltin() bool { return u.builtin && !u.driver }
 // checkNames finds unknown names in the environments of a step. The engine does this only for a step's single environment.
 func checkNames(o *spec.Order, steps []step) []finding {
 	var out []finding
-	inFlow, given := spec.Members(o.Flow, "environments"), spec.Members(o.Environments)
+	inFlow := spec.Members(o.Flow, "environments")
+	given := spec.Members(o.Environments)
 	for _, s := range steps {
 		if s.Environment != "" {
 			continue

@@ -74,7 +74,8 @@ func expandServices(asm *assembly.Assembly, environments map[string]any, name st
 		return nil
 	}
 	// YAML anchors can give several environments the same objects, so the result is a copy.
-	environment, services := map[string]any{}, map[string]any{}
+	environment := map[string]any{}
+	services := map[string]any{}
 	maps.Copy(environment, Members(written))
 	stacks := stacksOfStage(asm, name)
 	if len(stacks) == 0 {
@@ -171,7 +172,8 @@ func (o *Order) addRemoved(environment, service string) {
 	if others, err := o.Services(environment, nil); err == nil && !others[0].Placed && !slices.ContainsFunc(others, func(t Target) bool {
 		return t.Stack.Account != others[0].Stack.Account || t.Stack.Region != others[0].Stack.Region
 	}) {
-		removed.Account, removed.Region = others[0].Stack.Account, others[0].Stack.Region
+		removed.Account = others[0].Stack.Account
+		removed.Region = others[0].Stack.Region
 	}
 	o.Stacks = append(o.Stacks, removed)
 }

@@ -131,7 +131,8 @@ func (c *Cloud) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "the request is not signed", http.StatusForbidden)
 		return
 	}
-	account, service := scope[1], scope[2]
+	account := scope[1]
+	service := scope[2]
 	c.mu.Lock()
 	handler := c.services[service]
 	c.mu.Unlock()
@@ -196,7 +197,8 @@ func ServeJSON[In any](w http.ResponseWriter, r *http.Request, serve func(operat
 	out, failure := serve(operation, in)
 	status := http.StatusOK
 	if failure != nil {
-		out, status = failure, http.StatusBadRequest
+		out = failure
+		status = http.StatusBadRequest
 	}
 	body, err := json.Marshal(out)
 	if err != nil {

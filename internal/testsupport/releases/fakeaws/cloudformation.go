@@ -24,7 +24,8 @@ func StackID(name string) string {
 // cloudFormation serves what Slipway needs to run macros, to export a stack, and to migrate one whose resources are all retained.
 // Every macro leaves the template as it is. A change set takes effect at once, and has the ID of its stack.
 func (c *Contents) cloudFormation(w http.ResponseWriter, r *http.Request) {
-	action, name := r.FormValue("Action"), cmp.Or(r.FormValue("StackName"), r.FormValue("ChangeSetName"))
+	action := r.FormValue("Action")
+	name := cmp.Or(r.FormValue("StackName"), r.FormValue("ChangeSetName"))
 	if parts := strings.Split(name, "/"); len(parts) == 3 {
 		name = parts[1]
 	}

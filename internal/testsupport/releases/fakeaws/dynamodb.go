@@ -92,7 +92,8 @@ func (c *Contents) transact(in dynamoRequest) *Error {
 	for _, t := range in.TransactItems {
 		reason := "None"
 		if action := cmp.Or(t.Put, t.Delete, t.ConditionCheck); !action.matches(action.ConditionExpression, c.Items[action.key()]) {
-			reason, cancelled = "ConditionalCheckFailed", true
+			reason = "ConditionalCheckFailed"
+			cancelled = true
 		}
 		reasons = append(reasons, cancellationReason{reason})
 	}
@@ -140,18 +141,22 @@ func (in *dynamoRequest) matches(expression string, item Item) bool {
 	value := func(word string) string { return in.ExpressionAttributeValues[word].String() }
 	words := strings.FieldsFunc(expression, func(r rune) bool { return r == ' ' || r == '(' || r == ')' })
 	for len(words) > 0 {
-		ok, length := true, 1
+		ok := true
+		length := 1
 		switch {
 		case words[0] == "AND":
 		case words[0] == "attribute_exists", words[0] == "attribute_not_exists":
 			_, exists := item[in.name(words[1])]
-			ok, length = exists == (words[0] == "attribute_exists"), 2
+			ok = exists == (words[0] == "attribute_exists")
+			length = 2
 		case len(words) >= 3 && words[1] == "=":
 			got, exists := item[in.name(words[0])]
-			ok, length = exists && got.String() == value(words[2]), 3
+			ok = exists && got.String() == value(words[2])
+			length = 3
 		case len(words) >= 5 && words[1] == "BETWEEN":
 			got := item[in.name(words[0])].String()
-			ok, length = value(words[2]) <= got && got <= value(words[4]), 5
+			ok = value(words[2]) <= got && got <= value(words[4])
+			length = 5
 		default:
 			panic("fakeaws: the condition is not implemented: " + expression)
 		}

@@ -85,7 +85,8 @@ func identify(w http.ResponseWriter, o Object) {
 func list(w http.ResponseWriter, bucket map[string]Object, prefix string) {
 	fmt.Fprint(w, "<ListBucketResult>")
 	for _, key := range slices.Sorted(maps.Keys(bucket)) {
-		if o := bucket[key]; strings.HasPrefix(key, prefix) {
+		o := bucket[key]
+		if strings.HasPrefix(key, prefix) {
 			fmt.Fprintf(w, "<Contents><Key>%s</Key><ETag>%s</ETag><Size>%d</Size><LastModified>%s</LastModified></Contents>",
 				html.EscapeString(key), o.etag(), len(o.Text)+len(o.Binary), o.Modified.Format(time.RFC3339))
 		}

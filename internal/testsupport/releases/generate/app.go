@@ -53,11 +53,13 @@ func stacks(mode releases.Mode) []stack {
 	if mode == releases.ControlPlane {
 		after = `"DependsOn": "First"`
 	}
-	transform, slow := `"Transform": "Unchanged", `, `{"Type": "`+slowType+`", `+after+`},
+	transform := `"Transform": "Unchanged", `
+	slow := `{"Type": "` + slowType + `", ` + after + `},
 		"Stream": {"Type": "AWS::Kinesis::Stream", "DeletionPolicy": "Delete"},
 		"Custom": {"Type": "Custom::Slow", "Properties": {"ServiceToken": "arn:aws:sns:us-east-1:123456789012:handler"}}`
 	if mode == releases.Local {
-		transform, slow = "", `{"Type": "AWS::RDS::DBInstance", `+after+`, "DeletionPolicy": "Delete", "Properties": {"Engine": "postgres",
+		transform = ""
+		slow = `{"Type": "AWS::RDS::DBInstance", ` + after + `, "DeletionPolicy": "Delete", "Properties": {"Engine": "postgres",
 			"DBInstanceClass": "db.t4g.micro", "AllocatedStorage": "20", "MasterUsername": "owner", "ManageMasterUserPassword": true}}`
 	}
 	list := []stack{

@@ -87,7 +87,8 @@ func (a *account) RoundTrip(r *http.Request) (*http.Response, error) {
 // awaitStored waits until the saved contents would match a regular expression. Quotes and backslashes are removed first, because
 // documents are nested in JSON strings.
 func (a *account) awaitStored(pattern string) {
-	wanted, unquote := regexp.MustCompile(pattern), strings.NewReplacer(`"`, "", `\`, "")
+	wanted := regexp.MustCompile(pattern)
+	unquote := strings.NewReplacer(`"`, "", `\`, "")
 	await(pattern, func() bool { return wanted.MatchString(unquote.Replace(string(must(a.Snapshot())))) })
 }
 

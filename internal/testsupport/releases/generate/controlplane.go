@@ -34,7 +34,8 @@ import (
 )
 
 func useControlPlane(u *user) {
-	ctx, a := context.Background(), newAccount(u)
+	ctx := context.Background()
+	a := newAccount(u)
 	plane := must(fakeplane.New(a.Cloud, fakeplane.Config(a), u.path("registry")))
 	a.install(ctx)
 	u.deployStacks(a.rememberRetained)
@@ -135,8 +136,10 @@ func (a *account) deployFromInbox(ctx context.Context, u *user, plane *fakeplane
 	a.With(func(c *fakeaws.Contents) { c.Buckets[fakeplane.UploadsBucket][releases.InboxKey] = object })
 
 	var event trigger.Event
-	event.Detail.Bucket.Name, event.Detail.Object.Key = fakeplane.UploadsBucket, releases.InboxKey
-	event.Detail.Object.VersionID, event.Detail.Object.Sequencer = object.Version(), releases.InboxSequencer
+	event.Detail.Bucket.Name = fakeplane.UploadsBucket
+	event.Detail.Object.Key = releases.InboxKey
+	event.Detail.Object.VersionID = object.Version()
+	event.Detail.Object.Sequencer = releases.InboxSequencer
 	cfg := fakeplane.Config(a)
 	started := must((&trigger.Trigger{
 		Objects: s3.NewClient(cfg, ""), Executions: sfn.NewFromConfig(cfg), Notices: plane.Engine.Objects, Clock: clock.Real{}, Logger: slog.New(slog.DiscardHandler),

@@ -62,7 +62,8 @@ func (u *user) write(name, text string) {
 func (u *user) command(line string) *exec.Cmd {
 	log.Printf("%s: slipway %s", u.mode, line)
 	cmd := exec.Command(os.Args[1], strings.Fields(line)...)
-	cmd.Dir, cmd.Env = u.path("project"), u.env
+	cmd.Dir = u.path("project")
+	cmd.Env = u.env
 	return cmd
 }
 

@@ -104,8 +104,10 @@ func exists(l link) error {
 }
 
 func (s Set[C]) put(ctx context.Context, c *direct.Call[C]) error {
-	before, after := s.links(c.Previous), s.links(c.Properties)
-	add, drop := s.without(after, before), s.without(before, after)
+	before := s.links(c.Previous)
+	after := s.links(c.Properties)
+	add := s.without(after, before)
+	drop := s.without(before, after)
 	if !c.Creating() && !c.Repeat && !c.Undoing && c.Noted(checked) == "" && len(add) > 0 {
 		live, err := s.attached(ctx, c, slices.Concat(add, drop))
 		if err != nil {

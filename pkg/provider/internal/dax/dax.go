@@ -144,7 +144,8 @@ func scale(ctx context.Context, c *call) error {
 		}
 	}
 	factor := int32(want)
-	before, after := direct.Texts(c.Previous["AvailabilityZones"]), direct.Texts(c.Properties["AvailabilityZones"])
+	before := direct.Texts(c.Previous["AvailabilityZones"])
+	after := direct.Texts(c.Properties["AvailabilityZones"])
 	switch more := factor - aws.ToInt32(live.TotalNodes); {
 	case more > 0:
 		_, err = c.Client.IncreaseReplicationFactor(ctx, &dax.IncreaseReplicationFactorInput{

@@ -32,7 +32,8 @@ func (e Executor) callProvider(ctx context.Context, o Invocation, input runstore
 	if input.FinalSnapshot != "" && !provider.CanSnapshot(op.Type) {
 		return failed(op, unsupportedSnapshot(op)), nil
 	}
-	p, route := chosen.provider, chosen.route
+	p := chosen.provider
+	route := chosen.route
 	req.OwnStack = chosen.ownStack
 	if perr := lacksSecret(input, req); perr != nil {
 		return failed(op, perr), nil
@@ -50,7 +51,8 @@ func (e Executor) callProvider(ctx context.Context, o Invocation, input runstore
 	}
 	deleting := input.Operation.DeleteFirst && op.Stage == ""
 	if deleting && before == nil {
-		deleting, op.Stage = false, retry.StageDeleted
+		deleting = false
+		op.Stage = retry.StageDeleted
 	}
 	if req, err = readUnsettled(ctx, p, req, input.Operation.Action, before); err != nil {
 		return op, err
@@ -94,10 +96,13 @@ func (e Executor) callProvider(ctx context.Context, o Invocation, input runstore
 				byCloudControl: byCloudControl, replaceable: input.Replaceable,
 			}, err)
 		}
-		op.Doubts, op.Doubt = 0, ""
+		op.Doubts = 0
+		op.Doubt = ""
 		if progress.Done && deleting && progress.Skipped == "" {
 			// Record that the old resource is deleted before creating the replacement.
-			op.Stage, op.Status, op.Handle = retry.StageDeleted, runlog.OpIntent, nil
+			op.Stage = retry.StageDeleted
+			op.Status = runlog.OpIntent
+			op.Handle = nil
 			if op, err = e.Log.PutOp(ctx, o.RunID, o.RunStatus, op); err != nil {
 				return op, fmt.Errorf("recording the progress of %s: %w", op.OpID, err)
 			}
@@ -116,7 +121,8 @@ func (e Executor) callProvider(ctx context.Context, o Invocation, input runstore
 		if progress.Handle == nil {
 			return failed(op, &provider.Error{Kind: provider.KindFailed, Message: "the provider gave neither a result nor a handle to poll"}), nil
 		}
-		op.Status, op.Handle = runlog.OpRunning, progress.Handle
+		op.Status = runlog.OpRunning
+		op.Handle = progress.Handle
 		if op.AcceptedAt.IsZero() {
 			op.AcceptedAt = e.Clock.Now()
 		}
@@ -148,7 +154,8 @@ func stageRequest(req provider.Request, before *state.Resource, deleting bool, s
 	if !deleting {
 		return req
 	}
-	req.PhysicalID, req.Properties = before.PhysicalID, nil
+	req.PhysicalID = before.PhysicalID
+	req.Properties = nil
 	req.Token += oldToken
 	req.FinalSnapshot = snapshot
 	return req
@@ -186,7 +193,8 @@ func requestOf(in runstore.OperationInput, op runlog.Op) (provider.Request, *sta
 	if err := runstore.Unmarshal(in.Before, before); err != nil {
 		return req, nil, fmt.Errorf("reading the state of %s: %w", op.LogicalID, err)
 	}
-	req.Previous, req.Attributes = before.Properties, before.Attributes
+	req.Previous = before.Properties
+	req.Attributes = before.Attributes
 	if in.Attempted != nil {
 		req.Previous = in.Attempted
 	}

@@ -28,7 +28,9 @@ func (e Executor) ExecuteInWave(ctx context.Context, o Invocation, input runstor
 	watching, stop := context.WithCancel(ctx)
 	defer stop()
 	end := e.watchWave(watching, &o, all, input.Operation.ID)
-	began, slice, chain := e.Clock.Now(), o.Slice, all.Chains[input.Operation.ID]
+	began := e.Clock.Now()
+	slice := o.Slice
+	chain := all.Chains[input.Operation.ID]
 	for {
 		op, err := e.Execute(ctx, o, input)
 		if err != nil {
@@ -49,7 +51,8 @@ func (e Executor) ExecuteInWave(ctx context.Context, o Invocation, input runstor
 			end.announce(ctx) // the next turn begins the link, or reports why it can't
 			return done, nil  //nolint:nilerr // see above
 		}
-		o.Slice, o.link = max(slice-spent, time.Second), true
+		o.Slice = max(slice-spent, time.Second)
+		o.link = true
 	}
 }
 

@@ -50,7 +50,10 @@ func (e Executor) fail(ctx context.Context, p provider.Provider, req provider.Re
 		perr = &provider.Error{Kind: provider.KindFailed, Err: cause}
 	}
 	if op.Action == string(plan.ActionDelete) && provider.Replicated(op.Type, perr) {
-		op.Status, op.Handle, op.Error, op.Reason = runlog.OpSkipped, nil, nil, runstore.ReasonReplicated
+		op.Status = runlog.OpSkipped
+		op.Handle = nil
+		op.Error = nil
+		op.Reason = runstore.ReasonReplicated
 		return op, nil
 	}
 	perr = secrets.RedactQuoted(perr, req.Schema(), req.Properties, req.Previous)
@@ -79,7 +82,8 @@ func (e Executor) fail(ctx context.Context, p provider.Provider, req provider.Re
 	if !call.creates {
 		return e.recordPartialUpdate(ctx, p, req, call, ended(op))
 	}
-	op.PhysicalID, op.After = "", nil
+	op.PhysicalID = ""
+	op.After = nil
 	if perr.PhysicalID != "" && e.removeRemnant(ctx, p, req, perr.PhysicalID, call.until) != nil {
 		if ctx.Err() != nil {
 			return op, fmt.Errorf("%s %s: %w", op.Action, op.LogicalID, ctx.Err())
@@ -93,7 +97,8 @@ func (e Executor) fail(ctx context.Context, p provider.Provider, req provider.Re
 		if err != nil {
 			return op, fmt.Errorf("encoding what the failed creation of %s has left: %w", op.LogicalID, err)
 		}
-		op.PhysicalID, op.After = perr.PhysicalID, remnant
+		op.PhysicalID = perr.PhysicalID
+		op.After = remnant
 	}
 	return ended(op), nil
 }
@@ -124,7 +129,9 @@ func (o Invocation) mayYetSucceed(op runlog.Op, cause error) bool {
 
 // failed returns op with the status FAILED and the given error.
 func failed(op runlog.Op, perr *provider.Error) runlog.Op {
-	op.Status, op.Handle, op.NoEffect = runlog.OpFailed, nil, perr.NoEffect
+	op.Status = runlog.OpFailed
+	op.Handle = nil
+	op.NoEffect = perr.NoEffect
 	message := perr.Message
 	if message == "" && perr.Err != nil {
 		message = perr.Err.Error()
@@ -136,7 +143,8 @@ func failed(op runlog.Op, perr *provider.Error) runlog.Op {
 // removeRemnant deletes the resource that a failed create has left behind, so that it does not conflict with the next attempt.
 func (e Executor) removeRemnant(ctx context.Context, p provider.Provider, req provider.Request, physicalID string, until time.Time) error {
 	req.PhysicalID = physicalID
-	req.Previous, req.Properties = req.Properties, nil
+	req.Previous = req.Properties
+	req.Properties = nil
 	req.Token += remnantToken
 	progress, err := p.Delete(ctx, req)
 	for err == nil && !progress.Done {

@@ -32,7 +32,8 @@ func unfinished(op runlog.Op, input runstore.OperationInput) (runlog.Op, error) 
 		if input.Operation.Action == plan.ActionDelete {
 			after = before
 		}
-		after.PhysicalID, after.Attributes = before.PhysicalID, before.Attributes
+		after.PhysicalID = before.PhysicalID
+		after.Attributes = before.Attributes
 	} else {
 		after.PhysicalID = nested.PhysicalID(runlog.StackRef{Account: input.Account, Region: input.Region, Name: input.Stack}, op.LogicalID)
 	}
@@ -41,7 +42,9 @@ func unfinished(op runlog.Op, input runstore.OperationInput) (runlog.Op, error) 
 	if err != nil {
 		return op, fmt.Errorf("encoding the state of %s: %w", op.LogicalID, err)
 	}
-	op.Action, op.PhysicalID, op.After = string(plan.ActionUpdate), after.PhysicalID, raw
+	op.Action = string(plan.ActionUpdate)
+	op.PhysicalID = after.PhysicalID
+	op.After = raw
 	return op, nil
 }
 
@@ -59,7 +62,8 @@ func (e Executor) secretOutputs(ctx context.Context, input runstore.OperationInp
 	if err != nil {
 		return "", nil, err
 	}
-	digests, values := map[string]string{}, map[string]any{}
+	digests = map[string]string{}
+	values := map[string]any{}
 	for name, o := range outputs {
 		digests[secrets.AttributePath(nested.OutputPrefix+name).Key()] = o.Digest
 		if o.Value != nil {

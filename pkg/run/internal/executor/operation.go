@@ -108,7 +108,8 @@ func (e Executor) execute(ctx context.Context, o Invocation, input runstore.Oper
 	if fresh {
 		op = intent(o.RunID, input, op, now)
 	}
-	op.Epoch, op.Wave = o.Epoch, o.Wave
+	op.Epoch = o.Epoch
+	op.Wave = o.Wave
 	op.Lease = runlog.Lease{Holder: e.Holder, Until: now.Add(o.Slice + leaseSlack)}
 	op, err := e.recordIntent(ctx, o, input, op, event)
 	if err != nil {
@@ -201,9 +202,12 @@ func intent(runID string, input runstore.OperationInput, last runlog.Op, now tim
 		op.ChildRun = nested.RunOf(runID, input.Salt, op.Token)
 	}
 	if last.Stage == retry.StageDeleted {
-		op.Stage, op.Before = last.Stage, last.Before
+		op.Stage = last.Stage
+		op.Before = last.Before
 	}
-	op.Failures, op.Drifted, op.Former = retry.Failures(last), last.Drifted, last.Former
+	op.Failures = retry.Failures(last)
+	op.Drifted = last.Drifted
+	op.Former = last.Former
 	if input.Uncounted {
 		op.Failures = last.Failures
 	}

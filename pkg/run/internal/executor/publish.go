@@ -44,7 +44,8 @@ func (e Executor) publish(ctx context.Context, o Invocation, input runstore.Oper
 		e.Events.Operation(ctx, o.RunID, input, op, assetEvent(op))
 		return op, nil
 	}
-	now, started := e.Clock.Now(), op.StartedAt
+	now := e.Clock.Now()
+	started := op.StartedAt
 	if started.IsZero() || op.Attempt < input.Attempt {
 		started = now
 	}
@@ -93,7 +94,8 @@ func (e Executor) publishAsset(ctx context.Context, req request.Request, input r
 		if err != nil {
 			return failed(op, &provider.Error{Kind: provider.KindOf(err), Err: err})
 		}
-		op.Status, op.Reason = runlog.OpSucceeded, outcome.Reason
+		op.Status = runlog.OpSucceeded
+		op.Reason = outcome.Reason
 		if outcome.Status == asset.Present {
 			op.Reason = AlreadyThere
 		}

@@ -92,7 +92,8 @@ func earlyGroups(w runstore.Wave, opID string) (own [][]string, others bool) {
 		case !slices.ContainsFunc(g, func(id string) bool { return slices.Contains(mine, id) }):
 			others = others || inWave > 0
 		case len(w.Chains) > 0:
-			own, others = append(own, g), others || len(mine) > 1 && len(g) > 1
+			own = append(own, g)
+			others = others || len(mine) > 1 && len(g) > 1
 		case inWave < len(w.Operations):
 			own = append(own, g)
 		}
@@ -121,7 +122,8 @@ func (e Executor) unblocks(ctx context.Context, runID, opID string, groups [][]s
 // watch returns a channel that is closed when the wave should end. The writer's clock may be wrong, so watch waits at most grace after it
 // has found the object. It sets announced as soon as it has found it.
 func (e Executor) watch(ctx context.Context, key string, grace time.Duration, announced *atomic.Bool) <-chan struct{} {
-	released, began := make(chan struct{}), e.Clock.Now()
+	released := make(chan struct{})
+	began := e.Clock.Now()
 	go func() {
 		for e.Clock.Sleep(ctx, max(leastPause, grace, clock.Played(e.Clock, e.Clock.Now().Sub(began))/100)) == nil {
 			var end waveEnd

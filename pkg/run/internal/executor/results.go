@@ -44,9 +44,11 @@ func (e Executor) succeed(ctx context.Context, op runlog.Op, input runstore.Oper
 }
 
 func (e Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.OperationInput, route provider.Route, before *state.Resource, p provider.Progress) (runlog.Op, error) {
-	op.Handle, op.Error = nil, nil
+	op.Handle = nil
+	op.Error = nil
 	if p.Skipped != "" {
-		op.Status, op.Reason = runlog.OpSkipped, p.Skipped
+		op.Status = runlog.OpSkipped
+		op.Reason = p.Skipped
 		return op, nil
 	}
 	if input.Operation.Action == plan.ActionReplace && op.Stage == "" && before != nil && before.ResourceType == op.Type &&
@@ -58,7 +60,8 @@ func (e Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.Op
 			Message: "the service returned the existing resource instead of creating a replacement: give it another name",
 		}), nil
 	}
-	op.Status, op.Reason = runlog.OpSucceeded, p.Warning
+	op.Status = runlog.OpSucceeded
+	op.Reason = p.Warning
 	if input.Operation.Action == plan.ActionDelete {
 		op.After = nil
 		return op, nil
@@ -105,7 +108,8 @@ func (e Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.Op
 	if err != nil {
 		return op, fmt.Errorf("encoding the state of %s: %w", op.LogicalID, err)
 	}
-	op.PhysicalID, op.After = after.PhysicalID, raw
+	op.PhysicalID = after.PhysicalID
+	op.After = raw
 	if input.Secrets != nil {
 		op.Masked = input.Secrets.Masked
 	}

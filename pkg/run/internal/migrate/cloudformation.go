@@ -39,7 +39,8 @@ type handover struct {
 // openHandover begins a turn, and returns the context for its AWS requests.
 func openHandover(ctx context.Context, s *statecmd.Session, command string) (context.Context, *handover, error) {
 	h := &handover{Session: s}
-	h.memo.Begun, h.memo.Done = map[string]string{}, map[string]bool{}
+	h.memo.Begun = map[string]string{}
+	h.memo.Done = map[string]bool{}
 	var err error
 	if h.root, err = openSoleStack(ctx, s, &h.in); err != nil {
 		return nil, nil, err
@@ -111,7 +112,8 @@ func (h *handover) report(family []*statecmd.Stack, emit bool, action func(*stat
 		for _, id := range slices.Sorted(maps.Keys(st.Working.Record.Resources)) {
 			r := st.Working.Record.Resources[id]
 			e := describeEdit(st, action(r), id, r)
-			if report.Edits = append(report.Edits, e); emit {
+			report.Edits = append(report.Edits, e)
+			if emit {
 				emitEdit(st, e)
 			}
 		}

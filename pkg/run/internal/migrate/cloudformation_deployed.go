@@ -132,11 +132,15 @@ func (from deployed) load(ctx context.Context, d *stackDraft) (missing []string,
 		return nil, err
 	}
 	d.Working.Record.SetFormer(formerly(old, body))
-	if d.Requested.Defaults = nil; d.Requested.Passed != nil {
+	d.Requested.Defaults = nil
+	if d.Requested.Passed != nil {
 		return nil, nil
 	}
 	given := d.Requested.NoEcho
-	d.Requested.Tags, d.Requested.NotificationARNs, d.Requested.Parameters, d.Requested.NoEcho = old.Tags, old.Topics, map[string]string{}, map[string]string{}
+	d.Requested.Tags = old.Tags
+	d.Requested.NotificationARNs = old.Topics
+	d.Requested.Parameters = map[string]string{}
+	d.Requested.NoEcho = map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(d.Template.Parameters)) {
 		p := d.Template.Parameters[name]
 		switch defaultValue, has := scalar.Text(p.Default); {

@@ -32,7 +32,9 @@ func ToCloudFormation(ctx context.Context, s *statecmd.Session) error {
 		return err
 	}
 	if h.mark != nil {
-		if h.in.Name, h.in.Custom = h.mark.Stacks[0], true; h.in.Abort || h.mark.Undoing {
+		h.in.Name = h.mark.Stacks[0]
+		h.in.Custom = true
+		if h.in.Abort || h.mark.Undoing {
 			return h.abortExport(ctx, family)
 		}
 	}
@@ -215,7 +217,8 @@ func (h *handover) abortExport(ctx context.Context, family []*statecmd.Stack) er
 			return cmp.Or(err, h.root.Refusal("", "CloudFormation has all resources already", "Finish the export, without --abort. `slipway migrate` then returns the stack to Slipway.").Err())
 		}
 	}
-	if h.report(family, false, always(tasks.Aborted)); h.DryRun {
+	h.report(family, false, always(tasks.Aborted))
+	if h.DryRun {
 		return nil
 	}
 	h.mark.Undoing = true

@@ -195,7 +195,8 @@ func (h *handover) planStack(ctx context.Context, p *exportPlan, d *stackDraft, 
 	}
 	c = cfn.Change{Stack: name, Parameters: p.parameters(d)}
 	for i, imports := range [][]cfn.Import{own, inner} {
-		if c.Imports = imports; len(imports) == 0 {
+		c.Imports = imports
+		if len(imports) == 0 {
 			continue
 		}
 		if c.Template, err = t.importTemplate(own, inner[:i*len(inner)], p.stamp()); err != nil {
@@ -203,7 +204,9 @@ func (h *handover) planStack(ctx context.Context, p *exportPlan, d *stackDraft, 
 		}
 		p.steps = append(p.steps, c)
 	}
-	c.Imports, c.Tags, c.Topics = nil, d.Requested.Tags, d.Requested.NotificationARNs
+	c.Imports = nil
+	c.Tags = d.Requested.Tags
+	c.Topics = d.Requested.NotificationARNs
 	if c.Template, err = t.retainedTemplate(p.stamp()); err != nil {
 		return c, err
 	}

@@ -89,7 +89,9 @@ func (t templates) retaining(stamp string) map[string]any {
 // resources that are not in own are replaced with their values.
 func (t templates) importTemplate(own, inner []cfn.Import, stamp string) ([]byte, error) {
 	doc := t.retaining(stamp)
-	all, present, resources := cfn.Section(doc, "Resources"), map[string]bool{}, map[string]any{}
+	all := cfn.Section(doc, "Resources")
+	present := map[string]bool{}
+	resources := map[string]any{}
 	for _, r := range own {
 		present[r.LogicalID] = true
 	}

@@ -90,7 +90,8 @@ func (d *stackDraft) Apply(exports bool) {
 	}
 	if l.Persisted == nil {
 		d.Generation = d.Facts.Generation(d.Facts.Given)
-		l.Record.ExportNames, l.Record.OutputReads = l.Record.ExportList(nil), d.Facts.OutputsFrom
+		l.Record.ExportNames = l.Record.ExportList(nil)
+		l.Record.OutputReads = d.Facts.OutputsFrom
 		d.Generation = l.Protect(d.Generation, d.Requested.TerminationProtection)
 	}
 	d.Generation.Parameters = collections.Merge(d.Facts.Given, d.Generation.Parameters)

@@ -28,7 +28,8 @@ func (w *drafter) nested(ctx context.Context, d *stackDraft, want *wantedResourc
 	if err := w.draft(ctx, inner); err != nil {
 		return nil, err
 	}
-	if d.Nested[id] = inner; recorded == nil && len(inner.Added) == 0 && w.Deployed == nil {
+	d.Nested[id] = inner
+	if recorded == nil && len(inner.Added) == 0 && w.Deployed == nil {
 		return nil, nil
 	}
 	r := *cmp.Or(recorded, &want.Record)
@@ -47,9 +48,13 @@ func (w *drafter) nested(ctx context.Context, d *stackDraft, want *wantedResourc
 // pass copies the parameters, tags and topics of a nested stack's resource into its request. Secrets go through the run's vault.
 func (w *drafter) pass(ctx context.Context, d *stackDraft, want *wantedResource, to *request.Stack) (err error) {
 	own := d.Requested.Nested[want.LogicalID]
-	to.TemplateKey, to.Defaults, to.Nested = own.TemplateKey, own.Defaults, own.Nested
+	to.TemplateKey = own.TemplateKey
+	to.Defaults = own.Defaults
+	to.Nested = own.Nested
 	to.Passed = &request.Passed{Parent: d.Name, LogicalID: want.LogicalID}
-	to.Tags, to.Parameters, to.NoEcho = nested.Tags(want.Record.Properties["Tags"]), map[string]string{}, map[string]string{}
+	to.Tags = nested.Tags(want.Record.Properties["Tags"])
+	to.Parameters = map[string]string{}
+	to.NoEcho = map[string]string{}
 	to.NotificationARNs, _ = nested.Topics(want.Record.Properties, d.Requested.NotificationARNs)
 	values, _ := want.Plaintext["Parameters"].(map[string]any)
 	for _, name := range slices.Sorted(maps.Keys(values)) {

@@ -56,7 +56,9 @@ func (w *drafter) Stack(ctx context.Context, st *statecmd.Stack) (*stackDraft, e
 }
 
 func (w *drafter) draft(ctx context.Context, d *stackDraft) error {
-	d.Wanted, d.Nested, d.Added = map[string]*wantedResource{}, map[string]*stackDraft{}, map[string]*state.Resource{}
+	d.Wanted = map[string]*wantedResource{}
+	d.Nested = map[string]*stackDraft{}
+	d.Added = map[string]*state.Resource{}
 	if err := w.gather(ctx, d); err != nil || d.Template == nil {
 		return inStack(d, err)
 	}
@@ -110,7 +112,8 @@ func inStack(d *stackDraft, err error) error {
 
 // gather loads the template and everything that it depends on.
 func (w *drafter) gather(ctx context.Context, d *stackDraft) error {
-	s, l := w.Session, d.Working
+	s := w.Session
+	l := d.Working
 	if err := d.Begin(ctx); err != nil {
 		return err
 	}

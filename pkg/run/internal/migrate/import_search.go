@@ -53,14 +53,16 @@ func (a *adopter) search(ctx context.Context, d *stackDraft, want *wantedResourc
 	if _, q.route, err = a.session.Planner.Providers.For(want.Type, "", provider.Given(want.Type, want.Plaintext)); err != nil {
 		return nil, err
 	}
-	known, where := maps.Clone(want.Plaintext), secret.Where{Account: d.Account, Region: d.Region}
+	known := maps.Clone(want.Plaintext)
+	where := secret.Where{Account: d.Account, Region: d.Region}
 	maps.DeleteFunc(known, func(_ string, v any) bool { return len(intrinsic.HasUnknown(v)) > 0 })
 	resolved, err := a.secrets.Resolve(ctx, where, known)
 	if errors.Is(err, secret.ErrUnavailable) {
 		return nil, err
 	}
 	if err == nil { // Otherwise the live values in place of the references are masked without a comparison.
-		known, q.named = resolved.Value.(map[string]any), resolved.Secrets
+		known = resolved.Value.(map[string]any)
+		q.named = resolved.Secrets
 	}
 	q.Described = physical.Described{Type: want.Schema, Account: d.Account, Region: d.Region, Properties: known}
 	q.plain = secrets.PlainReferences(ctx, a.secrets, where, want.Record.Properties)
@@ -161,7 +163,9 @@ func (q *search) read(ctx context.Context, id string) (*found, error) {
 		req.Properties[rule.Property] = q.Properties[rule.Property]
 	}
 	var live provider.Snapshot
-	if req.Registered, req.WantAttributes = q.draft.Facts.Types[q.Type.Name], q.want.Read; err == nil {
+	req.Registered = q.draft.Facts.Types[q.Type.Name]
+	req.WantAttributes = q.want.Read
+	if err == nil {
 		live, err = p.Read(ctx, req)
 	}
 	switch {
@@ -247,6 +251,7 @@ func hasTags(property any, wanted map[string]string) bool {
 // hasName reports whether a resource has the template's custom name. It is true if either name is missing.
 func (q *search) hasName(f *found) bool {
 	rule, _ := provider.NameRuleOf(q.Type.Name)
-	wanted, is := physical.Text(q.Properties[rule.Property]), physical.Text(f.Properties[rule.Property])
+	wanted := physical.Text(q.Properties[rule.Property])
+	is := physical.Text(f.Properties[rule.Property])
 	return wanted == "" || is == "" || strings.EqualFold(wanted, is)
 }

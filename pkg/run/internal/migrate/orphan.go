@@ -64,7 +64,8 @@ type orphaner struct {
 func (o *orphaner) matches(path string) (selected bool) {
 	for ; path != ""; path = path[:max(strings.LastIndexByte(path, '/'), 0)] {
 		if _, named := o.matched[path]; named {
-			o.matched[path], selected = true, true
+			o.matched[path] = true
+			selected = true
 		}
 	}
 	return selected
@@ -99,7 +100,9 @@ func (o *orphaner) stack(ctx context.Context, st *statecmd.Stack, source request
 	}
 	o.releaseUnused(st)
 	for _, id := range slices.Sorted(maps.Keys(st.Working.Record.Resources)) {
-		r, wanted, address := st.Working.Record.Resources[id], declared[id], planner.ResourceAddress(st.Name, id)
+		r := st.Working.Record.Resources[id]
+		wanted := declared[id]
+		address := planner.ResourceAddress(st.Name, id)
 		byPath := wanted != nil && o.matches(constructPath(wanted))
 		selected := o.matches(address) || byPath || st.Remove
 		if statecmd.IsNested(r) {

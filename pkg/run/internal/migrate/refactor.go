@@ -72,7 +72,8 @@ func Refactor(ctx context.Context, s *statecmd.Session) (err error) {
 }
 
 func (r *refactoring) draft(ctx context.Context, claim func(context.Context, *stackDraft, *wantedResource) (*state.Resource, error)) error {
-	r.stacks, r.drafts = nil, map[*statecmd.Stack]*stackDraft{}
+	r.stacks = nil
+	r.drafts = map[*statecmd.Stack]*stackDraft{}
 	walk := drafter{Session: r.session, Claim: claim}
 	for _, st := range r.roots {
 		root, err := walk.Stack(ctx, st)
@@ -80,7 +81,8 @@ func (r *refactoring) draft(ctx context.Context, claim func(context.Context, *st
 			return err
 		}
 		for _, d := range root.Family() {
-			r.stacks, r.drafts[d.Stack] = append(r.stacks, d.Stack), d
+			r.stacks = append(r.stacks, d.Stack)
+			r.drafts[d.Stack] = d
 		}
 		recorded, err := r.session.Family(ctx, st)
 		if err != nil {
@@ -151,7 +153,8 @@ func (r *refactoring) apply(ctx context.Context) error {
 	for _, m := range r.moves {
 		e := describeEdit(m.from.stack, tasks.Moved, m.from.id, m.from.recorded())
 		e.To = m.to.String()
-		if report.Edits = append(report.Edits, emitEdit(m.from.stack, e)); m.from.stack == m.to.stack {
+		report.Edits = append(report.Edits, emitEdit(m.from.stack, e))
+		if m.from.stack == m.to.stack {
 			m.from.stack.Working.Rename(m.from.id, m.to.id)
 		} else {
 			m.from.stack.Working.Forget(m.from.id)

@@ -13,7 +13,8 @@ import (
 
 // mapping validates the given moves, and returns the source of each destination.
 func (r *refactoring) mapping(moves []tasks.Move) (map[location]location, error) {
-	mapped, taken := map[location]location{}, map[location]bool{}
+	mapped := map[location]location{}
+	taken := map[location]bool{}
 	var refused diag.Diagnostics
 	for _, m := range moves {
 		from, problem := r.find(m, m.From)
@@ -31,7 +32,9 @@ func (r *refactoring) mapping(moves []tasks.Move) (map[location]location, error)
 		} else {
 			problem = r.check(from, to)
 		}
-		mapped[to], taken[from], refused = from, true, append(refused, problem...)
+		mapped[to] = from
+		taken[from] = true
+		refused = append(refused, problem...)
 	}
 	return mapped, refused.Err()
 }
@@ -51,10 +54,13 @@ func (r *refactoring) find(m tasks.Move, text string) (location, diag.Diagnostic
 	}
 	if len(matching) > 1 {
 		var candidates []string
-		d.Summary, d.Next = "stack "+name+" is in several regions", "Select one of them, or name the environment in the mapping."
+		d.Summary = "stack " + name + " is in several regions"
+		d.Next = "Select one of them, or name the environment in the mapping."
 		for _, st := range matching {
-			if candidates = append(candidates, "account "+st.Account+" in "+st.Region); st.Account != matching[0].Account {
-				d.Summary, d.Next = "stack "+name+" is in several accounts", "Choose one with --account, or name the environment in the mapping."
+			candidates = append(candidates, "account "+st.Account+" in "+st.Region)
+			if st.Account != matching[0].Account {
+				d.Summary = "stack " + name + " is in several accounts"
+				d.Next = "Choose one with --account, or name the environment in the mapping."
 			}
 		}
 		d.Detail = strings.Join(candidates, ", ")
@@ -63,7 +69,8 @@ func (r *refactoring) find(m tasks.Move, text string) (location, diag.Diagnostic
 }
 
 func (r *refactoring) check(from, to location) diag.Diagnostics {
-	was, d := from.recorded(), r.drafts[to.stack]
+	was := from.recorded()
+	d := r.drafts[to.stack]
 	switch {
 	case was == nil:
 		return from.stack.Refusal(from.id, "the state has no resource "+from.id, "`slipway state show "+from.stack.Name+"` lists the logical IDs.")

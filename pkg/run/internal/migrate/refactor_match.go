@@ -50,7 +50,8 @@ func traits(p location, typeName string, properties map[string]any) (list []trai
 
 // index indexes by trait the removed resources that the mapping does not name.
 func (m *matcher) index(departed []location) {
-	m.byTrait, m.shared = map[trait][]location{}, map[trait]bool{}
+	m.byTrait = map[trait][]location{}
+	m.shared = map[trait]bool{}
 	given := map[location]bool{}
 	for _, from := range m.mapped {
 		given[from] = true
@@ -69,7 +70,10 @@ func (m *matcher) begin() bool {
 	if m.stable {
 		return false
 	}
-	m.moves, m.uncertain, m.taken, m.stable = nil, nil, map[location]trait{}, true
+	m.moves = nil
+	m.uncertain = nil
+	m.taken = map[location]trait{}
+	m.stable = true
 	return true
 }
 
@@ -99,7 +103,8 @@ func (m *matcher) match(to location, want *wantedResource) (location, bool) {
 			m.taken[from], m.moves = t, append(m.moves, move{from, to})
 			return from, true
 		case by.rank >= t.rank:
-			m.shared[by], m.stable = true, false
+			m.shared[by] = true
+			m.stable = false
 		}
 	}
 	m.uncertain = append(m.uncertain, candidate...)

@@ -58,7 +58,8 @@ func (p Provider) Delete(ctx context.Context, req provider.Request) (provider.Pr
 
 // begin prepares the child run of a step. It writes the request and then the header, each only once however often the step is retried.
 func (p Provider) begin(ctx context.Context, req provider.Request) (provider.Progress, error) {
-	in, a := runstore.InputOf(ctx), acting.Of(ctx)
+	in := runstore.InputOf(ctx)
+	a := acting.Of(ctx)
 	var parent request.Request
 	if err := runstore.Get(ctx, p.Objects, runstore.RequestKey(a.RunID), &parent); err != nil {
 		return provider.Progress{}, asProviderError(err)

@@ -25,14 +25,17 @@ import (
 
 // childRequest builds the request of the child run for a step. parentReq is the request of the run that the step belongs to.
 func (p Provider) childRequest(ctx context.Context, parentReq request.Request, in runstore.OperationInput, step provider.Request) (request.Request, error) {
-	a, parent := acting.Of(ctx), parentReq.Stacks[0]
+	a := acting.Of(ctx)
+	parent := parentReq.Stacks[0]
 	req := parentReq
 	req.RunID, req.Root = RunOf(a.RunID, in.Salt, step.Token), parentReq.VaultRun()
 	if parentReq.Width > 0 {
 		req.Width = max(parentReq.Width/max(len(parent.Nested), 1), 1) // the nested stacks may all run at once
 	}
 	req.Assets, req.After, req.PlanRun, req.ShownIn = nil, "", "", cmp.Or(parentReq.PlanRun, parentReq.ShownIn)
-	req.Options.RecreateVia, req.Options.Orphans = nil, nil // they name resources of the outermost stacks
+	// they name resources of the outermost stacks
+	req.Options.RecreateVia = nil
+	req.Options.Orphans = nil
 	if in.Operation.Await {
 		req.Options.Wait = provider.WaitFull // its services may use something that the parent deletes
 	}
@@ -126,7 +129,9 @@ func (p Provider) setTemplate(ctx context.Context, root string, s *request.Stack
 	if of.TemplateKey == "" {
 		return &provider.Error{Kind: provider.KindInvalid, Code: codeStackFailed, Message: "the template of nested stack " + s.Name + " is not in the cloud assembly"}
 	}
-	s.TemplateKey, s.Defaults, s.Nested = of.TemplateKey, of.Defaults, of.Nested
+	s.TemplateKey = of.TemplateKey
+	s.Defaults = of.Defaults
+	s.Nested = of.Nested
 	passed, _ := sealed.(map[string]any)
 	if len(passed) == 0 {
 		return nil
@@ -137,7 +142,8 @@ func (p Provider) setTemplate(ctx context.Context, root string, s *request.Stack
 	for _, name := range slices.Sorted(maps.Keys(passed)) {
 		value := passed[name]
 		if isSealed(value) {
-			hidden, value = append(hidden, name), known[name]
+			hidden = append(hidden, name)
+			value = known[name]
 		}
 		text, ok := Text(value)
 		if !ok {

@@ -14,7 +14,8 @@ func (c *comparison) assets() map[string][]string {
 	if c.stack.AssetNames == nil {
 		return nil
 	}
-	t, names := c.template, assetname.NewSet(c.stack.AssetNames)
+	t := c.template
+	names := assetname.NewSet(c.stack.AssetNames)
 	shared := []any{t.Mappings}
 	for name, p := range t.Parameters {
 		if value, given := c.facts.Given[name]; given {

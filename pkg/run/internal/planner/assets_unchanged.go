@@ -61,7 +61,8 @@ func isUnchanged(ctx context.Context, a assembly.Asset, env asset.Env, users map
 		if _, target, err := asset.TargetOf(ctx, to, env); err != nil || target.Account != env.Account || target.Region != env.Region {
 			return false
 		}
-		name, storage := cmp.Or(loc.Key, loc.Tag), cmp.Or(loc.Bucket, loc.Repository)
+		name := cmp.Or(loc.Key, loc.Tag)
+		storage := cmp.Or(loc.Bucket, loc.Repository)
 		if needed[name] || !slices.ContainsFunc(users[name], func(properties string) bool { return mentions(properties, storage) && mentions(properties, name) }) {
 			return false
 		}
@@ -89,7 +90,8 @@ func (p *Stack) neededAssets(s request.Stack) []string {
 	var names []string
 	for seen := map[string]bool{}; len(open) > 0; {
 		id := open[0]
-		if open = open[1:]; !seen[id] {
+		open = open[1:]
+		if !seen[id] {
 			seen[id] = true
 			names = append(append(names, p.file.Assets[id]...), p.recordedAssets[id]...)
 			open = append(open, p.file.Dependencies[id]...)

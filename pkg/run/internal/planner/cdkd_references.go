@@ -67,7 +67,8 @@ func (planner Planner) restoreReferences(ctx context.Context, stack runlog.Stack
 	}
 	for _, at := range secrets.PlainReferencesWith(wanted, current) {
 		if old, _ := secret.At(recorded, at.Path); old == at.Value {
-			recorded, found = secret.ReplaceIn(recorded, at.Path, at.Text), true
+			recorded = secret.ReplaceIn(recorded, at.Path, at.Text)
+			found = true
 		}
 	}
 	return recorded, found

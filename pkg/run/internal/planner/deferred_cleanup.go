@@ -17,7 +17,8 @@ import (
 func Exchanges(plans []*Stack) []resolver.ExportExchange {
 	var all []resolver.ExportExchange
 	for _, root := range plans {
-		x, family := resolver.ExportExchange{Reads: root.Reads, Rechecks: root.rechecks}, withNested([]*Stack{root})
+		x := resolver.ExportExchange{Reads: root.Reads, Rechecks: root.rechecks}
+		family := withNested([]*Stack{root})
 		for _, p := range family {
 			x.Importers = append(x.Importers, p.importers...)
 		}

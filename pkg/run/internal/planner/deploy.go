@@ -72,7 +72,8 @@ func (c *comparison) add(more diag.Diagnostics) (failed bool) {
 
 // gather looks up the values that the template depends on, and expands its loops.
 func (c *comparison) gather(ctx context.Context) error {
-	t, p := c.template, c.plan
+	t := c.template
+	p := c.plan
 	c.add(c.stack.Warnings)
 	// A template with loops is validated after they are expanded.
 	if !t.Unexpanded && c.add(template.Validate(t)) {
@@ -82,7 +83,9 @@ func (c *comparison) gather(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c.facts, p.undecided, p.Reads = f, f.Undecided, f.Reads
+	c.facts = f
+	p.undecided = f.Undecided
+	p.Reads = f.Reads
 	if p.Binding.Parameters, err = f.ParameterDigest(t); err != nil || c.add(more) {
 		return err
 	}
@@ -104,7 +107,9 @@ func (c *comparison) gather(ctx context.Context) error {
 // compare computes the changes. It adopts an orphan of a rollback if the template has that resource again, unless the orphan would be
 // replaced immediately.
 func (c *comparison) compare(ctx context.Context) error {
-	t, ws, o := c.template, c.working, c.req.Options
+	t := c.template
+	ws := c.working
+	o := c.req.Options
 	orphans, err := c.Live.Adoptable(ctx, c.stack, t, c.facts.Conditions, ws, c.reusable)
 	if err != nil {
 		return err
@@ -140,7 +145,8 @@ func (c *comparison) compare(ctx context.Context) error {
 			c.add(found)
 			return nil
 		}
-		if c.result, more = c.Compute(ctx, c.stack.StackRef, c.in); failure != nil {
+		c.result, more = c.Compute(ctx, c.stack.StackRef, c.in)
+		if failure != nil {
 			return failure
 		}
 		if orphans.Release(c.result.Changes, ws.Record.Orphans) {
@@ -179,7 +185,8 @@ func (c *comparison) replaceable() []diff.Change {
 
 // checkChanges reports the changes that can't be made, or that would lose data.
 func (c *comparison) checkChanges(ctx context.Context) error {
-	rec, changes := c.working.Persisted, c.result.Changes
+	rec := c.working.Persisted
+	changes := c.result.Changes
 	if c.Providers != nil {
 		c.add(c.checkRoutes())
 	}
@@ -215,8 +222,12 @@ func (c *comparison) checkChanges(ctx context.Context) error {
 
 // buildOperations fills the plan file with the operations and the data that they need.
 func (c *comparison) buildOperations(ctx context.Context) error {
-	ws, file := c.working, &c.plan.file
-	file.Facts, file.Parameters, file.StackTags, file.Masked = c.facts, c.facts.Given, c.stack.Tags, ws.Masked
+	ws := c.working
+	file := &c.plan.file
+	file.Facts = c.facts
+	file.Parameters = c.facts.Given
+	file.StackTags = c.stack.Tags
+	file.Masked = ws.Masked
 	file.Dependencies, file.Attributes = c.result.Dependencies, wantedAttributes(c.template, c.deps)
 	unused := leftoverChanges(c.pending, ws.Persisted, c.result.Changes)
 	file.Assets = c.assets()
@@ -279,7 +290,8 @@ func (c *comparison) planOutputs(ctx context.Context) error {
 		var more diag.Diagnostics
 		p.nested, more = nestedIn(c.places, c.working.Persisted, c.result)
 		p.added, p.removed = moveCandidates(c.facts.Types, c.stack.Name, c.result.Changes, c.working.Persisted, c.result.Desired)
-		p.desired, p.input = c.result.Desired, c.in
+		p.desired = c.result.Desired
+		p.input = c.in
 		p.places, p.marks, p.needs = c.places, c.result.Secrets, append(p.needs, c.readsOfNested()...)
 		c.add(more)
 	}

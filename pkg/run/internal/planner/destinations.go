@@ -53,7 +53,8 @@ func destinationsOf(ctx context.Context, req request.Request) []*destination {
 				d := byTarget[target]
 				if d == nil {
 					d = &destination{target: target, ctx: ctx}
-					byTarget[target], all = d, append(all, d)
+					byTarget[target] = d
+					all = append(all, d)
 				}
 				if !slices.Contains(d.stacks, i) {
 					d.stacks = append(d.stacks, i)
@@ -190,9 +191,13 @@ func creatorOf(t asset.Target, plans []*Stack) int {
 
 // creates reports whether the plan creates a bucket or repository with the target's name.
 func (p *Stack) creates(t asset.Target) bool {
-	typeName, property, name := resourcetype.S3Bucket, "BucketName", t.Bucket
+	typeName := resourcetype.S3Bucket
+	property := "BucketName"
+	name := t.Bucket
 	if t.Repository != "" {
-		typeName, property, name = resourcetype.ECRRepository, "RepositoryName", t.Repository
+		typeName = resourcetype.ECRRepository
+		property = "RepositoryName"
+		name = t.Repository
 	}
 	return slices.ContainsFunc(p.View.Changes, func(c diff.Change) bool {
 		if c.Type != typeName || c.Action != diff.ActionCreate && c.Action != diff.ActionReplace {

@@ -122,7 +122,9 @@ func (planner Planner) guardPredicted(ctx context.Context, req request.Request, 
 // exportsOf describes the exports of a family, whose first plan is that of the outermost stack.
 func exportsOf(family []*Stack) []crossstack.Export {
 	stored := family[0].exportSources
-	planned, changing, dropped := map[string][]string{}, map[string]bool{}, map[string]bool{}
+	planned := map[string][]string{}
+	changing := map[string]bool{}
+	dropped := map[string]bool{}
 	tracked := map[string]bool{}
 	var deletions, released, notCompared []string
 	for _, p := range family {
@@ -133,7 +135,8 @@ func exportsOf(family []*Stack) []crossstack.Export {
 			changing[name] = true
 		}
 		for _, name := range p.droppedExports() {
-			changing[name], dropped[name] = true, true
+			changing[name] = true
+			dropped[name] = true
 		}
 		for _, path := range p.trackedPaths() {
 			tracked[path] = true

@@ -104,7 +104,10 @@ func (f File) Interim(ws *workingstate.State) state.Generation {
 	gen := f.Generation()
 	if was := ws.Generation; was != nil {
 		gen.Account = cmp.Or(gen.Account, was.Account)
-		gen.Parameters, gen.NoEcho, gen.TerminationProtection, gen.Extra = was.Parameters, was.NoEcho, was.TerminationProtection, was.Extra
+		gen.Parameters = was.Parameters
+		gen.NoEcho = was.NoEcho
+		gen.TerminationProtection = was.TerminationProtection
+		gen.Extra = was.Extra
 	}
 	return gen
 }

@@ -22,7 +22,8 @@ func DeletesInUse(rec *state.Record, user string, ops []plan.Operation) []plan.O
 	used := map[string]bool{}
 	for queue := []string{user}; len(queue) > 0; queue = queue[1:] {
 		if r := rec.Resources[queue[0]]; r != nil && !used[queue[0]] {
-			used[queue[0]], queue = true, append(queue, r.Dependencies...)
+			used[queue[0]] = true
+			queue = append(queue, r.Dependencies...)
 		}
 	}
 	var deletes []plan.Operation
@@ -49,7 +50,8 @@ func grantFirst(p *plan.Plan) {
 			if ops[policy].Action != plan.ActionCreate || !isGrant(ops[policy].Type) || !slices.Contains(ops[policy].DependsOn, ops[user].ID) {
 				continue
 			}
-			wasUser, wasPolicy := ops[user].DependsOn, ops[policy].DependsOn
+			wasUser := ops[user].DependsOn
+			wasPolicy := ops[policy].DependsOn
 			rest := slices.DeleteFunc(slices.Concat(wasPolicy, wasUser), func(id string) bool { return id == ops[user].ID })
 			ops[user].DependsOn, ops[policy].DependsOn = append(slices.Clone(wasUser), ops[policy].ID), slices.Compact(slices.Sorted(slices.Values(rest)))
 			if p.Validate() != nil { // the policy also needs something that comes after the distribution

@@ -38,7 +38,8 @@ func leftoverChanges(pending []state.OldHalf, rec *state.Record, changes []diff.
 func leftovers(pending []state.OldHalf, changes []diff.Change) []plan.Leftover {
 	list := (&workingstate.State{Cleanup: pending}).Leftovers()
 	for i, c := range changes {
-		list[i].Policy, list[i].Retain = c.UpdateReplacePolicy, c.Retain
+		list[i].Policy = c.UpdateReplacePolicy
+		list[i].Retain = c.Retain
 	}
 	return list
 }

@@ -14,11 +14,13 @@ const maxSuggestions = 10
 // within a stack.
 func suggestMoves(plans []*Stack) (diags diag.Diagnostics) {
 	type trait struct{ account, region, text string }
-	added, removed := map[trait][]moveCandidate{}, map[trait][]moveCandidate{}
+	added := map[trait][]moveCandidate{}
+	removed := map[trait][]moveCandidate{}
 	note := func(into map[trait][]moveCandidate, p *Stack, list []moveCandidate) {
 		for _, r := range list {
 			for _, text := range diff.Traits(r.id, r.typeName, r.properties) {
-				if t := (trait{p.View.Account, p.View.Region, text}); text != "" {
+				t := trait{p.View.Account, p.View.Region, text}
+				if text != "" {
 					into[t] = append(into[t], r)
 				}
 			}

@@ -35,11 +35,13 @@ func moveCandidates(types schema.Registered, stack string, changes []diff.Change
 		case before != nil && len(slot.Of("", c.Type, before.Properties)) > 0:
 			// A new holder takes over the slot, so no refactor is needed.
 		case c.Action == diff.ActionCreate && !c.Adopted:
-			r.names, r.properties = givenNames(types, c.Type, desired[c.LogicalID]), desired[c.LogicalID]
+			r.names = givenNames(types, c.Type, desired[c.LogicalID])
+			r.properties = desired[c.LogicalID]
 			added = append(added, r)
 		case c.Action == diff.ActionDelete && before != nil && c.Leftover == "":
 			r.names, r.stateful = append(givenNames(types, c.Type, before.Properties), before.PhysicalID), diff.Stateful(before)
-			r.properties, r.deployed = before.Properties, before
+			r.properties = before.Properties
+			r.deployed = before
 			removed = append(removed, r)
 		}
 	}

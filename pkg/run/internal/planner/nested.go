@@ -197,7 +197,8 @@ func (planner Planner) planBelow(ctx context.Context, req request.Request, s req
 				more = append(more, budget.TooMuchNested(s.Name, n.logicalID))
 			}
 		}
-		if diags = append(diags, more...); budget.Exceeded(more) != nil {
+		diags = append(diags, more...)
+		if budget.Exceeded(more) != nil {
 			return diags, nil
 		}
 		if more.HasErrors() {
@@ -218,7 +219,8 @@ func (planner Planner) planBelow(ctx context.Context, req request.Request, s req
 			return nil, err
 		}
 		// Templates in S3 may refer to each other in a cycle, so the first error in one of them also stops the planning.
-		if diags = append(diags, more...); budget.Exceeded(more) != nil || fetched && more.HasErrors() {
+		diags = append(diags, more...)
+		if budget.Exceeded(more) != nil || fetched && more.HasErrors() {
 			return diags, nil
 		}
 		p.Children, p.Reads = append(p.Children, cp.Children...), append(p.Reads, cp.Reads...)
@@ -229,10 +231,13 @@ func (planner Planner) planBelow(ctx context.Context, req request.Request, s req
 // fetchNested sets the template of a nested stack from its URL. In a lenient plan, a template that can't be fetched is only a warning.
 func (planner Planner) fetchNested(ctx context.Context, req request.Request, parent string, child *request.Stack, n nestedStack) (diag.Diagnostics, error) {
 	source, err := planner.Fetcher.Fetch(ctx, req, child.Name, n.url)
-	child.TemplateKey, child.Defaults = source.TemplateKey, source.Defaults
+	child.TemplateKey = source.TemplateKey
+	child.Defaults = source.Defaults
 	diags, err := runstore.AsDiagnostics(err)
 	for i := range diags {
-		diags[i].Severity, diags[i].Stack, diags[i].LogicalID = req.Options.Severity(), parent, n.logicalID
+		diags[i].Severity = req.Options.Severity()
+		diags[i].Stack = parent
+		diags[i].LogicalID = n.logicalID
 	}
 	return diags, err
 }
@@ -305,7 +310,8 @@ func (planner Planner) planOneNested(ctx context.Context, req request.Request, c
 	if why == "" {
 		cp, diags, err := planner.Stack(ctx, req, child, runlog.CommandDeploy, earlier)
 		if cp != nil {
-			why, exports = cp.undecided, cp.stackExports
+			why = cp.undecided
+			exports = cp.stackExports
 		}
 		if why == "" || err != nil {
 			for i := range diags {

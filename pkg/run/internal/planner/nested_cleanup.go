@@ -107,7 +107,11 @@ func (planner Planner) heldCleanupPlan(ctx context.Context, of string) (File, er
 	held := file.Held
 	file.FinishesCleanup = true
 	file.Plan = plan.Plan{Version: plan.Version, Operations: held}
-	file.Held, file.Initial, file.Orphans, file.Slots, file.Warnings = nil, false, nil, nil, nil
+	file.Held = nil
+	file.Initial = false
+	file.Orphans = nil
+	file.Slots = nil
+	file.Warnings = nil
 	return file, nil
 }
 

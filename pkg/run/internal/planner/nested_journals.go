@@ -92,7 +92,8 @@ func (p NestedJournals) writeRun(ctx context.Context, runID string, deep bool) e
 		return nil
 	}
 	if file.Before != nil {
-		seg.PreviousOutputs, seg.PreviousReads = &file.Before.Outputs, &file.Before.Reads
+		seg.PreviousOutputs = &file.Before.Outputs
+		seg.PreviousReads = &file.Before.Reads
 	}
 	return p.Journal.Append(ctx, h, seg)
 }
@@ -106,7 +107,9 @@ func (planner Planner) setRestoredValues(ctx context.Context, f *File, s request
 		if err := runstore.Get(ctx, planner.Objects, runstore.PlanKey(of), &undone); err != nil && !runstore.IsAbsent(err) {
 			return err
 		}
-		f.Masked, f.Before, f.Reverted = undone.Masked, undone.Before, undone.Orphans
+		f.Masked = undone.Masked
+		f.Before = undone.Before
+		f.Reverted = undone.Orphans
 		return nil
 	}
 	if s.Passed == nil || len(replay.Segments) == 0 {

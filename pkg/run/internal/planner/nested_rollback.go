@@ -22,11 +22,13 @@ func nestedInReplay(replay plan.Replay) (found []nestedStack) {
 		}
 		at := slices.IndexFunc(found, func(n nestedStack) bool { return n.logicalID == op.LogicalID })
 		if at < 0 {
-			at, found = len(found), append(found, nestedStack{logicalID: op.LogicalID})
+			at = len(found)
+			found = append(found, nestedStack{logicalID: op.LogicalID})
 		}
 		switch n := &found[at]; op.Action {
 		case plan.ActionDelete, plan.ActionForget:
-			n.gone, n.retained = true, op.Action == plan.ActionForget
+			n.gone = true
+			n.retained = op.Action == plan.ActionForget
 		default:
 			n.reverts = append(n.reverts, nested.DeploymentUndoneBy(replay, op.ID))
 		}

@@ -195,7 +195,8 @@ func (pr *prediction) compareNested(parent *Stack, id string, soFar diff.Result,
 	}
 	attributes := map[string]any{}
 	for _, attribute := range parent.file.Attributes[id] {
-		output, ref := outputs[strings.TrimPrefix(attribute, nested.OutputPrefix)], id+"."+attribute
+		output := outputs[strings.TrimPrefix(attribute, nested.OutputPrefix)]
+		ref := id + "." + attribute
 		attributes[attribute] = output.value
 		if output.value == nil {
 			attributes[attribute] = intrinsic.Unknown{Refs: []string{ref}}

@@ -25,7 +25,8 @@ func (s *preflight) checkQuotas(ctx context.Context, v plan.StackView) diag.Diag
 	for _, typeName := range slices.Sorted(maps.Keys(added)) {
 		quota := resourcetype.Of(typeName).Quota
 		ids, err := s.list(ctx, v, typeName)
-		existing, more := len(ids)+s.grown[kindOf(v, typeName)], added[typeName]
+		existing := len(ids) + s.grown[kindOf(v, typeName)]
+		more := added[typeName]
 		d := diag.Diagnostic{Severity: diag.Warning, LogicalID: more[len(more)-1]}
 		switch {
 		case existing+len(more) > quota:

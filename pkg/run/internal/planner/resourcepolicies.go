@@ -27,7 +27,8 @@ func ResolveResourcePolicy(resolver *intrinsic.Resolver, res *template.Resource,
 	keys, _ := resolved.(map[string]any)
 	follow, ignored = resourcepolicy.Split(res.Type, keys)
 	if ownStack {
-		follow, ignored = keys, nil
+		follow = keys
+		ignored = nil
 	}
 	if err == nil && follow != nil && slices.ContainsFunc(marks, func(m intrinsic.Mark) bool { return !m.Past }) {
 		err = diag.Diagnostics{{Severity: diag.Error, Path: name, Summary: name + " holds a secret", Next: "Give the value plainly, or by a parameter without NoEcho."}}
@@ -84,7 +85,9 @@ func suggestUpgrade(resolver func() *intrinsic.Resolver, res *template.Resource,
 func (c *comparison) waitCondition(res *template.Resource) diag.Diagnostics {
 	d := diag.Diagnostic{Severity: diag.Warning, LogicalID: res.LogicalID, Summary: "the wait condition is met at once", Detail: "nothing signals in the sandbox; on AWS it waits"}
 	if res.Properties["Handle"] == nil {
-		d.Path, d.Summary, d.Detail = "Properties.Handle", "a wait condition without a Handle can't be signalled on AWS", "only instances and Auto Scaling groups receive cfn-signal --resource"
+		d.Path = "Properties.Handle"
+		d.Summary = "a wait condition without a Handle can't be signalled on AWS"
+		d.Detail = "only instances and Auto Scaling groups receive cfn-signal --resource"
 		d.Next = "Give it a Handle and a Timeout, and signal the handle's address."
 	} else if !c.Closed {
 		return nil
@@ -143,7 +146,8 @@ func (c *comparison) throughCloudControl(res *template.Resource, policy string, 
 			return "as it has a property that its SDK provider can't set"
 		}
 	}
-	before, takenOver := workingstate.Entry(c.working.Persisted, res.LogicalID), policy == "UpdatePolicy" && provider.SharesID(res.Type)
+	before := workingstate.Entry(c.working.Persisted, res.LogicalID)
+	takenOver := policy == "UpdatePolicy" && provider.SharesID(res.Type)
 	if before != nil && !takenOver && cmp.Or(c.req.Options.RecreateVia[res.LogicalID], provider.Route(before.ProvisionedBy)) == provider.RouteCloudControl {
 		return "until --recreate-via-sdk-provider moves it"
 	}

@@ -70,7 +70,8 @@ func (c *comparison) findReusable(ctx context.Context, part restore.Stack) error
 	if part.Version != nil {
 		for _, o := range c.working.AllUnused() {
 			if part.Version.IDs[o.LogicalID] == restore.ID(o.Resource) {
-				candidates[o.LogicalID], tracked[o.LogicalID] = o.Resource, true
+				candidates[o.LogicalID] = o.Resource
+				tracked[o.LogicalID] = true
 			}
 		}
 	}

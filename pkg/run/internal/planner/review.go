@@ -28,7 +28,8 @@ func (planner Planner) review(ctx context.Context, req request.Request, s reques
 			continue
 		}
 		o := &plan.Outline{Basis: p.basis(s)}
-		if p.View.Outline = o; req.Options.Rehearse {
+		p.View.Outline = o
+		if req.Options.Rehearse {
 			o.Operations, o.After = p.file.Plan.Operations, slices.Concat(s.DependsOn, p.Reads)
 			o.Routes = planner.routesOf(p, req.Options)
 			var missing diag.Diagnostics

@@ -26,7 +26,8 @@ func (planner Planner) recreated(via map[string]provider.Route, t *template.Temp
 	var diags diag.Diagnostics
 	out := map[string]string{}
 	for _, id := range slices.Sorted(maps.Keys(via)) {
-		res, before := t.Resources[id], workingstate.Entry(rec, id)
+		res := t.Resources[id]
+		before := workingstate.Entry(rec, id)
 		if res == nil || before == nil {
 			continue // it may be in another stack; checkRecreateTargets reports it otherwise
 		}

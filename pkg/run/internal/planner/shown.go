@@ -66,7 +66,8 @@ func leftByDeployment(pending []state.OldHalf, req request.Request) (ids []strin
 // checkShown checks a stack's own run against the plan that was shown for it. The run plans again, under the lock and with the values that
 // other stacks have published since. It is refused if it starts from different state, or would delete something that was not shown.
 func (planner Planner) checkShown(ctx context.Context, h runlog.Header, req request.Request, p *Stack) (diag.Diagnostics, error) {
-	s, planRun := req.Stacks[0], cmp.Or(req.PlanRun, req.ShownIn)
+	s := req.Stacks[0]
+	planRun := cmp.Or(req.PlanRun, req.ShownIn)
 	if planRun == "" || s.Passed != nil && h.Command != runlog.CommandDeploy { // the parent's run has checked the nested stack's removal
 		return nil, nil
 	}

@@ -100,13 +100,15 @@ func (s *stackSlots) add(id string, deleted map[string]bool) {
 	was := workingstate.Entry(s.record, id)
 	want, stays := s.wanted[id]
 	var before []slot.Slot
-	after, inline := slot.Of(s.ref.Region, want.Type, want.Properties), false
+	after := slot.Of(s.ref.Region, want.Type, want.Properties)
+	inline := false
 	switch {
 	case was == nil:
 	case slot.Occupies(was.ResourceType):
 		before = slot.Of(s.ref.Region, was.ResourceType, was.Properties)
 	case len(after) == 0:
-		before, inline = slot.Inline(s.ref.Region, was.ResourceType, was.PhysicalID, was.Properties), true
+		before = slot.Inline(s.ref.Region, was.ResourceType, was.PhysicalID, was.Properties)
+		inline = true
 		if s.changes[id].Action != diff.ActionReplace {
 			after = slot.Inline(s.ref.Region, want.Type, was.PhysicalID, want.Properties)
 		}

@@ -79,7 +79,8 @@ func (d *decision) note(h holding) {
 		d.holders[h.Key] = append(list, h)
 		return
 	}
-	if list[i].Change = h.Change; list[i].Resource == nil {
+	list[i].Change = h.Change
+	if list[i].Resource == nil {
 		list[i].Resource = h.Resource
 	}
 }
@@ -186,7 +187,8 @@ func respelled(was *state.Resource, wanted map[string]any, otherStays bool) map[
 
 // refuseRival reports the error if a slot that a resource is about to fill has another holder.
 func (d *decision) refuseRival(h holding) bool {
-	id, rivals := h.LogicalID, d.rivals(h)
+	id := h.LogicalID
+	rivals := d.rivals(h)
 	for _, other := range rivals {
 		detail := "both would be the " + h.slot.String()
 		switch {
@@ -261,7 +263,8 @@ func (d *decision) successor(h holding) (holding, bool) {
 // release decides on the slots that a resource gives up.
 func (d *decision) release(held []holding) {
 	id := held[0].LogicalID
-	change, was := d.changes[id], workingstate.Entry(d.record, id)
+	change := d.changes[id]
+	was := workingstate.Entry(d.record, id)
 	replaced := change.Action == diff.ActionReplace
 	var kept []slot.Slot
 	var by string
@@ -273,7 +276,8 @@ func (d *decision) release(held []holding) {
 		old++
 		switch next, ok := d.successor(h); {
 		case h.Change == request.SlotKept && replaced && !change.DeleteFirst && !change.Speculative && !h.slot.Secret && d.keepsForCertain(id, h):
-			kept, by = append(kept, h.slot), heldByReplacement
+			kept = append(kept, h.slot)
+			by = heldByReplacement
 		case !h.leaves() || !ok:
 		case h.Change == request.SlotRemoved && next.Change == request.SlotCreated && !next.Inline:
 			d.HeldBy[id] = d.name(next) // it takes over the whole entry

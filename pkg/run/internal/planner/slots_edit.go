@@ -46,7 +46,8 @@ func ApplySlotEdits(ws *workingstate.State, edits []SlotEdit) {
 			entry.UnsettledProperties = append(slices.Clone(entry.UnsettledProperties), e.Rewrite)
 		}
 		entry.SetConstructPath(e.ConstructPath)
-		entries[e.LogicalID], ws.Changed = &entry, true
+		entries[e.LogicalID] = &entry
+		ws.Changed = true
 	}
 }
 
@@ -68,12 +69,15 @@ func showSlotEdits(result *diff.Result, record *state.Record, edits []SlotEdit, 
 			result.Unchanged--
 		}
 		if e.Replaces != "" || e.Shares != "" {
-			result.Changes[at].TakesOver, result.Changes[at].SharedWith = e.Replaces, e.Shares
+			result.Changes[at].TakesOver = e.Replaces
+			result.Changes[at].SharedWith = e.Shares
 		}
 	}
 	for i := range result.Changes {
 		if c := &result.Changes[i]; heldBy[c.LogicalID] != "" && c.Leftover == "" {
-			c.HeldBy, c.Retain, c.DeleteFirst = heldBy[c.LogicalID], true, false
+			c.HeldBy = heldBy[c.LogicalID]
+			c.Retain = true
+			c.DeleteFirst = false
 		}
 	}
 }

@@ -32,7 +32,8 @@ type slotPlan struct {
 // All plans every stack of a deployment. If a slot moves between two stacks, it plans all stacks a second time, so that each plan accounts
 // for the others.
 func (planner Planner) All(ctx context.Context, req request.Request) ([]*Stack, diag.Diagnostics, error) {
-	planner.holders, req.Slots = &slotSearch{States: planner.States}, nil
+	planner.holders = &slotSearch{States: planner.States}
+	req.Slots = nil
 	planner.names = planner.newNameSearch()
 	defer planner.names.running.Wait()
 	plans, diags, err := planner.predicting(ctx, req)
@@ -113,7 +114,9 @@ const slotRounds = 3
 
 // compareWithSlots calls compare, and repeats it on an edited copy of the state if resources take over or give up slots.
 func (c *comparison) compareWithSlots(ctx context.Context) error {
-	loaded, diags, search := *c.working, c.diags, c.slotSearch()
+	loaded := *c.working
+	diags := c.diags
+	search := c.slotSearch()
 	var edits []SlotEdit
 	for round := 1; ; round++ {
 		if err := c.compare(ctx); err != nil || c.diags.HasErrors() {
@@ -212,7 +215,8 @@ func (planner Planner) keepHeldSlots(ctx context.Context, req request.Request, s
 	showSlotEdits(&diff.Result{Changes: p.View.Changes}, nil, nil, outcome.HeldBy)
 	for i, op := range p.file.Plan.Operations {
 		if outcome.HeldBy[op.ID] != "" {
-			p.file.Plan.Operations[i].Action, p.file.Plan.Operations[i].Retain = plan.ActionForget, true
+			p.file.Plan.Operations[i].Action = plan.ActionForget
+			p.file.Plan.Operations[i].Retain = true
 		}
 	}
 	return outcome.Diags, err

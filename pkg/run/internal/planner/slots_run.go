@@ -13,7 +13,8 @@ import (
 
 // Order makes each new resource wait for the first one that fills the same shared slot, so that JoinSlot finds that one.
 func (s *stackSlots) Order(p plan.Plan) plan.Plan {
-	first, after := map[string]string{}, map[string]string{}
+	first := map[string]string{}
+	after := map[string]string{}
 	shared := map[string]string{}
 	for _, h := range s.holdings {
 		if h.slot.Shared && !h.Inline && h.arrives() {

@@ -38,7 +38,8 @@ func (s *slotSearch) Holders(ctx context.Context, account string) ([]request.Slo
 	if err != nil {
 		return nil, nil, fmt.Errorf("listing the stacks of account %s: %w", account, err)
 	}
-	found, warnings := make([][]request.SlotHolder, len(stacks)), make([]diag.Diagnostics, len(stacks))
+	found := make([][]request.SlotHolder, len(stacks))
+	warnings := make([]diag.Diagnostics, len(stacks))
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(concurrentReads)
 	for i, at := range stacks {
@@ -63,7 +64,8 @@ func (s *slotSearch) Holders(ctx context.Context, account string) ([]request.Slo
 		return nil, nil, err
 	}
 	if s.found == nil {
-		s.found, s.warnings = map[string][]request.SlotHolder{}, map[string]diag.Diagnostics{}
+		s.found = map[string][]request.SlotHolder{}
+		s.warnings = map[string]diag.Diagnostics{}
 	}
 	s.found[account], s.warnings[account] = slices.Concat(found...), slices.Concat(warnings...)
 	return s.found[account], s.warnings[account], nil
@@ -110,7 +112,8 @@ func (s *slotSearch) Between(planned []*stackSlots) (holders []request.SlotHolde
 			if !h.leaves() {
 				h.Resource = nil // a run that needs the entry finds it in the state
 			}
-			holders, changing = append(holders, h.SlotHolder), changing || h.Change != request.SlotKept
+			holders = append(holders, h.SlotHolder)
+			changing = changing || h.Change != request.SlotKept
 		}
 	}
 	return holders, changing

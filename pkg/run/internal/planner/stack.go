@@ -163,7 +163,8 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 	if err != nil {
 		return nil, nil, err
 	}
-	if warnings = append(warnings, claimed...); claimed.HasErrors() {
+	warnings = append(warnings, claimed...)
+	if claimed.HasErrors() {
 		return nil, warnings.InStack(s.Name), nil
 	}
 	identity, err := planner.Identities.Identify(ctx, s.State(), ws.Persisted, req.Options.StateFormat)
@@ -172,7 +173,8 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 		return nil, append(warnings, diags...).InStack(s.Name), err
 	}
 	if s.Passed != nil {
-		identity.Parent, identity.LogicalID = s.Passed.Parent, s.Passed.LogicalID
+		identity.Parent = s.Passed.Parent
+		identity.LogicalID = s.Passed.LogicalID
 	}
 	p.file = File{Version: runstore.Version, Initial: ws.Persisted == nil, Identity: identity}
 	if refused := p.planMembership(req, s, command, ws); refused != nil {
@@ -229,8 +231,11 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 			return nil, nil, err
 		}
 		p.Binding.Journal = etag
-		p.file.Initial, p.file.Plan, p.file.Replay = false, replay.Plan, &replay
-		p.View.Changes, p.View.Replay = workingstate.ReplayChanges(p.file.Facts.Types, replay, ws.Persisted), replay.Entries
+		p.file.Initial = false
+		p.file.Plan = replay.Plan
+		p.file.Replay = &replay
+		p.View.Changes = workingstate.ReplayChanges(p.file.Facts.Types, replay, ws.Persisted)
+		p.View.Replay = replay.Entries
 		p.View.Broadened = workingstate.ReplayBroadened(p.file.Facts.Types, replay, ws.Persisted)
 		diags = append(diags, planner.checkDeleteOptions(req.Options, ws, p.View.Changes, nestedRun)...)
 		if earlier != nil {
@@ -256,7 +261,8 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 		diags, err := runstore.AsDiagnostics(err)
 		return nil, append(warnings, diags...).InStack(s.Name), err
 	}
-	p.Binding.Macros, p.Binding.Expanded = src.Macros, src.Expanded
+	p.Binding.Macros = src.Macros
+	p.Binding.Expanded = src.Expanded
 	warnings = append(warnings, src.Warnings...)
 	c := &comparison{Planner: planner, req: req, stack: s, working: ws, earlier: earlier, plan: p, template: src.T, macrosRan: src.Macros != ""}
 	if err := c.run(ctx); err != nil {
@@ -273,14 +279,16 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 func (p *Stack) destroy(ws *workingstate.State, deleteRetained bool) diag.Diagnostics {
 	deleteRetained = deleteRetained && !ws.Group.Preview
 	decisions, orphans, diags := workingstate.OrphansOfDestroy(ws, deleteRetained)
-	p.file.Orphans, p.current = decisions, ws.Persisted
+	p.file.Orphans = decisions
+	p.current = ws.Persisted
 	pending := slices.Concat(ws.Cleanup, orphans)
 	unused := leftoverChanges(pending, ws.Persisted, nil)
 	for i := range unused {
 		unused[i].Retain = unused[i].Retain && !deleteRetained && !ws.Group.Disposable(stackgroup.KeyOf(pending[i].Resource))
 	}
 	for i, o := range orphans {
-		unused[len(ws.Cleanup)+i].DeletionPolicy, unused[len(ws.Cleanup)+i].UpdateReplacePolicy = o.Resource.DeletionPolicy, ""
+		unused[len(ws.Cleanup)+i].DeletionPolicy = o.Resource.DeletionPolicy
+		unused[len(ws.Cleanup)+i].UpdateReplacePolicy = ""
 	}
 	p.View.Changes = append(p.View.Changes, unused...)
 	p.file.Plan = plan.BuildDestroy(ws.Persisted, deleteEdges(ws), leftovers(pending, unused)...)

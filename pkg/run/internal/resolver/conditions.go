@@ -17,7 +17,9 @@ import (
 // conditions evaluates the template's conditions, with the NoEcho values in clear text. A condition that depends on a kept parameter has
 // the result that was recorded when the parameter was last given.
 func (p *parameters) conditions(ctx context.Context, f *FactSet) (map[string]bool, diag.Diagnostics, error) {
-	t, recorded, kept := p.t, p.recordedConditions(), slices.Concat(p.kept, p.same)
+	t := p.t
+	recorded := p.recordedConditions()
+	kept := slices.Concat(p.kept, p.same)
 	secretBases := map[string]string{} // condition → digest of its basis
 	var diags diag.Diagnostics
 	anyNoEcho := len(p.same) > 0 || slices.ContainsFunc(slices.Sorted(maps.Keys(t.Parameters)), p.isNoEcho)
@@ -184,7 +186,8 @@ func (p *parameters) firstUnknown(unchanged []string) (what, parameter string) {
 	decides := func(key string, arg any) {
 		template.WalkReferences(arg, "", func(ref template.Reference) {
 			if parameter == "" && slices.Contains(p.unknown, ref.Target) {
-				what, parameter = key, ref.Target
+				what = key
+				parameter = ref.Target
 			}
 		})
 	}

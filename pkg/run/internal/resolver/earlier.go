@@ -145,7 +145,8 @@ func (e *EarlierStacks) Add(s request.Stack, outputs diff.OutputSet, writes map[
 			continue
 		}
 		key := exportKey(s.StackRef, c.Name)
-		if delete(e.claims, key); e.exports[key].Owner == nil && !e.exports[key].pending {
+		delete(e.claims, key)
+		if e.exports[key].Owner == nil && !e.exports[key].pending {
 			e.exports[key] = PlannedExport{Gone: true}
 		}
 	}

@@ -34,7 +34,8 @@ type ExportGuard struct {
 // An importer in the same deployment does not block the change, and Guard returns it in together. Its new template is checked against the
 // new exports, and OrderByExports decides when it is deployed.
 func (g ExportGuard) Guard(ctx context.Context, req request.Request, s request.Stack, outputs diff.OutputSet, moved map[string]bool) (together []Importer, _ diag.Diagnostics, _ error) {
-	going, changing := removedExports(outputs), ChangedExports(outputs, moved)
+	going := removedExports(outputs)
+	changing := ChangedExports(outputs, moved)
 	importers, unread, err := g.importersOf(ctx, s, slices.Concat(going, changing))
 	if err != nil || len(importers)+len(unread) == 0 {
 		return nil, nil, err
@@ -65,7 +66,8 @@ func (g ExportGuard) Guard(ctx context.Context, req request.Request, s request.S
 			d.Next = "Deploy those stacks together with this one, or without the import first."
 		}
 		if s.Restore.Reverts() {
-			d.Severity, d.Summary = diag.Warning, "the export "+name+" is imported, so the resources behind its present value are not deleted yet"
+			d.Severity = diag.Warning
+			d.Summary = "the export " + name + " is imported, so the resources behind its present value are not deleted yet"
 			d.Next = "Destroy those stacks, or deploy them together with this one."
 		}
 		diags = append(diags, d)
@@ -127,7 +129,8 @@ func ChangedExports(outputs diff.OutputSet, moved map[string]bool) []string {
 
 // MovedOutputs returns the outputs that refer to a resource which is certain to be replaced.
 func MovedOutputs(t *template.Template, changes []diff.Change) map[string]bool {
-	replaced, moved := map[string]bool{}, map[string]bool{}
+	replaced := map[string]bool{}
+	moved := map[string]bool{}
 	for _, c := range changes {
 		replaced[c.LogicalID] = c.Action == diff.ActionReplace && !c.Speculative
 	}
@@ -191,7 +194,9 @@ func (g ExportGuard) GuardOwners(ctx context.Context, req request.Request, s req
 		owner, taken := owners[name]
 		together := taken && importerID(inside, s, state.Importer{Stack: owner.Stack, Region: owner.Region}) != ""
 		if planned := earlier.Export(s.StackRef, name); planned.Owner != nil {
-			owner, taken, together = state.Ref{Stack: planned.Owner.Name, Region: planned.Owner.Region}, true, false
+			owner = state.Ref{Stack: planned.Owner.Name, Region: planned.Owner.Region}
+			taken = true
+			together = false
 		} else if planned.Gone {
 			taken = false
 		}

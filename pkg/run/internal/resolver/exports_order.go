@@ -57,7 +57,8 @@ func OrderByExports(stacks []request.Stack, plans []ExportExchange) (ordered []r
 			if i.ID == id || i.LosesExport && after(k, i.ID) {
 				continue
 			}
-			deferred, readers[id] = deferred || i.LosesExport || i.UsesLeftover || p.Retires, append(readers[id], i.ID)
+			deferred = deferred || i.LosesExport || i.UsesLeftover || p.Retires
+			readers[id] = append(readers[id], i.ID)
 		}
 		if deferred {
 			cleanups[id] = slices.Compact(slices.Sorted(slices.Values(readers[id])))

@@ -28,7 +28,9 @@ func (g Gatherer) ssmParameters(ctx context.Context, req request.Request, s requ
 		case !pinned:
 			text, err = g.Account.SSMParameter(ctx, s.Account, s.Region, name)
 			if by := earlier.mayWrite(req, s); err != nil && by != "" {
-				w, planned, err = Written{By: by}, true, nil
+				w = Written{By: by}
+				planned = true
+				err = nil
 			}
 		}
 		if err != nil {
@@ -74,7 +76,8 @@ func (g Gatherer) ruleAttributes(ctx context.Context, s request.Stack, t *templa
 					Next: "A rule of the template needs it. Pass the ID of a resource that exists and that the role may read.",
 				}}
 			}
-			if values[i] = text; !known {
+			values[i] = text
+			if !known {
 				values[i] = unknown
 			}
 		}

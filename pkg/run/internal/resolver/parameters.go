@@ -160,7 +160,8 @@ func (p *parameters) wait(name, forWhom string) {
 	if p.awaited == nil {
 		p.awaited = map[string]string{}
 	}
-	p.unknown, p.awaited[name] = append(p.unknown, name), forWhom
+	p.unknown = append(p.unknown, name)
+	p.awaited[name] = forWhom
 }
 
 // bind sets the parameters, the conditions and their digests in f. It also expands the template's loops and checks its Rules.
@@ -169,7 +170,10 @@ func (p *parameters) bind(ctx context.Context, f *FactSet, ssm map[string]any) (
 	if diags = append(diags, p.t.ZonesElsewhere(p.s.Region, bound)...); diags.HasErrors() {
 		return diags, nil
 	}
-	f.Parameters, f.clear, f.Given, f.unknown = map[string]any{}, map[string]any{}, map[string]string{}, p.unknown
+	f.Parameters = map[string]any{}
+	f.clear = map[string]any{}
+	f.Given = map[string]string{}
+	f.unknown = p.unknown
 	for name, v := range bound {
 		if _, later := p.awaited[name]; later {
 			continue
@@ -241,7 +245,8 @@ func (p *parameters) digests(ctx context.Context, f *FactSet) error {
 		}
 	}
 	for _, name := range slices.Concat(p.kept, p.same) {
-		f.NoEcho.Digests[name], f.NoEcho.Recorded[name] = p.gen.NoEcho[name], p.gen.NoEcho[name]
+		f.NoEcho.Digests[name] = p.gen.NoEcho[name]
+		f.NoEcho.Recorded[name] = p.gen.NoEcho[name]
 	}
 	return nil
 }

@@ -32,8 +32,10 @@ func (g Gatherer) fetchReferences(ctx context.Context, req request.Request, s re
 	if earlier == nil {
 		earlier = NoEarlierStacks()
 	}
-	f.Imports, f.pendingImports = map[string]any{}, map[string]bool{}
-	f.StackOutputs, f.pendingOutputs = map[string]any{}, map[string]bool{}
+	f.Imports = map[string]any{}
+	f.pendingImports = map[string]bool{}
+	f.StackOutputs = map[string]any{}
+	f.pendingOutputs = map[string]bool{}
 	f.producers = map[string]producer{}
 	r := references{Gatherer: g, req: req, stack: s, earlier: earlier, deployed: was, facts: f, warnings: new(diag.Diagnostics), responses: map[intrinsic.StackOutput]externalResponse{}}
 	var diags diag.Diagnostics
@@ -60,7 +62,8 @@ func (g Gatherer) fetchReferences(ctx context.Context, req request.Request, s re
 
 // export looks up the value of an export. Only an export from the state bucket is protected from changes while it is imported.
 func (r references) export(ctx context.Context, name string) error {
-	f, planned := r.facts, r.earlier.Export(r.stack.StackRef, name)
+	f := r.facts
+	planned := r.earlier.Export(r.stack.StackRef, name)
 	if planned.Owner != nil {
 		f.Reads = append(f.Reads, planned.Owner.ID())
 	}
@@ -92,7 +95,8 @@ func (r references) export(ctx context.Context, name string) error {
 		if err := r.refusePreview(found.ProducerStack, found.Preview); err != nil {
 			return err
 		}
-		f.Imports[name], f.producers[intrinsic.ExportPrefix+name] = found.Value, producer{at, name}
+		f.Imports[name] = found.Value
+		f.producers[intrinsic.ExportPrefix+name] = producer{at, name}
 		f.ImportedFrom = append(f.ImportedFrom, state.Import{SourceStack: found.ProducerStack, SourceRegion: found.ProducerRegion, ExportName: name})
 	}
 	f.outside = append(f.outside, f.Imports[name])
@@ -105,7 +109,8 @@ func (r references) output(ctx context.Context, o intrinsic.StackOutput) error {
 	if err != nil {
 		return err
 	}
-	f, of := r.facts, runlog.StackRef{Account: account, Region: o.Region, Name: o.Stack}
+	f := r.facts
+	of := runlog.StackRef{Account: account, Region: o.Region, Name: o.Stack}
 	planned, together := r.earlier.outputs[outputKey(of, o.Output)]
 	v := planned.value
 	if together {

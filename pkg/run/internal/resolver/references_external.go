@@ -141,9 +141,11 @@ func (r references) anchored(v any, region string) any {
 		if strings.HasPrefix(ref.Name, "arn:") {
 			continue
 		}
-		service, resource := "ssm", "parameter/"+strings.TrimPrefix(ref.Name, "/")
+		service := "ssm"
+		resource := "parameter/" + strings.TrimPrefix(ref.Name, "/")
 		if ref.Service == "secretsmanager" {
-			service, resource = ref.Service, "secret:"+ref.Name
+			service = ref.Service
+			resource = "secret:" + ref.Name
 		}
 		arn := strings.Join([]string{"arn", intrinsic.PartitionOf(region), service, region, r.stack.Account, resource}, ":")
 		pairs = append(pairs, ref.Text, strings.Replace(ref.Text, ref.Service+":"+ref.Name, ref.Service+":"+arn, 1))

@@ -37,7 +37,8 @@ func (g Gatherer) fetchSecrets(ctx context.Context, root string, reader runlog.S
 		if o.Digest == "" {
 			diags = append(diags, secrets.NotRelayed(name, "it is not known whether it has changed"))
 		}
-		if f.hold(name, o); o.Value == nil {
+		f.hold(name, o)
+		if o.Value == nil {
 			f.NoEcho.Kept = append(f.NoEcho.Kept, name)
 		}
 	}
@@ -72,7 +73,8 @@ func (f *FactSet) hold(name string, o secrets.Output) {
 	if f.NoEcho.Digests == nil {
 		f.NoEcho.Digests = map[string]string{}
 	}
-	if f.NoEcho.Digests[name] = o.Digest; o.Value != nil {
+	f.NoEcho.Digests[name] = o.Digest
+	if o.Value != nil {
 		f.clear[name] = o.Value
 	}
 }

@@ -104,7 +104,8 @@ func (r references) storedValue(ctx context.Context, recorded bool, set func(*in
 func (r references) recoverFrom(t *template.Template, set func(*intrinsic.Scope, any)) (value string, found bool) {
 	stored := storedPlaces(r.deployed.state.Record)
 	resolve := func(v string) map[string]any { return r.resolvePlaces(t, func(s *intrinsic.Scope) { set(s, v) }) }
-	unrelated, most := resolve(anyValue), 0
+	unrelated := resolve(anyValue)
+	most := 0
 	for _, delimiter := range []string{",", "||", ":", "/"} { // CDK apps split lists and ARNs at these
 		m := newMatcher(delimiter)
 		marked := resolve(m.Marker())
@@ -120,7 +121,8 @@ func (r references) recoverFrom(t *template.Template, set func(*intrinsic.Scope,
 			ok = ok && (reflect.DeepEqual(v, unrelated[place]) || matchesStored(v, stored[place]))
 		}
 		if ok && len(resolved) > most {
-			value, most = candidate, len(resolved)
+			value = candidate
+			most = len(resolved)
 		}
 	}
 	return value, most > 0
@@ -142,11 +144,15 @@ func storedPlaces(rec *state.Record) map[string]any {
 
 // resolvePlaces is storedPlaces for a template. It leaves out what the state does not have, and what can't be resolved.
 func (r references) resolvePlaces(t *template.Template, set func(*intrinsic.Scope)) map[string]any {
-	rec, scope := r.deployed.state.Record, r.facts.Scope(t)
+	rec := r.deployed.state.Record
+	scope := r.facts.Scope(t)
 	scope.Resources = workingstate.Readable(rec)
 	// The other references may not have been looked up yet.
 	needs, _ := intrinsic.Needed(scope)
-	scope.Imports, scope.StackOutputs, scope.PendingImports, scope.PendingStackOutputs = map[string]any{}, map[string]any{}, nil, nil
+	scope.Imports = map[string]any{}
+	scope.StackOutputs = map[string]any{}
+	scope.PendingImports = nil
+	scope.PendingStackOutputs = nil
 	for _, name := range needs.Imports {
 		scope.Imports[name] = anyValue
 	}
@@ -154,7 +160,8 @@ func (r references) resolvePlaces(t *template.Template, set func(*intrinsic.Scop
 		scope.StackOutputs[o.Key()] = anyValue
 	}
 	set(scope)
-	resolver, places := intrinsic.NewResolver(scope), map[string]any{}
+	resolver := intrinsic.NewResolver(scope)
+	places := map[string]any{}
 	add := func(place string, expression, stored any) {
 		if v, err := resolver.Resolve(expression, place); err == nil && stored != nil {
 			places[place] = v

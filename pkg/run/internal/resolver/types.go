@@ -29,7 +29,8 @@ func (g Gatherer) Types(ctx context.Context, in runlog.StackRef, typeOf map[stri
 		return nil, nil
 	}
 	var diags diag.Diagnostics
-	found, requested := schema.Registered{}, map[string]bool{}
+	found := schema.Registered{}
+	requested := map[string]bool{}
 	for _, id := range slices.Sorted(maps.Keys(typeOf)) {
 		name := typeOf[id]
 		if _, embedded := schema.Lookup(name); embedded || requested[name] {
@@ -38,7 +39,9 @@ func (g Gatherer) Types(ctx context.Context, in runlog.StackRef, typeOf map[stri
 		requested[name] = true
 		t, problem := describe(ctx, source, in, name)
 		if problem != nil {
-			problem.Severity, problem.LogicalID, problem.Path = diag.Error, id, "Type"
+			problem.Severity = diag.Error
+			problem.LogicalID = id
+			problem.Path = "Type"
 			diags = append(diags, *problem)
 		}
 		if t != nil {

@@ -40,7 +40,8 @@ func TestInterfacesOfFunctionsAreWaitedFor(t *testing.T) {
 		var waited time.Duration
 		for n := 1; n < maxAttempts; n++ {
 			op := failedOp(plan.ActionDelete, provider.KindDependencyViolation, n)
-			if op.Type = typeName; !Due(op) {
+			op.Type = typeName
+			if !Due(op) {
 				break
 			}
 			l, _ := policyOf(op)

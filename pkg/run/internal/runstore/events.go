@@ -78,8 +78,11 @@ func RunEvent(h runlog.Header, wave int, t runlog.EventType) runlog.Event {
 // TerminalEvent returns the last event of a run, which has its result.
 func TerminalEvent(h runlog.Header) runlog.Event {
 	ev := RunEvent(h, runlog.FinalWave, runlog.RunFinished)
-	ev.Version, ev.Time = runlog.EventVersion, h.FinishedAt
-	ev.Result, ev.Counts, ev.Failure = h.Result, &h.Counts, h.Failure
+	ev.Version = runlog.EventVersion
+	ev.Time = h.FinishedAt
+	ev.Result = h.Result
+	ev.Counts = &h.Counts
+	ev.Failure = h.Failure
 	ev.DurationMs = h.FinishedAt.Sub(h.StartedAt).Milliseconds()
 	return ev
 }

@@ -64,7 +64,8 @@ func cdkdEvents(h runlog.Header, events []runlog.Event) []state.DeploymentEvent 
 		undo := plan.RoleOf(ev.Subject()).Undo
 		switch ev.Type {
 		case runlog.RunStarted:
-			d.Command, d.Region = string(h.Command), h.Stack.Region
+			d.Command = string(h.Command)
+			d.Region = h.Stack.Region
 		case runlog.RunFinished:
 			d.Result = cdkdResult(ev.Result)
 			d.DurationMs = &ev.DurationMs
@@ -82,7 +83,9 @@ func cdkdEvents(h runlog.Header, events []runlog.Event) []state.DeploymentEvent 
 				continue
 			}
 			if undo {
-				d.EventType, d.PhysicalID = "ROLLBACK_"+d.EventType, "" // docs/state-format.md#events
+				// docs/state-format.md#events
+				d.EventType = "ROLLBACK_" + d.EventType
+				d.PhysicalID = ""
 			}
 			d.Operation = ChangeType(plan.Action(ev.Action))
 			d.Reason = ev.Message

@@ -34,7 +34,10 @@ func (d Display) OutlineEvents(first runlog.Event, p plan.Plan) []runlog.Event {
 	if first.Total > 0 {
 		first.Outline = &runlog.Outline{PlanRun: d.PlanRun}
 	}
-	list, outline, size, changed := []runlog.Event{first}, first.Outline, 0, d.changed()
+	list := []runlog.Event{first}
+	outline := first.Outline
+	size := 0
+	changed := d.changed()
 	for _, op := range p.Operations {
 		after := slices.Concat(op.DependsOn, op.After)
 		planned := runlog.PlannedOp{
@@ -43,9 +46,12 @@ func (d Display) OutlineEvents(first runlog.Event, p plan.Plan) []runlog.Event {
 		}
 		encoded, _ := json.Marshal(planned) // a struct of strings always encodes
 		if size += len(encoded); size > outlineBytes {
-			outline, size = &runlog.Outline{}, len(encoded)
+			outline = &runlog.Outline{}
+			size = len(encoded)
 			more := first
-			more.Type, more.Total, more.Outline = runlog.PlannedMore, 0, outline
+			more.Type = runlog.PlannedMore
+			more.Total = 0
+			more.Outline = outline
 			more.ID = fmt.Sprintf("%s%03d", strings.TrimSuffix(first.ID, "000"), len(list))
 			list = append(list, more)
 		}

@@ -82,7 +82,9 @@ func (l *InboxLine) Join(runID, sequencer string) (after, instead string) {
 	}
 	switch {
 	case at == len(l.Uploads):
-		l.Sequencer, l.RunID, l.After = sequencer, runID, after
+		l.Sequencer = sequencer
+		l.RunID = runID
+		l.After = after
 	case l.Uploads[at].RunID == runID:
 		return after, ""
 	case !later(l.Uploads[at].Sequencer, sequencer):
@@ -195,7 +197,8 @@ func readInboxLine(ctx context.Context, s objectstore.Store, upload string) (Inb
 	}
 	for _, u := range []InboxUpload{{RunID: line.After}, {RunID: line.RunID, Sequencer: line.Sequencer}} {
 		if u.RunID != "" {
-			u.Legacy, u.Begun = true, true
+			u.Legacy = true
+			u.Begun = true
 			line.Uploads = append(line.Uploads, u)
 		}
 	}

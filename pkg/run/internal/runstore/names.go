@@ -34,7 +34,8 @@ func IdempotencyToken(runID, opID, action string, attempt int) string {
 // ExecutionName returns the name of a run's first execution, or of the successor that continues after a decision. secret is empty for a
 // name that anybody may know. The first execution lasts as long as its successors do.
 func ExecutionName(h runlog.Header, secret string, decision int) string {
-	name, command := subject(h), string(h.Command)
+	name := subject(h)
+	command := string(h.Command)
 	if secret != "" {
 		// execution.Name may shorten the subject, but never the command.
 		command = Digest(secret, h.RunID, strconv.Itoa(decision))[:12] + "-" + command

@@ -94,7 +94,8 @@ func (s SharedPaces) apply(doc pacesDocument, before, after map[string]plan.Pace
 	}
 	for service, p := range after {
 		if unused := before[service].Refill(now); p.Limited() && (p.PerSecond != unused.PerSecond || p.Tokens != unused.Tokens) {
-			doc.Paces[s.name(service)], changed = p, true
+			doc.Paces[s.name(service)] = p
+			changed = true
 		}
 	}
 	return changed

@@ -13,7 +13,8 @@ import (
 
 // WithExecutionName prepares the header of a new run whose execution the engine starts. A secret name is not stored in it yet.
 func (r Runs) WithExecutionName(h runlog.Header) runlog.Header {
-	if h.SecretNames = r.Shared; !r.Shared {
+	h.SecretNames = r.Shared
+	if !r.Shared {
 		h.Execution = ExecutionName(h, "", 0)
 	}
 	return h

@@ -186,7 +186,8 @@ func InputOf(ctx context.Context) OperationInput {
 func (in *OperationInput) Restore(was *state.Resource) {
 	in.Properties = was.Properties
 	in.Dependencies = was.Dependencies
-	in.DeletionPolicy, in.UpdateReplacePolicy = was.DeletionPolicy, was.UpdateReplacePolicy
+	in.DeletionPolicy = was.DeletionPolicy
+	in.UpdateReplacePolicy = was.UpdateReplacePolicy
 	in.Route = provider.Route(was.ProvisionedBy)
 	in.OwnStack = in.OwnStack || ownstack.Of(was) != nil
 	in.WantAttributes = slices.Sorted(maps.Keys(was.Attributes))

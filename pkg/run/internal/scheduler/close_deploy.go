@@ -57,12 +57,14 @@ func (c Closer) finishDeploy(ctx context.Context, h *runlog.Header, req request.
 		outputs = maps.Clone(outputs)
 	}
 	for name, value := range dropped {
-		outputs[name], exports[name] = value, true
+		outputs[name] = value
+		exports[name] = true
 	}
 	exported := ws.Record.ExportList(exports)
 	if !reflect.DeepEqual(ws.Record.Outputs, outputs) || !slices.Equal(ws.Record.OutputReads, file.Facts.OutputsFrom) || ws.Persisted == nil ||
 		exported != nil && !slices.Equal(ws.Record.ExportNames, exported) {
-		ws.Record.Outputs, ws.Record.ExportNames = outputs, exported
+		ws.Record.Outputs = outputs
+		ws.Record.ExportNames = exported
 		ws.Record.DropOutputDetails()
 		ws.Record.OutputReads = file.Facts.OutputsFrom
 		ws.Changed = true
@@ -80,12 +82,14 @@ func (c Closer) finishDeploy(ctx context.Context, h *runlog.Header, req request.
 		releaseImports(ws, file, ops)
 	}
 	if !maps.EqualFunc(ws.Sidecar.InUse, file.InUse, slices.Equal) {
-		ws.Sidecar.InUse, ws.CleanupChanged = file.InUse, true
+		ws.Sidecar.InUse = file.InUse
+		ws.CleanupChanged = true
 	}
 	if err := c.Save(ctx, ws, *h, ws.Protect(file.Generation(), req.Stacks[0].TerminationProtection)); err != nil {
 		return err
 	}
-	h.StateETag, h.SidecarETag = ws.StateETag, ws.SidecarETag
+	h.StateETag = ws.StateETag
+	h.SidecarETag = ws.SidecarETag
 	indexed := maps.Clone(ws.Record.ResolvedExports())
 	maps.DeleteFunc(indexed, func(name string, _ any) bool {
 		return dropped[name] != nil && !slices.Contains(file.KeptExports, name) // another stack may have taken the name

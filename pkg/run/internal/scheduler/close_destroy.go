@@ -64,7 +64,10 @@ func (c Closer) finishEmptyStack(ctx context.Context, h *runlog.Header, ws *work
 		return c.deleteStackFiles(ctx, h, ws)
 	}
 	if len(ws.Record.Outputs) != 0 || len(ws.Record.Imports) != 0 || len(ws.Record.OutputReads) != 0 {
-		ws.Record.Outputs, ws.Record.Imports, ws.Record.OutputReads, ws.Changed = map[string]any{}, nil, nil, true
+		ws.Record.Outputs = map[string]any{}
+		ws.Record.Imports = nil
+		ws.Record.OutputReads = nil
+		ws.Changed = true
 	}
 	gen := state.Generation{Account: h.Stack.Account}
 	if ws.Generation != nil {
@@ -73,7 +76,8 @@ func (c Closer) finishEmptyStack(ctx context.Context, h *runlog.Header, ws *work
 	if err := c.Save(ctx, ws, *h, gen); err != nil {
 		return err
 	}
-	h.StateETag, h.SidecarETag = ws.StateETag, ws.SidecarETag
+	h.StateETag = ws.StateETag
+	h.SidecarETag = ws.SidecarETag
 	return c.dropJournal(ctx, h, ws)
 }
 

@@ -63,7 +63,8 @@ func (c Closer) completeRollback(ctx context.Context, h *runlog.Header, file pla
 	if err := c.Save(ctx, ws, *h, file.Interim(ws)); err != nil {
 		return err
 	}
-	h.StateETag, h.SidecarETag = ws.StateETag, ws.SidecarETag
+	h.StateETag = ws.StateETag
+	h.SidecarETag = ws.SidecarETag
 	return nil
 }
 

@@ -76,11 +76,14 @@ func (c Closer) restorePublished(ctx context.Context, h *runlog.Header, req requ
 	}
 	was := file.Before
 	ws.Record.Outputs, ws.Record.ExportNames = was.Outputs.Outputs, was.Outputs.ExportNames
-	ws.Record.Imports, ws.Record.OutputReads, ws.Changed = was.Reads.Imports, was.Reads.OutputReads, true
+	ws.Record.Imports = was.Reads.Imports
+	ws.Record.OutputReads = was.Reads.OutputReads
+	ws.Changed = true
 	if err := c.Save(ctx, ws, *h, file.Interim(ws)); err != nil {
 		return err
 	}
-	h.StateETag, h.SidecarETag = ws.StateETag, ws.SidecarETag
+	h.StateETag = ws.StateETag
+	h.SidecarETag = ws.SidecarETag
 	c.indexExports(ctx, h, req, ws.Record.ResolvedExports())
 	return nil
 }

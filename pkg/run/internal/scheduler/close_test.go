@@ -19,7 +19,8 @@ func TestCountsAddUp(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 	var c runlog.Counts
-	if count(&c, runlog.Op{Action: string(plan.ActionUpdate), Reason: workingstate.ReasonUnchanged}); c != (runlog.Counts{Unchanged: 1}) {
+	count(&c, runlog.Op{Action: string(plan.ActionUpdate), Reason: workingstate.ReasonUnchanged})
+	if c != (runlog.Counts{Unchanged: 1}) {
 		t.Errorf("an update that has changed nothing: %+v", c)
 	}
 }

@@ -66,10 +66,13 @@ func (t *DeploymentTurn) Decide(ctx context.Context) (step.Step, error) {
 		case planned.Kind != plan.KindStack && t.File.Limit > 0 && len(inputs) >= max(t.File.Limit-t.followed, 1):
 			continue // a later wave publishes it
 		case planned.Kind != plan.KindStack:
-			env, in := t.environmentOf(planned), t.About()
+			env := t.environmentOf(planned)
+			in := t.About()
 			in.Role = env.Role
 			in.Operation, in.Attempt = planned, t.Attempt(id)
-			in.Account, in.Region, in.Stack = env.Account, env.Region, env.Name
+			in.Account = env.Account
+			in.Region = env.Region
+			in.Stack = env.Name
 			inputs[id] = in
 		case slices.Contains(next.Poll, id) && !again[id]:
 			continue
@@ -101,7 +104,8 @@ func (t *DeploymentTurn) Decide(ctx context.Context) (step.Step, error) {
 
 // limitStacks removes from start the stacks that exceed the limit on concurrent stacks. They start when others have ended.
 func (t *DeploymentTurn) limitStacks(start []string, byID map[string]plan.Operation) []string {
-	most, now := cmp.Or(t.Request.Options.Stacks, request.StacksAtOnce), t.followed
+	most := cmp.Or(t.Request.Options.Stacks, request.StacksAtOnce)
+	now := t.followed
 	if t.File.Limit > 0 {
 		most = min(most, t.File.Limit)
 	}
@@ -123,7 +127,8 @@ func (t *DeploymentTurn) startStack(ctx context.Context, planned plan.Operation,
 	if err != nil {
 		return err
 	}
-	it.ChildRun, it.Inline = child.RunID, child.Inline
+	it.ChildRun = child.RunID
+	it.Inline = child.Inline
 	if it.Execution, err = t.Runs.Execution(ctx, child); err != nil {
 		return err
 	}
@@ -131,7 +136,8 @@ func (t *DeploymentTurn) startStack(ctx context.Context, planned plan.Operation,
 		return nil
 	}
 	op := t.Ended(planned, runlog.OpRunning, "")
-	op.FinishedAt, op.ChildRun = time.Time{}, child.RunID
+	op.FinishedAt = time.Time{}
+	op.ChildRun = child.RunID
 	if err := t.Put(ctx, op); err != nil {
 		return err
 	}
@@ -159,8 +165,10 @@ func CreateRun(ctx context.Context, log runstore.Runs, req request.Request, inli
 		RunID: req.RunID, Kind: runlog.KindStack, Command: req.Command, Stack: s.StackRef, AccountPrefix: s.AccountPrefix,
 		Root: req.Root, Parent: req.Root, Owner: state.Owner(req.Caller, req.RunID), Status: runlog.StatusNew, CreatedAt: now.UTC(),
 	}
-	if h = log.WithExecutionName(h); inline != "" {
-		h.Inline, h.Execution = true, inline
+	h = log.WithExecutionName(h)
+	if inline != "" {
+		h.Inline = true
+		h.Execution = inline
 	}
 	if _, err := log.CreateRun(ctx, h); err != nil && !errors.Is(err, runlog.ErrExists) {
 		return h, fmt.Errorf("creating the run of stack %s: %w", s.Name, err)
@@ -253,7 +261,9 @@ func (t *DeploymentTurn) CheckChild(ctx context.Context, opID string, child runl
 // endStack records the end of a stack's run.
 func (t *DeploymentTurn) endStack(ctx context.Context, op runlog.Op, child runlog.Header) error {
 	op.FinishedAt = t.Clock.Now()
-	op.Status, op.Error = runlog.OpSucceeded, nil // clear the error of an earlier attempt to start it
+	// clear the error of an earlier attempt to start it
+	op.Status = runlog.OpSucceeded
+	op.Error = nil
 	switch child.Result {
 	case runlog.ResultFailed:
 		op.Status = runlog.OpFailed

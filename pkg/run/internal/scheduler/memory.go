@@ -92,8 +92,14 @@ func (m *Memory) Keep(t *Turn) {
 // resume loads the turn from the cache, and rereads the operations that may have changed since: those of the last wave and those that had
 // not ended. No other operation is written unless the run has been fenced.
 func (t *Turn) resume(ctx context.Context, p *cachedTurn) error {
-	t.Request, t.File, t.Last, t.Undo, t.Ops = p.request, p.file, p.last, p.undo, p.ops
-	t.states, t.ended, t.Work = p.states, p.ended, p.work
+	t.Request = p.request
+	t.File = p.file
+	t.Last = p.last
+	t.Undo = p.undo
+	t.Ops = p.ops
+	t.states = p.states
+	t.ended = p.ended
+	t.Work = p.work
 	ids := slices.Concat(p.open, p.last.Links)
 	for _, item := range p.last.Step.Items {
 		ids = append(ids, item.Op)

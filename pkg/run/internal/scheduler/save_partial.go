@@ -34,7 +34,8 @@ func (w StateWriter) recordPartialUpdates(ctx context.Context, h runlog.Header, 
 				continue
 			}
 			if after := workingstate.AfterFailedUpdate(current, in.Recordable(), in.Properties, found.Properties, err); after != nil {
-				ws.Record.Resources[op.LogicalID], ws.Changed = after, true
+				ws.Record.Resources[op.LogicalID] = after
+				ws.Changed = true
 			}
 		}
 	}

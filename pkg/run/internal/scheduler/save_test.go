@@ -23,7 +23,8 @@ func TestWhenARecordIsSavedWhileItsRunGoesOn(t *testing.T) {
 		{"another tool has written", func(l *workingstate.State) { l.Conflicts = []string{"A"} }, true},
 	} {
 		l := &workingstate.State{Persisted: &state.Record{LastModified: now.UnixMilli()}, StateETag: "1"}
-		if c.change(l); (StateWriter{Clock: clock.NewFake(now)}).Due(l, 80) != c.due {
+		c.change(l)
+		if (StateWriter{Clock: clock.NewFake(now)}).Due(l, 80) != c.due {
 			t.Errorf("%s: due is not %v", c.name, c.due)
 		}
 	}

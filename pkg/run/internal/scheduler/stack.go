@@ -218,7 +218,8 @@ func (s *StackTurn) dispatch(ctx context.Context, next plan.Wave, again []step.I
 		return s.WaitFor(0), nil
 	}
 	ev := runstore.RunEvent(s.Header, s.Number, runlog.WaveStarted)
-	ev.Wave, ev.Total = s.Number, len(items)
+	ev.Wave = s.Number
+	ev.Total = len(items)
 	s.Events.Write(ctx, ev)
 	slice := s.SliceOf(next, len(items), cut)
 	return step.Step{Kind: step.Wave, Wave: s.Number, Slice: int(slice.Seconds()), Items: items}, nil
@@ -231,7 +232,9 @@ func (s *StackTurn) reportConflicts(ctx context.Context) {
 		s.Header.Diagnostics = append(s.Header.Diagnostics, d)
 		ev := runstore.RunEvent(s.Header, s.Number, runlog.Warned)
 		ev.ID = runlog.EventID(s.Number, "conflict."+id, runlog.Warned, 0)
-		ev.Wave, ev.LogicalID, ev.Message = s.Number, id, d.Summary
+		ev.Wave = s.Number
+		ev.LogicalID = id
+		ev.Message = d.Summary
 		s.Events.Write(ctx, ev)
 	}
 	s.working.Conflicts = nil

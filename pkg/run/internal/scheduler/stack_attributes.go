@@ -56,8 +56,10 @@ func (s *StackTurn) refresh(ctx context.Context, id string, attributes []string)
 	}
 	if !reflect.DeepEqual(now, r.Attributes) {
 		r.Attributes = now
-		s.working.Record.Resources[id], s.working.Changed = &r, true
-		s.readable, s.resolves = nil, nil
+		s.working.Record.Resources[id] = &r
+		s.working.Changed = true
+		s.readable = nil
+		s.resolves = nil
 	}
 	return nil
 }

@@ -70,7 +70,8 @@ func (s *StackTurn) link(ctx context.Context, before, planned plan.Operation) (l
 	if err != nil || in.Signals != nil {
 		return link, false
 	}
-	in.Properties, link.Op = nil, planned.ID
+	in.Properties = nil
+	link.Op = planned.ID
 	link.Input, err = format.Marshal(in)
 	return link, err == nil
 }
@@ -98,7 +99,8 @@ func (s *StackTurn) export(planned plan.Operation, link *runstore.Link) bool {
 		}
 	}
 	maps.Copy(s.scope.Resources, read)
-	if link.Properties = res.Properties; uses("Fn::FindInMap") {
+	link.Properties = res.Properties
+	if uses("Fn::FindInMap") {
 		s.scope.Mappings = s.tmpl.Mappings
 	}
 	return true

@@ -39,7 +39,8 @@ func TestAPolicyThatIsAttachedLateIsNewToWhatFollows(t *testing.T) {
 	s.stackCache = &stackCache{byID: byID, attached: attachedTo(byID), working: &workingstate.State{Record: &state.Record{}}}
 	before := s.accessWrites("F")
 	s.Ops["Policy"] = runlog.Op{OpID: "Policy", Type: "AWS::IAM::Policy", Status: runlog.OpSucceeded}
-	if s.update([]runlog.Op{s.Ops["Policy"]}); before.access || !s.accessWrites("F").access {
+	s.update([]runlog.Op{s.Ops["Policy"]})
+	if before.access || !s.accessWrites("F").access {
 		t.Errorf("%+v, then %+v", before, s.accessWrites("F"))
 	}
 }

@@ -60,7 +60,9 @@ func (s *StackTurn) endInline(ctx context.Context, planned plan.Operation) (bool
 		return false, nil
 	}
 	after := *current
-	after.Dependencies, after.DeletionPolicy, after.UpdateReplacePolicy = in.Dependencies, in.DeletionPolicy, in.UpdateReplacePolicy
+	after.Dependencies = in.Dependencies
+	after.DeletionPolicy = in.DeletionPolicy
+	after.UpdateReplacePolicy = in.UpdateReplacePolicy
 	reason := ""
 	if planned.Action != plan.ActionRecord {
 		reason = workingstate.ReasonUnchanged

@@ -294,12 +294,14 @@ func reassessed(t *schema.Type, planned plan.Operation, before *state.Resource, 
 	}
 	switch action, _ := diff.Reassess(t, planned.Type, before.Properties, props); action {
 	case diff.ActionNone:
-		planned.Action, planned.DeleteFirst = plan.ActionRecord, false
+		planned.Action = plan.ActionRecord
+		planned.DeleteFirst = false
 		if len(before.UnsettledProperties) > 0 {
 			planned.Action = plan.ActionUpdate
 		}
 	case diff.ActionUpdate:
-		planned.Action, planned.DeleteFirst = plan.ActionUpdate, false
+		planned.Action = plan.ActionUpdate
+		planned.DeleteFirst = false
 	case diff.ActionReplace:
 		planned.Action = plan.ActionReplace
 	}

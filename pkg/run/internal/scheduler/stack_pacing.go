@@ -61,7 +61,8 @@ func (s *StackTurn) paced(next plan.Wave, by map[string]plan.Pace, now time.Time
 
 // learn adjusts the rate limits to the operations that have succeeded or were throttled since the last decision.
 func (s *StackTurn) learn(before map[string]plan.Pace) map[string]plan.Pace {
-	throttled, taken := map[string]int{}, map[string]int{}
+	throttled := map[string]int{}
+	taken := map[string]int{}
 	known := collections.Set(slices.Concat(s.Last.Folded, s.Last.Pending))
 	began := s.Now()
 	for _, op := range s.Recent {

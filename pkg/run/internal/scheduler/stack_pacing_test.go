@@ -54,7 +54,8 @@ func TestWhichResultsSlowAServiceDown(t *testing.T) {
 	folded := turnAt(5, map[string]runlog.Op{"A": op(func(o *runlog.Op) {
 		o.Status, o.Doubts, o.Error = runlog.OpFailed, 0, &runlog.OpError{Kind: provider.KindThrottled}
 	})})
-	if folded.Last.Folded = []string{"A#1"}; len(folded.learn(nil)) != 0 {
+	folded.Last.Folded = []string{"A#1"}
+	if len(folded.learn(nil)) != 0 {
 		t.Error("a refusal slows its service down twice")
 	}
 }

@@ -23,8 +23,10 @@ func (s *StackTurn) signalsOf(resolver *intrinsic.Resolver, res *template.Resour
 		return nil, err
 	}
 	wanted := &provider.Signals{Metadata: metadata, KeepReceiver: s.working.Record.SignalReceiver != ""}
-	if policy, _ := resourcepolicy.SignalsOf(in.CreationPolicy); use.Signal { // the plan has checked the policy
-		wanted.Count, wanted.Timeout = policy.Count, policy.Timeout
+	policy, _ := resourcepolicy.SignalsOf(in.CreationPolicy)
+	if use.Signal { // the plan has checked the policy
+		wanted.Count = policy.Count
+		wanted.Timeout = policy.Timeout
 	}
 	return wanted, nil
 }

@@ -38,7 +38,9 @@ func (s *StackTurn) joinSlot(ctx context.Context, planned plan.Operation, in run
 	if entry == nil {
 		return false, nil
 	}
-	entry.Dependencies, entry.DeletionPolicy, entry.UpdateReplacePolicy = in.Dependencies, in.DeletionPolicy, in.UpdateReplacePolicy
+	entry.Dependencies = in.Dependencies
+	entry.DeletionPolicy = in.DeletionPolicy
+	entry.UpdateReplacePolicy = in.UpdateReplacePolicy
 	entry.SetConstructPath(in.Origin.ConstructPath)
 	return true, s.end(ctx, planned, "", nil, entry)
 }

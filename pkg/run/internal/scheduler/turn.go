@@ -209,7 +209,8 @@ func (t *Turn) Attempt(id string) int {
 
 // Put writes an operation to the run log and adds it to the turn.
 func (t *Turn) Put(ctx context.Context, op runlog.Op) error {
-	op.Epoch, op.Wave = t.Header.Epoch, t.Number
+	op.Epoch = t.Header.Epoch
+	op.Wave = t.Number
 	stored, err := t.Runs.PutOp(ctx, t.Header.RunID, runlog.StatusOpen, op)
 	if err != nil {
 		return fmt.Errorf("recording %s: %w", op.OpID, err)
@@ -231,7 +232,8 @@ func (t *Turn) Again(id string) { t.open = append(t.open, id) }
 
 // Ended builds the run log entry of an operation that the scheduler ends itself, without a provider.
 func (t *Turn) Ended(planned plan.Operation, status runlog.OpStatus, reason string) runlog.Op {
-	now, attempt := t.Clock.Now(), t.Attempt(planned.ID)
+	now := t.Clock.Now()
+	attempt := t.Attempt(planned.ID)
 	return runlog.Op{
 		OpID: planned.ID, Kind: string(planned.Kind), Action: string(planned.Action),
 		LogicalID: planned.LogicalID, Type: planned.Type, Attempt: attempt,
@@ -256,7 +258,8 @@ func (t *Turn) About() runstore.OperationInput {
 // Skip records the operations in next.Skip as skipped, and emits an event for each.
 func (t *Turn) Skip(ctx context.Context, next plan.Wave, byID map[string]plan.Operation) error {
 	for _, id := range next.Skip {
-		planned, reason := byID[id], "something it depends on was not done"
+		planned := byID[id]
+		reason := "something it depends on was not done"
 		switch failed, known := byID[next.Because[id]]; {
 		case known && next.Stopped[id]:
 			reason = "the run had stopped: " + failed.LogicalID + " failed"
@@ -314,7 +317,8 @@ func (t *Turn) WriteWave(ctx context.Context, inputs map[string]runstore.Operati
 	}
 	w := runstore.Wave{Wave: t.Number, Awaited: t.Awaited, Operations: make(map[string]json.RawMessage, len(inputs))}
 	if len(t.chains) > 0 {
-		w.Chains, w.Scope = t.chains, t.scope
+		w.Chains = t.chains
+		w.Scope = t.scope
 	}
 	for _, id := range slices.Sorted(maps.Keys(inputs)) {
 		in, err := t.Sealing.Seal(ctx, t.Header.Root, inputs[id])

@@ -45,7 +45,8 @@ func (t *Turn) Now() time.Time {
 // If the end of a stack's run wakes the waiting run, the waits grow to a quarter of the time waited. A deployment then waits up to two
 // minutes, because it has no lock to renew and no cancellation to pass on.
 func (t *Turn) WaitForStacks() step.Step {
-	part, longest := 20, 60
+	part := 20
+	longest := 60
 	if t.Await != nil {
 		part = 4
 		if t.Header.Kind == runlog.KindDeployment {
@@ -53,7 +54,8 @@ func (t *Turn) WaitForStacks() step.Step {
 		}
 	}
 	t.Decision.Idle = t.Last.Idle + 1
-	seconds, waited := 0, 0
+	seconds := 0
+	waited := 0
 	for n := range t.Decision.Idle {
 		seconds = min(max(waited/part, 5), longest)
 		if first := []int{1, 1, 2, 3}; n < len(first) {

@@ -87,7 +87,8 @@ func known(leaf any) bool {
 // It returns the properties for the comparison with the state, in which each unchanged place has its stored value. It fails if a place has
 // changed and needs a secret that the run does not have.
 func (pl *Places) Conceal(ctx context.Context, in *runstore.OperationInput, properties map[string]any, marks []intrinsic.Mark, before *state.Resource, resolve func(v any, path string) (any, error)) (compared map[string]any, err error) {
-	in.Properties, compared = properties, properties
+	in.Properties = properties
+	compared = properties
 	secrets := &runstore.OperationSecrets{Masked: map[string]string{}}
 	for _, m := range marks {
 		value, there := secret.At(properties, m.Path)

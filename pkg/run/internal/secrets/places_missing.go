@@ -71,7 +71,8 @@ func (pl *Places) Missing(needs ...Need) diag.Diagnostics {
 	for _, n := range needs {
 		if pl.keeps(n.Secret) {
 			d := pl.needed(n.Secret, n.Why)
-			d.LogicalID, d.Path = n.LogicalID, n.Path
+			d.LogicalID = n.LogicalID
+			d.Path = n.Path
 			diags = append(diags, d)
 		}
 	}
@@ -145,7 +146,8 @@ func (pl *Places) needed(name, why string) diag.Diagnostic {
 			Next:   "Change a property of " + id + " too, so that its handler is invoked again.",
 		}
 		if r := pl.Template.Resources[id]; r != nil && !provider.IsCustom(r.Type) {
-			d.Detail, d.Next = "it is a credential, so it was not kept, and "+why, "Change a property of "+id+" too, so that it is read again."
+			d.Detail = "it is a credential, so it was not kept, and " + why
+			d.Next = "Change a property of " + id + " too, so that it is read again."
 			if _, once := provider.SecretAttribute(r.Type); once {
 				d.Next = "Raise the Serial of " + id + ": AWS returns the secret only for a new key."
 			}

@@ -11,7 +11,8 @@ import (
 // includes the name of its stack, so it can only be recomputed for the parameters whose values this run has.
 func (pl *Places) ForStack(ctx context.Context, other runlog.StackRef, masked map[string]string) (*Places, error) {
 	as := *pl
-	if as.Masked = masked; other == pl.Stack.StackRef {
+	as.Masked = masked
+	if other == pl.Stack.StackRef {
 		return &as, nil
 	}
 	as.Stack.StackRef, as.NoEcho.Digests = other, maps.Clone(pl.NoEcho.Digests)

@@ -50,7 +50,8 @@ func (pl *Places) Outputs(ctx context.Context, root string, set diff.OutputSet, 
 
 // output builds an Output from its redacted value, its value in clear text and its marked places.
 func (pl *Places) output(ctx context.Context, name string, recorded, value any, marks []intrinsic.Mark) (Output, error) {
-	whole, origins := intrinsic.Mark{Path: []string{name}}, []any{recorded}
+	whole := intrinsic.Mark{Path: []string{name}}
+	origins := []any{recorded}
 	for _, m := range marks {
 		origins, whole.Secrets, whole.Waits = append(origins, m.Origin), append(whole.Secrets, m.Secrets...), append(whole.Waits, m.Waits...)
 	}

@@ -137,7 +137,8 @@ func (m redactingProvider) failure(err error) error {
 		return &provider.Error{Kind: provider.KindFailed, Message: m.redactor.Text(err.Error())}
 	}
 	masked := *perr
-	masked.Message, masked.Err = m.redactor.Text(perr.Message), nil
+	masked.Message = m.redactor.Text(perr.Message)
+	masked.Err = nil
 	if masked.Message == "" && perr.Err != nil {
 		masked.Message = m.redactor.Text(perr.Err.Error())
 	}

@@ -43,7 +43,8 @@ func (vault Vault) RedactorFor(ctx context.Context, r *state.Resource) Redactor 
 		if secret.HasReference(text) {
 			resolved, err := vault.Resolve(ctx, text)
 			if err == nil {
-				v.plain[text], v.resolved[text] = len(resolved.Secrets) == 0, resolved.Value
+				v.plain[text] = len(resolved.Secrets) == 0
+				v.resolved[text] = resolved.Value
 			}
 			maps.Copy(v.named, resolved.Secrets)
 		}
@@ -133,7 +134,8 @@ func (r Redactor) fields(was, now map[string]any) map[string]any {
 	}
 	out := make(map[string]any, len(now))
 	for name, value := range now {
-		if out[name] = r.like(was[name], value); renamed && was[name] == nil {
+		out[name] = r.like(was[name], value)
+		if renamed && was[name] == nil {
 			out[name] = secret.Masked(value)
 		}
 	}
@@ -143,7 +145,9 @@ func (r Redactor) fields(was, now map[string]any) map[string]any {
 // items is like for a list, whose order may have changed. It first pairs the items that are equal, and then those that are equal except for
 // secrets. It redacts an unpaired item completely if it could contain a secret.
 func (r Redactor) items(was, now []any) []any {
-	out, left, paired := slices.Clone(now), slices.Clone(was), make([]bool, len(now))
+	out := slices.Clone(now)
+	left := slices.Clone(was)
+	paired := make([]bool, len(now))
 	for _, fits := range []func(recorded, live any) bool{
 		reflect.DeepEqual,
 		func(recorded, live any) bool { return reflect.DeepEqual(recorded, r.like(recorded, live)) },
@@ -154,7 +158,8 @@ func (r Redactor) items(was, now []any) []any {
 				continue
 			}
 			if at := slices.IndexFunc(left, func(recorded any) bool { return fits(recorded, item) }); at >= 0 {
-				out[i], paired[i] = r.like(left[at], item), true
+				out[i] = r.like(left[at], item)
+				paired[i] = true
 				left = slices.Delete(left, at, at+1)
 			}
 		}

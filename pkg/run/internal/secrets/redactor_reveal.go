@@ -39,7 +39,8 @@ func (r *Redactor) Reveal(properties map[string]any, live func() (map[string]any
 	if err != nil {
 		return nil, err
 	}
-	r.redactor, r.blind = secret.NewRedactor(taken, r.named), len(taken) > 0
+	r.redactor = secret.NewRedactor(taken, r.named)
+	r.blind = len(taken) > 0
 	return out.(map[string]any), nil
 }
 

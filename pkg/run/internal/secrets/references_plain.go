@@ -71,7 +71,8 @@ func PlainReferencesWith(properties map[string]any, value func(secret.Path, intr
 				continue
 			}
 			if v, plain := value(at, ref); plain {
-				if size.Bytes += len(v); !size.Fits() {
+				size.Bytes += len(v)
+				if !size.Fits() {
 					return
 				}
 				pairs = append(pairs, ref.Text, v)

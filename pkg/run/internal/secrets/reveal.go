@@ -120,7 +120,8 @@ func (o opener) object(ctx context.Context, properties map[string]any) (map[stri
 		if err == nil && n >= len(content.Leaves) {
 			err = secret.ErrNotInVault
 		}
-		if failure = err; err != nil {
+		failure = err
+		if err != nil {
 			return leaf
 		}
 		return content.Leaves[n]

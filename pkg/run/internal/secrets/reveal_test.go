@@ -45,7 +45,8 @@ func TestWhatCannotBeFoundByItsTextIsHiddenAltogether(t *testing.T) {
 	if d := cmp.Diff([]string{"Kept", "Short"}, hide()); d != "" {
 		t.Errorf("hidden beside a damaged record (-want +got):\n%s", d)
 	}
-	if in.Before, in.Secrets = before, nil; len(hide()) != 0 {
+	in.Before, in.Secrets = before, nil
+	if len(hide()) != 0 {
 		t.Errorf("hidden without secrets: %v", hide())
 	}
 }

@@ -82,7 +82,8 @@ func (vault Vault) Seal(ctx context.Context, root string, in runstore.OperationI
 	}).(map[string]any)
 	secrets := *in.Secrets
 	secrets.Handle = handle
-	in.Secrets, in.Sources = &secrets, nil
+	in.Secrets = &secrets
+	in.Sources = nil
 	return in, nil
 }
 
@@ -93,7 +94,8 @@ func (vault Vault) ConcealAttributes(ctx context.Context, input runstore.Operati
 	ref := runlog.StackRef{Account: input.Account, Region: input.Region, Name: input.Stack}
 	digests = map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(p.Attributes)) {
-		path, digest := AttributePath(name), ""
+		path := AttributePath(name)
+		digest := ""
 		if vault.Vault != nil {
 			if digest, err = vault.Digest(ctx, ref, PlaceKey(input.Operation.LogicalID, path), p.Attributes[name]); err != nil {
 				return "", nil, err
@@ -115,7 +117,8 @@ func (vault Vault) ConcealAttributes(ctx context.Context, input runstore.Operati
 	for name, value := range p.Attributes {
 		masked[name] = secret.Masked(value)
 	}
-	p.Attributes, p.Observed = masked, nil
+	p.Attributes = masked
+	p.Observed = nil
 	return handle, digests, nil
 }
 

@@ -134,7 +134,8 @@ func (c *driftCheck) outOfTime() bool { return c.Clock.Now().Sub(c.began) > maxT
 
 // checkStack continues to check a stack until it is done or the turn runs out of time.
 func (c *driftCheck) checkStack(ctx context.Context, st *Stack) (done bool, err error) {
-	report, key := &c.driftProgress.Report, runstore.StackID(st.StackRef)
+	report := &c.driftProgress.Report
+	key := runstore.StackID(st.StackRef)
 	if c.Cursors[key] == nil {
 		c.Cursors[key] = &driftCursor{Index: len(report.Stacks), ETag: st.Working.StateETag}
 		report.Stacks = append(report.Stacks, tasks.DriftStack{Stack: st.Name, Account: st.Account, Region: st.Region, Resources: []tasks.Finding{}})
@@ -211,7 +212,8 @@ func (c *driftCheck) notCompared(st *Stack, seen *observation) tasks.NotCompared
 	entry := tasks.NotCompared{LogicalID: seen.LogicalID, Type: seen.Type, Properties: seen.gaps}
 	if c.Request.Command == tasks.DriftAccept && !c.DryRun && entry.Recordable() && c.approved(entry.Fingerprint()) {
 		seen.subject.Resource = seen.subject.Completed(seen.live, seen.gaps)
-		st.Working.Record.Resources[seen.LogicalID], st.Working.Changed = seen.subject.Resource, true
+		st.Working.Record.Resources[seen.LogicalID] = seen.subject.Resource
+		st.Working.Changed = true
 		entry.Recorded = true
 	}
 	return entry
@@ -232,7 +234,8 @@ func (c *driftCheck) acceptOrRevert(st *Stack, seen *observation, index int) {
 	case !c.approved(seen.Fingerprint()):
 		c.skip(st, seen.Finding, "it has changed since it was shown", "", "Run the command again.")
 	case c.Request.Command == tasks.DriftAccept:
-		st.Working.Record.Resources[seen.LogicalID], st.Working.Changed = seen.subject.Accepted(seen.live, properties), true
+		st.Working.Record.Resources[seen.LogicalID] = seen.subject.Accepted(seen.live, properties)
+		st.Working.Changed = true
 		seen.Status = tasks.Accepted
 		st.Emit(findingEvent(runlog.OpDone, seen.Finding, "accept"))
 	default:

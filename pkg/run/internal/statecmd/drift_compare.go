@@ -22,7 +22,10 @@ type observation struct {
 }
 
 func (l observation) unchecked(why string) observation {
-	l.Status, l.Reason, l.Differences, l.gaps = tasks.Unchecked, why, nil, nil
+	l.Status = tasks.Unchecked
+	l.Reason = why
+	l.Differences = nil
+	l.gaps = nil
 	return l
 }
 
@@ -84,8 +87,11 @@ func (c *driftCheck) observe(ctx context.Context, st *Stack, id string, subject 
 		// An old baseline may have a secret in plaintext that is redacted in the live model.
 		redacted := *subject.Resource
 		redacted.ObservedProperties = st.Redactor(ctx, subject.Resource).Properties(redacted.ObservedProperties)
-		l.subject.Resource, l.subject.Unread, l.live = &redacted, unread, live
-		if l.Differences, l.gaps = l.subject.Compare(l.live); l.mayBeAttached() {
+		l.subject.Resource = &redacted
+		l.subject.Unread = unread
+		l.live = live
+		l.Differences, l.gaps = l.subject.Compare(l.live)
+		if l.mayBeAttached() {
 			others, err := c.attachments.to(ctx, c.Session, st.Account, subject.PhysicalID)
 			if err != nil {
 				l.failed = true

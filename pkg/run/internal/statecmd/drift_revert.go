@@ -59,10 +59,12 @@ func (c *driftCheck) revertAll(ctx context.Context) error {
 		}
 		f := &of.Resources[r.Finding]
 		if wait := c.step(ctx, st, r, f, all[st][f.LogicalID]); wait > 0 {
-			left, waits = append(left, r), append(waits, wait)
+			left = append(left, r)
+			waits = append(waits, wait)
 		}
 	}
-	if c.Reverts = left; len(left) > 0 {
+	c.Reverts = left
+	if len(left) > 0 {
 		c.Again(slices.Min(append(waits, time.Minute)))
 	}
 	return ctx.Err()
@@ -93,7 +95,9 @@ func (c *driftCheck) step(ctx context.Context, st *Stack, r *revert, f *tasks.Fi
 			maps.Copy(updated.Attributes, progress.Attributes)
 		}
 		if !reflect.DeepEqual(&updated, subject.Resource) { // Leaving the state unchanged keeps saved plans valid.
-			subject.Resource, st.Working.Record.Resources[f.LogicalID], st.Working.Changed = &updated, &updated, true
+			subject.Resource = &updated
+			st.Working.Record.Resources[f.LogicalID] = &updated
+			st.Working.Changed = true
 		}
 	}
 	now := c.observe(ctx, st, f.LogicalID, subject)
@@ -116,7 +120,8 @@ func (c *driftCheck) send(ctx context.Context, st *Stack, r *revert, id string, 
 		return provider.Progress{}, err
 	}
 	ctx = st.Context(ctx)
-	redactor, reading := st.Redactor(ctx, recorded), req
+	redactor := st.Redactor(ctx, recorded)
+	reading := req
 	live := sync.OnceValues(func() (map[string]any, error) {
 		found, err := p.Read(ctx, reading)
 		return found.Properties, err
@@ -138,6 +143,8 @@ func (c *driftCheck) send(ctx context.Context, st *Stack, r *revert, id string, 
 	} else {
 		progress, err = p.Poll(ctx, req, *r.Handle)
 	}
-	progress.Attributes, progress.Observed, progress.Effective = redactor.Attributes(progress.Attributes), nil, nil
+	progress.Attributes = redactor.Attributes(progress.Attributes)
+	progress.Observed = nil
+	progress.Effective = nil
 	return progress, redactor.Failure(err)
 }

@@ -44,14 +44,19 @@ func (s *Session) gatherEvents() {
 		at := slices.IndexFunc(f.StackRuns, func(child stackRun) bool { return child.Stack == st.State() })
 		if at < 0 {
 			at, f.StackRuns = len(f.StackRuns), append(f.StackRuns, stackRun{Stack: st.State()})
-			begun, named := runstore.RunEvent(h, 0, runlog.RunStarted), s.stackEvent(h, runlog.StackStarted)
+			begun := runstore.RunEvent(h, 0, runlog.RunStarted)
+			named := s.stackEvent(h, runlog.StackStarted)
 			begun.Time, named.Time = h.StartedAt, h.StartedAt
 			f.Events = append(f.Events, begun, named)
 		}
 		f.StackRuns[at].Changed = f.StackRuns[at].Changed || changed
 		for i, ev := range st.events {
 			ev.ID = runlog.EventID(f.Saves, cmp.Or(ev.LogicalID, "stack"), ev.Type, i)
-			ev.RunID, ev.Root, ev.Stack, ev.Region, ev.Command = h.RunID, h.Root, st.Name, st.Region, h.Command
+			ev.RunID = h.RunID
+			ev.Root = h.Root
+			ev.Stack = st.Name
+			ev.Region = st.Region
+			ev.Command = h.Command
 			ev.Account = st.Account
 			f.Events = append(f.Events, ev)
 			count(&f.StackRuns[at].Counts, ev)
@@ -77,7 +82,9 @@ func (s *Session) stackEvent(h runlog.Header, t runlog.EventType) runlog.Event {
 	ev := runstore.RunEvent(s.header, 0, t)
 	ev.ID = runlog.EventID(s.file.Saves, h.RunID, t, 0)
 	ev.Stack, ev.Region, ev.LogicalID, ev.ResourceType, ev.Action = h.Stack.Name, h.Stack.Region, h.Stack.Name, "stack", string(h.Command)
-	ev.Account, ev.ChildRun, ev.Result = h.Stack.Account, h.RunID, h.Result
+	ev.Account = h.Stack.Account
+	ev.ChildRun = h.RunID
+	ev.Result = h.Result
 	return ev
 }
 

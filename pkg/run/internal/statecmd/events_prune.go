@@ -36,7 +36,8 @@ func PruneEvents(ctx context.Context, s *Session) error {
 		}
 	}
 	ids := p.Report.Pruned
-	if s.Report = p.Report; s.DryRun || len(ids) == 0 {
+	s.Report = p.Report
+	if s.DryRun || len(ids) == 0 {
 		return nil
 	}
 	log, err := runlog.ForgetterOf(s.Planner.Runs.Store)

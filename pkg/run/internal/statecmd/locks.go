@@ -57,7 +57,8 @@ func (s *Session) acquire(ctx context.Context, ref runlog.StateAddress) error {
 		return s.renew(ctx, ref)
 	}
 	h := s.header
-	h.Stack, h.AccountPrefix = ref.StackRef, ref.AccountPrefix
+	h.Stack = ref.StackRef
+	h.AccountPrefix = ref.AccountPrefix
 	attempt, err := s.runner.Locker.Take(ctx, lock.RunOf(h))
 	limit := s.lockWait()
 	if ref == OwnersLock {

@@ -109,7 +109,8 @@ func TestNobodyWaitsForTheLockOfAllStacksForEver(t *testing.T) {
 	w.must(err)
 	id := w.claim(tasks.Import, "A")
 	w.engine.Clock.(*clock.Fake).Advance(5 * time.Minute)
-	if w.must(w.carry(id)); !strings.Contains(fmt.Sprint(w.header(id).Diagnostics), "slipway force-unlock _owners") {
+	w.must(w.carry(id))
+	if !strings.Contains(fmt.Sprint(w.header(id).Diagnostics), "slipway force-unlock _owners") {
 		t.Errorf("%+v", w.header(id))
 	}
 }

@@ -63,7 +63,8 @@ func (w *versionedWorld) save(rec *state.Record, gen state.Generation, pending .
 	if err != nil {
 		sidecar = &state.Sidecar{}
 	}
-	if sidecar.Cleanup = pending; gen.Account == "" {
+	sidecar.Cleanup = pending
+	if gen.Account == "" {
 		gen.Account = "1"
 	}
 	_, err = w.engine.States.SaveWithSidecar(w.Context(), state.Save{Record: rec, StateETag: etag, Was: digest, Sidecar: sidecar, SidecarETag: sidecarETag, Next: gen})
@@ -109,7 +110,8 @@ func (w *versionedWorld) do(command runlog.Command, input any, dryRun bool, repo
 	id := w.start(command, input, dryRun)
 	w.must(w.carry(id))
 	stored, err := statecmd.ReportOf(w.Context(), w.objects, id)
-	if w.must(err); len(stored.Body) > 0 {
+	w.must(err)
+	if len(stored.Body) > 0 {
 		w.must(json.Unmarshal(stored.Body, report))
 	}
 	said := string(w.header(id).Result)
@@ -145,7 +147,8 @@ func (w *versionedWorld) current() (*state.Record, *state.Sidecar, state.Generat
 	sidecar, _, err := w.engine.States.LoadSidecar(w.Context(), "App", region)
 	w.must(err)
 	digest, err := state.Digest(rec)
-	if w.must(err); sidecar.For(digest) == nil {
+	w.must(err)
+	if sidecar.For(digest) == nil {
 		w.Fatal("the sidecar does not describe the state")
 	}
 	return rec, sidecar, *sidecar.For(digest)

@@ -116,7 +116,8 @@ func (r Runner) Preview(ctx context.Context, h runlog.Header, kind Kind, name st
 	}
 	options := s.taskOptions()
 	options.DryRun = true
-	s.DryRun, s.Request.Options.Task = true, &options
+	s.DryRun = true
+	s.Request.Options.Task = &options
 	if s.file.Result == "" {
 		if err := s.conclude(ctx, kind.Turn(ctx, s)); err != nil {
 			return Preview{}, err
@@ -242,7 +243,8 @@ func (s *Session) deliver(ctx context.Context) error {
 	if err := s.runner.Reports.Finished(ctx, s.Request, s.file.Report); err != nil {
 		return err
 	}
-	s.file.Report, s.file.Delivered = request.TaskReport{}, true
+	s.file.Report = request.TaskReport{}
+	s.file.Delivered = true
 	return nil
 }
 

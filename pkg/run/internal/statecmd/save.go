@@ -67,12 +67,14 @@ func (s *Session) save(ctx context.Context, last bool) error {
 			return fmt.Errorf("encoding the memo of run %s: %w", s.header.RunID, err)
 		}
 	}
-	if f.Saves++; !s.DryRun {
+	f.Saves++
+	if !s.DryRun {
 		f.Changes = changes
 	}
 	s.gatherEvents()
 	if last {
-		f.Result, f.Memo = f.result(), nil
+		f.Result = f.result()
+		f.Memo = nil
 	}
 	if err := s.report(ctx); err != nil {
 		return err
@@ -122,7 +124,9 @@ func (s *Session) apply(ctx context.Context) error {
 			return err
 		}
 		s.Note(refused...)
-		f.Result, f.Changes, f.Events = runlog.ResultFailed, nil, nil
+		f.Result = runlog.ResultFailed
+		f.Changes = nil
+		f.Events = nil
 	}
 	for i, c := range f.Changes {
 		if err := s.write(ctx, c, states[i]); err != nil {
@@ -132,7 +136,8 @@ func (s *Session) apply(ctx context.Context) error {
 	if err := s.writeEvents(ctx); err != nil {
 		return err
 	}
-	f.Changes, f.Events = nil, nil
+	f.Changes = nil
+	f.Events = nil
 	return f.write(ctx, s.Planner.Objects)
 }
 
@@ -156,14 +161,25 @@ func (s *Session) loadUnchanged(ctx context.Context) ([]*workingstate.State, err
 
 // write applies a change, or the part of it that an interrupted turn has left.
 func (s *Session) write(ctx context.Context, c change, l *workingstate.State) error {
-	files, name, region := s.Planner.States.Of(c.Stack), c.Stack.Name, c.Stack.Region
+	files := s.Planner.States.Of(c.Stack)
+	name := c.Stack.Name
+	region := c.Stack.Region
 	var exports map[string]any
+	if c.Record != nil {
+		exports = c.Record.ResolvedExports()
+	}
 	var err error
 	if c.Record == nil {
 		err = remove(ctx, s.Planner.Objects, files, l)
-	} else if exports = c.Record.ResolvedExports(); l.StateETag == c.From {
-		c.Record.StackName, c.Record.Region, c.Record.LegacyETag = name, region, l.Record.LegacyETag
-		l.Record, l.Masked, l.Cleanup, l.Sidecar.Retained, l.Changed = c.Record, c.Generation.Masked, c.Cleanup, c.Retained, true
+	} else if l.StateETag == c.From {
+		c.Record.StackName = name
+		c.Record.Region = region
+		c.Record.LegacyETag = l.Record.LegacyETag
+		l.Record = c.Record
+		l.Masked = c.Generation.Masked
+		l.Cleanup = c.Cleanup
+		l.Sidecar.Retained = c.Retained
+		l.Changed = true
 		_, err = l.Save(ctx, files, s.Clock.Now(), s.header.RunID, c.Generation)
 	}
 	if err == nil && c.Claimed {

@@ -80,7 +80,8 @@ func (s *Session) Input(into any) error {
 
 // Memo loads the value that this run last saved into pointer, and includes that value in every later save.
 func (s *Session) Memo(pointer any) error {
-	if s.memo = pointer; len(s.file.Memo) == 0 {
+	s.memo = pointer
+	if len(s.file.Memo) == 0 {
 		return nil
 	}
 	return runstore.Unmarshal(s.file.Memo, pointer)
@@ -104,7 +105,8 @@ func (s *Session) Note(problems ...diag.Diagnostic) {
 
 // Partial warns about work that was skipped, and makes the result PARTIAL.
 func (s *Session) Partial(d diag.Diagnostic) {
-	d.Severity, s.file.Partial = diag.Warning, true
+	d.Severity = diag.Warning
+	s.file.Partial = true
 	s.Note(d)
 }
 

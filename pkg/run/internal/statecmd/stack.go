@@ -51,7 +51,9 @@ func (st *Stack) loadOwn(ctx context.Context) error {
 	if err := st.load(ctx); err != nil {
 		return err
 	}
-	s, l, outermost := st.session, st.Working, st.Name == state.OutermostStack(st.Name)
+	s := st.session
+	l := st.Working
+	outermost := st.Name == state.OutermostStack(st.Name)
 	if !outermost && l.Sidecar.Next.Account == "" {
 		return nil // a nested stack belongs to its parent's account
 	}
@@ -77,7 +79,8 @@ func (st *Stack) loadOwn(ctx context.Context) error {
 
 func (st *Stack) load(ctx context.Context) error {
 	l, err := workingstate.Load(ctx, st.Files())
-	if st.Damage = nil; state.IsDamaged(err) {
+	st.Damage = nil
+	if state.IsDamaged(err) {
 		st.Damage = err
 		l, err = workingstate.Blank(ctx, st.Files())
 	}
@@ -92,7 +95,9 @@ func (st *Stack) load(ctx context.Context) error {
 
 // check refuses a stack whose role can't be assumed, or whose state has changed since the dry run.
 func (st *Stack) check(ctx context.Context) error {
-	s, key, etag := st.session, runstore.StackID(st.StackRef), st.Working.StateETag
+	s := st.session
+	key := runstore.StackID(st.StackRef)
+	etag := st.Working.StateETag
 	if h := st.Working.Persisted.Handover(); h != nil && s.Request.Command == tasks.DriftRevert {
 		return h.Refusal(st.Name, diag.Error) // The resources may belong to CloudFormation.
 	}
@@ -135,7 +140,8 @@ func (st *Stack) Begin(ctx context.Context) error {
 		return err
 	}
 	if i := strings.LastIndexByte(st.Name, '~'); i >= 0 {
-		stackID.Parent, stackID.LogicalID = st.Name[:i], st.Name[i+1:]
+		stackID.Parent = st.Name[:i]
+		stackID.LogicalID = st.Name[i+1:]
 	}
 	stackID.Begin(st.Working)
 	return nil

@@ -27,7 +27,8 @@ func Move(ctx context.Context, s *Session) error {
 	if err := cmp.Or(st.Damage, st.RequireDeployed(), st.RequireIdle(ctx)); err != nil {
 		return err
 	}
-	rec, unused := st.Working.Record, st.Working.Unused(in.From)
+	rec := st.Working.Record
+	unused := st.Working.Unused(in.From)
 	r := rec.Resources[in.From]
 	if len(unused) == 1 {
 		r = unused[0].Resource
@@ -46,7 +47,8 @@ func Move(ctx context.Context, s *Session) error {
 		return st.Refusal(in.From, "a nested stack can't be renamed, because its name contains its logical ID", "Keep the logical ID in the app, with overrideLogicalId.")
 	}
 	if len(unused) == 1 {
-		rec.Resources[in.To], st.Working.Changed = r, true
+		rec.Resources[in.To] = r
+		st.Working.Changed = true
 	} else {
 		st.Working.Rename(in.From, in.To)
 	}
@@ -67,10 +69,14 @@ func requireResources(st *Stack, ids ...string) error {
 
 // recordEdit fills in an edit of a resource and emits its event. If r is nil, the edit is about the state itself and has no event.
 func recordEdit(st *Stack, id string, r *state.Resource, e tasks.Edit) tasks.Edit {
-	if e.Stack, e.Account, e.LogicalID = st.Name, st.Account, id; r == nil {
+	e.Stack = st.Name
+	e.Account = st.Account
+	e.LogicalID = id
+	if r == nil {
 		return e
 	}
-	e.Type, e.PhysicalID = r.ResourceType, r.PhysicalID
+	e.Type = r.ResourceType
+	e.PhysicalID = r.PhysicalID
 	st.Emit(runlog.Event{Type: runlog.OpDone, LogicalID: id, ResourceType: e.Type, PhysicalID: e.PhysicalID, Action: e.Action, Message: e.Detail()})
 	return e
 }

@@ -50,7 +50,9 @@ func Push(ctx context.Context, s *Session) error {
 		st.Generation = *cmp.Or(l.Generation, &st.Generation)
 	}
 	report := tasks.EditReport{Edits: replaceEdits(st, rec)}
-	l.Record, l.Changed, s.Report = rec, len(report.Edits) > 0, report
+	l.Record = rec
+	l.Changed = len(report.Edits) > 0
+	s.Report = report
 	return nil
 }
 
@@ -172,7 +174,8 @@ func requireUnowned(ctx context.Context, s *Session, st *Stack, rec *state.Recor
 // replaceEdits lists the differences between rec and the stack's state. It drops the digests of secrets of each resource that rec removes
 // or exchanges for another one.
 func replaceEdits(st *Stack, rec *state.Record) []tasks.Edit {
-	l, edits := st.Working, []tasks.Edit{}
+	l := st.Working
+	edits := []tasks.Edit{}
 	if l.Persisted == nil {
 		edits = append(edits, recordEdit(st, "", nil, tasks.Edit{Action: tasks.Added}))
 	} else if fields := slices.DeleteFunc(changedFields(l.Persisted, rec), func(name string) bool { return name == "resources" }); len(fields) > 0 {
@@ -181,7 +184,8 @@ func replaceEdits(st *Stack, rec *state.Record) []tasks.Edit {
 	all := maps.Clone(l.Record.Resources)
 	maps.Copy(all, rec.Resources)
 	for _, id := range slices.Sorted(maps.Keys(all)) {
-		was, now := l.Record.Resources[id], rec.Resources[id]
+		was := l.Record.Resources[id]
+		now := rec.Resources[id]
 		e := tasks.Edit{Action: tasks.Changed}
 		switch {
 		case was == nil:

@@ -75,7 +75,8 @@ func (r *removal) resources(ctx context.Context, st *Stack, ids []string) error 
 	for _, id := range ids {
 		res := st.Working.Record.Resources[id]
 		r.edits = append(r.edits, recordEdit(st, id, res, tasks.Edit{Action: tasks.Forgotten}))
-		if st.Working.Forget(id); !IsNested(res) {
+		st.Working.Forget(id)
+		if !IsNested(res) {
 			continue
 		}
 		inner, err := r.Stack(ctx, st.NestedRef(id))

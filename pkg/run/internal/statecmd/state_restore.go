@@ -95,7 +95,8 @@ func (r *restoration) load(ctx context.Context, id string) error {
 
 // checkCurrent refuses to replace a state that something else relies on. --force skips it.
 func (r *restoration) checkCurrent(ctx context.Context) error {
-	st, current := r.stack, r.stack.Working.Persisted
+	st := r.stack
+	current := r.stack.Working.Persisted
 	switch {
 	case st.Damage != nil:
 		return nil
@@ -151,7 +152,9 @@ func (r *restoration) checkNested(ctx context.Context) error {
 
 // apply puts the version into the working state, and returns the changes.
 func (r *restoration) apply() []tasks.Edit {
-	st, l, rec := r.stack, r.stack.Working, r.Record
+	st := r.stack
+	l := r.stack.Working
+	rec := r.Record
 	gen := r.generation()
 	if last := st.Generation.TerminationProtection; l.Protected(false) || last != nil && *last {
 		// Only a deploy turns termination protection off.
@@ -183,7 +186,9 @@ func (r *restoration) apply() []tasks.Edit {
 	if len(fields) > 0 {
 		edits = append(edits, recordEdit(st, "", nil, tasks.Edit{Action: tasks.Changed, Fields: fields}))
 	}
-	st.Generation, l.Record, l.Changed = gen, rec, len(edits) > 0
+	st.Generation = gen
+	l.Record = rec
+	l.Changed = len(edits) > 0
 	return edits
 }
 

@@ -28,7 +28,9 @@ func Scrub(ctx context.Context, s *Session) error {
 		return err
 	}
 	req := s.Request
-	req.Command, req.Of, req.Options.Lenient = runlog.CommandPlan, runlog.CommandDeploy, true
+	req.Command = runlog.CommandPlan
+	req.Of = runlog.CommandDeploy
+	req.Options.Lenient = true
 	plans, diags, err := s.Planner.All(ctx, req)
 	if running := resolver.MacroStillRunning(err); running != nil {
 		s.Again(running.Wait)
@@ -48,14 +50,16 @@ func Scrub(ctx context.Context, s *Session) error {
 			return p.View.Stack == st.Name && p.View.Account == st.Account && p.View.Region == st.Region
 		}
 		if at := slices.IndexFunc(plans, same); at >= 0 {
-			c.wanted, c.outputs = plans[at].Wanted(), plans[at].Outputs.Values
+			c.wanted = plans[at].Wanted()
+			c.outputs = plans[at].Outputs.Values
 		}
 		if err := c.collectSecrets(ctx); err != nil {
 			return err
 		}
 		all = append(all, c)
 	}
-	report, redactor := tasks.EditReport{Edits: []tasks.Edit{}}, secret.NewRedactor(nil, known)
+	report := tasks.EditReport{Edits: []tasks.Edit{}}
+	redactor := secret.NewRedactor(nil, known)
 	for _, c := range all {
 		c.redactor = redactor
 		edits, err := c.scrub(ctx)
@@ -105,7 +109,8 @@ func (c *scrubbing) guide(id string) map[string]any {
 // collectSecrets adds the stack's secrets to known: the current values of its dynamic references, and the values that the state has in
 // place of them.
 func (c *scrubbing) collectSecrets(ctx context.Context) error {
-	st, rec := c.stack, c.stack.Working.Record
+	st := c.stack
+	rec := c.stack.Working.Record
 	if c.wanted.Places == nil {
 		c.Partial(st.Refusal("", "the app does not show where this stack has secrets", "Scrub it with the app that it was deployed from.")[0])
 	}
@@ -224,7 +229,8 @@ func (c *scrubbing) resource(ctx context.Context, id string, r *state.Resource) 
 	if r == nil {
 		return nil
 	}
-	was, noEcho := *r, false
+	was := *r
+	noEcho := false
 	r.Properties = c.replace(ctx, c.guide(id), r.Properties, func(_ any, placeholder string) { noEcho = noEcho || placeholder == secret.Mask })
 	resourceRedactor := c.stack.Redactor(ctx, r)
 	r.ObservedProperties = c.replace(ctx, r.Properties, resourceRedactor.Properties(r.ObservedProperties), ignoreFound)
@@ -247,7 +253,8 @@ func (c *scrubbing) scrub(ctx context.Context) (edits []tasks.Edit, err error) {
 		if r != nil {
 			r = &state.Resource{ResourceType: r.ResourceType} // Its physical ID may contain the secret.
 		}
-		edits, l.Changed = append(edits, recordEdit(c.stack, id, r, tasks.Edit{Action: tasks.Scrubbed, Fields: fields})), true
+		edits = append(edits, recordEdit(c.stack, id, r, tasks.Edit{Action: tasks.Scrubbed, Fields: fields}))
+		l.Changed = true
 	}
 	one := func(id string, r *state.Resource) { note(id, r, c.resource(ctx, id, r)) }
 	for _, id := range slices.Sorted(maps.Keys(l.Record.Resources)) {

@@ -42,7 +42,8 @@ func Versions(ctx context.Context, s *Session) error {
 		case other != "":
 			entry.Status = tasks.VersionOtherAccount // the caller may not be admitted for it, so nothing more is reported
 		default:
-			if entry.Resources = len(snap.Record.Resources); i == 0 {
+			entry.Resources = len(snap.Record.Resources)
+			if i == 0 {
 				entry.Status = tasks.VersionCurrent
 			}
 			if snap.Generation != nil {

@@ -64,7 +64,8 @@ func newWorld(t *testing.T) *world {
 		rec := &state.Record{StackName: name, Region: region, Resources: map[string]*state.Resource{
 			"Queue": {PhysicalID: name, ResourceType: "AWS::SQS::Queue", Properties: sent, ObservedProperties: sent},
 		}}
-		if w.delays[name] = "2"; name == "Web" {
+		w.delays[name] = "2"
+		if name == "Web" {
 			rec.Resources["Kid"] = &state.Resource{PhysicalID: "kid", ResourceType: "AWS::CloudFormation::Stack"}
 		}
 		_, err := w.engine.States.Save(t.Context(), rec, "")
@@ -76,7 +77,8 @@ func newWorld(t *testing.T) *world {
 func (w *world) heal() { w.before = func(_ intercept.Call, do func() error) error { return do() } }
 
 func (w *world) must(err error) {
-	if w.Helper(); err != nil {
+	w.Helper()
+	if err != nil {
 		w.Fatal(err)
 	}
 }
@@ -193,12 +195,14 @@ func TestKilledAtAnyWriteAllRecordsChangeOrNone(t *testing.T) {
 				w, when := newWorld(t), fmt.Sprintf("%s %s, dead at write %d, settled %t", c.command, c.input, n, settled)
 				id := w.submit(c.command, request.Task{Input: []byte(c.input)}, 0)
 				died := w.dieAfter(n)
-				if err := w.carry(id); !*died {
+				err := w.carry(id)
+				if !*died {
 					w.must(err)
 					t.Logf("%s: it has no such write", when)
 					break
 				}
-				if w.heal(); settled {
+				w.heal()
+				if settled {
 					_, err := w.engine.Settle(functionroles.As(t.Context(), functionroles.Janitor), id)
 					w.must(err)
 				}
@@ -224,7 +228,8 @@ func TestARevertThatIsRepeatedAnywhereSendsEachUpdateUnderOneToken(t *testing.T)
 		if h := w.header(id); h.Result != runlog.ResultSucceeded || h.Counts.Updated != 2 || len(w.updates) != 2 || w.delays["Web~Kid"] != "1" {
 			t.Fatalf("dead at write %d: %+v after %d updates to %v", n, h, len(w.updates), w.delays)
 		}
-		if w.tidy(fmt.Sprint("dead at write ", n)); !*died {
+		w.tidy(fmt.Sprint("dead at write ", n))
+		if !*died {
 			t.Logf("it has %d writes", n-1)
 			return
 		}
@@ -252,7 +257,8 @@ func TestATurnThatGoesOnAfterItsRunWasSettledChangesNothing(t *testing.T) {
 		}
 		w.heal()
 		next := w.submit(tasks.DriftAccept, request.Task{}, 0)
-		if w.must(w.carry(next)); w.count(accepted) != 2 {
+		w.must(w.carry(next))
+		if w.count(accepted) != 2 {
 			t.Fatalf("settled before write %d: the next run says %v", n, w.header(next).Diagnostics)
 		}
 		w.tidy(fmt.Sprint("settled before write ", n))
@@ -270,12 +276,14 @@ func TestTheLockOfAnotherIsRespected(t *testing.T) {
 		want     runlog.Result
 	}{{tasks.Drift, 0, runlog.ResultPartial}, {tasks.DriftAccept, 0, runlog.ResultFailed}, {tasks.DriftAccept, 60, ""}} {
 		id = w.submit(c.command, request.Task{}, c.patience)
-		if w.must(w.carry(id)); w.header(id).Result != c.want || w.count(accepted) != 0 {
+		w.must(w.carry(id))
+		if w.header(id).Result != c.want || w.count(accepted) != 0 {
 			t.Fatalf("%+v: %+v", c, w.header(id))
 		}
 	}
 	w.must(held.Release(t.Context()))
-	if w.must(w.carry(id)); w.count(accepted) != 2 {
+	w.must(w.carry(id))
+	if w.count(accepted) != 2 {
 		t.Errorf("who has waited has come to %+v", w.header(id))
 	}
 	w.tidy("at the end")
@@ -308,7 +316,8 @@ func TestALongTaskGoesOnInAnotherTurnUnlessItIsCancelled(t *testing.T) {
 		w.readTakes = 3 * time.Minute
 		id := w.submit(tasks.DriftAccept, request.Task{}, 0)
 		_, err := w.engine.Open(t.Context(), run.PlannerInput{RunID: id})
-		if w.must(err); cancelled {
+		w.must(err)
+		if cancelled {
 			w.must(w.engine.Cancel(t.Context(), runstore.ChildRunID(id, "Web", runlog.StackRef{Account: "1", Region: region}), "ann"))
 		}
 		w.must(w.carry(id))

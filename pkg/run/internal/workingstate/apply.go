@@ -28,8 +28,10 @@ const ReasonUnchanged = "nothing to change"
 func (ws *State) applyResult(op runlog.Op, planned plan.Operation, ops map[string]runlog.Op, again, foreign bool) error {
 	switch {
 	case op.Status == runlog.OpFailed:
-		changed, cleanup := ws.Changed, ws.CleanupChanged
-		ws.Changed, ws.CleanupChanged = false, false
+		changed := ws.Changed
+		cleanup := ws.CleanupChanged
+		ws.Changed = false
+		ws.CleanupChanged = false
 		err := ws.applyFailure(op, planned, again, foreign)
 		ws.Urgent = ws.Urgent || ws.Changed || ws.CleanupChanged
 		ws.Changed, ws.CleanupChanged = ws.Changed || changed, ws.CleanupChanged || cleanup
@@ -196,7 +198,8 @@ func (ws *State) applyFailure(op runlog.Op, planned plan.Operation, again, forei
 // create under its logical ID.
 func (ws *State) addRemnant(id string, r *state.Resource) {
 	n := len(ws.Cleanup)
-	if ws.AddCleanup(id, r); len(ws.Cleanup) > n {
+	ws.AddCleanup(id, r)
+	if len(ws.Cleanup) > n {
 		ws.Cleanup[n].Remnant = true
 	}
 }

@@ -59,7 +59,8 @@ func (ws *State) assetsToSave() (*state.AssetUse, error) {
 	}
 	template := ws.Assets.Template
 	if template == nil {
-		use.Resources, use.Previous = mergeAssets(use.Resources, use.Previous), nil
+		use.Resources = mergeAssets(use.Resources, use.Previous)
+		use.Previous = nil
 	}
 	earlier := use.Resources
 	use.Resources = mergeAssets(earlier, template)
@@ -94,7 +95,8 @@ func (ws *State) storedAssets() (*state.AssetUse, error) {
 	if len(ws.Persisted.Orphans)+len(ws.Sidecar.Retained) > 0 {
 		use.Retained.PublishedBefore = max(use.Retained.PublishedBefore, ws.Persisted.LastModified)
 	}
-	use.StateDigests, use.Incomplete = []string{digest}, true
+	use.StateDigests = []string{digest}
+	use.Incomplete = true
 	return use, nil
 }
 

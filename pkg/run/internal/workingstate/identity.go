@@ -47,7 +47,9 @@ func (id Identity) Begin(ws *State) {
 	if ws.Persisted != nil || id.Version == 0 {
 		return
 	}
-	ws.Record.Version, ws.Record.StackInstanceID, ws.Record.StackIDFromInstance = id.Version, id.Instance, id.StackID
+	ws.Record.Version = id.Version
+	ws.Record.StackInstanceID = id.Instance
+	ws.Record.StackIDFromInstance = id.StackID
 	if id.Parent != "" {
 		ws.Record.ParentStack, ws.Record.ParentLogicalID, ws.Record.ParentRegion = id.Parent, id.LogicalID, ws.Record.Region
 	}
@@ -82,7 +84,9 @@ func (f IdentityFinder) Identify(ctx context.Context, ref runlog.StateAddress, r
 	claim, err := f.States.Of(ref).LoadInstance(ctx)
 	switch {
 	case err == nil:
-		id.Instance, id.StackID, id.Claimed = claim.StackInstanceID, claim.StackIDFromInstance, true
+		id.Instance = claim.StackInstanceID
+		id.StackID = claim.StackIDFromInstance
+		id.Claimed = true
 		return id, nil
 	case !state.IsNotFound(err):
 		return id, err

@@ -93,7 +93,8 @@ func completed(op runlog.Op, before *state.Resource) (state.CompletedOperation, 
 	case err != nil:
 		return done, err
 	case after != nil:
-		done.ProvisionedBy, done.Properties = after.ProvisionedBy, after.Properties
+		done.ProvisionedBy = after.ProvisionedBy
+		done.Properties = after.Properties
 	case before != nil:
 		done.ProvisionedBy = before.ProvisionedBy
 	}
@@ -105,7 +106,9 @@ func completed(op runlog.Op, before *state.Resource) (state.CompletedOperation, 
 func (j Journal) failed(ctx context.Context, h runlog.Header, op runlog.Op, before *state.Resource) (state.FailedOperation, error) {
 	failed := state.FailedOperation{LogicalID: op.LogicalID, ChangeType: runstore.ChangeType(plan.Action(op.Action)), ResourceType: op.Type}
 	if before != nil {
-		failed.PreviousState, failed.PhysicalID, failed.ProvisionedBy = before, before.PhysicalID, before.ProvisionedBy
+		failed.PreviousState = before
+		failed.PhysicalID = before.PhysicalID
+		failed.ProvisionedBy = before.ProvisionedBy
 	}
 	if op.Error != nil && op.Error.Code == runstore.CodeUnresolvable || op.NoEffect && op.Action == string(plan.ActionUpdate) {
 		return failed, nil

@@ -60,7 +60,8 @@ func eachChange(types schema.Registered, r plan.Replay, rec *state.Record, visit
 		case undone.Action == plan.ActionReplace:
 			c.Action, c.Changes = diff.ActionReplace, propertyChanges(types, current, undone.Before)
 			if current != nil {
-				c.Retain, c.UpdateReplacePolicy = current.UpdateReplacePolicy == "Retain", current.UpdateReplacePolicy
+				c.Retain = current.UpdateReplacePolicy == "Retain"
+				c.UpdateReplacePolicy = current.UpdateReplacePolicy
 				c.Stateful = !c.Retain && diff.Stateful(current)
 			}
 			if TypeOf(current) != TypeOf(undone.Before) {
@@ -92,7 +93,8 @@ func statesOf(r plan.Replay) (byOperation, byResource map[string]*state.Resource
 	for _, op := range r.Plan.Operations {
 		undoes[op.ID] = op.Undoes
 	}
-	byOperation, byResource = map[string]*state.Resource{}, map[string]*state.Resource{}
+	byOperation = map[string]*state.Resource{}
+	byResource = map[string]*state.Resource{}
 	for _, entry := range r.Entries {
 		from := byResource[entry.LogicalID]
 		for _, id := range entry.Operations {

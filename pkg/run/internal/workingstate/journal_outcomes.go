@@ -53,7 +53,8 @@ func IrreversibleWarning(i plan.Irreversible) diag.Diagnostic {
 		Next: "Deploy a version that fits what is there.",
 	}
 	if i.Emptied {
-		d.Summary, d.Next = "the rollback can't bring back the data of "+i.LogicalID, "Restore it from a backup."
+		d.Summary = "the rollback can't bring back the data of " + i.LogicalID
+		d.Next = "Restore it from a backup."
 	}
 	return d
 }

@@ -47,7 +47,8 @@ func (ws *State) Unused(name string) []state.Orphan {
 func (ws *State) Release(r *state.Resource) {
 	ws.DropCleanup(r)
 	if left := slices.DeleteFunc(slices.Clone(ws.Record.Orphans), func(o state.Orphan) bool { return SameResource(o.Resource, r) }); len(left) < len(ws.Record.Orphans) {
-		ws.Record.Orphans, ws.Changed = left, true
+		ws.Record.Orphans = left
+		ws.Changed = true
 	}
 }
 

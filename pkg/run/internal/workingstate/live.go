@@ -27,8 +27,13 @@ func (reader LiveReader) Read(ctx context.Context, ref runlog.StackRef, r *state
 	if err != nil {
 		return provider.Snapshot{}, &provider.Error{Kind: provider.KindUnsupported, Err: err}
 	}
-	req.Stack, req.Region, req.Account = ref.Name, ref.Region, ref.Account
-	req.Type, req.PhysicalID, req.Previous, req.Attributes = r.ResourceType, r.PhysicalID, r.Properties, r.Attributes
+	req.Stack = ref.Name
+	req.Region = ref.Region
+	req.Account = ref.Account
+	req.Type = r.ResourceType
+	req.PhysicalID = r.PhysicalID
+	req.Previous = r.Properties
+	req.Attributes = r.Attributes
 	return p.Read(ctx, req)
 }
 

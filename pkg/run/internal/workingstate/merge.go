@@ -101,7 +101,8 @@ func (ws *State) resolveConflict(op runlog.Op, planned plan.Operation, before, o
 	id := op.LogicalID
 	theirs := ws.Record.Resources[id]
 	ws.Conflicts = append(ws.Conflicts, id)
-	oursLive, theirsLive := ws.live(ours), ws.live(theirs)
+	oursLive := ws.live(ours)
+	theirsLive := ws.live(theirs)
 	switch {
 	case SameResource(ours, theirs):
 		if !oursLive.Exists {
@@ -144,7 +145,9 @@ func merged(ours, theirs *state.Resource, live map[string]any) *state.Resource {
 	if reflect.DeepEqual(ours.Properties, theirs.Properties) {
 		// Keep the fields that the other tool has added.
 		both := *theirs
-		both.Dependencies, both.DeletionPolicy, both.UpdateReplacePolicy = ours.Dependencies, ours.DeletionPolicy, ours.UpdateReplacePolicy
+		both.Dependencies = ours.Dependencies
+		both.DeletionPolicy = ours.DeletionPolicy
+		both.UpdateReplacePolicy = ours.UpdateReplacePolicy
 		return &both
 	}
 	for name, value := range theirs.Properties {

@@ -86,7 +86,8 @@ func (ws *State) dropSuperseded() {
 		}
 	}
 	if len(waiting) != len(ws.Record.Superseded) {
-		ws.Record.Superseded, ws.Changed = waiting, true
+		ws.Record.Superseded = waiting
+		ws.Changed = true
 	}
 }
 

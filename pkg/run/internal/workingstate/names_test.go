@@ -20,7 +20,8 @@ func TestOnlyWhatHasLeftIsNotedAsRetained(t *testing.T) {
 		Persisted: &state.Record{Resources: map[string]*state.Resource{"Stays": kept, "Left": kept, "Deleted": {}}},
 		Record:    &state.Record{Resources: map[string]*state.Resource{"Stays": kept}}, Sidecar: &state.Sidecar{},
 	}
-	if l.keepGenerations(); !slices.Equal(l.Sidecar.Retained, []string{"Left"}) {
+	l.keepGenerations()
+	if !slices.Equal(l.Sidecar.Retained, []string{"Left"}) {
 		t.Error(l.Sidecar.Retained)
 	}
 }

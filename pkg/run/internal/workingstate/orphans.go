@@ -144,7 +144,8 @@ func (live LiveReader) Adoptable(ctx context.Context, s request.Stack, t *templa
 		return a, nil
 	}
 	for _, o := range ws.Persisted.Orphans {
-		wanted, recorded := t.Resources[o.LogicalID], cmp.Or(ws.Persisted.Resources[o.LogicalID], a.adopted[o.LogicalID])
+		wanted := t.Resources[o.LogicalID]
+		recorded := cmp.Or(ws.Persisted.Resources[o.LogicalID], a.adopted[o.LogicalID])
 		switch {
 		case SameResource(a.adopted[o.LogicalID], o.Resource):
 			continue
@@ -245,7 +246,8 @@ func OrphansOfDestroy(ws *State, deleteRetained bool) (decisions []OrphanDecisio
 			diags = append(diags, orphanWarning(ws.Persisted.StackName, o, "its policy is Retain; the stack's state is kept too, because it names the resource"))
 			continue
 		}
-		decisions, deleted = append(decisions, decisionFor(o, orphanCleanup)), append(deleted, state.OldHalf{LogicalID: o.LogicalID, Resource: o.Resource})
+		decisions = append(decisions, decisionFor(o, orphanCleanup))
+		deleted = append(deleted, state.OldHalf{LogicalID: o.LogicalID, Resource: o.Resource})
 	}
 	return decisions, deleted, diags
 }

@@ -72,7 +72,8 @@ func swap(ws *State, f OrphanDecision) {
 			ws.AddCleanup(f.LogicalID, current)
 		}
 		ws.Record.Orphans = slices.DeleteFunc(slices.Clone(ws.Record.Orphans), f.matches)
-		ws.Record.Resources[f.LogicalID], ws.Changed = o.Resource, true
+		ws.Record.Resources[f.LogicalID] = o.Resource
+		ws.Changed = true
 		ws.SetDigests(f.LogicalID, nil)
 	}
 }

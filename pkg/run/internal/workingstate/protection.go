@@ -24,7 +24,8 @@ func (ws *State) Protected(app bool) bool {
 // Protect records a deploy's termination protection in the state, and returns gen with the same setting.
 func (ws *State) Protect(gen state.Generation, on bool) state.Generation {
 	if ws.Record.TerminationProtection != on {
-		ws.Record.TerminationProtection, ws.Changed = on, true
+		ws.Record.TerminationProtection = on
+		ws.Changed = true
 	}
 	gen.TerminationProtection = &on
 	return gen

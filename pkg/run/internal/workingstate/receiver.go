@@ -19,7 +19,8 @@ func (ws *State) AdoptReceiver() {
 	ws.AddCleanup(signalReceiver, &state.Resource{
 		PhysicalID: ws.Persisted.SignalReceiver, ResourceType: "AWS::CloudFormation::Stack", ProvisionedBy: string(provider.RouteCloudControl),
 	})
-	ws.CleanupChanged, ws.Receiver = changed, true
+	ws.CleanupChanged = changed
+	ws.Receiver = true
 }
 
 // dropReceiver removes the signal receiver from the state once it has been deleted. It returns Cleanup without the receiver, for the
@@ -29,7 +30,8 @@ func (ws *State) dropReceiver() []state.OldHalf {
 		return old.LogicalID == signalReceiver && old.Resource.PhysicalID == ws.Record.SignalReceiver
 	}
 	if ws.Receiver && !slices.ContainsFunc(ws.Cleanup, receiver) && ws.Record.SignalReceiver != "" {
-		ws.Record.SignalReceiver, ws.Changed = "", true
+		ws.Record.SignalReceiver = ""
+		ws.Changed = true
 	}
 	return slices.DeleteFunc(slices.Clone(ws.Cleanup), receiver)
 }

@@ -17,7 +17,8 @@ type Results struct {
 
 // Begin sets the results that were already in the state when it was loaded.
 func (r *Results) Begin(recorded []string) {
-	r.Recorded, r.Pending = slices.Clip(recorded), nil
+	r.Recorded = slices.Clip(recorded)
+	r.Pending = nil
 	r.known = make(map[string]bool, len(recorded))
 	for _, key := range recorded {
 		r.known[key] = true
@@ -37,7 +38,8 @@ func (r *Results) add(keys []string) {
 }
 
 func (r *Results) recorded() {
-	r.Recorded, r.Pending = append(r.Recorded, r.Pending...), nil
+	r.Recorded = append(r.Recorded, r.Pending...)
+	r.Pending = nil
 }
 
 // Work is what a run has done, as State.ApplyResults needs it.

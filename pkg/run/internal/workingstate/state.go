@@ -91,7 +91,8 @@ func Load(ctx context.Context, files stackstate.Files) (*State, error) {
 	case err != nil:
 		return nil, err
 	default:
-		ws.Persisted, ws.StateETag = rec, etag
+		ws.Persisted = rec
+		ws.StateETag = etag
 	}
 	digest, err := ws.persistedDigest()
 	if err != nil {
@@ -129,7 +130,8 @@ func (ws *State) persistedDigest() (string, error) {
 	}
 	digest, err := state.Digest(ws.Persisted)
 	if err == nil {
-		ws.digested, ws.digest = ws.Persisted, digest
+		ws.digested = ws.Persisted
+		ws.digest = digest
 	}
 	return digest, err
 }
@@ -138,11 +140,13 @@ func (ws *State) loadSidecar(ctx context.Context, files stackstate.Files) error 
 	sidecar, etag, err := files.LoadSidecar(ctx)
 	switch {
 	case state.IsNotFound(err):
-		ws.Sidecar, ws.SidecarETag = &state.Sidecar{StackName: files.Name, Region: files.Region}, ""
+		ws.Sidecar = &state.Sidecar{StackName: files.Name, Region: files.Region}
+		ws.SidecarETag = ""
 	case err != nil:
 		return err
 	default:
-		ws.Sidecar, ws.SidecarETag = sidecar, etag
+		ws.Sidecar = sidecar
+		ws.SidecarETag = etag
 	}
 	return nil
 }
@@ -189,7 +193,8 @@ func (ws *State) Save(ctx context.Context, files stackstate.Files, now time.Time
 	if err := ws.storeGroup(); err != nil {
 		return done, err
 	}
-	gen.RunID, gen.Masked = runID, ws.Masked
+	gen.RunID = runID
+	gen.Masked = ws.Masked
 	gen.Extra = ws.withCrossStack(gen.Extra)
 	switch {
 	case ws.Changed:
@@ -203,7 +208,8 @@ func (ws *State) Save(ctx context.Context, files stackstate.Files, now time.Time
 			Sidecar: ws.Sidecar, SidecarETag: ws.SidecarETag, Next: gen,
 		})
 		sidecarWritten := saved.SidecarETag != ws.SidecarETag
-		ws.Sidecar, ws.SidecarETag = saved.Sidecar, saved.SidecarETag
+		ws.Sidecar = saved.Sidecar
+		ws.SidecarETag = saved.SidecarETag
 		if errors.Is(err, state.ErrModified) && sidecarWritten && len(announced) > 0 {
 			// The other process has saved its state after all, so the resources that it has replaced do await deletion.
 			ws.Sidecar.Cleanup = slices.Concat(ws.Sidecar.Cleanup, announced)
@@ -216,8 +222,10 @@ func (ws *State) Save(ctx context.Context, files stackstate.Files, now time.Time
 		done = Saved{First: ws.StateETag == "", Existed: saved.Stood}
 		ws.StateETag = saved.StateETag
 		ws.Persisted = ws.Record
-		ws.digested, ws.digest = ws.Persisted, saved.Digest
-		ws.Generation, ws.Unmatched = ws.Sidecar.For(ws.digest), false
+		ws.digested = ws.Persisted
+		ws.digest = saved.Digest
+		ws.Generation = ws.Sidecar.For(ws.digest)
+		ws.Unmatched = false
 		ws.Record = CopyRecord(ws.Persisted, runlog.StackRef{})
 	case ws.CleanupChanged || ws.generationChanged(gen) || ws.assetsNeedWrite(assets):
 		ws.Sidecar.Assets = assets
@@ -230,8 +238,11 @@ func (ws *State) Save(ctx context.Context, files stackstate.Files, now time.Time
 		}
 		ws.SidecarETag = etag
 	}
-	ws.Changed, ws.CleanupChanged, ws.Urgent = false, false, false
-	ws.Assets.deleted, ws.Assets.forgotten = nil, nil
+	ws.Changed = false
+	ws.CleanupChanged = false
+	ws.Urgent = false
+	ws.Assets.deleted = nil
+	ws.Assets.forgotten = nil
 	ws.Results.recorded()
 	return done, nil
 }
@@ -277,7 +288,8 @@ func (ws *State) setGeneration(gen state.Generation, account string) error {
 		ws.Sidecar.Previous = nil
 	}
 	ws.Sidecar.Next = gen
-	ws.Generation, ws.Unmatched = &ws.Sidecar.Next, false
+	ws.Generation = &ws.Sidecar.Next
+	ws.Unmatched = false
 	return nil
 }
 

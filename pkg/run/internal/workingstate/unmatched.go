@@ -27,5 +27,6 @@ func (ws *State) Inherit(account string) {
 	if ws.Persisted == nil || !state.HasInstanceStackID(ws.Persisted.Version) {
 		gen.TerminationProtection = last.TerminationProtection // this format of the state does not store it
 	}
-	ws.Generation, ws.Unmatched = &gen, true
+	ws.Generation = &gen
+	ws.Unmatched = true
 }

@@ -1,0 +1,111 @@
+package style
+
+import (
+	"go/ast"
+	"go/token"
+	"go/types"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestEachStatementHasItsOwnLine(t *testing.T) {
+	eachFile(t, 0, func(path string, positions *token.FileSet, file *ast.File) {
+		for n := range ast.Preorder(file) {
+			if s, ok := n.(*ast.IfStmt); ok && hidesStatement(s) {
+				t.Errorf("%s: the condition does not test what the initializer sets; put the initializer before the if", positions.Position(s.Pos()))
+			}
+			for _, s := range statements(n) {
+				if s, ok := s.(*ast.AssignStmt); ok && !strings.HasSuffix(path, "_test.go") && joinsAssignments(s) {
+					t.Errorf("%s: these assignments are independent; give each its own line", positions.Position(s.Pos()))
+				}
+			}
+		}
+	})
+}
+
+// names returns the identifiers in some nodes, including the names of fields.
+func names[N ast.Node](nodes ...N) []string {
+	var found []string
+	for _, node := range nodes {
+		ast.Inspect(node, func(n ast.Node) bool {
+			if id, ok := n.(*ast.Ident); ok {
+				found = append(found, id.Name)
+			}
+			return true
+		})
+	}
+	return found
+}
+
+// assignedName returns the variable or field that an assignment to an expression changes.
+func assignedName(e ast.Expr) string {
+	switch e := e.(type) {
+	case *ast.SelectorExpr:
+		return e.Sel.Name
+	case *ast.IndexExpr:
+		return assignedName(e.X)
+	}
+	return names(e)[0]
+}
+
+// hidesStatement reports whether the initializer of an if statement sets nothing that one of its conditions tests.
+func hidesStatement(s *ast.IfStmt) bool {
+	var set []string
+	switch init := s.Init.(type) {
+	case nil:
+		return false
+	case *ast.AssignStmt:
+		for _, left := range init.Lhs {
+			set = append(set, assignedName(left))
+		}
+	case *ast.IncDecStmt:
+		set = append(set, assignedName(init.X))
+	}
+	for ; s != nil; s, _ = s.Else.(*ast.IfStmt) {
+		if slices.ContainsFunc(names(s.Cond), func(name string) bool { return slices.Contains(set, name) }) {
+			return false
+		}
+	}
+	return true
+}
+
+// joinsAssignments reports whether a statement such as `a, b = x, y` would mean the same on separate lines. That is not so for a swap,
+// and may not be so if a later value comes from a function that can read an earlier target.
+func joinsAssignments(s *ast.AssignStmt) bool {
+	if len(s.Rhs) < 2 {
+		return false
+	}
+	for i, left := range s.Lhs {
+		later := slices.Concat(s.Lhs[i+1:], s.Rhs[i+1:])
+		if name := assignedName(left); name == "_" || slices.Contains(names(later...), name) || slices.Contains(names(s.Rhs[i+1:]...), names(left)[0]) {
+			return false
+		}
+		if s.Tok == token.ASSIGN && slices.ContainsFunc(later, callsFunction) {
+			return false
+		}
+	}
+	return true
+}
+
+func callsFunction(e ast.Expr) bool {
+	for n := range ast.Preorder(e) {
+		if call, ok := n.(*ast.CallExpr); ok && !slices.Contains([]string{"append", "len", "make", "max", "min", "string"}, types.ExprString(call.Fun)) {
+			return true
+		}
+	}
+	return false
+}
+
+// statements returns the statements directly below a node.
+func statements(n ast.Node) []ast.Stmt {
+	switch n := n.(type) {
+	case *ast.BlockStmt:
+		return n.List
+	case *ast.CaseClause:
+		return n.Body
+	case *ast.CommClause:
+		return n.Body
+	}
+	return nil
+}
