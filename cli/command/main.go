@@ -12,7 +12,6 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
-	"github.com/slipway-cdk/slipway/internal/util/child"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -37,7 +36,7 @@ func Main() int {
 		open:     openPlane,
 		evidence: ownEvidence,
 		waited:   startStopwatch(clock.Real{}),
-		atPrompt: child.LeadsGroup(),
+		atPrompt: leadsProcessGroup(),
 	}
 	ctx, interrupts, stop := interruptible(context.Background())
 	env.interrupts = interrupts

@@ -74,7 +74,7 @@ func (c counted) bill() []line {
 
 // atRest is a month in which nothing is deployed: the fixed charges, and the sweeps.
 func atRest() []line {
-	bill := []line{{prices.Key, 1}, {prices.Alarm, 10}, {prices.Dashboard, 1}}
+	bill := []line{{prices.Key, 1}, {prices.Alarm, 11}, {prices.Dashboard, 1}}
 	for _, price := range []string{prices.Invocation, prices.GBSecond, prices.Read, prices.Put, prices.Logged} {
 		bill = append(bill, line{price, prices.IdleSweeps()[price]})
 	}

@@ -33,7 +33,7 @@ const (
 	// The engine links no mode, no provider and no implementation of a store.
 	engineImports = assemblyImports + diffImports + ` pkg/run/... internal/aws/awscall internal/aws/cfn
 		internal/core/approval internal/core/audit internal/core/drift internal/core/inboxnotice
-		internal/core/planfile internal/core/planrisk internal/core/runqueue internal/core/tasks
+		internal/core/planfile internal/core/planrisk internal/core/runqueue internal/core/stackgroup internal/core/tasks
 		pkg/assembly pkg/asset pkg/diff pkg/internal/erase pkg/macro pkg/plan pkg/provider/coverage pkg/provider/pace pkg/schema/permissions pkg/secret
 		github.com/aws/aws-sdk-go-v2/aws/... github.com/aws/smithy-go/... golang.org/x/time/rate `
 )

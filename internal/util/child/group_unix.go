@@ -5,8 +5,6 @@ package child
 import (
 	"os/exec"
 	"syscall"
-
-	"golang.org/x/sys/unix"
 )
 
 // Group makes a command start in its own process group, and sends SIGTERM to the whole group when the command's context is done. Call it
@@ -21,10 +19,4 @@ func Kill(cmd *exec.Cmd) {
 	if cmd.Process != nil {
 		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
 	}
-}
-
-// LeadsGroup reports whether this process leads a process group in the session of another process, such as an interactive shell.
-func LeadsGroup() bool {
-	session, err := unix.Getsid(0)
-	return err == nil && syscall.Getpgrp() == syscall.Getpid() && session != syscall.Getpid()
 }

@@ -19,6 +19,3 @@ func Kill(cmd *exec.Cmd) {
 		_ = exec.Command("taskkill", "/T", "/F", "/PID", strconv.Itoa(cmd.Process.Pid)).Run()
 	}
 }
-
-// LeadsGroup returns false, because Windows has no job control.
-func LeadsGroup() bool { return false }
