@@ -12,7 +12,7 @@ import (
 // unknown is the placeholder for a value that is not known until the deploy.
 const unknown = "(known after deploy)"
 
-// input has the variables of a policy. The type check takes its fields from these structs, and docs/plans.md describes them.
+// input has the variables of a policy. The type check takes its fields from these structs, and docs/plan-reference.md describes them.
 type input struct {
 	Command   string              `json:"command"`
 	Stack     stack               `json:"stack"`

@@ -94,7 +94,7 @@ func TestCorrectPoliciesOfEarlierReleasesKeepTheirResults(t *testing.T) {
 }
 
 func TestTheManualDescribesEveryFieldAndItsPoliciesPassTheCheck(t *testing.T) {
-	body, err := os.ReadFile("../../../docs/plans.md")
+	body, err := os.ReadFile("../../../docs/plan-reference.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -112,6 +112,11 @@ func TestTheManualDescribesEveryFieldAndItsPoliciesPassTheCheck(t *testing.T) {
 		}
 	}
 	described(typeOf(reflect.TypeFor[input](), ""))
+	guide, err := os.ReadFile("../../../docs/plans.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	body = append(body, guide...)
 	examples := regexp.MustCompile("(?s)```cel\n(.*?)```").FindAllSubmatch(body, -1)
 	if len(examples) == 0 {
 		t.Error("the manual has no example")

@@ -148,7 +148,7 @@ var laws = []struct {
 	{onlyWhatChanged, "An update of one property leaves the others as they are in AWS, even if they have drifted."},
 	{itArrived, "An update is read back. It fails with `" + direct.CodeNotApplied + "` if a changed property still has its previous value after five minutes."},
 	{notOurs, "A create never adopts or changes a resource that existed before. A delete does not detach what others have attached."},
-	{noHiddenDestruction, "An update deletes or disables only what the plan shows. A lower retention is a [destructive change](plans.md#destructive-changes)."},
+	{noHiddenDestruction, "An update deletes or disables only what the plan shows. A lower retention is a [destructive change](plan-reference.md#destructive-changes)."},
 	{grantBeforeRevoke, "Access that both templates allow does not lapse between two calls."},
 	{goneMeansGone, "A delete that gets a NotFound reads the resource, and is repeated while the resource exists."},
 	{quietAfterwards, "After a create or an update, `diff` and `drift` report nothing."},
