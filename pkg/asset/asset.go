@@ -89,7 +89,8 @@ type Publisher struct {
 	// Images publishes container images. If it is nil, an image asset is an error.
 	Images Images
 	// Create, when set, stores an object unless it exists. A small asset then takes one request and not two.
-	Create func(ctx context.Context, at Location, body io.ReadSeeker, size int64) (created bool, err error)
+	// It is a pointer, because the released Publisher is comparable.
+	Create *func(ctx context.Context, at Location, body io.ReadSeeker, size int64) (created bool, err error)
 }
 
 // Publish uploads an asset to each destination that does not have it yet. It is idempotent, so an interrupted call can be retried.

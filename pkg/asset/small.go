@@ -33,7 +33,7 @@ func (p *Publisher) createSmall(ctx context.Context, a assembly.Asset, env Env) 
 	if _, err := body.Seek(0, io.SeekStart); err != nil {
 		return Outcome{}, false
 	}
-	created, err := p.Create(contenttype.With(ctx, contentType(a)), loc, body, size)
+	created, err := (*p.Create)(contenttype.With(ctx, contentType(a)), loc, body, size)
 	if !created {
 		return Outcome{Status: Present, Destinations: []Location{loc}}, err == nil
 	}

@@ -39,13 +39,13 @@ func TestASmallAssetTakesOneRequest(t *testing.T) {
 			t.Fatal(err)
 		}
 		bucket := &fullBucket{}
-		p := Publisher{Bucket: bucket, Create: func(_ context.Context, _ Location, body io.ReadSeeker, size int64) (bool, error) {
+		p := Publisher{Bucket: bucket, Create: new(func(_ context.Context, _ Location, body io.ReadSeeker, size int64) (bool, error) {
 			bucket.requests += "PUT "
 			if n, err := io.Copy(io.Discard, body); err != nil || n != size {
 				t.Errorf("%s: the body has %d bytes, %v, want %d", name, n, err, size)
 			}
 			return c.status == Published, c.err
-		}}
+		})}
 		out, err := p.Publish(t.Context(), assembly.Asset{Path: dir, Packaging: "zip", Destinations: []assembly.Destination{{Bucket: "b", Key: "k"}}}, Env{})
 		if err != nil || out.Status != c.status || bucket.requests != c.requests {
 			t.Errorf("%s: %s after %q, %v, want %s after %q", name, out.Status, bucket.requests, err, c.status, c.requests)

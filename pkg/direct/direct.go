@@ -134,12 +134,12 @@ func Open(ctx context.Context, opts Options) (*Plane, error) {
 	engine.AssetTargets = storage
 	engine.Assets = &asset.Publisher{
 		Commands: true,
-		Create: func(ctx context.Context, at asset.Location, body io.ReadSeeker, size int64) (bool, error) {
+		Create: new(func(ctx context.Context, at asset.Location, body io.ReadSeeker, size int64) (bool, error) {
 			if p.commit.Load() != nil {
 				return false, errors.ErrUnsupported // nothing has changed, so the asset probably exists
 			}
 			return storage.Create(ctx, at, body, size)
-		},
+		}),
 		Bucket: asset.AtMost(asset.Uploads, storage), Images: &image.Publisher{Registry: clients.Registry(), Source: &image.Builder{Command: opts.ImageBuilder}},
 	}
 	clients.Connect(engine, templates{plane: p}, clk, "")

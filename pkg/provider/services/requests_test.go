@@ -77,5 +77,5 @@ func TestAFunctionThatFailsToStartFailsItsCreate(t *testing.T) {
 	converse(t, req, "no free address", create, exchange{"GET", "", `{"Configuration": ` + broken + `}`})
 	// The create of a replacement waits until the function is active.
 	req.NameSuffix = "new"
-	converse(t, req, "no free address", create, exchange{"GET", "", `{"State": "Pending"}`}, exchange{"GET", "", broken})
+	converse(t, req, "no free address", create, exchange{"GET", "", `{"Configuration": {"State": "Pending"}}`}, exchange{"GET", "", `{"Configuration": ` + broken + `}`})
 }

@@ -23,7 +23,9 @@ function cause(c) {
     Where: where && html`${c.operation ? link(keyOf(c.runId, c.operation), where) : where} ${code(c.source)}`,
     Error: errorText(c.said),
     Why: c.detail,
-    "From AWS": c.evidence?.map((e) => html`<p>${joined(" is not available: ", e.title, e.problem)}</p>${e.lines && html`<pre>${e.lines.join("\n")}</pre>`}`),
+    "From AWS": c.evidence?.map(
+      (e) => html`<p>${joined(" is not available: ", e.title, e.problem)}</p>${e.lines && html`<pre>${e.lines.join("\n")}</pre>`}`,
+    ),
     Next: html`${c.advice} ${c.commands.map((command) => html`<kbd>${command}</kbd>`)}`,
   })}`;
 }
