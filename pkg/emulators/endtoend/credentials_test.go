@@ -145,7 +145,7 @@ func TestCredentialsExpireDuringADeploy(t *testing.T) {
 	for profile, renewable := range map[string]bool{"chain": true, "mfa": true, "process": true, "web": true, "sso": true, "ending": false, "temporary": false} {
 		t.Run(profile, func(t *testing.T) {
 			home := folderWith(t, map[string]string{
-				".aws/config": profiles, "token": "made-up",
+				".aws/config": strings.ReplaceAll(profiles, "111122223333", c.id), "token": "made-up",
 				fmt.Sprintf(".aws/sso/cache/%x.json", sha1.Sum([]byte("company"))): `{"accessToken": "made-up", "expiresAt": "2999-01-01T00:00:00Z"}`,
 			})
 			proxy := httputil.NewSingleHostReverseProxy(target)
