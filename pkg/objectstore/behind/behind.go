@@ -222,7 +222,7 @@ func (s *Store) putNow(ctx context.Context, kind Kind, group, key string, body [
 // A process that finds a lock or a private file must also be able to find the run and its request. It does not need the run's latest
 // progress, and neither does a reader of a guarded file: the run records each operation that it starts, and recovery checks those again.
 func (s *writer) before(ctx context.Context, kind Kind, key string) error {
-	err := s.wait(ctx, func(w *write) bool {
+	earlier := func(w *write) bool {
 		switch kind {
 		case Listed, Guarded:
 			return w.key == key
@@ -233,7 +233,15 @@ func (s *writer) before(ctx context.Context, kind Kind, key string) error {
 			return !w.apart && !w.trails() && (w.kind != Head || w.cond.IfNoneMatch)
 		}
 		return !w.apart && !w.trails()
-	})
+	}
+	if kind == Private {
+		_, run := s.kind(key)
+		// The failure of another run does not concern this file. It remains for a caller that it may concern.
+		if err := s.await(ctx, earlier); err != nil || s.Failure(run) == nil {
+			return err
+		}
+	}
+	err := s.wait(ctx, earlier)
 	if errors.Is(err, objectstore.ErrPrecondition) || errors.Is(err, objectstore.ErrNotFound) {
 		// The caller would take either for the result of its own condition, and might conclude that its object exists.
 		return fmt.Errorf("%s was not written, because an earlier write has failed: %s", key, err.Error())
