@@ -19,7 +19,7 @@ func OptionNames(o request.Options) []string {
 	}
 	o.Task = nil
 	o.Outline = false // the command line sets it by itself
-	o.Context = "" // The command line always sends it.
+	o.Context = ""    // The command line always sends it.
 	if o.Group.Preview {
 		names = append(names, "preview")
 	}
