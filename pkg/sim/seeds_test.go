@@ -8,7 +8,7 @@ import (
 // bugSeeds are the seeds that have found a bug, in the product or in the simulation. Add each new one. A seed keeps its mode, its app and
 // its fault rates, but its history changes with the engine's calls, so a fixed bug also needs a test of its own.
 var bugSeeds = []uint64{
-	29, 266, 378, 1584, 6480, 500018,
+	29, 266, 378, 1193, 1584, 6480, 500018,
 	1798280372, 1798305922, 1798307360, 1798312943, 1798382814, 1798402584, 1798408572, 1798415622, 1798417455,
 	1798500047, 1798500291, 1798501336,
 	1798600059, // A recovery wrote a rollback journal for a nested stack that had been rolled back and deleted.

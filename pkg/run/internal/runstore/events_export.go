@@ -20,8 +20,16 @@ func (w EventWriter) Export(ctx context.Context, h runlog.Header, end runlog.Eve
 		events = append(events, end)
 	}
 	if w.Background != nil {
-		ctx = context.WithoutCancel(ctx)
-		w.Background(func() { w.export(ctx, h, events, err) })
+		w.Background(func() {
+			// The write outlasts its step, but not the step's deadline. After that, another stack may have the address.
+			detached := context.WithoutCancel(ctx)
+			if deadline, ok := ctx.Deadline(); ok {
+				var cancel context.CancelFunc
+				detached, cancel = context.WithDeadline(detached, deadline)
+				defer cancel()
+			}
+			w.export(detached, h, events, err)
+		})
 		return
 	}
 	w.export(ctx, h, events, err)
