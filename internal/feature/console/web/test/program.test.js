@@ -94,7 +94,7 @@ test("the stacks of two accounts, and every tab of one by keys alone", async () 
   deploy(3, "Archive old orders", "Prod/Api ProdUs/Api --exclusively");
   slipway("state push ProdUs-Api before.json --force --yes");
   slipway("drift --all", 1);
-  deploy(2, "Send receipts by mail", "Dev/Api --exclusively", 1);
+  deploy(2, "Send receipts by mail", "Dev/Api --exclusively --disable-validation", 1);
   await look([], async (page) => {
     /** @type {Promise<string>[]} */
     const responses = [];
