@@ -11,7 +11,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
-	"github.com/slipway-cdk/slipway/internal/aws/signin"
+	"github.com/slipway-cdk/slipway/cli/internal/signin"
 	"github.com/slipway-cdk/slipway/pkg/lookup/cloud"
 )
 

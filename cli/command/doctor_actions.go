@@ -9,10 +9,10 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
+	"github.com/slipway-cdk/slipway/cli/internal/selftest"
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/feature/delivery"
 	"github.com/slipway-cdk/slipway/internal/feature/installed"
-	"github.com/slipway-cdk/slipway/internal/feature/selftest"
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/doctor"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"

@@ -9,8 +9,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/cli/internal/timeleft"
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/feature/timeleft"
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"

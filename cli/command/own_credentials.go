@@ -8,11 +8,11 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
+	"github.com/slipway-cdk/slipway/cli/internal/evidence"
 	"github.com/slipway-cdk/slipway/cli/internal/migratecheck"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/feature/accounts"
 	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
-	"github.com/slipway-cdk/slipway/internal/feature/evidence"
 	"github.com/slipway-cdk/slipway/pkg/direct"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/run/request"

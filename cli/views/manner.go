@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/feature/timeleft"
+	"github.com/slipway-cdk/slipway/cli/internal/timeleft"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )

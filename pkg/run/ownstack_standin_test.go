@@ -7,7 +7,7 @@ import (
 	"reflect"
 
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
-	"github.com/slipway-cdk/slipway/internal/aws/cfn/lastresort"
+	"github.com/slipway-cdk/slipway/internal/feature/accounts/lastresort"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 

@@ -6,7 +6,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
 
 	"github.com/slipway-cdk/slipway/internal/aws/cfn/client"
-	"github.com/slipway-cdk/slipway/internal/aws/cfn/lastresort"
+	"github.com/slipway-cdk/slipway/internal/feature/accounts/lastresort"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/signals"
 	"github.com/slipway-cdk/slipway/pkg/clock"

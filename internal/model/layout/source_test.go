@@ -27,7 +27,7 @@ var notProduct = []string{
 var lookalikes = map[string][]string{
 	"cli/command/flags.go":                      {"slipway/json", "slipway/group"}, // annotations of flags
 	"cli/internal/planebuild/build.go":          {"manifest.json"},                 // a cloud assembly
-	"internal/feature/selftest/app.go":          {"manifest.json"},
+	"cli/internal/selftest/app.go":              {"manifest.json"},
 	"pkg/assembly/manifest.go":                  {"manifest.json"},
 	"pkg/bootstrap/assembly.go":                 {"manifest.json"},
 	"internal/model/resourcetype/types_logs.go": {"/cdkd/"}, // names of log groups

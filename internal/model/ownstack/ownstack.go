@@ -1,5 +1,5 @@
 // Package ownstack has the rules for a resource that is deployed in a CloudFormation stack of its own, which is the last resort among the
-// routes. internal/aws/cfn/lastresort is its provider.
+// routes. internal/feature/accounts/lastresort is its provider.
 //
 // Such a resource has an ordinary entry in the state, with the physical ID and the route of the provider that can read it. A mark in the
 // entry names its stack. A tool that does not know the mark therefore still addresses the right resource.

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
-	"github.com/slipway-cdk/slipway/internal/model/needs"
 	"github.com/slipway-cdk/slipway/internal/model/restore"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
@@ -17,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/planner/needs"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/secret"
