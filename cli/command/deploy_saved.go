@@ -12,10 +12,11 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// deploySaved deploys what slipway plan has kept in a file. That was approved, so nobody is asked.
+// deploySaved deploys a plan file. The plan has already been reviewed, so the user is not asked.
 func (env *environment) deploySaved(cmd *cobra.Command, args []string, global *globalFlags, f deployFlags) error {
 	if decided := decidedByPlan(cmd, args); decided != "" {
 		return usage("--plan and "+decided+" exclude each other", "The saved plan decides what is deployed and how. Pass this to `slipway plan` instead.")
@@ -48,14 +49,15 @@ func (env *environment) deploySaved(cmd *cobra.Command, args []string, global *g
 		if err := f.OnDrift.beforeDeploy(ctx, env, plane, d.stacks, f.change); err != nil {
 			return err
 		}
-		c := change{command: runlog.CommandDeploy, options: file.Options, parameters: d.parameters, holds: file.CheckFresh}
+		c := change{command: runlog.CommandDeploy, options: file.Options, parameters: d.parameters}
+		c.holds = func(now []plan.StackView) error { return env.requests.checkFresh(file, now) }
 		c.options.Outline = true
 		f.change.Yes = true
 		return env.change(ctx, plane, d.asm, d.stacks, f.change, c)
 	})
 }
 
-// decidedByPlan names something on the command line of a deploy that a plan has decided, "" for nothing.
+// decidedByPlan returns the name of an argument or flag that conflicts with a saved plan, or "" if there is none.
 func decidedByPlan(cmd *cobra.Command, args []string) (name string) {
 	if len(args) > 0 {
 		return "a STACK"
@@ -73,7 +75,7 @@ func decidedByPlan(cmd *cobra.Command, args []string) (name string) {
 	return name
 }
 
-// savedDesire finds the stacks of a plan. The app is run only where --app says so: nothing in a file is a command.
+// savedDesire finds the stacks of a plan. It runs the app only if --app is given, because a plan file must never cause a command to run.
 func (env *environment) savedDesire(ctx context.Context, plane Plane, global globalFlags, file planfile.File, f deployFlags) (d desired, err error) {
 	global.Account = file.OnlyAccount
 	if f.app.App != "" {
@@ -93,7 +95,7 @@ func (env *environment) savedDesire(ctx context.Context, plane Plane, global glo
 	d.asm.AssignAccount(file.OnlyAccount)
 	d.stacks = slices.DeleteFunc(slices.Clone(d.asm.Stacks), func(s *assembly.Stack) bool { return !slices.Contains(file.Stacks, s.ID) })
 	if len(d.stacks) == 0 {
-		return d, file.CheckFresh(nil)
+		return d, env.requests.checkFresh(file, nil)
 	}
 	f.values.home = env.home
 	given, _, err := f.values.resolve(ctx, d.stacks) // the plan has the tags

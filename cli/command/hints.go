@@ -89,6 +89,12 @@ type appRequest struct {
 	Flags []string `json:"flags,omitempty"`
 }
 
+// These flags are part of every request.
+var (
+	stackFlags   = []string{"all", "exclusively"}
+	requestFlags = []string{"app", "context", "parameters", "parameters-file", "group", "preview", "expires"}
+)
+
 func commandName(cmd *cobra.Command) string { return strings.TrimPrefix(cmd.CommandPath(), "slipway ") }
 
 // requestOf returns the request of a command. more names further flags to include.
@@ -97,12 +103,12 @@ func requestOf(cmd *cobra.Command, more ...string) appRequest {
 	for _, stack := range cmd.Flags().Args() {
 		r.Stacks = append(r.Stacks, forShell(stack))
 	}
-	for _, name := range []string{"all", "exclusively"} {
+	for _, name := range stackFlags {
 		if on, _ := cmd.Flags().GetBool(name); on {
 			r.Stacks = append(r.Stacks, "--"+name)
 		}
 	}
-	for _, name := range append([]string{"app", "context", "parameters", "parameters-file", "group", "preview", "expires"}, more...) {
+	for _, name := range slices.Concat(requestFlags, more) {
 		f := cmd.Flags().Lookup(name)
 		if f == nil || !f.Changed {
 			continue

@@ -4,11 +4,17 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
+	"github.com/slipway-cdk/slipway/internal/core/planfile"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/localdir"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // keptRequests is the number of runs whose requests are kept.
@@ -32,12 +38,12 @@ func savedRequestsOf(cmd *cobra.Command, global *globalFlags) savedRequests {
 
 func (s savedRequests) folder() string { return filepath.Join(s.dir, localdir.Logs, "requests") }
 
-// save stores the current command as the request of a run.
-func (s savedRequests) save(runID string) {
+// save stores the current command as the request of a run. more names further flags to include.
+func (s savedRequests) save(runID string, more ...string) {
 	if s.cmd == nil {
 		return
 	}
-	body, err := json.Marshal(requestOf(s.cmd, "account", "region", "plane-region"))
+	body, err := json.Marshal(requestOf(s.cmd, append([]string{"account", "region", "plane-region"}, more...)...))
 	if err != nil || os.MkdirAll(s.folder(), 0o700) != nil {
 		return
 	}
@@ -65,4 +71,34 @@ func (s savedRequests) completeCommand(runID, line string) (string, bool) {
 		return line, false
 	}
 	return r.completeCommand(s.cmd.Root(), line), true
+}
+
+// planID names the request of a saved plan. It has the form of a run ID, so that both kinds of request are removed in the order of their age.
+func planID(file planfile.File) string {
+	return state.DeploymentRunID(file.CreatedAt, uint32(file.CreatedAt.Nanosecond()))
+}
+
+// savePlan stores the current command as the request of a plan file. It includes all of the command's own flags, such as its policies.
+func (s savedRequests) savePlan(file planfile.File) {
+	if s.cmd == nil {
+		return
+	}
+	var names []string
+	s.cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
+		if !slices.Contains(stackFlags, f.Name) && !slices.Contains(requestFlags, f.Name) {
+			names = append(names, f.Name)
+		}
+	})
+	s.save(planID(file), names...)
+}
+
+// checkFresh is like File.CheckFresh. If the plan was saved on this machine, the error quotes the command that saves it again.
+func (s savedRequests) checkFresh(file planfile.File, now []plan.StackView) error {
+	stale := diag.From(file.CheckFresh(now))
+	if command, known := s.completeCommand(planID(file), "slipway plan"); known {
+		for i := range stale {
+			stale[i].Next = "Nothing was changed. Create a new plan with `" + command + "`, and review it."
+		}
+	}
+	return stale.Err()
 }

@@ -117,7 +117,12 @@ func TestSuggestedCommandsConcernTheSameStacks(t *testing.T) {
 	for _, report := range reports {
 		run(exitDone, suggested(report, "deploy")+" --dry-run").has(stack).lacks("Stack other")
 	}
-	run(exitDone, suggested(run(exitDone, "plan -o plan.json"+request), "deploy")).has(stack).lacks("Stack other")
+	deploySaved := suggested(run(exitDone, "plan -o plan.json"+request), "deploy")
+	run(exitDone, deploySaved).has(stack).lacks("Stack other")
+
+	stale := run(exitFailed, deploySaved).has("the plan is stale")
+	run(exitDone, suggested(stale, "plan")).has("plan.json").lacks("other")
+	run(exitDone, deploySaved)
 
 	template(queue("Old", `"renamed"`))
 	run(exitFailed, "deploy --yes"+request).has("--force-stateful-recreation")

@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// lookAhead is what a command does with a deploy in place of carrying it out.
+// lookAhead handles a deploy instead of executing it, for commands such as plan and rehearse.
 type lookAhead func(ctx context.Context, plane Plane, d desired, c change) error
 
 // beforeDeploy gives a command the arguments of deploy, and those of its flags that decide what is deployed.
@@ -37,7 +37,7 @@ func beforeDeploy(env *environment, global *globalFlags, cmd *cobra.Command, ins
 	cmd.ValidArgsFunction = deploy.ValidArgsFunction
 }
 
-// ofTheRun reports whether a flag of deploy is about how its run is begun and followed.
+// ofTheRun reports whether a flag of deploy only affects how the run is started and displayed.
 func ofTheRun(flag *pflag.Flag) bool {
 	return slices.Contains(flag.Annotations[flagGroup], groupOutput) ||
 		slices.Contains([]string{"yes", "dry-run", "wait-for-lock", "detach", "require-approval", "on-drift"}, flag.Name)
@@ -96,6 +96,7 @@ This policy refuses to delete data:
 			env.streams.Plan(env.streams.Out, file.Plan, views.Detail)
 		}
 		if out != "" {
+			env.requests.savePlan(file)
 			env.streams.Notice("`slipway deploy --plan %s` deploys this, from the assembly in %s.", out, file.Assembly)
 		}
 		if err == nil && fail && views.CountPlan(file.Plan).Any() {
@@ -106,7 +107,7 @@ This policy refuses to delete data:
 	return cmd
 }
 
-// planFile plans a deploy that is carried out later.
+// planFile plans a deploy that will be executed later.
 func (env *environment) planFile(ctx context.Context, plane Plane, d desired, c change) (file planfile.File, err error) {
 	file = planfile.File{
 		Version: planfile.Version, CreatedAt: env.clock.Now().UTC(), Simulated: plane.Capabilities().Simulation != nil,
@@ -149,7 +150,7 @@ func savePlan(path string, file planfile.File) error {
 	return nil
 }
 
-// saveJSON writes a document, and the directories that it is in.
+// saveJSON writes a document to a file, and creates the missing directories.
 func saveJSON(path string, document any) error {
 	body, err := json.MarshalIndent(document, "", "  ")
 	if err != nil {

@@ -47,7 +47,7 @@ type File struct {
 	Plan []plan.StackView `json:"plan"`
 }
 
-const planAgain = "Nothing was changed. Create a new plan with `slipway plan`, and review it."
+const planAgain = "Nothing was changed. Repeat the command that saved the plan, and review the new plan."
 
 // Read reads and validates a plan file. The error is diag.Diagnostics.
 func Read(ctx context.Context, path string) (File, error) {
