@@ -86,7 +86,8 @@ func (g *globalFlags) checkAccounts(getenv func(string) string) error {
 
 // The commands that have --state-account.
 var (
-	// For these, --account was released as "the account of the stacks". It therefore also names the account of state that names none.
+	// For these commands, --account has always meant "the account of the stacks". It therefore also applies to old state that records no
+	// account.
 	stateAccountImplied = []string{"drift", "rollback", "scrub", "events prune", "state browse", "state pull", "state push", "state mv", "state rm"}
 	stateAccountOthers  = []string{
 		"deploy", "watch", "outputs", "diff", "plan", "rehearse", "destroy", "import", "migrate", "orphan", "refactor", "export", "state list", "state show", "force-unlock",
@@ -109,7 +110,7 @@ func takeStateAccount(root *cobra.Command, global *globalFlags) {
 func scopeOf(cmd *cobra.Command, g *globalFlags) scope {
 	s := scope{account: g.Account, region: askedRegion(cmd, g), stateAccount: g.StateAccount}
 	// A control plane of release 0.2.0 refuses the option, so it is never implied there.
-	implied := slices.Contains(stateAccountImplied, strings.TrimPrefix(cmd.CommandPath(), "slipway ")) && (g.Local || g.Direct)
+	implied := slices.Contains(stateAccountImplied, commandName(cmd)) && (g.Local || g.Direct)
 	if implied && cmd.Flags().Changed("account") {
 		s.stateAccount = cmp.Or(s.stateAccount, g.Account)
 	}

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -20,10 +19,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/remote"
 )
 
-// defaultPlane is the control plane where none is named.
+// defaultPlane is the default name of the control plane.
 const defaultPlane = descriptor.DefaultName
 
-// openRemote connects to the control plane that g names, in the account and region of the AWS configuration here.
+// openRemote connects to the control plane that g names, in the account and region of the user's AWS configuration.
 func openRemote(ctx context.Context, g globalFlags) (Plane, error) {
 	cfg, err := awsConfig(ctx, g)
 	if err != nil {
@@ -48,7 +47,7 @@ func openRemote(ctx context.Context, g globalFlags) (Plane, error) {
 
 // prepareInstallation applies --plane-region and --account to the commands that set up or examine the account of the credentials.
 func prepareInstallation(cmd *cobra.Command, g *globalFlags) error {
-	name := strings.TrimPrefix(cmd.CommandPath(), "slipway ")
+	name := commandName(cmd)
 	given := cmd.Flags().Changed
 	if g.Local || !slices.Contains([]string{"bootstrap", "doctor", "onboard"}, name) {
 		return nil

@@ -25,22 +25,22 @@ var (
 	reportRuns  = []string{"deploy", "watch", "destroy", "rollback", "runs watch"}
 )
 
-// reports tell a pipeline what a command has done. They are written when it has ended, however it has.
+// reports describe a command's result for a CI pipeline. They are written when the command ends, even if it fails.
 type reports struct {
 	pipeline.Report
 	junit, trace, gitlab, markdown string
 	markdownValues                 bool
 
-	// wanted: somebody gets a report, and all is ready for it.
+	// wanted is true if a report was requested and its destination has been prepared.
 	wanted    bool
 	files     map[string]*os.File
 	collector *pipeline.Collector
-	// runner is where GitHub Actions reads commands; nil anywhere else.
+	// runner is the stream from which GitHub Actions reads workflow commands. It is nil outside GitHub Actions.
 	runner io.Writer
 	pipelineSettings
 }
 
-// pipelineSettings are what the environment says of the job that a command runs in.
+// pipelineSettings describe the CI job that runs the command. They come from environment variables.
 type pipelineSettings struct {
 	github, annotate bool
 	summary, headers string
@@ -58,7 +58,7 @@ func readPipelineSettings(getenv func(string) string) pipelineSettings {
 	}
 }
 
-// takeReports gives the commands their flags for reports, and has those prepared before a command begins.
+// takeReports adds the report flags to the commands, and prepares the reports before each command runs.
 func takeReports(root *cobra.Command, env *environment) {
 	r := &env.reports
 	reporting := map[*cobra.Command]bool{}
@@ -95,7 +95,7 @@ func takeReports(root *cobra.Command, env *environment) {
 	}
 }
 
-// guardLog keeps names and messages from being taken for commands by GitHub's runner.
+// guardLog prevents GitHub's runner from interpreting names and messages as workflow commands.
 func (r *reports) guardLog(cmd *cobra.Command, streams *views.Streams) {
 	if r.annotate {
 		r.runner = streams.Err.Writer
@@ -104,15 +104,17 @@ func (r *reports) guardLog(cmd *cobra.Command, streams *views.Streams) {
 	switch {
 	case wantsJSON(cmd):
 		streams.Out.Writer = pipeline.NoCommandsInJSON(streams.Out.Writer)
-	case slices.Contains(quoting, strings.TrimPrefix(cmd.CommandPath(), "slipway ")):
+	case slices.Contains(quoting, commandName(cmd)):
 		streams.Out.Writer = pipeline.NoCommands(streams.Out.Writer)
 	}
 }
 
-// quoting are the commands that quote templates and services for people on standard output. Others may print a file there.
+// quoting lists the commands whose standard output is for people, and can contain text from templates or from AWS. Other commands may
+// print a file, which must stay unchanged.
 var quoting = slices.Concat(reportPlans, reportRuns, []string{"rehearse", "show", "outputs", "events", "runs show", "state show", "rollout show", "diagnose", "drift"})
 
-// prepare refuses, before anything is touched, a report that could not be written. It empties the files: none is left from before.
+// prepare checks that each report can be written, before the command changes anything. It truncates the files, so that no old report
+// remains.
 func (r *reports) prepare(cmd *cobra.Command, streams *views.Streams) (err error) {
 	detach, _ := cmd.Flags().GetBool("detach")
 	if detach && r.junit+r.trace != "" {
@@ -156,8 +158,8 @@ func (r *reports) prepare(cmd *cobra.Command, streams *views.Streams) (err error
 	return nil
 }
 
-// write writes the reports, and returns the command's exit code. A file that was asked for and is not written fails the command;
-// a collector that is down, or a summary that nobody has asked for, does not.
+// write writes the reports, and returns the command's exit code. The command fails if a requested file can't be written. An unreachable
+// trace collector or a failure to write the automatic job summary does not fail it.
 func (r *reports) write(ctx context.Context, streams *views.Streams, code int) int {
 	if !r.wanted {
 		return code
@@ -192,13 +194,13 @@ func (r *reports) writeFile(path string, file io.Writer) (err error) {
 		_, err = io.WriteString(file, r.Comment(r.markdownValues))
 	case path == r.trace:
 		_, err = file.Write(r.Trace(r.tracing))
-	case r.Plans != nil: // else it stays empty: zeros would say that nothing changes
+	case r.Plans != nil: // Without a plan the report stays empty, because zeros would mean that nothing changes.
 		err = views.WriteJSON(file, r.GitLab())
 	}
 	return err
 }
 
-// appendSummary adds to what other commands of the step have written.
+// appendSummary appends to the job summary, which other commands of the same step may have written to.
 func (r *reports) appendSummary() error {
 	if r.summary == "" {
 		return nil

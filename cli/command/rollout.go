@@ -35,7 +35,7 @@ To look at a rollout, follow it, decide its approval or stop it, give its whole 
 	return cmd
 }
 
-// requireRollouts returns an error if a plane has no rollouts.
+// requireRollouts returns an error if the mode does not support rollouts.
 func requireRollouts(p Plane) error {
 	if p.Capabilities().Rollouts != nil {
 		return nil
@@ -43,7 +43,7 @@ func requireRollouts(p Plane) error {
 	return usage("this control plane has no rollouts", "`slipway bootstrap` upgrades it.")
 }
 
-// rolloutQueriesOf returns the queries of a plane that remembers versions.
+// rolloutQueriesOf returns the interface for querying rollouts and their deployed versions, or an error if the mode has none.
 func rolloutQueriesOf(p Plane) (plane.RolloutQueries, error) {
 	if q := p.Capabilities().RolloutQueries; q != nil {
 		return q, nil
@@ -51,7 +51,7 @@ func rolloutQueriesOf(p Plane) (plane.RolloutQueries, error) {
 	return nil, usage("this control plane does not remember the versions of rollouts", "`slipway bootstrap` upgrades it.")
 }
 
-// aboutRollout makes cmd a command about the rollout that its argument names.
+// aboutRollout sets cmd up to load the rollout that its argument names, and to pass it to do.
 func (env *environment) aboutRollout(cmd *cobra.Command, global *globalFlags, do func(context.Context, Plane, *views.RolloutDocument) error) *cobra.Command {
 	cmd.Args = oneArgument("a ROLLOUT")
 	cmd.ValidArgsFunction = cobra.NoFileCompletions
@@ -93,7 +93,7 @@ func findRollout(ctx context.Context, p Plane, word string) (string, error) {
 	return "", usage(fmt.Sprintf("%d rollouts end with %s", len(ids), word), "Give more digits; `slipway rollout list` shows them.")
 }
 
-// readOn adds the events of a rollout that have come since it was last read.
+// readOn appends the events that a rollout has emitted since it was last read.
 func (env *environment) readOn(ctx context.Context, p Plane, r *views.RolloutDocument) error {
 	events, err := eventlog.Log{Store: p.Log()}.Events(ctx, r.ID, len(r.Events))
 	r.Events = append(r.Events, events...)

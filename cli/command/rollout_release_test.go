@@ -43,7 +43,8 @@ func (e *example) document(args ...string) (r views.RolloutDocument) {
 	return r
 }
 
-// release takes the app through staging, its bake, the approval and production. It kills the process at most so often, at random moments.
+// release takes the app through staging, its bake, the approval and production. It kills the process at random moments, up to the given
+// number of times.
 func (e *example) release(p *local.Plane, most int, draw func(time.Duration) time.Duration) (r *views.RolloutDocument, kills int) {
 	ctx, env := e.Context(), &environment{clock: clock.Real{}}
 	args := []string{"rollout", "run", "flow.yaml", "--environments", "places.yaml", "--app", "app"}

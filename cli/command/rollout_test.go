@@ -155,8 +155,8 @@ func TestARolloutKilledThirtyTimesFinishes(t *testing.T) {
 	}
 }
 
-// killed takes the guestbook through the example's flow, with a function after each deploy, and kills whoever carries it at random
-// moments. It returns how often, or 0 where a kill has met the function: that ends a rollout, rather than have it called twice.
+// killed rolls out the guestbook with a function call after each deploy, and kills the process at random moments. It returns the number
+// of kills. It returns 0 if a kill interrupted the function call, because the rollout then fails instead of calling twice.
 func (e *example) killed(app string, most int, draw func(time.Duration) time.Duration) (kills int) {
 	ctx := e.Context()
 	for _, in := range []string{"staging", "production"} {
@@ -175,7 +175,7 @@ func (e *example) killed(app string, most int, draw func(time.Duration) time.Dur
 		before := len(r.Events)
 		r.ID, err = findRollout(ctx, p, "latest")
 		e.must(errors.Join(err, (&environment{clock: clock.Real{}}).readOn(ctx, p, r)))
-		// Lives are as long as it takes this machine to get a little further.
+		// Each process runs just long enough to make some progress on this machine.
 		life = life * 5 / 4
 		if len(r.Events) > before {
 			life /= 3
@@ -200,7 +200,7 @@ func (e *example) killed(app string, most int, draw func(time.Duration) time.Dur
 	return kills
 }
 
-// live lets a command work for a time after its first word, and reports whether it was killed then.
+// live lets a command run for a while after its first output, and reports whether it then had to be killed.
 func (e *example) live(cmd *exec.Cmd, d time.Duration, mortal bool) bool {
 	said, err := cmd.StderrPipe()
 	e.must(errors.Join(err, cmd.Start()))
@@ -215,7 +215,7 @@ func (e *example) live(cmd *exec.Cmd, d time.Duration, mortal bool) bool {
 	return !cmd.ProcessState.Exited()
 }
 
-// deployedOnce checks that two deployments have succeeded, and that both accounts have what their records name and no more.
+// deployedOnce checks that two deployments have succeeded, and that both accounts have exactly the resources in their state.
 func (e *example) deployedOnce(p *local.Plane) {
 	runs, err := p.Log().ListRuns(e.Context(), runlog.Filter{})
 	e.must(err)

@@ -22,7 +22,10 @@ func newRoot(env *environment) *cobra.Command {
 dependencies are ready, and shows every step.
 
 Every command accepts a stack by its name (Dev-Data) or its construct path (Dev/Data), and a resource by its logical ID
-or its construct path. Durations are written as 30d, 12h, 10m or 45s.`,
+or its construct path. Durations are written as 30d, 12h, 10m or 45s.
+
+Commands use the control plane in your account, unless you pass --local or --direct. To choose the mode for a project,
+put {"context": {"slipway": {"mode": "direct"}}} into cdk.json.`,
 		Example: `  # Deploy every stack of the app in cdk.json to a simulated AWS on this machine
   slipway deploy --all --local
 
@@ -30,12 +33,12 @@ or its construct path. Durations are written as 30d, 12h, 10m or 45s.`,
   slipway diff --all --local`,
 		SilenceUsage:  true,
 		SilenceErrors: true,
-		// Suggestions are ours: see subcommandsOnly.
+		// subcommandsOnly suggests similar commands instead of cobra.
 		DisableSuggestions: false,
 		CompletionOptions:  cobra.CompletionOptions{DisableDefaultCmd: true},
 		PersistentPreRunE: func(cmd *cobra.Command, _ []string) error {
 			env.streams.Verbose, env.json = global.Verbose, wantsJSON(cmd)
-			env.streams.Quiet, _ = cmd.Flags().GetBool("quiet") // diff and synth have their own, which say more
+			env.streams.Quiet, _ = cmd.Flags().GetBool("quiet") // diff and synth define their own --quiet, with a wider meaning.
 			env.mode, global.login = modeFlagsOf(cmd), &login{end: env.stop}
 			if env.streams.InTerminal {
 				global.login.ask = func(question string) (string, error) { return env.streams.AskText(cmd.Context(), question) }
@@ -84,7 +87,7 @@ or its construct path. Durations are written as 30d, 12h, 10m or 45s.`,
 	root.SetErr(env.streams.Err)
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		if args := cmd.Flags().Args(); cmd.HasSubCommands() && cmd.Use == cmd.Name() && len(args) > 0 {
-			return cmd.Args(cmd, args) // the command is what there is none of, whatever flags follow
+			return cmd.Args(cmd, args) // Report the unknown command instead of its unknown flags.
 		}
 		return usage(err.Error(), cmp.Or(insteadOf(err), "`"+cmd.CommandPath()+" --help` lists the flags."))
 	})
@@ -103,7 +106,7 @@ func subcommandsOnly(cmd *cobra.Command) {
 			Summary:  fmt.Sprintf("unknown command %q for %q", args[0], cmd.CommandPath()),
 			Next:     "`" + cmd.CommandPath() + " --help` lists the commands.",
 		}
-		// cobra's own default distance, which it sets only where it writes the message itself.
+		// This is cobra's default distance. cobra applies it only when it writes the message itself.
 		cmd.SuggestionsMinimumDistance = 2
 		if !cmd.HasParent() && slices.Contains([]string{"init", "context", "docs", "notices", "acknowledge", "flags"}, args[0]) {
 			d.Next = "Use `cdk " + args[0] + "`. Slipway deploys the same projects as the CDK CLI."

@@ -35,10 +35,10 @@ run of its own.`,
 	return cmd
 }
 
-// listedRuns is how many runs are read to find one by a part of its id, or the stacks of those that are listed.
+// listedRuns is the number of recent runs that are read to resolve a partial ID, or to find the stacks of listed runs.
 const listedRuns = 500
 
-// withRun opens the plane for f, with the run that a word means there.
+// withRun opens the mode, finds the run that word names, and calls f with both.
 func (env *environment) withRun(ctx context.Context, global *globalFlags, word string, f func(Plane, runlog.Header) error) error {
 	return env.withPlane(ctx, global, func(plane Plane) error {
 		h, err := env.findRun(ctx, plane, word)
@@ -53,8 +53,7 @@ func (env *environment) findRun(ctx context.Context, plane Plane, word string) (
 	return byRunOrStack(ctx, env, plane, word, func(s scope, word string) (runlog.Header, error) { return s.resolveRun(ctx, plane.Log(), word) })
 }
 
-// resolveRun finds the run that a word means: its id, the beginning or the end of it, or the name of a stack for the
-// run that is on it now or was the last.
+// resolveRun finds a run by its ID, or by a prefix or suffix of its ID. For a stack's name, it returns the stack's current or latest run.
 func (s scope) resolveRun(ctx context.Context, log runlog.Store, word string) (runlog.Header, error) {
 	h, err := log.Header(ctx, word)
 	if err == nil || !errors.Is(err, runlog.ErrNotFound) {
@@ -89,7 +88,7 @@ func (s scope) resolveRun(ctx context.Context, log runlog.Store, word string) (r
 			found = append(found, h)
 		}
 	}
-	// The runs of a deployment's stacks begin like its own.
+	// The IDs of a deployment's stack runs have the same prefix as the deployment's own ID.
 	if roots := slices.DeleteFunc(slices.Clone(found), func(h runlog.Header) bool { return h.Kind != runlog.KindDeployment }); len(roots) == 1 {
 		if !slices.ContainsFunc(found, func(h runlog.Header) bool { return h.Root != roots[0].RunID }) {
 			found = roots
@@ -127,7 +126,7 @@ var readingCommands = []runlog.Command{
 
 func changesNothing(h runlog.Header) bool { return slices.Contains(readingCommands, h.Command) }
 
-// newestFirst sorts runs by when they were asked for.
+// newestFirst sorts runs by their creation time.
 func newestFirst(list []runlog.Header) {
 	slices.SortStableFunc(list, func(a, b runlog.Header) int {
 		return cmp.Or(b.CreatedAt.Compare(a.CreatedAt), strings.Compare(b.RunID, a.RunID))
@@ -145,7 +144,7 @@ func firstBegunFirst(list []runlog.Header) {
 	copy(list, inFamilies(list))
 }
 
-// inFamilies puts the runs of nested stacks behind those of the stacks around them.
+// inFamilies puts the run of each nested stack after the run of its parent stack.
 func inFamilies(list []runlog.Header) []runlog.Header {
 	known := map[string]bool{}
 	for _, h := range list {

@@ -35,13 +35,13 @@ func describeSetting(key string, s synth.Setting) string {
 	return fmt.Sprintf("%q: %q in %s", key, s.Values[0], s.File)
 }
 
-// applySettings takes from cdk.json what neither a flag nor an environment variable has set, and names the settings that are ignored.
+// applySettings applies the settings of cdk.json that no flag or environment variable overrides, and warns of those that Slipway ignores.
 func (env *environment) applySettings(cmd *cobra.Command, g *globalFlags) error {
-	command, _, _ := strings.Cut(strings.TrimPrefix(cmd.CommandPath(), "slipway "), " ")
+	command, _, _ := strings.Cut(commandName(cmd), " ")
 	if slices.Contains([]string{"slipway", "help", "version", "schema", "completion", "show"}, command) || cmd.Hidden {
 		return nil
 	}
-	home, _ := os.UserHomeDir() // without one there is no .cdk.json of the user's
+	home, _ := os.UserHomeDir() // Without a home directory, there is no ~/.cdk.json.
 	settings, err := synth.ReadSettings("", home)
 	hasApp := cmd.Flags().Lookup("app") != nil
 	if err != nil {
@@ -162,8 +162,8 @@ func (env *environment) applyDeploySettings(cmd *cobra.Command, settings *synth.
 	return nil
 }
 
-// checkNotMoved refuses stacks that have no state where "profile" and "region" of cdk.json send them, and have state where they would go
-// without those settings. Earlier releases ignored both, so a deploy would create a second copy and a destroy would miss the stack.
+// checkNotMoved returns an error if the "profile" or "region" of cdk.json would send a deployed stack to another account or region.
+// Earlier releases ignored both settings, so a deploy would create a second copy and a destroy would miss the stack.
 func (env *environment) checkNotMoved(ctx context.Context, plane Plane, g globalFlags, asm *assembly.Assembly, stacks []*assembly.Stack) error {
 	if env.settings.place() == "" {
 		return nil

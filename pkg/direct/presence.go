@@ -20,26 +20,25 @@ import (
 )
 
 const (
-	// beatEvery is how often a process that carries runs says that it is alive.
+	// beatEvery is the interval between the heartbeats of a process that executes runs.
 	beatEvery = 15 * time.Second
-	// fresh is how long after its last word a process still touches anything. A machine that was asleep, or cut off,
-	// for longer leaves its runs to others.
+	// fresh is how long after its last heartbeat a process may still send requests. A process that was suspended or offline for longer leaves
+	// its runs to other processes.
 	fresh = time.Minute
-	// silent is how long after its last word a process is taken for dead. What is between the two is for what was on
-	// its way when fresh had passed.
+	// silent is how long after its last heartbeat a process counts as dead. It is longer than fresh, so that requests in flight can finish.
 	silent = 2 * time.Minute
 )
 
 func processKey(name string) string { return layout.Process.Key(url.PathEscape(name)) }
 
-// ErrSilent is in the chain of the error with which a process refuses to touch anything, because it has not been able
-// to say that it is alive and others may be settling its runs.
+// ErrSilent is returned instead of sending a request if this process has missed its heartbeats. Other processes may already be recovering
+// its runs.
 var ErrSilent = errors.New("this process was suspended or offline for too long, and others may have taken over its runs")
 
-// presence is this process as others see it. It implements inprocess.Holder.
+// presence sends this process's heartbeats, and checks those of other processes. It implements inprocess.Holder.
 //
-// Times are those of the bucket: each process compares when objects were written with what the bucket's clock says now,
-// which it knows from its own writes. Clocks that differ from machine to machine take no part.
+// It compares an object's modification time with the bucket's own clock, which it measures with a write. Clock skew between machines
+// therefore does not matter.
 type presence struct {
 	process *inprocess.Process
 	objects objectstore.Store
@@ -50,15 +49,15 @@ type presence struct {
 	beginning sync.Mutex
 
 	mu sync.Mutex
-	// began is set once the process is known to others, last when it was last known to be alive, by its own clock.
+	// began is set after the first heartbeat. last is the local time of the latest successful one.
 	began bool
 	last  time.Time
 	lost  bool
-	// ahead is what the bucket's clock is ahead of this machine's; known says whether it has been measured.
+	// ahead is the offset of the bucket's clock from this machine's. known is true once it has been measured.
 	ahead time.Duration
 	known bool
 
-	// dead are the processes of this machine that it has found dead.
+	// dead has the processes on this machine that are known to have ended.
 	dead map[string]bool
 
 	stop context.CancelFunc
@@ -70,10 +69,10 @@ var _ inprocess.Holder = (*presence)(nil)
 // Name implements inprocess.Holder.
 func (p *presence) Name() string { return p.process.Name() }
 
-// wall is the time of day. Without the monotonic reading, which stands still while a machine sleeps.
+// wall returns the time without the monotonic reading, which stops while a machine sleeps.
 func (p *presence) wall() time.Time { return p.clock.Now().UTC() }
 
-// Begin makes the process known, before anything is done in its name, and goes on saying that it is alive until Close.
+// Begin sends the first heartbeat, and keeps sending heartbeats until Close. Call it before the process starts a run.
 func (p *presence) Begin(ctx context.Context) error {
 	p.beginning.Lock()
 	defer p.beginning.Unlock()
@@ -95,14 +94,14 @@ func (p *presence) Begin(ctx context.Context) error {
 	return nil
 }
 
-// beat says that this process is alive. When it was written says when.
+// beat sends one heartbeat. The object's modification time is the time of the heartbeat.
 func (p *presence) beat(ctx context.Context) error {
 	_, err := p.objects.Put(ctx, processKey(p.Name()), []byte("{}"), objectstore.Condition{})
 	return err
 }
 
-// measure compares the bucket's clock with this machine's, once, by an object that it writes for that. LastModified has whole seconds,
-// which silent has room for.
+// measure finds the offset of the bucket's clock, once, by writing an object. LastModified has only whole seconds, which is precise
+// enough for a limit of minutes.
 func (p *presence) measure(ctx context.Context) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -126,7 +125,7 @@ func (p *presence) beats(ctx context.Context) {
 	for p.clock.Sleep(ctx, beatEvery) == nil {
 		now := p.wall()
 		if !p.Fresh() {
-			return // what comes back to life after that is another process
+			return // An expired process must not appear alive again.
 		}
 		if err := p.beat(ctx); err != nil {
 			if ctx.Err() == nil {
@@ -140,7 +139,7 @@ func (p *presence) beats(ctx context.Context) {
 	}
 }
 
-// Fresh reports whether others still take this process for alive. Once they may not, it never is again.
+// Fresh reports whether other processes still consider this one alive. Once it has returned false, it always does.
 func (p *presence) Fresh() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -150,13 +149,13 @@ func (p *presence) Fresh() bool {
 	return !p.lost
 }
 
-// Alive implements inprocess.Holder. This machine knows at once of its own processes; of others the bucket tells.
+// Alive implements inprocess.Holder. It checks a process on this machine directly, and any other process by its heartbeat.
 func (p *presence) Alive(ctx context.Context, name string) bool {
 	switch p.process.Look(name) {
 	case inprocess.Alive:
 		return true
 	case inprocess.Dead:
-		// This machine has forgotten it now, and what it has last said in the bucket may still look fresh.
+		// Remember the result, because Look has removed the process's file and its last heartbeat may still look recent.
 		p.mu.Lock()
 		if p.dead == nil {
 			p.dead = map[string]bool{}
@@ -176,10 +175,10 @@ func (p *presence) Alive(ctx context.Context, name string) bool {
 	}
 	info, err := p.objects.Head(ctx, processKey(name))
 	if errors.Is(err, objectstore.ErrNotFound) {
-		return false // it has ended in order
+		return false // The process has exited cleanly.
 	}
 	if err != nil {
-		return true // nothing is known of it
+		return true // An unknown status must not count as dead.
 	}
 	// To know the bucket's time this process has to write to it.
 	if err := p.Begin(ctx); err != nil {
@@ -194,7 +193,7 @@ func (p *presence) Alive(ctx context.Context, name string) bool {
 	return now.Sub(info.LastModified) < silent
 }
 
-// Close tells others that this process is gone.
+// Close stops the heartbeats and deletes their object, so that other processes see that this one has ended.
 func (p *presence) Close(ctx context.Context) error {
 	p.beginning.Lock()
 	defer p.beginning.Unlock()
@@ -214,8 +213,8 @@ func (p *presence) Close(ctx context.Context) error {
 	return p.process.Close()
 }
 
-// guarded is the HTTP client of everything that touches resources: it sends nothing once this process may count as
-// dead. A call that was held up between the record of its intent and its request is caught here.
+// guarded is the HTTP client for all requests about resources. It sends nothing once this process may count as dead. That also stops a
+// call that was suspended after its intent was recorded.
 type guarded struct {
 	next     aws.HTTPClient
 	presence *presence
@@ -229,7 +228,7 @@ func (g guarded) Do(r *http.Request) (*http.Response, error) {
 	return g.next.Do(r)
 }
 
-// guard returns the configuration for what touches resources.
+// guard returns a copy of cfg that uses the guarded client.
 func (p *presence) guard(cfg aws.Config) aws.Config {
 	cfg = cfg.Copy()
 	next := cfg.HTTPClient

@@ -29,7 +29,7 @@ func machine(t *testing.T, b objectstore.Store, clk clock.Clock) *presence {
 	return &presence{process: process, objects: b, clock: clk, logger: slog.New(slog.DiscardHandler)}
 }
 
-// pass lets time pass, step by step, so that the process on own comes to say that it is alive.
+// pass advances the clocks in steps, so that the process with the clock own sends its heartbeats.
 func pass(d time.Duration, server, own *clock.Fake) {
 	for ; d > 0; d -= beatEvery {
 		server.Advance(beatEvery)
@@ -60,7 +60,7 @@ func TestAProcessIsAliveForAsLongAsItSaysSoWhateverTheClocksSay(t *testing.T) {
 	if !other.Alive(t.Context(), one.Name()) || !one.Alive(t.Context(), other.Name()) {
 		t.Fatal("two processes that have just begun do not know of each other")
 	}
-	// The one is held up: only the other's time and the bucket's pass.
+	// The first process is suspended. Only the clocks of the other process and of the bucket advance.
 	pass(silent-2*beatEvery, server, quick)
 	if !other.Alive(t.Context(), one.Name()) {
 		t.Error("it is taken for dead too early")
@@ -109,7 +109,7 @@ func TestAKilledProcessOfThisMachineIsDeadAtOnceAndStaysDead(t *testing.T) {
 	}
 	p := &presence{process: process, objects: b, clock: server, logger: slog.New(slog.DiscardHandler)}
 	elsewhere := machine(t, b, server)
-	// What a killed process leaves: a file that nobody holds, and its last word in the bucket.
+	// A killed process leaves an unlocked file, and its last heartbeat in the bucket.
 	if err := os.WriteFile(filepath.Join(dir, "killed.lock"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -156,7 +156,7 @@ func TestAProcessThatWasHeldUpTouchesNothingMore(t *testing.T) {
 		}
 		return err
 	}
-	// Before it carries anything nobody can take anything over.
+	// Before the process starts a run, no other process can take anything over.
 	own.Advance(time.Hour)
 	server.Advance(time.Hour)
 	if err := ask(); err != nil {
@@ -175,7 +175,7 @@ func TestAProcessThatWasHeldUpTouchesNothingMore(t *testing.T) {
 	if next.n != 2 {
 		t.Errorf("%d requests were sent, want 2", next.n)
 	}
-	// And it does not come back to life.
+	// The process stays expired.
 	if err := p.Close(t.Context()); err != nil {
 		t.Fatal(err)
 	}

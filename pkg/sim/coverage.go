@@ -39,7 +39,7 @@ func (c *Coverage) Sites() []Site {
 	return out
 }
 
-// site finds the call site on the stack of the goroutine that has come to a gate.
+// site finds the call site in the stack trace of the calling goroutine.
 func (c *Coverage) site(method string) int {
 	// Most callers are only a few frames up. Unwinding further would cost more than the call itself.
 	for skip, depth := 4, 4; depth <= 8; skip, depth = skip+depth, depth*2 {
