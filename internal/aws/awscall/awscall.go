@@ -30,7 +30,7 @@ func Presigning(ctx context.Context) context.Context {
 	return context.WithValue(ctx, presigningKey{}, true)
 }
 
-// IsPresigning reports whether the context has the mark of Presigning.
+// IsPresigning reports whether the context was marked by Presigning.
 func IsPresigning(ctx context.Context) bool { return ctx.Value(presigningKey{}) != nil }
 
 // Status returns the HTTP status of a failed call, or 0 if there was no response.

@@ -11,8 +11,8 @@ func Temporary(err error) bool {
 	return Throttled(err) || status >= http.StatusInternalServerError && status != http.StatusNotImplemented
 }
 
-// Rejected reports whether AWS has denied a request or found it invalid, so that waiting does not help. A request without a response was
-// not rejected, and neither was one that timed out or met a concurrent one.
+// Rejected reports whether AWS has denied a request or found it invalid, so that waiting does not help. A request
+// without a response was not rejected, and neither was one that timed out or conflicted with a concurrent request.
 func Rejected(err error) bool {
 	switch Code(err) {
 	case "RequestTimeout", "RequestTimeoutException", "ConditionalRequestConflict", "OperationAborted",

@@ -8,13 +8,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// WouldReplace begins the error for a change set that is not executed because a resource would be lost.
+// WouldReplace is the prefix of the error for a change set that is not executed because a resource would be lost.
 const WouldReplace = "CloudFormation would remove or replace resources"
 
 // Driver applies changes to stacks, one step for each call.
 type Driver struct {
 	Service
-	// Attempt is the prefix of the change sets' names. A driver with another Attempt retries a change that failed in this one.
+	// Attempt is the prefix of the change sets' names. To retry a failed change, use a driver with a different Attempt.
 	Attempt string
 	// Begun records the steps that the attempt has started, such as the IDs of its change sets by name. The caller stores it between
 	// calls.

@@ -19,7 +19,7 @@ func Shared(client aws.HTTPClient) aws.HTTPClient {
 	}
 	buildable, ok := client.(*awshttp.BuildableClient)
 	if !ok {
-		return client // the SDK does not copy it
+		return client // the SDK does not copy a custom client, so it is already shared
 	}
 	return buildable.WithTransportOptions(func(t *http.Transport) {
 		t.MaxIdleConnsPerHost = idlePerHost

@@ -55,16 +55,18 @@ func CallerPolicy(s CallerScope) iampolicy.Document {
 		return "arn:" + s.Partition + ":" + service + ":" + s.Region + ":" + s.Account + ":" + resource
 	}
 	bucket := "arn:" + s.Partition + ":s3:::" + s.UploadsBucket
-	upload := layout.UploadsBucket.Grants(layout.Caller)[0] // the table gives callers only their own folder
+	upload := layout.UploadsBucket.Grants(layout.Caller)[0] // the layout table grants callers only their own folder
 	table := arn("dynamodb", "table/"+s.Table)
 	readable := []string{dynamo.RunPartitions + "*", dynamo.StackPartitions + "*"}
 	statements := []iampolicy.Statement{
 		iampolicy.Allow("FindControlPlane", []string{"ssm:GetParameter"}, arn("ssm", "parameter"+Parameter(s.Plane))),
 		iampolicy.Allow("Upload", upload.Actions.IAM(), bucket+upload.Resources[0]),
-		// An upload names the bucket's default encryption if a policy demands the encryption header.
+		// If a policy requires the encryption header, an upload reads the bucket's default encryption in order to send
+		// it.
 		iampolicy.Allow("UploadEncryption", []string{"s3:GetEncryptionConfiguration"}, bucket),
 		iampolicy.Allow("StartRuns", []string{"states:StartExecution"}, s.StateMachine),
-		// This covers headers and events. The operation journal contains resource properties, so it has other partition keys.
+		// This covers headers and events. The run log's operation entries contain resource properties, so they have
+		// other partition keys.
 		iampolicy.Allow("FollowRuns", []string{"dynamodb:GetItem", "dynamodb:BatchGetItem", "dynamodb:Query"}, table).
 			If("ForAllValues:StringLike", "dynamodb:LeadingKeys", readable...),
 		iampolicy.Allow("ListRuns", []string{"dynamodb:Query"}, table+"/index/"+dynamo.RunsIndex, table+"/index/"+dynamo.OpenIndex).

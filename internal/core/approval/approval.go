@@ -19,7 +19,8 @@ import (
 
 // Request is slipway/runs/{id}/approval.json. Only its reviews change after it is stored.
 type Request struct {
-	// Stacks are the stacks that need approval. There are none if the plan has no change of the kind that their rules name.
+	// Stacks are the stacks that need approval. It is empty if no change in the plan is of a kind for which the rules
+	// require approval.
 	Stacks  []runlog.StackRef `json:"stacks"`
 	Expires time.Time         `json:"expires"`
 	// Plans are the redacted plans of a deploy, destroy or rollback. Task is the dry run of any other command.

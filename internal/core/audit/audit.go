@@ -22,7 +22,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Prefix is where the records are stored, apart from those of reads.
+// Prefix is where the records are stored, except those of read-only commands.
 var Prefix = layout.Audit.Prefix()
 
 // reads are the commands that can't change anything.
@@ -92,7 +92,8 @@ func Search(ctx context.Context, objects objectstore.Store, f Filter, now time.T
 	return found, nil
 }
 
-// list returns the records in a folder that can match, newest first. It lists the reads only if the filter wants some.
+// list returns the records in a folder that can match, newest first. It lists the records of read-only commands only if
+// the filter can match one.
 func (f Filter) list(ctx context.Context, objects objectstore.Store, folder string) ([]objectstore.Info, error) {
 	files := []*layout.Entry{layout.Audit}
 	if slices.ContainsFunc(reads, func(c runlog.Command) bool { return !slices.Contains(f.Except, c) }) {

@@ -18,7 +18,7 @@ func OptionNames(o request.Options) []string {
 		names = append(names, "dryRun")
 	}
 	o.Task = nil
-	o.Outline = false // the command line sets it by itself
+	o.Outline = false // The command line sets it, not the user.
 	o.Context = ""    // The command line always sends it.
 	if o.Group.Preview {
 		names = append(names, "preview")

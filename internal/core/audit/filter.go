@@ -24,7 +24,7 @@ type Filter struct {
 	Commit   string `json:"commit,omitempty"`
 	Assembly string `json:"assembly,omitempty"`
 	Option   string `json:"option,omitempty"`
-	// Stack is matched by the fields that it has.
+	// Stack selects runs by stack. Only its non-empty fields are compared.
 	Stack runlog.StackRef `json:"stack,omitzero"`
 	// Except lists the commands to leave out.
 	Except []runlog.Command `json:"except,omitempty"`

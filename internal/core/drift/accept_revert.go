@@ -31,7 +31,7 @@ func (s Subject) Completed(live map[string]any, gaps []Gap) *state.Resource {
 	baseline := map[string]any{}
 	complete, _ := s.Baseline()
 	for name, was := range s.ObservedProperties {
-		// A value that only another tool reads would count as removed from now on.
+		// Drop a value that only another tool reads. A complete baseline would report it as removed.
 		_, returned := live[name]
 		foreign := !complete && !returned && s.Properties[name] == nil && s.Unread[name] == "" && !s.knownUnset(name)
 		if !foreign || off(s.shape().normalize([]string{name}, was)) {
@@ -89,8 +89,9 @@ func (s Subject) Revert(live map[string]any, properties []string) Update {
 	return u
 }
 
-// baseline returns the baseline of a property in a form that can be sent. That is the template's value if the baseline lacks the property,
-// means the same or is entirely redacted, or if the property has write-only parts.
+// baseline returns the baseline of a property in a form that can be sent. It returns the template's value instead in
+// four cases: the baseline lacks the property, the two values are equivalent, the baseline's value is entirely
+// redacted, or the property has write-only parts.
 func (s Subject) baseline(name string) any {
 	t := s.shape()
 	path := []string{name}

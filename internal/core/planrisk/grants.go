@@ -12,7 +12,7 @@ import (
 
 // Grant is an IAM or security group change as people read it. Its values name resources by their construct paths.
 type Grant struct {
-	// Resource is the construct path of the resource that allows it, or its logical ID.
+	// Resource is the construct path of the resource that grants the access, or its logical ID.
 	Resource string
 	diff.Broadening
 }
@@ -51,7 +51,8 @@ func Grants(v plan.StackView) []Grant {
 	return grants
 }
 
-// ValueSource names what a value comes from. The plan has another stack's value as "export:Name" or "output:Stack|Region|Name".
+// ValueSource describes where a value comes from. A plan refers to another stack's value as "export:Name" or
+// "output:Stack|Region|Name".
 func ValueSource(ref string) string {
 	if name, ok := strings.CutPrefix(ref, intrinsic.ExportPrefix); ok {
 		return "export " + name

@@ -1,4 +1,4 @@
-// Package planrisk finds the changes of a plan that approvals are about, for the command line and for the control plane.
+// Package planrisk finds the changes of a plan that may need approval, for the command line and for the control plane.
 package planrisk
 
 import (
@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Risks are the parts of a plan that an approval is about.
+// Risks are the parts of a plan that may need approval.
 type Risks struct {
 	// Broadened counts the IAM and security group changes that may allow more than before.
 	Broadened int
@@ -21,7 +21,7 @@ type Risks struct {
 	NotCompared []NotCompared
 }
 
-// StackChange is a change and the name of its stack, which includes the account where the plans are for several.
+// StackChange is a change and the name of its stack. The name includes the account if the plans cover several accounts.
 type StackChange struct {
 	Stack string
 	diff.Change

@@ -21,15 +21,16 @@ type Queue struct {
 	Clock   clock.Clock
 	// Name distinguishes the control planes that share a state bucket.
 	Name string
-	// Limit is the number of slots, at least 2.
+	// Limit is the total capacity, in concurrent invocations. It is at least 2.
 	Limit int
-	// Granted is called for each waiting run that has been given slots.
+	// Granted is called for each waiting run that has been granted capacity.
 	Granted func(ctx context.Context, runID string)
 }
 
 // Position is where a run is in the queue. Both fields are 0 for a run that is not in it.
 type Position struct {
-	// Slots is 0 while the run waits, and Place is 0 once it has slots.
+	// Slots is the run's capacity in concurrent invocations, or 0 while it waits. Place is its place in the queue, or 0
+	// once it has capacity.
 	Slots, Place int
 }
 
@@ -69,7 +70,8 @@ func (q Queue) Join(ctx context.Context, e Entry) (Position, error) {
 	return q.JoinUnlessServed(ctx, e, e.RunID)
 }
 
-// JoinUnlessServed is Join for a run that can also use the slots of another run. If that run has slots, it returns that run's position.
+// JoinUnlessServed is like Join, for a run that can share the capacity of the run named by other. If that run has
+// capacity, JoinUnlessServed returns its position and adds nothing.
 func (q Queue) JoinUnlessServed(ctx context.Context, e Entry, other string) (Position, error) {
 	e.Wants = max(e.Wants, 1)
 	e.Slots = 0
@@ -85,7 +87,7 @@ func (q Queue) JoinUnlessServed(ctx context.Context, e Entry, other string) (Pos
 	return list.position(e.RunID), err
 }
 
-// Leave removes runs and passes their slots on. It is idempotent.
+// Leave removes runs and grants their capacity to waiting runs. It is idempotent.
 func (q Queue) Leave(ctx context.Context, runIDs ...string) error {
 	_, err := q.update(ctx, "", func(list entries) entries {
 		return slices.DeleteFunc(list, func(e Entry) bool { return slices.Contains(runIDs, e.RunID) })
@@ -114,7 +116,8 @@ func (q Queue) Prune(ctx context.Context, ended func(runID string) (bool, error)
 	return waiting, q.Leave(ctx, gone...)
 }
 
-// update changes the queue, grants the free slots and stores the result. It does not call Granted for the run own.
+// update changes the queue, grants the free capacity and stores the result. It does not call Granted for the caller's
+// run, whose ID is own.
 func (q Queue) update(ctx context.Context, own string, change func(entries) entries) (entries, error) {
 	for attempt := range attempts {
 		before, etag, err := q.read(ctx)

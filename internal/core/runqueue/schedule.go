@@ -1,9 +1,11 @@
-// Package runqueue limits how many operations a control plane runs at once. A slot is one invocation of a function. A deployment gets
-// its slots before it takes any lock, and returns them when it has to wait for anything else. Its stacks then join the queue again when
-// they have work. They hold locks, so they go before the runs that have not begun.
+// Package runqueue limits how many operations a control plane runs at once. Capacity is counted in concurrent function
+// invocations. A deployment gets its capacity before it takes any lock, and releases it when it has to wait for
+// anything else. Its stacks then join the queue again when they have work. They hold locks, so they have priority over
+// runs that have not started.
 //
-// Three rules keep the queue fair. Callers take turns, so that one caller's backlog does not delay the others. A quarter of the slots is
-// kept for small runs, which therefore never wait for large ones. Scheduled runs start only while no other run waits.
+// Three rules keep the queue fair. Callers take turns, so that one caller's backlog does not delay the others. A
+// quarter of the capacity is reserved for small runs, which therefore never wait for large ones. Scheduled runs start
+// only while no other run waits.
 package runqueue
 
 import (
@@ -11,7 +13,7 @@ import (
 	"slices"
 )
 
-// Class says which slots a run may use.
+// Class says which part of the capacity a run may use.
 type Class string
 
 // The classes of runs.
@@ -21,19 +23,20 @@ const (
 	Scheduled Class = "scheduled"
 )
 
-// SmallRun is the most resource operations that a Small run has.
+// SmallRun is the maximum number of resource operations in a Small run.
 const SmallRun = 5
 
-// Entry is a run that has slots or waits for them.
+// Entry is a run that has capacity or is waiting for it.
 type Entry struct {
 	RunID string `json:"runId"`
-	// Caller groups the runs that share one turn.
+	// Caller identifies who requested the run. Callers take turns.
 	Caller string `json:"caller"`
 	Class  Class  `json:"class"`
-	// Wants is how many slots the run can use. Slots is how many it has, which is 0 while it waits.
+	// Wants is how many concurrent invocations the run can use. Slots is how many it was granted, which is 0 while it
+	// waits.
 	Wants int `json:"wants"`
 	Slots int `json:"slots,omitempty"`
-	// Begun is true for the run of a stack whose deployment has had slots before.
+	// Begun is true for the run of a stack whose deployment has had capacity before.
 	Begun bool `json:"begun,omitempty"`
 }
 
@@ -44,7 +47,7 @@ func (list entries) index(runID string) int {
 	return slices.IndexFunc(list, func(e Entry) bool { return e.RunID == runID })
 }
 
-// waiting returns the indexes of the waiting runs, in the order in which they get slots.
+// waiting returns the indexes of the waiting runs, in the order in which they get capacity.
 func (list entries) waiting() []int {
 	ahead := map[string]int{} // by caller
 	for _, e := range list {
@@ -72,7 +75,7 @@ func (list entries) waiting() []int {
 	return order
 }
 
-// place returns a waiting run's place, counted from 1. A small run is behind small runs only.
+// place returns a waiting run's place, counted from 1. A small run waits only for other small runs.
 func (list entries) place(at int) int {
 	place := 1
 	for _, i := range list.waiting() {
@@ -86,10 +89,11 @@ func (list entries) place(at int) int {
 	return place
 }
 
-// leastShare is the fewest slots that a large run starts with, if the limit is high enough and the run can use them.
+// leastShare is the minimum capacity that a large run starts with, if the limit is high enough and the run can use that
+// much.
 const leastShare = 16
 
-// grant gives the free slots to waiting runs, and returns their IDs.
+// grant gives the free capacity to waiting runs, and returns their IDs.
 func (list entries) grant(limit int) (granted []string) {
 	used := map[Class]int{}
 	for _, e := range list {
@@ -102,7 +106,7 @@ func (list entries) grant(limit int) (granted []string) {
 	for n, i := range order {
 		e := &list[i]
 		free := limit - used[Large] - used[Small] - used[Scheduled]
-		spare := min(free, max(reserved-used[Small], 0)) // the free slots that are kept for small runs
+		spare := min(free, max(reserved-used[Small], 0)) // the free capacity that is reserved for small runs
 		// The runs behind this one and those yet to arrive get a share too.
 		share := func(of int) int { return min(e.Wants, max(least, of/(len(order)-n+1))) }
 		switch {

@@ -12,10 +12,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// maxSiblings is how many other stacks of its app a stack remembers, so that the sidecars of an app grow linearly with it.
+// maxSiblings limits how many other stacks of the app a sidecar lists, so that the total size of the sidecars grows
+// linearly with the app.
 const maxSiblings = 32
 
-// App is what a stack remembers of the app that has deployed it.
+// App is what a stack's sidecar records about the app that deployed the stack.
 type App struct {
 	// Context is the digest of the command line's context.
 	Context string `json:"context"`
@@ -37,7 +38,8 @@ func Compare(a, b runlog.StackRef) int {
 	return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Account, b.Account), cmp.Compare(a.Region, b.Region))
 }
 
-// Siblings returns the stacks that self remembers: those that follow it in the sorted list of the app's stacks, which wraps around.
+// Siblings returns the stacks to record for self. They are the stacks that follow it in the sorted list, wrapping
+// around at the end.
 func Siblings(sorted []runlog.StackRef, self runlog.StackRef) []runlog.StackRef {
 	at, _ := slices.BinarySearchFunc(sorted, self, Compare)
 	var siblings []runlog.StackRef
@@ -58,12 +60,13 @@ func (a *App) Unrelated(names map[string]bool) bool {
 	return a != nil && len(a.Siblings) < maxSiblings && !slices.ContainsFunc(a.Siblings, func(s runlog.StackRef) bool { return names[s.Name] })
 }
 
-// TakenFrom reports whether the stack was last deployed by an app that lacks the named stacks, which were its siblings before.
+// TakenFrom reports whether the stack has moved to another app: it was once a sibling of one of the named stacks, but
+// the app that last deployed it has none of them.
 func (a *App) TakenFrom(names map[string]bool) bool {
 	return a.Unrelated(names) && slices.ContainsFunc(a.Left, func(s runlog.StackRef) bool { return names[s.Name] })
 }
 
-// AppOf returns what a sidecar has about the app, or nil.
+// AppOf returns the App that is stored in a sidecar, or nil.
 func AppOf(sidecar *state.Sidecar) *App { return read[App](sidecar, appKey) }
 
 // Store puts the app into a sidecar.

@@ -39,13 +39,13 @@ type Group struct {
 // Entry is a stack in the index.
 type Entry struct {
 	runlog.StackRef
-	// DependsOn is Part.DependsOn. It orders a destroy that has no app.
+	// DependsOn is a copy of Part.DependsOn. It orders the stacks when the group is destroyed without its app.
 	DependsOn []string `json:"dependsOn,omitempty"`
 	// Role is the execution role under which a control plane has admitted the stack of a preview.
 	Role *acting.Role `json:"role,omitempty"`
 }
 
-// Cleanup is how far a control plane has come with the expiry of a preview. Each deploy resets it.
+// Cleanup is a control plane's progress in cleaning up an expiring preview. Each deploy resets it.
 type Cleanup struct {
 	Announced bool `json:"announced,omitempty"`
 	// RunID is the latest destroy, Started is when it was requested, and Attempts counts the destroys.
@@ -54,7 +54,7 @@ type Cleanup struct {
 	Attempts int       `json:"attempts,omitempty"`
 }
 
-// Expired reports whether the group is a preview whose time is over.
+// Expired reports whether the group is a preview that has expired.
 func (g Group) Expired(now time.Time) bool {
 	return g.Preview && !g.Expires.IsZero() && !now.Before(g.Expires)
 }
@@ -103,7 +103,8 @@ type Joining struct {
 	Now     time.Time
 }
 
-// Join adds a stack to its group, removes it from other permanent groups, and extends the expiry of a preview. It never shortens it.
+// Join adds a stack to its group, removes it from other permanent groups, and extends the expiry of a preview. It never
+// moves the expiry to an earlier time.
 func (all Groups) Join(j Joining) {
 	for name, other := range all {
 		if name != j.Spec.Name && !other.Preview {
@@ -136,7 +137,7 @@ func (all Groups) Join(j Joining) {
 	all[g.Name] = g
 }
 
-// Remove takes a stack out of a group. A group ends with its last stack.
+// Remove takes a stack out of a group. Removing the last stack deletes the group.
 func (all Groups) Remove(name string, stack runlog.StackRef) {
 	g := all[name]
 	g.Stacks = slices.DeleteFunc(g.Stacks, func(e Entry) bool { return e.StackRef == stack })

@@ -22,12 +22,13 @@ type Membership struct {
 	Context string `json:"context,omitempty"`
 }
 
-// Member is what a sidecar has about its stack's group. Only a preview has the fields after Membership.
+// Member is what a sidecar records about its stack's group. Only a preview has the fields after Membership.
 type Member struct {
 	Membership
 	// Created has the Key of each resource that the stack has created and has not deleted.
 	Created map[string]bool `json:"created,omitempty"`
-	// Retained has the last entries of those that have left the state because a policy retains them, by Key.
+	// Retained has the last state entries of the created resources that left the stack because a policy retains them,
+	// by Key.
 	Retained map[string]state.OldHalf `json:"retained,omitempty"`
 	// LogGroups has the log groups that AWS creates for those resources, by name.
 	LogGroups map[string]LogSource `json:"logGroups,omitempty"`
@@ -47,8 +48,8 @@ func Key(typeName, physicalID string) string { return typeName + " " + physicalI
 // KeyOf returns the Key of a state entry.
 func KeyOf(r *state.Resource) string { return Key(r.ResourceType, r.PhysicalID) }
 
-// MemberOf returns the membership of a stack, or the zero value. rec is nil if the stack has no state. It can then still belong to a
-// preview, whose first deploy has not saved any.
+// MemberOf returns the membership of a stack, or the zero value. rec is nil if the stack has no state. Such a stack can
+// still belong to a preview, if its first deploy has not saved any state.
 func MemberOf(rec *state.Record, sidecar *state.Sidecar) Member {
 	m := read[Member](sidecar, memberKey)
 	if m == nil || rec != nil && rec.StackInstanceID != m.Instance {
@@ -73,13 +74,15 @@ func (m Membership) PreviewName() string {
 	return m.Name
 }
 
-// Disposable reports whether the stack belongs to a preview and has created a resource. Nothing else may be deleted against its policy.
+// Disposable reports whether the stack belongs to a preview and created the resource with the given key. Only such a
+// resource may be deleted despite its deletion policy.
 func (m Member) Disposable(key string) bool { return m.Preview && m.Created[key] }
 
 // HasLeftovers reports whether a preview may have resources that its state does not list.
 func (m Member) HasLeftovers() bool { return len(m.Retained)+len(m.LogGroups) > 0 }
 
-// read returns nil for a value that is absent or damaged. Neither allows a deletion.
+// read decodes a value of the sidecar. It returns nil if the value is absent or damaged, which is safe because nil
+// never allows a deletion.
 func read[T any](sidecar *state.Sidecar, key string) *T {
 	var value *T
 	if sidecar == nil || sidecar.Extra[key] == nil || format.Unmarshal(sidecar.Extra[key], &value) != nil {

@@ -1,11 +1,11 @@
-// Package stackgroup describes groups and previews. A group is a named set of stacks that are deployed together. A preview is a group
-// that expires, and whose destroy overrides the protections of the resources that it has created.
+// Package stackgroup describes groups and previews. A group is a named set of stacks that are deployed together. A
+// preview is a group that expires. Destroying a preview overrides the protections of the resources that it created.
 //
 // A stack's sidecar decides whether it belongs to a group (member.go). The index only finds the stacks of a group, and has its expiry
 // (index.go). A stack's run adds the stack to the index before its first operation, and removes it after its last one, both under the
 // stack's lock. After a crash the index may therefore list too many stacks, but never too few.
 //
-// app.go has what a stack remembers of its app, with or without a group.
+// app.go has what a sidecar records about the stack's app, with or without a group.
 package stackgroup
 
 import (
@@ -99,7 +99,7 @@ func (l Limit) counts(g Group) bool {
 	})
 }
 
-// Part is what a request says about one stack's part in its app and its group.
+// Part has the fields of a request that relate one stack to its app and its group.
 type Part struct {
 	// Pruned is true if a deploy destroys the stack, because the app no longer has it.
 	Pruned bool `json:"pruned,omitempty"`

@@ -50,8 +50,9 @@ func Inspect(ctx context.Context, states stackstate.Bucket, stacks []runlog.Stac
 	return found, reads.Wait()
 }
 
-// Members returns the stacks that a destroy of a group has, dependencies first. It leaves out the entries whose address another stack
-// has taken. It keeps those without a stack, because their destroy recovers an interrupted first deploy and removes the entry.
+// Members returns the stacks to destroy with a group, dependencies first. It skips an entry if a stack outside the
+// group now has that address. It keeps an entry whose stack has no state, because destroying it recovers an interrupted
+// first deploy and removes the entry.
 func (x Index) Members(ctx context.Context, g Group) ([]Entry, error) {
 	found, err := Inspect(ctx, x.States, collections.Map(g.Stacks, func(e Entry) runlog.StackRef { return e.StackRef }))
 	if err != nil {

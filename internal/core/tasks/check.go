@@ -90,8 +90,8 @@ func VerdictOf(findings []CheckFinding) string {
 	return VerdictReady
 }
 
-// Shareable returns the result without names, IDs and values. It copies only counts, Slipway's own words, and the names that AWS's public
-// schemas have, so a new field is left out until it is added here.
+// Shareable returns the result without names, IDs and values. It copies only counts, Slipway's own constants, and the
+// names that AWS's public schemas have, so a new field is left out until it is added here.
 func (s CheckedStack) Shareable() CheckedStack {
 	out := CheckedStack{Verdict: s.Verdict, Compared: s.Compared, Resources: []CheckedResource{}, Findings: []CheckFinding{}}
 	for _, r := range s.Resources {

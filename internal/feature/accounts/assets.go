@@ -28,8 +28,8 @@ import (
 // (https://docs.aws.amazon.com/AmazonS3/latest/userguide/upload-objects.html).
 const maxAsset = 5 << 30
 
-// checkStaysValid is how long a bucket or repository that a check has found is not checked again. A deploy is checked twice,
-// once for its plan and once when it starts.
+// checkStaysValid is how long a successful check of a bucket or repository is cached. A deploy is checked twice, once
+// for its plan and once when it starts.
 const checkStaysValid = time.Minute
 
 // AssetStorage checks the buckets and repositories of assets, and stores files in S3. It uses buckets of the account that
@@ -133,7 +133,7 @@ func (b *AssetStorage) Put(ctx context.Context, bucket, key string, body io.Read
 	return b.put(ctx, bucket, key, body, size, nil)
 }
 
-// Create is for asset.Publisher.Create.
+// Create uploads a file unless its key already exists. It implements asset.Publisher.Create.
 func (b *AssetStorage) Create(ctx context.Context, at asset.Location, body io.ReadSeeker, size int64) (created bool, err error) {
 	err = b.put(ctx, at.Bucket, at.Key, body, size, aws.String("*"))
 	if awscall.Status(err) == http.StatusPreconditionFailed {

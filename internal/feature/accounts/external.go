@@ -21,7 +21,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/statebucket"
 )
 
-// CloudFormationExports returns the exports of CloudFormation's stacks. The planner uses them for imports that no state has.
+// CloudFormationExports returns the exports of CloudFormation's stacks. The planner uses them for imports that no stack
+// in the state bucket exports.
 func (f facts) CloudFormationExports(ctx context.Context, account, region string) (map[string]any, error) {
 	pages := cloudformation.NewListExportsPaginator(cloudformation.NewFromConfig(f.aws.Config(account, region)), &cloudformation.ListExportsInput{})
 	list, err := awscall.All(ctx, pages, func(out *cloudformation.ListExportsOutput) []types.Export { return out.Exports })

@@ -17,8 +17,8 @@ import (
 // concurrentReads is how many headers, or lists of events, are read at once.
 const concurrentReads = 32
 
-// activity has the runs that a page of stacks is built from. A closed run never changes, so it is read once. An activity is not safe for
-// concurrent use.
+// activity caches the runs that a page of stacks is built from. A closed run never changes, so it is read once. An
+// activity is not safe for concurrent use.
 type activity struct {
 	log     runlog.Store
 	headers map[string]runlog.Header
@@ -26,10 +26,10 @@ type activity struct {
 	absent map[string]bool
 	// findings has the results of closed drift checks, by the ID of the stack's run.
 	findings map[string]findings
-	// abandoned has the open runs whose process has died, and examined is when they were last looked for.
+	// abandoned has the open runs whose process has died, and examined is the time of the last search for them.
 	abandoned map[string]bool
 	examined  int64
-	// changes counts the runs that have been seen to end after changing a stack.
+	// changes counts the closed runs seen so far that changed a stack.
 	changes int
 }
 
@@ -145,11 +145,13 @@ type history struct {
 	own []runlog.Header
 	// nested are the runs of the stacks that are nested in it.
 	nested []runlog.Header
-	// unreached are the deployments that named the stack and have no run for it. They are still waiting, or have ended before its turn.
+	// unreached are the deployments that include the stack but have not started a run for it. They are still waiting,
+	// or ended before they reached it.
 	unreached []runlog.Header
 }
 
-// byStack sorts the runs by stack. If only is not nil, its name may be that of a nested stack, and all runs are attributed to it.
+// byStack groups the runs by stack. If only is not nil, all runs are attributed to that stack, which may be a nested
+// stack.
 func (a *activity) byStack(only *runlog.StackRef) map[runlog.StackRef]*history {
 	type visit struct {
 		root  string

@@ -17,23 +17,26 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// runApproval is the approval that the admission policy demands for a run, as far as the caller may review it.
+// runApproval is the approval that the admission policy requires for a run. It has only the part of the plan that the
+// caller may review.
 type runApproval struct {
 	// Digest identifies the plan. An approval has to name it.
 	Digest string   `json:"digest"`
 	Plan   stepPlan `json:"plan"`
-	// Unreviewed names the stacks that still need an approval, which may be somebody else's.
+	// Unreviewed names the stacks that still need an approval, possibly from another approver.
 	Unreviewed []string `json:"unreviewed,omitempty"`
 }
 
 var errNoApprovals = clientError{http.StatusNotFound, "Only a control plane newer than release 0.2.0 demands approvals."}
 
-// approval returns the plan that a run waits with. Each call starts an execution, so the page doesn't poll it.
+// approval returns the plan of a run that waits for approval. Each call starts an execution, so the page doesn't poll
+// it.
 func (s *Server) approval(ctx context.Context, r *http.Request) (any, error) {
 	return s.review(ctx, r.PathValue("id"), approval.Decision{})
 }
 
-// decideRun approves or rejects a run. The control plane refuses an approval whose digest is not that of the plan that it would approve.
+// decideRun approves or rejects a run. The control plane refuses an approval whose digest does not match the run's
+// plan.
 func (s *Server) decideRun(ctx context.Context, r *http.Request) (any, error) {
 	var d approval.Decision
 	if err := decode(r, &d); err != nil {
@@ -95,7 +98,7 @@ func planOf(views []plan.StackView) stepPlan {
 
 // dryRunOf shows the report of a state command as a plan.
 func dryRunOf(command runlog.Command, body []byte) (stepPlan, error) {
-	// The reports of the commands have no key in common.
+	// The reports of the commands have no key in common, so one struct can decode all of them.
 	var report struct {
 		tasks.EditReport
 		tasks.DriftReport

@@ -195,5 +195,5 @@ func (s *Server) time() time.Time {
 	return time.Now()
 }
 
-// now is time in Unix milliseconds.
+// now returns s.time() in Unix milliseconds.
 func (s *Server) now() int64 { return s.time().UnixMilli() }

@@ -24,7 +24,7 @@ type drift struct {
 	Problem string `json:"problem,omitempty"`
 }
 
-// findings is what the events of one stack's drift check say.
+// findings is the result of one stack's drift check, read from its events.
 type findings struct {
 	// complete is false if the check did not finish, or if its events have expired.
 	complete bool

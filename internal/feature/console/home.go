@@ -18,32 +18,36 @@ import (
 )
 
 const (
-	// newestAtFirst and newestPerPoll are how many of the newest headers are read for the first response, and for each later one.
+	// newestAtFirst is how many of the newest headers are read for the first response, and newestPerPoll is the number
+	// for each later response.
 	newestAtFirst = 100
 	newestPerPoll = 20
 	// Drift checks are found only by listing runs. That search reads headersPerStack headers for each stack, and at least fewestSearched.
 	headersPerStack = 4
 	fewestSearched  = 1000
-	// stacksPerStep is how many stacks get their last deploy, or their drift, in one response.
+	// stacksPerStep limits how many stacks have their last deploy or their drift loaded for one response.
 	stacksPerStep = 500
-	// mostKept is the number of headers at which the list starts again, to free its memory.
+	// mostKept limits the cached headers. Above it, the cache is discarded to free memory.
 	mostKept = 50_000
-	// recentFailure is how long a failure that has left no state needs attention.
+	// recentFailure is how long the list shows a failure that left no state behind.
 	recentFailure = 24 * time.Hour
 )
 
-// home builds the list of stacks. Its first response needs one listing of the bucket and the newest runs. Each later one takes a further
-// step, until every stack has its last deploy and its drift. After that, a response reads only the newest and the open runs.
+// home builds the list of stacks. Its first response needs one listing of the bucket and the newest runs. Each later
+// response loads more details, until every stack has its last deploy and its drift. After that, a response reads only
+// the newest and the open runs.
 type home struct {
 	mu sync.Mutex
 	*activity
 	query   cachedQuery
 	listing stackview.Listing
-	// named has the stacks of recent runs, and whether a listing has said what the caller may see of them.
+	// named has the stacks that recent runs name. The value is true once a listing has checked the caller's access to
+	// the stack.
 	named map[runlog.StackRef]bool
-	// searched is true after the search for older runs, and checked after the states of the listing have been checked.
+	// searched is true once older runs have been searched. checked is true once the states of the listed stacks have
+	// been checked for damage.
 	searched, checked bool
-	// checks has the result of checking a stack's state, which holds until its ETag changes.
+	// checks caches the result of checking each stack's state. A result is valid until the state's ETag changes.
 	checks map[runlog.StackRef]stackview.Entry
 }
 
@@ -56,7 +60,7 @@ type overview struct {
 	Runs []heading `json:"runs,omitempty"`
 	// Partial is true if the page should repeat the request at once for further details.
 	Partial bool `json:"partial,omitempty"`
-	// Problems are the errors of the sources that could not be read. The list has what the others say.
+	// Problems are the errors of the sources that could not be read. The list is built from the remaining sources.
 	Problems []string `json:"problems,omitempty"`
 }
 
@@ -105,7 +109,7 @@ func lastDeploys(rows []row) (list []*heading) {
 	return list
 }
 
-// poll reads the open runs, and the newest runs back to one that is known.
+// poll reads the open runs. It also reads the newest runs until it reaches one that is already cached.
 func (h *home) poll(ctx context.Context) error {
 	wasOpen := h.open()
 	open, err := h.list(ctx, runlog.Filter{Open: true})
@@ -132,7 +136,7 @@ func (h *home) poll(ctx context.Context) error {
 		if stillOpen[run.RunID] {
 			continue
 		}
-		// The stacks' runs of a task have its time of creation, so they may never be among the newest.
+		// The stack runs of a task inherit the task's creation time, so they may never appear among the newest runs.
 		ended = append(ended, run.RunID)
 		if run.Kind == runlog.KindDeployment && run.Command != runlog.CommandPlan && purposeOf(run) != query {
 			family, err := h.list(ctx, runlog.Filter{Root: run.RunID})
@@ -153,7 +157,7 @@ func (h *home) poll(ctx context.Context) error {
 	return h.read(ctx, ended)
 }
 
-// list lists the bucket if that is due.
+// list refreshes the listing of the bucket if a refresh is due.
 func (s *Server) list(ctx context.Context, h *home, forced bool) {
 	listed := collections.Set(collections.Map(h.listing.Stacks, func(e stackview.Entry) runlog.StackRef { return e.StackRef }))
 	unknown := false
@@ -176,7 +180,7 @@ func (s *Server) list(ctx context.Context, h *home, forced bool) {
 	}
 }
 
-// step reads the next details, and reports whether there are more.
+// step loads the next batch of details, and reports whether more remain.
 func (s *Server) step(ctx context.Context, h *home) (more bool, err error) {
 	if !h.searched {
 		older, err := h.list(ctx, runlog.Filter{Limit: min(max(headersPerStack*len(h.listing.Stacks), fewestSearched), mostListed)})
@@ -213,8 +217,8 @@ func (s *Server) step(ctx context.Context, h *home) (more bool, err error) {
 	return false, s.checkStates(ctx, h, histories)
 }
 
-// checkStates looks for damaged state. A state that has the ETag with which a run saved it is intact. Of the others, it reads those that
-// were written last.
+// checkStates looks for damaged state. A state is intact if it still has the ETag that a run recorded when saving it.
+// Of the other states, checkStates reads the most recently written.
 func (s *Server) checkStates(ctx context.Context, h *home, histories map[runlog.StackRef]*history) error {
 	if h.checked {
 		return nil
@@ -332,7 +336,8 @@ func (a *activity) needingAttention(r row, runs *history, now time.Time) (list [
 	return list
 }
 
-// failedInAStack reports whether a deployment has changed resources. Its failure is then that of a stack, which is shown as such.
+// failedInAStack reports whether a deployment failed while it was changing a stack. The page then shows the failure on
+// that stack.
 func (a *activity) failedInAStack(root runlog.Header) bool {
 	for _, h := range a.headers {
 		if h.Root == root.RunID && h.Kind == runlog.KindStack && h.Result == runlog.ResultFailed && doing[h.Command] != "" && !h.Failure.NotBegun() {

@@ -18,7 +18,8 @@ type row struct {
 	Group  string `json:"group,omitempty"`
 	// Problem says why the stack's files can't be used.
 	Problem string `json:"problem,omitempty"`
-	// Last is the last deploy, destroy or rollback. If the run log does not have that, Modified is its time or that of the state.
+	// Last is the last deploy, destroy or rollback. If the run log does not have that run, Modified is the time of the
+	// run or of the last write to the state.
 	Last     *heading `json:"last,omitempty"`
 	Modified int64    `json:"modified,omitempty"`
 	Drift    *drift   `json:"drift,omitempty"`
@@ -50,7 +51,8 @@ func (a *activity) lastDeploy(s *history) *runlog.Header {
 	)
 }
 
-// rowOf joins what the bucket said about a stack at the time listed with the stack's runs, which may be newer.
+// rowOf combines a stack's entry in the bucket listing with the stack's runs. listed is the time of the listing, and
+// the runs may be newer.
 func (a *activity) rowOf(e stackview.Entry, s *history, listed, now time.Time) row {
 	r := row{StackRef: e.StackRef, Group: e.Group, Status: "deployed", Drift: a.driftOf(e.StackRef, s), Lock: a.lockOf(e, s, listed, now)}
 	last := a.lastDeploy(s)
@@ -113,7 +115,7 @@ const releaseTime = 5 * time.Second
 // timeOfRun returns the time at the beginning of a run's ID, or the zero time.
 func timeOfRun(id string) time.Time {
 	const seconds = "20060102T150405"
-	t, _ := time.Parse(seconds, id[:min(len(id), len(seconds))]) // it returns the zero time with its errors
+	t, _ := time.Parse(seconds, id[:min(len(id), len(seconds))]) // Parse returns the zero time on error
 	return t
 }
 

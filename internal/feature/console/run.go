@@ -35,7 +35,8 @@ type watchedRun struct {
 	examined int64
 	// root is the header of the deployment, if the watched run is that of a stack.
 	root runlog.Header
-	// changes has the property changes that a control plane has been asked for, by run. An entry is nil if it has returned none.
+	// changes caches the property changes requested from a control plane, by run. An entry is nil if the control plane
+	// returned none.
 	changes map[string][]diff.Change
 }
 

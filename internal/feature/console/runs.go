@@ -73,7 +73,7 @@ const (
 	query purpose = "query"
 )
 
-// purposeOf recognizes a dry run only by the header of its deployment, and only since release 0.3.0.
+// purposeOf classifies a run. Only the header of a deployment shows that it is a dry run, and only since release 0.3.0.
 func purposeOf(h runlog.Header) purpose {
 	switch h.Command {
 	case runlog.CommandPlan:
@@ -107,7 +107,8 @@ func headingOf(h *timeline.Run, root runlog.Header) heading {
 	return out
 }
 
-// describeWait shows the wait of a run, if it has one. That is the heading's own run, or the run of one of its stacks.
+// describeWait adds to the heading what the given run is waiting for, if anything. That run is the heading's own, or
+// the run of one of its stacks.
 func (h *heading) describeWait(of runlog.Header) {
 	w := of.Waiting
 	if w == nil || of.Result != "" || of.Status == runlog.StatusSettling {

@@ -23,7 +23,7 @@ const (
 	// fewestOfStack is how many runs of a stack are read at first, and newestOfStack how many for each poll.
 	fewestOfStack = 50
 	newestOfStack = 5
-	// mostNested is how many nested stacks are searched for their part of a drift check.
+	// mostNested is how many nested stacks are searched for the results of a drift check.
 	mostNested = 50
 )
 
@@ -42,7 +42,7 @@ type watchedStack struct {
 
 // stackPage is the response for the page of a stack.
 type stackPage struct {
-	// Digest is as in overview.
+	// Digest identifies the content, like overview.Digest.
 	Digest  string           `json:"digest"`
 	Row     *row             `json:"row,omitempty"`
 	Details *stackview.Stack `json:"details,omitempty"`
@@ -85,7 +85,7 @@ func (s *Server) stack(ctx context.Context, r *http.Request) (any, error) {
 		if response, err := s.ask(ctx, &w.query, w.changes, stackview.Query{Subject: stackview.Details, Stacks: []runlog.StackRef{ref}}); err == nil {
 			w.details = response.Details
 		} else if s.can.Queries != nil {
-			w.details = nil // the caller may no longer be admitted
+			w.details = nil // the caller may have lost access to the stack
 		}
 	}
 	if w.details == nil && s.can.Queries != nil {
@@ -135,7 +135,8 @@ func (w *watchedStack) poll(ctx context.Context, ref runlog.StackRef, depth int)
 	return w.read(ctx, ids)
 }
 
-// readPast reads the deploys that drift checks have pushed out of the newest runs, and the findings of the last check.
+// readPast reads the earlier deploys, which frequent drift checks can push out of the list of newest runs. It also
+// reads the findings of the last check.
 func (s *Server) readPast(ctx context.Context, w *watchedStack, ref runlog.StackRef) error {
 	details := cmp.Or(w.details, &stackview.Stack{})
 	changes := w.changes
@@ -193,7 +194,7 @@ func (s *Server) driftedResources(ctx context.Context, a *activity, checks []run
 	return list
 }
 
-// driftDifferences has the expected values as Old, and the actual ones as New.
+// driftDifferences converts a drift finding. Old is the expected value, and New is the actual value.
 func driftDifferences(f tasks.Finding) (list []difference) {
 	for _, d := range f.Differences {
 		list = append(list, difference{Path: d.Path, Old: valueText(d.Expected), New: valueText(d.Actual)})

@@ -11,10 +11,10 @@ import (
 const (
 	// queryInterval is the shortest time between two automatic repeats of a query to a control plane. Each one starts an execution.
 	queryInterval = 15 * time.Second
-	// pollsPerListing is how many polling intervals pass until the bucket is read again without a reason, where the console reads it itself.
-	// It finds what leaves no run, such as a deploy by cdkd.
+	// pollsPerListing is the number of polling intervals between routine listings, when the console reads the bucket
+	// itself. These listings find changes that create no run, such as a deploy by cdkd.
 	pollsPerListing = 60
-	// unknownETag stands for the state of a stack that can't be listed.
+	// unknownETag is the placeholder ETag for a stack whose state can't be listed.
 	unknownETag = "unknown"
 )
 

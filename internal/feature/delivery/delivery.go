@@ -18,13 +18,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/doctor/finding"
 )
 
-// Plane is a control plane, as its administrator can reach it.
+// Plane gives access to a control plane with an administrator's credentials.
 type Plane struct {
 	Config     aws.Config
 	Descriptor descriptor.Descriptor
 }
 
-// sweepTarget is the ID of the target with which a rule starts the sweep, and inboxTarget that of the rule for uploads.
+// sweepTarget and inboxTarget are the target IDs in the EventBridge rules for the sweep and for inbox uploads.
 const (
 	sweepTarget = "sweep"
 	inboxTarget = "deploy"

@@ -27,7 +27,7 @@ const (
 	// maxListed is how many messages doctor reads to list them, and maxRetried how many one command retries.
 	maxListed  = 20
 	maxRetried = 1000
-	// hiddenSeconds is how long other readers don't see a message if the command dies.
+	// hiddenSeconds is the visibility timeout. Received messages stay hidden that long if the command dies.
 	hiddenSeconds = 300
 )
 
@@ -68,7 +68,7 @@ func (m message) String() string {
 		Action string
 		Detail struct{ Object struct{ Key string } }
 	}
-	_ = json.Unmarshal(m.payload, &event) // The description does without these fields.
+	_ = json.Unmarshal(m.payload, &event) // These fields are optional in the description.
 	return cmp.Or(event.Detail.Object.Key, event.Action, "an event") + " for " + m.target[strings.LastIndex(m.target, ":")+1:] + " (" + m.cause + ")"
 }
 

@@ -28,8 +28,8 @@ func assetStorage(message string) (finding, bool) {
 	return f, storageNotFound.MatchString(message)
 }
 
-// commandsIn returns the command that an advice quotes. The reader's flags are not added: the command may need other credentials,
-// and then it is left in the advice, which says so.
+// commandsIn returns the command that is quoted in advice, without adding the user's flags. It returns nil if the
+// advice says that the command needs other credentials.
 func commandsIn(advice string) []string {
 	m := quotedCommand.FindStringSubmatch(advice)
 	if m == nil || strings.Contains(advice, "with credentials of") {

@@ -245,7 +245,7 @@ func aftermath(r *timeline.Run, stack string) string {
 	}
 	var skipped []string
 	var done, undos, undone int
-	// The cleanup after a replacement or a stack that has not succeeded is part of it, and is not counted again.
+	// If a replacement or a stack did not succeed, its skipped cleanup is not counted as a separate operation.
 	partOfUnfinished := map[string]bool{}
 	for _, op := range r.Ops {
 		if op.Status != timeline.Succeeded && (op.Action == string(plan.ActionReplace) || r.Kind == runlog.KindDeployment) {

@@ -37,7 +37,7 @@ type Lead struct {
 	Encoded string
 }
 
-// Fetcher follows a lead. It reports its own failures as Evidence.Problem.
+// Fetcher fetches the evidence that a Lead points to. It reports its own failures as Evidence.Problem.
 type Fetcher func(context.Context, Lead) []Evidence
 
 var (
@@ -81,7 +81,7 @@ func leadOf(r *timeline.Run, op *timeline.Op) *Lead {
 	return lead
 }
 
-// byHand returns the command that follows a lead, for a reader who has to use other credentials.
+// byHand returns the AWS CLI command that fetches the evidence, for a user who has to use other credentials.
 func (rd Reader) byHand(lead *Lead) []string {
 	switch {
 	case lead == nil:
@@ -116,7 +116,7 @@ func (rd Reader) AddEvidence(ctx context.Context, causes []Cause) {
 	}
 }
 
-// Remembering returns a Fetcher that keeps its results in memory for a while, for a page that polls. It is safe for concurrent use.
+// Remembering returns a Fetcher that briefly caches its results, for a page that polls. It is safe for concurrent use.
 func (fetch Fetcher) Remembering(clk clock.Clock) Fetcher {
 	if fetch == nil {
 		return nil

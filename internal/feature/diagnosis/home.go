@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Home is where the reader's commands look for a stack unless a flag says otherwise. A suggested command gets the flags that lead to the
-// right stack from there. The zero value adds none.
+// Home is the default account and region of the user's commands. A suggested command gets extra flags if its stack is
+// elsewhere. The zero value adds none.
 type Home struct {
 	Account, Region string
 	// PlaneRegion is the region of the control plane, or "" without one.
@@ -18,8 +18,8 @@ type Home struct {
 
 // AppFlags returns the flags for a command that takes the stack from the app, such as deploy. among are the stacks of the same run.
 //
-// If all of them are in one other region, they may have got it from --region, so the command needs that flag too. It must not move their
-// dependencies, so a stack that was deployed alone is selected alone.
+// If all of them are in the same non-default region, that region may have come from --region, so the command needs that
+// flag too. The flag must not move their dependencies, so a stack that was deployed alone is selected without them.
 func (h Home) AppFlags(stack runlog.StackRef, among *addrs.Set) []string {
 	flags := h.accountFlags(stack, among)
 	all := addrs.All(among)

@@ -14,12 +14,13 @@ import (
 )
 
 const (
-	// roundEvery is the least time between two requests for one group, as in the CDK CLI.
+	// roundEvery is the minimum time between two requests for one group, as in the CDK CLI.
 	roundEvery = 2 * time.Second
 	// requestEvery keeps the requests within the lowest quota of FilterLogEvents, which is five a second
 	// (https://docs.aws.amazon.com/AmazonCloudWatch/latest/logs/cloudwatch_limits_cwl.html).
 	requestEvery = 200 * time.Millisecond
-	// lateness is how long after its timestamp an event is still looked for. A function's instances deliver their events independently.
+	// lateness is how late an event may arrive and still be shown. A function's instances deliver their events
+	// independently.
 	lateness = 30 * time.Second
 )
 
@@ -30,8 +31,8 @@ type Event struct {
 	Message string
 }
 
-// Reader returns the events of a log group from a time on, oldest first. more is true if it has left out later ones. A group that does not
-// exist has no events. If the request is denied, the error wraps ErrDenied.
+// Reader returns the events of a log group since the given time, oldest first. more is true if it has left out later
+// ones. A group that does not exist has no events. If the request is denied, the error wraps ErrDenied.
 type Reader func(ctx context.Context, group string, since time.Time) (events []Event, more bool, err error)
 
 // ErrDenied means that the credentials may not read a log group.
@@ -41,7 +42,8 @@ var ErrDenied = errors.New("logs:FilterLogEvents is denied")
 // must not be called concurrently.
 type Tail struct {
 	Clock clock.Clock
-	// Show gets each event once, with the label of its group. Warn gets each kind of problem once for each stack.
+	// Show is called once for each event, with the label of its group. Warn is called once for each kind of problem in
+	// each stack.
 	Show func(label string, e Event)
 	Warn func(diag.Diagnostic)
 
@@ -54,7 +56,8 @@ type group struct {
 	stack       runlog.StackRef
 	name, label string
 	read        Reader
-	// since is the time from which the next request reads. seen has the times of the events from then on that have been shown, by ID.
+	// since is the start time of the next request. seen has the timestamps of the events since then that were already
+	// shown, by event ID.
 	since time.Time
 	seen  map[string]time.Time
 	// denied stops the requests until the next deploy.

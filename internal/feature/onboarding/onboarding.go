@@ -31,7 +31,7 @@ const (
 	tagValue = "onboard"
 )
 
-// None removes the role's permissions boundary or its trusted principals, where an empty value would keep them.
+// None is the value that removes the role's permissions boundary or its trusted principals. An empty value keeps them.
 const None = "none"
 
 // Request describes what the account should have. For a role that exists, a setting that is left empty keeps its value.
@@ -185,7 +185,7 @@ type Plan struct {
 	Steps []Step
 	// Role is the role as it will be; nil for a request that is AssetsOnly or Destroy.
 	Role *Role
-	// Warnings name the settings of the storage that AWS has denied to Apply.
+	// Warnings name the storage settings that Apply could not set because AWS denied access.
 	Warnings diag.Diagnostics
 }
 

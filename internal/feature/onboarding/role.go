@@ -54,7 +54,7 @@ func (r *Role) Rule(account string) *admission.Rule {
 // existingRole is a role as IAM has it.
 type existingRole struct {
 	Role
-	// ours says that onboarding created it. Of any other role only the ARN is read.
+	// ours is true if onboarding created the role. For any other role, only the ARN is read.
 	ours        bool
 	trustPolicy iampolicy.Document
 }
@@ -118,7 +118,7 @@ func noPolicies() error {
 		"Name them with --execution-policy ARN, which may be repeated.")
 }
 
-// wanted applies a request to the settings of the role that exists, if one does.
+// wanted returns the desired role: the settings of the existing role, if there is one, with the request applied.
 func (c roleClient) wanted(ctx context.Context, r Request, have *existingRole) (*Role, error) {
 	want := Role{ARN: "arn:" + c.partition + ":iam::" + r.Account + ":role/" + r.RoleName}
 	if have != nil {
@@ -172,7 +172,7 @@ func (c roleClient) sameTrust(a, b Trust) bool {
 	return samePolicy(a.document(c.partition), b.document(c.partition))
 }
 
-// principalARNs spells principals as IAM returns them.
+// principalARNs converts principals to the form in which IAM returns them.
 func (c roleClient) principalARNs(principals []string) []string {
 	var arns []string
 	for _, p := range principals {
@@ -200,7 +200,7 @@ func (c roleClient) policiesExist(ctx context.Context, policies []string) error 
 	return nil
 }
 
-// differences describes what turns one role into another, a line for each change.
+// differences describes the changes from have to want, one line for each.
 func differences(have, want *Role) []string {
 	var lines []string
 	if !slices.Equal(have.PlaneRoles, want.PlaneRoles) {

@@ -22,12 +22,12 @@ import (
 	store "github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 )
 
-// found is what exists of a bucket or repository.
+// found describes the current state of a bucket or repository.
 type found struct {
 	exists bool
-	// ours says that it has the tag of onboarding.
+	// ours is true if the resource has the onboarding tag.
 	ours bool
-	// unfinished says that an onboarding was interrupted before it had configured it.
+	// unfinished is true if onboarding was interrupted before it had configured the resource.
 	unfinished bool
 	empty      bool
 }
@@ -35,9 +35,9 @@ type found struct {
 // container is a bucket or a repository.
 type container interface {
 	read(ctx context.Context) (found, error)
-	// create also completes one that is unfinished.
+	// create creates the resource, or finishes configuring it after an interruption.
 	create(ctx context.Context) (warnings diag.Diagnostics, err error)
-	// delete fails for one that is not empty, unless withAssets is set.
+	// delete deletes the resource. It fails if the resource is not empty, unless withAssets is set.
 	delete(ctx context.Context, withAssets bool) error
 }
 

@@ -19,7 +19,8 @@ const (
 	longestExpression = 4096 // bytes
 )
 
-// mistake is one finding of typeCheck. correction replaces the text at its place, and is empty when nothing obvious does.
+// mistake is one finding of typeCheck. correction is the replacement for the wrong text, or "" if there is no obvious
+// fix.
 type mistake struct {
 	at                  literal
 	message, correction string
@@ -59,7 +60,7 @@ func correct(source string, positions *ast.SourceInfo, mistakes []mistake) strin
 		from := min(max(start(m), 0), len(runes))
 		head := string(runes[:from])
 		tail := string(runes[from:])
-		// The position of a field is that of its dot or of the has() around it, so the name comes at or after it.
+		// CEL reports a field at the position of its dot or of the enclosing has(), so search for the name from there.
 		found := regexp.MustCompile(`["']?\b` + regexp.QuoteMeta(m.at.text) + `\b["']?`).FindStringIndex(tail)
 		if found == nil || m.correction == "" {
 			continue

@@ -15,9 +15,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// typeCheck finds the parts of a policy that can't mean what they say: a field that the input does not have, a comparison with a value
-// that a field never has, a comparison of different kinds. CEL evaluates most of these to false without an error, and the policy then allows
-// what it was written to refuse.
+// typeCheck finds mistakes in a policy: a field that the input does not have, a comparison with a value that a field
+// never has, a comparison of different kinds. CEL evaluates most of these to false without an error, and the policy
+// then allows what it was written to refuse.
 //
 // CEL's own checker is not given the types. It knows no enumerations of strings, and it would reject correct policies that earlier releases
 // accepted, such as c["action"] or a list of both changes and reasons. This check follows the types through the expression, says nothing
@@ -169,7 +169,8 @@ func (c *checker) index(e ast.Expr, of, key *valueType) *valueType {
 	return c.key(of, key, true)
 }
 
-// key checks the fields of an object that a string can name, and returns the type of the field if it names only one.
+// key checks each string that is used as a key of an object. If the key can be only one string, it returns the type of
+// that field.
 func (c *checker) key(of, key *valueType, quoted bool) (t *valueType) {
 	if key == nil || of == nil || of.kind != kindObject {
 		return nil
@@ -228,7 +229,8 @@ func (c *checker) compare(e ast.Expr, a, b *valueType) {
 		case a.allowed != nil && !slices.Contains(a.allowed, l.text):
 			c.report(l, quote(intended(l.text, a.allowed)), "%q is not a valid %s; the values are %s", l.text, a.field, listed(a.allowed))
 		case a.field == "type":
-			// AWS adds types all the time, so an unknown one is an error only if it is a known one in other capitals.
+			// AWS adds types all the time, so an unknown one is an error only if it differs from a known type only in
+			// case.
 			names := schema.Names()
 			if i := slices.IndexFunc(names, func(name string) bool { return strings.EqualFold(name, l.text) }); i >= 0 && !slices.Contains(names, l.text) {
 				c.report(l, quote(names[i]), "%q is not a valid resource type, because types are case-sensitive", l.text)
@@ -244,7 +246,7 @@ func (t *valueType) described() string {
 	return fmt.Sprintf("%s (%s)", t.field, t.kind)
 }
 
-// intended returns the allowed value that a wrong one is a synonym or a misspelling of, or "".
+// intended returns the allowed value that the author probably meant, or "". It recognizes synonyms and misspellings.
 func intended(wrong string, allowed []string) string {
 	for _, synonyms := range [][]string{{"add", "create"}, {"modify", "update", "change"}, {"remove", "delete", "destroy"}} {
 		if !slices.Contains(synonyms, strings.ToLower(wrong)) {
@@ -259,7 +261,7 @@ func intended(wrong string, allowed []string) string {
 
 func listed(values []string) string { return `"` + strings.Join(values, `", "`) + `"` }
 
-// quote writes a correction as a string of CEL.
+// quote writes a correction as a CEL string literal.
 func quote(correction string) string {
 	if correction == "" {
 		return ""

@@ -30,7 +30,7 @@ type valueType struct {
 	allowed []string
 	// literals are the string literals of the policy that the value can be.
 	literals []literal
-	// item is the type of the items of a list, or of the keys of a map that the policy writes.
+	// item is the type of the items of a list, or of the keys of a map literal.
 	item *valueType
 	// fields has the types of the fields of an object in the input.
 	fields map[string]*valueType

@@ -54,7 +54,7 @@ func allowedOnlyBy(a, b admission.Rule) string {
 	return ""
 }
 
-// mayDeployTo reports whether a rule's roles don't exclude an account.
+// mayDeployTo reports whether a rule's roles allow it to deploy to an account.
 func mayDeployTo(r admission.Rule, account string) bool {
 	return len(r.Roles) == 0 || slices.ContainsFunc(r.Roles, func(role admission.Role) bool { return accountOf(role.ARN) == account })
 }

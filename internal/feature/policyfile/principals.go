@@ -20,10 +20,11 @@ import (
 
 func isARN(principal string) bool { return strings.HasPrefix(principal, "arn:") }
 
-// principalID matches the beginning of an aws:userid, or of a pattern for some: that of a user, a role or an account.
+// principalID matches the beginning of the aws:userid of a user, a role or an account. It also matches patterns for
+// such IDs.
 var principalID = regexp.MustCompile(`^(A[A-Z0-9]*|[0-9]*)($|[:*?[])`)
 
-// isName reports whether a principal is something else than an ID or a pattern for IDs, such as the name of a user.
+// isName reports whether a principal is neither an ID nor a pattern for IDs. A user name is an example.
 func isName(principal string) bool { return !principalID.MatchString(principal) }
 
 // isRoleID reports whether a principal is the ID of a role, without a session or a wildcard.
@@ -38,7 +39,7 @@ type Directory struct {
 	Lookup func(ctx context.Context, kind, name string) (string, error)
 }
 
-// IAM returns the directory of the account that cfg has credentials of.
+// IAM returns the directory of the account that the credentials in cfg belong to.
 func IAM(cfg aws.Config, account string) Directory {
 	client := iam.NewFromConfig(cfg)
 	return Directory{Account: account, Lookup: func(ctx context.Context, kind, name string) (string, error) {

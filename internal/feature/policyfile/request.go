@@ -27,8 +27,8 @@ func (d Directory) Who(ctx context.Context, caller string) (admission.Who, error
 	return admission.Who{Principal: caller}, nil
 }
 
-// Options returns the options of a request that has the named ones, as a rule spells them. It fails if a rule can't name the command or
-// one of the options.
+// Options returns request options in which the named options are set. The names are those that rules use. It fails if a
+// rule can't name the command or one of the options.
 func Options(command string, names []string) (run.Options, error) {
 	var options run.Options
 	probe, err := json.Marshal(admission.Policy{Version: 1, Rules: []admission.Rule{{Commands: []string{command}, Options: names}}})
@@ -46,7 +46,8 @@ func Options(command string, names []string) (run.Options, error) {
 	return options, nil
 }
 
-// set gives the option with a JSON key some value of its type. A rule only asks whether an option is set.
+// set sets the option whose JSON key is name to an arbitrary value of its type. A rule checks only whether an option is
+// set.
 func set(options *run.Options, name string) bool {
 	for _, value := range []string{`true`, `"set"`, `["set"]`, `{"set": "set"}`} {
 		dec := json.NewDecoder(strings.NewReader(fmt.Sprintf(`{%q: %s}`, name, value)))

@@ -48,7 +48,7 @@ func Policy(plans []plan.StackView) (iampolicy.Document, diag.Diagnostics) {
 }
 
 func size(policy iampolicy.Document) int {
-	text, _ := json.Marshal(policy) // It consists of strings.
+	text, _ := json.Marshal(policy) // Marshaling strings can't fail.
 	return len(text)
 }
 
@@ -90,7 +90,8 @@ func merge(plans []plan.StackView, pattern func(stack, resource string) string) 
 	return iampolicy.New(statements...)
 }
 
-// storageProbe returns the need of a stack with assets to find out whether its account has Slipway's own asset storage.
+// storageProbe returns the permission that a stack with assets needs to check whether its account has Slipway's own
+// asset storage.
 func storageProbe(v plan.StackView) []plan.Need {
 	publishes := func(n plan.Need) bool {
 		return n.LogicalID == "" && (slices.Contains(n.Actions, "s3:PutObject") || slices.Contains(n.Actions, "ecr:PutImage"))
@@ -105,7 +106,7 @@ func storageProbe(v plan.StackView) []plan.Need {
 	}}
 }
 
-// widest sorts patterns, and drops those that another one includes by its final wildcard.
+// widest sorts patterns, and drops those that are covered by another pattern's trailing wildcard.
 func widest(patterns []string) []string {
 	all := collections.Set(patterns)
 	return slices.DeleteFunc(collections.SortUnique(patterns), func(p string) bool {

@@ -95,7 +95,8 @@ func (s *scheduler) run(ops []plan.Operation) {
 	}
 }
 
-// dependents returns, by index, how many of ops each operation waits for and, by ID, the indexes of the operations that wait for it.
+// dependents returns the dependency graph of ops. left[i] is how many operations ops[i] waits for. waiting maps an
+// operation's ID to the indexes of the operations that wait for it.
 func dependents(ops []plan.Operation) (left []int, waiting map[string][]int) {
 	left = make([]int, len(ops))
 	waiting = map[string][]int{}

@@ -15,13 +15,14 @@ import (
 )
 
 const (
-	// runsOfAPiece and filesOfAPiece bound one piece of a pass.
+	// runsOfAPiece and filesOfAPiece limit the size of one batch of a pass.
 	runsOfAPiece  = 1000
 	filesOfAPiece = 5000
-	// templatesEvery is the least time between two passes that delete templates. Such a pass reads the documents of all runs.
+	// templatesEvery is the minimum time between two passes that delete templates. Such a pass reads the documents of
+	// all runs.
 	templatesEvery = 7 * 24 * time.Hour
-	// clockSkew allows for processes whose clocks differ. outliving also allows for a stack's run that starts nested stacks after its
-	// deployment was closed as interrupted.
+	// clockSkew allows for processes whose clocks differ. outliving is longer, because a stack's run can still start
+	// nested stacks after its deployment was closed as interrupted.
 	clockSkew = time.Hour
 	outliving = 24 * time.Hour
 )
@@ -33,17 +34,18 @@ const (
 	deletingTemplates = "templates"
 )
 
-// Pass is the progress of a control plane's collection, which the caller stores between invocations. Every piece is idempotent, so
-// progress that was not stored is only repeated. The zero value has nothing to do.
+// Pass is the progress of a control plane's garbage collection, which the caller stores between invocations. Every
+// batch is idempotent, so work is simply repeated if its progress was not stored. The zero value has nothing to do.
 type Pass struct {
 	Phase string `json:"phase,omitempty"`
-	// Cutoff is the time before which a run must have ended, and a template must have been written.
+	// Cutoff limits the pass to runs that ended before this time, and to templates that were written before it.
 	Cutoff time.Time `json:"cutoff,omitzero"`
-	// Before moves back through the run log. The runs that were created before it have not been looked at.
+	// Before is a cursor that moves backwards through the run log. Runs created before it have not been examined yet.
 	Before time.Time `json:"before,omitzero"`
 	// TemplatesAt is when the latest search for templates began.
 	TemplatesAt time.Time `json:"templatesAt,omitzero"`
-	// Templates are the keys of the old templates to which no run's document up to the key After refers.
+	// Templates are the keys of the old templates that no scanned run document refers to. After is the key of the last
+	// scanned document.
 	Templates []string `json:"templates,omitempty"`
 	After     string   `json:"after,omitempty"`
 }
@@ -59,7 +61,7 @@ func (p *Pass) Begin(now time.Time, age time.Duration) {
 	}
 }
 
-// Continue does one piece of the pass, and then more until the given time. It returns how many runs it has deleted.
+// Continue processes one batch, and then more until the given time. It returns how many runs it has deleted.
 func (p *Pass) Continue(ctx context.Context, objects objectstore.Store, log runlog.Store, now func() time.Time, until time.Time) (deleted int, err error) {
 	c := newCollection(objects, log)
 	c.listNewRuns = func(ctx context.Context) ([]objectstore.Info, error) { return c.listRunsSince(ctx, p.TemplatesAt) }
@@ -82,8 +84,8 @@ func (p *Pass) Continue(ctx context.Context, objects objectstore.Store, log runl
 	return len(c.Runs), err
 }
 
-// scanStacks reads the documents of stacks and rollouts that keep runs. It leaves out the state under other prefixes: the janitor may not
-// read it, and it names no run of a control plane.
+// scanStacks reads the documents of stacks and rollouts that can protect a run from deletion. It leaves out the state
+// under other prefixes: the janitor may not read it, and it names no run of a control plane.
 func (c *Collection) scanStacks(ctx context.Context) error {
 	bounds := listing.Bounds{Delimiter: layout.HistoryDelimiter, Folders: []string{
 		layout.RunFolder.Prefix(), layout.LogPrefix, layout.Template.Prefix(), layout.Audit.Prefix(), layout.AuditOfRead.Prefix(),
@@ -133,8 +135,8 @@ func (p *Pass) deleteRuns(ctx context.Context, c *Collection, now time.Time) err
 	return err
 }
 
-// deployments returns all runs of the deployments that were created in a period and may have expired, newest first. That includes
-// the runs of the period whose deployment an interrupted collection has deleted.
+// deployments returns all runs of the deployments that were created in a period and may have expired, newest first. It
+// includes runs of the period that were left behind when an interrupted collection deleted their deployment.
 func (c *Collection) deployments(ctx context.Context, since, before, cutoff time.Time) ([]runlog.Header, error) {
 	period, err := c.log.ListRuns(ctx, runlog.Filter{Since: since, Before: before})
 	if err != nil {

@@ -5,7 +5,8 @@
 // to any of them. The last change of every stack is therefore kept. The runs of another plane that shares the bucket are left to that
 // plane.
 //
-// Find searches everything at once, so that a user can confirm the result. A Pass works in pieces, for a function with a time limit.
+// Find searches everything at once, so that a user can confirm the result. A Pass works in batches, for a function with
+// a time limit.
 package retention
 
 import (

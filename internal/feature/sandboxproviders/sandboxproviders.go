@@ -18,9 +18,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
-// Registry connects the sandbox's Cloud Control, direct API and custom resource handler. The routes are those of AWS: what has a
-// direct provider there goes through the direct API, and with a property that this can't set through Cloud Control. The direct API
-// also stands in for CloudFormation, the last resort. If wrap is not nil, it decorates every provider.
+// Registry returns providers for the sandbox's Cloud Control API, direct API and custom resource handler. Resources are
+// routed as they are on AWS. A type with an SDK provider uses the direct API, unless the resource has a property that
+// the SDK provider can't set, in which case it uses Cloud Control. The direct API also stands in for CloudFormation,
+// the last resort. If wrap is not nil, it decorates every provider.
 func Registry(endpoint string, shared *http.Client, clk clock.Clock, wrap func(provider.Provider) provider.Provider) *provider.Registry {
 	if wrap == nil {
 		wrap = func(p provider.Provider) provider.Provider { return p }
@@ -50,12 +51,12 @@ func Registry(endpoint string, shared *http.Client, clk clock.Clock, wrap func(p
 	}
 }
 
-// cloudControl makes the real Cloud Control client for an account and region of the sandbox.
+// cloudControl creates the real Cloud Control client for an account and region of the sandbox.
 func cloudControl(endpoint string, shared *http.Client) func(account, region string) cc.API {
 	return func(account, region string) cc.API {
 		return cloudcontrol.New(cloudcontrol.Options{
 			Region: region, BaseEndpoint: aws.String(endpoint), HTTPClient: shared,
-			// The sandbox takes an access key id that is an account id for that account.
+			// If the access key ID is an account ID, the sandbox runs the request in that account.
 			Credentials: credentials.NewStaticCredentialsProvider(account, "sandbox", ""),
 		})
 	}

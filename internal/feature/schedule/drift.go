@@ -23,10 +23,10 @@ import (
 const (
 	// period is the deduplication window: requests within one period get the same runs, because EventBridge delivers at least once.
 	period = time.Hour
-	// mostChecks is how many checks are open at once, unless a tenth of the concurrency limit is less.
+	// mostChecks limits how many checks run at once. They are also limited to a tenth of the concurrency limit.
 	mostChecks = 20
-	// pollEvery is the interval at which the open checks are read. If none has ended for patience, they probably wait behind deploys, and
-	// the invocation leaves the round to the next sweep.
+	// pollEvery is the interval at which the open checks are read. patience is how long to wait for one to end. After
+	// that they are probably queued behind deploys, so the invocation leaves the round to the next sweep.
 	pollEvery = 2 * time.Second
 	patience  = 30 * time.Second
 )
@@ -36,14 +36,15 @@ type round struct {
 	// Hour is when the round began. The IDs of its runs derive from it.
 	Hour       time.Time `json:"hour,omitzero"`
 	Unfinished bool      `json:"unfinished,omitempty"`
-	// After is the position of the last stack whose turn has come.
+	// After is the position of the last stack that the round has processed.
 	After string `json:"after,omitempty"`
 	// Open has the IDs of the checks that are not known to have ended.
 	Open []string `json:"open,omitempty"`
 }
 
-// Drift begins a round of drift checks, unless one is unfinished. The round has each deployed stack that the admission policy has a rule
-// for. Drift starts as many checks as there are free slots, and returns their run IDs. own is the control plane's account.
+// Drift begins a round of drift checks, unless one is unfinished. The round covers each deployed stack that the
+// admission policy has a rule for. Drift starts as many checks as there is capacity for, and returns their run IDs. own
+// is the control plane's account.
 func Drift(ctx context.Context, e *run.Engine, own string) (started []string, err error) {
 	err = advance(ctx, e, "drift", func(r *round) (err error) {
 		if hour := e.Clock.Now().UTC().Truncate(period); !r.Unfinished && hour.After(r.Hour) {
@@ -55,7 +56,7 @@ func Drift(ctx context.Context, e *run.Engine, own string) (started []string, er
 	return started, err
 }
 
-// ContinueDrift starts the further checks of an unfinished round as slots become free, for a few minutes.
+// ContinueDrift starts the remaining checks of an unfinished round as capacity becomes free, for a few minutes.
 func ContinueDrift(ctx context.Context, e *run.Engine, own string) (started []string, err error) {
 	err = advance(ctx, e, "drift", func(r *round) (err error) {
 		started, err = r.startChecks(ctx, e, own, endOfSlice(ctx, e))
@@ -64,8 +65,9 @@ func ContinueDrift(ctx context.Context, e *run.Engine, own string) (started []st
 	return started, err
 }
 
-// startChecks starts checks, and waits for free slots until the given time. After a temporary error, the next invocation continues with
-// the same stack. A check that can't be started for another reason does not keep the others from starting.
+// startChecks starts checks, and waits for free capacity until the given time. After a temporary error, the next
+// invocation continues with the same stack. A check that can't be started for another reason does not keep the others
+// from starting.
 func (r *round) startChecks(ctx context.Context, e *run.Engine, own string, until time.Time) (started []string, failures error) {
 	if !r.Unfinished {
 		return nil, nil
@@ -97,7 +99,7 @@ func (r *round) startChecks(ctx context.Context, e *run.Engine, own string, unti
 	return started, failures
 }
 
-// remaining returns the stacks whose turn has not come, in order.
+// remaining returns the stacks that the round has not processed yet, in order.
 func (r *round) remaining(ctx context.Context, e *run.Engine, own string) ([]run.StackRequest, error) {
 	policy, err := admission.ReadPolicy(ctx, e.Objects)
 	if err != nil {
@@ -125,7 +127,7 @@ func position(stack runlog.StackRef) string {
 	return fmt.Sprintf("%08x %s", crc32.ChecksumIEEE([]byte(stack.String())), stack)
 }
 
-// awaitSlot waits until another check may be open. It reports false if it has given up.
+// awaitSlot waits until another check may start. It reports false if it has given up.
 func (r *round) awaitSlot(ctx context.Context, e *run.Engine, until time.Time) (bool, error) {
 	slots := mostChecks
 	if e.Limit > 0 {

@@ -1,8 +1,9 @@
 // Package schedule does the jobs that a control plane performs on a schedule: the drift checks, the collection of old runs and the expiry
 // of previews.
 //
-// A job can take longer than one invocation of the janitor. So its schedule only begins it, its progress is stored in the state bucket,
-// and every sweep continues it. The work is idempotent. If an invocation dies or two of them overlap, some of it is only repeated.
+// A job can take longer than one invocation of the janitor. So its schedule only begins it, its progress is stored in
+// the state bucket, and every sweep continues it. The work is idempotent. If an invocation dies or two of them overlap,
+// some of the work is simply repeated.
 package schedule
 
 import (
@@ -56,8 +57,8 @@ func endOfSlice(ctx context.Context, e *run.Engine) time.Time {
 
 var document = format.Document{Member: "version", Newest: 1}
 
-// advance reads a job's progress, calls work, and stores the progress if it has changed, also after an error of work. If another
-// invocation has stored its progress meanwhile, that one counts.
+// advance reads a job's progress, calls work, and stores the progress if it has changed, even if work fails. If another
+// invocation has stored its progress in the meantime, that progress is kept instead.
 func advance[Progress any](ctx context.Context, e *run.Engine, job string, work func(*Progress) error) error {
 	key := layout.Schedule.Key(fmt.Sprintf("%.8x", sha256.Sum256([]byte(e.Plane))), job)
 	var progress Progress

@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// groups returns the groups in which the caller may see every stack, without their roles. With a name it returns only that group, with the
-// stacks that its destroy has.
+// groups returns the groups in which the caller may see every stack, without their roles. With a name it returns only
+// that group, with the stacks that destroying the group would delete.
 func (r Reader) groups(ctx context.Context, name string) ([]stackgroup.Group, error) {
 	index := stackgroup.Index{Objects: r.States.Objects, States: r.bucket()}
 	all, err := index.Read(ctx)

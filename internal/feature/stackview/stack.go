@@ -32,7 +32,7 @@ type Stack struct {
 	Imports     []Import   `json:"imports,omitempty"`
 	// Nested names the stacks that are nested in this one, at any depth.
 	Nested []string `json:"nested,omitempty"`
-	// Past is the history that cdkd shares, newest first. It outlives the run log.
+	// Past is the history that Slipway shares with cdkd, newest first. It outlives the run log.
 	Past []state.DeploymentRun `json:"past,omitempty"`
 	// Notes say what could not be read besides the state.
 	Notes []string `json:"notes,omitempty"`

@@ -26,7 +26,8 @@ type Subject string
 
 // The subjects.
 const (
-	// List lists all stacks without reading their state. Query.Stacks names further stacks, which may have none.
+	// List lists all stacks without reading their state. Query.Stacks names additional stacks to check access for,
+	// which need not have state.
 	List Subject = "list"
 	// Check reads the state of Query.Stacks, and returns the entries of those that have a problem.
 	Check Subject = "check"
@@ -40,7 +41,7 @@ const (
 	Groups Subject = "groups"
 )
 
-// MaxReads is how many stacks one Check may name, and how many runs one Changes.
+// MaxReads limits the stacks in one Check query, and the runs in one Changes query.
 const MaxReads = 100
 
 // concurrentReads is how many files are read at once.
@@ -127,7 +128,8 @@ func (r Reader) rights(ref runlog.StackRef) Rights {
 	return r.Access(ref)
 }
 
-// open returns the files of a stack that the caller may see. Its refusal does not say whether the stack exists.
+// open returns the files of a stack that the caller may see. If access is denied, the error does not reveal whether the
+// stack exists.
 func (r Reader) open(ctx context.Context, ref runlog.StackRef) (stackstate.Files, Rights, error) {
 	rights := r.rights(ref)
 	switch {

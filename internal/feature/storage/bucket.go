@@ -191,5 +191,6 @@ func (c bucketClient) versioning(ctx context.Context) (*Change, error) {
 	return change, nil
 }
 
-// unset reports whether a bucket lacks the setting that was read. S3 has another error code for each, with the same status.
+// unset reports whether a bucket lacks the setting that was read. S3 has a different error code for each setting, but
+// always the same status.
 func unset(err error) bool { return awscall.Status(err) == http.StatusNotFound }

@@ -21,8 +21,9 @@ const (
 	abortDays       = 7
 )
 
-// lifecycle narrows overwrittenRule if nobody has edited it, and adds Slipway's rules, each for one of its prefixes. It keeps all other
-// rules. S3 applies the shortest expiration, so it adds none where the user has chosen one.
+// lifecycle narrows overwrittenRule if nobody has edited it, and adds Slipway's rules, each for one of its prefixes. It
+// keeps all other rules. S3 applies the shortest expiration, so lifecycle adds no rule where the user has already set
+// an expiration.
 func (c bucketClient) lifecycle(ctx context.Context) (*Change, error) {
 	if len(c.Expires) == 0 {
 		return nil, nil

@@ -33,7 +33,8 @@ func requireTLS(sid string, resources []string) iampolicy.Statement {
 	return deny(sid, resources).If("Bool", "aws:SecureTransport", "false")
 }
 
-// policy only ever adds statements. A policy that exists may admit other accounts on purpose, so it gets only the one for TLS.
+// policy returns the change that the bucket policy needs, and never removes a statement. An existing policy may allow
+// other accounts on purpose, so it gets only the statement that requires TLS.
 func (c bucketClient) policy(ctx context.Context) (*Change, error) {
 	resources, scope := c.policyScope()
 	var document any

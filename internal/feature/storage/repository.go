@@ -41,7 +41,7 @@ func (r Repository) Plan(ctx context.Context, cfg aws.Config) (*Plan, error) {
 			return err
 		}
 		if p.Unknown {
-			p.settings = nil // Nobody has agreed to a change of an existing repository.
+			p.settings = nil // The user has not agreed to change an existing repository.
 		}
 		return nil
 	}
@@ -57,7 +57,7 @@ func (c repositoryClient) create(ctx context.Context) error {
 	return err
 }
 
-// policy leaves a policy that exists as it is.
+// policy returns a change that adds the repository policy. It never changes an existing policy.
 func (c repositoryClient) policy(ctx context.Context) (*Change, error) {
 	_, err := c.GetRepositoryPolicy(ctx, &ecr.GetRepositoryPolicyInput{RepositoryName: &c.Name})
 	if err == nil {

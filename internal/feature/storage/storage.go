@@ -29,7 +29,7 @@ type setting func(context.Context) (*Change, error)
 type Plan struct {
 	// Resource is its type and name, as in "bucket state".
 	Resource string
-	// New is true if it does not exist. It then gets all settings, and Changes is empty.
+	// New is true if the resource does not exist. It then gets all settings, and Changes is empty.
 	New bool
 	// Unknown is true if New is only assumed, because the caller may not look for the resource.
 	Unknown bool

@@ -20,7 +20,8 @@ type Resource struct {
 	Path string
 }
 
-// Relative returns the address within the outermost stack: the logical ID, after those of the nested stacks around it.
+// Relative returns the address within the outermost stack: the logical ID, prefixed with the logical IDs of the
+// enclosing nested stacks.
 func (r Resource) Relative() string {
 	return strings.Join(append(strings.Split(r.Stack.Name, "~")[1:], r.LogicalID), "/")
 }
@@ -28,8 +29,8 @@ func (r Resource) Relative() string {
 // String returns "Stack/LogicalID".
 func (r Resource) String() string { return r.Stack.Name + "/" + r.LogicalID }
 
-// Find returns the resource that an address means. A logical ID wins over a construct path with the same spelling. It is an error if the
-// address means several resources.
+// Find returns the resource that an address refers to. A logical ID wins over a construct path with the same spelling.
+// It is an error if the address matches several resources.
 func Find(list []Resource, address string) (r Resource, ok bool, err error) {
 	found := byID(list, address)
 	if len(found) == 0 {
@@ -44,7 +45,7 @@ func Find(list []Resource, address string) (r Resource, ok bool, err error) {
 	return r, false, ambiguous(address, found)
 }
 
-// FindAll returns the resource that a logical ID means, or all resources of the construct that a path means.
+// FindAll returns the resource with the given logical ID, or all resources under the given construct path.
 func FindAll(list []Resource, address string) ([]Resource, error) {
 	if found := byID(list, address); len(found) > 1 {
 		return nil, ambiguous(address, found)
@@ -85,7 +86,7 @@ func byID(list []Resource, address string) []Resource {
 	})
 }
 
-// matching returns the resources that fit an address, or the rest of it after their account and region.
+// matching returns the resources that match an address. The address may begin with the resource's account and region.
 func matching(list []Resource, address string, fits func(r Resource, text string) bool) (found []Resource) {
 	address = strings.TrimSuffix(strings.ReplaceAll(address, nestedTitle, "~"), "/")
 	for _, r := range list {
@@ -100,7 +101,8 @@ func matching(list []Resource, address string, fits func(r Resource, text string
 	return found
 }
 
-// hasPath reports whether text is a spelling of path, which is the resource's own or that of a construct around it.
+// hasPath reports whether text is an accepted form of path. path is the construct path of the resource or of an
+// enclosing construct.
 func (r Resource) hasPath(text, path string) bool {
 	if path == "" {
 		return false

@@ -40,8 +40,9 @@ func OfEvent(e runlog.Event) runlog.StackRef {
 
 var identity = regexp.MustCompile(`([0-9]{12})/([a-z0-9-]+)/([^/]+)$`)
 
-// OfOperation returns the stack that an operation of a deployment works on, if the operation's ID says so. It does for a stack whose name
-// occurs twice in the deployment. A stack that was skipped has no run and no events of its own that would name its account.
+// OfOperation returns the stack that an operation of a deployment works on, if the operation's ID has the stack's full
+// address. That is the case when two stacks of the deployment have the same name. A stack that was skipped has no run
+// and no events of its own that would name its account.
 func OfOperation(id string) (stack runlog.StackRef, ok bool) {
 	m := identity.FindStringSubmatch(id)
 	if m == nil {
@@ -102,7 +103,7 @@ func (s *Set) Key(ref runlog.StackRef) string {
 	return ref.Name
 }
 
-// Named returns the stacks that have a name, in the order in which they were added.
+// Named returns the stacks with the given name, in the order in which they were added.
 func (s *Set) Named(name string) []runlog.StackRef { return slices.Clone(s.byName[name]) }
 
 // All returns the stacks of a set, in no particular order.

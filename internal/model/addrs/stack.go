@@ -58,8 +58,8 @@ func (a Stack) DefaultName() string {
 	return a.Name
 }
 
-// Matches reports whether the address means a stack, or a stack nested in it. aliases are the stack's construct path and artifact ID.
-// An empty account or region of the stack matches any.
+// Matches reports whether the address refers to the given stack, or a stack nested in it. aliases are the stack's
+// construct path and artifact ID. An empty account or region of the stack matches any.
 func (a Stack) Matches(stack runlog.StackRef, aliases ...string) bool {
 	named := a.Name == stack.Name
 	for _, alias := range aliases {

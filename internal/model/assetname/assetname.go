@@ -15,7 +15,7 @@ import (
 const (
 	// digestLength is the length of the SHA-256, in hex, that the CDK puts into the name of every asset.
 	digestLength = 64
-	// shortestEncoded is the length from which a word is also decoded as Base64.
+	// shortestEncoded is the minimum length of a word that is also decoded as Base64.
 	shortestEncoded = 24
 )
 

@@ -103,7 +103,7 @@ func TooLarge(path string) diag.Diagnostic {
 	}
 }
 
-// TooMuchWork is the error for a pass that has used up its work at the path.
+// TooMuchWork returns the error for a pass that exceeds its work limit at path.
 func TooMuchWork(path string) diag.Diagnostic {
 	return diag.Diagnostic{
 		Severity: diag.Error, Path: path, Summary: tooMuchWork,
@@ -112,7 +112,8 @@ func TooMuchWork(path string) diag.Diagnostic {
 	}
 }
 
-// TooMuchNested is the error for the nested stack with which the values of all nested stacks of one stack exceed limits.NestedValues.
+// TooMuchNested returns the error for a stack whose nested stacks together exceed limits.NestedValues. logicalID is the
+// nested stack that crossed the limit.
 func TooMuchNested(parent, logicalID string) diag.Diagnostic {
 	return diag.Diagnostic{
 		Severity: diag.Error, Stack: parent, LogicalID: logicalID, Summary: tooMuchNested,

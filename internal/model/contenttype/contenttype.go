@@ -39,7 +39,7 @@ func With(ctx context.Context, contentType string) context.Context {
 	return context.WithValue(ctx, key{}, contentType)
 }
 
-// From returns the content type that With has set, or that of arbitrary bytes.
+// From returns the content type that With has set, or application/octet-stream.
 func From(ctx context.Context) string {
 	if contentType, ok := ctx.Value(key{}).(string); ok {
 		return contentType

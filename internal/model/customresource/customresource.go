@@ -14,8 +14,8 @@ import (
 // ServiceToken is the property that names the handler.
 const ServiceToken = "ServiceToken"
 
-// HandlerChanges reports whether was is a custom resource that gets another ServiceToken or another custom type name. Many handlers choose
-// their code by the type name. was may be nil.
+// HandlerChanges reports whether an update changes the ServiceToken or the type name of a custom resource. Many
+// handlers choose their code by the type name. was is the resource's current entry, and may be nil.
 func HandlerChanges(was *state.Resource, typeName string, properties map[string]any) bool {
 	if was == nil || !template.IsCustomResource(was.ResourceType) || !template.IsCustomResource(typeName) {
 		return false

@@ -6,7 +6,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// Rules are the user's choices, with the names that they have where the user made them.
+// Rules are the user's settings for findings. StrictName and IgnoreErrorsName are the names under which the user sets
+// them, for use in messages.
 type Rules struct {
 	Strict, IgnoreErrors         bool
 	StrictName, IgnoreErrorsName string

@@ -8,8 +8,8 @@ import (
 // Role is an IAM identity of a control plane.
 type Role string
 
-// Each Lambda function has a role of its name. The sessions of Responses sign the response URLs of custom resources. Caller is anyone who
-// has the caller policy, and has access only where {caller} is their own ID.
+// Each Lambda function has a role with the same name. The sessions of Responses sign the response URLs of custom
+// resources. Caller is anyone who has the caller policy, and has access only where {caller} is their own ID.
 const (
 	Planner     Role = "planner"
 	Provisioner Role = "provisioner"
@@ -71,7 +71,8 @@ func (a Actions) IAM() []string {
 // Grant is one statement of a role's policy.
 type Grant struct {
 	Actions Actions
-	// Resources follow the bucket's ARN. Each is empty for the bucket itself, or is a slash and a key with wildcards.
+	// Resources are suffixes for the bucket's ARN. Each is empty for the bucket itself, or is a slash and a key with
+	// wildcards.
 	Resources []string
 }
 

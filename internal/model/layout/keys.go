@@ -39,8 +39,8 @@ func parse(text string, folder bool) pattern {
 	return p
 }
 
-// Key returns the key for the values of all variables, in their order. It does not escape them. It panics if their number is wrong,
-// which a test checks for every call.
+// Key fills in the pattern's variables with values, in order and without escaping. It panics if the number of values is
+// wrong. A test checks that number at every call site.
 func (e *Entry) Key(values ...string) string {
 	if len(values) != len(e.pattern.variables) {
 		panic(fmt.Sprintf("the key %s does not have %d variables", e.Pattern, len(values)))
@@ -48,7 +48,8 @@ func (e *Entry) Key(values ...string) string {
 	return e.Prefix(values...)
 }
 
-// Prefix is Key for the first variables. It ends before the first variable that has no value.
+// Prefix is like Key, but takes values for only the first variables. The result ends before the first variable that has
+// no value.
 func (e *Entry) Prefix(values ...string) string {
 	if len(values) == 0 {
 		return e.pattern.head

@@ -1,5 +1,5 @@
-// Package layout has the table of the files in the state bucket and the uploads bucket. The table gives each file's key, its place in
-// the order of writes, its retention and who may access it. No other product code spells a key.
+// Package layout has the table of the files in the state bucket and the uploads bucket. The table gives each file's
+// key, its place in the order of writes, its retention and who may access it. No other product code hard-codes a key.
 //
 // An entry is a file or a folder. A folder's Access and Expires apply to everything below it. Its other fields apply only to the keys
 // that match no file, such as the prefix of a listing or a file of a later release.
@@ -56,8 +56,8 @@ const (
 type Order int
 
 const (
-	// Shared files are also written by other processes. The writer waits for the pending heads and documents, and then for the file.
-	// This order is safe for any file.
+	// Shared files are also written by other processes. The writer waits for the pending Head and Document files, and
+	// then for the file. This order is safe for any file.
 	Shared Order = iota
 	// Note files are written in the background. It doesn't matter whether one exists already.
 	Note
@@ -89,11 +89,13 @@ const (
 	Permanent Retention = iota
 	// WhileNeeded files are deleted by the code that uses them, and gc leaves them alone.
 	WhileNeeded
-	// WithRun files are deleted by gc with the run whose ID is in their key, before the run log forgets that run.
+	// WithRun files are deleted by gc with the run whose ID is in their key, before that run is removed from the run
+	// log.
 	WithRun
-	// WithLog files are part of the run log, which deletes them when it forgets their run.
+	// WithLog files are part of the run log, which deletes them together with their run.
 	WithLog
-	// AfterLog files are deleted by gc after the run log has forgotten their run, because the run log reads them until then.
+	// AfterLog files are deleted by gc after their run is removed from the run log, because the run log reads them
+	// until then.
 	AfterLog
 	// WhileReferenced files are named after their digest. gc deletes an old one unless a file with KeepsTemplates or KeepsRuns has the digest.
 	WhileReferenced

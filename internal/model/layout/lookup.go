@@ -23,7 +23,7 @@ func Lookup(key string) *Entry {
 	return stateRoot
 }
 
-// section returns the name of the folder directly below SlipwayPrefix that has a key, or "".
+// section returns the name of the folder directly below SlipwayPrefix that contains key, or "".
 func section(key string) string {
 	rest, ours := strings.CutPrefix(key, SlipwayPrefix)
 	end := strings.IndexByte(rest, '/')
@@ -54,8 +54,8 @@ var candidates = sync.OnceValue(func() map[string][]*Entry {
 	return index
 })
 
-// rank puts the files at fixed places before those under a prefix that the user chooses. The registry's file for a stack named "lock" is
-// therefore not taken for a lock.
+// rank puts the files at fixed places before those under a prefix that the user chooses. The registry's file for a
+// stack named "lock" is therefore not mistaken for a lock.
 func (e *Entry) rank() int {
 	switch {
 	case e.IsFolder():
@@ -66,8 +66,8 @@ func (e *Entry) rank() int {
 	return 0
 }
 
-// Group returns what the Order of a key refers to. For a Lock or a Guarded file, that is its stack, as "[account:]stack[/region]". For
-// a key in the folder of a run, it is the run's ID. Other keys have no group.
+// Group returns the stack or run within which a key's Order applies. For a Lock or a Guarded file, that is its stack,
+// as "[account:]stack[/region]". For a key in the folder of a run, it is the run's ID. Other keys have no group.
 func (e *Entry) Group(key string) string {
 	switch {
 	case e.Order == Lock || e.Order == Guarded:
@@ -81,7 +81,7 @@ func (e *Entry) Group(key string) string {
 func (e *Entry) stack(key string) string {
 	account := ""
 	if before, rest, ok := strings.Cut(key, "/"+AccountsFolder+"/"); ok {
-		// Without the account's folders, a key that has no region can be distinguished from one that has.
+		// Strip the account's folders, so that keys with and without a region can be distinguished.
 		id, after, _ := strings.Cut(rest, "/")
 		account = id + ":"
 		key = before + "/" + after

@@ -189,7 +189,8 @@ var (
 		Pattern: "slipway/runs/{run}/view.json", Order: Document, Immutable: true, Retention: WithRun, Keeps: KeepsTemplates,
 		Contents: "the plans as they are shown to the user",
 	})
-	// A listing of Private files can be skipped, so a folder of other files needs an entry.
+	// The store may skip the listing of a Private folder, so each subfolder with other kinds of files needs its own
+	// entry.
 	_ = add(Entry{Pattern: "slipway/runs/{run}/waves/", Order: Document, Retention: WithRun})
 	_ = add(Entry{Pattern: "slipway/runs/{run}/decisions/", Order: Document, Retention: WithRun})
 
@@ -420,7 +421,7 @@ var (
 	})
 )
 
-// The uploads bucket. A caller's uploads are found by their keys alone, and those to an inbox by their versions.
+// The uploads bucket. A caller's uploads are identified by key alone, and uploads to an inbox also by version ID.
 var (
 	_ = add(Entry{
 		Bucket: UploadsBucket, Pattern: "", Expires: true,

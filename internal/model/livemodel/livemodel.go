@@ -1,6 +1,6 @@
-// Package livemodel relates the properties of a template to the live model, which is what Cloud Control reads of a resource and applies a
-// patch to. The live model lacks write-only properties, so a patch can't remove one, and can't supply one that is also create-only. The
-// planner warns of both. The package does no I/O.
+// Package livemodel relates the properties of a template to the live model: the properties that Cloud Control reads
+// from a resource and applies patches to. The live model lacks write-only properties, so a patch can't remove one, and
+// can't supply one that is also create-only. The planner warns of both. The package does no I/O.
 package livemodel
 
 import (
@@ -58,7 +58,8 @@ func CreateOnly(t *schema.Type, path []string) bool {
 	return registry.Replacement(path) == schema.ReplaceAlways
 }
 
-// Sendable returns a value without the parts that are both write-only and create-only, which Cloud Control would take for a change.
+// Sendable returns a value without the parts that are both write-only and create-only, which Cloud Control would treat
+// as a change.
 func Sendable(t *schema.Type, v any, path []string) any {
 	return Without(v, path, func(at []string) bool { return t.IsWriteOnly(at) && CreateOnly(t, at) })
 }
@@ -97,14 +98,14 @@ func Kept(t *schema.Type, previous, desired map[string]any) []string {
 	if len(t.WriteOnly) == 0 {
 		return nil
 	}
-	// An option of the delete is not a setting, so the resource has nothing to keep.
+	// A delete option is not stored on the resource, so there is nothing to reset.
 	paths := slices.DeleteFunc(removed(t, nil, previous, desired), func(path []string) bool {
 		return resourcetype.HandlersOf(t.Name).Resets[strings.Join(path, "/")] != nil || resourcetype.IsDeleteOption(t.Name, path[0])
 	})
 	return collections.Map(paths, func(path []string) string { return strings.Join(path, ".") })
 }
 
-// removed returns the paths of the removed values of which the live model has nothing.
+// removed returns the paths of the removed values that are entirely absent from the live model.
 func removed(t *schema.Type, path []string, was, is any) [][]string {
 	switch {
 	case was == nil:

@@ -23,8 +23,9 @@ var (
 	})
 )
 
-// Is reports whether a value has a form that the sandbox invents where it does not know the real one: an attribute of a custom
-// resource, or an identifier of a type without shapes. A pattern that such a value misses says nothing about a deploy to AWS.
+// Is reports whether a value looks like a placeholder from the sandbox. The sandbox invents these for the attributes of
+// custom resources, and for identifiers whose real format it does not know. If a placeholder fails a schema's pattern,
+// the real value on AWS may still be valid.
 func Is(value any) bool {
 	text, _ := value.(string)
 	identifier := identifierForm().FindStringSubmatch(text)

@@ -16,7 +16,8 @@ import (
 // SummaryDiffers is the summary of the warning that a revert's result will differ from its version. The detail names the difference.
 const SummaryDiffers = "the revert does not restore everything"
 
-// HasChanged ends the detail of the error with which a run refuses a value from outside that is not the one of its approved plan.
+// HasChanged ends the detail of the error that a run returns if a value from outside the stack differs from the
+// approved plan.
 const HasChanged = " has another value than in the plan"
 
 // Snapshot is what a successful deploy has left in one stack or nested stack. It has no secrets.
@@ -52,8 +53,8 @@ func ID(r *state.Resource) string {
 	return r.ResourceType + " " + r.PhysicalID
 }
 
-// Outside has the values that a template has read from outside its stack. A key is a phrase for messages, such as "the export Name". The
-// value of [SSMKey] is the parameter's text. All others are digests, which are keyed for secrets.
+// Outside has the values that a template has read from outside its stack. A key is a phrase for messages, such as "the
+// export Name". The value of [SSMKey] is the parameter's text. All others are digests, and secrets use a keyed digest.
 type Outside map[string]string
 
 // SSMKey returns the key in Outside of an SSM parameter that is not secret.
@@ -76,7 +77,7 @@ func OutsideOf(gen *state.Generation) Outside {
 	return values
 }
 
-// Spec is what a rollout tells the deploy of a stack about earlier versions.
+// Spec is the information about earlier versions that a rollout passes to the deploy of a stack.
 type Spec struct {
 	// Revert is true if the deploy returns to an earlier version.
 	Revert bool `json:"revert,omitempty"`
@@ -88,15 +89,16 @@ type Spec struct {
 type Stack struct {
 	// Version is what a revert returns to. It is nil if release 0.3.0 has recorded the version.
 	Version *Snapshot `json:"version,omitempty"`
-	// Retained has the last state entries of resources that have left the stack and may still exist, by logical ID. A revert uses each of
-	// them again. Any other deploy uses one only instead of creating or replacing a resource.
+	// Retained has the last state entries of resources that have left the stack and may still exist, by logical ID. A
+	// revert reuses all of them. Any other deploy reuses one only where it would otherwise create or replace a
+	// resource.
 	Retained map[string]*state.Resource `json:"retained,omitempty"`
 	// Arrivals and Departures are the resources that a refactor will move before the deploy. Only a plan has them.
 	Arrivals   []Arrival `json:"arrivals,omitempty"`
 	Departures []string  `json:"departures,omitempty"`
 }
 
-// Arrival is a resource that a refactor will give a logical ID.
+// Arrival is a resource that a refactor will move to a logical ID in this stack.
 type Arrival struct {
 	LogicalID string `json:"logicalId"`
 	// FromStack and FromID say where it is now.

@@ -1,9 +1,10 @@
 // Package stackstate finds the state of a stack by its account, region and name. Package state knows the files and their formats,
 // but its keys have no account. The engine and the command line therefore reach state only through this package.
 //
-// Stacks of the bucket's own account use cdkd's keys, which this package calls the shared keys. Stacks of another account use the same
-// keys below a prefix for that account. Releases up to 0.2.0 stored every stack under the shared keys. Such a stack stays there until
-// the own account deploys a stack with the same name and region, and is then moved to its account's prefix.
+// Stacks of the bucket's own account use cdkd's keys, which this package calls the shared keys. Stacks of another
+// account use the same keys below a prefix for that account. Releases up to 0.2.0 stored every stack under the shared
+// keys. Such a stack stays there until the bucket's own account deploys a stack with the same name and region, and is
+// then moved to its account's prefix.
 //
 // A run looks up the address of each stack once, with Locate, and keeps it. It confirms the address under the stack's lock.
 package stackstate
@@ -27,7 +28,7 @@ import (
 // concurrentReads limits the requests of a search through the bucket.
 const concurrentReads = 16
 
-// Runs reads the headers of runs. They name the account of state that does not name one itself.
+// Runs reads the headers of runs. If a state does not record its account, the header of its run supplies it.
 type Runs interface {
 	Header(ctx context.Context, runID string) (runlog.Header, error)
 }
@@ -72,8 +73,8 @@ func keyBase(store *state.Store, key func(store *state.Store, stack, region stri
 	return base
 }
 
-// List returns the addresses of all stacks that have state, ordered by name, account and region. State that names no account is listed
-// for the own account.
+// List returns the addresses of all stacks that have state, ordered by name, account and region. State that names no
+// account is listed under the bucket's own account.
 func (b Bucket) List(ctx context.Context) ([]runlog.StateAddress, error) {
 	return b.Search(ctx, "", "")
 }
@@ -125,7 +126,7 @@ func (b Bucket) list(ctx context.Context, account, name, file string, listShared
 	if err := group.Wait(); err != nil {
 		return nil, err
 	}
-	// An interrupted move leaves a stack at both addresses. The one below the account's prefix counts.
+	// An interrupted move leaves a stack at both addresses. The one below the account's prefix takes precedence.
 	all = append(prefixed, all...)
 	slices.SortStableFunc(all, func(x, y runlog.StateAddress) int {
 		return cmp.Or(cmp.Compare(x.Name, y.Name), cmp.Compare(x.Account, y.Account), cmp.Compare(x.Region, y.Region))

@@ -79,7 +79,7 @@ func (f Files) Load(ctx context.Context) (*state.Record, string, error) {
 	return f.store.Load(ctx, f.Name, f.Region)
 }
 
-// LoadLenient is Load for a preview: it repairs damaged state and warns.
+// LoadLenient is Load for a command that only displays the state: it repairs damaged state and warns.
 func (f Files) LoadLenient(ctx context.Context) (*state.Record, string, diag.Diagnostics, error) {
 	return f.store.LoadLenient(ctx, f.Name, f.Region)
 }
@@ -134,7 +134,7 @@ func (f Files) LoadInstance(ctx context.Context) (state.InstanceFile, error) {
 	return f.store.LoadInstance(ctx, f.Name, f.Region)
 }
 
-// DeleteInstance removes that instance ID.
+// DeleteInstance removes the instance ID that LoadInstance returns.
 func (f Files) DeleteInstance(ctx context.Context) error {
 	return f.store.DeleteInstance(ctx, f.Name, f.Region)
 }
@@ -179,27 +179,27 @@ func (f Files) ForceUnlock(ctx context.Context) (*state.StandingLock, error) {
 	return f.store.ForceUnlock(ctx, f.Name, f.Region)
 }
 
-// WriteDeployment adds a run to the history that cdkd shares.
+// WriteDeployment adds a run to the deployment history, which Slipway shares with cdkd.
 func (f Files) WriteDeployment(ctx context.Context, events []state.DeploymentEvent, run state.DeploymentRun) error {
 	return f.store.WriteDeployment(ctx, f.Name, f.Region, events, run)
 }
 
-// LoadDeployments returns the index of that history.
+// LoadDeployments returns the index of the deployment history.
 func (f Files) LoadDeployments(ctx context.Context) (*state.DeploymentIndex, string, error) {
 	return f.store.LoadDeployments(ctx, f.Name, f.Region)
 }
 
-// LoadDeploymentEvents returns the events of one run of that history.
+// LoadDeploymentEvents returns the events of one run in the deployment history.
 func (f Files) LoadDeploymentEvents(ctx context.Context, runID string) ([]state.DeploymentEvent, error) {
 	return f.store.LoadDeploymentEvents(ctx, f.Name, f.Region, runID)
 }
 
-// DeploymentIDs lists the runs of that history, oldest first.
+// DeploymentIDs lists the runs in the deployment history, oldest first.
 func (f Files) DeploymentIDs(ctx context.Context) ([]string, error) {
 	return f.store.DeploymentIDs(ctx, f.Name, f.Region)
 }
 
-// ForgetDeployments removes a run and all earlier ones from that history.
+// ForgetDeployments removes a run and all earlier ones from the deployment history.
 func (f Files) ForgetDeployments(ctx context.Context, newest string) error {
 	return f.store.ForgetDeployments(ctx, f.Name, f.Region, newest)
 }

@@ -27,9 +27,9 @@ type Listed struct {
 	Object objectstore.Info
 	// Locked and Journal are true if the stack has a lock and a rollback journal.
 	Locked, Journal bool
-	// LastRun is the newest run in the history that cdkd shares, or "".
+	// LastRun is the newest run in the history that Slipway shares with cdkd, or "".
 	LastRun string
-	// Err is the error of finding the stack's account. The address then has the bucket's own account.
+	// Err is set if the stack's account could not be determined. The address then has the bucket's own account.
 	Err error
 }
 
@@ -60,7 +60,7 @@ func (b Bucket) Inventory(ctx context.Context, cache *AccountCache) ([]Listed, e
 		}
 	}
 	_ = group.Wait() // each stack has its own error
-	// An interrupted move leaves a stack at both addresses. The one below the account's prefix counts.
+	// An interrupted move leaves a stack at both addresses. The one below the account's prefix takes precedence.
 	slices.SortFunc(all, func(x, y Listed) int {
 		return cmp.Or(cmp.Compare(x.Account, y.Account), cmp.Compare(x.Region, y.Region), cmp.Compare(x.Name, y.Name), cmp.Compare(x.rank(), y.rank()))
 	})

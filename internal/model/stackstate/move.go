@@ -28,9 +28,9 @@ type Mover struct {
 	Log    runlog.Store
 }
 
-// MakeRoom frees the shared keys for a stack of the bucket's own account, by moving the stack of account occupant that uses them. h is
-// the header of the run that holds the shared lock, and MakeRoom returns its current version. A diag.Diagnostics error means that nothing
-// was moved.
+// MakeRoom frees the shared keys for a stack of the bucket's own account, by moving away the stack that uses them now.
+// occupant is that stack's account. h is the header of the run that holds the shared lock, and MakeRoom returns its
+// current version. A diag.Diagnostics error means that nothing was moved.
 func (m Mover) MakeRoom(ctx context.Context, h runlog.Header, stack runlog.StackRef, occupant string) (runlog.Header, error) {
 	stack.Account = occupant
 	if !slices.Contains(h.Moving, stack) {
@@ -132,8 +132,8 @@ func (m move) transfer(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// The account is checked after the files were read. A late retry of the move must not take the files of a stack that uses the keys by
-	// now.
+	// The account is checked after the files were read. A late retry of the move must not take the files of another
+	// stack that has since taken over the keys.
 	account, _, err := m.Bucket.sharedAccount(ctx, m.Stack.Name, m.Stack.Region)
 	if err != nil || len(files) == 0 || cmp.Or(account, m.Stack.Account) != m.Stack.Account {
 		return err

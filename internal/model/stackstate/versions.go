@@ -76,8 +76,9 @@ func (h *History) explain(err error) error {
 		"With --direct, allow s3:ListBucketVersions and s3:GetObjectVersion for your role. A control plane gets them from `slipway bootstrap`.")
 }
 
-// Load reads States[i] and finds its generation. A state that was copied back by hand has the generation of its original, so the search
-// continues into sidecar versions that are older than the state. further limits how many. A version that has just expired is Unreadable.
+// Load reads States[i] and finds its generation. A state that was copied back by hand has the generation of its
+// original, so the search continues into sidecar versions that are older than the state. The argument further limits
+// how many of those are read. A version that has just expired is Unreadable.
 func (h *History) Load(ctx context.Context, i, further int) (Snapshot, error) {
 	var snap Snapshot
 	version := h.States[i]
@@ -107,7 +108,8 @@ func (h *History) Load(ctx context.Context, i, further int) (Snapshot, error) {
 	if i > 0 {
 		replaced = h.States[i-1].LastModified
 	}
-	// The sidecar is written before the state, and again when a deploy changes only parameters. Its last entry for the state counts.
+	// The sidecar is written before the state, and again when a deploy changes only parameters. Use its newest entry
+	// for this state.
 	reached := false
 	for _, v := range h.sidecars {
 		if !replaced.IsZero() && v.LastModified.After(replaced) {

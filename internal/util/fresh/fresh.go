@@ -5,7 +5,7 @@ import "context"
 
 type key struct{}
 
-// Reads returns a context in which no read uses a result that another process may have outdated before.
+// Reads returns a context in which reads do not use cached results that another process may have made stale.
 func Reads(ctx context.Context) context.Context { return context.WithValue(ctx, key{}, true) }
 
 // Required reports whether a context derives from Reads.

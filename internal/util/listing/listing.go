@@ -1,7 +1,8 @@
 // Package listing lists a part of the keys below a prefix.
 //
-// The released interface of the object store has only a prefix, and its wrappers pass nothing else on. So the bounds of a listing travel
-// in the context. The S3 store uses them to request fewer pages. A store may ignore them, because List applies them to its result.
+// The object store's released List method takes only a prefix, so the bounds of a listing are passed in the context,
+// which also reaches through wrappers. The S3 store uses them to request fewer pages. A store may ignore them, because
+// List applies them to its result.
 package listing
 
 import (
@@ -14,9 +15,10 @@ import (
 
 // Bounds say which keys a listing leaves out. The zero value leaves out none.
 type Bounds struct {
-	// Folders are prefixes whose keys are left out. However many keys a folder has, they cost at most one page.
+	// Folders are prefixes whose keys are left out. Skipping a folder costs at most one page, however many keys it has.
 	Folders []string
-	// Delimiter leaves out the keys that contain it after the prefix. In S3, keys that are equal up to it take one entry of a page.
+	// Delimiter leaves out the keys that contain it after the prefix. S3 rolls such keys up into common prefixes, each
+	// of which takes one entry of a page.
 	Delimiter string
 	// After leaves out the keys up to and including it.
 	After string
@@ -47,7 +49,7 @@ func BoundsOf(ctx context.Context) Bounds {
 	return b
 }
 
-// FolderOf returns the one of b.Folders that has a key, or "".
+// FolderOf returns the folder in b.Folders that contains key, or "".
 func (b Bounds) FolderOf(key string) string {
 	for _, folder := range b.Folders {
 		if strings.HasPrefix(key, folder) {

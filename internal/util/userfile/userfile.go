@@ -37,7 +37,7 @@ func duplicate(body []byte, canonical func(string) string) error {
 		for _, member := range object.Members {
 			literal, _ := member.Name.Value.(hujson.Literal)
 			key := literal.String()
-			if seen[canonical(key)] && !strings.HasPrefix(key, "//") { // People write comments as such keys.
+			if seen[canonical(key)] && !strings.HasPrefix(key, "//") { // Keys that start with two slashes are used as comments.
 				before := string(root.Pack()[:member.Name.StartOffset])
 				line := before[strings.LastIndexByte(before, '\n')+1:]
 				return &input.Error{
@@ -60,7 +60,7 @@ func Days(n int64) time.Duration {
 
 var errNotADuration = errors.New("must be a duration such as 30d, 12h or 10m")
 
-// ParseDuration reads Go's syntax with days added, such as 30d, 1d12h or 10m. It returns 0 with its errors.
+// ParseDuration reads Go's syntax with days added, such as 30d, 1d12h or 10m. It returns 0 on error.
 func ParseDuration(text string) (time.Duration, error) {
 	number, rest, hasDays := strings.Cut(text, "d")
 	if !hasDays {

@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
 
-// Older reports whether release a is known to be older than release b. Two builds between the same releases have no order, and
-// neither has a name that is not a version number.
+// Older reports whether release a is known to be older than release b. It returns false for two builds between the same
+// releases, and for a name that is not a version number.
 func Older(a, b string) bool {
 	a, b = numberOf(a), numberOf(b)
 	return a != "" && b != "" && semver.Compare(a, b) < 0
@@ -18,7 +18,7 @@ func Older(a, b string) bool {
 // described matches what `git describe` appends to a tag. Builds of 0.1.0 and 0.2.0 were named by that command.
 var described = lazy.Regexp(`(-[0-9]+-g[0-9a-f]+)?(-dirty)?$`)
 
-// untagged are the names that those releases have when they are built without a tag.
+// untagged maps the names that 0.1.0 and 0.2.0 get when they are built without a tag to their version numbers.
 var untagged = map[string]string{"2baf932": "0.1.0", "f579eef": "0.2.0", "dev": "0.2.0"}
 
 // numberOf returns the semantic version in the name of a release, or "".

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/cloudcontrol"
 )
 
-// permanent reports whether an error of the service or the driver would recur in a repeat of the step.
+// permanent reports whether an error of the service or the driver would recur if the step were retried.
 func permanent(err error) bool {
 	_, ok := errors.AsType[diag.Diagnostics](err)
 	return ok

@@ -36,7 +36,7 @@ type Provider struct {
 
 const handleName = "cloudformation"
 
-// position is the data of a handle.
+// position is the progress of an operation, which is stored in its handle.
 type position struct {
 	Phase phase `json:"phase"`
 	// Stack is the stack's name or ID.

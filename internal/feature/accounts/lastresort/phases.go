@@ -82,7 +82,7 @@ func (o *operation) create(ctx context.Context) error {
 		o.Phase, o.Stack = discarding, o.stack.ID
 		return nil
 	case o.stack != nil && !o.stack.Empty():
-		// The stack stays, because only it knows what the create has left.
+		// Keep the stack, because it is the only record of what the failed create left behind.
 		return failure("RollbackFailed", "%s; the resource may exist in part, so look at the stack %s and delete it", o.reason(ctx), o.stack.Name)
 	}
 	change, err := o.desired(o.req.Properties)
@@ -96,7 +96,7 @@ func (o *operation) create(ctx context.Context) error {
 	}
 	stack, readErr := o.service.Stack(ctx, o.Stack)
 	if readErr != nil || stack != nil && stack.Status != "REVIEW_IN_PROGRESS" {
-		return readErr // The change set was executed, so the next step goes by the stack's status.
+		return readErr // The change set was executed, so the next step decides from the stack's status.
 	}
 	o.removeEmpty(ctx)
 	return err
@@ -189,7 +189,7 @@ func (o *operation) proceed() error {
 	return nil
 }
 
-// checkResource returns an error if the stack has another resource than the state.
+// checkResource returns an error if the stack manages a different resource from the one in the state.
 func (o *operation) checkResource() error {
 	was := o.req.OwnStack.Ref
 	now := o.stack.Outputs[refOutput]
@@ -208,8 +208,8 @@ func (o *operation) stuck() error {
 	return failure("StackStatus", "the stack %[1]s is %s: run `aws cloudformation %s --stack-name %[1]s`, and try again", o.stack.Name, o.stack.Status, command)
 }
 
-// release removes a stack whose template may not describe the resource, and keeps the resource. That is the stale stack of the state, and
-// then a stack that an earlier import has left.
+// release removes a stack whose template may not describe the resource, and keeps the resource. It first removes the
+// stale stack that the state names, and then any stack left by an earlier import.
 func (o *operation) release(ctx context.Context) error {
 	switch {
 	case o.stack == nil && o.Stack == o.importName():
@@ -233,7 +233,8 @@ func (o *operation) importResource(ctx context.Context) error {
 	if o.stack != nil && !empty(o.stack) {
 		return o.proceed()
 	}
-	// The read may fail for other reasons, since a broken handler is a reason to choose this route. The import then decides.
+	// The read may fail although the resource exists, because users choose this route when a handler is broken. The
+	// import then shows whether it exists.
 	live, err := Provider{}.Read(ctx, o.req)
 	switch {
 	case provider.IsNotFound(err) && o.Deletes:
@@ -262,7 +263,7 @@ func (o *operation) update(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// A change set announces some replacements only as conditional. The policy stops those when CloudFormation comes to them.
+	// A change set announces some replacements only as conditional. The stack policy blocks those during the update.
 	if o.Polls == 0 {
 		if err := o.service.ForbidReplacement(ctx, o.Stack); err != nil {
 			return err
@@ -314,7 +315,7 @@ func (o *operation) delete(ctx context.Context) error {
 	return err
 }
 
-// deleted ends a delete.
+// deleted marks the delete as done.
 func (o *operation) deleted() {
 	o.result = provider.Progress{Done: true, PhysicalID: o.req.PhysicalID}
 	if o.req.FinalSnapshot != "" && o.Phase != importing {

@@ -16,7 +16,8 @@ import (
 // maxReads limits the reads of a resource that is not readable yet.
 const maxReads = 5
 
-// readResult ends a create or an update. The stack's outputs have what the template needs, so a failed read only costs the drift baseline.
+// readResult ends a create or an update. The stack's outputs have what the template needs, so a failed read loses only
+// the drift baseline.
 func (o *operation) readResult(ctx context.Context) error {
 	if o.stack == nil || o.stack.Outputs[refOutput] == "" {
 		return failure("NoOutputs", "the stack %s has lost its outputs: its events name the resource", cfn.Name(o.Stack))

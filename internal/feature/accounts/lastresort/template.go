@@ -20,7 +20,8 @@ import (
 )
 
 const (
-	// logicalID is the same in every stack, so that a refactor does not affect it.
+	// logicalID is the logical ID of the resource in its own stack. It is a constant, so that a refactor does not
+	// affect it.
 	logicalID = "Resource"
 	refOutput = "Reference"
 	// separator joins the items of a list in an output.

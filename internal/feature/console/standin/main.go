@@ -104,7 +104,7 @@ func (s *standin) store(ctx context.Context, o instruction) (err error) {
 	for _, h := range o.Headers {
 		h.StateETag = etags[h.StateETag]
 		if _, err = log.CreateRun(ctx, h); errors.Is(err, runlog.ErrExists) {
-			stored, _ := log.Header(ctx, h.RunID) // without its version, the update fails
+			stored, _ := log.Header(ctx, h.RunID) // if this read fails, the update below fails too
 			h.Version = stored.Version
 			_, err = log.UpdateHeader(ctx, h)
 		}

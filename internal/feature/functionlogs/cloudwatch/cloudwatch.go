@@ -22,7 +22,7 @@ const (
 	maxPages  = 20
 )
 
-// Reader returns a reader that uses cfg, under the role of as.
+// Reader returns a reader that uses cfg, with the role named by the argument as.
 func Reader(cfg aws.Config, as acting.Acting) functionlogs.Reader {
 	client := cloudwatchlogs.NewFromConfig(cfg)
 	return func(ctx context.Context, group string, since time.Time) (events []functionlogs.Event, more bool, err error) {
