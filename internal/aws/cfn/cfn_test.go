@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// scripted answers with one change set and one stack.
+// scripted is a Service that returns one fixed change set and one stack.
 type scripted struct {
 	Service
 	proposal Proposal

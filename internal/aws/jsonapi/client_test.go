@@ -18,7 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 )
 
-// wire answers with its bodies, one after the other, and keeps what it was sent.
+// wire is an HTTP client that returns its response bodies in order, and records the requests.
 type wire struct {
 	status  int
 	header  http.Header

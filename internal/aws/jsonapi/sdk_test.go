@@ -17,7 +17,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// onWire is what a service learns from a request.
+// onWire has the parts of a request that a service sees.
 type onWire struct {
 	Method, Scheme, Host, Path string
 	Query                      map[string][]string
@@ -57,7 +57,7 @@ func (w *wiretap) Do(r *http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: http.StatusOK, Header: http.Header{}, Body: io.NopCloser(strings.NewReader("{}")), Request: r}, nil
 }
 
-// twin is one input, and the SDK's call that takes it.
+// twin pairs an input with the SDK call that sends the same input.
 type twin struct {
 	operation, input string
 	sdk              func(ctx context.Context, cfg aws.Config, input string) error

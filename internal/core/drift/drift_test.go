@@ -19,7 +19,8 @@ func parsed(t *testing.T, members string) (v map[string]any) {
 	return v
 }
 
-// subject has dependents of every kind that counts. An observed of "=" is what was sent, "-" none.
+// subject returns a resource with every kind of dependent that affects drift. If observed is "=", the baseline equals
+// sent. If it is "-", there is no baseline.
 func subject(t *testing.T, typeName, sent, observed string) Subject {
 	if observed == "=" {
 		observed = sent

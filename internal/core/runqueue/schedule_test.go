@@ -31,7 +31,7 @@ func TestARunAloneGetsAllItWantsOfAnAccountsDefaultConcurrency(t *testing.T) {
 	}
 }
 
-// Runs of random sizes come and go. The limit holds, a small run waits only for small ones, and the queue never stands still.
+// Runs of random sizes come and go. The limit holds, a small run waits only for small ones, and the queue never stalls.
 func TestTheRulesHoldForRandomArrivals(t *testing.T) {
 	for seed := range uint64(200) {
 		dice := rand.New(rand.NewPCG(seed, 0))

@@ -27,7 +27,7 @@ func TestAnAssetOfTwoGigabytesTakesLittleMemory(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := f.Truncate(size); err != nil { // it takes no room on the disk
+	if err := f.Truncate(size); err != nil { // a sparse file takes no disk space
 		t.Fatal(err)
 	}
 	f.Close()
@@ -47,7 +47,7 @@ func TestAnAssetOfTwoGigabytesTakesLittleMemory(t *testing.T) {
 		Region: "eu-west-1", BaseEndpoint: &server.URL, Credentials: credentials.NewStaticCredentialsProvider("id", "secret", ""),
 	}}
 	a := assembly.Asset{ID: "large", Kind: assembly.AssetFile, Packaging: "file", Path: path, Destinations: []assembly.Destination{{ID: "d", Bucket: "assets", Key: "large"}}}
-	// What the process has ever had from the system never shrinks.
+	// MemStats.Sys never shrinks, so it shows the peak memory use.
 	had := func() uint64 {
 		var m runtime.MemStats
 		runtime.ReadMemStats(&m)

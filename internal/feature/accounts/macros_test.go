@@ -15,11 +15,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// formation is CloudFormation beside STS. It has no change set before it was asked for one, unless it denies everything.
+// formation adds a fake CloudFormation to tokenService. A change set exists only after it was created. If denies is
+// set, every request is denied.
 type formation struct {
 	*tokenService
 	denies bool
-	// calls are the forms that it was sent, with the host and the caller's access key among their values.
+	// calls are the forms of the requests, with the host and the caller's access key added.
 	calls []url.Values
 }
 
@@ -83,7 +84,7 @@ func TestMacrosRunUnderTheStacksRoleAndTheTemplateIsReadUnderNone(t *testing.T) 
 			t.Errorf("%s was sent as %v", action, c)
 		}
 	}
-	// The address is of the bucket's region, and signed by the control plane, which has the bucket.
+	// The URL is in the bucket's region, and is signed by the control plane, which owns the bucket.
 	u, err := url.Parse(f.calls[1].Get("TemplateURL"))
 	if err != nil {
 		t.Fatal(err)

@@ -24,15 +24,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// tokenService is STS, and Cloud Control and S3 beside it. It denies the first calls, as IAM does for a new role, and gives
-// each session an access key of its own.
+// tokenService fakes STS, Cloud Control and S3. It denies the first calls, as IAM does for a new role, and gives each
+// session an access key of its own.
 type tokenService struct {
 	clock   *clock.Fake
 	denials int
 	asked   []url.Values
 	// signers are the access keys of the callers of other services.
 	signers []string
-	// owners are the accounts whose buckets were meant.
+	// owners are the expected bucket owners of the S3 requests.
 	owners []string
 }
 
@@ -103,7 +103,7 @@ func TestAStackIsWorkedOnUnderItsRole(t *testing.T) {
 	if err := get(t.Context(), a, a.Own); err != nil {
 		t.Fatal(err)
 	}
-	// One client, and each stack's own session, assumed once.
+	// The stacks share one client. Each has its own session, which is assumed once.
 	if got := strings.Join(s.signers, " "); got != "ASIA1 ASIA1 ASIA2 ASIA1 AKID" {
 		t.Errorf("the calls were signed by %s", got)
 	}
@@ -186,7 +186,7 @@ func TestARoleThatIsDeniedIsARefusalWithANextStep(t *testing.T) {
 	if asked != 1+len(retryDelays()) {
 		t.Errorf("STS was asked %d times", asked)
 	}
-	// The next calls do not wait: they ask once, and take STS's word.
+	// Later calls send one request to STS, and do not retry its denial.
 	if err := get(ctx, a, theirs); err == nil || len(s.asked) != asked+1 {
 		t.Errorf("STS was asked %d times more: %v", len(s.asked)-asked, err)
 	}
@@ -246,7 +246,7 @@ func TestAssetsGoToTheStacksAccountUnderItsRole(t *testing.T) {
 	a, s := rolesWorld(0)
 	ctx := acting(t.Context(), "run-1", "Web")
 	there, err := a.AssetBuckets().Exists(ctx, "cdk-hnb659fds-assets-"+theirs+"-eu-west-1", "key.zip")
-	// The bucket, then the object.
+	// There is one request for the bucket and one for the object.
 	if err != nil || !there || len(s.asked) != 1 || strings.Join(s.signers, " ") != "ASIA1 ASIA1" || strings.Join(s.owners, " ") != theirs+" "+theirs {
 		t.Errorf("%v: STS was asked %d times, S3's callers are %v, the owners %v", err, len(s.asked), s.signers, s.owners)
 	}

@@ -70,7 +70,7 @@ func TestAMissingTargetIsToldFromADeniedCheck(t *testing.T) {
 		}
 	}
 
-	// publish-assets has no check before it.
+	// publish-assets does not check the storage first.
 	storage, _ := respondingStorage(t, http.StatusNotFound, "", nil)
 	var missing *asset.MissingTargetError
 	if _, err := storage.Exists(ctx, bucket.Bucket, "a.zip"); !errors.As(err, &missing) || missing.Target != bucket {

@@ -41,7 +41,7 @@ func newWorld(t *testing.T, actions bool) *world {
 	return w
 }
 
-// ask sends "METHOD path body" as the page does, but for one header.
+// ask sends "METHOD path body" as the page does, with one header overridden.
 func (w *world) ask(request, header string) *httptest.ResponseRecorder {
 	words := append(strings.SplitN(request, " ", 3), "")
 	r := httptest.NewRequest(words[0], "http://"+address+words[1], strings.NewReader(words[2]))

@@ -58,7 +58,7 @@ func (e *emulated) policy(name string) string {
 	return *out.Policy.Arn
 }
 
-// apply applies a request whose steps must be as wanted, and returns the role.
+// apply applies a request, checks that its steps match want, and returns the role.
 func (e *emulated) apply(r Request, want string) *Role {
 	e.Helper()
 	p, err := NewPlan(e.Context(), e.cfg, clock.Real{}, r)

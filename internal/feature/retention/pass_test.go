@@ -52,7 +52,7 @@ func TestAPassInPiecesDeletesWhatOneSearchDeletes(t *testing.T) {
 		check(bucket.Put(ctx, template(n/3), nil, objectstore.Condition{}))
 		check(bucket.Put(ctx, "slipway/runs/"+child+"/request.json", []byte(template(n/3)), objectstore.Condition{}))
 	}
-	// A run is submitted with an old template at the moment in which the pass deletes that.
+	// A run is submitted with an old template just as the pass deletes that template.
 	late := "slipway/runs/" + state.DeploymentRunID(now, 1<<30) + "/request.json"
 	wantBucket := bucket.Clone()
 	wantLog := log.Clone()

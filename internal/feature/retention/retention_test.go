@@ -32,7 +32,7 @@ func TestOnlyWhatIsOldAndNamedByNothingGoes(t *testing.T) {
 		status     runlog.Status
 		namedBy    string
 	}{
-		{0, 9, runlog.StatusClosed, ""}, {0, 9, runlog.StatusClosed, ""}, // these go
+		{0, 9, runlog.StatusClosed, ""}, {0, 9, runlog.StatusClosed, ""}, // these are deleted
 		{2, 1, runlog.StatusClosed, ""},
 		{3, 9, runlog.StatusClosed, ""}, {3, 9, runlog.StatusOpen, ""},
 		{5, 9, runlog.StatusClosed, ""}, {5, 9, runlog.StatusClosed, "slipway/stacks/A/r/sidecar.json"},
@@ -53,7 +53,7 @@ func TestOnlyWhatIsOldAndNamedByNothingGoes(t *testing.T) {
 	maps.DeleteFunc(want, func(key, _ string) bool {
 		return strings.Contains(key, id(0)) || strings.Contains(key, id(1)) || key == source(0)
 	})
-	// A run is submitted with an old template in the moment in which that is deleted.
+	// A run is submitted with an old template just as that template is deleted.
 	late := "slipway/runs/" + id(99) + "/request.json"
 	want[late] = source(1)
 	racing := intercept.Objects(func(c intercept.Call, do func(objectstore.Store) error) error {

@@ -17,7 +17,7 @@ import (
 
 const root = "../../.."
 
-// notProduct are the folders that may spell keys. Test oracles must not depend on the table that they check.
+// notProduct are the folders that may hard-code keys. Test oracles must not depend on the table that they check.
 var notProduct = []string{
 	"internal/model/layout", "internal/testsupport", "internal/tools", "internal/feature/console/standin",
 	"pkg/sim", "pkg/emulators", "pkg/objectstore/objectstoretest",
@@ -141,7 +141,7 @@ func stringOf(node ast.Node) string {
 	return text
 }
 
-// spellsKey ignores messages, import paths and links.
+// spellsKey reports whether text looks like a hard-coded key. It ignores messages, import paths and links.
 func (c checker) spellsKey(text string) bool {
 	if strings.Contains(text, " ") || strings.Contains(text, "github.com/") {
 		return false

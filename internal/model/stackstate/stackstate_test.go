@@ -91,7 +91,7 @@ func TestTheAccountOfStateUnderTheSharedKeysIsWorkedOut(t *testing.T) {
 	bucket := [2]string{"AWS::S3::Bucket", "arn:aws:s3:::b"}
 	for name, c := range map[string]struct {
 		prepare func(fixture)
-		// shared are the accounts other than the own one that Locate sends to the shared keys.
+		// shared are the accounts, besides the bucket's own, for which Locate returns the shared keys.
 		shared []string
 	}{
 		"nothing":      {func(fixture) {}, nil},
@@ -117,7 +117,7 @@ func TestTheAccountOfStateUnderTheSharedKeysIsWorkedOut(t *testing.T) {
 			f.save(f.store, "web", &state.Generation{Account: dev})
 			f.save(f.store.OfAccount(dev), "web", &state.Generation{Account: dev})
 		}, nil},
-		// For these the run asks.
+		// In these cases the account is unknown, so the run asks the user to name it.
 		"no ARN":       {func(f fixture) { f.save(f.store, "web", nil, bucket) }, []string{dev, prod}},
 		"several ARNs": {func(f fixture) { f.save(f.store, "web", nil, topic(dev), topic(prod)) }, []string{dev, prod}},
 		"foreign ARN of a subscription": {func(f fixture) {
@@ -216,7 +216,8 @@ func TestListsNameEveryAccount(t *testing.T) {
 	}
 }
 
-// occupied has dev's stack under the shared keys, and a run of the own account that needs them.
+// occupied stores dev's stack under the shared keys, and creates a run in the bucket's own account that needs those
+// keys.
 func occupied(t *testing.T) (fixture, runlog.Header) {
 	f := newFixture(t)
 	for _, name := range []string{"web", "web~Inner", "webshop"} {

@@ -22,7 +22,7 @@ type Division struct {
 	relays bool
 }
 
-// Divide draws a division.
+// Divide returns a random division for a seed.
 func Divide(seed uint64) Division {
 	// In this order, references to earlier positions never make a cycle of stacks.
 	order := []string{"S1", "S1", "S1~A", "S1~A~C", "S1~A", "S1~B", "S1", "S2", "S2", "S2~A", "S2~B", "S2", "S3", "S3~A"}

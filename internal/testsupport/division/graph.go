@@ -1,5 +1,5 @@
-// Package division generates a graph of resources, edits it, and divides it among stacks and nested stacks as the CDK would. The walks and
-// the simulation use it to check that the division changes nothing.
+// Package division generates a graph of resources, edits it, and divides it among stacks and nested stacks as the CDK
+// would. The random-walk tests and the simulation use it to check that the division changes nothing.
 //
 // Every resource is a topic. Its name and its display name contain the names of the topics that it refers to, so a list of the live topics
 // shows all references, and the graph predicts that list.
@@ -53,7 +53,7 @@ func (g *Graph) create(at int) {
 	g.topics[at] = &topic{logicalID: fmt.Sprint("T", n), generation: n, inName: g.earlier(at, g.rng.IntN(2)), inText: g.earlier(at, g.rng.IntN(3))}
 }
 
-// earlier draws up to n topics before a position.
+// earlier picks up to n random topics before a position.
 func (g *Graph) earlier(at, n int) []int {
 	positions := slices.DeleteFunc(g.rng.Perm(at), func(i int) bool { return g.topics[i] == nil })
 	return positions[:min(n, len(positions))]

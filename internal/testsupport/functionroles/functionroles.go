@@ -86,7 +86,7 @@ func (c call) allowed() (bool, error) {
 
 type functionKey struct{}
 
-// As returns a context whose calls are those of a function.
+// As returns a context whose calls are checked against the role of function f.
 func As(ctx context.Context, f Function) context.Context {
 	return context.WithValue(ctx, functionKey{}, f)
 }
@@ -101,7 +101,7 @@ func Invoking(ctx context.Context, function string) context.Context {
 type Guard struct {
 	// Errorf reports a denied call. It is usually that of a testing.TB.
 	Errorf func(format string, args ...any)
-	// Default is the function of a context that names none. If it is empty, such calls are not checked.
+	// Default is the function to assume if the context names none. If it is empty, such calls are not checked.
 	Default Function
 }
 

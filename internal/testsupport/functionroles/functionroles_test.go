@@ -61,7 +61,7 @@ func TestAWriteOfAnUnknownKeyIsReported(t *testing.T) {
 	}
 }
 
-// services stands for DynamoDB and KMS, and checks the requests that they get. Every query finds one item.
+// services fakes DynamoDB and KMS, and checks the requests that they get. Every query finds one item.
 type services struct {
 	dynamo.API
 	Guard

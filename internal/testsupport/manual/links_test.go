@@ -1,4 +1,4 @@
-// Package manual holds the pages under docs/ together: what the source and the pages cite is there.
+// Package manual checks that every page and heading that the source or the manual cites exists.
 package manual
 
 import (
@@ -13,9 +13,10 @@ import (
 const root = "../../.."
 
 var (
-	// cited is a page as source text, help and messages name it: from the root of the repository. That of another project is in a URL.
+	// cited matches a page's path from the repository root, as comments, help texts and messages write it. It skips
+	// URLs, which cite other projects.
 	cited = regexp.MustCompile(`(?m)(?:^|[^/\w])docs/([a-z-]+\.md)(#[a-z0-9-]+)?`)
-	// linked is a link of a page, be it under docs/ or beside the code, relative to it.
+	// linked matches a Markdown link. Its target is relative to the page, which may be under docs/ or next to the code.
 	linked = regexp.MustCompile(`\]\(([^)\s]+)\)`)
 	// notAnchor are the characters that GitHub leaves out of a heading's anchor.
 	notAnchor = regexp.MustCompile(`[^\p{L}\p{N} _-]`)

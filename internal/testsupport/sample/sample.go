@@ -52,7 +52,8 @@ func Seed(t testing.TB) uint64 {
 	return number(t, seedVariable)
 }
 
-// Durations returns a function that draws durations below a limit. They depend only on the seed and the test's name.
+// Durations returns a function that picks random durations below a limit. They depend only on the seed and the test's
+// name.
 func Durations(t testing.TB) func(limit time.Duration) time.Duration {
 	t.Helper()
 	random := rand.New(rand.NewPCG(Seed(t), uint64(crc32.ChecksumIEEE([]byte(t.Name())))))

@@ -20,8 +20,8 @@ const additionsFile = "internal/tools/api/additions.txt"
 // relative removes the module's path from a package path or a qualified name. It reports whether the name belongs to the module.
 func relative(name string) (string, bool) { return strings.CutPrefix(name, version.Module+"/") }
 
-// additions returns the sorted names that other modules can use now and could not use before, outside the public packages. A new type
-// stands for its fields and methods too.
+// additions returns the sorted names that other modules can use now and could not use before, outside the public
+// packages. The fields and methods of a new type are not listed separately.
 func additions(before, now []*types.Package) []string {
 	scopes := map[string]*types.Scope{}
 	for _, p := range before {
@@ -80,7 +80,8 @@ func (f *additionFinder) compareMembers(name string, old, now types.Type) {
 	}
 }
 
-// follow compares the types that a name leads to and that other modules can't name. Their fields and methods are promised all the same.
+// follow compares the internal and unexported types that are reachable from a name. Other modules can't name these
+// types, but can use their fields and methods.
 func (f *additionFinder) follow(name string, old, now types.Type) {
 	type container interface{ Elem() types.Type }
 	switch now := types.Unalias(now).(type) {

@@ -20,7 +20,7 @@ type internalTypes struct {
 
 func isInternal(path string) bool { return slices.Contains(strings.Split(path, "/"), "internal") }
 
-// pairPackage pairs the internal types that the exported names of a package lead to.
+// pairPackage pairs the internal types that are reachable from the exported names of a package.
 func (x *internalTypes) pairPackage(old, now *types.Package) {
 	for _, name := range old.Scope().Names() {
 		from := old.Scope().Lookup(name)
@@ -166,8 +166,8 @@ func fieldsOf(t types.Type, visited map[types.Type]bool) (fields []*types.Var) {
 	return slices.AppendSeq(fields, s.Fields())
 }
 
-// describe prints a type with the released names, and without aliases and the names of parameters. Of a struct or an interface it
-// prints only the kind, because their members are compared one by one.
+// describe prints a type with the released names, and without aliases and the names of parameters. For a struct or an
+// interface it prints only the kind, because their members are compared one by one.
 func (names releasedNames) describe(t types.Type) string {
 	switch t := types.Unalias(t).(type) {
 	case *types.Named:

@@ -5,8 +5,8 @@
 //	go run ./internal/tools/api                             compare the checkout with the releases
 //	go run ./internal/tools/api -dir CHECKOUT -write FILE   record the names of a checkout
 //
-// It ignores main packages and internal packages, which other modules can't import. An internal type that an exported name leads to may
-// move, but has to keep its fields and methods. When the command fails:
+// It ignores main packages and internal packages, which other modules can't import. An internal type that is reachable
+// from an exported name may move, but has to keep its fields and methods. When the command fails:
 //
 //   - If a name has moved or changed, leave an alias, a constant or a wrapper in its old place, with a "Deprecated:" line that names the
 //     new one.

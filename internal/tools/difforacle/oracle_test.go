@@ -90,7 +90,8 @@ func TestVerdicts(t *testing.T) {
 	}
 }
 
-// judged writes the files of a comparison of one queue's change, often enough to count, and judges it.
+// judged writes the input files for a comparison of one change to a queue, and returns the comparison's error. The
+// change is repeated often enough for the result to count.
 func judged(t *testing.T, page string, cfndiff, registry string, row bool) error {
 	t.Helper()
 	dir := t.TempDir()

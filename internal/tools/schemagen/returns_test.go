@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// The embedded index is as its tables are, and they cover every type that several values identify.
+// The embedded index matches its tables, and the tables cover every type with a composite identifier.
 func TestTheIndexReturnsWhatTheTablesSay(t *testing.T) {
 	returns, err := readReturns(returnsFile)
 	if err != nil {

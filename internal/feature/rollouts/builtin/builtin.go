@@ -54,7 +54,7 @@ type Inputs struct {
 	AllowNoData       bool
 }
 
-// Alarm names an alarm by its name or ARN, or by the output of a service that has one of them.
+// Alarm names an alarm by its name or ARN, or by the output of a service whose value is the name or ARN.
 type Alarm struct{ Name, Service, Output string }
 
 // Need is the access that a call requires. Exactly one field is set.

@@ -64,7 +64,7 @@ func NewWork(o *spec.Order, command runlog.Command, targets []spec.Target, optio
 // Environment returns the name of the environment.
 func (w Work) Environment() string { return w.Targets[0].Environment }
 
-// Home returns the account and the region that the environment-agnostic stacks go to.
+// Home returns the account and the region that the environment-agnostic stacks are deployed to.
 func (w Work) Home() (account, region string) {
 	account = w.Targets[0].Place.Account
 	region = w.Targets[0].Place.Region

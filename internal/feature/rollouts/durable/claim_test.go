@@ -29,7 +29,7 @@ func (w *world) claimAs(rank string) (runID string, earlier []string) {
 	return runID, earlier
 }
 
-// interpose returns a store that calls before ahead of each call.
+// interpose returns a store that runs the function before at the start of each call.
 func interpose(store objectstore.Store, before func(intercept.Call)) objectstore.Store {
 	return intercept.Objects(func(c intercept.Call, do func(objectstore.Store) error) error {
 		before(c)

@@ -57,8 +57,9 @@ func (e *Engine) Decide(ctx context.Context, id string, d spec.Decision) error {
 	return nil
 }
 
-// storeDecision stores a decision on the open request, or the request's expiry if the decision is too late. The timeout thus holds even if
-// no process was running the rollout when it elapsed. storeDecision returns the decision that counts.
+// storeDecision stores a decision on the open request, or the request's expiry if the decision is too late. The timeout
+// thus holds even if no process was running the rollout when it elapsed. storeDecision returns the decision that takes
+// effect.
 func (e *Engine) storeDecision(ctx context.Context, id string, j *journal.Journal, d spec.Decision) (*spec.Decision, error) {
 	o, err := e.Order(ctx, id)
 	if err != nil {

@@ -67,7 +67,8 @@ func (t *turn) requestApproval(request rollout.Data) {
 	t.emit(eventlog.Event{Type: rollout.ApprovalRequested, Data: request, Time: now, Until: now.Add(time.Duration(t.order.ApprovalTimeout) * time.Second)})
 }
 
-// approvalDeadline returns when the request with a reply channel expires. The events of release 0.2.0 don't say that themselves.
+// approvalDeadline returns when the request with a reply channel expires. The events of release 0.2.0 don't record the
+// deadline.
 func approvalDeadline(o *spec.Order, j *journal.Journal, reply string) time.Time {
 	request := j.Events[slices.IndexFunc(j.Events, func(e eventlog.Event) bool { return e.Type == rollout.ApprovalRequested && e.Data.Reply == reply })]
 	return request.Time.Add(time.Duration(o.ApprovalTimeout) * time.Second)

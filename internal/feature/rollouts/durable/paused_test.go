@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// oneDead knows of one process that has ended.
+// oneDead reports that the process "dead" has ended, and that all others are alive.
 type oneDead struct{ run.Executions }
 
 func (oneDead) HolderAlive(_ context.Context, holder string) bool { return holder != "dead" }

@@ -111,7 +111,8 @@ func (t *turn) planReleased(ctx context.Context, request rollout.Data) error {
 	return nil
 }
 
-// checkNotBlocked returns a *spec.Failure if a planned step would be refused, and none of the released steps before it can change that.
+// checkNotBlocked returns a *spec.Failure if a planned step would be rejected, and no earlier step under the same
+// approval can change that.
 func (t *turn) checkNotBlocked(ctx context.Context, released []spec.Step, p preview) error {
 	made := t.planOf(p.key)
 	if made.Blocked == nil {
@@ -129,8 +130,8 @@ func (t *turn) checkNotBlocked(ctx context.Context, released []spec.Step, p prev
 	return spec.Failf("plan_refused", "no approval was requested, because the %s in %s would fail: %s", p.work.Of, p.step.Environment, made.Blocked.Message)
 }
 
-// strictJobs returns a second plan for each of some finished plans that has warnings. It is not lenient, so it fails if the run would be
-// refused.
+// strictJobs returns a job that plans again, without Options.Lenient, for each finished preview that has warnings. That
+// plan fails if the real run would be rejected.
 func (t *turn) strictJobs(ctx context.Context, previews []preview) ([]job, error) {
 	var jobs []job
 	for _, p := range previews {
@@ -161,8 +162,9 @@ func (t *turn) strictJobs(ctx context.Context, previews []preview) ([]job, error
 
 func strictKey(key string) string { return key + "\nstrict" }
 
-// makePlans runs plans, and adds them to the replay log under an approval request. A plan that fails is added with its failure: the
-// approver then sees that the changes are unknown, which they may well be until an earlier step has run.
+// makePlans runs plans, and adds them to the replay log under an approval request. A plan that fails is added with its
+// failure: the approver then sees that the changes are unknown. That is normal if they depend on an earlier step that
+// has not run yet.
 func (t *turn) makePlans(ctx context.Context, previews []preview, reply string) error {
 	var jobs []job
 	for _, p := range previews {

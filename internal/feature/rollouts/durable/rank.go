@@ -32,7 +32,8 @@ func (e *Engine) takeRank(ctx context.Context, o *spec.Order) (string, error) {
 			claimed = append(claimed, last.Rank)
 		}
 		next := &counter{Rank: o.RankAfter(claimed)}
-		// write returns another pointer if its condition fails. Each such conflict is another rollout's progress, so the loop ends.
+		// write returns a different pointer if its condition fails. Each conflict means that another rollout has made
+		// progress, so the loop ends.
 		if stored, err := write(ctx, e, key, next, etag); err != nil || stored == next {
 			return next.Rank, err
 		}

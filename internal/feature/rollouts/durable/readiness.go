@@ -36,8 +36,9 @@ func (t *turn) check(ctx context.Context, calls []builtin.Call) (any, error) {
 	})
 }
 
-// checkEnvironments finds the environments whose role can't be assumed, or whose asset storage is missing. It returns a *step until it
-// knows. A flow with one deploy in one environment needs no check, because that deploy makes it before any change.
+// checkEnvironments finds the environments whose role can't be assumed, or whose asset storage is missing. It returns a
+// *step until it knows. A flow with one deploy in one environment needs no check, because that deploy performs the same
+// check before it changes anything.
 func (t *turn) checkEnvironments(ctx context.Context) (map[string]*spec.Failure, error) {
 	var jobs []job
 	var positions [][]int

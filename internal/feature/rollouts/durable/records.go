@@ -19,20 +19,22 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// retryTime is how long after the end of a rollout its version is kept, even if no stack remembers it.
+// retryTime is how long after the end of a rollout its version is kept, even if no stack's version record lists it.
 const retryTime = 7 * 24 * time.Hour
 
 func recordKey(stack runlog.StackRef) string {
 	return layout.RolloutVersions.Key(stack.Account, stack.Region, stack.Name)
 }
 
-// recordOf returns the record of a stack and its ETag. The record is empty if no rollout has worked on the stack.
+// recordOf returns the version record of a stack and its ETag. The record is empty if no rollout has worked on the
+// stack.
 func (e *Engine) recordOf(ctx context.Context, stack runlog.StackRef) (*versions.Record, string, error) {
 	r, etag, err := read[versions.Record](ctx, e, recordKey(stack))
 	return cmp.Or(r, &versions.Record{Stack: stack}), etag, err
 }
 
-// updateRecord applies change to the record of a stack. If another process writes the record first, it applies change to that one.
+// updateRecord applies change to the version record of a stack. If another process writes the record first, it applies
+// change to that one.
 func (e *Engine) updateRecord(ctx context.Context, stack runlog.StackRef, change func(*versions.Record) error) error {
 	for {
 		r, etag, err := e.recordOf(ctx, stack)
@@ -42,7 +44,8 @@ func (e *Engine) updateRecord(ctx context.Context, stack runlog.StackRef, change
 		if err != nil {
 			return err
 		}
-		// write returns another pointer if its condition fails. Each such conflict is another rollout's progress, so the loop ends.
+		// write returns a different pointer if its condition fails. Each conflict means that another rollout has made
+		// progress, so the loop ends.
 		if stored, err := write(ctx, e, recordKey(stack), r, etag); err != nil || stored == r {
 			return err
 		}
@@ -60,7 +63,7 @@ func (e *Engine) records(ctx context.Context) ([]*versions.Record, error) {
 	})
 }
 
-// observeRecords returns the wanted records with what the states of their stacks show.
+// observeRecords returns the version records that wanted accepts, each compared with the current state of its stack.
 func (e *Engine) observeRecords(ctx context.Context, wanted func(*versions.Record) bool) ([]versions.Observed, error) {
 	all, err := e.records(ctx)
 	if err != nil {
@@ -94,14 +97,14 @@ func (e *Engine) compare(ctx context.Context, r *versions.Record) (versions.Obse
 	return o, err
 }
 
-// Versions says which version is where, for the stacks that visible accepts.
+// Versions returns the deployed versions, for the stacks that visible accepts.
 func (e *Engine) Versions(ctx context.Context, visible func(runlog.StackRef) bool) ([]versions.Deployed, error) {
 	stacks, err := e.observeRecords(ctx, func(r *versions.Record) bool { return len(r.Versions) > 0 && visible(r.Stack) })
 	return versions.Describe(stacks), err
 }
 
-// forgetVersions deletes the assemblies and parameters that nothing needs: no stack remembers them, no open rollout deploys them, and their
-// rollout ended more than retryTime ago.
+// forgetVersions deletes the assemblies and parameters that nothing needs: no version record lists them, no open
+// rollout deploys them, and their rollout ended more than retryTime ago.
 func (e *Engine) forgetVersions(ctx context.Context) error {
 	before := e.now().Add(-retryTime)
 	old, err := kept.Of(e.Runs).StoredBefore(ctx, before)

@@ -51,7 +51,7 @@ func (t *turn) afterFailure(ctx context.Context) (*journal.Revert, error) {
 	return t.revertOf(ctx, deployed)
 }
 
-// begunIn returns the stacks that the steps of a type have begun to work on in a stage, the last one first.
+// begunIn returns the stacks on which a stage has started a step of the given type, most recent first.
 func (t *turn) begunIn(stage int, stepType string) (targets []spec.Target) {
 	for _, e := range slices.Backward(t.j.Events) {
 		if e.Type == rollout.ServiceStarted && e.Data.StepType == stepType && e.Data.Position[0] == stage {
@@ -125,8 +125,8 @@ func (e *Engine) returnWork(ctx context.Context, o *spec.Order, r spec.Return) (
 
 func returnKey(i int) string { return fmt.Sprint("revert/", i) }
 
-// revert continues the revert. It returns the step to wait for, or nil when the revert has ended. A return that fails does not keep the
-// other environments from returning.
+// revert continues the revert. It returns the step to wait for, or nil when the revert has ended. If one environment
+// fails to revert, the others are still reverted.
 func (t *turn) revert(ctx context.Context) (*step, error) {
 	r := t.j.Revert
 	for r.Open() {
@@ -190,8 +190,8 @@ func (t *turn) endReturn(r spec.Return, failed *spec.Failure) {
 	}
 }
 
-// planRevert plans all returns. It requests an approval if one of them may lose data, discards a change that no version has, or can't
-// restore its version.
+// planRevert plans every spec.Return of the revert. It requests an approval if one of them may lose data, discards a
+// change that was made outside a rollout, or can't restore its version.
 func (t *turn) planRevert(ctx context.Context) error {
 	var previews []preview
 	for i, r := range t.j.Revert.Returns {
@@ -229,7 +229,7 @@ func (t *turn) planRevert(ctx context.Context) error {
 	return nil
 }
 
-// reasonsToAsk returns a sentence, without its full stop, for each reason why a return needs an approval.
+// reasonsToAsk returns a sentence, without its full stop, for each reason why a spec.Return needs an approval.
 func (t *turn) reasonsToAsk(ctx context.Context, r spec.Return, made journal.Plan) ([]string, error) {
 	shown, err := t.show(ctx, made)
 	if err != nil {
@@ -251,7 +251,8 @@ func (t *turn) reasonsToAsk(ctx context.Context, r spec.Return, made journal.Pla
 	return slices.Concat(loss, r.Cautions, restoration.Obstacles, review.Differences(shown), lostSecrets), err
 }
 
-// lostSecrets describes the NoEcho parameters that a return can't restore: the version inherited their value, and it has changed since.
+// lostSecrets describes the NoEcho parameters that a revert can't restore: the version inherited their value, and it
+// has changed since.
 func (t *turn) lostSecrets(ctx context.Context, r spec.Return) (lost []string, _ error) {
 	given, err := kept.Of(t.Runs).Parameters(ctx, r.To)
 	if err != nil {
@@ -288,7 +289,8 @@ func (t *turn) awaitRevertApproval(ctx context.Context) error {
 	return nil
 }
 
-// deployReturn deploys the plan of the next return, which has been approved if it replaces a stateful resource.
+// deployReturn deploys the plan of the next spec.Return. If the plan replaces a stateful resource, it has already been
+// approved.
 func (t *turn) deployReturn(ctx context.Context) error {
 	key := returnKey(t.j.Revert.Next)
 	r := t.j.Revert.Returns[t.j.Revert.Next]

@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
-// revertedBefore describes the environments that steps before a position have deployed, and that have been reverted from the rollout's
-// version since. It leaves out the stacks that a later step deploys again.
+// revertedBefore describes the environments that this rollout deployed before the given position and that have since
+// been reverted. It leaves out the stacks that a later step deploys again.
 func (e *Engine) revertedBefore(ctx context.Context, o *spec.Order, position []int) ([]string, error) {
 	if o.Start == nil {
 		return nil, nil

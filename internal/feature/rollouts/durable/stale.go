@@ -189,7 +189,7 @@ func (f freshness) stale(newer bool, format string, args ...any) error {
 // changedSinceStart reports whether a stack has changed since the rollout began. Release 0.2.0 stored no baseline, so for its rollouts the
 // time of the change decides.
 func (f freshness) changedSinceStart(ctx context.Context, stack runlog.StackRef, now observed) (bool, error) {
-	if f.j.Revert.Open() { // a revert asks for an approval of the changes that were made before it was worked out
+	if f.j.Revert.Open() { // a revert requests approval to discard the changes that were made before it was computed
 		for _, r := range f.j.Revert.Returns {
 			if content, has := r.Baseline[stack.String()]; has {
 				return content != now.Content, nil
@@ -270,8 +270,8 @@ func (e *Engine) deploymentOf(ctx context.Context, runID string) (runlog.Header,
 	return h, err
 }
 
-// checkHeld fails if one of the stacks that an earlier step has deployed no longer has this rollout's version. A test or a bake would then
-// pass for something else.
+// checkHeld fails if one of the stacks that an earlier step has deployed no longer has this rollout's version. A test
+// or a bake would then check the wrong version.
 func (t *turn) checkHeld(ctx context.Context, work []builtin.Work) error {
 	if t.order.Start == nil || t.summary.Step == nil {
 		return nil
@@ -319,11 +319,12 @@ func (f freshness) writerOf(ctx context.Context, now observed, record *versions.
 	return by, err
 }
 
-// submitTime is how long a stack's record remembers a run that has not been submitted. The turn that claimed the stack for it is over by then.
+// submitTime is how long a stack's record keeps a run that has not been submitted. The turn that claimed the stack for
+// it is over by then.
 const submitTime = 24 * time.Hour
 
-// claim records that a run is about to change a stack, unless a newer rollout has claimed it. push, unless it is nil, adds
-// what the run will do to the record. claim returns the runs of other rollouts that may still change the stack.
+// claim records that a run is about to change a stack, unless a newer rollout has claimed it. If push is not nil, it
+// records what the run will do. claim returns the runs of other rollouts that may still change the stack.
 func (t *turn) claim(ctx context.Context, stack runlog.StackRef, runID string, command runlog.Command, push func(*versions.Record) error) ([]string, error) {
 	var earlier []string
 	abandoned := state.DeploymentRunID(t.now().Add(-submitTime), 0) // run IDs sort by time

@@ -105,7 +105,7 @@ type Revert struct {
 	Note string `json:"note,omitempty"`
 }
 
-// Reverts returns the results of the returns that some events report.
+// Reverts returns the result for each reverted environment in events.
 func Reverts(events []Event) (list []Revert) {
 	for _, e := range events {
 		if e.Type == RevertSucceeded || e.Type == RevertFailed {

@@ -44,8 +44,9 @@ func findings(o *spec.Order) []finding {
 	return slices.Concat(checkSchema(o.Flow), checkNames(o, steps), checkKeys(o, steps), checkPlaces(o, steps))
 }
 
-// Problems returns the problems of the flow and the environments. Each has a position, a reason and a message. If the account or the
-// region of o.Origin is empty, two environments are the same place only if they are so in every account or region.
+// Problems returns the problems of the flow and the environments. Each has a position, a reason and a message. If the
+// account or the region of o.Origin is empty, two environments conflict only if they would conflict for every possible
+// account or region.
 //
 // The engine finds some of these problems too, and has its own reasons and messages for them. Use Merge to report both.
 func Problems(o *spec.Order) []rollout.Data { return Merge(o, nil) }

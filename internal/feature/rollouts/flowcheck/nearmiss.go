@@ -23,8 +23,8 @@ var otherWords = []string{"rule", "slack"}
 
 var separators = strings.NewReplacer("_", "", "-", "", " ", "")
 
-// nearMiss returns the one of the known keys that key is almost certainly meant to be, or "". It is strict, because it decides whether a
-// key that may belong to a driver is rejected.
+// nearMiss returns the known key that key is almost certainly a misspelling of, or "". It is strict, because it decides
+// whether a key that may belong to a driver is rejected.
 func nearMiss(key string, known ...string) string {
 	key = separators.Replace(strings.ToLower(key))
 	if slices.Contains(otherWords, key) {
@@ -41,7 +41,7 @@ func nearMiss(key string, known ...string) string {
 	return ""
 }
 
-// Misspelling returns the one of the known names that a name is almost certainly meant to be, or "".
+// Misspelling returns the known name that name is almost certainly a misspelling of, or "".
 func Misspelling(name string, known []string) string {
 	if i := slices.IndexFunc(known, func(candidate string) bool { return nearMiss(name, strings.ToLower(candidate)) != "" }); i >= 0 {
 		return known[i]

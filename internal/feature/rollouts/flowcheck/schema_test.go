@@ -87,7 +87,8 @@ func variants(v any, replacements []any) []any {
 	return out
 }
 
-// Another library judges each variant of a valid flow. Every violation must be found, and explained without the library's own words.
+// Another library validates each variant of a valid flow. Every violation must be found, and explained without the
+// library's own message.
 func TestTheSchemaIsAppliedAsAnotherValidatorAppliesIt(t *testing.T) {
 	judge := jsonschema.NewCompiler().MustCompile("../../../../pkg/rollout/flow.schema.json")
 	o := order(t, everyForm, twoRegions)

@@ -103,14 +103,14 @@ func (p *Pending) Running() (ids []string) {
 	return ids
 }
 
-// Plan is the plan of a step in one environment, or of a return. The deployment is bound to it.
+// Plan is the plan of a step in one environment, or of a spec.Return. The deployment is bound to it.
 type Plan struct {
 	// Key identifies the step and the environment. Reply is the approval request that shows the plan, or "" if the plan
 	// was made after the approval.
 	Key   string       `json:"key"`
 	Reply string       `json:"reply"`
 	Step  rollout.Data `json:"step"`
-	// Run is the plan's run, and Failure says why there is no plan. Version is set for a return.
+	// Run is the plan's run, and Failure says why there is no plan. Version is set for a revert.
 	Run     string        `json:"run,omitempty"`
 	Failure *spec.Failure `json:"failure,omitempty"`
 	Version string        `json:"to,omitempty"`
@@ -124,13 +124,13 @@ type Plan struct {
 // Revert is the progress of returning environments to their previous version.
 type Revert struct {
 	Returns []spec.Return `json:"returns"`
-	// Planned is true once all returns have their plan, and an approval has been requested if one is needed. Next is the index of the
-	// return that is deployed next.
+	// Planned is true once every entry of Returns has a plan, and an approval has been requested if one is needed. Next
+	// is the index of the entry to deploy next.
 	Planned bool `json:"planned,omitempty"`
 	Next    int  `json:"next,omitempty"`
 }
 
-// Open reports whether returns are left. r may be nil.
+// Open reports whether any entry of Returns is still to be deployed. r may be nil.
 func (r *Revert) Open() bool { return r != nil && r.Next < len(r.Returns) }
 
 // Head is the mutable part of the replay log: the call in progress and the delivery status of the events.

@@ -29,7 +29,7 @@ import (
 // Prefix is the key prefix of all kept versions.
 var Prefix = layout.KeptFolder.Prefix()
 
-// ErrAbsent means that a version is not stored: release 0.2.0 began its rollout, or it was forgotten.
+// ErrAbsent means that a version is not stored: release 0.2.0 began its rollout, or it was deleted.
 var ErrAbsent = errors.New("its assembly is not in the state bucket")
 
 // Store stores versions. All its writes are idempotent.

@@ -130,7 +130,7 @@ func (s Site) CanFetch(o *spec.Order) bool {
 	return o.Start != nil || len(o.Stacks) == 0 || exists(s.folder(o.ID))
 }
 
-// Copied lists the rollouts of which this machine has had a directory since before a time.
+// Copied lists the rollouts whose directory on this machine is older than the given time.
 func (s Site) Copied(before time.Time) (ids []string) {
 	entries, _ := os.ReadDir(s.Dir) // without the directory there are none
 	for _, e := range entries {

@@ -45,7 +45,8 @@ func (o *Order) Expand(asm *assembly.Assembly) error {
 	return nil
 }
 
-// declare adds an environment to a flow that lists none, if the environments have it. Without any environments, a Stage is enough.
+// declare adds an environment to a flow that lists none, if o.Environments defines it. If no environments were given, a
+// CDK Stage of that name is enough.
 func (o *Order) declare(name string, isStage bool) {
 	given := Members(o.Environments)
 	if _, ok := given[name]; !ok {
@@ -168,7 +169,7 @@ func (o *Order) addRemoved(environment, service string) {
 	written["services"] = services
 	Members(o.Flow, "environments")[environment] = written
 	removed := Stack{ID: removedID(environment, service), Name: name, Path: name, Removed: true}
-	// The app may be all that says where the environment is.
+	// The environment's account and region may be known only from the app's other stacks.
 	if others, err := o.Services(environment, nil); err == nil && !others[0].Placed && !slices.ContainsFunc(others, func(t Target) bool {
 		return t.Stack.Account != others[0].Stack.Account || t.Stack.Region != others[0].Stack.Region
 	}) {

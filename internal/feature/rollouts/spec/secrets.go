@@ -9,8 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// Secrets are the secret inputs of a rollout. They are stored encrypted, and drivers never see them. The token is deleted when the
-// rollout ends, and the parameters when its version is forgotten.
+// Secrets are the secret inputs of a rollout. They are stored encrypted, and drivers never see them. The token is
+// deleted when the rollout ends, and the parameters when its version is deleted.
 type Secrets struct {
 	Token string `json:"token,omitempty"`
 	// Parameters holds parameter values by environment, stack ID and parameter name.

@@ -99,15 +99,15 @@ type Return struct {
 	// To is the version that the stacks get.
 	To      string   `json:"to"`
 	Targets []Target `json:"targets"`
-	// Baseline is like Start.Baseline, for the time at which the return was worked out. Parameters are those that each stack had in the
-	// version, with the same keys.
+	// Baseline is like Start.Baseline, for the time at which the revert was computed. Parameters are those that each
+	// stack had in the version, with the same keys.
 	Baseline   map[string]string             `json:"baseline"`
 	Parameters map[string]*request.Inherited `json:"parameters"`
 	// Left are the stacks of the environment that are newer than the version. They stay as they are.
 	Left []runlog.StackRef `json:"left,omitempty"`
 	// Options are the options of the deploy step that deployed the earlier version.
 	Options map[string]any `json:"options,omitempty"`
-	// Replace is true if a later version was deployed with the option replace, which its return then needs too.
+	// Replace is true if a later version was deployed with the option replace, which the revert then needs too.
 	Replace bool `json:"replace,omitempty"`
 	// Cautions are reasons to wait for an approval that the plan does not show.
 	Cautions []string `json:"cautions,omitempty"`
@@ -248,7 +248,7 @@ type Failure struct {
 	Message string `json:"message"`
 }
 
-// StartNew is the advice in the message of a failure that a retry would meet again.
+// StartNew is the advice for a failure that a retry can't fix.
 const StartNew = "Start a new rollout."
 
 // Error implements error.

@@ -127,8 +127,9 @@ func (o *Order) DeploysFrom(position []int, t Target) bool {
 	})
 }
 
-// MayPrepare reports whether one of some steps may change what the work on some targets depends on. That holds for a deploy or destroy in
-// one of their accounts and regions, and for every step that calls a function or belongs to a driver.
+// MayPrepare reports whether any of the steps may change something that the targets depend on. That is true for a
+// deploy or destroy in the account and region of a target, and for every step that calls a function or belongs to a
+// driver.
 func (o *Order) MayPrepare(steps []Step, targets []Target) bool {
 	near := slices.DeleteFunc(o.Targets(), func(other Target) bool {
 		return !slices.ContainsFunc(targets, func(t Target) bool {
@@ -168,7 +169,7 @@ func (o *Order) locationsOf(environment string, targets []Target) (all []Locatio
 			all = append(all, Location{environment, t.Place.Account, t.Place.Region})
 		}
 	}
-	if all == nil { // only a driver knows where an environment without stacks is, unless it says so itself
+	if all == nil { // without stacks, an environment's location is known only if its settings name it
 		where, _ := o.where(environment)
 		all = []Location{{environment, where["account"], where["region"]}}
 	}

@@ -13,7 +13,7 @@ import (
 // Family has the states of a stack and of its nested stacks, by name.
 type Family map[string]*state.Record
 
-// Entry is the last known state entry of a resource that may outlive its place in the state.
+// Entry is the last known state entry of a resource that may still exist after it is removed from the state.
 type Entry struct {
 	Stack     string          `json:"stack"`
 	LogicalID string          `json:"logicalId"`

@@ -25,7 +25,7 @@ type Address struct {
 
 func (a Address) String() string { return a.Name + "." + a.LogicalID }
 
-// Outermost returns the stack that the address's stack is, or is nested in.
+// Outermost returns the top-level stack that contains the address.
 func (a Address) Outermost() runlog.StackRef {
 	return runlog.StackRef{Account: a.Account, Region: a.Region, Name: state.OutermostStack(a.Name)}
 }
@@ -36,7 +36,7 @@ type Move struct {
 	Resource *state.Resource
 }
 
-// Restoration says how the stacks of a return get the resources of their version back.
+// Restoration says how reverted stacks get back the resources that they had in the earlier version.
 type Restoration struct {
 	// Specs are for the requests of the stacks.
 	Specs map[runlog.StackRef]*restore.Spec
@@ -49,7 +49,8 @@ type Restoration struct {
 // placed is a restore.ID in an account and region.
 type placed struct{ account, region, id string }
 
-// Restoring works out the restoration of a version. returning are the stacks that remember it, and others are those that stay as they are.
+// Restoring computes the Restoration for the version id. returning are the stacks whose records list that version, and
+// others are the stacks that stay as they are.
 func Restoring(id string, returning, others []Current) Restoration {
 	now := map[placed][]Address{}
 	had := map[placed]int{}

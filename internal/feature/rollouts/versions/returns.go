@@ -61,8 +61,8 @@ func related(stacks []Observed) (app, rest []Observed) {
 	return app, rest
 }
 
-// Latest returns the version that was most recently begun among the current versions of some stacks. It ignores a version from which the
-// other stacks have returned.
+// Latest returns the most recently started of the stacks' current versions. It ignores a version from which the other
+// stacks have been reverted.
 func Latest(stacks []Observed) string {
 	rank := func(o Observed) string {
 		if o.Versions[0].Left {
@@ -94,7 +94,8 @@ func Undo(stacks []Observed, from string) (returns []spec.Return, left []runlog.
 	return returns, left
 }
 
-// Restore returns the deployments that revert to a version every stack that remembers it.
+// Restore returns the deployments that revert stacks to the version named by to. They cover every stack whose record
+// lists that version.
 func Restore(stacks []Observed, to string) []spec.Return {
 	var remembering, others []Observed
 	var rank string
@@ -115,7 +116,7 @@ func Restore(stacks []Observed, to string) []spec.Return {
 	return returnsTo(remembering, to, left)
 }
 
-// oneTime are the options that allowed something for one deploy. A return does not repeat them.
+// oneTime are the options that allowed something for one deploy. A revert does not repeat them.
 var oneTime = []string{"forceStatefulRecreation", "group", "moves", "noRollback", "onDrift", "prune", "recreateVia", "removeProtection", "replace", "skipFinalSnapshot", "waitForLock"}
 
 // returnsTo returns one deployment for the stacks, because exports can change only together with their importers. It returns several only

@@ -37,7 +37,7 @@ type Record struct {
 	Destroyed bool `json:"destroyed,omitempty"`
 	// Versions has the current version first. Only that one can be incomplete.
 	Versions []Version `json:"versions,omitempty"`
-	// Reverted are the complete versions that reverts have left, the most recently left one first.
+	// Reverted are the complete versions that the stack was reverted from, most recently reverted first.
 	Reverted []Version `json:"reverted,omitempty"`
 	// Entries are the resources that a later deploy may use again after they have left the state.
 	Entries []Entry `json:"entries,omitempty"`
@@ -138,7 +138,8 @@ type Result struct {
 	Stacks               map[string]restore.Snapshot
 }
 
-// Deployed records the successful deploy of a remembered version. After a return, the versions that came after it count as reverted.
+// Deployed records the successful deploy of a remembered version. After a revert, the versions that came after it count
+// as reverted.
 func (r *Record) Deployed(id string, left Result, now time.Time) {
 	target, known := r.Find(id)
 	if !known {
@@ -197,7 +198,7 @@ func (r *Record) ForgetRepeated(id string) {
 	}
 }
 
-// Observed is a record with what the state of its stack shows.
+// Observed is a version record, compared with the current state of its stack.
 type Observed struct {
 	Record
 	// Changed is true if the stack was deployed or destroyed without a rollout after it got its current version.

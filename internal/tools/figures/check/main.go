@@ -1,5 +1,5 @@
-// Command check is package figures for a benchmark that is not written in Go. Its argument is the make target, and its standard input is
-// a JSON list of figures.
+// Command check runs figures.Check for a benchmark that is not written in Go. Its argument is the make target, and its
+// standard input is a JSON list of figures.
 package main
 
 import (

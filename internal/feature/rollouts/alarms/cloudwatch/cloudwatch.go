@@ -51,8 +51,8 @@ func Reader(config func(account, region string) aws.Config, as acting.Acting) al
 	}
 }
 
-// Read is an alarms.Reader with its client. It reads the history of the alarms whose state has changed since, so it misses no alarm that
-// fired between two calls.
+// Read implements alarms.Reader with the given client. It reads the history of each alarm whose state has changed after
+// since, so it misses no alarm that fired between two calls.
 func Read(ctx context.Context, api API, names []string, since time.Time) ([]alarms.Alarm, error) {
 	var list []alarms.Alarm
 	add := func(name *string, state types.StateValue, reason *string, updated *time.Time) (err error) {
@@ -87,7 +87,8 @@ func Read(ctx context.Context, api API, names []string, since time.Time) ([]alar
 	return list, nil
 }
 
-// firedSince reports whether an alarm has entered or left the state ALARM since a time, and whether it has entered it.
+// firedSince reads an alarm's history after since. fired is true if the alarm entered or left the state ALARM, and
+// raised is true if it entered it.
 func firedSince(ctx context.Context, api API, name string, since time.Time) (fired, raised bool, _ error) {
 	in := &sdk.DescribeAlarmHistoryInput{AlarmName: &name, AlarmTypes: bothTypes, HistoryItemType: types.HistoryItemTypeStateUpdate, StartDate: &since}
 	items, err := awscall.All(ctx, sdk.NewDescribeAlarmHistoryPaginator(api, in), func(page *sdk.DescribeAlarmHistoryOutput) []types.AlarmHistoryItem {
