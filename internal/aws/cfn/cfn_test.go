@@ -49,7 +49,7 @@ func TestRetainingPinsWhatWasReadFromSSMAndKeepsSecretsOut(t *testing.T) {
 		"Resources": {"Jobs": {"Type": "AWS::SQS::Queue", "DeletionPolicy": "Delete"}}}`), "Retain")
 	const want = `{"Parameters":{"Image":{"Type":"String"},"Word":{"NoEcho":true,"Type":"String"}},"Resources":{"Jobs":{"DeletionPolicy":"Retain","Type":"AWS::SQS::Queue"}}}`
 	if err != nil || !needed || string(c.Template) != want || c.Parameters["Image"] != "ami-1" || !slices.Equal(c.Kept, []string{"Word"}) {
-		t.Fatalf("%s, %v, %v, %v", c.Template, c.Parameters, c.Kept, err)
+		t.Fatalf("got template %s, parameters %v, kept %v, needed %t, error %v; want a change to %s that pins Image to ami-1 and keeps Word", c.Template, c.Parameters, c.Kept, needed, err, want)
 	}
 	if _, needed, _ := withPolicy(&Stack{}, c.Template, "Retain"); needed {
 		t.Error("it is needed twice")

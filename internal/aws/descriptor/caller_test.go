@@ -60,7 +60,7 @@ func TestACallerMayDoWhatItNeedsAndNothingElse(t *testing.T) {
 	}
 }
 
-func TestWithKeysOfTheTeamsOwnACallerMayUseThem(t *testing.T) {
+func TestACallerMayUseCustomerManagedKeys(t *testing.T) {
 	scope := described().Scope("slipway")
 	scope.UploadsKey, scope.TableKey = "arn:aws:kms:eu-west-1:111122223333:key/u", "arn:aws:kms:eu-west-1:111122223333:key/t"
 	policy := CallerPolicy(scope)

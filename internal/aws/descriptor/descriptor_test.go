@@ -40,7 +40,7 @@ func TestADescriptorIsReadFromItsParameter(t *testing.T) {
 	store := parameters{"/slipway/control-plane": string(b), "/other/control-plane": strings.Replace(string(b), "{", `{"later":[1],`, 1)}
 	for _, name := range []string{"", "slipway", "other"} {
 		if got, err := Read(t.Context(), store, name); err != nil || got != want {
-			t.Errorf("%q: %+v: %v", name, got, err)
+			t.Errorf("Read(%q) = %+v, %v; want %+v", name, got, err, want)
 		}
 	}
 	if got := want.Execution("a"); got != "arn:aws:states:eu-west-1:111122223333:execution:slipway-run:a" {
@@ -54,7 +54,7 @@ func TestADescriptorIsReadFromItsParameter(t *testing.T) {
 	}
 }
 
-func TestADescriptorThatCannotBeRightIsRefused(t *testing.T) {
+func TestAnInvalidDescriptorIsRejected(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*Descriptor)
 		want   string

@@ -20,11 +20,11 @@ import (
 
 // wire is an HTTP client that returns its response bodies in order, and records the requests.
 type wire struct {
-	status  int
-	header  http.Header
-	answers []string
-	last    *http.Request
-	sent    []string
+	status    int
+	header    http.Header
+	responses []string
+	last      *http.Request
+	sent      []string
 }
 
 func (w *wire) Do(r *http.Request) (*http.Response, error) {
@@ -34,8 +34,8 @@ func (w *wire) Do(r *http.Request) (*http.Response, error) {
 	}
 	w.last, w.sent = r, append(w.sent, strings.TrimSpace(r.Method+" "+r.URL.RequestURI()+" "+string(body)))
 	answer := ""
-	if len(w.answers) > 0 {
-		answer, w.answers = w.answers[0], w.answers[1:]
+	if len(w.responses) > 0 {
+		answer, w.responses = w.responses[0], w.responses[1:]
 	}
 	return &http.Response{StatusCode: cmp.Or(w.status, 200), Header: w.header, Body: io.NopCloser(strings.NewReader(answer))}, nil
 }
@@ -65,12 +65,12 @@ func TestWhatIsSent(t *testing.T) {
 	} {
 		w := new(wire)
 		if _, err := w.client(c.service, "eu-west-1").Call(t.Context(), c.operation, c.in); err != nil || w.sent[0] != c.want {
-			t.Errorf("%s: %v, %v", c.name, w.sent, err)
+			t.Errorf("%s: sent %v with error %v, want %v", c.name, w.sent, err, c.want)
 		}
 	}
 }
 
-func TestWhatDoesNotFitIsNamedWithoutItsValueAndNotSent(t *testing.T) {
+func TestAnInvalidFieldIsReportedWithoutItsValueAndNotSent(t *testing.T) {
 	for want, in := range map[string]Doc{
 		"patchOperations.0.colour is nothing": {"restApiId": "a", "stageName": "s", "patchOperations": []any{Doc{"colour": "hunter2"}}},
 		"patchOperations is not a valid list": {"restApiId": "a", "stageName": "s", "patchOperations": "hunter2"},
@@ -112,10 +112,10 @@ func TestEndpointsAndSignaturesFollowTheConfiguration(t *testing.T) {
 	}
 }
 
-func TestRefusalsAreTheSDKsErrors(t *testing.T) {
+func TestErrorResponsesBecomeSDKErrors(t *testing.T) {
 	for _, w := range []*wire{
-		{status: 400, answers: []string{`{"__type":"com.amazon#Nope","Message":"no"}`}},
-		{status: 409, header: http.Header{"X-Amzn-Errortype": {"Nope:more"}}, answers: []string{`{"message":"no"}`}},
+		{status: 400, responses: []string{`{"__type":"com.amazon#Nope","Message":"no"}`}},
+		{status: 409, header: http.Header{"X-Amzn-Errortype": {"Nope:more"}}, responses: []string{`{"message":"no"}`}},
 	} {
 		_, err := w.client("glue", "eu-west-1").Call(t.Context(), "GetDatabases", nil)
 		if response, ok := errors.AsType[*awshttp.ResponseError](err); !ok || response.HTTPStatusCode() != w.status || awscall.Code(err) != "Nope" || !strings.HasSuffix(err.Error(), ": no") {
@@ -125,7 +125,7 @@ func TestRefusalsAreTheSDKsErrors(t *testing.T) {
 }
 
 func TestAllPagesAreRead(t *testing.T) {
-	w := &wire{answers: []string{`{"item":[1],"position":"p"}`, `{"position":"q"}`, `{"item":[2]}`}}
+	w := &wire{responses: []string{`{"item":[1],"position":"p"}`, `{"position":"q"}`, `{"item":[2]}`}}
 	all, err := w.client("apigateway", "eu-west-1").All(t.Context(), "GetRestApis", nil, "item")
 	if err != nil || len(all) != 2 || w.sent[2] != "GET /restapis?position=q" {
 		t.Errorf("%v, %v after %v", all, err, w.sent)

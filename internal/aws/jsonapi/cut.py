@@ -1,6 +1,6 @@
-"""Writes models/: the part of AWS's API models, as botocore ships them, that the direct providers call.
+"""Writes models/: the part of AWS's API models, as botocore ships them, that the SDK providers call.
 
-An operation is kept when its name stands in quotes in the service's package. Run by `make models`.
+An operation is kept when its name appears in quotes in the service's package. Run by `make models`.
 """
 
 import itertools
@@ -23,7 +23,7 @@ NUMBERS = {"integer", "long", "float", "double"}
 
 
 def keep(name: str, shapes: Doc, kept: Doc) -> str:
-    """Puts a shape and those it is made of into kept. Returns what it is called there: a scalar by its type."""
+    """Adds a shape and its nested shapes to kept, and returns its name there. A scalar is named by its type."""
     shape = shapes[name]
     kind: str = "document" if shape.get("document") else shape["type"]
     if kind not in ("structure", "list", "map"):

@@ -181,7 +181,7 @@ func TestOnlyUpdatesWithPossibleSideEffectsNeedAReadBeforehand(t *testing.T) {
 		`"Code":{"S3Key":"a"}`:                                              true,
 	} {
 		if got := MayHaveSideEffects(before, parsed(t, desired)); got != want {
-			t.Errorf("%s: got %t", desired, got)
+			t.Errorf("MayHaveSideEffects(%s) = %t, want %t", desired, got, want)
 		}
 	}
 }

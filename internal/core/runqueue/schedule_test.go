@@ -23,7 +23,7 @@ func TestCallersTakeTurnsAndScheduledRunsComeLast(t *testing.T) {
 	}
 }
 
-func TestARunAloneGetsAllItWantsOfAnAccountsDefaultConcurrency(t *testing.T) {
+func TestASingleRunGetsItsFullCapacityAtTheDefaultConcurrency(t *testing.T) {
 	list := entries{{RunID: "a", Class: Large, Wants: 160}}
 	list.grant(500)
 	if list[0].Slots != 160 {

@@ -11,21 +11,21 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials"
 )
 
-func TestStacksWithoutARecordAreReadInCloudFormation(t *testing.T) {
+func TestStacksWithoutStateAreReadFromCloudFormation(t *testing.T) {
 	const own, role = "111122223333", "arn:aws:iam::444455556666:role/reader"
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, key, _ := strings.Cut(r.Header.Get("Authorization"), "Credential=")
 		key, _, _ = strings.Cut(key, "/")
-		answer := func(body string) { fmt.Fprintf(w, "<R><%sResult>%s</%[1]sResult></R>", r.FormValue("Action"), body) }
+		respond := func(body string) { fmt.Fprintf(w, "<R><%sResult>%s</%[1]sResult></R>", r.FormValue("Action"), body) }
 		switch {
 		case r.FormValue("RoleArn") == role:
-			answer("<Credentials><AccessKeyId>assumed</AccessKeyId><SecretAccessKey>s</SecretAccessKey><SessionToken>t</SessionToken><Expiration>2999-01-01T00:00:00Z</Expiration></Credentials>")
+			respond("<Credentials><AccessKeyId>assumed</AccessKeyId><SecretAccessKey>s</SecretAccessKey><SessionToken>t</SessionToken><Expiration>2999-01-01T00:00:00Z</Expiration></Credentials>")
 		case r.FormValue("NextToken") != "":
-			answer("<Exports><member><Name>late</Name><Value>2</Value></member></Exports>")
+			respond("<Exports><member><Name>late</Name><Value>2</Value></member></Exports>")
 		case r.FormValue("Action") == "ListExports":
-			answer("<NextToken>more</NextToken>")
+			respond("<NextToken>more</NextToken>")
 		case r.FormValue("StackName") == "Old":
-			answer("<Stacks><member><Outputs><member><OutputKey>By</OutputKey><OutputValue>" + key + "</OutputValue></member></Outputs></member></Stacks>")
+			respond("<Stacks><member><Outputs><member><OutputKey>By</OutputKey><OutputValue>" + key + "</OutputValue></member></Outputs></member></Stacks>")
 		default:
 			http.Error(w, "<ErrorResponse><Error><Code>ValidationError</Code><Message>Stack with id X does not exist</Message></Error></ErrorResponse>", http.StatusBadRequest)
 		}

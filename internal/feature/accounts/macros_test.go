@@ -70,10 +70,10 @@ func TestMacrosRunUnderTheStacksRoleAndTheTemplateIsReadUnderNone(t *testing.T) 
 	h := macro.NewHandle("id", 1, time.Unix(1e9, 0))
 	req := macro.Request{Stack: "Web", Key: "slipway/templates/x.json", Body: []byte(`{"Transform": "M", "Description": "` + strings.Repeat("x", macro.MaxInline) + `"}`)}
 	if p, err := m.Poll(ctx, req, h); err != nil || p.Status != macro.Absent {
-		t.Fatalf("got %+v, %v", p, err)
+		t.Fatalf("Poll = %+v, %v; want the status Absent", p, err)
 	}
 	if p, err := m.Start(ctx, req, h); err != nil || p.Status != macro.Running {
-		t.Fatalf("got %+v, %v", p, err)
+		t.Fatalf("Start = %+v, %v; want the status Running", p, err)
 	}
 	if err := m.Discard(ctx, h); err != nil {
 		t.Fatal(err)
@@ -94,7 +94,7 @@ func TestMacrosRunUnderTheStacksRoleAndTheTemplateIsReadUnderNone(t *testing.T) 
 	}
 }
 
-func TestAStackWithoutARoleIsToldThatMacrosNeedOne(t *testing.T) {
+func TestADeniedMacroSuggestsARoleIfTheStackHasNone(t *testing.T) {
 	m, f := macrosWorld()
 	f.denies = true
 	req := macro.Request{Stack: "Web", Body: []byte(`{"Transform": "M"}`)}
@@ -102,10 +102,10 @@ func TestAStackWithoutARoleIsToldThatMacrosNeedOne(t *testing.T) {
 	own := run.WithActing(t.Context(), run.Acting{RunID: "run-1", Stack: runlog.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "Web"}})
 	_, err := m.Poll(own, req, h)
 	if ds := diag.From(err); len(ds) != 1 || ds[0].Next != ownRoleMacros || f.calls[0].Get("signer") != "AKID" {
-		t.Errorf("got %v", err)
+		t.Errorf("got error %v, want the advice %q after a request signed by AKID", err, ownRoleMacros)
 	}
 	_, err = m.Start(acting(t.Context(), "run-1", "Web"), req, h)
 	if ds := diag.From(err); len(ds) != 1 || ds[0].Next == ownRoleMacros || !strings.Contains(ds[0].Next, "cloudformation:CreateChangeSet") {
-		t.Errorf("got %v", err)
+		t.Errorf("got error %v, want advice that names cloudformation:CreateChangeSet", err)
 	}
 }

@@ -92,7 +92,7 @@ func get(ctx context.Context, a *Accounts, account string) error {
 	return err
 }
 
-func TestAStackIsWorkedOnUnderItsRole(t *testing.T) {
+func TestRequestsForAStackUseItsRole(t *testing.T) {
 	a, s := rolesWorld(0)
 	web, api := acting(t.Context(), "run-1", "Web"), acting(t.Context(), "run-1", "Api")
 	for _, ctx := range []context.Context{web, web, api, web} {
@@ -162,7 +162,7 @@ func TestARoleThatIsNewIsWaitedFor(t *testing.T) {
 	}
 }
 
-func TestARoleThatIsDeniedIsARefusalWithANextStep(t *testing.T) {
+func TestADeniedRoleIsAnErrorWithANextStep(t *testing.T) {
 	a, s := rolesWorld(1000)
 	ctx := acting(t.Context(), "run-1", "Web")
 	p, _, err := a.Providers(s.clock, nil).For("AWS::Athena::WorkGroup", "", nil)
@@ -192,19 +192,19 @@ func TestARoleThatIsDeniedIsARefusalWithANextStep(t *testing.T) {
 	}
 	problem, err := a.Check(ctx, theirs)
 	if err != nil || problem == nil || !strings.Contains(problem.Detail, "slipway-execution-web") || problem.Next == "" {
-		t.Errorf("%+v: %v", problem, err)
+		t.Errorf("Check = %+v, %v; want a diagnostic that names the role and has a next step", problem, err)
 	}
 }
 
-func TestWhatNeedsNoSTSIsToldAtOnce(t *testing.T) {
+func TestAMissingOrForeignRoleIsReportedWithoutCallingSTS(t *testing.T) {
 	a, s := rolesWorld(0)
 	if problem, err := a.Check(t.Context(), a.Own); problem != nil || err != nil {
-		t.Errorf("%v: %v", problem, err)
+		t.Errorf("Check = %v, %v; want no problem in the process's own account", problem, err)
 	}
 	for name, ctx := range map[string]context.Context{"no role": t.Context(), "a role of another account": acting(t.Context(), "run-1", "Web")} {
 		problem, err := a.Check(ctx, "333333333333")
 		if err != nil || problem == nil || !strings.Contains(problem.Detail, "333333333333") || !strings.Contains(problem.Next, "333333333333") {
-			t.Errorf("%s: %+v: %v", name, problem, err)
+			t.Errorf("%s: Check = %+v, %v; want a diagnostic whose detail and next step name the account", name, problem, err)
 		}
 	}
 	if len(s.asked) != 0 {
@@ -212,7 +212,7 @@ func TestWhatNeedsNoSTSIsToldAtOnce(t *testing.T) {
 	}
 }
 
-func TestADirectDeployIsToldOfItsOwnCredentials(t *testing.T) {
+func TestRoleErrorsInDirectModeDoNotMentionAControlPlane(t *testing.T) {
 	a, _ := rolesWorld(1000)
 	a.Direct = true
 	for name, c := range map[string]struct {
@@ -224,7 +224,7 @@ func TestADirectDeployIsToldOfItsOwnCredentials(t *testing.T) {
 	} {
 		problem, err := a.Check(c.ctx, c.account)
 		if err != nil || problem == nil || strings.Contains(problem.Detail+problem.Next, "control plane") {
-			t.Errorf("%s: %+v: %v", name, problem, err)
+			t.Errorf("%s: Check = %+v, %v; want a diagnostic that does not mention a control plane", name, problem, err)
 		}
 	}
 }
@@ -238,7 +238,7 @@ func TestAFailureOfSTSIsNotADenial(t *testing.T) {
 	problem, err := a.Check(acting(t.Context(), "run-1", "Web"), theirs)
 	var denied *RoleError
 	if err == nil || problem != nil || errors.As(err, &denied) || !strings.Contains(err.Error(), "slipway-execution-web") {
-		t.Errorf("%+v: %v", problem, err)
+		t.Errorf("Check = %+v, %v; want only an error that names the role and is not a RoleError", problem, err)
 	}
 }
 

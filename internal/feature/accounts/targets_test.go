@@ -40,7 +40,7 @@ func respondingStorage(t *testing.T, status int, code string, clk clock.Clock) (
 	}}, true), &requests
 }
 
-func TestAMissingTargetIsToldFromADeniedCheck(t *testing.T) {
+func TestAMissingTargetIsDistinguishedFromADeniedCheck(t *testing.T) {
 	targets := assetstore.CDKNames("", storageAccount, storageRegion).Targets(storageAccount, storageRegion)
 	bucket, repository := targets[0], targets[1]
 	ctx := run.WithActing(t.Context(), run.Acting{Stack: runlog.StackRef{Account: storageAccount, Region: storageRegion, Name: "Web"}})

@@ -64,7 +64,7 @@ func TestATemplateIsReadFromS3UnderTheStacksRole(t *testing.T) {
 		refusal, _ := errors.AsType[diag.Diagnostics](err)
 		switch {
 		case c.refusal == "" && (err != nil || string(body) != "{}"):
-			t.Errorf("%s: got %q, %v", c.url, body, err)
+			t.Errorf("%s: got %q, %v; want the template {}", c.url, body, err)
 		case c.refusal != "" && (refusal == nil || !strings.Contains(refusal.Error(), c.refusal) || strings.Contains(refusal.Error(), "private")):
 			t.Errorf("%s: got %v, want a refusal with %q", c.url, err, c.refusal)
 		}

@@ -25,10 +25,10 @@ func TestTheRegistryOfAnAccountIsAskedForAType(t *testing.T) {
 	f := facts{&Accounts{Own: "111122223333", Base: aws.Config{
 		BaseEndpoint: &server.URL, Credentials: credentials.NewStaticCredentialsProvider("id", "secret", ""),
 	}}}
-	for answer, want := range map[string]string{"LIVE": "{}", "DEPRECATED": "", "TypeNotFoundException": "", "AccessDenied": ""} {
-		got, err := f.TypeSchema(t.Context(), "111122223333", "eu-west-1", answer)
-		if string(got) != want || (err != nil) != (answer == "AccessDenied") {
-			t.Errorf("%s: %q, %v", answer, got, err)
+	for response, want := range map[string]string{"LIVE": "{}", "DEPRECATED": "", "TypeNotFoundException": "", "AccessDenied": ""} {
+		got, err := f.TypeSchema(t.Context(), "111122223333", "eu-west-1", response)
+		if string(got) != want || (err != nil) != (response == "AccessDenied") {
+			t.Errorf("%s: got %q, %v; want %q, and an error only for AccessDenied", response, got, err, want)
 		}
 	}
 }

@@ -53,9 +53,9 @@ func (w *world) ask(request, header string) *httptest.ResponseRecorder {
 	} else {
 		r.Header.Set(name, value)
 	}
-	answer := httptest.NewRecorder()
-	w.server.ServeHTTP(answer, r)
-	return answer
+	response := httptest.NewRecorder()
+	w.server.ServeHTTP(response, r)
+	return response
 }
 
 func (w *world) expect(status int, request, header string) {
@@ -73,7 +73,7 @@ var (
 	writes = []string{"POST /api/runs/r/cancel", "POST /api/rollouts/1/cancel", `POST /api/rollouts/1/decision {"reply":"a","result":"approve"}`, `POST /api/runs/r/decision {"verdict":"reject"}`}
 )
 
-func TestStrangersAreRefused(t *testing.T) {
+func TestUnauthorizedRequestsAreRejected(t *testing.T) {
 	w := newWorld(t, true)
 	for _, request := range append(reads, writes...) {
 		for _, key := range []string{"", "Bearer ", "Bearer wrong", "Bearer " + w.server.keys.token()} {
@@ -116,7 +116,7 @@ func TestAWriteNeedsTheFlag(t *testing.T) {
 	}
 }
 
-func TestBadRequestsAreAnswered(t *testing.T) {
+func TestBadRequestsGetAResponse(t *testing.T) {
 	w := newWorld(t, true)
 	for _, path := range []string{"/api/runs/none", "/api/runs/..%2Fr", "/api/rollouts/1", "/lib", "/..%2Fpackage.json"} {
 		w.expect(http.StatusNotFound, "GET "+path, "")
@@ -131,8 +131,8 @@ func TestBadRequestsAreAnswered(t *testing.T) {
 }
 
 func (w *world) news(last update, events int) (n update) {
-	answer := w.ask(fmt.Sprintf("GET /api/runs/r?reading=%s&since=%d&events=%d", last.Reading, last.Revision, events), "")
-	if err := json.Unmarshal(answer.Body.Bytes(), &n); err != nil {
+	response := w.ask(fmt.Sprintf("GET /api/runs/r?reading=%s&since=%d&events=%d", last.Reading, last.Revision, events), "")
+	if err := json.Unmarshal(response.Body.Bytes(), &n); err != nil {
 		w.t.Fatal(err)
 	}
 	return n

@@ -224,23 +224,23 @@ func (s *Server) checkStates(ctx context.Context, h *home, histories map[runlog.
 		return nil
 	}
 	h.checked = true
-	doubtful := slices.DeleteFunc(slices.Clone(h.listing.Stacks), func(e stackview.Entry) bool {
+	unverified := slices.DeleteFunc(slices.Clone(h.listing.Stacks), func(e stackview.Entry) bool {
 		saved := func(run runlog.Header) bool { return run.StateETag == e.ETag }
 		return e.ETag == "" || e.Lock != nil || slices.ContainsFunc(cmp.Or(histories[e.StackRef], &history{}).own, saved)
 	})
-	slices.SortStableFunc(doubtful, func(a, b stackview.Entry) int { return b.Modified.Compare(a.Modified) })
-	doubtful = slices.DeleteFunc(doubtful[:min(len(doubtful), stackview.MaxReads)], func(e stackview.Entry) bool {
+	slices.SortStableFunc(unverified, func(a, b stackview.Entry) int { return b.Modified.Compare(a.Modified) })
+	unverified = slices.DeleteFunc(unverified[:min(len(unverified), stackview.MaxReads)], func(e stackview.Entry) bool {
 		last := h.checks[e.StackRef]
 		return last.ETag == e.ETag && (last.Problem == nil || last.Problem.Damaged) // a failed request is repeated
 	})
-	if len(doubtful) == 0 {
+	if len(unverified) == 0 {
 		return nil
 	}
-	response, err := s.view(ctx, stackview.Query{Subject: stackview.Check, Stacks: collections.Map(doubtful, func(e stackview.Entry) runlog.StackRef { return e.StackRef })})
+	response, err := s.view(ctx, stackview.Query{Subject: stackview.Check, Stacks: collections.Map(unverified, func(e stackview.Entry) runlog.StackRef { return e.StackRef })})
 	if err != nil {
 		return fmt.Errorf("checking the state of the stacks: %w", err)
 	}
-	for _, e := range doubtful {
+	for _, e := range unverified {
 		check := stackview.Entry{ETag: e.ETag}
 		if i := slices.IndexFunc(response.Check, func(found stackview.Entry) bool { return found.StackRef == e.StackRef }); i >= 0 {
 			check.Problem = response.Check[i].Problem

@@ -135,7 +135,7 @@ func TestFromAFailedRunToItsCause(t *testing.T) {
 	golden.Check(t, "testdata/causes.txt", got.String())
 }
 
-func TestWhatHasFailedComesBeforeWhatIsStillTried(t *testing.T) {
+func TestFailuresComeBeforeOperationsThatAreBeingRetried(t *testing.T) {
 	c := timeline.New("r")
 	c.Runs[0].Ops = []*timeline.Op{
 		{Status: timeline.Retrying, Start: 1, Error: &runlog.OpError{Kind: provider.KindThrottled, Code: "RequestLimitExceeded", Message: "Request limit exceeded."}},
@@ -143,11 +143,11 @@ func TestWhatHasFailedComesBeforeWhatIsStillTried(t *testing.T) {
 	}
 	got := Reader{}.Diagnose(c).Causes
 	if len(got) != 2 || got[0].Kind != "immutable" || got[1].Kind != "throttled" || !got[1].Retrying || got[0].Commands[0] != "slipway runs watch r" {
-		t.Errorf("%+v", got)
+		t.Errorf("got causes %+v, want an immutable one that suggests runs watch, then a throttled one that is being retried", got)
 	}
 }
 
-func TestARunThatWasCutShort(t *testing.T) {
+func TestAnInterruptedRunIsDiagnosed(t *testing.T) {
 	for want, end := range map[string]func(*timeline.Run){
 		"cancelled [slipway deploy Shop]":   func(r *timeline.Run) { r.Failure = &runlog.Failure{Summary: runlog.SummaryCancelled} },
 		"interrupted [slipway deploy Shop]": func(r *timeline.Run) { r.Abandoned = true },
@@ -164,11 +164,11 @@ func TestARunThatWasCutShort(t *testing.T) {
 	}
 }
 
-func TestAShellTakesNamesAsTheyAre(t *testing.T) {
+func TestSuggestedCommandsAreQuotedForTheShell(t *testing.T) {
 	const name = "it's $(echo a) `echo b`; *~"
 	out, err := exec.Command("sh", "-c", commandLine([]string{"printf", "%s", name})).Output()
 	if err != nil || string(out) != name {
-		t.Errorf("%q, %v", out, err)
+		t.Errorf("the shell printed %q with error %v, want %q", out, err, name)
 	}
 }
 

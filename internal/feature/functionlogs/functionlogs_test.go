@@ -155,6 +155,6 @@ func TestTheGroupsOfAStack(t *testing.T) {
 	got, err := Groups(t.Context(), stackstate.New(store, nil), runlog.StateAddress{StackRef: app})
 	want := map[string]string{"/aws/lambda/plain": "App/Plain", "custom": "App/Own", "shared": "shared", "/aws/lambda/inner": "App/Kid/Inner"}
 	if err != nil || !maps.Equal(got, want) {
-		t.Errorf("%v, %v", got, err)
+		t.Errorf("Groups = %v, %v; want %v", got, err, want)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
 
-func TestWhatPoliciesAnswer(t *testing.T) {
+func TestPolicyResults(t *testing.T) {
 	view := plan.StackView{Stack: "Prod", Command: "deploy", Changes: []diff.Change{
 		{LogicalID: "Db", Type: "T", Action: diff.ActionDelete, Stateful: true}, {LogicalID: "Q", Type: "U", Action: diff.ActionCreate},
 	}}

@@ -105,7 +105,7 @@ func TestResolveReplacesARNsAndKeepsComments(t *testing.T) {
 	want := file(`/* `+role+` */ "AROADEV:*"`, `/* `+user+` */ "AIDAANN"`, `/* `+session+` */ "AROADEV:bob"`)
 	for _, given := range []string{"\ufeff" + file(`"`+role+`"`, `"`+user+`"`, `"`+session+`"`), want} {
 		if got, err := directory().Resolve(t.Context(), []byte(given)); err != nil || string(got) != want {
-			t.Errorf("got %s, %v", got, err)
+			t.Errorf("Resolve = %s, %v; want %s", got, err, want)
 		}
 	}
 	if _, found := Check([]byte(want), Target{}); len(found) > 0 {
@@ -117,7 +117,7 @@ func TestResolveReplacesARNsAndKeepsComments(t *testing.T) {
 	} {
 		_, err := directory().Resolve(t.Context(), []byte(`{"rules": [{"principals": [1, {}, "`+principal+`"]}]}`))
 		if err == nil || !strings.Contains(diag.From(err)[0].Detail, says) {
-			t.Errorf("%s: %v", principal, err)
+			t.Errorf("%s: got error %v, want a detail that contains %q", principal, err, says)
 		}
 	}
 }
@@ -137,7 +137,7 @@ func TestDiffShowsChangedLinesInTheirContext(t *testing.T) {
 func TestOptionsAreSetByTheirNamesInARule(t *testing.T) {
 	got, err := Options("deploy", []string{"noRollback", "recreateVia", "stateAccount"})
 	if err != nil || !got.NoRollback || len(got.RecreateVia) == 0 || got.StateAccount == "" || got.Force {
-		t.Errorf("%+v, %v", got, err)
+		t.Errorf("Options = %+v, %v; want NoRollback, RecreateVia and StateAccount set, and Force unset", got, err)
 	}
 	for _, c := range [][2]string{{"deplyo", "force"}, {"deploy", "concurrency"}, {"deploy", "*"}} {
 		if _, err := Options(c[0], c[1:]); err == nil {

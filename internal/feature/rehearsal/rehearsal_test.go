@@ -44,7 +44,7 @@ func app() []plan.StackView {
 	}
 }
 
-func TestADeployIsPlayed(t *testing.T) {
+func TestADeployIsSimulated(t *testing.T) {
 	for name, c := range map[string]struct {
 		in   Input
 		want string
@@ -97,6 +97,6 @@ func TestADeployIsComparedWithItsRehearsal(t *testing.T) {
 	}
 	c, ok := r.Compare([]runlog.Event{ended("B", "Web", 125, 11), ended("A", "Role", 106, 6), ended("C", "Other", 999, 1)})
 	if !ok || c.Predicted != 19 || c.Took != 25 || c.Furthest.LogicalID != "Role" || c.FurthestTook != 6 {
-		t.Errorf("%+v", c)
+		t.Errorf("Compare = %+v, %t; want 19 s predicted, 25 s taken, and Role furthest off at 6 s", c, ok)
 	}
 }

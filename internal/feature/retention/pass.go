@@ -15,9 +15,9 @@ import (
 )
 
 const (
-	// runsOfAPiece and filesOfAPiece limit the size of one batch of a pass.
-	runsOfAPiece  = 1000
-	filesOfAPiece = 5000
+	// runsPerBatch and filesPerBatch limit the size of one batch of a pass.
+	runsPerBatch  = 1000
+	filesPerBatch = 5000
 	// templatesEvery is the minimum time between two passes that delete templates. Such a pass reads the documents of
 	// all runs.
 	templatesEvery = 7 * 24 * time.Hour
@@ -104,14 +104,14 @@ func (c *Collection) scanStacks(ctx context.Context) error {
 
 // deleteRuns deletes the expired deployments of the next period.
 func (p *Pass) deleteRuns(ctx context.Context, c *Collection, now time.Time) error {
-	piece, err := c.log.ListRuns(ctx, runlog.Filter{Before: p.Before, Limit: runsOfAPiece})
+	batch, err := c.log.ListRuns(ctx, runlog.Filter{Before: p.Before, Limit: runsPerBatch})
 	if err != nil {
 		return err
 	}
-	if len(piece) == 0 {
+	if len(batch) == 0 {
 		return p.findOldTemplates(ctx, c, now)
 	}
-	since := piece[len(piece)-1].CreatedAt
+	since := batch[len(batch)-1].CreatedAt
 	headers, err := c.deployments(ctx, since, p.Before, p.Cutoff)
 	if err != nil {
 		return err
@@ -192,7 +192,7 @@ func (p *Pass) findReferences(ctx context.Context, c *Collection) error {
 		p.Phase = ""
 		return nil
 	}
-	infos, err := listing.List(ctx, c.objects, layout.RunFolder.Prefix(), listing.Bounds{After: p.After, Limit: filesOfAPiece})
+	infos, err := listing.List(ctx, c.objects, layout.RunFolder.Prefix(), listing.Bounds{After: p.After, Limit: filesPerBatch})
 	if err != nil {
 		return fmt.Errorf("listing the documents of runs: %w", err)
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-func TestAPassInPiecesDeletesWhatOneSearchDeletes(t *testing.T) {
+func TestAPassInBatchesDeletesTheSameAsOneSearch(t *testing.T) {
 	const age = 30 * 24 * time.Hour
 	ctx := t.Context()
 	check := func(_ any, err error) {
@@ -32,7 +32,7 @@ func TestAPassInPiecesDeletesWhatOneSearchDeletes(t *testing.T) {
 	log := &memory.RunLog{}
 	random := rand.New(rand.NewPCG(1, 2))
 	template := func(n int) string { return fmt.Sprintf("slipway/templates/%064d.json", n) }
-	for n := range 2 * runsOfAPiece {
+	for n := range 2 * runsPerBatch {
 		now = now.Add(time.Duration(random.IntN(3)) * time.Hour) // some deployments begin together
 		root := state.DeploymentRunID(now, uint32(2*n))
 		child := state.DeploymentRunID(now, uint32(2*n+1))
@@ -93,7 +93,7 @@ func TestAPassInPiecesDeletesWhatOneSearchDeletes(t *testing.T) {
 		t.Errorf("the pass has left %d objects, want the %d that remain after %d templates were deleted", len(got), len(want), len(whole.Templates))
 	}
 	got, err := log.ListRuns(ctx, runlog.Filter{})
-	if want := 4*runsOfAPiece - len(whole.Runs); err != nil || len(got) != want {
+	if want := 4*runsPerBatch - len(whole.Runs); err != nil || len(got) != want {
 		t.Errorf("the pass has left %d runs (%v), want %d", len(got), err, want)
 	}
 }

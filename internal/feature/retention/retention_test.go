@@ -17,7 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-func TestOnlyWhatIsOldAndNamedByNothingGoes(t *testing.T) {
+func TestOnlyOldUnreferencedDataIsDeleted(t *testing.T) {
 	ctx, bucket, now := t.Context(), &memory.Objects{}, time.Now().AddDate(1, 0, 0)
 	log := &objects.Store{Objects: bucket}
 	id := func(n int) string { return state.DeploymentRunID(now, uint32(n)) }

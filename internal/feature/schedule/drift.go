@@ -80,7 +80,7 @@ func (r *round) startChecks(ctx context.Context, e *run.Engine, own string, unti
 		if n >= mostChecks && e.Clock.Now().After(until) {
 			return started, failures
 		}
-		if free, err := r.awaitSlot(ctx, e, until); err != nil || !free {
+		if free, err := r.awaitCapacity(ctx, e, until); err != nil || !free {
 			return started, errors.Join(failures, err)
 		}
 		id, err := start(ctx, e, stack, r.Hour)
@@ -127,14 +127,14 @@ func position(stack runlog.StackRef) string {
 	return fmt.Sprintf("%08x %s", crc32.ChecksumIEEE([]byte(stack.String())), stack)
 }
 
-// awaitSlot waits until another check may start. It reports false if it has given up.
-func (r *round) awaitSlot(ctx context.Context, e *run.Engine, until time.Time) (bool, error) {
-	slots := mostChecks
+// awaitCapacity waits until another check may start. It reports false if it has given up.
+func (r *round) awaitCapacity(ctx context.Context, e *run.Engine, until time.Time) (bool, error) {
+	capacity := mostChecks
 	if e.Limit > 0 {
-		slots = min(slots, max(e.Limit/10, 1))
+		capacity = min(capacity, max(e.Limit/10, 1))
 	}
 	began := e.Clock.Now()
-	for len(r.Open) >= slots {
+	for len(r.Open) >= capacity {
 		if now := e.Clock.Now(); !now.Before(until) || now.Sub(began) > patience {
 			return false, nil
 		}

@@ -69,7 +69,7 @@ func TestAnExistingBucketKeepsWhatIsNotSlipways(t *testing.T) {
 				t.Fatalf("after the plan, the bucket has %v, %v; want %v", c.bucket, err, before)
 			}
 			if warnings, err := p.Apply(t.Context()); err != nil || len(warnings) > 0 {
-				t.Fatal(warnings, err)
+				t.Fatalf("Apply returned warnings %v and error %v, want neither", warnings, err)
 			}
 			if got := c.bucket[c.setting]; !strings.Contains(got, c.has) || strings.Contains(got, c.lacks) {
 				t.Errorf("%s is %s, want %q and not %q", c.setting, got, c.has, c.lacks)

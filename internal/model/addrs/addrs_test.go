@@ -66,11 +66,11 @@ func TestAnAddressOfTwoResourcesIsAnErrorThatListsUsableOnes(t *testing.T) {
 		_, _, one := Find(both, address)
 		_, all := FindAll(both, address)
 		if one == nil || all == nil || !strings.Contains(one.Error(), suggested) {
-			t.Errorf("%s: %v, %v", address, one, all)
+			t.Errorf("%s: got errors %v from Find and %v from FindAll; want both to fail, and Find to suggest %s", address, one, all, suggested)
 		}
 	}
 	if r, _, err := Find(both, suggested); err != nil || r.Stack != prod {
-		t.Errorf("%+v, %v", r, err)
+		t.Errorf("Find(%q) = %+v, %v; want a resource of %v", suggested, r, err, prod)
 	}
 }
 

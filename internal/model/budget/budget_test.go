@@ -36,7 +36,7 @@ func TestMeasureStopsAtTheLimit(t *testing.T) {
 		v = []any{v, v}
 	}
 	if got := budget.Measure(v); got.Fits() || got.Total() > limits.Value+100*budget.PerValue {
-		t.Errorf("got %+v", got)
+		t.Errorf("Measure = %+v, want a total just above the limit of %v", got, limits.Value)
 	}
 }
 

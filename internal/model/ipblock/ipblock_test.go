@@ -13,7 +13,7 @@ func TestParse(t *testing.T) {
 	} {
 		block, ok := Parse(text)
 		if ok != (want != "") || ok && block.String() != want {
-			t.Errorf("%q: %v, %v", text, block, ok)
+			t.Errorf("Parse(%q) = %v, %v; want %q (empty if invalid)", text, block, ok, want)
 		}
 	}
 }
@@ -29,7 +29,7 @@ func TestWithin(t *testing.T) {
 	vpc := blocks("10.0.0.0/20", "10.9.0.0/24")
 	for text, want := range map[string]bool{"10.0.15.0/24": true, "10.9.0.0/24": true, "10.0.16.0/24": false, "10.9.0.0/23": false} {
 		if got := Within(netip.MustParsePrefix(text), vpc); got != want {
-			t.Errorf("%s: %v", text, got)
+			t.Errorf("Within(%s) = %v, want %v", text, got, want)
 		}
 	}
 }
@@ -40,6 +40,6 @@ func TestOverlaps(t *testing.T) {
 		t.Errorf("%v, want %v", got, want)
 	}
 	if got := Overlaps(nil); len(got) > 0 {
-		t.Error(got)
+		t.Errorf("Overlaps(nil) = %v, want none", got)
 	}
 }

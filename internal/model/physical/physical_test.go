@@ -36,12 +36,12 @@ func TestTheFirstGuessIsWhatADeployRecords(t *testing.T) {
 		{described("ApiGateway::Resource", object{"RestApiId": "api"}), "cc-api", "r", "api|r"},
 	} {
 		if got := c.Guesses(c.called, c.route); got[0] != c.want {
-			t.Errorf("%s %s: %q", c.Type.Name, c.called, got)
+			t.Errorf("%s %s: got guesses %q, want %q first", c.Type.Name, c.called, got, c.want)
 		}
 	}
 }
 
-func TestANamesakeIsNotMeant(t *testing.T) {
+func TestAnotherResourceWithTheSameNameDoesNotMatch(t *testing.T) {
 	const url = "https://sqs.eu-west-1.amazonaws.com/1/jobs"
 	for _, c := range []struct {
 		typeName, listed, called string
@@ -56,12 +56,12 @@ func TestANamesakeIsNotMeant(t *testing.T) {
 		{"ApiGateway::Stage", "other|live", "live", false},
 	} {
 		if described(c.typeName, object{"RestApiId": "api"}).Means(c.listed, c.called) != c.want {
-			t.Errorf("%+v", c)
+			t.Errorf("%s: Means(%q, %q) = %t, want %t", c.typeName, c.listed, c.called, !c.want, c.want)
 		}
 	}
 }
 
-func TestKeysTellResourcesApartByAnyRoute(t *testing.T) {
+func TestKeysIdentifyAResourceOnEveryRoute(t *testing.T) {
 	keys := func(region, typeName, route, id string, properties object) []string {
 		return Keys(region, &state.Resource{ResourceType: "AWS::" + typeName, ProvisionedBy: route, PhysicalID: id, Properties: properties})
 	}
@@ -77,7 +77,7 @@ func TestKeysTellResourcesApartByAnyRoute(t *testing.T) {
 		{keys("a", "Lambda::Permission", "sdk", "s", object{"FunctionName": "f"}), keys("a", "Lambda::Permission", "cc-api", "f|s", nil), true},
 	} {
 		if slices.ContainsFunc(c.a, func(key string) bool { return slices.Contains(c.b, key) }) != c.same {
-			t.Errorf("%+v", c)
+			t.Errorf("%q and %q share a key: got %t, want %t", c.a, c.b, !c.same, c.same)
 		}
 	}
 }

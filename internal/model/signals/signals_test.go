@@ -23,7 +23,7 @@ func TestTheCallsInUserDataAreFound(t *testing.T) {
 	} {
 		parsed, err := template.Parse(json.RawMessage(`{"Resources": {"Host": {"Type": "AWS::EC2::Instance", "Properties": {"UserData": ` + c.userData + `}}}}`))
 		if err != nil {
-			t.Fatalf("%s: %v", name, err)
+			t.Fatalf("%s: parsing the template: %v", name, err)
 		}
 		if got := Uses(parsed, nil)["Host"]; got != c.want {
 			t.Errorf("%s: got %+v, want %+v", name, got, c.want)

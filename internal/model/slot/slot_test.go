@@ -56,8 +56,8 @@ func TestEveryPolicyTypeIsASlotOrHasAnIdentityOfItsOwn(t *testing.T) {
 }
 
 func TestWhichResourcesHaveASlotInCommon(t *testing.T) {
-	policy := func(property, name string, holders ...any) []Slot {
-		return Of("us-east-1", "AWS::IAM::Policy", object{property: holders, "PolicyName": name})
+	policy := func(property, name string, principals ...any) []Slot {
+		return Of("us-east-1", "AWS::IAM::Policy", object{property: principals, "PolicyName": name})
 	}
 	rule := func(typeName string, protocol, port any) []Slot {
 		return Of("us-east-1", typeName, object{"GroupId": "sg-1", "IpProtocol": protocol, "FromPort": port, "ToPort": port, "CidrIp": "10.0.0.0/8"})

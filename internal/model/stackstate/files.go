@@ -79,7 +79,7 @@ func (f Files) Load(ctx context.Context) (*state.Record, string, error) {
 	return f.store.Load(ctx, f.Name, f.Region)
 }
 
-// LoadLenient is Load for a command that only displays the state: it repairs damaged state and warns.
+// LoadLenient is Load for a caller that does not write the state: it repairs damaged state and warns.
 func (f Files) LoadLenient(ctx context.Context) (*state.Record, string, diag.Diagnostics, error) {
 	return f.store.LoadLenient(ctx, f.Name, f.Region)
 }

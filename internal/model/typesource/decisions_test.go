@@ -6,7 +6,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-func TestSourcesThatContradictEachOtherAreSettled(t *testing.T) {
+func TestConflictsBetweenSourcesAreResolved(t *testing.T) {
 	updatable := true
 	list := &regSchema{Items: boolOrSchema{schema: &regSchema{Properties: map[string]*regSchema{"Name": {}}}}}
 	handlers := func(names ...string) map[string]regHandler {

@@ -21,10 +21,10 @@ func TestASchemaOfAnAccountIsRead(t *testing.T) {
 	}
 	want := [][]string{{"Site"}, {"Id", "Url"}, {"ApiKey"}, {"Id"}, {"Tags"}}
 	if d := cmp.Diff(want, [][]string{got.CreateOnly, got.ReadOnly, got.WriteOnly, got.RefPaths(), {got.TagProperty}}); d != "" {
-		t.Error(d)
+		t.Errorf("the paths differ (-want +got):\n%s", d)
 	}
 	if !got.Provisionable || !got.Updatable || !got.IsAttribute("Url") || got.Properties["Url"] != nil {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want a provisionable, updatable type with Url as an attribute and not as a property", got)
 	}
 	deep := map[string]any{"Site": "s", "Filter": []any{"a", []any{[]any{[]any{"b"}}}}}
 	if problems := schema.Validate(got, deep, schema.Options{}); len(problems) > 0 {
@@ -35,12 +35,12 @@ func TestASchemaOfAnAccountIsRead(t *testing.T) {
 const endless = `{"properties": {"A": {"$ref": "#/definitions/A"}}, "primaryIdentifier": ["/properties/A/B"],
 	"definitions": {"A": {"oneOf": [{"$ref": "#/definitions/A"}, {"$ref": "#/definitions/A"}]}}}`
 
-func TestWhatIsNoSchemaIsRefused(t *testing.T) {
+func TestAnInvalidSchemaIsRejected(t *testing.T) {
 	for document, says := range map[string]string{
 		`[`: "not a valid resource type schema", `{"properties": {"A": null}}`: "primaryIdentifier", endless: "without end",
 	} {
 		if _, err := Parse("A::B::C", []byte(document)); err == nil || !strings.Contains(err.Error(), says) {
-			t.Errorf("%s: %v", document, err)
+			t.Errorf("%s: got error %v, want one that contains %q", document, err, says)
 		}
 	}
 }

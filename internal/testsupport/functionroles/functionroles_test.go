@@ -41,7 +41,7 @@ func TestOnlyDeniedCallsAreReported(t *testing.T) {
 	}
 	want := denials{"the role of the publisher function does not allow s3:PutObject on arn:aws:s3:::state-bucket/cdkd/web/state.json"}
 	if d := cmp.Diff(want, got); d != "" {
-		t.Error(d)
+		t.Errorf("the denials differ (-want +got):\n%s", d)
 	}
 }
 

@@ -1,5 +1,5 @@
-// Answers the pairs on standard input with the verdicts of npm @aws-cdk/cloudformation-diff: one JSON list for
-// each line. "unknown" stands where it does not know the property that differs, and so has no opinion.
+// Reads pairs from standard input and prints the verdicts of npm @aws-cdk/cloudformation-diff: one JSON list for
+// each line. The verdict is "unknown" if the library does not know the changed property.
 import { createRequire } from 'node:module';
 import { createInterface } from 'node:readline';
 

@@ -1,5 +1,5 @@
-"""Answers the pairs on standard input with the verdicts of the registry schemas that PyPI cfn-lint ships: one
-JSON list for each line. The schemas are read as they are in the wheel, by nothing of ours.
+"""Reads pairs from standard input and prints the verdicts of the registry schemas that PyPI cfn-lint ships: one
+JSON list for each line. The schemas are read directly from the wheel, without any Slipway code.
 
 A pair whose values differ at, or below, a path in createOnlyProperties is "replace"; else, in
 conditionalCreateOnlyProperties, "maybe"; else "update"; "unknown" where there is no schema, or no such property.
@@ -45,7 +45,7 @@ def resolve(schema, node):
 
 
 def scalar(value):
-    """One notation for what a template may write in several: 5 and "5", true and "true"."""
+    """Normalizes values that a template may write in several ways: 5 and "5", true and "true"."""
     if isinstance(value, bool):
         return "true" if value else "false"
     if isinstance(value, (int, float, Decimal)):
@@ -68,7 +68,7 @@ def canonical(value):
 
 
 def leaves(value, path, out):
-    """The paths of all scalars in a value that came or went as a whole."""
+    """The paths of all scalars in a value that was added or removed as a whole."""
     if isinstance(value, dict) and value:
         for key, member in value.items():
             leaves(member, path + [key], out)

@@ -103,7 +103,7 @@ func compare(w io.Writer, docs string, least float64, files []string) error {
 
 func (r *report) read(files []string) error {
 	var subjects []subject
-	var answers [2][][]string
+	var results [2][][]string
 	for i, file := range files {
 		f, err := os.Open(file)
 		if err != nil {
@@ -112,22 +112,22 @@ func (r *report) read(files []string) error {
 		if i == 0 {
 			err = lines(f, func(s subject) error { subjects = append(subjects, s); return nil })
 		} else {
-			err = lines(f, func(v []string) error { answers[i-1] = append(answers[i-1], v); return nil })
+			err = lines(f, func(v []string) error { results[i-1] = append(results[i-1], v); return nil })
 		}
 		f.Close()
 		if err != nil {
 			return fmt.Errorf("reading %s: %w", file, err)
 		}
 	}
-	for i, answer := range answers {
-		if len(answer) != len(subjects) {
-			return fmt.Errorf("%s answers %d of %d resources", files[i+1], len(answer), len(subjects))
+	for i, result := range results {
+		if len(result) != len(subjects) {
+			return fmt.Errorf("%s answers %d of %d resources", files[i+1], len(result), len(subjects))
 		}
 	}
 	for i, s := range subjects {
 		r.subjects[s.Source]++
 		for j, p := range s.Pairs {
-			r.add(s, p, answers[0][i][j], answers[1][i][j])
+			r.add(s, p, results[0][i][j], results[1][i][j])
 		}
 	}
 	return nil

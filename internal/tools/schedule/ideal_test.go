@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestIdealStartsWhatMayAndKeepsTheWidth(t *testing.T) {
+func TestIdealStartsReadyResourcesWithinTheConcurrencyLimit(t *testing.T) {
 	const s = time.Second
 	takes := map[string]time.Duration{"a": 3 * s, "b": s, "c": 5 * s, "d": 2 * s}
 	for name, test := range map[string]struct {

@@ -17,7 +17,7 @@ func sample(n int) map[string][]byte {
 	return docs
 }
 
-func TestEveryDocumentComesBack(t *testing.T) {
+func TestEveryDocumentSurvivesARoundTrip(t *testing.T) {
 	docs := sample(300)
 	data, err := Pack(`{"made":"today"}`, docs)
 	if err != nil {
@@ -76,7 +76,7 @@ func FuzzOpenNeverPanics(f *testing.F) {
 		}
 		for _, name := range r.Names() {
 			if _, _, err := r.Read(name); err != nil && !errors.Is(err, ErrCorrupt) {
-				t.Errorf("%s: %v", name, err)
+				t.Errorf("Read(%q) returned error %v, want nil or ErrCorrupt", name, err)
 			}
 		}
 	})

@@ -1,4 +1,4 @@
-// What the server sends; the Go types of the same names say what the members mean.
+// The server's responses. The Go types of the same names document the fields.
 
 export interface About {
   place: string;
@@ -66,7 +66,7 @@ export interface Op {
   error?: OpError;
 }
 
-/** An operation in its place among the others. */
+/** An operation with its position in the schedule. */
 export interface Task {
   key: string;
   op: Op;
@@ -74,7 +74,7 @@ export interface Task {
   needs: Task[];
   /** The earliest wave in which it can begin, from 1. */
   wave: number;
-  /** When all that it waits for had ended, and which of that was the last. */
+  /** When its last dependency ended, and which dependency that was. */
   ready?: number;
   blocker?: Task;
   critical: boolean;
@@ -129,7 +129,7 @@ export interface News {
   events?: Line[];
 }
 
-/** All the news of a run so far. */
+/** All updates of a run so far, merged. */
 export interface Run {
   reading: string;
   revision: number;

@@ -50,10 +50,10 @@ func TestReader(t *testing.T) {
 	} {
 		events, more, err := read(t.Context(), c.group, time.UnixMilli(5000))
 		if len(events) != c.events || more != c.more || (err != nil) != c.fails || errors.Is(err, functionlogs.ErrDenied) != c.denied {
-			t.Errorf("%s: %+v, %v, %v", c.group, events, more, err)
+			t.Errorf("%s: got events %+v, more %v, error %v; want %+v", c.group, events, more, err, c)
 		}
 		if want := (functionlogs.Event{ID: "1", Time: time.UnixMilli(6000), Message: "hello"}); len(events) > 0 && events[0] != want {
-			t.Errorf("%s: %+v", c.group, events[0])
+			t.Errorf("%s: got first event %+v, want %+v", c.group, events[0], want)
 		}
 	}
 }

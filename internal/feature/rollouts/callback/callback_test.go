@@ -182,7 +182,7 @@ func TestReceiverKeepsTheLastTokenOfAChannel(t *testing.T) {
 	same(t, []string{first, w.takes(request).Channels["c-1"]}, "c-1", "d-1")
 }
 
-func TestAnIDStaysInItsPlaceAndNoRedirectionIsFollowed(t *testing.T) {
+func TestAnIDIsEscapedAndRedirectsAreNotFollowed(t *testing.T) {
 	var requested []string
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		requested = append(requested, r.RequestURI)

@@ -40,8 +40,8 @@ func (t *turn) evaluate(ctx context.Context, c rollout.Call) (any, error) {
 			return nil, err
 		}
 		for _, p := range t.order.Policies {
-			answer, err := t.evalPolicy(policyCtx, p, input)
-			verdict, reason := policy.Verdict(answer)
+			response, err := t.evalPolicy(policyCtx, p, input)
+			verdict, reason := policy.Verdict(response)
 			switch left := t.left(time.Duration(t.order.PolicyTimeout) * time.Second); {
 			case ctx.Err() != nil:
 				return nil, ctx.Err()

@@ -51,7 +51,7 @@ func TestT86AnAbortedExecutionIsClosedOut(t *testing.T) {
 	})
 }
 
-func TestADriverThatFailsIsClosedOutWithItsPlace(t *testing.T) {
+func TestAFailingDriverIsReportedWithItsSourceLocation(t *testing.T) {
 	for line, want := range map[string][2]string{
 		"fail('no')":                          {"program_failed", "own.star:3:7: fail: no"},
 		"_own(1, 2, 3, 4, 5)":                 {"program_failed", "own.star:2:3: function _own called recursively"},

@@ -227,7 +227,7 @@ func TestTheNamesInAListOfEnvironments(t *testing.T) {
 		"[0] the environment production is not among flow_definition.environments")
 }
 
-func TestTwoEnvironmentsAreTwoPlaces(t *testing.T) {
+func TestTwoEnvironmentsMayNotShareAStack(t *testing.T) {
 	const both = `{DEPLOY, environment: a}, {APPROVAL}, {DEPLOY, environment: b}`
 	home := spec.Origin{Account: "111111111111", Region: "us-east-1"}
 	for name, test := range map[string]struct {

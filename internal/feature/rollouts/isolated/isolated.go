@@ -77,13 +77,13 @@ func Here(ctx context.Context, job Job, host rollout.Host, print func(string)) e
 	replayed := 0
 	p, err := release.NewProgram(job.Drivers)
 	if err == nil {
-		err = p.Run(ctx, rollout.HostFunc(func(ctx context.Context, c rollout.Call) (answer any, _ error) {
+		err = p.Run(ctx, rollout.HostFunc(func(ctx context.Context, c rollout.Call) (response any, _ error) {
 			if c.Seq < len(job.Recorded) {
 				replayed++
 				return job.Recorded.Do(ctx, c)
 			}
-			answer, hostErr = host.Do(ctx, c)
-			return answer, hostErr
+			response, hostErr = host.Do(ctx, c)
+			return response, hostErr
 		}), job.Arguments, func(at, text string) {
 			if at != "" && replayed == len(job.Recorded) {
 				print(at + ": " + text)
@@ -175,11 +175,11 @@ func converse(in io.Writer, out io.Reader, job Job, print func(string), do func(
 		case l.Call == nil:
 			return nil
 		default:
-			answer, err := do(*l.Call)
+			response, err := do(*l.Call)
 			if err != nil {
 				return err
 			}
-			unwritten = to.Encode(answer)
+			unwritten = to.Encode(response)
 		}
 	}
 	return errGone

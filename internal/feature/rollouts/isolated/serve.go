@@ -43,13 +43,13 @@ func serve() error {
 	if err := from.Decode(&job); err != nil {
 		return err
 	}
-	err := Here(context.Background(), job, rollout.HostFunc(func(_ context.Context, c rollout.Call) (answer any, err error) {
+	err := Here(context.Background(), job, rollout.HostFunc(func(_ context.Context, c rollout.Call) (response any, err error) {
 		if err = send(line{Call: &c}); err == nil {
-			err = from.Decode(&answer)
+			err = from.Decode(&response)
 		} else if errors.Is(err, errLineTooLong) {
 			err = &Failure{Code: "program_too_large", Message: c.At + ": " + err.Error()}
 		}
-		return answer, err
+		return response, err
 	}), func(text string) { _ = send(line{Printed: text}) }) // printing is best effort
 	failure, failed := errors.AsType[*Failure](err)
 	if failed {

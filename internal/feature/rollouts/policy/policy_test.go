@@ -26,7 +26,7 @@ func judged(t *testing.T, p spec.Policy, tier, ledger string) string {
 	return strings.TrimSpace(verdict + " " + reason)
 }
 
-func TestPoliciesJudge(t *testing.T) {
+func TestPoliciesReturnVerdicts(t *testing.T) {
 	const ten = "[0,1,2,3,4,5,6,7,8,9].all(x, "
 	for language, others := range map[string]map[string]string{
 		spec.CEL: {

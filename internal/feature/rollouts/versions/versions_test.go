@@ -91,7 +91,7 @@ func TestOnlyTheLastVersionsAreRemembered(t *testing.T) {
 	}
 }
 
-func TestAppsWithTheSameEnvironmentNameAreToldApart(t *testing.T) {
+func TestAppsWithTheSameEnvironmentNameAreDistinguished(t *testing.T) {
 	all := []Observed{history("web", "a", "c"), history("billing", "b", "d"), history("data", "a")}
 	if _, err := InEnvironment(all, "production", ""); err == nil || !strings.Contains(err.Error(), "1/r/web, 1/r/billing") {
 		t.Errorf("without a stack: %v", err)

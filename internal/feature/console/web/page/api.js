@@ -1,15 +1,15 @@
-// Asking the server, again and again.
+// Requests to the server, and polling.
 /** @import { About, Digested } from "../types.ts" */
 import { signal } from "@preact/signals";
 import { useEffect, useRef, useState } from "preact/hooks";
 
 export const about = signal(/** @type {About | undefined} */ (undefined));
 
-/** After this many milliseconds without an answer the page says so. */
+/** The page reports a problem after this many milliseconds without a response. */
 const overdue = 5000;
 const afterFailure = 1000;
 
-/** A list costs more to read than the news of a run, and is polled this many times less often. */
+/** A list costs more to read than the updates of a run, so its polling interval is this many times longer. */
 export const listsAreSlower = 6;
 
 // These characters in a user's text would reverse the text around it. The server writes them unescaped.
@@ -43,7 +43,7 @@ export const messageOf = (error) => (error instanceof Error ? error.message : St
  */
 
 /**
- * Keeps something up to date while the page is visible. What is known stays when a look fails.
+ * Polls while the page is visible. The last result is kept when a poll fails.
  * @template T
  * @param {(last?: T) => Promise<{ value: T, over?: boolean, again?: boolean, problem?: string }>} look `again` skips the pause before the next one
  * @param {number} slower than a run is looked at
@@ -90,7 +90,7 @@ export function useWatch(look, slower, inputs) {
 }
 
 /**
- * Watches stacks. The server reads their files again only when it has a reason, and `refresh` gives it one.
+ * Watches stacks. The server caches their files, and `refresh` forces it to read them again.
  * @template {Digested} T
  * @param {string} path has a query string
  * @returns {Known<T> & { refresh: () => void, refreshing: boolean }}

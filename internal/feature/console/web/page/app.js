@@ -1,4 +1,4 @@
-// The frame around all pages, and the way in.
+// The layout around all pages, and the sign-in.
 import { signal } from "@preact/signals";
 import { render } from "preact";
 import { about, ask, useWatch } from "./api.js";
@@ -6,7 +6,7 @@ import { Home } from "./home.js";
 import { accountsShown, freshness, html, joined } from "./parts.js";
 import { adjust, place } from "./place.js";
 
-/** Trades the link's token for a key. A browser that has one already does not mind a link that is spent. */
+/** Exchanges the link's token for a session key. A used link still works in a browser that already has a key. */
 async function enter() {
   const { token } = place.value;
   if (!token) return;

@@ -1,4 +1,4 @@
-// What is told at length: the failures of a run, and the selected operation.
+// The detail panels: the failures of a run, and the selected operation.
 /** @import { Cause, OpError, Report, Task } from "../types.ts" */
 import { badge, facts, html, joined, mark, span } from "./parts.js";
 import { adjust, href, place } from "./place.js";

@@ -106,7 +106,7 @@ export function Graph({ tasks }) {
     if (next) adjust({ selected: next.key });
   }
   const cards = layout.size === card;
-  // A screen reader gets the one node that it is at.
+  // A screen reader gets only the current node.
   const told = node?.task ?? tasks[0];
   return html`<div class="scrolls" role="listbox" aria-label="Graph" tabindex="0" aria-activedescendant=${node && `node-${at}`}
       ref=${view.ref} onScroll=${view.measure} onKeyDown=${move}>

@@ -1,14 +1,14 @@
-// A table of any length: only the rows in sight are in the document.
+// A virtualized table: only the visible rows are in the document.
 /** @import { Task } from "../types.ts" */
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { html } from "./parts.js";
 import { adjust, place } from "./place.js";
 
-/** As .row has it. */
+/** The height of a row. It must match the CSS class .row. */
 const rowHeight = 28;
 const spare = 8;
 
-/** What is in sight of an element that scrolls. */
+/** Tracks the visible part of a scrolling element. */
 export function useViewport() {
   const ref = useRef(/** @type {HTMLElement | null} */ (null));
   const [view, setView] = useState({ top: 0, width: 0, height: 0 });
@@ -20,7 +20,7 @@ export function useViewport() {
     measure();
     return () => observer.disconnect();
   }, []);
-  /** Scrolls no further than needed to show what is between two heights. @param {number} from @param {number} to */
+  /** Scrolls just far enough to show a vertical range. @param {number} from @param {number} to */
   function reveal(from, to) {
     if (ref.current) ref.current.scrollTop = Math.min(from, Math.max(ref.current.scrollTop, to - ref.current.clientHeight));
     measure();
@@ -28,7 +28,7 @@ export function useViewport() {
   return { ref, measure, reveal, ...view };
 }
 
-/** Moves through a list by keys. @param {number} at @param {number} count @param {(index: number) => void} move */
+/** Moves through a list with the keyboard. @param {number} at @param {number} count @param {(index: number) => void} move */
 export function keysOfList(at, count, move) {
   /** @type {Record<string, number>} */
   const targets = { ArrowDown: at + 1, ArrowUp: at - 1, PageDown: at + 15, PageUp: at - 15, Home: 0, End: count - 1 };
@@ -80,7 +80,7 @@ export function taskGrid(table) {
 }
 
 /**
- * A grid of texts. The selected row stands below it in its whole length.
+ * A grid of texts. The selected row is shown in full below the grid.
  * @template T
  * @param {Table<T>} table
  */

@@ -1,4 +1,4 @@
-// Where the nodes of a graph go. The waves are known, so this takes no search. Pure.
+// Pure functions that position the nodes of a graph. The waves are known, so no search is needed.
 /** @import { Task } from "../types.ts" */
 import { grouped } from "./schedule.js";
 
@@ -15,7 +15,7 @@ const tile = { width: 14, height: 14, gap: 3, between: 18, rows: 10 };
 const margin = 20;
 const captionWidth = 56;
 
-/** Sorts a wave so that each task comes near to what it needs. @param {Task[]} wave @param {Map<string, Node>} nodes */
+/** Sorts a wave so that each task is close to its dependencies. @param {Task[]} wave @param {Map<string, Node>} nodes */
 function untangled(wave, nodes) {
   const pull = (/** @type {Task} */ task) =>
     task.needs.reduce((sum, need) => sum + (nodes.get(need.key)?.y ?? 0), 0) / (task.needs.length || 1);
@@ -26,7 +26,7 @@ function untangled(wave, nodes) {
 }
 
 /**
- * A band for each stack, its waves from left to right. Tiles form blocks, which wrap at the room's width.
+ * Lays out a band for each stack, with its waves from left to right. Tiles form blocks, which wrap at the available width.
  * @param {Task[]} tasks
  * @param {number} room
  */
@@ -57,7 +57,7 @@ export function layOut(tasks, room) {
   return layout;
 }
 
-/** An edge that passes waves by runs between their rows: behind a card it would seem to end there. @param {Node} from @param {Node} to @param {typeof card} size */
+/** An edge that skips waves runs between their rows. Behind a card, it would seem to end there. @param {Node} from @param {Node} to @param {typeof card} size */
 function route(from, to, size) {
   /** @type {(x: number, y: number, toX: number, toY: number) => string} */
   const bend = (x, y, toX, toY) => `C${(x + toX) / 2} ${y} ${(x + toX) / 2} ${toY} ${toX} ${toY}`;
@@ -67,7 +67,7 @@ function route(from, to, size) {
   return `M${x} ${y}${bend(x, y, x + size.between, lane)}H${to.x - size.between}${bend(to.x - size.between, lane, to.x, end)}`;
 }
 
-/** The edges, as one path for each kind. Between tiles only those of the selected one can be told apart. @param {Layout} layout @param {string} [selected] */
+/** Returns one path for each kind of edge. With tiles, only the selected tile's edges are drawn, to keep them legible. @param {Layout} layout @param {string} [selected] */
 export function edgesOf({ nodes, size }, selected) {
   const paths = { plain: "", decisive: "", selected: "" };
   for (const to of nodes.values()) {

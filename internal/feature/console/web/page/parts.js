@@ -47,7 +47,7 @@ const signs = { good: "✓", bad: "✕", busy: "●", warn: "!", idle: "○" };
 /** The class that colours a status. @param {string} status */
 export const tone = (status) => (Object.hasOwn(tones, status.toLowerCase()) ? tones[status.toLowerCase()] : "idle");
 
-/** What tells a status without colour. @param {string} status */
+/** The symbol that shows a status without relying on colour. @param {string} status */
 export const sign = (status) => signs[tone(status)];
 
 /** @param {string} status @param {string} text */
@@ -106,17 +106,17 @@ export function actionLabel(action) {
 /** @param {string} between @param {(string | undefined)[]} texts */
 export const joined = (between, ...texts) => texts.filter(Boolean).join(between);
 
-/** The facts that are known. @param {Record<string, unknown>} list */
+/** Lists the facts that have a value. @param {Record<string, unknown>} list */
 export const facts = (list) =>
   html`<dl>${Object.entries(list).map(([name, value]) => (value ? html`<dt>${name}</dt><dd>${value}</dd>` : null))}</dl>`;
 
-/** Says why what is shown may be old, or that there is nothing yet. @param {Known<unknown>} known */
+/** Explains why the data may be out of date, or that none has loaded yet. @param {Known<unknown>} known */
 export function freshness({ value, problem, heard }) {
   if (!problem) return value ? null : html`<p class="empty">Reading…</p>`;
   return html`<p class="notice warn" role="alert">${heard && html`<b>Showing what was known at ${clock(heard)}; still trying. </b>`}${problem}</p>`;
 }
 
-/** The errors of sources without which the rest of the page still works. @param {string[]} [problems] */
+/** Shows the errors of optional data sources. @param {string[]} [problems] */
 export const problemList = (problems) => problems?.map((text) => html`<p class="notice warn" role="alert">${text}</p>`);
 
 export const valuesWithheld =
@@ -147,7 +147,7 @@ export function Toggle({ name, label }) {
   return html`<label><input type="checkbox" checked=${on} onChange=${() => adjust({ [name]: on ? undefined : "1" })} />${label}</label>`;
 }
 
-/** The heading of a page. It takes the focus, so that a screen reader tells where a link has led. @param {{ text: string }} props */
+/** The heading of a page. It takes the focus, so that a screen reader announces the new page. @param {{ text: string }} props */
 export function Title({ text }) {
   const element = useRef(/** @type {HTMLElement | null} */ (null));
   useEffect(() => {

@@ -1,4 +1,4 @@
-// Where the page is: run, tab, filters and selection are all in the address.
+// The navigation state. The run, tab, filters and selection are all in the URL.
 import { signal } from "@preact/signals";
 
 /** @typedef {Record<string, string | undefined>} Place */
@@ -16,13 +16,13 @@ export function href(to) {
   return `#${new URLSearchParams(Object.entries(to).flatMap(([name, value]) => (value ? [[name, value]] : [])))}`;
 }
 
-/** Changes a part of the address, without a new entry in the history. @param {Place} change */
+/** Changes a part of the URL, without a new entry in the history. @param {Place} change */
 export function adjust(change) {
   place.value = { ...place.value, ...change };
   history.replaceState(null, "", href(place.value));
 }
 
-/** Makes a test for the words that are searched for. */
+/** Returns a predicate that matches the search terms. */
 export function searched() {
   const words = (place.value.q ?? "").toLowerCase().split(/\s+/).filter(Boolean);
   return (/** @type {(string | undefined)[]} */ ...texts) =>

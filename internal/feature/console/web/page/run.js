@@ -27,7 +27,7 @@ export function RunPage({ id }) {
     const events = withEvents ? `&events=${last?.events.length ?? 0}` : "";
     /** @type {News} */
     const news = await ask(`runs/${encodeURIComponent(id)}?reading=${last?.reading ?? ""}&since=${last?.revision ?? 0}${events}`);
-    // Bars must not grow while nobody knows whether the work goes on.
+    // Bars must not grow while it is unknown whether the run is still going.
     if (news.problem && last) news.now = last.now;
     return { value: merge(last, news), over: news.over, problem: news.problem };
   }

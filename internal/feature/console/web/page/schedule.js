@@ -1,4 +1,4 @@
-// From operations to their order: waves, waiting and the critical path. Pure, and linear but for one sort.
+// Pure functions that derive the waves, the waits and the critical path from operations. Apart from one sort, they take linear time.
 /** @import { Heading, News, Op, Run, Task } from "../types.ts" */
 
 const phases = ["forward", "cleanup", "rollback"];
@@ -7,7 +7,7 @@ const phases = ["forward", "cleanup", "rollback"];
 export const keyOf = (run, id) => `${run}/${id}`;
 
 /**
- * Adds news to what is known of a run. Without any, it is the same object until the next second.
+ * Merges an update into a run. If nothing has changed, it returns the same object until the next second.
  * @param {Run | undefined} known
  * @param {News} news
  * @returns {Run}
@@ -37,7 +37,7 @@ export function grouped(items, by) {
   return groups;
 }
 
-/** The one that has ended last, or is still going on. @param {Task[]} tasks */
+/** Returns the task that ended last, or one that is still running. @param {Task[]} tasks */
 function latest(tasks) {
   /** @type {Task | undefined} */
   let last;
@@ -47,7 +47,7 @@ function latest(tasks) {
   return last;
 }
 
-/** Puts each task in the wave after all that it needs. A chain may be too long for recursion. @param {Task[]} tasks @param {number} first */
+/** Puts each task in the wave after its dependencies. A chain may be too long for recursion. @param {Task[]} tasks @param {number} first */
 function rank(tasks, first) {
   const open = [...tasks];
   for (let task = open.pop(); task; task = open.pop()) {
@@ -58,7 +58,7 @@ function rank(tasks, first) {
   }
 }
 
-/** The tasks of one run, by waves. A phase waits for all of the one before it. @param {Heading} run @param {Op[]} ops */
+/** Returns the tasks of one run, by wave. A phase waits for the whole previous phase. @param {Heading} run @param {Op[]} ops */
 function ofRun(run, ops) {
   const stack = run.label ?? run.stack.name;
   /** @type {Task[]} */
@@ -81,8 +81,8 @@ function ofRun(run, ops) {
 }
 
 /**
- * All tasks by key, those of a stack right after the one that has started it. The critical path leads back from the last end, each time
- * to what was waited for longest.
+ * Returns all tasks by key. A stack's tasks come right after the task that started the stack. The critical path starts at the task
+ * that ended last, and repeatedly follows the dependency that ended last.
  * @param {Heading[]} runs
  * @param {Map<string, Op>} ops
  */
@@ -106,7 +106,7 @@ export function schedule(runs, ops) {
 }
 
 /**
- * The three parts of a task's time. Where the call ends and the settling begins is known once it has ended.
+ * Splits a task's time into three parts. The boundary between the call and stabilization is known only after the task has ended.
  * @param {Task} task
  * @param {number} now
  */

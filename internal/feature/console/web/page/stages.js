@@ -45,7 +45,7 @@ function subjectOf({ type, data, versionId }, { failure }) {
   if (versionId && lastWord(type) !== "rollout started") {
     return { position: [revert, 1], stage_name: "revert", step_type: "revert", environment: `${data.environment} to ${versionId}` };
   }
-  // What is about a whole stage, such as a policy's gate, is shown at its first step.
+  // An event about a whole stage, such as a policy's gate, is shown at the stage's first step.
   if (stage_name && position.length === 1) return { ...data, position: [...position, 0] };
   return position.length ? data : undefined;
 }

@@ -7,7 +7,7 @@ import { timesOf } from "./schedule.js";
 const roundSeconds = [0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 30, 60, 120, 300, 600, 900, 1800, 3600];
 const mostTicks = 7;
 
-/** Round times up to a length. @param {number} length */
+/** Returns the tick marks for a time axis of the given length. @param {number} length */
 function ticks(length) {
   const least = length / 1000 / mostTicks;
   const step = 1000 * (roundSeconds.find((s) => s >= least) ?? Math.ceil(least / 3600) * 3600);

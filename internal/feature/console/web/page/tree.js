@@ -75,7 +75,7 @@ export function Resources({ page: { details, links, drifted, row }, stack }) {
     const id = r.physicalId && html`<code class="name" title=${r.physicalId}>${r.physicalId}</code>`;
     return outside(links?.[r.logicalId], id) ?? id;
   }
-  /** A search keeps the constructs around what it finds. @param {Construct} parent @param {number} level @returns {unknown[]} */
+  /** A search also keeps the ancestors of each match. @param {Construct} parent @param {number} level @returns {unknown[]} */
   function rows(parent, level) {
     return [...parent.children.values()]
       .sort((a, b) => a.name.localeCompare(b.name))

@@ -43,7 +43,7 @@ let smallestUsable = 0;
 
 const browser = await launch();
 const plane = await standin();
-await visit(browser, plane.link, (page) => shown(page, "h1")); // the start of the browser is not the page's
+await visit(browser, plane.link, (page) => shown(page, "h1")); // keep the browser's startup out of the measurements
 console.log("| resources | usable, ms | tab, ms | change, ms | heap, MB | load |\n|---|---|---|---|---|---|");
 for (const size of process.argv[3] === "stacks" ? [] : [10, 500, 5000]) {
   /** @type {number[][]} */
@@ -59,7 +59,7 @@ for (const size of process.argv[3] === "stacks" ? [] : [10, 500, 5000]) {
         await page.evaluate((id) => document.getElementById(id)?.click(), `tab-${i}`);
         slowest = Math.max(slowest, (await shown(page, `[aria-label=${name}] :is([role=gridcell], [role=option])`)) - clicked);
         for (let n = 0; i < 2 && n < 2; n++) {
-          await setTimeout(Math.random() * 300); // anywhere between two looks
+          await setTimeout(Math.random() * 300); // a random point between two polls
           const before = Date.now();
           await plane.tell(run.failure(size - ++failed));
           change.push((await shown(page, ".filter.bad", `${failed} failed`)) - before);

@@ -4,7 +4,7 @@ const ownAccount = "123456789012";
 const minute = 60_000;
 let runs = 0;
 
-/** Collects stacks and runs, and is the instruction that stores them. */
+/** Collects stacks and runs. It is sent to the stand-in as the instruction to store them. */
 export class Fleet {
   /** @type {Record<string, string>} */
   objects = {};

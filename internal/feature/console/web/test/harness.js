@@ -31,7 +31,7 @@ export function launch() {
   return chromium.launch({ executablePath, args: [...offline, "--disable-gpu", "--no-first-run", "--disable-lcd-text"] });
 }
 
-/** A directory that goes with this process. */
+/** A temporary directory that is removed when this process exits. */
 export function scratch() {
   const dir = mkdtempSync(join(tmpdir(), "slipway-console-"));
   process.on("exit", () => rmSync(dir, { recursive: true, force: true, maxRetries: 5 }));
@@ -51,7 +51,7 @@ export async function serve(program, args, options) {
   const next = async () => (await lines.next()).value ?? assert.fail(`${program} has ended: ${said}`);
   return {
     link: await next(),
-    /** Has the stand-in carry out an order, and returns an unused link. @param {object} order */
+    /** Sends an instruction to the stand-in, and returns an unused link. @param {object} order */
     tell(order) {
       child.stdin.write(`${JSON.stringify(order)}\n`);
       return next();
@@ -67,7 +67,7 @@ export async function serve(program, args, options) {
 export const standin = (...args) => serve(".cache/standin", args, { cwd: scratch() });
 
 /**
- * Uses the page in a profile of its own. An error in it is a failure, and so is anything that its security policy has had to stop.
+ * Opens the page in a new browser profile. A page error or a Content Security Policy violation fails the test.
  * @template T
  * @param {Browser} browser
  * @param {string} link
@@ -94,7 +94,7 @@ export async function visit(browser, link, use) {
 
 export const tabs = ["Timeline", "Graph", "Resources", "Events", "Diff", "State"];
 
-/** Opens a tab, and returns what is in it once that has something. @param {Page} page @param {string} name */
+/** Opens a tab, waits for its content and returns it. @param {Page} page @param {string} name */
 export async function openTab(page, name) {
   await page.getByRole("tab", { name }).click();
   const content = page.locator(`[aria-label=${name}]`);
@@ -102,7 +102,7 @@ export async function openTab(page, name) {
   return content;
 }
 
-/** Holds the page against the rules of axe: names, roles, contrast. @param {Page} page */
+/** Checks the page's accessibility with axe: names, roles, contrast. @param {Page} page */
 export async function accessible(page) {
   await page.evaluate(`if (!window.axe) { ${axe.source} }`);
   /** @type {axe.Result[]} */

@@ -1,4 +1,4 @@
-// The page on runs that are large, long, oddly named, or out of reach.
+// Tests the page with runs that are large, long, oddly named or unreachable.
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { accessible, launch, openTab, press, screenshot, standin, tabs, visit } from "./harness.js";

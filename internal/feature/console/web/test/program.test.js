@@ -1,4 +1,4 @@
-// The page of the real program, on what that has deployed to the simulated AWS.
+// Tests the page with the real program, after that has deployed to the simulated AWS.
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
@@ -89,7 +89,7 @@ test("the stacks of two accounts, and every tab of one by keys alone", async () 
   }
   git("init");
   deploy(1, "Add the checkout function", "--all");
-  // Putting back the state of before a deploy makes the deploy's changes drift.
+  // Restoring the state from before a deploy makes that deploy's changes appear as drift.
   writeFileSync(join(dir, "before.json"), slipway("state pull ProdUs-Api"));
   deploy(3, "Archive old orders", "Prod/Api ProdUs/Api --exclusively");
   slipway("state push ProdUs-Api before.json --force --yes");
@@ -171,7 +171,7 @@ test("the stacks of two accounts, and every tab of one by keys alone", async () 
 
 test("a deploy is followed while it runs, and cancelled", async () => {
   const { dir, slipway, look } = project();
-  // Minutes in all, and nothing in flight for long.
+  // The deploy takes minutes in total, but no single operation takes long.
   const chain = Array.from({ length: 490 }, (_, i) => [`Link${i}`, { Type: "AWS::SNS::Topic", DependsOn: i ? [`Link${i - 1}`] : [] }]);
   writeFileSync(join(dir, "cdk.out/ShopData.json"), JSON.stringify({ Resources: Object.fromEntries(chain) }));
   const runId = slipway("deploy --all --yes --sandbox-speed 1 --detach").match(/\d{8}T\w+-\w+/);

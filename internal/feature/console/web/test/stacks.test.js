@@ -1,4 +1,4 @@
-// The pages of stacks that are many, damaged, out of reach, locked or oddly named.
+// Tests the pages with many stacks, and with stacks that are damaged, unreachable, locked or oddly named.
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { after, test } from "node:test";
