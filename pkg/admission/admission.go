@@ -27,26 +27,27 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/upload"
 )
 
-// submissionLife is for how long after it was uploaded a submission can be admitted: nobody finds one years later and
-// has it carried out.
+// submissionLife is how long after its upload a submission can be admitted. It prevents someone from running a forgotten submission years
+// later.
 const submissionLife = 24 * time.Hour
 
-// maxAuditedStacks keeps a header within an item of DynamoDB, where callers can read it. The runs of further stacks still name them.
+// maxAuditedStacks keeps a run's header small enough for one DynamoDB item, which callers can read. Stacks beyond the limit are still named
+// by their own runs.
 const maxAuditedStacks = 500
 
 // Desk is the admitter for one uploads bucket: it checks each upload against the admission policy and turns it into a run.
 type Desk struct {
 	Engine *run.Engine
 	Bucket upload.ObjectAPI
-	// Name is the bucket's name, Account the control plane's, which owns it, Region the control plane's.
+	// Name is the bucket's name. Account and Region are those of the control plane, which owns the bucket.
 	Name    string
 	Account string
 	Region  string
 	// Limits bound archives; the zero value is upload.DefaultLimits.
 	Limits upload.Limits
-	// OwnStorage has assets go to Slipway's own storage, in the accounts and regions that have one.
+	// OwnStorage publishes assets to Slipway's own asset storage, in the accounts and regions that have it.
 	OwnStorage bool
-	// Reports take the responses to queries. Answer needs them.
+	// Reports stores the responses to queries. Answer requires it.
 	Reports *Reports
 }
 
@@ -62,7 +63,7 @@ func (d *Desk) Caller(ref run.UploadRef) (string, error) {
 	return p.who.String(), nil
 }
 
-// Request implements run.Admission. With a refusal it returns a request that has only the audit record, as far as that is known.
+// Request implements run.Admission. If it rejects the upload, the returned request contains only the audit record collected so far.
 func (d *Desk) Request(ctx context.Context, runID string, command runlog.Command, ref run.UploadRef) (run.Request, error) {
 	p, ok := placeOf(ref.Key)
 	if !ok {
@@ -86,7 +87,7 @@ func (d *Desk) Request(ctx context.Context, runID string, command runlog.Command
 	return req, nil
 }
 
-// admitting is one upload on its way to a request.
+// admitting holds the data for turning one upload into a request.
 type admitting struct {
 	desk    *Desk
 	policy  Policy
@@ -96,18 +97,18 @@ type admitting struct {
 	command runlog.Command
 	// account is where environment-agnostic stacks go; "" is the control plane's own.
 	account string
-	// uploader is the principal whose prefix has the archive; "" is the caller.
+	// uploader is the principal who uploaded the archive. "" means the caller.
 	uploader string
-	// audit is nil until the upload has been read, which proves whose it is.
+	// audit is nil until the upload has been read, which proves who uploaded it.
 	audit *runlog.Audit
 }
 
-// record begins the audit record. name is what the caller calls itself.
+// record starts the audit record. name is the caller's self-reported name.
 func (a *admitting) record(name string, sub run.Submission) {
 	a.audit = &runlog.Audit{Principal: a.place.who.String(), Name: clip(name), Commit: audit.Commit(sub.Commit), Options: audit.OptionNames(sub.Options)}
 }
 
-// caller is who asks, for locks and logs: what is proven, and how it calls itself.
+// caller describes the caller for locks and logs, by its self-reported name and its verified identity.
 func (a *admitting) caller(name string) string {
 	who := a.place.who.String()
 	if name = clip(state.Printable(name)); name == "" {
@@ -156,7 +157,7 @@ func (a *admitting) document(ctx context.Context, into any) error {
 	return nil
 }
 
-// submission makes the request of what a caller has submitted.
+// submission builds the request from a caller's submission.
 func (a *admitting) submission(ctx context.Context) (run.Request, error) {
 	s, err := a.read(ctx)
 	if err != nil {
@@ -176,7 +177,7 @@ func (a *admitting) submission(ctx context.Context) (run.Request, error) {
 	return req, err
 }
 
-// submitted makes the request for the stacks of a submission.
+// submitted builds the request for the stacks of a submission.
 func (a *admitting) submitted(ctx context.Context, s Submission, sub run.Submission) (run.Request, error) {
 	if !sub.Deploys() {
 		return a.request(ctx, nil, s.described(), sub, s.Region, s.Role)
@@ -200,7 +201,7 @@ func (a *admitting) submitted(ctx context.Context, s Submission, sub run.Submiss
 	return a.deploy(ctx, arch, asm, stacks, sub, s.Images, s.Region, s.Role)
 }
 
-// uploaded opens the archive with a digest, and reads its assembly.
+// uploaded opens the archive that has the given digest, and reads its assembly.
 func (a *admitting) uploaded(ctx context.Context, digest string) (*archive, *assembly.Assembly, error) {
 	if b, err := hex.DecodeString(digest); err != nil || len(b) != sha256.Size {
 		return nil, nil, refusal("the submission has no assembly", "it has no assembly digest", "")
@@ -216,7 +217,7 @@ func (a *admitting) uploaded(ctx context.Context, digest string) (*archive, *ass
 	return arch, asm, err
 }
 
-// described are the stacks as the submission describes them: nothing of them is deployed.
+// described builds the stacks from the submission alone, for commands that deploy nothing and so have no assembly.
 func (s Submission) described() []*assembly.Stack {
 	var out []*assembly.Stack
 	for _, d := range s.Stacks {
@@ -247,7 +248,7 @@ func (s Submission) among(asm *assembly.Assembly) ([]*assembly.Stack, error) {
 	return out, nil
 }
 
-// unseal returns all parameters of a submission, those of NoEcho parameters opened.
+// unseal decrypts the NoEcho parameters of a submission, and returns them together with its other parameters.
 func (a *admitting) unseal(ctx context.Context, s Submission) (map[string]map[string]string, error) {
 	if a.desk.Engine.Vault == nil {
 		return nil, refusal("sealed parameters can't be opened", "this control plane has no vault key", "")
@@ -261,7 +262,7 @@ func (a *admitting) unseal(ctx context.Context, s Submission) (map[string]map[st
 	}
 	var secrets map[string]map[string]string
 	if json.NewDecoder(bytes.NewReader(plain)).Decode(&secrets) != nil {
-		return nil, refusal("sealed parameters can't be read", "they are not what was expected", "") // the decoder could quote them
+		return nil, refusal("sealed parameters can't be read", "they are not what was expected", "") // the decoder's error could quote a secret
 	}
 	all := map[string]map[string]string{}
 	for _, values := range []map[string]map[string]string{s.Parameters, secrets} {
@@ -275,7 +276,7 @@ func (a *admitting) unseal(ctx context.Context, s Submission) (map[string]map[st
 	return all, nil
 }
 
-// readable refuses values that should have been sealed: they lie in the bucket for everybody to read who may.
+// readable rejects plaintext values of parameters that should have been encrypted. Anyone with read access to the bucket can see them.
 func readable(stacks []*assembly.Stack, parameters map[string]map[string]string) error {
 	for _, s := range stacks {
 		_, secret, err := run.DivideParameters(s.Template, parameters[s.ID])
@@ -294,7 +295,7 @@ func readable(stacks []*assembly.Stack, parameters map[string]map[string]string)
 	return nil
 }
 
-// deploy is request for stacks of an archive.
+// deploy builds the request for stacks from an archive, after checking that their assets were uploaded.
 func (a *admitting) deploy(ctx context.Context, arch *archive, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission, images map[string]string, region, role string) (run.Request, error) {
 	a.audit.Assembly = arch.reader.Digest()
 	if sub.Command == runlog.CommandDeploy && !sub.Options.SkipAssets {
@@ -311,7 +312,7 @@ func (a *admitting) deploy(ctx context.Context, arch *archive, asm *assembly.Ass
 	return req, nil
 }
 
-// request asks the policy for every stack and makes the request.
+// request checks every stack against the policy and builds the request.
 func (a *admitting) request(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission, region, role string) (run.Request, error) {
 	d := a.desk
 	region = cmp.Or(region, d.Region)

@@ -33,7 +33,7 @@ func (d *Desk) limits() upload.Limits {
 	return d.Limits
 }
 
-// open opens an archive, for as long as ctx lasts.
+// open opens an archive. It can be read until ctx ends.
 func (d *Desk) open(ctx context.Context, ref upload.Ref) (*archive, error) {
 	object, err := upload.OpenObject(ctx, d.Bucket, d.Name, d.Account, ref)
 	if err != nil {
@@ -46,8 +46,7 @@ func (d *Desk) open(ctx context.Context, ref upload.Ref) (*archive, error) {
 	return &archive{object: object, reader: reader}, nil
 }
 
-// assembly reads the cloud assembly in the archive. The paths of its assets become those in the archive, where the
-// publisher finds them.
+// assembly reads the cloud assembly in the archive. It makes the asset paths relative to the archive, for the publisher.
 func (a *archive) assembly() (*assembly.Assembly, error) {
 	asm, err := assembly.ReadFS(a.reader.FS())
 	if err != nil {
@@ -66,7 +65,8 @@ func (a *archive) assembly() (*assembly.Assembly, error) {
 	return asm, nil
 }
 
-// lacking names the images, and the files made by commands, that a deploy of the stacks needs and that came neither in the archive nor beside it.
+// lacking reports the images and command-generated files that the stacks need but that were not uploaded. separateImages has the images
+// that were uploaded outside the archive.
 func (a *archive) lacking(stacks []*assembly.Stack, beside map[string]string) diag.Diagnostics {
 	var diags diag.Diagnostics
 	for _, s := range stacks {
@@ -95,7 +95,7 @@ func (a *archive) lacking(stacks []*assembly.Stack, beside map[string]string) di
 	return diags
 }
 
-// reason is why the archive could not be used. The bucket may have failed where the assembly seems to lack a file.
+// reason returns the S3 error from reading the archive if there was one, and otherwise err. A failed read can look like a missing file.
 func (a *archive) reason(err error) error {
 	if failed := a.object.Err(); failed != nil {
 		return failed
@@ -103,15 +103,15 @@ func (a *archive) reason(err error) error {
 	return err
 }
 
-// upload is how a request names the archive.
+// upload returns the reference to the archive that a request stores.
 func (a *archive) upload() *run.Upload {
 	return &run.Upload{UploadRef: run.UploadRef{Key: a.object.Ref.Key, Version: a.object.Ref.Version}, Digest: a.reader.Digest(), Computed: a.computed}
 }
 
-// indexKey is where the index of an archive that came without one is kept.
+// indexKey returns the key of the computed index, for an archive that was uploaded without one.
 func indexKey(runID string) string { return layout.ArchiveIndex.Key(runID) }
 
-// keepIndex stores a computed index: the publisher must not read all of the archive for it again.
+// keepIndex stores a computed index, so that the publisher does not have to read the whole archive again.
 func (d *Desk) keepIndex(ctx context.Context, runID string, a *archive) error {
 	body, err := a.reader.Index()
 	if err != nil {
@@ -124,7 +124,7 @@ func (d *Desk) keepIndex(ctx context.Context, runID string, a *archive) error {
 	return nil
 }
 
-// Source returns where the sources of a request's assets are. Nothing is read before the first one is asked for.
+// Source returns a reader for the source files of a request's assets. It opens the archive on first use.
 //
 // Deprecated: Use [Publisher.PublishUpload], which reads the sources and publishes them.
 func (d *Desk) Source(req run.Request) asset.Source { return d.source(req) }
@@ -138,7 +138,7 @@ type source struct {
 	desk  *Desk
 	runID string
 	from  run.Upload
-	// images are the container images that came beside the archive.
+	// images are the container images that were uploaded outside the archive.
 	images map[string]string
 }
 
@@ -156,8 +156,7 @@ func (s *source) open(ctx context.Context) (*archive, error) {
 			return nil, err
 		}
 	}
-	// Between admission and now nobody can have changed this version of the object; in a bucket without versions it
-	// may have been replaced.
+	// An object version is immutable, but in an unversioned bucket the archive may have been replaced since admission.
 	return a, a.reader.Verify(s.from.Digest)
 }
 

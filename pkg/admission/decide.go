@@ -31,11 +31,11 @@ func (w Who) String() string {
 type Ask struct {
 	Who     Who
 	Command runlog.Command
-	// Of is the command whose plan, or whose cancellation, is wanted.
+	// Of is the command to plan or to cancel.
 	Of      runlog.Command
 	Stack   runlog.StackRef
 	Options run.Options
-	// Role is the ARN of the role that the upload names, "" for the policy's choice.
+	// Role is the ARN of the role that the upload requests. If it is "", the policy chooses.
 	Role string
 	// Own is the control plane's account.
 	Own string
@@ -52,7 +52,8 @@ func (a Ask) migrated() string {
 	return cfn.Name(in.Name)
 }
 
-// changesControlPlane reports whether a request would change a stack that `slipway bootstrap` deploys. A pattern does not allow that.
+// changesControlPlane reports whether a request would change a stack that `slipway bootstrap` deploys. A rule must list such a stack by its
+// exact name.
 func (a Ask) changesControlPlane() bool {
 	return a.Stack.Account == a.Own && descriptor.IsOwnStack(a.Stack.Name) && Changes(a.Command)
 }
@@ -63,7 +64,8 @@ func Changes(command runlog.Command) bool {
 	return !slices.Contains(reading, command)
 }
 
-// condition is one thing that a rule must allow. lacking describes a rule that does not, and refusal a caller who has no such rule.
+// condition is one requirement that a rule must meet. lacking is the message for a rule that fails it, and refusal is the message for a
+// caller whose rules all fail it.
 type condition struct {
 	holds            func(Rule) bool
 	lacking, refusal string
@@ -116,8 +118,8 @@ func (p Policy) Explain(a Ask) []string {
 	return reasons
 }
 
-// Decide returns the role under which a request is allowed, which is nil for the control plane's own permissions, or its refusal.
-// The refusal names what is missing, and nothing of the rules for other callers.
+// Decide checks a request against the policy. If the request is allowed, it returns the role to assume, or nil for the control plane's own
+// permissions. Otherwise it returns a diagnostic that says what is missing, without revealing other callers' rules.
 func (p Policy) Decide(a Ask) (*run.Role, *diag.Diagnostic) {
 	r, no := p.ruleFor(a)
 	if no != nil {
@@ -188,7 +190,7 @@ func (r Rule) allowsCommand(a Ask) bool {
 	if len(commands) == 0 {
 		commands = []string{string(runlog.CommandDeploy), string(runlog.CommandPlan), string(runlog.CommandCancel)}
 	}
-	about := a.Command == runlog.CommandPlan || a.Command == runlog.CommandCancel // no other command is one of another
+	about := a.Command == runlog.CommandPlan || a.Command == runlog.CommandCancel // only these refer to another command
 	return slices.Contains(commands, string(a.Command)) || about && slices.Contains(commands, string(a.Of))
 }
 
@@ -199,7 +201,7 @@ func (r Rule) allowsAccount(a Ask) bool {
 	return matches(r.Accounts, a.Stack.Account)
 }
 
-// role chooses the role for an ask, nil when the rule has none that fits.
+// role returns the rule's role for a request, or nil if none matches.
 func (r Rule) role(a Ask) *Role {
 	for _, role := range r.Roles {
 		if role.account() == a.Stack.Account && (a.Role == "" || a.Role == role.ARN) {

@@ -16,7 +16,7 @@ import (
 // CommandApprove is what a rule has to name for its principals to approve and reject in rollouts of its stacks.
 const CommandApprove runlog.Command = "approve"
 
-// RolloutKey is where a caller uploads a message about a rollout.
+// RolloutKey returns the key to which a caller uploads a message about a rollout.
 func RolloutKey(who, id string) string {
 	return layout.RolloutMessage.Key(who, id)
 }
@@ -25,7 +25,7 @@ func RolloutKey(who, id string) string {
 // the policy again each time. A denial is returned as diag.Diagnostics.
 type Grant struct{ a admitting }
 
-// Grant reads the policy for whoever has uploaded the message under a key. One whom it has no rule for is refused.
+// Grant returns the permissions of the principal who uploaded the message at key. It fails if the policy has no rule for that principal.
 func (d *Desk) Grant(ctx context.Context, key string) (*Grant, error) {
 	p, ok := placeOf(key)
 	if !ok || p.who.Principal == "" || !strings.HasPrefix(key, layout.RolloutMessage.Prefix(p.who.Principal)) {
@@ -47,13 +47,13 @@ func (g *Grant) denied(why string) error {
 	return diag.Diagnostics{*denied(Ask{Who: g.a.place.who}, why)}
 }
 
-// Principal is who the sender is.
+// Principal returns the sender's verified identity.
 func (g *Grant) Principal() string { return g.a.place.who.Principal }
 
-// Caller is the sender for people: how it calls itself, and who it is.
+// Caller describes the sender for display, by its self-reported name and its verified identity.
 func (g *Grant) Caller(name string) string { return g.a.caller(name) }
 
-// Sent reports whether the sender is that of another message, too.
+// Sent reports whether the same sender uploaded the message at key.
 func (g *Grant) Sent(key string) bool {
 	p, ok := placeOf(key)
 	return ok && p.who == g.a.place.who
@@ -62,7 +62,7 @@ func (g *Grant) Sent(key string) bool {
 // Read reads the message, which must be no older than a day.
 func (g *Grant) Read(ctx context.Context, into any) error { return asRefusal(g.a.document(ctx, into)) }
 
-// Stack says whether an ask of the sender's is granted.
+// Stack returns an error unless the policy allows the sender's request for a stack.
 func (g *Grant) Stack(ask Ask) error {
 	ask.Who = g.a.place.who
 	ask.Own = g.a.desk.Account
@@ -75,7 +75,7 @@ func (g *Grant) Stack(ask Ask) error {
 	return nil
 }
 
-// Origin says whether requests may go to an origin.
+// Origin returns an error unless the sender's rules allow HTTP requests to an origin.
 func (g *Grant) Origin(origin string) error {
 	if !slices.ContainsFunc(g.a.policy.Rules, func(r Rule) bool { return matches(r.Origins, origin) }) {
 		return g.denied("none of your rules has " + clip(origin) + " among its origins")
@@ -83,8 +83,8 @@ func (g *Grant) Origin(origin string) error {
 	return nil
 }
 
-// Function returns the role under which a function of an account may be called. role is the one that is asked for, "" for the
-// policy's choice.
+// Function returns the role under which the sender may invoke a Lambda function in an account. role is the requested role. If it is "", the
+// policy chooses.
 func (g *Grant) Function(arn, account, role string) (run.Role, error) {
 	for _, r := range g.a.policy.Rules {
 		if found := r.role(Ask{Stack: runlog.StackRef{Account: account}, Role: role}); found != nil && matches(r.Functions, arn) {
@@ -94,8 +94,8 @@ func (g *Grant) Function(arn, account, role string) (run.Role, error) {
 	return run.Role{}, g.denied("none of your rules has " + clip(arn) + " among its functions, and a role of its account")
 }
 
-// Request makes the request of a run as if the sender had submitted it, with environment-agnostic stacks going to an account.
-// s has what it is about; sub says what is done, and has the parameters.
+// Request builds a run's request as if the sender had submitted it. s names the assembly and the stacks, and sub has the command and the
+// parameters. Environment-agnostic stacks are deployed to account.
 func (g *Grant) Request(ctx context.Context, s Submission, sub run.Submission, account string) (run.Request, error) {
 	a := g.a
 	a.runID = s.RunID
@@ -131,7 +131,7 @@ func (g *Grant) WithUploadsOf(key string) *Grant {
 	return &other
 }
 
-// Assembly reads the assembly in the sender's archive with a digest, and passes it to use.
+// Assembly reads the assembly in the sender's archive that has the given digest, and passes it to use.
 func (g *Grant) Assembly(ctx context.Context, digest string, use func(*assembly.Assembly) error) error {
 	arch, asm, err := g.a.uploaded(ctx, digest)
 	if err == nil {
@@ -140,7 +140,7 @@ func (g *Grant) Assembly(ctx context.Context, digest string, use func(*assembly.
 	return asRefusal(err)
 }
 
-// Role returns the role under which an ask of the sender's is granted. The zero value means the control plane's own permissions.
+// Role returns the role under which the policy allows the sender's request. The zero value means the control plane's own permissions.
 func (g *Grant) Role(ask Ask) (run.Role, error) {
 	ask.Who = g.a.place.who
 	ask.Own = g.a.desk.Account

@@ -13,14 +13,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/upload"
 )
 
-// maxDocument is how large a document of an image may be, in bytes. Registries take manifests of 4 MiB.
+// maxDocument is the size limit in bytes for an image's manifest or configuration. Registries accept manifests of up to 4 MiB.
 const maxDocument = 4 << 20
 
-// images are the container images that came with a request: in its archive, or beside it where its caller uploads layers.
-// Layers are read while they are sent on, and never kept.
+// images reads the container images of a request, either from its archive or from the layers that the caller uploaded separately. Layers
+// are streamed to the registry and never stored.
 type images struct {
 	source *source
-	// tempDir is where an image is unpacked that came as a single file; "" is the system's.
+	// tempDir is the directory for unpacking an image that was uploaded as a tar file. "" means the system's default.
 	tempDir string
 }
 
@@ -58,7 +58,7 @@ func (s images) Image(ctx context.Context, a assembly.Asset) (*image.Image, erro
 	return image.FromArchive(ctx, f.Name(), s.tempDir)
 }
 
-// beside reads an image whose parts are where its caller uploads layers.
+// fromLayers reads an image whose manifest and layers were uploaded separately, below the caller's prefix.
 func (s images) beside(ctx context.Context, digest string) (*image.Image, error) {
 	from, ok := placeOf(s.source.from.Key)
 	if !ok || from.who.Principal == "" {

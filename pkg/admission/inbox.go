@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/upload"
 )
 
-// inbox makes the request of an archive that was put into an inbox: a deploy, as slipway.json in it says.
+// inbox builds the deploy request for an archive in an inbox, with the options from the archive's slipway.json.
 func (a *admitting) inbox(ctx context.Context) (run.Request, error) {
 	if a.command != runlog.CommandDeploy {
 		return run.Request{}, refusal("an inbox is for deploys", "the run is a "+string(a.command), "")
@@ -74,8 +74,7 @@ func (a *admitting) inbox(ctx context.Context) (run.Request, error) {
 	return req, nil
 }
 
-// waits reports whether slipway.json says how long to wait for a locked stack. Nobody sits beside an upload who could try
-// again: without a word it waits as long as can be.
+// waits reports whether slipway.json sets waitForLock. The default for an inbox is the longest wait, because nobody is there to retry.
 func waits(body []byte) bool {
 	var said struct {
 		Options struct {

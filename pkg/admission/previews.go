@@ -101,7 +101,7 @@ func (a *admitting) admitGroup(ctx context.Context, req *run.Request) error {
 	return err
 }
 
-// about returns what a request asks for one of its stacks. For a pruned stack that is a destroy.
+// about returns the request for one stack. For a pruned stack, the command becomes a destroy.
 func (a Ask) about(s run.StackRequest) Ask {
 	a.Stack = s.StackRef
 	switch {

@@ -13,9 +13,9 @@ import (
 type Publisher struct {
 	Desk   *Desk
 	Bucket asset.Bucket
-	// Registry is where container images go; without it they are refused.
+	// Registry receives the container images. If it is nil, image assets are rejected.
 	Registry image.Registry
-	// TempDir is where an asset is put together; "" is the system's.
+	// TempDir is the directory in which assets are packaged. "" means the system's default.
 	TempDir string
 }
 

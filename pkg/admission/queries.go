@@ -57,7 +57,7 @@ func (d *Desk) Answer(ctx context.Context, runID string, command runlog.Command,
 	return changed, d.Reports.Finished(ctx, run.Request{RunID: runID, From: ref.Key}, request.TaskReport{Body: body})
 }
 
-// query reads the policy and the submission of a run that is answered during its admission.
+// query reads the policy and the submission for a command that the admitter handles itself, such as a cancellation.
 func (d *Desk) query(ctx context.Context, runID string, command runlog.Command, ref run.UploadRef) (*admitting, Submission, error) {
 	p, ok := placeOf(ref.Key)
 	if !ok || p.who.Principal == "" {
@@ -72,7 +72,7 @@ func (d *Desk) query(ctx context.Context, runID string, command runlog.Command, 
 	return a, sub, asRefusal(err)
 }
 
-// requestOf returns the request of the run that a submission names, or the error unknown.
+// requestOf returns the request of the run that a submission names. If there is no such run, it returns the given error.
 func (d *Desk) requestOf(ctx context.Context, sub Submission, unknown error) (run.Request, error) {
 	if !run.ValidRunID(sub.Run) {
 		return run.Request{}, unknown

@@ -13,15 +13,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/upload"
 )
 
-// What AWS allows for the names of stacks
-// (https://docs.aws.amazon.com/AWSCloudFormation/latest/APIReference/API_CreateStack.html), accounts and regions. They
-// become parts of keys.
+// These checks enforce AWS's rules for the names of stacks
+// (https://docs.aws.amazon.com/AWSCloudFormation/latest/APIReference/API_CreateStack.html), accounts and regions. The names become parts of
+// S3 keys.
 var (
 	accountID  = lazy.Regexp(`^[0-9]{12}$`)
 	regionName = lazy.Regexp(`^[a-z]{2,8}(-[a-z]+)+-[0-9]{1,2}$`)
 )
 
-// illegal says what is wrong with where a stack is.
+// illegal returns the reason why a stack's name, account or region is invalid, or "".
 func illegal(s runlog.StackRef) string {
 	switch {
 	case !state.ValidStackName(s.Name):
@@ -39,7 +39,7 @@ func refusal(summary, detail, next string) diag.Diagnostics {
 	return diag.Diagnostics{{Severity: diag.Error, Summary: summary, Detail: detail, Next: next}}
 }
 
-// asRefusal tells what is wrong with an upload from what is wrong with a service.
+// asRefusal converts an error that the upload caused into diagnostics. It returns service errors unchanged.
 func asRefusal(err error) error {
 	var no *upload.Refusal
 	var diags diag.Diagnostics

@@ -17,17 +17,17 @@ import (
 // Report is what the control plane returns to the caller of a run. See ReportKey.
 type Report struct {
 	RunID string `json:"runId"`
-	// Plans are the redacted plans of a plan run, Outputs those of a stack's run.
+	// Plans are the redacted plans of a plan run. Outputs are the stack outputs after a stack's run.
 	Plans   []plan.StackView `json:"plans,omitempty"`
 	Outputs map[string]any   `json:"outputs,omitempty"`
-	// Task is that of a command that works on records.
+	// Task is the report of a command that works on state.
 	Task request.TaskReport `json:"task,omitzero"`
 }
 
 // reports is the format of reports.
 var reports = format.Document{Member: "version", Newest: 1}
 
-// ReadReport reads the report that stands under a key.
+// ReadReport decodes the report that was read from key.
 func ReadReport(key string, body []byte) (*Report, error) {
 	r := &Report{}
 	if err := reports.Decode(key, body, r); err != nil {
@@ -61,7 +61,7 @@ func (r *Reports) Deployed(ctx context.Context, req run.Request, runID string, o
 	return r.write(ctx, req, Report{RunID: runID, Outputs: outputs})
 }
 
-// Finished tells what a task has to report.
+// Finished writes the report of a task.
 func (r *Reports) Finished(ctx context.Context, req run.Request, report request.TaskReport) error {
 	return r.write(ctx, req, Report{RunID: req.RunID, Task: report})
 }

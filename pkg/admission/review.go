@@ -33,7 +33,7 @@ func (a *admitting) review(ctx context.Context, sub Submission) (approval.Reques
 	notWaiting := refusal("run "+clip(sub.Run)+" is not waiting for approval", "it does not exist, needs none, has been decided, or has ended",
 		"`slipway runs list` shows the runs that wait.")
 	req, err := a.desk.requestOf(ctx, sub, notWaiting)
-	if err == nil && req.Root != "" { // the run of a stack is judged by what the caller has submitted
+	if err == nil && req.Root != "" { // the policy applies to the root run, which the caller submitted
 		req, err = engine.Request(ctx, req.Root)
 	}
 	if err != nil {
@@ -92,7 +92,7 @@ func digestOf(runID string, stacks []runlog.StackRef) string {
 // reviewable returns the stacks that the caller may review. The current policy decides, so that an approver who has been removed from it
 // can't approve the runs that were already waiting.
 func (a *admitting) reviewable(req run.Request, asked approval.Request) (mine []runlog.StackRef, err error) {
-	from, _ := placeOf(req.From) // without a place, no rule matches
+	from, _ := placeOf(req.From) // an invalid key matches no rule
 	me := a.place.who.Principal
 	why := "it needs no approval"
 	for _, s := range asked.Stacks {

@@ -22,28 +22,27 @@ const submissionVersion = 1
 // maxSubmission is the largest submission that is read, in bytes.
 const maxSubmission = 8 << 20
 
-// ArchiveKey is where a caller uploads the archive with a digest.
+// ArchiveKey returns the key to which a caller uploads the archive that has the given digest.
 func ArchiveKey(who, digest string) string {
 	return layout.Archive.Key(who, digest)
 }
 
-// LayerKey is where a caller uploads a layer or a document of container images: once, whichever images have it.
+// LayerKey returns the key to which a caller uploads an image's layer, manifest or configuration. Images that share a layer share its key.
 func LayerKey(who, digest string) string {
 	return layout.Layer.Key(who, strings.TrimPrefix(digest, "sha256:"))
 }
 
-// ImageKey is where a caller notes which image an asset has become, for its own next deploy.
+// ImageKey returns the key at which a caller records the image built for an asset, so that its next deploy can reuse the image.
 func ImageKey(who, assetID string) string {
 	return layout.Image.Key(who, assetID)
 }
 
-// SubmissionKey is where a caller uploads what a run is to do.
+// SubmissionKey returns the key to which a caller uploads the Submission of a run.
 func SubmissionKey(who, runID string) string {
 	return layout.Submission.Key(who, runID)
 }
 
-// ReportKey is where a caller finds what the control plane reports to it of a run: the plans of a plan run, the outputs
-// of a stack's run.
+// ReportKey returns the key of the control plane's Report to the caller, which has a run's plans or a stack's outputs.
 func ReportKey(who, runID string) string { return layout.Report.Key(who, runID) }
 
 // Submission is the request that a caller uploads for one run. It is read once, when the run is admitted.
@@ -51,28 +50,27 @@ type Submission struct {
 	Version int            `json:"version"`
 	RunID   string         `json:"runId"`
 	Command runlog.Command `json:"command"`
-	// Of is the command whose plan is wanted.
+	// Of is the command to plan.
 	Of runlog.Command `json:"of,omitempty"`
 	// Assembly is the digest of the archive; a deploy and its plan need one.
 	Assembly string `json:"assembly,omitempty"`
-	// Images are the container images of the stacks: the digests of their manifests, by the ids of their assets. Documents
-	// and layers are where LayerKey says.
+	// Images maps the ID of each image asset to the digest of its manifest. Manifests, configurations and layers are stored at LayerKey.
 	Images map[string]string `json:"images,omitempty"`
-	// Stacks are what it is about, dependencies first. A deploy takes all but their ids from the archive.
+	// Stacks are the selected stacks, in dependency order. A deploy uses only their IDs, and reads the rest from the archive.
 	Stacks  []Stack     `json:"stacks,omitempty"`
 	Options run.Options `json:"options"`
 	PlanRun string      `json:"planRun,omitempty"`
-	// Caller is who asks as it calls itself, which is for people; who it is, the key says.
+	// Caller is the caller's self-reported name, for display only. The caller's identity comes from the upload's S3 key.
 	Caller string `json:"caller,omitempty"`
 	// Region is where environment-agnostic stacks go; "" is the control plane's own.
 	Region string `json:"region,omitempty"`
-	// Account is where the stacks of the archive go that name no account; "" is the control plane's own. A control plane of release 0.2.0
-	// refuses this key, so it is sent only when it is needed.
+	// Account is the account for stacks that specify none. "" means the control plane's account. A control plane of release 0.2.0 refuses
+	// this key, so it is sent only when it is needed.
 	Account string `json:"account,omitempty"`
 	// Role is an execution role to choose among those that the policy allows.
 	Role string `json:"role,omitempty"`
-	// Parameters are values by the id of a stack and the name of a parameter. Sealed are those of NoEcho parameters, the
-	// same as JSON, encrypted with the vault key of the control plane for the key of this very submission.
+	// Parameters has the parameter values by stack ID and parameter name. Sealed has the NoEcho values as JSON of the same shape. It is
+	// encrypted with the control plane's vault key, and bound to this submission's S3 key.
 	Parameters map[string]map[string]string `json:"parameters,omitempty"`
 	Sealed     []byte                       `json:"sealed,omitempty"`
 	// Run is the run to cancel or to review.
@@ -103,12 +101,12 @@ type Stack struct {
 	TerminationProtection bool     `json:"terminationProtection,omitempty"`
 }
 
-// NewSubmission begins a submission of this release.
+// NewSubmission returns a submission with the current format version.
 func NewSubmission(runID string, command runlog.Command) Submission {
 	return Submission{Version: submissionVersion, RunID: runID, Command: command}
 }
 
-// Encode renders a submission.
+// Encode returns the submission as JSON.
 func (s Submission) Encode() ([]byte, error) {
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)
@@ -138,11 +136,10 @@ type Options struct {
 	Commit string `json:"commit,omitempty"`
 }
 
-// strictly decodes one JSON document. What is not known is an error: it might be an option that an older control plane
-// would leave out.
+// strictly decodes one JSON document and rejects unknown fields. Otherwise an older control plane would silently ignore a new option.
 func strictly(b []byte, into any) error { return input.DecodeKnown(b, into) }
 
-// plain makes plain JSON of a document that people write.
+// plain checks the size of a hand-written document and converts it to standard JSON.
 func plain(b []byte) ([]byte, error) {
 	if err := input.Size(int64(len(b)), limits.Settings); err != nil {
 		return nil, err
@@ -150,14 +147,14 @@ func plain(b []byte) ([]byte, error) {
 	return input.JSON(b)
 }
 
-// place is what the key of an upload says.
+// place is the parsed S3 key of an upload.
 type place struct {
 	who Who
 	// rest is the key below the caller's prefix.
 	rest string
 }
 
-// placeOf takes a key apart. ok is false for one that no caller can have written.
+// placeOf parses the S3 key of an upload. ok is false if the key is not below the prefix of a caller or an inbox.
 func placeOf(key string) (p place, ok bool) {
 	kind := ""
 	in := false

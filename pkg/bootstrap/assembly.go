@@ -18,7 +18,7 @@ import (
 // stackName is the name that the assembly gives the control plane's stack.
 const stackName = descriptor.PlaneStack
 
-// StackName is the name of the stack of a control plane: several can stand beside each other in a region.
+// StackName returns the stack name of a control plane. A region can have several control planes.
 func StackName(plane string) string { return named(stackName, plane) }
 
 func named(stack, plane string) string {
@@ -38,7 +38,7 @@ func FindAssembly(named, program, workDir string) (*assembly.Assembly, error) {
 		return readAssembly(named)
 	}
 	if target, err := filepath.EvalSymlinks(program); err == nil {
-		program = target // what is on the PATH may be a link
+		program = target // the program on the PATH may be a symbolic link
 	}
 	packaged := filepath.Join(filepath.Dir(program), "control-plane")
 	synthesized := filepath.Join(workDir, "infra", "cdk.out")
@@ -70,7 +70,7 @@ func readAssembly(dir string) (*assembly.Assembly, error) {
 	return asm, nil
 }
 
-// Redirect makes the stack take its functions from a bucket, in place of the one of CDK's bootstrap.
+// Redirect makes the stack load its function code from the given bucket instead of the CDK's bootstrap bucket.
 func Redirect(s *assembly.Stack, bucket string) {
 	for i := range s.Assets {
 		for j, d := range s.Assets[i].Destinations {
@@ -84,8 +84,8 @@ func Redirect(s *assembly.Stack, bucket string) {
 	}
 }
 
-// MarkedBucket returns the bucket for assets that cdkd's bootstrap has recorded for a region, or "" where there is no
-// such record. None is written: it would promise a container repository too.
+// MarkedBucket returns the asset bucket that cdkd's bootstrap marker names for a region, or "" if there is no marker. It never writes a
+// marker, because a marker implies that a container repository exists too.
 func MarkedBucket(ctx context.Context, objects objectstore.Store, region string) (string, error) {
 	storage, err := assetstore.Read(ctx, objects, region)
 	return storage.Bucket, err

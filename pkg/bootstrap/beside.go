@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// planeOf is the control plane that a stack is the stack of, by StackName.
+// planeOf returns the name of the control plane that a stack belongs to. It is the inverse of StackName.
 func planeOf(stack string) (plane string, ok bool) {
 	if stack == stackName {
 		return descriptor.DefaultName, true
@@ -23,8 +23,8 @@ func planeOf(stack string) (plane string, ok bool) {
 	return plane, ok && plane != ""
 }
 
-// Own reports whether a stack is one that bootstrap deploys, under the caller's own permissions: a control plane's, or that of its
-// execution role.
+// Own reports whether a stack is that of a control plane or of its execution role. Bootstrap deploys these with the caller's own
+// permissions.
 func Own(stack string) bool { return descriptor.IsOwnStack(stack) }
 
 // ownStacks lists the stacks of the state bucket's own account. A control plane in another account shares nothing with them.
@@ -36,7 +36,7 @@ func ownStacks(ctx context.Context, states *state.Store) ([]runlog.StateAddress,
 	return bucket.ListAccount(ctx, bucket.Account())
 }
 
-// Others names the other control planes of a region whose stacks the state bucket has records of, in order.
+// Others returns the sorted names of the region's other control planes that have state in the state bucket.
 func Others(ctx context.Context, states *state.Store, plane, region string) ([]string, error) {
 	refs, err := ownStacks(ctx, states)
 	if err != nil {
@@ -51,9 +51,10 @@ func Others(ctx context.Context, states *state.Store, plane, region string) ([]s
 	return others, nil
 }
 
-// RemoveAssets deletes the bucket for the functions of control planes, unless another control plane of the region has its
-// functions there as well: it returns the names of those. It is called when the control plane itself is gone, and may be
-// repeated. Control planes over another state bucket are not seen: the next bootstrap of such a one makes the bucket again.
+// RemoveAssets deletes the bucket with the control planes' function code, after a control plane has been removed. If other control planes
+// in the region still use the bucket, it keeps the bucket and returns their names. It is idempotent.
+//
+// It can't see control planes that use another state bucket. Their next bootstrap recreates the bucket.
 func RemoveAssets(ctx context.Context, cfg aws.Config, states *state.Store, assets Bucket, plane string) (others []string, err error) {
 	others, err = Others(ctx, states, plane, assets.Region)
 	if err != nil || len(others) > 0 {
@@ -62,8 +63,8 @@ func RemoveAssets(ctx context.Context, cfg aws.Config, states *state.Store, asse
 	return nil, assets.Remove(ctx, cfg)
 }
 
-// CheckRegion refuses a control plane whose name another region has already: the functions' roles are named by the stack,
-// and the names of roles are one for all regions of an account. One that stands in the region is never refused.
+// CheckRegion rejects a new control plane whose name is already used in another region. The functions' roles are named after the stack, and
+// role names are global in an account. A control plane that already exists in this region always passes.
 func CheckRegion(ctx context.Context, states *state.Store, plane, region string) error {
 	refs, err := ownStacks(ctx, states)
 	if err != nil {

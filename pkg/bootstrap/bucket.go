@@ -15,20 +15,20 @@ import (
 // Bucket is the desired configuration of a bucket: private, encrypted, and accessible only over TLS and from its own account.
 type Bucket struct {
 	Name, Region, Account string
-	// Versioned keeps what was overwritten: for records of stacks.
+	// Versioned enables versioning, which the state bucket needs.
 	Versioned bool
 	// Expires are prefixes of keys whose objects are expired after Days.
 	Expires []string
 	Days    int32
 }
 
-// StateBucket is the bucket for the records of an account's stacks.
+// StateBucket returns the configuration of an account's state bucket.
 func StateBucket(name, region, account string) Bucket {
 	b := storage.StateBucket(name, region, account, "")
 	return Bucket{Name: name, Region: region, Account: account, Versioned: b.Versioned, Expires: b.Expires, Days: b.Days}
 }
 
-// AssetBucket is the bucket for the functions of control planes in a region.
+// AssetBucket returns the configuration of the bucket with the function code of a region's control planes.
 func AssetBucket(account, region string) Bucket {
 	return Bucket{Name: "slipway-assets-" + account + "-" + region, Region: region, Account: account}
 }
@@ -51,7 +51,7 @@ func (b Bucket) Make(ctx context.Context, cfg aws.Config) (made bool, err error)
 	return p.New, err
 }
 
-// Remove deletes the bucket with all that is in it. Nothing there is success. It is for buckets that are not versioned.
+// Remove empties and deletes an unversioned bucket. It succeeds if the bucket does not exist.
 func (b Bucket) Remove(ctx context.Context, cfg aws.Config) error {
 	client := store.NewClient(cfg, b.Region)
 	s := &store.Store{Client: client, Bucket: b.Name, Owner: b.Account}

@@ -13,11 +13,11 @@ import (
 type Part struct {
 	Type  string `json:"type"`
 	Count int    `json:"count"`
-	// Monthly is what they cost at rest, in US dollars a month, at the list prices of us-east-1.
+	// Monthly is the idle cost of these resources, in US dollars a month, at the list prices of us-east-1.
 	Monthly float64 `json:"monthlyUsd"`
 }
 
-// Parts lists what a template makes, the dearest first, then by name. Conditions are not looked at: it may be less.
+// Parts lists the resource types of a template, sorted by descending cost and then by name. It ignores conditions, so it may overestimate.
 func Parts(template []byte) ([]Part, error) {
 	var t struct {
 		Resources map[string]struct{ Type string }
@@ -37,7 +37,7 @@ func Parts(template []byte) ([]Part, error) {
 	return parts, nil
 }
 
-// Monthly is the sum of parts.
+// Monthly returns the total monthly cost of the parts.
 func Monthly(parts []Part) float64 {
 	sum := 0.0
 	for _, p := range parts {

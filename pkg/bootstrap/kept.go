@@ -17,8 +17,8 @@ func kept(states *state.Store) *state.Store {
 	return &state.Store{Objects: states.Objects, Clock: states.Clock, Prefix: layout.RemovedPlanePrefix}
 }
 
-// Remember notes what the deletion of a stack will leave standing, before it is deleted. A stack that has no record
-// leaves what was noted before.
+// Remember records which resources a stack will retain. Call it before deleting the stack. If the stack has no state, the previous list is
+// kept.
 func Remember(ctx context.Context, states *state.Store, stack, region string, now time.Time) error {
 	rec, _, err := states.Load(ctx, stack, region)
 	if state.IsNotFound(err) {
@@ -58,7 +58,8 @@ func Retained(ctx context.Context, states *state.Store, stack, region string) ([
 	return note.Orphans, nil
 }
 
-// Recall gives a stack that has no record back what an earlier one has left, as orphans, which its next deploy adopts.
+// Recall creates state for a stack that has none. The state lists the resources that Remember recorded as orphans, so the next deploy
+// adopts them.
 func Recall(ctx context.Context, states *state.Store, stack, region string) error {
 	if _, _, err := states.Load(ctx, stack, region); !state.IsNotFound(err) {
 		return err

@@ -5,9 +5,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/statebucket"
 )
 
-// BucketPermissions is what `bootstrap --bucket-only` needs of IAM: to find the state bucket by the names that it may
-// have, to make it, and to complete what it lacks. region is where the command runs; it is part of a name of earlier
-// times, which is only looked for. sts:GetCallerIdentity needs no permission.
+// BucketPermissions returns the IAM policy that `bootstrap --bucket-only` needs to find, create and configure the state bucket. region is
+// the command's region. It is part of the legacy bucket name, which is looked up but never created. sts:GetCallerIdentity needs no
+// permission.
 func BucketPermissions(partition, bucket, account, region string) iampolicy.Document {
 	arn := "arn:" + partition + ":s3:::"
 	return iampolicy.New(

@@ -134,7 +134,7 @@ func (x *examination) planeMayAssume(name, role string, planner []iampolicy.Docu
 func (x *examination) plannerPolicies(ctx context.Context, states *state.Store) []iampolicy.Document {
 	rec, _, err := states.Load(ctx, bootstrap.StackName(x.Plane), x.Config.Region)
 	if err != nil || rec.Resources["PlannerRole"] == nil {
-		return nil // drift reports why
+		return nil // the drift check reports the error
 	}
 	var documents []iampolicy.Document
 	policies, _ := rec.Resources["PlannerRole"].Properties["Policies"].([]any)

@@ -21,8 +21,8 @@ import (
 // assetStorage is the name of the checks here.
 const assetStorage = "asset storage"
 
-// ownStorage checks the storage that deploys to the caller's account and region publish to: the one that the state bucket
-// names, or the CDK's where it names none or the control plane does not use it. objects is nil without a state bucket.
+// ownStorage checks the asset storage of the caller's account and region. It checks the storage that the state bucket names. If there is
+// none, or the control plane does not use it, it checks the CDK's. objects is nil without a state bucket.
 func (x *examination) ownStorage(ctx context.Context, objects objectstore.Store) {
 	region := x.Config.Region
 	checker := accounts.NewAssetStorage(&accounts.Accounts{Base: x.Config, Own: x.account}, false)
@@ -99,7 +99,7 @@ func (x *examination) publishing(name, role string, g iampolicy.Grants, region s
 	account := accountOf(role)
 	var lacks []string
 	for _, call := range onboarding.PublishCalls(partition(role), account, region, assetstore.CDKNames(x.Qualifier, account, region)) {
-		// A policy that is not understood is reported by judge.
+		// The judge method reports a policy that can't be evaluated.
 		if reach, _, err := g.Reaches(call); err == nil && reach == iampolicy.Denied {
 			lacks = append(lacks, call.Action)
 		}

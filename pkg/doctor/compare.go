@@ -13,13 +13,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// compare names the properties of a resource whose live value is another one than the recorded, and those of which that
-// can't be told. Values are not told. A live value has to hold what the template has set: services add members to objects,
-// but no items to lists, whose order counts only where the schema says so. A false alarm makes nobody look again, so what
-// could be the service's own way of writing the same is unsure.
+// compare returns the names of the properties whose live value differs from the state, and of those that can't be compared. It returns no
+// values.
 //
-// whole says that the live properties are known to have the shape of a template, as direct providers' have, which the
-// conformance suite holds them to. Of others only plain values, at the top or inside of objects, are believed to differ.
+// A live value must contain everything that the template set. Services may add keys to objects, but not items to lists. The order of a list
+// matters only if the schema says so. False alarms teach users to ignore the check, so a difference that could be the service's
+// normalization counts as unsure.
+//
+// whole means that the live properties have the template's shape, which the conformance suite verifies for SDK providers. Without it, only
+// scalars at the top level or inside objects can count as different.
 func compare(typeName string, whole bool, recorded, live map[string]any) (differ, unsure []string) {
 	t, _ := schema.Lookup(typeName)
 	for _, name := range slices.Sorted(maps.Keys(recorded)) {
@@ -28,12 +30,12 @@ func compare(typeName string, whole bool, recorded, live map[string]any) (differ
 		switch {
 		case hidden(want), empty(want), direct.Covers(typeName, name, got, want):
 		case got == nil:
-			// Some values are never read back; of the others the direct providers read all.
+			// SDK providers return every property that is not write-only.
 			if whole && t != nil && !t.IsWriteOnly([]string{name}) && !partlyWriteOnly(t, name) {
 				unsure = append(unsure, name)
 			}
 		case alike(got, want):
-			unsure = appendIf(!plain(want), unsure, name) // in another order
+			unsure = appendIf(!plain(want), unsure, name) // only the order differs
 		case clash(got, want), whole && !partlyWriteOnly(t, name):
 			differ = append(differ, name)
 		default:
@@ -50,12 +52,12 @@ func appendIf(yes bool, list []string, name string) []string {
 	return list
 }
 
-// hidden: the record does not have the value itself, at some place, but what stands for a secret.
+// hidden reports whether a value in the state contains a redacted secret or a dynamic reference.
 func hidden(v any) bool {
 	return jsonvalue.Any(v, func(leaf any) bool { return leaf == "***" }) || jsonvalue.Contains(v, "{{resolve:")
 }
 
-// empty: a value that a service may leave out, because it says nothing or is what the service would do anyway.
+// empty reports whether a value is nil, an empty list, or an object of such values. A service may omit these.
 func empty(v any) bool {
 	switch v := v.(type) {
 	case nil:
@@ -73,7 +75,7 @@ func empty(v any) bool {
 	return false
 }
 
-// partlyWriteOnly: a part of the property is never read back.
+// partlyWriteOnly reports whether a property, or any part of it, is write-only.
 func partlyWriteOnly(t *schema.Type, name string) bool {
 	if t == nil {
 		return false
@@ -81,7 +83,7 @@ func partlyWriteOnly(t *schema.Type, name string) bool {
 	return slices.ContainsFunc(t.WriteOnly, func(path string) bool { return path == name || strings.HasPrefix(path, name+"/") })
 }
 
-// alike: live has all of want, in whatever order its lists are.
+// alike reports whether live contains everything in want, ignoring the order of lists.
 func alike(live, want any) bool {
 	switch w := direct.Parsed(want).(type) {
 	case map[string]any:
@@ -113,7 +115,7 @@ func alike(live, want any) bool {
 	return plain(live) && samePlain(live, want)
 }
 
-// clash: both have a plain value at the same place, and not the same one. What lists hold is not looked at.
+// clash reports whether live and want have different scalars at the same path. It does not look inside lists.
 func clash(live, want any) bool {
 	if w, ok := direct.Parsed(want).(map[string]any); ok {
 		l, ok := direct.Parsed(live).(map[string]any)
@@ -130,7 +132,7 @@ func clash(live, want any) bool {
 	return plain(live) && plain(want) && !samePlain(live, want)
 }
 
-// plain: a text that is no document, a number or a truth value.
+// plain reports whether a value is a number, a boolean, or a string that is not a JSON document.
 func plain(v any) bool {
 	switch direct.Parsed(v).(type) {
 	case string, bool, json.Number, float64, int, int64:
@@ -139,7 +141,7 @@ func plain(v any) bool {
 	return false
 }
 
-// samePlain: services return numbers and truth values as texts at times, and numbers in other notations.
+// samePlain compares two scalars. Services sometimes return numbers and booleans as strings, or numbers in another notation.
 func samePlain(a, b any) bool {
 	x := fmt.Sprint(a)
 	y := fmt.Sprint(b)
@@ -150,7 +152,7 @@ func samePlain(a, b any) bool {
 		return true
 	}
 	if len(x) > 40 || len(y) > 40 || strings.ContainsAny(x+y, "eEpPxXoObB_/") {
-		return false // no number, or one that is not worth its cost
+		return false // not a number, or too expensive to parse
 	}
 	p, isP := new(big.Rat).SetString(x)
 	q, isQ := new(big.Rat).SetString(y)

@@ -31,14 +31,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/statebucket"
 )
 
-// What is found.
+// The result types, which package finding defines.
 type (
 	Verdict = finding.Verdict
 	Check   = finding.Check
 	Role    = finding.Role
 )
 
-// The verdicts. Unknown is what could not be looked at.
+// The verdicts. Unknown means that the check could not be performed.
 const (
 	OK      = finding.OK
 	Warning = finding.Warning
@@ -50,7 +50,7 @@ const (
 type Patient struct {
 	Config aws.Config
 	Bucket statebucket.Choice
-	// Plane is the name of the control plane; Release the release of this program.
+	// Plane is the name of the control plane. Release is the version of this program.
 	Plane, Release string
 	// Qualifier is the bootstrap qualifier in the names of the CDK's asset storage; "" is the default.
 	Qualifier string
@@ -74,7 +74,7 @@ func (x *examination) say(name string, v Verdict, detail, next string) {
 	x.checks = append(x.checks, Check{Name: name, Verdict: v, Detail: detail, Next: next})
 }
 
-// Examine looks at everything that can be looked at, in order. What depends on something that is not there is left out.
+// Examine runs all checks in order. It skips those whose prerequisite, such as the state bucket, is missing.
 func Examine(ctx context.Context, p Patient) []Check {
 	x := &examination{Patient: p}
 	if !x.credentials(ctx) {
@@ -161,7 +161,7 @@ func (x *examination) stateBucket(ctx context.Context) (statebucket.Found, bool)
 	return found, true
 }
 
-// setting tells of one setting of the state bucket.
+// setting reports on one setting of the state bucket.
 func (x *examination) setting(name string, err error, ok bool, good, bad string) {
 	switch {
 	case err != nil:
@@ -193,7 +193,7 @@ func (x *examination) controlPlane(ctx context.Context) (descriptor.Descriptor, 
 	return d, true
 }
 
-// drift reads every resource of the control plane's own stack, and compares it with its record.
+// drift reads every resource of the control plane's own stack, and compares it with its state.
 func (x *examination) drift(ctx context.Context, objects objectstore.Store, d descriptor.Descriptor) {
 	const name = "control plane: resources"
 	states := &state.Store{Objects: objects, Prefix: x.Bucket.Prefix}

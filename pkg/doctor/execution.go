@@ -61,8 +61,8 @@ func resourcesUnder(policy admission.Policy, stacks []deployedStack, role string
 	return all
 }
 
-// executionRole judges a role of the caller's account by the resources of its stacks. While there are none, it judges the role by
-// the resources that its policies allow.
+// executionRole checks that a role in the caller's account has the permissions for the resources of its stacks. If none is deployed yet, it
+// checks the resource types that the role may create.
 func (x *examination) executionRole(ctx context.Context, role string, deployed []grants.Resource) {
 	found, err := attached.ReadRole(ctx, iam.NewFromConfig(x.Config), path.Base(role))
 	switch {
@@ -79,7 +79,7 @@ func (x *examination) executionRole(ctx context.Context, role string, deployed [
 	x.unboundedIAM(role, found.Grants)
 }
 
-// roleFromInside judges a role of another account. cfg has the role's own credentials, which may or may not read IAM.
+// roleFromInside checks a role in another account. cfg has the role's own credentials, which might not be allowed to read IAM.
 func (x *examination) roleFromInside(ctx context.Context, name string, cfg aws.Config, role, region string, deployed []grants.Resource) {
 	found, err := attached.ReadRole(ctx, iam.NewFromConfig(cfg), path.Base(role))
 	if err = errors.Join(err, found.Unread); err != nil {
@@ -132,7 +132,7 @@ func (x *examination) managed(ctx context.Context, policies ...string) []iampoli
 	return documents
 }
 
-// judge says what the grants of a role, or policies for one, lack.
+// judge reports the permissions that are missing from the policies of an existing or proposed role.
 func (x *examination) judge(who string, g iampolicy.Grants, session grants.Session, deployed []grants.Resource) {
 	g = withoutKeyGuard(g)
 	findings, err := grants.Of(g, session, deployed)
@@ -152,8 +152,8 @@ func (x *examination) judge(who string, g iampolicy.Grants, session grants.Sessi
 	}
 }
 
-// ExecutionPolicies says what policies lack for the role that a bootstrap is about to make of them; without any, what the role lacks
-// that an earlier one has made, and nothing while there is none.
+// ExecutionPolicies reports the permissions that an execution role would lack if bootstrap created it with the given policies. If policies
+// is empty, it checks the existing role, if there is one.
 func ExecutionPolicies(ctx context.Context, cfg aws.Config, account, role string, policies []string) []Check {
 	x := &examination{Patient: Patient{Config: cfg}, account: account}
 	client := iam.NewFromConfig(cfg)
@@ -171,7 +171,7 @@ func ExecutionPolicies(ctx context.Context, cfg aws.Config, account, role string
 	return x.checks
 }
 
-// lacks tells of actions, if there are any.
+// lacks reports missing actions, if there are any.
 func (x *examination) lacks(role string, v Verdict, about string, lacks []grants.Lack, next string) {
 	if len(lacks) > 0 {
 		x.say(executionRole, v, about+grants.Told(lacks), next)
@@ -198,7 +198,7 @@ func deployed(ctx context.Context, bucket stackstate.Bucket) ([]deployedStack, e
 	for i, r := range refs {
 		group.Go(func() error {
 			rec, _, err := bucket.Of(r).Load(ctx)
-			if err != nil && !state.IsNotFound(err) { // it may have gone since
+			if err != nil && !state.IsNotFound(err) { // the stack may have been deleted since the listing
 				return fmt.Errorf("stack %s in account %s, region %s: %w", r.Name, r.Account, r.Region, err)
 			}
 			records[i] = deployedStack{rec, r.Account}
@@ -209,7 +209,7 @@ func deployed(ctx context.Context, bucket stackstate.Bucket) ([]deployedStack, e
 	return slices.DeleteFunc(records, func(s deployedStack) bool { return s.Record == nil }), err
 }
 
-// resources are those of a record.
+// resources returns the resources in a stack's state, sorted by logical ID.
 func resources(rec *state.Record) []grants.Resource {
 	out := make([]grants.Resource, 0, len(rec.Resources))
 	for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
@@ -221,7 +221,7 @@ func resources(rec *state.Record) []grants.Resource {
 	return out
 }
 
-// arnOf is the ARN of a recorded resource, "" where the record does not have it. That of a log group ends with its streams.
+// arnOf returns a resource's ARN, or "" if the state does not have it. It removes the ":*" that ends a log group's ARN.
 func arnOf(r *state.Resource) string {
 	if arn, ok := r.Attributes["Arn"].(string); ok && strings.HasPrefix(arn, "arn:") {
 		return strings.TrimSuffix(arn, ":*")

@@ -16,8 +16,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/statebucket"
 )
 
-// permissions asks IAM whether the caller may do what a deploy through the control plane needs; where there is none, what
-// --direct needs of the state bucket. A caller who may not ask is tried out by reading.
+// permissions uses IAM's policy simulator to check that the caller may deploy through the control plane. Without a control plane, it checks
+// the state bucket permissions that --direct needs. If the simulation fails, it tries to list the bucket instead.
 func (x *examination) permissions(ctx context.Context, bucket statebucket.Found, found bool, plane descriptor.Descriptor, has bool) {
 	const name = "permissions"
 	var needed []iampolicy.Statement
@@ -67,7 +67,7 @@ func (x *examination) permissions(ctx context.Context, bucket statebucket.Found,
 	}
 }
 
-// whatIsNeeded says where the permissions stand.
+// whatIsNeeded tells the user where to find the required permissions.
 func (x *examination) whatIsNeeded(has bool) string {
 	if has {
 		return "`slipway doctor --print-caller-policy` prints what is needed."
@@ -75,8 +75,8 @@ func (x *examination) whatIsNeeded(has bool) string {
 	return "docs/direct.md lists the bucket permissions that --direct needs."
 }
 
-// principal is the ARN of the user or role behind a caller's ARN; a role's path is not in the ARN of its session, so a
-// role with a path is not found by it and is tried out instead.
+// principal returns the ARN of the user or role behind a caller's ARN. A session's ARN omits the role's path, so the simulation fails for a
+// role that has one, and the check falls back to listing the bucket.
 func principal(caller string) (string, bool) {
 	parts := strings.SplitN(caller, ":", 6)
 	if len(parts) != 6 {

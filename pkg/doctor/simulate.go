@@ -13,18 +13,17 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 )
 
-// simulated is what IAM says of a caller.
+// simulated is the result of simulating the caller's policies.
 type simulated struct {
 	// denied are the actions that are not allowed.
 	denied []string
-	// depends are the condition keys of the caller's own policies that decide about actions, and that nobody here can
-	// know: where a call comes from, or whether it was made with a second factor.
+	// depends are the condition keys that affect the result and whose values are unknown here, such as the source IP address or the use of
+	// MFA.
 	depends []string
 }
 
-// simulate asks IAM for each action on each resource of the statements, one resource a question: an action that is asked
-// for with resources of another statement would be denied on those.
-// https://docs.aws.amazon.com/IAM/latest/APIReference/API_SimulatePrincipalPolicy.html
+// simulate simulates each statement's actions on each of its resources. It sends one request per resource, because the simulator would deny
+// an action on the resources of another statement. https://docs.aws.amazon.com/IAM/latest/APIReference/API_SimulatePrincipalPolicy.html
 func (x *examination) simulate(ctx context.Context, source string, needed []iampolicy.Statement) (simulated, error) {
 	client := iam.NewFromConfig(x.Config)
 	var out simulated
@@ -56,8 +55,7 @@ func (x *examination) simulate(ctx context.Context, source string, needed []iamp
 	return out, nil
 }
 
-// knows is the context of a call that meets the conditions of a statement. Keys that have several values are lists: those
-// that a set operator is about.
+// knows returns a request context that satisfies a statement's conditions. Keys that are used with a set operator become lists.
 func (x *examination) knows(s iampolicy.Statement) []types.ContextEntry {
 	entries := []types.ContextEntry{
 		{ContextKeyName: aws.String("aws:userid"), ContextKeyType: types.ContextKeyTypeEnumString, ContextKeyValues: []string{x.userID}},
@@ -80,8 +78,8 @@ func (x *examination) knows(s iampolicy.Statement) []types.ContextEntry {
 	return entries
 }
 
-// example is one of the things that a pattern of a policy is about: policies that are narrower, or name the caller, allow
-// it too.
+// example returns a concrete value that matches a policy's pattern, so that narrower policies, or those that name the caller, can allow it
+// too.
 func (x *examination) example(pattern string) string {
 	return strings.ReplaceAll(strings.ReplaceAll(pattern, "${aws:userid}", x.userID), "*", "doctor")
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 )
 
-// settled is for how long nothing may change before a change is told of: editors and compilers write many files at once.
+// settled is how long files must stay unchanged before a change is reported. Editors and compilers write many files at once.
 const settled = 300 * time.Millisecond
 
 // delivered is how long the operating system may take to report a change that has already happened.
@@ -31,13 +31,13 @@ type Files struct {
 	Include, Exclude []string
 }
 
-// Has reports whether a file is one of them.
+// Has reports whether a file is selected.
 func (f Files) Has(path string) bool {
 	rel, inside := f.relative(path)
 	return inside && named(f.Include, rel) && !named(f.Exclude, rel)
 }
 
-// Without leaves a file out, or all that is in a directory. One that is elsewhere, or "", changes nothing.
+// Without excludes a file or a whole directory. It ignores an empty path and a path outside Root.
 func (f Files) Without(path string) Files {
 	absolute, err := filepath.Abs(path)
 	if rel, inside := f.relative(absolute); err == nil && path != "" && inside && rel != "." {
@@ -46,7 +46,7 @@ func (f Files) Without(path string) Files {
 	return f
 }
 
-// escaped writes a path as the pattern that names it alone.
+// escaped escapes the glob characters in a path, so that the pattern matches only that path.
 var escaped = strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`, "{", `\{`)
 
 func (f Files) relative(path string) (string, bool) {
@@ -54,7 +54,7 @@ func (f Files) relative(path string) (string, bool) {
 	return filepath.ToSlash(rel), err == nil && filepath.IsLocal(rel)
 }
 
-// named reports whether a pattern names a path or a directory above it.
+// named reports whether a pattern matches a path or one of its parent directories.
 func named(patterns []string, rel string) bool {
 	return slices.ContainsFunc(patterns, func(pattern string) bool {
 		return doublestar.MatchUnvalidated(pattern, rel) || doublestar.MatchUnvalidated(pattern+"/**", rel)
@@ -67,7 +67,7 @@ type Watcher struct {
 	events *fsnotify.Watcher
 }
 
-// Open begins to watch. A directory that is made later is watched as well.
+// Open starts watching the files, including those in directories that are created later.
 func Open(files Files) (*Watcher, error) {
 	events, err := fsnotify.NewWatcher()
 	if err != nil {
@@ -80,7 +80,7 @@ func Open(files Files) (*Watcher, error) {
 	return w, nil
 }
 
-// add watches a directory and those below it, but for the excluded ones. One that is gone already is no error.
+// add watches a directory and its subdirectories, except for excluded ones. It ignores directories that have been deleted in the meantime.
 func (w *Watcher) add(dir string) error {
 	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		switch {
@@ -105,8 +105,8 @@ func (w *Watcher) add(dir string) error {
 	return nil
 }
 
-// Next waits until files have changed and no other one does for a moment. It returns the path of one of them, from Root, or the
-// name of Root where there are too many.
+// Next waits for a change followed by a short quiet period. It returns the path of one changed file, relative to Root. If too many files
+// changed, it returns the name of Root.
 func (w *Watcher) Next(ctx context.Context) (string, error) {
 	changed, err := w.collect(ctx, nil)
 	if err != nil {
@@ -121,7 +121,7 @@ func (w *Watcher) Pending(ctx context.Context) ([]string, error) {
 	return collections.SortUnique(changed), err
 }
 
-// collect returns the paths of changes in their order, once none has followed for a moment. Without a change it returns at the timeout.
+// collect returns the changed paths in order, after a short quiet period. If nothing changes, it returns at the timeout.
 func (w *Watcher) collect(ctx context.Context, timeout <-chan time.Time) (changed []string, err error) {
 	for {
 		var path string
@@ -146,7 +146,7 @@ func (w *Watcher) collect(ctx context.Context, timeout <-chan time.Time) (change
 	}
 }
 
-// changed is the file that an event is about, "" where it is none of those that are watched or only its mode has changed.
+// changed returns the relative path of an event's file. It returns "" if the file is not selected or only its mode changed.
 func (w *Watcher) changed(event fsnotify.Event) (string, error) {
 	if event.Op == fsnotify.Chmod {
 		return "", nil
@@ -165,5 +165,5 @@ func (w *Watcher) changed(event fsnotify.Event) (string, error) {
 	return rel, nil
 }
 
-// Close ends the watching.
+// Close stops watching.
 func (w *Watcher) Close() error { return w.events.Close() }

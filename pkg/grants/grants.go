@@ -39,7 +39,7 @@ type Findings struct {
 	Listed []Lack
 }
 
-// Session is what is known of the sessions of an execution role.
+// Session describes the sessions of an execution role.
 type Session struct {
 	// Role is the role's ARN, or "" if the role does not exist yet.
 	Role string
@@ -52,12 +52,12 @@ type Resource struct {
 	Stack, Region string
 	Type          string
 	Route         provider.Route
-	// ARN is "" for one that has none, or that is not known.
+	// ARN is "" if the resource has no ARN, or if it is unknown.
 	ARN        string
 	Properties map[string]any
 }
 
-// always are the actions that stacks need beside those on their resources.
+// always lists the actions that stacks need in addition to those on their own resources.
 var always = []struct{ action, purpose string }{
 	{"s3:PutObject", "files of assets"},
 	{"s3:GetObject", "files of assets"},
@@ -67,7 +67,7 @@ var always = []struct{ action, purpose string }{
 	{"lambda:InvokeFunction", "custom resources"},
 }
 
-// throughCloudControl is what it takes to ask Cloud Control for something.
+// throughCloudControl lists the actions that calls to Cloud Control need.
 // https://docs.aws.amazon.com/cloudcontrolapi/latest/userguide/security.html
 var throughCloudControl = []string{
 	"cloudformation:CreateResource", "cloudformation:GetResource", "cloudformation:GetResourceRequestStatus", "cloudformation:UpdateResource",
@@ -76,7 +76,7 @@ var throughCloudControl = []string{
 
 const cloudControl = "resources that Cloud Control provisions"
 
-// Of tells what deployed resources need that the policies do not allow.
+// Of returns the permissions that deployed resources need and the policies do not allow.
 func Of(g iampolicy.Grants, s Session, resources []Resource) (Findings, error) {
 	x := examination{grants: g, session: s, seen: map[string]bool{}}
 	around := surroundingsOf(resources)
@@ -108,8 +108,8 @@ func Of(g iampolicy.Grants, s Session, resources []Resource) (Findings, error) {
 	return x.result()
 }
 
-// Foreseen tells what policies lack before anything is deployed under them: what Slipway needs for every stack, and what belongs to
-// the resources that they allow to be made, as the tags that every create sends.
+// Foreseen returns the permissions that policies lack, before anything is deployed under them. It checks the actions that every stack
+// needs. For each resource type that the policies allow to create, it also checks the related actions, such as tagging.
 func Foreseen(g iampolicy.Grants, s Session) (Findings, error) {
 	x := examination{grants: g, session: s, seen: map[string]bool{}}
 	for _, n := range always {
@@ -138,14 +138,14 @@ type examination struct {
 	err     error
 }
 
-// allows reports whether an action is allowed on some resource at least.
+// allows reports whether an action is allowed on at least one resource.
 func (x *examination) allows(action, purpose string) bool {
 	reach, _, err := x.grants.Reaches(iampolicy.Call{Action: action, Context: x.session.context(action, purpose)})
 	x.err = cmp.Or(x.err, err)
 	return reach == iampolicy.Allowed
 }
 
-// ask notes an action that is not allowed, once for each purpose.
+// ask evaluates an action, and records it if it is not allowed. Each action is recorded once per purpose.
 func (x *examination) ask(of Resource, action, purpose, arn string, lacks *[]Lack) {
 	if x.seen[purpose+" "+action] || x.err != nil {
 		return
@@ -154,7 +154,7 @@ func (x *examination) ask(of Resource, action, purpose, arn string, lacks *[]Lac
 	call.Resource = arn
 	reach, keys, err := x.grants.Reaches(call)
 	if reach == iampolicy.Denied && err == nil && arn != "" {
-		// Denied everywhere, or only there?
+		// Name the ARN only if the action is allowed on other resources.
 		call.Resource = ""
 		if anywhere, _, _ := x.grants.Reaches(call); anywhere == iampolicy.Denied {
 			arn = ""
@@ -193,14 +193,14 @@ func (s Session) call(of Resource, action, purpose string, byHandler bool) iampo
 	if _, regional := call.Context["aws:RequestedRegion"]; regional && of.Region != "" {
 		call.Context["aws:RequestedRegion"] = []string{of.Region}
 	}
-	if byHandler { // a handler calls, on behalf of the role
+	if byHandler { // a Cloud Control handler makes the call on behalf of the role
 		delete(call.Context, "aws:ViaAWSService")
 		delete(call.Context, "aws:CalledVia")
 	}
 	return call
 }
 
-// context are the condition keys that requests under the role have, as far as they are known before.
+// context returns the condition keys of the role's requests whose values are known in advance.
 // https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_condition-keys.html
 func (s Session) context(action, purpose string) map[string][]string {
 	out := map[string][]string{
@@ -216,7 +216,7 @@ func (s Session) context(action, purpose string) map[string][]string {
 		"aws:ResourceAccount":        {s.Account},
 	}
 	if strings.HasPrefix(action, "iam:") {
-		delete(out, "aws:RequestedRegion") // it is the one that IAM has in the partition
+		delete(out, "aws:RequestedRegion") // IAM requests go to the partition's global region
 	}
 	if s.Role != "" {
 		out["aws:PrincipalArn"] = []string{s.Role}
@@ -230,7 +230,7 @@ func (s Session) context(action, purpose string) map[string][]string {
 	return out
 }
 
-// passedTo are the services that take the roles of resources, by the middle of the type's name.
+// passedTo maps the service part of a resource type's name to its value of iam:PassedToService.
 var passedTo = map[string]string{
 	"Events": "events.amazonaws.com", "IAM": "ec2.amazonaws.com", "Lambda": "lambda.amazonaws.com", "S3": "s3.amazonaws.com",
 	"Scheduler": "scheduler.amazonaws.com", "StepFunctions": "states.amazonaws.com",

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// most is how many actions are named for one purpose: whoever has more to allow reads them in the JSON, or allows the service.
+// most is the maximum number of actions that a message lists for one purpose. The JSON output has all of them.
 const most = 8
 
 // Told formats missing actions for a message, with what needs them: "sqs:TagQueue, sqs:UntagQueue for AWS::SQS::Queue;

@@ -20,13 +20,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 )
 
-// DefaultName is the name of an account's state bucket where nothing names another: one for all regions.
+// DefaultName returns the default name of an account's state bucket, which serves all regions.
 func DefaultName(account string) string { return "cdkd-state-" + account }
 
-// LegacyName is the default name of earlier times: one for each region.
+// LegacyName returns the former default name, from when each region had its own bucket.
 func LegacyName(account, region string) string { return DefaultName(account) + "-" + region }
 
-// DefaultPrefix is the first part of the keys of records.
+// DefaultPrefix is the default key prefix of state files.
 const DefaultPrefix = layout.DefaultPrefix
 
 // Choice selects the bucket. The zero value selects the default name.
@@ -34,12 +34,11 @@ type Choice struct {
 	Bucket string
 	// From says where the name comes from, for messages: "--state-bucket", "cdk.json".
 	From string
-	// Prefix is the first part of the keys of records; "" is DefaultPrefix.
+	// Prefix is the key prefix of state files. "" means DefaultPrefix.
 	Prefix string
 }
 
-// Choose takes the first name that is given: on the command line, in the environment, in the app's configuration
-// ("context" of cdk.json).
+// Choose returns the first bucket name that is set. It checks the flag, then the environment, then "context" in cdk.json.
 func Choose(flag string, getenv func(string) string, appContext map[string]any) Choice {
 	if flag != "" {
 		return Choice{Bucket: flag, From: "--state-bucket"}
@@ -62,19 +61,19 @@ func Choose(flag string, getenv func(string) string, appContext map[string]any) 
 type Found struct {
 	Name   string
 	Region string
-	// Owner is the account that must own it: every call names it.
+	// Owner is the account that must own the bucket. Every request sends it as the expected bucket owner.
 	Owner string
-	// Legacy: it has the default name of earlier times.
+	// Legacy is true if the bucket has the name that LegacyName returns.
 	Legacy bool
-	// Warnings are what the user should know of the choice.
+	// Warnings are messages for the user about the chosen bucket.
 	Warnings diag.Diagnostics
 }
 
-// ErrNone is in the chain of the error where the account has no state bucket.
+// ErrNone is wrapped by the error that Resolve returns if the state bucket does not exist.
 var ErrNone = errors.New("there is no state bucket")
 
-// Resolve finds the bucket of a choice for the account whose credentials cfg has, in whatever region it is. region is
-// the command's own; it is part of the legacy name only.
+// Resolve finds the chosen bucket in any region. cfg must have credentials of the account. region is the command's region, and is used only
+// for the legacy name.
 func Resolve(ctx context.Context, cfg aws.Config, account, region string, c Choice) (Found, error) {
 	r := resolver{cfg: cfg, account: account, prefix: cmp.Or(c.Prefix, DefaultPrefix)}
 	if c.Bucket != "" {
@@ -144,23 +143,23 @@ func (r resolver) defaults(ctx context.Context, region string) (Found, error) {
 	return old, nil
 }
 
-// stands tells what a look at a bucket has found.
+// stands says whether a bucket exists and is accessible.
 type stands int
 
 const (
 	missing stands = iota
 	there
-	denied // it is there, and the caller may not look at it or it is another account's
+	denied // the bucket exists, but access is denied or another account owns it
 )
 
 type place struct {
 	stands stands
 	region string
-	err    error // of a refusal
+	err    error // set if access is denied
 }
 
-// look looks at a bucket. A failure that says nothing of the bucket is an error: a bucket that could not be looked at
-// must not pass for missing.
+// look checks whether a bucket exists, and finds its region. Any failure other than 403 and 404 is an error, so that an unreachable bucket
+// is not mistaken for a missing one.
 func (r resolver) look(ctx context.Context, bucket string) (place, error) {
 	region, err := s3.BucketRegion(ctx, s3.NewClient(r.cfg, ""), bucket, r.account)
 	var response *smithyhttp.ResponseError
@@ -175,7 +174,7 @@ func (r resolver) look(ctx context.Context, bucket string) (place, error) {
 	return place{}, err
 }
 
-// filled reports whether a bucket holds any record.
+// filled reports whether a bucket contains any state.
 func (r resolver) filled(ctx context.Context, f Found) (bool, error) {
 	out, err := s3.NewClient(r.cfg, f.Region).ListObjectsV2(ctx, &sdk.ListObjectsV2Input{
 		Bucket: &f.Name, ExpectedBucketOwner: &f.Owner, Prefix: aws.String(strings.TrimSuffix(r.prefix, "/") + "/"), MaxKeys: aws.Int32(1),

@@ -25,14 +25,14 @@ type search struct {
 	err   error
 }
 
-// NewStore begins the search at once. It goes on when ctx has ended, and keeps the values of ctx only.
+// NewStore starts the search immediately. The search uses the values of ctx, but ignores its cancellation.
 func NewStore(ctx context.Context, find func(context.Context) (objectstore.Store, Found, error)) *Store {
 	s := &Store{find: find}
 	s.begin(ctx)
 	return s
 }
 
-// begin starts a search; the caller holds mu, or nobody else knows s.
+// begin starts a search. The caller must hold mu, unless s is not shared yet.
 func (s *Store) begin(ctx context.Context) *search {
 	looking := &search{done: make(chan struct{})}
 	s.current = looking

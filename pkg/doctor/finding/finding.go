@@ -5,10 +5,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/grants"
 )
 
-// Verdict is what came of a check.
+// Verdict is the outcome of a check.
 type Verdict string
 
-// The verdicts. Unknown is what could not be looked at.
+// The verdicts. Unknown means that the check could not be performed.
 const (
 	OK      Verdict = "ok"
 	Warning Verdict = "warning"
@@ -16,14 +16,14 @@ const (
 	Unknown Verdict = "unknown"
 )
 
-// Check is one thing that was looked at.
+// Check is the result of one check.
 type Check struct {
 	Name    string  `json:"name"`
 	Verdict Verdict `json:"verdict"`
 	Detail  string  `json:"detail"`
 	// Next is what to do about it.
 	Next string `json:"next,omitempty"`
-	// Role is there where an execution role lacks something.
+	// Role is set if an execution role lacks permissions.
 	Role *Role `json:"role,omitempty"`
 }
 

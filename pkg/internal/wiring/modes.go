@@ -52,7 +52,7 @@ type ControlPlane struct {
 	// ARN is that of the run state machine, which Machine controls.
 	ARN     string
 	Machine Machine
-	// Limit is the number of slots in the queue. 0 is no limit.
+	// Limit is the capacity that runs queue for. 0 means no limit.
 	Limit int
 	// Uploads connects the engine to the uploads bucket. It is nil for a function that admits nothing.
 	Uploads func(*run.Engine) Uploads

@@ -1,5 +1,5 @@
 // Package wiring has the constructor of the engine. --local, --direct, the control plane and the simulation all use it, so the simulation
-// has the same caches, vault and coordination as the mode that it plays.
+// has the same caches, vault and coordination as the mode that it simulates.
 //
 // A Config has what every mode needs, and its Mode has the rest. The caller then connects the engine to an account, by setting its
 // providers, facts and asset publisher. That is a separate step so that a function links only the AWS clients that it uses.
