@@ -47,8 +47,8 @@ func Config(t *testing.T) aws.Config {
 	}
 }
 
-// plainBodies hides the WriteTo of request bodies. The SDK closes a body when the answer begins, and its WriteTo fails from then on. An
-// emulator can answer before the transport has looked for the body's end, which then drops the connection, and the answer with it.
+// plainBodies hides the WriteTo of request bodies. The SDK closes a body when the response starts, and WriteTo fails from then on. If an
+// emulator responds before the transport has read the body to its end, the transport would drop the connection and lose the response.
 type plainBodies struct{ next http.RoundTripper }
 
 func (p plainBodies) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -59,12 +59,11 @@ func (p plainBodies) RoundTrip(r *http.Request) (*http.Response, error) {
 	return p.next.RoundTrip(r)
 }
 
-// oneAtATime sends a request when the one before has been answered. An emulator that checks a condition and
-// writes in two steps, without a lock between, keeps AWS's promise to concurrent writers only so. The
-// writers still race for their turn.
+// oneAtATime serializes requests. Some emulators check a condition and write without a lock, so their conditional writes are atomic only
+// this way. Concurrent writers still race for their turn.
 type oneAtATime struct {
 	next http.RoundTripper
-	turn chan struct{} // holds the request that is being answered
+	turn chan struct{} // a semaphore, held while a request is in flight
 }
 
 func (o oneAtATime) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -80,14 +79,14 @@ func (o oneAtATime) RoundTrip(r *http.Request) (*http.Response, error) {
 // Capability is something that AWS does and an emulator may not.
 type Capability struct {
 	Name string
-	// Cases are the cases of a suite that mean nothing without it. None: what relies on it is tested elsewhere.
+	// Cases are the test cases that require the capability. If it is empty, the code that relies on the capability is tested elsewhere.
 	Cases []string
-	// Probe tries it with plain calls. It returns what it saw instead, or "" when the emulator has it.
+	// Probe tests the capability with plain API calls. It returns "" if the emulator has it, and otherwise describes what happened.
 	Probe func(ctx context.Context) (lacks string, err error)
 }
 
-// LeaveOut probes the emulator and returns a function for a suite's cases to call first: it leaves out those
-// that need a capability whose probe has just shown that the emulator lacks it. Every probe is reported.
+// LeaveOut probes the emulator and reports each result. Every test case should first call the returned function, which skips the case if it
+// requires a capability that the emulator lacks.
 func LeaveOut(t *testing.T, capabilities []Capability) func(t *testing.T) {
 	t.Helper()
 	without := map[string]string{}
@@ -113,7 +112,7 @@ func LeaveOut(t *testing.T, capabilities []Capability) func(t *testing.T) {
 	}
 }
 
-// Unless is the answer of a probe: what it saw, unless the emulator has the capability.
+// Unless builds the result of a probe. It returns "" if has is true, and otherwise saw.
 func Unless(has bool, saw string) string {
 	if has {
 		return ""

@@ -7,13 +7,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 )
 
-// Invocation is what the bridge remembers of one.
+// Invocation is the record of one function invocation.
 type Invocation struct {
 	Function  string `json:"function"`
 	RequestID string `json:"requestId"`
 	ErrorType string `json:"errorType,omitempty"`
 	Cold      bool   `json:"cold,omitempty"`
-	// InitMS and DurationMS are in milliseconds of this machine, which is not Lambda.
+	// InitMS and DurationMS are measured on the local machine, so they don't predict Lambda's timings.
 	InitMS     float64 `json:"initMs,omitempty"`
 	DurationMS float64 `json:"durationMs"`
 	// Payload and Response are sizes in bytes.
@@ -21,12 +21,12 @@ type Invocation struct {
 	Response int `json:"response"`
 }
 
-// Call is a call of AWS that a function has made.
+// Call is the record of an AWS request that a function has made.
 type Call struct {
 	Function string `json:"function"`
 	// Service is the signing name: "dynamodb".
 	Service string `json:"service"`
-	// Operation is the name in the service's API: "PutItem". Of REST services other than S3 it is method and path.
+	// Operation is the API operation, such as "PutItem". For REST services other than S3, it is the method and path.
 	Operation string `json:"operation"`
 	// Resource is the table, or bucket and key, that the call names.
 	Resource string `json:"resource,omitempty"`
@@ -34,15 +34,15 @@ type Call struct {
 	// Sent and Received are the sizes of the bodies in bytes.
 	Sent     int `json:"sent"`
 	Received int `json:"received"`
-	// Assumed is a call under the credentials of a role that the function has assumed, not its own.
+	// Assumed is true if the function made the call with an assumed role instead of its own.
 	Assumed bool `json:"assumed,omitempty"`
-	// Needs are the actions of IAM that the function needs for a call under its own credentials, and Unread says why they
-	// could not be told.
+	// Needs lists the IAM permissions that a call with the function's own credentials requires. If they could not be determined, Unread
+	// says why.
 	Needs  []iampolicy.Call `json:"needs,omitempty"`
 	Unread string           `json:"unread,omitempty"`
 }
 
-// book holds invocations and calls in the order of their ends.
+// book records invocations and calls in the order in which they end.
 type book struct {
 	mu          sync.Mutex
 	invocations []Invocation
@@ -66,29 +66,29 @@ func (k *book) called(c Call) {
 	k.calls = append(k.calls, c)
 }
 
-// refused counts a call, whoever has made it, that referred to something new.
+// refused counts a call, from any caller, that failed because of simulated eventual consistency.
 func (k *book) refused() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.unheard++
 }
 
-// Book is what has happened since a mark.
+// Book lists the invocations and AWS calls that a bridge has recorded.
 type Book struct {
 	Invocations []Invocation `json:"invocations"`
 	Calls       []Call       `json:"calls"`
-	// Unheard is how many calls, those of the command line too, were refused because they refer to something new.
+	// Unheard counts the calls that failed because of simulated eventual consistency, including those of the command line.
 	Unheard int `json:"unheard"`
 }
 
-// Book returns what has ended since the bridge was made or Forget was called.
+// Book returns the invocations and calls that have ended since New or the last Forget.
 func (b *Bridge) Book() Book {
 	b.book.mu.Lock()
 	defer b.book.mu.Unlock()
 	return Book{Invocations: slices.Clone(b.book.invocations), Calls: slices.Clone(b.book.calls), Unheard: b.book.unheard}
 }
 
-// Forget empties the book.
+// Forget clears the recorded invocations and calls.
 func (b *Bridge) Forget() {
 	b.book.mu.Lock()
 	defer b.book.mu.Unlock()

@@ -15,7 +15,7 @@ import (
 
 // Limits of Lambda (https://docs.aws.amazon.com/lambda/latest/dg/gettingstarted-limits.html).
 const (
-	// initLimit is how long a process may take until it first asks for work.
+	// initLimit is how long a new process may take to request its first event.
 	initLimit = 10 * time.Second
 	// maxPayload bounds the payload and the response of an invocation, in bytes.
 	maxPayload = 6 << 20
@@ -23,7 +23,7 @@ const (
 	defaultConcurrency = 1000
 )
 
-// The error types that Lambda itself answers with, not the function.
+// The types of errors that come from Lambda itself rather than from the function.
 const (
 	ErrorTimeout    = "Sandbox.Timedout"
 	ErrorExit       = "Runtime.ExitError"
@@ -35,11 +35,11 @@ const (
 type Options struct {
 	// Dir is where code is unpacked. Required.
 	Dir string
-	// Endpoint returns the address that a function's calls of AWS go to; nil leaves them to the function's environment.
+	// Endpoint returns the AWS endpoint for a function. If it is nil, the function's environment determines the endpoint.
 	Endpoint func(function string) (string, error)
 	// Clock times invocations; nil is the real one.
 	Clock clock.Clock
-	// Log takes what the processes write; nil drops it. The last 4 KB of an invocation are in its result as well.
+	// Log receives the output of the processes, and may be nil. The last 4 KB of an invocation's output are also in its Result.
 	Log io.Writer
 	// Concurrency is how many invocations may run at once; 0 is an account's quota of 1,000.
 	Concurrency int
@@ -64,13 +64,13 @@ type Bridge struct {
 	logs    sync.Mutex
 }
 
-// pool holds the idle processes of one definition of a function, the one that was used last at the end.
+// pool holds the idle processes of one function configuration. The most recently used process is last.
 type pool struct {
 	definition string
 	idle       []*process
 }
 
-// New makes a bridge without functions.
+// New returns a bridge without functions.
 func New(opts Options) *Bridge {
 	b := &Bridge{opts: opts, clock: opts.Clock, codes: codes{dir: opts.Dir}, pools: map[string]*pool{}}
 	if b.clock == nil {
@@ -96,7 +96,7 @@ func (b *Bridge) Close() error {
 
 // Event is one invocation's input.
 type Event struct {
-	// RequestID is made up when it is empty.
+	// RequestID is generated if it is empty.
 	RequestID string
 	// Payload is JSON.
 	Payload []byte
@@ -104,34 +104,34 @@ type Event struct {
 	TraceID string
 }
 
-// Result is what has become of an invocation.
+// Result is the outcome of an invocation.
 type Result struct {
 	RequestID string
 	// Payload is the function's response or, where FunctionError is set, the error: {"errorType": …, "errorMessage": …}.
 	Payload []byte
-	// FunctionError is "Unhandled" where the function has failed, the value of the header X-Amz-Function-Error.
+	// FunctionError is the value of the X-Amz-Function-Error header, which is "Unhandled" if the function failed.
 	FunctionError string
-	// ErrorType says which error, where there is one.
+	// ErrorType is the type of the error, if there is one.
 	ErrorType string
-	// Log is the end of what the process has written during the invocation, 4 KB at most.
+	// Log is the last 4 KB of the process's output during the invocation.
 	Log []byte
-	// Duration is from the delivery of the event to the answer; Init, of the first invocation of a process, from its
-	// start until it asked for work.
+	// Duration is the time from the delivery of the event to the response. Init is set after a cold start, and is the time that the process
+	// took to request its first event.
 	Duration, Init time.Duration
-	// Cold says that a process was started for it.
+	// Cold is true for a cold start.
 	Cold bool
 }
 
-// What keeps an invocation from the function.
+// The errors that prevent an invocation from starting.
 var (
-	// ErrThrottled: as many invocations run as may.
+	// ErrThrottled reports that the concurrency limit has been reached.
 	ErrThrottled = errors.New("rate exceeded")
 	// ErrClosed reports that the bridge has been closed.
 	ErrClosed = errors.New("the bridge is closed")
 )
 
-// Invoke runs a function once and returns what it says. A function that fails is no error: see Result. When ctx ends
-// the function goes on, as in Lambda, and only its answer is lost.
+// Invoke runs a function once. A failure of the function is reported in the Result, not as an error. If ctx ends, the function keeps
+// running, as in Lambda, and only its response is lost.
 func (b *Bridge) Invoke(ctx context.Context, f Function, e Event) (Result, error) {
 	dir, err := b.codes.path(f.Code)
 	if err != nil {
@@ -185,7 +185,7 @@ func (b *Bridge) invoke(f Function, dir string, e Event) (Result, error) {
 		if p == nil {
 			return b.cold(f, dir, e)
 		}
-		// A process that has died since it was last used has not seen the event: another one may.
+		// If the process died while it was idle, it never received the event, so try another one.
 		if r, delivered := b.serve(p, e); delivered {
 			return b.settle(f, p, r)
 		}
@@ -224,7 +224,7 @@ func (b *Bridge) cold(f Function, dir string, e Event) (Result, error) {
 	return r, nil
 }
 
-// settle puts a process that lives back into its pool.
+// settle returns a process to its pool if it is still running.
 func (b *Bridge) settle(f Function, p *process, r Result) (Result, error) {
 	if b.base.Err() != nil {
 		return Result{}, ErrClosed
@@ -242,7 +242,7 @@ func (b *Bridge) settle(f Function, p *process, r Result) (Result, error) {
 	return r, nil
 }
 
-// take returns an idle process, or nil. Processes of an older definition are ended.
+// take returns an idle process, or nil. It kills processes that have an outdated configuration.
 func (b *Bridge) take(f Function) *process {
 	key := f.ARN + f.version()
 	definition := f.definition()
@@ -268,7 +268,7 @@ func (b *Bridge) take(f Function) *process {
 	return nil
 }
 
-// newID makes a request id, a version 4 UUID as Lambda's are.
+// newID generates a request ID. Like Lambda's, it is a version 4 UUID.
 func newID() string {
 	var u [16]byte
 	_, _ = rand.Read(u[:]) // never fails

@@ -17,13 +17,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
-// trial is a bridge on a clock that stands still, and a function whose bootstrap is this binary.
+// trial is a bridge with a fake clock, and a function whose bootstrap is the test binary.
 type trial struct {
 	*testing.T
 	bridge   *Bridge
 	clock    *clock.Fake
 	function Function
-	// arrived tells what a process waits for at the gate; it goes on when opened is closed.
+	// arrived receives the name of each point at which a process pauses. The process continues when opened is closed.
 	arrived chan string
 	opened  chan struct{}
 }
@@ -94,7 +94,7 @@ func (tr *trial) invoke(payload string) Result {
 	return r
 }
 
-// begin invokes and does not wait.
+// begin invokes the function in the background.
 func (tr *trial) begin(payload string) <-chan Result {
 	out := make(chan Result, 1)
 	go func() {
@@ -171,7 +171,7 @@ func TestFailuresOfAFunction(t *testing.T) {
 		{"fail", "Own.Kind", true},
 		{"panic", "string", false}, // the runtime for Go reports a panic by its type and ends
 		{"exit", ErrorExit, false},
-		{"large", ErrorTooLarge, false}, // the runtime for Go ends when its answer is refused
+		{"large", ErrorTooLarge, false}, // the Go runtime exits when its response is rejected
 	} {
 		t.Run(c.do, func(t *testing.T) {
 			tr := newTrial(t, Options{})
@@ -313,7 +313,7 @@ func TestACallerThatLeavesDoesNotStopTheFunction(t *testing.T) {
 		t.Fatal(err)
 	}
 	close(tr.opened)
-	// The only process is busy or has ended well: in neither case was it killed.
+	// The only process is either still busy or has succeeded. It was not killed.
 	r := tr.invoke(`{"do":"echo"}`)
 	for len(tr.bridge.Book().Invocations) < 2 {
 		r = tr.invoke(`{"do":"echo"}`)

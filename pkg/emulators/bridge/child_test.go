@@ -49,7 +49,7 @@ func child() {
 	lambda.Start(handler)
 }
 
-// pass waits until the test lets it go on.
+// pass blocks until the test lets the process continue.
 func pass(what string) {
 	response, err := http.Get(os.Getenv(gateVariable) + "/" + what)
 	if err == nil {
@@ -82,7 +82,7 @@ func handler(ctx context.Context, in struct{ Do, Word string }) (any, error) {
 	return nil, fmt.Errorf("nobody knows how to %q", in.Do)
 }
 
-// protocol breaks the rules of the Runtime API and answers with what it was told.
+// protocol misuses the Runtime API, and returns the API's responses as the invocation's result.
 func protocol() {
 	_, id := get()
 	second, _ := get()

@@ -16,12 +16,12 @@ import (
 	"time"
 )
 
-// Front serves a bridge over HTTP. It speaks Lambda's Invoke for the functions that were put into it, by name:
+// Front serves a bridge over HTTP. It implements Lambda's Invoke API for the functions that are registered with it:
 //
-//	POST   /2015-03-31/functions/{name}/invocations   Invoke, of RequestResponse, Event and DryRun; the emulator's where none was put
-//	PUT    /bridge/code                               adds an archive, answers {"code": digest}
-//	PUT    /bridge/functions/{name}                   puts a Function
-//	POST   /bridge/invoke                             {"function": …, "requestId": …, "payload": …}: of whoever keeps functions itself
+//	POST   /2015-03-31/functions/{name}/invocations   Invoke (RequestResponse, Event or DryRun); forwarded if no function is registered
+//	PUT    /bridge/code                               adds an archive and returns {"code": digest}
+//	PUT    /bridge/functions/{name}                   registers a Function
+//	POST   /bridge/invoke                             {"function": …, "requestId": …, "payload": …}, for emulators that store functions
 //	GET    /bridge/book, DELETE /bridge/book          invocations and calls
 //	PUT    /bridge/kills?at=N&at=M                    Bridge.KillAt
 //
@@ -36,7 +36,7 @@ type Front struct {
 	mux       *http.ServeMux
 }
 
-// NewFront makes a front. Without a gateway what it does not serve is not found.
+// NewFront returns a Front that forwards other requests to rest. If rest is nil, they get a 404.
 func NewFront(b *Bridge, rest *Gateway, logger *slog.Logger) *Front {
 	f := &Front{bridge: b, rest: rest, logger: logger, functions: map[string]Function{}, mux: http.NewServeMux()}
 	if f.logger == nil {
@@ -55,7 +55,7 @@ func NewFront(b *Bridge, rest *Gateway, logger *slog.Logger) *Front {
 
 // ServeHTTP implements http.Handler.
 func (f *Front) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	// A request of AWS may have an empty element in its path, which a mux would have cleaned away by a redirect.
+	// The path of an AWS request may have an empty segment, which ServeMux would remove with a redirect.
 	if strings.HasPrefix(r.URL.Path, "/bridge/") || strings.HasPrefix(r.URL.Path, "/2015-03-31/") {
 		f.mux.ServeHTTP(w, r)
 		return
@@ -63,7 +63,7 @@ func (f *Front) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	f.other(w, r)
 }
 
-// Put makes a function known by its name.
+// Put registers a function under its name.
 func (f *Front) Put(fn Function) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -78,7 +78,7 @@ func (f *Front) other(w http.ResponseWriter, r *http.Request) {
 	f.rest.pass(w, r, "")
 }
 
-// function finds a function by what Invoke may call it: name, ARN or half an ARN, with or without a version.
+// function looks up a function by name, ARN or partial ARN, with or without a version.
 func (f *Front) function(name string) (Function, bool) {
 	if decoded, err := url.PathUnescape(name); err == nil {
 		name = decoded
@@ -92,7 +92,7 @@ func (f *Front) function(name string) (Function, bool) {
 	return fn, ok
 }
 
-// empty reports whether no function was put.
+// empty reports whether no function is registered.
 func (f *Front) empty() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -150,7 +150,7 @@ func (f *Front) invoke(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// now invokes a function and writes its answer.
+// invokeSync invokes a function and writes its response.
 func (f *Front) now(w http.ResponseWriter, r *http.Request, fn Function, e Event) {
 	result, err := f.bridge.Invoke(r.Context(), fn, e)
 	switch {
@@ -176,7 +176,7 @@ func (f *Front) now(w http.ResponseWriter, r *http.Request, fn Function, e Event
 // (https://docs.aws.amazon.com/lambda/latest/dg/invocation-async-error-handling.html).
 func retries() []time.Duration { return []time.Duration{time.Minute, 2 * time.Minute} }
 
-// later invokes a function until it succeeds, three times at most.
+// invokeAsync invokes a function in the background until it succeeds, at most three times.
 func (f *Front) later(fn Function, e Event) {
 	go func() {
 		ctx := context.WithoutCancel(f.bridge.base)
@@ -241,14 +241,14 @@ type Order struct {
 	TraceID   string          `json:"traceId,omitempty"`
 }
 
-// Outcome is its answer. Payload is text, because a function may answer with what is no JSON.
+// Outcome is the response to POST /bridge/invoke. Payload is a string because a function may return invalid JSON.
 type Outcome struct {
 	Payload       string `json:"payload"`
 	FunctionError string `json:"functionError,omitempty"`
 	Log           string `json:"log,omitempty"`
 }
 
-// invokeAny invokes a function that comes with its definition. 428 asks for the archive.
+// invokeAny invokes a function whose configuration is in the request. It responds with 428 if the code archive must be uploaded first.
 func (f *Front) invokeAny(w http.ResponseWriter, r *http.Request) {
 	var order Order
 	if err := json.NewDecoder(r.Body).Decode(&order); err != nil {
@@ -274,7 +274,7 @@ func reply(w http.ResponseWriter, status int, v any) {
 	_ = json.NewEncoder(w).Encode(v)
 }
 
-// refuseAPI is an error of Lambda's API, not of a function.
+// refuseAPI writes an error of Lambda's API, as opposed to a function error.
 func refuseAPI(w http.ResponseWriter, status int, kind, message string) {
 	w.Header().Set("X-Amzn-Errortype", kind)
 	reply(w, status, map[string]string{"Type": "User", "Message": message})

@@ -88,7 +88,7 @@ func TestAnEventIsTriedThreeTimes(t *testing.T) {
 	if err != nil || out.StatusCode != http.StatusAccepted {
 		t.Fatalf("%+v, %v", out, err)
 	}
-	// The pauses pass as soon as somebody waits for them.
+	// Advance the clock whenever a retry is waiting.
 	for len(tr.bridge.Book().Invocations) < 3 {
 		if tr.clock.Sleepers() > 0 {
 			tr.clock.Advance(time.Second)
@@ -145,7 +145,7 @@ func TestTheBookKnowsWhoHasCalledWhat(t *testing.T) {
 		Retryer: func() aws.Retryer { return aws.NopRetryer{} },
 	}
 	objects := s3.NewFromConfig(cfg, func(o *s3.Options) { o.UsePathStyle = true })
-	// The emulator's answers are none of these services': only the calls matter.
+	// The fake emulator's responses are invalid for these services, but only the recorded calls matter.
 	_, _ = objects.PutObject(t.Context(), &s3.PutObjectInput{Bucket: aws.String("state"), Key: aws.String("a/b"), Body: bytes.NewReader([]byte("x"))})
 	_, _ = objects.ListObjectsV2(t.Context(), &s3.ListObjectsV2Input{Bucket: aws.String("state")})
 	_, _ = dynamodb.NewFromConfig(cfg).DescribeTable(t.Context(), &dynamodb.DescribeTableInput{TableName: aws.String("log")})

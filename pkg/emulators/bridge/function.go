@@ -17,19 +17,19 @@ import (
 	"time"
 )
 
-// Function is what Lambda knows of a function with a custom runtime.
+// Function is the configuration of a Lambda function with a custom runtime.
 type Function struct {
 	Name string `json:"name"`
-	// ARN is the function's, its region and account are those that the process sees.
+	// ARN is the function's ARN. It determines the region and account that the process sees.
 	ARN string `json:"arn"`
 	// Version is "$LATEST" when empty.
 	Version string `json:"version,omitempty"`
 	Handler string `json:"handler,omitempty"`
-	// MemoryMB is only told to the process: nothing limits it. 128 when 0.
+	// MemoryMB is reported to the process but not enforced. 0 means 128.
 	MemoryMB int `json:"memory,omitempty"`
 	// TimeoutSeconds is 3 when 0, as in Lambda.
 	TimeoutSeconds int `json:"timeout,omitempty"`
-	// Environment wins over what the bridge sets itself, except the address of the Runtime API and the endpoint.
+	// Environment overrides the variables that the bridge sets, except the address of the Runtime API and the endpoint.
 	Environment map[string]string `json:"environment,omitempty"`
 	// Code is the SHA-256 of the function's archive, in hex. The archive is added by AddCode.
 	Code string `json:"code"`
@@ -55,11 +55,11 @@ func (f Function) place() (region, account string) {
 	return parts[3], parts[4]
 }
 
-// definition tells two definitions apart: a process serves one.
+// definition returns a digest of the function's configuration. A process is reused only while the digest stays the same.
 func (f Function) definition() string {
 	b, err := json.Marshal(f)
 	if err != nil {
-		panic(err) // strings and numbers
+		panic(err) // strings and numbers always encode
 	}
 	return digestOf(b)
 }
@@ -76,7 +76,7 @@ var ErrNoCode = errors.New("the function's code is not known")
 // (https://docs.aws.amazon.com/lambda/latest/dg/gettingstarted-limits.html).
 const maxUnpacked = 250 << 20
 
-// codes are the unpacked archives, each below dir by its digest.
+// codes stores the unpacked archives, each in a subdirectory of dir that is named after its digest.
 type codes struct {
 	dir string
 

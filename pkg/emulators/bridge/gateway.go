@@ -18,14 +18,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy/calls"
 )
 
-// Gateway is where functions find AWS: each at an address of its own, behind which is the emulator. So the book knows
-// whose call it was.
+// Gateway forwards the AWS requests of functions to the emulator. Each function gets its own endpoint, so every recorded call can be
+// attributed to its function.
 type Gateway struct {
 	target *url.URL
 	next   *http.Transport
-	// turn, where it is not nil, holds the request that is being answered.
+	// turn, if it is not nil, is a semaphore that admits one request at a time.
 	turn chan struct{}
-	// guard, where it is not nil, refuses what the caller's role does not allow.
+	// guard, if it is not nil, denies the requests that the caller's role does not allow.
 	guard *guard
 
 	mu      sync.Mutex
@@ -35,8 +35,7 @@ type Gateway struct {
 	urls    map[string]string
 }
 
-// NewGateway makes a gateway in front of the emulator at target. An emulator that does not isolate concurrent requests
-// is sent one at a time.
+// NewGateway returns a gateway to the emulator at target. Set oneAtATime for an emulator that does not isolate concurrent requests.
 func NewGateway(target string, oneAtATime bool) (*Gateway, error) {
 	u, err := url.Parse(target)
 	if err != nil || u.Host == "" {
@@ -52,16 +51,14 @@ func NewGateway(target string, oneAtATime bool) (*Gateway, error) {
 	return g, nil
 }
 
-// Guard has every call held against the policies that the emulator's IAM has for its caller: a function's own role, a role
-// that a function has assumed, or who has signed the URL that is called. What they do not allow is refused as AWS does it. It
-// must be called before the first call comes.
+// Guard checks every call against the caller's policies in the emulator's IAM, and denies it as AWS would. The caller is a function's own
+// role, a role that a function has assumed, or the signer of a presigned URL. Call Guard before the first request.
 func (g *Gateway) Guard() { g.guard = newGuard(g.target.String(), g.next) }
 
-// Through has the calls pass a proxy on their way to the emulator, by the emulator's own name. It must be called before the first
-// call comes.
+// Through routes calls to the emulator through a proxy, keeping the emulator's host name. Call it before the first request.
 func (g *Gateway) Through(proxy *url.URL) { g.next.Proxy = http.ProxyURL(proxy) }
 
-// Record has the calls written into a bridge's book, and counted for its KillAt.
+// Record adds all further calls to a bridge's Book, and counts them for its KillAt.
 func (g *Gateway) Record(b *Bridge) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -69,7 +66,7 @@ func (g *Gateway) Record(b *Bridge) {
 	g.kills = &b.kills
 }
 
-// Endpoint returns the address of AWS for a function.
+// Endpoint returns the AWS endpoint for a function.
 func (g *Gateway) Endpoint(function string) (string, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -86,7 +83,7 @@ func (g *Gateway) Endpoint(function string) (string, error) {
 	return g.urls[function], nil
 }
 
-// Close ends all addresses.
+// Close shuts down all endpoints.
 func (g *Gateway) Close() error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -97,7 +94,7 @@ func (g *Gateway) Close() error {
 	return nil
 }
 
-// pass sends a request on and writes it down, unless function is empty.
+// pass forwards a request. It also records the request, unless function is empty.
 func (g *Gateway) pass(w http.ResponseWriter, r *http.Request, function string) {
 	sent, err := io.ReadAll(r.Body)
 	if err != nil {
@@ -113,7 +110,7 @@ func (g *Gateway) pass(w http.ResponseWriter, r *http.Request, function string) 
 	}
 	c := Call{Function: function, Sent: len(sent)}
 	c.Service, c.Operation = faultproxy.Name(r, sent)
-	asked := r.Clone(r.Context()) // what the book tells of, whatever becomes of its signature
+	asked := r.Clone(r.Context()) // record the original, because the guard may rewrite the signature
 	g.mu.Lock()
 	book := g.book
 	kills := g.kills
@@ -125,7 +122,7 @@ func (g *Gateway) pass(w http.ResponseWriter, r *http.Request, function string) 
 	if no := denied(0); no != nil {
 		c.Status = no.answer(w, r, sent)
 	} else if unheard, err := g.send(w, r, sent, denied, &c); err != nil {
-		panic(http.ErrAbortHandler) // closes the connection: there is no answer
+		panic(http.ErrAbortHandler) // closes the connection without a response
 	} else if unheard && book != nil {
 		book.refused()
 	}
@@ -144,7 +141,7 @@ func (g *Gateway) pass(w http.ResponseWriter, r *http.Request, function string) 
 	kills.called(function)
 }
 
-// authorize notes what the call needs to be allowed. A function's own access key is the id of its account (environment).
+// authorize records the permissions that the call needs. A function's own access key is its account ID (see Bridge.environment).
 func (c *Call) authorize(r *http.Request, body []byte) {
 	s, ok := calls.SignatureOf(r)
 	if !ok {
@@ -168,14 +165,14 @@ func (c *Call) authorize(r *http.Request, body []byte) {
 
 var accountID = regexp.MustCompile(`^[0-9]{12}$`)
 
-// send passes a request on, and its answer back unless denied says what is to be answered to who gets a status. It
-// notes in c what has become of it; unheard tells that the call was refused because it refers to something new.
+// send forwards a request and relays the response, unless denied returns a denial for the response's status. It records the outcome in c.
+// unheard is true if the call failed because of simulated eventual consistency.
 func (g *Gateway) send(w http.ResponseWriter, r *http.Request, sent []byte, denied func(status int) *denial, c *Call) (unheard bool, err error) {
 	out, err := http.NewRequestWithContext(r.Context(), r.Method, strings.TrimSuffix(g.target.String(), "/")+r.URL.RequestURI(), bytes.NewReader(sent))
 	if err != nil {
 		return false, err
 	}
-	// The host becomes the emulator's: it is in the addresses of queues, which are the same for everybody.
+	// Use the emulator's host name, because it becomes part of queue URLs, which must be the same for all callers.
 	out.Header = r.Header.Clone()
 	for _, name := range []string{"Connection", "Expect", "Transfer-Encoding"} {
 		out.Header.Del(name)
@@ -209,8 +206,8 @@ func (g *Gateway) send(w http.ResponseWriter, r *http.Request, sent []byte, deni
 	return answer.Header.Get(faultproxy.FaultHeader) == string(faultproxy.Unheard), err
 }
 
-// s3Operation names the operations of S3 that the control plane uses; anything else is method and the query's names.
-// https://docs.aws.amazon.com/AmazonS3/latest/API/API_Operations.html
+// s3Operation names the operations of S3 that the control plane uses. For other requests it returns the method and the names of the query
+// parameters. https://docs.aws.amazon.com/AmazonS3/latest/API/API_Operations.html
 func s3Operation(r *http.Request) string {
 	bucket, key, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/")
 	q := r.URL.Query()
@@ -247,7 +244,7 @@ func names(q url.Values) string {
 	return strings.Join(slices.Collect(maps.Keys(q)), ",")
 }
 
-// table is the table that a call of DynamoDB names, the first one of a transaction.
+// table returns the table of a DynamoDB request, or the first table of a transaction.
 func table(body []byte) string {
 	type named struct{ TableName string }
 	var call struct {

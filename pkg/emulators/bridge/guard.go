@@ -22,9 +22,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy/calls"
 )
 
-// guard decides on calls as IAM does, by the policies of the roles as the emulator has them: those of the functions' own
-// roles, and of roles that functions have assumed. It knows the requests that calls.Of knows and the policies that
-// iampolicy.Parse reads; what it does not understand it lets pass, and says so.
+// guard authorizes calls as IAM does, using the policies that the emulator stores for the functions' own and assumed roles. It supports the
+// same requests as calls.Of and the same policies as iampolicy.Parse. It allows anything else, and records why in Call.Unread.
 type guard struct {
 	roles roles
 	clock clock.Clock
@@ -33,14 +32,14 @@ type guard struct {
 	sessions map[string]session // by access key
 }
 
-// session are the temporary credentials of a role that was assumed through the gateway.
+// session describes the temporary credentials of a role that was assumed through the gateway.
 type session struct {
 	role string
 	ends time.Time
 	tags map[string]string
 }
 
-// denial is why a call is not allowed. Without a code it is for its caller's policies.
+// denial is the error for a call that is not allowed. An empty code means that the caller's policies deny it.
 type denial struct {
 	status        int
 	code, message string
@@ -56,7 +55,7 @@ func (d *denial) answer(w http.ResponseWriter, r *http.Request, body []byte) int
 	return d.status
 }
 
-// status keeps the status of an answer.
+// status captures the status code of a response.
 type status struct {
 	http.ResponseWriter
 	code int
@@ -67,15 +66,15 @@ func (s *status) WriteHeader(code int) {
 	s.ResponseWriter.WriteHeader(code)
 }
 
-// caller is who has signed a request: a role, and the account that the request goes to.
+// caller identifies the role that signed a request, and the account that the request goes to.
 type caller struct {
 	role, account string
-	ends          time.Time // of its credentials; zero where they are a function's own
+	ends          time.Time // when the credentials expire; zero for a function's own
 	tags          map[string]string
 }
 
-// signer finds out who has signed a request that has come from a function, "" for one that has come from elsewhere. ok is
-// false where that is nobody whom the guard knows.
+// signer identifies who signed a request. function is the function that sent it, or "" for another sender. ok is false if the guard does
+// not know the signer.
 func (g *guard) signer(ctx context.Context, r *http.Request, function string) (c caller, ok bool, err error) {
 	s, signed := calls.SignatureOf(r)
 	if !signed {
@@ -91,7 +90,7 @@ func (g *guard) signer(ctx context.Context, r *http.Request, function string) (c
 	case function == "" || !accountID.MatchString(s.AccessKey):
 		return c, false, nil
 	}
-	// A function's own access key is the id of its account (environment).
+	// A function's own access key is its account ID (see Bridge.environment).
 	role, err := g.roles.of(ctx, s.AccessKey, g.roles.base.Region, function)
 	if err != nil { // A standby is in another region.
 		role, err = g.roles.of(ctx, s.AccessKey, s.Region, function)
@@ -99,8 +98,9 @@ func (g *guard) signer(ctx context.Context, r *http.Request, function string) (c
 	return caller{role: role, account: s.AccessKey}, err == nil, err
 }
 
-// holds returns what is to be answered instead to a request: before it is sent (status 0), and when the emulator has answered
-// with a status. What could not be decided is noted in c. A presigned request is signed anew for the emulator.
+// holds authorizes a request. The returned function gives the denial to respond with, or nil. It is called with status 0 before the request
+// is forwarded, and again with the emulator's status. If holds can't decide, it records why in c. It also rewrites the signature of a
+// presigned request for the emulator.
 func (g *guard) holds(r *http.Request, body []byte, function string, c *Call) func(status int) *denial {
 	if no := g.organization(r, body); no != nil {
 		return func(int) *denial { return no }
@@ -145,8 +145,8 @@ func (g *guard) holds(r *http.Request, body []byte, function string, c *Call) fu
 	}
 }
 
-// allows reports whether a role may do what a request needs, and what it may not. known are the condition keys of the request that do
-// not depend on what it is for.
+// allows returns a denial if the caller's role lacks a permission that a request needs. known has the condition keys that are the same for
+// all of the request's actions.
 func (g *guard) allows(ctx context.Context, by caller, needs []iampolicy.Call, known map[string][]string, body []byte) (*denial, error) {
 	role, err := g.roles.read(ctx, by.role)
 	if err = errors.Join(err, role.Unread); err != nil {
@@ -173,14 +173,14 @@ func (g *guard) allows(ctx context.Context, by caller, needs []iampolicy.Call, k
 	return nil, nil
 }
 
-// trusted holds the assumption of a role against that role's trust policy as well.
+// trusted checks an AssumeRole call against the target role's trust policy as well.
 func (g *guard) trusted(ctx context.Context, by caller, need iampolicy.Call, own iampolicy.Decision, body []byte) (bool, error) {
 	if own.By != nil && !own.Allowed {
-		return false, nil // it is denied, whoever trusts
+		return false, nil // an explicit deny overrides the trust policy
 	}
 	target, err := g.roles.read(ctx, need.Resource)
 	if errors.Is(err, attached.ErrNoRole) {
-		return false, nil // STS does not tell which of the two it is
+		return false, nil // STS reports a missing role as a denial
 	}
 	if err != nil {
 		return false, err
@@ -199,7 +199,7 @@ func (g *guard) trusted(ctx context.Context, by caller, need iampolicy.Call, own
 	return trust == iampolicy.TrustNamed && to.AccountID == by.account || trust != iampolicy.TrustNone && own.Allowed, nil
 }
 
-// learn takes the credentials from STS's answer to who has assumed a role.
+// learn remembers the session from an AssumeRole response.
 func (g *guard) learn(sent, received []byte) {
 	form, err := url.ParseQuery(string(sent))
 	var out struct {
@@ -219,7 +219,7 @@ func (g *guard) learn(sent, received []byte) {
 // presigned reports whether a request is signed in its URL.
 func presigned(r *http.Request) bool { return r.URL.Query().Has("X-Amz-Signature") }
 
-// ended refuses what comes through a presigned URL after its end, which is that of the credentials at the latest.
+// ended denies a presigned request if the URL or the signer's credentials have expired.
 func (g *guard) ended(r *http.Request, by caller) *denial {
 	q := r.URL.Query()
 	now := g.clock.Now()
@@ -234,8 +234,8 @@ func (g *guard) ended(r *http.Request, by caller) *denial {
 	return nil
 }
 
-// signAnew moves the signature of a presigned request into its header. The emulator recomputes presigned signatures alone,
-// with the host's name in them, which is the gateway's; of others it takes the account.
+// signAnew moves the signature of a presigned request into its header. The emulator verifies presigned signatures, and would reject this
+// one because it covers the gateway's host name. From a signature in the header, it reads only the account.
 func signAnew(r *http.Request, by caller) {
 	q := r.URL.Query()
 	_, scope, _ := strings.Cut(q.Get("X-Amz-Credential"), "/")
@@ -248,8 +248,8 @@ func signAnew(r *http.Request, by caller) {
 	r.URL.RawQuery = q.Encode()
 }
 
-// versioned are calls as they are on AWS. The emulators' notices of new objects name no version, so an archive in an inbox is
-// read without one; on AWS, where the bucket keeps versions, every notice names one, and reading it is another action.
+// versioned changes reads from an inbox to s3:GetObjectVersion, which is what they need on AWS. There the bucket is versioned, and every
+// event names a version. The emulators' events don't.
 func versioned(needs []iampolicy.Call) []iampolicy.Call {
 	for i, c := range needs {
 		if _, key, _ := strings.Cut(c.Resource, "/"); c.Action == "s3:GetObject" && strings.HasPrefix(key, "inbox/") {

@@ -32,7 +32,7 @@ import (
 
 const guarded = "111122223333"
 
-// guardedRoles are those of the emulator of this test: what they may do, and whom they trust.
+// guardedRoles has the permissions and the trust policy of each role in this test's emulator.
 var guardedRoles = map[string][2]string{
 	"worker": {
 		`{"Effect":"Allow","Action":["s3:GetObject"],"Resource":"arn:aws:s3:::state/own/*"},{"Effect":"Allow","Action":"sts:AssumeRole","Resource":"arn:aws:iam::` + guarded + `:role/stranger"},
@@ -52,7 +52,7 @@ var guardedRoles = map[string][2]string{
 	},
 }
 
-// permissive is an emulator that allows everything. Of S3 it has only what "there" is in the key of.
+// permissive is an emulator that allows everything. An S3 object exists only if its key contains "there".
 func permissive(w http.ResponseWriter, r *http.Request) {
 	body, _ := io.ReadAll(r.Body)
 	form, _ := url.ParseQuery(string(body))
@@ -165,7 +165,7 @@ func TestAFunctionMayWhatItsRoleAllows(t *testing.T) {
 		t.Errorf("the book has the statuses %v", denied)
 	}
 
-	// A URL has the rights of who has signed it, and ends with the signer's credentials.
+	// A presigned URL has its signer's permissions, and expires with the signer's credentials.
 	put := func(key string) int {
 		signed, err := s3.NewPresignClient(objects, s3.WithPresignExpires(2*time.Hour), s3.WithPresignClientFromClientOptions(func(o *s3.Options) {
 			o.Credentials = aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) { return session, nil })

@@ -8,7 +8,7 @@ import (
 // kills ends invocations at chosen AWS calls.
 type kills struct {
 	mu sync.Mutex
-	// at has the numbers of the calls that are still to kill, in ascending order. calls counts the calls since KillAt.
+	// at has the numbers of the remaining calls at which to kill, in ascending order. calls counts the calls since KillAt.
 	at      []int
 	calls   int
 	serving []*process

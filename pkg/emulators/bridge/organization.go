@@ -10,7 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy/calls"
 )
 
-// lockedDown begins the IDs of the accounts that have the guardrails of a company. They apply to every caller, as service control policies do.
+// lockedDown is the prefix of the IDs of accounts with an organization's guardrails. They apply to every caller, as service control
+// policies do.
 const lockedDown = "7777"
 
 // organization returns the denial of a request that breaks a guardrail, or nil.

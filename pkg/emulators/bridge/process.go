@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
-// process is one execution environment: a bootstrap and the Runtime API that it alone talks to.
+// process is one execution environment: a running bootstrap binary with its own Runtime API server.
 type process struct {
 	function   Function
 	definition string
@@ -30,13 +30,13 @@ type process struct {
 	started    time.Time
 	initTook   time.Duration
 
-	asked  chan struct{}    // closed when it first asks for work
-	events chan *invocation // taken by whoever asks for work
-	exited chan struct{}    // closed when it is gone
+	asked  chan struct{}    // closed when the process requests its first event
+	events chan *invocation // read by the handler of invocation/next
+	exited chan struct{}    // closed when the process has exited
 
 	mu       sync.Mutex
-	current  *invocation // delivered and not answered
-	waits    bool        // it has asked for work
+	current  *invocation // the invocation that awaits a response
+	waits    bool        // the process has requested an event
 	initFail []byte      // what it has posted to init/error
 	status   string      // how it ended
 }
@@ -44,10 +44,10 @@ type process struct {
 // invocation is an event on its way through a process.
 type invocation struct {
 	Event
-	outcome chan Result // one
+	outcome chan Result // receives one result
 }
 
-// start starts a bootstrap. A failure is what the caller of the function gets to see.
+// start starts a function's bootstrap binary. On failure it returns the Result that the function's caller receives.
 func (b *Bridge) start(f Function, dir, requestID string) (*process, *Result) {
 	fail := func(kind string, err error) (*process, *Result) {
 		r := failed(requestID, kind, err.Error())
@@ -75,7 +75,7 @@ func (b *Bridge) start(f Function, dir, requestID string) (*process, *Result) {
 	}
 	p.cmd = exec.Command(filepath.Join(dir, "bootstrap")) //nolint:gosec // to run it is what the package is for
 	p.cmd.Dir, p.cmd.Env, p.cmd.Stdout, p.cmd.Stderr = dir, environment, p.log.file, p.log.file
-	// What it starts itself goes with it.
+	// Use a process group, so that killing the process also kills its children.
 	p.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	p.started = p.clock.Now()
 	if err := startRetrying(p.cmd); err != nil {
@@ -100,8 +100,8 @@ func (b *Bridge) start(f Function, dir, requestID string) (*process, *Result) {
 	return p, nil
 }
 
-// startRetrying starts a command. A process that is forked while the file was still being written holds it open for
-// writing until it executes its own, and the kernel refuses to execute it for that moment (golang.org/issue/22315).
+// startRetrying starts a command, and retries on ETXTBSY. A process that was forked while the executable was being written keeps it open
+// until its own exec, and until then the kernel refuses to run the file (golang.org/issue/22315).
 func startRetrying(cmd *exec.Cmd) error {
 	again := *cmd
 	err := cmd.Start()
@@ -116,9 +116,9 @@ func startRetrying(cmd *exec.Cmd) error {
 	return err
 }
 
-// environment is what Lambda sets
-// (https://docs.aws.amazon.com/lambda/latest/dg/configuration-envvars.html#configuration-envvars-runtime), what the
-// function has, and where its calls go. Of the bridge's own environment the process sees nothing but the path.
+// environment returns the variables that Lambda sets
+// (https://docs.aws.amazon.com/lambda/latest/dg/configuration-envvars.html#configuration-envvars-runtime), the function's own variables and
+// its AWS endpoint. The process inherits only PATH and the temporary directory from the bridge.
 func (b *Bridge) environment(f Function, dir, api string) ([]string, error) {
 	region, account := f.place()
 	values := map[string]string{
@@ -130,7 +130,7 @@ func (b *Bridge) environment(f Function, dir, api string) ([]string, error) {
 		"AWS_LAMBDA_LOG_STREAM_NAME":      b.clock.Now().UTC().Format("2006/01/02") + "/[" + f.version() + "]" + strings.ReplaceAll(newID(), "-", ""),
 		"AWS_LAMBDA_INITIALIZATION_TYPE":  "on-demand",
 		"LAMBDA_TASK_ROOT":                dir, "LAMBDA_RUNTIME_DIR": dir, "_HANDLER": f.Handler,
-		// Emulators take an access key id that is an account id for that account.
+		// The emulators treat an access key ID of 12 digits as the account ID.
 		"AWS_ACCESS_KEY_ID": account, "AWS_SECRET_ACCESS_KEY": "bridge", "AWS_SESSION_TOKEN": "bridge",
 		"AWS_EC2_METADATA_DISABLED": "true",
 	}
@@ -150,7 +150,7 @@ func (b *Bridge) environment(f Function, dir, api string) ([]string, error) {
 	return out, nil
 }
 
-// ready waits until the process asks for work, and ends it when it takes longer than limit.
+// ready waits until the process requests its first event, and kills it if that takes longer than limit.
 func (p *process) ready(ctx context.Context, limit time.Duration, requestID string) *Result {
 	expired, stop := after(ctx, p.clock, limit)
 	defer stop()
@@ -171,12 +171,12 @@ func (p *process) ready(ctx context.Context, limit time.Duration, requestID stri
 	return &r
 }
 
-// serve delivers the event and waits for the answer. It is not delivered where the process has gone before it asked
-// for work. One that never asks has used up the invocation's time all the same.
+// serve delivers the event and waits for the response. delivered is false if the process exited before it requested the event. If the
+// process never requests it, the invocation times out.
 func (p *process) serve(ctx context.Context, e Event) (r Result, delivered bool) {
 	timeout := p.function.timeout()
 	inv := &invocation{Event: e, outcome: make(chan Result, 1)}
-	p.log.take() // what it has written since its last answer is not this invocation's
+	p.log.take() // earlier output does not belong to this invocation
 	began := p.clock.Now()
 	expired, stop := after(ctx, p.clock, timeout)
 	defer stop()
@@ -191,7 +191,7 @@ func (p *process) serve(ctx context.Context, e Event) (r Result, delivered bool)
 	case r = <-inv.outcome:
 	case <-p.exited:
 		select {
-		case r = <-inv.outcome: // it has answered and ended
+		case r = <-inv.outcome: // the process responded before it exited
 		default:
 			r = p.exitFailure(e.RequestID)
 		}
@@ -199,7 +199,7 @@ func (p *process) serve(ctx context.Context, e Event) (r Result, delivered bool)
 		p.kill()
 		<-p.exited
 		select {
-		case r = <-inv.outcome: // the answer has come in the last moment
+		case r = <-inv.outcome: // the response arrived just in time
 		default:
 			r = failed(e.RequestID, ErrorTimeout, fmt.Sprintf("Task timed out after %.2f seconds", timeout.Seconds()))
 		}
@@ -212,8 +212,7 @@ func (p *process) serve(ctx context.Context, e Event) (r Result, delivered bool)
 	return r, true
 }
 
-// exitFailure is what Lambda answers when the runtime ends without an answer. What the process has said itself while
-// it started goes before.
+// exitFailure returns Lambda's error for a runtime that exits without a response. An init error that the process posted takes precedence.
 func (p *process) exitFailure(requestID string) Result {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -237,9 +236,9 @@ func (p *process) alive() bool {
 	}
 }
 
-// kill ends the process and all that it has started.
+// kill kills the process and its children.
 func (p *process) kill() {
-	if p.alive() { // its number may be another's afterwards
+	if p.alive() { // after an exit, the PID may have been reused
 		_ = syscall.Kill(-p.cmd.Process.Pid, syscall.SIGKILL)
 	}
 }
@@ -256,11 +255,11 @@ func after(ctx context.Context, clk clock.Clock, d time.Duration) (expired chan 
 	return expired, stop
 }
 
-// failed is the answer of Lambda itself, in its words.
+// failed returns an error from Lambda itself, in Lambda's format.
 func failed(requestID, kind, message string) Result {
 	payload, err := json.Marshal(map[string]string{"errorType": kind, "errorMessage": "RequestId: " + requestID + " Error: " + message})
 	if err != nil {
-		panic(err) // two strings
+		panic(err) // strings always encode
 	}
 	return Result{RequestID: requestID, Payload: payload, FunctionError: "Unhandled", ErrorType: kind}
 }
@@ -270,6 +269,6 @@ func errorResult(body []byte) Result {
 	var said struct {
 		ErrorType string `json:"errorType"`
 	}
-	_ = json.Unmarshal(body, &said) // without a type there is none
+	_ = json.Unmarshal(body, &said) // invalid JSON leaves the type empty
 	return Result{Payload: body, FunctionError: "Unhandled", ErrorType: said.ErrorType}
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy/calls"
 )
 
-// context are the condition keys that a request of a role has on AWS, whatever it is for.
+// context returns the condition keys that AWS sets on every request of a role.
 // https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_condition-keys.html
 func (c caller) context(r *http.Request, now time.Time) map[string][]string {
 	out := map[string][]string{
@@ -42,7 +42,7 @@ func (c caller) context(r *http.Request, now time.Time) map[string][]string {
 	return out
 }
 
-// assumption are the condition keys of a request to assume a role.
+// assumption returns the condition keys of a request to assume a role.
 // https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_iam-condition-keys.html
 func assumption(form url.Values) map[string][]string {
 	out := map[string][]string{}
@@ -61,7 +61,7 @@ func assumption(form url.Values) map[string][]string {
 	return out
 }
 
-// sessionTags are the tags that a request to assume a role gives the session.
+// sessionTags returns the session tags of an AssumeRole request.
 func sessionTags(form url.Values) map[string]string {
 	tags := map[string]string{}
 	for i := 1; ; i++ {

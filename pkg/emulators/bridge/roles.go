@@ -17,7 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy/attached"
 )
 
-// rolesStand is for how long what was read of a role is taken for what it is: IAM takes seconds to tell of a change, too.
+// rolesStand is how long a role is cached. Changes in IAM also take seconds to propagate.
 const rolesStand = 5 * time.Second
 
 // roles reads roles and their policies from the emulator.
@@ -30,14 +30,14 @@ type roles struct {
 	known     map[string]kept[attached.Role] // by ARN
 }
 
-// kept is what was read, or why it could not be, and until when that stands.
+// kept is a cached value or error, with its expiry.
 type kept[T any] struct {
 	value T
 	err   error
 	until time.Time
 }
 
-// recall returns what is kept under a name, or reads it.
+// recall returns the cached value for a name, or reads and caches it.
 func recall[T any](r *roles, in *map[string]kept[T], name string, read func() (T, error)) (T, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -52,7 +52,7 @@ func recall[T any](r *roles, in *map[string]kept[T], name string, read func() (T
 	return value, err
 }
 
-// in is the configuration of clients for an account, whose id the emulator takes for an access key.
+// in returns the client configuration for an account. The emulator accepts an account ID as the access key.
 func (r *roles) in(account string) aws.Config {
 	cfg := r.base.Copy()
 	cfg.Credentials = credentials.NewStaticCredentialsProvider(account, "test", "")
@@ -61,7 +61,7 @@ func (r *roles) in(account string) aws.Config {
 
 // of returns the ARN of a function's role.
 func (r *roles) of(ctx context.Context, account, region, function string) (string, error) {
-	ctx = context.WithoutCancel(ctx) // what is read is for others, too
+	ctx = context.WithoutCancel(ctx) // other requests share the cached result
 	return recall(r, &r.functions, account+" "+region+" "+function, func() (string, error) {
 		out, err := lambda.NewFromConfig(r.in(account), func(o *lambda.Options) { o.Region = region }).GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: &function})
 		if err != nil {

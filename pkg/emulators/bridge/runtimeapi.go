@@ -21,7 +21,7 @@ func (p *process) runtimeAPI() http.Handler {
 	return mux
 }
 
-// next holds the call until there is work.
+// next blocks until there is an event.
 func (p *process) next(w http.ResponseWriter, r *http.Request) {
 	p.mu.Lock()
 	if p.current != nil {
@@ -74,7 +74,8 @@ func (p *process) answer(w http.ResponseWriter, r *http.Request, result func([]b
 		refuse(w, http.StatusRequestEntityTooLarge, "RequestEntityTooLarge", "Exceeded maximum allowed payload size (6291456 bytes).")
 		return
 	}
-	// The answer is confirmed first: a process that was told may end, and its end must not come before its answer.
+	// Store the result before acknowledging it. The process may exit after the acknowledgement, and the result must be seen before the
+	// exit.
 	inv.outcome <- result(body)
 	accepted(w)
 }
@@ -95,7 +96,7 @@ func (p *process) initError(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	accepted(w)
-	// The runtime should end now. Whether it does or not, it serves nothing.
+	// The runtime should exit after an init error. Kill it in case it does not.
 	p.kill()
 }
 

@@ -12,17 +12,17 @@ import (
 // (https://docs.aws.amazon.com/lambda/latest/api/API_Invoke.html).
 const tailSize = 4 << 10
 
-// tail is the log of a process: a file, so that what was written before an answer is there when the answer is.
+// tail is the log of a process. It is a file, so output that was written before a response can be read as soon as the response arrives.
 type tail struct {
 	file *os.File
-	out  io.Writer   // takes every line, with the function's name; may be nil
-	lock *sync.Mutex // of out
+	out  io.Writer   // receives every line, with the function's name; may be nil
+	lock *sync.Mutex // guards out
 	name string
 
 	mu     sync.Mutex
 	read   int64
 	closed bool
-	rest   []byte // what was not taken before it was closed
+	rest   []byte // output that was unread when the file was closed
 }
 
 func (b *Bridge) newTail(name string) (*tail, error) {
@@ -33,7 +33,7 @@ func (b *Bridge) newTail(name string) (*tail, error) {
 	return &tail{file: f, out: b.opts.Log, lock: &b.logs, name: name}, nil
 }
 
-// take passes on what was written since it was last called, and returns the end of that.
+// take copies the output since its last call to out, and returns the last tailSize bytes of it.
 func (t *tail) take() []byte {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -66,7 +66,7 @@ func (t *tail) more() []byte {
 	return written[max(0, len(written)-tailSize):]
 }
 
-// close removes the file. What is left can still be taken.
+// close removes the file. take still returns the remaining output.
 func (t *tail) close() {
 	t.mu.Lock()
 	defer t.mu.Unlock()

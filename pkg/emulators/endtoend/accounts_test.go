@@ -32,7 +32,7 @@ var (
 type estate struct {
 	*world
 	user user
-	// name begins the names of the stacks, the export and the SSM parameters.
+	// name is the prefix of the names of the stacks, the export and the SSM parameters.
 	name    string
 	roles   []string
 	failing bool
@@ -73,7 +73,7 @@ func (e *estate) text(v any) string {
 	return string(body)
 }
 
-// in is the configuration for an account. The emulator takes an account's ID for its access key.
+// in returns the configuration for an account. The emulator accepts an account ID as the access key.
 func (e *estate) in(id, region string) aws.Config {
 	cfg := e.cfg.Copy()
 	cfg.Region, cfg.Credentials = region, credentials.NewStaticCredentialsProvider(id, "test", "")

@@ -29,15 +29,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// appsVariable is examples/apps, with what its install.sh installs.
+// appsVariable names the examples/apps directory, in which install.sh must have been run.
 const appsVariable = "SLIPWAY_TEST_APPS"
 
-// example is one of these apps. It ends with the parameter /apps/NAME: its message, then what matches rest.
+// example is one of the example apps. It writes the SSM parameter /apps/NAME, whose value is its message followed by text that matches
+// rest.
 type example struct {
 	name, rest string
-	// secret: it takes a Password, and brings it to /apps/login.
+	// secret is true if the app takes a Password parameter and stores it in /apps/login.
 	secret bool
-	// published looks at the assets that the words of the parameter name, and removes them.
+	// published checks the assets that the parameter's value names, and deletes them.
 	published func(w *world, words []string)
 }
 
@@ -70,14 +71,15 @@ func TestAppsAreSynthesizedAsByTheCDKAndLiveInEveryMode(t *testing.T) {
 	}
 }
 
-// synthesized returns the assemblies of an app by its message, of which the third is broken. The first must be that of the CDK CLI.
+// synthesized returns the assemblies of an app's versions, keyed by message. The third version is broken. The first must equal the CDK
+// CLI's output.
 func synthesized(t *testing.T, u user, dir, context string) map[string]string {
 	t.Helper()
 	caches := strings.Fields(string(user{program: "go"}.must(t, "env", "GOCACHE", "GOMODCACHE")))
 	u = u.with("GOCACHE="+caches[0], "GOMODCACHE="+caches[1], "GOPROXY=off", "CDK_DISABLE_CLI_TELEMETRY=true", "CDK_DISABLE_VERSION_CHECK=true",
 		"npm_config_offline=true", "JSII_RUNTIME_PACKAGE_CACHE_ROOT="+filepath.Join(dir, "../node_modules/.jsii"))
 	u.dir = dir
-	forget := func() { _ = os.Remove(filepath.Join(dir, "cdk.context.json")) } // each looks up for itself
+	forget := func() { _ = os.Remove(filepath.Join(dir, "cdk.context.json")) } // each tool does its own lookups
 	defer forget()
 	out, versions := filepath.Join(t.TempDir(), "cdk.out"), map[string]string{}
 	synth := func(by user, more ...string) string {
@@ -101,7 +103,7 @@ func synthesized(t *testing.T, u user, dir, context string) map[string]string {
 	return versions
 }
 
-// kernelFolder is in the stack traces of apps in Python and Go, and is another one in every run.
+// kernelFolder matches a directory in the stack traces of Python and Go apps, whose name differs in every run.
 var kernelFolder = regexp.MustCompile(`jsii-(kernel-|runtime\.)\w+`)
 
 func filesOf(t *testing.T, dir string) map[string]string {
@@ -119,7 +121,7 @@ func filesOf(t *testing.T, dir string) map[string]string {
 	return bodies
 }
 
-// lives deploys the app, again, changed, broken, and destroys it.
+// lives deploys the app, deploys it unchanged, updates it, deploys a broken version, and destroys it.
 func (app example) lives(w *world, u user, mode string, versions map[string]string) {
 	parameter, inventory := w.parameter, func() string { return fmt.Sprint(w.inventory()) }
 	switch mode {
@@ -138,7 +140,7 @@ func (app example) lives(w *world, u user, mode string, versions map[string]stri
 		}
 		return r
 	}
-	// deploy leaves the message that stands, and a password of that name.
+	// deploy deploys a version, and checks that the message and the password are then those of wantLive.
 	deploy := func(want runlog.Result, version, stands string, more ...string) result {
 		w.Helper()
 		if app.secret {
@@ -147,7 +149,7 @@ func (app example) lives(w *world, u user, mode string, versions map[string]stri
 		r := change(want, append([]string{"deploy", "**", "--app", versions[version]}, more...)...)
 		if slices.Contains(more, "--no-rollback") {
 			args := []string{"rollback"}
-			if mode == "plane" { // whose callers can't look which stack it is
+			if mode == "plane" { // its callers can't look up the stack
 				args = append(args, r.failed())
 			}
 			change(runlog.ResultSucceeded, args...)
@@ -208,7 +210,7 @@ func (w *world) parameter(name string) string {
 // repository is the one that bootstrap creates for a new control plane.
 const repository = "cdkd-container-assets-" + account + "-" + region
 
-// furnish makes what the apps expect of their account.
+// furnish creates the resources that the apps expect to find in their account.
 func (w *world) furnish() {
 	registry := ecr.NewFromConfig(w.cfg)
 	_, noTeam := ssm.NewFromConfig(w.cfg).PutParameter(w.Context(), &ssm.PutParameterInput{Name: new("/apps/team"), Value: new("platform"), Type: "String"})

@@ -26,7 +26,7 @@ import (
 // deployer is the IAM policy of the execution role.
 const deployer = "arn:aws:iam::aws:policy/PowerUserAccess"
 
-// installing are the arguments that install a control plane in this suite: each has a state bucket of its own.
+// installing returns the arguments that install a control plane with its own state bucket.
 func installing(t *testing.T, plane string) []string {
 	t.Helper()
 	return []string{
@@ -35,8 +35,8 @@ func installing(t *testing.T, plane string) []string {
 	}
 }
 
-// bootstrap installs a control plane as users do, and reads where its parts are as the command line does. The bucket that
-// CDK's own bootstrap makes is for the assets of the stacks that it will deploy.
+// bootstrap installs a control plane as users do, and reads its descriptor. It also creates the CDK's bootstrap bucket, for the assets of
+// the stacks that the tests deploy.
 func bootstrap(t *testing.T, cfg aws.Config, plane string) (controlplane.Descriptor, error) {
 	t.Helper()
 	assets := "cdk-hnb659fds-assets-" + account + "-" + region
@@ -105,13 +105,13 @@ func TestAControlPlaneIsInstalledLookedAtAndRemoved(t *testing.T) {
 // check is one check of doctor.
 type check struct{ Name, Verdict, Detail string }
 
-// resourceChecks is what doctor says of the control plane's resources.
+// resourceChecks is the name of doctor's checks of the control plane's resources.
 const resourceChecks = "control plane: resources"
 
-// doctor looks at the control plane. It must not fail.
+// doctor runs `slipway doctor`, which must succeed.
 func (w *world) doctor(plane string) (checks []check) {
 	w.Helper()
-	for range 3 { // a connection that ends in the midst of the answer is nobody's word
+	for range 3 { // retry if the connection breaks during a response
 		out, told, code := slipway(w.T, plane, "doctor", "--json", "--state-bucket", w.descriptor.StateBucket)
 		var says struct {
 			OK     bool
@@ -131,8 +131,7 @@ func (w *world) doctor(plane string) (checks []check) {
 	return checks
 }
 
-// examined has doctor look at a control plane that was installed a moment ago, and at one of whose roles somebody has
-// changed what it may do.
+// examined runs doctor on a newly installed control plane, and again after changing the permissions of one of its roles.
 func (w *world) examined(plane string) {
 	w.Helper()
 	seen := map[string]string{}
@@ -144,7 +143,7 @@ func (w *world) examined(plane string) {
 		w.Logf("doctor: %s: %s: %s", c.Name, c.Verdict, c.Detail)
 		if _, list, _ := strings.Cut(c.Detail, "format: "); c.Name == resourceChecks && c.Verdict == "unknown" &&
 			!slices.ContainsFunc(strings.Split(list, ", "), func(property string) bool { return !strings.HasSuffix(property, "Machine.TracingConfiguration") }) {
-			seen[c.Name] = "ok" // the emulator forgets the tracing of state machines, AWS does not
+			seen[c.Name] = "ok" // unlike AWS, the emulator drops the tracing setting of state machines
 		}
 	}
 	for _, name := range []string{"credentials", "state bucket", "control plane", "release", resourceChecks} {
@@ -167,14 +166,14 @@ func (w *world) examined(plane string) {
 	}
 }
 
-// there reports whether a resource of a record exists.
+// there reports whether a resource in a stack's state exists.
 func (w *world) there(stack, id string, r *state.Resource) bool {
 	w.Helper()
 	p, _, err := w.plane.Engine.Providers.For(r.ResourceType, provider.Route(r.ProvisionedBy), nil)
 	if err != nil {
 		w.Fatal(err)
 	}
-	for range 3 { // a connection that ends in the midst of the answer is nobody's word
+	for range 3 { // retry if the connection breaks during a response
 		_, err = p.Read(w.Context(), provider.Request{
 			Stack: stack, Account: w.descriptor.Account, Region: region, LogicalID: id, Type: r.ResourceType, PhysicalID: r.PhysicalID,
 			Previous: r.Properties, Attributes: r.Attributes,

@@ -19,12 +19,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy/calls"
 )
 
-// callsVariable is the directory that takes what the functions have called (calls.jsonl) and what they are allowed and
-// have not called (unused).
+// callsVariable names the output directory for the functions' calls (calls.jsonl) and their unused permissions (unused).
 const callsVariable = "SLIPWAY_TEST_CALLS"
 
-// made are the calls of the functions that this process has installed, by their JSON, and the policies of their roles, by
-// the function's part of the name.
+// made collects the calls of the installed functions, keyed by their JSON, and the policies of their roles, keyed by the function's short
+// name.
 var made struct {
 	mu       sync.Mutex
 	calls    map[string]calls.Recorded
@@ -81,15 +80,15 @@ func (w *world) policies() map[string][]iampolicy.Document {
 	return out
 }
 
-// requested is a call with what IAM knows of every request.
+// requested adds the condition keys that every request has to a call.
 func requested(c iampolicy.Call) iampolicy.Call {
 	out := iampolicy.Call{Action: c.Action, Resource: c.Resource, Context: map[string][]string{"aws:SecureTransport": {"true"}}}
 	maps.Copy(out.Context, c.Context)
 	return out
 }
 
-// heldAgainstPolicies fails for every call in the book that a function's own role does not allow, or whose
-// permissions could not be told.
+// heldAgainstPolicies fails the test for each recorded call that the function's own role does not allow, or whose required permissions are
+// unknown.
 func (w *world) heldAgainstPolicies() {
 	w.Helper()
 	made.mu.Lock()
@@ -112,7 +111,8 @@ func (w *world) heldAgainstPolicies() {
 			if err != nil {
 				w.Fatal(err)
 			}
-			// Who is trusted by name needs no permission to assume a role. The bridge has asked the role.
+			// A principal that a trust policy names needs no permission of its own to assume the role. The bridge has checked the trust
+			// policy.
 			trusted := strings.HasPrefix(need.Action, "sts:") && c.Status == http.StatusOK
 			if !d.Allowed && !trusted {
 				refused[fmt.Sprintf("%s may not %s on %s %v, and does", part, need.Action, need.Resource, need.Context)] = true
@@ -142,7 +142,7 @@ func called(part string) bool {
 	return false
 }
 
-// report writes what was called, and what is allowed and was not called.
+// report writes the recorded calls and the unused permissions.
 func report(dir string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
@@ -170,7 +170,7 @@ func report(dir string) error {
 	return os.WriteFile(filepath.Join(dir, "unused"), []byte(unused.String()), 0o644)
 }
 
-// unusedActions are the actions that policies allow on any resource and that were not called on any.
+// unusedActions returns the actions that the policies allow and that were never called.
 func unusedActions(documents []iampolicy.Document, part string, list []calls.Recorded) []string {
 	unused := map[string]bool{}
 	for _, d := range documents {

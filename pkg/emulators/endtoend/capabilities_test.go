@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/emulators"
 )
 
-// executing has moto execute state machines, which it does not without being told.
+// executing enables the execution of state machines in moto, which is off by default.
 func executing(t *testing.T, cfg aws.Config) {
 	t.Helper()
 	if os.Getenv(emulatorVariable) != "moto" {
@@ -31,7 +31,7 @@ func executing(t *testing.T, cfg aws.Config) {
 	}
 }
 
-// TestWhatTheStepFunctionsOfTheEmulatorCannotDo only reports: what the suite does without is said where it does.
+// TestWhatTheStepFunctionsOfTheEmulatorCannotDo only reports missing capabilities. Each workaround is explained in the test that uses it.
 func TestWhatTheStepFunctionsOfTheEmulatorCannotDo(t *testing.T) {
 	cfg := emulators.Config(t)
 	executing(t, cfg)

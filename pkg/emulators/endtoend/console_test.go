@@ -40,7 +40,7 @@ func (u user) startConsole(t *testing.T, flags ...string) string {
 	return told.URL
 }
 
-// console starts the user's console, and returns how its page asks it.
+// console starts the user's console, and returns a function that queries it as its web page does.
 func (u user) console(t *testing.T) (get func(path string) string) {
 	check := func(err error) {
 		t.Helper()
@@ -79,7 +79,7 @@ func TestAFailureIsDiagnosedAndShownInBothPlanesOfAnAccount(t *testing.T) {
 		u, stack := userOf(t, w.prefix).with("SLIPWAY_DIRECT="+c.direct, "SLIPWAY_STATE_BUCKET="+w.descriptor.StateBucket), "Shop"+randomHex(3)
 		get, app := u.console(t), written(t, stack, first).Dir
 		u.must(t, "deploy", "--all", "--yes", "--app", app)
-		get("runs") // what comes later must not be hidden by what is remembered
+		get("runs") // fill the cache, which must not hide later runs
 		if _, err := u.changes(t, runlog.ResultFailed, "deploy", "--disable-validation", "--all", "--app", written(t, stack, second).Dir); err != nil {
 			t.Fatal(err)
 		}

@@ -19,22 +19,22 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// costsVariable is the file that takes the counts, as JSON.
+// costsVariable names the file that receives the counts, as JSON.
 const costsVariable = "SLIPWAY_TEST_COSTS"
 
-// cost is what a deploy has used of what AWS has a price for. Durations are those of this machine against the emulator.
+// cost is the billable usage of a deploy. Durations are measured locally, against the emulator.
 type cost struct {
 	Resources  int `json:"resources"`
 	Executions int `json:"executions"`
 	// Transitions are state transitions, those within waves included.
 	Transitions int `json:"stateTransitions"`
-	// Waits are how often an execution has waited for work in flight: each is three transitions (Wait, Plan next wave,
-	// What next) and an invocation of the planner. Waits of the emulator take a tenth of their time: in AWS there are fewer.
+	// Waits counts how often an execution waited for running operations. Each wait takes three transitions (Wait, Plan next wave, What
+	// next) and one planner invocation. The emulator shortens waits to a tenth, so AWS has fewer of them.
 	Waits     int              `json:"waits"`
 	Functions map[string]*used `json:"functions"`
 	// Calls are those of the functions, by service and operation.
 	Calls map[string]map[string]int `json:"calls"`
-	// BytesRead are those of the answers to them, by service.
+	// BytesRead is the size of the responses to those calls, by service.
 	BytesRead map[string]int `json:"bytesRead"`
 }
 
@@ -43,11 +43,11 @@ type used struct {
 	Cold        int     `json:"coldStarts"`
 	MemoryMB    int     `json:"memoryMb"`
 	DurationMS  float64 `json:"durationMs"`
-	// GBSeconds are billed: each invocation is rounded up to a millisecond, and a start counts.
+	// GBSeconds is the billed compute. Each invocation is rounded up to a millisecond, and includes its cold start.
 	GBSeconds float64 `json:"gbSeconds"`
 }
 
-// TestWhatADeployUses counts it for documentation and prints it.
+// TestWhatADeployUses measures and prints a deploy's billable usage, for the documentation.
 func TestWhatADeployUses(t *testing.T) {
 	w := newWorld(t)
 	counted := map[string]cost{}
@@ -126,7 +126,7 @@ func (w *world) count(root runlog.Header) cost {
 		}
 		operation := call.Operation
 		if strings.Contains(operation, "/") {
-			operation = "REST" // of services that have no price for a call
+			operation = "REST" // these services don't charge per call
 		}
 		c.Calls[call.Service][operation]++
 		c.BytesRead[call.Service] += call.Received
@@ -134,8 +134,8 @@ func (w *world) count(root runlog.Header) cost {
 	return c
 }
 
-// transitions are the state transitions of an execution. The emulator does not tell of the states within a Map, only of
-// their tasks: each item enters a Choice and a Task.
+// transitions counts the state transitions of an execution. Inside a Map, the emulator reports only tasks and not states, so each item
+// counts as a Choice and a Task.
 func (w *world) transitions(arn string) (n, waits int) {
 	w.Helper()
 	entered, tasks, scheduled := 0, 0, 0

@@ -18,11 +18,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// customsVariable is the app of package customs, built.
+// customsVariable names the built app of package customs.
 const customsVariable = "SLIPWAY_TEST_CUSTOMS"
 
-// TestCustomResourcesLiveOnTheControlPlane deploys, changes and destroys CDK's own custom resources. Their handlers run in the
-// emulator's Lambda, and answer through URLs that have their signer's rights alone.
+// TestCustomResourcesLiveOnTheControlPlane deploys, changes and destroys CDK's own custom resources. Their handlers run in the emulator's
+// Lambda, and respond through presigned URLs, which have only their signer's permissions.
 func TestCustomResourcesLiveOnTheControlPlane(t *testing.T) {
 	w := newWorld(t)
 	before := w.inventory()
@@ -58,7 +58,7 @@ func TestCustomResourcesLiveOnTheControlPlane(t *testing.T) {
 	}
 }
 
-// greets asserts that everything which the app's custom resources have made shows the message.
+// greets checks that every resource created by the app's custom resources shows the message.
 func (w *world) greets(message string) {
 	w.Helper()
 	rec := w.record("Customs")

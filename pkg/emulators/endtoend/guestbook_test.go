@@ -42,18 +42,18 @@ func guestbook(t *testing.T, context ...string) *assembly.Assembly {
 	return asm
 }
 
-// exceptUsedNames compares records but for which generations of names have been used: no rollback gives a name back.
+// exceptUsedNames ignores the retired name generations when comparing states, because a rollback does not restore them.
 var exceptUsedNames = cmpopts.IgnoreFields(state.Record{}, "RetiredNameGenerations")
 
-// failing are the arguments of a deploy that changes, replaces and makes things, and then fails at a queue whose name is taken.
+// failing returns the arguments of a deploy that updates, replaces and creates resources, and then fails at a queue whose name is taken.
 func failing(taken string) []string {
 	return []string{
 		"--force-stateful-recreation", "-c", "message=Hi", "-c", "visibility=120", "-c", "route=/notes", "-c", "archive=true", "-c", "queue=" + taken,
-		"--disable-validation", // Otherwise the plan finds the name.
+		"--disable-validation", // Otherwise the plan would detect the name conflict.
 	}
 }
 
-// somebodysQueue makes a queue that no deploy may touch, and returns its name. At the end of the test it must still be there.
+// somebodysQueue creates a queue that no deploy may touch, and returns its name. At the end of the test it must still be there.
 func (w *world) somebodysQueue() (name string) {
 	w.Helper()
 	name = "inbox-" + randomHex(4)

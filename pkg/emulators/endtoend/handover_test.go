@@ -31,13 +31,13 @@ func TestAStackComesFromCloudFormationAndGoesBackThroughThePlane(t *testing.T) {
 	)
 	w, ctx := newWorld(t), t.Context()
 	stack, u := "Moving"+randomHex(3), userOf(t, w.prefix)
-	// It is too large for a call, so CloudFormation has to read it from the plane's bucket.
+	// The template is too large to send inline, so CloudFormation has to read it from the control plane's bucket.
 	source := `{"Metadata":{"Filling":"` + strings.Repeat("x", 52_000) + `"},"Parameters":{"Word":{"Type":"String","NoEcho":true}},"Resources":{
 		"Jobs":{"Type":"AWS::SQS::Queue","Properties":{"DelaySeconds":1}},
 		"Kid":{"Type":"AWS::CloudFormation::Stack","Metadata":{"aws:asset:path":"kid.json"},
 			"Properties":{"TemplateURL":"https://s3.us-east-1.amazonaws.com/` + assets + `/kid.json","Parameters":{"Word":{"Ref":"Word"}}}}},
 		"Outputs":{"Jobs":{"Value":{"Ref":"Jobs"},"Export":{"Name":"` + stack + `"}}}}`
-	asm := written(t, stack, kid) // it is read at once, so the real template comes with the nested one
+	asm := written(t, stack, kid) // this reads the assembly, so the real template is added later, with the nested one
 	cfn := client.Client{API: cloudformation.NewFromConfig(w.cfg), S3: s3.NewClient(w.cfg, region), Account: account}
 	err := errors.Join(
 		os.WriteFile(filepath.Join(asm.Dir, "template.json"), []byte(source), 0o600),
@@ -103,7 +103,7 @@ func TestAStackComesFromCloudFormationAndGoesBackThroughThePlane(t *testing.T) {
 	does("deploy APP --yes", 0, "no changes")
 }
 
-// firstPolicy brings back the policy that bootstrap writes, until the next test puts its own.
+// firstPolicy restores the admission policy that bootstrap writes, until the next test replaces it.
 func (w *world) firstPolicy() {
 	objects := w.plane.Engine.Objects
 	err := objects.Delete(w.Context(), admission.PolicyKey, objectstore.Condition{})
@@ -115,7 +115,7 @@ func (w *world) firstPolicy() {
 	}
 }
 
-// runOfCdkd leaves beside the record of a stack what cdkd does of a deploy.
+// runOfCdkd writes the deployment history files that a cdkd deploy leaves next to a stack's state.
 func (w *world) runOfCdkd(stack string) (id string) {
 	id = "20200101T000000000Z-0a0b0c0d"
 	for name, body := range map[string]string{

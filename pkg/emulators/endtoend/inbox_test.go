@@ -25,7 +25,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/trigger"
 )
 
-// zipped is an assembly as any tool packs a directory.
+// zipped returns an assembly's directory as an ordinary zip archive.
 func zipped(t *testing.T, asm *assembly.Assembly) []byte {
 	t.Helper()
 	var b bytes.Buffer
@@ -39,8 +39,7 @@ func zipped(t *testing.T, asm *assembly.Assembly) []byte {
 	return b.Bytes()
 }
 
-// notices has a queue of the test's own receive the events that match a pattern, and returns how to
-// take one.
+// notices sends the events that match a pattern to a new queue, and returns a function that receives one.
 func (w *world) notices(pattern string) (take func() []byte) {
 	w.Helper()
 	ctx := w.Context()
@@ -94,7 +93,7 @@ func TestAnAssemblyInAnInboxIsDeployedOnceHoweverOftenItIsTold(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	// EventBridge delivers it to the trigger; the same notice comes twice more.
+	// EventBridge delivers the event to the trigger. The test then delivers it twice more.
 	notice := take()
 	var told trigger.Event
 	if err := json.Unmarshal(notice, &told); err != nil {

@@ -25,7 +25,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// inventory is what the services say there is, by kind and name.
+// inventory lists the resources that exist in the emulator, by kind and name.
 func (w *world) inventory() map[string]bool {
 	w.Helper()
 	ctx := w.Context()
@@ -81,7 +81,7 @@ func (w *world) inventory() map[string]bool {
 		page, err := pages.NextPage(ctx)
 		must(err)
 		for _, g := range page.LogGroups {
-			// The emulator makes a function's log itself when it is first invoked.
+			// The emulator creates a function's log group on the first invocation.
 			if !strings.HasPrefix(aws.ToString(g.LogGroupName), "/aws/lambda/") {
 				add("log group", g.LogGroupName)
 			}
@@ -114,7 +114,7 @@ func difference(before, after map[string]bool) []string {
 	return out
 }
 
-// record is the record of a stack, nil where there is none.
+// record returns the state of a stack, or nil if it has none.
 func (w *world) record(stack string) *state.Record {
 	w.Helper()
 	rec, _, err := w.plane.Engine.States.Load(w.Context(), stack, region)
@@ -138,7 +138,7 @@ func (w *world) unlocked(stacks ...string) {
 	}
 }
 
-// live asserts that each recorded resource exists and that what the services say of it is what the record says.
+// live checks that each resource in the state exists, and that its live properties match the state.
 func (w *world) live(rec *state.Record) {
 	w.Helper()
 	if rec == nil {
@@ -166,13 +166,13 @@ func (w *world) live(rec *state.Record) {
 	}
 }
 
-// said is what a service and the record say of one property.
+// said is the live value of one property and its value in the state.
 type said struct {
 	live     string
 	recorded any
 }
 
-// describe asks services about properties that the scenarios change, by their own describe calls.
+// describe reads the properties that the scenarios change, through each service's own API.
 func (w *world) describe(r *state.Resource) map[string]said {
 	w.Helper()
 	ctx := w.Context()

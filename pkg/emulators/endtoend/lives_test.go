@@ -20,12 +20,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// livesVariable is how many control planes live one after the other, 1 without it.
+// livesVariable sets how many times the lifecycle test runs. The default is 1.
 const livesVariable = "SLIPWAY_TEST_LIVES"
 
-// TestAControlPlaneLives is the first hour with Slipway: it is installed, has its first deployment, an update, a failed one that
-// is rolled back by command, and all of it is removed. The account hears late of everything that is new, and functions may do what
-// their roles' policies allow.
+// TestAControlPlaneLives installs a control plane, deploys and updates an app, rolls back a failed update, and removes everything. The
+// account is eventually consistent, and the functions' IAM policies are enforced.
 func TestAControlPlaneLives(t *testing.T) {
 	lives := 1
 	if text := os.Getenv(livesVariable); text != "" {

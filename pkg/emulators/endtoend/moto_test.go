@@ -89,8 +89,8 @@ func newMotoWorld(t *testing.T) *world {
 	}
 }
 
-// TestMotoAcceptsTheDefinitionsAndRunsThemToTheSameEnd plays a stack's life on moto's Step Functions, which execute
-// definitions with a parser of their own. Its functions are the control plane's binaries.
+// TestMotoAcceptsTheDefinitionsAndRunsThemToTheSameEnd runs a stack's lifecycle on moto's Step Functions, which execute definitions with a
+// parser of their own. Its functions are the control plane's binaries.
 func TestMotoAcceptsTheDefinitionsAndRunsThemToTheSameEnd(t *testing.T) {
 	w := newMotoWorld(t)
 	machines := w.machines
@@ -138,7 +138,7 @@ func machineARN(name string) string {
 	return "arn:aws:states:" + region + ":" + motoAccount + ":stateMachine:" + name
 }
 
-// setUp makes the template's state machines in moto and its functions in the bridge, with what the template says of them.
+// setUp creates the template's state machines in moto and its functions in the bridge.
 func setUp(t *testing.T, machines *sfn.Client, prefix string, values map[string]string) {
 	t.Helper()
 	dir := need(t, planeVariable)
@@ -156,7 +156,7 @@ func setUp(t *testing.T, machines *sfn.Client, prefix string, values map[string]
 		case "AWS::Lambda::Function":
 			arns[id] = "arn:aws:lambda:" + region + ":" + motoAccount + ":function:" + prefix + "-" + id
 		case "AWS::StepFunctions::StateMachine":
-			// The functions know the run's machine by its name.
+			// The functions find the run state machine by its name.
 			arns[id] = machineARN(prefix + "-" + strings.ToLower(strings.TrimSuffix(id, "Machine")))
 		}
 	}
@@ -165,7 +165,7 @@ func setUp(t *testing.T, machines *sfn.Client, prefix string, values map[string]
 		case "AWS::Lambda::Function":
 			environment := map[string]string{}
 			for variable := range r.Properties.Environment.Variables {
-				environment[variable] = values[variable] // what this test has not is empty, as an optional one is
+				environment[variable] = values[variable] // variables that the test does not set stay empty, like optional ones
 			}
 			archive, err := os.ReadFile(filepath.Join(dir, fmt.Sprint(r.Metadata["aws:asset:path"])))
 			if err != nil {

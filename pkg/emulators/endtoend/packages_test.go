@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// packagesVariable is the folder of what `make packages` has built.
+// packagesVariable names the output directory of `make packages`.
 const packagesVariable = "SLIPWAY_TEST_PACKAGES"
 
 func TestAPackageNeedsNeitherGoNorACheckout(t *testing.T) {

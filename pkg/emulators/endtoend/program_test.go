@@ -18,15 +18,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// slipway runs the command line for a control plane as a user of it does: what it knows of AWS it has from the environment. It
-// meets the account as the functions do, behind the bridge, where what is new is not known at once. It returns what was printed,
-// and the exit code.
+// slipway runs the command line against a control plane, with its AWS settings in the environment. Its requests go through the bridge, so
+// it sees the same eventual consistency as the functions. It returns stdout, stderr and the exit code.
 func slipway(t *testing.T, plane string, args ...string) (out, told []byte, code int) {
 	t.Helper()
 	return slipwayIn(t, t.TempDir(), plane, args...)
 }
 
-// slipwayIn is slipway for a user with this home, and in it.
+// slipwayIn is like slipway, with home as both the home directory and the working directory.
 func slipwayIn(t *testing.T, home, plane string, args ...string) (out, told []byte, code int) {
 	t.Helper()
 	u := userOf(t, plane).with("HOME=" + home)
@@ -42,7 +41,7 @@ type user struct {
 	patience time.Duration
 }
 
-// userOf is a new user of a control plane, at home.
+// userOf returns a new user of a control plane, who works in an empty home directory.
 func userOf(t *testing.T, plane string) user {
 	t.Helper()
 	home := t.TempDir()
@@ -53,13 +52,13 @@ func userOf(t *testing.T, plane string) user {
 	}}
 }
 
-// with is the user with more in the environment.
+// with returns a copy of the user with additional environment variables.
 func (u user) with(variables ...string) user {
 	u.env = slices.Concat(u.env, variables)
 	return u
 }
 
-// must is run for what has to end well.
+// must is like run, but fails the test unless the command succeeds.
 func (u user) must(t *testing.T, args ...string) []byte {
 	t.Helper()
 	out, told, code := u.run(t, args...)
@@ -84,7 +83,7 @@ func (u user) run(t *testing.T, args ...string) (out, told []byte, code int) {
 	return stdout.Bytes(), stderr.Bytes(), cmd.ProcessState.ExitCode()
 }
 
-// result is what a command prints with --json that changes stacks.
+// result is the --json output of a command that changes stacks.
 type result struct {
 	Result runlog.Result
 	Runs   []struct {
@@ -95,7 +94,7 @@ type result struct {
 	}
 }
 
-// counts are those of all stacks together.
+// counts returns the totals over all stacks.
 func (r result) counts() (sum runlog.Counts) {
 	for _, one := range r.Runs {
 		c := one.Counts
@@ -105,7 +104,7 @@ func (r result) counts() (sum runlog.Counts) {
 	return sum
 }
 
-// changes runs a command that changes stacks, with --yes and --json. It must end as wanted, with the exit code for it.
+// changes runs a command that changes stacks, with --yes and --json. It checks the result and the exit code.
 func changes(t *testing.T, plane string, want runlog.Result, args ...string) (result, error) {
 	t.Helper()
 	return userOf(t, plane).changes(t, want, args...)

@@ -68,7 +68,7 @@ func TestDriftAndRecordsAreLookedAfterInThePlaneAndDirectly(t *testing.T) {
 	}
 }
 
-// says runs a command that has to end with an exit code, say something and keep a secret.
+// says runs a command, and checks its exit code and that its output contains text but not secret.
 func (u user) says(t *testing.T, args []string, want int, text, secret string) []byte {
 	t.Helper()
 	out, told, code := u.run(t, args...)
@@ -78,7 +78,7 @@ func (u user) says(t *testing.T, args []string, want int, text, secret string) [
 	return out
 }
 
-// allowTasks lets callers do all that works on records, until the next test puts its policy.
+// allowTasks allows callers all commands that work on state, until the next test replaces the policy.
 func (w *world) allowTasks() {
 	commands, _ := json.Marshal(run.TaskCommands())
 	body := bytes.Replace(policy(w.descriptor, w.prefix), []byte(`"drift"`), bytes.Trim(commands, "[]"), 1)
@@ -87,7 +87,7 @@ func (w *world) allowTasks() {
 	}
 }
 
-// scheduledLook tells the janitor what its schedules do, and finds the one resource of a stack that has drifted in the planner's last answer.
+// scheduledLook invokes the janitor as its schedules do, and checks that the planner's final response reports one drifted resource.
 func (w *world) scheduledLook(stack string) {
 	var answer struct {
 		Started []string

@@ -28,7 +28,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/remote"
 )
 
-// rolling is the command line of one machine, with a receiver.
+// rolling runs the rollout commands of one user, and receives the rollout's events.
 type rolling struct {
 	*world
 	home     string

@@ -19,7 +19,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// chains is an assembly of one stack with queues that each wait for two of the layer before, so that each layer takes a wave.
+// chains returns an assembly of one stack with layers of queues. Each queue depends on two in the previous layer, so each layer takes a
+// wave.
 func chains(t *testing.T, stack string, length, width int) *assembly.Assembly {
 	t.Helper()
 	var resources []string
@@ -35,7 +36,7 @@ func chains(t *testing.T, stack string, length, width int) *assembly.Assembly {
 	return written(t, stack, `{"Resources":{`+strings.Join(resources, ",")+`}}`)
 }
 
-// written is an assembly of one stack with a template.
+// written returns an assembly of one stack with the given template.
 func written(t *testing.T, stack, template string) *assembly.Assembly {
 	t.Helper()
 	asm, err := assembly.Read(assemblyDir(t, stack, template))
@@ -67,7 +68,7 @@ func TestAnExecutionThatIsStoppedInAWaveIsSettledAndNothingIsLost(t *testing.T) 
 	before := w.inventory()
 	root := w.submit(asm, run.Submission{Command: runlog.CommandDeploy})
 
-	// In the second wave of the stack's run, when some of its queues are made.
+	// Wait for the second wave of the stack's run, when some of its queues exist.
 	var child runlog.Header
 	w.until("the second wave has begun", func(ctx context.Context) (bool, error) {
 		list, err := w.plane.Engine.Log.ListRuns(ctx, runlog.Filter{Root: root.RunID})
@@ -87,7 +88,7 @@ func TestAnExecutionThatIsStoppedInAWaveIsSettledAndNothingIsLost(t *testing.T) 
 		t.Fatalf("the execution is %s, %v", x.Status, err)
 	}
 
-	// EventBridge tells the machine that starts the janitor; nobody here does.
+	// The test does not invoke the janitor. EventBridge starts the state machine that does.
 	child = w.wait(child.RunID)
 	if child.Result != runlog.ResultFailed {
 		t.Errorf("the stopped run ended as %s", child.Result)
@@ -111,7 +112,7 @@ func TestAnExecutionThatIsStoppedInAWaveIsSettledAndNothingIsLost(t *testing.T) 
 		}
 	}
 
-	// Another deploy goes on where it was stopped, and makes nothing twice.
+	// The next deploy continues where the stopped one ended, and creates nothing twice.
 	h := w.run(asm, run.Submission{Command: runlog.CommandDeploy}, runlog.ResultSucceeded)
 	if made := len(rec.Resources) + h.Counts.Created; made != 24 {
 		t.Errorf("%d queues were recorded and %d made after that, of 24", len(rec.Resources), h.Counts.Created)

@@ -12,16 +12,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/eventual"
 )
 
-// Unheard is what happens to a call that refers to something new in an account that is eventually consistent: the service refuses it.
-// No rule can choose it.
+// Unheard marks a call that failed because of simulated eventual consistency: it refers to a resource that has not propagated yet. A rule
+// passed to Use can't select this fault.
 const Unheard Fault = "unheard"
 
-// FaultHeader tells in the answer to an Unheard call that the proxy has given it.
+// FaultHeader is set on the response to an Unheard call, to show that the proxy generated it.
 const FaultHeader = "X-Faultproxy-Fault"
 
-// Eventually makes the account behind the proxy eventually consistent from now on, by the rules of package eventual: for a while
-// services refuse what refers to something that was made through the proxy. Lags are drawn from seed and are speed times shorter
-// than in AWS. What the proxy refuses so does not reach the emulator; Calls has it as Unheard.
+// Eventually starts simulating eventual consistency, by the rules of package eventual. For a while after a resource is created through the
+// proxy, calls that refer to it fail. The delays are drawn from seed and divided by speed. The failed calls don't reach the emulator, and
+// Calls lists them as Unheard.
 func (p *Proxy) Eventually(seed uint64, speed float64, clk clock.Clock) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -30,7 +30,7 @@ func (p *Proxy) Eventually(seed uint64, speed float64, clk clock.Clock) {
 	})
 }
 
-// Steadily is Eventually without chance, for tests that must give the same result whatever names are generated. A lag that AWS
+// Steadily is a deterministic version of Eventually, for tests that must give the same result whatever names are generated. A lag that AWS
 // usually has lasts for usual, or for its minimum if that is longer. A lag that AWS seldom has does not occur.
 func (p *Proxy) Steadily(usual time.Duration, clk clock.Clock) {
 	p.mu.Lock()
@@ -43,7 +43,7 @@ func (p *Proxy) Steadily(usual time.Duration, clk clock.Clock) {
 	})
 }
 
-// lagOf returns how long a service takes to learn of some news.
+// lagOf returns how long a change takes to propagate to a service.
 type lagOf func(l eventual.Lag, service string, n eventual.News) time.Duration
 
 func newAccount(clk clock.Clock, lag lagOf) *account {
@@ -55,17 +55,17 @@ type account struct {
 	lag   lagOf
 	clock clock.Clock
 	news  map[eventual.News]time.Time
-	roles map[string]string // of functions
+	roles map[string]string // the role of each function
 	lists map[string]listed // by request
 }
 
-// listed is the last answer to a request for a list.
+// listed is the latest response to a list request.
 type listed struct {
 	answer *answer
 	at     time.Time
 }
 
-// stale is the answer that a request for a list has had before, where what was made since then is not shown yet.
+// stale returns the previous response to a list request if a resource created since then is not visible yet. Otherwise it returns nil.
 func (a *account) stale(d delivery, from speaker) *answer {
 	last, ok := a.lists[requestOf(d)]
 	if !ok {
@@ -80,25 +80,25 @@ func (a *account) stale(d delivery, from speaker) *answer {
 	return nil
 }
 
-// lagging reports whether news of a time has not got around yet.
+// lagging reports whether a change made at the given time is still propagating.
 func (a *account) lagging(lag time.Duration, at time.Time) bool {
 	return a.clock.Now().Sub(at) < lag
 }
 
 func requestOf(d delivery) string { return d.method + " " + d.uri + "\n" + string(d.body) }
 
-// namesOf are the texts by which rules may call a request.
+// namesOf returns the names under which rules can match a request.
 func namesOf(d delivery, from speaker) []string {
 	return []string{from.service + " " + from.operation, from.service + " " + d.method + " " + d.uri}
 }
 
-// unheard is how a service refuses what refers to something that it has not heard of yet.
+// unheard is a service's error for a reference to a resource that has not propagated yet.
 type unheard struct {
 	refusal
 	message string
 }
 
-// unheard finds the refusal of a request.
+// unheard returns the eventual consistency error that a request gets, if any.
 func (a *account) unheard(d delivery, from speaker) (u unheard, refused bool) {
 	names := namesOf(d, from)
 	text := textOf(d)
@@ -108,7 +108,7 @@ func (a *account) unheard(d delivery, from speaker) (u unheard, refused bool) {
 			if n.Type != rule.Of || !slices.Contains(rule.After, n.Event) || !a.refersTo(text, n.Name, rule) {
 				continue
 			}
-			// What a request makes anew it does not refer to.
+			// The name of the resource that a request creates is not a reference.
 			if slices.ContainsFunc(makes, func(m eventual.Report) bool {
 				return m.Event == eventual.Made && m.Of == n.Type && n.Event != eventual.Deleted && eventual.NameOf(memberOf(text, m.Member)) == n.Name
 			}) {
@@ -123,8 +123,8 @@ func (a *account) unheard(d delivery, from speaker) (u unheard, refused bool) {
 	return unheard{}, false
 }
 
-// refersTo reports whether a request names something where the rule looks for it: in a member, by an ARN, or anywhere. Behind a
-// function it is that which is named.
+// refersTo reports whether a request mentions a name where the rule expects it: in a field, in an ARN, or anywhere. If rule.Behind is set,
+// name is a role, and the request must mention a function that has that role.
 func (a *account) refersTo(text, name string, rule eventual.Rule) bool {
 	if rule.Behind {
 		for function, role := range a.roles {
@@ -142,7 +142,7 @@ func (a *account) refersTo(text, name string, rule eventual.Rule) bool {
 	return mentions(text, name, true)
 }
 
-// hear keeps what a request that was granted is news of.
+// hear records the changes that a successful request has made.
 func (a *account) hear(d delivery, from speaker, answer *answer) {
 	if eventual.ListedBy(namesOf(d, from)...) != nil {
 		a.lists[requestOf(d)] = listed{answer, a.clock.Now()}
@@ -161,7 +161,7 @@ func (a *account) hear(d delivery, from speaker, answer *answer) {
 	}
 }
 
-// textOf is what a request says, path and all, without the escapes of its protocol.
+// textOf returns the URI and body of a request as one string, with form encoding removed.
 func textOf(d delivery) string {
 	text := d.uri + "\n" + string(d.body)
 	if strings.HasPrefix(d.header.Get("Content-Type"), "application/x-www-form-urlencoded") {
@@ -172,7 +172,7 @@ func textOf(d delivery) string {
 	return text
 }
 
-// memberOf is the value of a member in a request or an answer, whatever the protocol: "Name":"x", Name=x, <Name>x</Name>.
+// memberOf returns the value of a field in a request or response, whatever the protocol: "Name":"x", Name=x, <Name>x</Name>.
 func memberOf(text, name string) string {
 	found := regexp.MustCompile(`"` + name + `"\s*:\s*"([^"]*)"|(?:^|[&\n])` + name + `=([^&\n]*)|<` + name + `>([^<]*)</`).FindStringSubmatch(text)
 	if found == nil {
@@ -181,7 +181,7 @@ func memberOf(text, name string) string {
 	return html.UnescapeString(found[1] + found[2] + found[3])
 }
 
-// mentions reports whether a text has a name in it that is not part of a longer one; byARN, whether an ARN ends with it.
+// mentions reports whether a text contains a name that is not part of a longer name. With byARN, the name must end an ARN.
 func mentions(text, name string, byARN bool) bool {
 	for from := 0; name != ""; {
 		i := strings.Index(text[from:], name)

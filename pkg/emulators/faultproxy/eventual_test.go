@@ -24,7 +24,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
 )
 
-// obliging grants everything, with an answer that clients can read.
+// obliging accepts every request, with a response that SDK clients can parse.
 func obliging(w http.ResponseWriter, r *http.Request) {
 	content, _ := io.ReadAll(r.Body)
 	switch {
@@ -60,7 +60,7 @@ func TestServicesBehindTheProxyRefuseWhatTheyHaveNotHeardOf(t *testing.T) {
 	for _, test := range []struct {
 		name        string
 		first, then func(clients) error
-		code, says  string // "": it is never refused
+		code, says  string // "" if the call never fails
 	}{
 		{"a function with a new role", role, function, "InvalidParameterValueException", "The role defined for the function cannot be assumed by Lambda."},
 		{
@@ -141,7 +141,7 @@ func TestServicesBehindTheProxyRefuseWhatTheyHaveNotHeardOf(t *testing.T) {
 				} else if err != nil {
 					t.Fatal(err)
 				}
-				clk.Advance(10 * time.Second) // which are 100
+				clk.Advance(10 * time.Second) // 100 simulated seconds
 				if err := test.then(c); err != nil {
 					t.Errorf("later on: %v", err)
 				}

@@ -20,38 +20,38 @@ import (
 // Fault is what happens to a call.
 type Fault string
 
-// The faults. Of the calls that Throttled, Failing, Unavailable and Held meet the service never hears.
+// The faults. With Throttled, Failing, Unavailable and Held, the call never reaches the service.
 const (
-	// None: the call is passed on.
+	// None forwards the call.
 	None Fault = ""
-	// Throttled: the service refuses it for its rate, with the code that it has for that.
+	// Throttled responds with the service's throttling error.
 	Throttled Fault = "throttled"
-	// Failing: the service answers that it has failed (500).
+	// Failing responds with the service's internal error (500).
 	Failing Fault = "failing"
-	// Unavailable: something in front of the service answers 503, with a page that is no answer of the service.
+	// Unavailable responds with a 503 page that is not in the service's protocol, as a load balancer would.
 	Unavailable Fault = "unavailable"
-	// Lost: the call has its effect, and the connection is closed instead of an answer.
+	// Lost forwards the call, and closes the connection without a response.
 	Lost Fault = "lost"
-	// Held: there is no answer until the caller gives up.
+	// Held sends no response until the caller gives up.
 	Held Fault = "held"
-	// Late: the connection is closed, and the call reaches the service all the same: after the next call has been answered.
+	// Late closes the connection, and forwards the call after the service has handled the next one.
 	Late Fault = "late"
-	// Twice: the call is answered, and reaches the service once more after the next call has been answered.
+	// Twice forwards the call normally, and again after the service has handled the next one.
 	Twice Fault = "twice"
-	// Cut: the call has its effect, and the connection is closed in the middle of the answer.
+	// Cut forwards the call, and closes the connection in the middle of the response.
 	Cut Fault = "cut"
 )
 
-// OperationHeader names the operation of a call, for callers that know it: REST calls do not say. It is not passed on.
+// OperationHeader lets a caller name the operation, which a REST request does not contain. The proxy does not forward it.
 const OperationHeader = "X-Faultproxy-Operation"
 
-// Call is a call that the proxy has met.
+// Call is a call that the proxy has received.
 type Call struct {
 	// N counts the calls since the last Use, from 1.
 	N int
 	// Service is the signing name: "sqs".
 	Service string
-	// Operation is "CreateQueue"; of a REST call that has no OperationHeader, method and path.
+	// Operation is the API operation, such as "CreateQueue". For a REST call without OperationHeader, it is the method and path.
 	Operation string
 	Fault     Fault
 }
@@ -67,9 +67,9 @@ type Proxy struct {
 	mu      sync.Mutex
 	rule    func(Call) Fault
 	calls   []Call
-	pending []delivery // on their way to the service
-	failed  error      // of the emulator
-	account *account   // nil: everything is known at once
+	pending []delivery // late and duplicate requests that are not forwarded yet
+	failed  error      // the error from calling the emulator
+	account *account   // nil unless eventual consistency is simulated
 }
 
 // delivery is a request that can be sent to the service any number of times.
@@ -79,7 +79,7 @@ type delivery struct {
 	body              []byte
 }
 
-// Start begins to serve on a port of this machine, in front of the service at target.
+// Start starts a proxy for the service at target, on a loopback port.
 func Start(target string) (*Proxy, error) {
 	u, err := url.Parse(target)
 	if err != nil {
@@ -98,14 +98,14 @@ func Start(target string) (*Proxy, error) {
 // URL is the proxy's address.
 func (p *Proxy) URL() string { return "http://" + p.listener.Addr().String() }
 
-// Close ends the proxy, with all connections.
+// Close stops the proxy and closes its connections.
 func (p *Proxy) Close() error {
 	err := p.server.Close()
 	p.next.CloseIdleConnections()
 	return err
 }
 
-// Use counts calls from 1 again and asks rule about each; nil lets all pass. What is still on its way is delivered before.
+// Use delivers pending requests, clears the list of calls, and sets the rule that chooses each call's fault. A nil rule forwards all calls.
 func (p *Proxy) Use(rule func(Call) Fault) {
 	p.Deliver()
 	p.mu.Lock()
@@ -114,21 +114,21 @@ func (p *Proxy) Use(rule func(Call) Fault) {
 	p.calls = nil
 }
 
-// Calls returns those since the last Use.
+// Calls returns the calls since the last Use.
 func (p *Proxy) Calls() []Call {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return slices.Clone(p.calls)
 }
 
-// Err is what kept a call from the emulator, nil when all have been answered.
+// Err returns the error from a call that could not reach the emulator, or nil.
 func (p *Proxy) Err() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.failed
 }
 
-// Deliver lets what is late or comes twice reach the service now.
+// Deliver forwards the pending Late and Twice requests now.
 func (p *Proxy) Deliver() {
 	p.mu.Lock()
 	late := p.pending
@@ -141,8 +141,7 @@ func (p *Proxy) Deliver() {
 	}
 }
 
-// Transport wraps a client's transport so that it gives up a call that is held, as soon as it is: the answer is
-// net/http's own to a caller whose patience has ended.
+// Transport wraps a client's transport so that a Held call fails immediately, with a timeout error like that of net/http.
 func (p *Proxy) Transport(next http.RoundTripper) http.RoundTripper {
 	return impatient{proxy: p, next: next}
 }
@@ -184,7 +183,7 @@ func (timeout) Error() string   { return "the caller has waited long enough" }
 func (timeout) Timeout() bool   { return true }
 func (timeout) Temporary() bool { return true }
 
-// body lets go of a request's context when its answer has been read.
+// body cancels a request's context after its response has been read.
 type body struct {
 	io.ReadCloser
 	done func()
@@ -244,7 +243,7 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		panic(http.ErrAbortHandler)
 	}
 	p.learn(d, from, a)
-	// What was on its way arrives now, after this call and before anybody hears of it.
+	// Deliver pending requests after this call has taken effect, but before its caller gets the response.
 	p.Deliver()
 	switch fault {
 	case Lost:
@@ -259,7 +258,7 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	a.pass(w)
 }
 
-// meet counts a call and decides about it.
+// meet records a call and chooses its fault.
 func (p *Proxy) meet(d delivery, from speaker) (Fault, unheard) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -278,7 +277,7 @@ func (p *Proxy) meet(d delivery, from speaker) (Fault, unheard) {
 	return c.Fault, u
 }
 
-// stale is the answer that a list gives again, because it does not show yet what is new.
+// stale returns an outdated response for a list request that should not show new resources yet, or nil.
 func (p *Proxy) stale(d delivery, from speaker) *answer {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -288,7 +287,7 @@ func (p *Proxy) stale(d delivery, from speaker) *answer {
 	return p.account.stale(d, from)
 }
 
-// learn tells the account of a call that was granted.
+// learn records a successful call for the simulation of eventual consistency.
 func (p *Proxy) learn(d delivery, from speaker, a *answer) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -303,7 +302,7 @@ func (p *Proxy) later(d delivery) {
 	p.pending = append(p.pending, d)
 }
 
-// send passes a request on.
+// send forwards a request.
 func (p *Proxy) send(ctx context.Context, d delivery) (*answer, error) {
 	r, err := http.NewRequestWithContext(ctx, d.method, strings.TrimSuffix(p.target.String(), "/")+d.uri, bytes.NewReader(d.body))
 	if err != nil {
@@ -326,7 +325,7 @@ func (p *Proxy) send(ctx context.Context, d delivery) (*answer, error) {
 	return &answer{response: response, body: content, head: d.method == http.MethodHead}, nil
 }
 
-// answer is what the service has said.
+// answer is the service's buffered response.
 type answer struct {
 	response *http.Response
 	body     []byte
@@ -335,7 +334,7 @@ type answer struct {
 
 func (*answer) discard() {}
 
-// pass gives the answer to the caller.
+// pass writes the response to the caller.
 func (a *answer) pass(w http.ResponseWriter) {
 	for name, values := range a.response.Header {
 		if name != "Connection" && name != "Transfer-Encoding" {
@@ -348,7 +347,7 @@ func (a *answer) pass(w http.ResponseWriter) {
 	}
 }
 
-// cut gives the first half of the answer: of its body or, where it has none, of its head.
+// cut writes the response up to the middle of its body, or to the middle of its headers if it has no body.
 func (a *answer) cut(w http.ResponseWriter) {
 	hijacker, ok := w.(http.Hijacker)
 	if !ok {

@@ -102,8 +102,8 @@ func nth(n int, f faultproxy.Fault) func(faultproxy.Call) faultproxy.Fault {
 func TestEachFaultReachesTheServiceAsOftenAsItSays(t *testing.T) {
 	for _, test := range []struct {
 		fault  faultproxy.Fault
-		status int  // 0: there is no answer
-		half   bool // there is some of one
+		status int  // 0 if there is no response
+		half   bool // the response is truncated
 		heard  []string
 	}{
 		{fault: faultproxy.None, status: 200, heard: []string{"one", "two"}},

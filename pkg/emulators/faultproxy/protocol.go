@@ -21,7 +21,7 @@ const (
 	cbor
 )
 
-// speaker is the service that a request is for, and its language.
+// speaker identifies the service, operation and wire protocol of a request.
 type speaker struct {
 	service, operation string
 	protocol           protocol
@@ -73,15 +73,14 @@ func signingName(authorization string) string {
 	return parts[3]
 }
 
-// refusal is a code with its status.
+// refusal is an error code with its HTTP status.
 type refusal struct {
 	code   string
 	status int
 }
 
-// throttles are the codes by which services refuse a call for its rate, from their API references; every other one says
-// ThrottlingException, or Throttling in the query protocol.
-// https://docs.aws.amazon.com/AWSEC2/latest/APIReference/errors-overview.html
+// throttles has the throttling errors of services, from their API references. All other services return ThrottlingException, or Throttling
+// in the query protocol. https://docs.aws.amazon.com/AWSEC2/latest/APIReference/errors-overview.html
 // https://docs.aws.amazon.com/AmazonS3/latest/API/ErrorResponses.html
 // https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_CreateQueue.html
 // https://docs.aws.amazon.com/lambda/latest/api/API_CreateFunction.html
@@ -119,7 +118,7 @@ func (s speaker) fail(w http.ResponseWriter) {
 	s.refuse(w, r, "An internal error has occurred")
 }
 
-// requestID is that of every refusal.
+// requestID is the request ID of every injected error.
 const requestID = "fa017000-0000-4000-8000-000000000000"
 
 func (s speaker) refuse(w http.ResponseWriter, r refusal, message string) {

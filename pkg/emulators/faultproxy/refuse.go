@@ -10,15 +10,14 @@ func Refuse(w http.ResponseWriter, r *http.Request, body []byte, status int, cod
 	called(r, body).refuse(w, refusal{code, status}, message)
 }
 
-// Deny answers a call that its caller's policies do not allow, with the code and the status that the service has for it.
+// Deny responds with the requested service's access denied error.
 func Deny(w http.ResponseWriter, r *http.Request, body []byte, message string) {
 	s := called(r, body)
 	s.refuse(w, s.denial(), message)
 }
 
-// denials are those of services that do otherwise than others of their protocol. SQS and CloudWatch had another protocol before,
-// and have kept its code and its status.
-// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/CommonErrors.html
+// denials has the access denied errors that differ from the default of the service's protocol. SQS and CloudWatch have kept the code and
+// status of their previous protocol. https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/CommonErrors.html
 // https://docs.aws.amazon.com/AmazonCloudWatch/latest/APIReference/CommonErrors.html
 // https://docs.aws.amazon.com/sns/latest/api/API_Publish.html#API_Publish_Errors
 var denials = map[string]refusal{
@@ -27,9 +26,8 @@ var denials = map[string]refusal{
 	"sns":        {"AuthorizationError", http.StatusForbidden},
 }
 
-// denial is how the service denies: the protocols have different codes, and those with JSON in one address, as DynamoDB's and Step
-// Functions', the status of any other refusal.
-// https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/Programming.Errors.html
+// denial returns the service's access denied error, which depends on its protocol. AWS JSON services, such as DynamoDB and Step Functions,
+// use status 400. https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/Programming.Errors.html
 // https://docs.aws.amazon.com/AmazonS3/latest/API/ErrorResponses.html
 // https://docs.aws.amazon.com/AWSEC2/latest/APIReference/errors-overview.html
 func (s speaker) denial() refusal {
@@ -47,7 +45,7 @@ func (s speaker) denial() refusal {
 	return refusal{"AccessDenied", http.StatusForbidden}
 }
 
-// called is the service that a request is for, also where the request is signed in its URL.
+// called identifies the service of a request, including a presigned one.
 func called(r *http.Request, body []byte) speaker {
 	header := r.Header
 	if credential := r.URL.Query().Get("X-Amz-Credential"); credential != "" && !strings.Contains(header.Get("Authorization"), "Credential=") {

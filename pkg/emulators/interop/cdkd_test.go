@@ -22,7 +22,7 @@ func besideCdkd(t *testing.T) *world {
 		t.Skip("CDKD does not name cdkd's program")
 	}
 	w := newWorld(t)
-	w.env = append(w.env, state.FormatVariable+"=8") // what every cdkd reads
+	w.env = append(w.env, state.FormatVariable+"=8") // the format that every cdkd release reads
 	return w
 }
 
@@ -34,12 +34,12 @@ func (w *world) cdkd(line string) *exec.Cmd {
 type compared struct {
 	Stack   string
 	Changes []struct{ LogicalID, Action, ChangeType string }
-	// Outputs are Slipway's, the other two cdkd's.
+	// Slipway sets Outputs. cdkd sets OutputChanges and Children.
 	Outputs, OutputChanges []struct{ Name string }
 	Children               []compared
 }
 
-// listed are the changes, a line each. Outputs count where no resource changes.
+// listed returns one line per change. It includes outputs only if no resource changes.
 func listed(stacks []compared) (lines []string) {
 	for _, s := range stacks {
 		for _, c := range s.Changes {
@@ -77,7 +77,7 @@ func (w *world) expect(got []string, want ...string) {
 	}
 }
 
-// tool is one of the two, with what it spells its own way.
+// tool is Slipway or cdkd, with the commands and flags in which they differ.
 type tool struct {
 	command func(*world, string) *exec.Cmd
 	diff    func(*world) []string
@@ -155,7 +155,7 @@ func (w *world) life(app string, actor, other tool) {
 
 func must2[T any](v T, _ string, err error) T { return must(v, err) }
 
-// added is what each format has brought, to the record or to the resource Jobs.
+// added has the fields that each format version added, to the stack's state or to the resource Jobs.
 var added = map[int]struct{ record, resource string }{
 	9:  {record: `{"exportNames": []}`},
 	10: {resource: `{"observedBaselineRefused": true, "observedBaselineRefusalReason": "unverifiable-parameter"}`},
@@ -169,7 +169,7 @@ var added = map[int]struct{ record, resource string }{
 	18: {resource: `{"referenceProvenance": {"{{resolve:ssm:/secure}}": {"region": "us-east-1", "versions": ["1"], "versionsSent": true}}}`},
 }
 
-// The releases that write these formats need not be at hand: the record that cdkd has written gets their members, one format after the other.
+// This test does not need the cdkd releases that write these formats. It adds each format's fields to the state that cdkd has written.
 func TestNewerFormatsKeepTheirVersionAndTheirMembers(t *testing.T) {
 	w := besideCdkd(t)
 	w.write("messaging", 1, 1, nil)

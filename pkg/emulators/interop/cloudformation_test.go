@@ -51,7 +51,7 @@ func (w *world) await(name string) *cfn.Stack {
 	}
 }
 
-// named are the physical IDs that stacks of CloudFormation have, by logical ID.
+// named returns the physical IDs of the resources in CloudFormation stacks, by logical ID.
 func (w *world) named() map[string][]string {
 	ids := map[string][]string{}
 	for _, s := range must(w.cfn.API.DescribeStacks(w.Context(), &cloudformation.DescribeStacksInput{})).Stacks {
@@ -66,8 +66,8 @@ func (w *world) named() map[string][]string {
 	return ids
 }
 
-// oneOwner checks that each of the first resources has one. It is CloudFormation's while a stack has it, and else Slipway's; a record
-// that names it beside a stack must be one that Slipway does not act on.
+// oneOwner checks that each original resource has exactly one owner. That is CloudFormation while a stack contains the resource, and
+// otherwise Slipway. If Slipway's state lists the resource too, Slipway must not act on that state.
 func (w *world) oneOwner(first map[string][]string, after string) {
 	named, root, kid := w.named(), w.record("App"), w.record("App~Kid")
 	for id, was := range first {
@@ -76,7 +76,7 @@ func (w *world) oneOwner(first map[string][]string, after string) {
 		if recorded != nil && (len(owners) == 0 || root.Handover() == nil) {
 			owners = append(owners, recorded.PhysicalID)
 		}
-		if len(owners) != 1 || owners[0] != was[0] && id != "Policy" { // which has no ID of its own
+		if len(owners) != 1 || owners[0] != was[0] && id != "Policy" { // the policy has no ID of its own
 			w.Errorf("after %s, %s %v is owned as %v", after, id, was, owners)
 		}
 	}
@@ -85,8 +85,8 @@ func (w *world) oneOwner(first map[string][]string, after string) {
 	}
 }
 
-// destroysNothing checks a stack whose record is marked after a kill. A command settles the dead run first: an export that had only its
-// records left to remove is over then, and else the command is refused.
+// destroysNothing checks a stack whose state is still marked after a kill. A command first recovers the interrupted run. That completes an
+// export that only had its state left to remove. In all other cases the command must fail.
 func (w *world) destroysNothing(first map[string][]string) (over bool) {
 	w.Helper()
 	said, err := w.slipway("destroy App --dry-run").CombinedOutput()
@@ -168,7 +168,7 @@ func TestAStackMovesToSlipwayAndBackThoughItIsKilled(t *testing.T) {
 		}
 		t.Logf("round %d: %d kills, %d looks at the owners", round+1, kills, looks)
 	}
-	w.does(migrate + word) // which finds every resource alive
+	w.does(migrate + word) // this verifies that every resource still exists
 	w.keepsSecrets()
 }
 

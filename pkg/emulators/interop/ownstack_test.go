@@ -24,7 +24,7 @@ import (
 
 const deployInOwnStacks = "deploy App --yes --force-stateful-recreation --cloudformation AWS::SQS::Queue,AWS::DynamoDB::Table"
 
-// subject is a resource type that takes the last resort.
+// subject is a resource type that is provisioned through the CloudFormation fallback.
 type subject struct {
 	typeName string
 	// properties returns a version of the resource. Another size is an update, and another shape is a replacement.

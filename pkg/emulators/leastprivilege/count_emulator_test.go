@@ -13,10 +13,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// counting is the file that infra/cost computes from.
+// counting is the file from which infra/cost computes its estimates.
 const counting = "../../../infra/testdata/counts.json"
 
-// counted is what one deploy takes.
+// counted is the usage of one deploy.
 type counted struct {
 	What        string         `json:"what"`
 	Resources   int            `json:"resources"`
@@ -24,10 +24,10 @@ type counted struct {
 	Transitions int            `json:"transitions"` // of all executions
 	Looks       int            `json:"looks"`       // waits for the end of a stack
 	Invocations map[string]int `json:"invocations"` // by function
-	Requests    map[string]int `json:"requests"`    // by action, those of the caller among them
+	Requests    map[string]int `json:"requests"`    // by action, including the caller's
 }
 
-// queues is an app of one stack with so many queues, each of which waits for none.
+// queues returns an app of one stack with n independent queues.
 func queues(n int, timeout string) map[string]string {
 	var resources []string
 	for i := range n {
@@ -39,9 +39,8 @@ func queues(n int, timeout string) map[string]string {
 	}
 }
 
-// count counts transitions, invocations and requests of a first deploy of 50 resources and of
-// one that changes nothing. The emulated services answer at once: a resource that takes its time is polled, which takes
-// a transition more for every look.
+// count counts transitions, invocations and requests of a first deploy of 50 resources and of one that changes nothing. The emulated
+// services respond immediately. On AWS, each poll of a slow resource would add a transition.
 func (w *world) count() {
 	w.Helper()
 	w.rules(`,"roles":[{"arn":"` + role + `"}]`)
@@ -56,7 +55,7 @@ func (w *world) count() {
 		for _, h := range runs {
 			history, err := w.executor.History(w.Context(), executions+h.Execution, 0)
 			if err != nil || h.Inline {
-				continue // it is of the deploy before, or counted with its deployment
+				continue // it belongs to the previous deploy, or is counted with its deployment
 			}
 			c.Executions++
 			for _, e := range history {
@@ -81,8 +80,8 @@ func (w *world) count() {
 	var known []counted
 	w.must(json.Unmarshal(b, &known))
 	for i, c := range got {
-		// How often a deployment looks for its stacks' runs is a matter of luck where waits take no time. A look is two
-		// invocations of the planner and three transitions; the rest is the same every time.
+		// When waits take no time, the number of times that a deployment polls its stacks' runs varies. Each poll takes two planner
+		// invocations and three transitions. The other counts are deterministic.
 		if c.rest() != known[i].rest() || c.Executions != known[i].Executions || c.Invocations["provisioner"] != known[i].Invocations["provisioner"] {
 			w.Errorf("%s takes %d transitions and %v invocations; infra/testdata/counts.json says %d and %v", c.What, c.Transitions, c.Invocations, known[i].Transitions, known[i].Invocations)
 		}

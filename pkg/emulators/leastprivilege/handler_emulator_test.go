@@ -14,8 +14,8 @@ import (
 // handlerFunction is the function that handles the custom resources of this suite's apps.
 const handlerFunction = "arn:aws:lambda:" + region + ":" + account + ":function:handler"
 
-// handler is Lambda with that function. It puts its response through the URL that it is given, whose signer the recording
-// then has as the one who makes the call.
+// handler simulates Lambda for that function. It uploads its response to the presigned URL, so the recording attributes the call to the
+// URL's signer.
 type handler struct{ w *world }
 
 // secretResource is the logical ID of the resource for which the handler responds with a secret.
@@ -66,8 +66,8 @@ func answer(req *http.Request, status int, body string) *http.Response {
 	}
 }
 
-// byHeader moves the signature of a presigned request to where the others have theirs. The emulator looks up the credentials of
-// presigned requests alone, and it does not know those of this suite.
+// byHeader moves the signature of a presigned request into its header. The emulator verifies only presigned requests, and it does not know
+// this suite's credentials.
 func byHeader(req *http.Request) *http.Request {
 	query := req.URL.Query()
 	if !query.Has("X-Amz-Signature") {
@@ -84,7 +84,7 @@ func byHeader(req *http.Request) *http.Request {
 	return req
 }
 
-// sessionOf is STS's answer to who assumes a role: an hour with this access key.
+// sessionOf returns an AssumeRole response with the given access key, valid for an hour.
 func sessionOf(key string) string {
 	return `<AssumeRoleResponse xmlns="https://sts.amazonaws.com/doc/2011-06-15/"><AssumeRoleResult><Credentials><AccessKeyId>` + key +
 		`</AccessKeyId><SecretAccessKey>secret</SecretAccessKey><SessionToken>token</SessionToken><Expiration>` +

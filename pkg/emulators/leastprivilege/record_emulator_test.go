@@ -29,7 +29,7 @@ const recording = "../../../infra/testdata/calls.jsonl"
 
 // app is an app of two stacks: one with everything that makes a function call AWS, and one that imports from it.
 func app(t *testing.T, shown string) map[string]string {
-	// Before and after an update together are more than an item of the table takes.
+	// The values before and after an update together exceed DynamoDB's item size limit.
 	big, err := json.Marshal(shown + strings.Repeat("x", 200_000))
 	if err != nil {
 		t.Fatal(err)
@@ -128,11 +128,11 @@ func (w *world) rules(roles string) {
 	w.put(stateBucket, admission.PolicyKey, []byte(`{"version":1,"rules":[{"principals":["`+userID+`"],"inboxes":["ci"],"stacks":["*"],"commands":["deploy","destroy","rollback","plan","cancel"],"options":["*"]`+roles+`}]}`))
 }
 
-// TestEveryCallOfWholeRunsIsRecorded plays what control planes are for, once under an execution role and once with the
-// functions' own rights, and what becomes of runs that die.
+// TestEveryCallOfWholeRunsIsRecorded exercises a control plane's features, once under an execution role and once with the functions' own
+// permissions. It also covers the recovery of interrupted runs.
 func TestEveryCallOfWholeRunsIsRecorded(t *testing.T) {
 	if emulators := os.Getenv("SLIPWAY_TEST_EMULATOR"); emulators == "moto" {
-		return // it has neither the conditions of S3 nor every service that is called
+		return // moto lacks S3's conditional requests and some of the services
 	}
 	w := newWorld(t)
 	w.secretAttribute()
@@ -144,7 +144,7 @@ func TestEveryCallOfWholeRunsIsRecorded(t *testing.T) {
 		files := func(shown int) map[string]string {
 			files := app(t, fmt.Sprint(shown+i))
 			if roles != "" {
-				// Handlers are called under an execution role alone.
+				// Custom resource handlers are invoked only under an execution role.
 				files["web.template.json"] = strings.Replace(files["web.template.json"], `"Resources":{`, fmt.Sprintf(`"Resources":{"Thing":%s,`, thing(shown)), 1)
 			}
 			return files
@@ -165,7 +165,7 @@ func TestEveryCallOfWholeRunsIsRecorded(t *testing.T) {
 	w.upkeep()
 	w.rollout()
 	w.compare()
-	// What comes after is counted, and not recorded.
+	// The remaining calls are counted but not recorded.
 	w.count()
 }
 
@@ -181,7 +181,7 @@ func (w *world) secretAttribute() {
 	w.want(w.byCaller(runlog.CommandDestroy, "", asm, nil), runlog.ResultSucceeded, "the destroy of a secret attribute")
 }
 
-// inbox puts an archive into an inbox; its deployment is told of twice.
+// inbox uploads an archive to an inbox, and delivers its event twice.
 func (w *world) inbox(i int) {
 	w.Helper()
 	key := fmt.Sprintf("inbox/ci/app-%d.zip", i)
@@ -199,8 +199,8 @@ func (w *world) inbox(i int) {
 	w.must(err)
 }
 
-// deadRuns has two runs die in the midst of a creation: the next run settles the first, the janitor the second. Then the
-// janitor sweeps.
+// deadRuns interrupts two runs during a create. The next run recovers the first, and the janitor recovers the second. Then the janitor
+// sweeps.
 func (w *world) deadRuns(i int) {
 	w.Helper()
 	planner := w.planes["planner"].Engine
@@ -231,8 +231,8 @@ func (w *world) deadRuns(i int) {
 	w.call("janitor", run.SettleInput{Action: run.ActionSweep}, &swept)
 }
 
-// dieInTheMidst opens a deployment and its stack's run, and loses the call of its first operation; nobody goes on with it.
-// It returns the stack's run.
+// dieInTheMidst opens a deployment and its stack's run, loses the call of the first operation, and abandons the run. It returns the ID of
+// the stack's run.
 func (w *world) dieInTheMidst(deployment string) string {
 	w.Helper()
 	var step run.Step
@@ -247,7 +247,7 @@ func (w *world) dieInTheMidst(deployment string) string {
 	}
 	child := wave.Items[0].ChildRun
 	opened := ask(run.ActionOpen, child, 0)
-	for opened.Kind == run.StepWait { // it settles the one before
+	for opened.Kind == run.StepWait { // the run is recovering the previous one
 		opened = ask(run.ActionNext, child, 1)
 	}
 	wave = ask(run.ActionNext, child, 1)
@@ -267,7 +267,7 @@ var (
 	executionHash = regexp.MustCompile(`-[0-9a-f]{12}-([a-z]+-\{run\})`)
 )
 
-// compare holds what was recorded against the recording in the repository.
+// compare checks the recorded calls against the recording in the repository.
 func (w *world) compare() {
 	w.Helper()
 	got, err := w.recorder.Calls()

@@ -36,7 +36,8 @@ const (
 	alarm          = "job-errors"
 )
 
-// bothExecutions are those of rollouts: Step Functions is asked for the recording's sake, and then this process.
+// bothExecutions controls the executions of rollouts. It calls Step Functions so that the call is recorded, and then uses the in-process
+// executor.
 type bothExecutions struct {
 	theirs, ours durable.Executions
 	callers      remote.Starter
@@ -53,7 +54,7 @@ func (x bothExecutions) Start(ctx context.Context, name string, input []byte) er
 }
 
 func (x bothExecutions) Ending(ctx context.Context, name string) (string, error) {
-	_, _ = x.theirs.Ending(ctx, "rollout") // its name is another one each time
+	_, _ = x.theirs.Ending(ctx, "rollout") // the real name differs in every run
 	return x.ours.Ending(ctx, name)
 }
 
