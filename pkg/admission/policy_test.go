@@ -40,7 +40,7 @@ func TestDecide(t *testing.T) {
 		name string
 		ask  Ask
 		role string
-		want string // what the refusal says, "" for a grant
+		want string // the text of the denial, or "" if the request is allowed
 	}{
 		{"what a rule allows", web(nil), "", ""},
 		{"by the inbox", web(func(a *Ask) { a.Who = Who{Inbox: "web"} }), "", ""},

@@ -113,7 +113,7 @@ func (p *Publisher) Publish(ctx context.Context, a assembly.Asset, env Env) (Out
 	out := Outcome{Status: Present}
 	type missing struct {
 		Location
-		ctx context.Context // names the account
+		ctx context.Context // carries the destination's account
 	}
 	var todo []missing
 	for _, d := range a.Destinations {

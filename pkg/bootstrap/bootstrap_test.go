@@ -183,7 +183,7 @@ func TestWhatARemovedControlPlaneHasLeftIsTakenBackByTheNext(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	// While the stack stands there is nothing to be taken back.
+	// While the stack has state, Recall restores nothing.
 	if err := Recall(ctx, states, "P", "eu-west-1"); err != nil {
 		t.Fatal(err)
 	}

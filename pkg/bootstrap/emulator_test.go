@@ -91,7 +91,7 @@ func TestABucketIsMadeOnceAndWhatIsSetOtherwiseStays(t *testing.T) {
 	})
 }
 
-// conditions tries whether a bucket's policy denies only what its condition says.
+// conditions probes whether the emulator evaluates the conditions in a bucket policy.
 func conditions(client *s3.Client, account string) emulators.Capability {
 	return emulators.Capability{
 		Name:  "S3: PutObject looks at the conditions of the bucket's policy",

@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/statebucket"
 )
 
-// bare is an S3 whose buckets have nothing set: those that are there from the beginning, and those that are made.
+// bare is a fake S3 whose buckets, both existing and new, have no settings.
 type bare struct {
 	mu      sync.Mutex
 	buckets map[string]bool
@@ -58,8 +58,8 @@ func (b *bare) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// TestWhatMakingTheStateBucketNeedsIsWhatIsDocumented plays the calls of `bootstrap --bucket-only` for an account without a
-// state bucket, with a bare one, and with one of earlier times, and holds them against the policy.
+// TestWhatMakingTheStateBucketNeedsIsWhatIsDocumented checks the calls of `bootstrap --bucket-only` against the policy. It covers accounts
+// with no state bucket, an unconfigured one, and a legacy one.
 func TestWhatMakingTheStateBucketNeedsIsWhatIsDocumented(t *testing.T) {
 	const account, region, key = "111122223333", "eu-west-1", "AKIAEXAMPLE"
 	name := statebucket.DefaultName(account)
@@ -95,7 +95,7 @@ func TestWhatMakingTheStateBucketNeedsIsWhatIsDocumented(t *testing.T) {
 			used[c.Action+" "+c.Resource] = true
 		}
 	}
-	// S3 asks for it with the header of CreateBucket that says whose the objects are.
+	// S3 requires this permission if CreateBucket has the object ownership header.
 	used["s3:PutBucketOwnershipControls arn:aws:s3:::"+name] = true
 	for _, s := range needed.Statement {
 		for _, action := range s.Action {

@@ -14,10 +14,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
 )
 
-// willing answers every call, and counts those that make a repository.
+// willing accepts every call, and counts those that create a repository.
 type willing struct {
 	repositories int
-	// deleted: the repository does not exist.
+	// deleted is true if the repository does not exist.
 	deleted bool
 }
 

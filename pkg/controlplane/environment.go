@@ -127,7 +127,7 @@ func ReadEnvironment(get func(string) string) (Environment, error) {
 // Account returns the control plane's account.
 func (e Environment) Account() string { return e.RunStateMachine.AccountID }
 
-// executionARN is the ARN of an execution of the run state machine, whichever version or alias of it is named.
+// executionARN is the ARN of an execution of the run state machine, without any version or alias.
 func (e Environment) executionARN(name string) string {
 	machine, _, _ := strings.Cut(strings.TrimPrefix(e.RunStateMachine.Resource, "stateMachine:"), ":")
 	a := e.RunStateMachine

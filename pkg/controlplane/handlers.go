@@ -28,7 +28,7 @@ func (p *Plane) Publisher(ctx context.Context, payload []byte) ([]byte, error) {
 	return p.Engine.HandlePublisher(ctx, payload)
 }
 
-// Janitor settles a run whose execution has died, sweeps for all of those, or does what a schedule asks for.
+// Janitor recovers a run whose execution has died, sweeps for all such runs, or performs a scheduled action.
 func (p *Plane) Janitor(ctx context.Context, payload []byte) ([]byte, error) {
 	switch aboutOf(payload).Action {
 	case run.ActionSweep:
@@ -41,8 +41,8 @@ func (p *Plane) Janitor(ctx context.Context, payload []byte) ([]byte, error) {
 	return p.expire(ctx, p.Engine.HandleJanitor, payload)
 }
 
-// expire lets the journal of a run go, some time after its end. It comes after everything else: the run is
-// closed and its lock free. Should it fail, the journal stays, which costs a little storage and nothing else.
+// expire calls handle, and then sets the TTL on the run log entries of each run that has ended. By then the run is closed and its lock is
+// released. If setting the TTL fails, the entries remain, which only costs a little storage.
 func (p *Plane) expire(ctx context.Context, handle func(context.Context, []byte) ([]byte, error), payload []byte) ([]byte, error) {
 	ctx, wait := sendInBackground(ctx)
 	defer wait()
@@ -58,7 +58,7 @@ func (p *Plane) expire(ctx context.Context, handle func(context.Context, []byte)
 	return out, nil
 }
 
-// endedRuns returns the runs that an answer of the planner or the janitor says are over.
+// endedRuns returns the runs that have ended, according to a response of the planner or the janitor.
 func endedRuns(payload, answer []byte) []string {
 	var asked struct {
 		Action string `json:"action"`

@@ -104,7 +104,7 @@ func (s *sending) wait() {
 // bus is an EventBridge event bus.
 type bus struct {
 	put func(context.Context, *eventbridge.PutEventsInput, ...func(*eventbridge.Options)) (*eventbridge.PutEventsOutput, error)
-	// machine is the ARN by which rules tell control planes apart.
+	// machine is the state machine's ARN, which EventBridge rules use to distinguish control planes.
 	name, machine string
 	logger        *slog.Logger
 }

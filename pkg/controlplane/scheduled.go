@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// What schedules ask of the janitor, besides its sweep.
+// The janitor's scheduled actions, other than the sweep.
 const (
 	ActionDrift   = "drift"
 	ActionCollect = "gc"
@@ -40,8 +40,8 @@ func (p *Plane) sweep(ctx context.Context, payload []byte) ([]byte, error) {
 	return out, errors.Join(sweepErr, err)
 }
 
-// withDrift adds to the planner's last answer for a scheduled run how many resources have drifted, which becomes a metric. The runs of
-// callers report to those, and leave nothing here.
+// withDrift adds the number of drifted resources to the planner's final response for a scheduled drift check. That number becomes a metric.
+// A check that a caller started reports to the caller instead, so nothing is added.
 func (p *Plane) withDrift(ctx context.Context, payload, answer []byte) ([]byte, error) {
 	var asked run.PlannerInput
 	var ended run.Ended

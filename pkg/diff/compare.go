@@ -15,7 +15,7 @@ import (
 type leaf struct {
 	path         []string
 	old, new     any
-	hadOld, gone bool // there was an old value; there is no new one
+	hadOld, gone bool // hadOld means that there was an old value, and gone that there is no new one
 }
 
 // comparer compares the properties of one resource.

@@ -146,7 +146,7 @@ func (c *comparer) property(path []string) (p *schema.Property, free bool) {
 	return nil, false
 }
 
-// unordered reports whether the order of a list has no meaning: the schema says so, or it holds tags.
+// unordered reports whether the order of a list is irrelevant, either because the schema says so or because it is a list of tags.
 func (c *comparer) unordered(path []string, a, b []any) bool {
 	p, _ := c.property(path)
 	if p != nil && p.Unordered {

@@ -20,7 +20,7 @@ func TestALivePropertyHasToHoldWhatTheTemplateHasSet(t *testing.T) {
 	for _, c := range []struct {
 		what, typeName     string
 		recorded, live     string
-		differs, direct    bool // by Cloud Control's route; by a direct provider's
+		differs, direct    bool // the expected result with Cloud Control, and with an SDK provider
 		unsure, unsureThen bool
 	}{
 		{"the same", "", `{"P":"a"}`, `{"P":"a","Q":"b"}`, false, false, false, false},

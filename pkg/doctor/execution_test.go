@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// TestWhatExecutionRolesLackIsNamed has a role for each stack, and the control plane's own stacks, which no such role works on.
+// TestWhatExecutionRolesLackIsNamed uses one role per stack. It includes the control plane's own stacks, which have no execution role.
 func TestWhatExecutionRolesLackIsNamed(t *testing.T) {
 	const account, hidden = "111122223333", "arn:aws:iam::111122223333:policy/hidden"
 	role := func(name string) string { return "arn:aws:iam::" + account + ":role/team/" + name }

@@ -22,7 +22,7 @@ func policies(t *testing.T, texts ...string) (out []iampolicy.Document) {
 	return out
 }
 
-// told is a list of lacks, an entry for each.
+// told formats each missing permission as a string.
 func told(lacks []Lack) []string {
 	var out []string
 	for _, l := range lacks {

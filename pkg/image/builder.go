@@ -156,7 +156,7 @@ func checkDirectory(dir, file string) error {
 	}
 	if file == "" {
 		if _, err := os.Stat(filepath.Join(dir, "Containerfile")); err == nil {
-			return nil // podman's name
+			return nil // Podman's name for a Dockerfile
 		}
 	}
 	return fmt.Errorf("there is no %s", path)

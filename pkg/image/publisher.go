@@ -39,7 +39,7 @@ func (p *Publisher) PublishImage(ctx context.Context, a assembly.Asset, env asse
 	out := asset.Outcome{Status: asset.Present}
 	type missing struct {
 		Place
-		ctx context.Context // names the account
+		ctx context.Context // carries the destination's account
 	}
 	var todo []missing
 	for _, d := range a.Destinations {

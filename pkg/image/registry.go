@@ -64,7 +64,7 @@ func (r Remote) open(ctx context.Context, at Place) (name.Tag, []remote.Option, 
 func (r Remote) logIn(ctx context.Context, at Place, b *Builder) {
 	repository, auth, err := r.Find(ctx, at)
 	if err != nil {
-		return // the push will say so
+		return // the push will report the error
 	}
 	if given, err := authn.Authorization(ctx, auth); err == nil && given.Password != "" {
 		b.logIn(ctx, repository.RegistryStr(), given.Username, given.Password)

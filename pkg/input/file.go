@@ -58,7 +58,7 @@ func Until[T any](ctx context.Context, do func() (T, error)) (T, error) {
 	}
 }
 
-// Size refuses a size over the limit.
+// Size returns an error if size exceeds the limit.
 func Size(size, limit int64) error {
 	if size <= limit {
 		return nil

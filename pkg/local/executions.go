@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/localdb"
 )
 
-// executions keeps the executions of the local state machines in the local database, without their histories.
+// executions stores the executions of the local state machines in the local database, without their histories.
 type executions struct{ db *sql.DB }
 
 var _ asl.Store = (*executions)(nil)

@@ -25,7 +25,7 @@ type Pace struct {
 	At     time.Time `json:"at"`
 }
 
-// Limited reports whether the pace holds anything back.
+// Limited reports whether there is a rate limit.
 func (p Pace) Limited() bool { return p.PerSecond > 0 }
 
 // Learn returns the pace after a wave that took d, by additive increase and multiplicative decrease. A throttled wave halves the rate;

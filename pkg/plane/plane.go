@@ -90,7 +90,7 @@ type Capabilities struct {
 	Published func(ctx context.Context) ([]unused.Storage, error)
 	// FunctionLogs returns the reader of a stack's log groups, in a mode that has credentials for the stack. It also works after Close.
 	FunctionLogs func(stack runlog.StackRef) functionlogs.Reader
-	// Clock times the events of the plane's runs, where that is not the machine's clock.
+	// Clock is the clock that timestamps the events of runs, if it differs from the system clock.
 	Clock clock.Clock
 	// FollowEvery is the minimum interval between polls of a run, in a mode where each poll is a request.
 	FollowEvery time.Duration

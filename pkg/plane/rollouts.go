@@ -12,7 +12,7 @@ import (
 // Rollouts starts and controls rollouts. The command line reads their progress from the run log. Each call returns once the request is
 // stored durably. A denial is returned as diag.Diagnostics.
 type Rollouts interface {
-	// Begin records a rollout with its assembly, which is nil where it has no stacks. It completes the order's Origin.
+	// Begin stores a rollout and its assembly, and fills in the order's Origin. asm is nil for a rollout without stacks.
 	Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets, asm *assembly.Assembly) error
 	Decide(ctx context.Context, id string, d spec.Decision) error
 	Cancel(ctx context.Context, id, by string) error

@@ -137,7 +137,7 @@ func (b *imageUpload) noted(ctx context.Context, id string) (string, error) {
 		return body, err
 	}, nil)
 	if err != nil {
-		return "", failed // what is gone, or was never whole, is made again
+		return "", failed // a missing or incomplete image is rebuilt
 	}
 	parts := []string{n.Manifest, image.Digest(i.Config)}
 	for _, l := range i.Layers {

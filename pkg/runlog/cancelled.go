@@ -5,13 +5,13 @@ import "strings"
 // A run that was stopped early has the result FAILED. These failure summaries distinguish it from a run with an error. They are stored,
 // so their text must not change.
 const (
-	// SummaryCancelled may be followed by who has cancelled the run.
+	// SummaryCancelled may be followed by the name of the user who cancelled the run.
 	SummaryCancelled = "the run was cancelled"
 	// SummaryNotBegun means that the deployment ended before this stack's run started.
 	SummaryNotBegun = "the run was not begun"
 )
 
-// Cancelled reports whether the failure is that somebody has cancelled the run. f may be nil.
+// Cancelled reports whether the failure is a cancellation. f may be nil.
 func (f *Failure) Cancelled() bool { return f != nil && strings.HasPrefix(f.Summary, SummaryCancelled) }
 
 // NotBegun reports whether the failure is that the run never started. f may be nil.

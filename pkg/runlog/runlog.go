@@ -22,7 +22,7 @@ import (
 // Errors that callers handle. Any other error is a failure of the store, and the call can be retried.
 var (
 	ErrNotFound = errors.New("run log entry not found")
-	// ErrExists: CreateRun found a header under that id.
+	// ErrExists is returned by CreateRun if a run with that ID exists.
 	ErrExists = errors.New("run already exists")
 	// ErrConflict means that the entry has changed since the caller read it.
 	ErrConflict = errors.New("run log entry changed meanwhile")
@@ -63,7 +63,7 @@ const (
 	// CommandRollback reverts the changes of failed deploys that the stack's rollback journal lists.
 	CommandRollback Command = "rollback"
 	CommandPlan     Command = "plan" // compute and store the plan view, touch nothing
-	// CommandCancel cancels another run, for a caller that can't do it itself; it has nothing to do with stacks.
+	// CommandCancel cancels another run on behalf of a caller that can't do so itself. It involves no stacks.
 	CommandCancel Command = "cancel"
 )
 
@@ -101,8 +101,7 @@ type Failure struct {
 	LogicalID string `json:"logicalId,omitempty"`
 }
 
-// Header is the state of one run. Version belongs to the store: a write with another version than the
-// stored one is refused with ErrConflict.
+// Header is the state of one run. The store manages Version, and rejects a write with a stale version with ErrConflict.
 type Header struct {
 	RunID   string   `json:"runId"`
 	Kind    Kind     `json:"kind"`
@@ -187,7 +186,7 @@ type OpError struct {
 	Source string `json:"source,omitempty"`
 }
 
-// Op is the journal record of one operation of one run.
+// Op is the run log's record of one operation.
 type Op struct {
 	OpID      string   `json:"opId"`
 	Kind      string   `json:"kind"`   // plan.OperationKind
@@ -204,12 +203,12 @@ type Op struct {
 	Before json.RawMessage `json:"before,omitempty"`
 	// After is the resource's state entry after the operation. It is absent if the resource was deleted.
 	After json.RawMessage `json:"after,omitempty"`
-	// Masked are keyed digests of the secrets that After holds as "***", by path: what the sidecar will hold.
-	// After a failed update, they are those of the secrets that it has tried to change.
+	// Masked has keyed digests of the secrets that are redacted in After, by path. They are later saved in the sidecar. After a failed
+	// update, it has the digests of the secrets that the update tried to change.
 	Masked map[string]string `json:"masked,omitempty"`
-	// Attributes is where the run's vault has the attributes that After holds as "***", "" when none are secret.
+	// Attributes locates the secret attributes in the run's vault. After has "***" in their place. It is "" if no attribute is secret.
 	Attributes string `json:"attributes,omitempty"`
-	// PhysicalID is what the operation has made or is working on, as soon as it is known.
+	// PhysicalID identifies the operation's resource. It is set as soon as it is known.
 	PhysicalID string `json:"physicalId,omitempty"`
 	// Doubts counts the consecutive calls whose outcome was unknown.
 	Doubts int `json:"doubts,omitempty"`
@@ -219,7 +218,7 @@ type Op struct {
 	Drifted []string `json:"drifted,omitzero"`
 	// Former has the live values that the properties which an update adds had before it (provider.Request.Former).
 	Former json.RawMessage `json:"former,omitempty"`
-	// Stage is how far an operation of several calls has come; "" before the first has ended.
+	// Stage records the progress of an operation that takes several calls. It is "" until the first call has ended.
 	Stage  string           `json:"stage,omitempty"`
 	Handle *provider.Handle `json:"handle,omitempty"`
 	// NotBefore is the earliest useful moment for the next poll or attempt.
@@ -239,7 +238,7 @@ type Op struct {
 	FinishedAt time.Time `json:"finishedAt,omitzero"`
 	// Folded is unused: the engine neither sets nor reads it.
 	Folded bool `json:"folded,omitempty"`
-	// AcceptedAt is when the attempt has first got a handle to poll.
+	// AcceptedAt is when the provider first returned a handle in this attempt.
 	AcceptedAt time.Time `json:"acceptedAt,omitzero"`
 
 	Version int64 `json:"-"`

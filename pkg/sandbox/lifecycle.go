@@ -337,7 +337,7 @@ func settable(t *schema.Type, path []string) bool {
 	def := &t.Definition
 	for i, name := range path {
 		if def == nil {
-			return true // free JSON
+			return true // free-form JSON
 		}
 		p := def.Properties[name]
 		if p == nil {

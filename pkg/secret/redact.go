@@ -72,8 +72,8 @@ func encodedForms(v string) []string {
 		jsonText(quoted), jsonText(plain), quoted, plain, strings.Trim(strconv.QuoteToASCII(v), `"`),
 		url.QueryEscape(v), url.PathEscape(v), base64.StdEncoding.EncodeToString([]byte(v)), base64.URLEncoding.EncodeToString([]byte(v)),
 	}
-	// In the Base64 of a longer text a value begins at any of three offsets, and shares its first and last digits with what is
-	// around it.
+	// Inside a longer Base64 string, a value can start at any of three offsets, and its first and last characters depend on the surrounding
+	// bytes.
 	for before := range 3 {
 		for _, encoding := range []*base64.Encoding{base64.RawStdEncoding, base64.RawURLEncoding} {
 			digits := encoding.EncodeToString(append(make([]byte, before), v...))

@@ -142,7 +142,7 @@ func (w *world) supervise(id string) {
 	})
 }
 
-// disturb cancels the rollout, or stops its execution, in few histories.
+// disturb occasionally cancels the rollout or stops its execution.
 func (w *world) disturb() {
 	ctx := context.Background()
 	running, _ := w.executions.List(ctx, asl.Query{Machine: rolloutMachine, Status: asl.StatusRunning})

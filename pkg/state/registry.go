@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// cdkd keeps one stack name from being deployed under two prefixes of a bucket: a marker at the bucket's root says which one
-// has it. A marker's key has no account, so stacks below an account's prefix neither read nor remove one.
+// cdkd prevents one stack name from being deployed under two prefixes of a bucket. A marker at the bucket's root names the stack's prefix.
+// A marker's key has no account, so stacks below an account's prefix neither read nor remove one.
 
 func (s *Store) usesRegistry() bool { return !strings.Contains(s.prefix(), "/"+AccountsFolder+"/") }
 

@@ -20,14 +20,14 @@ import (
 
 const account = "111122223333"
 
-// fakeBucket is what S3 says of one bucket.
+// fakeBucket describes how fakeS3 responds for one bucket.
 type fakeBucket struct {
 	status int
 	region string
 	filled bool
 }
 
-// fakeS3 answers HeadBucket and ListObjectsV2, and keeps the owners that were expected.
+// fakeS3 serves HeadBucket and ListObjectsV2, and records the expected bucket owner of each request.
 type fakeS3 struct {
 	buckets map[string]fakeBucket
 
@@ -83,7 +83,7 @@ func TestTheBucketIsChosenAsCdkdChoosesIt(t *testing.T) {
 		{"a given name", statebucket.Choice{Bucket: "mine", From: "--state-bucket"}, map[string]fakeBucket{"mine": moved, now: full}, statebucket.Found{Name: "mine", Region: "ap-south-1"}, ""},
 		{"a given name that is not there", statebucket.Choice{Bucket: "mine", From: "SLIPWAY_STATE_BUCKET"}, map[string]fakeBucket{now: full}, statebucket.Found{}, "there is no state bucket mine"},
 		{"a given name that is denied", statebucket.Choice{Bucket: "mine", From: "cdk.json"}, map[string]fakeBucket{"mine": {status: 403}}, statebucket.Found{}, "another account's"},
-		// Nothing is said of the bucket: it must not pass for missing.
+		// An inconclusive response must not be mistaken for a missing bucket.
 		{"an answer that says nothing", statebucket.Choice{}, map[string]fakeBucket{now: {status: 400}, legacy: full}, statebucket.Found{}, "finding the region of bucket"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -156,7 +156,7 @@ func TestCallsWaitForTheBucketAndAFailedSearchIsBegunAgain(t *testing.T) {
 		}
 		return &memory.Objects{}, statebucket.Found{Name: "b"}, nil
 	})
-	end() // the search is not bound to who has begun it
+	end() // the search outlives the context that started it
 	<-begun
 	impatient, leave := context.WithCancel(t.Context())
 	leave()

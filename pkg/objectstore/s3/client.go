@@ -16,8 +16,8 @@ import (
 // NewClient returns a client for buckets in region; "" is the configuration's own. Its uploads satisfy a policy that demands the
 // encryption header.
 //
-// Checksums stay at the SDK's default, which sends a CRC and checks the one that comes back. A configuration
-// with an endpoint of its own (an emulator) gets path-style addresses: its host names no buckets.
+// Checksums stay at the SDK's default, which sends a CRC and checks the one that comes back. With a custom endpoint, such as an emulator,
+// the client uses path-style addressing, because the host has no bucket subdomains.
 func NewClient(cfg aws.Config, region string) *sdk.Client {
 	e := &encryption{}
 	e.client = sdk.NewFromConfig(cfg, func(o *sdk.Options) {

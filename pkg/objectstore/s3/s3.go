@@ -46,8 +46,8 @@ type Store struct {
 	// Client must work in the bucket's region.
 	Client API
 	Bucket string
-	// Owner is the account that must own the bucket; S3 refuses every call when another one does. It keeps
-	// state out of a bucket that somebody else has made under the expected name. Empty: not checked.
+	// Owner is the expected bucket owner. S3 rejects every call if another account owns the bucket, which keeps state out of a bucket that
+	// someone else created under the expected name. "" disables the check.
 	Owner string
 	// Clock times the delays between retries. Nil is real time.
 	Clock clock.Clock
@@ -179,7 +179,7 @@ func (s *Store) owner() *string {
 	return &s.Owner
 }
 
-// contentType lets the S3 console show what it is; cdkd sets the same.
+// contentType returns the content type for a key, so that the S3 console can display the object. cdkd sets the same types.
 func contentType(key string) *string {
 	if strings.HasSuffix(key, ".json") {
 		return aws.String("application/json")

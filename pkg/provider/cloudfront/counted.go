@@ -57,7 +57,7 @@ func counted(v any, t reflect.Type) any {
 	return out
 }
 
-// countedInTemplates are the lists that templates write as objects too.
+// countedInTemplates names the lists that templates also write as objects with Items and Quantity.
 var countedInTemplates = []string{"OriginGroups", "Members", "StatusCodes", "GeoRestriction"}
 
 // uncounted converts a response to JSON values, with plain lists instead of Items and Quantity.

@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// function is written in the stage DEVELOPMENT; AutoPublish copies that to LIVE.
+// function returns the provider for CloudFront functions. It writes to the DEVELOPMENT stage, and AutoPublish copies that to LIVE.
 func function() kind {
 	return kind{
 		Type: "AWS::CloudFront::Function", Identity: direct.ByName, Unmarkable: true, CreateOnly: []string{"Name"},

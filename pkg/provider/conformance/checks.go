@@ -330,13 +330,13 @@ func (l *life) eachCall(f fault) error {
 	return nil
 }
 
-// nilFault keeps a fault from happening until hit is cleared.
+// nilFault disables a fault until hit is cleared.
 func nilFault(f func(int, string) (error, bool), hit *bool) func(int, string) (error, bool) {
 	*hit = true
 	return f
 }
 
-// onlyOne checks that the call that makes a resource was sent once.
+// onlyOne checks that the call that creates a resource was sent once.
 func (l *life) onlyOne() error {
 	if l.c.Creates == "" {
 		return nil

@@ -34,7 +34,7 @@ var faultColumns = []faultColumn{
 type faultResults struct {
 	Type     string `json:"type"`
 	Emulator string `json:"emulator"`
-	// Without are the properties that were left out, because the emulator has them wrong.
+	// Without lists the properties that were omitted because the emulator handles them incorrectly.
 	Without []string `json:"without,omitempty"`
 	// Listed is the API call that counts the resources.
 	Listed string `json:"listed"`

@@ -86,7 +86,7 @@ func gatewayAttachment() direct.Kind[*ec2.Client] {
 	}
 }
 
-// gatewayOf is the one gateway that properties name.
+// gatewayOf returns the single gateway that the properties specify.
 func gatewayOf(properties map[string]any) (string, error) {
 	internet := direct.Text(properties["InternetGatewayId"])
 	vpn := direct.Text(properties["VpnGatewayId"])

@@ -18,7 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// launchedWith are the properties that RunInstances takes as they are, and that no facet changes.
+// launchedWith lists the properties that are passed unchanged to RunInstances and never updated.
 var launchedWith = strings.Fields(`AdditionalInfo BlockDeviceMappings CpuOptions EnclaveOptions HibernationOptions ImageId Ipv6AddressCount Ipv6Addresses
 	KernelId KeyName LaunchTemplate LicenseSpecifications NetworkInterfaces PrivateDnsNameOptions PrivateIpAddress RamdiskId SecurityGroups SubnetId`)
 

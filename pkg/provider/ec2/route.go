@@ -15,7 +15,7 @@ import (
 // destinations are the properties that name a route within its table.
 var destinations = []string{"DestinationCidrBlock", "DestinationIpv6CidrBlock", "DestinationPrefixListId"}
 
-// routeTargets are the properties that say where a route leads.
+// routeTargets are the properties that specify a route's target.
 var routeTargets = []string{
 	"EgressOnlyInternetGatewayId", "GatewayId", "InstanceId", "NatGatewayId", "NetworkInterfaceId",
 	"TransitGatewayId", "VpcEndpointId", "VpcPeeringConnectionId",

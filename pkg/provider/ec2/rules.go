@@ -221,7 +221,7 @@ func (r rule) written(recorded []rule, egress bool) map[string]any {
 // marked reports whether Slipway created the rule as a separate resource.
 func (r rule) marked() bool { return r.tags[direct.MarkKey] != "" }
 
-// among finds the rule of a list that is the same as this one.
+// among finds an equal rule in a list.
 func (r rule) among(list []rule) (rule, bool) {
 	i := slices.IndexFunc(list, func(e rule) bool { return e.key() == r.key() })
 	if i < 0 {

@@ -63,7 +63,7 @@ func putTenancy(ctx context.Context, c *call) error {
 		return &provider.Error{Kind: provider.KindImmutable, Code: "NotUpdatable", Message: "the tenancy of a VPC can only be changed to default"}
 	}
 	if !c.Has("InstanceTenancy") || c.Previous["InstanceTenancy"] == nil {
-		return nil // it had the default
+		return nil // the tenancy is already the default
 	}
 	_, err := c.Client.ModifyVpcTenancy(ctx, &ec2.ModifyVpcTenancyInput{VpcId: &c.PhysicalID, InstanceTenancy: types.VpcTenancyDefault})
 	return err

@@ -91,7 +91,7 @@ func (h policyCalls) read(ctx context.Context, c *call, model map[string]any) (e
 	return h.attached.into(ctx, c, model, "ManagedPolicyArns", "AttachedPolicies/*/PolicyArn")
 }
 
-// into reads a list into a model, if it is asked for.
+// into reads a list into a property of the model, if the call requests that property.
 func (a apiCall) into(ctx context.Context, c *call, model map[string]any, property, path string) error {
 	if !c.Asks(property) {
 		return nil

@@ -16,7 +16,7 @@ import (
 
 type call = direct.Call[*client]
 
-// client calls Lambda, and S3 for the archives that Lambda is given.
+// client calls Lambda, and also S3 for code archives.
 type client struct {
 	*lambda.Client
 	s3 *s3.Client

@@ -144,7 +144,7 @@ func (a Atoms) Plain(v any) any {
 	return mapped(v, func(s string) string { return once.Replace(s) })
 }
 
-// Own is the opposite of Plain.
+// Own is the inverse of Plain.
 func (a Atoms) Own(v any) any {
 	var pairs []string
 	for _, value := range a.longestFirst() {

@@ -37,7 +37,7 @@ var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindUnavailable: "HostedZoneAlreadyExists",
 })
 
-// follow notes the change that inSync is to wait for.
+// follow records a pending change, so that inSync waits for it.
 func follow(c *call, change *types.ChangeInfo) {
 	if change != nil && change.Status != types.ChangeStatusInsync {
 		c.Note("change", aws.ToString(change.Id))

@@ -119,7 +119,7 @@ const (
 	// autoDelete is the tag that the CDK sets on a bucket with autoDeleteObjects.
 	// https://docs.aws.amazon.com/cdk/api/v2/docs/aws-cdk-lib.aws_s3.Bucket.html#autodeleteobjects
 	autoDelete = "aws-cdk:auto-delete-objects"
-	// maxPages is how much of a bucket one step deletes, in pages of a thousand.
+	// maxPages is the number of pages, of 1,000 objects each, that one step deletes.
 	maxPages = 10
 )
 

@@ -142,7 +142,7 @@ func getInventories(ctx context.Context, c *call) (any, error) {
 	}
 }
 
-// dashed are the regions whose websites have a dash before the region.
+// dashed lists the regions whose website endpoints have a dash before the region.
 // https://docs.aws.amazon.com/general/latest/gr/s3.html#s3_website_region_endpoints
 var dashed = []string{
 	"us-east-1", "us-west-1", "us-west-2", "ap-southeast-1", "ap-southeast-2", "ap-northeast-1", "eu-west-1", "sa-east-1", "us-gov-west-1",

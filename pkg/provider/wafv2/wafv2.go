@@ -92,7 +92,7 @@ func keyOf(arn string) doc {
 	return doc{"Scope": scope, "Name": mapped.Text(parts, "2"), "Id": mapped.Text(parts, "3")}
 }
 
-// A template gives the bytes that a rule looks for in one of two ways.
+// A template specifies a rule's search string either as plain text or in Base64.
 const plain, encoded = "SearchString", "SearchStringBase64"
 
 func byteMatches(v any) []doc { return statements(v, "ByteMatchStatement") }

@@ -65,8 +65,8 @@ func (s *Store) decode(ctx context.Context, item map[string]types.AttributeValue
 	return runlog.Decode(name, body, v)
 }
 
-// discard removes the object of a document whose item was not written. An object that stays costs a little
-// storage until the bucket's lifecycle removes the run's objects; it is never read.
+// discard deletes a document's S3 object after its item could not be written. If that fails, the object is never read, and the bucket's
+// lifecycle rule removes it later.
 func (s *Store) discard(ctx context.Context, object string) {
 	if object == "" {
 		return

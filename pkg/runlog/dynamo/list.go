@@ -185,7 +185,7 @@ func (s *Store) headers(ctx context.Context, keys []map[string]types.AttributeVa
 		left := out.UnprocessedKeys[s.Table]
 		want.Keys = left.Keys
 		if len(out.Responses[s.Table]) > 0 {
-			n = 0 // it moves on
+			n = 0 // reset the backoff after progress
 		}
 	}
 	out := make([]runlog.Header, 0, len(keys))

@@ -27,7 +27,7 @@ const (
 	opSort     = "op#"
 )
 
-// The sort keys that follow every key with the prefix: '$' comes after '#'.
+// The upper bounds for the sort keys with each prefix. '$' sorts right after '#'.
 const (
 	eventSortEnd = "event$"
 	opSortEnd    = "op$"

@@ -16,7 +16,7 @@ import (
 type Store struct {
 	db   *sql.DB
 	stmt statements
-	// group writes operations and events, of which many come at once.
+	// group batches the writes of operations and events, which arrive in bursts.
 	group *localdb.Group
 }
 
@@ -29,7 +29,7 @@ type statements struct {
 
 var _ runlog.Store = (*Store)(nil)
 
-// What errors call the documents in the tables. The rest of an error names the run.
+// The names of the stored documents in error messages. The rest of each message identifies the run.
 const (
 	headerEntry = "the run's header"
 	opEntry     = "the operation's entry"
@@ -51,7 +51,7 @@ func New(db *sql.DB) (*Store, error) {
 		{&s.stmt.setHead, `INSERT INTO heads (account, region, name, run_id) VALUES (?1, ?2, ?3, ?4)
 			ON CONFLICT (account, region, name) DO UPDATE SET run_id = ?4`},
 		{&s.stmt.head, "SELECT run_id FROM heads WHERE account = ? AND region = ? AND name = ?"},
-		// The fence and the version are conditions of the one statement that writes.
+		// A single statement checks the fence and the version and performs the write.
 		{&s.stmt.insertOp, `INSERT INTO ops (run_id, op_id, version, body)
 			SELECT ?1, ?2, 1, ?3 FROM runs WHERE run_id = ?1 AND status = ?4 AND epoch = ?5
 			ON CONFLICT (run_id, op_id) DO NOTHING`},
@@ -255,7 +255,7 @@ func (s *Store) Ops(ctx context.Context, runID string) ([]runlog.Op, error) {
 	return out, nil
 }
 
-// Some returns the operations of a run with these ids, those that there are.
+// Some returns the operations of a run that have the given IDs. It omits those that don't exist.
 func (s *Store) Some(ctx context.Context, runID string, ids []string) ([]runlog.Op, error) {
 	out := make([]runlog.Op, 0, len(ids))
 	for _, id := range ids {

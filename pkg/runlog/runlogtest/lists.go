@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// ofLists are the promises that concern lists of runs.
+// ofLists has the contract tests for listing runs.
 var ofLists = contract.Promises[runlog.Store]{
 	"runs are listed newest first":                 listOrder,
 	"open runs are listed without the closed ones": listOpen,
@@ -45,7 +45,7 @@ func listOrder(t *testing.T, s runlog.Store) {
 	wantRuns(t, s, runlog.Filter{Since: at(2), Before: at(4)}, "a", "b")
 	wantRuns(t, s, runlog.Filter{Before: at(3), Limit: 1}, "b")
 	wantRuns(t, s, runlog.Filter{Since: at(3), Open: true}, "c", "a")
-	// An update does not make a run newer, and the list shows it as it stands.
+	// An update does not change a run's position in the list, but the list shows the updated header.
 	h, err := s.Header(ctx(), "d")
 	if err != nil {
 		t.Fatal(err)

@@ -54,15 +54,16 @@ const seldom = "+rarely"
 // driftOnly is the key of the actions that only drift detection needs. A deploy does not require them.
 const driftOnly = "+drift"
 
-// The occasions on which a resource needs more than its properties tell. They are keys beside these.
+// The situations in which a resource needs permissions that its properties don't imply. The permissions table uses them as keys, alongside
+// property names.
 const (
-	// Shifted: CodeDeploy moves an alias to its new version.
+	// Shifted means that CodeDeploy shifts an alias to its new version.
 	Shifted = "+shifted"
-	// Interfaces: a function may leave network interfaces in a subnet or a security group, which go before it.
+	// Interfaces means that a function may leave network interfaces in a subnet or security group. They must be deleted first.
 	Interfaces = "+interfaces"
 )
 
-// On returns what the direct provider of a type needs on an occasion, beside what Direct says.
+// On returns the permissions that a type's SDK provider needs in one of these situations, in addition to those from Direct.
 func On(occasion, typeName string) []Need {
 	return added(nil, typeName, direct()[typeName][occasion])
 }
@@ -84,7 +85,7 @@ func Occasional(typeName string) []Need {
 
 var readsSetting = lazy.Regexp(`:(Describe|Get|List)`)
 
-// added are needs with those of a list of actions that they lack.
+// added appends each of the space-separated actions that needs does not contain yet.
 func added(needs []Need, typeName, actions string) []Need {
 	for action := range strings.FieldsSeq(actions) {
 		action, elsewhere := strings.CutPrefix(action, "~")
@@ -95,8 +96,8 @@ func added(needs []Need, typeName, actions string) []Need {
 	return needs
 }
 
-// Direct returns what the direct provider of a type needs to create, read, change and delete a resource that has these properties. ok
-// is false for a type without a direct provider.
+// Direct returns the permissions that the SDK provider of a type needs to create, read, change and delete a resource that has these
+// properties. ok is false for a type without an SDK provider.
 func Direct(typeName string, properties map[string]any) (needs []Need, ok bool) {
 	by, ok := direct()[typeName]
 	for _, property := range slices.Sorted(maps.Keys(by)) {
@@ -133,8 +134,8 @@ var handlers = sync.OnceValue(func() *archive.Reader {
 	return file
 })
 
-// Handlers returns the actions that the registry lists for creating, reading, changing and deleting resources of a type, sorted. It
-// does not tell which of them are needed with some properties only.
+// Handlers returns the actions that the registry lists for creating, reading, changing and deleting resources of a type, sorted. The
+// registry does not say which of them only certain properties need.
 // https://docs.aws.amazon.com/cloudformation-cli/latest/userguide/resource-type-schema.html#schema-properties-handlers
 func Handlers(typeName string) []string {
 	actions, _, err := handlers().Read(typeName)

@@ -34,7 +34,7 @@ type Resource struct {
 	// Values has the attributes that are not strings, with their paths in the description.
 	Values map[string]string
 
-	// Fixed are the properties that Create sets and nothing changes.
+	// Fixed lists the properties that Create sets and that can't be updated.
 	Fixed     string
 	Renames   direct.Renames
 	Unhandled map[string]string
