@@ -134,7 +134,7 @@ func TestTheRunLogExpiresOnlyAfterAResponseThatEndsTheRun(t *testing.T) {
 	}
 }
 
-// serving makes the test binary a function instead.
+// serving is the environment variable that makes the test binary run as a Lambda function.
 const serving = "SLIPWAY_TEST_SERVE"
 
 func TestMain(m *testing.M) {
@@ -145,8 +145,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// runtimeAPI is the part of Lambda that a function talks to
-// (https://docs.aws.amazon.com/lambda/latest/dg/runtimes-api.html): one invocation, then silence.
+// runtimeAPI is a fake Lambda Runtime API (https://docs.aws.amazon.com/lambda/latest/dg/runtimes-api.html): it delivers one invocation and
+// no more.
 type runtimeAPI struct {
 	payload string
 	asked   bool

@@ -26,7 +26,7 @@ func (tr *trial) including() string {
 		"Fn::Transform":{"Name":"AWS::Include","Parameters":{"Location":"s3://%s/%s"}}}}}}`, strings.Repeat("x", macro.MaxInline), tr.plane.env.StateBucket, snippetKey)
 }
 
-// includes is whether the emulator runs the macro.
+// includes probes whether the emulator runs the macro.
 func includes(client *cloudformation.Client, body string) emulators.Capability {
 	return emulators.Capability{
 		Name: "CloudFormation: a change set runs AWS::Include", Cases: []string{"a snippet"},

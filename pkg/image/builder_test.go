@@ -117,7 +117,7 @@ func readCalls(t *testing.T, file string) (out []call) {
 	return out
 }
 
-// builds is the asset with an id of testdata/builds.
+// builds returns the asset with the given ID from testdata/builds.
 func builds(t *testing.T, id string) assembly.Asset {
 	t.Helper()
 	dir, err := filepath.Abs("testdata/builds")

@@ -221,7 +221,7 @@ func TestAnImageThatIsInterruptedAtEveryLayerArrivesOnce(t *testing.T) {
 	w.sentNothing(before)
 }
 
-// sentNothing checks that since a call only the submission was uploaded.
+// sentNothing checks that only the submission has been uploaded since the call with the given index.
 func (w *world) sentNothing(since int) {
 	w.Helper()
 	puts := 0

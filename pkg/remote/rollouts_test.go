@@ -263,7 +263,7 @@ func TestFalseClaimsInAnOrderGrantNoAccess(t *testing.T) {
 	s.refused(s.begin(ann), "dated in the future")
 	s.order.CreatedAt = time.Now()
 
-	// A driver without checks, for a stack that the order calls by another name than the assembly does.
+	// The driver has no checks, and the order names the stack differently from the assembly.
 	s.order.Stacks[0].Name = "hers"
 	s.order.Callback = ""
 	s.order.Drivers = []rollout.Driver{{Name: "own", Source: "def deploy():\n  register('own', run = lambda *_: " +

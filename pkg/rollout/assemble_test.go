@@ -59,7 +59,7 @@ func TestClashesAreListed(t *testing.T) {
 	}
 }
 
-// TestOneProgramDoesTheSame runs the assembled program as a host does that knows nothing of drivers.
+// TestOneProgramDoesTheSame runs the assembled program on a host that has no support for drivers.
 func TestOneProgramDoesTheSame(t *testing.T) {
 	w := newWorld(t, handler(odd))
 	source, err := Assemble(w.drivers)

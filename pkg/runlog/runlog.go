@@ -1,7 +1,6 @@
-// Package runlog defines the run log, which records the progress and history of every run. It has a header for each run, the operation
-// journal (the intent, handle and result of each operation), the events that users follow, and the current run of each stack. The
-// implementations are DynamoDB (control plane), objects in the state bucket (--direct) and a SQLite file (--local). All of them pass the
-// conformance suite in runlogtest.
+// Package runlog defines the run log, which records the progress and history of every run. It has a header for each run, the intent, handle
+// and result of each operation, the events that users follow, and the current run of each stack. The implementations are DynamoDB (control
+// plane), objects in the state bucket (--direct) and a SQLite file (--local). All of them pass the conformance suite in runlogtest.
 //
 // To fence a run is to raise its epoch, so that the store rejects operations from the processes that were executing it. Recovery does
 // this first.

@@ -115,8 +115,8 @@ func (a *accessLog) requestedBy(p *process, store objectstore.Store) objectstore
 
 // rights are the identities that a process acts for.
 type rights struct {
-	// writes has the stack of the process's own run and those of the dead runs that it recovers. reads also has the stacks of a
-	// deployment, which plans them all and leaves the writing to their own runs, unless that is an inline run.
+	// writes has the stack of the process's own run, and the stacks of the dead runs that it recovers. reads also has all stacks of a
+	// deployment. A deployment plans its stacks, but writes to one only in an inline run.
 	writes, reads []runlog.StackRef
 	searching     bool
 }

@@ -128,7 +128,7 @@ func (w *world) submitSeparately(o order) (runID string) {
 	return runID
 }
 
-// bucketAccount is what an engine that starts now knows of the bucket's account. Release 0.2.0 knew nothing of it, and so stored every
+// bucketAccount returns the bucket's account for an engine that starts now. Release 0.2.0 did not know that account, and so stored every
 // stack under cdkd's keys.
 func (w *world) bucketAccount() string {
 	if w.oldRelease {

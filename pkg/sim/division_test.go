@@ -43,7 +43,7 @@ type divided struct {
 	*world
 	graph    *division.Graph
 	division division.Division
-	// app are the outermost stacks of the division. The other stacks of the world are rivals for one export or slot.
+	// app has the outermost stacks of the division. The other stacks of the world are rivals for one export or slot.
 	app []*stack
 }
 

@@ -26,7 +26,7 @@ type race struct {
 	// deployments are the deploys that anybody has requested, by run ID. writes are the changes to the stack's resources, in order.
 	deployments map[string]deployment
 	writes      []cloudWrite
-	// discarded is the number of writes up to the last one of an approved revert. Somebody has agreed to lose what they changed.
+	// discarded counts the writes up to and including the last write of an approved revert. The approver has agreed to lose their changes.
 	discarded int
 	// requested has the IDs of all runs that rollouts have requested, including plans.
 	requested map[string]bool
@@ -41,7 +41,8 @@ type racer struct {
 	of *racer
 	// app is the version that it deploys. A revert has none.
 	app *stack
-	// age orders the rollouts: a newer one has a greater age. A retry has that of the failed rollout, unless it may overwrite newer work.
+	// age orders the rollouts, and is greater for newer ones. A retry inherits the age of the failed rollout, unless it may overwrite newer
+	// work.
 	age int
 	// start is the moment at which the rollout began.
 	start moment

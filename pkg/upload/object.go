@@ -69,8 +69,8 @@ type block struct {
 	body []byte
 }
 
-// OpenObject opens an object. Every later read is of the version that it has found, and a small object needs no further request. owner
-// is the account that must own the bucket. ctx is that of all reads.
+// OpenObject opens an object. All later reads use the same version and ctx. A small object needs no further request. owner is the expected
+// bucket owner.
 func OpenObject(ctx context.Context, api ObjectAPI, bucket, owner string, ref Ref) (*Object, error) {
 	o := &Object{Ref: ref, ctx: ctx, api: api, bucket: bucket, owner: owner}
 	err := o.readBeginning()

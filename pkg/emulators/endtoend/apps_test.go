@@ -140,7 +140,7 @@ func (app example) lives(w *world, u user, mode string, versions map[string]stri
 		}
 		return r
 	}
-	// deploy deploys a version, and checks that the message and the password are then those of wantLive.
+	// deploy deploys a version, and checks that the message and the password then match wantLive.
 	deploy := func(want runlog.Result, version, stands string, more ...string) result {
 		w.Helper()
 		if app.secret {

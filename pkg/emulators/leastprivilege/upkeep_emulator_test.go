@@ -17,7 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// upkeep has a caller prune events, list versions and attempt an import. Then it runs the janitor's scheduled actions.
+// upkeep has a caller prune events, list versions and push state that adds a resource. Then it runs the janitor's scheduled actions.
 func (w *world) upkeep() {
 	w.Helper()
 	w.put(stateBucket, admission.PolicyKey, []byte(`{"version":1,"rules":[{"principals":["*"],"stacks":["web","api"],"commands":["drift","events-prune","state-push","state-versions"],"options":["force"]}]}`))

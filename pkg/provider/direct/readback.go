@@ -26,7 +26,7 @@ const (
 // readBack checks the read that ends an update. It returns how long to wait before the next read if a change is not visible yet, and an
 // error if it stays invisible.
 func readBack[C any](c *Call[C], live Live) (time.Duration, error) {
-	// With --no-wait, changes may be pending by request. A rollback leaves what AWS can't revert.
+	// With --no-wait, the user has accepted that changes may be pending. A rollback leaves the settings that AWS can't revert.
 	if c.pos.Operation != opUpdate || c.Wait == provider.WaitNone || c.Undoing {
 		return 0, nil
 	}

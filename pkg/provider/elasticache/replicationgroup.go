@@ -83,7 +83,7 @@ var ofMembers = map[string]string{
 	"SecurityGroupIds": "SecurityGroups/*/SecurityGroupId",
 }
 
-// readGroup adds those of ofMembers that the template sets. They stay unread if the role may not describe clusters.
+// readGroup also reads the properties in ofMembers that the template sets. It omits them if the role may not describe clusters.
 func readGroup(ctx context.Context, c *call) (string, direct.Live, error) {
 	g, err := getGroup(ctx, c)
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// services are the packages of direct providers with the prefix of their services' actions.
+// services maps each SDK provider package to the prefix of its IAM actions.
 var services = map[string]string{
 	"apigateway": "apigateway", "appsync": "appsync", "codebuild": "codebuild", "cognito": "cognito-idp", "cognitoidentity": "cognito-identity", "ecr": "ecr",
 	"firehose": "firehose", "glue": "glue", "kinesis": "kinesis", "wafv2": "wafv2",
@@ -49,7 +49,7 @@ var renamed = map[string]string{
 	"states:GetObject":                 "s3:GetObject", // the definition's
 }
 
-// besides are the actions that services want of calls with another name.
+// besides lists the additional actions that services require for calls of other operations.
 var besides = map[string]string{
 	"codedeploy:GetApplicationRevision":      "CreateDeployment",
 	"codedeploy:GetDeploymentConfig":         "the same",
@@ -86,7 +86,7 @@ var (
 	verbs  = regexp.MustCompile(`^apigateway:(Create|Get|Update|Delete|Put)\w+$`)
 )
 
-// operationsIn are those that a source calls on a client, or names for package mapped.
+// operationsIn returns the operations that a source file calls on a client or declares through package mapped.
 func operationsIn(source, prefix string) (names []string) {
 	for _, m := range called.FindAllStringSubmatch(source, -1) {
 		if m[1] != "Options" && m[1] != "Client" {
@@ -129,7 +129,7 @@ func TestTheActionsAreThoseThatTheProvidersDeclare(t *testing.T) {
 
 var actionsLine = regexp.MustCompile(`^(AWS::\w+::\w+|  [+\w/]+:( ~?[a-z0-9-]+:\w+)+)$`)
 
-// TestWhatDirectProvidersCallIsWhatTheyNeed reads the calls from the providers' source, and holds them against the table, service by
+// TestWhatDirectProvidersCallIsWhatTheyNeed reads the calls from the providers' source, and checks them against the table, service by
 // service.
 func TestWhatDirectProvidersCallIsWhatTheyNeed(t *testing.T) {
 	var types []string
@@ -233,7 +233,7 @@ func TestWhatAResourceNeedsFollowsItsProperties(t *testing.T) {
 	}
 }
 
-// TestTheManualNamesEveryTaggingAction: every create sends a tag, and a policy that lacks the action is found out late.
+// Every create sends a tag, so a policy without the tagging action fails only at deploy time. The manual must list these actions.
 func TestTheManualNamesEveryTaggingAction(t *testing.T) {
 	manual, err := os.ReadFile("../../../docs/self-hosting.md")
 	if err != nil {

@@ -53,7 +53,7 @@ func GeneratedID[C any](c *direct.Call[C]) string {
 	return c.Stack + "-" + c.LogicalID + "-" + c.Mark()[:12]
 }
 
-// Exists is the error of an operation that would add what exists already. The operation has changed nothing.
+// Exists returns the error for an attempt to add an attachment that already exists. The operation has changed nothing.
 func Exists(what string) error {
 	return &provider.Error{
 		Kind: provider.KindAlreadyExists, Code: "AlreadyExists", NoEffect: true,

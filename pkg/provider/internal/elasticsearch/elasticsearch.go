@@ -114,8 +114,8 @@ func stable(ctx context.Context, c *call) (direct.Level, error) {
 	return direct.Settled, nil
 }
 
-// put sends the settings that differ. The service keeps the value of what it is not sent, so a removed access policy and removed logs
-// are turned off explicitly.
+// put sends the settings that differ. The service keeps settings that the request omits, so a removed access policy and removed logs are
+// turned off explicitly.
 func put(ctx context.Context, c *call) error {
 	values := c.Changes(settings...)
 	// These can't be turned off again, so a rollback leaves them on.
