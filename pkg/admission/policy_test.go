@@ -105,11 +105,11 @@ func arnOf(r *run.Role) string {
 func TestWithoutAPolicyTheOwnAccountIsOpenToCallersAndNoInboxIs(t *testing.T) {
 	ask := Ask{Who: Who{Principal: "AIDAX"}, Command: runlog.CommandDestroy, Own: own, Stack: runlog.StackRef{Account: own, Region: "eu-west-1", Name: "any"}, Options: run.Options{Force: true}}
 	if _, no := Open().Decide(ask); no != nil {
-		t.Errorf("%v", no)
+		t.Errorf("got the denial %v, want the request allowed", no)
 	}
 	ask.Stack.Account = "999999999999"
 	if _, no := Open().Decide(ask); no == nil || !strings.Contains(no.Detail, "account 999999999999") {
-		t.Errorf("%v", no)
+		t.Errorf("got %v, want a denial that names account 999999999999", no)
 	}
 	ask.Stack.Account, ask.Who = own, Who{Inbox: "ci"}
 	if _, no := Open().Decide(ask); no == nil {
@@ -120,7 +120,7 @@ func TestWithoutAPolicyTheOwnAccountIsOpenToCallersAndNoInboxIs(t *testing.T) {
 func TestAPolicyMayHaveCommentsAndAByteOrderMark(t *testing.T) {
 	p, err := ParsePolicy([]byte("\ufeff// ours\r\n{\"version\": 1, \"rules\": [{\"name\": \"all\", /* for now */ \"roles\": [],},]}"))
 	if err != nil || len(p.Rules) != 1 || p.Rules[0].Name != "all" {
-		t.Fatalf("%+v, %v", p, err)
+		t.Fatalf("got %+v, %v; want one rule named all", p, err)
 	}
 }
 

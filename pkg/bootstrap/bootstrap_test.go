@@ -83,7 +83,7 @@ func TestTheCostAtRestIsThatOfWhatIsChargedByTheMonth(t *testing.T) {
 	parts, err := Parts([]byte(`{"Resources":{"A":{"Type":"AWS::CloudWatch::Alarm"},"B":{"Type":"AWS::CloudWatch::Alarm"},
 		"K":{"Type":"AWS::KMS::Key"},"Q":{"Type":"AWS::SQS::Queue"}}}`))
 	if err != nil || len(parts) != 3 || parts[0].Type != "AWS::KMS::Key" || parts[1].Count != 2 {
-		t.Fatalf("%+v, %v", parts, err)
+		t.Fatalf("got %+v, %v; want three parts, with the KMS key first and two resources in the second", parts, err)
 	}
 	if sum := Monthly(parts); sum < 1.19 || sum > 1.21 {
 		t.Errorf("the sum is %f", sum)
@@ -96,7 +96,7 @@ func TestTheExecutionRoleTrustsTheFunctionsAndHasTheGivenPolicies(t *testing.T) 
 		"arn:aws:iam::111122223333:role/deploy": false, "AdministratorAccess": false, "": false,
 	} {
 		if err := CheckPolicies([]string{name}); (err == nil) != ok {
-			t.Errorf("%q: %v", name, err)
+			t.Errorf("CheckPolicies(%q) = %v, want success: %t", name, err, ok)
 		}
 	}
 	s, err := RoleStack("Plane", "acme", "eu-west-1", []string{"arn:1", "arn:2"})
@@ -125,7 +125,7 @@ func TestThePolicyOfSomebodyElseIsLeftAsItIs(t *testing.T) {
 	const role = "arn:aws:iam::111122223333:role/slipway-execution-slipway-eu-west-1"
 	for range 2 {
 		if stands, err := WritePolicy(t.Context(), b, role); err != nil || !stands {
-			t.Fatalf("%t, %v", stands, err)
+			t.Fatalf("WritePolicy = %t, %v; want true, nil", stands, err)
 		}
 	}
 	p, err := admission.ReadPolicy(t.Context(), b)
@@ -136,14 +136,14 @@ func TestThePolicyOfSomebodyElseIsLeftAsItIs(t *testing.T) {
 		t.Fatal(err)
 	}
 	if stands, err := WritePolicy(t.Context(), b, role); err != nil || stands {
-		t.Errorf("%t, %v", stands, err)
+		t.Errorf("WritePolicy = %t, %v; want false, nil", stands, err)
 	}
 }
 
 func TestTheMarkerOfCdkdNamesTheBucketForAssets(t *testing.T) {
 	b := &memory.Objects{}
 	if name, err := MarkedBucket(t.Context(), b, "eu-west-1"); err != nil || name != "" {
-		t.Errorf("%q, %v", name, err)
+		t.Errorf("MarkedBucket = %q, %v; want no bucket and no error", name, err)
 	}
 	for body, want := range map[string]string{
 		`{"assetBucket":"a","containerRepo":"r","assetSupportVersion":1,"createdAt":"2026-01-01T00:00:00Z"}`: "a",
@@ -155,7 +155,7 @@ func TestTheMarkerOfCdkdNamesTheBucketForAssets(t *testing.T) {
 			t.Fatal(err)
 		}
 		if name, err := MarkedBucket(t.Context(), b, "eu-west-1"); name != want || (err == nil) != (want != "") {
-			t.Errorf("%s: %q, %v", body, name, err)
+			t.Errorf("marker %s: got %q, %v; want %q, with an error only if that is empty", body, name, err, want)
 		}
 	}
 }
@@ -188,7 +188,7 @@ func TestWhatARemovedControlPlaneHasLeftIsTakenBackByTheNext(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got, _, err := states.Load(ctx, "P", "eu-west-1"); err != nil || len(got.Resources) != 2 {
-		t.Fatalf("%+v, %v", got, err)
+		t.Fatalf("got the state %+v, %v; want two resources", got, err)
 	}
 	if err := states.Objects.Delete(ctx, states.StateKey("P", "eu-west-1"), objectstore.Condition{IfMatch: etag}); err != nil {
 		t.Fatal(err)

@@ -29,7 +29,7 @@ func TestABucketIsMadeOnceAndWhatIsSetOtherwiseStays(t *testing.T) {
 	}
 	b := StateBucket(fmt.Sprintf("slipway-bootstrap-%d", time.Now().UnixNano()), "us-east-1", account)
 	if made, err := b.Make(t.Context(), cfg); err != nil || !made {
-		t.Fatalf("%t, %v", made, err)
+		t.Fatalf("Make = %t, %v; want true, nil", made, err)
 	}
 	client := store.NewClient(cfg, "us-east-1")
 	leaveOut := emulators.LeaveOut(t, []emulators.Capability{conditions(client, account)})

@@ -86,7 +86,7 @@ func TestALockedPublicAccessBlockIsAcceptedIfItBlocksEverything(t *testing.T) {
 			return true
 		})
 		if (err == nil) != c.accepted {
-			t.Errorf("%+v: %v", c, err)
+			t.Errorf("%+v: got the error %v, want success: %t", c, err, c.accepted)
 		}
 	}
 }

@@ -27,7 +27,7 @@ func TestTheFirstPolicyAllowsEveryTaskAndAnOlderOneIsToldWhatItLacks(t *testing.
 			Who: admission.Who{Principal: "AIDA"}, Command: command, Stack: runlog.StackRef{Account: account, Name: "App"}, Own: account, Options: run.Options{Force: true},
 		})
 		if refused != nil || under.ARN != role {
-			t.Errorf("%s: %v, %v", command, under, refused)
+			t.Errorf("%s: got the role %v and the denial %v, want it allowed under %s", command, under, refused, role)
 		}
 	}
 	released := admission.Policy{Rules: []admission.Rule{{Commands: []string{"deploy", "destroy", "rollback", "plan", "cancel"}}}}

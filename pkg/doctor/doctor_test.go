@@ -13,7 +13,7 @@ func TestThePrincipalBehindASessionIsItsRole(t *testing.T) {
 		{"nonsense", "", false},
 	} {
 		if got, ok := principal(c.caller); got != c.want || ok != c.ok {
-			t.Errorf("%s: %q, %t", c.caller, got, ok)
+			t.Errorf("principal(%s) = %q, %t; want %q, %t", c.caller, got, ok, c.want, c.ok)
 		}
 	}
 	if partition("arn:aws-cn:iam::1:root") != "aws-cn" || partition("") != "aws" {

@@ -62,7 +62,7 @@ func TestAnExecutionRoleThatCanWriteThePolicyIsReported(t *testing.T) {
 		x := &examination{Patient: Patient{Config: cfg}, account: planeAccount, planeBucket: bucket}
 		x.executionRole(t.Context(), "arn:aws:iam::"+planeAccount+":role/"+role, nil)
 		if !slices.EqualFunc(x.checks, want, func(c Check, v Verdict) bool { return c.Verdict == v }) {
-			t.Errorf("%s: %+v", role, x.checks)
+			t.Errorf("%s: got the checks %+v, want the verdicts %v", role, x.checks, want)
 		}
 	}
 }

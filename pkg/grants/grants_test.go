@@ -91,11 +91,11 @@ func TestWhatAWSListsForCloudControlIsToldApart(t *testing.T) {
 	g := iampolicy.Grants{Policies: policies(t, `{"Effect":"Allow","Action":["cloudformation:*Resource*","elasticache:*"],"Resource":"*"}`)}
 	got, err := Of(g, session, []Resource{{Type: "AWS::ElastiCache::SubnetGroup", Route: provider.RouteCloudControl}})
 	if err != nil || len(got.Lacks)+len(got.Depends)+len(got.Listed) > 0 {
-		t.Errorf("%+v, %v", got, err)
+		t.Errorf("got %+v, %v; want no findings", got, err)
 	}
 	got, err = Of(iampolicy.Grants{}, session, []Resource{{Type: "AWS::SQS::Queue", Route: provider.RouteCloudControl}})
 	if err != nil || !slices.Contains(told(got.Listed), "AWS::SQS::Queue sqs:CreateQueue") || !slices.Contains(told(got.Lacks), cloudControl+" cloudformation:CreateResource") {
-		t.Errorf("%+v, %v", got, err)
+		t.Errorf("got %+v, %v; want sqs:CreateQueue in Listed and cloudformation:CreateResource in Lacks", got, err)
 	}
 }
 

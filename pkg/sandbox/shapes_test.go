@@ -200,7 +200,7 @@ func TestExamplesMatchTheirPatterns(t *testing.T) {
 	} {
 		s, ok := example(c.pattern, c.least, c.most, rng)
 		if !ok || !matches(c.pattern, s) || len(s) < c.least {
-			t.Errorf("%s: %q, %v", c.pattern, s, ok)
+			t.Errorf("pattern %s: got %q, %v; want a match of at least %d characters", c.pattern, s, ok, c.least)
 		}
 	}
 	if s, ok := example(`^(?=a)b$`, 0, 9, rng); ok {

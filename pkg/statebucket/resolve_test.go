@@ -173,7 +173,7 @@ func TestCallsWaitForTheBucketAndAFailedSearchIsBegunAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	if o, err := s.Get(t.Context(), "k"); err != nil || string(o.Body) != "x" {
-		t.Errorf("%q, %v", o.Body, err)
+		t.Errorf("Get = %q, %v; want x", o.Body, err)
 	}
 	if _, err := s.Head(t.Context(), "k"); err != nil {
 		t.Error(err)
@@ -182,7 +182,7 @@ func TestCallsWaitForTheBucketAndAFailedSearchIsBegunAgain(t *testing.T) {
 		t.Error(err)
 	}
 	if f, err := s.Found(t.Context()); err != nil || f.Name != "b" {
-		t.Errorf("%+v, %v", f, err)
+		t.Errorf("Found = %+v, %v; want bucket b", f, err)
 	}
 	if n != 2 {
 		t.Errorf("%d searches, want 2", n)

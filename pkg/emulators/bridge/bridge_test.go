@@ -112,11 +112,11 @@ func TestAProcessIsUsedAgain(t *testing.T) {
 	first := tr.invoke(`{"do":"echo","word":"a"}`)
 	second := tr.invoke(`{"do":"echo","word":"b"}`)
 	if first.FunctionError != "" || !first.Cold || second.Cold {
-		t.Fatalf("%+v, %+v", first, second)
+		t.Fatalf("got %+v and %+v, want a successful cold start and then a warm one", first, second)
 	}
 	a, b := decoded(t, first.Payload), decoded(t, second.Payload)
 	if a["word"] != "a" || b["word"] != "b" || a["pid"] != b["pid"] {
-		t.Errorf("%v, %v", a, b)
+		t.Errorf("got %v and %v, want the words a and b from the same process", a, b)
 	}
 	if !strings.Contains(string(second.Log), "echoes b") || strings.Contains(string(second.Log), "echoes a") {
 		t.Errorf("the log of the second is %q", second.Log)
@@ -319,11 +319,11 @@ func TestACallerThatLeavesDoesNotStopTheFunction(t *testing.T) {
 		r = tr.invoke(`{"do":"echo"}`)
 	}
 	if r.FunctionError != "" {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v, want no function error", r)
 	}
 	for _, i := range tr.bridge.Book().Invocations {
 		if i.ErrorType != "" {
-			t.Errorf("%+v", i)
+			t.Errorf("got the invocation %+v, want no error", i)
 		}
 	}
 }

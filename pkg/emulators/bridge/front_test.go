@@ -55,7 +55,7 @@ func TestInvokeAsTheSDKKnowsIt(t *testing.T) {
 	}
 	log, err := base64.StdEncoding.DecodeString(aws.ToString(out.LogResult))
 	if err != nil || out.FunctionError != nil || decoded(t, out.Payload)["word"] != "hello" || !strings.Contains(string(log), "echoes hello") {
-		t.Errorf("%+v %s %s %v", out, out.Payload, log, err)
+		t.Errorf("got %+v, payload %s, log %s, error %v; want hello in the payload and the log", out, out.Payload, log, err)
 	}
 	failed, err := client.Invoke(t.Context(), &lambda.InvokeInput{FunctionName: aws.String("planner"), Payload: []byte(`{"do":"fail"}`)})
 	if err != nil || failed.StatusCode != 200 || aws.ToString(failed.FunctionError) != "Unhandled" || decoded(t, failed.Payload)["errorType"] != "Own.Kind" {
@@ -71,7 +71,7 @@ func TestInvokeAsTheSDKKnowsIt(t *testing.T) {
 		"RequestTooLargeException":       {FunctionName: aws.String("planner"), Payload: []byte(`"` + strings.Repeat("x", maxPayload) + `"`)},
 	} {
 		if _, err := client.Invoke(t.Context(), in); err == nil || !strings.Contains(err.Error(), name) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("got the error %v, want %s", err, name)
 		}
 	}
 	if n := len(tr.bridge.Book().Invocations); n != 2 {
@@ -86,7 +86,7 @@ func TestAnEventIsTriedThreeTimes(t *testing.T) {
 		FunctionName: aws.String("planner"), InvocationType: types.InvocationTypeEvent, Payload: []byte(`{"do":"fail"}`),
 	})
 	if err != nil || out.StatusCode != http.StatusAccepted {
-		t.Fatalf("%+v, %v", out, err)
+		t.Fatalf("got %+v, %v; want status 202", out, err)
 	}
 	// Advance the clock whenever a retry is waiting.
 	for len(tr.bridge.Book().Invocations) < 3 {
@@ -119,7 +119,7 @@ func TestWhoKeepsFunctionsItselfSendsTheDefinitionWithTheEvent(t *testing.T) {
 	status, body := send(t, http.MethodPost, address+"/bridge/invoke", order)
 	var out Outcome
 	if err := json.Unmarshal(body, &out); err != nil || status != 200 || decoded(t, []byte(out.Payload))["word"] != "own" {
-		t.Errorf("%d %s", status, body)
+		t.Errorf("got %d %s, want status 200 and the word own", status, body)
 	}
 }
 
@@ -128,7 +128,7 @@ func TestEverythingElseGoesToTheEmulator(t *testing.T) {
 	address, _ := front(tr)
 	for _, path := range []string{"/bucket//key?x=1", "/2015-03-31/functions/planner", "/"} {
 		if _, body := send(t, http.MethodGet, address+path, nil); decoded(t, body)["emulator"] != "GET "+path {
-			t.Errorf("%s: %s", path, body)
+			t.Errorf("GET %s: got %s, want the emulator's echo of the request", path, body)
 		}
 	}
 }

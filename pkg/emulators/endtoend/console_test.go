@@ -59,7 +59,7 @@ func (u user) console(t *testing.T) (get func(path string) string) {
 		defer answer.Body.Close()
 		text, err := io.ReadAll(answer.Body)
 		if err != nil || answer.StatusCode != http.StatusOK {
-			t.Fatalf("%s: %s %s, %v", path, answer.Status, text, err)
+			t.Fatalf("%s: got %s %s, %v; want status 200", path, answer.Status, text, err)
 		}
 		return text
 	}
@@ -85,7 +85,7 @@ func TestAFailureIsDiagnosedAndShownInBothPlanesOfAnAccount(t *testing.T) {
 		}
 		var report diagnosis.Report
 		if err := json.Unmarshal(u.must(t, "diagnose", "--json"), &report); err != nil || len(report.Causes) != 1 || report.Causes[0].Kind != "name-taken" {
-			t.Fatalf("%+v, %v", report, err)
+			t.Fatalf("got the diagnosis %+v, %v; want the single cause name-taken", report, err)
 		}
 		run := "runs/" + report.RunID
 		for path, parts := range map[string][]string{

@@ -94,7 +94,7 @@ func (u user) deploysAndBootstraps(t *testing.T, plane string) {
 		{"bootstrap", "--execution-policy", deployer, "--state-bucket", "slipway-" + plane},
 	} {
 		if r, err := u.changes(t, runlog.ResultSucceeded, args...); err != nil || r.counts().Created == 0 {
-			t.Fatalf("%s: %+v, %v", args[0], r, err)
+			t.Fatalf("%s: got %+v, %v; want some created resources", args[0], r, err)
 		}
 	}
 	var says struct{ Checks []check }

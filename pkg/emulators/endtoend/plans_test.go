@@ -52,7 +52,7 @@ func TestAPlanIsRehearsedJudgedDeployedAndAnnounced(t *testing.T) {
 
 	take := w.notices(`{"source":["slipway"],"detail-type":["Run Finished"],"detail":{"stack":["` + stack + `"]}}`)
 	if _, told, code := u.run(t, "deploy", "--plan", "plan.json"); code != 0 || !bytes.Contains(told, []byte("The rehearsal estimated")) {
-		t.Fatalf("%d: %s", code, told)
+		t.Fatalf("got exit code %d, want 0 and the rehearsal's estimate in:\n%s", code, told)
 	}
 	if notice := take(); !bytes.Contains(notice, []byte(runlog.ResultSucceeded)) {
 		t.Errorf("EventBridge tells %s", notice)

@@ -99,7 +99,7 @@ func (w *world) scheduledLook(stack string) {
 			w.Fatal(err)
 		}
 		if out.FunctionError != nil || json.Unmarshal(out.Payload, &answer) != nil {
-			w.Fatalf("%s: %s", payload, out.Payload)
+			w.Fatalf("%s: got %s, want a JSON response without a function error", payload, out.Payload)
 		}
 	}
 	for _, action := range []string{"gc", "drift", "drift"} {

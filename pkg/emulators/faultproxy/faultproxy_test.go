@@ -203,7 +203,7 @@ func TestEveryServiceRefusesInItsOwnWords(t *testing.T) {
 			var api smithy.APIError
 			var response *smithyhttp.ResponseError
 			if !errors.As(err, &api) || api.ErrorCode() != want || !errors.As(err, &response) {
-				t.Errorf("%s, %s: %v", test.service, fault, err)
+				t.Errorf("%s, %s: got %v, want an error response with the code %s", test.service, fault, err, want)
 			}
 			calls := p.Calls()
 			if want := (faultproxy.Call{N: 1, Service: test.service, Operation: test.operation, Fault: fault}); len(calls) != 1 || calls[0] != want {
