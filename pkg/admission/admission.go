@@ -180,17 +180,17 @@ func (a *admitting) submission(ctx context.Context) (run.Request, error) {
 // submitted builds the request for the stacks of a submission.
 func (a *admitting) submitted(ctx context.Context, s Submission, sub run.Submission) (run.Request, error) {
 	if !sub.Deploys() {
-		return a.request(ctx, nil, s.described(), sub, s.Region, s.Role)
+		return a.request(ctx, nil, s.describedStacks(), sub, s.Region, s.Role)
 	}
 	arch, asm, err := a.uploaded(ctx, s.Assembly)
 	if err != nil {
 		return run.Request{}, err
 	}
-	stacks, err := s.among(asm)
+	stacks, err := s.stacksIn(asm)
 	if err != nil {
 		return run.Request{}, err
 	}
-	if err := readable(stacks, s.Parameters); err != nil {
+	if err := rejectPlaintextSecrets(stacks, s.Parameters); err != nil {
 		return run.Request{}, err
 	}
 	if len(s.Sealed) > 0 {
@@ -217,8 +217,8 @@ func (a *admitting) uploaded(ctx context.Context, digest string) (*archive, *ass
 	return arch, asm, err
 }
 
-// described builds the stacks from the submission alone, for commands that deploy nothing and so have no assembly.
-func (s Submission) described() []*assembly.Stack {
+// describedStacks builds the stacks from the submission alone, for commands that deploy nothing and so have no assembly.
+func (s Submission) describedStacks() []*assembly.Stack {
 	var out []*assembly.Stack
 	for _, d := range s.Stacks {
 		out = append(out, &assembly.Stack{
@@ -229,8 +229,8 @@ func (s Submission) described() []*assembly.Stack {
 	return out
 }
 
-// among finds the submission's stacks in the assembly.
-func (s Submission) among(asm *assembly.Assembly) ([]*assembly.Stack, error) {
+// stacksIn finds the submission's stacks in the assembly.
+func (s Submission) stacksIn(asm *assembly.Assembly) ([]*assembly.Stack, error) {
 	wanted := map[string]bool{}
 	for _, d := range s.Stacks {
 		wanted[d.ID] = true
@@ -276,8 +276,8 @@ func (a *admitting) unseal(ctx context.Context, s Submission) (map[string]map[st
 	return all, nil
 }
 
-// readable rejects plaintext values of parameters that should have been encrypted. Anyone with read access to the bucket can see them.
-func readable(stacks []*assembly.Stack, parameters map[string]map[string]string) error {
+// rejectPlaintextSecrets rejects plaintext values of parameters that should have been encrypted. Anyone with read access to the bucket can see them.
+func rejectPlaintextSecrets(stacks []*assembly.Stack, parameters map[string]map[string]string) error {
 	for _, s := range stacks {
 		_, secret, err := run.DivideParameters(s.Template, parameters[s.ID])
 		if err != nil {
@@ -299,7 +299,7 @@ func readable(stacks []*assembly.Stack, parameters map[string]map[string]string)
 func (a *admitting) deploy(ctx context.Context, arch *archive, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission, images map[string]string, region, role string) (run.Request, error) {
 	a.audit.Assembly = arch.reader.Digest()
 	if sub.Command == runlog.CommandDeploy && !sub.Options.SkipAssets {
-		if diags := arch.lacking(stacks, images); diags.HasErrors() {
+		if diags := arch.missingAssets(stacks, images); diags.HasErrors() {
 			return run.Request{}, diags
 		}
 	}
@@ -327,7 +327,7 @@ func (a *admitting) request(ctx context.Context, asm *assembly.Assembly, stacks 
 	var denied diag.Diagnostics
 	approvals := make([]*request.Approval, len(stacks))
 	for i, s := range stacks {
-		if why := illegal(desk.Place(s)); why != "" {
+		if why := whyInvalid(desk.Place(s)); why != "" {
 			return run.Request{}, refusal("the submission names an invalid stack", clip(s.Name)+": "+why, "Synthesize the app again.")
 		}
 		ask := Ask{Who: a.place.who, Command: sub.Command, Of: sub.Of, Stack: desk.Place(s), Options: sub.Options, Role: role, Own: d.Account}

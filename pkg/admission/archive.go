@@ -65,16 +65,16 @@ func (a *archive) assembly() (*assembly.Assembly, error) {
 	return asm, nil
 }
 
-// lacking reports the images and command-generated files that the stacks need but that were not uploaded. separateImages has the images
+// missingAssets reports the images and command-generated files that the stacks need but that were not uploaded. separateImages has the images
 // that were uploaded outside the archive.
-func (a *archive) lacking(stacks []*assembly.Stack, beside map[string]string) diag.Diagnostics {
+func (a *archive) missingAssets(stacks []*assembly.Stack, separateImages map[string]string) diag.Diagnostics {
 	var diags diag.Diagnostics
 	for _, s := range stacks {
 		for _, i := range s.Assets {
 			if err := asset.Check(i); err != nil && len(a.reader.Files(i.Path)) != 1 {
 				diags = append(diags, diag.From(err).InStack(s.Name)...)
 			}
-			if i.Kind != assembly.AssetImage || beside[i.ID] != "" {
+			if i.Kind != assembly.AssetImage || separateImages[i.ID] != "" {
 				continue
 			}
 			found, err := image.FromLayout(a.reader.FS(), i.ID, nil)
@@ -111,8 +111,8 @@ func (a *archive) upload() *run.Upload {
 // indexKey returns the key of the computed index, for an archive that was uploaded without one.
 func indexKey(runID string) string { return layout.ArchiveIndex.Key(runID) }
 
-// keepIndex stores a computed index, so that the publisher does not have to read the whole archive again.
-func (d *Desk) keepIndex(ctx context.Context, runID string, a *archive) error {
+// storeIndex stores a computed index, so that the publisher does not have to read the whole archive again.
+func (d *Desk) storeIndex(ctx context.Context, runID string, a *archive) error {
 	body, err := a.reader.Index()
 	if err != nil {
 		return err

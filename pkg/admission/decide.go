@@ -84,9 +84,9 @@ func (a Ask) conditions() []condition {
 		{func(r Rule) bool { return !a.changesControlPlane() || slices.Contains(r.Stacks, a.Stack.Name) },
 			"the stack belongs to a control plane, and the rule does not list its exact name", none + "lists the exact name of " + a.Stack.Name + ", which belongs to a control plane"},
 		{func(r Rule) bool { return matches(r.Stacks, a.migrated()) }, "it is not for " + migrated, none + forIt + "is also for " + migrated},
-		allowing(func(r Rule) bool { return r.allowsCommand(a) }, forStack, doing(a)),
-		allowing(func(r Rule) bool { return r.allowsAccount(a) }, forStack, doing(a)+" in account "+a.Stack.Account),
-		allowing(func(r Rule) bool { return r.allowsRegion(a) }, forStack, doing(a)+" in region "+a.Stack.Region),
+		allowing(func(r Rule) bool { return r.allowsCommand(a) }, forStack, describeCommand(a)),
+		allowing(func(r Rule) bool { return r.allowsAccount(a) }, forStack, describeCommand(a)+" in account "+a.Stack.Account),
+		allowing(func(r Rule) bool { return r.allowsRegion(a) }, forStack, describeCommand(a)+" in region "+a.Stack.Region),
 		allowing(func(r Rule) bool { return a.Role == "" || r.role(a) != nil }, forIt, "role "+clip(a.Role)),
 		{func(r Rule) bool { return len(r.Roles) == 0 || r.role(a) != nil }, "it has no role of account " + a.Stack.Account, none + forIt + "has a role of account " + a.Stack.Account},
 	}
@@ -215,7 +215,7 @@ func matches(patterns []string, s string) bool {
 	return texts.MatchesAny(patterns, s)
 }
 
-func doing(a Ask) string {
+func describeCommand(a Ask) string {
 	switch {
 	case a.Of != "" && a.Command == runlog.CommandPlan:
 		return string(runlog.CommandPlan) + " (of " + string(a.Of) + ")"

@@ -66,7 +66,7 @@ func (g *Grant) Read(ctx context.Context, into any) error { return asRefusal(g.a
 func (g *Grant) Stack(ask Ask) error {
 	ask.Who = g.a.place.who
 	ask.Own = g.a.desk.Account
-	if why := illegal(ask.Stack); why != "" && ask.Command != CommandApprove && ask.Command != runlog.CommandCancel {
+	if why := whyInvalid(ask.Stack); why != "" && ask.Command != CommandApprove && ask.Command != runlog.CommandCancel {
 		return refusal("the rollout names an invalid stack", clip(ask.Stack.Name)+": "+why, "Synthesize the app again.")
 	}
 	if _, no := g.a.policy.Decide(ask); no != nil {
@@ -114,7 +114,7 @@ func (g *Grant) RequestFrom(ctx context.Context, asm *assembly.Assembly, s Submi
 	sub.Commit = s.Commit
 	sub.Options.SkipAssets = true
 	a.record(s.Caller, sub)
-	stacks, err := s.among(asm)
+	stacks, err := s.stacksIn(asm)
 	if err != nil {
 		return run.Request{}, err
 	}

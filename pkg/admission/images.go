@@ -29,7 +29,7 @@ var _ image.Source = images{}
 // Image implements image.Source.
 func (s images) Image(ctx context.Context, a assembly.Asset) (*image.Image, error) {
 	if digest := s.source.images[a.ID]; digest != "" {
-		return s.beside(ctx, digest)
+		return s.fromLayers(ctx, digest)
 	}
 	arch, err := s.source.open(ctx)
 	if err != nil {
@@ -59,7 +59,7 @@ func (s images) Image(ctx context.Context, a assembly.Asset) (*image.Image, erro
 }
 
 // fromLayers reads an image whose manifest and layers were uploaded separately, below the caller's prefix.
-func (s images) beside(ctx context.Context, digest string) (*image.Image, error) {
+func (s images) fromLayers(ctx context.Context, digest string) (*image.Image, error) {
 	from, ok := placeOf(s.source.from.Key)
 	if !ok || from.who.Principal == "" {
 		return nil, errors.New("it is not under a caller's prefix")

@@ -29,7 +29,7 @@ func (a *admitting) inbox(ctx context.Context) (run.Request, error) {
 			return run.Request{}, err
 		}
 		arch.computed = true
-		if err := a.desk.keepIndex(ctx, a.runID, arch); err != nil {
+		if err := a.desk.storeIndex(ctx, a.runID, arch); err != nil {
 			return run.Request{}, err
 		}
 	}
@@ -50,7 +50,7 @@ func (a *admitting) inbox(ctx context.Context) (run.Request, error) {
 	}
 	sub := run.Submission{Command: runlog.CommandDeploy, Options: o.Options, Caller: a.caller(""), Parameters: o.Parameters, Commit: o.Commit}
 	a.record("", sub)
-	if err := readable(stacks, o.Parameters); err != nil {
+	if err := rejectPlaintextSecrets(stacks, o.Parameters); err != nil {
 		return run.Request{}, err
 	}
 	warnings, err := checkFindings(stacks, o)
@@ -74,14 +74,14 @@ func (a *admitting) inbox(ctx context.Context) (run.Request, error) {
 	return req, nil
 }
 
-// waits reports whether slipway.json sets waitForLock. The default for an inbox is the longest wait, because nobody is there to retry.
-func waits(body []byte) bool {
-	var said struct {
+// setsWaitForLock reports whether slipway.json sets waitForLock. The default for an inbox is the longest wait, because nobody is there to retry.
+func setsWaitForLock(body []byte) bool {
+	var parsed struct {
 		Options struct {
 			WaitForLock *int `json:"waitForLock"`
 		} `json:"options"`
 	}
-	return json.Unmarshal(body, &said) == nil && said.Options.WaitForLock != nil
+	return json.Unmarshal(body, &parsed) == nil && parsed.Options.WaitForLock != nil
 }
 
 // options reads slipway.json of an archive, if it has one.
@@ -101,7 +101,7 @@ func (a *archive) options() (Options, error) {
 	if err != nil {
 		return o, refusal(upload.OptionsFile+" in the upload can't be read", err.Error(), "Correct it. docs/admission.md lists its fields.")
 	}
-	if !waits(body) {
+	if !setsWaitForLock(body) {
 		o.Options.WaitForLock = run.MaxWaitForLock
 	}
 	if o.Version != submissionVersion {

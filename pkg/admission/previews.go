@@ -56,7 +56,7 @@ func (a Ask) previewConditions() []condition {
 	case group.Preview && a.Command == runlog.CommandDestroy, !Changes(a.Command):
 		return nil
 	}
-	return []condition{{func(r Rule) bool { return r.Previews == nil }, "it is only for previews", none + doing(a) + " outside a preview"}}
+	return []condition{{func(r Rule) bool { return r.Previews == nil }, "it is only for previews", none + describeCommand(a) + " outside a preview"}}
 }
 
 // admitGroup admits what a deploy does besides deploying its stacks. Each pruned stack needs a rule that allows its destroy. A deploy

@@ -21,8 +21,8 @@ var (
 	regionName = lazy.Regexp(`^[a-z]{2,8}(-[a-z]+)+-[0-9]{1,2}$`)
 )
 
-// illegal returns the reason why a stack's name, account or region is invalid, or "".
-func illegal(s runlog.StackRef) string {
+// whyInvalid returns the reason why a stack's name, account or region is invalid, or "".
+func whyInvalid(s runlog.StackRef) string {
 	switch {
 	case !state.ValidStackName(s.Name):
 		return "that is not a valid stack name"

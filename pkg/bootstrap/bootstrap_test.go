@@ -36,7 +36,7 @@ func assemblyIn(t *testing.T, dir, stack string) {
 	}
 }
 
-func TestTheAssemblyIsTheNamedOneOrTheReleasesOrTheSources(t *testing.T) {
+func TestTheAssemblyIsFoundByNameThenInThePackageThenInTheCheckout(t *testing.T) {
 	root := t.TempDir()
 	program, work, named := filepath.Join(root, "bin", "slipway"), filepath.Join(root, "src"), filepath.Join(root, "named")
 	if _, err := FindAssembly("", program, work); err == nil || !strings.Contains(err.Error(), "not here") {
@@ -79,7 +79,7 @@ func TestFunctionsAreTakenFromTheOwnBucket(t *testing.T) {
 	}
 }
 
-func TestTheCostAtRestIsThatOfWhatIsChargedByTheMonth(t *testing.T) {
+func TestTheIdleCostSumsTheMonthlyCharges(t *testing.T) {
 	parts, err := Parts([]byte(`{"Resources":{"A":{"Type":"AWS::CloudWatch::Alarm"},"B":{"Type":"AWS::CloudWatch::Alarm"},
 		"K":{"Type":"AWS::KMS::Key"},"Q":{"Type":"AWS::SQS::Queue"}}}`))
 	if err != nil || len(parts) != 3 || parts[0].Type != "AWS::KMS::Key" || parts[1].Count != 2 {
@@ -124,8 +124,8 @@ func TestThePolicyOfSomebodyElseIsLeftAsItIs(t *testing.T) {
 	b := &memory.Objects{}
 	const role = "arn:aws:iam::111122223333:role/slipway-execution-slipway-eu-west-1"
 	for range 2 {
-		if stands, err := WritePolicy(t.Context(), b, role); err != nil || !stands {
-			t.Fatalf("WritePolicy = %t, %v; want true, nil", stands, err)
+		if isFirstPolicy, err := WritePolicy(t.Context(), b, role); err != nil || !isFirstPolicy {
+			t.Fatalf("WritePolicy = %t, %v; want true, nil", isFirstPolicy, err)
 		}
 	}
 	p, err := admission.ReadPolicy(t.Context(), b)
@@ -135,8 +135,8 @@ func TestThePolicyOfSomebodyElseIsLeftAsItIs(t *testing.T) {
 	if _, err := b.Put(t.Context(), admission.PolicyKey, []byte(`{"version":1,"rules":[]}`), objectstore.Condition{}); err != nil {
 		t.Fatal(err)
 	}
-	if stands, err := WritePolicy(t.Context(), b, role); err != nil || stands {
-		t.Errorf("WritePolicy = %t, %v; want false, nil", stands, err)
+	if isFirstPolicy, err := WritePolicy(t.Context(), b, role); err != nil || isFirstPolicy {
+		t.Errorf("WritePolicy = %t, %v; want false, nil", isFirstPolicy, err)
 	}
 }
 
@@ -160,7 +160,7 @@ func TestTheMarkerOfCdkdNamesTheBucketForAssets(t *testing.T) {
 	}
 }
 
-func TestWhatARemovedControlPlaneHasLeftIsTakenBackByTheNext(t *testing.T) {
+func TestANewControlPlaneAdoptsTheResourcesThatTheRemovedOneRetained(t *testing.T) {
 	ctx := t.Context()
 	states := &state.Store{Objects: &memory.Objects{}}
 	now := time.Unix(1_900_000_000, 0)
@@ -202,7 +202,7 @@ func TestWhatARemovedControlPlaneHasLeftIsTakenBackByTheNext(t *testing.T) {
 	}
 }
 
-func TestOtherControlPlanesOfARegionAreFoundByTheirRecords(t *testing.T) {
+func TestOtherControlPlanesOfARegionAreFoundByTheirState(t *testing.T) {
 	ctx := t.Context()
 	states := &state.Store{Objects: &memory.Objects{}}
 	for _, r := range []state.Ref{

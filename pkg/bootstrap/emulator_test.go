@@ -21,7 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-func TestABucketIsMadeOnceAndWhatIsSetOtherwiseStays(t *testing.T) {
+func TestABucketIsCreatedOnceAndKeepsItsCustomSettings(t *testing.T) {
 	cfg := emulators.Config(t)
 	account, err := direct.Account(t.Context(), cfg)
 	if err != nil {

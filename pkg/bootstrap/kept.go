@@ -11,9 +11,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// kept returns the store for the resources that a removed control plane retained. They have custom names, with which the next
+// retainedStore returns the store for the resources that a removed control plane retained. They have custom names, with which the next
 // installation would collide.
-func kept(states *state.Store) *state.Store {
+func retainedStore(states *state.Store) *state.Store {
 	return &state.Store{Objects: states.Objects, Clock: states.Clock, Prefix: layout.RemovedPlanePrefix}
 }
 
@@ -36,11 +36,11 @@ func Remember(ctx context.Context, states *state.Store, stack, region string, no
 	if len(note.Orphans) == 0 {
 		return nil
 	}
-	_, etag, err := kept(states).Load(ctx, stack, region)
+	_, etag, err := retainedStore(states).Load(ctx, stack, region)
 	if err != nil && !state.IsNotFound(err) {
 		return err
 	}
-	if _, err := kept(states).Save(ctx, note, etag); err != nil {
+	if _, err := retainedStore(states).Save(ctx, note, etag); err != nil {
 		return fmt.Errorf("noting what stack %s will leave: %w", stack, err)
 	}
 	return nil
@@ -48,7 +48,7 @@ func Remember(ctx context.Context, states *state.Store, stack, region string, no
 
 // Retained returns the resources that Remember has noted for a stack.
 func Retained(ctx context.Context, states *state.Store, stack, region string) ([]state.Orphan, error) {
-	note, _, err := kept(states).Load(ctx, stack, region)
+	note, _, err := retainedStore(states).Load(ctx, stack, region)
 	if state.IsNotFound(err) {
 		return nil, nil
 	}
@@ -64,7 +64,7 @@ func Recall(ctx context.Context, states *state.Store, stack, region string) erro
 	if _, _, err := states.Load(ctx, stack, region); !state.IsNotFound(err) {
 		return err
 	}
-	note, _, err := kept(states).Load(ctx, stack, region)
+	note, _, err := retainedStore(states).Load(ctx, stack, region)
 	if state.IsNotFound(err) {
 		return nil
 	}

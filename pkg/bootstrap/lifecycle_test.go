@@ -14,7 +14,7 @@ import (
 
 // makeStateBucket sets up a state bucket, which may exist already. answer may respond to a request, and returns whether it has.
 func makeStateBucket(t *testing.T, exists bool, answer func(http.ResponseWriter, *http.Request) bool) error {
-	world := &bare{buckets: map[string]bool{"state": exists}}
+	world := &unconfiguredS3{buckets: map[string]bool{"state": exists}}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !answer(w, r) {
 			world.ServeHTTP(w, r)

@@ -19,13 +19,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/statebucket"
 )
 
-// bare is a fake S3 whose buckets, both existing and new, have no settings.
-type bare struct {
+// unconfiguredS3 is a fake S3 whose buckets, both existing and new, have no settings.
+type unconfiguredS3 struct {
 	mu      sync.Mutex
 	buckets map[string]bool
 }
 
-func (b *bare) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (b *unconfiguredS3) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	name, _, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/")
@@ -58,15 +58,15 @@ func (b *bare) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// TestWhatMakingTheStateBucketNeedsIsWhatIsDocumented checks the calls of `bootstrap --bucket-only` against the policy. It covers accounts
+// TestCreatingTheStateBucketNeedsTheDocumentedPermissions checks the calls of `bootstrap --bucket-only` against the policy. It covers accounts
 // with no state bucket, an unconfigured one, and a legacy one.
-func TestWhatMakingTheStateBucketNeedsIsWhatIsDocumented(t *testing.T) {
+func TestCreatingTheStateBucketNeedsTheDocumentedPermissions(t *testing.T) {
 	const account, region, key = "111122223333", "eu-west-1", "AKIAEXAMPLE"
 	name := statebucket.DefaultName(account)
 	needed := BucketPermissions("aws", name, account, region)
 	used := map[string]bool{}
 	for _, there := range [][]string{nil, {name}, {statebucket.LegacyName(account, region)}, {name, statebucket.LegacyName(account, region)}} {
-		world := &bare{buckets: map[string]bool{}}
+		world := &unconfiguredS3{buckets: map[string]bool{}}
 		for _, b := range there {
 			world.buckets[b] = true
 		}

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-func TestTheFirstPolicyAllowsEveryTaskAndAnOlderOneIsToldWhatItLacks(t *testing.T) {
+func TestTheFirstPolicyAllowsEveryTaskAndGapsInAnOlderOneAreReported(t *testing.T) {
 	const account, role = "111122223333", "arn:aws:iam::111122223333:role/deploy"
 	bucket := &memory.Objects{}
 	if _, err := WritePolicy(t.Context(), bucket, role); err != nil {

@@ -14,14 +14,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
 )
 
-// willing accepts every call, and counts those that create a repository.
-type willing struct {
+// acceptingAWS accepts every call, and counts those that create a repository.
+type acceptingAWS struct {
 	repositories int
 	// deleted is true if the repository does not exist.
 	deleted bool
 }
 
-func (w *willing) RoundTrip(r *http.Request) (*http.Response, error) {
+func (w *acceptingAWS) RoundTrip(r *http.Request) (*http.Response, error) {
 	body, status := "", http.StatusOK
 	if (w.deleted || w.repositories == 0) && strings.HasSuffix(r.Header.Get("X-Amz-Target"), ".DescribeRepositories") {
 		body, status = `{"__type":"RepositoryNotFoundException"}`, http.StatusBadRequest
@@ -40,10 +40,10 @@ func (w *willing) RoundTrip(r *http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: status, Header: http.Header{}, Body: io.NopCloser(strings.NewReader(body)), Request: r, ProtoMajor: 1, ProtoMinor: 1}, nil
 }
 
-func TestStorageForAssetsIsMadeOnceAndNamedLast(t *testing.T) {
+func TestAssetStorageIsCreatedOnceAndItsMarkerIsWrittenLast(t *testing.T) {
 	now := time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)
 	objects := &memory.Objects{Now: func() time.Time { return now }}
-	aw := &willing{}
+	aw := &acceptingAWS{}
 	cfg := aws.Config{Region: "eu-west-1", Credentials: credentials.NewStaticCredentialsProvider("id", "secret", ""), HTTPClient: &http.Client{Transport: aw}}
 	want := assetstore.Storage{Bucket: "cdkd-assets-111122223333-eu-west-1", Repository: "cdkd-container-assets-111122223333-eu-west-1"}
 	for range 2 {

@@ -64,24 +64,24 @@ func endedRuns(payload, answer []byte) []string {
 		Action string `json:"action"`
 		RunID  string `json:"runId"`
 	}
-	var told struct {
+	var response struct {
 		Kind    run.StepKind `json:"kind"`
 		Settled bool         `json:"settled"`
 		Ended   []string     `json:"ended"`
 		Closed  []run.Ended  `json:"closed"`
 	}
-	if json.Unmarshal(payload, &asked) != nil || json.Unmarshal(answer, &told) != nil {
+	if json.Unmarshal(payload, &asked) != nil || json.Unmarshal(answer, &response) != nil {
 		return nil
 	}
-	if len(told.Closed) > 0 {
+	if len(response.Closed) > 0 {
 		var ids []string
-		for _, r := range told.Closed {
+		for _, r := range response.Closed {
 			ids = append(ids, r.RunID)
 		}
 		return ids
 	}
-	if asked.Action == run.ActionClose || told.Kind == run.StepRefused || told.Kind == run.StepEnded || told.Settled {
+	if asked.Action == run.ActionClose || response.Kind == run.StepRefused || response.Kind == run.StepEnded || response.Settled {
 		return []string{asked.RunID}
 	}
-	return told.Ended
+	return response.Ended
 }

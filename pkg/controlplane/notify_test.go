@@ -18,7 +18,7 @@ import (
 )
 
 func TestEventBridgeIsNotifiedWhenRunsStartAndEnd(t *testing.T) {
-	var told []string
+	var notices []string
 	calls := 0
 	b := bus{name: "team", put: func(_ context.Context, in *eventbridge.PutEventsInput, _ ...func(*eventbridge.Options)) (*eventbridge.PutEventsOutput, error) {
 		if calls++; calls == 2 {
@@ -27,7 +27,7 @@ func TestEventBridgeIsNotifiedWhenRunsStartAndEnd(t *testing.T) {
 		var e runlog.Event
 		entry := in.Entries[0]
 		err := json.Unmarshal([]byte(*entry.Detail), &e)
-		told = append(told, *entry.EventBusName+" "+*entry.Source+" "+*entry.DetailType+" "+e.Stack+string(e.Result))
+		notices = append(notices, *entry.EventBusName+" "+*entry.Source+" "+*entry.DetailType+" "+e.Stack+string(e.Result))
 		return &eventbridge.PutEventsOutput{}, err
 	}}
 	b.notify(t.Context(), []runlog.Event{
@@ -36,14 +36,14 @@ func TestEventBridgeIsNotifiedWhenRunsStartAndEnd(t *testing.T) {
 		{Type: runlog.Planned, Command: runlog.CommandDeploy},
 		{Type: runlog.RunFinished, Command: runlog.CommandDeploy, Result: runlog.ResultFailed},
 	})
-	if want := []string{`team slipway Run Started "Web"`, "team slipway Run Finished FAILED"}; !slices.Equal(told, want) {
-		t.Errorf("%q, want %q", told, want)
+	if want := []string{`team slipway Run Started "Web"`, "team slipway Run Finished FAILED"}; !slices.Equal(notices, want) {
+		t.Errorf("%q, want %q", notices, want)
 	}
 }
 
 func TestAHeaderIsUpdatedOnlyAfterTheNoticesBeforeIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var told []string
+		var notices []string
 		responses := make(chan struct{})
 		cloud := fakeaws.New()
 		cfg := (&service{}).config()
@@ -51,7 +51,7 @@ func TestAHeaderIsUpdatedOnlyAfterTheNoticesBeforeIt(t *testing.T) {
 		log := notifying{Store: &dynamo.Store{Client: dynamodb.NewFromConfig(cfg), Table: "t"}}
 		log.bus.put = func(_ context.Context, in *eventbridge.PutEventsInput, _ ...func(*eventbridge.Options)) (*eventbridge.PutEventsOutput, error) {
 			<-responses
-			told = append(told, *in.Entries[0].DetailType)
+			notices = append(notices, *in.Entries[0].DetailType)
 			return &eventbridge.PutEventsOutput{}, nil
 		}
 		ctx, wait := sendInBackground(t.Context())
@@ -73,8 +73,8 @@ func TestAHeaderIsUpdatedOnlyAfterTheNoticesBeforeIt(t *testing.T) {
 			t.Error("the header was updated before EventBridge had responded")
 		}
 		close(responses)
-		if err := <-updated; err != nil || !slices.Equal(told, []string{"Run Started", "Run Finished"}) {
-			t.Errorf("got %q, %v; want Run Started and Run Finished", told, err)
+		if err := <-updated; err != nil || !slices.Equal(notices, []string{"Run Started", "Run Finished"}) {
+			t.Errorf("got %q, %v; want Run Started and Run Finished", notices, err)
 		}
 	})
 }

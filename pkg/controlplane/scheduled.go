@@ -54,12 +54,12 @@ func (p *Plane) withDrift(ctx context.Context, payload, answer []byte) ([]byte, 
 		return answer, err
 	}
 	var found tasks.DriftReport
-	var told map[string]any
-	if err := errors.Join(json.Unmarshal(report.Body, &found), json.Unmarshal(answer, &told)); err != nil {
+	var response map[string]any
+	if err := errors.Join(json.Unmarshal(report.Body, &found), json.Unmarshal(answer, &response)); err != nil {
 		return nil, fmt.Errorf("reading the report of run %s: %w", asked.RunID, err)
 	}
-	told["drifted"] = found.Drifted()
-	return json.Marshal(told)
+	response["drifted"] = found.Drifted()
+	return json.Marshal(response)
 }
 
 // collect begins to delete the runs whose events have expired. The bucket of uploads has a lifecycle of its own.

@@ -75,12 +75,12 @@ func (x *examination) otherAccounts(ctx context.Context, policy admission.Policy
 			}
 			cfg, err := x.assume(ctx, role)
 			if err != nil {
-				x.say(name, Unknown, role.ARN+" could not be checked, because "+whyNotAssumed(err)+". Whether it exists, trusts the control plane "+
+				x.addCheck(name, Unknown, role.ARN+" could not be checked, because "+whyNotAssumed(err)+". Whether it exists, trusts the control plane "+
 					"and has enough permissions is not known", checkFromInside(role.ARN))
 				continue
 			}
 			inside = &cfg
-			x.say(name, OK, role.ARN+" exists, and your credentials can assume it", "")
+			x.addCheck(name, OK, role.ARN+" exists, and your credentials can assume it", "")
 			x.roleFromInside(ctx, name, cfg, role.ARN, a.regions[0], resourcesUnder(policy, stacks, role.ARN))
 		}
 		for _, region := range a.regions {
@@ -125,7 +125,7 @@ func (x *examination) planeMayAssume(name, role string, planner []iampolicy.Docu
 	if err != nil || d.Allowed {
 		return true
 	}
-	x.say(name, Failed, "the control plane may not assume "+role+", because its parameter ExecutionRoleNames does not match that name",
+	x.addCheck(name, Failed, "the control plane may not assume "+role+", because its parameter ExecutionRoleNames does not match that name",
 		"Use a role whose name matches, or run `slipway bootstrap --parameter ExecutionRoleNames=PATTERN`.")
 	return false
 }
@@ -168,9 +168,9 @@ func (x *examination) otherStorage(ctx context.Context, name string, inside *aws
 	repository := targets[1]
 	err := accounts.NewAssetStorage(&accounts.Accounts{Base: x.Config, Own: account}, false).CheckTarget(ctx, bucket)
 	if missing, ok := errors.AsType[*asset.MissingTargetError](err); ok {
-		x.say(name, Warning, "missing "+bucket.String()+", so a deploy that publishes assets there fails", missing.Next)
+		x.addCheck(name, Warning, "missing "+bucket.String()+", so a deploy that publishes assets there fails", missing.Next)
 		return
 	}
-	x.say(name, Unknown, bucket.String()+" and "+repository.String()+" can't be checked without access to the account",
+	x.addCheck(name, Unknown, bucket.String()+" and "+repository.String()+" can't be checked without access to the account",
 		"Run `slipway onboard --dry-run --assets-only --region "+region+"` with credentials of account "+account+".")
 }

@@ -31,7 +31,7 @@ func (x *examination) ownStorage(ctx context.Context, objects objectstore.Store)
 		var err error
 		// Callers of a control plane may not read the state bucket.
 		if own, err = assetstore.Read(ctx, objects, region); err != nil && !x.cdkStorageOnly {
-			x.say(assetStorage, Unknown, "the storage that the state bucket names is not known: "+err.Error(), "")
+			x.addCheck(assetStorage, Unknown, "the storage that the state bucket names is not known: "+err.Error(), "")
 			return
 		}
 	}
@@ -65,10 +65,10 @@ func (x *examination) sharedStorage(ctx context.Context, name string, cfg aws.Co
 	next += "Or run " + cmp.Or(strings.Join(commands, " and "), "`slipway bootstrap --bucket-only --assets --region "+region+"`") + ", and deploy each stack again."
 	bucket := assetstore.CDKNames(x.Qualifier, account, region).Bucket
 	if err != nil {
-		x.say(name, Unknown, "`cdk gc` may delete Slipway's assets from bucket "+bucket+"; ssm:GetParameter on "+parameter+" would show whether it does, but failed: "+err.Error(), next)
+		x.addCheck(name, Unknown, "`cdk gc` may delete Slipway's assets from bucket "+bucket+"; ssm:GetParameter on "+parameter+" would show whether it does, but failed: "+err.Error(), next)
 		return
 	}
-	x.say(name, Warning, "`cdk gc` would delete Slipway's assets from bucket "+bucket+" and its repository, because it only keeps those of CloudFormation stacks", next)
+	x.addCheck(name, Warning, "`cdk gc` would delete Slipway's assets from bucket "+bucket+" and its repository, because it only keeps those of CloudFormation stacks", next)
 }
 
 // storage reports which targets exist. A missing one is a warning, because stacks without assets don't need it.
@@ -83,14 +83,14 @@ func (x *examination) storage(ctx context.Context, name string, checker asset.Ta
 		case errors.As(err, &absent):
 			missing, next = append(missing, t.String()), assetstore.HowToCreate(t, redirected)
 		default:
-			x.say(name, Unknown, t.String()+" could not be checked: "+err.Error(), "")
+			x.addCheck(name, Unknown, t.String()+" could not be checked: "+err.Error(), "")
 		}
 	}
 	if len(exist) > 0 {
-		x.say(name, OK, "found "+strings.Join(exist, " and "), "")
+		x.addCheck(name, OK, "found "+strings.Join(exist, " and "), "")
 	}
 	if len(missing) > 0 {
-		x.say(name, Warning, "missing "+strings.Join(missing, " and ")+", so a deploy that publishes assets there fails", next)
+		x.addCheck(name, Warning, "missing "+strings.Join(missing, " and ")+", so a deploy that publishes assets there fails", next)
 	}
 }
 
@@ -105,7 +105,7 @@ func (x *examination) publishing(name, role string, g iampolicy.Grants, region s
 		}
 	}
 	if len(lacks) > 0 {
-		x.say(name, Warning, role+" can't publish every kind of asset in "+region+": it lacks "+strings.Join(lacks, ", "),
+		x.addCheck(name, Warning, role+" can't publish every kind of asset in "+region+": it lacks "+strings.Join(lacks, ", "),
 			"Allow these actions in a policy of the role, and in its permissions boundary if it has one.")
 	}
 }

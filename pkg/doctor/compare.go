@@ -28,15 +28,15 @@ func compare(typeName string, whole bool, recorded, live map[string]any) (differ
 		want := recorded[name]
 		got := live[name]
 		switch {
-		case hidden(want), empty(want), direct.Covers(typeName, name, got, want):
+		case hasSecret(want), empty(want), direct.Covers(typeName, name, got, want):
 		case got == nil:
 			// SDK providers return every property that is not write-only.
 			if whole && t != nil && !t.IsWriteOnly([]string{name}) && !partlyWriteOnly(t, name) {
 				unsure = append(unsure, name)
 			}
-		case alike(got, want):
-			unsure = appendIf(!plain(want), unsure, name) // only the order differs
-		case clash(got, want), whole && !partlyWriteOnly(t, name):
+		case containsUnordered(got, want):
+			unsure = appendIf(!isScalar(want), unsure, name) // only the order differs
+		case scalarsDiffer(got, want), whole && !partlyWriteOnly(t, name):
 			differ = append(differ, name)
 		default:
 			unsure = append(unsure, name)
@@ -52,8 +52,8 @@ func appendIf(yes bool, list []string, name string) []string {
 	return list
 }
 
-// hidden reports whether a value in the state contains a redacted secret or a dynamic reference.
-func hidden(v any) bool {
+// hasSecret reports whether a value in the state contains a redacted secret or a dynamic reference.
+func hasSecret(v any) bool {
 	return jsonvalue.Any(v, func(leaf any) bool { return leaf == "***" }) || jsonvalue.Contains(v, "{{resolve:")
 }
 
@@ -83,8 +83,8 @@ func partlyWriteOnly(t *schema.Type, name string) bool {
 	return slices.ContainsFunc(t.WriteOnly, func(path string) bool { return path == name || strings.HasPrefix(path, name+"/") })
 }
 
-// alike reports whether live contains everything in want, ignoring the order of lists.
-func alike(live, want any) bool {
+// containsUnordered reports whether live contains everything in want, ignoring the order of lists.
+func containsUnordered(live, want any) bool {
 	switch w := direct.Parsed(want).(type) {
 	case map[string]any:
 		l, ok := direct.Parsed(live).(map[string]any)
@@ -92,7 +92,7 @@ func alike(live, want any) bool {
 			return false
 		}
 		for name, member := range w {
-			if !empty(member) && !alike(l[name], member) {
+			if !empty(member) && !containsUnordered(l[name], member) {
 				return false
 			}
 		}
@@ -104,7 +104,7 @@ func alike(live, want any) bool {
 		}
 		rest := slices.Clone(l)
 		for _, item := range w {
-			i := slices.IndexFunc(rest, func(other any) bool { return alike(other, item) })
+			i := slices.IndexFunc(rest, func(other any) bool { return containsUnordered(other, item) })
 			if i < 0 {
 				return false
 			}
@@ -112,28 +112,28 @@ func alike(live, want any) bool {
 		}
 		return true
 	}
-	return plain(live) && samePlain(live, want)
+	return isScalar(live) && sameScalar(live, want)
 }
 
-// clash reports whether live and want have different scalars at the same path. It does not look inside lists.
-func clash(live, want any) bool {
+// scalarsDiffer reports whether live and want have different scalars at the same path. It does not look inside lists.
+func scalarsDiffer(live, want any) bool {
 	if w, ok := direct.Parsed(want).(map[string]any); ok {
 		l, ok := direct.Parsed(live).(map[string]any)
 		if !ok {
 			return false
 		}
 		for name, member := range w {
-			if l[name] != nil && clash(l[name], member) {
+			if l[name] != nil && scalarsDiffer(l[name], member) {
 				return true
 			}
 		}
 		return false
 	}
-	return plain(live) && plain(want) && !samePlain(live, want)
+	return isScalar(live) && isScalar(want) && !sameScalar(live, want)
 }
 
-// plain reports whether a value is a number, a boolean, or a string that is not a JSON document.
-func plain(v any) bool {
+// isScalar reports whether a value is a number, a boolean, or a string that is not a JSON document.
+func isScalar(v any) bool {
 	switch direct.Parsed(v).(type) {
 	case string, bool, json.Number, float64, int, int64:
 		return true
@@ -141,8 +141,8 @@ func plain(v any) bool {
 	return false
 }
 
-// samePlain compares two scalars. Services sometimes return numbers and booleans as strings, or numbers in another notation.
-func samePlain(a, b any) bool {
+// sameScalar compares two scalars. Services sometimes return numbers and booleans as strings, or numbers in another notation.
+func sameScalar(a, b any) bool {
 	x := fmt.Sprint(a)
 	y := fmt.Sprint(b)
 	if x == y {

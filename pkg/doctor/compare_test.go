@@ -16,7 +16,7 @@ func values(t *testing.T, text string) map[string]any {
 	return out
 }
 
-func TestALivePropertyHasToHoldWhatTheTemplateHasSet(t *testing.T) {
+func TestALivePropertyMustContainTheTemplatesValue(t *testing.T) {
 	for _, c := range []struct {
 		what, typeName     string
 		recorded, live     string

@@ -70,7 +70,7 @@ type examination struct {
 	planeBucket string
 }
 
-func (x *examination) say(name string, v Verdict, detail, next string) {
+func (x *examination) addCheck(name string, v Verdict, detail, next string) {
 	x.checks = append(x.checks, Check{Name: name, Verdict: v, Detail: detail, Next: next})
 }
 
@@ -106,16 +106,16 @@ func Examine(ctx context.Context, p Patient) []Check {
 
 func (x *examination) credentials(ctx context.Context) bool {
 	if x.Config.Region == "" {
-		x.say("region", Failed, "neither the command line nor the AWS configuration names one", "Give --region, or set AWS_REGION.")
+		x.addCheck("region", Failed, "neither the command line nor the AWS configuration names one", "Give --region, or set AWS_REGION.")
 		return false
 	}
 	out, err := sts.NewFromConfig(x.Config).GetCallerIdentity(ctx, &sts.GetCallerIdentityInput{})
 	if err != nil {
-		x.say("credentials", Failed, err.Error(), "`aws sts get-caller-identity` must work; --profile names others.")
+		x.addCheck("credentials", Failed, err.Error(), "`aws sts get-caller-identity` must work; --profile names others.")
 		return false
 	}
 	x.account, x.arn, x.userID = aws.ToString(out.Account), aws.ToString(out.Arn), aws.ToString(out.UserId)
-	x.say("credentials", OK, x.arn+" in account "+x.account+", region "+x.Config.Region, "")
+	x.addCheck("credentials", OK, x.arn+" in account "+x.account+", region "+x.Config.Region, "")
 	return true
 }
 
@@ -128,12 +128,12 @@ func (x *examination) stateBucket(ctx context.Context) (statebucket.Found, bool)
 		if d.Detail != "" {
 			detail += ": " + d.Detail
 		}
-		x.say(name, Failed, detail, d.Next)
+		x.addCheck(name, Failed, detail, d.Next)
 		return found, false
 	}
-	x.say(name, OK, found.Name+" in "+found.Region+", owned by account "+found.Owner, "")
+	x.addCheck(name, OK, found.Name+" in "+found.Region+", owned by account "+found.Owner, "")
 	for _, w := range found.Warnings {
-		x.say(name, Warning, w.Summary, w.Next)
+		x.addCheck(name, Warning, w.Summary, w.Next)
 	}
 	client := store.NewClient(x.Config, found.Region)
 	versioning, err := client.GetBucketVersioning(ctx, &s3.GetBucketVersioningInput{Bucket: &found.Name, ExpectedBucketOwner: &found.Owner})
@@ -165,11 +165,11 @@ func (x *examination) stateBucket(ctx context.Context) (statebucket.Found, bool)
 func (x *examination) setting(name string, err error, ok bool, good, bad string) {
 	switch {
 	case err != nil:
-		x.say(name, Unknown, "it can't be read: "+err.Error(), "")
+		x.addCheck(name, Unknown, "it can't be read: "+err.Error(), "")
 	case ok:
-		x.say(name, OK, good, "")
+		x.addCheck(name, OK, good, "")
 	default:
-		x.say(name, Warning, bad, "`slipway bootstrap --bucket-only` lists the missing settings, and asks before it adds them.")
+		x.addCheck(name, Warning, bad, "`slipway bootstrap --bucket-only` lists the missing settings, and asks before it adds them.")
 	}
 }
 
@@ -178,15 +178,15 @@ func (x *examination) controlPlane(ctx context.Context) (descriptor.Descriptor, 
 	d, err := descriptor.Read(ctx, ssm.NewFromConfig(x.Config), x.Plane)
 	switch {
 	case errors.Is(err, descriptor.ErrNoPlane):
-		x.say(name, Warning, "there is none named "+x.Plane+" in this account and region", "Install it with `slipway bootstrap`, or deploy with --direct.")
+		x.addCheck(name, Warning, "there is none named "+x.Plane+" in this account and region", "Install it with `slipway bootstrap`, or deploy with --direct.")
 		return d, false
 	case err != nil:
-		x.say(name, Failed, err.Error(), "")
+		x.addCheck(name, Failed, err.Error(), "")
 		return d, false
 	}
-	x.say(name, OK, d.StateMachine, "")
+	x.addCheck(name, OK, d.StateMachine, "")
 	if d.Account != x.account {
-		x.say(name, Failed, "it belongs to account "+d.Account, "Use credentials of that account.")
+		x.addCheck(name, Failed, "it belongs to account "+d.Account, "Use credentials of that account.")
 	}
 	x.release(d)
 	x.concurrency(ctx, d)
@@ -200,10 +200,10 @@ func (x *examination) drift(ctx context.Context, objects objectstore.Store, d de
 	rec, _, err := states.Load(ctx, bootstrap.StackName(x.Plane), d.Region)
 	switch {
 	case state.IsNotFound(err):
-		x.say(name, Unknown, "its stack was not deployed with Slipway, or the state bucket is another one", "")
+		x.addCheck(name, Unknown, "its stack was not deployed with Slipway, or the state bucket is another one", "")
 		return
 	case err != nil:
-		x.say(name, Unknown, "its state can't be read: "+err.Error(), "")
+		x.addCheck(name, Unknown, "its state can't be read: "+err.Error(), "")
 		return
 	}
 	providers := x.Providers(x.account)
@@ -221,7 +221,7 @@ func (x *examination) drift(ctx context.Context, objects objectstore.Store, d de
 			PhysicalID: r.PhysicalID, Previous: r.Properties, Attributes: r.Attributes,
 		})
 		if provider.IsNotFound(err) {
-			x.say(name, Failed, id+" ("+r.ResourceType+") is gone",
+			x.addCheck(name, Failed, id+" ("+r.ResourceType+") is gone",
 				"Run `slipway state rm "+bootstrap.StackName(x.Plane)+" "+id+" --force --direct`, and then `slipway bootstrap`. docs/recovery.md has the procedure.")
 			drifted++
 			continue
@@ -230,22 +230,22 @@ func (x *examination) drift(ctx context.Context, objects objectstore.Store, d de
 			unread = append(unread, id+": "+err.Error())
 			continue
 		}
-		differ, doubtful := compare(r.ResourceType, route == provider.RouteSDK, r.Properties, live.Properties)
-		for _, property := range doubtful {
+		differ, uncertain := compare(r.ResourceType, route == provider.RouteSDK, r.Properties, live.Properties)
+		for _, property := range uncertain {
 			unsure = append(unsure, id+"."+property)
 		}
 		for _, property := range differ {
-			x.say(name, Warning, id+" ("+r.ResourceType+"): "+property+" is not what was deployed", "Revert the change, or deploy an update to the resource.")
+			x.addCheck(name, Warning, id+" ("+r.ResourceType+"): "+property+" is not what was deployed", "Revert the change, or deploy an update to the resource.")
 			drifted++
 		}
 	}
 	if len(unread) > 0 {
-		x.say(name, Unknown, fmt.Sprintf("%d of %d could not be read: %s", len(unread), len(rec.Resources), strings.Join(unread, "; ")), "")
+		x.addCheck(name, Unknown, fmt.Sprintf("%d of %d could not be read: %s", len(unread), len(rec.Resources), strings.Join(unread, "; ")), "")
 	}
 	switch {
 	case len(unsure) > 0:
-		x.say(name, Unknown, "these could not be compared, because their properties can't be read or have another format: "+strings.Join(unsure, ", "), "Check them manually.")
+		x.addCheck(name, Unknown, "these could not be compared, because their properties can't be read or have another format: "+strings.Join(unsure, ", "), "Check them manually.")
 	case drifted == 0 && len(unread) == 0:
-		x.say(name, OK, fmt.Sprintf("all %d are as they were deployed", len(rec.Resources)), "")
+		x.addCheck(name, OK, fmt.Sprintf("all %d are as they were deployed", len(rec.Resources)), "")
 	}
 }

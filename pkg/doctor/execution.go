@@ -34,13 +34,13 @@ const executionRole = "execution role"
 func (x *examination) executionRoles(ctx context.Context, objects objectstore.Store) {
 	policy, err := admission.ReadPolicy(ctx, objects)
 	if err != nil {
-		x.say(executionRole, Unknown, "the execution roles and onboarded accounts could not be checked: "+err.Error(), "")
+		x.addCheck(executionRole, Unknown, "the execution roles and onboarded accounts could not be checked: "+err.Error(), "")
 		return
 	}
 	states := &state.Store{Objects: objects, Prefix: x.Bucket.Prefix, Account: x.account}
 	stacks, err := deployed(ctx, stackstate.New(states, nil))
 	if err != nil {
-		x.say(executionRole, Unknown, "the state of the stacks can't be read, so the roles are checked without it: "+err.Error(), "")
+		x.addCheck(executionRole, Unknown, "the state of the stacks can't be read, so the roles are checked without it: "+err.Error(), "")
 	}
 	for _, role := range slices.Sorted(slices.Values(policy.RolesFor("", ""))) {
 		if accountOf(role) == x.account {
@@ -67,10 +67,10 @@ func (x *examination) executionRole(ctx context.Context, role string, deployed [
 	found, err := attached.ReadRole(ctx, iam.NewFromConfig(x.Config), path.Base(role))
 	switch {
 	case errors.Is(err, attached.ErrNoRole):
-		x.say(executionRole, Failed, role+" does not exist, and "+admission.PolicyKey+" names it", "Create the role, or name another one there.")
+		x.addCheck(executionRole, Failed, role+" does not exist, and "+admission.PolicyKey+" names it", "Create the role, or name another one there.")
 		return
 	case errors.Join(err, found.Unread) != nil:
-		x.say(executionRole, Unknown, "what "+role+" may do can't be read: "+errors.Join(err, found.Unread).Error(),
+		x.addCheck(executionRole, Unknown, "what "+role+" may do can't be read: "+errors.Join(err, found.Unread).Error(),
 			"Ask for iam:GetRole, ListRolePolicies, GetRolePolicy, ListAttachedRolePolicies, GetPolicy and GetPolicyVersion.")
 		return
 	}
@@ -83,7 +83,7 @@ func (x *examination) executionRole(ctx context.Context, role string, deployed [
 func (x *examination) roleFromInside(ctx context.Context, name string, cfg aws.Config, role, region string, deployed []grants.Resource) {
 	found, err := attached.ReadRole(ctx, iam.NewFromConfig(cfg), path.Base(role))
 	if err = errors.Join(err, found.Unread); err != nil {
-		x.say(name, Unknown, "the policies of "+role+" could not be checked: "+err.Error(), checkFromInside(role))
+		x.addCheck(name, Unknown, "the policies of "+role+" could not be checked: "+err.Error(), checkFromInside(role))
 		return
 	}
 	x.judge(role, found.Grants, grants.Session{Role: role, Account: accountOf(role), Region: region}, deployed)
@@ -124,7 +124,7 @@ func (x *examination) managed(ctx context.Context, policies ...string) []iampoli
 	for _, p := range policies {
 		d, err := attached.Managed(ctx, client, p)
 		if err != nil {
-			x.say(executionRole, Unknown, "what policy "+p+" allows can't be read: "+err.Error(), "Check its ARN, and ask for iam:GetPolicy and iam:GetPolicyVersion.")
+			x.addCheck(executionRole, Unknown, "what policy "+p+" allows can't be read: "+err.Error(), "Check its ARN, and ask for iam:GetPolicy and iam:GetPolicyVersion.")
 			continue
 		}
 		documents = append(documents, d)
@@ -140,7 +140,7 @@ func (x *examination) judge(who string, g iampolicy.Grants, session grants.Sessi
 		findings, err = grants.Foreseen(g, session)
 	}
 	if err != nil {
-		x.say(executionRole, Unknown, "what "+who+" may do is not understood: "+err.Error(), "Check its policies manually. docs/self-hosting.md lists the permissions that stacks need.")
+		x.addCheck(executionRole, Unknown, "what "+who+" may do is not understood: "+err.Error(), "Check its policies manually. docs/self-hosting.md lists the permissions that stacks need.")
 		return
 	}
 	before := len(x.checks)
@@ -148,7 +148,7 @@ func (x *examination) judge(who string, g iampolicy.Grants, session grants.Sessi
 	x.lacks(session.Role, Unknown, "conditions decide whether "+who+" may ", findings.Depends, "Check them manually.")
 	x.lacks(session.Role, Unknown, "of the permissions that AWS lists, "+who+" may not ", findings.Listed, "Some of these are needed only for certain properties. Allow those that your stacks use.")
 	if len(x.checks) == before {
-		x.say(executionRole, OK, who+" may do what its stacks need", "")
+		x.addCheck(executionRole, OK, who+" may do what its stacks need", "")
 	}
 }
 
@@ -174,7 +174,7 @@ func ExecutionPolicies(ctx context.Context, cfg aws.Config, account, role string
 // lacks reports missing actions, if there are any.
 func (x *examination) lacks(role string, v Verdict, about string, lacks []grants.Lack, next string) {
 	if len(lacks) > 0 {
-		x.say(executionRole, v, about+grants.Told(lacks), next)
+		x.addCheck(executionRole, v, about+grants.Told(lacks), next)
 		x.checks[len(x.checks)-1].Role = &Role{ARN: role, Lacks: lacks}
 	}
 }

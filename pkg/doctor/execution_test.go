@@ -14,8 +14,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// TestWhatExecutionRolesLackIsNamed uses one role per stack. It includes the control plane's own stacks, which have no execution role.
-func TestWhatExecutionRolesLackIsNamed(t *testing.T) {
+// TestMissingPermissionsOfExecutionRolesAreReported uses one role per stack. It includes the control plane's own stacks, which have no execution role.
+func TestMissingPermissionsOfExecutionRolesAreReported(t *testing.T) {
 	const account, hidden = "111122223333", "arn:aws:iam::111122223333:policy/hidden"
 	role := func(name string) string { return "arn:aws:iam::" + account + ":role/team/" + name }
 	queues := `{"Effect":"Allow","NotAction":["sqs:TagQueue","ssm:*"],"Resource":"*"}`

@@ -40,18 +40,18 @@ func (x *examination) permissions(ctx context.Context, bucket statebucket.Found,
 		answer, err := x.simulate(ctx, source, needed)
 		switch {
 		case err == nil && len(answer.denied) > 0:
-			x.say(name, Failed, source+" may not "+strings.Join(answer.denied, ", "), x.whatIsNeeded(has))
+			x.addCheck(name, Failed, source+" may not "+strings.Join(answer.denied, ", "), x.permissionsAdvice(has))
 			return
 		case err == nil && len(answer.depends) > 0:
-			x.say(name, Unknown, "what "+source+" may do depends on "+strings.Join(answer.depends, ", ")+", which the simulation does not know", x.whatIsNeeded(has))
+			x.addCheck(name, Unknown, "what "+source+" may do depends on "+strings.Join(answer.depends, ", ")+", which the simulation does not know", x.permissionsAdvice(has))
 			return
 		case err == nil:
-			x.say(name, OK, source+" has the permissions for a deploy, according to IAM", "")
+			x.addCheck(name, OK, source+" has the permissions for a deploy, according to IAM", "")
 			return
 		}
 	}
 	if !found {
-		x.say(name, Unknown, "the permissions could not be simulated (iam:SimulatePrincipalPolicy)", "")
+		x.addCheck(name, Unknown, "the permissions could not be simulated (iam:SimulatePrincipalPolicy)", "")
 		return
 	}
 	_, err := store.NewClient(x.Config, bucket.Region).ListObjectsV2(ctx, &s3.ListObjectsV2Input{
@@ -59,16 +59,16 @@ func (x *examination) permissions(ctx context.Context, bucket statebucket.Found,
 	})
 	switch {
 	case has && err != nil:
-		x.say(name, Unknown, "the permissions could not be simulated (iam:SimulatePrincipalPolicy); the state bucket can't be read, which is expected for callers of a control plane", "")
+		x.addCheck(name, Unknown, "the permissions could not be simulated (iam:SimulatePrincipalPolicy); the state bucket can't be read, which is expected for callers of a control plane", "")
 	case err != nil:
-		x.say(name, Failed, "the state bucket can't be listed: "+err.Error(), "Ask for s3:ListBucket, GetObject, PutObject and DeleteObject on it.")
+		x.addCheck(name, Failed, "the state bucket can't be listed: "+err.Error(), "Ask for s3:ListBucket, GetObject, PutObject and DeleteObject on it.")
 	default:
-		x.say(name, OK, "the state bucket can be listed; the other permissions could not be simulated (iam:SimulatePrincipalPolicy)", "")
+		x.addCheck(name, OK, "the state bucket can be listed; the other permissions could not be simulated (iam:SimulatePrincipalPolicy)", "")
 	}
 }
 
-// whatIsNeeded tells the user where to find the required permissions.
-func (x *examination) whatIsNeeded(has bool) string {
+// permissionsAdvice tells the user where to find the required permissions.
+func (x *examination) permissionsAdvice(has bool) string {
 	if has {
 		return "`slipway doctor --print-caller-policy` prints what is needed."
 	}

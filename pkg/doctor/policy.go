@@ -27,13 +27,13 @@ func (x *examination) policy(ctx context.Context, objects objectstore.Store, d d
 	case errors.Is(err, objectstore.ErrNotFound):
 		found = diag.Diagnostics{policyfile.Missing()}
 	case err != nil:
-		x.say(admissionPolicy, Unknown, admission.PolicyKey+" can't be read: "+err.Error(), "Ask for s3:GetObject and s3:ListBucket on bucket "+d.StateBucket+".")
+		x.addCheck(admissionPolicy, Unknown, admission.PolicyKey+" can't be read: "+err.Error(), "Ask for s3:GetObject and s3:ListBucket on bucket "+d.StateBucket+".")
 		return
 	default:
 		_, found = policyfile.Check(stored.Body, policyfile.Target{Account: d.Account, Release: d.Release})
 	}
 	if len(found) == 0 {
-		x.say(admissionPolicy, OK, admission.PolicyKey+" has no errors", "")
+		x.addCheck(admissionPolicy, OK, admission.PolicyKey+" has no errors", "")
 	}
 	for _, problem := range found {
 		verdict := Warning
@@ -42,7 +42,7 @@ func (x *examination) policy(ctx context.Context, objects objectstore.Store, d d
 			verdict = Failed
 			next = "The control plane refuses every deploy. Get the file with `slipway policy show`, correct it, and store it with `slipway policy put FILE`."
 		}
-		x.say(admissionPolicy, verdict, problem.Summary+": "+problem.Detail, next)
+		x.addCheck(admissionPolicy, verdict, problem.Summary+": "+problem.Detail, next)
 	}
 }
 
@@ -58,7 +58,7 @@ func (x *examination) policyWriter(role string, g iampolicy.Grants) {
 			"aws:ResourceAccount": {x.account}, "aws:PrincipalAccount": {x.account}, "aws:SecureTransport": {"true"},
 		}})
 		if err == nil && reach == iampolicy.Allowed {
-			x.say(executionRole, Warning, role+" is allowed "+action+" on "+object+", so a stack that is deployed under it can change the admission policy",
+			x.addCheck(executionRole, Warning, role+" is allowed "+action+" on "+object+", so a stack that is deployed under it can change the admission policy",
 				"Deny the role changes to the state bucket. `slipway bootstrap` and `slipway onboard --trust "+x.account+"` do that for their roles.")
 			return
 		}
@@ -81,7 +81,7 @@ func (x *examination) unboundedIAM(role string, g iampolicy.Grants) {
 		}
 	}
 	if len(open) > 0 {
-		x.say(executionRole, Warning, role+" is allowed "+strings.Join(open, ", ")+" without a permissions boundary on the target, so a stack "+
+		x.addCheck(executionRole, Warning, role+" is allowed "+strings.Join(open, ", ")+" without a permissions boundary on the target, so a stack "+
 			"that is deployed under it can get around the control plane's protection",
 			"Allow these actions only under the condition iam:PermissionsBoundary, or deploy your stacks to other accounts. docs/control-plane.md explains why.")
 	}

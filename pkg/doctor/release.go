@@ -15,13 +15,13 @@ func (x *examination) release(d descriptor.Descriptor) {
 	detail := "the control plane is " + d.Release + ", the command line " + x.Release
 	switch {
 	case d.Release == x.Release:
-		x.say(name, OK, "control plane and command line are "+x.Release, "")
+		x.addCheck(name, OK, "control plane and command line are "+x.Release, "")
 	case version.Older(x.Release, d.Release):
-		x.say(name, Warning, detail, "Upgrade the command line to "+d.Release+".")
+		x.addCheck(name, Warning, detail, "Upgrade the command line to "+d.Release+".")
 	case version.Older(d.Release, x.Release):
-		x.say(name, Warning, detail, "`slipway bootstrap` upgrades the control plane to this release.")
+		x.addCheck(name, Warning, detail, "`slipway bootstrap` upgrades the control plane to this release.")
 	default:
-		x.say(name, Warning, detail, "Slipway can't tell which is newer. Upgrade the older one.")
+		x.addCheck(name, Warning, detail, "Slipway can't tell which is newer. Upgrade the older one.")
 	}
 }
 
@@ -33,7 +33,7 @@ func (x *examination) concurrency(ctx context.Context, d descriptor.Descriptor) 
 	}
 	now, err := bootstrap.AccountConcurrency(ctx, x.Config)
 	if err != nil {
-		x.say(name, Unknown, "the account's Lambda concurrency can't be read: "+err.Error(), "Ask for lambda:GetAccountSettings.")
+		x.addCheck(name, Unknown, "the account's Lambda concurrency can't be read: "+err.Error(), "Ask for lambda:GetAccountSettings.")
 		return
 	}
 	fitted := descriptor.Descriptor{AccountConcurrency: now}.Limit()
@@ -41,10 +41,10 @@ func (x *examination) concurrency(ctx context.Context, d descriptor.Descriptor) 
 	adjust := fmt.Sprintf("With the control plane's release, `slipway bootstrap --parameter ConcurrencyLimit=0` sets the limit to %d.", fitted)
 	switch {
 	case d.Limit() >= now && d.Limit() > fitted:
-		x.say(name, Warning, detail+", so Lambda will throttle the control plane and your own functions", adjust)
+		x.addCheck(name, Warning, detail+", so Lambda will throttle the control plane and your own functions", adjust)
 	case d.ConcurrencyLimit == 0 && d.Limit() != fitted:
-		x.say(name, Warning, fmt.Sprintf("%s; it was %d when the limit was set", detail, d.AccountConcurrency), adjust)
+		x.addCheck(name, Warning, fmt.Sprintf("%s; it was %d when the limit was set", detail, d.AccountConcurrency), adjust)
 	default:
-		x.say(name, OK, detail, "")
+		x.addCheck(name, OK, detail, "")
 	}
 }

@@ -30,7 +30,7 @@ func (x *examination) simulate(ctx context.Context, source string, needed []iamp
 	for _, s := range needed {
 		for _, resource := range s.Resource {
 			pages := iam.NewSimulatePrincipalPolicyPaginator(client, &iam.SimulatePrincipalPolicyInput{
-				PolicySourceArn: &source, ActionNames: s.Action, ResourceArns: []string{x.example(resource)}, ContextEntries: x.knows(s),
+				PolicySourceArn: &source, ActionNames: s.Action, ResourceArns: []string{x.example(resource)}, ContextEntries: x.contextFor(s),
 			})
 			for pages.HasMorePages() {
 				page, err := pages.NextPage(ctx)
@@ -55,8 +55,8 @@ func (x *examination) simulate(ctx context.Context, source string, needed []iamp
 	return out, nil
 }
 
-// knows returns a request context that satisfies a statement's conditions. Keys that are used with a set operator become lists.
-func (x *examination) knows(s iampolicy.Statement) []types.ContextEntry {
+// contextFor returns a request context that satisfies a statement's conditions. Keys that are used with a set operator become lists.
+func (x *examination) contextFor(s iampolicy.Statement) []types.ContextEntry {
 	entries := []types.ContextEntry{
 		{ContextKeyName: aws.String("aws:userid"), ContextKeyType: types.ContextKeyTypeEnumString, ContextKeyValues: []string{x.userID}},
 		{ContextKeyName: aws.String("aws:SecureTransport"), ContextKeyType: types.ContextKeyTypeEnumBoolean, ContextKeyValues: []string{"true"}},

@@ -97,7 +97,7 @@ func (s *simulator) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		<ResponseMetadata><RequestId>1cdb5b0a-4c15-11e5-b121-bd8c7EXAMPLE</RequestId></ResponseMetadata></SimulatePrincipalPolicyResponse>`, more, body)
 }
 
-func TestIAMIsAskedWhetherTheCallerMayDoWhatADeployNeeds(t *testing.T) {
+func TestTheCallersDeployPermissionsAreSimulated(t *testing.T) {
 	plane := controlplane.Descriptor{
 		Region: "eu-west-1", Account: "111122223333", StateMachine: "arn:aws:states:eu-west-1:111122223333:stateMachine:slipway-run", Table: "runs",
 		UploadsBucket: "uploads", VaultKey: "arn:aws:kms:eu-west-1:111122223333:key/k",
@@ -160,7 +160,7 @@ func TestIAMIsAskedWhetherTheCallerMayDoWhatADeployNeeds(t *testing.T) {
 	}
 }
 
-func TestARoleThatIsNotFoundByItsSessionIsTriedOut(t *testing.T) {
+func TestARoleThatTheSimulatorCannotFindGetsTheFallbackCheck(t *testing.T) {
 	server := httptest.NewServer(&simulator{T: t})
 	defer server.Close()
 	x := &examination{

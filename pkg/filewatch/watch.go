@@ -18,11 +18,11 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 )
 
-// settled is how long files must stay unchanged before a change is reported. Editors and compilers write many files at once.
-const settled = 300 * time.Millisecond
+// quietPeriod is how long files must stay unchanged before a change is reported. Editors and compilers write many files at once.
+const quietPeriod = 300 * time.Millisecond
 
-// delivered is how long the operating system may take to report a change that has already happened.
-const delivered = 100 * time.Millisecond
+// deliveryDelay is how long the operating system may take to report a change that has already happened.
+const deliveryDelay = 100 * time.Millisecond
 
 // Files selects files below Root. A file is selected if it or one of its directories matches Include, unless Exclude matches. Patterns
 // are globs over slash-separated paths relative to Root; "**" matches any number of directories.
@@ -34,28 +34,28 @@ type Files struct {
 // Has reports whether a file is selected.
 func (f Files) Has(path string) bool {
 	rel, inside := f.relative(path)
-	return inside && named(f.Include, rel) && !named(f.Exclude, rel)
+	return inside && matchesAny(f.Include, rel) && !matchesAny(f.Exclude, rel)
 }
 
 // Without excludes a file or a whole directory. It ignores an empty path and a path outside Root.
 func (f Files) Without(path string) Files {
 	absolute, err := filepath.Abs(path)
 	if rel, inside := f.relative(absolute); err == nil && path != "" && inside && rel != "." {
-		f.Exclude = append(slices.Clone(f.Exclude), escaped.Replace(rel))
+		f.Exclude = append(slices.Clone(f.Exclude), globEscaper.Replace(rel))
 	}
 	return f
 }
 
-// escaped escapes the glob characters in a path, so that the pattern matches only that path.
-var escaped = strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`, "{", `\{`)
+// globEscaper escapes the glob characters in a path, so that the pattern matches only that path.
+var globEscaper = strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`, "{", `\{`)
 
 func (f Files) relative(path string) (string, bool) {
 	rel, err := filepath.Rel(f.Root, path)
 	return filepath.ToSlash(rel), err == nil && filepath.IsLocal(rel)
 }
 
-// named reports whether a pattern matches a path or one of its parent directories.
-func named(patterns []string, rel string) bool {
+// matchesAny reports whether a pattern matches a path or one of its parent directories.
+func matchesAny(patterns []string, rel string) bool {
 	return slices.ContainsFunc(patterns, func(pattern string) bool {
 		return doublestar.MatchUnvalidated(pattern, rel) || doublestar.MatchUnvalidated(pattern+"/**", rel)
 	})
@@ -91,7 +91,7 @@ func (w *Watcher) add(dir string) error {
 		case !d.IsDir():
 			return nil
 		}
-		if rel, _ := w.files.relative(path); rel != "." && named(w.files.Exclude, rel) {
+		if rel, _ := w.files.relative(path); rel != "." && matchesAny(w.files.Exclude, rel) {
 			return filepath.SkipDir
 		}
 		if err := w.events.Add(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -117,7 +117,7 @@ func (w *Watcher) Next(ctx context.Context) (string, error) {
 
 // Pending returns the paths of the files that have changed since the last call of Next or Pending. It does not wait for a change.
 func (w *Watcher) Pending(ctx context.Context) ([]string, error) {
-	changed, err := w.collect(ctx, time.After(delivered))
+	changed, err := w.collect(ctx, time.After(deliveryDelay))
 	return collections.SortUnique(changed), err
 }
 
@@ -141,7 +141,7 @@ func (w *Watcher) collect(ctx context.Context, timeout <-chan time.Time) (change
 			}
 		}
 		if path != "" {
-			changed, timeout = append(changed, path), time.After(settled)
+			changed, timeout = append(changed, path), time.After(quietPeriod)
 		}
 	}
 }

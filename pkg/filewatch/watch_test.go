@@ -34,7 +34,7 @@ func TestWhichFilesAreWatched(t *testing.T) {
 	}
 }
 
-func TestAChangeIsToldOnceNothingElseChanges(t *testing.T) {
+func TestAChangeIsReportedAfterAQuietPeriod(t *testing.T) {
 	root := t.TempDir()
 	write := func(path string) {
 		t.Helper()
@@ -64,14 +64,14 @@ func TestAChangeIsToldOnceNothingElseChanges(t *testing.T) {
 	next("lib")
 	write("lib/stack.py")
 	next("lib/stack.py")
-	ctx, cancel := context.WithTimeout(t.Context(), 2*settled)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*quietPeriod)
 	defer cancel()
 	if got, err := w.Next(ctx); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("without a change: %q, %v", got, err)
 	}
 }
 
-func TestWhatIsNotThereIsNotWatched(t *testing.T) {
+func TestAMissingDirectoryCannotBeWatched(t *testing.T) {
 	if _, err := Open(Files{Root: filepath.Join(t.TempDir(), "gone"), Include: []string{"**"}}); err == nil {
 		t.Error("a directory that does not exist is watched")
 	}

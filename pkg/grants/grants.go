@@ -84,23 +84,23 @@ func Of(g iampolicy.Grants, s Session, resources []Resource) (Findings, error) {
 		needs, direct := permissions.Direct(r.Type, r.Properties)
 		switch {
 		case provider.IsCustom(r.Type):
-			x.ask(r, "lambda:InvokeFunction", "custom resources", "", &x.found.Lacks)
+			x.checkAction(r, "lambda:InvokeFunction", "custom resources", "", &x.found.Lacks)
 		case direct && r.Route != provider.RouteCloudControl:
 			for _, n := range append(needs, around.needs(r)...) {
 				on := r.ARN
 				if n.Elsewhere {
 					on = ""
 				}
-				x.ask(r, n.Action, r.Type, on, &x.found.Lacks)
+				x.checkAction(r, n.Action, r.Type, on, &x.found.Lacks)
 			}
 		default:
 			listed := permissions.Handlers(r.Type)
 			for _, action := range listed {
-				x.ask(r, action, r.Type, "", &x.found.Listed)
+				x.checkAction(r, action, r.Type, "", &x.found.Listed)
 			}
 			for _, action := range throughCloudControl {
 				if len(listed) > 0 {
-					x.ask(r, action, cloudControl, "", &x.found.Lacks)
+					x.checkAction(r, action, cloudControl, "", &x.found.Lacks)
 				}
 			}
 		}
@@ -113,10 +113,10 @@ func Of(g iampolicy.Grants, s Session, resources []Resource) (Findings, error) {
 func Foreseen(g iampolicy.Grants, s Session) (Findings, error) {
 	x := examination{grants: g, session: s, seen: map[string]bool{}}
 	for _, n := range always {
-		x.ask(Resource{}, n.action, n.purpose, "", &x.found.Lacks)
+		x.checkAction(Resource{}, n.action, n.purpose, "", &x.found.Lacks)
 	}
 	for _, action := range throughCloudControl {
-		x.ask(Resource{}, action, cloudControl, "", &x.found.Lacks)
+		x.checkAction(Resource{}, action, cloudControl, "", &x.found.Lacks)
 	}
 	for _, name := range permissions.DirectTypes() {
 		needs, _ := permissions.Direct(name, nil)
@@ -124,7 +124,7 @@ func Foreseen(g iampolicy.Grants, s Session) (Findings, error) {
 			continue
 		}
 		for _, n := range needs {
-			x.ask(Resource{}, n.Action, name, "", &x.found.Lacks)
+			x.checkAction(Resource{}, n.Action, name, "", &x.found.Lacks)
 		}
 	}
 	return x.result()
@@ -145,8 +145,8 @@ func (x *examination) allows(action, purpose string) bool {
 	return reach == iampolicy.Allowed
 }
 
-// ask evaluates an action, and records it if it is not allowed. Each action is recorded once per purpose.
-func (x *examination) ask(of Resource, action, purpose, arn string, lacks *[]Lack) {
+// checkAction evaluates an action, and records it if it is not allowed. Each action is recorded once per purpose.
+func (x *examination) checkAction(of Resource, action, purpose, arn string, lacks *[]Lack) {
 	if x.seen[purpose+" "+action] || x.err != nil {
 		return
 	}

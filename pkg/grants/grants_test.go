@@ -22,8 +22,8 @@ func policies(t *testing.T, texts ...string) (out []iampolicy.Document) {
 	return out
 }
 
-// told formats each missing permission as a string.
-func told(lacks []Lack) []string {
+// formatLacks formats each missing permission as a string.
+func formatLacks(lacks []Lack) []string {
 	var out []string
 	for _, l := range lacks {
 		text := l.For + " " + l.Action
@@ -45,7 +45,7 @@ var (
 	queue   = Resource{Stack: "web", Type: "AWS::SQS::Queue", Route: provider.RouteSDK, ARN: orders}
 )
 
-func TestWhatDeployedResourcesNeedIsHeldAgainstThePolicies(t *testing.T) {
+func TestPoliciesAreCheckedAgainstDeployedResources(t *testing.T) {
 	const all = `{"Effect":"Allow","Action":"sqs:*","Resource":"*"}`
 	for _, c := range []struct {
 		name     string
@@ -80,26 +80,26 @@ func TestWhatDeployedResourcesNeedIsHeldAgainstThePolicies(t *testing.T) {
 				g.Boundary = &policies(t, c.boundary)[0]
 			}
 			got, err := Of(g, session, []Resource{c.resource, c.resource})
-			if err != nil || !slices.Equal(told(got.Lacks), c.lacks) || !slices.Equal(told(got.Depends), c.depends) || len(got.Listed) > 0 {
-				t.Errorf("lacks %q, depends %q, listed %q, %v", told(got.Lacks), told(got.Depends), told(got.Listed), err)
+			if err != nil || !slices.Equal(formatLacks(got.Lacks), c.lacks) || !slices.Equal(formatLacks(got.Depends), c.depends) || len(got.Listed) > 0 {
+				t.Errorf("lacks %q, depends %q, listed %q, %v", formatLacks(got.Lacks), formatLacks(got.Depends), formatLacks(got.Listed), err)
 			}
 		})
 	}
 }
 
-func TestWhatAWSListsForCloudControlIsToldApart(t *testing.T) {
+func TestCloudControlHandlerPermissionsAreReportedSeparately(t *testing.T) {
 	g := iampolicy.Grants{Policies: policies(t, `{"Effect":"Allow","Action":["cloudformation:*Resource*","elasticache:*"],"Resource":"*"}`)}
 	got, err := Of(g, session, []Resource{{Type: "AWS::ElastiCache::SubnetGroup", Route: provider.RouteCloudControl}})
 	if err != nil || len(got.Lacks)+len(got.Depends)+len(got.Listed) > 0 {
 		t.Errorf("got %+v, %v; want no findings", got, err)
 	}
 	got, err = Of(iampolicy.Grants{}, session, []Resource{{Type: "AWS::SQS::Queue", Route: provider.RouteCloudControl}})
-	if err != nil || !slices.Contains(told(got.Listed), "AWS::SQS::Queue sqs:CreateQueue") || !slices.Contains(told(got.Lacks), cloudControl+" cloudformation:CreateResource") {
+	if err != nil || !slices.Contains(formatLacks(got.Listed), "AWS::SQS::Queue sqs:CreateQueue") || !slices.Contains(formatLacks(got.Lacks), cloudControl+" cloudformation:CreateResource") {
 		t.Errorf("got %+v, %v; want sqs:CreateQueue in Listed and cloudformation:CreateResource in Lacks", got, err)
 	}
 }
 
-func TestAPolicyIsJudgedByWhatItLetsStacksBeMadeOf(t *testing.T) {
+func TestAPolicyIsCheckedForTheTypesThatItAllowsToCreate(t *testing.T) {
 	general := `{"Effect":"Allow","Action":["s3:PutObject","s3:GetObject","s3:ListBucket","ssm:GetParameter","ec2:DescribeAvailabilityZones","lambda:InvokeFunction","cloudformation:*"],"Resource":"*"}`
 	for _, c := range []struct {
 		name, policy string
@@ -118,8 +118,8 @@ func TestAPolicyIsJudgedByWhatItLetsStacksBeMadeOf(t *testing.T) {
 		}},
 	} {
 		got, err := Foreseen(iampolicy.Grants{Policies: policies(t, c.policy)}, Session{Account: "111122223333", Region: "eu-west-1"})
-		if err != nil || !slices.Equal(told(got.Lacks), c.lacks) || len(got.Depends) > 0 {
-			t.Errorf("%s: lacks %s, depends %q, %v", c.name, fmt.Sprintf("%q", told(got.Lacks)), told(got.Depends), err)
+		if err != nil || !slices.Equal(formatLacks(got.Lacks), c.lacks) || len(got.Depends) > 0 {
+			t.Errorf("%s: lacks %s, depends %q, %v", c.name, fmt.Sprintf("%q", formatLacks(got.Lacks)), formatLacks(got.Depends), err)
 		}
 	}
 }

@@ -26,7 +26,7 @@ func TestWhatAResourceNeedsBecauseOfOthers(t *testing.T) {
 			"AWS::EC2::Subnet ec2:DeleteNetworkInterface, AWS::EC2::Subnet ec2:DescribeNetworkInterfaces"},
 	} {
 		found, err := Of(g, session, append(own, c.other))
-		if lacks := strings.Join(slices.Sorted(slices.Values(told(found.Lacks))), ", "); err != nil || lacks != c.lacks {
+		if lacks := strings.Join(slices.Sorted(slices.Values(formatLacks(found.Lacks))), ", "); err != nil || lacks != c.lacks {
 			t.Errorf("beside %+v: %q, %v", c.other, lacks, err)
 		}
 	}

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// most is the maximum number of actions that a message lists for one purpose. The JSON output has all of them.
-const most = 8
+// maxListedActions is the maximum number of actions that a message lists for one purpose. The JSON output has all of them.
+const maxListedActions = 8
 
 // Told formats missing actions for a message, with what needs them: "sqs:TagQueue, sqs:UntagQueue for AWS::SQS::Queue;
 // lambda:InvokeFunction for custom resources".
@@ -30,8 +30,8 @@ func Told(lacks []Lack) string {
 	for _, p := range purposes {
 		named := actions[p]
 		more := ""
-		if len(named) > most {
-			named, more = named[:most], fmt.Sprintf(" and %d more", len(named)-most)
+		if len(named) > maxListedActions {
+			named, more = named[:maxListedActions], fmt.Sprintf(" and %d more", len(named)-maxListedActions)
 		}
 		parts = append(parts, strings.Join(named, ", ")+more+" for "+p)
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-func story(i int) (events []DeploymentEvent, run DeploymentRun) {
+func sampleRun(i int) (events []DeploymentEvent, run DeploymentRun) {
 	at := start.Add(time.Duration(i) * time.Minute)
 	took := int64(0)
 	run = DeploymentRun{
@@ -28,7 +28,7 @@ func story(i int) (events []DeploymentEvent, run DeploymentRun) {
 
 func write(t *testing.T, s *Store, i int) DeploymentRun {
 	t.Helper()
-	events, run := story(i)
+	events, run := sampleRun(i)
 	if err := s.WriteDeployment(t.Context(), "App", "EU-west-1", events, run); err != nil {
 		t.Fatal(err)
 	}
@@ -73,7 +73,7 @@ func TestADeploymentIsWrittenAsCdkdWritesIt(t *testing.T) {
 		t.Fatalf("(-want +got):\n%s", d)
 	}
 	events, err := s.LoadDeploymentEvents(t.Context(), "App", "eu-west-1", run.RunID)
-	if want, _ := story(1); err != nil || !cmp.Equal(want, events) {
+	if want, _ := sampleRun(1); err != nil || !cmp.Equal(want, events) {
 		t.Fatalf("LoadDeploymentEvents = %+v, %v", events, err)
 	}
 	if _, err := s.LoadDeploymentEvents(t.Context(), "App", "eu-west-1", "none"); !IsNotFound(err) {
@@ -128,20 +128,20 @@ func TestAMissingIndexIsDerivedFromTheEvents(t *testing.T) {
 	put(t, s, "cdkd/App/eu-west-1/deployments/20291129T210100000Z-0.jsonl", "no\njson\n")
 	want = append([]DeploymentRun{{RunID: "20301129T210100000Z-0", Command: "destroy", StartedAt: "t", Result: "UNKNOWN", EventCount: 1}}, want...)
 	const key = "cdkd/App/eu-west-1/deployments/index.json"
-	for _, stands := range []string{"", "{", "null", `{"runs":[]}`} {
+	for _, storedIndex := range []string{"", "{", "null", `{"runs":[]}`} {
 		if err := s.Objects.Delete(t.Context(), key, objectstore.Condition{}); err != nil {
 			t.Fatal(err)
 		}
 		wantETag := ""
-		if stands != "" {
-			wantETag = put(t, s, key, stands)
+		if storedIndex != "" {
+			wantETag = put(t, s, key, storedIndex)
 		}
 		x, etag, err := s.LoadDeployments(t.Context(), "App", "eu-west-1")
 		if err != nil || etag != wantETag {
-			t.Fatalf("%q: LoadDeployments = %s, %v, want ETag %s", stands, etag, err, wantETag)
+			t.Fatalf("%q: LoadDeployments = %s, %v, want ETag %s", storedIndex, etag, err, wantETag)
 		}
 		if d := cmp.Diff(want, x.Runs); d != "" {
-			t.Fatalf("%q (-want +got):\n%s", stands, d)
+			t.Fatalf("%q (-want +got):\n%s", storedIndex, d)
 		}
 	}
 	last := write(t, s, 4)

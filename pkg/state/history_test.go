@@ -45,7 +45,7 @@ func TestForgetDeploymentsRemovesARunAndAllEarlierOnes(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			_, newest := story(c.newest)
+			_, newest := sampleRun(c.newest)
 			for range 2 {
 				if err := s.ForgetDeployments(t.Context(), "App", "eu-west-1", newest.RunID); err != nil {
 					t.Fatal(err)

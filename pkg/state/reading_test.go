@@ -78,7 +78,7 @@ func TestAnExistingIndexIsTrusted(t *testing.T) {
 func TestADerivedIndexKeepsTheNewestTwentyRuns(t *testing.T) {
 	s, _, _ := newStore(t)
 	for i := range KeptDeployments + 2 {
-		events, run := story(i)
+		events, run := sampleRun(i)
 		body, err := EncodeEvents(events)
 		if err != nil {
 			t.Fatal(err)
@@ -89,7 +89,7 @@ func TestADerivedIndexKeepsTheNewestTwentyRuns(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, newest := story(KeptDeployments + 1)
+	_, newest := sampleRun(KeptDeployments + 1)
 	if len(x.Runs) != KeptDeployments || x.Runs[0].RunID != newest.RunID {
 		t.Errorf("%d runs, the first is %s", len(x.Runs), x.Runs[0].RunID)
 	}

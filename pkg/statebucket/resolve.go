@@ -77,16 +77,16 @@ var ErrNone = errors.New("there is no state bucket")
 func Resolve(ctx context.Context, cfg aws.Config, account, region string, c Choice) (Found, error) {
 	r := resolver{cfg: cfg, account: account, prefix: cmp.Or(c.Prefix, DefaultPrefix)}
 	if c.Bucket != "" {
-		at, err := r.look(ctx, c.Bucket)
+		at, err := r.probe(ctx, c.Bucket)
 		switch {
 		case err != nil:
 			return Found{}, err
-		case at.stands == missing:
+		case at.presence == missing:
 			return Found{}, fmt.Errorf("%w: %w", ErrNone, diag.Diagnostics{{
 				Severity: diag.Error, Summary: "there is no state bucket " + c.Bucket, Detail: "it is named by " + c.From,
 				Next: "Correct the name, or create the bucket with `slipway bootstrap --bucket-only --state-bucket " + c.Bucket + "`.",
 			}})
-		case at.stands == denied:
+		case at.presence == denied:
 			return Found{}, refused(c.Bucket, account, at.err)
 		}
 		return Found{Name: c.Bucket, Region: at.region, Owner: account}, nil
@@ -103,11 +103,11 @@ type resolver struct {
 func (r resolver) defaults(ctx context.Context, region string) (Found, error) {
 	name := DefaultName(r.account)
 	legacy := LegacyName(r.account, region)
-	var now, before place
+	var now, before probeResult
 	group, looking := errgroup.WithContext(ctx)
-	group.Go(func() (err error) { now, err = r.look(looking, name); return err })
+	group.Go(func() (err error) { now, err = r.probe(looking, name); return err })
 	if region != "" {
-		group.Go(func() (err error) { before, err = r.look(looking, legacy); return err })
+		group.Go(func() (err error) { before, err = r.probe(looking, legacy); return err })
 	}
 	if err := group.Wait(); err != nil {
 		return Found{}, err
@@ -119,63 +119,63 @@ func (r resolver) defaults(ctx context.Context, region string) (Found, error) {
 		Next:   "Move its objects there, or name it with --state-bucket to keep using it.",
 	}}}
 	switch {
-	case now.stands == missing && before.stands == missing:
+	case now.presence == missing && before.presence == missing:
 		return Found{}, fmt.Errorf("%w: %w", ErrNone, diag.Diagnostics{{
 			Severity: diag.Error, Summary: "account " + r.account + " has no state bucket", Detail: "there is no bucket " + name + ", and no other bucket is configured",
 			Next: "For --direct, create it with `slipway bootstrap --bucket-only --assets`. To use another bucket, pass --state-bucket.",
 		}})
-	case now.stands == missing && before.stands == denied:
+	case now.presence == missing && before.presence == denied:
 		return Found{}, refused(legacy, r.account, before.err)
-	case now.stands == missing:
+	case now.presence == missing:
 		return old, nil
-	case now.stands == denied:
+	case now.presence == denied:
 		return Found{}, refused(name, r.account, now.err)
-	case before.stands != there:
+	case before.presence != present:
 		return found, nil
 	}
-	filled, err := r.filled(ctx, found)
+	filled, err := r.hasState(ctx, found)
 	if err != nil || filled {
 		return found, err
 	}
-	if filled, err = r.filled(ctx, old); err != nil || !filled {
+	if filled, err = r.hasState(ctx, old); err != nil || !filled {
 		return found, err
 	}
 	return old, nil
 }
 
-// stands says whether a bucket exists and is accessible.
-type stands int
+// presence says whether a bucket exists and is accessible.
+type presence int
 
 const (
-	missing stands = iota
-	there
+	missing presence = iota
+	present
 	denied // the bucket exists, but access is denied or another account owns it
 )
 
-type place struct {
-	stands stands
-	region string
-	err    error // set if access is denied
+type probeResult struct {
+	presence presence
+	region   string
+	err      error // set if access is denied
 }
 
-// look checks whether a bucket exists, and finds its region. Any failure other than 403 and 404 is an error, so that an unreachable bucket
+// probe checks whether a bucket exists, and finds its region. Any failure other than 403 and 404 is an error, so that an unreachable bucket
 // is not mistaken for a missing one.
-func (r resolver) look(ctx context.Context, bucket string) (place, error) {
+func (r resolver) probe(ctx context.Context, bucket string) (probeResult, error) {
 	region, err := s3.BucketRegion(ctx, s3.NewClient(r.cfg, ""), bucket, r.account)
 	var response *smithyhttp.ResponseError
 	switch {
 	case err == nil:
-		return place{stands: there, region: region}, nil
+		return probeResult{presence: present, region: region}, nil
 	case errors.As(err, &response) && response.HTTPStatusCode() == http.StatusNotFound:
-		return place{stands: missing}, nil
+		return probeResult{presence: missing}, nil
 	case errors.As(err, &response) && response.HTTPStatusCode() == http.StatusForbidden:
-		return place{stands: denied, err: err}, nil
+		return probeResult{presence: denied, err: err}, nil
 	}
-	return place{}, err
+	return probeResult{}, err
 }
 
-// filled reports whether a bucket contains any state.
-func (r resolver) filled(ctx context.Context, f Found) (bool, error) {
+// hasState reports whether a bucket contains any state.
+func (r resolver) hasState(ctx context.Context, f Found) (bool, error) {
 	out, err := s3.NewClient(r.cfg, f.Region).ListObjectsV2(ctx, &sdk.ListObjectsV2Input{
 		Bucket: &f.Name, ExpectedBucketOwner: &f.Owner, Prefix: aws.String(strings.TrimSuffix(r.prefix, "/") + "/"), MaxKeys: aws.Int32(1),
 	})

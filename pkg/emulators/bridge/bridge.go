@@ -187,7 +187,7 @@ func (b *Bridge) invoke(f Function, dir string, e Event) (Result, error) {
 		}
 		// If the process died while it was idle, it never received the event, so try another one.
 		if r, delivered := b.serve(p, e); delivered {
-			return b.settle(f, p, r)
+			return b.returnToPool(f, p, r)
 		}
 	}
 }
@@ -212,7 +212,7 @@ func (b *Bridge) cold(f Function, dir string, e Event) (Result, error) {
 			}
 			r.Init = init
 			r.Cold = true
-			return b.settle(f, p, r)
+			return b.returnToPool(f, p, r)
 		case failure.ErrorType == ErrorTimeout && limit == initLimit:
 			continue
 		}
@@ -224,8 +224,8 @@ func (b *Bridge) cold(f Function, dir string, e Event) (Result, error) {
 	return r, nil
 }
 
-// settle returns a process to its pool if it is still running.
-func (b *Bridge) settle(f Function, p *process, r Result) (Result, error) {
+// returnToPool returns a process to its pool if it is still running.
+func (b *Bridge) returnToPool(f Function, p *process, r Result) (Result, error) {
 	if b.base.Err() != nil {
 		return Result{}, ErrClosed
 	}

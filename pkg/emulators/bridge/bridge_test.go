@@ -328,7 +328,7 @@ func TestACallerThatLeavesDoesNotStopTheFunction(t *testing.T) {
 	}
 }
 
-func TestClosingEndsWhatRuns(t *testing.T) {
+func TestCloseEndsRunningInvocations(t *testing.T) {
 	tr := newTrial(t, Options{})
 	var wg sync.WaitGroup
 	wg.Go(func() {

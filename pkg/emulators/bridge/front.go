@@ -110,7 +110,7 @@ func (f *Front) invoke(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if !ok {
-		refuseAPI(w, http.StatusNotFound, "ResourceNotFoundException", "Function not found: "+r.PathValue("name"))
+		writeAPIError(w, http.StatusNotFound, "ResourceNotFoundException", "Function not found: "+r.PathValue("name"))
 		return
 	}
 	kind := r.Header.Get("X-Amz-Invocation-Type")
@@ -127,10 +127,10 @@ func (f *Front) invoke(w http.ResponseWriter, r *http.Request) {
 	}
 	switch {
 	case len(payload) > limit:
-		refuseAPI(w, http.StatusRequestEntityTooLarge, "RequestTooLargeException", fmt.Sprintf("Request must be smaller than %d bytes for the InvokeFunction operation", limit))
+		writeAPIError(w, http.StatusRequestEntityTooLarge, "RequestTooLargeException", fmt.Sprintf("Request must be smaller than %d bytes for the InvokeFunction operation", limit))
 		return
 	case !json.Valid(payload):
-		refuseAPI(w, http.StatusBadRequest, "InvalidRequestContentException", "Could not parse request body into json")
+		writeAPIError(w, http.StatusBadRequest, "InvalidRequestContentException", "Could not parse request body into json")
 		return
 	}
 	e := Event{RequestID: newID(), Payload: payload, TraceID: r.Header.Get("X-Amzn-Trace-Id")}
@@ -141,24 +141,24 @@ func (f *Front) invoke(w http.ResponseWriter, r *http.Request) {
 	case "DryRun":
 		w.WriteHeader(http.StatusNoContent)
 	case "Event":
-		f.later(fn, e)
+		f.invokeAsync(fn, e)
 		w.WriteHeader(http.StatusAccepted)
 	case "", "RequestResponse":
-		f.now(w, r, fn, e)
+		f.invokeSync(w, r, fn, e)
 	default:
-		refuseAPI(w, http.StatusBadRequest, "InvalidParameterValueException", "the invocation type is none of RequestResponse, Event, DryRun")
+		writeAPIError(w, http.StatusBadRequest, "InvalidParameterValueException", "the invocation type is none of RequestResponse, Event, DryRun")
 	}
 }
 
 // invokeSync invokes a function and writes its response.
-func (f *Front) now(w http.ResponseWriter, r *http.Request, fn Function, e Event) {
+func (f *Front) invokeSync(w http.ResponseWriter, r *http.Request, fn Function, e Event) {
 	result, err := f.bridge.Invoke(r.Context(), fn, e)
 	switch {
 	case errors.Is(err, ErrThrottled):
-		refuseAPI(w, http.StatusTooManyRequests, "TooManyRequestsException", "Rate Exceeded.")
+		writeAPIError(w, http.StatusTooManyRequests, "TooManyRequestsException", "Rate Exceeded.")
 		return
 	case err != nil:
-		refuseAPI(w, http.StatusInternalServerError, "ServiceException", err.Error())
+		writeAPIError(w, http.StatusInternalServerError, "ServiceException", err.Error())
 		return
 	}
 	h := w.Header()
@@ -177,7 +177,7 @@ func (f *Front) now(w http.ResponseWriter, r *http.Request, fn Function, e Event
 func retries() []time.Duration { return []time.Duration{time.Minute, 2 * time.Minute} }
 
 // invokeAsync invokes a function in the background until it succeeds, at most three times.
-func (f *Front) later(fn Function, e Event) {
+func (f *Front) invokeAsync(fn Function, e Event) {
 	go func() {
 		ctx := context.WithoutCancel(f.bridge.base)
 		for i := 0; ; i++ {
@@ -203,7 +203,7 @@ func (f *Front) addCode(w http.ResponseWriter, r *http.Request) {
 	}
 	digest, err := f.bridge.AddCode(archive)
 	if err != nil {
-		refuseAPI(w, http.StatusBadRequest, "InvalidParameterValueException", err.Error())
+		writeAPIError(w, http.StatusBadRequest, "InvalidParameterValueException", err.Error())
 		return
 	}
 	reply(w, http.StatusOK, map[string]string{"code": digest})
@@ -212,7 +212,7 @@ func (f *Front) addCode(w http.ResponseWriter, r *http.Request) {
 func (f *Front) putFunction(w http.ResponseWriter, r *http.Request) {
 	var fn Function
 	if err := json.NewDecoder(r.Body).Decode(&fn); err != nil || fn.Name != r.PathValue("name") {
-		refuseAPI(w, http.StatusBadRequest, "InvalidParameterValueException", "this is no function of that name")
+		writeAPIError(w, http.StatusBadRequest, "InvalidParameterValueException", "this is no function of that name")
 		return
 	}
 	f.Put(fn)
@@ -224,7 +224,7 @@ func (f *Front) putKills(w http.ResponseWriter, r *http.Request) {
 	for _, text := range r.URL.Query()["at"] {
 		n, err := strconv.Atoi(text)
 		if err != nil {
-			refuseAPI(w, http.StatusBadRequest, "InvalidParameterValueException", err.Error())
+			writeAPIError(w, http.StatusBadRequest, "InvalidParameterValueException", err.Error())
 			return
 		}
 		calls = append(calls, n)
@@ -252,17 +252,17 @@ type Outcome struct {
 func (f *Front) invokeAny(w http.ResponseWriter, r *http.Request) {
 	var order Order
 	if err := json.NewDecoder(r.Body).Decode(&order); err != nil {
-		refuseAPI(w, http.StatusBadRequest, "InvalidRequestContentException", err.Error())
+		writeAPIError(w, http.StatusBadRequest, "InvalidRequestContentException", err.Error())
 		return
 	}
 	result, err := f.bridge.Invoke(r.Context(), order.Function, Event{RequestID: order.RequestID, Payload: order.Payload, TraceID: order.TraceID})
 	switch {
 	case errors.Is(err, ErrNoCode):
-		refuseAPI(w, http.StatusPreconditionRequired, "CodeUnknown", err.Error())
+		writeAPIError(w, http.StatusPreconditionRequired, "CodeUnknown", err.Error())
 	case errors.Is(err, ErrThrottled):
-		refuseAPI(w, http.StatusTooManyRequests, "TooManyRequestsException", err.Error())
+		writeAPIError(w, http.StatusTooManyRequests, "TooManyRequestsException", err.Error())
 	case err != nil:
-		refuseAPI(w, http.StatusInternalServerError, "ServiceException", err.Error())
+		writeAPIError(w, http.StatusInternalServerError, "ServiceException", err.Error())
 	default:
 		reply(w, http.StatusOK, Outcome{Payload: string(result.Payload), FunctionError: result.FunctionError, Log: string(result.Log)})
 	}
@@ -274,8 +274,8 @@ func reply(w http.ResponseWriter, status int, v any) {
 	_ = json.NewEncoder(w).Encode(v)
 }
 
-// refuseAPI writes an error of Lambda's API, as opposed to a function error.
-func refuseAPI(w http.ResponseWriter, status int, kind, message string) {
+// writeAPIError writes an error of Lambda's API, as opposed to a function error.
+func writeAPIError(w http.ResponseWriter, status int, kind, message string) {
 	w.Header().Set("X-Amzn-Errortype", kind)
 	reply(w, status, map[string]string{"Type": "User", "Message": message})
 }

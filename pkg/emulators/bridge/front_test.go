@@ -44,7 +44,7 @@ func front(tr *trial) (address string, client *lambda.Client) {
 	})
 }
 
-func TestInvokeAsTheSDKKnowsIt(t *testing.T) {
+func TestInvokeWorksWithTheSDK(t *testing.T) {
 	tr := newTrial(t, Options{})
 	_, client := front(tr)
 	out, err := client.Invoke(t.Context(), &lambda.InvokeInput{
@@ -103,7 +103,7 @@ func TestAnEventIsTriedThreeTimes(t *testing.T) {
 	}
 }
 
-func TestWhoKeepsFunctionsItselfSendsTheDefinitionWithTheEvent(t *testing.T) {
+func TestAnEmulatorCanSendTheFunctionWithTheEvent(t *testing.T) {
 	tr := newTrial(t, Options{})
 	address, _ := front(tr)
 	code := archive(t, map[string]string{"bootstrap": "#!/bin/sh\nexec \"$" + binaryVariable + "\"\n", "more": "x"})
@@ -133,7 +133,7 @@ func TestEverythingElseGoesToTheEmulator(t *testing.T) {
 	}
 }
 
-func TestTheBookKnowsWhoHasCalledWhat(t *testing.T) {
+func TestCallsAreRecordedWithTheirFunction(t *testing.T) {
 	tr := newTrial(t, Options{})
 	front(tr)
 	endpoint, err := tr.bridge.opts.Endpoint("janitor")

@@ -192,7 +192,7 @@ func (g *Gateway) send(w http.ResponseWriter, r *http.Request, sent []byte, deni
 		if err != nil {
 			return false, err
 		}
-		g.guard.learn(sent, credentials)
+		g.guard.rememberSession(sent, credentials)
 		body = bytes.NewReader(credentials)
 	}
 	for name, values := range answer.Header {

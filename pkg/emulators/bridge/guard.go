@@ -47,9 +47,9 @@ type denial struct {
 
 func (d *denial) answer(w http.ResponseWriter, r *http.Request, body []byte) int {
 	if d.code == "" {
-		told := &status{ResponseWriter: w}
-		faultproxy.Deny(told, r, body, d.message)
-		return told.code
+		captured := &status{ResponseWriter: w}
+		faultproxy.Deny(captured, r, body, d.message)
+		return captured.code
 	}
 	faultproxy.Refuse(w, r, body, d.status, d.code, d.message)
 	return d.status
@@ -124,8 +124,8 @@ func (g *guard) holds(r *http.Request, body []byte, function string, c *Call) fu
 	known := by.context(r, g.clock.Now())
 	var late *denial
 	if presigned(r) {
-		late = g.ended(r, by)
-		signAnew(r, by)
+		late = g.checkExpiry(r, by)
+		moveSignatureToHeader(r, by)
 	}
 	return func(status int) *denial {
 		needs := versioned(needs)
@@ -186,7 +186,7 @@ func (g *guard) trusted(ctx context.Context, by caller, need iampolicy.Call, own
 		return false, err
 	}
 	if form, err := url.ParseQuery(string(body)); err == nil {
-		maps.Copy(need.Context, assumption(form))
+		maps.Copy(need.Context, assumeRoleContext(form))
 	}
 	to, err := arn.Parse(need.Resource)
 	if err != nil {
@@ -199,8 +199,8 @@ func (g *guard) trusted(ctx context.Context, by caller, need iampolicy.Call, own
 	return trust == iampolicy.TrustNamed && to.AccountID == by.account || trust != iampolicy.TrustNone && own.Allowed, nil
 }
 
-// learn remembers the session from an AssumeRole response.
-func (g *guard) learn(sent, received []byte) {
+// rememberSession remembers the session from an AssumeRole response.
+func (g *guard) rememberSession(sent, received []byte) {
 	form, err := url.ParseQuery(string(sent))
 	var out struct {
 		Credentials struct {
@@ -219,8 +219,8 @@ func (g *guard) learn(sent, received []byte) {
 // presigned reports whether a request is signed in its URL.
 func presigned(r *http.Request) bool { return r.URL.Query().Has("X-Amz-Signature") }
 
-// ended denies a presigned request if the URL or the signer's credentials have expired.
-func (g *guard) ended(r *http.Request, by caller) *denial {
+// checkExpiry denies a presigned request if the URL or the signer's credentials have expired.
+func (g *guard) checkExpiry(r *http.Request, by caller) *denial {
 	q := r.URL.Query()
 	now := g.clock.Now()
 	signed, err := time.Parse("20060102T150405Z", q.Get("X-Amz-Date"))
@@ -234,9 +234,9 @@ func (g *guard) ended(r *http.Request, by caller) *denial {
 	return nil
 }
 
-// signAnew moves the signature of a presigned request into its header. The emulator verifies presigned signatures, and would reject this
+// moveSignatureToHeader moves the signature of a presigned request into its header. The emulator verifies presigned signatures, and would reject this
 // one because it covers the gateway's host name. From a signature in the header, it reads only the account.
-func signAnew(r *http.Request, by caller) {
+func moveSignatureToHeader(r *http.Request, by caller) {
 	q := r.URL.Query()
 	_, scope, _ := strings.Cut(q.Get("X-Amz-Credential"), "/")
 	r.Header.Set("Authorization", "AWS4-HMAC-SHA256 Credential="+by.account+"/"+scope+", SignedHeaders=host, Signature="+q.Get("X-Amz-Signature"))

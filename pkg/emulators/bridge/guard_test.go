@@ -87,7 +87,7 @@ func permissive(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func TestAFunctionMayWhatItsRoleAllows(t *testing.T) {
+func TestAFunctionIsLimitedToItsRolesPermissions(t *testing.T) {
 	emulator := httptest.NewServer(http.HandlerFunc(permissive))
 	defer emulator.Close()
 	gateway, err := NewGateway(emulator.URL, false)

@@ -42,9 +42,9 @@ func (c caller) context(r *http.Request, now time.Time) map[string][]string {
 	return out
 }
 
-// assumption returns the condition keys of a request to assume a role.
+// assumeRoleContext returns the condition keys of a request to assume a role.
 // https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_iam-condition-keys.html
-func assumption(form url.Values) map[string][]string {
+func assumeRoleContext(form url.Values) map[string][]string {
 	out := map[string][]string{}
 	for parameter, key := range map[string]string{"ExternalId": "sts:ExternalId", "RoleSessionName": "sts:RoleSessionName", "SourceIdentity": "sts:SourceIdentity"} {
 		if form.Has(parameter) {

@@ -17,8 +17,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy/attached"
 )
 
-// rolesStand is how long a role is cached. Changes in IAM also take seconds to propagate.
-const rolesStand = 5 * time.Second
+// roleCacheTTL is how long a role is cached. Changes in IAM also take seconds to propagate.
+const roleCacheTTL = 5 * time.Second
 
 // roles reads roles and their policies from the emulator.
 type roles struct {
@@ -26,29 +26,29 @@ type roles struct {
 	clock clock.Clock
 
 	mu        sync.Mutex
-	functions map[string]kept[string]        // the ARN of the role by account and function
-	known     map[string]kept[attached.Role] // by ARN
+	functions map[string]cacheEntry[string]        // the ARN of the role by account and function
+	known     map[string]cacheEntry[attached.Role] // by ARN
 }
 
-// kept is a cached value or error, with its expiry.
-type kept[T any] struct {
+// cacheEntry is a cached value or error, with its expiry.
+type cacheEntry[T any] struct {
 	value T
 	err   error
 	until time.Time
 }
 
-// recall returns the cached value for a name, or reads and caches it.
-func recall[T any](r *roles, in *map[string]kept[T], name string, read func() (T, error)) (T, error) {
+// readCached returns the cached value for a name, or reads and caches it.
+func readCached[T any](r *roles, in *map[string]cacheEntry[T], name string, read func() (T, error)) (T, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if have, ok := (*in)[name]; ok && r.clock.Now().Before(have.until) {
 		return have.value, have.err
 	}
 	if *in == nil {
-		*in = map[string]kept[T]{}
+		*in = map[string]cacheEntry[T]{}
 	}
 	value, err := read()
-	(*in)[name] = kept[T]{value: value, err: err, until: r.clock.Now().Add(rolesStand)}
+	(*in)[name] = cacheEntry[T]{value: value, err: err, until: r.clock.Now().Add(roleCacheTTL)}
 	return value, err
 }
 
@@ -62,7 +62,7 @@ func (r *roles) in(account string) aws.Config {
 // of returns the ARN of a function's role.
 func (r *roles) of(ctx context.Context, account, region, function string) (string, error) {
 	ctx = context.WithoutCancel(ctx) // other requests share the cached result
-	return recall(r, &r.functions, account+" "+region+" "+function, func() (string, error) {
+	return readCached(r, &r.functions, account+" "+region+" "+function, func() (string, error) {
 		out, err := lambda.NewFromConfig(r.in(account), func(o *lambda.Options) { o.Region = region }).GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: &function})
 		if err != nil {
 			return "", fmt.Errorf("reading the role of function %s: %w", function, err)
@@ -74,7 +74,7 @@ func (r *roles) of(ctx context.Context, account, region, function string) (strin
 // read returns a role.
 func (r *roles) read(ctx context.Context, roleARN string) (attached.Role, error) {
 	ctx = context.WithoutCancel(ctx)
-	return recall(r, &r.known, roleARN, func() (attached.Role, error) {
+	return readCached(r, &r.known, roleARN, func() (attached.Role, error) {
 		a, err := arn.Parse(roleARN)
 		if err != nil {
 			return attached.Role{}, fmt.Errorf("the role %q has no ARN: %w", roleARN, err)

@@ -207,10 +207,10 @@ func TestARolloutTakesOneAppThroughThreeAccountsAndTwoRegions(t *testing.T) {
 				steps = append(steps, map[string]string{"type": "com.slipway.steps." + step, "environment": name})
 			}
 			flow := e.write("flow.json", e.text(map[string]any{"environments": services, "steps": steps}))
-			out, told, _ := e.user.run(e.T, slices.Concat([]string{"rollout", "run", flow, "--environments", e.write("places.json", e.text(places)), "--app", ".", "--json"}, mode)...)
+			out, stderr, _ := e.user.run(e.T, slices.Concat([]string{"rollout", "run", flow, "--environments", e.write("places.json", e.text(places)), "--app", ".", "--json"}, mode)...)
 			var summary struct{ Status string }
 			if err := json.Unmarshal(out, &summary); err != nil || summary.Status != want {
-				e.Fatalf("the rollout of %s is %s, want %s: %v\n%s", version, summary.Status, want, err, told)
+				e.Fatalf("the rollout of %s is %s, want %s: %v\n%s", version, summary.Status, want, err, stderr)
 			}
 		}
 		roll("v1", "deploy", "SUCCEEDED", all...)

@@ -141,10 +141,10 @@ func (app example) lives(w *world, u user, mode string, versions map[string]stri
 		return r
 	}
 	// deploy deploys a version, and checks that the message and the password then match wantLive.
-	deploy := func(want runlog.Result, version, stands string, more ...string) result {
+	deploy := func(want runlog.Result, version, wantLive string, more ...string) result {
 		w.Helper()
 		if app.secret {
-			more = append(more, "--parameters", "Password=hunter-"+stands)
+			more = append(more, "--parameters", "Password=hunter-"+wantLive)
 		}
 		r := change(want, append([]string{"deploy", "**", "--app", versions[version]}, more...)...)
 		if slices.Contains(more, "--no-rollback") {
@@ -154,10 +154,10 @@ func (app example) lives(w *world, u user, mode string, versions map[string]stri
 			}
 			change(runlog.ResultSucceeded, args...)
 		}
-		if got := parameter("/apps/" + app.name); !regexp.MustCompile("^" + stands + " " + app.rest + "$").MatchString(got) {
+		if got := parameter("/apps/" + app.name); !regexp.MustCompile("^" + wantLive + " " + app.rest + "$").MatchString(got) {
 			w.Errorf("version %s %v leaves %q", version, more, got)
 		}
-		if app.secret && parameter("/apps/login") != "admin:hunter-"+stands {
+		if app.secret && parameter("/apps/login") != "admin:hunter-"+wantLive {
 			w.Errorf("version %s leaves the login %q", version, parameter("/apps/login"))
 		}
 		return r

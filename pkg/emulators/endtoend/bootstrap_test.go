@@ -112,13 +112,13 @@ const resourceChecks = "control plane: resources"
 func (w *world) doctor(plane string) (checks []check) {
 	w.Helper()
 	for range 3 { // retry if the connection breaks during a response
-		out, told, code := slipway(w.T, plane, "doctor", "--json", "--state-bucket", w.descriptor.StateBucket)
+		out, stderr, code := slipway(w.T, plane, "doctor", "--json", "--state-bucket", w.descriptor.StateBucket)
 		var says struct {
 			OK     bool
 			Checks []check
 		}
 		if err := json.Unmarshal(out, &says); err != nil {
-			w.Fatalf("doctor has ended with %d and printed %q: %v\n%s", code, out, err, told)
+			w.Fatalf("doctor has ended with %d and printed %q: %v\n%s", code, out, err, stderr)
 		}
 		if code != 0 || !says.OK {
 			w.Errorf("doctor has ended with %d: %s", code, out)

@@ -92,11 +92,11 @@ func TestWhatTheStepFunctionsOfTheEmulatorCannotDo(t *testing.T) {
 						return "", err
 					}
 				}
-				told, err := client.GetExecutionHistory(ctx, &sfn.GetExecutionHistoryInput{ExecutionArn: x.ExecutionArn})
+				history, err := client.GetExecutionHistory(ctx, &sfn.GetExecutionHistoryInput{ExecutionArn: x.ExecutionArn})
 				if err != nil {
 					return "", err
 				}
-				for _, e := range told.Events {
+				for _, e := range history.Events {
 					if e.StateEnteredEventDetails != nil && aws.ToString(e.StateEnteredEventDetails.Name) == "Inner" {
 						return "", nil
 					}

@@ -33,11 +33,11 @@ func (u user) startConsole(t *testing.T, flags ...string) string {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = cmd.Wait() }) // it is killed
-	var told struct{ URL string }
-	if err := json.NewDecoder(out).Decode(&told); err != nil {
+	var decoded struct{ URL string }
+	if err := json.NewDecoder(out).Decode(&decoded); err != nil {
 		t.Fatal(err)
 	}
-	return told.URL
+	return decoded.URL
 }
 
 // console starts the user's console, and returns a function that queries it as its web page does.
@@ -48,12 +48,12 @@ func (u user) console(t *testing.T) (get func(path string) string) {
 			t.Fatal(err)
 		}
 	}
-	var told struct{ Key string }
+	var decoded struct{ Key string }
 	address, token, _ := strings.Cut(u.startConsole(t), "#token=")
 	ask := func(method, path, body string) []byte {
 		r, err := http.NewRequestWithContext(t.Context(), method, address+"api/"+path, strings.NewReader(body))
 		check(err)
-		r.Header.Set("Authorization", "Bearer "+told.Key)
+		r.Header.Set("Authorization", "Bearer "+decoded.Key)
 		answer, err := http.DefaultClient.Do(r)
 		check(err)
 		defer answer.Body.Close()
@@ -63,7 +63,7 @@ func (u user) console(t *testing.T) (get func(path string) string) {
 		}
 		return text
 	}
-	check(json.Unmarshal(ask(http.MethodPost, "session", `{"token":"`+token+`"}`), &told))
+	check(json.Unmarshal(ask(http.MethodPost, "session", `{"token":"`+token+`"}`), &decoded))
 	return func(path string) string { return string(ask(http.MethodGet, path, "")) }
 }
 

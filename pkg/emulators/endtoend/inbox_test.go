@@ -80,7 +80,7 @@ func (w *world) notices(pattern string) (take func() []byte) {
 	}
 }
 
-func TestAnAssemblyInAnInboxIsDeployedOnceHoweverOftenItIsTold(t *testing.T) {
+func TestAnAssemblyInAnInboxIsDeployedOnceDespiteDuplicateEvents(t *testing.T) {
 	w := newWorld(t)
 	before := w.inventory()
 	take := w.notices(`{"source":["aws.s3"],"detail":{"bucket":{"name":["` + w.descriptor.UploadsBucket + `"]}}}`)
@@ -95,14 +95,14 @@ func TestAnAssemblyInAnInboxIsDeployedOnceHoweverOftenItIsTold(t *testing.T) {
 
 	// EventBridge delivers the event to the trigger. The test then delivers it twice more.
 	notice := take()
-	var told trigger.Event
-	if err := json.Unmarshal(notice, &told); err != nil {
+	var event trigger.Event
+	if err := json.Unmarshal(notice, &event); err != nil {
 		t.Fatal(err)
 	}
 	emulators.LeaveOut(t, []emulators.Capability{{
 		Name: "EventBridge: the notice of an object in a versioned bucket names its version",
 		Probe: func(context.Context) (string, error) {
-			return emulators.Unless(told.Detail.Object.VersionID != "", "it has none: ETag and sequencer tell versions apart"), nil
+			return emulators.Unless(event.Detail.Object.VersionID != "", "it has none: ETag and sequencer tell versions apart"), nil
 		},
 	}})
 	ids := map[string]bool{}

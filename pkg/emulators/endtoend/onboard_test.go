@@ -77,10 +77,10 @@ func TestAnOnboardedAccountTakesDeploysWithAssets(t *testing.T) {
 		"ThroughPlane": nil, "Directly": {"--direct", "--state-bucket", w.descriptor.StateBucket, "--role-arn", printed.RoleARN},
 	} {
 		const fresh = "eu-north-1"
-		_, told, code := developer.run(t, append([]string{"deploy", "--yes", "--app", appWithAssets(t, stack, fresh)}, mode...)...)
+		_, stderr, code := developer.run(t, append([]string{"deploy", "--yes", "--app", appWithAssets(t, stack, fresh)}, mode...)...)
 		advice := "`slipway onboard --assets-only --region " + fresh + "` with credentials of account " + onboarded
-		if text := strings.Join(strings.Fields(string(told)), " "); code == 0 || !strings.Contains(text, advice) || !strings.Contains(text, stack) {
-			t.Errorf("%s in a region without storage: exit code %d\n%s", stack, code, told)
+		if text := strings.Join(strings.Fields(string(stderr)), " "); code == 0 || !strings.Contains(text, advice) || !strings.Contains(text, stack) {
+			t.Errorf("%s in a region without storage: exit code %d\n%s", stack, code, stderr)
 		}
 
 		app := appWithAssets(t, stack, region)

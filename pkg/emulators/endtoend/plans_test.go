@@ -21,8 +21,8 @@ func TestAPlanIsRehearsedJudgedDeployedAndAnnounced(t *testing.T) {
 	u, stack := userOf(t, w.prefix), "Planned"+randomHex(3)
 	refused := func(why string, args ...string) {
 		t.Helper()
-		if out, told, code := u.run(t, args...); code != 1 || !bytes.Contains(told, []byte(why)) {
-			t.Errorf("%v has ended with %d, and not for %q:\n%s\n%s", args, code, why, out, told)
+		if out, stderr, code := u.run(t, args...); code != 1 || !bytes.Contains(stderr, []byte(why)) {
+			t.Errorf("%v has ended with %d, and not for %q:\n%s\n%s", args, code, why, out, stderr)
 		}
 	}
 	old, stacks := "Old"+stack, cloudformation.NewFromConfig(w.cfg)
@@ -51,8 +51,8 @@ func TestAPlanIsRehearsedJudgedDeployedAndAnnounced(t *testing.T) {
 	u.must(t, "plan", "--app", app, "-o", "plan.json", "--tags", "team=shop")
 
 	take := w.notices(`{"source":["slipway"],"detail-type":["Run Finished"],"detail":{"stack":["` + stack + `"]}}`)
-	if _, told, code := u.run(t, "deploy", "--plan", "plan.json"); code != 0 || !bytes.Contains(told, []byte("The rehearsal estimated")) {
-		t.Fatalf("got exit code %d, want 0 and the rehearsal's estimate in:\n%s", code, told)
+	if _, stderr, code := u.run(t, "deploy", "--plan", "plan.json"); code != 0 || !bytes.Contains(stderr, []byte("The rehearsal estimated")) {
+		t.Fatalf("got exit code %d, want 0 and the rehearsal's estimate in:\n%s", code, stderr)
 	}
 	if notice := take(); !bytes.Contains(notice, []byte(runlog.ResultSucceeded)) {
 		t.Errorf("EventBridge tells %s", notice)

@@ -20,13 +20,13 @@ import (
 
 // slipway runs the command line against a control plane, with its AWS settings in the environment. Its requests go through the bridge, so
 // it sees the same eventual consistency as the functions. It returns stdout, stderr and the exit code.
-func slipway(t *testing.T, plane string, args ...string) (out, told []byte, code int) {
+func slipway(t *testing.T, plane string, args ...string) (out, errOut []byte, code int) {
 	t.Helper()
 	return slipwayIn(t, t.TempDir(), plane, args...)
 }
 
 // slipwayIn is like slipway, with home as both the home directory and the working directory.
-func slipwayIn(t *testing.T, home, plane string, args ...string) (out, told []byte, code int) {
+func slipwayIn(t *testing.T, home, plane string, args ...string) (out, errOut []byte, code int) {
 	t.Helper()
 	u := userOf(t, plane).with("HOME=" + home)
 	u.dir = home
@@ -61,14 +61,14 @@ func (u user) with(variables ...string) user {
 // must is like run, but fails the test unless the command succeeds.
 func (u user) must(t *testing.T, args ...string) []byte {
 	t.Helper()
-	out, told, code := u.run(t, args...)
+	out, errOut, code := u.run(t, args...)
 	if code != 0 {
-		t.Fatalf("%s %v has ended with %d\n%s\n%s", u.program, args, code, out, told)
+		t.Fatalf("%s %v has ended with %d\n%s\n%s", u.program, args, code, out, errOut)
 	}
 	return out
 }
 
-func (u user) run(t *testing.T, args ...string) (out, told []byte, code int) {
+func (u user) run(t *testing.T, args ...string) (out, errOut []byte, code int) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), cmp.Or(u.patience, patience))
 	defer cancel()
@@ -113,13 +113,13 @@ func changes(t *testing.T, plane string, want runlog.Result, args ...string) (re
 func (u user) changes(t *testing.T, want runlog.Result, args ...string) (result, error) {
 	t.Helper()
 	args = append(slices.Clone(args), "--yes", "--json")
-	out, told, code := u.run(t, args...)
+	out, errOut, code := u.run(t, args...)
 	var r result
 	if err := json.Unmarshal(out, &r); err != nil {
-		return r, fmt.Errorf("slipway %s has ended with %d and printed %q: %w\n%s", args[0], code, out, err, told)
+		return r, fmt.Errorf("slipway %s has ended with %d and printed %q: %w\n%s", args[0], code, out, err, errOut)
 	}
 	if r.Result != want || (code == 0) != (want == runlog.ResultSucceeded) {
-		return r, fmt.Errorf("slipway %s ended with %d as %s, want %s\n%s\n%s", args[0], code, r.Result, want, out, told)
+		return r, fmt.Errorf("slipway %s ended with %d as %s, want %s\n%s\n%s", args[0], code, r.Result, want, out, errOut)
 	}
 	return r, nil
 }

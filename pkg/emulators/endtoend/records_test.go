@@ -22,7 +22,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-func TestDriftAndRecordsAreLookedAfterInThePlaneAndDirectly(t *testing.T) {
+func TestDriftAndStateCommandsWorkOnTheControlPlaneAndDirectly(t *testing.T) {
 	w := newWorld(t)
 	for mode, flags := range map[string][]string{"plane": nil, "direct": {"--direct", "--state-bucket", w.descriptor.StateBucket}} {
 		const hush = "mArKeRx7Qz"
@@ -71,8 +71,8 @@ func TestDriftAndRecordsAreLookedAfterInThePlaneAndDirectly(t *testing.T) {
 // says runs a command, and checks its exit code and that its output contains text but not secret.
 func (u user) says(t *testing.T, args []string, want int, text, secret string) []byte {
 	t.Helper()
-	out, told, code := u.run(t, args...)
-	if all := string(out) + string(told); code != want || !strings.Contains(all, text) || strings.Contains(all, secret) {
+	out, stderr, code := u.run(t, args...)
+	if all := string(out) + string(stderr); code != want || !strings.Contains(all, text) || strings.Contains(all, secret) {
 		t.Fatalf("%v has ended with %d, want %d, %q and no secret:\n%s", args, code, want, text, all)
 	}
 	return out

@@ -174,9 +174,9 @@ func (r release) start(version, steps, status string) rolloutOutput {
 // rollout runs a command, after which the rollout must have a status; "" is any.
 func (r release) rollout(u user, status string, args ...string) (s rolloutOutput) {
 	r.Helper()
-	out, told, _ := u.run(r.T, slices.Concat([]string{"rollout"}, args, r.mode, []string{"--json"})...)
+	out, stderr, _ := u.run(r.T, slices.Concat([]string{"rollout"}, args, r.mode, []string{"--json"})...)
 	if err := json.Unmarshal(out, &s); err != nil || s.ID == "" || !strings.HasPrefix(s.Status, status) {
-		r.Fatalf("after rollout %s it is %s, want %s: %v\n%s", args[0], s.Status, status, err, told)
+		r.Fatalf("after rollout %s it is %s, want %s: %v\n%s", args[0], s.Status, status, err, stderr)
 	}
 	r.Logf("rollout %s: %s is %s", args[0], s.ID, s.Status)
 	return s

@@ -58,9 +58,9 @@ func (r *rolling) file(name, text string) string {
 // rollout runs a command, after which the rollout must have a status; "" is any.
 func (r *rolling) rollout(status string, args ...string) (s eventlog.Summary) {
 	r.Helper()
-	out, told, _ := slipwayIn(r.T, r.home, r.prefix, slices.Concat([]string{"rollout"}, args, r.where, []string{"--json"})...)
+	out, stderr, _ := slipwayIn(r.T, r.home, r.prefix, slices.Concat([]string{"rollout"}, args, r.where, []string{"--json"})...)
 	if err := json.Unmarshal(out, &s); err != nil || s.ID == "" || !strings.HasPrefix(s.Status, status) {
-		r.Fatalf("after rollout %s it is %s, want %s: %v\n%s", args[0], s.Status, status, err, told)
+		r.Fatalf("after rollout %s it is %s, want %s: %v\n%s", args[0], s.Status, status, err, stderr)
 	}
 	return s
 }

@@ -61,7 +61,7 @@ func assemblyDir(t *testing.T, stack, template string) string {
 	return dir
 }
 
-func TestAnExecutionThatIsStoppedInAWaveIsSettledAndNothingIsLost(t *testing.T) {
+func TestAnExecutionThatIsStoppedInAWaveIsRecoveredAndNothingIsLost(t *testing.T) {
 	w := newWorld(t)
 	stack := "Chains" + randomHex(3)
 	asm := chains(t, stack, 4, 6)

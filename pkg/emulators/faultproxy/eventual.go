@@ -66,7 +66,7 @@ type listed struct {
 }
 
 // stale returns the previous response to a list request if a resource created since then is not visible yet. Otherwise it returns nil.
-func (a *account) stale(d delivery, from speaker) *answer {
+func (a *account) stale(d delivery, from apiCall) *answer {
 	last, ok := a.lists[requestOf(d)]
 	if !ok {
 		return nil
@@ -88,18 +88,18 @@ func (a *account) lagging(lag time.Duration, at time.Time) bool {
 func requestOf(d delivery) string { return d.method + " " + d.uri + "\n" + string(d.body) }
 
 // namesOf returns the names under which rules can match a request.
-func namesOf(d delivery, from speaker) []string {
+func namesOf(d delivery, from apiCall) []string {
 	return []string{from.service + " " + from.operation, from.service + " " + d.method + " " + d.uri}
 }
 
-// unheard is a service's error for a reference to a resource that has not propagated yet.
-type unheard struct {
+// propagationError is a service's error for a reference to a resource that has not propagated yet.
+type propagationError struct {
 	refusal
 	message string
 }
 
-// unheard returns the eventual consistency error that a request gets, if any.
-func (a *account) unheard(d delivery, from speaker) (u unheard, refused bool) {
+// propagationError returns the eventual consistency error that a request gets, if any.
+func (a *account) propagationError(d delivery, from apiCall) (u propagationError, refused bool) {
 	names := namesOf(d, from)
 	text := textOf(d)
 	makes := eventual.ReportsOf(names...)
@@ -110,17 +110,17 @@ func (a *account) unheard(d delivery, from speaker) (u unheard, refused bool) {
 			}
 			// The name of the resource that a request creates is not a reference.
 			if slices.ContainsFunc(makes, func(m eventual.Report) bool {
-				return m.Event == eventual.Made && m.Of == n.Type && n.Event != eventual.Deleted && eventual.NameOf(memberOf(text, m.Member)) == n.Name
+				return m.Event == eventual.Made && m.Of == n.Type && n.Event != eventual.Deleted && eventual.NameOf(fieldOf(text, m.Member)) == n.Name
 			}) {
 				continue
 			}
 			if a.lagging(a.lag(rule.Lag, rule.Service(), n), at) {
-				said := rule.Says(n, func(member string) string { return memberOf(text, member) })
-				return unheard{refusal{rule.Code, rule.Status}, said}, true
+				said := rule.Says(n, func(member string) string { return fieldOf(text, member) })
+				return propagationError{refusal{rule.Code, rule.Status}, said}, true
 			}
 		}
 	}
-	return unheard{}, false
+	return propagationError{}, false
 }
 
 // refersTo reports whether a request mentions a name where the rule expects it: in a field, in an ARN, or anywhere. If rule.Behind is set,
@@ -135,29 +135,29 @@ func (a *account) refersTo(text, name string, rule eventual.Rule) bool {
 		return false
 	}
 	for _, path := range rule.At {
-		if path == "*" && mentions(text, name, false) || eventual.NameOf(memberOf(text, path[strings.LastIndex(path, "/")+1:])) == name {
+		if path == "*" && mentions(text, name, false) || eventual.NameOf(fieldOf(text, path[strings.LastIndex(path, "/")+1:])) == name {
 			return true
 		}
 	}
 	return mentions(text, name, true)
 }
 
-// hear records the changes that a successful request has made.
-func (a *account) hear(d delivery, from speaker, answer *answer) {
+// recordChanges records the changes that a successful request has made.
+func (a *account) recordChanges(d delivery, from apiCall, answer *answer) {
 	if eventual.ListedBy(namesOf(d, from)...) != nil {
 		a.lists[requestOf(d)] = listed{answer, a.clock.Now()}
 	}
 	text := textOf(d) + "\n" + string(answer.body)
 	for _, r := range eventual.ReportsOf(namesOf(d, from)...) {
-		if name := eventual.NameOf(memberOf(text, r.Member)); name != "" {
+		if name := eventual.NameOf(fieldOf(text, r.Member)); name != "" {
 			a.news[eventual.News{Type: r.Of, Name: name, Event: r.Event}] = a.clock.Now()
 		}
 	}
 	if from.service != "lambda" { // Searching an upload to S3 would hold up all requests for seconds.
 		return
 	}
-	if role := memberOf(text, "Role"); role != "" {
-		a.roles[memberOf(text, "FunctionName")] = eventual.NameOf(role)
+	if role := fieldOf(text, "Role"); role != "" {
+		a.roles[fieldOf(text, "FunctionName")] = eventual.NameOf(role)
 	}
 }
 
@@ -172,8 +172,8 @@ func textOf(d delivery) string {
 	return text
 }
 
-// memberOf returns the value of a field in a request or response, whatever the protocol: "Name":"x", Name=x, <Name>x</Name>.
-func memberOf(text, name string) string {
+// fieldOf returns the value of a field in a request or response, whatever the protocol: "Name":"x", Name=x, <Name>x</Name>.
+func fieldOf(text, name string) string {
 	found := regexp.MustCompile(`"` + name + `"\s*:\s*"([^"]*)"|(?:^|[&\n])` + name + `=([^&\n]*)|<` + name + `>([^<]*)</`).FindStringSubmatch(text)
 	if found == nil {
 		return ""

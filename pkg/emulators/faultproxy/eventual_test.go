@@ -24,8 +24,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
 )
 
-// obliging accepts every request, with a response that SDK clients can parse.
-func obliging(w http.ResponseWriter, r *http.Request) {
+// acceptAll accepts every request, with a response that SDK clients can parse.
+func acceptAll(w http.ResponseWriter, r *http.Request) {
 	content, _ := io.ReadAll(r.Body)
 	switch {
 	case strings.Contains(string(content), "Action=CreateVpc"):
@@ -38,8 +38,8 @@ func obliging(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func TestServicesBehindTheProxyRefuseWhatTheyHaveNotHeardOf(t *testing.T) {
-	server := httptest.NewServer(http.HandlerFunc(obliging))
+func TestCallsFailUntilANewResourceHasPropagated(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(acceptAll))
 	t.Cleanup(server.Close)
 	const roleARN = "arn:aws:iam::123456789012:role/team/worker"
 	type clients struct {
@@ -156,7 +156,7 @@ func TestServicesBehindTheProxyRefuseWhatTheyHaveNotHeardOf(t *testing.T) {
 	}
 }
 
-func TestListsBehindTheProxyShowLateWhatIsNew(t *testing.T) {
+func TestListsShowNewResourcesAfterADelay(t *testing.T) {
 	roles := ""
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if content, _ := io.ReadAll(r.Body); strings.Contains(string(content), "Action=CreateRole") {

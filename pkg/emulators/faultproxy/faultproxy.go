@@ -143,16 +143,16 @@ func (p *Proxy) Deliver() {
 
 // Transport wraps a client's transport so that a Held call fails immediately, with a timeout error like that of net/http.
 func (p *Proxy) Transport(next http.RoundTripper) http.RoundTripper {
-	return impatient{proxy: p, next: next}
+	return timeoutTransport{proxy: p, next: next}
 }
 
-type impatient struct {
+type timeoutTransport struct {
 	proxy *Proxy
 	next  http.RoundTripper
 }
 
 // RoundTrip implements http.RoundTripper.
-func (i impatient) RoundTrip(r *http.Request) (*http.Response, error) {
+func (i timeoutTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	ctx, cancel := context.WithCancelCause(r.Context())
 	answered := make(chan struct{})
 	var watching sync.WaitGroup
@@ -201,13 +201,13 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		panic(http.ErrAbortHandler) // the caller is gone
 	}
 	d := delivery{method: r.Method, uri: r.URL.RequestURI(), host: r.Host, header: r.Header.Clone(), body: content}
-	from := speakerOf(d)
+	from := apiCallOf(d)
 	d.header.Del(OperationHeader)
-	fault, unheard := p.meet(d, from)
+	fault, propagationError := p.chooseFault(d, from)
 	switch fault {
 	case Unheard:
 		w.Header().Set(FaultHeader, string(fault))
-		from.refuse(w, unheard.refusal, unheard.message)
+		from.refuse(w, propagationError.refusal, propagationError.message)
 		return
 	case Throttled:
 		from.throttle(w)
@@ -258,18 +258,18 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	a.pass(w)
 }
 
-// meet records a call and chooses its fault.
-func (p *Proxy) meet(d delivery, from speaker) (Fault, unheard) {
+// chooseFault records a call and chooses its fault.
+func (p *Proxy) chooseFault(d delivery, from apiCall) (Fault, propagationError) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	c := Call{N: len(p.calls) + 1, Service: from.service, Operation: from.operation}
 	if p.rule != nil {
 		c.Fault = p.rule(c)
 	}
-	var u unheard
+	var u propagationError
 	if c.Fault == None && p.account != nil {
 		var refused bool
-		if u, refused = p.account.unheard(d, from); refused {
+		if u, refused = p.account.propagationError(d, from); refused {
 			c.Fault = Unheard
 		}
 	}
@@ -278,7 +278,7 @@ func (p *Proxy) meet(d delivery, from speaker) (Fault, unheard) {
 }
 
 // stale returns an outdated response for a list request that should not show new resources yet, or nil.
-func (p *Proxy) stale(d delivery, from speaker) *answer {
+func (p *Proxy) stale(d delivery, from apiCall) *answer {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.account == nil {
@@ -288,11 +288,11 @@ func (p *Proxy) stale(d delivery, from speaker) *answer {
 }
 
 // learn records a successful call for the simulation of eventual consistency.
-func (p *Proxy) learn(d delivery, from speaker, a *answer) {
+func (p *Proxy) learn(d delivery, from apiCall, a *answer) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.account != nil && a.response.StatusCode/100 == 2 {
-		p.account.hear(d, from, a)
+		p.account.recordChanges(d, from, a)
 	}
 }
 

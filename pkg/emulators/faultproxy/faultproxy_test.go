@@ -39,7 +39,7 @@ func (s *service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(w, "the answer to "+string(content))
 }
 
-func (s *service) heard() []string {
+func (s *service) received() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Clone(s.got)
@@ -101,20 +101,20 @@ func nth(n int, f faultproxy.Fault) func(faultproxy.Call) faultproxy.Fault {
 
 func TestEachFaultReachesTheServiceAsOftenAsItSays(t *testing.T) {
 	for _, test := range []struct {
-		fault  faultproxy.Fault
-		status int  // 0 if there is no response
-		half   bool // the response is truncated
-		heard  []string
+		fault    faultproxy.Fault
+		status   int  // 0 if there is no response
+		half     bool // the response is truncated
+		received []string
 	}{
-		{fault: faultproxy.None, status: 200, heard: []string{"one", "two"}},
-		{fault: faultproxy.Throttled, status: 400, heard: []string{"two"}},
-		{fault: faultproxy.Failing, status: 500, heard: []string{"two"}},
-		{fault: faultproxy.Unavailable, status: 503, heard: []string{"two"}},
-		{fault: faultproxy.Lost, heard: []string{"one", "two"}},
-		{fault: faultproxy.Held, heard: []string{"two"}},
-		{fault: faultproxy.Late, heard: []string{"two", "one"}},
-		{fault: faultproxy.Twice, status: 200, heard: []string{"one", "two", "one"}},
-		{fault: faultproxy.Cut, status: 200, half: true, heard: []string{"one", "two"}},
+		{fault: faultproxy.None, status: 200, received: []string{"one", "two"}},
+		{fault: faultproxy.Throttled, status: 400, received: []string{"two"}},
+		{fault: faultproxy.Failing, status: 500, received: []string{"two"}},
+		{fault: faultproxy.Unavailable, status: 503, received: []string{"two"}},
+		{fault: faultproxy.Lost, received: []string{"one", "two"}},
+		{fault: faultproxy.Held, received: []string{"two"}},
+		{fault: faultproxy.Late, received: []string{"two", "one"}},
+		{fault: faultproxy.Twice, status: 200, received: []string{"one", "two", "one"}},
+		{fault: faultproxy.Cut, status: 200, half: true, received: []string{"one", "two"}},
 	} {
 		t.Run(string(test.fault), func(t *testing.T) {
 			s, p, c := start(t)
@@ -132,8 +132,8 @@ func TestEachFaultReachesTheServiceAsOftenAsItSays(t *testing.T) {
 				t.Errorf("the second call: %q, %v", answer, err)
 			}
 			p.Use(nil)
-			if heard := s.heard(); !slices.Equal(heard, test.heard) {
-				t.Errorf("the service has heard %q, want %q", heard, test.heard)
+			if received := s.received(); !slices.Equal(received, test.received) {
+				t.Errorf("the service has heard %q, want %q", received, test.received)
 			}
 			if err := p.Err(); err != nil {
 				t.Error(err)
@@ -142,22 +142,22 @@ func TestEachFaultReachesTheServiceAsOftenAsItSays(t *testing.T) {
 	}
 }
 
-func TestWhatIsLateArrivesAtTheLatestWithTheNextRule(t *testing.T) {
+func TestLateRequestsAreDeliveredBeforeTheRuleChanges(t *testing.T) {
 	s, p, c := start(t)
 	p.Use(nth(1, faultproxy.Late))
 	if _, _, err := post(t, c, p.URL(), "one"); err == nil {
 		t.Error("a late call is answered")
 	}
-	if heard := s.heard(); len(heard) != 0 {
-		t.Errorf("the service has heard %q", heard)
+	if received := s.received(); len(received) != 0 {
+		t.Errorf("the service has heard %q", received)
 	}
 	p.Use(nil)
-	if heard := s.heard(); !slices.Equal(heard, []string{"one"}) {
-		t.Errorf("the service has heard %q", heard)
+	if received := s.received(); !slices.Equal(received, []string{"one"}) {
+		t.Errorf("the service has heard %q", received)
 	}
 }
 
-func TestEveryServiceRefusesInItsOwnWords(t *testing.T) {
+func TestEveryServiceFailsWithItsOwnErrorCodes(t *testing.T) {
 	_, p, c := start(t)
 	cfg := aws.Config{
 		Region: "us-east-1", BaseEndpoint: aws.String(p.URL()), HTTPClient: c,

@@ -21,15 +21,15 @@ const (
 	cbor
 )
 
-// speaker identifies the service, operation and wire protocol of a request.
-type speaker struct {
+// apiCall identifies the service, operation and wire protocol of a request.
+type apiCall struct {
 	service, operation string
 	protocol           protocol
 	contentType        string
 }
 
-func speakerOf(d delivery) speaker {
-	s := speaker{service: signingName(d.header.Get("Authorization")), contentType: d.header.Get("Content-Type")}
+func apiCallOf(d delivery) apiCall {
+	s := apiCall{service: signingName(d.header.Get("Authorization")), contentType: d.header.Get("Content-Type")}
 	path, _, _ := strings.Cut(d.uri, "?")
 	target := d.header.Get("X-Amz-Target")
 	form := strings.HasPrefix(s.contentType, "application/x-www-form-urlencoded")
@@ -95,7 +95,7 @@ var throttles = map[string]refusal{
 	"scheduler":  {"ThrottlingException", http.StatusTooManyRequests},
 }
 
-func (s speaker) throttle(w http.ResponseWriter) {
+func (s apiCall) throttle(w http.ResponseWriter) {
 	r, ok := throttles[s.service]
 	switch {
 	case ok:
@@ -107,7 +107,7 @@ func (s speaker) throttle(w http.ResponseWriter) {
 	s.refuse(w, r, "Rate exceeded")
 }
 
-func (s speaker) fail(w http.ResponseWriter) {
+func (s apiCall) fail(w http.ResponseWriter) {
 	r := refusal{"InternalFailure", http.StatusInternalServerError}
 	switch {
 	case s.protocol == s3XML || s.protocol == ec2Query:
@@ -121,7 +121,7 @@ func (s speaker) fail(w http.ResponseWriter) {
 // requestID is the request ID of every injected error.
 const requestID = "fa017000-0000-4000-8000-000000000000"
 
-func (s speaker) refuse(w http.ResponseWriter, r refusal, message string) {
+func (s apiCall) refuse(w http.ResponseWriter, r refusal, message string) {
 	h := w.Header()
 	h.Set("X-Amzn-Requestid", requestID)
 	var text string

@@ -30,7 +30,7 @@ var denials = map[string]refusal{
 // use status 400. https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/Programming.Errors.html
 // https://docs.aws.amazon.com/AmazonS3/latest/API/ErrorResponses.html
 // https://docs.aws.amazon.com/AWSEC2/latest/APIReference/errors-overview.html
-func (s speaker) denial() refusal {
+func (s apiCall) denial() refusal {
 	if r, ok := denials[s.service]; ok {
 		return r
 	}
@@ -46,11 +46,11 @@ func (s speaker) denial() refusal {
 }
 
 // called identifies the service of a request, including a presigned one.
-func called(r *http.Request, body []byte) speaker {
+func called(r *http.Request, body []byte) apiCall {
 	header := r.Header
 	if credential := r.URL.Query().Get("X-Amz-Credential"); credential != "" && !strings.Contains(header.Get("Authorization"), "Credential=") {
 		header = header.Clone()
 		header.Set("Authorization", "Credential="+credential)
 	}
-	return speakerOf(delivery{method: r.Method, uri: r.URL.RequestURI(), host: r.Host, header: header, body: body})
+	return apiCallOf(delivery{method: r.Method, uri: r.URL.RequestURI(), host: r.Host, header: header, body: body})
 }

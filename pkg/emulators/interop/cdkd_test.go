@@ -90,7 +90,7 @@ var tools = map[string]tool{
 	"cdkd":    {(*world).cdkd, (*world).cdkdDiff, "orphan App/Subject", false},
 }
 
-func TestWhatOneToolHasDoneIsNoChangeToTheOther(t *testing.T) {
+func TestNeitherToolSeesChangesAfterTheOthersDeploy(t *testing.T) {
 	for _, app := range []string{"messaging", "function", "storage", "references", "exports", "nested"} {
 		for _, pair := range [][2]string{{"slipway", "cdkd"}, {"cdkd", "slipway"}} {
 			t.Run(app+"-by-"+pair[0], func(t *testing.T) { besideCdkd(t).life(app, tools[pair[0]], tools[pair[1]]) })
@@ -120,8 +120,8 @@ func (w *world) life(app string, actor, other tool) {
 	all := w.slipwayDiff()
 	step("deploy --all")
 	run := must2(w.states.LoadDeployments(w.Context(), "App", region)).Runs[0].RunID
-	if told, _ := w.run(0, other.command(w, "events App --run "+run)); !strings.Contains(told, "Subject") {
-		w.Errorf("the other tool tells of the deploy:\n%s", told)
+	if printed, _ := w.run(0, other.command(w, "events App --run "+run)); !strings.Contains(printed, "Subject") {
+		w.Errorf("the other tool tells of the deploy:\n%s", printed)
 	}
 	w.write(app, 2, 1, nil)
 	step("deploy --all")
@@ -170,7 +170,7 @@ var added = map[int]struct{ record, resource string }{
 }
 
 // This test does not need the cdkd releases that write these formats. It adds each format's fields to the state that cdkd has written.
-func TestNewerFormatsKeepTheirVersionAndTheirMembers(t *testing.T) {
+func TestNewerFormatsKeepTheirVersionAndTheirFields(t *testing.T) {
 	w := besideCdkd(t)
 	w.write("messaging", 1, 1, nil)
 	w.run(0, w.cdkd("deploy --all --yes"))

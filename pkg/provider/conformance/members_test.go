@@ -157,7 +157,7 @@ func (l *listener) sends(t *testing.T, p provider.Provider, typ *schema.Type, ba
 	with := sample{Type: typ, required: map[string]bool{}}
 	for known := -1; known < len(with.required); {
 		known = len(with.required)
-		var heard [2][]string
+		var received [2][]string
 		for with.nth = range 2 {
 			*l = listener{}
 			req := provider.Request{Type: typ.Name, Account: "123456789012", Region: "us-east-1", Stack: "S", LogicalID: "R", Token: "token"}
@@ -165,9 +165,9 @@ func (l *listener) sends(t *testing.T, p provider.Provider, typ *schema.Type, ba
 			if _, err := p.Create(t.Context(), req); err != nil {
 				t.Fatal(err)
 			}
-			heard[with.nth] = slices.Sorted(slices.Values(l.calls))
+			received[with.nth] = slices.Sorted(slices.Values(l.calls))
 		}
-		if !slices.Equal(heard[0], heard[1]) {
+		if !slices.Equal(received[0], received[1]) {
 			return true
 		}
 		for _, found := range missing.FindAllStringSubmatch(fmt.Sprint(l.refusals), -1) {

@@ -129,9 +129,9 @@ func TestTheActionsAreThoseThatTheProvidersDeclare(t *testing.T) {
 
 var actionsLine = regexp.MustCompile(`^(AWS::\w+::\w+|  [+\w/]+:( ~?[a-z0-9-]+:\w+)+)$`)
 
-// TestWhatDirectProvidersCallIsWhatTheyNeed reads the calls from the providers' source, and checks them against the table, service by
+// TestDeclaredPermissionsMatchTheCallsOfSDKProviders reads the calls from the providers' source, and checks them against the table, service by
 // service.
-func TestWhatDirectProvidersCallIsWhatTheyNeed(t *testing.T) {
+func TestDeclaredPermissionsMatchTheCallsOfSDKProviders(t *testing.T) {
 	var types []string
 	for dir, prefix := range services {
 		files, err := filepath.Glob("../../provider/" + dir + "/*.go")
