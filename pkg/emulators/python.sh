@@ -1,8 +1,8 @@
 #!/bin/sh
-# Makes the Python environment of the emulators, pkg/emulators/.venv, and makes it again when the pinned versions change.
+# Creates the Python environment of the emulators, pkg/emulators/.venv, and recreates it when the pinned versions change.
 # With an argument it does so for the requirements.txt of that folder.
 #
-#   PYTHON  the Python to make it with (3.10 or newer), default python3
+#   PYTHON  the Python to create it with (3.10 or newer), default python3
 set -eu
 
 here=$(cd "${1:-$(dirname "$0")}" && pwd)

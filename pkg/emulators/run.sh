@@ -1,12 +1,12 @@
 #!/bin/sh
 # Runs the suites that need AWS against its emulators, one after the other, in a Python environment of their
-# own. No Docker, no account, no network once the environment stands.
+# own. It needs neither Docker nor an AWS account, and no network once that environment exists.
 #
 #   pkg/emulators/run.sh [emulator …]      default: ministack moto
 #
 #   PYTHON       the Python to make the environment with: see python.sh
 #   PACKAGES     the packages to test, default all that have suites for emulators
-#   CDKD         cdkd's program, for the tests beside it; without it they are left out
+#   CDKD         cdkd's program, for the interoperability tests; without it they are skipped
 #   GO_TEST_ARGS more arguments for go test, for example -v or -race
 #
 # A request that violates a pattern or a bound of its API model fails the run: see bridge/constraints.py.
@@ -40,7 +40,7 @@ free_port() {
 	"$venv/bin/python" -c 'import socket; s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])'
 }
 
-# start NAME PORT BRIDGE-PORT: the emulator and its bridge in the background, their processes in $pid and $bridge.
+# start NAME PORT BRIDGE-PORT: starts the emulator and its bridge in the background, and stores their PIDs in $pid and $bridge.
 # Waits and pauses of MiniStack's Step Functions take a tenth of their time.
 start() {
 	"$work/bridge" -listen "127.0.0.1:$3" -emulator "http://127.0.0.1:$2" ${serial:+-serial} ${guard:+-guard} ${eventual:+-eventual "$eventual"} >"$work/$1-bridge.log" 2>&1 &
@@ -90,8 +90,8 @@ PY
 
 (cd "$root" && go build -o "$work/bridge" ./internal/tools/servebridge)
 
-# What the end-to-end suite deploys: the control plane's own assembly, with functions for this machine, and an example; and
-# the command line that does it.
+# Build what the end-to-end suite needs: the control plane's assembly with functions for the local machine, an example app,
+# and the command line.
 case $packages in
 *endtoend*)
 	# The handlers of CDK's custom resources find the SDK in Lambda's Node.js.

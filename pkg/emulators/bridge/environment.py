@@ -1,4 +1,4 @@
-"""What Lambda's execution environment has and the processes lack in which MiniStack runs functions of Python and Node.js:
+"""Adds the parts of Lambda's execution environment that MiniStack's Python and Node.js processes lack:
 layers below /opt, and the runtime below /var/lang."""
 
 import io
@@ -6,12 +6,12 @@ import os
 import sys
 import zipfile
 
-# Where a function's process finds its first layer, seen from its code.
+# The path of a function's first layer, relative to its code.
 LAYER = b"../layer_0/"
 
 
 class Archive(zipfile.ZipFile):
-    """Unpacks programs as programs, with an interpreter that is there."""
+    """Keeps the executable bits of extracted files, and points Python scripts at the local interpreter."""
 
     def _extract_member(self, member, targetpath, pwd):
         info = member if isinstance(member, zipfile.ZipInfo) else self.getinfo(member)
@@ -40,7 +40,7 @@ def relocated(code):
 
 
 def provide(worker):
-    """Has MiniStack's class of processes start them so."""
+    """Patches MiniStack's worker class to start its processes in this environment."""
     zipfile.ZipFile = Archive
     spawn = worker._spawn
 

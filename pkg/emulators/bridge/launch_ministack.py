@@ -1,8 +1,7 @@
 """Starts MiniStack with its executor of custom runtimes (Go binaries) replaced by the bridge.
 
-The bridge's address is in SLIPWAY_BRIDGE; without it MiniStack's own executor stays. What is replaced and what is
-called here is not MiniStack's public interface: it is looked for first, and MiniStack is not started where a part
-of it is missing or has other parameters.
+The bridge's address is in SLIPWAY_BRIDGE; without it MiniStack's own executor stays. This script patches
+and calls MiniStack's internals. It checks them first, and does not start MiniStack if one is missing or has other parameters.
 """
 
 import base64
@@ -22,7 +21,7 @@ from typing import Any
 import environment
 import uvicorn
 
-# module, function, parameters: what is used here, and what replaces MiniStack's own must take.
+# The module, name and expected parameters of each MiniStack function that this script calls or replaces.
 EXPECTED = [
     ("ministack.services.lambda_svc", "_execute_function_provided_warm", ["func", "event", "request_id"]),
     ("ministack.services.lambda_svc", "_execute_function_provided", ["func", "event", "request_id"]),
@@ -49,7 +48,7 @@ PATIENCE = 900 + 60
 
 
 def check():
-    """Ends the process where MiniStack is not as expected."""
+    """Exits if the internals of MiniStack are not as expected."""
     wrong = []
     for module, name, parameters in EXPECTED:
         try:
@@ -128,7 +127,7 @@ def failure(kind, message):
 
 
 def registry_at(address: str) -> None:
-    """Has ECR name MiniStack itself as the registry, which it serves, in place of a host of AWS.
+    """Makes ECR return MiniStack's own address as the registry, instead of an AWS host.
 
     MiniStack reads the account and the region of a registry request from that host, so the password carries the host instead.
     """
@@ -167,7 +166,7 @@ def heed_timeout_paths(machines: Any) -> None:
 
 
 def import_nested_stacks(service: Any, provisioners: Any) -> None:
-    """Lets a change set import a stack as a nested one, which MiniStack does not. AWS takes none that was last imported into."""
+    """Lets a change set import a stack as a nested one, which MiniStack lacks. AWS rejects a stack whose last operation was an import."""
 
     def adopt(identifier: dict[str, str]) -> tuple[str, dict[str, str]]:
         stack = service._stacks[provisioners._nested_stack_lookup_name(identifier["StackId"])]
@@ -244,7 +243,7 @@ def serve_with_uvicorn() -> None:
 def main():
     # The API models are millions of objects that stay. With its default thresholds, the collector scans them again and again.
     gc.set_threshold(100_000, 20, 100)
-    # With these it would start a container for every database, cache and task, and connect to it.
+    # With these, MiniStack would start a container for every database, cache and task, and connect to it.
     sys.modules.update(dict.fromkeys(("docker", "psycopg2", "pymysql")))
     check()
     serve_with_uvicorn()
@@ -257,7 +256,7 @@ def main():
     tag_dashboards(importlib.import_module("ministack.services.cloudwatch"))
     registry_at("http://127.0.0.1:" + os.environ["GATEWAY_PORT"])
     services = importlib.import_module("ministack.services.lambda_svc")
-    # It keeps every new and every changed function pending for half a second; the suites make hundreds.
+    # MiniStack keeps every new and every changed function pending for half a second; the suites make hundreds.
     services._LAMBDA_STATE_TRANSITION_DELAY = 0.05
     bridge = os.environ.get("SLIPWAY_BRIDGE")
     if bridge:

@@ -1,9 +1,8 @@
-"""Starts moto with the integration of Step Functions with Step Functions put right, and with the tags of new streams.
+"""Starts moto with fixes for nested Step Functions executions and for the tags of new streams.
 
-moto's executor of state machines hands a task's parameters to boto3 as the definition has them, "StateMachineArn", where
-boto3 knows "stateMachineArn": states:startExecution fails. And it expects of the answer what only AWS's own spelling
-has. What is replaced is not moto's public interface: it is looked for first, and moto is not started where it is
-missing or has other parameters.
+moto passes a task's parameters to boto3 as the definition spells them, "StateMachineArn", but boto3 expects
+"stateMachineArn", so states:startExecution fails. moto also expects the definition's spelling in the response.
+This script patches moto's internals. It checks them first, and does not start moto if one is missing or has other parameters.
 """
 
 import functools
@@ -48,7 +47,7 @@ def service():
 
 
 def tell_what_is_missing() -> None:
-    """A call that moto does not have gets the status 501, by which the suites know it, in place of 500."""
+    """Returns 501 instead of 500 for operations that moto lacks, so that the suites can recognize them."""
     responses = importlib.import_module("moto.core.responses").BaseResponse
     call = responses.call_action
 
@@ -62,7 +61,7 @@ def tell_what_is_missing() -> None:
 
 
 def end_deletions_of_caches() -> None:
-    """Its caches are being deleted for ever."""
+    """Completes the deletion of ElastiCache resources, which moto would leave in progress forever."""
     backend = importlib.import_module("moto.elasticache.models").ElastiCacheBackend
 
     def ending(delete, table, key):
@@ -82,7 +81,7 @@ def spelled(members, spell):
 
 
 def keep_tags_of_new_streams() -> None:
-    """CreateStream of Kinesis takes tags, by which a create without an answer is found. Both emulators drop them."""
+    """Keeps the tags of Kinesis's CreateStream, which both emulators drop. They identify a stream after a lost response."""
     responses = importlib.import_module("moto.kinesis.responses").KinesisResponse
     create, add_tags = responses.create_stream, responses.add_tags_to_stream
 
@@ -148,7 +147,7 @@ def main():
     integration._normalise_response = response_as_aws
     tell_what_is_missing()
     end_deletions_of_caches()
-    # It names the snapshot of a new cluster by the minute, so that no name could be taken twice in one.
+    # moto names a new cluster's snapshot after the current minute, so a cluster name could not be reused within a minute.
     importlib.import_module("moto.rds.models").DBCluster.save_automated_backup = lambda self: None
     server = importlib.import_module("moto.server")
     server.MotoRequestHandler = KeepAliveHandler

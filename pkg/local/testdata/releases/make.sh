@@ -1,5 +1,5 @@
 #!/bin/sh
-# Makes what a release leaves behind, for the tests of later ones:
+# Generates the data that a release stores, for the compatibility tests of later releases:
 #
 #	make.sh CHECKOUT RELEASE
 #
@@ -10,10 +10,10 @@
 #
 # The stacks:
 #
-#	halted  was interrupted, and settled by the next command: its rollback journal stands
+#	halted  was interrupted, and recovered by the next command: it has a rollback journal
 #	steady  is deployed
 #	undone  has failed and was rolled back
-#	stuck   has failed with --no-rollback: its rollback journal stands
+#	stuck   has failed with --no-rollback: it has a rollback journal
 #	cut     was interrupted while its database was being created: a run in flight
 #
 # It needs Linux, unshare, Go and python3, and about half a minute.
