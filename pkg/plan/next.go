@@ -235,7 +235,7 @@ func newChoice(o *Order, states map[string]OpState) *choice {
 	return n
 }
 
-// ready reports whether all of an operation's dependencies have succeeded. For some dependencies, it is enough that they have ended.
+// ready reports whether everything that the operation waits for has succeeded, or has ended where that is enough.
 func (n *choice) ready(i int) bool {
 	if n.plan.Operations[i].Phase == PhaseCleanup && !n.forwardDone {
 		return false
