@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/upload"
 )
 
-// inbox makes the request of an archive that was put into an inbox: a deploy, as slipway.json in it says.
+// inbox builds the deploy request for an archive in an inbox, with the options from the archive's slipway.json.
 func (a *admitting) inbox(ctx context.Context) (run.Request, error) {
 	if a.command != runlog.CommandDeploy {
 		return run.Request{}, refusal("an inbox is for deploys", "the run is a "+string(a.command), "")
@@ -29,7 +29,7 @@ func (a *admitting) inbox(ctx context.Context) (run.Request, error) {
 			return run.Request{}, err
 		}
 		arch.computed = true
-		if err := a.desk.keepIndex(ctx, a.runID, arch); err != nil {
+		if err := a.desk.storeIndex(ctx, a.runID, arch); err != nil {
 			return run.Request{}, err
 		}
 	}
@@ -50,7 +50,7 @@ func (a *admitting) inbox(ctx context.Context) (run.Request, error) {
 	}
 	sub := run.Submission{Command: runlog.CommandDeploy, Options: o.Options, Caller: a.caller(""), Parameters: o.Parameters, Commit: o.Commit}
 	a.record("", sub)
-	if err := readable(stacks, o.Parameters); err != nil {
+	if err := rejectPlaintextSecrets(stacks, o.Parameters); err != nil {
 		return run.Request{}, err
 	}
 	warnings, err := checkFindings(stacks, o)
@@ -74,15 +74,14 @@ func (a *admitting) inbox(ctx context.Context) (run.Request, error) {
 	return req, nil
 }
 
-// waits reports whether slipway.json says how long to wait for a locked stack. Nobody sits beside an upload who could try
-// again: without a word it waits as long as can be.
-func waits(body []byte) bool {
-	var said struct {
+// setsWaitForLock reports whether slipway.json sets waitForLock. The default for an inbox is the longest wait, because nobody is there to retry.
+func setsWaitForLock(body []byte) bool {
+	var parsed struct {
 		Options struct {
 			WaitForLock *int `json:"waitForLock"`
 		} `json:"options"`
 	}
-	return json.Unmarshal(body, &said) == nil && said.Options.WaitForLock != nil
+	return json.Unmarshal(body, &parsed) == nil && parsed.Options.WaitForLock != nil
 }
 
 // options reads slipway.json of an archive, if it has one.
@@ -102,7 +101,7 @@ func (a *archive) options() (Options, error) {
 	if err != nil {
 		return o, refusal(upload.OptionsFile+" in the upload can't be read", err.Error(), "Correct it. docs/admission.md lists its fields.")
 	}
-	if !waits(body) {
+	if !setsWaitForLock(body) {
 		o.Options.WaitForLock = run.MaxWaitForLock
 	}
 	if o.Version != submissionVersion {

@@ -56,7 +56,7 @@ func (a Ask) previewConditions() []condition {
 	case group.Preview && a.Command == runlog.CommandDestroy, !Changes(a.Command):
 		return nil
 	}
-	return []condition{{func(r Rule) bool { return r.Previews == nil }, "it is only for previews", none + doing(a) + " outside a preview"}}
+	return []condition{{func(r Rule) bool { return r.Previews == nil }, "it is only for previews", none + describeCommand(a) + " outside a preview"}}
 }
 
 // admitGroup admits what a deploy does besides deploying its stacks. Each pruned stack needs a rule that allows its destroy. A deploy
@@ -101,7 +101,7 @@ func (a *admitting) admitGroup(ctx context.Context, req *run.Request) error {
 	return err
 }
 
-// about returns what a request asks for one of its stacks. For a pruned stack that is a destroy.
+// about returns the request for one stack. For a pruned stack, the command becomes a destroy.
 func (a Ask) about(s run.StackRequest) Ask {
 	a.Stack = s.StackRef
 	switch {

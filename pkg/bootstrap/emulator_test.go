@@ -21,7 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-func TestABucketIsMadeOnceAndWhatIsSetOtherwiseStays(t *testing.T) {
+func TestABucketIsCreatedOnceAndKeepsItsCustomSettings(t *testing.T) {
 	cfg := emulators.Config(t)
 	account, err := direct.Account(t.Context(), cfg)
 	if err != nil {
@@ -29,7 +29,7 @@ func TestABucketIsMadeOnceAndWhatIsSetOtherwiseStays(t *testing.T) {
 	}
 	b := StateBucket(fmt.Sprintf("slipway-bootstrap-%d", time.Now().UnixNano()), "us-east-1", account)
 	if made, err := b.Make(t.Context(), cfg); err != nil || !made {
-		t.Fatalf("%t, %v", made, err)
+		t.Fatalf("Make = %t, %v; want true, nil", made, err)
 	}
 	client := store.NewClient(cfg, "us-east-1")
 	leaveOut := emulators.LeaveOut(t, []emulators.Capability{conditions(client, account)})
@@ -91,7 +91,7 @@ func TestABucketIsMadeOnceAndWhatIsSetOtherwiseStays(t *testing.T) {
 	})
 }
 
-// conditions tries whether a bucket's policy denies only what its condition says.
+// conditions probes whether the emulator evaluates the conditions in a bucket policy.
 func conditions(client *s3.Client, account string) emulators.Capability {
 	return emulators.Capability{
 		Name:  "S3: PutObject looks at the conditions of the bucket's policy",

@@ -19,13 +19,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/statebucket"
 )
 
-// bare is an S3 whose buckets have nothing set: those that are there from the beginning, and those that are made.
-type bare struct {
+// unconfiguredS3 is a fake S3 whose buckets, both existing and new, have no settings.
+type unconfiguredS3 struct {
 	mu      sync.Mutex
 	buckets map[string]bool
 }
 
-func (b *bare) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (b *unconfiguredS3) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	name, _, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/")
@@ -58,15 +58,15 @@ func (b *bare) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// TestWhatMakingTheStateBucketNeedsIsWhatIsDocumented plays the calls of `bootstrap --bucket-only` for an account without a
-// state bucket, with a bare one, and with one of earlier times, and holds them against the policy.
-func TestWhatMakingTheStateBucketNeedsIsWhatIsDocumented(t *testing.T) {
+// TestCreatingTheStateBucketNeedsTheDocumentedPermissions checks the calls of `bootstrap --bucket-only` against the policy. It covers accounts
+// with no state bucket, an unconfigured one, and a legacy one.
+func TestCreatingTheStateBucketNeedsTheDocumentedPermissions(t *testing.T) {
 	const account, region, key = "111122223333", "eu-west-1", "AKIAEXAMPLE"
 	name := statebucket.DefaultName(account)
 	needed := BucketPermissions("aws", name, account, region)
 	used := map[string]bool{}
 	for _, there := range [][]string{nil, {name}, {statebucket.LegacyName(account, region)}, {name, statebucket.LegacyName(account, region)}} {
-		world := &bare{buckets: map[string]bool{}}
+		world := &unconfiguredS3{buckets: map[string]bool{}}
 		for _, b := range there {
 			world.buckets[b] = true
 		}
@@ -95,7 +95,7 @@ func TestWhatMakingTheStateBucketNeedsIsWhatIsDocumented(t *testing.T) {
 			used[c.Action+" "+c.Resource] = true
 		}
 	}
-	// S3 asks for it with the header of CreateBucket that says whose the objects are.
+	// S3 requires this permission if CreateBucket has the object ownership header.
 	used["s3:PutBucketOwnershipControls arn:aws:s3:::"+name] = true
 	for _, s := range needed.Statement {
 		for _, action := range s.Action {

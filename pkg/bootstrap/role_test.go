@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-func TestTheFirstPolicyAllowsEveryTaskAndAnOlderOneIsToldWhatItLacks(t *testing.T) {
+func TestTheFirstPolicyAllowsEveryTaskAndGapsInAnOlderOneAreReported(t *testing.T) {
 	const account, role = "111122223333", "arn:aws:iam::111122223333:role/deploy"
 	bucket := &memory.Objects{}
 	if _, err := WritePolicy(t.Context(), bucket, role); err != nil {
@@ -27,7 +27,7 @@ func TestTheFirstPolicyAllowsEveryTaskAndAnOlderOneIsToldWhatItLacks(t *testing.
 			Who: admission.Who{Principal: "AIDA"}, Command: command, Stack: runlog.StackRef{Account: account, Name: "App"}, Own: account, Options: run.Options{Force: true},
 		})
 		if refused != nil || under.ARN != role {
-			t.Errorf("%s: %v, %v", command, under, refused)
+			t.Errorf("%s: got the role %v and the denial %v, want it allowed under %s", command, under, refused, role)
 		}
 	}
 	released := admission.Policy{Rules: []admission.Rule{{Commands: []string{"deploy", "destroy", "rollback", "plan", "cancel"}}}}

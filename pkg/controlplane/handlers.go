@@ -28,7 +28,7 @@ func (p *Plane) Publisher(ctx context.Context, payload []byte) ([]byte, error) {
 	return p.Engine.HandlePublisher(ctx, payload)
 }
 
-// Janitor settles a run whose execution has died, sweeps for all of those, or does what a schedule asks for.
+// Janitor recovers a run whose execution has died, sweeps for all such runs, or performs a scheduled action.
 func (p *Plane) Janitor(ctx context.Context, payload []byte) ([]byte, error) {
 	switch aboutOf(payload).Action {
 	case run.ActionSweep:
@@ -41,8 +41,8 @@ func (p *Plane) Janitor(ctx context.Context, payload []byte) ([]byte, error) {
 	return p.expire(ctx, p.Engine.HandleJanitor, payload)
 }
 
-// expire lets the journal of a run go, some time after its end. It comes after everything else: the run is
-// closed and its lock free. Should it fail, the journal stays, which costs a little storage and nothing else.
+// expire calls handle, and then sets the TTL on the run log entries of each run that has ended. By then the run is closed and its lock is
+// released. If setting the TTL fails, the entries remain, which only costs a little storage.
 func (p *Plane) expire(ctx context.Context, handle func(context.Context, []byte) ([]byte, error), payload []byte) ([]byte, error) {
 	ctx, wait := sendInBackground(ctx)
 	defer wait()
@@ -58,30 +58,30 @@ func (p *Plane) expire(ctx context.Context, handle func(context.Context, []byte)
 	return out, nil
 }
 
-// endedRuns returns the runs that an answer of the planner or the janitor says are over.
+// endedRuns returns the runs that have ended, according to a response of the planner or the janitor.
 func endedRuns(payload, answer []byte) []string {
 	var asked struct {
 		Action string `json:"action"`
 		RunID  string `json:"runId"`
 	}
-	var told struct {
+	var response struct {
 		Kind    run.StepKind `json:"kind"`
 		Settled bool         `json:"settled"`
 		Ended   []string     `json:"ended"`
 		Closed  []run.Ended  `json:"closed"`
 	}
-	if json.Unmarshal(payload, &asked) != nil || json.Unmarshal(answer, &told) != nil {
+	if json.Unmarshal(payload, &asked) != nil || json.Unmarshal(answer, &response) != nil {
 		return nil
 	}
-	if len(told.Closed) > 0 {
+	if len(response.Closed) > 0 {
 		var ids []string
-		for _, r := range told.Closed {
+		for _, r := range response.Closed {
 			ids = append(ids, r.RunID)
 		}
 		return ids
 	}
-	if asked.Action == run.ActionClose || told.Kind == run.StepRefused || told.Kind == run.StepEnded || told.Settled {
+	if asked.Action == run.ActionClose || response.Kind == run.StepRefused || response.Kind == run.StepEnded || response.Settled {
 		return []string{asked.RunID}
 	}
-	return told.Ended
+	return response.Ended
 }

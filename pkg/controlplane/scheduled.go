@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// What schedules ask of the janitor, besides its sweep.
+// The janitor's scheduled actions, other than the sweep.
 const (
 	ActionDrift   = "drift"
 	ActionCollect = "gc"
@@ -40,8 +40,8 @@ func (p *Plane) sweep(ctx context.Context, payload []byte) ([]byte, error) {
 	return out, errors.Join(sweepErr, err)
 }
 
-// withDrift adds to the planner's last answer for a scheduled run how many resources have drifted, which becomes a metric. The runs of
-// callers report to those, and leave nothing here.
+// withDrift adds the number of drifted resources to the planner's final response for a scheduled drift check. That number becomes a metric.
+// A check that a caller started reports to the caller instead, so nothing is added.
 func (p *Plane) withDrift(ctx context.Context, payload, answer []byte) ([]byte, error) {
 	var asked run.PlannerInput
 	var ended run.Ended
@@ -54,12 +54,12 @@ func (p *Plane) withDrift(ctx context.Context, payload, answer []byte) ([]byte, 
 		return answer, err
 	}
 	var found tasks.DriftReport
-	var told map[string]any
-	if err := errors.Join(json.Unmarshal(report.Body, &found), json.Unmarshal(answer, &told)); err != nil {
+	var response map[string]any
+	if err := errors.Join(json.Unmarshal(report.Body, &found), json.Unmarshal(answer, &response)); err != nil {
 		return nil, fmt.Errorf("reading the report of run %s: %w", asked.RunID, err)
 	}
-	told["drifted"] = found.Drifted()
-	return json.Marshal(told)
+	response["drifted"] = found.Drifted()
+	return json.Marshal(response)
 }
 
 // collect begins to delete the runs whose events have expired. The bucket of uploads has a lifecycle of its own.

@@ -34,13 +34,13 @@ const executionRole = "execution role"
 func (x *examination) executionRoles(ctx context.Context, objects objectstore.Store) {
 	policy, err := admission.ReadPolicy(ctx, objects)
 	if err != nil {
-		x.say(executionRole, Unknown, "the execution roles and onboarded accounts could not be checked: "+err.Error(), "")
+		x.addCheck(executionRole, Unknown, "the execution roles and onboarded accounts could not be checked: "+err.Error(), "")
 		return
 	}
 	states := &state.Store{Objects: objects, Prefix: x.Bucket.Prefix, Account: x.account}
 	stacks, err := deployed(ctx, stackstate.New(states, nil))
 	if err != nil {
-		x.say(executionRole, Unknown, "the state of the stacks can't be read, so the roles are checked without it: "+err.Error(), "")
+		x.addCheck(executionRole, Unknown, "the state of the stacks can't be read, so the roles are checked without it: "+err.Error(), "")
 	}
 	for _, role := range slices.Sorted(slices.Values(policy.RolesFor("", ""))) {
 		if accountOf(role) == x.account {
@@ -61,16 +61,16 @@ func resourcesUnder(policy admission.Policy, stacks []deployedStack, role string
 	return all
 }
 
-// executionRole judges a role of the caller's account by the resources of its stacks. While there are none, it judges the role by
-// the resources that its policies allow.
+// executionRole checks that a role in the caller's account has the permissions for the resources of its stacks. If none is deployed yet, it
+// checks the resource types that the role may create.
 func (x *examination) executionRole(ctx context.Context, role string, deployed []grants.Resource) {
 	found, err := attached.ReadRole(ctx, iam.NewFromConfig(x.Config), path.Base(role))
 	switch {
 	case errors.Is(err, attached.ErrNoRole):
-		x.say(executionRole, Failed, role+" does not exist, and "+admission.PolicyKey+" names it", "Create the role, or name another one there.")
+		x.addCheck(executionRole, Failed, role+" does not exist, and "+admission.PolicyKey+" names it", "Create the role, or name another one there.")
 		return
 	case errors.Join(err, found.Unread) != nil:
-		x.say(executionRole, Unknown, "what "+role+" may do can't be read: "+errors.Join(err, found.Unread).Error(),
+		x.addCheck(executionRole, Unknown, "what "+role+" may do can't be read: "+errors.Join(err, found.Unread).Error(),
 			"Ask for iam:GetRole, ListRolePolicies, GetRolePolicy, ListAttachedRolePolicies, GetPolicy and GetPolicyVersion.")
 		return
 	}
@@ -79,11 +79,11 @@ func (x *examination) executionRole(ctx context.Context, role string, deployed [
 	x.unboundedIAM(role, found.Grants)
 }
 
-// roleFromInside judges a role of another account. cfg has the role's own credentials, which may or may not read IAM.
+// roleFromInside checks a role in another account. cfg has the role's own credentials, which might not be allowed to read IAM.
 func (x *examination) roleFromInside(ctx context.Context, name string, cfg aws.Config, role, region string, deployed []grants.Resource) {
 	found, err := attached.ReadRole(ctx, iam.NewFromConfig(cfg), path.Base(role))
 	if err = errors.Join(err, found.Unread); err != nil {
-		x.say(name, Unknown, "the policies of "+role+" could not be checked: "+err.Error(), checkFromInside(role))
+		x.addCheck(name, Unknown, "the policies of "+role+" could not be checked: "+err.Error(), checkFromInside(role))
 		return
 	}
 	x.judge(role, found.Grants, grants.Session{Role: role, Account: accountOf(role), Region: region}, deployed)
@@ -124,7 +124,7 @@ func (x *examination) managed(ctx context.Context, policies ...string) []iampoli
 	for _, p := range policies {
 		d, err := attached.Managed(ctx, client, p)
 		if err != nil {
-			x.say(executionRole, Unknown, "what policy "+p+" allows can't be read: "+err.Error(), "Check its ARN, and ask for iam:GetPolicy and iam:GetPolicyVersion.")
+			x.addCheck(executionRole, Unknown, "what policy "+p+" allows can't be read: "+err.Error(), "Check its ARN, and ask for iam:GetPolicy and iam:GetPolicyVersion.")
 			continue
 		}
 		documents = append(documents, d)
@@ -132,7 +132,7 @@ func (x *examination) managed(ctx context.Context, policies ...string) []iampoli
 	return documents
 }
 
-// judge says what the grants of a role, or policies for one, lack.
+// judge reports the permissions that are missing from the policies of an existing or proposed role.
 func (x *examination) judge(who string, g iampolicy.Grants, session grants.Session, deployed []grants.Resource) {
 	g = withoutKeyGuard(g)
 	findings, err := grants.Of(g, session, deployed)
@@ -140,7 +140,7 @@ func (x *examination) judge(who string, g iampolicy.Grants, session grants.Sessi
 		findings, err = grants.Foreseen(g, session)
 	}
 	if err != nil {
-		x.say(executionRole, Unknown, "what "+who+" may do is not understood: "+err.Error(), "Check its policies manually. docs/self-hosting.md lists the permissions that stacks need.")
+		x.addCheck(executionRole, Unknown, "what "+who+" may do is not understood: "+err.Error(), "Check its policies manually. docs/self-hosting.md lists the permissions that stacks need.")
 		return
 	}
 	before := len(x.checks)
@@ -148,12 +148,12 @@ func (x *examination) judge(who string, g iampolicy.Grants, session grants.Sessi
 	x.lacks(session.Role, Unknown, "conditions decide whether "+who+" may ", findings.Depends, "Check them manually.")
 	x.lacks(session.Role, Unknown, "of the permissions that AWS lists, "+who+" may not ", findings.Listed, "Some of these are needed only for certain properties. Allow those that your stacks use.")
 	if len(x.checks) == before {
-		x.say(executionRole, OK, who+" may do what its stacks need", "")
+		x.addCheck(executionRole, OK, who+" may do what its stacks need", "")
 	}
 }
 
-// ExecutionPolicies says what policies lack for the role that a bootstrap is about to make of them; without any, what the role lacks
-// that an earlier one has made, and nothing while there is none.
+// ExecutionPolicies reports the permissions that an execution role would lack if bootstrap created it with the given policies. If policies
+// is empty, it checks the existing role, if there is one.
 func ExecutionPolicies(ctx context.Context, cfg aws.Config, account, role string, policies []string) []Check {
 	x := &examination{Patient: Patient{Config: cfg}, account: account}
 	client := iam.NewFromConfig(cfg)
@@ -171,10 +171,10 @@ func ExecutionPolicies(ctx context.Context, cfg aws.Config, account, role string
 	return x.checks
 }
 
-// lacks tells of actions, if there are any.
+// lacks reports missing actions, if there are any.
 func (x *examination) lacks(role string, v Verdict, about string, lacks []grants.Lack, next string) {
 	if len(lacks) > 0 {
-		x.say(executionRole, v, about+grants.Told(lacks), next)
+		x.addCheck(executionRole, v, about+grants.Told(lacks), next)
 		x.checks[len(x.checks)-1].Role = &Role{ARN: role, Lacks: lacks}
 	}
 }
@@ -198,7 +198,7 @@ func deployed(ctx context.Context, bucket stackstate.Bucket) ([]deployedStack, e
 	for i, r := range refs {
 		group.Go(func() error {
 			rec, _, err := bucket.Of(r).Load(ctx)
-			if err != nil && !state.IsNotFound(err) { // it may have gone since
+			if err != nil && !state.IsNotFound(err) { // the stack may have been deleted since the listing
 				return fmt.Errorf("stack %s in account %s, region %s: %w", r.Name, r.Account, r.Region, err)
 			}
 			records[i] = deployedStack{rec, r.Account}
@@ -209,7 +209,7 @@ func deployed(ctx context.Context, bucket stackstate.Bucket) ([]deployedStack, e
 	return slices.DeleteFunc(records, func(s deployedStack) bool { return s.Record == nil }), err
 }
 
-// resources are those of a record.
+// resources returns the resources in a stack's state, sorted by logical ID.
 func resources(rec *state.Record) []grants.Resource {
 	out := make([]grants.Resource, 0, len(rec.Resources))
 	for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
@@ -221,7 +221,7 @@ func resources(rec *state.Record) []grants.Resource {
 	return out
 }
 
-// arnOf is the ARN of a recorded resource, "" where the record does not have it. That of a log group ends with its streams.
+// arnOf returns a resource's ARN, or "" if the state does not have it. It removes the ":*" that ends a log group's ARN.
 func arnOf(r *state.Resource) string {
 	if arn, ok := r.Attributes["Arn"].(string); ok && strings.HasPrefix(arn, "arn:") {
 		return strings.TrimSuffix(arn, ":*")

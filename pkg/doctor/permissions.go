@@ -16,8 +16,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/statebucket"
 )
 
-// permissions asks IAM whether the caller may do what a deploy through the control plane needs; where there is none, what
-// --direct needs of the state bucket. A caller who may not ask is tried out by reading.
+// permissions uses IAM's policy simulator to check that the caller may deploy through the control plane. Without a control plane, it checks
+// the state bucket permissions that --direct needs. If the simulation fails, it tries to list the bucket instead.
 func (x *examination) permissions(ctx context.Context, bucket statebucket.Found, found bool, plane descriptor.Descriptor, has bool) {
 	const name = "permissions"
 	var needed []iampolicy.Statement
@@ -40,18 +40,18 @@ func (x *examination) permissions(ctx context.Context, bucket statebucket.Found,
 		answer, err := x.simulate(ctx, source, needed)
 		switch {
 		case err == nil && len(answer.denied) > 0:
-			x.say(name, Failed, source+" may not "+strings.Join(answer.denied, ", "), x.whatIsNeeded(has))
+			x.addCheck(name, Failed, source+" may not "+strings.Join(answer.denied, ", "), x.permissionsAdvice(has))
 			return
 		case err == nil && len(answer.depends) > 0:
-			x.say(name, Unknown, "what "+source+" may do depends on "+strings.Join(answer.depends, ", ")+", which the simulation does not know", x.whatIsNeeded(has))
+			x.addCheck(name, Unknown, "what "+source+" may do depends on "+strings.Join(answer.depends, ", ")+", which the simulation does not know", x.permissionsAdvice(has))
 			return
 		case err == nil:
-			x.say(name, OK, source+" has the permissions for a deploy, according to IAM", "")
+			x.addCheck(name, OK, source+" has the permissions for a deploy, according to IAM", "")
 			return
 		}
 	}
 	if !found {
-		x.say(name, Unknown, "the permissions could not be simulated (iam:SimulatePrincipalPolicy)", "")
+		x.addCheck(name, Unknown, "the permissions could not be simulated (iam:SimulatePrincipalPolicy)", "")
 		return
 	}
 	_, err := store.NewClient(x.Config, bucket.Region).ListObjectsV2(ctx, &s3.ListObjectsV2Input{
@@ -59,24 +59,24 @@ func (x *examination) permissions(ctx context.Context, bucket statebucket.Found,
 	})
 	switch {
 	case has && err != nil:
-		x.say(name, Unknown, "the permissions could not be simulated (iam:SimulatePrincipalPolicy); the state bucket can't be read, which is expected for callers of a control plane", "")
+		x.addCheck(name, Unknown, "the permissions could not be simulated (iam:SimulatePrincipalPolicy); the state bucket can't be read, which is expected for callers of a control plane", "")
 	case err != nil:
-		x.say(name, Failed, "the state bucket can't be listed: "+err.Error(), "Ask for s3:ListBucket, GetObject, PutObject and DeleteObject on it.")
+		x.addCheck(name, Failed, "the state bucket can't be listed: "+err.Error(), "Ask for s3:ListBucket, GetObject, PutObject and DeleteObject on it.")
 	default:
-		x.say(name, OK, "the state bucket can be listed; the other permissions could not be simulated (iam:SimulatePrincipalPolicy)", "")
+		x.addCheck(name, OK, "the state bucket can be listed; the other permissions could not be simulated (iam:SimulatePrincipalPolicy)", "")
 	}
 }
 
-// whatIsNeeded says where the permissions stand.
-func (x *examination) whatIsNeeded(has bool) string {
+// permissionsAdvice tells the user where to find the required permissions.
+func (x *examination) permissionsAdvice(has bool) string {
 	if has {
 		return "`slipway doctor --print-caller-policy` prints what is needed."
 	}
 	return "docs/direct.md lists the bucket permissions that --direct needs."
 }
 
-// principal is the ARN of the user or role behind a caller's ARN; a role's path is not in the ARN of its session, so a
-// role with a path is not found by it and is tried out instead.
+// principal returns the ARN of the user or role behind a caller's ARN. A session's ARN omits the role's path, so the simulation fails for a
+// role that has one, and the check falls back to listing the bucket.
 func principal(caller string) (string, bool) {
 	parts := strings.SplitN(caller, ":", 6)
 	if len(parts) != 6 {

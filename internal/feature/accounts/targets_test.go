@@ -40,7 +40,7 @@ func respondingStorage(t *testing.T, status int, code string, clk clock.Clock) (
 	}}, true), &requests
 }
 
-func TestAMissingTargetIsToldFromADeniedCheck(t *testing.T) {
+func TestAMissingTargetIsDistinguishedFromADeniedCheck(t *testing.T) {
 	targets := assetstore.CDKNames("", storageAccount, storageRegion).Targets(storageAccount, storageRegion)
 	bucket, repository := targets[0], targets[1]
 	ctx := run.WithActing(t.Context(), run.Acting{Stack: runlog.StackRef{Account: storageAccount, Region: storageRegion, Name: "Web"}})
@@ -70,7 +70,7 @@ func TestAMissingTargetIsToldFromADeniedCheck(t *testing.T) {
 		}
 	}
 
-	// publish-assets has no check before it.
+	// publish-assets does not check the storage first.
 	storage, _ := respondingStorage(t, http.StatusNotFound, "", nil)
 	var missing *asset.MissingTargetError
 	if _, err := storage.Exists(ctx, bucket.Bucket, "a.zip"); !errors.As(err, &missing) || missing.Target != bucket {

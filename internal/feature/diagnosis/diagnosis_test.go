@@ -37,7 +37,7 @@ const (
 	denied = "User: arn:aws:sts::111122223333:assumed-role/deployer/s is not authorized to perform: sqs:CreateQueue on resource: arn:aws:sqs:us-east-1:111122223333:jobs"
 )
 
-// refusing answers for Jobs1 what the simulated AWS never would.
+// refusing is a provider that fails Jobs1 with errors that the simulated AWS never returns.
 type refusing struct {
 	provider.Provider
 	create, delete *provider.Error
@@ -68,7 +68,7 @@ func check(t *testing.T, err error) {
 	}
 }
 
-// failed deploys resources, and destroys them if that has succeeded. It returns the chronicle of the run that has not.
+// failed deploys resources, and destroys them if that has succeeded. It returns the timeline of the run that failed.
 func failed(t *testing.T, resources string, aws refusing) *timeline.Timeline {
 	ctx, dir := t.Context(), t.TempDir()
 	for name, text := range map[string]string{"manifest.json": manifest, "shop.json": `{"Resources": {` + resources + `}}`, "in.json": `{"Resources": {` + twins + `}}`} {
@@ -135,7 +135,7 @@ func TestFromAFailedRunToItsCause(t *testing.T) {
 	golden.Check(t, "testdata/causes.txt", got.String())
 }
 
-func TestWhatHasFailedComesBeforeWhatIsStillTried(t *testing.T) {
+func TestFailuresComeBeforeOperationsThatAreBeingRetried(t *testing.T) {
 	c := timeline.New("r")
 	c.Runs[0].Ops = []*timeline.Op{
 		{Status: timeline.Retrying, Start: 1, Error: &runlog.OpError{Kind: provider.KindThrottled, Code: "RequestLimitExceeded", Message: "Request limit exceeded."}},
@@ -143,11 +143,11 @@ func TestWhatHasFailedComesBeforeWhatIsStillTried(t *testing.T) {
 	}
 	got := Reader{}.Diagnose(c).Causes
 	if len(got) != 2 || got[0].Kind != "immutable" || got[1].Kind != "throttled" || !got[1].Retrying || got[0].Commands[0] != "slipway runs watch r" {
-		t.Errorf("%+v", got)
+		t.Errorf("got causes %+v, want an immutable one that suggests runs watch, then a throttled one that is being retried", got)
 	}
 }
 
-func TestARunThatWasCutShort(t *testing.T) {
+func TestAnInterruptedRunIsDiagnosed(t *testing.T) {
 	for want, end := range map[string]func(*timeline.Run){
 		"cancelled [slipway deploy Shop]":   func(r *timeline.Run) { r.Failure = &runlog.Failure{Summary: runlog.SummaryCancelled} },
 		"interrupted [slipway deploy Shop]": func(r *timeline.Run) { r.Abandoned = true },
@@ -164,11 +164,11 @@ func TestARunThatWasCutShort(t *testing.T) {
 	}
 }
 
-func TestAShellTakesNamesAsTheyAre(t *testing.T) {
+func TestSuggestedCommandsAreQuotedForTheShell(t *testing.T) {
 	const name = "it's $(echo a) `echo b`; *~"
 	out, err := exec.Command("sh", "-c", commandLine([]string{"printf", "%s", name})).Output()
 	if err != nil || string(out) != name {
-		t.Errorf("%q, %v", out, err)
+		t.Errorf("the shell printed %q with error %v, want %q", out, err, name)
 	}
 }
 

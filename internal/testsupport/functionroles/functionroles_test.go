@@ -41,7 +41,7 @@ func TestOnlyDeniedCallsAreReported(t *testing.T) {
 	}
 	want := denials{"the role of the publisher function does not allow s3:PutObject on arn:aws:s3:::state-bucket/cdkd/web/state.json"}
 	if d := cmp.Diff(want, got); d != "" {
-		t.Error(d)
+		t.Errorf("the denials differ (-want +got):\n%s", d)
 	}
 }
 
@@ -61,7 +61,7 @@ func TestAWriteOfAnUnknownKeyIsReported(t *testing.T) {
 	}
 }
 
-// services stands for DynamoDB and KMS, and checks the requests that they get. Every query finds one item.
+// services fakes DynamoDB and KMS, and checks the requests that they get. Every query finds one item.
 type services struct {
 	dynamo.API
 	Guard

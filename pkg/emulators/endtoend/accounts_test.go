@@ -32,7 +32,7 @@ var (
 type estate struct {
 	*world
 	user user
-	// name begins the names of the stacks, the export and the SSM parameters.
+	// name is the prefix of the names of the stacks, the export and the SSM parameters.
 	name    string
 	roles   []string
 	failing bool
@@ -73,7 +73,7 @@ func (e *estate) text(v any) string {
 	return string(body)
 }
 
-// in is the configuration for an account. The emulator takes an account's ID for its access key.
+// in returns the configuration for an account. The emulator accepts an account ID as the access key.
 func (e *estate) in(id, region string) aws.Config {
 	cfg := e.cfg.Copy()
 	cfg.Region, cfg.Credentials = region, credentials.NewStaticCredentialsProvider(id, "test", "")
@@ -207,10 +207,10 @@ func TestARolloutTakesOneAppThroughThreeAccountsAndTwoRegions(t *testing.T) {
 				steps = append(steps, map[string]string{"type": "com.slipway.steps." + step, "environment": name})
 			}
 			flow := e.write("flow.json", e.text(map[string]any{"environments": services, "steps": steps}))
-			out, told, _ := e.user.run(e.T, slices.Concat([]string{"rollout", "run", flow, "--environments", e.write("places.json", e.text(places)), "--app", ".", "--json"}, mode)...)
+			out, stderr, _ := e.user.run(e.T, slices.Concat([]string{"rollout", "run", flow, "--environments", e.write("places.json", e.text(places)), "--app", ".", "--json"}, mode)...)
 			var summary struct{ Status string }
 			if err := json.Unmarshal(out, &summary); err != nil || summary.Status != want {
-				e.Fatalf("the rollout of %s is %s, want %s: %v\n%s", version, summary.Status, want, err, told)
+				e.Fatalf("the rollout of %s is %s, want %s: %v\n%s", version, summary.Status, want, err, stderr)
 			}
 		}
 		roll("v1", "deploy", "SUCCEEDED", all...)

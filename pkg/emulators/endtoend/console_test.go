@@ -33,14 +33,14 @@ func (u user) startConsole(t *testing.T, flags ...string) string {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = cmd.Wait() }) // it is killed
-	var told struct{ URL string }
-	if err := json.NewDecoder(out).Decode(&told); err != nil {
+	var decoded struct{ URL string }
+	if err := json.NewDecoder(out).Decode(&decoded); err != nil {
 		t.Fatal(err)
 	}
-	return told.URL
+	return decoded.URL
 }
 
-// console starts the user's console, and returns how its page asks it.
+// console starts the user's console, and returns a function that queries it as its web page does.
 func (u user) console(t *testing.T) (get func(path string) string) {
 	check := func(err error) {
 		t.Helper()
@@ -48,22 +48,22 @@ func (u user) console(t *testing.T) (get func(path string) string) {
 			t.Fatal(err)
 		}
 	}
-	var told struct{ Key string }
+	var decoded struct{ Key string }
 	address, token, _ := strings.Cut(u.startConsole(t), "#token=")
 	ask := func(method, path, body string) []byte {
 		r, err := http.NewRequestWithContext(t.Context(), method, address+"api/"+path, strings.NewReader(body))
 		check(err)
-		r.Header.Set("Authorization", "Bearer "+told.Key)
+		r.Header.Set("Authorization", "Bearer "+decoded.Key)
 		answer, err := http.DefaultClient.Do(r)
 		check(err)
 		defer answer.Body.Close()
 		text, err := io.ReadAll(answer.Body)
 		if err != nil || answer.StatusCode != http.StatusOK {
-			t.Fatalf("%s: %s %s, %v", path, answer.Status, text, err)
+			t.Fatalf("%s: got %s %s, %v; want status 200", path, answer.Status, text, err)
 		}
 		return text
 	}
-	check(json.Unmarshal(ask(http.MethodPost, "session", `{"token":"`+token+`"}`), &told))
+	check(json.Unmarshal(ask(http.MethodPost, "session", `{"token":"`+token+`"}`), &decoded))
 	return func(path string) string { return string(ask(http.MethodGet, path, "")) }
 }
 
@@ -79,13 +79,13 @@ func TestAFailureIsDiagnosedAndShownInBothPlanesOfAnAccount(t *testing.T) {
 		u, stack := userOf(t, w.prefix).with("SLIPWAY_DIRECT="+c.direct, "SLIPWAY_STATE_BUCKET="+w.descriptor.StateBucket), "Shop"+randomHex(3)
 		get, app := u.console(t), written(t, stack, first).Dir
 		u.must(t, "deploy", "--all", "--yes", "--app", app)
-		get("runs") // what comes later must not be hidden by what is remembered
+		get("runs") // fill the cache, which must not hide later runs
 		if _, err := u.changes(t, runlog.ResultFailed, "deploy", "--disable-validation", "--all", "--app", written(t, stack, second).Dir); err != nil {
 			t.Fatal(err)
 		}
 		var report diagnosis.Report
 		if err := json.Unmarshal(u.must(t, "diagnose", "--json"), &report); err != nil || len(report.Causes) != 1 || report.Causes[0].Kind != "name-taken" {
-			t.Fatalf("%+v, %v", report, err)
+			t.Fatalf("got the diagnosis %+v, %v; want the single cause name-taken", report, err)
 		}
 		run := "runs/" + report.RunID
 		for path, parts := range map[string][]string{

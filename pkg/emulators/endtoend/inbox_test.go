@@ -25,7 +25,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/trigger"
 )
 
-// zipped is an assembly as any tool packs a directory.
+// zipped returns an assembly's directory as an ordinary zip archive.
 func zipped(t *testing.T, asm *assembly.Assembly) []byte {
 	t.Helper()
 	var b bytes.Buffer
@@ -39,8 +39,7 @@ func zipped(t *testing.T, asm *assembly.Assembly) []byte {
 	return b.Bytes()
 }
 
-// notices has a queue of the test's own receive the events that match a pattern, and returns how to
-// take one.
+// notices sends the events that match a pattern to a new queue, and returns a function that receives one.
 func (w *world) notices(pattern string) (take func() []byte) {
 	w.Helper()
 	ctx := w.Context()
@@ -81,7 +80,7 @@ func (w *world) notices(pattern string) (take func() []byte) {
 	}
 }
 
-func TestAnAssemblyInAnInboxIsDeployedOnceHoweverOftenItIsTold(t *testing.T) {
+func TestAnAssemblyInAnInboxIsDeployedOnceDespiteDuplicateEvents(t *testing.T) {
 	w := newWorld(t)
 	before := w.inventory()
 	take := w.notices(`{"source":["aws.s3"],"detail":{"bucket":{"name":["` + w.descriptor.UploadsBucket + `"]}}}`)
@@ -94,16 +93,16 @@ func TestAnAssemblyInAnInboxIsDeployedOnceHoweverOftenItIsTold(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	// EventBridge delivers it to the trigger; the same notice comes twice more.
+	// EventBridge delivers the event to the trigger. The test then delivers it twice more.
 	notice := take()
-	var told trigger.Event
-	if err := json.Unmarshal(notice, &told); err != nil {
+	var event trigger.Event
+	if err := json.Unmarshal(notice, &event); err != nil {
 		t.Fatal(err)
 	}
 	emulators.LeaveOut(t, []emulators.Capability{{
 		Name: "EventBridge: the notice of an object in a versioned bucket names its version",
 		Probe: func(context.Context) (string, error) {
-			return emulators.Unless(told.Detail.Object.VersionID != "", "it has none: ETag and sequencer tell versions apart"), nil
+			return emulators.Unless(event.Detail.Object.VersionID != "", "it has none: ETag and sequencer tell versions apart"), nil
 		},
 	}})
 	ids := map[string]bool{}

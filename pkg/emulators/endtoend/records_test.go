@@ -22,7 +22,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-func TestDriftAndRecordsAreLookedAfterInThePlaneAndDirectly(t *testing.T) {
+func TestDriftAndStateCommandsWorkOnTheControlPlaneAndDirectly(t *testing.T) {
 	w := newWorld(t)
 	for mode, flags := range map[string][]string{"plane": nil, "direct": {"--direct", "--state-bucket", w.descriptor.StateBucket}} {
 		const hush = "mArKeRx7Qz"
@@ -68,17 +68,17 @@ func TestDriftAndRecordsAreLookedAfterInThePlaneAndDirectly(t *testing.T) {
 	}
 }
 
-// says runs a command that has to end with an exit code, say something and keep a secret.
+// says runs a command, and checks its exit code and that its output contains text but not secret.
 func (u user) says(t *testing.T, args []string, want int, text, secret string) []byte {
 	t.Helper()
-	out, told, code := u.run(t, args...)
-	if all := string(out) + string(told); code != want || !strings.Contains(all, text) || strings.Contains(all, secret) {
+	out, stderr, code := u.run(t, args...)
+	if all := string(out) + string(stderr); code != want || !strings.Contains(all, text) || strings.Contains(all, secret) {
 		t.Fatalf("%v has ended with %d, want %d, %q and no secret:\n%s", args, code, want, text, all)
 	}
 	return out
 }
 
-// allowTasks lets callers do all that works on records, until the next test puts its policy.
+// allowTasks allows callers all commands that work on state, until the next test replaces the policy.
 func (w *world) allowTasks() {
 	commands, _ := json.Marshal(run.TaskCommands())
 	body := bytes.Replace(policy(w.descriptor, w.prefix), []byte(`"drift"`), bytes.Trim(commands, "[]"), 1)
@@ -87,7 +87,7 @@ func (w *world) allowTasks() {
 	}
 }
 
-// scheduledLook tells the janitor what its schedules do, and finds the one resource of a stack that has drifted in the planner's last answer.
+// scheduledLook invokes the janitor as its schedules do, and checks that the planner's final response reports one drifted resource.
 func (w *world) scheduledLook(stack string) {
 	var answer struct {
 		Started []string
@@ -99,7 +99,7 @@ func (w *world) scheduledLook(stack string) {
 			w.Fatal(err)
 		}
 		if out.FunctionError != nil || json.Unmarshal(out.Payload, &answer) != nil {
-			w.Fatalf("%s: %s", payload, out.Payload)
+			w.Fatalf("%s: got %s, want a JSON response without a function error", payload, out.Payload)
 		}
 	}
 	for _, action := range []string{"gc", "drift", "drift"} {

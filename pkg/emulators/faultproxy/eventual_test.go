@@ -24,8 +24,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
 )
 
-// obliging grants everything, with an answer that clients can read.
-func obliging(w http.ResponseWriter, r *http.Request) {
+// acceptAll accepts every request, with a response that SDK clients can parse.
+func acceptAll(w http.ResponseWriter, r *http.Request) {
 	content, _ := io.ReadAll(r.Body)
 	switch {
 	case strings.Contains(string(content), "Action=CreateVpc"):
@@ -38,8 +38,8 @@ func obliging(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func TestServicesBehindTheProxyRefuseWhatTheyHaveNotHeardOf(t *testing.T) {
-	server := httptest.NewServer(http.HandlerFunc(obliging))
+func TestCallsFailUntilANewResourceHasPropagated(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(acceptAll))
 	t.Cleanup(server.Close)
 	const roleARN = "arn:aws:iam::123456789012:role/team/worker"
 	type clients struct {
@@ -60,7 +60,7 @@ func TestServicesBehindTheProxyRefuseWhatTheyHaveNotHeardOf(t *testing.T) {
 	for _, test := range []struct {
 		name        string
 		first, then func(clients) error
-		code, says  string // "": it is never refused
+		code, says  string // "" if the call never fails
 	}{
 		{"a function with a new role", role, function, "InvalidParameterValueException", "The role defined for the function cannot be assumed by Lambda."},
 		{
@@ -141,7 +141,7 @@ func TestServicesBehindTheProxyRefuseWhatTheyHaveNotHeardOf(t *testing.T) {
 				} else if err != nil {
 					t.Fatal(err)
 				}
-				clk.Advance(10 * time.Second) // which are 100
+				clk.Advance(10 * time.Second) // 100 simulated seconds
 				if err := test.then(c); err != nil {
 					t.Errorf("later on: %v", err)
 				}
@@ -156,7 +156,7 @@ func TestServicesBehindTheProxyRefuseWhatTheyHaveNotHeardOf(t *testing.T) {
 	}
 }
 
-func TestListsBehindTheProxyShowLateWhatIsNew(t *testing.T) {
+func TestListsShowNewResourcesAfterADelay(t *testing.T) {
 	roles := ""
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if content, _ := io.ReadAll(r.Body); strings.Contains(string(content), "Action=CreateRole") {

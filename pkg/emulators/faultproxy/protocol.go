@@ -21,15 +21,15 @@ const (
 	cbor
 )
 
-// speaker is the service that a request is for, and its language.
-type speaker struct {
+// apiCall identifies the service, operation and wire protocol of a request.
+type apiCall struct {
 	service, operation string
 	protocol           protocol
 	contentType        string
 }
 
-func speakerOf(d delivery) speaker {
-	s := speaker{service: signingName(d.header.Get("Authorization")), contentType: d.header.Get("Content-Type")}
+func apiCallOf(d delivery) apiCall {
+	s := apiCall{service: signingName(d.header.Get("Authorization")), contentType: d.header.Get("Content-Type")}
 	path, _, _ := strings.Cut(d.uri, "?")
 	target := d.header.Get("X-Amz-Target")
 	form := strings.HasPrefix(s.contentType, "application/x-www-form-urlencoded")
@@ -73,15 +73,14 @@ func signingName(authorization string) string {
 	return parts[3]
 }
 
-// refusal is a code with its status.
+// refusal is an error code with its HTTP status.
 type refusal struct {
 	code   string
 	status int
 }
 
-// throttles are the codes by which services refuse a call for its rate, from their API references; every other one says
-// ThrottlingException, or Throttling in the query protocol.
-// https://docs.aws.amazon.com/AWSEC2/latest/APIReference/errors-overview.html
+// throttles has the throttling errors of services, from their API references. All other services return ThrottlingException, or Throttling
+// in the query protocol. https://docs.aws.amazon.com/AWSEC2/latest/APIReference/errors-overview.html
 // https://docs.aws.amazon.com/AmazonS3/latest/API/ErrorResponses.html
 // https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_CreateQueue.html
 // https://docs.aws.amazon.com/lambda/latest/api/API_CreateFunction.html
@@ -96,7 +95,7 @@ var throttles = map[string]refusal{
 	"scheduler":  {"ThrottlingException", http.StatusTooManyRequests},
 }
 
-func (s speaker) throttle(w http.ResponseWriter) {
+func (s apiCall) throttle(w http.ResponseWriter) {
 	r, ok := throttles[s.service]
 	switch {
 	case ok:
@@ -108,7 +107,7 @@ func (s speaker) throttle(w http.ResponseWriter) {
 	s.refuse(w, r, "Rate exceeded")
 }
 
-func (s speaker) fail(w http.ResponseWriter) {
+func (s apiCall) fail(w http.ResponseWriter) {
 	r := refusal{"InternalFailure", http.StatusInternalServerError}
 	switch {
 	case s.protocol == s3XML || s.protocol == ec2Query:
@@ -119,10 +118,10 @@ func (s speaker) fail(w http.ResponseWriter) {
 	s.refuse(w, r, "An internal error has occurred")
 }
 
-// requestID is that of every refusal.
+// requestID is the request ID of every injected error.
 const requestID = "fa017000-0000-4000-8000-000000000000"
 
-func (s speaker) refuse(w http.ResponseWriter, r refusal, message string) {
+func (s apiCall) refuse(w http.ResponseWriter, r refusal, message string) {
 	h := w.Header()
 	h.Set("X-Amzn-Requestid", requestID)
 	var text string
