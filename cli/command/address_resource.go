@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/limits"
@@ -58,7 +59,8 @@ type deployedResources struct {
 	// unused has the logical and physical IDs of orphans and of old resources that await deletion. Runs take these as they are, even
 	// if a construct has the same name.
 	unused map[string]bool
-	// complete is false for a control plane, whose callers can't read the sidecar. A word that may be such an ID is then not a path.
+	// complete is false if unused may lack IDs, as with a control plane, whose callers can't read the sidecar. An address that looks like
+	// an ID is then not treated as a construct path.
 	complete bool
 }
 
@@ -92,7 +94,7 @@ func (env *environment) readResources(ctx context.Context, plane Plane, stacks [
 		for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
 			r := rec.Resources[id]
 			d.list = append(d.list, addrs.Resource{Stack: ref, StackPath: stackPath, LogicalID: id, Path: r.ConstructPath()})
-			if r != nil && r.ResourceType == "AWS::CloudFormation::Stack" {
+			if r != nil && resourcetype.IsStack(r.ResourceType) {
 				read(nestedRef(ref, id), stackPath)
 			}
 		}
@@ -103,7 +105,7 @@ func (env *environment) readResources(ctx context.Context, plane Plane, stacks [
 	return d
 }
 
-// pathOf returns the construct path of a stack, as far as the app has been read.
+// pathOf returns the construct path of a stack in the app, or its display name if the app has not been read.
 func (env *environment) pathOf(s *assembly.Stack) string {
 	if env.addressed != nil {
 		for _, inApp := range env.addressed.stacks {

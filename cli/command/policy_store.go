@@ -16,6 +16,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/feature/policyfile"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -63,7 +64,7 @@ func localPolicy(ctx context.Context, plane Plane) (*storedPolicy, error) {
 		if kind != "role" {
 			return "", errors.New("the simulated AWS has IDs only for roles")
 		}
-		roles, err := plane.Capabilities().Simulation.List(ctx, sandbox.Filter{Account: account, Type: "AWS::IAM::Role", Identifier: name})
+		roles, err := plane.Capabilities().Simulation.List(ctx, sandbox.Filter{Account: account, Type: resourcetype.IAMRole, Identifier: name})
 		if err != nil || len(roles) == 0 {
 			return "", cmp.Or(err, errors.New("the simulated AWS has no such role"))
 		}

@@ -45,7 +45,7 @@ const policyVersion = 1
 type Policy struct {
 	Version int    `json:"version"`
 	Rules   []Rule `json:"rules"`
-	// Plans judge every deploy and destroy, whichever rule has allowed it.
+	// Plans are the plan policies that check every deploy and destroy, whichever rule has allowed it.
 	Plans []plan.Policy `json:"plans,omitempty"`
 	// CloudControl selects the resource types that every run sends through Cloud Control: "all", "AWS::S3::Bucket" or "AWS::RDS::*".
 	CloudControl provider.TypePatterns `json:"cloudControl,omitempty"`
@@ -53,9 +53,9 @@ type Policy struct {
 	CloudFormation provider.TypePatterns `json:"cloudFormation,omitempty"`
 }
 
-// Rule allows. In its lists "*" stands for any characters, "?" for one.
+// Rule allows some callers to run some commands on some stacks. In its lists, "*" matches any characters and "?" matches one.
 type Rule struct {
-	// Name is for people.
+	// Name describes the rule to its readers. It does not affect what the rule allows.
 	Name string `json:"name,omitempty"`
 	// Principals are callers by their aws:userid: "AIDA…" is a user, "AROA…:*" all sessions of a role. Inboxes are the
 	// names of inboxes. A rule with neither matches no caller.
@@ -63,30 +63,29 @@ type Rule struct {
 	Inboxes    []string `json:"inboxes,omitempty"`
 	// Stacks are names of stacks. A rule without any allows none.
 	Stacks []string `json:"stacks"`
-	// Accounts are where the stacks may go: the control plane's own when there are none.
+	// Accounts are the accounts that the stacks may be deployed to. The default is the control plane's own account.
 	Accounts []string `json:"accounts,omitempty"`
-	// Regions are those of the stacks: any when there are none.
+	// Regions are the regions that the stacks may be deployed to. The default is any region.
 	Regions []string `json:"regions,omitempty"`
-	// Commands are deploy, destroy, rollback, plan, cancel, approve and run.TaskCommands; deploy, plan and cancel when there are none.
-	// A rule that allows a command also allows planning and cancelling it.
+	// Commands are the allowed commands: deploy, destroy, rollback, plan, cancel, approve, or any of run.TaskCommands. The default is
+	// deploy, plan and cancel. A rule that allows a command also allows planning and cancelling it.
 	Commands []string `json:"commands,omitempty"`
-	// Roles are execution roles that the stacks may be worked on with; the first that fits the account is taken, unless
-	// the upload names another one of them. Without any the control plane's own permissions are used.
+	// Roles are the execution roles that runs may assume. A run uses the first one in the stack's account, unless the upload names another
+	// one of them. Without roles, runs use the control plane's own permissions.
 	Roles []Role `json:"roles,omitempty"`
-	// Options are switches that destroy data or pass a protection, which are not allowed unless they are named here, or
-	// all of them by "*".
+	// Options lists the allowed options among those that destroy data or bypass a protection. "*" allows all of them.
 	Options []string `json:"options,omitempty"`
-	// Functions are the ARNs of the functions that rollouts may call, under the rule's role of their account. Origins are where
-	// rollouts may send events and probes: "https://*.example.com".
+	// Functions are the ARNs of the Lambda functions that rollouts may invoke, using the rule's role in the function's account. Origins are
+	// the origins to which rollouts may send events and probes, such as "https://*.example.com".
 	Functions []string `json:"functions,omitempty"`
 	Origins   []string `json:"origins,omitempty"`
 	// Approval makes the runs that this rule allows wait until another principal has approved their plan.
 	Approval *Approval `json:"approval,omitempty"`
-	// Previews makes the rule one for previews, and limits their life and their number.
+	// Previews restricts the rule to previews, and limits their lifetime and their number.
 	Previews *Previews `json:"previews,omitempty"`
 }
 
-// Role is an execution role; in JSON its ARN alone will do.
+// Role is an execution role. In JSON it is an object, or a string with the role's ARN.
 type Role struct {
 	ARN string `json:"arn"`
 	// Name, in place of ARN, means the role of this name in each of the rule's accounts. ParsePolicy returns one Role with an ARN for each.
@@ -118,7 +117,7 @@ func (r Role) account() string {
 	return parts[4]
 }
 
-// commands that a policy can name.
+// knownCommands returns the commands that a policy can name.
 func knownCommands() []string {
 	known := []string{string(runlog.CommandDeploy), string(runlog.CommandDestroy), string(runlog.CommandRollback), string(runlog.CommandPlan), string(runlog.CommandCancel), string(CommandApprove)}
 	for _, c := range run.TaskCommands() {
@@ -127,7 +126,7 @@ func knownCommands() []string {
 	return known
 }
 
-// guarded are the options that a rule has to name, with what tells that a request has them.
+// guarded returns the options that a rule must allow explicitly, and whether o sets each of them.
 func guarded(o run.Options) map[string]bool {
 	return map[string]bool{
 		"forceStatefulRecreation": o.ForceStatefulRecreation,
@@ -142,8 +141,8 @@ func guarded(o run.Options) map[string]bool {
 	}
 }
 
-// Open is the policy of a control plane that was given none: everybody whom IAM lets upload may do everything, in the
-// control plane's own account. No inbox is open.
+// Open returns the policy that applies if none is stored. Every caller that IAM allows to upload may run every command in the control
+// plane's own account. Uploads to inboxes are not allowed.
 func Open() Policy {
 	return Policy{Version: policyVersion, Rules: []Rule{{
 		Name: "there is no " + PolicyKey, Principals: []string{"*"}, Stacks: []string{"*"}, Commands: knownCommands(), Options: []string{"*"},
@@ -151,7 +150,7 @@ func Open() Policy {
 	}}}
 }
 
-// ReadPolicy reads the policy. One that can't be understood allows nothing: it is a refusal, diag.Diagnostics.
+// ReadPolicy reads the stored policy. If the policy is invalid, it returns diag.Diagnostics, so that no request is allowed.
 func ReadPolicy(ctx context.Context, objects objectstore.Store) (Policy, error) {
 	obj, err := objects.Get(ctx, PolicyKey)
 	if errors.Is(err, objectstore.ErrNotFound) {
@@ -170,8 +169,8 @@ func ReadPolicy(ctx context.Context, objects objectstore.Store) (Policy, error) 
 	return p, nil
 }
 
-// ParsePolicy parses and checks a policy, which may have comments. A member that is not known is an error: it might have
-// been meant to narrow.
+// ParsePolicy parses and validates a policy, which may have comments. An unknown field is an error, because its author may have meant it
+// as a restriction.
 func ParsePolicy(b []byte) (Policy, error) {
 	var p Policy
 	text, err := plain(b)
@@ -235,8 +234,8 @@ func (r Rule) check() error {
 	return nil
 }
 
-// RolesFor returns the ARNs of the execution roles that a stack can be worked on under, whoever asks for it: of each rule the first one
-// of an account, as Decide chooses. Without a stack they are those of all rules.
+// RolesFor returns the ARNs of the execution roles that any caller's run of a stack may use. Like Decide, it takes each rule's first role
+// for each account. If stack is "", it considers all rules.
 func (p Policy) RolesFor(stack, region string) []string {
 	var roles []string
 	for _, r := range p.Rules {

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
@@ -49,9 +50,9 @@ type reader struct {
 	report validationReport
 	// partial accepts assets that the app has not bundled.
 	partial bool
-	// visited holds the directories that were read: none may be nested twice, least of all in itself.
+	// visited has the directories that were read. It detects an assembly that is nested twice, or in itself.
 	visited map[string]bool
-	// edges are the dependencies still to be turned into Stack.deps: stack → stacks.
+	// edges are the dependencies between stacks, which link later stores in Stack.deps.
 	edges []edge
 }
 
@@ -218,7 +219,7 @@ func (r *reader) nestedTemplates(dir string, s *Stack) (map[string]string, error
 			}
 		}
 		// Skip a malformed resource. Package template reports it with its position.
-		if json.Unmarshal(raw, &res) != nil || res.Type != "AWS::CloudFormation::Stack" {
+		if json.Unmarshal(raw, &res) != nil || !resourcetype.IsStack(res.Type) {
 			continue
 		}
 		source := fileSource{dir: dir, path: res.Metadata.Path}

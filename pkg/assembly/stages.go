@@ -1,11 +1,12 @@
 package assembly
 
 import (
-	"bytes"
 	"encoding/json"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 )
 
 // Stage returns the construct path of the innermost Stage that contains the stack, or "" for a top-level stack.
@@ -39,11 +40,11 @@ func (a *Assembly) PipelineStages() []string {
 	return stages
 }
 
-const pipelineType = "AWS::CodePipeline::Pipeline"
+func isPipeline(f *resourcetype.Facts) bool { return f.StackUse == resourcetype.DeploysInActions }
 
 // deployedTemplates returns the files that the CloudFormation actions of a template's pipelines deploy, each with a leading slash.
 func deployedTemplates(template []byte) (paths []string) {
-	if !bytes.Contains(template, []byte(pipelineType)) {
+	if !resourcetype.Mentions(template, isPipeline) {
 		return nil
 	}
 	var t struct {
@@ -60,7 +61,7 @@ func deployedTemplates(template []byte) (paths []string) {
 	for _, r := range t.Resources {
 		for _, stage := range r.Properties.Stages {
 			for _, action := range stage.Actions {
-				if _, file, ok := strings.Cut(action.Configuration.TemplatePath, "::"); ok && r.Type == pipelineType {
+				if _, file, ok := strings.Cut(action.Configuration.TemplatePath, "::"); ok && isPipeline(resourcetype.Of(r.Type)) {
 					paths = append(paths, "/"+file)
 				}
 			}

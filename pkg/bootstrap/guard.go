@@ -5,6 +5,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -24,7 +25,7 @@ const GuardSid = "ProtectControlPlane"
 func (in Installation) Guard() iampolicy.Statement {
 	partition := asset.PartitionOf(in.Region)
 	resources := []string{
-		in.regional("dynamodb", "table/"+GeneratedPrefix("AWS::DynamoDB::Table", in.Plane, "RunLog")+"*"),
+		in.regional("dynamodb", "table/"+GeneratedPrefix(resourcetype.DynamoDBTable, in.Plane, "RunLog")+"*"),
 		in.regional("ssm", "parameter"+descriptor.Parameter(in.Plane)),
 	}
 	for _, name := range []string{in.StateBucket, in.Plane + "-" + in.Account + "-" + in.Region} {
@@ -40,7 +41,7 @@ func (in Installation) Guard() iampolicy.Statement {
 		resources = append(resources, machine, machine+":*", in.regional("states", "execution:"+in.Plane+"-"+name+":*"))
 	}
 	for _, id := range []string{"Sweep", "RolloutSweep", "RunDied", "RolloutStopped", "InboxObject", "Drift", "Collect"} {
-		resources = append(resources, in.regional("events", "rule/"+GeneratedPrefix("AWS::Events::Rule", in.Plane, id)+"*"))
+		resources = append(resources, in.regional("events", "rule/"+GeneratedPrefix(resourcetype.EventsRule, in.Plane, id)+"*"))
 	}
 	return iampolicy.Statement{
 		Sid: GuardSid, Effect: "Deny", Resource: resources,

@@ -27,13 +27,14 @@ const roleStackName = descriptor.RoleStack
 // RoleStackName is the name of the stack with the execution role of a control plane's own account.
 func RoleStackName(plane string) string { return named(roleStackName, plane) }
 
-// RoleName is the name of the role: one that the template's ExecutionRoleNames allow the functions to assume.
+// RoleName returns the name of the execution role. It matches ExecutionRoleNames in the control plane's template, so the control plane's
+// functions may assume the role.
 func RoleName(plane, region string) string { return "slipway-execution-" + plane + "-" + region }
 
 // PoliciesParameter is the parameter of the role's stack with the ARNs of its policies.
 const PoliciesParameter = "ManagedPolicyArns"
 
-// CheckPolicies refuses what are no ARNs of IAM policies.
+// CheckPolicies returns an error if a value is not the ARN of an IAM policy.
 func CheckPolicies(policies []string) error {
 	for _, p := range policies {
 		a, err := arn.Parse(p)
@@ -121,22 +122,22 @@ func (r ExecutionRole) Stack(planeStack string) (*assembly.Stack, error) {
 }
 
 // WritePolicy stores the first admission policy, which lets every caller do everything under the execution role. It never changes a
-// policy that exists. stands reports whether the stored policy is an unchanged first policy, of this release or of 0.2.0.
-func WritePolicy(ctx context.Context, objects objectstore.Store, roleARN string) (stands bool, err error) {
+// policy that exists. isFirst reports whether the stored policy is an unchanged first policy, of this release or of 0.2.0.
+func WritePolicy(ctx context.Context, objects objectstore.Store, roleARN string) (isFirst bool, err error) {
 	first := firstPolicy(admission.Role{ARN: roleARN, SourceIdentity: true})
 	body, err := json.MarshalIndent(first, "", "  ")
 	if err == nil {
 		_, err = objects.Put(ctx, admission.PolicyKey, body, objectstore.Condition{IfNoneMatch: true})
 	}
 	if errors.Is(err, objectstore.ErrPrecondition) {
-		there, err := objects.Get(ctx, admission.PolicyKey)
+		stored, err := objects.Get(ctx, admission.PolicyKey)
 		if err != nil {
 			return false, fmt.Errorf("reading the control plane's policy: %w", err)
 		}
 		released := firstPolicy(admission.Role{ARN: roleARN})
 		released.Rules[0].Commands = policyfile.ReleasedCommands()
 		earlier, err := json.MarshalIndent(released, "", "  ")
-		return bytes.Equal(there.Body, body) || bytes.Equal(there.Body, earlier), err
+		return bytes.Equal(stored.Body, body) || bytes.Equal(stored.Body, earlier), err
 	}
 	if err != nil {
 		return false, fmt.Errorf("writing the control plane's policy: %w", err)
@@ -153,11 +154,11 @@ func firstPolicy(role admission.Role) admission.Policy {
 	return p
 }
 
-// UnnamedCommands are those that the first policy allows and no rule of another one does. That of an earlier release lacks the commands
-// that have come since, and is not widened behind the back of its owner.
+// UnnamedCommands returns the commands that the initial policy allows, but no rule of p does. A policy from an earlier release lacks the
+// newer commands, and Slipway never adds permissions to a stored policy by itself.
 func UnnamedCommands(p admission.Policy) []string {
 	return slices.DeleteFunc(admission.Open().Rules[0].Commands, func(command string) bool {
-		if command == "plan" || command == "cancel" { // they come with every other one
+		if command == "plan" || command == "cancel" { // Allowing any command allows these two.
 			return true
 		}
 		return slices.ContainsFunc(p.Rules, func(r admission.Rule) bool {

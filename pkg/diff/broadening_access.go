@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/scalar"
@@ -53,7 +54,7 @@ func (r *accessReader) denies(arn string) bool {
 	if r.denying == nil && r.rec != nil {
 		r.denying = map[string]bool{}
 		for _, res := range r.rec.Resources {
-			if res != nil && res.ResourceType == "AWS::IAM::ManagedPolicy" {
+			if res != nil && resourcetype.Of(res.ResourceType).Access.AttachedByARN {
 				r.denying[res.PhysicalID] = len(accessOf(res.ResourceType, res.Properties).limits) > 0
 			}
 		}
@@ -64,7 +65,7 @@ func (r *accessReader) denies(arn string) bool {
 func accessOf(typ string, properties map[string]any) access {
 	var a access
 	a.ofType(typ, properties)
-	if !strings.HasPrefix(typ, "AWS::WAFv2::") { // the Statement of a WAF rule matches requests, and is not part of a policy
+	if !resourcetype.StatementsMatchRequests(typ) {
 		for _, name := range slices.Sorted(maps.Keys(properties)) {
 			a.walk(name, name, properties[name], namesPolicy(typ, name))
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -182,7 +183,7 @@ func samePolicy(typ, a, b string) bool {
 	if a == b {
 		return true
 	}
-	if strings.HasPrefix(typ, "AWS::RDS::") {
+	if resourcetype.MayDefaultToSnapshot(typ) {
 		return false
 	}
 	return (a == "" || a == "Delete") && (b == "" || b == "Delete")
@@ -412,7 +413,7 @@ func (d *differ) finish() {
 	if d.in.Record != nil {
 		for _, id := range slices.Sorted(maps.Keys(d.in.Record.Resources)) {
 			was := d.in.Record.Resources[id]
-			if live[id] || was.ResourceType == cdkMetadata {
+			if live[id] || resourcetype.IsMetadata(was.ResourceType) {
 				continue
 			}
 			d.result.Changes = append(d.result.Changes, Change{

@@ -3,6 +3,7 @@ package diff
 import (
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
@@ -10,7 +11,7 @@ import (
 // tableUpdate records the indexes that the update of a DynamoDB table rebuilds, and rejects a change of an enabled TTL attribute. It
 // does nothing for other types.
 func (d *differ) tableUpdate(c *Change, old, desired map[string]any) {
-	if c.Type != "AWS::DynamoDB::Table" && c.Type != "AWS::DynamoDB::GlobalTable" {
+	if !resourcetype.Of(c.Type).HasIndexesAndTTL {
 		return
 	}
 	c.RebuiltIndexes = rebuiltIndexes(old, desired)

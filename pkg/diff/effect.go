@@ -4,11 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
-
-// nestedStack is the resource type of nested stacks.
-const nestedStack = "AWS::CloudFormation::Stack"
 
 // Effect says what an unknown value does to a create-only property that reads it. refs are its intrinsic.Unknown.Refs. The result is
 // ReplaceAlways if the value comes from a new resource, ReplaceMaybe if an update may change it, and ReplaceNever if nothing suggests that
@@ -44,7 +42,7 @@ func (d *differ) outside(reader, ref string) schema.Replacement {
 
 // mayChangeAttributes reports whether an update is expected to reach the resource. Only Input.Outside knows about a nested stack's outputs.
 func (d *differ) mayChangeAttributes(c Change) bool {
-	return c.Type != nestedStack && slices.ContainsFunc(c.Changes, func(pc PropertyChange) bool { return d.mayDiffer(c.LogicalID, pc) })
+	return !resourcetype.IsStack(c.Type) && slices.ContainsFunc(c.Changes, func(pc PropertyChange) bool { return d.mayDiffer(c.LogicalID, pc) })
 }
 
 // mayDiffer reports whether a property's new value is known to differ, or is expected to.
@@ -54,7 +52,7 @@ func (d *differ) mayDiffer(id string, pc PropertyChange) bool {
 
 // predictNested puts the outputs from Input.NestedOutputs into the scope.
 func (d *differ) predictNested(c Change) {
-	if c.Type != nestedStack || d.in.NestedOutputs == nil {
+	if !resourcetype.IsStack(c.Type) || d.in.NestedOutputs == nil {
 		return
 	}
 	attributes := d.in.NestedOutputs(c.LogicalID, d.result)

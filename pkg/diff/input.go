@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/graph"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -29,8 +30,8 @@ type Input struct {
 	// ChangedParameters names the NoEcho parameters whose values have changed since the last deploy. The state stores those values as
 	// "***", so only the caller, which keeps their digests, can detect a change.
 	ChangedParameters map[string]bool
-	// Kept detects changes exactly, for every secret of Scope.Secret. For a position that derives from a secret, it returns what the
-	// state stores there and whether the value is unchanged. If Kept is set, ChangedParameters is ignored.
+	// Kept detects whether the secrets of Scope.Secret have changed. It is called for each property value that derives from a secret, and
+	// returns what the state stores for it and whether it is unchanged. If Kept is set, ChangedParameters is ignored.
 	Kept func(logicalID string, m intrinsic.Mark) (recorded any, same bool)
 	// StackTags are added to every resource that supports tags. See WithStackTags.
 	StackTags map[string]string
@@ -45,8 +46,9 @@ type Input struct {
 	ServiceDecides func(logicalID string, desired map[string]any) bool
 	// ReplaceStateful allows such an update to replace a stateful resource.
 	ReplaceStateful bool
-	// Outside is Result.Effect for a value that the template alone can't judge, such as an import or the output of a nested stack. reader
-	// is the logical ID that reads it, if any. Without Outside, such a value replaces nothing.
+	// Outside predicts whether a value from outside the template will change, such as an import or the output of a nested stack. Its result
+	// has the meaning of Result.Effect. reader is the logical ID that reads the value, if any. If Outside is nil, such a value never causes
+	// a replacement.
 	Outside func(reader, ref string) schema.Replacement
 	// NestedOutputs predicts the attributes of a nested stack, or returns nil. soFar has its desired properties. NestedOutputs may be nil.
 	NestedOutputs func(logicalID string, soFar Result) map[string]any
@@ -89,9 +91,6 @@ func (r Result) SecretPaths(id string) []jsonvalue.Path {
 	return paths
 }
 
-// cdkMetadata is the resource that the CDK adds for its own statistics. It is skipped everywhere.
-const cdkMetadata = "AWS::CDK::Metadata"
-
 func (in *Input) lookup(typ string) *schema.Type {
 	find := in.Schema
 	if find == nil {
@@ -105,7 +104,7 @@ func (in *Input) lookup(typ string) *schema.Type {
 func (in *Input) live() []*template.Resource {
 	var list []*template.Resource
 	for _, id := range in.Template.Order {
-		if r := in.Template.Resources[id]; r != nil && r.Type != cdkMetadata && in.Template.Live(id, in.Conditions) {
+		if r := in.Template.Resources[id]; r != nil && !resourcetype.IsMetadata(r.Type) && in.Template.Live(id, in.Conditions) {
 			list = append(list, r)
 		}
 	}
@@ -155,7 +154,7 @@ func (in *Input) recordedDependencies(id string) []string {
 	add := func(explicit bool) {
 		for _, ref := range in.Dependencies[id] {
 			r := in.Template.Resources[ref.Target]
-			if seen[ref.Target] || r == nil || r.Type == cdkMetadata || (ref.Kind == template.RefDependsOn) != explicit {
+			if seen[ref.Target] || r == nil || resourcetype.IsMetadata(r.Type) || (ref.Kind == template.RefDependsOn) != explicit {
 				continue
 			}
 			seen[ref.Target] = true
@@ -186,7 +185,9 @@ func DeletionPolicy(r *state.Resource) string {
 	if r.DeletionPolicy != "" {
 		return r.DeletionPolicy
 	}
-	if r.ResourceType == "AWS::RDS::DBCluster" || r.ResourceType == "AWS::RDS::DBInstance" && r.Properties["DBClusterIdentifier"] == nil {
+	facts := resourcetype.Of(r.ResourceType)
+	inCluster := facts.ClusterProperty != "" && r.Properties[facts.ClusterProperty] != nil
+	if facts.SnapshotByDefault && !inCluster {
 		return "Snapshot"
 	}
 	return ""

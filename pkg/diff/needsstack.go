@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -24,28 +25,28 @@ func needsStack(in *Input, r *template.Resource, properties map[string]any, stac
 			Detail: "CloudFormation does not know the stacks that Slipway deploys", Next: next,
 		}}
 	}
-	switch r.Type {
-	case "AWS::CodeBuild::Project":
+	switch resourcetype.Of(r.Type).StackUse {
+	case resourcetype.DeploysInBuildSpec:
 		// A buildspec that refers to a resource can't be resolved yet, so the template's own text is searched too.
 		specs := []any{valueAt(properties, "Source.BuildSpec"), valueAt(r.Properties, "Source.BuildSpec")}
 		if hasText(specs, func(spec string) bool { return runsCDKDeploy(spec, stack) }) {
 			return warn("Source.BuildSpec", "runs `cdk deploy` on its own stack, which would create a second copy of it",
 				useSlipway+" In CDK Pipelines, set selfMutation to false.")
 		}
-	case "AWS::CodePipeline::Pipeline":
+	case resourcetype.DeploysInActions:
 		if hasActionOnStack(properties, stack) {
 			return warn("Stages", "deploys its own stack with CloudFormation, which would create a second copy of it", useSlipway)
 		}
-	case "AWS::ServiceCatalogAppRegistry::ResourceAssociation":
+	case resourcetype.AssociatesStack:
 		if properties["ResourceType"] == "CFN_STACK" && namesStack(properties["Resource"], stack) {
 			return warn("Resource", "associates its own stack, which AppRegistry will not find",
 				"Remove the association, and give the resources the application's awsApplication tag.")
 		}
-	case "AWS::ResourceGroups::Group":
+	case resourcetype.GroupsByStack:
 		if groupsStack(properties, stack) {
 			return warn("ResourceQuery", "groups the resources of its own stack, which Resource Groups will not find", selectByTag)
 		}
-	case "AWS::DevOpsGuru::ResourceCollection":
+	case resourcetype.FiltersByStack:
 		if namesStack(valueAt(properties, "ResourceCollectionFilter.CloudFormation.StackNames"), stack) {
 			return warn("ResourceCollectionFilter", "selects its own stack, which DevOps Guru will not find", selectByTag)
 		}

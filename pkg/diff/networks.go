@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/ipblock"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -29,9 +30,10 @@ func newNetworks(in *Input) *networks {
 // add records the CIDR block of a VPC, a VPC CIDR association or a subnet.
 func (n *networks) add(r *template.Resource, properties map[string]any) {
 	vpc := r.LogicalID
-	switch r.Type {
-	case "AWS::EC2::VPC":
-	case "AWS::EC2::VPCCidrBlock", "AWS::EC2::Subnet":
+	network := resourcetype.Of(r.Type).Network
+	switch {
+	case network.IsVPC:
+	case network.ExtendsVPC, network.DividesVPC:
 		vpc = n.vpcOf(r, properties)
 	default:
 		return
@@ -39,14 +41,14 @@ func (n *networks) add(r *template.Resource, properties map[string]any) {
 	written, known := properties["CidrBlock"].(string)
 	if !known || strings.Contains(written, dynamicReference) {
 		// An IPv6-only association does not make the VPC's IPv4 blocks unknown.
-		n.open[vpc] = n.open[vpc] || r.Type != "AWS::EC2::Subnet" && (properties["CidrBlock"] != nil || properties["Ipv4IpamPoolId"] != nil)
+		n.open[vpc] = n.open[vpc] || !network.DividesVPC && (properties["CidrBlock"] != nil || properties["Ipv4IpamPoolId"] != nil)
 		return
 	}
 	block, ok := ipblock.Parse(written)
 	switch {
 	case !ok:
 		n.refuse(r.LogicalID, ipblock.Rule, "Give it another CidrBlock.")
-	case r.Type == "AWS::EC2::Subnet":
+	case network.DividesVPC:
 		n.nets[vpc] = append(n.nets[vpc], block)
 		n.ids[vpc] = append(n.ids[vpc], r.LogicalID)
 	default:

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -13,7 +14,7 @@ import (
 // handler or a nested stack decides those values
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/crpg-ref-responses.html).
 func anythingMayChange(typ string) bool {
-	return template.IsCustomResource(typ) || typ == nestedStack
+	return template.IsCustomResource(typ) || resourcetype.IsStack(typ)
 }
 
 // readers returns the sorted, distinct logical IDs of the resources that refer to id.

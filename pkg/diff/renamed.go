@@ -5,15 +5,11 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
-
-// hashedIDTypes are the types whose logical ID changes on purpose. The CDK derives it from a hash of the published content.
-var hashedIDTypes = map[string]bool{
-	"AWS::ApiGateway::Deployment": true, "AWS::ApiGatewayV2::Deployment": true, "AWS::Lambda::Version": true,
-}
 
 // renamed warns about resources whose logical ID has probably changed: one is deleted, and another with the same type and properties is
 // created. The plan still deletes and creates them, as CloudFormation would, but a user who only moved a construct should know before
@@ -38,7 +34,7 @@ func (d *differ) renamed(refused diag.Diagnostics) diag.Diagnostics {
 	var diags diag.Diagnostics
 	more := 0
 	for _, c := range d.result.Changes {
-		if c.Action != ActionCreate || leaving[c.Type] == nil || known[c.LogicalID] || hashedIDTypes[c.Type] {
+		if c.Action != ActionCreate || leaving[c.Type] == nil || known[c.LogicalID] || resourcetype.Of(c.Type).HashedLogicalID {
 			continue
 		}
 		old := leaving[c.Type].find(d.result.Desired[c.LogicalID])

@@ -3,6 +3,7 @@ package diff
 import (
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/schema"
@@ -14,42 +15,30 @@ func special(t *schema.Type, path []string, old, desired map[string]any) (verdic
 	if t == nil {
 		return "", false
 	}
-	switch t.Name + "/" + path[0] {
-	case "AWS::DynamoDB::Table/AttributeDefinitions", "AWS::DynamoDB::GlobalTable/AttributeDefinitions":
-		// "Replacement if you edit an existing AttributeDefinition"
-		// (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-resource-dynamodb-table.html).
-		return retypedAttribute(old["AttributeDefinitions"], desired["AttributeDefinitions"]), true
-	case "AWS::DynamoDB::Table/LocalSecondaryIndexes":
-		// "A local secondary index can only be created when its parent table is created"
-		// (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-properties-dynamodb-table-localsecondaryindex.html).
+	name := path[0]
+	switch resourcetype.Of(t.Name).ReplacedWhen(name) {
+	case resourcetype.IfRetyped:
+		return retypedAttribute(old[name], desired[name]), true
+	case resourcetype.IfChanged:
 		return schema.ReplaceAlways, true
-	case "AWS::EC2::EIP/Domain":
-		// "vpc" is the only domain, so specifying it changes nothing, and a replacement would lose the address
-		// (https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_AllocateAddress.html).
-		if onlyVPC(old["Domain"]) && onlyVPC(desired["Domain"]) {
+	case resourcetype.UnlessVPC:
+		if onlyVPC(old[name]) && onlyVPC(desired[name]) {
 			return schema.ReplaceMaybe, true
 		}
 		return schema.ReplaceAlways, true
-	case "AWS::S3::Bucket/ObjectLockEnabled":
-		// Object Lock can be enabled on an existing bucket, but never disabled
-		// (https://docs.aws.amazon.com/AmazonS3/latest/userguide/object-lock-configure.html).
-		if on, ok := scalar.Format(desired["ObjectLockEnabled"]); ok && strings.EqualFold(on, "true") {
+	case resourcetype.UnlessEnabled:
+		if on, ok := scalar.Format(desired[name]); ok && strings.EqualFold(on, "true") {
 			return schema.ReplaceNever, true
 		}
 		return "", false
-	case "AWS::RDS::DBInstance/DBSnapshotIdentifier", "AWS::RDS::DBInstance/DBClusterSnapshotIdentifier", "AWS::RDS::DBInstance/RestoreTime",
-		"AWS::RDS::DBInstance/SourceDBInstanceAutomatedBackupsArn", "AWS::RDS::DBInstance/SourceDbiResourceId":
-		// Another source to restore from means another database, and CloudFormation's handler replaces the instance (ImmutabilityHelper
-		// in https://github.com/aws-cloudformation/aws-cloudformation-resource-providers-rds).
-		if source, known := scalar.Format(desired[path[0]]); known && source != "" {
+	case resourcetype.IfSet:
+		if source, known := scalar.Format(desired[name]); known && source != "" {
 			return schema.ReplaceAlways, true
 		}
 		return "", false
-	case "AWS::Lambda::Function/DurableConfig":
-		// "You can only enable durable execution when creating a function"
-		// (https://docs.aws.amazon.com/lambda/latest/dg/durable-configuration.html).
-		_, was := old["DurableConfig"]
-		_, is := desired["DurableConfig"]
+	case resourcetype.IfAddedOrRemoved:
+		_, was := old[name]
+		_, is := desired[name]
 		if was != is {
 			return schema.ReplaceAlways, true
 		}

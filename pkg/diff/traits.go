@@ -4,6 +4,7 @@ import (
 	"maps"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -16,7 +17,7 @@ func Traits(logicalID, typeName string, properties map[string]any) [3]string {
 	var traits [3]string
 	t, known := schema.Lookup(typeName)
 	untagged := collections.Merge(properties)
-	if all := fingerprint(untagged); all != "" && !hashedIDTypes[typeName] {
+	if all := fingerprint(untagged); all != "" && !resourcetype.Of(typeName).HashedLogicalID {
 		traits[2] = typeName + " " + all
 	}
 	if known {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcepolicy"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -15,7 +16,7 @@ import (
 // A policy that can't be resolved changes nothing here; the plan reports it.
 func UnderUpdatePolicy(t *schema.Type, r *template.Resource, resolver *intrinsic.Resolver) *schema.Type {
 	version := resourcepolicy.VersionProperty(r.Type)
-	if t == nil || r.Type != resourcepolicy.Group && version == "" {
+	if t == nil || !resourcetype.Of(r.Type).Policies.LaunchesInstances && version == "" {
 		return t
 	}
 	policy, err := resolver.Resolve(r.UpdatePolicy, "UpdatePolicy")

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -42,8 +43,8 @@ func updateWarnings(c Change, route provider.Route, old, desired map[string]any)
 	for _, loss := range c.Losses() {
 		warn(loss.Property, "the update of "+c.LogicalID+" "+loss.Summary, "this counts as a destructive change", "")
 	}
-	parameterGroup := c.Type == "AWS::RDS::DBParameterGroup" || c.Type == "AWS::RDS::DBClusterParameterGroup"
-	if parameterGroup && slices.ContainsFunc(c.Changes, func(pc PropertyChange) bool { return strings.HasPrefix(pc.Path, "Parameters") }) {
+	needsReboot := resourcetype.Of(c.Type).ParametersNeedReboot
+	if needsReboot && slices.ContainsFunc(c.Changes, func(pc PropertyChange) bool { return strings.HasPrefix(pc.Path, "Parameters") }) {
 		warn("Parameters", "static parameters of "+c.LogicalID+" take effect only after a reboot",
 			"RDS applies dynamic parameters at once, and Slipway doesn't reboot the databases that use the group",
 			"After the deploy, reboot each database whose parameter group has the status pending-reboot.")
@@ -53,9 +54,10 @@ func updateWarnings(c Change, route provider.Route, old, desired map[string]any)
 
 // removedSettings lists the removed settings that keep their values in AWS or are reset.
 func removedSettings(typeName string, route provider.Route, old, desired map[string]any) []provider.RemovedSetting {
-	if protocol, _ := scalar.Format(desired["Protocol"]); typeName == "AWS::ElasticLoadBalancingV2::Listener" && protocol != "HTTPS" && protocol != "TLS" {
+	tlsSettings := resourcetype.Of(typeName).TLSSettings
+	if protocol, _ := scalar.Format(desired["Protocol"]); tlsSettings != nil && protocol != "HTTPS" && protocol != "TLS" {
 		// A listener loses its TLS settings with the protocol.
-		old = collections.Omit(old, "AlpnPolicy", "MutualAuthentication", "SslPolicy")
+		old = collections.Omit(old, tlsSettings...)
 	}
 	return provider.RemovedSettings(typeName, route, old, desired)
 }

@@ -1,13 +1,16 @@
 package grants
 
-import "github.com/slipway-cdk/slipway/pkg/schema/permissions"
+import (
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/pkg/schema/permissions"
+)
 
-// surroundings tell what a resource needs because of others.
+// surroundings determines the permissions that a resource needs because of other resources.
 type surroundings struct {
-	// shifting are the stacks, by region and name, with a deployment group that may be an alias's. A record does not have the
-	// UpdatePolicy, which names the group.
+	// shifting has the stacks, by region and name, with a CodeDeploy deployment group that may shift a Lambda alias's traffic. That is a
+	// guess, because the state does not store the UpdatePolicy that names the group.
 	shifting map[[2]string]bool
-	// attached are the regions with a function in a VPC. Its network is often another stack's.
+	// attached has the regions with a Lambda function in a VPC. It is kept by region, because the VPC is often in another stack.
 	attached map[string]bool
 }
 
@@ -15,9 +18,9 @@ func surroundingsOf(resources []Resource) surroundings {
 	s := surroundings{shifting: map[[2]string]bool{}, attached: map[string]bool{}}
 	for _, r := range resources {
 		switch {
-		case r.Type == "AWS::CodeDeploy::DeploymentGroup" && r.Properties["ECSServices"] == nil:
+		case resourcetype.Of(r.Type).Policies.RunsTrafficShifts && r.Properties["ECSServices"] == nil:
 			s.shifting[[2]string{r.Region, r.Stack}] = true
-		case r.Type == "AWS::Lambda::Function" && r.Properties["VpcConfig"] != nil:
+		case resourcetype.Of(r.Type).IsFunction && r.Properties["VpcConfig"] != nil:
 			s.attached[r.Region] = true
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -14,7 +15,7 @@ import (
 //
 //  1. the attribute with exactly that name in the state, which includes "Outputs.Name" of a nested stack;
 //  2. the attributes in the state, with the name read as a dotted path;
-//  3. the type's rules, which derive the value from the physical ID, the account and the region (see construct);
+//  3. the type's rules, which derive the value from the physical ID, the account and the region;
 //  4. the type's schema: a property that Fn::GetAtt may read, a part of the identifier, or the ARN template.
 //
 // Attribute never falls back to the physical ID, because a plausible but wrong value would reach AWS. ok is false if no source has the
@@ -29,7 +30,7 @@ func Attribute(scope *Scope, r Resource, name string) (value any, ok bool) {
 	if r.PhysicalID == "" {
 		return nil, false
 	}
-	if v := construct(scope.Pseudo, r, name); v != nil {
+	if v := resourcetype.Of(r.Type).DeriveAttribute(r.deployed(scope.Pseudo), name); v != nil {
 		return v, true
 	}
 	return schemaAttribute(scope, r, name)
@@ -38,7 +39,7 @@ func Attribute(scope *Scope, r Resource, name string) (value any, ok bool) {
 // recordedShape converts a value from an older state to its documented shape. A hosted zone's NameServers is a list, but used to be
 // stored as a comma-separated string.
 func recordedShape(typ, name string, v any) any {
-	if s, ok := v.(string); ok && typ == "AWS::Route53::HostedZone" && name == "NameServers" {
+	if s, ok := v.(string); ok && slices.Contains(resourcetype.Of(typ).JoinedAttributes, name) {
 		var out []any
 		for _, part := range strings.Split(s, ",") {
 			out = append(out, strings.TrimSpace(part))
@@ -113,7 +114,7 @@ func fillARN(p Pseudo, r Resource, pattern string, part func(string) (string, bo
 		if value, ok := part(field); ok {
 			return value
 		}
-		return recorded(r, "", field)
+		return r.deployed(p).Recorded(field)
 	})
 	if !ok {
 		return nil, false

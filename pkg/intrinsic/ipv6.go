@@ -3,23 +3,18 @@ package intrinsic
 import (
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
-
-// ipv6Associations names, for a VPC and a subnet, the type that associates an IPv6 block with it and the property that refers to it.
-var ipv6Associations = map[string]struct{ typeName, target string }{
-	"AWS::EC2::VPC":    {"AWS::EC2::VPCCidrBlock", "VpcId"},
-	"AWS::EC2::Subnet": {"AWS::EC2::SubnetCidrBlock", "SubnetId"},
-}
 
 // ipv6Blocks evaluates the attribute Ipv6CidrBlocks of a VPC or a subnet. The state has the blocks from when the resource was last
 // written. CloudFormation also returns those that other resources have associated since, and the CDK's dual-stack VPC relies on that.
 //
 // The result is Unknown while the first block is yet to be created. ok is false if the stack associates no block with the resource.
 func (e *evaluation) ipv6Blocks(name string, r Resource) (value any, ok bool) {
-	association, applies := ipv6Associations[r.Type]
+	network := resourcetype.Of(r.Type).Network
 	t := e.scope.Template
-	if !applies || t == nil {
+	if network.IPv6From == "" || t == nil {
 		return nil, false
 	}
 	recorded, _ := r.Attributes["Ipv6CidrBlocks"].([]any)
@@ -27,7 +22,7 @@ func (e *evaluation) ipv6Blocks(name string, r Resource) (value any, ok bool) {
 	var pending []string
 	for _, id := range t.Order {
 		declared := t.Resources[id]
-		if declared.Type != association.typeName || !refersTo(declared.Properties[association.target], name) ||
+		if declared.Type != network.IPv6From || !refersTo(declared.Properties[network.IPv6Target], name) ||
 			!requestsIPv6(declared) || !t.Live(id, e.scope.Conditions) {
 			continue
 		}

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
-	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
@@ -24,46 +23,16 @@ func refValue(scope *Scope, r Resource) (v any, problem string) {
 	if scope == nil {
 		scope = &Scope{}
 	}
-	id := r.PhysicalID
-	if id == "" {
+	if r.PhysicalID == "" {
 		return nil, "no physical ID is recorded"
 	}
-	switch r.Type {
-	case "AWS::Glue::Table": // database|table, or catalog|database|table
-		return glueTable(r), ""
-	case "AWS::Route53::RecordSet": // zone|name|type
-		if parts := strings.Split(id, "|"); len(parts) == 3 {
-			return parts[1], ""
+	facts := resourcetype.Of(r.Type)
+	if facts.Ref != nil {
+		if ref, ok := facts.Ref(r.deployed(scope.Pseudo)); ok {
+			return ref, ""
 		}
-	case "AWS::EC2::VPCGatewayAttachment": // gateway|vpc, whose Ref is IGW|vpc or VGW|vpc
-		gateway, vpc, _ := strings.Cut(id, "|")
-		if kind, _, ok := strings.Cut(gateway, "-"); ok && vpc != "" {
-			return recorded(r, strings.ToUpper(kind), "AttachmentType") + "|" + vpc, ""
-		}
-	case "AWS::Events::Rule":
-		// arn:…:rule/name, and arn:…:rule/bus/name, whose Ref is bus|name.
-		if _, name, ok := strings.Cut(id, ":rule/"); ok {
-			return strings.Replace(name, "/", "|", 1), ""
-		}
-		return id, ""
-	case "AWS::CloudTrail::Trail":
-		if _, name, ok := strings.Cut(id, ":trail/"); ok {
-			return name, ""
-		}
-		return id, ""
-	case "AWS::ApiGateway::BasePathMapping": // domain|path
-		if strings.HasSuffix(id, "|") {
-			return id + "(none)", ""
-		}
-	case "AWS::WAFv2::WebACL":
-		return webACLRef(id), ""
-	case "AWS::S3Tables::Table":
-		if strings.Contains(id, "|") {
-			return id[strings.LastIndexByte(id, '|')+1:], ""
-		}
-		return recorded(r, id, "TableName", "Name"), ""
 	}
-	if resourcetype.Of(r.Type).RefIsAttribute {
+	if facts.RefIsAttribute {
 		if t, ok := scope.lookupSchema(r.Type); ok {
 			return refFromAttribute(r, t.RefProperty)
 		}
@@ -86,44 +55,12 @@ func refFromAttribute(r Resource, attribute string) (any, string) {
 	return r.PhysicalID, ""
 }
 
-// glueTable returns the table name from the ID database|table or catalog|database|table. The name may itself contain "|".
-func glueTable(r Resource) string {
-	first, rest, several := strings.Cut(r.PhysicalID, "|")
-	if !several {
-		return first
+// deployed converts a resource to the form that the rules of its type read.
+func (r Resource) deployed(p Pseudo) resourcetype.Deployed {
+	return resourcetype.Deployed{
+		PhysicalID: r.PhysicalID, Properties: r.Properties, Attributes: r.Attributes, Observed: r.Observed,
+		Partition: p.Partition, Region: p.Region, Account: p.AccountID, URLSuffix: p.URLSuffix,
 	}
-	if _, table, more := strings.Cut(rest, "|"); more && (first == recorded(r, "", "CatalogId") || accountID().MatchString(first)) {
-		return table
-	}
-	return rest
-}
-
-// accountID matches an account ID, which is also the ID of the account's default Glue catalog.
-var accountID = lazy.Regexp(`^[0-9]{12}$`)
-
-// webACLRef turns arn:aws:wafv2:region:account:regional/webacl/name/id into name|id|REGIONAL.
-func webACLRef(id string) string {
-	parts := strings.Split(id, "/")
-	if len(parts) != 4 || !strings.HasPrefix(id, "arn:") || parts[1] != "webacl" {
-		return id
-	}
-	scope := "REGIONAL"
-	if strings.HasSuffix(parts[0], ":global") {
-		scope = "CLOUDFRONT"
-	}
-	return parts[2] + "|" + parts[3] + "|" + scope
-}
-
-// recorded returns the first non-empty string that the resource's state has under one of the names, or fallback.
-func recorded(r Resource, fallback string, names ...string) string {
-	for _, name := range names {
-		for _, from := range []map[string]any{r.Attributes, r.Properties, r.Observed} {
-			if s, ok := from[name].(string); ok && s != "" {
-				return s
-			}
-		}
-	}
-	return fallback
 }
 
 // schemaRef builds the Ref value that the type's schema describes. It takes the parts from the Cloud Control identifier or the state,
@@ -175,7 +112,7 @@ func refPart(scope *Scope, t *schema.Type, r Resource, path string) string {
 	if !strings.Contains(r.PhysicalID, "|") {
 		return ""
 	}
-	if v := recorded(r, "", path); v != "" {
+	if v := r.deployed(scope.Pseudo).Recorded(path); v != "" {
 		return v
 	}
 	if len(t.RefPaths()) > 1 || len(t.PrimaryIdentifier) < 2 {

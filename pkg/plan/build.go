@@ -6,16 +6,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/graph"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
-
-// cdkMetadata is the resource type that the CDK adds for its own statistics. No such resource exists in AWS.
-const cdkMetadata = "AWS::CDK::Metadata"
-
-const nestedStackType = "AWS::CloudFormation::Stack"
 
 // OldSuffix and UndoSuffix end the IDs of cleanup operations and rollback operations.
 const (
@@ -254,7 +250,7 @@ func BuildDestroy(record *state.Record, extra []template.DeleteEdge, leftovers .
 			r := record.Resources[id]
 			in.Changes = append(in.Changes, diff.Change{
 				LogicalID: id, Type: r.ResourceType, Action: diff.ActionDelete, DeletionPolicy: diff.DeletionPolicy(r),
-				Retain: diff.Retained(r.DeletionPolicy) || r.ResourceType == cdkMetadata,
+				Retain: diff.Retained(r.DeletionPolicy) || resourcetype.IsMetadata(r.ResourceType),
 			})
 		}
 	}

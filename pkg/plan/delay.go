@@ -1,9 +1,9 @@
 package plan
 
 import (
-	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -21,11 +21,11 @@ func (op Operation) RunsCode() bool {
 	case template.IsCustomResource(op.Type):
 		return true
 	}
-	return op.Action == ActionUpdate &&
-		slices.Contains([]string{"AWS::Lambda::Function", "AWS::Lambda::Alias", "AWS::ECS::Service", "AWS::StepFunctions::StateMachine"}, op.Type)
+	return op.Action == ActionUpdate && resourcetype.Of(op.Type).UpdateSwitchesCode
 }
 
 // HoldsPolicy reports whether the operation's resource is an IAM role or policy, which can give a role permissions.
 func (op Operation) HoldsPolicy() bool {
-	return slices.Contains([]string{"AWS::IAM::Role", "AWS::IAM::Policy", "AWS::IAM::RolePolicy", "AWS::IAM::ManagedPolicy"}, op.Type)
+	access := resourcetype.Of(op.Type).Access
+	return access.IsRole || access.RolesIn != ""
 }

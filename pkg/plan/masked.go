@@ -3,6 +3,7 @@ package plan
 import (
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -33,5 +34,5 @@ func Unrestorable(was *state.Resource) string {
 }
 
 func nestedStack(r *state.Resource) bool {
-	return r.ResourceType == nestedStackType && r.ProvisionedBy != "cc-api"
+	return resourcetype.IsStack(r.ResourceType) && r.ProvisionedBy != "cc-api"
 }

@@ -3,6 +3,7 @@ package plan
 import (
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/graph"
 )
 
@@ -192,7 +193,7 @@ func arrange(undos []*undoing, order *graph.Graph) []Operation {
 		}
 		for _, d := range dependents(order, u, byNode) {
 			last := u.last()
-			deletes := last.Action == ActionDelete || last.Type == nestedStackType // Its own rollback may delete resources.
+			deletes := last.Action == ActionDelete || resourcetype.IsStack(last.Type) // Its own rollback may delete resources.
 			if deletes && !d.spared {
 				last.DependsOn = appendNew(last.DependsOn, d.last().ID)
 			} else if !u.recreates() || len(u.ops) == 2 {

@@ -6,6 +6,8 @@
 // price guides of 2025 and 2026 agree.
 package prices
 
+import "github.com/slipway-cdk/slipway/internal/model/resourcetype"
+
 // Price is what one unit costs.
 type Price struct {
 	Of   string  // the service
@@ -55,15 +57,7 @@ func Table() map[string]Price {
 // AtRest returns the monthly cost of an idle resource of a type. Pay-per-use resources (on-demand tables, functions, state machines and
 // queues) cost nothing when idle, apart from storage.
 func AtRest(typeName string) float64 {
-	switch typeName {
-	case "AWS::KMS::Key":
-		return Table()[Key].Each
-	case "AWS::CloudWatch::Alarm":
-		return Table()[Alarm].Each
-	case "AWS::CloudWatch::Dashboard":
-		return Table()[Dashboard].Each
-	}
-	return 0
+	return Table()[resourcetype.Of(typeName).IdleCost].Each
 }
 
 // IdleSweeps returns what the sweeps of a control plane use in a month of 30 days, keyed by unit. The janitor and the rollout function each

@@ -42,7 +42,7 @@ func (d declining) Update(ctx context.Context, req provider.Request) (provider.P
 func layered(w *world) (own, control *layer) {
 	own, control = &layer{cloud: w.cloud}, &layer{cloud: w.cloud}
 	w.engine.Providers = &provider.Registry{
-		Direct: map[string]provider.Provider{resourcepolicy.Group: declining{own}, "AWS::Lambda::Alias": own}, CloudControl: control, Provisionable: func(string) bool { return true },
+		Direct: map[string]provider.Provider{"AWS::AutoScaling::AutoScalingGroup": declining{own}, "AWS::Lambda::Alias": own}, CloudControl: control, Provisionable: func(string) bool { return true },
 		Unhandled: func(_ string, given []string) []string {
 			return slices.DeleteFunc(slices.Clone(given), func(p string) bool { return p != "Context" })
 		},
@@ -55,7 +55,7 @@ func scalingGroup(launches string, policy object, more ...string) object {
 	for _, name := range more {
 		properties[name] = "1"
 	}
-	return object{"Type": resourcepolicy.Group, "Properties": properties, "UpdatePolicy": policy}
+	return object{"Type": "AWS::AutoScaling::AutoScalingGroup", "Properties": properties, "UpdatePolicy": policy}
 }
 
 func rollingBy(members object) object { return object{resourcepolicy.RollingUpdate: members} }

@@ -241,7 +241,7 @@ type operation struct {
 	request requestRow
 }
 
-// due returns when the operation ends, if it takes the fraction part of its latency.
+// due returns when the operation ends. part is the fraction of the simulated latency that it takes.
 func (o *operation) due(op string, part float64) time.Time {
 	if o.s.speed <= 0 {
 		return o.now

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 )
 
@@ -163,10 +164,10 @@ func (t *Type) Attribute(name string) *Property {
 	if p := t.Attributes[name]; p != nil {
 		return p
 	}
-	if t.Name == customResource || strings.HasPrefix(t.Name, customPrefix) || t.Transform != "" {
+	if resourcetype.IsCustom(t.Name) || t.Transform != "" {
 		return &Property{Kind: KindJSON}
 	}
-	if output, found := strings.CutPrefix(name, "Outputs."); found && (t.Name == nestedStack || t.Name == provisionedProduct) && output != "" {
+	if output, found := strings.CutPrefix(name, "Outputs."); found && resourcetype.Of(t.Name).HasOutputs && output != "" {
 		return &Property{Kind: KindString}
 	}
 	segments := strings.Split(name, ".")

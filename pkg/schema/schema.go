@@ -78,15 +78,15 @@ type Type struct {
 	PrimaryIdentifier []string `json:"pi,omitempty"`
 	// AdditionalIdentifiers are other paths that identify a resource.
 	AdditionalIdentifiers [][]string `json:"ai,omitempty"`
-	// RefProperty is the property or attribute whose value Ref returns. "Id" of a type that has no such attribute
-	// stands for the physical id. Empty when Ref returns several values: see RefIdentifier.
+	// RefProperty is the property or attribute whose value Ref returns. If it is "Id" and the type has no such attribute, Ref returns the
+	// physical ID. It is empty if Ref returns several values; see RefIdentifier.
 	RefProperty string `json:"rf,omitempty"`
 	// RefIdentifier lists the properties whose values, joined with "|", Ref returns, when there are several.
 	RefIdentifier []string `json:"ri,omitempty"`
-	// RefTemplate is what Ref returns when it joins the values otherwise: "${ClusterName}/${FargateProfileName}".
+	// RefTemplate is the format of Ref if its values are not joined with "|", such as "${ClusterName}/${FargateProfileName}".
 	RefTemplate string `json:"rx,omitempty"`
-	// ChangedBy lists, by attribute, the top-level properties with another name whose update changes the attribute. "*" means any
-	// update, as for a revision number.
+	// ChangedBy maps an attribute to the top-level properties whose update changes it, apart from a property of the same name. "*" means
+	// any update, as for a revision number.
 	ChangedBy  map[string][]string `json:"ch,omitempty"`
 	ReadOnly   []string            `json:"ro,omitempty"`
 	WriteOnly  []string            `json:"wo,omitempty"`
@@ -108,8 +108,8 @@ type Type struct {
 	// ARN is the service specification's template of the resource's ARN:
 	// "arn:${Partition}:sqs:${Region}:${Account}:${QueueName}".
 	ARN string `json:"arn,omitempty"`
-	// Transform is the macro that replaces the type before anything is deployed: "AWS::Serverless-2016-10-31". Such a
-	// type is open and has any attribute.
+	// Transform is the macro that replaces the type before anything is deployed, such as "AWS::Serverless-2016-10-31". Such a type accepts
+	// any property and any attribute.
 	Transform string `json:"tf,omitempty"`
 	// TagProperty is the property that holds the tags, "" when the type can't be tagged.
 	TagProperty string `json:"tg,omitempty"`

@@ -1,21 +1,12 @@
 package schema
 
-import "strings"
-
-const (
-	customResource = "AWS::CloudFormation::CustomResource"
-	customPrefix   = "Custom::"
-	nestedStack    = "AWS::CloudFormation::Stack"
-	cdkMetadata    = "AWS::CDK::Metadata"
-
-	provisionedProduct = "AWS::ServiceCatalog::CloudFormationProvisionedProduct"
-)
+import "github.com/slipway-cdk/slipway/internal/model/resourcetype"
 
 // special returns the schemas of the types that CloudFormation implements itself, which the sources don't describe. Custom resources
 // and the CDK's metadata resource accept any property.
 func special(name string) (*Type, bool) {
 	switch {
-	case name == customResource || strings.HasPrefix(name, customPrefix) && len(name) > len(customPrefix):
+	case resourcetype.IsValidCustom(name):
 		return &Type{
 			Name: name,
 			Definition: Definition{
@@ -29,7 +20,7 @@ func special(name string) (*Type, bool) {
 			RefProperty: "Id",
 			Updatable:   true,
 		}, true
-	case name == cdkMetadata:
+	case resourcetype.IsMetadata(name):
 		return &Type{
 			Name:        name,
 			Definition:  Definition{Properties: map[string]*Property{"Analytics": {Kind: KindString}}, Open: true},

@@ -47,6 +47,8 @@ func DeleteEdges(records map[string]Deployed) []DeleteEdge {
 type deletion struct {
 	records map[string]Deployed
 	byType  map[string][]string
+	// These are the sorted logical IDs of the VPCs and of the two kinds of alarms.
+	vpcs, metricAlarms, composites []string
 	// refers[a][b] is true if a refers to b.
 	refers map[string]map[string]bool
 	// networks are the VPCs that a resource belongs to, by logical ID of the VPC.
@@ -58,6 +60,14 @@ func (d *deletion) index() {
 	for _, id := range slices.Sorted(maps.Keys(d.records)) {
 		r := d.records[id]
 		d.byType[r.Type] = append(d.byType[r.Type], id)
+		switch facts := resourcetype.Of(r.Type); {
+		case facts.Network.IsVPC:
+			d.vpcs = append(d.vpcs, id)
+		case facts.CombinesAlarms:
+			d.composites = append(d.composites, id)
+		case facts.IsAlarm:
+			d.metricAlarms = append(d.metricAlarms, id)
+		}
 		for _, name := range physicalNames(r) {
 			byID[name] = append(byID[name], id)
 		}
@@ -80,7 +90,7 @@ func (d *deletion) index() {
 		d.refers[id] = to
 	}
 	d.networks = map[string]map[string]bool{}
-	for _, vpc := range d.byType["AWS::EC2::VPC"] {
+	for _, vpc := range d.vpcs {
 		d.assignToVPC(vpc)
 	}
 }
@@ -111,9 +121,9 @@ func (d *deletion) assignToVPC(vpc string) {
 		for _, from := range referrers[id] {
 			push(from)
 		}
-		if d.records[id].Type == "AWS::EC2::VPCGatewayAttachment" {
+		if resourcetype.Of(d.records[id].Type).Network.AttachesGateway {
 			for to := range d.refers[id] {
-				if strings.HasSuffix(d.records[to].Type, "Gateway") {
+				if resourcetype.IsGateway(d.records[to].Type) {
 					push(to)
 				}
 			}
@@ -126,8 +136,7 @@ func (d *deletion) related(first, then string) bool {
 		return true
 	}
 	// Gateways don't refer to each other. They are related through their VPC.
-	switch d.records[then].Type {
-	case "AWS::EC2::InternetGateway", "AWS::EC2::VPCGatewayAttachment", "AWS::EC2::VPC":
+	if resourcetype.Of(d.records[then].Type).Network.ServesWholeVPC {
 		for vpc := range d.networks[first] {
 			if then == vpc || d.networks[then][vpc] {
 				return true
@@ -141,15 +150,13 @@ func (d *deletion) related(first, then string) bool {
 // (https://docs.aws.amazon.com/AmazonCloudWatch/latest/monitoring/Create_Composite_Alarm.html).
 func (d *deletion) compositeAlarms() []DeleteEdge {
 	names := map[string]string{}
-	for _, typ := range []string{"AWS::CloudWatch::Alarm", "AWS::CloudWatch::CompositeAlarm"} {
-		for _, id := range d.byType[typ] {
-			for _, name := range physicalNames(d.records[id]) {
-				names[alarmName(name)] = id
-			}
+	for _, id := range slices.Concat(d.metricAlarms, d.composites) {
+		for _, name := range physicalNames(d.records[id]) {
+			names[alarmName(name)] = id
 		}
 	}
 	var out []DeleteEdge
-	for _, composite := range d.byType["AWS::CloudWatch::CompositeAlarm"] {
+	for _, composite := range d.composites {
 		rule, _ := d.records[composite].Properties["AlarmRule"].(string)
 		seen := map[string]bool{composite: true}
 		for _, name := range alarmsInRule(rule) {

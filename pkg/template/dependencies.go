@@ -2,7 +2,8 @@ package template
 
 import (
 	"slices"
-	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 )
 
 // Live reports whether a resource exists under the evaluated conditions.
@@ -53,26 +54,23 @@ func RelaxVPCRoutes() DependencyOption {
 	return func(o *dependencyOptions) { o.relaxVPCRoutes = true }
 }
 
-// withoutRoutes is the edges of a resource without those that RelaxVPCRoutes drops.
+// withoutRoutes returns the dependencies of a resource without those that RelaxVPCRoutes drops.
 func (t *Template) withoutRoutes(id string, edges []Reference) []Reference {
-	switch t.Resources[id].Type {
-	case "AWS::IAM::Role", "AWS::IAM::Policy", "AWS::Lambda::Function", "AWS::Lambda::Url", "AWS::Lambda::EventSourceMapping":
-	default:
+	if !resourcetype.Of(t.Resources[id].Type).Network.CreatedWithoutRoutes {
 		return edges
 	}
 	var out []Reference
 	for _, e := range edges {
 		typ := t.Resources[e.Target].Type
-		if e.Kind != RefDependsOn || (typ != "AWS::EC2::Route" && typ != "AWS::EC2::SubnetRouteTableAssociation") {
+		if e.Kind != RefDependsOn || !resourcetype.Of(typ).Network.Routes {
 			out = append(out, e)
 		}
 	}
 	return out
 }
 
-// addHandlerPolicies makes every custom resource wait for the policies attached to the role of the function
-// that handles it: the request would otherwise run before the function may do its work.
-// A policy that itself waits for the custom resource gets no such edge.
+// addHandlerPolicies makes every custom resource wait for the policies of its handler's role. Otherwise the handler could be invoked
+// before it has its permissions. A policy that itself depends on the custom resource is skipped.
 func addHandlerPolicies(t *Template, edges map[string][]Reference) {
 	policies := policiesByRole(t, edges)
 	if len(policies) == 0 {
@@ -83,11 +81,11 @@ func addHandlerPolicies(t *Template, edges map[string][]Reference) {
 		if _, live := edges[id]; !live || !IsCustomResource(t.Resources[id].Type) {
 			continue
 		}
-		function := firstTarget(t, t.Resources[id].Properties["ServiceToken"], "AWS::Lambda::Function")
+		function := firstTarget(t, t.Resources[id].Properties["ServiceToken"], isLambdaFunction)
 		if function == "" {
 			continue
 		}
-		role := firstTarget(t, t.Resources[function].Properties["Role"], "AWS::IAM::Role")
+		role := firstTarget(t, t.Resources[function].Properties["Role"], isRole)
 		for _, policy := range policies[role] {
 			if policy == id || refersTo(edges[id], policy) {
 				continue
@@ -107,7 +105,7 @@ func addHandlerPolicies(t *Template, edges map[string][]Reference) {
 
 // IsCustomResource reports whether typ is a custom resource type, which a Lambda function or an SNS topic implements.
 func IsCustomResource(typ string) bool {
-	return strings.HasPrefix(typ, "Custom::") || typ == "AWS::CloudFormation::CustomResource"
+	return resourcetype.IsCustom(typ)
 }
 
 func policiesByRole(t *Template, live map[string][]Reference) map[string][]string {
@@ -117,18 +115,13 @@ func policiesByRole(t *Template, live map[string][]Reference) map[string][]strin
 			continue
 		}
 		r := t.Resources[id]
-		var where any
-		switch r.Type {
-		case "AWS::IAM::Policy", "AWS::IAM::ManagedPolicy":
-			where = r.Properties["Roles"]
-		case "AWS::IAM::RolePolicy":
-			where = r.Properties["RoleName"]
-		default:
+		property := resourcetype.Of(r.Type).Access.RolesIn
+		if property == "" {
 			continue
 		}
 		seen := map[string]bool{}
-		WalkReferences(where, "", func(ref Reference) {
-			if role := t.Resources[ref.Target]; role != nil && role.Type == "AWS::IAM::Role" && !seen[ref.Target] {
+		WalkReferences(r.Properties[property], "", func(ref Reference) {
+			if role := t.Resources[ref.Target]; role != nil && isRole(role) && !seen[ref.Target] {
 				seen[ref.Target] = true
 				out[ref.Target] = append(out[ref.Target], id)
 			}
@@ -137,11 +130,15 @@ func policiesByRole(t *Template, live map[string][]Reference) map[string][]strin
 	return out
 }
 
-// firstTarget is the first resource of a type that a value refers to, or "".
-func firstTarget(t *Template, v any, typ string) string {
+func isLambdaFunction(r *Resource) bool { return resourcetype.Of(r.Type).IsFunction }
+
+func isRole(r *Resource) bool { return resourcetype.Of(r.Type).Access.IsRole }
+
+// firstTarget returns the first matching resource that a value refers to, or "".
+func firstTarget(t *Template, v any, matches func(*Resource) bool) string {
 	found := ""
 	WalkReferences(v, "", func(ref Reference) {
-		if r := t.Resources[ref.Target]; found == "" && r != nil && r.Type == typ {
+		if r := t.Resources[ref.Target]; found == "" && r != nil && matches(r) {
 			found = ref.Target
 		}
 	})

@@ -24,8 +24,8 @@ const (
 	typeNumbers    = "List<Number>"
 )
 
-// SSMType returns what the SSM parameter holds ("String", "List<AWS::EC2::Subnet::Id>") when the
-// parameter's type is AWS::SSM::Parameter::Value<…>: its own value is then the name of an SSM parameter.
+// SSMType returns T if the parameter's type is AWS::SSM::Parameter::Value<T>, such as "String" or "List<AWS::EC2::Subnet::Id>". The value
+// of such a parameter is the name of an SSM parameter.
 func (p *Parameter) SSMType() (inner string, ok bool) {
 	inner, ok = strings.CutPrefix(p.Type, ssmValuePrefix)
 	return strings.TrimSuffix(inner, ">"), ok

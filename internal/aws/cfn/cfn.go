@@ -10,12 +10,6 @@ import (
 	"strings"
 )
 
-// NestedType is the resource type of nested stacks. MetadataType is the type of the CDK's usage data, which creates nothing in AWS.
-const (
-	NestedType   = "AWS::CloudFormation::Stack"
-	MetadataType = "AWS::CDK::Metadata"
-)
-
 // Service is CloudFormation in one account and region. A permanent error is a diag.Diagnostics. Any other error may be transient.
 type Service interface {
 	// Stack describes a stack by its name or ID. It returns nil if the stack does not exist or is deleted.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -50,7 +51,7 @@ func withPolicy(s *Stack, body []byte, policy string) (c Change, needed bool, er
 	}
 	doc := format.Clone(t.Document)
 	for _, r := range Section(doc, "Resources") {
-		if r["DeletionPolicy"] != policy && r["Type"] != MetadataType {
+		if typeName, _ := r["Type"].(string); r["DeletionPolicy"] != policy && !resourcetype.IsMetadata(typeName) {
 			r["DeletionPolicy"] = policy
 			needed = true
 		}

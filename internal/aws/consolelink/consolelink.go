@@ -13,35 +13,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 
 	"github.com/slipway-cdk/slipway/internal/model/partition"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
-
-// pages has the page of each resource type, in which {id} is the physical ID.
-var pages = map[string]string{
-	"AWS::ApiGateway::RestApi":         "apigateway/main/apis/{id}/resources?region={region}",
-	"AWS::CloudFront::Distribution":    "cloudfront/v4/home#/distributions/{id}",
-	"AWS::CloudWatch::Alarm":           "cloudwatch/home?region={region}#alarmsV2:alarm/{id}",
-	"AWS::DynamoDB::GlobalTable":       "dynamodbv2/home?region={region}#table?name={id}",
-	"AWS::DynamoDB::Table":             "dynamodbv2/home?region={region}#table?name={id}",
-	"AWS::EC2::Instance":               "ec2/home?region={region}#InstanceDetails:instanceId={id}",
-	"AWS::EC2::NatGateway":             "vpcconsole/home?region={region}#NatGatewayDetails:natGatewayId={id}",
-	"AWS::EC2::SecurityGroup":          "ec2/home?region={region}#SecurityGroup:groupId={id}",
-	"AWS::EC2::Subnet":                 "vpcconsole/home?region={region}#SubnetDetails:subnetId={id}",
-	"AWS::EC2::VPC":                    "vpcconsole/home?region={region}#VpcDetails:VpcId={id}",
-	"AWS::ECS::Cluster":                "ecs/v2/clusters/{id}?region={region}",
-	"AWS::IAM::Role":                   "iam/home#/roles/details/{id}",
-	"AWS::IAM::User":                   "iam/home#/users/details/{id}",
-	"AWS::KMS::Key":                    "kms/home?region={region}#/kms/keys/{id}",
-	"AWS::Lambda::Function":            "lambda/home?region={region}#/functions/{id}",
-	"AWS::Logs::LogGroup":              "cloudwatch/home?region={region}#logsV2:log-groups/log-group/{id}",
-	"AWS::RDS::DBCluster":              "rds/home?region={region}#database:id={id};is-cluster=true",
-	"AWS::RDS::DBInstance":             "rds/home?region={region}#database:id={id}",
-	"AWS::Route53::HostedZone":         "route53/v2/hostedzones#ListRecordSets/{id}",
-	"AWS::S3::Bucket":                  "s3/buckets/{id}?region={region}",
-	"AWS::SNS::Topic":                  "sns/v3/home?region={region}#/topic/{id}",
-	"AWS::SQS::Queue":                  "sqs/v3/home?region={region}#/queues/{id}",
-	"AWS::StepFunctions::StateMachine": "states/home?region={region}#/statemachines/view/{id}",
-}
 
 var validRegion = lazy.Regexp(`^[a-z]+(-[a-z]+)+-\d+$`)
 
@@ -59,19 +33,12 @@ func escape(text string) string { return strings.ReplaceAll(url.QueryEscape(text
 
 // Resource returns the page of a resource. For a type without a known page it uses the console's redirect by ARN. resourceARN may be "".
 func Resource(region, resourceType, physicalID, resourceARN string) string {
-	if path, ok := pages[resourceType]; ok && strings.Trim(physicalID, ".") != "" {
-		id := escape(physicalID)
-		switch resourceType {
-		case "AWS::Logs::LogGroup":
-			id = strings.ReplaceAll(id, "%", "$25")
-		case "AWS::SNS::Topic":
-			id = strings.ReplaceAll(id, "%3A", ":")
-		}
-		return page(region, strings.NewReplacer("{id}", id, "{region}", region).Replace(path))
+	if known := resourcetype.Of(resourceType).Console; known.Path != "" && strings.Trim(physicalID, ".") != "" {
+		id := strings.NewReplacer(known.Recode...).Replace(escape(physicalID))
+		return page(region, strings.NewReplacer("{id}", id, "{region}", region).Replace(known.Path))
 	}
 	for _, candidate := range []string{resourceARN, physicalID} {
-		// The ARN of a nested stack names no CloudFormation stack, and a custom resource can return any text.
-		if arn.IsARN(candidate) && strings.HasPrefix(resourceType, "AWS::") && !strings.HasPrefix(resourceType, "AWS::CloudFormation::") {
+		if arn.IsARN(candidate) && resourcetype.ConsoleFindsARN(resourceType) {
 			return page(region, "go/view?arn="+escape(candidate))
 		}
 	}

@@ -4,12 +4,14 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 )
 
 // AWS changes some values by itself, as the template asks it to. That is not drift, and a revert leaves those values alone.
 
 func (s Subject) isTable() bool {
-	return s.ResourceType == "AWS::DynamoDB::Table" || s.ResourceType == "AWS::DynamoDB::GlobalTable"
+	return resourcetype.Of(s.ResourceType).HasIndexesAndTTL
 }
 
 // withAdjustedIndexes returns the value of a property with the live warm throughput of each global secondary index, and with its live
@@ -45,7 +47,7 @@ func (s Subject) withAdjustedIndexes(name string, value, live any) any {
 // minorUpgrade reports whether a property is the engine version of a database that RDS upgrades by itself, and only its minor version
 // differs from the baseline. RDS can't go back to an earlier version.
 func (s Subject) minorUpgrade(name string, live map[string]any) bool {
-	if name != "EngineVersion" || !strings.HasPrefix(s.ResourceType, "AWS::RDS::") || text(live["AutoMinorVersionUpgrade"]) != text(true) {
+	if name != "EngineVersion" || !resourcetype.UpgradesMinorVersions(s.ResourceType) || text(live["AutoMinorVersionUpgrade"]) != text(true) {
 		return false
 	}
 	was, _ := s.ObservedProperties[name].(string)

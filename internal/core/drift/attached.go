@@ -21,8 +21,8 @@ func AttachedTo(r *state.Resource) (ids []string) {
 	}
 	for _, name := range names {
 		list, _ := r.Properties[name].([]any)
-		for _, holder := range append(slices.Clip(list), r.Properties[name]) {
-			if id, ok := holder.(string); ok {
+		for _, target := range append(slices.Clip(list), r.Properties[name]) {
+			if id, ok := target.(string); ok {
 				ids = append(ids, id)
 			}
 		}
@@ -73,7 +73,8 @@ func createdBy(item any, r *state.Resource) bool {
 	fields, ok := item.(map[string]any)
 	if !ok {
 		id, _ := item.(string)
-		return item == r.PhysicalID || r.ResourceType == "AWS::IAM::UserToGroupAddition" && item == r.Properties["GroupName"] ||
+		listedAs := resourcetype.Of(r.ResourceType).ListedAs
+		return item == r.PhysicalID || listedAs != "" && item == r.Properties[listedAs] ||
 			isCustom(r) && strings.Contains(id, ":policy/") && strings.Contains(text(r.Properties), id)
 	}
 	shared := 0

@@ -44,7 +44,7 @@ func AfterCreate(r *state.Resource, unread []string) {
 func MayHaveSideEffects(before *state.Resource, desired map[string]any) bool {
 	t := Subject{Resource: before}.shape()
 	return len(before.UnsettledProperties) > 0 || secret.HasReference(desired) || slices.ContainsFunc(collections.UnionKeys(before.Properties, desired), func(name string) bool {
-		harmless := t.isTags([]string{name}) || name == "Code" && before.ResourceType == "AWS::Lambda::Function"
+		harmless := t.isTags([]string{name}) || slices.Contains(resourcetype.Of(before.ResourceType).NoSideEffects, name)
 		return !harmless && (text(before.Properties[name]) != text(desired[name]) || strings.Contains(text(desired[name]), secret.Mask))
 	})
 }

@@ -5,8 +5,9 @@
 // changes, and `drift --accept` moves it for the rest. Where the baseline lacks a property that the template sets, the template's value
 // takes its place.
 //
-// A property that neither has was either unset or not read. Baselines of cdkd, of imports and of older releases do not say which, so a
-// live value for such a property is reported as not compared. In a complete baseline (state.Resource.Baseline) it is drift.
+// If both the baseline and the template lack a property, it was either unset or not read. Baselines of cdkd, of imports and of older
+// releases do not say which, so a live value for such a property is reported as not compared.
+// In a complete baseline (state.Resource.Baseline) it is drift.
 package drift
 
 import (
@@ -163,7 +164,7 @@ func (s Subject) removed(name string, was any) ([]Difference, Gap) {
 	switch complete, _ := s.Baseline(); {
 	case !complete, off(was):
 		return nil, Gap{}
-	case slices.Contains(s.AlsoRead(), name), s.ResourceType == "AWS::S3::Bucket":
+	case slices.Contains(s.AlsoRead(), name), resourcetype.Of(s.ResourceType).ReadsAllProperties:
 		return []Difference{{Path: name, Expected: was}}, Gap{}
 	}
 	return nil, Gap{Reason: NotReturned}
@@ -277,6 +278,6 @@ func (s Subject) scaled(name string) bool {
 
 func (s Subject) hasAutoScaling() bool {
 	return slices.ContainsFunc(s.Dependents, func(r *state.Resource) bool {
-		return slices.Contains([]string{"AWS::ApplicationAutoScaling::ScalableTarget", "AWS::AutoScaling::ScalingPolicy", "AWS::AutoScaling::ScheduledAction"}, r.ResourceType)
+		return resourcetype.Of(r.ResourceType).Scales
 	})
 }

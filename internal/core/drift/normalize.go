@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/schema"
@@ -35,7 +36,7 @@ func (s shape) isTags(path []string) bool {
 
 // isReplica reports whether a path leads to a replica of a global table.
 func (s shape) isReplica(path []string) bool {
-	return s.Name == "AWS::DynamoDB::GlobalTable" && len(path) == 2 && path[0] == "Replicas"
+	return len(path) == 2 && path[0] == "Replicas" && resourcetype.Of(s.Name).HasReplicas
 }
 
 // ignored reports whether a field is not part of the resource's configuration, or can't be read.

@@ -26,9 +26,9 @@ func (s Subject) setBy(name string) string {
 // mayBeAddedBy returns what may have added a property that neither the template nor the baseline has: "AWS" or a resource type. It returns
 // "" if only a change outside of Slipway explains it. A revert would remove the property, so any plausible source counts.
 func (s Subject) mayBeAddedBy(name string) string {
-	objectLock := s.ResourceType == "AWS::S3::Bucket" && (text(s.Properties["ObjectLockEnabled"]) == text(true) || s.Properties["ObjectLockConfiguration"] != nil)
-	if slices.Contains(resourcetype.Of(s.ResourceType).SetIndirectly, name) ||
-		objectLock && (name == "VersioningConfiguration" || name == "ObjectLockConfiguration") {
+	facts := resourcetype.Of(s.ResourceType)
+	objectLock := text(s.Properties["ObjectLockEnabled"]) == text(true) || s.Properties["ObjectLockConfiguration"] != nil
+	if slices.Contains(facts.SetIndirectly, name) || objectLock && slices.Contains(facts.SetByObjectLock, name) {
 		return "AWS"
 	}
 	if slices.Contains(itemLists, name) || s.shape().isTags([]string{name}) {
@@ -36,7 +36,7 @@ func (s Subject) mayBeAddedBy(name string) string {
 	}
 	service := s.ResourceType[:strings.LastIndex(s.ResourceType, ":")+1]
 	for _, r := range s.Dependents {
-		sibling := strings.HasPrefix(r.ResourceType, service) && !resourcetype.Of(s.ResourceType).AllSettersListed
+		sibling := strings.HasPrefix(r.ResourceType, service) && !facts.AllSettersListed
 		if resourcetype.Of(r.ResourceType).Sets.Target == "" && (sibling || s.inputOf(r) != "") {
 			return r.ResourceType
 		}
@@ -62,5 +62,5 @@ func (s Subject) inputOf(r *state.Resource) string {
 }
 
 func isCustom(r *state.Resource) bool {
-	return strings.HasPrefix(r.ResourceType, "Custom::") || r.ResourceType == "AWS::CloudFormation::CustomResource"
+	return resourcetype.IsCustom(r.ResourceType)
 }

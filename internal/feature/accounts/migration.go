@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
 	"github.com/slipway-cdk/slipway/internal/aws/cfn/client"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
@@ -36,7 +37,7 @@ func (m macros) CloudFormation(ctx context.Context, keep func(context.Context, [
 // Identifiers lists the resources of a type, for an import by name or tag.
 func (f facts) Identifiers(ctx context.Context, account, region, typeName string) ([]string, error) {
 	cfg := f.aws.Config(account, region)
-	if typeName == "AWS::SQS::Queue" { // only queues must be listed to find a name; this avoids needing a Cloud Control permission
+	if resourcetype.Of(typeName).Identity.IsQueueURL { // SQS's own API needs no Cloud Control permission.
 		urls, err := awscall.All(ctx, sqs.NewListQueuesPaginator(sqs.NewFromConfig(cfg), &sqs.ListQueuesInput{MaxResults: aws.Int32(1000)}),
 			func(page *sqs.ListQueuesOutput) []string { return page.QueueUrls })
 		return urls, client.WrapError("sqs:ListQueues", err)

@@ -2,11 +2,11 @@ package diagnosis
 
 import (
 	"regexp"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/timeline"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -112,7 +112,7 @@ func permission(message string) finding {
 func (rd Reader) handlerLog(r *timeline.Run, op *timeline.Op) []string {
 	var commands []string
 	for _, id := range op.After {
-		if f := r.Op(id); f != nil && f.Type == "AWS::Lambda::Function" && f.PhysicalID != "" {
+		if f := r.Op(id); f != nil && resourcetype.Of(f.Type).IsFunction && f.PhysicalID != "" {
 			since := time.UnixMilli(op.Start).UTC().Format(time.RFC3339)
 			commands = append(commands, rd.aws(r.Stack.Region, "logs", "tail", "/aws/lambda/"+f.PhysicalID, "--since", since)...)
 		}
@@ -120,18 +120,9 @@ func (rd Reader) handlerLog(r *timeline.Run, op *timeline.Op) []string {
 	return commands
 }
 
-var (
-	// quotaServices lists the services whose code in Service Quotas is the same as in their resource types. Networking quotas belong to
-	// "vpc", not to "ec2".
-	quotaServices = strings.Fields("apigateway autoscaling dynamodb ec2 ecr ecs eks events kinesis kms lambda logs rds s3 secretsmanager sns sqs ssm")
-	network       = regexp.MustCompile(`^AWS::EC2::(VPC|Subnet|Route|NatGateway|InternetGateway|SecurityGroup|Network)`)
-)
-
 func (rd Reader) quotas(region, resourceType string) []string {
-	service, _, _ := strings.Cut(strings.ToLower(strings.TrimPrefix(resourceType, "AWS::")), "::")
-	if network.MatchString(resourceType) {
-		service = "vpc"
-	} else if !slices.Contains(quotaServices, service) {
+	service := resourcetype.QuotaService(resourceType)
+	if service == "" {
 		return nil
 	}
 	return rd.aws(region, "service-quotas", "list-service-quotas", "--service-code", service)

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -28,12 +29,12 @@ func addGroups(ctx context.Context, groups map[string]string, states stackstate.
 		return fmt.Errorf("looking for the functions of stack %s: %w", at.Name, err)
 	}
 	for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
-		switch r := rec.Resources[id]; r.ResourceType {
-		case "AWS::CloudFormation::Stack":
+		switch r := rec.Resources[id]; {
+		case resourcetype.IsStack(r.ResourceType):
 			if err := addGroups(ctx, groups, states, at.Named(state.NestedStackName(at.Name, id)), path+"/"+id); err != nil {
 				return err
 			}
-		case "AWS::Lambda::Function":
+		case resourcetype.Of(r.ResourceType).IsFunction:
 			// https://docs.aws.amazon.com/lambda/latest/dg/monitoring-cloudwatchlogs-loggroups.html
 			config, _ := r.Properties["LoggingConfig"].(map[string]any)
 			custom, _ := config["LogGroup"].(string)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/feature/accounts"
 	"github.com/slipway-cdk/slipway/internal/model/ownstack"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
@@ -42,13 +43,13 @@ const (
 func functionRoles(plane string) []string {
 	var patterns []string
 	for _, id := range []string{"PlannerRole", "ProvisionerRole", "PublisherRole", "JanitorRole", "RolloutRole"} {
-		patterns = append(patterns, bootstrap.GeneratedPrefix("AWS::IAM::Role", plane, id)+"*")
+		patterns = append(patterns, bootstrap.GeneratedPrefix(resourcetype.IAMRole, plane, id)+"*")
 	}
 	return sorted(patterns)
 }
 
-// trustedRoles returns the patterns for the function roles of the request's control planes. If the role trusts the control plane
-// already, have are its patterns, and it keeps its path and its standbys unless the request names others.
+// trustedRoles returns the name patterns for the function roles of the request's control planes. have lists the patterns in the current
+// trust policy. Their IAM path and their standby control planes are kept, unless the request names others.
 func (r Request) trustedRoles(have []string) []string {
 	names := functionRoles(r.Plane)
 	dir := ""
@@ -191,8 +192,9 @@ func normalized(s iampolicy.Statement) iampolicy.Statement {
 // inlinePolicyName is the name of the role's policy that BasePolicy returns.
 const inlinePolicyName = "slipway"
 
-// BasePolicy returns what Slipway itself needs under the role: to call Cloud Control and CloudFormation, which then work with the role's other
-// permissions, to see whether CloudFormation has a stack already, and to publish assets to this account's storage in any region.
+// BasePolicy returns the permissions that Slipway itself needs in the role. They let it call Cloud Control and CloudFormation, check
+// whether CloudFormation already has a stack, and publish assets to this account's storage in any region. Cloud Control and CloudFormation
+// then use the role's other permissions.
 func BasePolicy(partition, account string) iampolicy.Document {
 	var buckets, objects, repositories []string
 	for _, s := range []assetstore.Storage{assetstore.CDKNames("*", account, "*"), assetstore.OwnNames(account, "*")} {

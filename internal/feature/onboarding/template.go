@@ -95,7 +95,8 @@ func (r Request) roleResource() (object, error) {
 	return role, nil
 }
 
-// resource returns a resource with the request's tags. It lacks the tag of onboarding, so that the command leaves it to CloudFormation.
+// resource returns a resource with the request's tags. It omits the tag that `slipway onboard` sets on its own resources, so that command
+// does not change a resource that CloudFormation manages.
 func (r Request) resource(typeName string, properties object) object {
 	if len(r.Tags) > 0 {
 		properties["Tags"] = storage.BucketTags(r.Tags)
@@ -109,7 +110,7 @@ func retained(resource object) object {
 	return resource
 }
 
-// inAnyAccount turns the ARN of a customer managed policy into that of its namesake in the stack's account.
+// inAnyAccount rewrites the ARN of a customer managed policy to refer to the policy with the same name in the stack's account.
 func inAnyAccount(policy string) string {
 	head, name, _ := strings.Cut(policy, ":policy/")
 	if strings.HasSuffix(head, ":aws") {

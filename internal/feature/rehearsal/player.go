@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -135,7 +136,7 @@ func (p *player) takes(s *played, op plan.Operation) time.Duration {
 		return typical
 	}
 	switch {
-	case calls[op.Action] == "", op.Action == plan.ActionDelete && op.Speculative, op.Type == "AWS::CloudFormation::Stack":
+	case calls[op.Action] == "", op.Action == plan.ActionDelete && op.Speculative, resourcetype.IsStack(op.Type):
 		return 0
 	case op.Action == plan.ActionReplace && op.DeleteFirst:
 		return one(plan.ActionDelete) + one(op.Action)

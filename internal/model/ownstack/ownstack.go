@@ -11,14 +11,11 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
-	"github.com/slipway-cdk/slipway/internal/model/signals"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/format"
-	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -80,14 +77,12 @@ func digest(r *state.Resource) string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// Eligible reports whether resources of a type can have a stack of their own. All other types have a provider, and need what only the
-// engine can give them: a handler's protocol, signals, the takeover of a slot, or a secret attribute, which an output would expose.
+// Eligible reports whether resources of a type can be deployed in a stack of their own. They can't if they need the engine to invoke a
+// handler, receive signals or take over a slot, or if they have a secret attribute, which a stack output would expose. All such types have
+// a provider.
 func Eligible(typeName string) bool {
 	facts := resourcetype.Of(typeName)
-	switch {
-	case provider.IsCustom(typeName), typeName == "AWS::CloudFormation::Stack", typeName == "AWS::CDK::Metadata":
-		return false
-	case strings.HasPrefix(typeName, "AWS::CloudFormation::WaitCondition"), signals.Receives(typeName):
+	if resourcetype.IsBuiltIn(typeName) || facts.Policies.ReceivesSignals {
 		return false
 	}
 	return len(facts.Slots) == 0 && facts.SecretAttribute == ""

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/model/slot"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/schema"
@@ -70,17 +71,16 @@ func CloudControlID(req provider.Request) string {
 
 // Keys returns keys that identify a resource within its account, whichever tool or provider created it. Two state entries that share a
 // key are the same resource. A custom resource has no keys, because its handler may return the same ID for all resources. A resource in a
-// slot that may have several holders has none either.
+// slot that several resources may share has none either.
 func Keys(region string, r *state.Resource) []string {
 	if provider.IsCustom(r.ResourceType) {
 		return nil
 	}
-	service, _, _ := strings.Cut(strings.TrimPrefix(r.ResourceType, "AWS::"), "::")
-	if slices.Contains([]string{"IAM", "S3", "Route53", "CloudFront", "Organizations"}, service) {
+	if resourcetype.HasGlobalID(r.ResourceType) {
 		region = ""
 	}
-	if r.ResourceType == "AWS::ApiGateway::Account" {
-		return nil // this is a setting of the region, and the CDK adds it to every stack with an API
+	if resourcetype.Of(r.ResourceType).Identity.IsRegionSetting {
+		return nil // For example, the CDK adds API Gateway's account settings to every stack with an API.
 	}
 	prefix := r.ResourceType + " " + state.Region(region) + " "
 	var keys []string
@@ -92,8 +92,8 @@ func Keys(region string, r *state.Resource) []string {
 			keys = append(keys, s.Key)
 		}
 	}
-	if r.ResourceType == "AWS::IAM::Policy" {
-		return keys // its physical ID is only its name, which many roles may use
+	if resourcetype.Of(r.ResourceType).Identity.NotUnique {
+		return keys
 	}
 	t, known := schema.Lookup(r.ResourceType)
 	if !known || len(t.PrimaryIdentifier) == 0 {

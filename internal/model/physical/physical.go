@@ -27,8 +27,8 @@ type Described struct {
 // Derived returns the physical ID if it follows from the resource's properties, and otherwise "".
 func (d Described) Derived() string {
 	choices := resourcetype.Of(d.Type.Name).IDFrom
-	if d.Type.Name == "AWS::Route53::RecordSet" && d.Properties["SetIdentifier"] != nil {
-		choices = d.Type.PrimaryIdentifier // several sets share zone, name and type
+	if name := d.identity().Discriminator; name != "" && d.Properties[name] != nil {
+		choices = d.Type.PrimaryIdentifier
 	}
 	var parts []string
 	for _, choice := range choices {
@@ -63,7 +63,7 @@ func (d Described) Name() string {
 func (d Described) Guesses(called string, route provider.Route) []string {
 	guesses := []string{called}
 	switch {
-	case d.Type.Name == queue && !strings.Contains(called, "://"), d.Type.Name == "AWS::EC2::EIP" && !strings.Contains(called, "|"):
+	case !strings.Contains(called, d.identity().Contains):
 		return nil // the ID can only be found by listing the resources
 	case called == d.Derived() && route != provider.RouteCloudControl:
 		return guesses
@@ -73,7 +73,7 @@ func (d Described) Guesses(called string, route provider.Route) []string {
 		whole := strings.TrimSuffix(strings.SplitN(called, ":", 6)[5], ":*")
 		rest := whole[strings.IndexAny(whole, ":/")+1:]
 		guesses = []string{rest, "/" + rest, whole, Last(whole), called}
-		if d.Type.Name == "AWS::SSM::Parameter" && strings.Contains(rest, "/") {
+		if d.identity().IsPath && strings.Contains(rest, "/") {
 			guesses = guesses[1:2]
 		}
 	case !isARN(called) && d.knownByARN():
@@ -91,18 +91,20 @@ func (d Described) Guesses(called string, route provider.Route) []string {
 
 // ownID converts the value of Ref to the physical ID, for the types where no general rule does. It returns "" for other types.
 func (d Described) ownID(ref string) string {
-	switch parts := strings.Split(ref, "|"); {
-	case d.Type.Name == "AWS::ApiGateway::Account":
-		return "ApiGatewayAccount"
-	case d.Type.Name == "AWS::AppSync::GraphQLApi":
-		return Last(ref)
-	case d.Type.Name == "AWS::Glue::Table" && len(parts) == 1:
-		return Text(d.Properties["DatabaseName"]) + "|" + ref
-	case d.Type.Name == "AWS::WAFv2::WebACL" && len(parts) == 3:
-		scope := strings.NewReplacer("CLOUDFRONT", "global", "REGIONAL", "regional").Replace(parts[2])
-		return "arn:" + intrinsic.PartitionOf(d.Region) + ":wafv2:" + d.Region + ":" + d.Account + ":" + scope + "/webacl/" + parts[0] + "/" + parts[1]
+	if fromRef := d.identity().FromRef; fromRef != nil {
+		return fromRef(d.declared(), ref)
 	}
 	return ""
+}
+
+func (d Described) identity() resourcetype.Identity { return resourcetype.Of(d.Type.Name).Identity }
+
+// declared converts the resource to the form that the rules of its type read.
+func (d Described) declared() resourcetype.Declared {
+	return resourcetype.Declared{
+		Partition: intrinsic.PartitionOf(d.Region), Region: d.Region, Account: d.Account,
+		Property: func(name string) string { return Text(d.Properties[name]) },
+	}
 }
 
 func isARN(id string) bool { return strings.HasPrefix(id, "arn:") && strings.Count(id, ":") >= 5 }
@@ -123,20 +125,17 @@ func (d Described) Means(listed, called string) bool {
 		return slices.Contains(parts, called)
 	}
 	fields := strings.Split(called, ":")
-	if d.Type.Name == queue && isARN(called) {
+	if d.identity().IsQueueURL && isARN(called) {
 		return fields[3] == d.Region && strings.HasSuffix(listed, "/"+fields[4]+"/"+fields[5])
 	}
-	if strings.HasPrefix(d.Type.Name, "AWS::ElasticLoadBalancingV2::") {
+	if resourcetype.ARNHasIDAfterName(d.Type.Name) {
 		listed = listed[:max(strings.LastIndexByte(listed, '/'), 0)] // the name is the second to last segment
 	}
 	if _, name, ok := strings.Cut(listed, ":secret:"); ok {
 		return name[:max(strings.LastIndexByte(name, '-'), 0)] == called
 	}
-	return (d.Type.Name == queue || isARN(listed) && d.arn(called) == "") && Last(listed) == called
+	return (d.identity().IsQueueURL || isARN(listed) && d.arn(called) == "") && Last(listed) == called
 }
-
-// queue is the type whose identifier is a URL.
-const queue = "AWS::SQS::Queue"
 
 // Fits reports whether a resource that was found by a part of an ARN has that ARN. It rejects a resource with the same name in another
 // account or region.
@@ -148,7 +147,7 @@ func Fits(called string, attributes map[string]any) bool {
 // CanonicalID returns the physical ID that a deploy would store, for a resource that its service has also found by a name or an alias.
 func (d Described) CanonicalID(id string, attributes map[string]any) string {
 	key := d.Type.PrimaryIdentifier
-	if d.knownByARN() && !isARN(id) && d.ownID(id)+d.Derived() == "" || d.Type.Name == "AWS::KMS::Key" {
+	if d.knownByARN() && !isARN(id) && d.ownID(id)+d.Derived() == "" || d.identity().HasAliases {
 		return cmp.Or(Text(attributes[key[0]]), id)
 	}
 	return id
@@ -156,29 +155,24 @@ func (d Described) CanonicalID(id string, attributes map[string]any) string {
 
 func (d Described) knownByName() bool {
 	key := d.Type.PrimaryIdentifier
-	return len(key) == 1 && (d.Type.Properties[key[0]] != nil || strings.HasPrefix(d.Type.Name, "AWS::EC2::"))
+	return len(key) == 1 && (d.Type.Properties[key[0]] != nil || resourcetype.ARNEndsWithID(d.Type.Name))
 }
 
 func (d Described) knownByARN() bool {
 	key := d.Type.PrimaryIdentifier
-	return len(key) == 1 && strings.HasSuffix(strings.ToLower(key[0]), "arn") || d.Type.Name == "AWS::SecretsManager::Secret"
+	return len(key) == 1 && strings.HasSuffix(strings.ToLower(key[0]), "arn") || d.identity().IsRandomARN
 }
 
 // arn returns the ARN of the resource with a name, or "" if the name is not enough to build it.
 func (d Described) arn(name string) string {
-	form := d.Type.ARN
-	switch d.Type.Name {
-	case "AWS::SecretsManager::Secret":
-		return "" // the ARN ends with a random suffix
-	case "AWS::Events::Rule":
-		form = "arn:${Partition}:events:${Region}:${Account}:rule/${Name}"
-		name = name[strings.LastIndexByte(name, '|')+1:]
-		if bus := Last(Text(d.Properties["EventBusName"])); bus != "" && bus != "default" {
-			name = bus + "/" + name
-		}
-	case "AWS::IAM::ManagedPolicy":
-		name = strings.TrimPrefix(Text(d.Properties["Path"]), "/") + name
+	identity := d.identity()
+	if identity.IsRandomARN {
+		return ""
 	}
+	if identity.NameInARN != nil {
+		name = identity.NameInARN(d.declared(), name)
+	}
+	form := cmp.Or(identity.ARNTemplate, d.Type.ARN)
 	known := map[string]string{"Partition": intrinsic.PartitionOf(d.Region), "Region": d.Region, "Account": d.Account}
 	open := 0
 	arn := os.Expand(form, func(field string) string {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/go-viper/mapstructure/v2"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
 
@@ -26,22 +27,31 @@ const (
 	groupCreation  = "AutoScalingCreationPolicy"
 )
 
-// Group is the type of Auto Scaling groups.
-const Group = "AWS::AutoScaling::AutoScalingGroup"
-
 // Launching returns the properties of an Auto Scaling group whose change triggers its UpdatePolicy.
 func Launching() []string {
 	return []string{"LaunchConfigurationName", "LaunchTemplate", "MixedInstancesPolicy", "PlacementGroup", "VPCZoneIdentifier"}
 }
 
-var followed = map[string][]string{Group: {RollingUpdate, ResourceSignal, groupCreation}, "AWS::EC2::Instance": {ResourceSignal}, "AWS::Lambda::Alias": {AliasUpdate}}
+// applies reports whether the provider of a type applies a field of a policy.
+func applies(typeName, field string) bool {
+	policies := resourcetype.Of(typeName).Policies
+	switch field {
+	case RollingUpdate, groupCreation:
+		return policies.LaunchesInstances
+	case ResourceSignal:
+		return policies.ReceivesSignals
+	case AliasUpdate:
+		return policies.ShiftsTraffic
+	}
+	return false
+}
 
 // Split returns the fields of a policy that the type's provider applies, or nil if there are none, and the names of the unsupported
 // fields.
 func Split(typeName string, policy map[string]any) (follow map[string]any, ignored []string) {
 	for _, name := range slices.Sorted(maps.Keys(policy)) {
 		switch {
-		case slices.Contains(followed[typeName], name):
+		case applies(typeName, name):
 			if follow == nil {
 				follow = map[string]any{}
 			}
@@ -68,13 +78,7 @@ const VersionUpgrade = "EnableVersionUpgrade"
 
 // VersionProperty returns the property that VersionUpgrade applies to, or "" if the type has none.
 func VersionProperty(typeName string) string {
-	switch typeName {
-	case "AWS::Elasticsearch::Domain":
-		return "ElasticsearchVersion"
-	case "AWS::OpenSearchService::Domain":
-		return "EngineVersion"
-	}
-	return ""
+	return resourcetype.Of(typeName).Policies.VersionProperty
 }
 
 // Upgrades reports whether an UpdatePolicy enables VersionUpgrade.
@@ -163,10 +167,10 @@ func ShiftOf(policy map[string]any) (s Shift, err error) {
 var isoDuration = lazy.Regexp(`^PT(\d+H)?(\d+M)?(\d+S)?$`)
 
 // read decodes the fields one at a time, so that an error can name the field without quoting its value.
-func read(policy map[string]any, member string, into any) error {
-	fields, ok := policy[member].(map[string]any)
-	if !ok && policy[member] != nil {
-		return errors.New(member + " is not an object")
+func read(policy map[string]any, key string, into any) error {
+	fields, ok := policy[key].(map[string]any)
+	if !ok && policy[key] != nil {
+		return errors.New(key + " is not an object")
 	}
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
 		value := fields[name]
@@ -174,16 +178,16 @@ func read(policy map[string]any, member string, into any) error {
 			text := fmt.Sprint(value)
 			d, err := time.ParseDuration(strings.ToLower(strings.TrimPrefix(text, "PT")))
 			if err != nil || !isoDuration().MatchString(text) {
-				return errors.New(name + " of " + member + " is not a duration like PT1H30M")
+				return errors.New(name + " of " + key + " is not a duration like PT1H30M")
 			}
 			value = d
 		}
 		var seen mapstructure.Metadata
 		if mapstructure.WeakDecodeMetadata(map[string]any{name: value}, into, &seen) != nil {
-			return errors.New(name + " of " + member + " has the wrong type")
+			return errors.New(name + " of " + key + " has the wrong type")
 		}
 		if len(seen.Unused) > 0 {
-			return errors.New(member + " has no " + name)
+			return errors.New(key + " has no " + name)
 		}
 	}
 	return nil

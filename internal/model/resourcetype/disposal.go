@@ -11,9 +11,6 @@ import (
 
 // This file has what the destroy of a preview needs to know, so that it leaves nothing behind.
 
-// LogGroup is the type of the log groups that ImplicitLogGroup names.
-const LogGroup = "AWS::Logs::LogGroup"
-
 // protectionSwitches are the names that the registry's schemas give to deletion protection.
 var protectionSwitches = []string{
 	"DeleteProtection", "DeletionProtection", "DeletionProtectionEnabled", "DisableApiTermination", "TerminationProtectionEnabled",
@@ -75,7 +72,7 @@ func EmptiedBySDK(typeName string) bool { return typeName == S3Bucket || typeNam
 // physicalID may be empty before the resource exists. shared is true if the template chooses the group, which others may then use too
 // (https://docs.aws.amazon.com/lambda/latest/dg/monitoring-cloudwatchlogs-loggroups.html).
 func ImplicitLogGroup(typeName, physicalID string, properties map[string]any) (name string, shared bool) {
-	if typeName != "AWS::Lambda::Function" {
+	if !Of(typeName).IsFunction {
 		return "", false
 	}
 	if chosen, set := jsonvalue.Field(properties, "LoggingConfig", "LogGroup"); set {
@@ -88,3 +85,6 @@ func ImplicitLogGroup(typeName, physicalID string, properties map[string]any) (n
 	}
 	return "", false
 }
+
+// IsLogGroup reports whether a type is that of the log groups that ImplicitLogGroup names.
+func IsLogGroup(typeName string) bool { return typeName == LogGroup }

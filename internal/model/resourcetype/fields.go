@@ -53,8 +53,8 @@ func protection(path, unset string, on ...string) Safeguard {
 
 func part(path, what string) Safeguard { return Safeguard{Path: path, Part: what} }
 
-// Slot describes a place that holds one resource: a resource policy, a setting or association of which a resource or an account has one, or
-// a part that is written under a name. Most services have a put call for it, so a second resource overwrites the first, and deleting either
+// Slot describes a setting that only one resource can occupy, such as the policy of a queue, a setting of the account, or a named inline
+// policy of a role. Most services have a put call for it, so a second resource overwrites the first, and deleting either
 // one empties the slot.
 type Slot struct {
 	// Kind names the slot. Types that write the same slot have the same kind; empty means the type's own name.
@@ -65,7 +65,7 @@ type Slot struct {
 	On string
 	// Global is true where the target has one name in all regions.
 	Global bool
-	// Shared is true where resources with the same identity are interchangeable, so that the slot may have several holders.
+	// Shared is true where resources with the same identity are interchangeable, so that several of them may occupy the slot.
 	Shared bool
 }
 
@@ -90,4 +90,56 @@ type Setter struct {
 	// Target is the property that names the other resource.
 	Target     string
 	Properties []string
+}
+
+// Network says what part a resource plays in a VPC.
+type Network struct {
+	// IsVPC is true if the resource is the network itself, and its CidrBlock is the network's first block.
+	IsVPC bool
+	// ExtendsVPC is true if the resource adds its CidrBlock to a VPC. DividesVPC is true if it takes that block from a VPC's blocks.
+	ExtendsVPC, DividesVPC bool
+	// IPv6From is the type that associates IPv6 blocks with the resource, and IPv6Target is its property that names the resource.
+	IPv6From, IPv6Target string
+	// AttachesGateway is true if the resource makes the gateway that it refers to part of a VPC.
+	AttachesGateway bool
+	// ServesWholeVPC is true if Facts.DeletedAfter applies to all resources of the same VPC, even without a reference between them.
+	ServesWholeVPC bool
+	// Routes is true if the resource gives a subnet a route.
+	Routes bool
+	// CreatedWithoutRoutes is true if the create does not use the network, although the CDK makes it depend on the routes.
+	CreatedWithoutRoutes bool
+}
+
+// Policies says which fields of an UpdatePolicy or a CreationPolicy apply to a type.
+type Policies struct {
+	// LaunchesInstances is true if the policies for Auto Scaling groups apply, such as AutoScalingRollingUpdate.
+	LaunchesInstances bool
+	// ReceivesSignals is true if ResourceSignal applies, and instances can name the resource to cfn-init and cfn-signal.
+	ReceivesSignals bool
+	// ShiftsTraffic is true if CodeDeployLambdaAliasUpdate applies.
+	ShiftsTraffic bool
+	// RunsTrafficShifts is true for the deployment groups that such a policy names.
+	RunsTrafficShifts bool
+	// VersionProperty is the property that EnableVersionUpgrade applies to.
+	VersionProperty string
+}
+
+// StackUse is a way in which a resource can rely on a stack in CloudFormation. The zero value means that it can't.
+type StackUse int
+
+// The uses of stacks.
+const (
+	DeploysInBuildSpec StackUse = iota + 1 // Its buildspec may run `cdk deploy`.
+	DeploysInActions                       // Its Stages may have CloudFormation actions.
+	AssociatesStack                        // Its Resource may be a stack.
+	GroupsByStack                          // Its ResourceQuery may select the resources of a stack.
+	FiltersByStack                         // Its ResourceCollectionFilter may name stacks.
+)
+
+// ConsolePage is a page of the AWS Management Console. AWS does not document these addresses, and may change them.
+type ConsolePage struct {
+	// Path follows the host. {id} stands for the URL-encoded physical ID, and {region} for the region.
+	Path string
+	// Recode has pairs of old and new text to replace in the encoded ID, for a page that expects another encoding.
+	Recode []string
 }

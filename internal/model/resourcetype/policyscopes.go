@@ -28,12 +28,6 @@ type PolicyTarget struct {
 	Actions, Property, Type string
 }
 
-// The types that other resources pass to a service or invoke.
-const (
-	IAMRole        = "AWS::IAM::Role"
-	LambdaFunction = "AWS::Lambda::Function"
-)
-
 // PolicyScopeOf returns the scope of a type, or the zero value.
 func PolicyScopeOf(typeName string) PolicyScope { return policyScopes()[typeName] }
 
@@ -48,7 +42,7 @@ var policyScopes = sync.OnceValue(func() map[string]PolicyScope {
 		return PolicyScope{ARNs: []string{"iam:" + kind + "{path}{name}", "iam:" + kind + "/{name}"}, NoRegion: true, Targets: targets}
 	}
 	described := func(arns ...string) PolicyScope { return PolicyScope{ARNs: arns, Unscoped: "Describe"} }
-	holders := []PolicyTarget{{"RolePolicy", "Roles", IAMRole}, {"UserPolicy", "Users", user}, {"GroupPolicy", "Groups", group}}
+	identities := []PolicyTarget{{"RolePolicy", "Roles", IAMRole}, {"UserPolicy", "Users", user}, {"GroupPolicy", "Groups", group}}
 	ofFunction := partOf("lambda:", "FunctionName", LambdaFunction)
 	return map[string]PolicyScope{
 		"AWS::AutoScaling::AutoScalingGroup":        described("autoscaling:autoScalingGroup:*:autoScalingGroupName/{name}"),
@@ -67,8 +61,8 @@ var policyScopes = sync.OnceValue(func() map[string]PolicyScope {
 		"AWS::IAM::AccessKey":                       partOf("iam:", "UserName", user),
 		group:                                       entity("group"),
 		"AWS::IAM::InstanceProfile":                 entity("instance-profile"),
-		"AWS::IAM::ManagedPolicy":                   entity("policy", holders...),
-		IAMPolicy:                                   {Targets: holders},
+		"AWS::IAM::ManagedPolicy":                   entity("policy", identities...),
+		"AWS::IAM::Policy":                          {Targets: identities},
 		IAMRole:                                     entity("role"),
 		user:                                        entity("user", PolicyTarget{"UserToGroup", "Groups", group}, PolicyTarget{"UserFromGroup", "Groups", group}),
 		"AWS::IAM::UserToGroupAddition":             partOf("iam:", "GroupName", group),
@@ -103,7 +97,7 @@ var policyScopes = sync.OnceValue(func() map[string]PolicyScope {
 
 // ListActions returns the actions that list the resources of a type that is FoundByListing.
 func ListActions(typeName string) []string {
-	if typeName == "AWS::SQS::Queue" {
+	if Of(typeName).Identity.IsQueueURL {
 		return []string{"sqs:ListQueues"}
 	}
 	return []string{"cloudformation:ListResources"}

@@ -16,7 +16,7 @@ type Unverified struct {
 const Whole = "*"
 
 // ReadsBack reports whether an update can verify a property, or a nested field, by reading it.
-func (f Facts) ReadsBack(name string) bool {
+func (f *Facts) ReadsBack(name string) bool {
 	return !slices.ContainsFunc(f.NotReadBack, func(u Unverified) bool {
 		return u.Names == Whole || slices.Contains(strings.Fields(u.Names), name)
 	})

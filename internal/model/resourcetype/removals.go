@@ -32,12 +32,12 @@ func (r Removal) subject() string {
 }
 
 // Kept reports whether a removed setting keeps its value.
-func (f Facts) Kept(path string) bool {
+func (f *Facts) Kept(path string) bool {
 	return slices.ContainsFunc(f.Removals, func(r Removal) bool { return slices.Contains(strings.Fields(r.Kept), path) })
 }
 
 // Reset returns the value that a removed setting gets, or nil if it is not reset.
-func (f Facts) Reset(path string) any {
+func (f *Facts) Reset(path string) any {
 	for _, r := range f.Removals {
 		if value := r.Resets[path]; value != nil {
 			return value

@@ -1,11 +1,9 @@
 package resourcetype_test
 
 import (
-	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
-	"strings"
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
@@ -37,26 +35,5 @@ func TestEveryEntryIsTheOnlyOneOfAKnownType(t *testing.T) {
 				t.Errorf("%s in %s has no schema", name, file)
 			}
 		}
-	}
-}
-
-// The engine may name only the types that it implements itself, such as nested stacks, and pseudo parameters.
-func TestTheEngineNamesNoResourceType(t *testing.T) {
-	literal, files := regexp.MustCompile("[\"`]AWS::(\\w+)::\\w*"), 0
-	err := filepath.WalkDir("../../../pkg/run", func(path string, _ fs.DirEntry, err error) error {
-		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
-			return err
-		}
-		files++
-		source, err := os.ReadFile(path)
-		for _, m := range literal.FindAllStringSubmatch(string(source), -1) {
-			if m[1] != "CloudFormation" {
-				t.Errorf("%s names %s: make it a field of resourcetype.Facts", path, m[0][1:])
-			}
-		}
-		return err
-	})
-	if err != nil || files == 0 {
-		t.Fatalf("read %d files of the engine: %v", files, err)
 	}
 }

@@ -40,7 +40,7 @@ type Source struct {
 }
 
 // Sources returns the sources beyond documentation that the SDK provider of a type was compared with, the strongest first.
-func (f Facts) Sources() []Source {
+func (f *Facts) Sources() []Source {
 	sources := slices.Clone(f.ComparedWith)
 	for _, r := range f.Removals {
 		if r.Source.Kind > Documentation {

@@ -8,16 +8,19 @@ var apigatewayTypes = []Facts{
 			recordedStack("cloudformation/resources/test_apigateway.py#L429").about("a delete leaves the role"),
 		},
 		// The CDK adds the same logging role to every stack that needs it.
-		Slots: []Slot{{On: "CloudWatchRoleArn", Shared: true}},
+		Slots:    []Slot{{On: "CloudWatchRoleArn", Shared: true}},
+		Identity: Identity{IsRegionSetting: true, FromRef: apiAccountID},
 	},
 	{Type: "AWS::ApiGateway::ApiKey", Removals: []Removal{{Source: schemaDefault, Resets: values{"Enabled": false}}}},
 	{Type: "AWS::ApiGateway::Authorizer", Removals: []Removal{{Source: unknown, Kept: "AuthorizerResultTtlInSeconds"}}},
+	{Type: "AWS::ApiGateway::BasePathMapping", Ref: basePathMappingRef},
 	{
 		Type:         "AWS::ApiGateway::Deployment",
 		IDAttributes: []string{"DeploymentId"},
 		ComparedWith: []Source{
 			recorded("4df2823b", "apigateway/concurrent_deployment_creation_conflict").about("the error for concurrent deployments"),
 		},
+		HashedLogicalID: true,
 	},
 	{
 		Type:   "AWS::ApiGateway::Method",
@@ -53,6 +56,7 @@ var apigatewayTypes = []Facts{
 		ComparedWith: []Source{
 			recorded("4df2823b", "apigateway/delete_rest_api_twice_not_found").about(notFoundError),
 		},
+		Console: ConsolePage{Path: "apigateway/main/apis/{id}/resources?region={region}"},
 	},
 	{
 		Type:    "AWS::ApiGateway::Stage",
@@ -90,9 +94,11 @@ var apigatewayTypes = []Facts{
 			{Source: unknown, Kept: "ApiKeySelectionExpression DisableExecuteApiEndpoint DisableSchemaValidation IpAddressType RouteSelectionExpression"},
 		},
 		NotReadBack: []Unverified{{"DisableSchemaValidation", ignored}},
+		Attribute:   apiAttribute,
 	},
 	{Type: "AWS::ApiGatewayV2::ApiGatewayManagedOverrides", Slots: []Slot{{On: "ApiId"}}},
 	{Type: "AWS::ApiGatewayV2::Authorizer", IDAttributes: []string{"AuthorizerId"}},
+	{Type: "AWS::ApiGatewayV2::Deployment", HashedLogicalID: true},
 	{
 		Type: "AWS::ApiGatewayV2::Integration",
 		Removals: []Removal{

@@ -1,7 +1,13 @@
 package resourcetype
 
 var appsyncTypes = []Facts{
-	{Type: "AWS::AppSync::ApiKey", RefIsAttribute: true, NotReadBack: []Unverified{{"Expires", "AppSync rounds it down to the hour"}}},
+	{
+		Type:           "AWS::AppSync::ApiKey",
+		RefIsAttribute: true,
+		NotReadBack:    []Unverified{{"Expires", "AppSync rounds it down to the hour"}},
+		// SAM sets it: https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-resource-appsync-apikey.html
+		DocumentedInputs: []string{"ApiKeyId"},
+	},
 	{
 		Type:           "AWS::AppSync::DataSource",
 		IDFrom:         []string{"ApiId", "Name"},
@@ -31,6 +37,7 @@ var appsyncTypes = []Facts{
 			recorded("4df2823b", "appsync__cloudformation/cfn_appsync_graphql_api_in_place_update_serves_query_then_not_found").
 				about("the defaults of ApiType and Visibility"),
 		},
+		Identity: Identity{FromRef: graphQLAPIID},
 	},
 	{
 		Type:             "AWS::AppSync::GraphQLSchema",

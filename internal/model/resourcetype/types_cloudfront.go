@@ -26,6 +26,7 @@ var cloudfrontTypes = []Facts{
 		ServesOldConfiguration: true,
 		GrantsFirst:            true,
 		InitiallyUnset:         []string{"Tags"},
+		Console:                ConsolePage{Path: "cloudfront/v4/home#/distributions/{id}"},
 	},
 	{
 		Type:     "AWS::CloudFront::Function",

@@ -9,7 +9,12 @@ var cognitoTypes = []Facts{
 			recorded("4df2823b", "cognito-identity/update_identity_pool_full_replacement_clears_fields").about("an update clears what it is not sent"),
 		},
 	},
-	{Type: "AWS::Cognito::IdentityPoolRoleAttachment", IDFrom: []string{"IdentityPoolId"}, Slots: []Slot{{On: "IdentityPoolId"}}},
+	{
+		Type:   "AWS::Cognito::IdentityPoolRoleAttachment",
+		IDFrom: []string{"IdentityPoolId"},
+		Slots:  []Slot{{On: "IdentityPoolId"}},
+		Access: Access{Grants: "roles of an identity pool", Grantee: "IdentityPoolId"},
+	},
 	{
 		Type:         "AWS::Cognito::UserPool",
 		Name:         NameRule{Property: "UserPoolName", MaxLen: 128},
@@ -29,6 +34,7 @@ var cognitoTypes = []Facts{
 		ComparedWith: []Source{
 			recorded("4df2823b", "cognito-idp/add_custom_attributes_duplicate_name_rejected").about("the error for a duplicate attribute"),
 		},
+		Attribute: userPoolAttribute,
 	},
 	{
 		Type:            "AWS::Cognito::UserPoolClient",
@@ -50,6 +56,7 @@ var cognitoTypes = []Facts{
 	},
 	{Type: "AWS::Cognito::UserPoolRiskConfigurationAttachment", Slots: []Slot{{On: "UserPoolId ClientId"}}},
 	{Type: "AWS::Cognito::UserPoolUICustomizationAttachment", Slots: []Slot{{On: "UserPoolId ClientId"}}},
+	{Type: "AWS::Cognito::UserPoolUserToGroupAttachment", Access: Access{Grants: "group membership", Grantee: "Username"}},
 }
 
 const cognito = "cognito-user-identity-pools/latest/APIReference"

@@ -22,6 +22,10 @@ var dynamodbTypes = []Facts{
 		ComparedWith: []Source{
 			recorded("4df2823b", "dynamodb/global_table_lifecycle_create_describe_update").about("the errors and states while a replica is added"),
 		},
+		Console:          ConsolePage{Path: "dynamodbv2/home?region={region}#table?name={id}"},
+		HasIndexesAndTTL: true,
+		HasReplicas:      true,
+		ReplacedByValue:  []ValueRule{{"AttributeDefinitions", IfRetyped}},
 	},
 	{
 		Type:       "AWS::DynamoDB::Table",
@@ -45,6 +49,9 @@ var dynamodbTypes = []Facts{
 			"KinesisStreamSpecification", "PointInTimeRecoverySpecification", "ResourcePolicy", "TimeToLiveSpecification",
 		},
 		AllSettersListed: true,
+		Console:          ConsolePage{Path: "dynamodbv2/home?region={region}#table?name={id}"},
+		HasIndexesAndTTL: true,
+		ReplacedByValue:  []ValueRule{{"AttributeDefinitions", IfRetyped}, {"LocalSecondaryIndexes", IfChanged}},
 	},
 }
 

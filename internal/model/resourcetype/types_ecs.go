@@ -16,6 +16,7 @@ var ecsTypes = []Facts{
 		ComparedWith: []Source{
 			recorded("4df2823b", "ecs/concurrent_cluster_delete_race").about("its status after a delete"),
 		},
+		Console: ConsolePage{Path: "ecs/v2/clusters/{id}?region={region}"},
 	},
 	{
 		Type:  "AWS::ECS::ClusterCapacityProviderAssociations",
@@ -47,6 +48,9 @@ var ecsTypes = []Facts{
 		ServesOldConfiguration: true,
 		RunsTasks:              true,
 		FailsLate:              serviceFailsLate,
+		Attribute:              ecsServiceAttribute,
+		MayReplaceOnChange:     []string{"LaunchType"},
+		UpdateSwitchesCode:     true,
 	},
 	{
 		Type:         "AWS::ECS::TaskDefinition",

@@ -13,6 +13,7 @@ var elbv2Types = []Facts{
 		ComparedWith: []Source{
 			recorded("abd08117", "cloudformation__elbv2/cfn_elbv2_gateway_load_balancer_geneve_target_group_lifecycle").about(notFoundError),
 		},
+		TLSSettings: []string{"AlpnPolicy", "MutualAuthentication", "SslPolicy"},
 	},
 	{Type: "AWS::ElasticLoadBalancingV2::ListenerRule", IDAttributes: []string{"RuleArn"}, NotReadBack: []Unverified{{"Order", ignored}}},
 	{

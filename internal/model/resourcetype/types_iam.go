@@ -40,6 +40,8 @@ var iamTypes = []Facts{
 		IDAttributes:  []string{"PolicyArn"},
 		AttachesTo:    []string{"Groups", "Roles", "Users"},
 		SetIndirectly: []string{"Groups", "Roles", "Users"},
+		Identity:      Identity{NameInARN: nameWithPath},
+		Access:        Access{AttachedByARN: true, RolesIn: "Roles"},
 	},
 	{
 		Type:   "AWS::IAM::Policy",
@@ -51,6 +53,10 @@ var iamTypes = []Facts{
 		},
 		RecreatedOnExport: true,
 		AttachesTo:        []string{"Groups", "Roles", "Users"},
+		Identity:          Identity{NotUnique: true},
+		Access:            Access{RolesIn: "Roles"},
+		Network:           Network{CreatedWithoutRoutes: true},
+		CopiedOnExport:    true,
 	},
 	{
 		Type:             "AWS::IAM::Role",
@@ -62,11 +68,15 @@ var iamTypes = []Facts{
 		InitiallyUnset:   []string{"ManagedPolicyArns", "Policies"},
 		AccessLists:      []string{"ManagedPolicyArns", "Policies"},
 		AllSettersListed: true,
+		Console:          ConsolePage{Path: "iam/home#/roles/details/{id}"},
+		Access:           Access{IsRole: true},
+		Network:          Network{CreatedWithoutRoutes: true},
 	},
 	{
 		Type:       "AWS::IAM::RolePolicy",
 		Slots:      []Slot{{Kind: rolePolicy, On: "RoleName PolicyName", Global: true}},
 		AttachesTo: []string{"RoleName"},
+		Access:     Access{RolesIn: "RoleName"},
 	},
 	{
 		Type:        "AWS::IAM::User",
@@ -79,11 +89,18 @@ var iamTypes = []Facts{
 		InlineSlots:      []InlineSlot{{"Policies", "AWS::IAM::UserPolicy", "UserName"}},
 		InitiallyUnset:   []string{"Groups", "ManagedPolicyArns", "Policies"},
 		AllSettersListed: true,
+		Console:          ConsolePage{Path: "iam/home#/users/details/{id}"},
+		Access:           Access{Form: JoinsGroups},
 	},
 	{
 		Type:       "AWS::IAM::UserPolicy",
 		Slots:      []Slot{{Kind: userPolicy, On: "UserName PolicyName", Global: true}},
 		AttachesTo: []string{"UserName"},
 	},
-	{Type: "AWS::IAM::UserToGroupAddition", AttachesTo: []string{"Users"}},
+	{
+		Type:       "AWS::IAM::UserToGroupAddition",
+		AttachesTo: []string{"Users"},
+		ListedAs:   "GroupName",
+		Access:     Access{Form: AddsToGroup, Targets: []string{"Users"}},
+	},
 }

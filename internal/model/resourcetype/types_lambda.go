@@ -1,7 +1,13 @@
 package resourcetype
 
 var lambdaTypes = []Facts{
-	{Type: "AWS::Lambda::Alias", ARNIsOfPart: true, NotReadBack: []Unverified{{"ProvisionedConcurrencyConfig", scaled}}},
+	{
+		Type:               "AWS::Lambda::Alias",
+		ARNIsOfPart:        true,
+		NotReadBack:        []Unverified{{"ProvisionedConcurrencyConfig", scaled}},
+		Policies:           Policies{ShiftsTraffic: true},
+		UpdateSwitchesCode: true,
+	},
 	{
 		Type:        "AWS::Lambda::EventInvokeConfig",
 		IDFrom:      []string{"FunctionName", "Qualifier"},
@@ -26,6 +32,7 @@ var lambdaTypes = []Facts{
 			}},
 			{Source: unknown, Kept: "BatchSize BisectBatchOnFunctionError Enabled TumblingWindowInSeconds"},
 		},
+		Network: Network{CreatedWithoutRoutes: true},
 	},
 	{
 		Type: "AWS::Lambda::Function",
@@ -40,8 +47,14 @@ var lambdaTypes = []Facts{
 			{Source: removal, Resets: values{"LoggingConfig": Described("text in the default log group"), "RecursiveLoop": "Terminate"}},
 			{Source: unknown, Kept: "RuntimeManagementConfig"},
 		},
-		FailsLate:        functionFailsLate,
-		AllSettersListed: true,
+		FailsLate:          functionFailsLate,
+		AllSettersListed:   true,
+		Console:            ConsolePage{Path: "lambda/home?region={region}#/functions/{id}"},
+		NoSideEffects:      []string{"Code"},
+		IsFunction:         true,
+		ReplacedByValue:    []ValueRule{{"DurableConfig", IfAddedOrRemoved}},
+		UpdateSwitchesCode: true,
+		Network:            Network{CreatedWithoutRoutes: true},
 	},
 	{
 		Type:         "AWS::Lambda::LayerVersion",
@@ -49,13 +62,16 @@ var lambdaTypes = []Facts{
 		IDAttributes: []string{"LayerVersionArn"},
 		ARNIsOfPart:  true,
 	},
+	{Type: "AWS::Lambda::LayerVersionPermission", Access: Access{Grants: "use of a layer", Grantee: "Principal"}},
+	{Type: "AWS::Lambda::Permission", Access: Access{Form: FunctionPermission}},
 	{Type: "AWS::Lambda::ResourcePolicy", Slots: []Slot{{On: "ResourceArn"}}},
 	{
 		Type:     "AWS::Lambda::Url",
 		Removals: []Removal{{Source: documentedDefault("lambda-url"), Resets: values{"InvokeMode": "BUFFERED"}}},
 		Slots:    []Slot{{On: "TargetFunctionArn Qualifier?"}},
+		Network:  Network{CreatedWithoutRoutes: true},
 	},
-	{Type: "AWS::Lambda::Version", IDAttributes: []string{"FunctionArn"}, ARNIsOfPart: true},
+	{Type: "AWS::Lambda::Version", IDAttributes: []string{"FunctionArn"}, ARNIsOfPart: true, HashedLogicalID: true},
 }
 
 // functionFailsLate reports whether a new function can end as Failed. It is Pending while Lambda creates its network interfaces or optimizes

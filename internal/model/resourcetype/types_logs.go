@@ -11,6 +11,8 @@ var logsTypes = []Facts{
 			{Source: schemaDefault, Resets: values{"BearerTokenAuthenticationEnabled": false, "DeletionProtectionEnabled": false}},
 		},
 		AllSettersListed: true,
+		Attribute:        logGroupAttribute,
+		Console:          ConsolePage{Path: "cloudwatch/home?region={region}#logsV2:log-groups/log-group/{id}", Recode: []string{"%", "$25"}},
 	},
 	{Type: "AWS::Logs::MetricFilter", Slots: []Slot{{On: "LogGroupName FilterName"}}},
 	{Type: "AWS::Logs::ResourcePolicy", Quota: 10, Slots: []Slot{{On: "PolicyName"}}},

@@ -1,6 +1,7 @@
 package resourcetype
 
 var otherTypesAToC = []Facts{
+	{Type: "AWS::ACMPCA::Permission", Access: Access{Grants: "use of a certificate authority", Grantee: "Principal"}},
 	{
 		Type: "AWS::ApplicationAutoScaling::ScalableTarget",
 		Removals: []Removal{{Source: unknown, Kept: "SuspendedState " +
@@ -9,11 +10,14 @@ var otherTypesAToC = []Facts{
 		ComparedWith: []Source{
 			recorded("4df2823b", "application-autoscaling/deregister_nonexistent_target_rejected").about(notFoundError),
 		},
+		Scales: true,
 	},
 	{
 		Type:  "AWS::ApplicationAutoScaling::ScalingPolicy",
 		Slots: []Slot{{On: "ScalingTargetId PolicyName"}, {On: "ResourceId ScalableDimension PolicyName"}},
 	},
+	{Type: "AWS::AppStream::Fleet", HadIDAttribute: true},
+	{Type: "AWS::AppStream::StackFleetAssociation", HadIDAttribute: true},
 	{Type: "AWS::APS::ResourcePolicy", Slots: []Slot{{On: "WorkspaceArn"}}},
 	{Type: "AWS::ARCZonalShift::ZonalAutoshiftConfiguration", Slots: []Slot{{On: "ResourceIdentifier"}}},
 	{Type: "AWS::Athena::WorkGroup", DeletedAfter: []string{"AWS::Athena::NamedQuery"}},
@@ -36,8 +40,12 @@ var otherTypesAToC = []Facts{
 		},
 		NotReadBack:    []Unverified{{"DesiredCapacity MaxSize MinSize", scaled}},
 		InitiallyUnset: []string{"NotificationConfigurations"},
+		Policies:       Policies{LaunchesInstances: true, ReceivesSignals: true},
 	},
 	{Type: "AWS::AutoScaling::LifecycleHook", Sets: Setter{"AutoScalingGroupName", []string{"LifecycleHookSpecificationList"}}},
+	{Type: "AWS::AutoScaling::ScalingPolicy", Scales: true},
+	{Type: "AWS::AutoScaling::ScheduledAction", Scales: true},
+	{Type: "AWS::AutoScalingPlans::ScalingPlan", HadIDAttribute: true},
 	{Type: "AWS::Backup::BackupSelection", RefIsAttribute: true},
 	{Type: "AWS::Backup::BackupVault", ARN: ARN{"BackupVaultArn", "backup", "backup-vault:{id}"}},
 	{Type: "AWS::Bedrock::KnowledgeBasePolicy", Slots: []Slot{{On: "KnowledgeBaseId"}}},
@@ -54,18 +62,23 @@ var otherTypesAToC = []Facts{
 		},
 		UnusableEarly: true,
 	},
+	{Type: "AWS::Cloud9::EnvironmentEC2", HadIDAttribute: true},
+	{Type: "AWS::CloudFormation::Stack", HasOutputs: true},
 	{Type: "AWS::CloudFormation::TypePolicy", Slots: []Slot{{On: "TypeArn"}}},
 	{Type: "AWS::CloudFormation::WaitCondition", Immutable: []string{"Count", "Handle", "Timeout"}},
 	{Type: "AWS::CloudTrail::ResourcePolicy", Slots: []Slot{{On: "ResourceArn"}}},
-	{Type: "AWS::CloudTrail::Trail", ARN: ARN{"Arn", "cloudtrail", "trail/{id}"}, Quota: 5},
+	{Type: "AWS::CloudTrail::Trail", ARN: ARN{"Arn", "cloudtrail", "trail/{id}"}, Quota: 5, Ref: trailRef},
 	{
 		Type:     "AWS::CloudWatch::Alarm",
 		Name:     NameRule{Property: "AlarmName", MaxLen: 255},
 		ARN:      ARN{"Arn", "cloudwatch", "alarm:{id}"},
 		Removals: []Removal{{Source: schemaDefault, Resets: values{"ActionsEnabled": true}}},
+		Console:  ConsolePage{Path: "cloudwatch/home?region={region}#alarmsV2:alarm/{id}"},
+		IsAlarm:  true,
+		IdleCost: "alarm",
 	},
-	{Type: "AWS::CloudWatch::CompositeAlarm", ARN: ARN{"Arn", "cloudwatch", "alarm:{id}"}},
-	{Type: "AWS::CloudWatch::Dashboard", Name: NameRule{Property: "DashboardName", MaxLen: 255}},
+	{Type: "AWS::CloudWatch::CompositeAlarm", ARN: ARN{"Arn", "cloudwatch", "alarm:{id}"}, IsAlarm: true, CombinesAlarms: true},
+	{Type: "AWS::CloudWatch::Dashboard", Name: NameRule{Property: "DashboardName", MaxLen: 255}, IdleCost: "dashboard"},
 	{Type: "AWS::CloudWatch::ResourceMetricsConfiguration", Slots: []Slot{{On: "ResourceArn"}}},
 	{
 		Type: "AWS::CodeBuild::Project",
@@ -77,7 +90,14 @@ var otherTypesAToC = []Facts{
 		ComparedWith: []Source{
 			recorded("4df2823b", "codebuild/create_project_invalid_role_rejected").about(roleError),
 		},
+		HadIDAttribute: true,
+		StackUse:       DeploysInBuildSpec,
 	},
+	{Type: "AWS::CodeBuild::ReportGroup", HadIDAttribute: true},
 	{Type: "AWS::CodeCommit::Repository", RefIsAttribute: true},
+	{Type: "AWS::CodeDeploy::DeploymentGroup", Policies: Policies{RunsTrafficShifts: true}},
+	{Type: "AWS::CodePipeline::Pipeline", StackUse: DeploysInActions},
+	{Type: "AWS::Config::ConfigurationRecorder", HadIDAttribute: true},
+	{Type: "AWS::Config::OrganizationConfigRule", HadIDAttribute: true},
 	{Type: "AWS::Config::RemediationConfiguration", Slots: []Slot{{On: "ConfigRuleName"}}},
 }

@@ -2,19 +2,26 @@ package resourcetype
 
 var otherTypesDToF = []Facts{
 	{Type: "AWS::DataSync::LocationS3", UpdatedInPlace: []string{"S3StorageClass", "Subdirectory"}},
+	{Type: "AWS::DataZone::PolicyGrant", Access: Access{Grants: "DataZone policy", Grantee: "Principal"}},
+	{Type: "AWS::DataZone::ProjectMembership", Access: Access{Grants: "project membership", Grantee: "Member"}},
 	{
 		Type: "AWS::DAX::Cluster",
 		Name: NameRule{Property: "ClusterName", MaxLen: 20, Lower: true, Letter: true},
 		Removals: []Removal{
 			{Source: unknown, Kept: "AvailabilityZones Description ParameterGroupName PreferredMaintenanceWindow SecurityGroupIds"},
 		},
+		HadIDAttribute: true,
 	},
+	{Type: "AWS::DAX::SubnetGroup", HadIDAttribute: true},
+	{Type: "AWS::DevOpsGuru::ResourceCollection", StackUse: FiltersByStack},
+	{Type: "AWS::DirectoryService::MicrosoftAD", HadIDAttribute: true},
 	{
 		Type:      "AWS::DMS::ReplicationInstance",
 		Name:      NameRule{Property: "ReplicationInstanceIdentifier", MaxLen: 63, Lower: true, Letter: true},
 		Immutable: []string{"AvailabilityZone"},
 		Removals: []Removal{{Source: unknown, Kept: `AllocatedStorage AutoMinorVersionUpgrade EngineVersion MultiAZ NetworkType PreferredMaintenanceWindow
 		ReplicationInstanceIdentifier VpcSecurityGroupIds`}},
+		HadIDAttribute: true,
 	},
 	{
 		Type:            "AWS::DocDB::DBCluster",
@@ -26,6 +33,8 @@ var otherTypesDToF = []Facts{
 			EngineVersion ManageMasterUserPassword
 		MasterUserSecretKmsKeyId NetworkType Port PreferredBackupWindow PreferredMaintenanceWindow ServerlessV2ScalingConfiguration StorageType
 		VpcSecurityGroupIds`}},
+		Attribute:      docDBClusterAttribute,
+		UpdatedInPlace: []string{"EngineVersion"},
 	},
 	{
 		Type: "AWS::DocDB::DBInstance",
@@ -33,6 +42,7 @@ var otherTypesDToF = []Facts{
 		Removals: []Removal{
 			{Source: unknown, Kept: "AutoMinorVersionUpgrade CACertificateIdentifier EnablePerformanceInsights PreferredMaintenanceWindow"},
 		},
+		HadIDAttribute: true,
 	},
 	{Type: "AWS::ECR::RegistryPolicy", Slots: []Slot{{}}},
 	{
@@ -45,6 +55,8 @@ var otherTypesDToF = []Facts{
 		},
 		InitiallyUnset:   []string{"LifecyclePolicy", "RepositoryPolicyText"},
 		AllSettersListed: true,
+		Attribute:        repositoryAttribute,
+		StoresImages:     true,
 	},
 	{
 		Type:         "AWS::EFS::AccessPoint",
@@ -78,7 +90,9 @@ var otherTypesDToF = []Facts{
 		},
 		UnusableEarly: true,
 	},
+	{Type: "AWS::EKS::AccessEntry", Access: Access{Grants: "cluster access", Grantee: "PrincipalArn"}},
 	{Type: "AWS::EKS::Cluster", UpdatedInPlace: []string{"ResourcesVpcConfig/SecurityGroupIds", "ResourcesVpcConfig/SubnetIds"}},
+	{Type: "AWS::EKS::PodIdentityAssociation", Access: Access{Grants: "role for pods", Grantee: "ServiceAccount"}},
 	{
 		Type:             "AWS::Elasticsearch::Domain",
 		ReplacedOnChange: []string{"AdvancedSecurityOptions/Enabled", "EncryptionAtRestOptions/KmsKeyId"},
@@ -86,7 +100,9 @@ var otherTypesDToF = []Facts{
 		Removals: []Removal{{Source: unknown, Kept: `AdvancedOptions AdvancedSecurityOptions CognitoOptions DomainEndpointOptions EBSOptions
 			ElasticsearchClusterConfig ElasticsearchVersion
 		EncryptionAtRestOptions NodeToNodeEncryptionOptions SnapshotOptions VPCOptions`}},
+		Policies: Policies{VersionProperty: "ElasticsearchVersion"},
 	},
+	{Type: "AWS::EMR::InstanceFleetConfig", HadIDAttribute: true},
 	{
 		Type:             "AWS::Events::EventBus",
 		IDAttributes:     []string{"Name"},
@@ -98,14 +114,18 @@ var otherTypesDToF = []Facts{
 		AllSettersListed: true,
 	},
 	{
-		Type:  "AWS::Events::EventBusPolicy",
-		Slots: []Slot{{On: "StatementId EventBusName?"}},
-		Sets:  Setter{"EventBusName", []string{"Policy"}},
+		Type:   "AWS::Events::EventBusPolicy",
+		Slots:  []Slot{{On: "StatementId EventBusName?"}},
+		Sets:   Setter{"EventBusName", []string{"Policy"}},
+		Access: Access{Form: BusPermission, Targets: []string{"EventBusName"}},
 	},
 	{
-		Type:     "AWS::Events::Rule",
-		Name:     NameRule{Property: "Name", MaxLen: 64},
-		Removals: []Removal{{Source: handler("events", "aws-events-rule"), Resets: values{"State": "ENABLED"}}},
+		Type:      "AWS::Events::Rule",
+		Name:      NameRule{Property: "Name", MaxLen: 64},
+		Removals:  []Removal{{Source: handler("events", "aws-events-rule"), Resets: values{"State": "ENABLED"}}},
+		Attribute: ruleAttribute,
+		Ref:       ruleRef,
+		Identity:  Identity{ARNTemplate: "arn:${Partition}:events:${Region}:${Account}:rule/${Name}", NameInARN: nameWithBus},
 	},
 	{Type: "AWS::EventSchemas::RegistryPolicy", Slots: []Slot{{On: "RegistryName"}}},
 	{Type: "AWS::EventsV2::ResourcePolicy", Slots: []Slot{{On: "EventBusArn"}}},

@@ -25,8 +25,14 @@ var otherTypesGToR = []Facts{
 	{
 		Type: "AWS::Glue::Table",
 		// The name is usually inside TableInput. The database alone does not identify a table.
-		UniqueBy: []string{"Name", "DatabaseName", "CatalogId"},
+		UniqueBy:       []string{"Name", "DatabaseName", "CatalogId"},
+		Ref:            glueTableRef,
+		Identity:       Identity{FromRef: glueTableID},
+		HadIDAttribute: true,
 	},
+	{Type: "AWS::IdentityStore::GroupMembership", Access: Access{Grants: "group membership", Grantee: "MemberId"}},
+	{Type: "AWS::IoT::PolicyPrincipalAttachment", HadIDAttribute: true, Access: Access{Grants: "IoT policy", Grantee: "Principal"}},
+	{Type: "AWS::IoTSiteWise::AccessPolicy", Access: Access{Grants: "SiteWise access", Grantee: "AccessPolicyIdentity"}},
 	{Type: "AWS::Kinesis::ResourcePolicy", Slots: []Slot{{On: "ResourceArn"}}},
 	{
 		Type:       "AWS::Kinesis::Stream",
@@ -74,7 +80,12 @@ var otherTypesGToR = []Facts{
 		NotReadBack:      []Unverified{{"RotationPeriodInDays", ignored}},
 		InitiallyUnset:   []string{"EnableKeyRotation"},
 		AllSettersListed: true,
+		Console:          ConsolePage{Path: "kms/home?region={region}#/kms/keys/{id}"},
+		Identity:         Identity{HasAliases: true},
+		IdleCost:         "key",
 	},
+	{Type: "AWS::LakeFormation::Permissions", Access: Access{Grants: "Lake Formation permissions", Grantee: "DataLakePrincipal"}},
+	{Type: "AWS::LakeFormation::PrincipalPermissions", Access: Access{Grants: "Lake Formation permissions", Grantee: "Principal"}},
 	{
 		Type:      "AWS::LakeFormation::Resource",
 		Immutable: []string{"UseServiceLinkedRole"},
@@ -88,6 +99,8 @@ var otherTypesGToR = []Facts{
 	{Type: "AWS::MSK::ClusterPolicy", Slots: []Slot{{On: "ClusterArn"}}},
 	{Type: "AWS::Neptune::DBCluster", SnapshotNameLen: 63},
 	{Type: "AWS::NetworkFirewall::LoggingConfiguration", Slots: []Slot{{On: "FirewallArn"}}},
+	{Type: "AWS::OpenSearchService::Domain", Policies: Policies{VersionProperty: "EngineVersion"}},
+	{Type: "AWS::Organizations::Policy", Access: Access{Targets: []string{"TargetIds"}}},
 	{Type: "AWS::Organizations::ResourcePolicy", Slots: []Slot{{Global: true}}},
 	{
 		Type:     "AWS::Pipes::Pipe",
@@ -102,6 +115,9 @@ var otherTypesGToR = []Facts{
 			recorded("4df2823b", "pipes/update_pipe_while_running_preserves_desired_state").about("the request and the states of an update"),
 		},
 	},
+	{Type: "AWS::QBusiness::Permission", Access: Access{Grants: "use of a Q Business application", Grantee: "Principal"}},
+	{Type: "AWS::RAM::ResourceShare", Access: Access{Grants: "resource share", Grantee: "Principals"}},
 	{Type: "AWS::Redshift::Cluster", SnapshotNameLen: 255},
+	{Type: "AWS::ResourceGroups::Group", StackUse: GroupsByStack},
 	{Type: "AWS::Route53Resolver::ResolverConfig", Slots: []Slot{{On: "ResourceId"}}},
 }

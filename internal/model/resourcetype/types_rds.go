@@ -23,9 +23,11 @@ var rdsTypes = []Facts{
 			recorded("4df2823b", "rds/cluster_deletion_protection_delete_rejected").about(protectedError),
 			handler("rds", "aws-rds-dbcluster").about("the default port"),
 		},
-		UnusableEarly: true,
-		Quota:         40,
-		SetIndirectly: []string{"GlobalClusterIdentifier"},
+		UnusableEarly:     true,
+		Quota:             40,
+		SetIndirectly:     []string{"GlobalClusterIdentifier"},
+		Console:           ConsolePage{Path: "rds/home?region={region}#database:id={id};is-cluster=true"},
+		SnapshotByDefault: true,
 	},
 	{
 		Type:        "AWS::RDS::DBClusterParameterGroup",
@@ -35,6 +37,7 @@ var rdsTypes = []Facts{
 			recorded("4df2823b", "rds/cluster_parameter_group_reset_with_pending_change_rejected").about(notFoundError),
 			handler("rds", "aws-rds-dbclusterparametergroup").about("which parameters are sent together"),
 		},
+		ParametersNeedReboot: true,
 	},
 	{
 		Type:            "AWS::RDS::DBInstance",
@@ -54,9 +57,15 @@ var rdsTypes = []Facts{
 				"MaxAllocatedStorage": Described("the allocated storage"),
 			},
 		}},
-		NotReadBack:   databaseNotReadBack,
-		UnusableEarly: true,
-		Quota:         40,
+		NotReadBack:       databaseNotReadBack,
+		UnusableEarly:     true,
+		Quota:             40,
+		Console:           ConsolePage{Path: "rds/home?region={region}#database:id={id}"},
+		SnapshotByDefault: true,
+		ClusterProperty:   "DBClusterIdentifier",
+		ReplacedByValue: []ValueRule{
+			{"DBSnapshotIdentifier DBClusterSnapshotIdentifier RestoreTime SourceDBInstanceAutomatedBackupsArn SourceDbiResourceId", IfSet},
+		},
 	},
 	{
 		Type:        "AWS::RDS::DBParameterGroup",
@@ -65,6 +74,7 @@ var rdsTypes = []Facts{
 		ComparedWith: []Source{
 			handler("rds", "aws-rds-dbparametergroup").about("which parameters are sent together"),
 		},
+		ParametersNeedReboot: true,
 	},
 	{
 		Type:           "AWS::RDS::DBProxyTargetGroup",

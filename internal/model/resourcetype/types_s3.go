@@ -1,6 +1,7 @@
 package resourcetype
 
 var s3Types = []Facts{
+	{Type: "AWS::S3::AccessGrant", Access: Access{Grants: "S3 access grant", Grantee: "Grantee"}},
 	{
 		Type: "AWS::S3::Bucket",
 		Name: NameRule{
@@ -22,7 +23,13 @@ var s3Types = []Facts{
 			"AccelerateConfiguration", "CorsConfiguration", "InventoryConfigurations", "LifecycleConfiguration", "LoggingConfiguration",
 			"NotificationConfiguration", "ObjectLockConfiguration", "ReplicationConfiguration", "VersioningConfiguration", "WebsiteConfiguration",
 		},
-		AllSettersListed: true,
+		AllSettersListed:   true,
+		Attribute:          bucketAttribute,
+		Console:            ConsolePage{Path: "s3/buckets/{id}?region={region}"},
+		ReadsAllProperties: true,
+		SetByObjectLock:    []string{"ObjectLockConfiguration", "VersioningConfiguration"},
+		ReplacedByValue:    []ValueRule{{"ObjectLockEnabled", UnlessEnabled}},
+		StoresFiles:        true,
 	},
 	{
 		Type:   "AWS::S3::BucketPolicy",

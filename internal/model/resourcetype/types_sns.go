@@ -8,8 +8,10 @@ var snsTypes = []Facts{
 			{Source: handler("sns", "aws-sns-subscription"), Resets: values{"RawMessageDelivery": false}},
 			{Source: removal, Resets: values{"FilterPolicyScope": "MessageAttributes"}},
 		},
-		Slots:      []Slot{{On: "TopicArn Protocol Endpoint", Global: true}},
-		AttachesTo: []string{"TopicArn"},
+		Slots:             []Slot{{On: "TopicArn Protocol Endpoint", Global: true}},
+		AttachesTo:        []string{"TopicArn"},
+		ShownSlotParts:    2,
+		ARNInOtherAccount: true,
 	},
 	{
 		Type:         "AWS::SNS::Topic",
@@ -26,6 +28,8 @@ var snsTypes = []Facts{
 			compared("sns-topic", 1213).about("removed delivery logging"),
 		},
 		AllSettersListed: true,
+		Attribute:        topicAttribute,
+		Console:          ConsolePage{Path: "sns/v3/home?region={region}#/topic/{id}", Recode: []string{"%3A", ":"}},
 	},
 	{Type: "AWS::SNS::TopicInlinePolicy", Slots: []Slot{{Kind: topicPolicy, On: "TopicArn", Global: true}}},
 	{

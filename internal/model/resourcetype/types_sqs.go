@@ -22,6 +22,9 @@ var sqsTypes = []Facts{
 			{"KmsDataKeyReusePeriodSeconds SqsManagedSseEnabled", ignored},
 		},
 		AllSettersListed: true,
+		Attribute:        queueAttribute,
+		Console:          ConsolePage{Path: "sqs/v3/home?region={region}#/queues/{id}"},
+		Identity:         Identity{IsQueueURL: true, Contains: "://"},
 	},
 	{Type: "AWS::SQS::QueueInlinePolicy", Slots: []Slot{{Kind: queuePolicy, On: "Queue", Global: true}}},
 	{

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/model/resourcepolicy"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -69,7 +69,7 @@ func Uses(t *template.Template, conditions map[string]bool) map[string]Use {
 
 // Receives reports whether the receiver serves resources of a type.
 func Receives(typeName string) bool {
-	return typeName == "AWS::EC2::Instance" || typeName == resourcepolicy.Group
+	return resourcetype.Of(typeName).Policies.ReceivesSignals
 }
 
 // script returns the text of user data, with a placeholder for each value that is computed.

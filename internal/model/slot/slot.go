@@ -22,7 +22,7 @@ type Slot struct {
 	Kind string
 	// Parts are the values that identify the slot, the target first. A slot of the account itself has none.
 	Parts []string
-	// Shared is true if the slot may have several holders.
+	// Shared is true if several resources may occupy the slot.
 	Shared bool
 	// Pending is true if a part is a Placeholder. The Key then equals only that of a slot with the same placeholders.
 	Pending bool
@@ -145,8 +145,7 @@ func canonical(typeName, property, value string, properties map[string]any) stri
 	case "EventBusName":
 		return cmp.Or(value, "default")
 	}
-	if strings.HasPrefix(typeName, "AWS::IAM::") && property != "PolicyName" {
-		// The names of roles, users and groups are not case-sensitive.
+	if resourcetype.TargetsIgnoreCase(typeName) && property != "PolicyName" {
 		return strings.ToLower(value)
 	}
 	return value
@@ -189,8 +188,8 @@ func (s Slot) String() string {
 		return s.Kind
 	}
 	parts := s.Parts
-	if s.Kind == "AWS::SNS::Subscription" {
-		parts = parts[:2] // the endpoint may be a URL with a password
+	if shown := resourcetype.Of(s.Kind).ShownSlotParts; shown > 0 {
+		parts = parts[:shown]
 	}
 	return s.Kind + " (" + strings.Join(parts, ", ") + ")"
 }

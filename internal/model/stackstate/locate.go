@@ -9,6 +9,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -267,7 +268,7 @@ func arnAccount(rec *state.Record, own string) string {
 		id, _ := r.Attributes["Arn"].(string)
 		parsed, err := arn.Parse(cmp.Or(id, r.PhysicalID))
 		// A custom resource may return any ARN, and the ARN of a subscription has the topic's account.
-		if err != nil || len(parsed.AccountID) != len("123456789012") || provider.IsCustom(r.ResourceType) || r.ResourceType == "AWS::SNS::Subscription" {
+		if err != nil || len(parsed.AccountID) != len("123456789012") || provider.IsCustom(r.ResourceType) || resourcetype.Of(r.ResourceType).ARNInOtherAccount {
 			continue
 		}
 		if parsed.AccountID == own {

@@ -17,9 +17,7 @@ func documentedReplacement(name, path string) (verdict schema.Replacement, ok bo
 		return schema.ReplaceAlways, true
 	case slices.Contains(resourcetype.Of(name).UpdatedInPlace, path):
 		return schema.ReplaceNever, true
-	case name == "AWS::DocDB::DBCluster" && path == "EngineVersion":
-		return schema.ReplaceNever, true
-	case name == "AWS::ECS::Service" && path == "LaunchType":
+	case slices.Contains(resourcetype.Of(name).MayReplaceOnChange, path):
 		return schema.ReplaceMaybe, true
 	}
 	return "", false
@@ -72,34 +70,4 @@ func (t *regType) describes(path []string) bool {
 		}
 	}
 	return true
-}
-
-// documentedInput reports whether a template may set a property although the registry calls it read-only. The documentation lists the
-// property as an input, and SAM sets it.
-// https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-resource-appsync-apikey.html
-func documentedInput(name, property string) bool {
-	return name == "AWS::AppSync::ApiKey" && property == "ApiKeyId"
-}
-
-// formerIDAttribute lists the types whose attribute Id both sources have dropped. Older versions of the CDK still offer it as attrId, and
-// earlier releases of Slipway accepted it.
-var formerIDAttribute = []string{
-	"AWS::AppStream::Fleet",
-	"AWS::AppStream::StackFleetAssociation",
-	"AWS::AutoScalingPlans::ScalingPlan",
-	"AWS::Cloud9::EnvironmentEC2",
-	"AWS::CodeBuild::Project",
-	"AWS::CodeBuild::ReportGroup",
-	"AWS::Config::ConfigurationRecorder",
-	"AWS::Config::OrganizationConfigRule",
-	"AWS::DAX::Cluster",
-	"AWS::DAX::SubnetGroup",
-	"AWS::DMS::ReplicationInstance",
-	"AWS::DirectoryService::MicrosoftAD",
-	"AWS::DocDB::DBInstance",
-	"AWS::EC2::ClientVpnTargetNetworkAssociation",
-	"AWS::EMR::InstanceFleetConfig",
-	"AWS::Glue::Table",
-	"AWS::IoT::PolicyPrincipalAttachment",
-	"AWS::ServiceCatalog::AcceptedPortfolioShare",
 }

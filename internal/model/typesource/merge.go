@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
@@ -145,13 +146,14 @@ func (m *merger) settable(s *specResource, t *schema.Type) *regSchema {
 
 // onlyAttribute reports whether a property of the registry's schema is read-only, and no other source lists it as an input.
 func onlyAttribute(s *specResource, t *schema.Type, name string) bool {
-	return slices.Contains(t.ReadOnly, name) && (s == nil || s.Properties[name] == nil) && !documentedInput(t.Name, name)
+	return slices.Contains(t.ReadOnly, name) && (s == nil || s.Properties[name] == nil) &&
+		!slices.Contains(resourcetype.Of(t.Name).DocumentedInputs, name)
 }
 
 // attributes sets the type's attributes: those of the service specification, and every read-only path of the registry under its dotted
 // name.
 func (m *merger) attributes(t *schema.Type, s *specResource) {
-	if slices.Contains(formerIDAttribute, t.Name) {
+	if resourcetype.Of(t.Name).HadIDAttribute {
 		t.Attributes["Id"] = &schema.Property{Kind: schema.KindString}
 	}
 	if s != nil {

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/model/resourcepolicy"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
@@ -118,7 +117,7 @@ func launching(version string) map[string]any {
 
 func (f *fleet) update(t *testing.T, from, to, policy string, crashing bool) error {
 	return direct.Err(directtest.Operation{Types: Service(), Answer: f.answer, Crashing: crashing, Request: provider.Request{
-		Type: resourcepolicy.Group, PhysicalID: "g", Previous: launching(from), Properties: launching(to), Wait: provider.WaitNone,
+		Type: "AWS::AutoScaling::AutoScalingGroup", PhysicalID: "g", Previous: launching(from), Properties: launching(to), Wait: provider.WaitNone,
 		UpdatePolicy: directtest.Object(`{"AutoScalingRollingUpdate": ` + policy + `}`),
 	}}.Follow(t))
 }
@@ -161,7 +160,7 @@ func TestACreationPolicyFailsAGroupWhoseInstancesAreNotHealthy(t *testing.T) {
 	for broken, want := range map[string]string{"": "<nil>", "1": "0 of 2 instances are healthy"} {
 		f := &fleet{size: 2, broken: broken}
 		_, err := directtest.Operation{Types: Service(), Answer: f.answer, Request: provider.Request{
-			Type: resourcepolicy.Group, Properties: launching("1"), CreationPolicy: directtest.Object(`{"ResourceSignal": {"Count": 2, "Timeout": "PT1M"}}`),
+			Type: "AWS::AutoScaling::AutoScalingGroup", Properties: launching("1"), CreationPolicy: directtest.Object(`{"ResourceSignal": {"Count": 2, "Timeout": "PT1M"}}`),
 		}}.Follow(t)
 		if !strings.Contains(fmt.Sprint(err), want) || err == nil && f.count(f.passing) < 2 {
 			t.Errorf("%v, want %s", err, want)

@@ -13,13 +13,13 @@ import (
 
 // ofEvents has the conformance tests for events.
 var ofEvents = contract.Promises[runlog.Store]{
-	"events come back with every member":                     eventRoundTrip,
+	"events come back with every field":                      eventRoundTrip,
 	"events are ordered by id whatever the order of arrival": eventOrder,
 	"events after an id are those greater than it":           eventsAfter,
 	"an event whose id is known is dropped":                  duplicateEvents,
-	"concurrent repetitions of an event leave one":           raceEvents,
+	"concurrent duplicates of an event are stored once":      raceEvents,
 	"events of several runs can be stored at once":           eventsOfRuns,
-	"appending nothing is nothing":                           appendNothing,
+	"appending no events stores nothing":                     appendNothing,
 	"many events are stored in one call":                     manyEvents,
 }
 

@@ -28,8 +28,8 @@ func Run(t *testing.T, open func(t *testing.T) runlog.Store) {
 
 // ofHeaders has the conformance tests for headers.
 var ofHeaders = contract.Promises[runlog.Store]{
-	"what is not there is not found":                          absent,
-	"a header comes back with every member":                   headerRoundTrip,
+	"a missing run or operation is not found":                 absent,
+	"a header comes back with every field":                    headerRoundTrip,
 	"a run is created once":                                   createOnce,
 	"of many concurrent creations one wins":                   raceCreate,
 	"a header is updated only from the version that was read": updateVersions,
@@ -57,11 +57,11 @@ func header(runID string) runlog.Header {
 
 func create(t *testing.T, s runlog.Store, h runlog.Header) runlog.Header {
 	t.Helper()
-	made, err := s.CreateRun(ctx(), h)
+	created, err := s.CreateRun(ctx(), h)
 	if err != nil {
 		t.Fatalf("CreateRun(%s): %v", h.RunID, err)
 	}
-	return made
+	return created
 }
 
 func update(t *testing.T, s runlog.Store, h runlog.Header) runlog.Header {
@@ -80,7 +80,7 @@ func equal[T any](t *testing.T, what string, got, want T) {
 	}
 }
 
-// wantErr demands exactly one of the contract's errors.
+// wantErr checks that err matches want, and none of the store's other errors.
 func wantErr(t *testing.T, err, want error) {
 	t.Helper()
 	for _, e := range []error{runlog.ErrNotFound, runlog.ErrExists, runlog.ErrConflict, runlog.ErrFenced} {
@@ -100,16 +100,16 @@ func absent(t *testing.T, s runlog.Store) {
 	_, err = s.Op(ctx(), "none", "op")
 	wantErr(t, err, runlog.ErrNotFound)
 	if ops, err := s.Ops(ctx(), "none"); err != nil || len(ops) != 0 {
-		t.Fatalf("Ops = %v, %v", ops, err)
+		t.Fatalf("Ops = %v, %v, want an empty list and no error", ops, err)
 	}
 	if events, err := s.Events(ctx(), "none", ""); err != nil || len(events) != 0 {
-		t.Fatalf("Events = %v, %v", events, err)
+		t.Fatalf("Events = %v, %v, want an empty list and no error", events, err)
 	}
 	if runs, err := s.ListRuns(ctx(), runlog.Filter{}); err != nil || len(runs) != 0 {
-		t.Fatalf("ListRuns = %v, %v", runs, err)
+		t.Fatalf("ListRuns = %v, %v, want an empty list and no error", runs, err)
 	}
 	if head, err := s.Head(ctx(), stack("None")); err != nil || head != "" {
-		t.Fatalf("Head = %q, %v", head, err)
+		t.Fatalf("Head = %q, %v, want no run and no error", head, err)
 	}
 	create(t, s, header("r"))
 	_, err = s.Op(ctx(), "r", "op")
@@ -128,15 +128,15 @@ func headerRoundTrip(t *testing.T, s runlog.Store) {
 			Severity: diag.Warning, Summary: "w", Detail: "d", Stack: "App", LogicalID: "L", Path: "Properties.X", Next: "n",
 		}},
 	}
-	made := create(t, s, h)
+	created := create(t, s, h)
 	got, err := s.Header(ctx(), "r1")
 	if err != nil {
 		t.Fatal(err)
 	}
-	equal(t, "header", got, made)
+	equal(t, "header", got, created)
 	got.Version = 0
 	equal(t, "header without version", got, h)
-	got.Version = made.Version
+	got.Version = created.Version
 	got.Status = runlog.StatusOpen
 	got.Failure = nil
 	got.Diagnostics = nil
@@ -150,20 +150,20 @@ func headerRoundTrip(t *testing.T, s runlog.Store) {
 
 func createOnce(t *testing.T, s runlog.Store) {
 	h := header("r1")
-	made := create(t, s, h)
-	if made.Version == 0 {
+	created := create(t, s, h)
+	if created.Version == 0 {
 		t.Fatal("a created header has version 0")
 	}
 	other := h
 	other.Command = runlog.CommandDestroy
-	other.Version = made.Version
+	other.Version = created.Version
 	_, err := s.CreateRun(ctx(), other)
 	wantErr(t, err, runlog.ErrExists)
 	got, err := s.Header(ctx(), "r1")
 	if err != nil {
 		t.Fatal(err)
 	}
-	equal(t, "header after a refused creation", got, made)
+	equal(t, "header after a refused creation", got, created)
 }
 
 func raceCreate(t *testing.T, s runlog.Store) {
@@ -185,7 +185,7 @@ func updateVersions(t *testing.T, s runlog.Store) {
 	change.Decision = 1
 	second := update(t, s, change)
 	if second.Version == first.Version || second.Decision != 1 {
-		t.Fatalf("updated to %+v from version %d", second, first.Version)
+		t.Fatalf("updated to %+v from version %d, want a new version with decision 1", second, first.Version)
 	}
 	stale := first
 	stale.Decision = 99
@@ -201,7 +201,7 @@ func updateVersions(t *testing.T, s runlog.Store) {
 	equal(t, "header after a refused update", got, second)
 	second.Decision = 2
 	if third := update(t, s, second); third.Version == second.Version {
-		t.Fatal("the version stayed")
+		t.Fatal("got the same version after an update, want a new one")
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 )
 
 // maxInlineTemplate is the size in bytes of the largest template that a request can carry inline
@@ -75,7 +76,7 @@ func (c Client) Proposal(ctx context.Context, id string) (cfn.Proposal, error) {
 	}
 	for _, change := range changes {
 		r := change.ResourceChange
-		if r == nil || aws.ToString(r.ResourceType) == cfn.MetadataType {
+		if r == nil || resourcetype.IsMetadata(aws.ToString(r.ResourceType)) {
 			continue
 		}
 		if r.Action == types.ChangeActionRemove || r.Replacement == types.ReplacementTrue {

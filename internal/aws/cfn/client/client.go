@@ -15,6 +15,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -118,7 +119,7 @@ func (c Client) Resources(ctx context.Context, stack string) (map[string]string,
 		})
 	ids := map[string]string{}
 	for _, r := range all {
-		if aws.ToString(r.ResourceType) != cfn.MetadataType && r.ResourceStatus != types.ResourceStatusDeleteComplete {
+		if !resourcetype.IsMetadata(aws.ToString(r.ResourceType)) && r.ResourceStatus != types.ResourceStatusDeleteComplete {
 			ids[aws.ToString(r.LogicalResourceId)] = aws.ToString(r.PhysicalResourceId)
 		}
 	}

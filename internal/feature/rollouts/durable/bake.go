@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/flowcheck"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -23,9 +24,6 @@ import (
 
 // defaultBakeInterval is how often a bake step reads its alarms, unless it says otherwise.
 const defaultBakeInterval = 30 * time.Second
-
-// alarmTypes are the resource types that a bake step watches by default. Their physical ID is the alarm's name.
-var alarmTypes = []string{"AWS::CloudWatch::Alarm", "AWS::CloudWatch::CompositeAlarm"}
 
 // watched are the names of some alarms in the account and region of a target.
 type watched struct {
@@ -77,7 +75,7 @@ func (t *turn) bake(ctx context.Context, c builtin.Call) error {
 // alarmWasFiring is the failure code for an alarm that was already firing. It does not count against the version.
 const alarmWasFiring = "alarm_was_firing"
 
-// reading has the alarms that are not OK at one reading, and that don't end the bake early.
+// reading collects the alarms that one check found without data, or still firing since before the deploy. Neither ends the bake early.
 type reading struct{ noData, stillFiring []string }
 
 // watch reads some alarms once. It returns a *spec.Failure if one has fired or does not exist.
@@ -226,7 +224,7 @@ func (t *turn) alarmsIn(ctx context.Context, stack runlog.StackRef, found func(n
 	for _, name := range slices.Sorted(maps.Keys(f)) {
 		rec := f[name].record
 		for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
-			if r := rec.Resources[id]; slices.Contains(alarmTypes, r.ResourceType) {
+			if r := rec.Resources[id]; resourcetype.Of(r.ResourceType).IsAlarm {
 				found(r.PhysicalID, scales(rec, r))
 			}
 		}
@@ -238,6 +236,6 @@ func (t *turn) alarmsIn(ctx context.Context, stack runlog.StackRef, found func(n
 func scales(stack *state.Record, alarm *state.Resource) bool {
 	return strings.Contains(fmt.Sprint(alarm.Properties["AlarmActions"]), ":scalingPolicy:") || slices.ContainsFunc(alarm.Dependencies, func(id string) bool {
 		other := stack.Resources[id]
-		return other != nil && strings.HasSuffix(other.ResourceType, "::ScalingPolicy")
+		return other != nil && resourcetype.IsScalingPolicy(other.ResourceType)
 	})
 }

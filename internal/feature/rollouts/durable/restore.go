@@ -5,11 +5,11 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/internal/aws/cfn"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/model/restore"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -26,7 +26,7 @@ func (e *Engine) familyOf(ctx context.Context, stack runlog.StackRef, now observ
 	}
 	all := family{stack.Name: now}
 	for id, r := range now.record.Resources {
-		if r.ResourceType != cfn.NestedType {
+		if !resourcetype.IsStack(r.ResourceType) {
 			continue
 		}
 		nested := stack

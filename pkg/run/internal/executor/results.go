@@ -7,10 +7,10 @@ import (
 	"maps"
 
 	"github.com/slipway-cdk/slipway/internal/model/customresource"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -90,7 +90,7 @@ func (e Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.Op
 			op.Action = string(plan.ActionReplace)
 		}
 	}
-	if input.Operation.Type == nested.Type && plan.RoleOf(input.Operation.ID).Undo && len(p.Attributes) == 0 {
+	if resourcetype.IsStack(input.Operation.Type) && plan.RoleOf(input.Operation.ID).Undo && len(p.Attributes) == 0 {
 		// No deploy of this nested stack has resolved its outputs yet, so the next deploy must update it.
 		after.UnsettledProperties = []string{"TemplateURL"}
 	}

@@ -14,7 +14,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/secret"
@@ -74,7 +73,7 @@ func (c *checker) compareResources(d *stackDraft, attached map[string][]*state.R
 		}
 		listed := tasks.CheckedResource{Resource: planner.ResourceAddress(d.Name, id), Type: want.Type, Route: "none"}
 		switch {
-		case want.Type == nested.Type:
+		case resourcetype.IsStack(want.Type):
 			listed.Route = "nested"
 		case provider.IsCustom(want.Type):
 			listed.Route = "handler"
@@ -83,7 +82,7 @@ func (c *checker) compareResources(d *stackDraft, attached map[string][]*state.R
 			listed.Read = want.Located.err == nil
 		}
 		// The ID of a nested stack changes by design, and so do those that CloudFormation makes up. That matters only if they are used.
-		ownID := want.Type == nested.Type || listed.Read && want.Located.search.Derived() != ""
+		ownID := resourcetype.IsStack(want.Type) || listed.Read && want.Located.search.Derived() != ""
 		if ownID && referred[id] || listed.Read && !ownID {
 			c.compareRef(d, id)
 		}

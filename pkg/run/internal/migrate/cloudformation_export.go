@@ -146,7 +146,7 @@ func (h *handover) step(ctx context.Context, name string, n int, c cfn.Change) (
 		return false, h.foreign(s)
 	}
 	for _, r := range c.Imports {
-		if r.Type != cfn.NestedType {
+		if !resourcetype.IsStack(r.Type) {
 			continue
 		}
 		inner, err := h.cfn.Stack(ctx, r.Identifier["StackId"]) // The plan has only the stack's name.
@@ -190,7 +190,7 @@ func dropPolicies(ctx context.Context, family []*statecmd.Stack) (done bool, err
 	for _, st := range family {
 		for _, id := range slices.Sorted(maps.Keys(st.Working.Record.Resources)) {
 			r := st.Working.Record.Resources[id]
-			if r.ResourceType != resourcetype.IAMPolicy {
+			if !resourcetype.Of(r.ResourceType).CopiedOnExport {
 				continue
 			}
 			p, req, err := st.Call(id, r)

@@ -53,7 +53,7 @@ func exportAction(r *state.Resource) string {
 	switch {
 	case provider.IsCustom(r.ResourceType), resourcetype.Of(r.ResourceType).RecreatedOnExport:
 		return tasks.Recreated
-	case !embedded || t.Provisionable || r.ResourceType == cfn.NestedType:
+	case !embedded || t.Provisionable || resourcetype.IsStack(r.ResourceType):
 		return tasks.Exported
 	}
 	return ""
@@ -145,7 +145,7 @@ func (h *handover) blockers(d *stackDraft) (refused diag.Diagnostics) {
 			add(id, "CloudFormation can't import "+r.ResourceType, "Deploy the app without it, export, and add it again with cdk deploy.")
 		case provider.IsCustom(r.ResourceType) && !h.in.Custom:
 			add(id, "CloudFormation can't import a custom resource", "Pass --recreate-custom-resources if its handler can take another Create.")
-		case r.ResourceType == cfn.NestedType && d.Requested.Passed != nil:
+		case resourcetype.IsStack(r.ResourceType) && d.Requested.Passed != nil:
 			// https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/resource-import-nested-stacks.html
 			add(id, "CloudFormation imports one level of nested stacks", "Move its resources up with `slipway refactor` first.")
 		}

@@ -76,7 +76,7 @@ func (t templates) retaining(stamp string) map[string]any {
 	childObject(doc, "Metadata")[stampKey] = stamp
 	for id, r := range cfn.Section(doc, "Resources") {
 		r["DeletionPolicy"], r["UpdateReplacePolicy"] = "Retain", "Retain"
-		if r["Type"] == resourcetype.IAMPolicy {
+		if typeName, _ := r["Type"].(string); resourcetype.Of(typeName).CopiedOnExport {
 			// CloudFormation can't create a policy whose name the role already has. With a temporary copy, the role never lacks its
 			// permissions.
 			r["DeletionPolicy"], childObject(r, "Properties")["PolicyName"] = "Delete", "slipway-export-"+runstore.Digest(t.Name, id)[:16]

@@ -6,7 +6,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -24,7 +24,7 @@ func (w *drafter) batches(d *stackDraft, order []string) [][]string {
 		at := 0
 		for _, ref := range d.Input.Dependencies[id] {
 			// DependsOn does not matter to a read, but a nested stack may import an export of the one before it.
-			if ref.Kind != template.RefDependsOn || d.Wanted[id].Type == nested.Type {
+			if ref.Kind != template.RefDependsOn || resourcetype.IsStack(d.Wanted[id].Type) {
 				at = max(at, after[ref.Target])
 			}
 		}
@@ -47,7 +47,7 @@ func (w *drafter) prepare(ctx context.Context, d *stackDraft, batch []string) er
 	var group errgroup.Group
 	group.SetLimit(concurrentReads)
 	for _, id := range batch {
-		if want := d.Wanted[id]; w.Prepare != nil && want.Type != nested.Type {
+		if want := d.Wanted[id]; w.Prepare != nil && !resourcetype.IsStack(want.Type) {
 			group.Go(func() error {
 				w.Prepare(ctx, d, want)
 				return nil

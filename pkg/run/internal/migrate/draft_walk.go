@@ -8,12 +8,12 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
@@ -205,7 +205,7 @@ func (w *drafter) resource(ctx context.Context, d *stackDraft, want *wantedResou
 	switch {
 	case r != nil && r.ResourceType != want.Type:
 		return nil, nil // a deploy replaces it
-	case want.Type == nested.Type && (r == nil || statecmd.IsNested(r)):
+	case resourcetype.IsStack(want.Type) && (r == nil || statecmd.IsNested(r)):
 		return w.nested(ctx, d, want, r)
 	case r != nil || w.Claim == nil:
 		return r, nil
@@ -263,7 +263,7 @@ func (d *stackDraft) readable(want *wantedResource, r *state.Resource) intrinsic
 	seen.Attributes = collections.Merge(seen.Attributes)
 	for _, name := range want.Read {
 		_, there := secret.At(r.Attributes, strings.Split(name, "."))
-		missing := !there && r.Attributes[name] == nil && (provider.IsCustom(want.Type) || want.Type == nested.Type)
+		missing := !there && r.Attributes[name] == nil && (provider.IsCustom(want.Type) || resourcetype.IsStack(want.Type))
 		if missing || secrets.HasMask(r.Attributes[name]) {
 			seen.Attributes[name] = intrinsic.Unknown{Refs: []string{want.LogicalID + "." + name}}
 		}

@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -114,7 +114,7 @@ func (im importer) checkUnusedEntries(ctx context.Context, root *stackDraft) err
 		for _, id := range slices.Sorted(maps.Keys(d.Wanted)) {
 			selector, given := im.selector(d, d.Wanted[id])
 			recorded := d.Working.Record.Resources[id]
-			if given && d.Wanted[id].Type == nested.Type {
+			if given && resourcetype.IsStack(d.Wanted[id].Type) {
 				refused = append(refused, d.Refusal(id, id+" is a nested stack", "Name its resources: "+planner.ResourceAddress(d.Name, id)+"/ID.")...)
 				continue
 			}

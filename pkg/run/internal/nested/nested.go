@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -26,9 +27,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Type is the resource type of nested stacks.
-const Type = runstore.NestedStack
-
 // OutputPrefix is the prefix of the attributes through which a parent reads the outputs of a nested stack.
 const OutputPrefix = "Outputs."
 
@@ -37,7 +35,7 @@ const codeStackFailed = "StackFailed"
 
 // RunsHeldCleanup reports whether an operation runs the cleanup that the update of a nested stack has held back.
 func RunsHeldCleanup(op plan.Operation) bool {
-	return op.Type == Type && op.Speculative && op.Action == plan.ActionDelete && plan.RoleOf(op.ID) == (plan.Role{Old: true})
+	return resourcetype.IsStack(op.Type) && op.Speculative && op.Action == plan.ActionDelete && plan.RoleOf(op.ID) == (plan.Role{Old: true})
 }
 
 // RunOf returns the ID of the child run for the step of the parent run that has the given idempotency token.
@@ -131,7 +129,7 @@ type withNested struct {
 
 // For implements workingstate.Providers.
 func (a withNested) For(typeName string, recorded provider.Route, properties []string) (provider.Provider, provider.Route, error) {
-	if typeName == Type && recorded != provider.RouteCloudControl {
+	if resourcetype.IsStack(typeName) && recorded != provider.RouteCloudControl {
 		return a.own, provider.RouteSDK, nil
 	}
 	return a.Providers.For(typeName, recorded, properties)

@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/model/customresource"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -24,7 +24,7 @@ func (c *comparison) planCustomResources(context.Context) error {
 	for i, change := range c.result.Changes {
 		was := workingstate.Entry(c.working.Persisted, change.LogicalID)
 		switch {
-		case provider.IsCustom(change.OldType), change.OldType == nested.Type:
+		case provider.IsCustom(change.OldType), resourcetype.IsStack(change.OldType):
 			if !change.Retain {
 				c.add(refuseTypeChange(change, options.Severity()))
 			}

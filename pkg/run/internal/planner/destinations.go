@@ -191,16 +191,16 @@ func creatorOf(t asset.Target, plans []*Stack) int {
 
 // creates reports whether the plan creates a bucket or repository with the target's name.
 func (p *Stack) creates(t asset.Target) bool {
-	typeName := resourcetype.S3Bucket
+	stores := func(typeName string) bool { return resourcetype.Of(typeName).StoresFiles }
 	property := "BucketName"
 	name := t.Bucket
 	if t.Repository != "" {
-		typeName = resourcetype.ECRRepository
+		stores = func(typeName string) bool { return resourcetype.Of(typeName).StoresImages }
 		property = "RepositoryName"
 		name = t.Repository
 	}
 	return slices.ContainsFunc(p.View.Changes, func(c diff.Change) bool {
-		if c.Type != typeName || c.Action != diff.ActionCreate && c.Action != diff.ActionReplace {
+		if !stores(c.Type) || c.Action != diff.ActionCreate && c.Action != diff.ActionReplace {
 			return false
 		}
 		given, _ := p.desired[c.LogicalID][property].(string)

@@ -3,7 +3,7 @@ package planner
 import (
 	"context"
 
-	"github.com/slipway-cdk/slipway/internal/aws/cfn"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -63,7 +63,7 @@ func (p *Stack) display(from *origins, planRun string) {
 func (p *Stack) nameRetained() {
 	for i, c := range p.View.Changes {
 		retains := c.Retain || c.MayReplace && !c.DeleteFirst && c.UpdateReplacePolicy == "Retain"
-		if retains && c.HeldBy == "" && c.Type != cfn.MetadataType {
+		if retains && c.HeldBy == "" && !resourcetype.IsMetadata(c.Type) {
 			p.View.Changes[i].RetainedID = p.physicalID(c)
 			p.file.Retained = append(p.file.Retained, c.LogicalID)
 		}

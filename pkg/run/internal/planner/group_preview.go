@@ -9,7 +9,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/slipway-cdk/slipway/internal/aws/cfn"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
@@ -76,7 +75,7 @@ func (planner Planner) findLeftovers(ctx context.Context, s request.Stack, ws *w
 		}
 	}
 	maps.DeleteFunc(found, func(key string, old state.OldHalf) bool {
-		return tracked[key] || old.Resource == nil || old.Resource.ResourceType == cfn.MetadataType
+		return tracked[key] || old.Resource == nil || resourcetype.IsMetadata(old.Resource.ResourceType)
 	})
 	if err := planner.dropTakenOver(ctx, s, found); err != nil {
 		return err
@@ -147,7 +146,7 @@ func (p *Stack) dispose(ws *workingstate.State) {
 			ops[i].Policy = ""
 		}
 		source, logs := ws.Group.LogGroups[op.PhysicalID]
-		if !logs || op.Type != resourcetype.LogGroup || op.LogicalID != source.LogicalID+logsSuffix || !plan.RoleOf(op.ID).Old {
+		if !logs || !resourcetype.IsLogGroup(op.Type) || op.LogicalID != source.LogicalID+logsSuffix || !plan.RoleOf(op.ID).Old {
 			continue
 		}
 		writers := []string{source.LogicalID}

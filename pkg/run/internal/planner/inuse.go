@@ -2,7 +2,6 @@ package planner
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -29,7 +28,7 @@ func DeletesInUse(rec *state.Record, user string, ops []plan.Operation) []plan.O
 	var deletes []plan.Operation
 	for _, op := range ops {
 		r := rec.Resources[op.LogicalID]
-		attached := r != nil && isGrant(r.ResourceType) && slices.ContainsFunc(r.Dependencies, func(id string) bool { return used[id] })
+		attached := r != nil && resourcetype.IsAttachedGrant(r.ResourceType) && slices.ContainsFunc(r.Dependencies, func(id string) bool { return used[id] })
 		if op.Action == plan.ActionDelete && (used[op.LogicalID] || attached) {
 			deletes = append(deletes, op)
 		}
@@ -47,7 +46,7 @@ func grantFirst(p *plan.Plan) {
 			continue
 		}
 		for policy := range ops {
-			if ops[policy].Action != plan.ActionCreate || !isGrant(ops[policy].Type) || !slices.Contains(ops[policy].DependsOn, ops[user].ID) {
+			if ops[policy].Action != plan.ActionCreate || !resourcetype.IsAttachedGrant(ops[policy].Type) || !slices.Contains(ops[policy].DependsOn, ops[user].ID) {
 				continue
 			}
 			wasUser := ops[user].DependsOn
@@ -59,11 +58,6 @@ func grantFirst(p *plan.Plan) {
 			}
 		}
 	}
-}
-
-func isGrant(typeName string) bool {
-	return !strings.HasSuffix(typeName, "ScalingPolicy") &&
-		slices.ContainsFunc([]string{"Policy", "Permission", "Ingress", "Egress"}, func(end string) bool { return strings.HasSuffix(typeName, end) })
 }
 
 // WorthWaiting reports whether the deletes justify waiting for a service or distribution to stabilize. Task definitions alone don't: every

@@ -11,7 +11,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
@@ -93,9 +92,9 @@ func (c *comparison) postponedEarlier(cleanup []plan.Operation) map[string][]pla
 // deletesUsedBy returns the deletes that must not come before an operation has taken full effect, except those of earlier deploys.
 func (c *comparison) deletesUsedBy(op plan.Operation, cleanup, earlier []plan.Operation) []plan.Operation {
 	switch {
-	case c.working.Persisted == nil, !resourcetype.Of(op.Type).ServesOldConfiguration && op.Type != nested.Type:
+	case c.working.Persisted == nil, !resourcetype.Of(op.Type).ServesOldConfiguration && !resourcetype.IsStack(op.Type):
 		return nil
-	case op.Action == plan.ActionCreate && op.Type == nested.Type:
+	case op.Action == plan.ActionCreate && resourcetype.IsStack(op.Type):
 		return nil
 	case op.Action == plan.ActionCreate:
 		// It may be the same service under a new logical ID.

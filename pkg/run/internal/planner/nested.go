@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -53,7 +54,7 @@ func nestedIn(v *secrets.Places, rec *state.Record, result diff.Result) ([]neste
 	live := map[string]bool{}
 	for _, id := range v.Template.Order {
 		r := v.Template.Resources[id]
-		if r == nil || r.Type != nested.Type || !v.Template.Live(id, v.Unmarked.Conditions) {
+		if r == nil || !resourcetype.IsStack(r.Type) || !v.Template.Live(id, v.Unmarked.Conditions) {
 			continue
 		}
 		live[id] = true
@@ -71,7 +72,7 @@ func nestedIn(v *secrets.Places, rec *state.Record, result diff.Result) ([]neste
 		return found, diags
 	}
 	for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
-		if rec.Resources[id].ResourceType != nested.Type || live[id] {
+		if !resourcetype.IsStack(rec.Resources[id].ResourceType) || live[id] {
 			continue
 		}
 		i := slices.IndexFunc(result.Changes, func(c diff.Change) bool { return c.LogicalID == id })
@@ -377,7 +378,7 @@ func destroys(req request.Request) bool {
 func (p *Stack) goneNested() []nestedStack {
 	var out []nestedStack
 	for _, c := range p.View.Changes {
-		if c.Type == nested.Type && (c.Leftover == "" || workingstate.Entry(p.current, c.LogicalID) == nil) {
+		if resourcetype.IsStack(c.Type) && (c.Leftover == "" || workingstate.Entry(p.current, c.LogicalID) == nil) {
 			out = append(out, nestedStack{logicalID: c.LogicalID, gone: true, retained: c.Retain})
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -23,7 +24,7 @@ func (c *comparison) withNestedCleanups(p plan.Plan) plan.Plan {
 	var out []plan.Operation
 	for _, op := range p.Operations {
 		entry := workingstate.Entry(c.working.Persisted, op.LogicalID)
-		if op.Action != plan.ActionUpdate || op.Type != nested.Type || entry == nil {
+		if op.Action != plan.ActionUpdate || !resourcetype.IsStack(op.Type) || entry == nil {
 			continue
 		}
 		out = append(out, plan.Operation{

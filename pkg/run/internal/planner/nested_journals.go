@@ -5,9 +5,9 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -48,7 +48,7 @@ func (planner Planner) nestedJournals() NestedJournals {
 func (p NestedJournals) Write(ctx context.Context, ops map[string]runlog.Op) error {
 	for _, id := range slices.Sorted(maps.Keys(ops)) {
 		op := ops[id]
-		if op.Type != nested.Type || op.ChildRun == "" || op.Status != runlog.OpSucceeded || plan.RoleOf(id) != (plan.Role{}) || op.Action == string(plan.ActionDelete) {
+		if !resourcetype.IsStack(op.Type) || op.ChildRun == "" || op.Status != runlog.OpSucceeded || plan.RoleOf(id) != (plan.Role{}) || op.Action == string(plan.ActionDelete) {
 			continue
 		}
 		if undo := ops[id+plan.UndoSuffix]; undo.Status == runlog.OpSucceeded && undo.ChildRun != "" {

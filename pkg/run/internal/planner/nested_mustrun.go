@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
@@ -34,7 +35,7 @@ func (c *comparison) mustRun() map[string]bool {
 
 func (c *comparison) nestedStacks() (ids []string) {
 	for id, r := range c.template.Resources {
-		if r.Type == nested.Type {
+		if resourcetype.IsStack(r.Type) {
 			ids = append(ids, id)
 		}
 	}

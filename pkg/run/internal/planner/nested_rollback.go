@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
@@ -17,7 +18,7 @@ import (
 // nestedInReplay finds the nested stacks that a rollback reverts or deletes, so that its plan can show what happens inside them.
 func nestedInReplay(replay plan.Replay) (found []nestedStack) {
 	for _, op := range replay.Plan.Operations {
-		if op.Type != nested.Type || plan.RoleOf(op.ID) != (plan.Role{Undo: true}) || op.Action == plan.ActionRecord {
+		if !resourcetype.IsStack(op.Type) || plan.RoleOf(op.ID) != (plan.Role{Undo: true}) || op.Action == plan.ActionRecord {
 			continue
 		}
 		at := slices.IndexFunc(found, func(n nestedStack) bool { return n.logicalID == op.LogicalID })

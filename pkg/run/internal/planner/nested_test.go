@@ -6,9 +6,9 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -77,7 +77,7 @@ func TestANestedStackThatBecomesSomethingElseIsGone(t *testing.T) {
 		t.Fatal(err)
 	}
 	rec := workingstate.CopyRecord(nil, runlog.StackRef{Name: "Parent"})
-	rec.Resources["Kid"] = &state.Resource{ResourceType: nested.Type}
+	rec.Resources["Kid"] = &state.Resource{ResourceType: resourcetype.Stack}
 	v := &secrets.Places{Template: parsed}
 	found, diags := nestedIn(v, rec, diff.Result{Changes: []diff.Change{{LogicalID: "Kid", Action: diff.ActionReplace, Retain: true}}})
 	if len(found) != 1 || !found[0].gone || !found[0].retained || len(diags) > 0 {

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/aws/cfn"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/model/restore"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
@@ -15,7 +15,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner/needs"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -90,7 +89,7 @@ func (planner Planner) resourcesOf(o request.Options, p *Stack) []needs.Resource
 	for _, old := range p.unused {
 		existing(old.LogicalID, old.Resource, diff.ActionDelete)
 	}
-	return slices.DeleteFunc(all, func(r needs.Resource) bool { return r.Type == nested.Type || r.Type == cfn.MetadataType })
+	return slices.DeleteFunc(all, func(r needs.Resource) bool { return resourcetype.IsStack(r.Type) || resourcetype.IsMetadata(r.Type) })
 }
 
 // pendingSecrets returns the unknown values whose expressions build a dynamic reference to Secrets Manager.

@@ -5,10 +5,10 @@ import (
 	"path"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 )
 
@@ -29,7 +29,7 @@ func (c *comparison) toRecreate() (map[string]string, diag.Diagnostics) {
 		before := workingstate.Entry(c.working.Persisted, id)
 		switch {
 		case before == nil || ResourceAddress(c.stack.Name, id) != address || routes[id] != "":
-		case before.ResourceType == nested.Type:
+		case resourcetype.IsStack(before.ResourceType):
 			diags = append(diags, diag.Diagnostic{
 				Severity: diag.Error, LogicalID: id, Summary: "a nested stack can't be recreated as a whole", Next: "Name its resources: --recreate " + address + "/ID.",
 			})

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcepolicy"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -39,8 +40,6 @@ func ResolveResourcePolicy(resolver *intrinsic.Resolver, res *template.Resource,
 	return follow, ignored, nil
 }
 
-const waitCondition = "AWS::CloudFormation::WaitCondition"
-
 // resourcePolicies reports an error for each invalid CreationPolicy or UpdatePolicy, and warns if a change will not follow its policy.
 func (c *comparison) resourcePolicies() (diags diag.Diagnostics) {
 	resolver := sync.OnceValue(func() *intrinsic.Resolver { return intrinsic.NewResolver(c.places.Scope()) })
@@ -53,7 +52,7 @@ func (c *comparison) resourcePolicies() (diags diag.Diagnostics) {
 		diags = append(diags, c.checkInit(resolver, res)...)
 		diags = append(diags, suggestUpgrade(resolver, res, change)...)
 		switch {
-		case creates && res.Type == waitCondition:
+		case creates && resourcetype.IsWaitCondition(res.Type):
 			diags = append(diags, c.waitCondition(res)...)
 		case creates && res.CreationPolicy != nil:
 			diags = append(diags, c.resourcePolicy(resolver(), res, "CreationPolicy", res.CreationPolicy)...)

@@ -79,7 +79,7 @@ func (c *comparison) findReusable(ctx context.Context, part restore.Stack) error
 	for _, id := range slices.Sorted(maps.Keys(candidates)) {
 		r := candidates[id]
 		wanted := c.template.Live(id, c.facts.Conditions) && c.template.Resources[id].Type == r.ResourceType
-		if !wanted || r.ResourceType == runstore.NestedStack || workingstate.SameResource(c.working.Record.Resources[id], r) {
+		if !wanted || resourcetype.IsStack(r.ResourceType) || workingstate.SameResource(c.working.Record.Resources[id], r) {
 			continue
 		}
 		live, err := c.Live.Probe(ctx, c.stack.StackRef, r)
@@ -217,7 +217,7 @@ func (c *comparison) reportRestore(context.Context) error {
 func (c *comparison) checkRecreated(change diff.Change, version *restore.Snapshot) {
 	id := change.LogicalID
 	// The template has the whole content of an SSM parameter, so a new one is not empty.
-	stateful := diff.Stateful(&state.Resource{ResourceType: change.Type}) && change.Type != resourcetype.SSMParameter
+	stateful := diff.Stateful(&state.Resource{ResourceType: change.Type}) && !resourcetype.Of(change.Type).ValueInTemplate
 	switch {
 	case stateful && version == nil:
 		c.differs(id, "it is created empty, because the version has no record of its resources; `slipway import` can bring a retained one back")

@@ -12,7 +12,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/coverage"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/schema"
@@ -81,7 +80,7 @@ func PrefersCloudControl(o request.Options, logicalID, typeName string) bool {
 		return false
 	}
 	t, known := schema.Lookup(typeName)
-	return known && t.Provisionable && typeName != nested.Type && !provider.IsCustom(typeName) && !resourcetype.HandlersOf(typeName).NeedsSDK
+	return known && t.Provisionable && !resourcetype.IsStack(typeName) && !provider.IsCustom(typeName) && !resourcetype.HandlersOf(typeName).NeedsSDK
 }
 
 // route returns the route through which a resource with the given properties is created or updated.

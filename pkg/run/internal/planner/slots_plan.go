@@ -7,12 +7,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/model/slot"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -168,7 +168,7 @@ func (c *comparison) wantedSlots() map[string]wantedSlot {
 		if slot.Occupies(r.Type) {
 			w.Properties, w.ConstructPath = maps.Clone(properties), from.of(id).ConstructPath
 			w.ReadsNested = slices.ContainsFunc(w.Dependencies, func(on string) bool {
-				return workingstate.TypeOf(workingstate.Entry(c.working.Persisted, on)) == nested.Type
+				return resourcetype.IsStack(workingstate.TypeOf(workingstate.Entry(c.working.Persisted, on)))
 			})
 			for name, value := range properties {
 				w.Properties[name] = c.withPlaceholders(value, r.Properties[name], id+"."+name)

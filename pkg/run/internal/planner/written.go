@@ -18,7 +18,7 @@ import (
 func writes(v *secrets.Places, rec *state.Record, result diff.Result) map[string]resolver.Written {
 	out := map[string]resolver.Written{}
 	for _, c := range result.Changes {
-		if c.Type != resourcetype.SSMParameter && c.Type != resourcetype.Secret || c.RecordOnly || c.Action == diff.ActionNone {
+		if !resourcetype.Of(c.Type).ReadByName || c.RecordOnly || c.Action == diff.ActionNone {
 			continue
 		}
 		if before := workingstate.Entry(rec, c.LogicalID); before != nil && c.Action != diff.ActionUpdate && !c.Retain {
@@ -30,7 +30,7 @@ func writes(v *secrets.Places, rec *state.Record, result diff.Result) map[string
 			continue
 		}
 		w := resolver.Written{By: v.Stack.ID()}
-		if c.Type == resourcetype.SSMParameter {
+		if resourcetype.Of(c.Type).ValueInTemplate {
 			w.Text, w.Known = plainText(result, c.LogicalID)
 		}
 		out[resolver.NameOf(v.Stack.StackRef, c.Type, name)] = w

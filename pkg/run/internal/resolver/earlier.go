@@ -120,11 +120,7 @@ func (e *EarlierStacks) ReferredTo(s request.Stack, desired map[string]map[strin
 		}
 		refs, _ := intrinsic.DynamicReferences(desired[id], "") // malformed references are rejected when they are resolved
 		for _, ref := range refs {
-			typeName := resourcetype.SSMParameter
-			if ref.Service == "secretsmanager" {
-				typeName = resourcetype.Secret
-			}
-			if w, ok := e.written[NameOf(s.StackRef, typeName, ref.Name)]; ok {
+			if w, ok := e.written[NameOf(s.StackRef, resourcetype.Referenced(ref.Service), ref.Name)]; ok {
 				by = append(by, w.By)
 			}
 		}
@@ -171,7 +167,7 @@ func (g Gatherer) MarkPending(ctx context.Context, s request.Stack, earlier *Ear
 	resolver := intrinsic.NewResolver(&intrinsic.Scope{Template: t, Pseudo: intrinsic.PseudoFor(s.Account, s.Region, s.Name)})
 	for _, r := range t.Resources {
 		earlier.custom[runstore.StackID(s.StackRef)] = earlier.custom[runstore.StackID(s.StackRef)] || provider.IsCustom(r.Type)
-		if r.Type != resourcetype.SSMParameter && r.Type != resourcetype.Secret {
+		if !resourcetype.Of(r.Type).ReadByName {
 			continue
 		}
 		if v, err := resolver.Resolve(r.Properties["Name"], "Properties.Name"); err == nil {

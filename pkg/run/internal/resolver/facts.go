@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/model/restore"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
@@ -298,7 +299,7 @@ func PseudoOf(s request.Stack, rec *state.Record) intrinsic.Pseudo {
 // namedAfter reports whether a resource of a nested stack uses the name that cdkd gives the stack.
 func namedAfter(rec *state.Record, name string) bool {
 	for _, r := range rec.Resources {
-		if r.ResourceType == runstore.NestedStack {
+		if resourcetype.IsStack(r.ResourceType) {
 			continue // the ID of a nested stack always contains that name
 		}
 		text, err := format.Marshal([]any{r.PhysicalID, r.Properties})

@@ -3,15 +3,15 @@ package resolver
 import (
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diff"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 func TestANestedStackKeepsTheNameThatCdkdHasNamedThingsAfter(t *testing.T) {
-	for typeName, want := range map[string]string{"AWS::SNS::Topic": "App~Kid", runstore.NestedStack: "App-Kid"} {
+	for typeName, want := range map[string]string{"AWS::SNS::Topic": "App~Kid", resourcetype.Stack: "App-Kid"} {
 		rec := &state.Record{Resources: map[string]*state.Resource{"R": {ResourceType: typeName, PhysicalID: "App~Kid-R"}}}
 		if got := PseudoOf(request.Stack{StackRef: runlog.StackRef{Name: "App~Kid"}}, rec).StackName; got != want {
 			t.Errorf("with a %s it is called %s, want %s", typeName, got, want)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -103,8 +104,7 @@ func (s SharedPaces) apply(doc pacesDocument, before, after map[string]plan.Pace
 
 // name returns a service's key in the document.
 func (s SharedPaces) name(service string) string {
-	switch service {
-	case "IAM", "Route53", "CloudFront", "Organizations":
+	if resourcetype.IsGlobalService(service) {
 		return service
 	}
 	return s.Region + "/" + service

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -102,9 +103,5 @@ func (w Wave) LinkInput(done []runlog.Op) (in OperationInput, err error) {
 
 // GrantsAccess reports whether resources of a type decide what a role or a service may do.
 func GrantsAccess(typeName string) bool {
-	switch pace.Service(typeName) {
-	case "IAM", "KMS":
-		return true
-	}
-	return false
+	return resourcetype.IsAccessService(pace.Service(typeName))
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/model/customresource"
 	"github.com/slipway-cdk/slipway/internal/model/ownstack"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -120,14 +121,11 @@ type OperationInput struct {
 	Sources []any `json:"-"`
 }
 
-// NestedStack is the resource type of nested stacks.
-const NestedStack = "AWS::CloudFormation::Stack"
-
 // Nested reports whether the operation is a nested stack that Slipway deploys itself. Its properties are passed on with their references
 // to secrets, which are resolved only for the resource that uses them. It returns false for a real CloudFormation stack, such as one that
 // receives signals.
 func (in OperationInput) Nested() bool {
-	return in.Operation.Type == NestedStack && in.Route != provider.RouteCloudControl
+	return resourcetype.IsStack(in.Operation.Type) && in.Route != provider.RouteCloudControl
 }
 
 // Recordable returns the properties with their secrets masked, as they may be stored in the state.

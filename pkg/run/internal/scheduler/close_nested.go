@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
@@ -41,7 +42,7 @@ func (c Closer) countNested(ctx context.Context, ops map[string]runlog.Op) (all 
 // one.
 func (c Closer) dropNested(ctx context.Context, ref runlog.StateAddress, rec *state.Record) error {
 	for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
-		if rec.Resources[id].ResourceType != nested.Type {
+		if !resourcetype.IsStack(rec.Resources[id].ResourceType) {
 			continue
 		}
 		inner := nested.StateOf(ref, id)

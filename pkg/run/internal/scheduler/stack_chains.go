@@ -10,7 +10,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 )
 
@@ -54,7 +53,7 @@ func (s *StackTurn) chain(ctx context.Context, heads []string, failed bool) (lin
 // link prepares an operation that follows another one in a chain. It returns false if the operation needs a turn of its own. That is also
 // the answer to any error, which that turn then reports.
 func (s *StackTurn) link(ctx context.Context, before, planned plan.Operation) (link runstore.Link, ok bool) {
-	if before.Type == nested.Type || planned.Type == nested.Type || plan.RoleOf(before.ID).Old || plan.RoleOf(planned.ID).Old {
+	if resourcetype.IsStack(before.Type) || resourcetype.IsStack(planned.Type) || plan.RoleOf(before.ID).Old || plan.RoleOf(planned.ID).Old {
 		return link, false
 	}
 	switch current := s.before(planned); {

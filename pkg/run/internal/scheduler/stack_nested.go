@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
@@ -87,7 +88,7 @@ func (s *StackTurn) followNested(ctx context.Context) (again []step.Item, err er
 // wave must be stored already.
 func (s *StackTurn) startNested(ctx context.Context, items []step.Item) ([]step.Item, error) {
 	for i, it := range items {
-		if it.Type != nested.Type {
+		if !resourcetype.IsStack(it.Type) {
 			continue
 		}
 		in, err := s.Waves.Operation(ctx, s.Header.RunID, s.Number, it.Op)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
@@ -105,7 +106,7 @@ func (s *StackTurn) createdAnother(planned plan.Operation, current *state.Resour
 // unfinishedUser returns a nested stack that has failed without reverting its changes, and that depends on what an operation of the
 // automatic rollback would delete. It returns "" if there is none.
 func (s *StackTurn) unfinishedUser(planned plan.Operation) string {
-	if s.Undo == nil || planned.Action != plan.ActionDelete && planned.Type != runstore.NestedStack {
+	if s.Undo == nil || planned.Action != plan.ActionDelete && !resourcetype.IsStack(planned.Type) {
 		return ""
 	}
 	if s.unfinished == nil {

@@ -3,7 +3,6 @@ package scheduler
 import (
 	"context"
 
-	"github.com/slipway-cdk/slipway/internal/model/resourcepolicy"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -61,7 +60,7 @@ func setResourcePolicy(resolver *intrinsic.Resolver, res *template.Resource, in 
 // setRollbackPolicy gives the rollback of an Auto Scaling group the UpdatePolicy of the run's template, so that the instances which the
 // update launched are replaced again. A Lambda alias gets no policy, and is switched back immediately.
 func (s *StackTurn) setRollbackPolicy(ctx context.Context, in *runstore.OperationInput) error {
-	if s.tmpl == nil || in.Operation.Type != resourcepolicy.Group || in.Operation.Action != plan.ActionUpdate {
+	if s.tmpl == nil || !resourcetype.Of(in.Operation.Type).Policies.LaunchesInstances || in.Operation.Action != plan.ActionUpdate {
 		return nil
 	}
 	res := s.tmpl.Resources[in.Operation.LogicalID]

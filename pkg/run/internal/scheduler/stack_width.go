@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 )
 
 // narrow limits a wave to the run's slots, and returns the operations that it has left out. Starts come first, and then the
@@ -16,7 +16,7 @@ func (s *StackTurn) narrow(next plan.Wave) (_ plan.Wave, left []string) {
 		return next, nil
 	}
 	noRoom := func(id string) bool {
-		if s.byID[id].Type == nested.Type {
+		if resourcetype.IsStack(s.byID[id].Type) {
 			return false
 		}
 		if room--; room < 0 {

@@ -8,12 +8,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
@@ -27,7 +27,7 @@ func Responders(changes []diff.Change) map[string]bool {
 		case diff.ActionCreate, diff.ActionUpdate, diff.ActionReplace:
 			credential, once := provider.SecretAttribute(c.Type)
 			returnsCredential := credential != "" && (!once || c.Action != diff.ActionUpdate)
-			responders[c.LogicalID] = !c.Speculative && (returnsCredential || provider.IsCustom(c.Type) || c.Type == runstore.NestedStack)
+			responders[c.LogicalID] = !c.Speculative && (returnsCredential || provider.IsCustom(c.Type) || resourcetype.IsStack(c.Type))
 		}
 	}
 	return responders
@@ -50,7 +50,7 @@ func (pl *Places) secretAttribute(name string) string {
 func (pl *Places) isNestedOutput(name string) bool {
 	id, _, _ := strings.Cut(name, ".")
 	r := pl.Template.Resources[id]
-	return r != nil && r.Type == runstore.NestedStack
+	return r != nil && resourcetype.IsStack(r.Type)
 }
 
 // RevealAttributes returns the resources with their sealed attributes, and with the secret attributes that the run's operations have

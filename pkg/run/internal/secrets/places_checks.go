@@ -59,7 +59,7 @@ func (pl *Places) CheckSSMValueReads(result diff.Result, references map[string][
 	for _, id := range slices.Sorted(maps.Keys(written)) {
 		for _, ref := range references[id] {
 			target := pl.Template.Resources[ref.Target]
-			if target == nil || target.Type != resourcetype.SSMParameter || ref.Attribute != attribute || !strings.HasPrefix(ref.Path, "Properties") {
+			if target == nil || !resourcetype.Of(target.Type).ValueInTemplate || ref.Attribute != attribute || !strings.HasPrefix(ref.Path, "Properties") {
 				continue
 			}
 			marks := result.Secrets[ref.Target]

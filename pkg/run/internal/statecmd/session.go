@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -221,5 +222,5 @@ func (s *Session) Families(ctx context.Context, skipAbsent bool) ([]*Stack, erro
 
 // IsNested reports whether a resource is a nested stack that has its own state.
 func IsNested(r *state.Resource) bool {
-	return r.ResourceType == runstore.NestedStack && r.ProvisionedBy != string(provider.RouteCloudControl)
+	return resourcetype.IsStack(r.ResourceType) && r.ProvisionedBy != string(provider.RouteCloudControl)
 }

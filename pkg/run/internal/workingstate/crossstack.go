@@ -5,9 +5,9 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/crossstack"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -115,7 +115,7 @@ func (ws *State) SetExportSources(exports []crossstack.Export) {
 // AddNestedDependencies remembers the old and the new dependencies of each nested stack for which they differ.
 func (ws *State) AddNestedDependencies(planned map[string][]string) {
 	for id, r := range ws.Record.Resources {
-		if r.ResourceType != runstore.NestedStack {
+		if !resourcetype.IsStack(r.ResourceType) {
 			continue
 		}
 		next, stays := planned[id]

@@ -10,7 +10,6 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/slot"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/retry"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -85,7 +84,7 @@ func (ws *State) noteForPreview(op runlog.Op, planned plan.Operation) error {
 	if before != nil && ws.Group.Disposable(stackgroup.KeyOf(before)) {
 		key := stackgroup.KeyOf(before)
 		// The rollback of a nested stack keeps its state if it has leftovers of its own.
-		rolledBack := action == plan.ActionDelete && op.Type == runstore.NestedStack && plan.RoleOf(op.OpID).Undo
+		rolledBack := action == plan.ActionDelete && resourcetype.IsStack(op.Type) && plan.RoleOf(op.OpID).Undo
 		switch {
 		case succeeded && (rolledBack || action == plan.ActionForget || planned.Retain && !SameResource(before, after)):
 			if !slot.Occupies(before.ResourceType) { // Another resource may have taken its slot.

@@ -5,9 +5,9 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -27,7 +27,7 @@ func (live LiveReader) Swap(ctx context.Context, a *OrphanAdoption, stack runlog
 		}
 		// The digests that show whether a secret property has changed are kept only for the resource in use.
 		if a.tried[o.Resource] || a.adopted[o.LogicalID] != nil || !slices.ContainsFunc(changes, wanted) ||
-			plan.Unrestorable(o.Resource) != "" || o.Resource.ResourceType == runstore.NestedStack {
+			plan.Unrestorable(o.Resource) != "" || resourcetype.IsStack(o.Resource.ResourceType) {
 			continue
 		}
 		a.tried[o.Resource] = true

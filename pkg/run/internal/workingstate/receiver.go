@@ -3,6 +3,7 @@ package workingstate
 import (
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -17,7 +18,7 @@ func (ws *State) AdoptReceiver() {
 	}
 	changed := ws.CleanupChanged
 	ws.AddCleanup(signalReceiver, &state.Resource{
-		PhysicalID: ws.Persisted.SignalReceiver, ResourceType: "AWS::CloudFormation::Stack", ProvisionedBy: string(provider.RouteCloudControl),
+		PhysicalID: ws.Persisted.SignalReceiver, ResourceType: resourcetype.Stack, ProvisionedBy: string(provider.RouteCloudControl),
 	})
 	ws.CleanupChanged = changed
 	ws.Receiver = true

@@ -166,7 +166,7 @@ func (c *collector) sdkActions(r Resource) []string {
 	}
 	actions := collections.Map(listed, func(n permissions.Need) string { return n.Action })
 	for _, action := range permissions.Handlers(r.Type) {
-		if action == passRole && r.Type != resourcetype.IAMRole && len(c.ownRoles(r)) > 0 || c.wholeLife && dependent(r, action) {
+		if action == passRole && !resourcetype.Of(r.Type).Access.IsRole && len(c.ownRoles(r)) > 0 || c.wholeLife && dependent(r, action) {
 			actions = append(actions, action)
 		}
 	}

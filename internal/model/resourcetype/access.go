@@ -1,0 +1,36 @@
+package resourcetype
+
+// Access says how a resource grants or limits access. Package diff finds policy documents in any type without it.
+type Access struct {
+	// Form says how the properties grant access outside a policy document.
+	Form GrantForm
+	// Grants is set if the whole resource is one grant. It is what a plan says that the resource allows.
+	Grants string
+	// Grantee is the property that names who gets that grant.
+	Grantee string
+	// Targets are the properties that name what the policy or rule is attached to.
+	Targets []string
+	// NoPolicies is true if no property is an access policy, whatever its name. The Policies of an SSM parameter are about its expiry.
+	NoPolicies bool
+	// IsRole is true for IAM roles.
+	IsRole bool
+	// RolesIn is the property that names the roles to which the resource attaches a policy.
+	RolesIn string
+	// AttachedByARN is true if other resources attach the policy by listing its physical ID in ManagedPolicyArns.
+	AttachedByARN bool
+}
+
+// GrantForm is a way in which properties grant access outside a policy document. The zero value means that they don't.
+type GrantForm int
+
+// The forms of grants.
+const (
+	FunctionPermission GrantForm = iota + 1 // The properties are a statement of a function's policy.
+	BusPermission                           // Action, Principal and Condition may be a statement of an event bus's policy.
+	JoinsGroups                             // The resource is a member of its Groups.
+	AddsToGroup                             // The Targets become members of GroupName.
+	PermissionSet                           // The resource is a set of policies in IAM Identity Center.
+	IngressRule                             // The properties are an ingress rule of a security group.
+	EgressRule                              // The properties are an egress rule of a security group.
+	DefaultEgress                           // The resource allows all outbound traffic unless it has egress rules.
+)

@@ -1,0 +1,120 @@
+package resourcetype
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
+)
+
+// This file has the facts that follow from a type's service or from the end of its name. They apply to new types without an entry, too.
+
+// serviceOf returns "SQS" for "AWS::SQS::Queue". For a third party's type it returns the organization.
+func serviceOf(typeName string) string {
+	service, _, _ := strings.Cut(strings.TrimPrefix(typeName, "AWS::"), "::")
+	return service
+}
+
+// IsGlobalService reports whether a service, such as "IAM", has one endpoint and one rate limit for all regions.
+func IsGlobalService(service string) bool {
+	return slices.Contains([]string{"IAM", "Route53", "CloudFront", "Organizations"}, service)
+}
+
+// IsAccessService reports whether the resources of a service, such as "IAM", decide what a role or another service may do.
+func IsAccessService(service string) bool { return service == "IAM" || service == "KMS" }
+
+// HasGlobalID reports whether a physical ID means the same resource in every region.
+func HasGlobalID(typeName string) bool {
+	service := serviceOf(typeName)
+	return service == "S3" || IsGlobalService(service)
+}
+
+// SpansRegions reports whether the names and the quota of a type apply to a whole account, and not to each region.
+func SpansRegions(typeName string) bool {
+	return typeName == S3Bucket || strings.HasPrefix(typeName, "AWS::IAM::") || strings.HasPrefix(typeName, "AWS::CloudFront::")
+}
+
+// FoundByListing reports whether the physical ID can't be derived from a resource's name, so that only a list finds the resource.
+func FoundByListing(typeName string) bool {
+	return typeName == "AWS::SQS::Queue" || strings.HasPrefix(typeName, "AWS::ElasticLoadBalancingV2::")
+}
+
+// ARNEndsWithID reports whether a resource's ARN ends with its generated physical ID, as in vpc/vpc-0a1b2c3d.
+func ARNEndsWithID(typeName string) bool { return strings.HasPrefix(typeName, "AWS::EC2::") }
+
+// ARNHasIDAfterName reports whether a resource's name is the second to last segment of its ARN.
+func ARNHasIDAfterName(typeName string) bool {
+	return strings.HasPrefix(typeName, "AWS::ElasticLoadBalancingV2::")
+}
+
+// TargetsIgnoreCase reports whether the names by which a resource refers to roles, users and groups are not case-sensitive.
+func TargetsIgnoreCase(typeName string) bool { return strings.HasPrefix(typeName, "AWS::IAM::") }
+
+// UpgradesMinorVersions reports whether AWS changes the EngineVersion of a resource that has AutoMinorVersionUpgrade.
+func UpgradesMinorVersions(typeName string) bool { return strings.HasPrefix(typeName, "AWS::RDS::") }
+
+// MayDefaultToSnapshot reports whether the type's service has resources for which an omitted DeletionPolicy differs from Delete.
+func MayDefaultToSnapshot(typeName string) bool { return strings.HasPrefix(typeName, "AWS::RDS::") }
+
+// StatementsMatchRequests reports whether a field named Statement is a firewall's condition, and not part of a policy.
+func StatementsMatchRequests(typeName string) bool {
+	return strings.HasPrefix(typeName, "AWS::WAFv2::")
+}
+
+// ContentIsPolicy reports whether the property Content is an access policy.
+func ContentIsPolicy(typeName string) bool {
+	return strings.HasPrefix(typeName, "AWS::Organizations::")
+}
+
+// IsPolicy reports whether a type is one of the many AWS types named "…Policy". Most of them attach a policy to another resource.
+func IsPolicy(typeName string) bool {
+	return strings.HasPrefix(typeName, "AWS::") && strings.HasSuffix(typeName, "Policy")
+}
+
+// IsAttachedGrant reports whether a resource is a policy, a permission or a security group rule for the resources that it depends on.
+func IsAttachedGrant(typeName string) bool {
+	return !strings.HasSuffix(typeName, "ScalingPolicy") &&
+		slices.ContainsFunc([]string{"Policy", "Permission", "Ingress", "Egress"}, func(end string) bool { return strings.HasSuffix(typeName, end) })
+}
+
+// IsScalingPolicy reports whether an alarm that refers to a resource of the type triggers auto scaling.
+func IsScalingPolicy(typeName string) bool { return strings.HasSuffix(typeName, "::ScalingPolicy") }
+
+// IsGateway reports whether a resource becomes part of a VPC if a gateway attachment refers to it.
+func IsGateway(typeName string) bool { return strings.HasSuffix(typeName, "Gateway") }
+
+// ConsoleFindsARN reports whether the AWS Management Console can look up a resource's ARN. The ARN of a nested stack names no
+// CloudFormation stack, and a custom resource can return any text.
+func ConsoleFindsARN(typeName string) bool {
+	return strings.HasPrefix(typeName, "AWS::") && !strings.HasPrefix(typeName, "AWS::CloudFormation::")
+}
+
+// quotaServices lists the services whose code in Service Quotas is the same as in their resource types.
+const quotaServices = "apigateway autoscaling dynamodb ec2 ecr ecs eks events kinesis kms lambda logs rds s3 secretsmanager sns sqs ssm"
+
+// networking matches the types whose quotas belong to "vpc", not to "ec2".
+var networking = lazy.Regexp(`^AWS::EC2::(VPC|Subnet|Route|NatGateway|InternetGateway|SecurityGroup|Network)`)
+
+// QuotaService returns the service code under which Service Quotas lists the quotas of a type, or "" if it is not known.
+func QuotaService(typeName string) string {
+	if networking().MatchString(typeName) {
+		return "vpc"
+	}
+	if service := strings.ToLower(serviceOf(typeName)); slices.Contains(strings.Fields(quotaServices), service) {
+		return service
+	}
+	return ""
+}
+
+// PassedToService returns the service principal that receives a resource's role (iam:PassedToService), or "" if it is not known.
+func PassedToService(typeName string) string {
+	if !strings.HasPrefix(typeName, "AWS::") {
+		return ""
+	}
+	return passedTo[serviceOf(typeName)]
+}
+
+var passedTo = map[string]string{
+	"Events": "events.amazonaws.com", "IAM": "ec2.amazonaws.com", "Lambda": "lambda.amazonaws.com", "S3": "s3.amazonaws.com",
+	"Scheduler": "scheduler.amazonaws.com", "StepFunctions": "states.amazonaws.com",
+}

@@ -1,0 +1,72 @@
+package resourcetype
+
+import "strings"
+
+// Identity has a type's exceptions to the rules by which package physical translates between names, ARNs and physical IDs.
+type Identity struct {
+	// Discriminator is a property that lets several resources have the same Facts.IDFrom. The physical ID of a resource that sets it is
+	// the schema's primary identifier.
+	Discriminator string
+	// Contains is text that every physical ID has and no name has. Only a list of the resources finds the ID for a name.
+	Contains string
+	// IsQueueURL is true if the physical ID is a URL that ends with the account and the name, as sqs:ListQueues returns it.
+	IsQueueURL bool
+	// IsRandomARN is true if the physical ID is an ARN with a random suffix.
+	IsRandomARN bool
+	// IsPath is true if a name with slashes begins with a slash, which the ARN omits.
+	IsPath bool
+	// HasAliases is true if the service also finds the resource by identifiers that must not be stored as its physical ID.
+	HasAliases bool
+	// NotUnique is true if different resources can have the same physical ID, as the inline policies of different roles do.
+	NotUnique bool
+	// IsRegionSetting is true for a setting of the region that many stacks may declare, so that none of them owns it.
+	IsRegionSetting bool
+	// FromRef converts the value of Ref to the SDK provider's physical ID, or returns "". It may be nil.
+	FromRef func(r Declared, ref string) string
+	// ARNTemplate is used instead of the schema's ARN template.
+	ARNTemplate string
+	// NameInARN returns the part of the ARN that a name determines. If it is nil, that part is the name itself.
+	NameInARN func(r Declared, name string) string
+}
+
+// Declared is a resource as its template describes it.
+type Declared struct {
+	Partition, Region, Account string
+	// Property returns a property as text, or "" if it is not set or not known.
+	Property func(name string) string
+}
+
+func lastSegment(id string) string { return id[strings.LastIndexAny(id, ":/")+1:] }
+
+func apiAccountID(Declared, string) string { return "ApiGatewayAccount" }
+
+func graphQLAPIID(_ Declared, ref string) string { return lastSegment(ref) }
+
+func glueTableID(r Declared, ref string) string {
+	if strings.Contains(ref, "|") {
+		return ""
+	}
+	return r.Property("DatabaseName") + "|" + ref
+}
+
+// webACLID is the inverse of webACLRef.
+func webACLID(r Declared, ref string) string {
+	parts := strings.Split(ref, "|")
+	if len(parts) != 3 {
+		return ""
+	}
+	scope := strings.NewReplacer("CLOUDFRONT", "global", "REGIONAL", "regional").Replace(parts[2])
+	return "arn:" + r.Partition + ":wafv2:" + r.Region + ":" + r.Account + ":" + scope + "/webacl/" + parts[0] + "/" + parts[1]
+}
+
+func nameWithBus(r Declared, name string) string {
+	name = name[strings.LastIndexByte(name, '|')+1:]
+	if bus := lastSegment(r.Property("EventBusName")); bus != "" && bus != "default" {
+		return bus + "/" + name
+	}
+	return name
+}
+
+func nameWithPath(r Declared, name string) string {
+	return strings.TrimPrefix(r.Property("Path"), "/") + name
+}

@@ -1,0 +1,59 @@
+package resourcetype
+
+import (
+	"bytes"
+	"strings"
+)
+
+// These names are for code that has to supply a type: to list resources, to add one to the state, or to build an ARN for a policy. Code
+// that has a type must ask for a fact, and not compare the type with one of them.
+const (
+	DynamoDBTable  = "AWS::DynamoDB::Table"
+	ECRRepository  = "AWS::ECR::Repository"
+	EventsRule     = "AWS::Events::Rule"
+	IAMRole        = "AWS::IAM::Role"
+	LambdaFunction = "AWS::Lambda::Function"
+	LogGroup       = "AWS::Logs::LogGroup"
+	S3Bucket       = "AWS::S3::Bucket"
+	Secret         = "AWS::SecretsManager::Secret"
+	SSMParameter   = "AWS::SSM::Parameter"
+	Stack          = "AWS::CloudFormation::Stack"
+)
+
+// Referenced returns the type that the dynamic references of a service read: "ssm", "ssm-secure" or "secretsmanager".
+func Referenced(service string) string {
+	if service == "secretsmanager" {
+		return Secret
+	}
+	return SSMParameter
+}
+
+// IsStack reports whether a resource is itself a stack. In a template, that is a nested stack.
+func IsStack(typeName string) bool { return typeName == Stack }
+
+// MentionsStack reports whether the text of a JSON template has the type of nested stacks.
+func MentionsStack(template []byte) bool { return bytes.Contains(template, []byte(Stack+`"`)) }
+
+// IsMetadata reports whether a resource has only the CDK's usage statistics. No such resource exists in AWS.
+func IsMetadata(typeName string) bool { return typeName == "AWS::CDK::Metadata" }
+
+const customPrefix = "Custom::"
+
+// IsCustom reports whether a type is a custom resource type, which a Lambda function or an SNS topic implements.
+func IsCustom(typeName string) bool {
+	return strings.HasPrefix(typeName, customPrefix) || typeName == "AWS::CloudFormation::CustomResource"
+}
+
+// IsValidCustom is like IsCustom, but rejects "Custom::" without a name.
+func IsValidCustom(typeName string) bool { return IsCustom(typeName) && typeName != customPrefix }
+
+const waitCondition = "AWS::CloudFormation::WaitCondition"
+
+// IsWaitCondition reports whether the create of a resource waits for signals at the URL in its property Handle.
+func IsWaitCondition(typeName string) bool { return typeName == waitCondition }
+
+// IsBuiltIn reports whether the deployment engine implements a type itself, because there is no service behind it. These types are custom
+// resources, nested stacks, the CDK's metadata, and wait conditions with their handles.
+func IsBuiltIn(typeName string) bool {
+	return IsCustom(typeName) || IsStack(typeName) || IsMetadata(typeName) || strings.HasPrefix(typeName, waitCondition)
+}

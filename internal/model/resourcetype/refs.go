@@ -1,0 +1,86 @@
+package resourcetype
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
+)
+
+// This file has the functions for Facts.Ref.
+
+// glueTableRef returns the table name from the ID database|table or catalog|database|table. The name may itself contain "|".
+func glueTableRef(r Deployed) (string, bool) {
+	first, rest, several := strings.Cut(r.PhysicalID, "|")
+	if !several {
+		return first, true
+	}
+	if _, table, more := strings.Cut(rest, "|"); more && (first == r.Recorded("CatalogId") || accountID().MatchString(first)) {
+		return table, true
+	}
+	return rest, true
+}
+
+// accountID matches an account ID, which is also the ID of the account's default Glue catalog.
+var accountID = lazy.Regexp(`^[0-9]{12}$`)
+
+// webACLRef turns arn:aws:wafv2:region:account:regional/webacl/name/id into name|id|REGIONAL.
+func webACLRef(r Deployed) (string, bool) {
+	id := r.PhysicalID
+	parts := strings.Split(id, "/")
+	if len(parts) != 4 || !strings.HasPrefix(id, "arn:") || parts[1] != "webacl" {
+		return id, true
+	}
+	scope := "REGIONAL"
+	if strings.HasSuffix(parts[0], ":global") {
+		scope = "CLOUDFRONT"
+	}
+	return parts[2] + "|" + parts[3] + "|" + scope, true
+}
+
+// recordSetRef returns the name from the ID zone|name|type.
+func recordSetRef(r Deployed) (string, bool) {
+	if parts := strings.Split(r.PhysicalID, "|"); len(parts) == 3 {
+		return parts[1], true
+	}
+	return "", false
+}
+
+// gatewayAttachmentRef turns gateway|vpc into IGW|vpc or VGW|vpc.
+func gatewayAttachmentRef(r Deployed) (string, bool) {
+	gateway, vpc, _ := strings.Cut(r.PhysicalID, "|")
+	if kind, _, ok := strings.Cut(gateway, "-"); ok && vpc != "" {
+		return cmp.Or(r.Recorded("AttachmentType"), strings.ToUpper(kind)) + "|" + vpc, true
+	}
+	return "", false
+}
+
+// ruleRef turns arn:…:rule/name into name, and arn:…:rule/bus/name into bus|name.
+func ruleRef(r Deployed) (string, bool) {
+	if _, name, ok := strings.Cut(r.PhysicalID, ":rule/"); ok {
+		return strings.Replace(name, "/", "|", 1), true
+	}
+	return r.PhysicalID, true
+}
+
+func trailRef(r Deployed) (string, bool) {
+	if _, name, ok := strings.Cut(r.PhysicalID, ":trail/"); ok {
+		return name, true
+	}
+	return r.PhysicalID, true
+}
+
+// basePathMappingRef spells out an empty path in the ID domain|path.
+func basePathMappingRef(r Deployed) (string, bool) {
+	if strings.HasSuffix(r.PhysicalID, "|") {
+		return r.PhysicalID + "(none)", true
+	}
+	return "", false
+}
+
+func s3TableRef(r Deployed) (string, bool) {
+	if i := strings.LastIndexByte(r.PhysicalID, '|'); i >= 0 {
+		return r.PhysicalID[i+1:], true
+	}
+	return cmp.Or(r.Recorded("TableName", "Name"), r.PhysicalID), true
+}

@@ -1,0 +1,47 @@
+package resourcetype
+
+import (
+	"slices"
+	"strings"
+)
+
+// ValueRule names top-level properties whose values decide whether a change replaces the resource.
+type ValueRule struct {
+	// Properties has spaces between the names.
+	Properties string
+	When       Replaced
+}
+
+// Replaced says which changes of a property replace the resource. The zero value leaves that to the schema.
+type Replaced int
+
+const (
+	// IfRetyped means that an existing attribute definition gets another type: "Replacement if you edit an existing AttributeDefinition"
+	// (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-resource-dynamodb-table.html).
+	IfRetyped Replaced = iota + 1
+	// IfChanged means any change. "A local secondary index can only be created when its parent table is created"
+	// (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-properties-dynamodb-table-localsecondaryindex.html).
+	IfChanged
+	// UnlessVPC exempts the value "vpc". It is the only domain of an Elastic IP address, so specifying it changes nothing, and a replacement
+	// would lose the address (https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_AllocateAddress.html).
+	UnlessVPC
+	// UnlessEnabled exempts a change to true. Object Lock can be enabled on an existing bucket, but never disabled
+	// (https://docs.aws.amazon.com/AmazonS3/latest/userguide/object-lock-configure.html).
+	UnlessEnabled
+	// IfSet means any new value that is not empty. Another source to restore from means another database, and CloudFormation's handler
+	// replaces the instance (ImmutabilityHelper in https://github.com/aws-cloudformation/aws-cloudformation-resource-providers-rds).
+	IfSet
+	// IfAddedOrRemoved exempts changes within the property. "You can only enable durable execution when creating a function"
+	// (https://docs.aws.amazon.com/lambda/latest/dg/durable-configuration.html).
+	IfAddedOrRemoved
+)
+
+// ReplacedWhen returns which changes of a top-level property replace the resource, or 0 if the schema decides.
+func (f *Facts) ReplacedWhen(property string) Replaced {
+	for _, rule := range f.ReplacedByValue {
+		if slices.Contains(strings.Fields(rule.Properties), property) {
+			return rule.When
+		}
+	}
+	return 0
+}

@@ -1,0 +1,137 @@
+package style
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// mayNameTypes lists the folders and files that may name resource types, by the reason. Tests may name them, too.
+var mayNameTypes = map[string][]string{
+	"it is the type table or a provider": {"internal/model/resourcetype/", "pkg/provider/"},
+	"it writes a template": {
+		"cli/internal/selftest/app.go", "examples/", "internal/feature/onboarding/template.go", "pkg/bootstrap/role.go", "pkg/macro/placeholder.go",
+	},
+	"it simulates AWS, and can test the table only if it is independent of it": {"pkg/eventual/rules.go", "pkg/sandbox/"},
+	"it is test support or a tool":                                             {"internal/testsupport/", "internal/tools/", "pkg/runlog/runlogtest/", "pkg/sim/"},
+}
+
+var (
+	// typeName matches the name of a type, its service or its end. A name after a space is an example in a sentence, and does not match.
+	// Pseudo parameters and transforms have only two parts.
+	typeName = regexp.MustCompile("[^ ]((AWS|Alexa)::\\w+::|Custom::)|^[\"`]::[A-Z]")
+	// otherName matches parameter types and the keys of Metadata.
+	otherName = regexp.MustCompile(`AWS(::\w+){3}|^"::Id"$|AWS::CloudFormation::(Init|Authentication)`)
+	// endOfName matches a test for a word in the name of a type, such as strings.HasSuffix(r.Type, "Policy").
+	endOfName = regexp.MustCompile(`^strings\.\w+\(.*\b(typ|typeName|Type|Type\.Name|[rR]esourceType), "[A-Z]\w+"\)$`)
+)
+
+func TestOnlyTheTypeTableAndTheProvidersNameResourceTypes(t *testing.T) {
+	constants := typeConstants(t)
+	needed := map[string]bool{}
+	eachFile(t, 0, func(path string, positions *token.FileSet, file *ast.File) {
+		if strings.HasSuffix(path, "_test.go") {
+			return
+		}
+		for _, found := range namedTypes(file, constants) {
+			if exception := typeExceptionFor(path); exception != "" {
+				needed[exception] = true
+				return
+			}
+			t.Errorf("%s: %s names a resource type, want a fact from package resourcetype", positions.Position(found.Pos()), types.ExprString(found))
+		}
+	})
+	for reason, exceptions := range mayNameTypes {
+		for _, exception := range exceptions {
+			if !needed[exception] {
+				t.Errorf("%s names no resource type, want its exception (%s) removed", exception, reason)
+			}
+		}
+	}
+}
+
+func TestNamesOfResourceTypesAreRecognized(t *testing.T) {
+	constants := typeConstants(t)
+	for source, want := range map[string]bool{
+		`typ == "AWS::S3::Bucket"`:                    true,
+		`strings.HasPrefix(name, "AWS::RDS::")`:       true,
+		`strings.HasPrefix(name, "Custom::")`:         true,
+		`strings.HasSuffix(name, "::ScalingPolicy")`:  true,
+		`strings.HasSuffix(r.Type, "Gateway")`:        true,
+		`typ == resourcetype.S3Bucket`:                true,
+		`[]string{resourcetype.S3Bucket}`:             true,
+		`slices.Contains(all, resourcetype.S3Bucket)`: true,
+		`list(resourcetype.S3Bucket)`:                 false,
+		`Filter{Type: resourcetype.S3Bucket}`:         false,
+		`typ == "AWS::EC2::VPC::Id"`:                  false,
+		`name == "AWS::Region"`:                       false,
+		`"a type such as AWS::S3::Bucket"`:            false,
+	} {
+		expression, err := parser.ParseExpr(source)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := len(namedTypes(expression, constants)) > 0; got != want {
+			t.Errorf("%s names a resource type: got %v, want %v", source, got, want)
+		}
+	}
+}
+
+func typeExceptionFor(path string) string {
+	for _, exceptions := range mayNameTypes {
+		if i := slices.IndexFunc(exceptions, func(prefix string) bool { return strings.HasPrefix(path, prefix) }); i >= 0 {
+			return exceptions[i]
+		}
+	}
+	return ""
+}
+
+// typeConstants returns the constants for the names of types, as other packages refer to them.
+func typeConstants(t *testing.T) map[string]bool {
+	t.Helper()
+	file, err := parser.ParseFile(token.NewFileSet(), "../../model/resourcetype/names.go", nil, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	constants := map[string]bool{}
+	for node := range ast.Preorder(file) {
+		if spec, ok := node.(*ast.ValueSpec); ok {
+			constants["resourcetype."+spec.Names[0].Name] = true
+		}
+	}
+	return constants
+}
+
+// namedTypes returns the expressions that name a resource type. It allows a constant as an argument or as the value of a field, where
+// the code supplies a type and does not test for one.
+func namedTypes(root ast.Node, constants map[string]bool) (found []ast.Expr) {
+	supplied := map[ast.Expr]bool{}
+	for node := range ast.Preorder(root) {
+		switch node := node.(type) {
+		case *ast.BasicLit:
+			if strings.Contains(node.Value, "::") && typeName.MatchString(otherName.ReplaceAllString(node.Value, "")) {
+				found = append(found, node)
+			}
+		case *ast.KeyValueExpr:
+			supplied[node.Value] = true
+		case *ast.CallExpr:
+			from, _, _ := strings.Cut(types.ExprString(node.Fun), ".")
+			if from == "strings" && endOfName.MatchString(types.ExprString(node)) {
+				found = append(found, node)
+			}
+			for _, argument := range node.Args {
+				supplied[argument] = from != "strings" && from != "slices"
+			}
+		case *ast.SelectorExpr:
+			if !supplied[node] && constants[types.ExprString(node)] {
+				found = append(found, node)
+			}
+		}
+	}
+	return found
+}
