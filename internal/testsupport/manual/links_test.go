@@ -61,9 +61,10 @@ func TestEveryLinkOfTheManualLeadsSomewhere(t *testing.T) {
 	}
 }
 
+// The packages below the layers of internal/ describe themselves. TestEveryPackageHasAComment checks that.
 func TestTheMapNamesEveryPackageAndNothingElse(t *testing.T) {
 	text := read(t, filepath.Join(root, "docs", "architecture.md"))
-	for _, pattern := range []string{"pkg/*", "pkg/run/internal/*", "internal/*", "internal/*/*"} {
+	for _, pattern := range []string{"pkg/*", "pkg/run/internal/*", "internal/*"} {
 		paths, err := fs.Glob(os.DirFS(root), pattern)
 		if err != nil || len(paths) == 0 {
 			t.Fatalf("nothing matches %s: %v", pattern, err)

@@ -1,0 +1,26 @@
+package style
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"path"
+	"strings"
+	"testing"
+)
+
+// The architecture page refers its readers to the package comments.
+func TestEveryPackageHasAComment(t *testing.T) {
+	documented := map[string]bool{}
+	eachFile(t, parser.PackageClauseOnly|parser.ParseComments, func(name string, _ *token.FileSet, file *ast.File) {
+		if !strings.HasSuffix(name, "_test.go") {
+			dir := path.Dir(name)
+			documented[dir] = documented[dir] || file.Doc != nil
+		}
+	})
+	for dir, ok := range documented {
+		if !ok {
+			t.Errorf("%s has no package comment, want one that says what the package does", dir)
+		}
+	}
+}
