@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/schema/permissions"
@@ -221,17 +222,8 @@ func (s Session) context(action, purpose string) map[string][]string {
 	if s.Role != "" {
 		out["aws:PrincipalArn"] = []string{s.Role}
 	}
-	if service, ok := strings.CutPrefix(purpose, "AWS::"); ok && action == "iam:PassRole" {
-		service, _, _ = strings.Cut(service, "::")
-		if name := passedTo[service]; name != "" {
-			out["iam:PassedToService"] = []string{name}
-		}
+	if service := resourcetype.PassedToService(purpose); service != "" && action == "iam:PassRole" {
+		out["iam:PassedToService"] = []string{service}
 	}
 	return out
-}
-
-// passedTo maps the service part of a resource type's name to its value of iam:PassedToService.
-var passedTo = map[string]string{
-	"Events": "events.amazonaws.com", "IAM": "ec2.amazonaws.com", "Lambda": "lambda.amazonaws.com", "S3": "s3.amazonaws.com",
-	"Scheduler": "scheduler.amazonaws.com", "StepFunctions": "states.amazonaws.com",
 }

@@ -19,7 +19,7 @@ import (
 // family has the states of a stack and of its nested stacks, by name. It lacks a stack that has no state.
 type family map[string]observed
 
-// familyOf reads the nested stacks of a stack whose own state is now.
+// familyOf reads the states of a stack's nested stacks. The argument now is the state of the stack itself.
 func (e *Engine) familyOf(ctx context.Context, stack runlog.StackRef, now observed) (family, error) {
 	if now.record == nil {
 		return family{}, nil
@@ -79,7 +79,7 @@ func placesOf(targets []spec.Target) []runlog.StackRef {
 	return collections.Map(targets, func(target spec.Target) runlog.StackRef { return target.Place })
 }
 
-// restoration returns what the deploy of some work, or its plan, has to know about earlier versions and about moves.
+// restoration returns the earlier resources and the moves that the deploy or the plan of w needs.
 func (t *turn) restoration(ctx context.Context, w builtin.Work) (versions.Restoration, error) {
 	if w.Returning {
 		return t.restorationOfReturn(ctx, w)
