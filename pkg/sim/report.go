@@ -59,6 +59,9 @@ func (r *Report) Write(w io.Writer, sites []Site) {
 	for _, name := range slices.Sorted(maps.Keys(r.Scenarios)) {
 		fmt.Fprintf(w, "  %-42s %9d\n", name, r.Scenarios[name])
 	}
+	if len(sites) == 0 {
+		return
+	}
 	slices.SortFunc(sites, func(a, b Site) int { return strings.Compare(a.Name, b.Name) })
 	fmt.Fprintln(w, "\ncall sites                                                                      hits    faults")
 	for _, s := range sites {

@@ -19,12 +19,13 @@ import (
 )
 
 var (
-	seeds    = flag.Int("seeds", 0, "play this many histories, from -seed on")
-	seed     = flag.Uint64("seed", 0, "the first seed; 0 draws one")
-	faultsUp = flag.Int("faults", 0, "with one seed: the most faults; -1 is none")
-	keep     = flag.Int("keep", 1, "stop after so many violations")
-	brief    = flag.Bool("brief", false, "only name the violations, and count no call sites")
-	verbose  = flag.Bool("tell", false, "with one seed: tell the whole history, whatever comes of it")
+	seeds      = flag.Int("seeds", 0, "play this many histories, from -seed on")
+	seed       = flag.Uint64("seed", 0, "the first seed; 0 draws one")
+	faultsUp   = flag.Int("faults", 0, "with one seed: the most faults; -1 is none")
+	keep       = flag.Int("keep", 1, "stop after so many violations")
+	brief      = flag.Bool("brief", false, "only name the violations, and count no call sites")
+	countSites = flag.Bool("sites", false, "count the call sites, even in a run that is too short to check them")
+	verbose    = flag.Bool("tell", false, "with one seed: tell the whole history, whatever comes of it")
 )
 
 func TestMain(m *testing.M) {
@@ -58,8 +59,8 @@ func playAll(t *testing.T, first uint64, n int) (*Report, *Coverage) {
 	report := &Report{}
 	coverage := NewCoverage()
 	opts := Options{Faults: *faultsUp}
-	if *seeds > 0 && !*brief {
-		opts.Coverage = coverage // only a full report shows it
+	if (*seeds >= thorough || *countSites) && !*brief {
+		opts.Coverage = coverage // Counting takes a tenth of the time.
 	}
 	var mu sync.Mutex
 	var next atomic.Int64
