@@ -27,8 +27,13 @@ LAMBDA_ARCH ?= arm64
 
 .PHONY: help build install packages test-packages test-install test-providers test-plane test-everyday test-aws test-data test-race vuln test-apps demo test lint fmt bench bench-growth bench-init bench-peer bench-plane bench-waves lambdas test-kill sim walks sim-mutants mutants api test-emulators test-diff-oracle fuzz json-schemas schema models synth clean
 
+# `make help` lists these first, and then the other targets in their groups.
+DAILY := build test lint fmt demo
+
 help: ## list the targets
-	@awk -F ':.*## ' '/^##@ / { print "\n" substr($$0, 5) } /^[a-z-]+:.*## / { printf "%-19s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@{ echo '##@ Daily work'; for target in $(DAILY); do grep -h "^$$target:" $(MAKEFILE_LIST); done; \
+		sed '/^help:/d' $(MAKEFILE_LIST); echo '##@ Help'; grep -h '^help:' $(MAKEFILE_LIST); } | \
+		awk -F ':.*## ' '/^##@ / { print (NR > 1 ? "\n" : "") substr($$0, 5) } /^[a-z-]+:.*## / && !seen[$$1]++ { printf "%-19s %s\n", $$1, $$2 }'
 
 ##@ Build
 
