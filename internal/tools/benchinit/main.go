@@ -11,7 +11,6 @@ import (
 	"archive/zip"
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
@@ -21,9 +20,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"text/tabwriter"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/tools/benchrun"
 	"github.com/slipway-cdk/slipway/internal/tools/figures"
 	"github.com/slipway-cdk/slipway/pkg/emulators/bridge"
 )
@@ -32,10 +31,7 @@ func main() {
 	rounds := flag.Int("rounds", 30, "how often each is started")
 	asJSON := flag.Bool("json", false, "print JSON")
 	flag.Parse()
-	if err := measure(flag.Args(), *rounds, *asJSON); err != nil {
-		fmt.Fprintln(os.Stderr, "benchinit:", err)
-		os.Exit(1)
-	}
+	benchrun.Main("benchinit", *rounds, func(dir string) error { return measure(dir, flag.Args(), *rounds, *asJSON) })
 }
 
 // row has the measurements of one function, with times in milliseconds. The ratio compares the shortest starts, because other load on the
@@ -48,12 +44,7 @@ type row struct {
 	Times    float64 `json:"timesHello"`
 }
 
-func measure(archives []string, rounds int, asJSON bool) error {
-	dir, err := os.MkdirTemp("", "slipway-bench-*")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
+func measure(dir string, archives []string, rounds int, asJSON bool) error {
 	hello, err := buildHello(dir)
 	if err != nil {
 		return err
@@ -82,8 +73,7 @@ func measure(archives []string, rounds int, asJSON bool) error {
 	}
 	rows := make([]row, len(names))
 	for i, name := range names {
-		slices.Sort(taken[i])
-		rows[i] = row{Function: name, ArchiveB: len(codes[i]), InitMS: ms(taken[i][0]), MedianMS: ms(taken[i][len(taken[i])/2])}
+		rows[i] = row{Function: name, ArchiveB: len(codes[i]), InitMS: ms(slices.Min(taken[i])), MedianMS: ms(benchrun.Median(taken[i]))}
 		rows[i].Times = rows[i].InitMS / rows[0].InitMS
 	}
 	processor, err := processorTimes(dir, codes, rounds)
@@ -152,11 +142,9 @@ func buildHello(dir string) ([]byte, error) {
 
 func show(rows []row, asJSON bool) error {
 	if asJSON {
-		e := json.NewEncoder(os.Stdout)
-		e.SetIndent("", "  ")
-		return e.Encode(rows)
+		return benchrun.JSON(os.Stdout, rows)
 	}
-	w := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', tabwriter.AlignRight)
+	w := benchrun.Table(os.Stdout)
 	fmt.Fprintln(w, "function\tarchive\tmedian\tshortest\ttimes hello\t")
 	for _, r := range rows {
 		fmt.Fprintf(w, "%s\t%.1f MB\t%.1f ms\t%.1f ms\t%.1f\t\n", r.Function, float64(r.ArchiveB)/1e6, r.MedianMS, r.InitMS, r.Times)

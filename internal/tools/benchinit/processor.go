@@ -8,8 +8,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"time"
+
+	"github.com/slipway-cdk/slipway/internal/tools/benchrun"
 )
 
 // processorTimes returns the median processor time that the function of each archive needs to start. Unlike the time on the clock, it does
@@ -37,13 +38,12 @@ func processorTimes(dir string, archives [][]byte, rounds int) ([]time.Duration,
 			if !bytes.Contains(out, []byte("AWS_LAMBDA_RUNTIME_API")) {
 				return nil, errors.Join(fmt.Errorf("%s did not reach the Lambda runtime: %s", program, out), err)
 			}
-			taken[i] = append(taken[i], cmd.ProcessState.UserTime()+cmd.ProcessState.SystemTime())
+			taken[i] = append(taken[i], benchrun.ProcessorTime(cmd))
 		}
 	}
 	var medians []time.Duration
 	for _, times := range taken {
-		slices.Sort(times)
-		medians = append(medians, times[len(times)/2])
+		medians = append(medians, benchrun.Median(times))
 	}
 	return medians, nil
 }

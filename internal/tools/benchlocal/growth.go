@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"github.com/slipway-cdk/slipway/examples/gen"
+	"github.com/slipway-cdk/slipway/internal/tools/benchrun"
 	"github.com/slipway-cdk/slipway/internal/tools/figures"
 )
 
@@ -39,7 +40,7 @@ func grow(bin, work string, rounds int) error {
 	}{{gen.Wide, 1000}, {gen.Wide, 10000}, {gen.Deep, 1000}, {gen.Deep, 3000}}
 	var seconds, megabytes [4][]float64
 	var references []float64
-	for range max(rounds, 1) {
+	for range rounds {
 		reference, err := referenceSeconds()
 		if err != nil {
 			return err
@@ -55,13 +56,13 @@ func grow(bin, work string, rounds int) error {
 		}
 	}
 	const goalSeconds = 6
-	thousand := middle(seconds[0])
-	reference := middle(references)
+	thousand := benchrun.Median(seconds[0])
+	reference := benchrun.Median(references)
 	fmt.Printf("1,000 resources side by side take %.1f processor seconds. The goal is %d.\n", thousand, goalSeconds)
 	return figures.Check("bench-growth", []figures.Figure{
 		{Name: "1,000 side by side: times the reference work", Value: thousand / reference, Goal: goalSeconds / reference, Tolerance: referenceTolerance},
-		{Name: "10,000 side by side: times 1,000", Value: middle(seconds[1]) / thousand, Goal: 11, Tolerance: 0.25},
-		{Name: "3,000 in 300 levels: times 1,000 in 100", Value: middle(seconds[3]) / middle(seconds[2]), Goal: 3.5, Tolerance: 0.25},
-		{Name: "10,000 side by side: peak memory, MB", Value: middle(megabytes[1]), Goal: 400, Tolerance: 0.25},
+		{Name: "10,000 side by side: times 1,000", Value: benchrun.Median(seconds[1]) / thousand, Goal: 11, Tolerance: 0.25},
+		{Name: "3,000 in 300 levels: times 1,000 in 100", Value: benchrun.Median(seconds[3]) / benchrun.Median(seconds[2]), Goal: 3.5, Tolerance: 0.25},
+		{Name: "10,000 side by side: peak memory, MB", Value: benchrun.Median(megabytes[1]), Goal: 400, Tolerance: 0.25},
 	})
 }

@@ -9,10 +9,8 @@ package main
 
 import (
 	"bytes"
-	"cmp"
 	"flag"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -20,6 +18,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/examples/gen"
+	"github.com/slipway-cdk/slipway/internal/tools/benchrun"
 	"github.com/slipway-cdk/slipway/internal/tools/figures"
 )
 
@@ -33,28 +32,16 @@ func main() {
 		referenceWork()
 		return
 	}
-	measure := func(bin, work string, rounds int) error { return run(bin, work, rounds, flag.Args()) }
-	if *growth {
-		measure = grow
-	}
-	if err := inTempDir(measure, *slipway, *rounds); err != nil {
-		fmt.Fprintln(os.Stderr, "benchlocal:", err)
-		os.Exit(1)
-	}
-}
-
-// inTempDir calls measure with the absolute path of the command and a temporary directory, which it removes afterwards.
-func inTempDir(measure func(bin, work string, rounds int) error, slipway string, rounds int) error {
-	bin, err := filepath.Abs(slipway)
-	if err != nil {
-		return err
-	}
-	work, err := os.MkdirTemp("", "slipway-bench-")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(work)
-	return measure(bin, work, rounds)
+	benchrun.Main("benchlocal", *rounds, func(work string) error {
+		bin, err := filepath.Abs(*slipway)
+		if err != nil {
+			return err
+		}
+		if *growth {
+			return grow(bin, work, *rounds)
+		}
+		return run(bin, work, *rounds, flag.Args())
+	})
 }
 
 func run(bin, work string, rounds int, packages []string) error {
@@ -110,16 +97,13 @@ func (b *bench) measure(name string, n int, goal time.Duration, args func(i int)
 		}
 		ratios = append(ratios, processorSeconds(cmd)/reference)
 	}
-	b.results = append(b.results, figures.Figure{Name: name + ": times the reference work", Value: middle(ratios), Tolerance: referenceTolerance})
+	b.results = append(b.results, figures.Figure{Name: name + ": times the reference work", Value: benchrun.Median(ratios), Tolerance: referenceTolerance})
 	goalText := ""
 	if goal > 0 {
 		goalText = "< " + goal.String()
 	}
-	fmt.Printf("%-44s %10s %10s %10s\n", name, round(middle(times)), round(slices.Max(times)), goalText)
+	fmt.Printf("%-44s %10s %10s %10s\n", name, round(benchrun.Median(times)), round(slices.Max(times)), goalText)
 	return nil
 }
 
 func round(d time.Duration) time.Duration { return d.Round(100 * time.Microsecond) }
-
-// middle returns the median.
-func middle[T cmp.Ordered](all []T) T { return slices.Sorted(slices.Values(all))[len(all)/2] }

@@ -7,6 +7,8 @@ import (
 	"os"
 	"os/exec"
 	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/tools/benchrun"
 )
 
 // referenceTolerance is wide, because machines differ in what a system call costs relative to computing.
@@ -39,5 +41,5 @@ func referenceSeconds() (float64, error) {
 
 // processorSeconds returns the processor time of a command that has ended.
 func processorSeconds(cmd *exec.Cmd) float64 {
-	return (cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Seconds()
+	return benchrun.ProcessorTime(cmd).Seconds()
 }

@@ -70,9 +70,9 @@ type site struct {
 	proxy *latencyProxy
 }
 
-// atNewSite calls measure with a site, and removes that afterwards.
-func (b bench) atNewSite(ctx context.Context, measure func(context.Context, site) error) error {
-	work, err := os.MkdirTemp("", "slipway-peer-")
+// atNewSite calls measure with a site below dir, and removes that afterwards.
+func (b bench) atNewSite(ctx context.Context, dir string, measure func(context.Context, site) error) error {
+	work, err := os.MkdirTemp(dir, "site-")
 	if err != nil {
 		return err
 	}

@@ -34,10 +34,10 @@ import (
 	"slices"
 	"strings"
 	"syscall"
-	"text/tabwriter"
 	"time"
 
 	"github.com/slipway-cdk/slipway/examples/gen"
+	"github.com/slipway-cdk/slipway/internal/tools/benchrun"
 	"github.com/slipway-cdk/slipway/internal/tools/figures"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 )
@@ -84,12 +84,11 @@ func main() {
 	flag.BoolVar(&b.farOnly, "far", false, "in the case stack, skip the rounds without added latency")
 	write := flag.String("write", "", "write what cdkd took to `file`, as the new baseline")
 	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	if err := b.run(ctx, *only, *write); err != nil {
-		fmt.Fprintln(os.Stderr, "benchpeer:", err)
-		os.Exit(1)
-	}
+	benchrun.Main("benchpeer", b.rounds, func(dir string) error {
+		ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+		defer stop()
+		return b.run(ctx, dir, *only, *write)
+	})
 }
 
 type bench struct {
@@ -100,10 +99,7 @@ type bench struct {
 }
 
 // run measures one case, or all if only is empty.
-func (b bench) run(ctx context.Context, only, write string) error {
-	if b.rounds < 1 {
-		return errors.New("-rounds must be at least 1")
-	}
+func (b bench) run(ctx context.Context, dir, only, write string) error {
 	for _, program := range []*string{&b.slipway, &b.before, &b.cdkd, &b.cdk} {
 		if *program == "" {
 			continue
@@ -130,7 +126,7 @@ func (b bench) run(ctx context.Context, only, write string) error {
 	var problems []error
 	for _, name := range names {
 		if only == "" || only == name {
-			problems = append(problems, b.atNewSite(ctx, cases[name]))
+			problems = append(problems, b.atNewSite(ctx, dir, cases[name]))
 		}
 	}
 	return errors.Join(problems...)
@@ -251,14 +247,12 @@ func median(all []cost) cost {
 }
 
 func middle[E any, T cmp.Ordered](all []E, of func(E) T) T {
-	values := collections.Map(all, of)
-	slices.Sort(values)
-	return values[(len(values)-1)/2]
+	return benchrun.Median(collections.Map(all, of))
 }
 
 // show prints each figure as Slipway's / cdkd's, and their ratio.
 func show(ours, theirs []row) error {
-	w := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', tabwriter.AlignRight)
+	w := benchrun.Table(os.Stdout)
 	fmt.Fprintln(w, "away\tcommand\twall time\t\tof that, start\tCPU\t\tmemory\t\tcalls to S3\t\tother calls\t\t")
 	for i, o := range ours {
 		// the baseline may not have it

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/slipway-cdk/slipway/internal/tools/benchrun"
 )
 
 // tool is a program that deploys.
@@ -96,7 +98,7 @@ func (t tool) run(ctx context.Context, at *latencyProxy, home string, args []str
 	if err != nil {
 		return c, fmt.Errorf("%s %s: %w\n%s", t.name, args[0], err, output.String())
 	}
-	c.CPUS = seconds(cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime())
+	c.CPUS = seconds(benchrun.ProcessorTime(cmd))
 	if used, ok := cmd.ProcessState.SysUsage().(*syscall.Rusage); ok {
 		c.MemoryMB = int(used.Maxrss >> 10) // Linux counts in KB
 	}

@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/tools/benchrun"
 	"github.com/slipway-cdk/slipway/internal/tools/figures"
 )
 
@@ -44,28 +45,22 @@ type options struct {
 func main() {
 	o, err := parseOptions(os.Args[1:])
 	if err != nil {
-		exit(err)
+		benchrun.Exit("benchplane", err)
 	}
 	// Only package testing provides virtual time, so the benchmark runs as a test. It exits before that package prints its verdict.
 	os.Args = os.Args[:1]
 	testing.Main(regexp.MatchString, []testing.InternalTest{{Name: "benchplane", F: func(t *testing.T) {
-		rows, err := measure(t, o)
-		if err == nil {
-			err = show(os.Stdout, rows, o)
-		}
-		if err == nil && o.distance == callerDistance && !o.conflicts {
-			err = figures.Check("bench-plane", figuresOf(rows))
-		}
-		exit(err)
+		benchrun.Main("benchplane", o.rounds, func(dir string) error {
+			rows, err := measure(t, dir, o)
+			if err == nil {
+				err = show(os.Stdout, rows, o)
+			}
+			if err == nil && o.distance == callerDistance && !o.conflicts {
+				err = figures.Check("bench-plane", figuresOf(rows))
+			}
+			return err
+		})
 	}}}, nil, nil)
-}
-
-func exit(err error) {
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "benchplane:", err)
-		os.Exit(1)
-	}
-	os.Exit(0)
 }
 
 func parseOptions(args []string) (o options, err error) {
@@ -80,8 +75,8 @@ func parseOptions(args []string) (o options, err error) {
 	if err := flags.Parse(args); err != nil {
 		return o, err
 	}
-	if o.rounds < 1 || o.distance < 0 {
-		return o, errors.New("-rounds must be at least 1, and -distance must not be negative")
+	if o.distance < 0 {
+		return o, errors.New("-distance must not be negative")
 	}
 	for name := range strings.SplitSeq(*modes, ",") {
 		if !slices.Contains(allModes, mode(name)) {

@@ -1,12 +1,11 @@
 package main
 
 import (
-	"encoding/json"
 	"fmt"
 	"io"
 	"strings"
-	"text/tabwriter"
 
+	"github.com/slipway-cdk/slipway/internal/tools/benchrun"
 	"github.com/slipway-cdk/slipway/internal/tools/figures"
 )
 
@@ -95,12 +94,10 @@ func (d deployed) row(s scenario, m mode) row {
 // show prints the rows as JSON, or as one table of times and one of counts.
 func show(out io.Writer, rows []row, o options) error {
 	if o.json {
-		e := json.NewEncoder(out)
-		e.SetIndent("", "  ")
-		return e.Encode(rows)
+		return benchrun.JSON(out, rows)
 	}
 	fmt.Fprintf(out, "Virtual seconds from command to result, %s away. Each row is the median of %d rounds.\n\n", o.distance, o.rounds)
-	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', tabwriter.AlignRight)
+	w := benchrun.Table(out)
 	fmt.Fprintln(w, "scenario\tmode\ttime\tideal\tover\tgoal\t|\tbefore\tcalls\tunnoticed\theld\tafter\t|\tworkers\tplanner\tstates\tcaller\t|\tprocessor\t")
 	for _, r := range rows {
 		goal := ""

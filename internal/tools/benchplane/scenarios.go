@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/slipway-cdk/slipway/examples/gen"
+	"github.com/slipway-cdk/slipway/internal/tools/benchrun"
 )
 
 // These are the goals for warm functions.
@@ -61,12 +61,7 @@ func sessions(dir string) ([][]scenario, error) {
 }
 
 // measure deploys the chosen scenarios in each mode, and returns the median round of each.
-func measure(t *testing.T, o options) ([]row, error) {
-	dir, err := os.MkdirTemp("", "slipway-plane-")
-	if err != nil {
-		return nil, err
-	}
-	defer os.RemoveAll(dir)
+func measure(t *testing.T, dir string, o options) ([]row, error) {
 	all, err := sessions(dir)
 	if err != nil {
 		return nil, err
@@ -109,9 +104,7 @@ func measure(t *testing.T, o options) ([]row, error) {
 // median returns the median round. The sandbox draws other latencies in each round, so the rounds are ordered by their distance from
 // their goal or, without one, from their ideal time.
 func median(rounds []row) row {
-	excess := func(r row) float64 { return r.Time - cmp.Or(r.Goal, r.Ideal) }
-	slices.SortFunc(rounds, func(a, b row) int { return cmp.Compare(excess(a), excess(b)) })
-	return rounds[len(rounds)/2]
+	return benchrun.MedianBy(rounds, func(r row) float64 { return r.Time - cmp.Or(r.Goal, r.Ideal) })
 }
 
 // play deploys a session to a new account, and returns the results of the chosen scenarios.

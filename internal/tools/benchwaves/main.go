@@ -9,9 +9,7 @@
 package main
 
 import (
-	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
@@ -20,12 +18,12 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"text/tabwriter"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/examples/gen"
+	"github.com/slipway-cdk/slipway/internal/tools/benchrun"
 	"github.com/slipway-cdk/slipway/internal/tools/figures"
 	"github.com/slipway-cdk/slipway/pkg/prices"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -51,17 +49,16 @@ func main() {
 	typical := flag.Bool("typical", false, "let every resource take its median, and hold a rehearsal against the deploy")
 	asJSON := flag.Bool("json", false, "print JSON")
 	flag.Parse()
-	rows, err := measure(context.Background(), *rounds, *only, *speed, *typical)
-	if err == nil {
-		err = show(rows, *asJSON)
-	}
-	if err == nil && *speed == 1 {
-		err = figures.Check("bench-waves", figuresOf(rows, *typical))
-	}
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "benchwaves:", err)
-		os.Exit(1)
-	}
+	benchrun.Main("benchwaves", *rounds, func(dir string) error {
+		rows, err := measure(context.Background(), dir, *rounds, *only, *speed, *typical)
+		if err == nil {
+			err = show(rows, *asJSON)
+		}
+		if err == nil && *speed == 1 {
+			err = figures.Check("bench-waves", figuresOf(rows, *typical))
+		}
+		return err
+	})
 }
 
 // scenario is an assembly to deploy, with its settings.
@@ -131,15 +128,10 @@ type row struct {
 	Dollars     float64 `json:"dollars"`
 }
 
-func measure(ctx context.Context, rounds int, only string, speed float64, typical bool) ([]row, error) {
-	if rounds < 1 || speed <= 0 {
-		return nil, errors.New("there must be a round, at a speed above 0")
+func measure(ctx context.Context, dir string, rounds int, only string, speed float64, typical bool) ([]row, error) {
+	if speed <= 0 {
+		return nil, errors.New("-speed must be above 0")
 	}
-	dir, err := os.MkdirTemp("", "slipway-waves-")
-	if err != nil {
-		return nil, err
-	}
-	defer os.RemoveAll(dir)
 	all, err := scenarios(dir, only)
 	if err != nil {
 		return nil, err
@@ -164,8 +156,7 @@ func measure(ctx context.Context, rounds int, only string, speed float64, typica
 	}
 	rows := make([]row, len(all))
 	for i, s := range all {
-		slices.SortFunc(taken[i], func(a, b measured) int { return cmp.Compare(a.ratio(), b.ratio()) })
-		rows[i] = taken[i][(len(taken[i])-1)/2].row(s)
+		rows[i] = benchrun.MedianBy(taken[i], measured.ratio).row(s)
 	}
 	return rows, nil
 }
@@ -203,13 +194,11 @@ func (u used) dollars() float64 {
 // show prints the rows.
 func show(rows []row, asJSON bool) error {
 	if asJSON {
-		e := json.NewEncoder(os.Stdout)
-		e.SetIndent("", "  ")
-		if err := e.Encode(rows); err != nil {
+		if err := benchrun.JSON(os.Stdout, rows); err != nil {
 			return err
 		}
 	} else {
-		w := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', tabwriter.AlignRight)
+		w := benchrun.Table(os.Stdout)
 		fmt.Fprintln(w, "scenario\tresources\twaves\tideal\tmakespan\tratio\tlost in calls\tunnoticed\theld by a wave\ttransitions\tinvocations\tUS dollars\t")
 		for _, r := range rows {
 			fmt.Fprintf(w, "%s\t%d\t%d\t%.1f s\t%.1f s\t%.3f\t%.2f s\t%.2f s\t%.2f s\t%d\t%d\t%.4f\t\n", r.Scenario, r.Resources, r.Waves, r.Ideal, r.Makespan,
