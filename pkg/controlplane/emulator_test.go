@@ -18,6 +18,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/testworld/machines"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/emulators"
@@ -30,7 +31,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/statemachine"
 )
 
 // trial is a plane on an emulator's S3 and DynamoDB. The shipped state machines run in this process and
@@ -83,30 +83,16 @@ func newTrial(t *testing.T) *trial {
 			Region: region, BaseEndpoint: aws.String(endpoint), Credentials: credentials.NewStaticCredentialsProvider(account, "sandbox", ""),
 		})
 	}}}
-	functions := map[string]string{
-		statemachine.PlannerFunction: "planner", statemachine.ProvisionerFunction: "provisioner",
-		statemachine.PublisherFunction: "publisher", statemachine.JanitorFunction: "janitor",
-		statemachine.SettleStateMachine: "arn:aws:states:us-east-1:" + sandbox.DefaultAccount + ":stateMachine:slipway-settle",
-	}
-	machines := map[string]*asl.Machine{}
-	for arn, definition := range map[string][]byte{runMachine: statemachine.Run, functions[statemachine.SettleStateMachine]: statemachine.Settle} {
-		if machines[arn], err = asl.Load(definition, functions); err != nil {
-			t.Fatal(err)
-		}
-	}
-	tr.executor = &asl.Executor{Machines: machines, Functions: tr, Store: asl.NewMemoryStore(), Clock: clk, Holder: "test"}
+	settleMachine := "arn:aws:states:us-east-1:" + sandbox.DefaultAccount + ":stateMachine:slipway-settle"
+	tr.executor = machines.New(t, machines.ARNs{Run: runMachine, Settle: settleMachine}, tr, clk)
+	tr.executor.Holder = "test"
 	tr.plane.Engine.Executions = tr
-	t.Cleanup(func() { _ = tr.executor.Close() })
 	return tr
 }
 
 // Running implements run.Executions.
 func (tr *trial) Running(ctx context.Context, name string) (bool, error) {
-	e, err := tr.executor.Describe(ctx, runName+name)
-	if errors.Is(err, asl.ErrNotFound) {
-		return false, nil
-	}
-	return e.Status == asl.StatusRunning, err
+	return machines.Running(ctx, tr.executor, runName+name)
 }
 
 // HolderAlive implements run.Executions.

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/sandboxproviders"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testworld/machines"
 	"github.com/slipway-cdk/slipway/pkg/asl"
-	"github.com/slipway-cdk/slipway/pkg/asl/shipped"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/localdb"
@@ -116,6 +116,7 @@ func TestTheFolderOfAnEarlierReleaseStillWorks(t *testing.T) {
 // upgraded is a control plane with the current functions, and with the bucket and the sandbox of an earlier release.
 type upgraded struct {
 	*run.Engine
+	asl.Functions
 	executor *asl.Executor
 	sandbox  *sandbox.Sandbox
 }
@@ -146,44 +147,20 @@ func newUpgraded(t *testing.T) *upgraded {
 	box := must(sandbox.Open(t.Context(), unpacked(t, firstRelease), sandbox.Options{}))(t)
 	t.Cleanup(func() { _ = box.Close() })
 	endpoint := must(box.Serve())(t)
-	machines, err := shipped.Machines(shipped.Names{
-		Planner: "planner", Provisioner: "provisioner", Publisher: "publisher", Janitor: "janitor",
-		Run: machinePrefix + "run", Settle: machinePrefix + "settle",
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
 	clk := clock.Scaled{}
 	u := &upgraded{sandbox: box, Engine: &run.Engine{
 		Objects: bucket, Log: &logs.Store{Objects: bucket}, Clock: clk, Outside: clock.Real{}, States: &state.Store{Objects: bucket, Clock: clk},
 		Providers: sandboxproviders.Registry(endpoint, sandbox.NewHTTPClient(), clk, nil), Facts: facts{sandbox: box},
 	}}
-	u.executor = &asl.Executor{Machines: machines, Functions: u, Store: asl.NewMemoryStore(), Clock: clk}
+	u.Functions = machines.Handlers{Engine: u.Engine}
+	u.executor = machines.New(t, machines.ARNs{Run: machinePrefix + "run", Settle: machinePrefix + "settle"}, u, clk)
 	u.Executions = u
-	t.Cleanup(func() { _ = u.executor.Close() })
 	return u
-}
-
-// Invoke implements asl.Functions.
-func (u *upgraded) Invoke(ctx context.Context, name string, payload []byte) ([]byte, error) {
-	handle := map[string]func(context.Context, []byte) ([]byte, error){
-		"planner": u.HandlePlanner, "provisioner": u.HandleProvisioner, "publisher": u.HandlePublisher, "janitor": u.HandleJanitor,
-	}[name]
-	out, err := handle(ctx, payload)
-	var failed *run.HandlerError
-	if errors.As(err, &failed) {
-		return nil, &asl.FunctionError{Type: failed.Name, Message: failed.Error()}
-	}
-	return out, err
 }
 
 // Running implements run.Executions.
 func (u *upgraded) Running(ctx context.Context, name string) (bool, error) {
-	x, err := u.executor.Describe(ctx, runsOf+name)
-	if errors.Is(err, asl.ErrNotFound) {
-		return false, nil
-	}
-	return x.Status == asl.StatusRunning, err
+	return machines.Running(ctx, u.executor, runsOf+name)
 }
 
 // HolderAlive implements run.Executions.

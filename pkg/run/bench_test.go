@@ -37,6 +37,8 @@ func cloneStores(w *world) (restore func()) {
 	objects, log := w.objects.Clone(), w.log.Clone()
 	return func() {
 		w.objects, w.log = objects.Clone(), log.Clone()
+		w.base.Objects = w.objects
+		w.base.Log = w.log
 		w.states.Objects = w.objects
 	}
 }

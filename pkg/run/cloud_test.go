@@ -2,35 +2,32 @@ package run_test
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/scripted"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// cloud is a provider with a memory: it keeps what exists, counts every call, honours tokens as Cloud Control
-// does, and behaves for each step ("create Queue") as a test has told it to.
+// cloud is the scripted cloud with a list of its calls, and with the routes of a provider registry.
 type cloud struct {
+	*scripted.Cloud
 	clk clock.Clock
+	// live is Cloud.Live.
+	live map[string]thing
 
 	mu      sync.Mutex
-	live    map[string]thing   // by physical id
-	done    map[string]outcome // by step and token
 	calls   []call
 	scripts map[string]script
-	heard   map[string]int // by step
-	serial  int
 
-	// around stands before every change; do makes it.
+	// around wraps every create, update and delete. It calls do to make the change.
 	around func(ctx context.Context, verb string, req provider.Request, do try) (provider.Progress, error)
-	// unread is asked before every read why the resource can't be read.
+	// unread returns the error of a read, or nil if the resource can be read.
 	unread func(ctx context.Context, req provider.Request) *provider.Error
 	// unstable is what a read says of every resource, and reported are attributes that it returns beside the usual ones.
 	unstable bool
@@ -44,10 +41,7 @@ type cloud struct {
 }
 
 // thing is a live resource.
-type thing struct {
-	Type, LogicalID string
-	Properties      map[string]any
-}
+type thing = scripted.Resource
 
 // call is one call of the engine.
 type call struct {
@@ -61,43 +55,33 @@ type call struct {
 // try makes a call.
 type try = func() (provider.Progress, error)
 
-// outcome is what a token has led to.
-type outcome struct {
-	physicalID string
-	err        *provider.Error
-	readyAt    time.Time
-}
-
-// script says how a step behaves; the zero value succeeds at once.
+// script has the fields of scripted.Script, which describes them.
 type script struct {
-	// takes is how long it is in flight.
-	takes time.Duration
-	// fails gives the failure of an attempt, nil for success.
-	fails func(attempt int) *provider.Error
-	// remnant: a failed creation leaves its resource behind.
+	takes   time.Duration
+	fails   func(attempt int) *provider.Error
 	remnant bool
-	// leaves is what a failed update leaves of the resource's properties.
-	leaves map[string]any
-	// id is the physical id that the step leads to, instead of a new one or the old one.
-	id string
-	// silent: of the nth call and poll of the step, counted together, nobody hears; it has its effect all the same.
-	silent func(n int) bool
-	// skip is the reason for which a deletion is skipped.
-	skip string
-	// before runs when the step is called.
-	before func()
+	leaves  map[string]any
+	id      string
+	silent  func(n int) bool
+	skip    string
+	before  func()
 }
 
 func newCloud(clk clock.Clock) *cloud {
-	return &cloud{
+	c := &cloud{
 		// What a test names Bad can't be created, unless the test says otherwise.
 		scripts: map[string]script{"create Bad": {fails: fails(provider.KindInvalid)}},
-		clk:     clk, live: map[string]thing{}, done: map[string]outcome{}, heard: map[string]int{},
+		clk:     clk,
 		around: func(_ context.Context, _ string, _ provider.Request, do try) (provider.Progress, error) {
 			return do()
 		},
 		unread: func(context.Context, provider.Request) *provider.Error { return nil }, routes: map[string]provider.Route{},
 	}
+	c.Cloud = scripted.New(func() time.Time { return c.clk.Now() })
+	c.ScriptOf = c.scriptOf
+	c.OnCall = c.note
+	c.live = c.Live
+	return c
 }
 
 // For implements run.Providers.
@@ -151,157 +135,45 @@ func failsUntil(n int, kind provider.Kind) func(int) *provider.Error {
 	}
 }
 
-func (c *cloud) note(verb string, req provider.Request) script {
-	step := verb + " " + req.LogicalID
+func (c *cloud) scriptOf(step string) scripted.Script {
 	c.mu.Lock()
+	defer c.mu.Unlock()
+	s := c.scripts[step]
+	return scripted.Script{Takes: s.takes, Fails: s.fails, Remnant: s.remnant, Leaves: s.leaves, ID: s.id, Silent: s.silent, Skip: s.skip, Before: s.before}
+}
+
+func (c *cloud) note(step string, req provider.Request) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	c.calls = append(c.calls, call{
 		step: step, physicalID: req.PhysicalID, token: req.Token, attempt: req.Attempt,
 		properties: req.Properties, previous: req.Previous, snapshot: req.FinalSnapshot,
 	})
-	s := c.scripts[step]
-	c.mu.Unlock()
-	if s.before != nil {
-		s.before()
-	}
-	return s
-}
-
-// once carries a step out, unless its token has been there: then the answer is what it was.
-func (c *cloud) once(ctx context.Context, verb string, req provider.Request, do func(s script) outcome) (provider.Progress, error) {
-	return c.around(ctx, verb, req, func() (provider.Progress, error) {
-		s := c.note(verb, req)
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		key := verb + " " + req.Token
-		o, known := c.done[key]
-		if !known {
-			o = do(s)
-			o.readyAt = c.clk.Now().Add(s.takes)
-			if o.err == nil || !o.err.Undecided { // what was not taken is not remembered
-				c.done[key] = o
-			}
-		}
-		return c.answer(verb, req, o, s)
-	})
-}
-
-func (c *cloud) answer(verb string, req provider.Request, o outcome, s script) (provider.Progress, error) {
-	if step := verb + " " + req.LogicalID; c.scripts[step].silent != nil {
-		c.heard[step]++
-		if c.scripts[step].silent(c.heard[step]) {
-			return provider.Progress{}, &provider.Error{Kind: provider.KindUnavailable, Undecided: true, Message: "no answer"}
-		}
-	}
-	if left := o.readyAt.Sub(c.clk.Now()); left > 0 {
-		data, err := json.Marshal(verb + " " + req.Token)
-		if err != nil {
-			return provider.Progress{}, err
-		}
-		return provider.Progress{
-			PhysicalID: o.physicalID, Handle: &provider.Handle{Version: 1, Provider: "test", Data: data, Passive: true},
-			RetryAfter: min(left, 10*time.Second),
-		}, nil
-	}
-	if o.err != nil {
-		failure := *o.err
-		return provider.Progress{}, &failure
-	}
-	return provider.Progress{Done: true, PhysicalID: o.physicalID, Attributes: attributes(o.physicalID), Skipped: s.skip}, nil
-}
-
-func attributes(id string) map[string]any {
-	return map[string]any{"Arn": "arn:" + id, "TopicArn": "arn:" + id, "TopicName": id}
 }
 
 func (c *cloud) Create(ctx context.Context, req provider.Request) (provider.Progress, error) {
-	return c.once(ctx, "create", req, func(s script) outcome {
-		id := s.id
-		if id == "" {
-			c.serial++
-			id = fmt.Sprintf("%s-%d", req.LogicalID, c.serial)
-		}
-		if s.fails != nil {
-			if err := s.fails(req.Attempt); err != nil {
-				if s.remnant {
-					err.PhysicalID = id
-					c.live[id] = thing{req.Type, req.LogicalID, req.Properties}
-				}
-				return outcome{err: err}
-			}
-		}
-		c.live[id] = thing{req.Type, req.LogicalID, req.Properties}
-		return outcome{physicalID: id}
-	})
+	return c.around(ctx, "create", req, func() (provider.Progress, error) { return c.Cloud.Create(ctx, req) })
 }
 
 func (c *cloud) Update(ctx context.Context, req provider.Request) (provider.Progress, error) {
-	return c.once(ctx, "update", req, func(s script) outcome {
-		if s.fails != nil {
-			if err := s.fails(req.Attempt); err != nil {
-				if half, ok := c.live[req.PhysicalID]; ok && s.leaves != nil {
-					half.Properties = s.leaves
-					c.live[req.PhysicalID] = half
-				}
-				return outcome{err: err}
-			}
-		}
-		old, ok := c.live[req.PhysicalID]
-		if !ok {
-			return outcome{err: &provider.Error{Kind: provider.KindNotFound, Message: "there is no " + req.PhysicalID}}
-		}
-		id := req.PhysicalID
-		if s.id != "" {
-			id = s.id
-		}
-		c.live[id] = thing{old.Type, req.LogicalID, req.Properties}
-		return outcome{physicalID: id}
-	})
+	return c.around(ctx, "update", req, func() (provider.Progress, error) { return c.Cloud.Update(ctx, req) })
 }
 
 func (c *cloud) Delete(ctx context.Context, req provider.Request) (provider.Progress, error) {
-	return c.once(ctx, "delete", req, func(s script) outcome {
-		if s.fails != nil {
-			if err := s.fails(req.Attempt); err != nil {
-				return outcome{err: err}
-			}
-		}
-		if s.skip == "" {
-			delete(c.live, req.PhysicalID)
-		}
-		return outcome{physicalID: req.PhysicalID}
-	})
-}
-
-func (c *cloud) Poll(_ context.Context, req provider.Request, h provider.Handle) (provider.Progress, error) {
-	s := c.note("poll", req)
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	var key string
-	if err := json.Unmarshal(h.Data, &key); err != nil {
-		return provider.Progress{}, err
-	}
-	o, ok := c.done[key]
-	if !ok {
-		return provider.Progress{}, &provider.Error{Kind: provider.KindNotFound, Message: "there is no such request"}
-	}
-	verb, _, _ := strings.Cut(key, " ")
-	return c.answer(verb, req, o, s)
+	return c.around(ctx, "delete", req, func() (provider.Progress, error) { return c.Cloud.Delete(ctx, req) })
 }
 
 func (c *cloud) Read(ctx context.Context, req provider.Request) (provider.Snapshot, error) {
 	if err := c.unread(ctx, req); err != nil {
 		return provider.Snapshot{}, err
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if strings.HasPrefix(req.Type, "Custom::") {
-		return provider.Snapshot{}, &provider.Error{Kind: provider.KindUnsupported} // only its handler could tell
+	live, err := c.Cloud.Read(ctx, req)
+	if err != nil {
+		return live, err
 	}
-	r, ok := c.live[req.PhysicalID]
-	if !ok {
-		return provider.Snapshot{}, &provider.Error{Kind: provider.KindNotFound}
-	}
-	return provider.Snapshot{PhysicalID: req.PhysicalID, Properties: r.Properties, Attributes: with(attributes(req.PhysicalID), c.reported), Unstable: c.unstable}, nil
+	maps.Copy(live.Attributes, c.reported)
+	live.Unstable = c.unstable
+	return live, nil
 }
 
 // steps lists the calls of a kind, in order: "create", or "create Queue".
@@ -339,11 +211,7 @@ func (c *cloud) effects() map[string]int {
 }
 
 // exists lists the physical ids of what is live.
-func (c *cloud) exists() []string {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return slices.Sorted(maps.Keys(c.live))
-}
+func (c *cloud) exists() []string { return c.IDs() }
 
 func (c *cloud) forget() {
 	c.mu.Lock()

@@ -10,7 +10,7 @@ import (
 // guard fails the test on a call that the calling function's role denies. The methods that tests call without a handler, such as
 // Admit and Submit, run in the planner.
 func (w *world) guard() functionroles.Guard {
-	return functionroles.Guard{Errorf: w.Errorf, Default: functionroles.Planner}
+	return w.base.Guard
 }
 
 // invocation returns the context of the function that takes this input.

@@ -2,7 +2,6 @@ package run_test
 
 import (
 	"context"
-	"errors"
 	"strings"
 	"sync"
 	"testing"
@@ -13,12 +12,11 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/functionroles"
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testworld/machines"
 	"github.com/slipway-cdk/slipway/pkg/asl"
-	"github.com/slipway-cdk/slipway/pkg/asl/shipped"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -67,10 +65,8 @@ func onControlPlane(t *testing.T, test func(h *hosted)) {
 			_ = h.x.SendTaskSuccess(token, []byte("{}")) // it fails if the task has timed out
 			return nil
 		}
-		machines := must(shipped.Machines(shipped.Names{
-			Planner: "planner", Provisioner: "provisioner", Publisher: "publisher", Janitor: "janitor", Run: hostedMachines + "run", Settle: hostedMachines + "settle",
-		}))(t)
-		h.x = &asl.Executor{Machines: machines, Functions: h, Store: hostedStore{asl.NewMemoryStore(), h}, Clock: clock.Real{}}
+		h.x = machines.New(t, machines.ARNs{Run: hostedMachines + "run", Settle: hostedMachines + "settle"}, h, clock.Real{})
+		h.x.Store = hostedStore{h.x.Store, h}
 		defer func() { equal(t, nil, h.x.Close(), "closing the executor: %v") }()
 		test(h)
 	})
@@ -110,17 +106,12 @@ func (h *hosted) Invoke(ctx context.Context, function string, payload []byte) ([
 	if h.throttles("Lambda") || h.throttles(function) {
 		return nil, &asl.FunctionError{Type: "Lambda.TooManyRequestsException", Message: "Rate Exceeded."}
 	}
-	e, began := h.engine, time.Now()
-	out, err := map[string]func(context.Context, []byte) ([]byte, error){
-		"planner": e.HandlePlanner, "provisioner": e.HandleProvisioner, "publisher": e.HandlePublisher, "janitor": e.HandleJanitor,
-	}[function](functionroles.Invoking(ctx, "slipway-"+function), payload)
+	began := time.Now()
+	out, err := machines.Handlers{Engine: h.engine}.Invoke(functionroles.Invoking(ctx, "slipway-"+function), function, payload)
 	if function == "provisioner" {
 		h.mu.Lock()
 		h.provisioning += time.Since(began)
 		h.mu.Unlock()
-	}
-	if failed, ok := errors.AsType[*run.HandlerError](err); ok {
-		return nil, &asl.FunctionError{Type: failed.Name, Message: failed.Error()}
 	}
 	return out, err
 }

@@ -63,7 +63,10 @@ func TestAPlannerThatIsHeldUpDoesNotFoldOverTheNextDeploy(t *testing.T) {
 func TestAFirstRecordThatIsSavedLateNamesNothingThatIsGone(t *testing.T) {
 	for name, next := range map[string]func(w *world){
 		"destroyed": func(w *world) { w.destroy() },
-		"retained":  func(w *world) { w.destroy(); w.cloud.live["kept"] = thing{"AWS::SQS::Queue", "A", object{}} },
+		"retained": func(w *world) {
+			w.destroy()
+			w.cloud.live["kept"] = thing{Type: "AWS::SQS::Queue", LogicalID: "A", Properties: object{}}
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
@@ -179,7 +182,7 @@ func TestAResourceThatIsRecordedAfterThePlanKeepsAName(t *testing.T) {
 	m := w.submitDeploy(timeout("1"))
 	m.step()
 	theirs := map[string]any{"VisibilityTimeout": "9"}
-	w.cloud.live["theirs"] = thing{"AWS::SQS::Queue", "A", theirs}
+	w.cloud.live["theirs"] = thing{Type: "AWS::SQS::Queue", LogicalID: "A", Properties: theirs}
 	rec := &state.Record{StackName: "App", Region: region, Resources: map[string]*state.Resource{
 		"A": {PhysicalID: "theirs", ResourceType: "AWS::SQS::Queue", Properties: theirs},
 	}}

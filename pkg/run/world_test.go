@@ -11,12 +11,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
-	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testworld"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/clock"
-	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -34,6 +32,7 @@ const (
 type world struct {
 	stores
 	services
+	base   *testworld.World
 	clk    *clock.Fake
 	faults *faults
 	cloud  *cloud
@@ -75,8 +74,9 @@ func newWorld(t testing.TB, title ...any) *world {
 		machines: map[string]*machine{}, unstartable: map[string]run.Refusal{}, deadHolders: map[string]bool{},
 		services: services{published: map[string]int{}, unpublishable: map[string]error{}, ssm: map[string]string{}},
 	}
-	objects := &memory.Objects{}
-	w.stores = stores{TB: t, objects: objects, log: &memory.RunLog{}, states: &state.Store{Objects: objects, Clock: w.clk}}
+	w.base = testworld.New(t)
+	w.base.Intercept = w.faults.call
+	w.stores = stores{TB: t, objects: w.base.Objects, log: w.base.Log, states: w.base.States(w.clk)}
 	w.clk.AutoAdvance = true
 	w.cloud = newCloud(w.clk)
 	w.engine = w.process("process-1")
@@ -85,14 +85,7 @@ func newWorld(t testing.TB, title ...any) *world {
 
 // process is an engine in another process.
 func (w *world) process(holder string) *run.Engine {
-	objects := intercept.Objects(func(c intercept.Call, do func(objectstore.Store) error) error {
-		return w.faults.call(c, func() error { return do(w.objects) })
-	})
-	log := intercept.RunLog(func(c intercept.Call, do func(runlog.Store) error) error {
-		return w.faults.call(c, func() error { return do(w.log) })
-	})
-	return w.guard().Engine(&run.Engine{
-		Objects: objects, Log: log, States: &state.Store{Objects: objects, Clock: w.clk},
+	return w.base.Connect(&run.Engine{
 		Clock: w.clk, Providers: w.cloud, Assets: w, Facts: w, Executions: w, Holder: holder, NewInstance: func() string { return instance },
 	})
 }

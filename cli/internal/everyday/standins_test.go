@@ -7,21 +7,17 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"io"
 	"maps"
 	"net/http"
-	"net/http/httptest"
 	"net/url"
 	"slices"
 	"strings"
 
-	"github.com/aws/aws-sdk-go-v2/service/ec2"
-	ec2types "github.com/aws/aws-sdk-go-v2/service/ec2/types"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/slipway-cdk/slipway/cli/internal/everyday/slow"
+	"github.com/slipway-cdk/slipway/internal/testsupport/standins/cloudcontrol"
 	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
-	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
 type object = map[string]any
@@ -32,19 +28,11 @@ type standIns struct {
 	// types are the resource types that a stand-in has served.
 	types map[string]bool
 	// cloud is Cloud Control. It is opened at the first call.
-	cloud *sandbox.Sandbox
-	// twins are the resources that exist on the emulator too, by their generated ID in the sandbox.
-	twins map[string]twin
-}
-
-// twin is a resource on the emulator that other resources depend on.
-type twin struct {
-	id     string
-	remove func() error
+	cloud *cloudcontrol.StandIn
 }
 
 func newStandIns(a *account) standIns {
-	return standIns{account: a, types: map[string]bool{}, twins: map[string]twin{}}
+	return standIns{account: a, types: map[string]bool{}}
 }
 
 func (s *standIns) list() []string {
@@ -52,7 +40,7 @@ func (s *standIns) list() []string {
 		return nil
 	}
 	var out []string
-	for _, r := range must(s.cloud.List(s.t.Context(), sandbox.Filter{})) {
+	for _, r := range must(s.cloud.List()) {
 		out = append(out, "cloudcontrolapi "+r.Type+" "+r.Identifier)
 	}
 	return out
@@ -95,92 +83,15 @@ func (s *standIns) handle(w http.ResponseWriter, c slow.Call, function string) {
 	_, _ = w.Write([]byte("null")) // it is a recorder
 }
 
-// control passes a call to the sandbox's Cloud Control. The caller sees the emulator's IDs of the resources that have a twin.
+// control passes a call to the stand-in for Cloud Control.
 func (s *standIns) control(w http.ResponseWriter, r *http.Request, c slow.Call) error {
 	if s.cloud == nil {
-		s.cloud = must(sandbox.Open(s.t.Context(), s.t.TempDir(), sandbox.Options{Clock: s.clock}))
-		s.t.Cleanup(func() { _ = s.cloud.Close() }) // nothing is in flight
+		s.cloud = must(cloudcontrol.Open(s.t, s.plain, s.clock))
 	}
-	body := string(c.Body)
-	for id, twin := range s.twins {
-		body = strings.ReplaceAll(body, twin.id, id)
-		if c.Operation == "DeleteResource" && strings.HasPrefix(c.Field("Identifier"), twin.id) {
-			if err := twin.remove(); err != nil {
-				return err
-			}
-		}
-	}
-	r.Body = io.NopCloser(strings.NewReader(body))
-	response := httptest.NewRecorder()
-	s.cloud.ServeHTTP(response, r)
 	if c.Operation == "CreateResource" {
 		s.types[c.Field("TypeName")] = true
-		if err := s.createTwins(c.Field("TypeName")); err != nil {
-			return err
-		}
 	}
-	body = response.Body.String()
-	for id, twin := range s.twins {
-		body = strings.ReplaceAll(body, id, twin.id)
-	}
-	maps.Copy(w.Header(), response.Header())
-	w.WriteHeader(response.Code)
-	_, err := io.WriteString(w, body)
-	return err
-}
-
-// createTwins creates the twins that the sandbox's resources of a type still lack.
-func (s *standIns) createTwins(typeName string) error {
-	for _, r := range must(s.cloud.List(s.t.Context(), sandbox.Filter{Type: typeName})) {
-		id, _, _ := strings.Cut(r.Identifier, "|")
-		if _, exists := s.twins[id]; exists {
-			continue
-		}
-		remove, err := s.create(typeName, r.Properties)
-		if err != nil {
-			return err
-		}
-		if remove != nil {
-			s.twins[id] = twin{id: fmt.Sprint(r.Properties["Id"]), remove: remove}
-		}
-	}
-	return nil
-}
-
-// create does what the handler of a type does to other resources, and returns how to revert that. It sets Id in the model.
-func (s *standIns) create(typeName string, model object) (remove func() error, err error) {
-	ctx, network := s.t.Context(), ec2.NewFromConfig(s.plain)
-	text := func(name string) *string { return new(fmt.Sprint(model[name])) }
-	switch typeName {
-	case "AWS::EC2::VPCCidrBlock":
-		out, err := network.AssociateVpcCidrBlock(ctx, &ec2.AssociateVpcCidrBlockInput{VpcId: text("VpcId"), AmazonProvidedIpv6CidrBlock: new(true)})
-		if err != nil {
-			return nil, err
-		}
-		model["Id"] = *out.Ipv6CidrBlockAssociation.AssociationId
-		return func() error {
-			return failure(network.DisassociateVpcCidrBlock(ctx, &ec2.DisassociateVpcCidrBlockInput{AssociationId: text("Id")}))
-		}, nil
-	case "AWS::EC2::EgressOnlyInternetGateway":
-		out, err := network.CreateEgressOnlyInternetGateway(ctx, &ec2.CreateEgressOnlyInternetGatewayInput{VpcId: text("VpcId")})
-		if err != nil {
-			return nil, err
-		}
-		model["Id"] = *out.EgressOnlyInternetGateway.EgressOnlyInternetGatewayId
-		return func() error {
-			return failure(network.DeleteEgressOnlyInternetGateway(ctx, &ec2.DeleteEgressOnlyInternetGatewayInput{EgressOnlyInternetGatewayId: text("Id")}))
-		}, nil
-	case "AWS::EC2::VPNGateway":
-		out, err := network.CreateVpnGateway(ctx, &ec2.CreateVpnGatewayInput{Type: ec2types.GatewayTypeIpsec1})
-		if err != nil {
-			return nil, err
-		}
-		model["Id"] = *out.VpnGateway.VpnGatewayId
-		return func() error {
-			return failure(network.DeleteVpnGateway(ctx, &ec2.DeleteVpnGatewayInput{VpnGatewayId: text("Id")}))
-		}, nil
-	}
-	return nil, nil
+	return s.cloud.Serve(w, r, cloudcontrol.Call{Operation: c.Operation, TypeName: c.Field("TypeName"), Identifier: c.Field("Identifier"), Body: c.Body})
 }
 
 func failure[T any](_ T, err error) error { return err }

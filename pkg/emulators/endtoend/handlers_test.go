@@ -98,9 +98,7 @@ type handlersApp struct {
 
 func newHandlersApp(t *testing.T) *handlersApp {
 	t.Helper()
-	if name := os.Getenv(emulatorVariable); name != "ministack" {
-		t.Skipf("the emulator cannot do this: %s has no executor of functions without Docker", name)
-	}
+	skipWithoutFunctions(t)
 	cfg := emulators.Config(t)
 	a := &handlersApp{t: t, assemblies: t.TempDir(), cfg: cfg, s3: s3.NewClient(cfg, "")}
 	a.user = a.assume("handlers-deployer", `"Action": "*"`)

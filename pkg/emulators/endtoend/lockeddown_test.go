@@ -36,9 +36,7 @@ type company struct {
 const costCenter = "--tags=CostCenter=42"
 
 func newCompany(t *testing.T, plane string) company {
-	if name := os.Getenv(emulatorVariable); name != "ministack" {
-		t.Skipf("the emulator cannot do this: %s has no executor of functions without Docker", name)
-	}
+	skipWithoutFunctions(t)
 	c := company{T: t, id: fmt.Sprintf("7777%08d", rand.IntN(1e8)), cfg: emulators.Config(t)}
 	c.cfg.Credentials = credentials.NewStaticCredentialsProvider(c.id, "testing", "")
 	c.admin = userOf(t, plane).with("AWS_ACCESS_KEY_ID=" + c.id)

@@ -28,9 +28,7 @@ import (
 
 // TestTheRecoveryProceduresWork follows "A lost control plane" in docs/recovery.md.
 func TestTheRecoveryProceduresWork(t *testing.T) {
-	if name := os.Getenv(emulatorVariable); name != "ministack" {
-		t.Skipf("the emulator cannot do this: %s has no executor of functions without Docker", name)
-	}
+	skipWithoutFunctions(t)
 	cfg, plane := emulators.Config(t), "r"+randomHex(4)
 	d, err := bootstrap(t, cfg, plane)
 	if err != nil {

@@ -85,12 +85,18 @@ var deployed struct {
 	err        error
 }
 
-// newWorld installs the control plane, once in a process.
-func newWorld(t *testing.T) *world {
+// skipWithoutFunctions skips a test on an emulator that can't run Lambda functions.
+func skipWithoutFunctions(t *testing.T) {
 	t.Helper()
 	if name := os.Getenv(emulatorVariable); name != "ministack" {
 		t.Skipf("the emulator cannot do this: %s has no executor of functions without Docker", name)
 	}
+}
+
+// newWorld installs the control plane, once in a process.
+func newWorld(t *testing.T) *world {
+	t.Helper()
+	skipWithoutFunctions(t)
 	cfg := emulators.Config(t)
 	deployed.once.Do(func() {
 		deployed.prefix = "t" + randomHex(4)

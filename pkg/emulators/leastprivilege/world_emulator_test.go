@@ -33,8 +33,8 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/hosted"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testworld/machines"
 	"github.com/slipway-cdk/slipway/pkg/asl"
-	"github.com/slipway-cdk/slipway/pkg/asl/shipped"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/emulators"
@@ -250,13 +250,9 @@ func (w *world) connect(clk clock.Clock) {
 		}
 		w.planes[name] = p
 	}
-	machines, err := shipped.Machines(shipped.Names{
-		Planner: "planner", Provisioner: "provisioner", Publisher: "publisher", Janitor: "janitor", RolloutFunction: "rollout",
-		Run: runMachine, Settle: "arn:aws:states:" + region + ":" + account + ":stateMachine:slipway-settle", Rollout: rolloutMachine,
-	})
-	w.must(err)
-	w.executor = &asl.Executor{Machines: machines, Functions: w, Store: asl.NewMemoryStore(), Clock: clk, Holder: "test"}
-	w.Cleanup(func() { _ = w.executor.Close() })
+	settleMachine := "arn:aws:states:" + region + ":" + account + ":stateMachine:slipway-settle"
+	w.executor = machines.New(w.T, machines.ARNs{Run: runMachine, Settle: settleMachine, Rollout: rolloutMachine}, w, clk)
+	w.executor.Holder = "test"
 	w.trigger, err = trigger.New(w.config("trigger"), get, slog.New(slog.DiscardHandler))
 	w.must(err)
 	w.trigger.Executions = startedTwice{w: w, client: sfn.NewFromConfig(w.config("trigger"))}
@@ -271,11 +267,7 @@ type askedTwice struct {
 
 func (a askedTwice) Running(ctx context.Context, name string) (bool, error) {
 	_, _ = a.theirs.Running(ctx, name)
-	e, err := a.w.executor.Describe(ctx, executions+name)
-	if errors.Is(err, asl.ErrNotFound) {
-		return false, nil
-	}
-	return e.Status == asl.StatusRunning, err
+	return machines.Running(ctx, a.w.executor, executions+name)
 }
 
 func (a askedTwice) HolderAlive(context.Context, string) bool { return false }

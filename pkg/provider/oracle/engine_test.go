@@ -16,6 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/testworld/machines"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/emulators"
@@ -31,7 +32,6 @@ import (
 	logs "github.com/slipway-cdk/slipway/pkg/runlog/local"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/statemachine"
 )
 
 const (
@@ -92,49 +92,14 @@ func engineIn(t *testing.T, account string, clk clock.Clock, providers map[strin
 		Objects: store, Log: log, Clock: clk, Outside: clock.Real{}, Holder: "oracle", States: &state.Store{Objects: store, Clock: clk},
 		Providers: onlyDirect(e.providers), Facts: zones{}, Executions: e,
 	}
-	functions := map[string]string{
-		statemachine.PlannerFunction: "planner", statemachine.ProvisionerFunction: "provisioner",
-		statemachine.PublisherFunction: "publisher", statemachine.JanitorFunction: "janitor", statemachine.SettleStateMachine: settleMachine,
-	}
-	machines := map[string]*asl.Machine{}
-	for arn, definition := range map[string][]byte{runMachine: statemachine.Run, settleMachine: statemachine.Settle} {
-		if machines[arn], err = asl.Load(definition, functions); err != nil {
-			t.Fatal(err)
-		}
-	}
-	e.executor = &asl.Executor{Machines: machines, Functions: e, Store: asl.NewMemoryStore(), Clock: clk, Holder: "oracle"}
-	t.Cleanup(func() { _ = e.executor.Close() })
+	e.executor = machines.New(t, machines.ARNs{Run: runMachine, Settle: settleMachine}, machines.Handlers{Engine: e.Engine}, clk)
+	e.executor.Holder = "oracle"
 	return e
-}
-
-// Invoke implements asl.Functions.
-func (e *engine) Invoke(ctx context.Context, name string, payload []byte) (out []byte, err error) {
-	switch name {
-	case "planner":
-		out, err = e.HandlePlanner(ctx, payload)
-	case "provisioner":
-		out, err = e.HandleProvisioner(ctx, payload)
-	case "publisher":
-		out, err = e.HandlePublisher(ctx, payload)
-	case "janitor":
-		out, err = e.HandleJanitor(ctx, payload)
-	default:
-		return nil, asl.ErrFunctionNotFound
-	}
-	var failed *run.HandlerError
-	if errors.As(err, &failed) {
-		return nil, &asl.FunctionError{Type: failed.Name, Message: failed.Error()}
-	}
-	return out, err
 }
 
 // Running implements run.Executions.
 func (e *engine) Running(ctx context.Context, name string) (bool, error) {
-	x, err := e.executor.Describe(ctx, executionName+name)
-	if errors.Is(err, asl.ErrNotFound) {
-		return false, nil
-	}
-	return x.Status == asl.StatusRunning, err
+	return machines.Running(ctx, e.executor, executionName+name)
 }
 
 // HolderAlive implements run.Executions.

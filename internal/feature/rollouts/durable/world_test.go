@@ -2,7 +2,6 @@ package durable
 
 import (
 	"context"
-	"errors"
 	"io"
 	"net/http"
 	"os"
@@ -20,8 +19,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/web"
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testworld/machines"
 	"github.com/slipway-cdk/slipway/pkg/asl"
-	"github.com/slipway-cdk/slipway/pkg/asl/shipped"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
@@ -79,10 +78,7 @@ func play(t *testing.T, test func(w *world)) {
 
 func newWorld(t testing.TB) *world {
 	w := &world{t: t, receiver: callbacktest.New(id, token), function: func(string) (string, error) { return "{}", nil }}
-	machines, err := shipped.Machines(shipped.Names{RolloutFunction: "rollout", Rollout: machine})
-	w.must(err)
-	w.executor = &asl.Executor{Machines: machines, Functions: w, Store: asl.NewMemoryStore(), Clock: clock.Real{}}
-	t.Cleanup(func() { _ = w.executor.Close() })
+	w.executor = machines.New(t, machines.ARNs{Rollout: machine}, w, clock.Real{})
 	w.engine = &Engine{
 		Site: w, Executions: InProcess{w.executor, machine}, Program: isolated.Here, Web: web.Client{Transport: w},
 		Runs: &run.Engine{
@@ -110,11 +106,7 @@ func (w *world) Invoke(ctx context.Context, _ string, payload []byte) ([]byte, e
 	if w.twice {
 		twin.Go(func() { _, _ = Handle(ctx, payload, w.engine.Do) })
 	}
-	out, err := Handle(ctx, payload, w.engine.Do)
-	if failed, ok := errors.AsType[*run.HandlerError](err); ok {
-		err = &asl.FunctionError{Type: failed.Name, Message: failed.Error()}
-	}
-	return out, err
+	return machines.Response(Handle(ctx, payload, w.engine.Do))
 }
 
 func (w *world) RoundTrip(req *http.Request) (*http.Response, error) {

@@ -2,10 +2,8 @@ package statecmd_test
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -13,8 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/functionroles"
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testworld"
 	"github.com/slipway-cdk/slipway/pkg/clock"
-	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
@@ -34,7 +32,6 @@ type world struct {
 	// alive: the executions of all runs go on.
 	alive bool
 
-	mu        sync.Mutex
 	readTakes time.Duration
 	delays    map[string]any
 	updates   map[string]bool // by token
@@ -46,19 +43,12 @@ const region = "us-east-1"
 
 func newWorld(t *testing.T) *world {
 	clk := clock.NewFake(time.Date(2026, 5, 4, 0, 0, 0, 0, time.UTC))
-	w := &world{T: t, objects: &memory.Objects{}, delays: map[string]any{}, updates: map[string]bool{}}
+	base := testworld.New(t)
+	w := &world{T: t, objects: base.Objects, delays: map[string]any{}, updates: map[string]bool{}}
 	w.heal()
-	log := &memory.RunLog{}
-	objects := intercept.Objects(func(c intercept.Call, do func(objectstore.Store) error) error {
-		return w.before(c, func() error { return do(w.objects) })
-	})
-	w.engine = &run.Engine{
-		Objects: objects, States: &state.Store{Objects: objects, Clock: clock.Scaled{}}, Clock: clk, Executions: w, Providers: &provider.Registry{Fallback: w},
-		Log: intercept.RunLog(func(c intercept.Call, do func(runlog.Store) error) error {
-			return w.before(c, func() error { return do(log) })
-		}),
-	}
-	functionroles.Guard{Errorf: t.Errorf, Default: functionroles.Planner}.Engine(w.engine)
+	base.Intercept = func(c intercept.Call, do func() error) error { return w.before(c, do) }
+	w.engine = base.Connect(&run.Engine{Clock: clk, Executions: w, Providers: &provider.Registry{Fallback: w}})
+	w.engine.States.Clock = clock.Scaled{}
 	for _, name := range family {
 		sent := map[string]any{"DelaySeconds": "1"}
 		rec := &state.Record{StackName: name, Region: region, Resources: map[string]*state.Resource{
@@ -162,22 +152,9 @@ func (w *world) tidy(when string) {
 
 // dieAfter lets some writes through, loses the answer of the last, and fails every call from then on.
 func (w *world) dieAfter(writes int) (died *bool) {
-	died = new(bool)
-	w.before = func(c intercept.Call, do func() error) error {
-		w.mu.Lock()
-		defer w.mu.Unlock()
-		if !*died {
-			err := do()
-			if c.Writes {
-				writes--
-			}
-			if *died = writes == 0; !*died {
-				return err
-			}
-		}
-		return errors.New("dead")
-	}
-	return died
+	crash := &testworld.Crash{After: writes}
+	w.before = crash.Intercept
+	return &crash.Dead
 }
 
 func TestKilledAtAnyWriteAllRecordsChangeOrNone(t *testing.T) {

@@ -1,4 +1,4 @@
-package conformance
+package sdkcalls
 
 import (
 	"encoding/json"
@@ -24,14 +24,14 @@ import (
 
 type doc = map[string]any
 
-// standIn keeps resources in memory and describes them with the fields that the SDK documents. Each of its service methods takes the
+// StandIn keeps resources in memory and describes them with the fields that the SDK documents. Each of its service methods takes the
 // input of a call, typed and as a document, and returns nothing for a call of another service.
-type standIn struct {
+type StandIn struct {
 	all []*stored
 	ids int
 }
 
-// stored is a resource of a standIn.
+// stored is a resource of a StandIn.
 type stored struct {
 	id     string
 	fields doc
@@ -40,12 +40,12 @@ type stored struct {
 	steps []doc
 }
 
-func (s *standIn) id(prefix string) string {
+func (s *StandIn) id(prefix string) string {
 	s.ids++
 	return fmt.Sprintf("%s0abcdef%010x", prefix, s.ids)
 }
 
-func (s *standIn) add(id string, in, more doc, steps ...doc) *stored {
+func (s *StandIn) add(id string, in, more doc, steps ...doc) *stored {
 	r := &stored{id: id, fields: doc{}, tags: direct.TagsOf(in["Tags"]), steps: steps}
 	r.merge(in, more)
 	s.all = append(s.all, r)
@@ -71,7 +71,7 @@ func (r *stored) merge(changes ...doc) {
 }
 
 // describe returns the resources whose IDs have a prefix, and that have all of the fields given. Each takes its next step.
-func (s *standIn) describe(prefix string, with doc) (found []any) {
+func (s *StandIn) describe(prefix string, with doc) (found []any) {
 	for _, r := range slices.Clone(s.all) {
 		if !strings.HasPrefix(r.id, prefix) || !direct.Covers("", "", r.fields, with) {
 			continue
@@ -90,7 +90,7 @@ func (s *standIn) describe(prefix string, with doc) (found []any) {
 	return found
 }
 
-func (s *standIn) remove(r *stored) {
+func (s *StandIn) remove(r *stored) {
 	s.all = slices.DeleteFunc(s.all, func(other *stored) bool { return other == r })
 }
 
@@ -115,7 +115,7 @@ func reject(code string) (any, error) {
 }
 
 // on changes the resource that has an ID, or fails with the code missing. change returns the fields of the output.
-func on[Out any](s *standIn, id any, missing string, change func(r *stored) doc) (any, error) {
+func on[Out any](s *StandIn, id any, missing string, change func(r *stored) doc) (any, error) {
 	i := slices.IndexFunc(s.all, func(r *stored) bool { return r.id == id })
 	if i < 0 {
 		return reject(missing)
@@ -160,7 +160,7 @@ func objects(ids any, field string) any {
 	return direct.Rewrite(doc{"ids": ids}, "ids/*", func(id any) any { return doc{field: id} })["ids"]
 }
 
-func (s *standIn) clientVPN(input any, in doc) (any, error) {
+func (s *StandIn) clientVPN(input any, in doc) (any, error) {
 	const noEndpoint = "InvalidClientVpnEndpointId.NotFound"
 	status := func(code string) doc { return doc{"Status": doc{"Code": code}} }
 	portal := doc{}
@@ -207,7 +207,7 @@ func (s *standIn) clientVPN(input any, in doc) (any, error) {
 	return nil, nil
 }
 
-func (s *standIn) interfacePermissions(input any, in doc) (any, error) {
+func (s *StandIn) interfacePermissions(input any, in doc) (any, error) {
 	const missing = "InvalidPermissionID.NotFound"
 	state := func(code string) doc { return doc{"PermissionState": doc{"State": code}} }
 	switch typed := input.(type) {
@@ -231,7 +231,7 @@ func (s *standIn) interfacePermissions(input any, in doc) (any, error) {
 	return nil, nil
 }
 
-func (s *standIn) anomalyDetectors(input any, in doc) (any, error) {
+func (s *StandIn) anomalyDetectors(input any, in doc) (any, error) {
 	metric := doc{"Namespace": in["Namespace"], "MetricName": in["MetricName"], "Stat": in["Stat"]}
 	id := "detector " + direct.Text(metric)
 	switch input.(type) {
@@ -250,7 +250,7 @@ func (s *standIn) anomalyDetectors(input any, in doc) (any, error) {
 	return nil, nil
 }
 
-func (s *standIn) dms(input any, in doc) (any, error) {
+func (s *StandIn) dms(input any, in doc) (any, error) {
 	const missing, name, arn = "ResourceNotFoundFault", "ReplicationInstanceIdentifier", "ReplicationInstanceArn"
 	status := func(code string) doc { return doc{"ReplicationInstanceStatus": code} }
 	groups := doc{"VpcSecurityGroups": objects(in["VpcSecurityGroupIds"], "VpcSecurityGroupId")}
@@ -283,7 +283,7 @@ func (s *standIn) dms(input any, in doc) (any, error) {
 	return nil, nil
 }
 
-func (s *standIn) dax(input any, in doc) (any, error) {
+func (s *StandIn) dax(input any, in doc) (any, error) {
 	const missing = "ClusterNotFoundFault"
 	id := "arn:aws:dax:us-east-1:123456789012:cache/" + direct.Text(in["ClusterName"])
 	busy := doc{"Status": "modifying"}
@@ -321,7 +321,7 @@ func (s *standIn) dax(input any, in doc) (any, error) {
 	return nil, nil
 }
 
-func (s *standIn) elasticsearch(input any, in doc) (any, error) {
+func (s *StandIn) elasticsearch(input any, in doc) (any, error) {
 	const missing = "ResourceNotFoundException"
 	id := "arn:aws:es:us-east-1:123456789012:domain/" + direct.Text(in["DomainName"])
 	switch typed := input.(type) {
@@ -353,7 +353,7 @@ func (s *standIn) elasticsearch(input any, in doc) (any, error) {
 	return nil, nil
 }
 
-func (s *standIn) fsx(input any, in doc) (any, error) {
+func (s *StandIn) fsx(input any, in doc) (any, error) {
 	const missing, prefix = "FileSystemNotFound", "arn:aws:fsx:us-east-1:123456789012:file-system/"
 	id := prefix + direct.Text(in["FileSystemId"])
 	action := func(status string) doc {
@@ -381,7 +381,7 @@ func (s *standIn) fsx(input any, in doc) (any, error) {
 	return nil, nil
 }
 
-func (s *standIn) lakeFormation(input any, in doc) (any, error) {
+func (s *StandIn) lakeFormation(input any, in doc) (any, error) {
 	const missing = "EntityNotFoundException"
 	id := in["ResourceArn"]
 	switch input.(type) {

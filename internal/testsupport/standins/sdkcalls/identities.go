@@ -1,4 +1,4 @@
-package conformance
+package sdkcalls
 
 import (
 	"fmt"
@@ -10,7 +10,7 @@ import (
 )
 
 // originAccessIdentities serves CloudFront's identities. A write needs the current ETag, and can't change the caller reference.
-func (s *standIn) originAccessIdentities(input any, in doc) (any, error) {
+func (s *StandIn) originAccessIdentities(input any, in doc) (any, error) {
 	const identity, missing = "CloudFrontOriginAccessIdentity", "NoSuchCloudFrontOriginAccessIdentity"
 	sameReference := doc{"Reference": direct.Dig(in, identity+"Config/CallerReference")}
 	differs := func(fields doc) bool {

@@ -1,4 +1,4 @@
-package conformance
+package sdkcalls
 
 import (
 	"cmp"
@@ -14,7 +14,7 @@ import (
 // These stand-ins serve the cases that an emulator can create, but not update.
 
 // routes serves routes to VPC endpoints. EC2 describes the endpoint of a route as its gateway.
-func (s *standIn) routes(input any, in doc) (any, error) {
+func (s *StandIn) routes(input any, in doc) (any, error) {
 	id := fmt.Sprint("route/", in["RouteTableId"], "/", in["DestinationCidrBlock"])
 	target := doc{"GatewayId": in["VpcEndpointId"], "Origin": "CreateRoute", "State": "active"}
 	switch typed := input.(type) {
@@ -35,7 +35,7 @@ func (s *standIn) routes(input any, in doc) (any, error) {
 	return nil, nil
 }
 
-func (s *standIn) logGroups(input any, in doc) (any, error) {
+func (s *StandIn) logGroups(input any, in doc) (any, error) {
 	const (
 		missing = "ResourceNotFoundException"
 		prefix  = "arn:aws:logs:us-east-1:123456789012:log-group:"
@@ -84,7 +84,7 @@ func (s *standIn) logGroups(input any, in doc) (any, error) {
 }
 
 // scalingPolicies serves Application Auto Scaling, whose client sends and returns documents.
-func (s *standIn) scalingPolicies(operation string, in doc) (any, error) {
+func (s *StandIn) scalingPolicies(operation string, in doc) (any, error) {
 	arn := fmt.Sprintf("arn:aws:autoscaling:us-east-1:123456789012:scalingPolicy:1:resource/%s/%s:policyName/%s",
 		in["ServiceNamespace"], in["ResourceId"], cmp.Or(in["PolicyName"], direct.Dig(in, "PolicyNames/0")))
 	isPolicy := func(r *stored) bool { return r.id == arn }
@@ -106,7 +106,7 @@ func (s *standIn) scalingPolicies(operation string, in doc) (any, error) {
 }
 
 // removing is a change that deletes the resource at once.
-func (s *standIn) removing(r *stored) doc {
+func (s *StandIn) removing(r *stored) doc {
 	s.remove(r)
 	return nil
 }

@@ -1,4 +1,4 @@
-package conformance
+package sdkcalls
 
 import (
 	"cmp"
@@ -9,7 +9,7 @@ import (
 )
 
 // glueJobs serves Glue's jobs. Like Glue, it computes the capacity of a job with workers, and rejects a request that has both.
-func (s *standIn) glueJobs(operation string, in doc) (any, error) {
+func (s *StandIn) glueJobs(operation string, in doc) (any, error) {
 	_, inARN, _ := strings.Cut(direct.Text(in["ResourceArn"]), ":job/")
 	name := cmp.Or(direct.Text(in["Name"]), direct.Text(in["JobName"]), inARN)
 	i := slices.IndexFunc(s.all, func(r *stored) bool { return r.id == name })

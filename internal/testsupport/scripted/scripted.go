@@ -1,0 +1,236 @@
+// Package scripted has a provider for every resource type, whose behavior a test decides step by step. A step is a verb and a logical ID,
+// such as "create Queue". The verbs are create, update, delete and poll.
+//
+// Unlike the sandbox, it knows no schemas and needs no database or HTTP server.
+package scripted
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+)
+
+// Script is the behavior of a step. The zero value succeeds at once.
+type Script struct {
+	// Takes is how long the step is in progress.
+	Takes time.Duration
+	// Fails returns the error of an attempt, or nil for success.
+	Fails func(attempt int) *provider.Error
+	// Remnant makes a failed create leave its resource behind.
+	Remnant bool
+	// Leaves has the resource's properties after a failed update. If it is nil, they don't change.
+	Leaves map[string]any
+	// ID is the physical ID that the step returns, instead of a generated or the current one.
+	ID string
+	// Silent reports whether the step's nth response is lost. Calls and polls are counted together. The step still takes effect.
+	Silent func(n int) bool
+	// Skip is the reason for which a delete is skipped.
+	Skip string
+	// Before runs at the start of each call.
+	Before func()
+}
+
+func (s Script) failure(attempt int) *provider.Error {
+	if s.Fails == nil {
+		return nil
+	}
+	return s.Fails(attempt)
+}
+
+// Resource is a resource that exists in a Cloud.
+type Resource struct {
+	Type, LogicalID string
+	Properties      map[string]any
+}
+
+// Cloud is a provider.Provider that keeps its resources in memory. Like Cloud Control, it returns the first result again if a request
+// repeats an idempotency token.
+type Cloud struct {
+	// ScriptOf returns the script of a step.
+	ScriptOf func(step string) Script
+	// OnCall sees every call except reads.
+	OnCall func(step string, req provider.Request)
+	// Live has the resources by physical ID. A test may use it while no call is in progress.
+	Live map[string]Resource
+
+	now       func() time.Time
+	mu        sync.Mutex
+	outcomes  map[string]outcome // by verb and token
+	responses map[string]int     // by step
+	serial    int
+}
+
+// outcome is the result of the first request with a token.
+type outcome struct {
+	physicalID string
+	err        *provider.Error
+	readyAt    time.Time
+}
+
+// New returns an empty cloud in which every step succeeds at once.
+func New(now func() time.Time) *Cloud {
+	return &Cloud{
+		ScriptOf:  func(string) Script { return Script{} },
+		OnCall:    func(string, provider.Request) {},
+		Live:      map[string]Resource{},
+		now:       now,
+		outcomes:  map[string]outcome{},
+		responses: map[string]int{},
+	}
+}
+
+// IDs returns the sorted physical IDs of all resources.
+func (c *Cloud) IDs() []string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Sorted(maps.Keys(c.Live))
+}
+
+// Create implements provider.Provider.
+func (c *Cloud) Create(_ context.Context, req provider.Request) (provider.Progress, error) {
+	return c.once("create", req, func(s Script) outcome {
+		id := s.ID
+		if id == "" {
+			c.serial++
+			id = fmt.Sprintf("%s-%d", req.LogicalID, c.serial)
+		}
+		if err := s.failure(req.Attempt); err != nil {
+			if s.Remnant {
+				err.PhysicalID = id
+				c.Live[id] = Resource{req.Type, req.LogicalID, req.Properties}
+			}
+			return outcome{err: err}
+		}
+		c.Live[id] = Resource{req.Type, req.LogicalID, req.Properties}
+		return outcome{physicalID: id}
+	})
+}
+
+// Update implements provider.Provider.
+func (c *Cloud) Update(_ context.Context, req provider.Request) (provider.Progress, error) {
+	return c.once("update", req, func(s Script) outcome {
+		if err := s.failure(req.Attempt); err != nil {
+			if r, ok := c.Live[req.PhysicalID]; ok && s.Leaves != nil {
+				r.Properties = s.Leaves
+				c.Live[req.PhysicalID] = r
+			}
+			return outcome{err: err}
+		}
+		old, ok := c.Live[req.PhysicalID]
+		if !ok {
+			return outcome{err: &provider.Error{Kind: provider.KindNotFound, Message: "there is no " + req.PhysicalID}}
+		}
+		id := cmp.Or(s.ID, req.PhysicalID)
+		c.Live[id] = Resource{old.Type, req.LogicalID, req.Properties}
+		return outcome{physicalID: id}
+	})
+}
+
+// Delete implements provider.Provider.
+func (c *Cloud) Delete(_ context.Context, req provider.Request) (provider.Progress, error) {
+	return c.once("delete", req, func(s Script) outcome {
+		if err := s.failure(req.Attempt); err != nil {
+			return outcome{err: err}
+		}
+		if s.Skip == "" {
+			delete(c.Live, req.PhysicalID)
+		}
+		return outcome{physicalID: req.PhysicalID}
+	})
+}
+
+// Poll implements provider.Provider.
+func (c *Cloud) Poll(_ context.Context, req provider.Request, h provider.Handle) (provider.Progress, error) {
+	s := c.begin("poll", req)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	var key string
+	if err := json.Unmarshal(h.Data, &key); err != nil {
+		return provider.Progress{}, err
+	}
+	o, ok := c.outcomes[key]
+	if !ok {
+		return provider.Progress{}, &provider.Error{Kind: provider.KindNotFound, Message: "there is no such request"}
+	}
+	verb, _, _ := strings.Cut(key, " ")
+	return c.respond(verb, req, o, s)
+}
+
+// Read implements provider.Provider. As on AWS, a custom resource can't be read.
+func (c *Cloud) Read(_ context.Context, req provider.Request) (provider.Snapshot, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if strings.HasPrefix(req.Type, "Custom::") {
+		return provider.Snapshot{}, &provider.Error{Kind: provider.KindUnsupported}
+	}
+	r, ok := c.Live[req.PhysicalID]
+	if !ok {
+		return provider.Snapshot{}, &provider.Error{Kind: provider.KindNotFound}
+	}
+	return provider.Snapshot{PhysicalID: req.PhysicalID, Properties: r.Properties, Attributes: attributes(req.PhysicalID)}, nil
+}
+
+// begin runs the hooks of a call, and returns its script.
+func (c *Cloud) begin(verb string, req provider.Request) Script {
+	step := verb + " " + req.LogicalID
+	c.OnCall(step, req)
+	s := c.ScriptOf(step)
+	if s.Before != nil {
+		s.Before()
+	}
+	return s
+}
+
+// once makes a change, unless an earlier request with the same token has made it.
+func (c *Cloud) once(verb string, req provider.Request, change func(Script) outcome) (provider.Progress, error) {
+	s := c.begin(verb, req)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	key := verb + " " + req.Token
+	o, known := c.outcomes[key]
+	if !known {
+		o = change(s)
+		o.readyAt = c.now().Add(s.Takes)
+		if o.err == nil || !o.err.Undecided { // A request that was not accepted does not use up its token.
+			c.outcomes[key] = o
+		}
+	}
+	return c.respond(verb, req, o, s)
+}
+
+func (c *Cloud) respond(verb string, req provider.Request, o outcome, s Script) (provider.Progress, error) {
+	step := verb + " " + req.LogicalID
+	if silent := c.ScriptOf(step).Silent; silent != nil {
+		c.responses[step]++
+		if silent(c.responses[step]) {
+			return provider.Progress{}, &provider.Error{Kind: provider.KindUnavailable, Undecided: true, Message: "no answer"}
+		}
+	}
+	if left := o.readyAt.Sub(c.now()); left > 0 {
+		data, err := json.Marshal(verb + " " + req.Token)
+		if err != nil {
+			return provider.Progress{}, err
+		}
+		return provider.Progress{
+			PhysicalID: o.physicalID, Handle: &provider.Handle{Version: 1, Provider: "test", Data: data, Passive: true},
+			RetryAfter: min(left, 10*time.Second),
+		}, nil
+	}
+	if o.err != nil {
+		failure := *o.err
+		return provider.Progress{}, &failure
+	}
+	return provider.Progress{Done: true, PhysicalID: o.physicalID, Attributes: attributes(o.physicalID), Skipped: s.Skip}, nil
+}
+
+func attributes(id string) map[string]any {
+	return map[string]any{"Arn": "arn:" + id, "TopicArn": "arn:" + id, "TopicName": id}
+}

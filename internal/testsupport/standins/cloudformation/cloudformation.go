@@ -1,0 +1,172 @@
+// Package cloudformation is a stand-in for CloudFormation, whose stacks keep their resources in a scripted cloud. It has change sets,
+// imports, nested stacks and deletion policies. Every operation ends at once, and properties are stored without being resolved.
+package cloudformation
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/aws/cfn"
+	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
+	"github.com/slipway-cdk/slipway/internal/testsupport/scripted"
+)
+
+// StandIn is a cfn.Service and its cfn.Connector. Only its reads are safe for concurrent use.
+type StandIn struct {
+	// Stacks has all stacks in the order of their creation, including the deleted ones.
+	Stacks []*Stack
+	// ImportedBy has the names of the stacks that import each export.
+	ImportedBy map[string][]string
+	// Refuses is the reason for which the next execution or deletion fails. A change of policies alone still succeeds.
+	Refuses string
+	// Replaces makes every change of properties a replacement. "True" shows in the change set, and "Conditional" only in its execution.
+	Replaces string
+	// Intercept wraps every write. It calls do to make the write.
+	Intercept func(c intercept.Call, do func() error) error
+
+	cloud      *scripted.Cloud
+	changeSets map[string]*changeSet
+	published  map[string][]byte // by object key
+}
+
+// Stack is a stack with its contents.
+type Stack struct {
+	cfn.Stack
+	Body []byte
+	// IDs has the physical IDs by logical ID.
+	IDs map[string]string
+	// Policy is the stack policy. Any policy forbids replacements.
+	Policy string
+
+	// failure is the reason for which the last operation failed.
+	failure string
+}
+
+const deleted = "DELETE_COMPLETE"
+
+// New returns a CloudFormation without stacks.
+func New(cloud *scripted.Cloud) *StandIn {
+	return &StandIn{
+		Intercept:  func(_ intercept.Call, do func() error) error { return do() },
+		cloud:      cloud,
+		changeSets: map[string]*changeSet{},
+		published:  map[string][]byte{},
+	}
+}
+
+// Existing returns the stacks that are not deleted.
+func (f *StandIn) Existing() []*Stack {
+	return slices.DeleteFunc(slices.Clone(f.Stacks), func(s *Stack) bool { return s.Status == deleted })
+}
+
+// Find returns a stack by its ID or, unless it is deleted, by its name. It returns nil if there is none.
+func (f *StandIn) Find(name string) *Stack {
+	for _, s := range f.Stacks {
+		if s.ID == name || s.Name == name && s.Status != deleted {
+			return s
+		}
+	}
+	return nil
+}
+
+// CloudFormation implements cfn.Connector.
+func (f *StandIn) CloudFormation(context.Context, func(context.Context, []byte) (string, error)) cfn.Service {
+	return f
+}
+
+// Stack implements cfn.Service.
+func (f *StandIn) Stack(_ context.Context, name string) (*cfn.Stack, error) {
+	s := f.Find(name)
+	if s == nil || s.Status == deleted {
+		return nil, nil
+	}
+	return new(s.Stack), nil
+}
+
+// Template implements cfn.Service.
+func (f *StandIn) Template(_ context.Context, name string) ([]byte, error) {
+	return f.Find(name).Body, nil
+}
+
+// Resources implements cfn.Service.
+func (f *StandIn) Resources(_ context.Context, name string) (map[string]string, error) {
+	return maps.Clone(f.Find(name).IDs), nil
+}
+
+// Importers implements cfn.Service.
+func (f *StandIn) Importers(_ context.Context, export string) ([]string, error) {
+	return f.ImportedBy[export], nil
+}
+
+// Owner implements cfn.Service.
+func (f *StandIn) Owner(_ context.Context, _, physicalID string) (string, error) {
+	return f.ownerOf(physicalID), nil
+}
+
+func (f *StandIn) ownerOf(physicalID string) string {
+	for _, s := range f.Existing() {
+		for _, id := range s.IDs {
+			if id == physicalID {
+				return s.Name
+			}
+		}
+	}
+	return ""
+}
+
+// Failure implements cfn.Service. It always names the logical ID "Resource".
+func (f *StandIn) Failure(_ context.Context, name string) (logicalID, reason string, err error) {
+	return "Resource", f.Find(name).failure, nil
+}
+
+// StackPolicy implements cfn.PolicyReader.
+func (f *StandIn) StackPolicy(_ context.Context, name string) (string, error) {
+	return f.Find(name).Policy, nil
+}
+
+// ForbidReplacement sets a stack policy.
+func (f *StandIn) ForbidReplacement(_ context.Context, name string) error {
+	return f.write("SetStackPolicy", name, func() { f.Find(name).Policy = "deny Update:Replace" })
+}
+
+// Protect implements cfn.Service.
+func (f *StandIn) Protect(_ context.Context, name string) error {
+	return f.write("UpdateTerminationProtection", name, func() { f.Find(name).Protected = true })
+}
+
+// Publish implements cfn.Service.
+func (f *StandIn) Publish(_ context.Context, _, key string, body []byte) error {
+	return f.write("PutObject", key, func() { f.published[key] = body })
+}
+
+// Delete implements cfn.Service.
+func (f *StandIn) Delete(_ context.Context, name string) error {
+	return f.write("DeleteStack", name, func() { f.deleteStack(f.Find(name)) })
+}
+
+func (f *StandIn) deleteStack(s *Stack) {
+	if f.Refuses != "" {
+		s.Status = "DELETE_FAILED"
+		s.failure = f.Refuses
+		f.Refuses = ""
+		return
+	}
+	s.Status = deleted
+	for id, r := range Parse(s.Body).Resources {
+		switch {
+		case r.DeletionPolicy == "Retain":
+		case r.Type == cfn.NestedType:
+			f.deleteStack(f.Find(s.IDs[id]))
+		default:
+			delete(f.cloud.Live, s.IDs[id])
+		}
+	}
+}
+
+func (f *StandIn) write(operation, subject string, do func()) error {
+	return f.Intercept(intercept.Call{Name: operation, Of: subject, Writes: true}, func() error {
+		do()
+		return nil
+	})
+}

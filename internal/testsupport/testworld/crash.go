@@ -1,0 +1,40 @@
+package testworld
+
+import (
+	"errors"
+	"sync"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
+)
+
+// Crash kills a process just after one of its writes. That write takes effect, but it and all later calls return an error.
+type Crash struct {
+	// After is the number of the write, counted from 1. With 0, the process never dies.
+	After int
+	// Writes counts the writes that were made.
+	Writes int
+	// Dead is true after the crash. A test clears it to start the next process.
+	Dead bool
+
+	mu sync.Mutex
+}
+
+var errDead = errors.New("the process is dead")
+
+// Intercept fits World.Intercept. It makes one call at a time.
+func (c *Crash) Intercept(call intercept.Call, do func() error) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.Dead {
+		return errDead
+	}
+	err := do()
+	if call.Writes {
+		c.Writes++
+		c.Dead = c.Writes == c.After
+	}
+	if c.Dead {
+		return errDead
+	}
+	return err
+}

@@ -1,0 +1,72 @@
+// Package machines runs the shipped state machines in a test's process. It is separate from package testworld, because it links the
+// interpreter of the state machines.
+package machines
+
+import (
+	"context"
+	"errors"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/asl"
+	"github.com/slipway-cdk/slipway/pkg/asl/shipped"
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/run"
+)
+
+// ARNs names the state machines. A machine without an ARN is not loaded.
+type ARNs struct{ Run, Settle, Rollout string }
+
+// New returns an executor that keeps its executions in memory, and closes it at the end of the test. The machines call the functions
+// planner, provisioner, publisher, janitor and rollout.
+func New(t testing.TB, arns ARNs, functions asl.Functions, clk clock.Clock) *asl.Executor {
+	t.Helper()
+	loaded, err := shipped.Machines(shipped.Names{
+		Planner: "planner", Provisioner: "provisioner", Publisher: "publisher", Janitor: "janitor", RolloutFunction: "rollout",
+		Run: arns.Run, Settle: arns.Settle, Rollout: arns.Rollout,
+	})
+	if err != nil {
+		t.Fatalf("loading the state machines: %v", err)
+	}
+	x := &asl.Executor{Machines: loaded, Functions: functions, Store: asl.NewMemoryStore(), Clock: clk}
+	t.Cleanup(func() {
+		if err := x.Close(); err != nil {
+			t.Errorf("closing the executor: %v", err)
+		}
+	})
+	return x
+}
+
+// Handlers serves the functions of the run and settle machines with one engine.
+type Handlers struct{ Engine *run.Engine }
+
+// Invoke implements asl.Functions.
+func (h Handlers) Invoke(ctx context.Context, function string, payload []byte) ([]byte, error) {
+	switch function {
+	case "planner":
+		return Response(h.Engine.HandlePlanner(ctx, payload))
+	case "provisioner":
+		return Response(h.Engine.HandleProvisioner(ctx, payload))
+	case "publisher":
+		return Response(h.Engine.HandlePublisher(ctx, payload))
+	case "janitor":
+		return Response(h.Engine.HandleJanitor(ctx, payload))
+	}
+	return nil, asl.ErrFunctionNotFound
+}
+
+// Response converts a handler's result to what Lambda returns to a state machine.
+func Response(out []byte, err error) ([]byte, error) {
+	if failed, ok := errors.AsType[*run.HandlerError](err); ok {
+		return nil, &asl.FunctionError{Type: failed.Name, Message: failed.Error()}
+	}
+	return out, err
+}
+
+// Running reports whether an execution exists and has not ended.
+func Running(ctx context.Context, x *asl.Executor, arn string) (bool, error) {
+	execution, err := x.Describe(ctx, arn)
+	if errors.Is(err, asl.ErrNotFound) {
+		return false, nil
+	}
+	return execution.Status == asl.StatusRunning, err
+}
