@@ -45,7 +45,7 @@ const (
 )
 
 const (
-	account = "000000000000" // of callers without one, in MiniStack
+	account = "000000000000" // MiniStack's default account
 	region  = "us-east-1"
 )
 
@@ -57,10 +57,10 @@ type world struct {
 	*testing.T
 	cfg        aws.Config
 	descriptor controlplane.Descriptor
-	// plane is the engine with all rights: what the tests look at records with.
+	// plane is the engine with full permissions, which the tests use to read state.
 	plane    *controlplane.Plane
 	machines *sfn.Client
-	// caller is the plane as its callers have it; without one requests are written directly.
+	// caller is the control plane's client. If it is nil, requests are written directly.
 	caller *remote.Plane
 	prefix string
 }
@@ -129,7 +129,7 @@ func (w *world) setPolicy(text string) {
 	}
 }
 
-// see is a control plane as the tests see it.
+// see returns the world for an installed control plane.
 func see(t *testing.T, cfg aws.Config, d controlplane.Descriptor, prefix string) *world {
 	t.Helper()
 	values := map[string]string{
@@ -207,7 +207,7 @@ func (w *world) wait(runID string) runlog.Header {
 	return h
 }
 
-// until asks until the answer is yes.
+// until polls until ask returns true.
 func (w *world) until(what string, ask func(context.Context) (bool, error)) {
 	w.Helper()
 	ctx, cancel := context.WithTimeout(w.Context(), patience)
@@ -226,7 +226,7 @@ func (w *world) until(what string, ask func(context.Context) (bool, error)) {
 	}
 }
 
-// run carries a command to its end, which must be as wanted.
+// run runs a command and checks its result.
 func (w *world) run(asm *assembly.Assembly, sub run.Submission, want runlog.Result) runlog.Header {
 	w.Helper()
 	h := w.wait(w.submit(asm, sub).RunID)
@@ -270,7 +270,7 @@ func tell(t *testing.T, log runlog.Store, root string) {
 	}
 }
 
-// book returns what the bridge has written down, and forget empties it.
+// book returns the invocations and calls that the bridge has recorded.
 func (w *world) book() bridge.Book {
 	w.Helper()
 	var b bridge.Book
@@ -278,7 +278,7 @@ func (w *world) book() bridge.Book {
 	return b
 }
 
-// forget empties the book; what is in it is held against the policies before.
+// forget checks the recorded calls against the policies, and then clears them.
 func (w *world) forget() {
 	w.Helper()
 	w.heldAgainstPolicies()
@@ -287,7 +287,7 @@ func (w *world) forget() {
 
 func (w *world) ask(method, path string, into any) {
 	w.Helper()
-	// The last question is asked when a test is over.
+	// The last request is sent after the test has ended.
 	r, err := http.NewRequestWithContext(context.WithoutCancel(w.Context()), method, need(w.T, bridgeVariable)+path, nil)
 	if err != nil {
 		w.Fatal(err)

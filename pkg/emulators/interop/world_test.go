@@ -93,7 +93,7 @@ func (w *world) parameter(name, value string) {
 	must(ssm.NewFromConfig(w.cfg).PutParameter(w.Context(), &ssm.PutParameterInput{Name: &name, Value: &value, Type: "String", Overwrite: new(true)}))
 }
 
-// write puts a version of an app into the folder. Its stack App gets a parameter to turn behind its back, and more resources.
+// write puts a version of an app into the folder. Its stack App gets a parameter that tests can change to cause drift, and more resources.
 func (w *world) write(app string, update, replace int, more object) {
 	fill := strings.NewReplacer("@U", strconv.Itoa(update), "@R", strconv.Itoa(replace), "@BUCKET", "assets-"+w.account)
 	w.ok(os.MkdirAll(w.file(""), 0o700))
@@ -163,7 +163,7 @@ func (w *world) refuses(line, why string) {
 	}
 }
 
-// record is empty where there is none.
+// record returns a stack's state, or an empty one if it has none.
 func (w *world) record(stack string) *state.Record {
 	rec, _, err := w.states.Load(w.Context(), stack, region)
 	if state.IsNotFound(err) {
@@ -182,8 +182,8 @@ func (w *world) keepsSecrets() {
 	}
 }
 
-// interrupted runs a command behind a proxy that passes one request at a time. After each, before its answer is given, kill says whether
-// the process dies; it gets the request's method and path, or its action of CloudFormation. A process that lives has to succeed.
+// interrupted runs a command behind a proxy that passes one request at a time. Before each response, kill decides whether to kill the
+// process. It receives the request's method and path, or its CloudFormation action. A process that is not killed must succeed.
 func (w *world) interrupted(line string, kill func(request string) bool) (killed bool) {
 	w.Helper()
 	cmd, proxy := w.slipway(line), httputil.NewSingleHostReverseProxy(must(url.Parse(*w.cfg.BaseEndpoint)))
@@ -225,7 +225,7 @@ func (w *world) interrupted(line string, kill func(request string) bool) (killed
 	return killed
 }
 
-// writes reports whether a request changes a stack of CloudFormation, a file beside a record, or what a task has decided.
+// writes reports whether a request changes a CloudFormation stack, a stack's files in the state bucket, or a task's stored decision.
 func writes(request string) bool {
 	method, path, _ := strings.Cut(request, " ")
 	return slices.Contains([]string{"CreateChangeSet", "ExecuteChangeSet", "DeleteStack"}, request) ||

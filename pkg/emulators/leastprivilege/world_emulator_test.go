@@ -50,7 +50,7 @@ import (
 
 // The names in the recording: those that the evaluation gives to the template's parameters and resources.
 const (
-	// An account that no other suite has, because names of buckets are everybody's.
+	// No other suite uses this account, because bucket names are global.
 	account     = "210987654321"
 	region      = "us-east-1"
 	stateBucket = "state-bucket"
@@ -64,7 +64,7 @@ const (
 	responses   = "arn:aws:iam::" + account + ":role/slipway-ResponsesRole"
 )
 
-// young is an account that takes a while to know what is new.
+// young configures an eventually consistent account.
 var young = sandbox.Options{Eventual: true, Seed: 1}
 
 // world is a control plane on an emulator, each function of which has an access key of its own. The state machines run
@@ -91,7 +91,7 @@ type router struct {
 	next    http.RoundTripper
 	sandbox *url.URL
 	handler http.RoundTripper
-	// lost: calls that make a resource are lost on their way.
+	// lost makes the router drop the calls that create a resource.
 	lost atomic.Bool
 }
 
@@ -120,7 +120,7 @@ func (r *router) RoundTrip(req *http.Request) (*http.Response, error) {
 			return nil, err
 		}
 		if bytes.Contains(body, []byte(`"/aws/service/`)) {
-			// AWS's own parameters, which no emulator lets anybody make.
+			// These are AWS's public parameters, which can't be created in an emulator.
 			return answer(req, http.StatusOK, `{"Parameter":{"Type":"String","Value":"image-1"}}`), nil
 		}
 		req = req.Clone(req.Context())
@@ -154,7 +154,7 @@ func (w *world) config(principal string) aws.Config {
 	return cfg
 }
 
-// newWorld makes everything that the template makes, and what is there before.
+// newWorld creates the resources of the control plane's template and their prerequisites.
 func newWorld(t *testing.T) *world {
 	t.Helper()
 	ctx := t.Context()
@@ -240,8 +240,7 @@ func (w *world) connect(clk clock.Clock) {
 	for _, name := range []string{"planner", "provisioner", "publisher", "janitor"} {
 		p := controlplane.New(w.config(name), env, nil)
 		p.Engine.Clock = clk
-		// Whatever a stack has is made through Cloud Control: with what rights other services are called is the
-		// execution roles' business.
+		// Create all resources through Cloud Control. Permissions for other services belong to the execution roles, and are not recorded.
 		p.Engine.Providers.(*provider.Registry).Direct = nil
 		p.Engine.Executions = askedTwice{w: w, theirs: p.Engine.Executions}
 		theirs := p.Engine.Wake
@@ -258,8 +257,7 @@ func (w *world) connect(clk clock.Clock) {
 	w.trigger.Executions = startedTwice{w: w, client: sfn.NewFromConfig(w.config("trigger"))}
 }
 
-// askedTwice asks Step Functions, which knows nothing of this process's executions, for the recording's sake, and then
-// this process.
+// askedTwice calls Step Functions so that the call is recorded, and then queries the in-process executor, which has the executions.
 type askedTwice struct {
 	w      *world
 	theirs run.Executions

@@ -92,7 +92,7 @@ func (e *Engine) prepareRetry(ctx context.Context, o *spec.Order) error {
 	if err != nil {
 		return err
 	}
-	j, summary, err := e.journal(ctx, failed.ID)
+	j, summary, err := e.loadLog(ctx, failed.ID)
 	what := "rollout " + failed.ID + " can't be run again"
 	switch {
 	case err != nil:

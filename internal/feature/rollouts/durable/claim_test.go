@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/journal"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/replaylog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -22,7 +22,7 @@ var contested = runlog.StackRef{Account: "111111111111", Region: "eu-west-1", Na
 // claimAs claims the contested stack for a new run of a rollout with a rank. It returns the run, and the runs that it has to wait for.
 func (w *world) claimAs(rank string) (runID string, earlier []string) {
 	w.t.Helper()
-	t := &turn{Engine: w.engine, order: &spec.Order{ID: rank, Start: &spec.Start{Rank: rank}}, j: &journal.Journal{}}
+	t := &turn{Engine: w.engine, order: &spec.Order{ID: rank, Start: &spec.Start{Rank: rank}}, j: &replaylog.Log{}}
 	runID = state.DeploymentRunID(t.now(), uint32(t.random()))
 	earlier, err := t.claim(w.t.Context(), contested, runID, runlog.CommandDeploy, nil)
 	w.must(err)
@@ -107,7 +107,7 @@ func TestARevertThatWritesOnlyTheSidecarDoesNotHideAChangeOfAnotherTool(t *testi
 		w.engine.Runs.States = states
 		rolloutOf := func(rank, baseline string) *turn {
 			start := &spec.Start{Rank: rank, Baseline: map[string]string{contested.String(): baseline}}
-			return &turn{Engine: w.engine, order: &spec.Order{ID: rank, Start: start}, j: &journal.Journal{}}
+			return &turn{Engine: w.engine, order: &spec.Order{ID: rank, Start: start}, j: &replaylog.Log{}}
 		}
 		rec := &state.Record{StackName: contested.Name, Region: contested.Region, Outputs: map[string]any{"Out": "hotfix"}}
 		_, err := states.Save(ctx, rec, "")

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/journal"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/replaylog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -29,7 +29,7 @@ func (e *Engine) Order(ctx context.Context, id string) (*spec.Order, error) {
 
 // Decide records the decision on an approval request. The first decision wins.
 func (e *Engine) Decide(ctx context.Context, id string, d spec.Decision) error {
-	j, now, err := e.journal(ctx, id)
+	j, now, err := e.loadLog(ctx, id)
 	if err != nil {
 		return err
 	}
@@ -60,7 +60,7 @@ func (e *Engine) Decide(ctx context.Context, id string, d spec.Decision) error {
 // storeDecision stores a decision on the open request, or the request's expiry if the decision is too late. The timeout
 // thus holds even if no process was running the rollout when it elapsed. storeDecision returns the decision that takes
 // effect.
-func (e *Engine) storeDecision(ctx context.Context, id string, j *journal.Journal, d spec.Decision) (*spec.Decision, error) {
+func (e *Engine) storeDecision(ctx context.Context, id string, j *replaylog.Log, d spec.Decision) (*spec.Decision, error) {
 	o, err := e.Order(ctx, id)
 	if err != nil {
 		return nil, err
@@ -78,7 +78,7 @@ func (e *Engine) Cancel(ctx context.Context, id, by string) error {
 	if _, err := write(ctx, e, stopKey(id), stop, ""); err != nil {
 		return err
 	}
-	j, _, err := e.journal(ctx, id)
+	j, _, err := e.loadLog(ctx, id)
 	switch {
 	case err != nil:
 		return err
@@ -92,7 +92,7 @@ func (e *Engine) Cancel(ctx context.Context, id, by string) error {
 }
 
 // wasStopped reports whether the rollout has reacted to a request to stop.
-func wasStopped(j *journal.Journal, stop *spec.Failure) bool {
+func wasStopped(j *replaylog.Log, stop *spec.Failure) bool {
 	return slices.ContainsFunc(j.Events, func(e eventlog.Event) bool { return e.Data.Reason == stop.Reason })
 }
 
@@ -113,7 +113,7 @@ func (e *Engine) IsEnding(ctx context.Context, id string) (bool, error) {
 	if stop, err := e.Stopped(ctx, id); err != nil || stop != nil {
 		return stop != nil, err
 	}
-	_, now, err := e.journal(ctx, id)
+	_, now, err := e.loadLog(ctx, id)
 	if err != nil || now.Approval == nil {
 		return false, err
 	}

@@ -38,7 +38,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/invoke"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/journal"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/replaylog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/web"
@@ -106,10 +106,10 @@ func (e *Engine) random() uint64 {
 	return e.Random.Uint64()
 }
 
-// journal loads the replay log of a rollout and summarizes its events.
-func (e *Engine) journal(ctx context.Context, id string) (*journal.Journal, eventlog.Summary, error) {
+// loadLog loads the replay log of a rollout and summarizes its events.
+func (e *Engine) loadLog(ctx context.Context, id string) (*replaylog.Log, eventlog.Summary, error) {
 	var s eventlog.Summary
-	j, err := journal.Load(ctx, e.Runs.Objects, id, fmt.Sprintf("%016x", e.random()))
+	j, err := replaylog.Load(ctx, e.Runs.Objects, id, fmt.Sprintf("%016x", e.random()))
 	if err == nil {
 		s.Add(j.Events...)
 	}

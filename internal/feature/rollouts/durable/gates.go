@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/journal"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/replaylog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
@@ -69,7 +69,7 @@ func (t *turn) requestApproval(request rollout.Data) {
 
 // approvalDeadline returns when the request with a reply channel expires. The events of release 0.2.0 don't record the
 // deadline.
-func approvalDeadline(o *spec.Order, j *journal.Journal, reply string) time.Time {
+func approvalDeadline(o *spec.Order, j *replaylog.Log, reply string) time.Time {
 	request := j.Events[slices.IndexFunc(j.Events, func(e eventlog.Event) bool { return e.Type == rollout.ApprovalRequested && e.Data.Reply == reply })]
 	return request.Time.Add(time.Duration(o.ApprovalTimeout) * time.Second)
 }

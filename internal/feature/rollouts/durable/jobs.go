@@ -9,7 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/journal"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/replaylog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/model/restore"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -22,12 +22,12 @@ import (
 // maxAttempts is how often a job is submitted while other runs keep changing its stacks first.
 const maxAttempts = 5
 
-// job is a deployment, destroy or plan that the pending call needs. Its progress is the journal.Job with the same key.
+// job is a deployment, destroy or plan that the pending call needs. Its progress is the replaylog.Job with the same key.
 type job struct {
 	key  string
 	work builtin.Work
 	// approved is the plan that the run is bound to, or nil.
-	approved *journal.Plan
+	approved *replaylog.Plan
 	// preview is true for a plan that is shown to approvers.
 	preview bool
 }
@@ -36,12 +36,12 @@ type job struct {
 var errAgain = errors.New("the job needs another run")
 
 // progress returns the replay log's entry for a job, and creates it if necessary.
-func (t *turn) progress(key string) *journal.Job {
+func (t *turn) progress(key string) *replaylog.Job {
 	if job := t.begun(key); job != nil {
 		return job
 	}
 	p := t.j.Pending
-	p.Jobs = append(p.Jobs, &journal.Job{Key: key, Run: p.Run, Execution: p.Execution})
+	p.Jobs = append(p.Jobs, &replaylog.Job{Key: key, Run: p.Run, Execution: p.Execution})
 	p.Run = ""
 	p.Execution = ""
 	return p.Jobs[len(p.Jobs)-1]
@@ -86,7 +86,7 @@ func (t *turn) runJobs(ctx context.Context, jobs []job, limit int) error {
 }
 
 // runJob is runJobs for one job. It returns the job's failure as its error.
-func (t *turn) runJob(ctx context.Context, j job) (*journal.Job, error) {
+func (t *turn) runJob(ctx context.Context, j job) (*replaylog.Job, error) {
 	var err error
 	if j.work.Command == runlog.CommandDeploy {
 		err = t.runDeploys(ctx, []job{j})
@@ -104,7 +104,7 @@ func (t *turn) runJob(ctx context.Context, j job) (*journal.Job, error) {
 }
 
 // advanceJob takes the next step of a job. It returns nil if the job has succeeded, and a *spec.Failure if it has failed.
-func (t *turn) advanceJob(ctx context.Context, j job, p *journal.Job) error {
+func (t *turn) advanceJob(ctx context.Context, j job, p *replaylog.Job) error {
 	h, err := t.runOf(ctx, j, p)
 	if err != nil {
 		return err
@@ -178,7 +178,7 @@ func (t *turn) supersededIn(ctx context.Context, w builtin.Work) (*spec.Failure,
 }
 
 // runOf returns the run of a job, and submits it if necessary.
-func (t *turn) runOf(ctx context.Context, j job, p *journal.Job) (runlog.Header, error) {
+func (t *turn) runOf(ctx context.Context, j job, p *replaylog.Job) (runlog.Header, error) {
 	if p.Run != "" {
 		h, err := t.header(ctx, p.Run)
 		if err != nil || h.RunID != "" {
@@ -201,7 +201,7 @@ func (t *turn) runOf(ctx context.Context, j job, p *journal.Job) (runlog.Header,
 	if p.Run == "" {
 		p.Run = state.DeploymentRunID(t.now(), uint32(t.random()))
 		p.Execution = t.runner.Execution
-		p.States = map[string]journal.State{}
+		p.States = map[string]replaylog.State{}
 		for i, target := range j.work.Targets {
 			p.States[target.Place.String()] = states[i].State
 		}

@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/journal"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/replaylog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
@@ -30,8 +30,8 @@ const plansAtOnce = 10
 func planKey(position []int, environment string) string { return fmt.Sprint(position, environment) }
 
 // planOf returns the plan with a key, or nil.
-func (t *turn) planOf(key string) *journal.Plan {
-	if i := slices.IndexFunc(t.j.Plans, func(p journal.Plan) bool { return p.Key == key }); i >= 0 {
+func (t *turn) planOf(key string) *replaylog.Plan {
+	if i := slices.IndexFunc(t.j.Plans, func(p replaylog.Plan) bool { return p.Key == key }); i >= 0 {
 		return &t.j.Plans[i]
 	}
 	return nil
@@ -48,7 +48,7 @@ type preview struct {
 //
 // If the step could not be planned for the approval, approvedPlan plans it now. It fails if that plan deletes or replaces anything, because
 // nobody has seen it.
-func (t *turn) approvedPlan(ctx context.Context, w builtin.Work) (*journal.Plan, error) {
+func (t *turn) approvedPlan(ctx context.Context, w builtin.Work) (*replaylog.Plan, error) {
 	key := planKey(t.summary.Step.Position, w.Environment())
 	if p := t.planOf(key); p == nil || p.Reply != "" && p.Failure == nil {
 		return p, nil
@@ -107,7 +107,7 @@ func (t *turn) planReleased(ctx context.Context, request rollout.Data) error {
 			return err
 		}
 	}
-	t.j.Plans = slices.DeleteFunc(t.j.Plans, func(p journal.Plan) bool { return slices.Compare(p.Step.Position, request.Position) < 0 })
+	t.j.Plans = slices.DeleteFunc(t.j.Plans, func(p replaylog.Plan) bool { return slices.Compare(p.Step.Position, request.Position) < 0 })
 	return nil
 }
 
@@ -189,7 +189,7 @@ func (t *turn) makePlans(ctx context.Context, previews []preview, reply string) 
 	}
 	for _, p := range previews {
 		done := t.progress(p.key)
-		made := journal.Plan{Key: p.key, Reply: reply, Step: p.step, Run: done.Run, Failure: done.Failure, States: done.States}
+		made := replaylog.Plan{Key: p.key, Reply: reply, Step: p.step, Run: done.Run, Failure: done.Failure, States: done.States}
 		made.Stacks = placesOf(p.own)
 		if checked := t.begun(strictKey(p.key)); checked != nil {
 			made.Blocked = checked.Failure
@@ -201,14 +201,14 @@ func (t *turn) makePlans(ctx context.Context, previews []preview, reply string) 
 		if err != nil {
 			return err
 		}
-		t.j.Plans = append(slices.DeleteFunc(t.j.Plans, func(old journal.Plan) bool { return old.Key == p.key }), made)
+		t.j.Plans = append(slices.DeleteFunc(t.j.Plans, func(old replaylog.Plan) bool { return old.Key == p.key }), made)
 		t.emit(eventlog.Event{Type: eventlog.Planned, Data: p.step, Run: made.Run, Version: made.Version, Message: shown.Summary})
 	}
 	return nil
 }
 
 // show reads the changes and the warnings of a plan.
-func (e *Engine) show(ctx context.Context, p journal.Plan) (review.Plan, error) {
+func (e *Engine) show(ctx context.Context, p replaylog.Plan) (review.Plan, error) {
 	shown := review.Plan{Step: p.Step, Version: p.Version, Run: p.Run, Stacks: []plan.StackView{}}
 	for _, stack := range p.Stacks {
 		if at := (review.Location{Account: stack.Account, Region: stack.Region}); !slices.Contains(shown.Locations, at) {
@@ -249,7 +249,7 @@ func (e *Engine) show(ctx context.Context, p journal.Plan) (review.Plan, error) 
 }
 
 // showWithCommit is show with the commit that the plan deploys.
-func (e *Engine) showWithCommit(ctx context.Context, o *spec.Order, p journal.Plan) (review.Plan, error) {
+func (e *Engine) showWithCommit(ctx context.Context, o *spec.Order, p replaylog.Plan) (review.Plan, error) {
 	shown, err := e.show(ctx, p)
 	if err == nil && p.Version != "" {
 		o, err = e.Order(ctx, p.Version)
@@ -290,7 +290,7 @@ func (e *Engine) Plans(ctx context.Context, id string, visible func(runlog.Stack
 	if err != nil {
 		return request, err
 	}
-	j, summary, err := e.journal(ctx, id)
+	j, summary, err := e.loadLog(ctx, id)
 	if err != nil || summary.Approval == nil {
 		return request, err
 	}
@@ -298,7 +298,7 @@ func (e *Engine) Plans(ctx context.Context, id string, visible func(runlog.Stack
 	if request.Reverted, err = e.revertedBeforeApproval(ctx, o, *summary.Approval); err != nil {
 		return request, err
 	}
-	for _, p := range slices.DeleteFunc(j.Plans, func(p journal.Plan) bool { return p.Reply != request.Reply }) {
+	for _, p := range slices.DeleteFunc(j.Plans, func(p replaylog.Plan) bool { return p.Reply != request.Reply }) {
 		shown, err := e.showWithCommit(ctx, o, p)
 		if err != nil {
 			return request, err

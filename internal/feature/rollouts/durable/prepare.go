@@ -9,7 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/journal"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/replaylog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -43,8 +43,8 @@ func (t *turn) runDeploys(ctx context.Context, deploys []job) error {
 }
 
 // begun returns the progress of a job, or nil if it has not begun.
-func (t *turn) begun(key string) *journal.Job {
-	if i := slices.IndexFunc(t.j.Pending.Jobs, func(j *journal.Job) bool { return j.Key == key }); i >= 0 {
+func (t *turn) begun(key string) *replaylog.Job {
+	if i := slices.IndexFunc(t.j.Pending.Jobs, func(j *replaylog.Job) bool { return j.Key == key }); i >= 0 {
 		return t.j.Pending.Jobs[i]
 	}
 	return nil
@@ -125,7 +125,7 @@ func (t *turn) driftJob(ctx context.Context, deploy job) (*job, error) {
 }
 
 // driftReport returns the progress and the report of a job about drift. The progress is nil until the job is done.
-func (t *turn) driftReport(ctx context.Context, key string) (*journal.Job, tasks.DriftReport, error) {
+func (t *turn) driftReport(ctx context.Context, key string) (*replaylog.Job, tasks.DriftReport, error) {
 	var report tasks.DriftReport
 	p := t.begun(key)
 	switch {

@@ -156,7 +156,7 @@ func BenchmarkReplay(b *testing.B) {
 	for b.Loop() {
 		o, err := w.engine.Order(b.Context(), id)
 		w.must(err)
-		j, _, err := w.engine.journal(b.Context(), id)
+		j, _, err := w.engine.loadLog(b.Context(), id)
 		w.must(err)
 		w.must(isolated.Run(b.Context(), isolated.Job{Drivers: o.Program(), Arguments: o.Arguments(), Recorded: j.Replay()}, rollout.Replay(nil), nil))
 		b.ReportMetric(float64(len(j.Entries)), "calls")

@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/journal"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/kept"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/replaylog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
@@ -27,7 +27,7 @@ import (
 // instead of the program. It is not part of the program, so it also follows a failure that aborts the program.
 
 // afterFailure marks the versions that a failed stage has deployed as unhealthy. It returns the revert that the stage asks for, or nil.
-func (t *turn) afterFailure(ctx context.Context) (*journal.Revert, error) {
+func (t *turn) afterFailure(ctx context.Context) (*replaylog.Revert, error) {
 	failure := t.summary.Failure
 	if failure == nil || failure.Stage == "" || t.order.Start == nil || strings.HasSuffix(failure.Reason, "."+alarmWasFiring) {
 		return nil, nil
@@ -65,8 +65,8 @@ func (t *turn) begunIn(stage int, stepType string) (targets []spec.Target) {
 
 // revertOf returns the revert that rolls stacks back from this rollout's version. It skips the environments that the version has not
 // changed.
-func (t *turn) revertOf(ctx context.Context, targets []spec.Target) (*journal.Revert, error) {
-	revert := &journal.Revert{}
+func (t *turn) revertOf(ctx context.Context, targets []spec.Target) (*replaylog.Revert, error) {
+	revert := &replaylog.Revert{}
 	for len(targets) > 0 {
 		environment := targets[0].Environment
 		here := func(target spec.Target) bool { return target.Environment == environment }
@@ -131,7 +131,7 @@ func (t *turn) revert(ctx context.Context) (*step, error) {
 	r := t.j.Revert
 	for r.Open() {
 		if t.j.Pending == nil {
-			t.j.Pending = &journal.Pending{Since: t.now()}
+			t.j.Pending = &replaylog.Pending{Since: t.now()}
 		}
 		if t.late() {
 			return &step{Kind: kindAgain}, nil
@@ -230,7 +230,7 @@ func (t *turn) planRevert(ctx context.Context) error {
 }
 
 // reasonsToAsk returns a sentence, without its full stop, for each reason why a spec.Return needs an approval.
-func (t *turn) reasonsToAsk(ctx context.Context, r spec.Return, made journal.Plan) ([]string, error) {
+func (t *turn) reasonsToAsk(ctx context.Context, r spec.Return, made replaylog.Plan) ([]string, error) {
 	shown, err := t.show(ctx, made)
 	if err != nil {
 		return nil, err

@@ -146,7 +146,7 @@ func (e *Engine) park(ctx context.Context, in Input) error {
 	if !c.is(in.Execution) {
 		return e.Executions.Wake(ctx, in.Token)
 	}
-	j, summary, err := e.journal(ctx, in.Rollout)
+	j, summary, err := e.loadLog(ctx, in.Rollout)
 	if err != nil {
 		return err
 	}

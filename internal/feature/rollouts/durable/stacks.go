@@ -11,8 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/callback"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/journal"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/kept"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/replaylog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
@@ -99,7 +99,7 @@ func (t *turn) startingStates(ctx context.Context, j job) ([]observed, error) {
 }
 
 // submit submits the run of a job. states are the states of its stacks.
-func (t *turn) submit(ctx context.Context, j job, p *journal.Job, states []observed) (runlog.Header, error) {
+func (t *turn) submit(ctx context.Context, j job, p *replaylog.Job, states []observed) (runlog.Header, error) {
 	req, err := t.request(ctx, j.work, p.Run)
 	if err != nil {
 		return runlog.Header{}, err
@@ -257,7 +257,7 @@ func (t *turn) claimAll(ctx context.Context, w builtin.Work, req run.Request, st
 }
 
 // recordResult updates the records of the stacks that a closed run has worked on, and reports the warnings of a plan that nobody has seen.
-func (t *turn) recordResult(ctx context.Context, j job, p *journal.Job, h runlog.Header) error {
+func (t *turn) recordResult(ctx context.Context, j job, p *replaylog.Job, h runlog.Header) error {
 	if j.work.Command == runlog.CommandPlan || j.work.Options.Task != nil && h.Result != runlog.ResultFailed {
 		return nil
 	}
@@ -357,7 +357,7 @@ func (t *turn) recordStack(ctx context.Context, w builtin.Work, stack runlog.Sta
 const maxWarnings = 20
 
 // reportWarnings emits the warnings of a job's run, except for those that an earlier run of the job has had too.
-func (t *turn) reportWarnings(ctx context.Context, p *journal.Job, runID string) error {
+func (t *turn) reportWarnings(ctx context.Context, p *replaylog.Job, runID string) error {
 	events, err := t.Runs.Log.Events(ctx, runID, "")
 	earlier := p.Warnings
 	for _, e := range events {

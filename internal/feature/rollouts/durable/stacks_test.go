@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/journal"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/replaylog"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -18,7 +18,7 @@ func TestARepeatedAttemptReportsOnlyItsNewWarnings(t *testing.T) {
 	play(t, func(w *world) {
 		var deploy job
 		deploy.work.Command = runlog.CommandDeploy
-		j := &journal.Journal{}
+		j := &replaylog.Log{}
 		stored := []byte(`{}`)
 		for attempt, warnings := range [][]string{{"first", "both"}, {"both", "second"}} {
 			h := runlog.Header{RunID: fmt.Sprint("run-", attempt), Result: runlog.ResultFailed}
@@ -27,7 +27,7 @@ func TestARepeatedAttemptReportsOnlyItsNewWarnings(t *testing.T) {
 				w.must(w.engine.Runs.Log.Append(t.Context(), e))
 			}
 			// Each attempt ends in another turn, which has only what the replay log stores.
-			var p journal.Job
+			var p replaylog.Job
 			w.must(format.Unmarshal(stored, &p))
 			now := &turn{Engine: w.engine, order: w.order, j: j}
 			w.must(now.recordResult(t.Context(), deploy, &p, h))

@@ -11,7 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/journal"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/replaylog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/internal/model/restore"
@@ -33,7 +33,7 @@ import (
 
 // observed is the current state of a stack.
 type observed struct {
-	journal.State
+	replaylog.State
 	// fingerprint identifies the deployed template and parameters. writer is the run that wrote the state, or "" if another tool did.
 	fingerprint, writer string
 	modified            time.Time
@@ -73,7 +73,7 @@ func (e *Engine) observe(ctx context.Context, stack runlog.StackRef) (observed, 
 		return e.observe(ctx, stack) // a run has saved between the two reads, so the sidecar describes a later state
 	}
 	// The state has "***" for a secret, so only the fingerprint shows that one has changed.
-	now.State = journal.State{ETag: etag, Content: hash(digest, now.fingerprint)}
+	now.State = replaylog.State{ETag: etag, Content: hash(digest, now.fingerprint)}
 	return now, err
 }
 
@@ -106,13 +106,13 @@ func (e *Engine) baseline(ctx context.Context, targets []spec.Target) (map[strin
 type freshness struct {
 	*Engine
 	order *spec.Order
-	j     *journal.Journal
+	j     *replaylog.Log
 }
 
 func (t *turn) freshness() freshness { return freshness{t.Engine, t.order, t.j} }
 
 // check returns the current state of a stack, and a *spec.Failure if the rollout must not overwrite it. approved may be nil.
-func (f freshness) check(ctx context.Context, stack runlog.StackRef, approved *journal.Plan) (observed, error) {
+func (f freshness) check(ctx context.Context, stack runlog.StackRef, approved *replaylog.Plan) (observed, error) {
 	now, err := f.observe(ctx, stack)
 	if err != nil {
 		return now, err

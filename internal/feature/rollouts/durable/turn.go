@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/flowcheck"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/journal"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/replaylog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -35,7 +35,7 @@ type turn struct {
 	*Engine
 	order   *spec.Order
 	runner  *runner
-	j       *journal.Journal
+	j       *replaylog.Log
 	summary eventlog.Summary
 	began   time.Time
 	printed int
@@ -46,7 +46,7 @@ func (e *Engine) advance(ctx context.Context, id string, c *runner) (next *step,
 	if t.order, err = e.Order(ctx, id); err != nil {
 		return nil, err
 	}
-	if t.j, t.summary, err = e.journal(ctx, id); err != nil {
+	if t.j, t.summary, err = e.loadLog(ctx, id); err != nil {
 		return nil, err
 	}
 	if t.calling(ctx) {
@@ -85,7 +85,7 @@ func (t *turn) late() bool { return t.now().Sub(t.began) > turnTime }
 func (t *turn) runProgram(ctx context.Context) (*step, error) {
 	if t.order.Revert != nil {
 		t.j.ProgramEnded = true
-		t.j.Revert = &journal.Revert{Returns: t.order.Start.Returns}
+		t.j.Revert = &replaylog.Revert{Returns: t.order.Start.Returns}
 		return nil, nil
 	}
 	var err error = spec.Failf("program_changed", "the rollout was started with a program that this release does not have")
@@ -130,7 +130,7 @@ func (t *turn) execute(ctx context.Context, c rollout.Call) (any, error) {
 		return t.record(c, rollout.Accepted()) // the outbox delivers the event later
 	}
 	if t.j.Pending == nil {
-		t.j.Pending = &journal.Pending{Since: t.now()}
+		t.j.Pending = &replaylog.Pending{Since: t.now()}
 	}
 	if t.late() {
 		return nil, &step{Kind: kindAgain}
@@ -189,7 +189,7 @@ func (t *turn) perform(ctx context.Context, c rollout.Call) (any, error) {
 
 // record adds the result of a call to the replay log. It returns the result after a JSON round trip, as every replay will see it.
 func (t *turn) record(c rollout.Call, result any) (any, error) {
-	entry := journal.Entry{Seq: c.Seq, At: c.At}
+	entry := replaylog.Entry{Seq: c.Seq, At: c.At}
 	var plain any
 	body, err := format.Marshal(result)
 	if err == nil {

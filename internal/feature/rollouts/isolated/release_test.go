@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/journal"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/replaylog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
@@ -57,7 +57,7 @@ func TestRolloutsOfEachReleaseReplayWithItsProgram(t *testing.T) {
 			for _, pageKey := range keys {
 				if strings.HasPrefix(pageKey, path.Dir(key)+"/journal/") {
 					var page struct {
-						Entries []journal.Entry `json:"entries"`
+						Entries []replaylog.Entry `json:"entries"`
 					}
 					must(t, spec.Documents.Decode(pageKey, objects[pageKey], &page))
 					for _, e := range page.Entries {

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/testsupport/scripted"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
@@ -160,7 +161,7 @@ func (f *StandIn) apply(s *Stack, body []byte) {
 	t := Parse(body)
 	changed := s.edited(body)
 	for id, r := range t.Resources {
-		if r.Type == cfn.NestedType {
+		if r.Type == resourcetype.Stack {
 			inner := f.Find(s.IDs[id])
 			inner.Parent = s.ID
 			if next := f.published[path.Base(fmt.Sprint(r.Properties["TemplateURL"]))]; next != nil {

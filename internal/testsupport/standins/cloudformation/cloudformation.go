@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
 	"github.com/slipway-cdk/slipway/internal/testsupport/scripted"
 )
@@ -156,7 +157,7 @@ func (f *StandIn) deleteStack(s *Stack) {
 	for id, r := range Parse(s.Body).Resources {
 		switch {
 		case r.DeletionPolicy == "Retain":
-		case r.Type == cfn.NestedType:
+		case r.Type == resourcetype.Stack:
 			f.deleteStack(f.Find(s.IDs[id]))
 		default:
 			delete(f.cloud.Live, s.IDs[id])

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/aws/cfn"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/testsupport/scripted"
 	"github.com/slipway-cdk/slipway/internal/testsupport/standins/cloudformation"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testworld"
@@ -120,7 +120,7 @@ func outerTemplate() object {
 	return object{
 		"Resources": object{
 			"Logs":  bucket("logs"),
-			"Inner": object{"Type": cfn.NestedType, "Properties": object{"TemplateURL": "https://s3.amazonaws.com/assets/inner.json"}},
+			"Inner": object{"Type": resourcetype.Stack, "Properties": object{"TemplateURL": "https://s3.amazonaws.com/assets/inner.json"}},
 		},
 		"Outputs": object{"Name": object{"Value": object{"Ref": "Logs"}}},
 	}
@@ -217,7 +217,7 @@ func (w *world) owned(stack string) ids {
 	w.Helper()
 	all := ids{}
 	for id, r := range w.state(stack).Resources {
-		if r.ResourceType != cfn.NestedType {
+		if r.ResourceType != resourcetype.Stack {
 			all[id] = r.PhysicalID
 		}
 	}

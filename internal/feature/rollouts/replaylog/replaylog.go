@@ -1,10 +1,10 @@
-// Package journal stores the replay log of a rollout: the completed calls, the events that they produced, and the call in progress. One
+// Package replaylog stores the replay log of a rollout: the completed calls, the events that they produced, and the call in progress. One
 // conditional write updates all three. If two processes record the same call, one of them fails, and an event is never stored without its
 // call.
 //
 // The replay log is stored in pages, so that a replay reads few objects. The last page is overwritten, on condition that its ETag is
 // unchanged, until it is full. Then the next page is created, on condition that it doesn't exist.
-package journal
+package replaylog
 
 import (
 	"bytes"
@@ -159,8 +159,8 @@ type page struct {
 	Head    Head             `json:"head"`
 }
 
-// Journal is one process's copy of a rollout's replay log. Entries and Events are append-only. It is not safe for concurrent use.
-type Journal struct {
+// Log is one process's copy of a rollout's replay log. Entries and Events are append-only. It is not safe for concurrent use.
+type Log struct {
 	Entries []Entry
 	Events  []eventlog.Event
 	Head
@@ -176,8 +176,8 @@ type Journal struct {
 }
 
 // Load reads the replay log of a rollout. writer must be unique: it distinguishes this copy's writes from all others.
-func Load(ctx context.Context, objects objectstore.Store, rollout, writer string) (*Journal, error) {
-	j := &Journal{objects: objects, rollout: rollout, writer: writer}
+func Load(ctx context.Context, objects objectstore.Store, rollout, writer string) (*Log, error) {
+	j := &Log{objects: objects, rollout: rollout, writer: writer}
 	prefix := layout.RolloutJournal.Prefix(rollout)
 	infos, err := objects.List(ctx, prefix)
 	if err != nil {
@@ -212,16 +212,16 @@ func Load(ctx context.Context, objects objectstore.Store, rollout, writer string
 	return j, err
 }
 
-func (j *Journal) key() string {
+func (j *Log) key() string {
 	return layout.RolloutJournal.Key(j.rollout, fmt.Sprintf("%06d", j.number))
 }
 
-func (j *Journal) encode() ([]byte, error) {
+func (j *Log) encode() ([]byte, error) {
 	return spec.Documents.Encode(page{j.writer, j.Entries[j.entries:], j.Events[j.events:], j.Head})
 }
 
 // markStored notes that the current page is stored with this body and ETag, and moves on to the next page if it is full.
-func (j *Journal) markStored(body []byte, etag string) {
+func (j *Log) markStored(body []byte, etag string) {
 	j.etag = etag
 	if len(body) >= fullPage {
 		j.number = j.number + 1
@@ -232,7 +232,7 @@ func (j *Journal) markStored(body []byte, etag string) {
 }
 
 // Save stores what has changed. After an error, the caller must load the replay log again.
-func (j *Journal) Save(ctx context.Context) error {
+func (j *Log) Save(ctx context.Context) error {
 	body, err := j.encode()
 	if err != nil || bytes.Equal(body, j.saved) {
 		return err
@@ -250,7 +250,7 @@ func (j *Journal) Save(ctx context.Context) error {
 	}
 }
 
-func (j *Journal) put(ctx context.Context, body []byte) (string, error) {
+func (j *Log) put(ctx context.Context, body []byte) (string, error) {
 	etag, err := j.objects.Put(ctx, j.key(), body, objectstore.Condition{IfNoneMatch: j.etag == "", IfMatch: j.etag})
 	if !errors.Is(err, objectstore.ErrPrecondition) {
 		return etag, err
@@ -264,7 +264,7 @@ func (j *Journal) put(ctx context.Context, body []byte) (string, error) {
 }
 
 // Replay returns the recorded calls and their results.
-func (j *Journal) Replay() rollout.Replay {
+func (j *Log) Replay() rollout.Replay {
 	out := make(rollout.Replay, len(j.Entries))
 	for i, e := range j.Entries {
 		out[i] = e.Record
