@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 )
 
 func TestRollouts(t *testing.T) {
@@ -24,12 +26,12 @@ func TestRaces(t *testing.T) {
 
 func TestRacesOfOneSeedAreOneHistory(t *testing.T) { playTwice(t) }
 
-// playScenarios plays n histories, or as many as -seeds says. If they are at least n, they must reach the required scenarios.
+// playScenarios plays a sample of n histories, or as many as -seeds says. If they are at least n, they must reach the required scenarios.
 func playScenarios(t *testing.T, n int, required ...string) {
 	if *verbose {
 		fmt.Print(play(t, *seed, Options{Faults: *faultsUp}).History())
 	}
-	report, _ := playAll(t, cmp.Or(*seed, 1), cmp.Or(*seeds, n))
+	report, _ := playAll(t, cmp.Or(*seed, 1), cmp.Or(*seeds, sample.Count(t, n)))
 	for _, scenario := range required {
 		if report.Seeds >= n && report.Scenarios[scenario] == 0 {
 			t.Errorf("no history has come to this: %s", scenario)
