@@ -65,7 +65,7 @@ func (f *deployFlags) recreate(declared []addrs.Resource) (map[string]provider.R
 	return via, nil
 }
 
-// wait is how far creates and updates are followed.
+// wait returns how long creates and updates wait for their resources to stabilize.
 func (f *deployFlags) wait() (provider.WaitMode, error) {
 	switch {
 	case f.NoWait && f.FullWait:
@@ -129,7 +129,7 @@ the Stages of pipelines, and "**" includes them.`,
 				return usage("--stack-concurrency must be at least 1", "")
 			}
 			if f.Stacks == request.StacksAtOnce {
-				f.Stacks = 0 // the default needs no word, which an earlier control plane would not know
+				f.Stacks = 0 // omit the default, because an older control plane does not know this option
 			}
 			wait, err := f.wait()
 			if err != nil {

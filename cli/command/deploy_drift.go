@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// onDrift is what a deploy does about drift; "" does not look for any. It is a pflag.Value.
+// onDrift is the value of --on-drift. If it is empty, a deploy does not check for drift. It implements pflag.Value.
 type onDrift string
 
 const (
@@ -31,8 +31,8 @@ func (o *onDrift) Set(word string) error {
 	return nil
 }
 
-// beforeDeploy looks for drift in the stacks that are deployed already. But for a warning, the deploy goes on only when it is known that
-// there is none.
+// beforeDeploy checks the stacks that are already deployed for drift. Except with "warn", the deploy continues only if they are known to
+// have none.
 func (o onDrift) beforeDeploy(ctx context.Context, env *environment, plane Plane, stacks []*assembly.Stack, f changeFlags) error {
 	if o == "" {
 		return nil
@@ -71,7 +71,7 @@ func (o onDrift) beforeDeploy(ctx context.Context, env *environment, plane Plane
 	return nil
 }
 
-// showDrift runs a task about drift beside the progress of a deploy. sure: nothing was left out.
+// showDrift runs a drift task as part of a deploy, and shows its report. sure is true if the task has skipped nothing.
 func (env *environment) showDrift(ctx context.Context, plane Plane, t taskCall) (report tasks.DriftReport, sure bool, err error) {
 	out, err := runTask[tasks.DriftReport](ctx, env, plane, t)
 	found := headerDiagnostics(out.Header)

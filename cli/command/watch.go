@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
-// newWatch is deploy --watch under the name that cdk has for it.
+// newWatch returns the watch command, which is the CDK CLI's name for deploy --watch.
 func newWatch(env *environment, global *globalFlags) *cobra.Command {
 	cmd := newDeploy(env, global)
 	cmd.Use = "watch [STACK…]"
@@ -50,7 +50,7 @@ func (env *environment) redeploy(ctx context.Context, f deployFlags, global glob
 			Next: `Name fewer of them in cdk.json: {"watch": {"include": ["lib/**"]}}.`,
 		}}
 	}
-	defer changes.Close() //nolint:errcheck // nothing is lost with it
+	defer changes.Close() //nolint:errcheck // the watcher has no data to lose
 	own := newOwnOutput(changes.Pending, env.streams)
 	if !ready {
 		env.ownOutput = own
@@ -64,7 +64,7 @@ func (env *environment) redeploy(ctx context.Context, f deployFlags, global glob
 			if ctx.Err() != nil {
 				return err
 			}
-			if !errors.As(err, new(exitError)) { // which has been reported
+			if !errors.As(err, new(exitError)) { // an exitError has already been reported
 				env.streams.Diagnostics(diag.From(err))
 			}
 		}

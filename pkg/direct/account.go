@@ -31,8 +31,8 @@ func Account(ctx context.Context, cfg aws.Config) (string, error) {
 	return aws.ToString(out.Account), nil
 }
 
-// findBucket asks whose the credentials are, and begins to look for the state bucket of that account. Where the answer can be guessed
-// both are asked at once; a wrong guess has only looked whether a bucket is there.
+// findBucket gets the account of the credentials from STS, and starts to look for that account's state bucket. If it can guess the account,
+// it does both concurrently. A wrong guess is harmless, because the search only checks whether a bucket exists.
 func findBucket(ctx context.Context, opts Options) (account string, bucket *statebucket.Store, err error) {
 	guess, remember := guessAccount(ctx, opts)
 	if guess != "" {
@@ -48,8 +48,8 @@ func findBucket(ctx context.Context, opts Options) (account string, bucket *stat
 	return account, bucketOf(ctx, account, opts), nil
 }
 
-// guessIsReliable reports whether the guess comes from AWS. The account of static credentials is what the user has written down, and only
-// a key that AWS has issued always belongs to the same account.
+// guessIsReliable reports whether the guessed account comes from AWS. The account ID of static credentials does not, because the user has
+// typed it. A remembered account is reliable only for an access key that AWS has issued, because such a key never changes accounts.
 func guessIsReliable(ctx context.Context, cfg aws.Config) bool {
 	if cfg.Credentials == nil {
 		return false
@@ -78,11 +78,12 @@ func verified(ctx context.Context, bucket *statebucket.Store, guess string, cfg 
 	})
 }
 
-// guessAccount is the account that the credentials name, or that their key had when it was the last one used here; "" for neither.
+// guessAccount returns the account ID of the credentials, if they have one. Otherwise it returns the remembered account if the last command
+// on this machine used the same access key, or "".
 func guessAccount(ctx context.Context, opts Options) (guess string, remember func(account string)) {
 	var credentials aws.Credentials
 	if from := opts.Config.Credentials; from != nil {
-		credentials, _ = from.Retrieve(ctx) // the first call tells what is wrong with them
+		credentials, _ = from.Retrieve(ctx) // the first request reports invalid credentials
 	}
 	file := filepath.Join(opts.Dir, "account")
 	key := fmt.Sprintf("v1 %x ", sha256.Sum256([]byte(credentials.AccessKeyID)))

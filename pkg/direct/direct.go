@@ -46,11 +46,11 @@ import (
 type Options struct {
 	// Config has the caller's credentials and region.
 	Config aws.Config
-	// Bucket names the state bucket, where something does.
+	// Bucket has the settings that select the state bucket.
 	Bucket statebucket.Choice
-	// Dir is where processes of this machine register, so that they know of each other at once.
+	// Dir is the directory in which the processes of this machine register, so that each can tell at once whether another is alive.
 	Dir string
-	// ControlPlane is the name of the control plane whose key is used where there is one; "" is the default name.
+	// ControlPlane names the control plane whose KMS key encrypts secrets, if it is installed. "" means the default name.
 	ControlPlane string
 	// ControlPlaneRegion is that control plane's region; "" is the region of Config.
 	ControlPlaneRegion string
@@ -59,13 +59,13 @@ type Options struct {
 	Roles       map[string]string
 	Profiles    map[string]string
 	LoadProfile func(ctx context.Context, name string) (aws.Config, error)
-	// Role is the ARN of the role that the stacks' resources are made under; "" is for the caller's own credentials. The state
-	// bucket is the caller's matter either way.
+	// Role is the ARN of the role that deploys the stacks' resources. "" means the caller's own credentials. Requests to the state bucket
+	// always use the caller's credentials.
 	Role   string
 	Logger *slog.Logger
-	// CDKStorage has assets go to the storage of CDK's bootstrap, also where the state bucket names another one.
+	// CDKStorage publishes assets to the storage of the CDK's bootstrap stack, even if the state bucket names Slipway's own storage.
 	CDKStorage bool
-	// ImageBuilder is the command that container images are built with, as docker.
+	// ImageBuilder is the command that builds container images, such as docker.
 	ImageBuilder string
 	// Carrier starts the background process of a detached run. If it is nil, runs can't be detached.
 	Carrier inprocess.Carrier
@@ -83,11 +83,11 @@ type Plane struct {
 	cfg      aws.Config
 	accounts *accounts.Accounts
 	plane    string
-	// planeRegion is where the control plane is looked for.
+	// planeRegion is the region in which to look for the control plane.
 	planeRegion string
 	bucket      *statebucket.Store
 	presence    *presence
-	// behind is the bucket as this process writes the records of its runs to it.
+	// behind is the state bucket, with write-behind for the objects of this process's runs.
 	behind *behind.Store
 	// transient has the ID of the last transient plan run. commit is set during a deploy that expects no changes.
 	transient atomic.Value
@@ -96,11 +96,11 @@ type Plane struct {
 
 var _ plane.Plane = (*Plane)(nil)
 
-// followEvery is how often another process's run is looked at: every look is a request.
+// followEvery is the polling interval for a run of another process. Each poll is a request.
 const followEvery = 500 * time.Millisecond
 
-// Open asks whose the credentials are, begins to look for the state bucket, and returns. The bucket is waited for where
-// it is first needed.
+// Open finds the account of the credentials, and starts to look for the state bucket in the background. The first use of the bucket waits
+// for the result.
 func Open(ctx context.Context, opts Options) (*Plane, error) {
 	opts.Config.HTTPClient = connections.Shared(opts.Config.HTTPClient)
 	cfg := opts.Config
@@ -143,7 +143,7 @@ func Open(ctx context.Context, opts Options) (*Plane, error) {
 		Bucket: asset.AtMost(asset.Uploads, storage), Images: &image.Publisher{Registry: clients.Registry(), Source: &image.Builder{Command: opts.ImageBuilder}},
 	}
 	clients.Connect(engine, templates{plane: p}, clk, "")
-	p.Plane = p.carrying(engine)
+	p.Plane = p.inProcess(engine)
 	p.Account, p.Region, p.Carrier, p.OwnStorage = account, cfg.Region, p.handingOver(opts.Carrier), !opts.CDKStorage
 	p.RolloutDir = filepath.Join(opts.Dir, "rollouts")
 	p.Accounts = clients.Config
@@ -155,7 +155,7 @@ func Open(ctx context.Context, opts Options) (*Plane, error) {
 	return p, nil
 }
 
-// engine makes an engine on the state bucket, which knows nothing of AWS yet.
+// engine creates an engine that stores its data in the state bucket. The caller adds the providers and the other AWS clients.
 func (p *Plane) engine(account, prefix string, clk clock.Clock, logger *slog.Logger) *run.Engine {
 	memory := &carried.Memory{}
 	p.behind = behind.New(&versionedBucket{Store: p.bucket, cfg: p.cfg}, clk, Kind)
@@ -172,8 +172,8 @@ func (p *Plane) engine(account, prefix string, clk clock.Clock, logger *slog.Log
 	})
 }
 
-// carrying has the runs of an engine carried in this process.
-func (p *Plane) carrying(engine *run.Engine) *inprocess.Plane {
+// inProcess returns a plane that executes the engine's runs in this process.
+func (p *Plane) inProcess(engine *run.Engine) *inprocess.Plane {
 	records := &executions{objects: p.behind}
 	engine.Alias = func(ctx context.Context, name, runID string) error { return records.alias(ctx, p.Alias(name, runID)) }
 	return &inprocess.Plane{
@@ -182,7 +182,7 @@ func (p *Plane) carrying(engine *run.Engine) *inprocess.Plane {
 	}
 }
 
-// handingOver has a run written before another process carries it, and leaves its records to that one.
+// handingOver wraps a Carrier, so that a run's pending writes are stored before the background process takes the run over.
 func (p *Plane) handingOver(carrier inprocess.Carrier) inprocess.Carrier {
 	if carrier == nil {
 		return nil
@@ -218,7 +218,7 @@ func (p *Plane) Capabilities() plane.Capabilities {
 	return c
 }
 
-// published is the storage that the state bucket names for the plane's region, if it names one.
+// published returns the asset storage that the state bucket names for the plane's region, if any.
 func (p *Plane) published(ctx context.Context) ([]unused.Storage, error) {
 	own, err := assetstore.Read(ctx, p.bucket, p.Region)
 	if err != nil || own == (assetstore.Storage{}) {
@@ -227,7 +227,7 @@ func (p *Plane) published(ctx context.Context) ([]unused.Storage, error) {
 	return p.accounts.Published(p.Region, own), nil
 }
 
-// Ready waits until the state bucket is found, and returns what the user should know of it.
+// Ready waits until the state bucket is found, and returns the warnings about it.
 func (p *Plane) Ready(ctx context.Context) (diag.Diagnostics, error) {
 	found, err := p.bucket.Found(ctx)
 	return found.Warnings, err
@@ -238,10 +238,11 @@ func (p *Plane) Ready(ctx context.Context) (diag.Diagnostics, error) {
 // Deprecated: Use [statebucket.Resolve] to find the state bucket.
 func (p *Plane) Bucket(ctx context.Context) (statebucket.Found, error) { return p.bucket.Found(ctx) }
 
-// FollowEvery is how often a run should be looked at by who follows it.
+// FollowEvery returns the polling interval for following a run.
 func (p *Plane) FollowEvery() time.Duration { return followEvery }
 
-// Wait implements plane.Plane. That a run has ended is told when that stands, but for a plan: nothing comes of what is left of it.
+// Wait implements plane.Plane. It returns once the end of the run is stored in the bucket. For a plan run it returns earlier, because
+// nothing depends on that run's pending writes.
 func (p *Plane) Wait(ctx context.Context, runID string) (runlog.Header, error) {
 	h, err := p.Plane.Wait(ctx, runID)
 	if err != nil {
@@ -258,7 +259,7 @@ func (p *Plane) Wait(ctx context.Context, runID string) (runlog.Header, error) {
 	return h, nil
 }
 
-// Close ends this process's part in its runs. Runs that have not ended are settled by whoever meets them.
+// Close stops executing runs, and stores the pending writes. The next process that finds an unfinished run recovers it.
 func (p *Plane) Close() error {
 	ctx := context.Background()
 	stopped := p.Plane.Close()
@@ -266,7 +267,7 @@ func (p *Plane) Close() error {
 	return errors.Join(stopped, p.behind.FlushAll(ctx), p.presence.Close(ctx), p.behind.Wait(ctx))
 }
 
-// registered makes the process known before it carries anything.
+// registered is an execution store that writes the process's first heartbeat before it creates an execution.
 type registered struct {
 	*executions
 	presence *presence
@@ -293,7 +294,7 @@ func wrapped(r *provider.Registry, wrap func(provider.Provider) provider.Provide
 	return r
 }
 
-// templates are in the state bucket, where CloudFormation reads what is too large for a call.
+// templates gives CloudFormation URLs in the state bucket, for templates that are too large to send in a request.
 type templates struct{ plane *Plane }
 
 var _ macro.Templates = templates{}
@@ -310,7 +311,7 @@ func (t templates) URL(ctx context.Context, key string) (string, error) {
 	return macro.Bucket{Client: s3.NewClient(t.plane.cfg, found.Region), Name: found.Name}.URL(ctx, key)
 }
 
-// responses are the objects under which handlers of custom resources answer, in the state bucket.
+// responses gives access to the objects in the state bucket to which custom resource handlers upload their responses.
 type responses struct{ plane *Plane }
 
 var _ custom.ExpiringResponses = responses{}

@@ -22,7 +22,7 @@ func (instant) Update(_ context.Context, req provider.Request) (provider.Progres
 	return provider.Progress{Done: true, PhysicalID: req.PhysicalID}, nil
 }
 
-// countedAssets is a publisher that is next door.
+// countedAssets is a publisher without latency that counts its calls.
 type countedAssets struct{ atomic.Int32 }
 
 func (c *countedAssets) Publish(context.Context, assembly.Asset, asset.Env) (asset.Outcome, error) {
@@ -59,7 +59,7 @@ func TestTheCostOfAnEdit(t *testing.T) {
 					t.Fatal(err)
 				}
 				if h, err := p.Wait(t.Context(), id); err != nil || h.Result != runlog.ResultSucceeded {
-					t.Fatalf("%s: %+v, %+v, %v", h.Result, h.Failure, h.Diagnostics, err)
+					t.Fatalf("got result %s with %+v, %+v and error %v, want success", h.Result, h.Failure, h.Diagnostics, err)
 				}
 				if plan == "" {
 					plan = id

@@ -17,17 +17,17 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// executions is an asl.Store in the state bucket: one object for each execution, which two conditional writes make and
-// end, and one that is there while it runs. Everybody sees by them who carries what. It keeps no histories.
+// executions is an asl.Store in the state bucket, from which any process can tell which process executes a run. Each execution has one
+// object, which is written conditionally at its start and at its end, and a marker that exists while it runs. Histories are not stored.
 type executions struct {
 	objects objectstore.Store
 	mu      sync.Mutex
-	// ours are the executions that this process has made, as it has left them. One that has ended stays as it is.
-	ours map[string]left
+	// ours has the executions that this process has created, as it last wrote them. An execution never changes after its end.
+	ours map[string]writtenExecution
 }
 
-// left is an execution as it was written, and the ETag of that.
-type left struct {
+// writtenExecution is an execution as this process last wrote it, with the ETag of that write.
+type writtenExecution struct {
 	execution asl.Execution
 	etag      string
 }
@@ -55,7 +55,7 @@ func (s *executions) create(ctx context.Context, e asl.Execution) (asl.Execution
 	var etag string
 	var both sync.WaitGroup
 	both.Go(func() {
-		// One that is not noted as running is found by its run, which is in the list of the open ones.
+		// If this write fails, recovery still finds the execution through the list of open runs.
 		_, _ = s.objects.Put(ctx, runningKey(e.ARN), nil, objectstore.Condition{})
 	})
 	both.Go(func() {
@@ -67,7 +67,7 @@ func (s *executions) create(ctx context.Context, e asl.Execution) (asl.Execution
 		if err != nil || by != mark {
 			return old, false, err
 		}
-		// It is this call's own, whose answer was lost.
+		// This call has written the object, and the response was lost.
 	} else if err != nil {
 		return asl.Execution{}, false, err
 	}
@@ -91,13 +91,13 @@ func (s *executions) keep(e asl.Execution, etag string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.ours == nil {
-		s.ours = map[string]left{}
+		s.ours = map[string]writtenExecution{}
 	}
-	s.ours[e.ARN] = left{e, etag}
+	s.ours[e.ARN] = writtenExecution{e, etag}
 }
 
-// left returns an execution as this process has left it.
-func (s *executions) left(arn string) (left, bool) {
+// lastWritten returns an execution as this process last wrote it.
+func (s *executions) lastWritten(arn string) (writtenExecution, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	l, ok := s.ours[arn]
@@ -119,7 +119,7 @@ func (s *executions) read(ctx context.Context, arn string) (e asl.Execution, mar
 
 // Get implements asl.Store.
 func (s *executions) Get(ctx context.Context, arn string) (asl.Execution, error) {
-	if l, ok := s.left(arn); ok && l.execution.Status != asl.StatusRunning {
+	if l, ok := s.lastWritten(arn); ok && l.execution.Status != asl.StatusRunning {
 		return l.execution, nil
 	}
 	e, _, _, err := s.read(ctx, arn)
@@ -142,7 +142,7 @@ func (s *executions) Finish(ctx context.Context, arn string, o asl.Outcome, _ []
 }
 
 func (s *executions) finish(ctx context.Context, arn string, o asl.Outcome) (asl.Execution, error) {
-	l, ours := s.left(arn)
+	l, ours := s.lastWritten(arn)
 	e := l.execution
 	etag := l.etag
 	if !ours || etag == "" {
@@ -181,7 +181,7 @@ func (s *executions) finish(ctx context.Context, arn string, o asl.Outcome) (asl
 	if ours {
 		s.keep(e, etag)
 	}
-	// The end stands. Where the note that it runs is left behind, who reads it next finds the execution ended.
+	// The end is stored. If the marker remains, the next listing sees that the execution has ended, and deletes the marker.
 	_ = s.objects.Delete(context.WithoutCancel(ctx), runningKey(arn), objectstore.Condition{})
 	return e, nil
 }
@@ -192,7 +192,7 @@ func (*executions) AppendHistory(context.Context, string, []asl.Event) error { r
 // History implements asl.Store.
 func (*executions) History(context.Context, string, int64) ([]asl.Event, error) { return nil, nil }
 
-// List implements asl.Store. To list those that run costs as much as there are of them.
+// List implements asl.Store. A query for running executions reads only those.
 func (s *executions) List(ctx context.Context, q asl.Query) ([]asl.Execution, error) {
 	list, err := s.list(ctx, q)
 	if err != nil {
@@ -216,12 +216,12 @@ func (s *executions) list(ctx context.Context, q asl.Query) ([]asl.Execution, er
 		if err != nil {
 			return nil, fmt.Errorf("object %q is not a valid execution: %w", info.Key, err)
 		}
-		if l, ours := s.left(arn); ours && l.execution.Status != asl.StatusRunning && file == layout.Running {
-			continue // the note is about to be removed
+		if l, ours := s.lastWritten(arn); ours && l.execution.Status != asl.StatusRunning && file == layout.Running {
+			continue // the marker is about to be removed
 		}
 		e, _, _, err := s.read(ctx, arn)
 		if errors.Is(err, asl.ErrNotFound) {
-			continue // it is about to be made, or whoever wanted to is gone
+			continue // it is about to be created, or its creator has died
 		}
 		if err != nil {
 			return nil, fmt.Errorf("execution %s: %w", arn, err)

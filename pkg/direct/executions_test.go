@@ -34,8 +34,7 @@ func TestExecutionsInTheBucketKeepTheContract(t *testing.T) {
 	asltest.RunStore(t, func(t *testing.T) asl.Store { return asltest.Remember(&executions{objects: bucket(t, nil)}) })
 }
 
-// forgetful loses every second answer of a conditional write that was carried out. The client then sends it again, and
-// is refused.
+// forgetful loses the response to every second successful conditional write. The client's retry then fails its condition.
 type forgetful struct {
 	objectstore.Store
 	n atomic.Int64
@@ -49,7 +48,7 @@ func (f *forgetful) Put(ctx context.Context, key string, body []byte, cond objec
 	return etag, err
 }
 
-func TestLostAnswersKeepTheContract(t *testing.T) {
+func TestLostResponsesKeepTheContract(t *testing.T) {
 	asltest.RunStore(t, func(t *testing.T) asl.Store {
 		return asltest.Remember(&executions{objects: &forgetful{Store: bucket(t, nil)}})
 	})
@@ -63,7 +62,7 @@ func TestAnotherProcessSeesWhatRunsAndEndsIt(t *testing.T) {
 		Status: asl.StatusRunning, Input: []byte(`{}`), StartedAt: time.Unix(1_900_000_000, 0).UTC(), Holder: "h",
 	}
 	if _, created, err := here.Create(t.Context(), e, []asl.Event{{ID: 1, Type: asl.ExecutionStarted}}); err != nil || !created {
-		t.Fatalf("%t, %v", created, err)
+		t.Fatalf("Create returned %t, %v, want true and no error", created, err)
 	}
 	if _, created, err := there.Create(t.Context(), e, []asl.Event{{ID: 1, Type: asl.ExecutionStarted}}); err != nil || created {
 		t.Errorf("the name was taken twice: %t, %v", created, err)
@@ -81,7 +80,7 @@ func TestAnotherProcessSeesWhatRunsAndEndsIt(t *testing.T) {
 	if running, err = here.List(t.Context(), asl.Query{Status: asl.StatusRunning}); err != nil || len(running) != 0 {
 		t.Errorf("%v run, %v", running, err)
 	}
-	// As if its process had died before it took the note away.
+	// As if its process had died before it deleted the marker.
 	if _, err := b.Put(t.Context(), runningKey(e.ARN), nil, objectstore.Condition{}); err != nil {
 		t.Fatal(err)
 	}
@@ -89,6 +88,6 @@ func TestAnotherProcessSeesWhatRunsAndEndsIt(t *testing.T) {
 		t.Errorf("%v run, %v", running, err)
 	}
 	if left, err := b.List(t.Context(), "slipway/log/running/"); err != nil || len(left) != 0 {
-		t.Errorf("%v, %v", left, err)
+		t.Errorf("got the markers %v and error %v, want none", left, err)
 	}
 }

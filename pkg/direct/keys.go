@@ -14,9 +14,8 @@ import (
 // KeysParameter is the SSM parameter with the keys for a state bucket, in the bucket's region.
 func KeysParameter(bucket string) string { return "/slipway/direct/" + bucket }
 
-// sealer chooses the key that secrets are sealed with. A control plane that works on the same state bucket has one
-// already, and by using it both see the same NoEcho values as unchanged. Without a control plane the keys are in an SSM
-// parameter.
+// sealer chooses the key that encrypts secrets. If a control plane uses the same state bucket, sealer takes its KMS key, so that both modes
+// agree on which NoEcho values have changed. Otherwise the keys are in an SSM parameter.
 func (p *Plane) sealer(ctx context.Context) (secret.Sealer, error) {
 	found, err := p.bucket.Found(ctx)
 	if err != nil {

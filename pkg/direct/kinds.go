@@ -27,5 +27,5 @@ func Kind(key string) (k behind.Kind, of string) {
 	return k, entry.Group(key)
 }
 
-// runIDLength is how long a run id is, which the name of an execution ends with.
+// runIDLength is the length of a run ID. The name of an execution ends with one.
 const runIDLength = len("20261129T213124236Z-9d519276")

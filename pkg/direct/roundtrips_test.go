@@ -23,13 +23,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/statebucket"
 )
 
-// chain prints the calls of the distant bucket with the trips during which they were under way: who waits for whom can be read from it.
+// chain prints each request with the round trip in which it began, which shows the requests that wait for each other.
 var chain = flag.Bool("chain", false, "print the calls of TestRoundTripsInARow")
 
-// trip is how long a call of the distant bucket takes, on the clock of a bubble: time tells how many were made in a row.
+// trip is the virtual latency of the state bucket. The elapsed time therefore counts the round trips in a row.
 const trip = 100 * time.Millisecond
 
-// instant is a provider that is next door.
+// instant is a provider without latency.
 type instant struct{ provider.Provider }
 
 func (instant) Create(_ context.Context, req provider.Request) (provider.Progress, error) {
@@ -40,7 +40,7 @@ func (instant) Delete(_ context.Context, req provider.Request) (provider.Progres
 	return provider.Progress{Done: true, PhysicalID: req.PhysicalID}, nil
 }
 
-// noFacts is an account of which nothing is asked.
+// noFacts fails every lookup.
 type noFacts struct{}
 
 func (noFacts) Zones(context.Context, string, string) ([]string, error) {
@@ -83,7 +83,7 @@ func distantCounting(t *testing.T, requests *atomic.Int32) *Plane {
 	engine := p.engine("", "", clk, logger)
 	engine.Providers = &provider.Registry{Direct: map[string]provider.Provider{"AWS::SQS::Queue": instant{}}}
 	engine.Facts = noFacts{}
-	p.Plane = p.carrying(engine)
+	p.Plane = p.inProcess(engine)
 	p.Account, p.Region = "111111111111", "eu-west-1"
 	if err := p.Start(); err != nil {
 		t.Fatal(err)
@@ -91,8 +91,7 @@ func distantCounting(t *testing.T, requests *atomic.Int32) *Plane {
 	return p
 }
 
-// TestRoundTripsInARow holds the longest chain of calls that wait for each other to what it was when this was written, for each command
-// and the plan that it begins with. A change that adds to it makes every deploy from afar slower.
+// TestRoundTripsInARow bounds the sequential requests of each command and of its plan. Each further one slows down every deploy.
 func TestRoundTripsInARow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := distant(t)
@@ -108,7 +107,7 @@ func TestRoundTripsInARow(t *testing.T) {
 			}
 			h, err := p.Wait(t.Context(), id)
 			if err != nil || h.Result != runlog.ResultSucceeded {
-				t.Fatalf("%s: %s, %+v, %+v, %v", name, h.Result, h.Failure, h.Diagnostics, err)
+				t.Fatalf("%s: got result %s with %+v, %+v and error %v, want success", name, h.Result, h.Failure, h.Diagnostics, err)
 			}
 			trips := int(time.Since(began) / trip)
 			if trips > most {
@@ -130,7 +129,7 @@ func TestRoundTripsInARow(t *testing.T) {
 		} {
 			plan := count("the plan of "+c.name, c.plan, run.Submission{Command: runlog.CommandPlan, Of: c.command})
 			count(c.name, c.most, run.Submission{Command: c.command, PlanRun: plan})
-			time.Sleep(time.Minute) // the next command is another day's
+			time.Sleep(time.Minute) // let the caches expire
 		}
 		if err := p.Close(); err != nil {
 			t.Error(err)

@@ -27,7 +27,7 @@ func (p *Plane) Cancel(ctx context.Context, runID, by string) error {
 	return p.stranded(ctx, runID)
 }
 
-// stranded returns an error if nothing carries an open run and this process can't recover it.
+// stranded returns an error if no process executes an open run, and this one can't recover it.
 func (p *Plane) stranded(ctx context.Context, runID string) error {
 	cannot := p.recoverable(ctx, runID)
 	if cannot == nil {
@@ -40,7 +40,7 @@ func (p *Plane) stranded(ctx context.Context, runID string) error {
 	return cannot
 }
 
-// attend waits for the end of a run that another process carries, and settles it when that process ends first.
+// attend waits for the end of a run that another process executes. If that process dies, attend recovers the run.
 func (p *Plane) attend(ctx context.Context, runID string) error {
 	for n := 0; ; n++ {
 		h, err := p.Engine.Log.Header(ctx, runID)
@@ -51,7 +51,7 @@ func (p *Plane) attend(ctx context.Context, runID string) error {
 			return nil
 		}
 		if n%10 == 9 {
-			// It may be another run's process that is gone: the deployment's that has not come to start this one.
+			// Recover all dead runs, because this run may belong to a deployment that died before starting it.
 			if running, err := p.Running(ctx, h.Execution); err == nil && !running {
 				if err := p.settleDead(ctx); err != nil {
 					return err
@@ -61,14 +61,14 @@ func (p *Plane) attend(ctx context.Context, runID string) error {
 				}
 			}
 		}
-		// Other processes tell real time.
+		// The other process runs in real time, even if this one has a simulated clock.
 		if err := (clock.Real{}).Sleep(ctx, 2*p.poll()); err != nil {
 			return err
 		}
 	}
 }
 
-// ours reports whether this process carries an execution.
+// ours reports whether this process runs an execution.
 func (p *Plane) ours(ctx context.Context, name string) bool {
 	if p.executor.Carries(runExecutions + name) {
 		return true

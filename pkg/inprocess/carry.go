@@ -13,8 +13,7 @@ import (
 // Carrier starts a background process that executes a run by calling Carry. It returns a channel that is closed when that process exits.
 type Carrier func(ctx context.Context, runID string) (ended <-chan struct{}, err error)
 
-// Carry carries a run that was submitted to be detached, and returns when it has ended. The execution is made by name,
-// so that it is carried once, whoever else tries.
+// Carry executes a detached run, and returns when it has ended. The run's execution has a fixed name, so only one process can start it.
 func (p *Plane) Carry(ctx context.Context, runID string) error {
 	h, err := p.Engine.Log.Header(ctx, runID)
 	if err != nil {
@@ -36,9 +35,8 @@ func (p *Plane) start(ctx context.Context, h runlog.Header) error {
 	return nil
 }
 
-// handOver gives a run to a process of its own, and returns once that process carries it. Until then this process is
-// the one that has submitted the run: if it dies before, the run is closed as one that was not started, and a carrier
-// that comes late finds it closed.
+// handOver starts a background process for a run, and returns once that process executes it. If this process dies before then, recovery
+// closes the run as not started, and a background process that starts late finds it closed.
 func (p *Plane) handOver(ctx context.Context, h runlog.Header) error {
 	if p.Carrier == nil {
 		return diag.Errorf("the run can't be detached", "no background process is available")
@@ -72,7 +70,7 @@ func (p *Plane) handOver(ctx context.Context, h runlog.Header) error {
 	}
 }
 
-// uncachedHeader reads a run's header past the cache of this process, in the same way as the engine.
+// uncachedHeader reads a run's header from the store, bypassing this process's cache as the engine does.
 func (p *Plane) uncachedHeader(ctx context.Context, runID string) (runlog.Header, error) {
 	if p.Engine.UncachedHeader != nil {
 		return p.Engine.UncachedHeader(ctx, runID)

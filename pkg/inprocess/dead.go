@@ -18,10 +18,9 @@ import (
 // SettleDead recovers the runs whose process has died, so that their results can be inspected. Submit does this automatically.
 func (p *Plane) SettleDead(ctx context.Context) error { return p.settleDead(ctx) }
 
-// settleDead ends the runs whose process is gone. In the control plane Step Functions tells of an execution
-// that has ended badly, and a sweep finds what nobody told of; here whoever comes next does both. A dead
-// execution is marked as ended only after its run is settled, so that a process that dies in the middle of
-// this leaves the rest to the next one.
+// settleDead recovers the runs whose process has died. In a control plane, Step Functions reports failed executions and a sweep finds the
+// rest. Here the next command does both. It marks a dead execution as ended only after it has recovered the run, so that another process
+// continues if this one dies too.
 func (p *Plane) settleDead(ctx context.Context) error {
 	began := p.Clock.Now()
 	var dead []runlog.Header
@@ -31,7 +30,7 @@ func (p *Plane) settleDead(ctx context.Context) error {
 		return err
 	})
 	running, err := p.executor.Store.List(ctx, asl.Query{Status: asl.StatusRunning})
-	unlooked := looking.Wait()
+	searchErr := looking.Wait()
 	if err != nil {
 		return fmt.Errorf("looking for runs whose process is gone: %w", err)
 	}
@@ -40,14 +39,14 @@ func (p *Plane) settleDead(ctx context.Context) error {
 			continue
 		}
 		dead = nil
-		unlooked = errSettled
+		searchErr = errStaleSearch
 		var of struct {
 			RunID string `json:"runId"`
 		}
 		if err := json.Unmarshal(x.Input, &of); err != nil {
 			return fmt.Errorf("reading the input of execution %s: %w", x.ARN, err)
 		}
-		if x.Machine != rolloutMachine { // a rollout is resumed, not settled
+		if x.Machine != rolloutMachine { // a rollout is resumed, not recovered
 			if p.postponed(ctx, of.RunID) {
 				continue
 			}
@@ -59,11 +58,10 @@ func (p *Plane) settleDead(ctx context.Context) error {
 			return fmt.Errorf("ending execution %s: %w", x.ARN, err)
 		}
 	}
-	if errors.Is(unlooked, errSettled) {
-		dead, unlooked = p.Engine.Dead(ctx)
+	if errors.Is(searchErr, errStaleSearch) {
+		dead, searchErr = p.Engine.Dead(ctx)
 	}
-	// What is left are runs that are not closed and whose execution nobody has: their process has ended between asking for the run
-	// and starting it.
+	// The remaining open runs have no execution. Their process died between submitting and starting them.
 	for _, h := range dead {
 		if p.postponed(ctx, h.RunID) {
 			continue
@@ -72,10 +70,10 @@ func (p *Plane) settleDead(ctx context.Context) error {
 			return err
 		}
 	}
-	if unlooked == nil {
+	if searchErr == nil {
 		p.looked.Store(began.UnixNano())
 	}
-	return unlooked
+	return searchErr
 }
 
 // postponed reports whether a dead run is left to a process that has credentials for its accounts.
@@ -114,13 +112,13 @@ func (p *Plane) recoverable(ctx context.Context, runID string) error {
 	return nil
 }
 
-// lookedAt is when all runs were last known to be alive or settled.
+// lookedAt is when all runs were last known to be alive or recovered.
 func (p *Plane) lookedAt() time.Time { return time.Unix(0, p.looked.Load()) }
 
-// errSettled: the runs that were looked for have been settled in part, and others may be left.
-var errSettled = errors.New("runs were recovered meanwhile")
+// errStaleSearch means that some runs were recovered after the search for dead runs, so the search must be repeated.
+var errStaleSearch = errors.New("runs were recovered meanwhile")
 
-// settle runs the settle machine on a run and waits for its end.
+// settle runs the recovery state machine for a run, and waits for its end.
 func (p *Plane) settle(ctx context.Context, runID string) error {
 	if notice := p.notice.Load(); notice != nil {
 		(*notice)("Recovering run " + runID + ", whose process has ended. This waits for the operations that it has started.")

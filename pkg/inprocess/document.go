@@ -8,7 +8,7 @@ import (
 // documents is the format of stored executions.
 var documents = format.Document{Member: "v", Newest: 1}
 
-// document keeps the input and output byte for byte, which JSON inside JSON would not.
+// document is a stored execution. Its input and output are base64, because embedded JSON would not be preserved byte for byte.
 type document struct {
 	asl.Execution
 	RawInput  []byte `json:"rawInput"`
@@ -16,7 +16,7 @@ type document struct {
 	Mark      string `json:"mark,omitempty"`
 }
 
-// EncodeExecution renders an execution for a store. A mark tells by which call it was written, "" where nobody asks.
+// EncodeExecution encodes an execution for a store. mark is optional, and lets a call recognize its own write after a lost response.
 func EncodeExecution(e asl.Execution, mark string) ([]byte, error) {
 	d := document{Execution: e, RawInput: e.Input, RawOutput: e.Output, Mark: mark}
 	d.Input = nil
@@ -24,7 +24,7 @@ func EncodeExecution(e asl.Execution, mark string) ([]byte, error) {
 	return documents.Encode(d)
 }
 
-// DecodeExecution reads what EncodeExecution has written; name is what errors call it.
+// DecodeExecution is the inverse of EncodeExecution. name identifies the object in errors.
 func DecodeExecution(name string, body []byte) (e asl.Execution, mark string, err error) {
 	var d document
 	err = documents.Decode(name, body, &d)

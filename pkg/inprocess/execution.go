@@ -5,8 +5,7 @@ import (
 	"fmt"
 )
 
-// StartExecution starts an execution of the run machine by name, as Step Functions does for whoever may: one that is
-// there already is left as it is.
+// StartExecution starts a named execution of the run state machine. As in Step Functions, an existing execution is left unchanged.
 func (p *Plane) StartExecution(ctx context.Context, name string, input []byte) error {
 	if _, err := p.executor.Start(ctx, runMachine, name, input); err != nil {
 		return fmt.Errorf("starting execution %s: %w", name, err)
@@ -14,7 +13,7 @@ func (p *Plane) StartExecution(ctx context.Context, name string, input []byte) e
 	return nil
 }
 
-// WaitExecution returns once an execution that StartExecution has started has ended, whichever way.
+// WaitExecution waits until an execution that StartExecution has started has succeeded or failed.
 func (p *Plane) WaitExecution(ctx context.Context, name string) error {
 	if _, err := p.executor.Wait(ctx, runExecutions+name); err != nil {
 		return fmt.Errorf("waiting for execution %s: %w", name, err)

@@ -41,7 +41,7 @@ func (p *Plane) ended(x asl.Execution) {
 	if x.Machine != runMachine || json.Unmarshal(x.Input, &of) != nil {
 		return
 	}
-	// Where the headers can't be read, the deployment looks for itself after a while.
+	// If a header can't be read, the deployment notices the end at its next poll.
 	h, err := p.Engine.Log.Header(context.Background(), of.RunID)
 	if err != nil || h.Parent == "" {
 		return
@@ -51,7 +51,7 @@ func (p *Plane) ended(x asl.Execution) {
 	}
 }
 
-// functions invokes the engine's handlers as Lambda would: bytes in, bytes out, a failure by its name.
+// functions invokes the engine's handlers as Lambda would, with JSON payloads and named error types.
 type functions struct{ plane *Plane }
 
 // Invoke implements asl.Functions.
@@ -82,7 +82,7 @@ func (f functions) Invoke(ctx context.Context, name string, payload []byte) ([]b
 	if failed, ok := errors.AsType[*run.HandlerError](err); ok {
 		name := failed.Name
 		if name == run.ErrorUnavailable && !awscall.Temporary(err) {
-			name = run.ErrorRejected // The user's disk, network or credentials don't recover by themselves, as AWS does.
+			name = run.ErrorRejected // The user's disk, network or credentials won't recover by themselves, unlike AWS.
 		}
 		return nil, &asl.FunctionError{Type: name, Message: failed.Error()}
 	}

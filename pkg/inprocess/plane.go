@@ -33,11 +33,11 @@ import (
 // Holder identifies this process in executions and leases, and reports whether other processes are alive.
 type Holder interface {
 	Name() string
-	// Alive reports whether the process of that name may still be at work.
+	// Alive reports whether the process of that name may still be running.
 	Alive(ctx context.Context, name string) bool
 }
 
-// lookAgain is how long after a look for dead runs a command that carries its plan out does without another one.
+// lookAgain is how long a search for dead runs stays valid. A deploy that follows its plan within that time does not search again.
 const lookAgain = 10 * time.Second
 
 // snapshotStacks is the most stacks that a plan takes a snapshot of. With more, it would expire before their runs could use it.
@@ -46,54 +46,54 @@ const snapshotStacks = 8
 // Plane executes runs in this process. Set its exported fields before Start, and don't change them afterwards. It is safe for concurrent
 // use.
 type Plane struct {
-	// Engine does the work. Start makes it ask this plane for its executions.
+	// Engine executes the steps. Start sets its Executions to this plane.
 	Engine *run.Engine
 	// Account and Region are where environment-agnostic stacks go.
 	Account, Region string
 	Holder          Holder
-	// Fresh, when set, reports whether other processes still take this one for alive. It is false after a long suspension. If it
-	// is nil, Start uses the Fresh method of Holder, if there is one.
+	// Fresh optionally reports whether other processes still consider this one alive. It returns false after a long suspension. If it is
+	// nil, Start uses the Fresh method of Holder, if there is one.
 	Fresh func() bool
-	// Role is what AWS is called under for all stacks; nil: the process's own credentials.
+	// Role is the role for the AWS calls of all stacks. Nil means the process's own credentials.
 	Role *run.Role
 	// Roles take the place of Role in single accounts, as in submit.Accounts.
 	Roles map[string]string
-	// OwnStorage has assets go to the storage that the state bucket names, where it names one.
+	// OwnStorage publishes assets to Slipway's own storage, if the state bucket names one.
 	OwnStorage bool
-	// Announce, when set, makes this process known to others before it asks for a run: one whose process nobody knows is taken for
-	// a run that will never be started.
+	// Announce optionally registers this process before it submits a run. Other processes assume that the run of an unregistered process
+	// will never start.
 	Announce func(ctx context.Context) error
-	// Glances: the engine's store knows for a moment what was read of a stack. What a plan needs is read then while dead runs are looked for.
+	// Glances is true if the engine's store briefly caches the files of a stack. Submit then prefetches them while it looks for dead runs.
 	Glances bool
 	// Transient, when set, gets the ID of a transient run before that run is created. See run.Submission.
 	Transient func(runID string)
 	// Executions keeps the executions of the state machines.
 	Executions asl.Store
-	// Clock is the engine's.
+	// Clock must be the engine's clock.
 	Clock  clock.Clock
 	Logger *slog.Logger
 	// Carrier starts the background process of a detached run. If it is nil, runs can't be detached.
 	Carrier Carrier
 	// Invoking, when set, returns the context for an invocation of a function, such as "slipway-planner".
 	Invoking func(ctx context.Context, function string) context.Context
-	// RolloutDir keeps the assemblies of open rollouts; without it there are no rollouts. Accounts is how they reach their functions,
-	// nil where AWS is simulated.
+	// RolloutDir stores the assemblies of open rollouts. If it is empty, rollouts are not available. Accounts returns the AWS configuration
+	// with which a rollout invokes its Lambda functions, and is nil if AWS is simulated.
 	RolloutDir string
 	Accounts   func(account, region string) aws.Config
 	// CloudWatch returns the reader of alarms for the bake steps of rollouts. It is not used where AWS is simulated.
 	CloudWatch func(as run.Acting) alarms.Reader
-	// Poll is how often it is looked whether another process's run has ended; 20 ms when zero.
+	// Poll is the polling interval for a run of another process. Zero means 20 ms.
 	Poll time.Duration
 
-	// Unwritable reports whether an error means that the stores can't be written to; nil knows of none. With such an error this
-	// process leaves its runs as if it had ended, and Wait returns it: a run that can't be recorded can't end either.
+	// Unwritable optionally reports whether an error means that the stores can't be written to. A run can't end without writing, so after
+	// such an error this process abandons its runs as if it had exited, and Wait returns the error.
 	Unwritable func(error) bool
 
 	executor *asl.Executor
 	notice   atomic.Pointer[func(string)] // tells the user about a delay
-	left     atomic.Pointer[error]        // why this process has left its runs
-	failures atomic.Int32                 // of turns of rollouts, in a row
-	looked   atomic.Int64                 // when it has last found no dead runs left, in nanoseconds
+	left     atomic.Pointer[error]        // why this process has abandoned its runs
+	failures atomic.Int32                 // consecutive failures of the rollout function
+	looked   atomic.Int64                 // the result of lookedAt, in Unix nanoseconds
 }
 
 var _ plane.Plane = (*Plane)(nil)
@@ -116,7 +116,7 @@ func (p *Plane) Start() error {
 	return nil
 }
 
-// Close ends this process's part in its runs. Runs that have not ended are settled by whoever meets them.
+// Close stops executing runs. The next process that finds an unfinished run recovers it.
 func (p *Plane) Close() error {
 	if p.executor == nil {
 		return nil
@@ -132,7 +132,7 @@ func (p *Plane) Identity(context.Context) (account, region string, err error) {
 // Log is the run log.
 func (p *Plane) Log() runlog.Store { return p.Engine.Log }
 
-// States reads and unlocks stack records.
+// States returns the store of the stacks' state and locks.
 func (p *Plane) States() *state.Store { return p.Engine.States }
 
 // Capabilities implements plane.Plane.
@@ -152,7 +152,7 @@ func (p *Plane) Capabilities() plane.Capabilities {
 	return c
 }
 
-// History returns the history of a run's execution, where Executions keeps histories.
+// History returns the history of a run's execution, if Executions stores histories.
 func (p *Plane) History(ctx context.Context, runID string) ([]asl.Event, error) {
 	h, err := p.Engine.Log.Header(ctx, runID)
 	if err != nil {
@@ -163,7 +163,7 @@ func (p *Plane) History(ctx context.Context, runID string) ([]asl.Event, error) 
 
 // Submit stores the templates and the request of a deployment run and starts its execution.
 func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission) (string, error) {
-	desk := submission.Desk{
+	submitter := submission.Desk{
 		Engine: p.Engine, Account: p.Account, Region: p.Region, Holder: p.Holder.Name(), OwnStorage: p.OwnStorage,
 		Role: p.Role, Accounts: &submission.Accounts{Roles: p.Roles},
 	}
@@ -175,7 +175,7 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 		for _, s := range stacks {
 			before.Go(func() error {
 				// This guesses the address. A stack that an earlier release stored is read when it is planned.
-				at := runlog.StateAddress{StackRef: desk.Place(s)}
+				at := runlog.StateAddress{StackRef: submitter.Place(s)}
 				at.AccountPrefix = at.Account != p.Account
 				files := stackstate.New(p.States(), p.Log()).Of(at)
 				if sub.Transient && sub.Of == runlog.CommandDeploy && !sub.Options.Lenient && len(stacks) <= snapshotStacks {
@@ -189,15 +189,15 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 	}
 	before.Go(func() error {
 		if sub.PlanRun != "" && p.Clock.Now().Sub(p.lookedAt()) < lookAgain {
-			return nil // the plan has looked
+			return nil // the plan run has just searched
 		}
 		if err := p.settleDead(ctx); err != nil {
-			// What is left of them is met again where it matters: at the stack's lock.
+			// A dead run that holds a stack's lock is recovered again when this run needs that lock.
 			p.logger().WarnContext(ctx, "the runs of an ended process could not be recovered", "error", err)
 		}
 		return nil
 	})
-	req, err := desk.Prepare(ctx, asm, stacks, sub)
+	req, err := submitter.Prepare(ctx, asm, stacks, sub)
 	known := before.Wait()
 	if err == nil {
 		err = known
@@ -218,7 +218,7 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 	return h.RunID, p.start(ctx, h)
 }
 
-// Wait returns the header of a run once it is CLOSED, whichever process carries it.
+// Wait returns the header of a run once it is CLOSED, whichever process executes it.
 func (p *Plane) Wait(ctx context.Context, runID string) (runlog.Header, error) {
 	h, err := p.Engine.Log.Header(ctx, runID)
 	if err != nil {
@@ -237,7 +237,7 @@ func (p *Plane) Wait(ctx context.Context, runID string) (runlog.Header, error) {
 		if h, err = p.Engine.Log.Header(ctx, runID); err != nil || h.Status == runlog.StatusClosed {
 			return h, err
 		}
-		// The execution has ended and the run has not: the settle machine is on it, unless this process has left it.
+		// The execution has ended before its run. The recovery state machine closes the run, unless this process has abandoned it.
 		if err := p.reason(nil); err != nil {
 			return h, fmt.Errorf("waiting for run %s: %w", runID, err)
 		}
@@ -247,14 +247,14 @@ func (p *Plane) Wait(ctx context.Context, runID string) (runlog.Header, error) {
 	}
 }
 
-// leave ends this process's part in its runs for the sake of an error.
+// leave abandons this process's runs because of an error.
 func (p *Plane) leave(err error) {
 	if p.left.CompareAndSwap(nil, &err) {
-		go p.executor.Close() //nolint:errcheck // it waits for the caller, and Plane.Close for both
+		go p.executor.Close() //nolint:errcheck // Close waits for leave's caller, so it can't be awaited here
 	}
 }
 
-// reason returns the error for which this process has left its runs, and err where it has not.
+// reason returns the error because of which this process has abandoned its runs, if any, and otherwise err.
 func (p *Plane) reason(err error) error {
 	if left := p.left.Load(); left != nil {
 		return *left

@@ -25,15 +25,15 @@ var _ Holder = (*Process)(nil)
 // Liveness says whether a process is alive, as far as this machine can tell.
 type Liveness int
 
-// What is known of a process: Unknown is one that has no file here. It may have ended orderly, or be on another machine.
+// The values of Liveness. An Unknown process has no file here: it has exited cleanly, or runs on another machine.
 const (
 	Unknown Liveness = iota
 	Alive
 	Dead
 )
 
-// OpenProcess registers this process in a directory that it shares with all whose liveness is asked for. suffix becomes
-// a part of its name; it may be empty.
+// OpenProcess registers this process in dir. Processes that use the same directory can check each other's liveness. suffix is appended to
+// the process's name, and may be empty.
 func OpenProcess(dir, suffix string) (*Process, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("registering this process: %w", err)
@@ -57,10 +57,10 @@ func (p *Process) path(name string) string { return filepath.Join(p.dir, name+".
 // Name implements Holder.
 func (p *Process) Name() string { return p.name }
 
-// Alive implements Holder, where every process of interest is registered in the one directory.
+// Alive implements Holder. It is only correct if all processes register in the same directory.
 func (p *Process) Alive(_ context.Context, name string) bool { return p.Look(name) == Alive }
 
-// Look says what is known of the process of that name. What can't be found out counts as alive.
+// Look returns the liveness of the named process. If the check fails, it returns Alive.
 func (p *Process) Look(name string) Liveness {
 	if name == p.name {
 		return Alive
@@ -79,7 +79,7 @@ func (p *Process) Look(name string) Liveness {
 	if err != nil || !ok {
 		return Alive
 	}
-	// It is dead: its file has no more use.
+	// The process is dead, so its file is no longer needed.
 	_ = os.Remove(path)
 	_ = l.Unlock()
 	return Dead

@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// rollouts are those of a plane whose processes carry them. One whose process has ended rests until somebody looks after it.
+// rollouts executes rollouts in this process. If the process exits, its rollout is paused until another command resumes it.
 type rollouts struct {
 	*durable.Engine
 	plane *Plane
@@ -36,28 +36,29 @@ func (p *Plane) rollouts() rollouts {
 	}}
 }
 
-// maxFailures is how many turns may fail in a row. The state machine would try for half an hour, with somebody waiting at a terminal.
+// maxFailures is how often the rollout function may fail in a row. The state machine would retry for half an hour, which is too long for a
+// user at a terminal.
 const maxFailures = 5
 
-var errHeldUp = errors.New("this process was suspended or offline for too long, and another one may have taken over")
+var errSuspended = errors.New("this process was suspended or offline for too long, and another one may have taken over")
 
-// handle is the function of rollouts. A process that can't get on leaves its rollout to the next one, and says why.
+// handle implements the rollout function. If this process can't continue, it pauses the rollout and reports why.
 func (r rollouts) handle(ctx context.Context, payload []byte) ([]byte, error) {
 	p := r.plane
 	if p.Fresh != nil && !p.Fresh() {
-		p.leave(rests(errHeldUp))
-		return nil, errHeldUp
+		p.leave(pausedBy(errSuspended))
+		return nil, errSuspended
 	}
 	out, err := durable.Handle(ctx, payload, r.Do)
 	if err == nil {
 		p.failures.Store(0)
 	} else if p.failures.Add(1) == maxFailures {
-		p.leave(rests(err))
+		p.leave(pausedBy(err))
 	}
 	return out, err
 }
 
-func rests(why error) error {
+func pausedBy(why error) error {
 	return diag.Diagnostics{{Severity: diag.Error, Summary: "the rollout is paused", Detail: why.Error(), Next: "Resume it with `slipway runs watch`."}}
 }
 
@@ -77,7 +78,7 @@ func (r rollouts) Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets
 		err = r.Engine.Begin(ctx, o, secrets)
 	}
 	if err != nil {
-		_ = r.site.Release(o.ID) // what has failed before is what counts
+		_ = r.site.Release(o.ID) // the earlier error matters more
 	}
 	return err
 }
@@ -92,7 +93,7 @@ func (r rollouts) removeCopiesOfEnded(ctx context.Context) {
 	}
 }
 
-// rolloutQueries answers from the state bucket, all of which the caller may read.
+// rolloutQueries reads from the state bucket. It filters nothing, because the caller may read the whole bucket.
 type rolloutQueries struct{ engine *durable.Engine }
 
 func anyStack(runlog.StackRef) bool { return true }
@@ -108,7 +109,7 @@ func (q rolloutQueries) Versions(ctx context.Context) ([]versions.Deployed, erro
 // Attend implements plane.Rollouts.
 func (r rollouts) Attend(ctx context.Context, id string) (bool, error) {
 	busy, err := r.Resume(ctx, id, func() error {
-		if err := r.here(ctx, id); err != nil {
+		if err := r.resumable(ctx, id); err != nil {
 			return err
 		}
 		if announce := r.plane.Announce; announce != nil {
@@ -121,9 +122,9 @@ func (r rollouts) Attend(ctx context.Context, id string) (bool, error) {
 	return busy, r.plane.reason(err)
 }
 
-// here returns an error if this machine lacks something that a rollout needs. The rollout then stays paused instead of failing. Any machine
+// resumable returns an error if this machine lacks something that a rollout needs. The rollout then stays paused instead of failing. Any machine
 // can end a rollout that was cancelled or rejected.
-func (r rollouts) here(ctx context.Context, id string) error {
+func (r rollouts) resumable(ctx context.Context, id string) error {
 	if ending, err := r.IsEnding(ctx, id); err != nil || ending {
 		return err
 	}
@@ -144,18 +145,18 @@ func (r rollouts) here(ctx context.Context, id string) error {
 	}}
 }
 
-var errRests = errors.New("no process is running the rollout")
+var errPaused = errors.New("no process is running the rollout")
 
-// Detach implements plane.Rollouts. It returns when another process carries the rollout, or that has ended.
+// Detach implements plane.Rollouts. It returns once another process executes the rollout, or the rollout has ended.
 func (r rollouts) Detach(ctx context.Context, id string) error {
-	carried := func() error {
-		_, err := r.Resume(ctx, id, func() error { return errRests })
+	checkRunning := func() error {
+		_, err := r.Resume(ctx, id, func() error { return errPaused })
 		return err
 	}
-	if err := carried(); !errors.Is(err, errRests) || r.plane.Carrier == nil {
+	if err := checkRunning(); !errors.Is(err, errPaused) || r.plane.Carrier == nil {
 		return err
 	}
-	if err := r.here(ctx, id); err != nil {
+	if err := r.resumable(ctx, id); err != nil {
 		return err
 	}
 	ended, err := r.plane.Carrier(ctx, id)
@@ -165,7 +166,7 @@ func (r rollouts) Detach(ctx context.Context, id string) error {
 			gone = true
 		default:
 		}
-		if err := carried(); !errors.Is(err, errRests) {
+		if err := checkRunning(); !errors.Is(err, errPaused) {
 			return err
 		}
 	}

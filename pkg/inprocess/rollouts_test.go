@@ -11,7 +11,7 @@ type sleeper struct{ Holder }
 
 func (sleeper) Name() string { return "sleeper" }
 
-func TestAProcessThatCannotGetOnLeavesItsRollout(t *testing.T) {
+func TestAProcessThatCannotContinuePausesItsRollout(t *testing.T) {
 	for why, turns := range map[string]int{"suspended": 1, "no action on a rollout": maxFailures} {
 		p := &Plane{Engine: &run.Engine{}, Holder: sleeper{}, Fresh: func() bool { return turns > 1 }}
 		if err := p.Start(); err != nil {
@@ -24,7 +24,7 @@ func TestAProcessThatCannotGetOnLeavesItsRollout(t *testing.T) {
 			_, _ = functions{p}.Invoke(t.Context(), rolloutFunction, []byte("{}"))
 		}
 		if err := p.reason(nil); err == nil || !strings.Contains(err.Error(), why) {
-			t.Errorf("%s: %v", why, err)
+			t.Errorf("got error %v, want one with %q", err, why)
 		}
 	}
 }

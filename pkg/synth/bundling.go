@@ -2,8 +2,8 @@ package synth
 
 import "github.com/slipway-cdk/slipway/pkg/assembly"
 
-// limitBundling guesses which stacks the app has to bundle. The app takes construct paths, and only an assembly knows the paths and the
-// dependencies of the selected stacks, so the guess comes from the previous one. hasNeeded checks it.
+// limitBundling guesses which stacks the app has to bundle. The app expects construct paths, and only an assembly has the paths and
+// dependencies of the selected stacks. So the guess uses the previous assembly, and hasNeeded checks it afterwards.
 func (s *session) limitBundling() {
 	if s.opts.Needed == nil {
 		return

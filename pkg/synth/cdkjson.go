@@ -6,20 +6,20 @@ import (
 	"strings"
 )
 
-// cdkJSON is what is read of cdk.json.
+// cdkJSON has the keys of cdk.json that synthesis uses.
 type cdkJSON struct {
 	command
 	Context map[string]any `json:"context"`
 	Watch   *watched       `json:"watch"`
 }
 
-// watched is what cdk.json says of the files whose change asks for another deploy.
+// watched is the key "watch" of cdk.json, which selects the files whose changes start a deploy.
 type watched struct {
 	Include patterns `json:"include"`
 	Exclude patterns `json:"exclude"`
 }
 
-// patterns are globs. One alone may stand without a list.
+// patterns is a list of globs. In JSON, a single glob may also be a string.
 type patterns []string
 
 // UnmarshalJSON implements json.Unmarshaler.
@@ -35,18 +35,19 @@ func (p *patterns) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// command is how an app is run.
+// command has the settings for running an app.
 type command struct {
-	// App is the command of the app, Build one that is run before it, Output the directory that the app writes to.
+	// App is the app's command. Build is a command that runs before it. Output is the directory that the app writes to.
 	App    words  `json:"app"`
 	Build  words  `json:"build"`
 	Output string `json:"output"`
-	// With false the app leaves these out of its templates. Not so "assetMetadata": nested templates are found by that.
+	// If one of these is false, the app omits that metadata from its templates. "assetMetadata" can't be turned off, because Slipway needs
+	// it to find nested templates.
 	PathMetadata     any `json:"pathMetadata"`
 	VersionReporting any `json:"versionReporting"`
 }
 
-// words is a command line. In JSON it may be a list of its words, which are put together with spaces as the CDK CLI does
+// words is a command line. In JSON it may be a list of its words, which are joined with spaces as the CDK CLI does
 // (https://github.com/aws/aws-cdk-cli/blob/main/packages/aws-cdk/lib/cxapp/exec.ts).
 type words string
 

@@ -19,18 +19,18 @@ import (
 // dontSave marks a context value that must not be written to cdk.context.json.
 const dontSave = "$dontSaveContext"
 
-// contextFile is where looked-up values are remembered; it belongs into version control.
+// contextFile stores the results of lookups. It belongs in version control.
 const contextFile = "cdk.context.json"
 
 // contextFiles is the app's context by source. Later sources win: defaults, the user's
 // .cdk.json, cdk.json, cdk.context.json, the command line.
 type contextFiles struct {
-	// command is what cdk.json says of how to run the app.
+	// command has the settings of cdk.json for running the app.
 	command command
 	watch   *watched
 	home    map[string]any
 	project map[string]any
-	// saved is cdk.context.json, session what was looked up and is not saved there.
+	// saved is the content of cdk.context.json. session has the results of lookups that are not saved there.
 	saved       map[string]any
 	session     map[string]any
 	commandLine map[string]any
@@ -64,8 +64,8 @@ func readContext(workDir, homeDir string, commandLine map[string]any) (*contextF
 	return c, nil
 }
 
-// ProjectContext returns the context that cdk.json, cdk.context.json and the user's .cdk.json give to an app in workDir
-// ("" is the current directory), for what a command must know of it before the app runs.
+// ProjectContext returns the context from cdk.json, cdk.context.json and the user's .cdk.json, for commands that need it before the app
+// runs. An empty workDir is the current directory.
 func ProjectContext(workDir, homeDir string) (map[string]any, error) {
 	c, err := readContext(workDir, homeDir, nil)
 	if err != nil {
@@ -74,7 +74,8 @@ func ProjectContext(workDir, homeDir string) (map[string]any, error) {
 	return c.merged(), nil
 }
 
-// contradicted lists, sorted, what cdk.json and cdk.context.json say different things of. The CDK CLI has them in the other order.
+// contradicted returns the sorted keys that have different values in cdk.json and cdk.context.json. Slipway prefers cdk.context.json, and
+// the CDK CLI prefers cdk.json.
 func (c *contextFiles) contradicted() []string {
 	var names []string
 	for name, saved := range c.saved {
@@ -103,7 +104,7 @@ func (c *contextFiles) merged() map[string]any {
 	return out
 }
 
-// add takes looked-up values into the context and saves those that may be saved.
+// add adds the results of lookups to the context, and saves those that are not marked with dontSave.
 func (c *contextFiles) add(found map[string]any) error {
 	save := map[string]any{}
 	for k, v := range found {
@@ -127,8 +128,7 @@ func (c *contextFiles) add(found map[string]any) error {
 	return saveContext(c.path, save)
 }
 
-// ParseContext turns "key=value" of the command line into context. Values are strings, as the CDK CLI has it;
-// a later entry for a key wins.
+// ParseContext converts "key=value" arguments to context. Values are strings, as in the CDK CLI. The last entry for a key wins.
 func ParseContext(pairs []string) (map[string]any, error) {
 	out := map[string]any{}
 	for _, p := range pairs {
@@ -152,8 +152,7 @@ func ParseContext(pairs []string) (map[string]any, error) {
 	return out, nil
 }
 
-// readOptional decodes a JSON file that need not exist, in which people may have written comments. It returns the file as
-// it is written, nil when there is none.
+// readOptional decodes a JSON file that may have comments. It returns the file's syntax tree, or nil if the file does not exist.
 func readOptional(path string, into any) (*hujson.Value, error) {
 	b, err := input.File(path, limits.Settings)
 	if isMissing(err) {

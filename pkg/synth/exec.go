@@ -22,14 +22,13 @@ const (
 	// maxContextEnv is how large the context may be in an environment variable; a larger one goes through a
 	// file. Linux allows 128 KiB for one, Windows 32 KiB for all of them.
 	maxContextEnv = 32 * 1024
-	// defaultGrace is Options.Grace where it is not given.
+	// defaultGrace is the default of Options.Grace.
 	defaultGrace = 3 * time.Second
-	// cliVersion is the version of the CDK CLI that the app believes to be run by. Apps use it to refuse an
-	// old CLI.
+	// cliVersion is the CDK CLI version that is reported to the app. Apps use it to reject an old CLI.
 	cliVersion = "2.1148.2"
 )
 
-// exec runs a command once, through the shell: that of the app, or of its build. what is its name in messages.
+// exec runs the app's command or its build command in a shell. what names the command in messages.
 func (s *session) exec(ctx context.Context, what, line string) error {
 	env, cleanup, err := s.appEnv()
 	if err != nil {
@@ -60,7 +59,7 @@ func (s *session) exec(ctx context.Context, what, line string) error {
 	}
 	switch {
 	case err == nil, errors.Is(err, exec.ErrWaitDelay):
-		// ErrWaitDelay: the app ended well and left a child behind that holds its output open.
+		// ErrWaitDelay means that the app has succeeded, but one of its child processes keeps its output open.
 		return nil
 	default:
 		if s.opts.Shown {
@@ -92,7 +91,7 @@ func failed(what, line string, err error, tail string) error {
 	return diag.Diagnostics{d}
 }
 
-// appEnv is the environment of the app, and what to call once the app has ended.
+// appEnv returns the app's environment, and a cleanup function to call after the app has exited.
 func (s *session) appEnv() ([]string, func(), error) {
 	nothing := func() {}
 	context, err := jsonvalue.Encode(s.context.merged(), "")
@@ -142,8 +141,7 @@ func (s *session) appEnv() ([]string, func(), error) {
 	return env, cleanup, nil
 }
 
-// withNode puts node in front of a command that is a script: cdk.json may say just "app.js". Quotes around
-// the path are looked through.
+// withNode prepends node to a command that is a script, because cdk.json may say just "app.js". The path may be quoted.
 func withNode(command string) (string, error) {
 	first := firstToken(command)
 	if !strings.HasSuffix(strings.Trim(first, `"'`), ".js") {

@@ -98,7 +98,7 @@ func TestWhatIsChangedWhileTheAppRunsStaysInTheContextFile(t *testing.T) {
 		t.Errorf("the file behind the link is %s", got)
 	}
 	if info, err := os.Stat(filepath.Join(dir, "shared.json")); err != nil || info.Mode().Perm() != 0o600 {
-		t.Errorf("%v, %v", info, err)
+		t.Errorf("got %v, %v, want a file with mode 0600", info, err)
 	}
 }
 

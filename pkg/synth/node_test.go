@@ -26,7 +26,7 @@ fs.writeFileSync(out + '/manifest.json', JSON.stringify({ version: '55.0.0', art
 		opts.App = app
 		asm, err := Run(context.Background(), opts)
 		if err != nil {
-			t.Fatalf("%s: %v", app, err)
+			t.Fatalf("running %s: got error %v, want none", app, err)
 		}
 		if asm.Stacks[0].Name != "Named" {
 			t.Errorf("%s: the arguments were lost: stack %q", app, asm.Stacks[0].Name)

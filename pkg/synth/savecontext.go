@@ -17,9 +17,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 )
 
-// saveContext adds values to cdk.context.json as it is now: somebody may have changed it while the app ran. It is replaced by
-// a temporary file, so that a crash leaves the old one or the new one, and gets the form that the CDK CLI gives it. One
-// with comments keeps them and its form.
+// saveContext adds values to cdk.context.json. It reads the file again, because it may have changed while the app ran, and replaces it
+// atomically. The file is formatted as the CDK CLI formats it, but a file with comments keeps its comments and its layout.
 func saveContext(path string, found map[string]any) error {
 	var values map[string]any
 	written, err := readOptional(path, &values)
@@ -45,7 +44,7 @@ func saveContext(path string, found map[string]any) error {
 	return nil
 }
 
-// replaceFile replaces the content of a file, also behind a symbolic link, and keeps its mode.
+// replaceFile replaces the content of a file. It follows symbolic links, and keeps the file's mode.
 func replaceFile(path string, text []byte) error {
 	mode := fs.FileMode(0o644)
 	if real, err := filepath.EvalSymlinks(path); err == nil {
@@ -69,7 +68,7 @@ func replaceFile(path string, text []byte) error {
 	return os.Rename(tmp.Name(), path)
 }
 
-// writeInto puts members into an object whose comments and order stay as they are, and returns its new text.
+// writeInto sets keys in a JSON object without changing its comments or order, and returns the new text.
 func writeInto(file *hujson.Value, members map[string]any) ([]byte, error) {
 	object, ok := file.Value.(*hujson.Object)
 	if !ok {
@@ -98,8 +97,8 @@ func writeInto(file *hujson.Value, members map[string]any) ([]byte, error) {
 	return file.Pack(), nil
 }
 
-// onItsOwnLine begins a new line for the last member, behind a comment that may stand at the end of the line before, and
-// one for the closing brace.
+// onItsOwnLine puts the object's last key and its closing brace on lines of their own. A comment at the end of the previous line stays
+// there.
 func onItsOwnLine(object *hujson.Object) {
 	last := &object.Members[len(object.Members)-1]
 	above := bytes.TrimRight(last.Name.BeforeExtra, " \t\r\n")

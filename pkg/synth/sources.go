@@ -8,9 +8,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/filewatch"
 )
 
-// Sources are the files whose change asks for another deploy: what "watch" in cdk.json names, else all of the app's directory.
-// What the app writes itself, hidden files and installed packages are left out, as cdk watch does. Of a ready assembly it is all
-// that is in it.
+// Sources returns the files whose changes start another deploy: those that "watch" in cdk.json selects, or else the app's whole directory.
+// Like cdk watch, it excludes the app's output, hidden files and installed packages. For an existing assembly, it returns all of the
+// assembly's files.
 func Sources(opts Options) (filewatch.Files, error) {
 	s, err := newSession(opts)
 	if err != nil {

@@ -44,14 +44,14 @@ type Options struct {
 	// Identify supplies the account and region if either is unknown; a known value is kept. It is called once, and not for an existing
 	// assembly. If it is nil or returns "", the app runs without the value.
 	Identify func(context.Context) (account, region string)
-	// Context is what the user gave with -c; ParseContext makes it from k=v.
+	// Context has the values of the -c flags. See ParseContext.
 	Context map[string]any
-	// Env is the environment to read and to hand on ("K=v"); nil is that of this process.
+	// Env is the environment that Run reads and passes to the app, as "KEY=value". Nil means that of this process.
 	Env []string
-	// HomeDir holds the user's .cdk.json; "" reads none.
+	// HomeDir is the directory of the user's .cdk.json. If it is empty, that file is not read.
 	HomeDir string
-	// Stderr receives what the app prints, both streams, while it runs. Nil discards it; an app that fails is
-	// quoted in the error, unless its output is Shown.
+	// Stderr receives the app's standard output and standard error. Nil discards them. If the app fails, the error quotes its output unless
+	// Shown is set.
 	Stderr io.Writer
 	// Shown is true if the user sees Stderr, so an error need not repeat the app's output.
 	Shown bool
@@ -66,7 +66,7 @@ type Options struct {
 	Needed func(*assembly.Assembly) ([]*assembly.Stack, error)
 }
 
-// Lookup answers context queries; *lookup.Registry is one.
+// Lookup performs context lookups. *lookup.Registry implements it.
 type Lookup interface {
 	Lookup(ctx context.Context, q lookup.Query) (any, error)
 }
@@ -75,9 +75,9 @@ var _ Lookup = (*lookup.Registry)(nil)
 
 // Run synthesizes the app and reads the assembly.
 //
-// Errors are diag.Diagnostics, except that a ctx that ends kills the app with all of its children and gives
-// an error that wraps the context's: no app given, an app that fails (with the end of what it printed), an app
-// that writes no assembly, context that can't be found, and what assembly.Read refuses.
+// Run returns diag.Diagnostics if no app is configured, the app fails or writes no assembly, a context value can't be found, or
+// assembly.Read rejects the assembly. The error of a failed app includes the end of its output. If ctx ends, Run kills the app and its
+// child processes, and returns an error that wraps ctx.Err().
 func Run(ctx context.Context, opts Options) (*assembly.Assembly, error) {
 	s, err := newSession(opts)
 	if err != nil {
@@ -116,18 +116,18 @@ func Run(ctx context.Context, opts Options) (*assembly.Assembly, error) {
 			continue
 		}
 		missing := keys(asm.Missing)
-		// The app asks for just what it was answered last time: another run would not help.
+		// If the app requests the same lookups as last time, running it again would not help.
 		if before != nil && maps.Equal(before, missing) {
 			return nil, noProgress(missing, failures)
 		}
 		before = missing
-		if failures, err = s.answer(ctx, asm.Missing); err != nil {
+		if failures, err = s.lookUp(ctx, asm.Missing); err != nil {
 			return nil, err
 		}
 	}
 }
 
-// session is one Run: the options with their defaults filled in, and the context as it grows.
+// session is the state of one call of Run: the options with their defaults, and the context that is known so far.
 type session struct {
 	opts    Options
 	app     string
@@ -178,8 +178,8 @@ func (s *session) readyAssembly() (string, bool) {
 	return dir, err == nil && info.IsDir()
 }
 
-// readReady reads an assembly that someone else synthesized. The app is not there to be run again, so what it
-// is missing stays missing, and templates made of placeholder values are not for deploying.
+// readReady reads an existing assembly. It rejects one with missing context, because its templates have placeholder values and there is no
+// app to run again.
 func readReady(ctx context.Context, dir string) (*assembly.Assembly, error) {
 	asm, err := readAssembly(ctx, dir, assembly.Read)
 	if err != nil {
@@ -205,7 +205,7 @@ func (s *session) runOnce(ctx context.Context) (*assembly.Assembly, error) {
 	if err := s.exec(ctx, "app", s.app); err != nil {
 		return nil, err
 	}
-	// A manifest of an earlier run must not pass for this one's.
+	// Don't mistake the manifest of an earlier synthesis for a new one.
 	if !rewritten(manifest, oldManifest) {
 		return nil, diag.Diagnostics{{
 			Severity: diag.Error,
@@ -214,7 +214,7 @@ func (s *session) runOnce(ctx context.Context) (*assembly.Assembly, error) {
 			Next:     "Check that the app calls synth() at its end and that it does not set its own outdir.",
 		}}
 	}
-	// Without its built-in validator the app may write no report, and that of an earlier run would pass for this one's.
+	// Without its built-in validator the app may write no report, and an earlier report would be mistaken for a new one.
 	if s.env.get("CDK_VALIDATION") == "false" && oldReport != nil && !rewritten(report, oldReport) {
 		if err := os.Remove(report); err != nil && !isMissing(err) {
 			return nil, fmt.Errorf("removing the validation report of an earlier synthesis: %w", err)
@@ -253,17 +253,16 @@ func fingerprint(path string) fs.FileInfo {
 	return info
 }
 
-// concurrentLookups is how many questions are asked at a time. The services that answer them throttle accounts that
-// ask much faster.
+// concurrentLookups limits concurrent lookups. AWS throttles accounts that send them much faster.
 const concurrentLookups = 8
 
-// failure is a question without an answer.
+// failure is a lookup that has failed.
 type failure struct {
 	key string
 	err error
 }
 
-// reason is the error without the kind of question that a registry puts before it.
+// reason returns the error's message without the lookup's kind, which the registry prepends.
 func (f failure) reason() string {
 	if inner := errors.Unwrap(f.err); inner != nil {
 		return inner.Error()
@@ -271,22 +270,21 @@ func (f failure) reason() string {
 	return f.err.Error()
 }
 
-// answer looks up what is missing and adds it to the context. A lookup that fails becomes a context value
-// that CDK understands as a failure; it is not saved. The failures are returned, in the order of the questions, to be
-// reported should the app not get by without.
-func (s *session) answer(ctx context.Context, missing []assembly.MissingContext) ([]failure, error) {
+// lookUp looks up the missing values and adds them to the context. A failed lookup becomes a value that the CDK recognizes as an error, and
+// is not saved. lookUp returns the failures in order, so that they can be reported if the app needs those values.
+func (s *session) lookUp(ctx context.Context, missing []assembly.MissingContext) ([]failure, error) {
 	missing = distinct(missing)
 	values := make([]any, len(missing))
 	errs := make([]error, len(missing))
-	var asking errgroup.Group
-	asking.SetLimit(concurrentLookups)
+	var lookups errgroup.Group
+	lookups.SetLimit(concurrentLookups)
 	for i, m := range missing {
-		asking.Go(func() error {
+		lookups.Go(func() error {
 			values[i], errs[i] = s.lookup(ctx, m)
 			return nil
 		})
 	}
-	_ = asking.Wait() // every question's error is in errs
+	_ = lookups.Wait() // every lookup's error is in errs
 	found := map[string]any{}
 	var failures []failure
 	for i, m := range missing {
@@ -302,7 +300,7 @@ func (s *session) answer(ctx context.Context, missing []assembly.MissingContext)
 	return failures, s.context.add(found)
 }
 
-// distinct leaves out questions that are asked again: each assembly of an app lists its own.
+// distinct removes duplicate lookups. Each nested assembly of an app lists its own.
 func distinct(missing []assembly.MissingContext) []assembly.MissingContext {
 	seen := map[string]bool{}
 	return slices.DeleteFunc(slices.Clone(missing), func(m assembly.MissingContext) bool {
@@ -326,8 +324,8 @@ func (s *session) lookup(ctx context.Context, m assembly.MissingContext) (any, e
 	return s.opts.Lookup.Lookup(ctx, q)
 }
 
-// noProgress is the end of an app that would ask the same again. Each reason of failed lookups is a problem of its own,
-// with what the lookup itself says to do about it.
+// noProgress returns the error for an app that keeps requesting the same lookups. Each distinct cause of a failed lookup becomes one
+// diagnostic, with that lookup's advice.
 func noProgress(missing map[string]bool, failures []failure) error {
 	const summary = "the app needs context that could not be found"
 	if len(failures) == 0 {
@@ -338,7 +336,7 @@ func noProgress(missing map[string]bool, failures []failure) error {
 			Next:     "Check that the app does not override this context or ask for something new in each run.",
 		}}
 	}
-	// What many questions have in common, such as credentials that have expired, is told once.
+	// A cause that many lookups share, such as expired credentials, is reported once.
 	var reasons []string
 	alike := map[string][]failure{}
 	for _, f := range failures {

@@ -25,7 +25,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lookup"
 )
 
-// assemblyScript is the shell of an app that writes an assembly of one stack.
+// assemblyScript is the shell script of an app that writes an assembly of one stack.
 const assemblyScript = `
 mkdir -p "$CDK_OUTDIR"
 echo '{"Resources": {}}' > "$CDK_OUTDIR/A.template.json"
@@ -255,7 +255,7 @@ case "$CDK_CONTEXT_JSON" in *ap-south-1c*) ;; *) MISSING='[{"key": "zones:1", "p
 	}
 }
 
-func TestAMadeUpAnswerReachesTheAppAndIsNotSaved(t *testing.T) {
+func TestASimulatedLookupReachesTheAppAndIsNotSaved(t *testing.T) {
 	// The same file would otherwise give a real account an image that does not exist.
 	dir, opts := project(t, `
 case "$CDK_CONTEXT_JSON" in *'"ami:1":"ami-0'*) ;; *) MISSING='[{"key": "ami:1", "provider": "ssm", "props": {"region": "eu-west-1",
@@ -314,7 +314,7 @@ MISSING='[{"key": "vpc:1", "provider": "vpc-provider", "props": {}}, {"key": "zo
 	})
 }
 
-func TestAFailedLookupSaysItselfWhatToDo(t *testing.T) {
+func TestAFailedLookupKeepsItsAdvice(t *testing.T) {
 	_, opts := project(t, `MISSING='[{"key": "b", "provider": "ssm"}, {"key": "a", "provider": "ami"}, {"key": "b", "provider": "ssm"}, {"key": "c", "provider": "vpc-provider"}, {"key": "d", "provider": "key-provider"}]'
 `+assemblyScript, nil)
 	var r lookup.Registry
@@ -335,13 +335,13 @@ func TestAFailedLookupSaysItselfWhatToDo(t *testing.T) {
 		t.Fatalf("the problems are %v", list)
 	}
 	if list[0].Detail != "b: ssm lookup: in account 1: denied" || list[0].Next != "Ask Ann." {
-		t.Errorf("%+v", list[0])
+		t.Errorf("got %+v, want the error and advice of the SSM lookup", list[0])
 	}
 	if list[1].Detail != "a: ami lookup: no image" || !strings.Contains(list[1].Next, "cdk.context.json") {
-		t.Errorf("%+v", list[1])
+		t.Errorf("got %+v, want the error of the AMI lookup and the default advice", list[1])
 	}
 	if list[2].Detail != "c, d: the credentials have expired" {
-		t.Errorf("%+v", list[2])
+		t.Errorf("got %+v, want one error for c and d", list[2])
 	}
 	if len(asked) != 1 {
 		t.Errorf("the same was asked %d times", len(asked))
@@ -353,7 +353,7 @@ type advised struct{}
 func (advised) Error() string { return "denied" }
 func (advised) Next() string  { return "Ask Ann." }
 
-func TestQuestionsAreAskedTogetherButNotAllAtOnce(t *testing.T) {
+func TestLookupsAreConcurrentUpToALimit(t *testing.T) {
 	var missing []string
 	for i := range 3 * concurrentLookups {
 		missing = append(missing, fmt.Sprintf(`{"key": "k%d", "provider": "ssm"}`, i))
@@ -361,7 +361,7 @@ func TestQuestionsAreAskedTogetherButNotAllAtOnce(t *testing.T) {
 	dir, opts := project(t, `
 case "$CDK_CONTEXT_JSON" in *k0*) ;; *) MISSING='[`+strings.Join(missing, ", ")+`]' ;; esac
 `+assemblyScript, nil)
-	// The first of them wait for one another: together they must be as many as may be, and never more.
+	// The first lookups wait for each other, so their number must reach the limit. It must never exceed it.
 	var now, most atomic.Int32
 	full := make(chan struct{})
 	var r lookup.Registry
@@ -429,7 +429,7 @@ func TestTheIdentityIsAskedForOnlyWhereItIsNotKnownAndAnAppIsRun(t *testing.T) {
 }
 
 func TestTheEndOfTheContextKillsTheAppAndItsChildren(t *testing.T) {
-	// The app starts a child, tells its id, and waits for it; both ignore the polite signal.
+	// The app starts a child, writes its process ID, and waits for it. Both ignore SIGTERM.
 	dir, opts := project(t, `trap '' TERM; (trap '' TERM; while :; do sleep 60; done) & echo $! > child.tmp; mv child.tmp child; echo started; wait`, nil)
 	ctx, cancel := context.WithCancel(context.Background())
 	opts.Grace = time.Millisecond
@@ -445,7 +445,7 @@ func TestTheEndOfTheContextKillsTheAppAndItsChildren(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The kernel ends a process some time after it was told to.
+	// A process exits some time after it is killed.
 	for deadline := time.Now().Add(10 * time.Second); alive(pid); runtime.Gosched() {
 		if time.Now().After(deadline) {
 			t.Fatalf("the child %d lives on", pid)
@@ -453,7 +453,7 @@ func TestTheEndOfTheContextKillsTheAppAndItsChildren(t *testing.T) {
 	}
 }
 
-// alive reports whether a process runs; one that has ended and waits to be collected does not.
+// alive reports whether a process is running. A zombie is not.
 func alive(pid int) bool {
 	if syscall.Kill(pid, 0) != nil {
 		return false

@@ -26,28 +26,28 @@ func (s Store) Unwrap() objectstore.Store { return s.Store }
 
 // Read prefetches objects if the store supports it. The next Get of each key with the returned context uses the prefetched result.
 func Read(ctx context.Context, store objectstore.Store, keys ...string) context.Context {
-	return ask(ctx, store, keys, func(key string) string { return key }, func(s objectstore.Store, key string, into *prefetch) {
+	return start(ctx, store, keys, func(key string) string { return key }, func(s objectstore.Store, key string, into *prefetch) {
 		into.object, into.err = s.Get(ctx, key)
 	})
 }
 
 // Look is like Read, but prefetches only the metadata, for Head.
 func Look(ctx context.Context, store objectstore.Store, keys ...string) context.Context {
-	return ask(ctx, store, keys, metadataKey, func(s objectstore.Store, key string, into *prefetch) {
+	return start(ctx, store, keys, metadataKey, func(s objectstore.Store, key string, into *prefetch) {
 		into.object.Info, into.err = s.Head(ctx, key)
 	})
 }
 
 // List prefetches a listing, for the next List of that prefix. A write below the prefix does not discard it.
 func List(ctx context.Context, store objectstore.Store, prefix string) context.Context {
-	return ask(ctx, store, []string{prefix}, listingKey, func(s objectstore.Store, prefix string, into *prefetch) {
+	return start(ctx, store, []string{prefix}, listingKey, func(s objectstore.Store, prefix string, into *prefetch) {
 		into.list, into.err = s.List(ctx, prefix)
 	})
 }
 
 // Wait waits for the latest prefetch of the context to finish.
 func Wait(ctx context.Context) {
-	q := asked(ctx)
+	q := prefetchesOf(ctx)
 	if q == nil {
 		return
 	}
@@ -65,12 +65,12 @@ func metadataKey(key string) string { return "\x00" + key }
 // listingKey returns the map key for a prefetch of a listing.
 func listingKey(prefix string) string { return "\x01" + prefix }
 
-func ask(ctx context.Context, store objectstore.Store, keys []string, named func(string) string, read func(objectstore.Store, string, *prefetch)) context.Context {
+func start(ctx context.Context, store objectstore.Store, keys []string, named func(string) string, read func(objectstore.Store, string, *prefetch)) context.Context {
 	s, ok := store.(Store)
 	if !ok {
 		return ctx
 	}
-	q := &prefetches{before: asked(ctx), of: make(map[string]*prefetch, len(keys))}
+	q := &prefetches{before: prefetchesOf(ctx), of: make(map[string]*prefetch, len(keys))}
 	for _, key := range keys {
 		if q.of[named(key)] != nil {
 			continue
@@ -80,7 +80,7 @@ func ask(ctx context.Context, store objectstore.Store, keys []string, named func
 		go func() {
 			defer close(one.done)
 			read(s.Store, key, one)
-			one.answered = true
+			one.returned = true
 		}()
 	}
 	return context.WithValue(ctx, prefetchesKey{}, q)
@@ -99,13 +99,13 @@ type prefetches struct {
 type prefetch struct {
 	done     chan struct{}
 	fresh    bool
-	answered bool
+	returned bool
 	object   objectstore.Object
 	list     []objectstore.Info
 	err      error
 }
 
-func asked(ctx context.Context) *prefetches {
+func prefetchesOf(ctx context.Context) *prefetches {
 	q, _ := ctx.Value(prefetchesKey{}).(*prefetches)
 	return q
 }
@@ -131,9 +131,9 @@ func (q *prefetches) forget(key string) {
 
 // Get implements objectstore.Store.
 func (s Store) Get(ctx context.Context, key string) (objectstore.Object, error) {
-	if one := asked(ctx).take(key); one != nil && (one.fresh || !fresh.Required(ctx)) {
+	if one := prefetchesOf(ctx).take(key); one != nil && (one.fresh || !fresh.Required(ctx)) {
 		// Work that outlives its step may find that the prefetch was cancelled with the step.
-		if o, err := one.answer(ctx); !errors.Is(err, context.Canceled) || ctx.Err() != nil {
+		if o, err := one.result(ctx); !errors.Is(err, context.Canceled) || ctx.Err() != nil {
 			return o, err
 		}
 	}
@@ -142,27 +142,27 @@ func (s Store) Get(ctx context.Context, key string) (objectstore.Object, error) 
 
 // Head implements objectstore.Store.
 func (s Store) Head(ctx context.Context, key string) (objectstore.Info, error) {
-	one := asked(ctx).take(metadataKey(key))
+	one := prefetchesOf(ctx).take(metadataKey(key))
 	if one == nil {
 		return s.Store.Head(ctx, key)
 	}
-	o, err := one.answer(ctx)
+	o, err := one.result(ctx)
 	return o.Info, err
 }
 
 // List implements objectstore.Store.
 func (s Store) List(ctx context.Context, prefix string) ([]objectstore.Info, error) {
-	one := asked(ctx).take(listingKey(prefix))
+	one := prefetchesOf(ctx).take(listingKey(prefix))
 	if one == nil || !one.fresh && fresh.Required(ctx) {
 		return s.Store.List(ctx, prefix)
 	}
-	if _, err := one.answer(ctx); err != nil {
+	if _, err := one.result(ctx); err != nil {
 		return nil, err
 	}
 	return one.list, nil
 }
 
-func (one *prefetch) answer(ctx context.Context) (objectstore.Object, error) {
+func (one *prefetch) result(ctx context.Context) (objectstore.Object, error) {
 	select {
 	case <-one.done:
 	case <-ctx.Done():
@@ -172,7 +172,7 @@ func (one *prefetch) answer(ctx context.Context) (objectstore.Object, error) {
 			return objectstore.Object{}, ctx.Err()
 		}
 	}
-	if !one.answered {
+	if !one.returned {
 		runtime.Goexit() // the goroutine that made the call has exited too
 	}
 	return one.object, one.err
@@ -180,12 +180,12 @@ func (one *prefetch) answer(ctx context.Context) (objectstore.Object, error) {
 
 // Put implements objectstore.Store.
 func (s Store) Put(ctx context.Context, key string, body []byte, cond objectstore.Condition) (string, error) {
-	asked(ctx).forget(key)
+	prefetchesOf(ctx).forget(key)
 	return s.Store.Put(ctx, key, body, cond)
 }
 
 // Delete implements objectstore.Store.
 func (s Store) Delete(ctx context.Context, key string, cond objectstore.Condition) error {
-	asked(ctx).forget(key)
+	prefetchesOf(ctx).forget(key)
 	return s.Store.Delete(ctx, key, cond)
 }

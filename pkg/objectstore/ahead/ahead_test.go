@@ -14,12 +14,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore/objectstoretest"
 )
 
-func TestAStoreThatIsAskedAheadKeepsTheContract(t *testing.T) {
+func TestAPrefetchingStoreKeepsTheContract(t *testing.T) {
 	objectstoretest.Run(t, func(*testing.T) objectstore.Store { return ahead.Store{Store: &memory.Objects{}} })
 }
 
-// TestWhatIsAskedForAtOnceIsOnItsWayTogether answers no read before three have been asked.
-func TestWhatIsAskedForAtOnceIsOnItsWayTogether(t *testing.T) {
+// TestPrefetchesAreConcurrent blocks each read until three have started.
+func TestPrefetchesAreConcurrent(t *testing.T) {
 	stands := &memory.Objects{}
 	var three sync.WaitGroup
 	three.Add(3)
@@ -46,7 +46,7 @@ func TestWhatIsAskedForAtOnceIsOnItsWayTogether(t *testing.T) {
 	}
 }
 
-func TestAnAnswerIsReadOnceAndNeverAfterAWrite(t *testing.T) {
+func TestAPrefetchIsUsedOnceAndNeverAfterAWrite(t *testing.T) {
 	s := ahead.Store{Store: &memory.Objects{}}
 	put := func(ctxKey, body string) {
 		t.Helper()
@@ -75,7 +75,7 @@ func TestAnAnswerIsReadOnceAndNeverAfterAWrite(t *testing.T) {
 	}
 }
 
-func TestADescriptionIsAskedForWithoutTheBody(t *testing.T) {
+func TestMetadataIsPrefetchedWithoutTheBody(t *testing.T) {
 	stands := &memory.Objects{}
 	var heads, gets atomic.Int32
 	s := ahead.Store{Store: intercept.Objects(func(c intercept.Call, do func(objectstore.Store) error) error {
@@ -105,7 +105,7 @@ func TestADescriptionIsAskedForWithoutTheBody(t *testing.T) {
 	}
 }
 
-func TestWhoOutlivesAStepAsksAgainForWhatHasEndedWithIt(t *testing.T) {
+func TestACancelledPrefetchIsReadAgain(t *testing.T) {
 	s := ahead.Store{Store: &memory.Objects{}}
 	if _, err := s.Put(t.Context(), "a", []byte("A"), objectstore.Condition{}); err != nil {
 		t.Fatal(err)
@@ -115,6 +115,6 @@ func TestWhoOutlivesAStepAsksAgainForWhatHasEndedWithIt(t *testing.T) {
 	step = ahead.Read(step, s, "a")
 	ahead.Wait(step)
 	if o, err := s.Get(context.WithoutCancel(step), "a"); err != nil || string(o.Body) != "A" {
-		t.Errorf("%q, %v", o.Body, err)
+		t.Errorf("got %q, %v, want A", o.Body, err)
 	}
 }

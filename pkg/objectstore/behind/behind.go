@@ -67,10 +67,10 @@ type writer struct {
 	// Lost is an optional callback for a run that another process has written to. From then on, all writes of that run are synchronous.
 	Lost func(run string)
 
-	to    objectstore.Store
-	kind  func(key string) (k Kind, run string)
-	clock clock.Clock
-	slots chan struct{}
+	to       objectstore.Store
+	kind     func(key string) (k Kind, run string)
+	clock    clock.Clock
+	capacity chan struct{}
 
 	mu sync.Mutex
 	// order counts the writes whose content is final. open are those that are not stored yet, and latest is the last of them for each
@@ -78,7 +78,7 @@ type writer struct {
 	order       int
 	open, heads []*write
 	latest      map[string]*write
-	// objects counts the objects that were made.
+	// objects counts the calls of newObject.
 	objects int
 	// ours are the objects that this process created and will write again. made are the documents and notes that it has written once.
 	ours map[string]*object
@@ -95,7 +95,7 @@ type writer struct {
 	private map[string]bool
 	// failed is the error of a background write, until it is returned to a caller.
 	failed error
-	// failures has the error with which each run was lost.
+	// failures has the error of each run's first failed write.
 	failures map[string]error
 	// announced is the position of the last write that has created a head or an Own object.
 	announced int
@@ -110,15 +110,15 @@ type writer struct {
 	wrote    time.Time
 }
 
-// object is one that this process has made and writes again.
+// object is an object that this process has created and will write again.
 type object struct {
-	etag string // of the stored object
-	next *write // of a head: it takes changes
+	etag string // the ETag in the store
+	next *write // for a head, the write that is collecting changes
 	// tag is the ETag that callers see. It stands for this process's latest write, whether or not that is stored yet.
 	tag string
 }
 
-// newObject makes an object with a tag that no other has, the next one under the same key neither. The caller holds mu.
+// newObject returns an object with a unique tag, which a later object with the same key does not share. The caller holds mu.
 func (s *writer) newObject() *object {
 	s.objects++
 	return &object{tag: fmt.Sprintf(`"behind-%d"`, s.objects)}
@@ -128,7 +128,7 @@ func (s *writer) newObject() *object {
 // synchronously.
 func New(store objectstore.Store, clk clock.Clock, kind func(key string) (k Kind, run string)) *Store {
 	return &Store{Store: store, writer: &writer{
-		to: store, kind: kind, clock: clk, slots: make(chan struct{}, maxConcurrentWrites),
+		to: store, kind: kind, clock: clk, capacity: make(chan struct{}, maxConcurrentWrites),
 		latest: map[string]*write{}, ours: map[string]*object{}, made: map[string]bool{},
 		carried: map[string]time.Time{}, lost: map[string]bool{}, apart: map[string]bool{}, private: map[string]bool{},
 		held: map[string]*hold{}, guards: map[string]*guard{}, signs: map[string]time.Time{}, glanced: map[string]known{},
@@ -317,8 +317,8 @@ func (s *writer) Flush(ctx context.Context) error {
 	return s.wait(ctx, func(w *write) bool { return !w.apart && !w.trails() })
 }
 
-// Failure returns the error of the background write with which a run was lost, or nil. Flush returns that error only to one caller, so
-// every caller that is about to rely on its run's head asks here as well.
+// Failure returns the error of a run's first failed background write, or nil. Flush returns that error to only one caller, so a caller that
+// is about to rely on its run's head must call Failure too.
 func (s *writer) Failure(run string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -408,7 +408,7 @@ func (s *writer) Apart(run string) {
 	s.setApart(run, true)
 }
 
-// setApart sets whether the writes of a run are apart. The caller holds mu.
+// setApart sets whether other runs may overtake the writes of a run. The caller holds mu.
 func (s *writer) setApart(run string, apart bool) {
 	s.apart[run] = apart
 	for _, w := range slices.Concat(s.open, s.heads) {
@@ -468,7 +468,7 @@ func (s *Store) cachedOrWait(ctx context.Context, key string, age time.Duration)
 	if err := s.await(ctx, func(w *write) bool { return w.key == key }); err != nil || unsent == nil || unsent.err != nil {
 		return o, false, err
 	}
-	// The conditional write of the head was sent after this read began, so its success says as much as a request would.
+	// The head's conditional write was sent after this read began. It has succeeded, so a request would return the same content.
 	return objectstore.Object{Info: objectstore.Info{Key: key, ETag: unsent.etag, Size: int64(len(unsent.body))}, Body: bytes.Clone(unsent.body)}, true, nil
 }
 

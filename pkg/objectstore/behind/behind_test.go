@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore/objectstoretest"
 )
 
-// kindOf has keys like "r/head": of run r, and what it is to others.
+// kindOf classifies keys of the form "run/kind", such as "r/head".
 func kindOf(key string) (behind.Kind, string) {
 	run, what, _ := strings.Cut(key, "/")
 	for prefix, kind := range map[string]behind.Kind{
@@ -33,18 +33,18 @@ func kindOf(key string) (behind.Kind, string) {
 	return behind.Shared, ""
 }
 
-func TestWhatOthersShareKeepsTheContract(t *testing.T) {
+func TestSharedObjectsKeepTheContract(t *testing.T) {
 	objectstoretest.Run(t, func(*testing.T) objectstore.Store { return behind.New(&memory.Objects{}, clock.Real{}, kindOf) })
 }
 
-// distant is a store whose calls take some time, or fail, and what stands in it.
+// distant is a store with latency and injected failures. Objects has what is stored.
 type distant struct {
 	*memory.Objects
 	took func() time.Duration
-	// fails, when set, breaks calls; with effect, their answer is lost only.
+	// fails optionally fails a call. If effect is true, the call is applied and only its response is lost.
 	fails func(c intercept.Call) (broken, effect bool)
-	// stands is called whenever a write has landed.
-	stands func(key string)
+	// onStored is called after each successful write.
+	onStored func(key string)
 }
 
 var errBroken = errors.New("broken")
@@ -61,8 +61,8 @@ func (d *distant) store() *behind.Store {
 			return errBroken
 		}
 		err := do(d.Objects)
-		if err == nil && c.Writes && d.stands != nil {
-			d.stands(c.Of)
+		if err == nil && c.Writes && d.onStored != nil {
+			d.onStored(c.Of)
 		}
 		if broken {
 			return errBroken
@@ -100,9 +100,9 @@ func put(t *testing.T, s *behind.Store, key string) {
 	}
 }
 
-// TestNoHeadNamesWhatIsNotThere has several callers write documents and name them, over a store in which any call may take long, fail
-// or lose its answer. Whenever a head lands, all that it names must stand: the process may die right then.
-func TestNoHeadNamesWhatIsNotThere(t *testing.T) {
+// Several callers write documents and refer to them, while any call may be slow, fail or lose its response. Whenever a head is stored, its
+// documents must exist, because the process may die at that moment.
+func TestAHeadRefersOnlyToStoredDocuments(t *testing.T) {
 	for seed := range uint64(40) {
 		synctest.Test(t, func(t *testing.T) {
 			var mu sync.Mutex
@@ -110,7 +110,7 @@ func TestNoHeadNamesWhatIsNotThere(t *testing.T) {
 			draw := func(n int) int { mu.Lock(); defer mu.Unlock(); return rng.IntN(n) }
 			d := &distant{took: func() time.Duration { return time.Duration(1+draw(200)) * time.Millisecond }}
 			d.fails = func(intercept.Call) (bool, bool) { return draw(20) == 0, draw(2) == 0 }
-			d.stands = func(key string) {
+			d.onStored = func(key string) {
 				if !strings.HasSuffix(key, "/head") {
 					return
 				}
@@ -183,11 +183,11 @@ func TestManyChangesCostTwoTrips(t *testing.T) {
 	})
 }
 
-func TestTheLastWordComesAfterTheResultAndBeforeTheEnd(t *testing.T) {
+func TestTheFinalEventIsStoredBetweenTheResultAndTheClose(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var order []string
 		d := &distant{took: always(time.Second)}
-		d.stands = func(key string) {
+		d.onStored = func(key string) {
 			o, _ := d.Get(t.Context(), key)
 			order = append(order, key+"="+string(o.Body))
 		}
@@ -244,12 +244,12 @@ func TestARunThatOthersHaveTakenOverIsWrittenNoMore(t *testing.T) {
 			t.Errorf("told twice: %v", err)
 		}
 		if left := d.Bodies(""); len(left) != 1 || left["r/head"] != "fenced" {
-			t.Errorf("%v", left)
+			t.Errorf("the store has %v, want only the fenced head", left)
 		}
 	})
 }
 
-func TestListsShowWhatThisProcessHasLeft(t *testing.T) {
+func TestListingsReflectPendingWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := &distant{took: always(time.Second)}
 		s := d.store()
@@ -262,10 +262,10 @@ func TestListsShowWhatThisProcessHasLeft(t *testing.T) {
 		}
 		list, err := s.List(t.Context(), "r/note")
 		if err != nil || len(list) != 1 || list[0].Key != "r/note2" {
-			t.Errorf("%v, %v", list, err)
+			t.Errorf("listed %v, %v, want only r/note2", list, err)
 		}
 		if o, err := s.Get(t.Context(), "r/note2"); err != nil || string(o.Body) != "r/note2" {
-			t.Errorf("%q, %v", o.Body, err)
+			t.Errorf("read %q, %v, want r/note2", o.Body, err)
 		}
 		if err := s.Wait(t.Context()); err != nil {
 			t.Fatal(err)
@@ -273,7 +273,7 @@ func TestListsShowWhatThisProcessHasLeft(t *testing.T) {
 	})
 }
 
-// TestNobodyWaitsForARunApart leaves a run with slow writes behind, as a command does its plan.
+// A command calls Apart for its plan run, whose slow writes must not delay the deploy.
 func TestNobodyWaitsForARunApart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := &distant{took: always(time.Second)}
@@ -297,7 +297,7 @@ func TestNobodyWaitsForARunApart(t *testing.T) {
 			t.Errorf("%v after %s", err, time.Since(began))
 		}
 		if err := s.Wait(t.Context()); err != nil || d.Bodies("")["plan/head"] != "x x x" {
-			t.Errorf("%v, %v", err, d.Bodies(""))
+			t.Errorf("got error %v and objects %v, want plan/head with three changes", err, d.Bodies(""))
 		}
 	})
 }

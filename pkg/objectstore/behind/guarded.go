@@ -15,7 +15,7 @@ const (
 	// trusted is how long after reading or writing a lock this process assumes that it still holds it. Its writes in that time are still
 	// conditional on what it read.
 	trusted = 10 * time.Second
-	// glance is how long the absence of a sign is cached, and a file that was read without its lock.
+	// glance is how long two results are cached: that a Sign does not exist, and a file that was read without its lock.
 	glance = 2 * time.Second
 )
 
@@ -47,8 +47,8 @@ func (k known) answer() (objectstore.Object, error) {
 // wall returns wall-clock time, because the monotonic clock stops while a machine sleeps.
 func (s *writer) wall() time.Time { return s.clock.Now().UTC() }
 
-// guardOf returns the guard of a group, nil where this process doesn't have the lock. A group without a part after the slash is guarded
-// by the lock of any of its parts. The caller holds mu, here and below.
+// guardOf returns the guard of a group, or nil if this process does not hold its lock. A group without a slash, such as "a", is guarded by
+// the lock of any group "a/…". The caller holds mu, here and below.
 func (s *writer) guardOf(group string) *guard {
 	if g := s.guards[group]; g != nil || strings.Contains(group, "/") {
 		return g
@@ -119,7 +119,7 @@ func (s *writer) learn(key string, asked time.Time, o *objectstore.Object, err e
 	case Lock:
 		g := s.guards[of]
 		if g == nil || asked.Before(g.since) || s.latest[key] != nil {
-			return // what was read is older than what this process has written, or may be
+			return // the result may be older than this process's last write
 		}
 		if err != nil || o.ETag != s.ours[key].etag {
 			delete(s.guards, of) // another process holds the lock
@@ -169,7 +169,7 @@ func (s *writer) renewed(group, key string, body []byte) bool {
 	return slices.ContainsFunc(s.open, func(o *write) bool { return o.key == key })
 }
 
-// putGuarded writes a lock, or a file that one guards.
+// putGuarded writes a lock, or a file that a lock protects, and updates the cache.
 func (s *Store) putGuarded(ctx context.Context, kind Kind, of, key string, body []byte, cond objectstore.Condition) (string, error) {
 	asked := s.wall()
 	etag, err := s.Store.Put(ctx, key, body, cond)
@@ -181,11 +181,11 @@ func (s *Store) putGuarded(ctx context.Context, kind Kind, of, key string, body 
 	case kind == Lock && err == nil:
 		lock := s.newObject()
 		lock.etag, written.object.ETag = etag, lock.tag
-		clear(s.glanced) // they were read before
+		clear(s.glanced) // they were read before the lock was taken
 		s.guards[of] = &guard{since: s.wall(), seen: asked, lock: written, files: map[string]known{}}
 		s.ours[key] = lock
 		return lock.tag, nil
-	case kind == Lock: // it may be another run's of this process
+	case kind == Lock: // keep the guard, because another run of this process may hold the lock
 	case g != nil && err == nil:
 		g.files[key] = written
 	case g != nil:

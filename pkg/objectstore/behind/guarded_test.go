@@ -74,15 +74,15 @@ func TestWhatWasReadUnderALockIsNotReadAgain(t *testing.T) {
 		if reads != 1 {
 			t.Errorf("the file was read %d times", reads)
 		}
-		// A renewal is not waited for, and what comes after it is.
+		// The caller does not wait for a renewal, but Flush does.
 		began := time.Now()
 		if _, err := s.Put(t.Context(), "App/lock", []byte("mine, longer"), objectstore.Condition{IfMatch: tag}); err != nil || time.Since(began) != 0 {
 			t.Errorf("%v after %s", err, time.Since(began))
 		}
 		if err := s.Flush(t.Context()); err != nil || d.Bodies("")["App/lock"] != "mine, longer" {
-			t.Errorf("%v, %v", err, d.Bodies(""))
+			t.Errorf("got error %v and objects %v, want the renewed lock", err, d.Bodies(""))
 		}
-		// After a long wave everything is looked at again.
+		// After a long wave everything is read again.
 		time.Sleep(time.Minute)
 		reads = 0
 		read(t, s, "App/lock", "mine, longer")
@@ -143,7 +143,7 @@ func TestTheLockOfTheNextRunIsNotTouchedByTheLast(t *testing.T) {
 			t.Error(err)
 		}
 		if err := s.Wait(t.Context()); err != nil || d.Bodies("")["App/lock"] != "second, longer" {
-			t.Errorf("%v, %v", err, d.Bodies(""))
+			t.Errorf("got error %v and objects %v, want the renewed lock", err, d.Bodies(""))
 		}
 	})
 }
@@ -160,7 +160,7 @@ func TestARunWithoutSecretsHasNoneToRemove(t *testing.T) {
 		put(t, s, "a/private1")
 		for run, want := range map[string]int{"a": 1, "b": 0, "others": 0} {
 			if list, err := s.List(t.Context(), run+"/private"); err != nil || len(list) != want {
-				t.Errorf("%s: %v, %v", run, list, err)
+				t.Errorf("%s: listed %v, %v, want %d files", run, list, err, want)
 			}
 		}
 		if reads != 2 {
@@ -169,7 +169,7 @@ func TestARunWithoutSecretsHasNoneToRemove(t *testing.T) {
 	})
 }
 
-func TestASignIsLookedForNowAndThen(t *testing.T) {
+func TestTheAbsenceOfASignIsCachedBriefly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		reads := 0
 		d, s := asking(&reads)
@@ -184,19 +184,19 @@ func TestASignIsLookedForNowAndThen(t *testing.T) {
 		}
 		time.Sleep(3 * time.Second)
 		read(t, s, "r/sign", "stop")
-		// Its own it sees at once.
+		// The process sees its own sign at once.
 		read(t, s, "r/sign-b", "")
 		put(t, s, "r/sign-b")
 		read(t, s, "r/sign-b", "r/sign-b")
 	})
 }
 
-// TestALockThatWasFoundIsFreedAfterAll: the answer to taking it was lost, so it was read to be ours, and this store does not know it.
-func TestALockThatWasFoundIsFreedAfterAll(t *testing.T) {
+// The response to the lock's write was lost. The caller has read that it holds the lock, but the store does not know that.
+func TestALockIsReleasedAfterALostResponse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var order []string
 		d := &distant{took: always(time.Second)}
-		d.stands = func(key string) { order = append(order, key) }
+		d.onStored = func(key string) { order = append(order, key) }
 		s := d.store()
 		tag, err := d.Put(t.Context(), "App/lock", []byte("mine"), onlyNew)
 		if err != nil {

@@ -66,7 +66,7 @@ func TestAHeldRunIsStoredOnceSomethingDependsOnIt(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				d := &distant{took: always(100 * time.Millisecond)}
-				d.stands = func(key string) {
+				d.onStored = func(key string) {
 					if _, found := d.Bodies("")["p/head"]; key == "p/private" && !found {
 						t.Error("the private file is stored before its run")
 					}
@@ -77,7 +77,7 @@ func TestAHeldRunIsStoredOnceSomethingDependsOnIt(t *testing.T) {
 				s.DropHeld()
 				err := s.Wait(t.Context())
 				if got := d.Bodies("p/"); err != nil || got["p/head"] != "p/doc" || got["p/doc"] == "" || got["p/last"] == "" || got["p/note"] != "" {
-					t.Errorf("%v, %v", got, err)
+					t.Errorf("got %v, %v, want the head, the document and the final event, but no note", got, err)
 				}
 			})
 		})
@@ -92,7 +92,7 @@ func TestARunWithPrivateFilesIsNotHeld(t *testing.T) {
 		heldRun(t, s)
 		s.DropHeld()
 		if err := s.Wait(t.Context()); err != nil || d.Bodies("")["p/head"] != "p/doc" {
-			t.Errorf("%v, %v", d.Bodies(""), err)
+			t.Errorf("got %v, %v, want a head that refers to p/doc", d.Bodies(""), err)
 		}
 	})
 }

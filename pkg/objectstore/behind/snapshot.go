@@ -8,9 +8,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// A snapshot is a set of concurrent reads under fresh.Snapshot. A command takes one for its plan, and its deploy uses the results for
-// the duration of a glance, as if it had read them itself and was then delayed. The first synchronous write, which is normally the
-// attempt to take a lock, discards it.
+// A snapshot is a set of concurrent reads under fresh.Snapshot. A command takes one for its plan, and its deploy reuses the results for two
+// seconds (glance). That is as safe as a deploy that read them itself and was then delayed. The first synchronous write, which is normally
+// the attempt to take a lock, discards the snapshot.
 
 // listingKey returns the key under which a snapshot records that a listing was empty.
 func listingKey(prefix string) string { return "\x00" + prefix }
@@ -45,7 +45,7 @@ func (s *writer) inSnapshot(key string) (k known, ok bool) {
 	return k, ok && s.wall().Sub(k.asked) < glance
 }
 
-// outdateSnapshot is called after a synchronous write, whether or not that has succeeded.
+// outdateSnapshot discards the results that a synchronous write may have made stale, even if that write has failed.
 func (s *writer) outdateSnapshot(kind Kind, key string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

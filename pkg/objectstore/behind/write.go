@@ -21,7 +21,7 @@ const (
 	firstPause = 500 * time.Millisecond
 )
 
-// write is one write, or removal. All but done belongs to writer.mu until done is closed.
+// write is a pending put or delete. Until done is closed, writer.mu protects the other fields.
 type write struct {
 	key, run string
 	kind     Kind
@@ -31,10 +31,10 @@ type write struct {
 	of       *object
 	// render encodes a head once it stops collecting changes.
 	render func() ([]byte, error)
-	// due receives the writes that a head follows, once it is a good time to write the head.
+	// due receives a head's predecessors when the head is to be written.
 	due   chan []*write
 	isDue bool
-	// unwanted ends when a caller waits for the head, and with it the head's grace period.
+	// unwanted is cancelled when a caller waits for the head. That ends the head's grace period.
 	unwanted context.Context
 	wanted   context.CancelFunc
 	// place is the write's position in the order, or 0 for a head that still collects changes. The write waits for earlier writes up to
@@ -47,7 +47,7 @@ type write struct {
 	began time.Time
 	// apart is true if only the write's own run waits for it.
 	apart bool
-	// hold is that of the write's run when the write was made, or nil.
+	// hold delays the write. It is nil unless the write's run was held or batched when the write was made.
 	hold *hold
 
 	done chan struct{}
@@ -78,7 +78,7 @@ func (w *write) needs(o *write) bool {
 	return true
 }
 
-// want has a head written without a grace period, because a caller waits for it. The caller holds mu.
+// want starts the write of a head without a grace period, because a caller waits for it. The caller holds mu.
 func (s *writer) want(w *write) {
 	if w.due != nil {
 		w.wanted()
@@ -86,8 +86,7 @@ func (s *writer) want(w *write) {
 	}
 }
 
-// makeDue has a head written although nobody may wait for it. The caller holds mu, so what the head waits for does not depend on when
-// its goroutine runs.
+// makeDue starts the write of a head. The caller holds mu, so the head's predecessors don't depend on when its goroutine is scheduled.
 func (s *writer) makeDue(w *write) {
 	if !w.isDue {
 		w.isDue = true
@@ -151,7 +150,7 @@ func (s *writer) performHead(ctx context.Context, w *write) {
 	defer w.wanted()
 	waiting, stopWaiting := context.WithCancel(ctx)
 	go func() {
-		defer func() { // also where the process dies in its sleep
+		defer func() { // this also runs if a simulated crash ends the goroutine during the sleep
 			s.mu.Lock()
 			defer s.mu.Unlock()
 			s.makeDue(w)
@@ -162,7 +161,7 @@ func (s *writer) performHead(ctx context.Context, w *write) {
 	stopWaiting()
 	// Changes that arrive during this wait are included in the same write.
 	if dropped := w.hold.wait(); !dropped {
-		outwait(predecessors)
+		waitForAll(predecessors)
 	}
 	_ = s.clock.Sleep(w.unwanted, grace) // the owner may be waiting for the same writes, and then changes the head again
 	s.mu.Lock()
@@ -183,8 +182,8 @@ func (s *writer) predecessors(w *write) []*write {
 	})
 }
 
-// outwait returns when some writes have ended. Their runs report their errors.
-func outwait(writes []*write) {
+// waitForAll waits until the writes have ended. It ignores their errors, which are reported to their own runs.
+func waitForAll(writes []*write) {
 	for _, w := range writes {
 		_ = w.wait(context.Background())
 	}
@@ -199,9 +198,9 @@ func (s *writer) perform(ctx context.Context, w *write) {
 	s.mu.Lock()
 	predecessors := s.predecessors(w)
 	s.mu.Unlock()
-	outwait(predecessors)
-	s.slots <- struct{}{}
-	defer func() { <-s.slots }()
+	waitForAll(predecessors)
+	s.capacity <- struct{}{}
+	defer func() { <-s.capacity }()
 	s.mu.Lock()
 	err := w.err
 	if err == nil && s.lost[w.run] && (w.removes || w.kind == Head || w.kind == Last) {
@@ -228,7 +227,7 @@ func (s *writer) perform(ctx context.Context, w *write) {
 // errLost means that another process has written to the run.
 var errLost = errors.New("another process has taken the run over")
 
-// try makes a write once.
+// try makes one attempt of a write.
 func (s *writer) try(ctx context.Context, w *write) (etag string, err error) {
 	cond := w.cond
 	if w.of != nil && !cond.IfNoneMatch {
@@ -251,17 +250,17 @@ func (s *writer) try(ctx context.Context, w *write) (etag string, err error) {
 		return "", nil // it is already stored
 	}
 	// The conflict may be with this same write, if its response was lost.
-	stands, err := s.to.Get(ctx, w.key)
+	stored, err := s.to.Get(ctx, w.key)
 	switch {
-	case err == nil && bytes.Equal(stands.Body, w.body):
-		return stands.ETag, nil
+	case err == nil && bytes.Equal(stored.Body, w.body):
+		return stored.ETag, nil
 	case err == nil || errors.Is(err, objectstore.ErrNotFound):
 		return "", fmt.Errorf("writing %s: %w: %w", w.key, errLost, objectstore.ErrPrecondition)
 	}
 	return "", err
 }
 
-// ended notes how a write has ended.
+// ended records the result of a write.
 func (s *writer) ended(w *write, etag string, err error) {
 	s.mu.Lock()
 	s.open = slices.DeleteFunc(s.open, func(o *write) bool { return o == w })

@@ -113,7 +113,7 @@ func (l *Log) Ops(ctx context.Context, runID string) ([]runlog.Op, error) {
 	seen := l.Memory.look(runID)
 	ops, err := l.Store.Ops(ctx, runID)
 	if err == nil {
-		l.Memory.journal(seen, ops)
+		l.Memory.setOps(seen, ops)
 	}
 	return ops, err
 }
@@ -149,5 +149,5 @@ func (l *Log) Events(ctx context.Context, runID, after string) ([]runlog.Event, 
 	return l.Store.Events(ctx, runID, after)
 }
 
-// Unwrap returns the store behind the memory.
+// Unwrap returns the wrapped store.
 func (l *Log) Unwrap() runlog.Store { return l.Store }

@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog/runlogtest"
 )
 
-func TestALogWithAMemoryKeepsTheContract(t *testing.T) {
+func TestACachedLogKeepsTheContract(t *testing.T) {
 	runlogtest.Run(t, func(t *testing.T) runlog.Store {
 		return &carried.Log{Store: &memory.RunLog{}, Memory: &carried.Memory{}, Clock: clock.Real{}}
 	})
@@ -21,7 +21,7 @@ func TestALogWithAMemoryKeepsTheContract(t *testing.T) {
 
 var began = time.Date(2026, 11, 29, 21, 0, 0, 0, time.UTC)
 
-// distant is a log whose calls are counted, and the same log as another process has it.
+// distant has a cached log whose calls are counted, and another process's view of the same log.
 func distant() (log *carried.Log, other runlog.Store, clk *clock.Fake, calls map[string]int) {
 	store, clk, calls := &memory.RunLog{}, clock.NewFake(began), map[string]int{}
 	counted := intercept.RunLog(func(c intercept.Call, do func(runlog.Store) error) error {
@@ -31,7 +31,7 @@ func distant() (log *carried.Log, other runlog.Store, clk *clock.Fake, calls map
 	return &carried.Log{Store: counted, Memory: &carried.Memory{}, Clock: clk}, store, clk, calls
 }
 
-// carry makes a run with an operation and an event.
+// carry creates a run with an operation and an event.
 func carry(t *testing.T, log *carried.Log) (runlog.Header, runlog.Op) {
 	t.Helper()
 	h, err := log.CreateRun(t.Context(), runlog.Header{RunID: "r", Root: "r", Status: runlog.StatusNew, CreatedAt: began})
@@ -52,7 +52,7 @@ func carry(t *testing.T, log *carried.Log) (runlog.Header, runlog.Op) {
 	return h, op
 }
 
-func TestWhatAProcessHasWrittenOfItsRunItDoesNotReadAgain(t *testing.T) {
+func TestAProcessReadsItsOwnRunFromTheCache(t *testing.T) {
 	log, _, clk, calls := distant()
 	h, op := carry(t, log)
 	clear(calls)
@@ -82,7 +82,7 @@ func TestWhatAProcessHasWrittenOfItsRunItDoesNotReadAgain(t *testing.T) {
 	if len(calls) != 0 {
 		t.Errorf("the store was asked: %v", calls)
 	}
-	// What nobody has written for a while is looked at once.
+	// A header that has not been written for a while is read once.
 	clk.Advance(time.Minute)
 	for range 3 {
 		if _, err := log.Header(t.Context(), "r"); err != nil {

@@ -18,13 +18,13 @@ type Memory struct {
 	runs map[string]*remembered
 }
 
-// remembered is one run.
+// remembered is the cache of one run.
 type remembered struct {
 	header runlog.Header
 	// at is when the header was last known to be current, or zero if that is unknown.
 	at time.Time
-	// journal has the operations by id, nil where they are not known.
-	journal map[string]runlog.Op
+	// ops has the operations by ID. It is nil if they are unknown.
+	ops map[string]runlog.Op
 	// sorted are the events, ordered by ID.
 	sorted []*runlog.Event
 	// arrived are the same events in arrival order.
@@ -49,10 +49,10 @@ func (m *Memory) begin(h runlog.Header, now time.Time) {
 	if m.runs == nil {
 		m.runs = map[string]*remembered{}
 	}
-	m.runs[h.RunID] = &remembered{header: h, at: now, journal: map[string]runlog.Op{}, under: map[string]int{}}
+	m.runs[h.RunID] = &remembered{header: h, at: now, ops: map[string]runlog.Op{}, under: map[string]int{}}
 }
 
-// writing notes a write of an operation, or of the header, "", and returns what notes its end.
+// writing records the start of a write, and returns a function that records its end. opID is "" for the header.
 func (m *Memory) writing(runID, opID string) (end func()) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -85,7 +85,7 @@ func (r *remembered) known(now time.Time) bool {
 	return !r.foreign && !r.at.IsZero() && (now.Sub(r.at) < trusted || r.header.Status == runlog.StatusClosed)
 }
 
-// copy is the header with diagnostics that its reader may add to.
+// copy returns a copy of the header, to whose diagnostics the caller may append.
 func (r *remembered) copy() runlog.Header {
 	h := r.header
 	h.Diagnostics = slices.Clone(h.Diagnostics)
@@ -117,7 +117,7 @@ func (m *Memory) invalidate(runID string) {
 	defer m.mu.Unlock()
 	if r := m.runs[runID]; r != nil {
 		r.at = time.Time{}
-		r.journal = nil
+		r.ops = nil
 	}
 }
 
@@ -131,7 +131,7 @@ func (m *Memory) look(runID string) view {
 	return view{r, r.writes}
 }
 
-// still reports whether nothing was written here since a read has begun.
+// still reports whether this process has written nothing to the run since the read began.
 func (v view) still() bool { return v.run != nil && len(v.run.under) == 0 && v.run.writes == v.writes }
 
 // found compares the stored header with the cached one.
@@ -170,9 +170,9 @@ func (m *Memory) below(root string, now time.Time) (list []runlog.Header, ok boo
 func (m *Memory) put(runID string, op runlog.Op) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if r := m.runs[runID]; r != nil && r.journal != nil && op.Version > r.journal[op.OpID].Version {
-		op.Before, op.After = bytes.Clone(op.Before), bytes.Clone(op.After) // without the room that their encoder has left
-		r.journal[op.OpID] = op
+	if r := m.runs[runID]; r != nil && r.ops != nil && op.Version > r.ops[op.OpID].Version {
+		op.Before, op.After = bytes.Clone(op.Before), bytes.Clone(op.After) // drop the spare capacity of the encoder's buffers
+		r.ops[op.OpID] = op
 	}
 }
 
@@ -180,10 +180,10 @@ func (m *Memory) op(runID, opID string) (op runlog.Op, there, ok bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	r := m.runs[runID]
-	if r == nil || r.journal == nil || r.foreign || r.under[opID] > 0 {
+	if r == nil || r.ops == nil || r.foreign || r.under[opID] > 0 {
 		return op, false, false
 	}
-	op, there = r.journal[opID]
+	op, there = r.ops[opID]
 	return op, there, true
 }
 
@@ -191,10 +191,10 @@ func (m *Memory) ops(runID string) ([]runlog.Op, bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	r := m.runs[runID]
-	if r == nil || r.journal == nil || r.foreign || len(r.under) > 0 {
+	if r == nil || r.ops == nil || r.foreign || len(r.under) > 0 {
 		return nil, false
 	}
-	return slices.SortedFunc(maps.Values(r.journal), func(a, b runlog.Op) int { return strings.Compare(a.OpID, b.OpID) }), true
+	return slices.SortedFunc(maps.Values(r.ops), func(a, b runlog.Op) int { return strings.Compare(a.OpID, b.OpID) }), true
 }
 
 func (m *Memory) some(runID string, ids []string) (list []runlog.Op, ok bool) {
@@ -210,16 +210,16 @@ func (m *Memory) some(runID string, ids []string) (list []runlog.Op, ok bool) {
 	return list, true
 }
 
-// journal caches the operations that were read from the store.
-func (m *Memory) journal(v view, ops []runlog.Op) {
+// setOps caches the operations that were read from the store.
+func (m *Memory) setOps(v view, ops []runlog.Op) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if !v.still() || v.run.foreign {
 		return
 	}
-	v.run.journal = make(map[string]runlog.Op, len(ops))
+	v.run.ops = make(map[string]runlog.Op, len(ops))
 	for _, op := range ops {
-		v.run.journal[op.OpID] = op
+		v.run.ops[op.OpID] = op
 	}
 }
 
@@ -231,13 +231,13 @@ func (m *Memory) addEvents(events []runlog.Event) {
 		if r == nil {
 			continue
 		}
-		if i, told := slices.BinarySearchFunc(r.sorted, e.ID, byID); !told {
+		if i, found := slices.BinarySearchFunc(r.sorted, e.ID, byID); !found {
 			r.sorted, r.arrived = slices.Insert(r.sorted, i, &e), append(r.arrived, &e)
 		}
 	}
 }
 
-// news are the events of a run after the first few that have come.
+// news returns a run's events in arrival order, without the first known ones.
 func (m *Memory) news(runID string, known int) ([]runlog.Event, bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

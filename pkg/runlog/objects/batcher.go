@@ -35,8 +35,8 @@ type batcher struct {
 	runID string
 	// turn holds a token while a caller writes.
 	turn chan struct{}
-	// doc and etag are what the run's object was when this process last wrote or read it; etag "" is unknown. They
-	// belong to whoever holds the turn.
+	// doc and etag are the run's object as this process last wrote or read it. An empty etag means that it is unknown. Only the caller that
+	// has the turn may use them.
 	doc  runDocument
 	etag string
 

@@ -14,8 +14,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog/objects"
 )
 
-// TestWhoFindsARunClosedFindsItsEnd looks after each write of the process that carries it: any of them may have been its last.
-func TestWhoFindsARunClosedFindsItsEnd(t *testing.T) {
+// The test reads the run after each write, because the process may die after any of them.
+func TestAClosedRunAlwaysHasItsFinalEvent(t *testing.T) {
 	ctx, stands := t.Context(), &memory.Objects{}
 	other := &objects.Store{Objects: stands}
 	var looks atomic.Int32

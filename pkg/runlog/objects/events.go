@@ -142,7 +142,7 @@ func (s *Store) events(ctx context.Context, runID, after string) ([]runlog.Event
 			if body := inline[id]; body != nil {
 				return runlog.Decode(runKey(runID), body, &out[i])
 			}
-			return s.unchanging(ctx, eventKey(runID, id), &out[i])
+			return s.readImmutable(ctx, eventKey(runID, id), &out[i])
 		})
 	}
 	if err := group.Wait(); err != nil {

@@ -65,7 +65,7 @@ func (l listed) matches(f runlog.Filter) bool {
 	return is(f.Root, l.root) && is(f.Stack.Account, l.stack.Account) && is(f.Stack.Region, l.stack.Region) && is(f.Stack.Name, l.stack.Name)
 }
 
-// enlist makes the entries of a run that is about to be created.
+// enlist writes the list entries of a run that is about to be created.
 func (s *Store) enlist(ctx context.Context, h runlog.Header) error {
 	entry := entryOf(h)
 	group, ctx := errgroup.WithContext(ctx)
@@ -86,8 +86,8 @@ func (s *Store) unlistOpen(ctx context.Context, h runlog.Header) {
 	_ = s.Objects.Delete(context.WithoutCancel(ctx), openPrefix+entryOf(h), objectstore.Condition{})
 }
 
-// ListRuns implements runlog.Store. The lists are read as a whole: a page of a thousand names costs one request, and
-// only the headers of runs that are asked for are read.
+// ListRuns implements runlog.Store. It reads the whole list, at one request for a thousand entries, and then only the headers of the runs
+// that match the filter.
 func (s *Store) ListRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header, error) {
 	out, err := s.listRuns(ctx, f)
 	if err != nil {
@@ -128,14 +128,14 @@ func (s *Store) listRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header,
 		out = append(out, found...)
 		entries = entries[n:]
 	}
-	// Two entries may have come in the same moment, and a creation that was refused may have left one of its own.
+	// Two runs may have the same time, and a rejected CreateRun may have left a second entry for a run.
 	slices.SortStableFunc(out, func(a, b runlog.Header) int {
 		return cmp.Or(b.CreatedAt.Compare(a.CreatedAt), strings.Compare(b.RunID, a.RunID))
 	})
 	return slices.CompactFunc(out, func(a, b runlog.Header) bool { return a.RunID == b.RunID }), nil
 }
 
-// headers reads the headers of runs and leaves out those that are not there or not asked for.
+// headers reads the headers of runs, and omits those that don't exist or don't match the filter.
 func (s *Store) headers(ctx context.Context, entries []listed, f runlog.Filter) ([]runlog.Header, error) {
 	found := make([]runlog.Header, len(entries))
 	group, ctx := errgroup.WithContext(ctx)

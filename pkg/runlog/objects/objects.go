@@ -4,9 +4,9 @@
 //	slipway/log/runs/{run id}/run.json                  the run's header and first events, and which record each operation has
 //	slipway/log/runs/{run id}/ops/{op id}~{mark}.json   one version of an operation's record
 //	slipway/log/runs/{run id}/events/{event id}.json    one event that is not in run.json
-//	slipway/log/list/{when}~{run id}~…                  that there is such a run, when it was asked for and on what
+//	slipway/log/list/{when}~{run id}~…                  an empty object whose key has the run's time and stack
 //	slipway/log/open/{when}~{run id}~…                  the same, until the run is closed
-//	slipway/heads/{account}/{region}/{stack}.json       the run that is on the stack now
+//	slipway/heads/{account}/{region}/{stack}.json       the stack's current run
 //
 // # The fence
 //
@@ -17,7 +17,7 @@
 // later reader. A crash between the two writes leaves only an unreferenced object.
 //
 // The records are separate because every step rewrites the run's object, which this keeps at about 90 bytes per operation. Writers in one
-// process don't compete for it: changes that arrive during a write are batched into the next one (desk.go).
+// process don't compete for it: changes that arrive during a write are batched into the next one (batcher.go).
 //
 // Outside forget.go, the package deletes only entries of the open list. A lifecycle rule can expire objects below slipway/log by age,
 // provided that no open run is that old.
@@ -43,7 +43,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Prefix is what the keys of everything begin with that may be expired by age.
+// Prefix is the key prefix of all objects that a lifecycle rule may expire by age.
 const Prefix = layout.LogPrefix
 
 var (
@@ -74,7 +74,7 @@ var _ runlog.Store = (*Store)(nil)
 type runDocument struct {
 	Version int           `json:"v"` // of this format
 	Header  runlog.Header `json:"header"`
-	// HeaderVersion is the Version of Header, HeaderMark the mark of the call that has written it.
+	// HeaderVersion is the Version of Header. HeaderMark identifies the call that wrote the header.
 	HeaderVersion int64  `json:"headerVersion"`
 	HeaderMark    string `json:"headerMark"`
 	// Ops are the operations by id.
@@ -89,13 +89,13 @@ type runDocument struct {
 // documentVersion increases when a field changes its meaning.
 const documentVersion = 1
 
-// documents is the format of a run's object and of a stack's.
+// documents is the format of runDocument and headDocument.
 var documents = format.Document{Member: "v", Newest: documentVersion}
 
-// opEntry says which record an operation has.
+// opEntry refers to the current record of an operation.
 type opEntry struct {
 	Version int64 `json:"v"`
-	// Mark is that of the call that has written the record, and part of its key.
+	// Mark identifies the call that wrote the record, and is part of the record's key.
 	Mark string `json:"mark"`
 }
 
@@ -179,13 +179,13 @@ func (s *Store) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Heade
 	mark := s.newMark(h.RunID)
 	h.Version = read + 1
 	d := s.batcher(h.RunID)
-	hand := d.submit
+	submit := d.submit
 	// Recovery has to find the moves that a run has begun, so that header is also written synchronously.
 	if h.Status == runlog.StatusSettling || len(h.Moving) > 0 {
-		hand = d.submitAndFlush
+		submit = d.submitAndFlush
 	}
 	var end atomic.Pointer[json.RawMessage] // another caller's goroutine may apply the change
-	err := hand(ctx, func() {}, func(doc *runDocument) (done bool, err error) {
+	err := submit(ctx, func() {}, func(doc *runDocument) (done bool, err error) {
 		end.Store(new(doc.End))
 		switch {
 		case doc.HeaderMark == mark:
@@ -212,7 +212,7 @@ func (s *Store) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Heade
 	return h, nil
 }
 
-// headDocument is the object of a stack.
+// headDocument names the current run of a stack.
 type headDocument struct {
 	RunID string `json:"runId"`
 }

@@ -24,7 +24,7 @@ func TestTheRunLogInObjectsKeepsTheContract(t *testing.T) {
 	runlogtest.Run(t, func(t *testing.T) runlog.Store { return &objects.Store{Objects: &memory.Objects{}} })
 }
 
-func TestALogThatIsWrittenBehindItsCallersKeepsTheContract(t *testing.T) {
+func TestAWriteBehindLogKeepsTheContract(t *testing.T) {
 	runlogtest.Run(t, func(t *testing.T) runlog.Store {
 		return &objects.Store{Objects: behind.New(&memory.Objects{}, clock.Real{}, objects.Kind)}
 	})
@@ -42,9 +42,8 @@ func TestSeveralProcessesKeepTheContract(t *testing.T) {
 	})
 }
 
-// TestLostAnswersKeepTheContract loses every third answer of a conditional write that was carried out. The client then sends it
-// again, and is refused.
-func TestLostAnswersKeepTheContract(t *testing.T) {
+// The response to every third successful conditional write is lost. The client's retry then fails its condition.
+func TestLostResponsesKeepTheContract(t *testing.T) {
 	runlogtest.Run(t, func(t *testing.T) runlog.Store {
 		b := &memory.Objects{}
 		var n atomic.Int64
@@ -67,7 +66,7 @@ func open(t *testing.T, s *objects.Store) runlog.Header {
 	return h
 }
 
-// gated is a run log with an open run, and how often that is written. Each write waits until the gate is closed.
+// gated is a run log with an open run, whose writes are counted. Each write blocks until the gate channel is closed.
 func gated(t *testing.T) (s *objects.Store, gate chan struct{}, writes *int) {
 	b := &memory.Objects{}
 	open(t, &objects.Store{Objects: b})
@@ -81,7 +80,7 @@ func gated(t *testing.T) (s *objects.Store, gate chan struct{}, writes *int) {
 	})}, gate, writes
 }
 
-func TestWhatGathersDuringAWriteIsWrittenTogether(t *testing.T) {
+func TestChangesDuringAWriteAreBatched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, gate, writes := gated(t)
 		const n = 40
@@ -104,7 +103,7 @@ func TestWhatGathersDuringAWriteIsWrittenTogether(t *testing.T) {
 	})
 }
 
-func TestOneCallersEndIsNotTheOthers(t *testing.T) {
+func TestOneCallersCancellationDoesNotFailItsBatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, gate, _ := gated(t)
 		leaving, leave := context.WithCancel(t.Context())
@@ -144,7 +143,7 @@ func TestARunThatDiedWhileItWasCreatedOrClosedIsNotListed(t *testing.T) {
 	if left, err := b.List(t.Context(), objects.Prefix+"open/"); err != nil || len(left) != 0 {
 		t.Fatalf("the closed run is still listed as open: %v, %v", left, err)
 	}
-	// As if its process had died before it took the entry away; and another before it made its run.
+	// Simulate a process that died before it deleted its entry, and another that died before it created its run.
 	ghost := strings.ReplaceAll(stale[0].Key, "~r~", "~ghost~")
 	for _, key := range []string{stale[0].Key, ghost, strings.Replace(ghost, "/open/", "/list/", 1)} {
 		if _, err := b.Put(t.Context(), key, nil, objectstore.Condition{}); err != nil {
@@ -171,7 +170,7 @@ func TestAFormatOfANewerReleaseIsRefused(t *testing.T) {
 	open(t, s)
 	infos, err := b.List(t.Context(), objects.Prefix+"runs/")
 	if err != nil || len(infos) != 1 {
-		t.Fatalf("%v, %v", infos, err)
+		t.Fatalf("listed %v, %v, want one entry", infos, err)
 	}
 	if _, err := b.Put(t.Context(), infos[0].Key, []byte(`{"v":2,"header":{}}`), objectstore.Condition{}); err != nil {
 		t.Fatal(err)

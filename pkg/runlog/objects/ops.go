@@ -46,12 +46,12 @@ func (s *Store) putOp(ctx context.Context, runID string, in runlog.Status, op ru
 	if _, err := s.Objects.Put(ctx, key, body, objectstore.Condition{}); err != nil {
 		return err
 	}
-	hand := d.submit
+	submit := d.submit
 	// The lease holder is about to act on this record. Publishing an asset is idempotent, and no recovery needs to know that it began.
 	if op.Lease.Holder != "" && op.Kind != string(plan.KindAsset) {
-		hand = d.submitAndFlush
+		submit = d.submitAndFlush
 	}
-	err = hand(ctx, arrive, func(doc *runDocument) (bool, error) {
+	err = submit(ctx, arrive, func(doc *runDocument) (bool, error) {
 		entry := doc.Ops[op.OpID]
 		switch {
 		case entry.Mark == mark:
@@ -116,18 +116,18 @@ func (s *Store) Ops(ctx context.Context, runID string) ([]runlog.Op, error) {
 	return out, nil
 }
 
-// op reads the record that an entry names. It never changes under its key.
+// op reads the immutable record that an entry refers to.
 func (s *Store) op(ctx context.Context, runID, opID string, entry opEntry) (runlog.Op, error) {
 	var op runlog.Op
-	if err := s.unchanging(ctx, opKey(runID, opID, entry.Mark), &op); err != nil {
+	if err := s.readImmutable(ctx, opKey(runID, opID, entry.Mark), &op); err != nil {
 		return runlog.Op{}, fmt.Errorf("operation %s: %w", opID, err)
 	}
 	op.Version = entry.Version
 	return op, nil
 }
 
-// unchanging reads a document that is never written again under its key, once.
-func (s *Store) unchanging(ctx context.Context, key string, into any) error {
+// readImmutable reads and caches an immutable document.
+func (s *Store) readImmutable(ctx context.Context, key string, into any) error {
 	obj, ok := s.kept.Get(key)
 	if !ok {
 		var err error

@@ -14,9 +14,9 @@ import (
 
 var failedAt = time.Date(2026, 11, 29, 21, 0, 0, 0, time.UTC)
 
-func TestTheStoryOfARunInCdkdsWords(t *testing.T) {
+func TestEventsAreConvertedToCdkdsFormat(t *testing.T) {
 	var events []runlog.Event
-	tell := func(op string, what runlog.EventType, fn func(*runlog.Event)) {
+	emit := func(op string, what runlog.EventType, fn func(*runlog.Event)) {
 		ev := runlog.Event{
 			ID: runlog.EventID(len(events), op, what, 1), Type: what, LogicalID: op, PhysicalID: "id", Time: failedAt.Add(time.Duration(len(events)) * time.Second),
 			Action: string(plan.ActionCreate), DurationMs: 7,
@@ -26,24 +26,24 @@ func TestTheStoryOfARunInCdkdsWords(t *testing.T) {
 		}
 		events = append(events, ev)
 	}
-	tell("run", runlog.RunStarted, nil)
-	tell("run", runlog.WaveStarted, nil) // it has no word for it
-	tell("A", runlog.OpStarted, nil)
-	tell("A", runlog.OpDone, nil)
-	tell("B", runlog.OpFail, func(ev *runlog.Event) {
+	emit("run", runlog.RunStarted, nil)
+	emit("run", runlog.WaveStarted, nil) // cdkd has no such event
+	emit("A", runlog.OpStarted, nil)
+	emit("A", runlog.OpDone, nil)
+	emit("B", runlog.OpFail, func(ev *runlog.Event) {
 		ev.Error = &runlog.OpError{Kind: provider.KindInvalid, Code: "Code", Message: "bad", RequestID: "r"}
 	})
-	tell("C", runlog.OpSkip, func(ev *runlog.Event) { ev.Message = "why" })
-	tell("run", runlog.RollbackStarted, nil)
-	tell("A"+plan.UndoSuffix, runlog.OpStarted, nil) // nor for these
-	tell("A"+plan.UndoSuffix, runlog.OpSkip, nil)
-	tell("A"+plan.UndoSuffix, runlog.OpDone, func(ev *runlog.Event) { ev.Action = string(plan.ActionDelete) })
-	tell("run", runlog.RunFinished, func(ev *runlog.Event) {
+	emit("C", runlog.OpSkip, func(ev *runlog.Event) { ev.Message = "why" })
+	emit("run", runlog.RollbackStarted, nil)
+	emit("A"+plan.UndoSuffix, runlog.OpStarted, nil) // nor these two
+	emit("A"+plan.UndoSuffix, runlog.OpSkip, nil)
+	emit("A"+plan.UndoSuffix, runlog.OpDone, func(ev *runlog.Event) { ev.Action = string(plan.ActionDelete) })
+	emit("run", runlog.RunFinished, func(ev *runlog.Event) {
 		ev.Result, ev.Failure = runlog.ResultPartial, &runlog.Failure{Summary: "failed"}
 		ev.Counts = &runlog.Counts{Created: 1, Updated: 2, Replaced: 3, Deleted: 4, Failed: 5, Skipped: 6}
 	})
-	tell("run", runlog.RunFinished, func(ev *runlog.Event) { ev.Result = runlog.ResultSucceeded })
-	// In whatever order they are read.
+	emit("run", runlog.RunFinished, func(ev *runlog.Event) { ev.Result = runlog.ResultSucceeded })
+	// The order in which the events are read does not matter.
 	events[0], events[3] = events[3], events[0]
 
 	type word struct {
@@ -65,7 +65,7 @@ func TestTheStoryOfARunInCdkdsWords(t *testing.T) {
 			w.Counts = string(body)
 		}
 		if d.StackName != "App" || (d.Region != "") != (d.Command != "") {
-			t.Errorf("%+v", d)
+			t.Errorf("got %+v, want stack App, and a region exactly if there is a command", d)
 		}
 		got = append(got, w)
 	}
@@ -81,6 +81,6 @@ func TestTheStoryOfARunInCdkdsWords(t *testing.T) {
 		{Type: "RUN_FINISHED", Physical: "id", Result: "SUCCEEDED", Took: true},
 	}
 	if d := cmp.Diff(want, got); d != "" {
-		t.Errorf("told (-want +got):\n%s", d)
+		t.Errorf("events (-want +got):\n%s", d)
 	}
 }
