@@ -18,29 +18,84 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
+// providerCall is an operation whose provider has been chosen and whose request is complete.
+type providerCall struct {
+	input    runstore.OperationInput
+	provider provider.Provider
+	route    provider.Route
+	req      provider.Request
+	// before is the resource's state entry from before the operation, or nil.
+	before *state.Resource
+	// deleting is true while a replacement deletes the old resource first.
+	deleting       bool
+	byCloudControl bool
+	// until is the end of the slice.
+	until time.Time
+}
+
+// request returns the request of the current stage, which may be the delete of the old resource.
+func (c *providerCall) request() provider.Request {
+	return stageRequest(c.req, c.before, c.deleting, c.input.FinalSnapshot)
+}
+
 // callProvider calls the provider until the operation ends or the slice is over. It returns the operation for the caller to record. An
 // error means that the outcome is unknown, and that the operation stays open in the run log.
 func (e Executor) callProvider(ctx context.Context, o Invocation, input runstore.OperationInput, op runlog.Op, until time.Time) (runlog.Op, error) {
+	c, op, err := e.prepareCall(ctx, o, input, op, until)
+	if c == nil {
+		return op, err
+	}
+	if c.req.Release != nil && op.Status == runlog.OpRunning {
+		// The operation may have been included in this wave before its next poll is due.
+		if left, err := e.sleep(ctx, c.req.Release, op.NotBefore.Sub(e.Clock.Now())); left || err != nil {
+			return op, interrupted(op, err)
+		}
+	}
+	var progress provider.Progress
+	switch {
+	case op.Status == runlog.OpRunning && op.Handle != nil:
+		progress, err = c.provider.Poll(ctx, c.request(), *op.Handle)
+	case c.deleting:
+		progress, err = c.provider.Delete(ctx, c.request())
+	default:
+		if op.Drifted == nil && input.Operation.Action == plan.ActionUpdate {
+			op.Drifted, op.Former = readBeforeUpdate(ctx, c.provider, c.req, c.before, input.Recordable())
+		}
+		progress, err = start(ctx, c.provider, input.Operation.Action, c.req)
+		if declined(err) && input.UpdatePolicy == nil && !c.byCloudControl && c.req.OwnStack == nil {
+			input.Route = provider.RouteHandOver
+			return e.callProvider(ctx, o, input, op, until)
+		}
+	}
+	if err != nil {
+		return e.handleCallError(ctx, o, c, op, err)
+	}
+	return e.pollUntilDone(ctx, o, c, op, progress)
+}
+
+// prepareCall chooses the provider and builds its request, with the secrets revealed. If the provider can't be called, prepareCall returns
+// a nil call together with the results of callProvider.
+func (e Executor) prepareCall(ctx context.Context, o Invocation, input runstore.OperationInput, op runlog.Op, until time.Time) (*providerCall, runlog.Op, error) {
 	req, before, err := requestOf(input, op)
 	if err != nil {
-		return op, err
+		return nil, op, err
 	}
 	chosen, err := e.providerOf(input, op, before)
 	if err != nil {
-		return failed(op, &provider.Error{Kind: provider.KindUnsupported, Err: err}), nil
+		return nil, failed(op, &provider.Error{Kind: provider.KindUnsupported, Err: err}), nil
 	}
 	if input.FinalSnapshot != "" && !provider.CanSnapshot(op.Type) {
-		return failed(op, unsupportedSnapshot(op)), nil
+		return nil, failed(op, unsupportedSnapshot(op)), nil
 	}
-	p := chosen.provider
-	route := chosen.route
 	req.OwnStack = chosen.ownStack
 	if perr := lacksSecret(input, req); perr != nil {
-		return failed(op, perr), nil
+		return nil, failed(op, perr), nil
 	}
 	req.Operation = runstore.IdempotencyToken(o.RunID, op.OpID, op.Action, 0)
-	if p, req, err = e.Sealing.Reveal(ctx, p, input, req); err != nil {
-		return e.withoutSecrets(ctx, o, op, err)
+	p, req, err := e.Sealing.Reveal(ctx, chosen.provider, input, req)
+	if err != nil {
+		op, err = e.withoutSecrets(ctx, o, op, err)
+		return nil, op, err
 	}
 	if input.Operation.Action == plan.ActionDelete {
 		req.FinalSnapshot = input.FinalSnapshot
@@ -55,68 +110,25 @@ func (e Executor) callProvider(ctx context.Context, o Invocation, input runstore
 		op.Stage = retry.StageDeleted
 	}
 	if req, err = readUnsettled(ctx, p, req, input.Operation.Action, before); err != nil {
-		return op, err
+		return nil, op, err
 	}
 	req.Release = e.released(o)
-	if req.Release != nil && op.Status == runlog.OpRunning {
-		// The operation may have been included in this wave before its next poll is due.
-		if left, err := e.sleep(ctx, req.Release, op.NotBefore.Sub(e.Clock.Now())); left || err != nil {
-			return op, interrupted(op, err)
-		}
-	}
-	byCloudControl := req.OwnStack == nil && (route == provider.RouteCloudControl || routeOf(input, op, before) == provider.RouteHandOver)
-	var progress provider.Progress
-	switch {
-	case op.Status == runlog.OpRunning && op.Handle != nil:
-		progress, err = p.Poll(ctx, stageRequest(req, before, deleting, input.FinalSnapshot), *op.Handle)
-	case deleting:
-		progress, err = p.Delete(ctx, stageRequest(req, before, true, input.FinalSnapshot))
-	default:
-		if op.Drifted == nil && input.Operation.Action == plan.ActionUpdate {
-			op.Drifted, op.Former = readBeforeUpdate(ctx, p, req, before, input.Recordable())
-		}
-		progress, err = start(ctx, p, input.Operation.Action, req)
-		if declined(err) && input.UpdatePolicy == nil && !byCloudControl && req.OwnStack == nil {
-			input.Route = provider.RouteHandOver
-			return e.callProvider(ctx, o, input, op, until)
-		}
-	}
+	return &providerCall{
+		input: input, provider: p, route: chosen.route, req: req, before: before, deleting: deleting, until: until,
+		byCloudControl: req.OwnStack == nil && (chosen.route == provider.RouteCloudControl || routeOf(input, op, before) == provider.RouteHandOver),
+	}, op, nil
+}
+
+// pollUntilDone continues from a provider's response, and polls until the operation ends or the slice is over.
+func (e Executor) pollUntilDone(ctx context.Context, o Invocation, c *providerCall, op runlog.Op, progress provider.Progress) (_ runlog.Op, err error) {
 	for {
-		if err != nil {
-			if ctx.Err() != nil {
-				return op, fmt.Errorf("%s %s: %w", op.Action, op.LogicalID, ctx.Err())
-			}
-			unknown := provider.IsUndecided(err) || input.Creates() && !deleting && o.mayYetSucceed(op, err)
-			if unknown && op.Doubts < retry.MaxUnknownOutcomes {
-				return retry.UnknownOutcome(op, err, e.Clock.Now(), clock.Wall(e.Clock)), nil
-			}
-			return e.fail(ctx, p, req, failedCall{
-				op: op, route: route, before: before, creates: input.Creates() && !deleting,
-				recorded: input.Recordable(), until: until, newAccess: input.NewAccess, written: input.Written,
-				byCloudControl: byCloudControl, replaceable: input.Replaceable,
-			}, err)
-		}
 		op.Doubts = 0
 		op.Doubt = ""
-		if progress.Done && deleting && progress.Skipped == "" {
-			// Record that the old resource is deleted before creating the replacement.
-			op.Stage = retry.StageDeleted
-			op.Status = runlog.OpIntent
-			op.Handle = nil
-			if op, err = e.Log.PutOp(ctx, o.RunID, o.RunStatus, op); err != nil {
-				return op, fmt.Errorf("recording the progress of %s: %w", op.OpID, err)
-			}
-			return e.callProvider(ctx, o, input, op, until)
-		}
-		if progress.PhysicalID != "" && !deleting {
+		if progress.PhysicalID != "" && !c.deleting {
 			op.PhysicalID = progress.PhysicalID
 		}
 		if progress.Done {
-			op, err = e.succeed(ctx, op, input, route, before, progress)
-			if err != nil || req.OwnStack == nil {
-				return op, err
-			}
-			return markOwnStack(op, progress.OwnStack)
+			return e.finishStage(ctx, o, c, op, progress)
 		}
 		if progress.Handle == nil {
 			return failed(op, &provider.Error{Kind: provider.KindFailed, Message: "the provider gave neither a result nor a handle to poll"}), nil
@@ -127,18 +139,56 @@ func (e Executor) callProvider(ctx context.Context, o Invocation, input runstore
 			op.AcceptedAt = e.Clock.Now()
 		}
 		op.NotBefore = e.Clock.Now().Add(clock.Wall(e.Clock)(progress.RetryAfter))
-		if op.NotBefore.After(until) {
+		if op.NotBefore.After(c.until) {
 			return op, nil
 		}
 		// Record the handle before waiting, so that another process can resume polling if this one dies.
 		if op, err = e.Log.PutOp(ctx, o.RunID, o.RunStatus, op); err != nil {
 			return op, fmt.Errorf("recording the progress of %s: %w", op.OpID, err)
 		}
-		if left, err := e.sleep(ctx, req.Release, progress.RetryAfter); left || err != nil {
+		if left, err := e.sleep(ctx, c.req.Release, progress.RetryAfter); left || err != nil {
 			return op, interrupted(op, err)
 		}
-		progress, err = p.Poll(ctx, stageRequest(req, before, deleting, input.FinalSnapshot), *op.Handle)
+		if progress, err = c.provider.Poll(ctx, c.request(), *op.Handle); err != nil {
+			return e.handleCallError(ctx, o, c, op, err)
+		}
 	}
+}
+
+// finishStage handles a provider's final response. That ends the operation, unless a replacement has only deleted the old resource.
+func (e Executor) finishStage(ctx context.Context, o Invocation, c *providerCall, op runlog.Op, progress provider.Progress) (_ runlog.Op, err error) {
+	if c.deleting && progress.Skipped == "" {
+		// Record that the old resource is deleted before creating the replacement.
+		op.Stage = retry.StageDeleted
+		op.Status = runlog.OpIntent
+		op.Handle = nil
+		if op, err = e.Log.PutOp(ctx, o.RunID, o.RunStatus, op); err != nil {
+			return op, fmt.Errorf("recording the progress of %s: %w", op.OpID, err)
+		}
+		return e.callProvider(ctx, o, c.input, op, c.until)
+	}
+	op, err = e.succeed(ctx, op, c.input, c.route, c.before, progress)
+	if err != nil || c.req.OwnStack == nil {
+		return op, err
+	}
+	return markOwnStack(op, progress.OwnStack)
+}
+
+// handleCallError decides whether a provider's error is an interruption, an unknown outcome or a failure of the attempt.
+func (e Executor) handleCallError(ctx context.Context, o Invocation, c *providerCall, op runlog.Op, err error) (runlog.Op, error) {
+	if ctx.Err() != nil {
+		return op, interrupted(op, ctx.Err())
+	}
+	creates := c.input.Creates() && !c.deleting
+	unknown := provider.IsUndecided(err) || creates && o.mayYetSucceed(op, err)
+	if unknown && op.Doubts < retry.MaxUnknownOutcomes {
+		return retry.UnknownOutcome(op, err, e.Clock.Now(), clock.Wall(e.Clock)), nil
+	}
+	return e.fail(ctx, c.provider, c.req, failedCall{
+		op: op, route: c.route, before: c.before, creates: creates,
+		recorded: c.input.Recordable(), until: c.until, newAccess: c.input.NewAccess, written: c.input.Written,
+		byCloudControl: c.byCloudControl, replaceable: c.input.Replaceable,
+	}, err)
 }
 
 // interrupted adds the operation's name to an error that interrupted a wait. It returns nil if err is nil.
