@@ -1,15 +1,21 @@
 package runstore
 
 import (
+	"context"
+	"log/slog"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 var failedAt = time.Date(2026, 11, 29, 21, 0, 0, 0, time.UTC)
@@ -82,5 +88,28 @@ func TestEventsAreConvertedToCdkdsFormat(t *testing.T) {
 	}
 	if d := cmp.Diff(want, got); d != "" {
 		t.Errorf("events (-want +got):\n%s", d)
+	}
+}
+
+func TestABackgroundExportOutlastsItsStepButNotTheDeadline(t *testing.T) {
+	for delay, wantFiles := range map[time.Duration]int{time.Second: 2, time.Hour: 0} {
+		synctest.Test(t, func(t *testing.T) {
+			objects := &memory.Objects{}
+			log := &memory.RunLog{}
+			var export func()
+			w := EventWriter{
+				Log: log, States: stackstate.New(&state.Store{Objects: objects}, log), Logger: slog.New(slog.DiscardHandler),
+				Background: func(do func()) { export = do },
+			}
+			h := runlog.Header{RunID: "run", Kind: runlog.KindStack, Stack: runlog.StackRef{Name: "App", Region: "eu-west-1"}, Result: runlog.ResultSucceeded}
+			step, endStep := context.WithTimeout(t.Context(), time.Minute)
+			w.Export(step, h, TerminalEvent(h))
+			endStep()
+			time.Sleep(delay)
+			export()
+			if got := objects.Bodies(""); len(got) != wantFiles {
+				t.Errorf("an export that began after %v wrote %v, want %d files", delay, got, wantFiles)
+			}
+		})
 	}
 }
