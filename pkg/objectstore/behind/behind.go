@@ -8,7 +8,8 @@
 //   - A run's final event, which repeats what its head says, and deletions are written after all earlier writes.
 //   - A shared object is written after the pending heads and documents are stored, and its caller waits. Flush waits for the same writes.
 //
-// A crash therefore leaves what a slightly earlier crash would have left, plus documents that no head refers to.
+// A crash therefore leaves what a slightly earlier crash would have left, plus documents that no head refers to. The one exception is
+// that a run with a result may lack its last decisions, which nothing needs any more.
 package behind
 
 import (

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
@@ -71,6 +72,8 @@ func (w *write) needs(o *write) bool {
 		return false
 	case w.kind == Last && o.run != w.run:
 		return false
+	case w.hasResult && o.run == w.run && layout.Lookup(o.key) == layout.Decision:
+		return false // decisions are only needed to continue or recover a run that has no result
 	case w.kind == Head && o.run != w.run:
 		// A head may record that another run exists or has ended.
 		return o.kind != Head || o.hasResult || o.cond.IfNoneMatch

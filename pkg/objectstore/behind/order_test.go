@@ -1,0 +1,89 @@
+package behind_test
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
+	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/objectstore/behind"
+)
+
+func TestAPrivateWriteFailsOnlyForAConflictOfItsOwnRun(t *testing.T) {
+	for _, conflicting := range []string{"mine", "other"} {
+		synctest.Test(t, func(t *testing.T) {
+			d := &distant{took: always(time.Second)}
+			s := d.store()
+			if _, err := d.Put(t.Context(), conflicting+"/head", []byte("of another process"), objectstore.Condition{}); err != nil {
+				t.Fatal(err)
+			}
+			(&head{store: s, key: "other/head"}).make(t)
+			(&head{store: s, key: "mine/head"}).make(t)
+
+			began := time.Now()
+			_, err := s.Put(t.Context(), "mine/private", []byte("secret"), objectstore.Condition{IfNoneMatch: true})
+			_, stored := d.Bodies("")["mine/private"]
+			if conflicting == "mine" {
+				if err == nil || errors.Is(err, objectstore.ErrPrecondition) || stored {
+					t.Errorf("got error %v and stored=%t, want no file, and an error that does not say that it exists", err, stored)
+				}
+				return
+			}
+			if took := time.Since(began); err != nil || !stored || took < 2*time.Second {
+				t.Errorf("got error %v and stored=%t after %v, want the file to be written after the heads", err, stored, took)
+			}
+			if err := s.Flush(t.Context()); !errors.Is(err, objectstore.ErrPrecondition) {
+				t.Errorf("Flush returned %v, want the other run's conflict", err)
+			}
+		})
+	}
+}
+
+func TestAHeadOvertakesOnlyDecisionsAndOnlyWithAResult(t *testing.T) {
+	kind := func(key string) (behind.Kind, string) {
+		if strings.HasPrefix(key, "slipway/") {
+			return behind.Document, "r"
+		}
+		return kindOf(key)
+	}
+	for _, c := range []struct {
+		slow            string
+		ends, overtakes bool
+	}{
+		{slow: layout.Decision.Key("r", "00001"), ends: true, overtakes: true},
+		{slow: layout.Decision.Key("r", "00001")},
+		{slow: layout.LogOperation.Key("r", "op", "mark"), ends: true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			objects := &memory.Objects{}
+			s := behind.New(intercept.Objects(func(call intercept.Call, do func(objectstore.Store) error) error {
+				if call.Of == c.slow {
+					time.Sleep(time.Hour)
+				}
+				return do(objects)
+			}), clock.Real{}, kind)
+			h := &head{store: s, key: "r/head"}
+			h.make(t)
+			put(t, s, c.slow)
+			if _, err := h.add(t.Context(), "changed"); err != nil {
+				t.Fatal(err)
+			}
+			if c.ends {
+				put(t, s, "r/last")
+			}
+			time.Sleep(time.Minute)
+			if got := objects.Bodies("")["r/head"] == "changed"; got != c.overtakes {
+				t.Errorf("%+v: the head was stored first: %t, want %t", c, got, c.overtakes)
+			}
+			if err := s.Wait(t.Context()); err != nil || objects.Bodies("")[c.slow] == "" {
+				t.Errorf("%+v: got %v, %v, want the slow document to be stored too", c, objects.Bodies(""), err)
+			}
+		})
+	}
+}
