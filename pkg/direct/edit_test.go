@@ -46,7 +46,7 @@ func editedStack(version int) []*assembly.Stack {
 
 // TestTheCostOfAnEdit bounds the requests to the state bucket, and those that wait for each other, when one asset of ten has changed.
 func TestTheCostOfAnEdit(t *testing.T) {
-	const mostRequests, mostTrips = 70, 12
+	const mostRequests, mostTrips = 70, 11
 	synctest.Test(t, func(t *testing.T) {
 		var requests atomic.Int32
 		p, assets := distantCounting(t, &requests), &countedAssets{}

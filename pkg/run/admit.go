@@ -161,6 +161,9 @@ func (e *Engine) admitRequest(ctx context.Context, h runlog.Header, upload prove
 			req.After = after
 			req.InboxKey = upload.Key
 		}
+		if err == nil && !isTask(h.Command) {
+			e.readsOfOpen(h).startEarly(ctx)
+		}
 		if err == nil {
 			_, err = e.storeRequest(ctx, req)
 		}

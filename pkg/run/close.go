@@ -20,8 +20,8 @@ func (e *Engine) Close(ctx context.Context, in PlannerInput) (Ended, error) {
 
 func (e *Engine) close(ctx context.Context, h runlog.Header) (_ runlog.Header, err error) {
 	if h.Kind == runlog.KindStack && h.Result == "" {
+		ctx = e.readsOfClose(h).begin(ctx, h.Status == runlog.StatusOpen)
 		ctx = e.states().Of(h.State()).AheadOfWork(ctx)
-		ctx = e.states().Of(h.State()).AheadOfEnd(ctx)
 	}
 	if h.Result == "" {
 		if h, err = e.decideResult(ctx, h); err != nil {

@@ -86,6 +86,7 @@ func (e *Engine) commitDecision(ctx context.Context, t *scheduler.Turn, next ste
 		t.Decision.Waves++
 	}
 	t.Decision.Step = next
+	e.prefetchInline(ctx, t.Header, next)
 	existed, err := runstore.PutOrGet(ctx, e.Objects, runstore.DecisionKey(t.Header.RunID, t.Number), &t.Decision)
 	if err != nil {
 		return step.Step{}, err

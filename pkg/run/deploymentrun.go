@@ -143,6 +143,7 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 	default:
 		file.Warnings = append(planner.InCloudFormation(plans), planner.UncheckedNames(plans)...)
 	}
+	e.readsOfNext(h, 1).startEarly(ctx)
 	if err := runstore.PutOnce(ctx, e.Objects, runstore.PlanKey(h.RunID), &file); err != nil {
 		return step.Step{}, err
 	}

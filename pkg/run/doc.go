@@ -47,7 +47,8 @@
 //   - engine.go has the Engine. mode.go derives its mode from its fields, and components.go builds the internal packages' types.
 //   - handlers.go has the functions' entry points and error names, and messages.go has their payloads.
 //   - admit.go, open.go, next.go, provision.go, poll.go, unstarted.go, close.go and cancel.go each have one step.
-//   - proceed.go takes consecutive steps in one invocation, and showplan.go reports plans to the caller.
+//   - proceed.go takes consecutive steps in one invocation, and prefetch.go starts their reads early.
+//   - showplan.go reports plans to the caller.
 //   - decisions.go stores the decisions, and estimates the size of an execution's history.
 //   - header.go moves the header from NEW to CLOSED.
 //   - recovery.go fences and recovers a dead run. sweep.go and sweep_inbox.go find the dead runs that no event has reported.

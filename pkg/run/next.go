@@ -24,7 +24,7 @@ func (e *Engine) Next(ctx context.Context, in PlannerInput) (step.Step, error) {
 }
 
 func (e *Engine) next(ctx context.Context, h runlog.Header, in PlannerInput) (step.Step, error) {
-	ctx = ahead.Read(ctx, e.Objects, append(scheduler.CancelKeys(h), runstore.DecisionKey(in.RunID, in.Decision))...)
+	ctx = e.readsOfNext(h, in.Decision).begin(ctx, in.Decision == h.Decision+1)
 	if h.Kind == runlog.KindStack && h.Status == runlog.StatusOpen && in.Decision == h.Decision+1 {
 		files := e.states().Of(h.State())
 		prefetch := files.AheadOfWork

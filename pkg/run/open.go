@@ -10,7 +10,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/scheduler"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/run/step"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -41,7 +40,8 @@ func (e *Engine) open(ctx context.Context, h runlog.Header) (step.Step, error) {
 func (e *Engine) openWithPlan(
 	ctx context.Context, h runlog.Header, makePlan func(context.Context, runlog.Header, request.Request) (step.Step, error),
 ) (step.Step, error) {
-	ctx = ahead.Read(ctx, e.Objects, append(scheduler.CancelKeys(h), runstore.PlanKey(h.RunID), runstore.RequestKey(h.RunID))...)
+	ctx = e.readsOfOpen(h).begin(ctx, h.Status == runlog.StatusNew && h.Waiting == nil)
+	ctx = ahead.Read(ctx, e.Objects, runstore.RequestKey(h.RunID))
 	var file planner.File
 	err := runstore.Get(ctx, e.Objects, runstore.PlanKey(h.RunID), &file)
 	if err != nil && !runstore.IsAbsent(err) {

@@ -29,6 +29,9 @@ type invocation struct {
 	header *runlog.Header
 	// planned is the deployment's plan of its only stack.
 	planned *planner.Stack
+	// base is the context with which each step begins. prefetched has those of the steps whose reads have started early.
+	base       context.Context
+	prefetched map[stepID]context.Context
 	// background has the work that no step waits for. The invocation does, because Lambda may freeze the process afterwards.
 	background sync.WaitGroup
 }
@@ -64,9 +67,10 @@ func (inv *invocation) takeHeader(runID string) (h runlog.Header, ok bool) {
 // Each step stores its outcome as if it had an invocation of its own. A repeated invocation therefore passes through the same steps, and
 // returns the same response.
 func (e *Engine) proceed(ctx context.Context, in PlannerInput) (proceeded, error) {
-	inv := &invocation{}
+	inv := &invocation{prefetched: map[stepID]context.Context{}}
 	defer inv.background.Wait()
 	ctx = context.WithValue(ctx, invocationKey{}, inv)
+	inv.base = ctx
 	began := e.Clock.Now()
 	var closed []Ended
 	// The state machine must not get a step of the deployment after its inline run, because the execution may be that run's successor.
@@ -84,7 +88,7 @@ func (e *Engine) proceed(ctx context.Context, in PlannerInput) (proceeded, error
 			s.Decision = 1 // a repeated invocation must not skip the decision that the first one has stored
 			next.Action = ActionNext
 			next.Decision = s.Decision
-		case s.Kind == step.Wave && len(s.Items) == 1 && s.Items[0].Inline:
+		case startsInline(s):
 			s = step.Step{RunID: s.Items[0].ChildRun, Kind: step.Open}
 			next.Action = ActionOpen
 			next.RunID = s.RunID
@@ -112,6 +116,11 @@ func (e *Engine) proceed(ctx context.Context, in PlannerInput) (proceeded, error
 		}
 		in = next
 	}
+}
+
+// startsInline reports whether a deployment's step starts an inline stack run.
+func startsInline(s step.Step) bool {
+	return s.Kind == step.Wave && len(s.Items) == 1 && s.Items[0].Inline
 }
 
 // takeStep takes one step, and returns the header of its run, which is empty for an admission. It returns the end of a run as a step.

@@ -59,10 +59,7 @@ func (e stackRun) makePlan(ctx context.Context, h runlog.Header, req request.Req
 			return step.Step{}, err
 		}
 	}
-	ctx = e.states().Of(h.State()).AheadOfPlan(ctx)
-	if inv := invocationOf(ctx); inv != nil && inv.planned.IsNew() {
-		ctx = e.states().Of(h.State()).AheadOfFirstDeploy(ctx)
-	}
+	ctx = e.prefetchPlan(ctx, h)
 	// A late invocation may have taken the lock for a run that has ended. The process that ended the run did not see that lock.
 	now, err := e.runs().UncachedHeader(ctx, h.RunID)
 	switch {
@@ -119,7 +116,10 @@ func (e stackRun) endUnchanged(ctx context.Context, h runlog.Header, req request
 	h.StartedAt = e.Clock.Now().UTC()
 	files := e.states().Of(h.State())
 	ctx = files.AheadOfPlan(files.AheadOfIdle(ctx))
-	if !e.locker().Free(ctx, lock.RunOf(h)) {
+	waitForRole := e.prefetchRole(ctx, h.RunID, req.Stacks[0])
+	free := e.locker().Free(ctx, lock.RunOf(h))
+	waitForRole()
+	if !free {
 		return false, nil
 	}
 	etag, readErr := files.ETag(ctx)
@@ -146,6 +146,7 @@ func (e stackRun) choose(ctx context.Context, t *scheduler.Turn) (step.Step, err
 			return deploymentRun(e).deploymentTurn(t).CheckChild(ctx, opID, child)
 		},
 	}}
+	s.Finishing = func() { e.readsOfClose(t.Header).startEarly(ctx) }
 	if e.Limit > 0 && t.Request.Width > 0 {
 		s.Queue = stackSlots{e.Engine, t}
 	}

@@ -28,6 +28,8 @@ type StackTurn struct {
 	Nested  Nested
 	// Queue is nil if the run needs no slots.
 	Queue Queue
+	// Finishing is called before the last turn saves the state, unless the run was rolled back or cancelled. It may be nil.
+	Finishing func()
 
 	// width is how many provisioners the wave may have. 0 is no limit.
 	width int
@@ -93,6 +95,9 @@ func (s *StackTurn) Decide(ctx context.Context) (step.Step, error) {
 	phaseBegins := s.Number == 1 || s.Undo != nil && s.Last.Phase != plan.PhaseRollback
 	if next.Done && s.Undo == nil && s.Stop == nil {
 		s.File.EndAssets(s.working, s.Ops)
+		if s.Finishing != nil {
+			s.Finishing()
+		}
 	}
 	if next.Done || phaseBegins || s.Writer.Due(s.working, len(s.byID)) {
 		if err := s.Writer.Save(ctx, s.working, s.Header, s.File.Interim(s.working)); err != nil {
