@@ -29,7 +29,8 @@ func (env *environment) follow(ctx context.Context, plane Plane, stacks []*assem
 		follower.Renderers = append(follower.Renderers, events.view)
 	}
 	env.unfinished = withoutLogin(plane, stacks, runID, c)
-	root, interrupted, err := env.watchOrCancel(ctx, plane, follower, runID)
+	early := newEarlyOutcomes(plane, stacks, follower)
+	root, interrupted, err := env.watchOrCancel(ctx, early, follower, runID)
 	ctx = context.WithoutCancel(ctx)
 	if err != nil {
 		if errors.Is(err, errInterrupted) {
@@ -47,7 +48,7 @@ func (env *environment) follow(ctx context.Context, plane Plane, stacks []*assem
 		// The follower has read the end from this process's memory. The user waits until it is stored.
 		_, unstored = plane.Wait(ctx, runID)
 	}
-	outcomes, err := env.outcomes(ctx, plane, stacks, root, follower.Runs())
+	outcomes, err := completeOutcomes(ctx, plane, stacks, root, follower.Runs(), early.result())
 	if err == nil && unstored == nil {
 		env.unfinished = ""
 	}
@@ -186,8 +187,13 @@ func watch(ctx context.Context, plane Plane, follower *views.Follower, runID str
 
 // outcomes reads how every stack's run has ended, in stack order.
 func (env *environment) outcomes(ctx context.Context, plane Plane, stacks []*assembly.Stack, root runlog.Header, runs []string) ([]views.Outcome, error) {
+	return completeOutcomes(ctx, plane, stacks, root, runs, nil)
+}
+
+// completeOutcomes is outcomes for a caller that has already read some of them.
+func completeOutcomes(ctx context.Context, plane Plane, stacks []*assembly.Stack, root runlog.Header, runs []string, known map[string]views.Outcome) ([]views.Outcome, error) {
 	runs = slices.DeleteFunc(slices.Clone(runs), func(id string) bool { return id == root.RunID && root.Kind != runlog.KindStack })
-	list, err := readOutcomes(ctx, plane, stacks, runs)
+	list, err := readOutcomes(ctx, plane, stacks, runs, known)
 	if err != nil {
 		return nil, err
 	}
@@ -204,7 +210,7 @@ func (env *environment) outcomes(ctx context.Context, plane Plane, stacks []*ass
 				unnamed = append(unnamed, h.RunID)
 			}
 		}
-		more, err := readOutcomes(ctx, plane, stacks, unnamed)
+		more, err := readOutcomes(ctx, plane, stacks, unnamed, known)
 		if err != nil {
 			return nil, err
 		}
@@ -219,12 +225,16 @@ func (env *environment) outcomes(ctx context.Context, plane Plane, stacks []*ass
 // outcomesAtOnce is how many runs' outcomes are read concurrently.
 const outcomesAtOnce = 16
 
-// readOutcomes reads the outcomes of those runs that are a stack's, in the given order.
-func readOutcomes(ctx context.Context, plane Plane, stacks []*assembly.Stack, runs []string) ([]views.Outcome, error) {
+// readOutcomes reads the outcomes of the stack runs among runs, in the given order. known has those that need no read, by run ID.
+func readOutcomes(ctx context.Context, plane Plane, stacks []*assembly.Stack, runs []string, known map[string]views.Outcome) ([]views.Outcome, error) {
 	list := make([]views.Outcome, len(runs))
 	var reads errgroup.Group
 	reads.SetLimit(outcomesAtOnce)
 	for i, id := range runs {
+		if o, ok := known[id]; ok {
+			list[i] = o
+			continue
+		}
 		reads.Go(func() (err error) {
 			list[i], err = readOutcome(ctx, plane, stacks, id)
 			return err

@@ -1,0 +1,74 @@
+package command
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// earlyOutcomes reads the outcomes of a deployment's stacks while the follower reads the last events, which saves a round trip to the
+// control plane. It wraps the follower's log to learn of the stacks' runs, and the plane to learn of the deployment's end.
+type earlyOutcomes struct {
+	Plane
+	views.RunSource
+	stacks []*assembly.Stack
+
+	mu   sync.Mutex
+	runs map[string]bool
+
+	reading sync.WaitGroup
+	read    []views.Outcome
+}
+
+// newEarlyOutcomes wraps the follower's log if the plane is a control plane. The other modes have the outcomes in memory.
+func newEarlyOutcomes(plane Plane, stacks []*assembly.Stack, follower *views.Follower) *earlyOutcomes {
+	e := &earlyOutcomes{Plane: plane, RunSource: follower.Log, stacks: stacks, runs: map[string]bool{}}
+	if plane.Capabilities().Reports != nil {
+		follower.Log = e
+	}
+	return e
+}
+
+// Events implements views.RunSource.
+func (e *earlyOutcomes) Events(ctx context.Context, runID, after string) ([]runlog.Event, error) {
+	events, err := e.RunSource.Events(ctx, runID, after)
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for _, event := range events {
+		if event.ChildRun != "" {
+			e.runs[event.ChildRun] = true
+		}
+	}
+	return events, err
+}
+
+// Wait implements Plane. It starts the reads when the run is closed, and must be called only once.
+func (e *earlyOutcomes) Wait(ctx context.Context, runID string) (runlog.Header, error) {
+	h, err := e.Plane.Wait(ctx, runID)
+	if err != nil || h.Status != runlog.StatusClosed {
+		return h, err
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	runs := slices.Sorted(maps.Keys(e.runs))
+	e.reading.Go(func() {
+		// After an error, the caller of result reads the outcomes again.
+		e.read, _ = readOutcomes(context.WithoutCancel(ctx), e.Plane, e.stacks, runs, nil)
+	})
+	return h, nil
+}
+
+// result waits for the reads, and returns the outcomes by run ID. Any of them may be missing.
+func (e *earlyOutcomes) result() map[string]views.Outcome {
+	e.reading.Wait()
+	byRun := map[string]views.Outcome{}
+	for _, o := range e.read {
+		byRun[o.Header.RunID] = o
+	}
+	return byRun
+}
