@@ -18,7 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// follow shows a run until it has ended and reports how.
+// follow shows a run's progress until it has ended, and then reports its result.
 func (env *environment) follow(ctx context.Context, plane Plane, stacks []*assembly.Stack, runID string, p planned, f changeFlags, c change, events *eventFile) error {
 	going, _, _ := c.words()
 	follower, view := env.follower(plane, going+" "+subject(stacks), expectation(p.views), p.views...)
@@ -73,7 +73,7 @@ func (env *environment) follow(ctx context.Context, plane Plane, stacks []*assem
 	return err
 }
 
-// follower makes what follows a run, and the view that shows it on standard error.
+// follower creates a run's follower, and the view that shows the progress on standard error.
 func (env *environment) follower(plane Plane, title string, expect views.Expectation, plans ...plan.StackView) (*views.Follower, views.ProgressView) {
 	forecast := timeleft.New(plane.Log(), plans)
 	view := env.streams.Progress(title, expect, forecast.Estimate)
@@ -87,7 +87,7 @@ func (env *environment) follower(plane Plane, title string, expect views.Expecta
 	return &views.Follower{Log: plane.Log(), Clock: cmp.Or(can.Clock, env.clock), Every: can.FollowEvery, Renderers: renderers}, view
 }
 
-// report says how a run that was followed has ended, and returns that as an exitError. watch is nil if another command started the run.
+// report prints the result of a run, and returns it as an exitError. watch is nil if another command started the run.
 func (env *environment) report(ctx context.Context, plane Plane, root runlog.Header, outcomes []views.Outcome, view views.ProgressView, json bool, watch *stopwatch) error {
 	waited := watch.elapsed()
 	env.reports.Run = root
@@ -128,7 +128,7 @@ func (env *environment) report(ctx context.Context, plane Plane, root runlog.Hea
 	return exitOf(root.Result)
 }
 
-// unreportedFailures are the causes that no failed operation has reported: refusals, failures of the engine.
+// unreportedFailures returns the errors that no failed operation has reported, such as a rejected plan or a failure of the engine.
 func unreportedFailures(root runlog.Header, outcomes []views.Outcome, reported map[string]bool) diag.Diagnostics {
 	var list diag.Diagnostics
 	names := views.StacksOf(outcomes)
@@ -159,8 +159,7 @@ func onlyErrors(list diag.Diagnostics) diag.Diagnostics {
 	return errs
 }
 
-// watch follows a run's events while the plane waits for its end. The plane knows what the run log does not
-// say: that nothing carries the run any more.
+// watch follows a run's events while the plane waits for its end. Unlike the run log, the plane notices if the run's process has died.
 func watch(ctx context.Context, plane Plane, follower *views.Follower, runID string) (runlog.Header, error) {
 	watching, stop := context.WithCancelCause(ctx)
 	ended := make(chan struct{})
@@ -274,7 +273,7 @@ func readOutcome(ctx context.Context, plane Plane, stacks []*assembly.Stack, run
 	return o, err
 }
 
-// outputsOf are the outputs that a stack's run has left.
+// outputsOf returns the outputs of a stack after its run.
 func outputsOf(ctx context.Context, plane Plane, h runlog.Header, template []byte) (map[string]any, error) {
 	if reports := plane.Capabilities().Reports; reports != nil {
 		return reports.Outputs(ctx, h.RunID)
@@ -304,7 +303,7 @@ func templateOf(stacks []*assembly.Stack, ref runlog.StackRef) []byte {
 	return nil
 }
 
-// isStack: an environment-agnostic stack goes wherever the plane sends it.
+// isStack reports whether ref refers to s. An environment-agnostic stack matches any account and region.
 func isStack(s *assembly.Stack, ref runlog.StackRef) bool {
 	return s.Name == ref.Name && (s.Region == "" || s.Region == ref.Region) && (s.Account == "" || s.Account == ref.Account)
 }

@@ -62,9 +62,9 @@ type Plane struct {
 	Start Starter
 	// Protocol is the descriptor.Protocol of the control plane.
 	Protocol int
-	// StartRollout starts executions of the rollout state machine; nil where the control plane has none.
+	// StartRollout starts executions of the rollout state machine. It is nil if the control plane has none.
 	StartRollout Starter
-	// Sealer seals the values of NoEcho parameters with the control plane's vault key; nil where it has none.
+	// Sealer encrypts the values of NoEcho parameters with the control plane's vault key. It is nil if there is no such key.
 	Sealer secret.Sealer
 	Clock  clock.Clock
 	// Images builds the container images of assets. Without it, only images that were uploaded before can be deployed.
