@@ -11,12 +11,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 )
 
-// newCallers is the policy of those who deploy through this control plane. The stack attaches it to nobody: who
-// deploys is not its business.
-func newCallers(s settings, kept stores, m machines) {
+// newCallers adds the managed policy for principals that deploy through this control plane. The stack does not attach it, because the
+// administrator decides who may deploy.
+func newCallers(s settings, storage stores, m machines) {
 	scope := controlplane.CallerScope{
 		Plane: *s.prefix, Partition: *awscdk.Aws_PARTITION(), Region: *awscdk.Aws_REGION(), Account: *awscdk.Aws_ACCOUNT_ID(),
-		StateMachine: *m.run.AttrArn(), Table: *kept.table.Ref(), UploadsBucket: *kept.uploads.Ref(), VaultKey: *kept.vault.AttrArn(),
+		StateMachine: *m.run.AttrArn(), Table: *storage.table.Ref(), UploadsBucket: *storage.uploads.Ref(), VaultKey: *storage.vault.AttrArn(),
 		UploadsKey: *s.uploadsKey, TableKey: *s.tableKey, RolloutStateMachine: *m.rollout.AttrArn(),
 	}
 	var statements []any
@@ -42,11 +42,11 @@ func newCallers(s settings, kept stores, m machines) {
 	})
 }
 
-// plain is a statement as the template has it.
+// plain converts a statement to the JSON object that goes into the template.
 func plain(s iampolicy.Statement) map[string]any {
 	b, err := json.Marshal(s)
 	if err != nil {
-		panic(err) // it is made of texts
+		panic(err) // a statement contains only strings
 	}
 	var m map[string]any
 	if err := json.Unmarshal(b, &m); err != nil {

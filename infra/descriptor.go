@@ -12,18 +12,18 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 )
 
-// newDescriptor is the SSM parameter from which commands learn where the parts of this control plane are. Its
-// members are controlplane.Descriptor's.
-func newDescriptor(s settings, kept stores, fns functions, m machines) {
+// newDescriptor adds the SSM parameter that commands read to find this control plane's resources. Its JSON keys match
+// controlplane.Descriptor.
+func newDescriptor(s settings, storage stores, fns functions, m machines) {
 	awsssm.NewCfnParameter(s.stack, jsii.String("Descriptor"), &awsssm.CfnParameterProps{
 		Name: jsii.String(controlplane.DescriptorParameter(*s.prefix)), Type: jsii.String("String"),
 		Description: jsii.String("Slipway: the names and ARNs of this control plane's resources"),
 		Value: s.stack.ToJsonString(map[string]any{
 			"version": controlplane.DescriptorVersion, "release": cmp.Or(release, version.Read().Release()),
-			"stateMachineArn": m.run.AttrArn(), "table": kept.table.Ref(), "uploadsBucket": kept.uploads.Ref(),
+			"stateMachineArn": m.run.AttrArn(), "table": storage.table.Ref(), "uploadsBucket": storage.uploads.Ref(),
 			"region": awscdk.Aws_REGION(), "account": awscdk.Aws_ACCOUNT_ID(),
 			"stateBucket": s.stateBucket, "stateBucketRegion": s.stateBucketRegion,
-			"vaultKey": kept.vault.AttrArn(), "janitor": fns.janitor.AttrArn(), "rolloutStateMachineArn": m.rollout.AttrArn(),
+			"vaultKey": storage.vault.AttrArn(), "janitor": fns.janitor.AttrArn(), "rolloutStateMachineArn": m.rollout.AttrArn(),
 			"assetStorage": s.assetStorage, "protocol": descriptor.Protocol,
 			"accountConcurrency": s.accountConcurrency, "concurrencyLimit": s.limit,
 		}, nil),

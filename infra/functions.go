@@ -28,12 +28,12 @@ type function struct {
 
 type functions struct{ planner, provisioner, publisher, janitor, trigger, rollout function }
 
-// all are the functions in the order of the dashboard.
+// all returns the functions in the order in which the dashboard shows them.
 func (f functions) all() []function {
 	return []function{f.planner, f.provisioner, f.publisher, f.janitor, f.trigger, f.rollout}
 }
 
-// archives are the files of the functions' code, by the function's name.
+// archives maps each function's name to the path of its zip file.
 type archives map[string]string
 
 var functionNames = []string{"planner", "provisioner", "publisher", "janitor", "trigger", "rollout"}
@@ -55,59 +55,59 @@ func findArchives(dir string) (archives, error) {
 	return found, nil
 }
 
-// size is what a function is given.
-type size struct {
+// functionSpec has a function's names and resource limits.
+type functionSpec struct {
 	id, name, description string
-	memory                float64 // MB; 1,769 is one whole processor (https://docs.aws.amazon.com/lambda/latest/dg/configuration-memory.html)
-	timeout               float64 // seconds; 900 is the longest that Lambda has
-	disk                  float64 // MB for temporary files; 0 is the 512 that every function has
+	memory                float64 // MB; 1,769 equals one vCPU (https://docs.aws.amazon.com/lambda/latest/dg/configuration-memory.html)
+	timeout               float64 // seconds; Lambda's maximum is 900
+	disk                  float64 // MB of ephemeral storage; 0 means the default of 512
 }
 
-func newFunctions(s settings, kept stores, undelivered awssqs.CfnQueue, found archives) functions {
+func newFunctions(s settings, storage stores, undelivered awssqs.CfnQueue, found archives) functions {
 	recovery := []statement{
-		journal(kept, keepJournal), vault(kept, "kms:GenerateDataKey", "kms:Decrypt"), s.describeRuns(), wake(), forgetRuns(kept),
-		// Who settles a dead run goes on with what its provisioners have begun. The planner does so when it meets a
-		// dead run's lock, the janitor when it is told.
-		cloudControl(), s.executionRolesMay(), s.notify(),
+		runLogAccess(storage, manageRunLog), vault(storage, "kms:GenerateDataKey", "kms:Decrypt"), s.describeRuns(), wake(), deleteRuns(storage),
+		// Recovery finishes the operations that an interrupted run has started. The planner recovers a run when it finds the run's lock,
+		// and the janitor when it is notified of the interruption.
+		cloudControl(), s.assumeExecutionRoles(), s.notify(),
 	}
 	withAll := func(more ...statement) []statement { return append(recovery[:len(recovery):len(recovery)], more...) }
 	fns := functions{
-		planner: newFunction(s, kept, found, size{
+		planner: newFunction(s, storage, found, functionSpec{
 			"Planner", "planner", "Admits uploads, and opens, schedules and closes runs", 1769,
-			// It may plan a deployment of thousands of resources, or settle a dead run for four minutes.
+			// It may plan a deployment of thousands of resources, or spend four minutes recovering an interrupted run.
 			600, 0,
 		}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:Decrypt", "kms:GenerateDataKey")},
-			withAll(slices.Concat(planFacts(), findAssetStorage(), listRuns(kept, dynamo.OpenIndex, dynamo.RunsIndex))...)...),
-		provisioner: newFunction(s, kept, found, size{
+			withAll(slices.Concat(planFacts(), findAssetStorage(), listRuns(storage, dynamo.OpenIndex, dynamo.RunsIndex))...)...),
+		provisioner: newFunction(s, storage, found, functionSpec{
 			"Provisioner", "provisioner", "Performs one operation on one resource", 512,
-			// A wave's slice is five minutes at most, and no call outlives it by more than half a minute.
+			// A wave works for at most five minutes, and no call runs more than 30 seconds past that.
 			360, 0,
 		}, []condition{s.stateKeyUse(), s.tableKeyUse()},
-			// A secret attribute, such as the secret of an access key, goes into the run's vault, and its digest into the journal.
-			vault(kept, "kms:GenerateDataKey", "kms:Decrypt"),
-			journal(kept, writeJournal), cloudControl(), s.executionRolesMay()),
-		publisher: newFunction(s, kept, found, size{
+			// A secret attribute, such as the secret of an access key, goes into the run's vault, and its digest into the run log.
+			vault(storage, "kms:GenerateDataKey", "kms:Decrypt"),
+			runLogAccess(storage, writeRunLog), cloudControl(), s.assumeExecutionRoles()),
+		publisher: newFunction(s, storage, found, functionSpec{
 			"Publisher", "publisher", "Publishes one asset", 1024,
-			// An asset may have gigabytes, and is put together on the disk: 10,240 is the most that Lambda has.
-			longest, 10_240,
+			// An asset can be gigabytes in size, and is assembled on disk. Lambda's maximum is 10,240 MB.
+			maxTimeout, 10_240,
 		}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:Decrypt")},
 			append([]statement{
-				journal(kept, writeJournal),
-				s.executionRolesMay(),
+				runLogAccess(storage, writeRunLog),
+				s.assumeExecutionRoles(),
 			}, append(assetBuckets(), imageRepositories()...)...)...),
-		janitor: newFunction(s, kept, found, size{
+		janitor: newFunction(s, storage, found, functionSpec{
 			"Janitor", "janitor", "Recovers runs whose execution was interrupted", 1769,
-			// Twenty operations at a time, each for four minutes.
-			longest, 0,
+			// It recovers twenty operations at a time, and each may take four minutes.
+			maxTimeout, 0,
 		}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:GenerateDataKey")},
-			withAll(append(listRuns(kept, dynamo.OpenIndex, dynamo.RunsIndex), s.startRuns(), tellFailure(undelivered))...)...),
-		trigger: newFunction(s, kept, found, size{
+			withAll(append(listRuns(storage, dynamo.OpenIndex, dynamo.RunsIndex), s.startRuns(), sendDeadLetters(undelivered))...)...),
+		trigger: newFunction(s, storage, found, functionSpec{
 			"Trigger", "trigger", "Starts a deployment for each assembly that is uploaded to an inbox", 256,
 			// It makes three calls, and is invoked again if they fail.
 			60, 0,
 		}, []condition{s.stateKeyUse(), s.uploadsKeyUse("kms:Decrypt")},
-			s.startRuns(), tellFailure(undelivered)),
-		rollout: newRolloutFunction(s, kept, undelivered, found),
+			s.startRuns(), sendDeadLetters(undelivered)),
+		rollout: newRolloutFunction(s, storage, undelivered, found),
 	}
 	// An upgrade replaces the functions one by one, while runs are open. A function that reads what another one writes is replaced first:
 	// the janitor must know the planner's execution names, and the planner those of the rollout function. The planner needs the
@@ -119,19 +119,20 @@ func newFunctions(s settings, kept stores, undelivered awssqs.CfnQueue, found ar
 	return fns
 }
 
-// longest is the longest that Lambda lets an invocation run, in seconds.
-const longest = 900
+// maxTimeout is Lambda's maximum timeout in seconds.
+const maxTimeout = 900
 
-// newFunction is a function with its role and its log. The table of stored files gives the role its access to the buckets.
+// newFunction adds a function, its role and its log group. Package layout defines the role's access to the buckets.
 //
-// No concurrency is reserved: it would be taken from the account's, which may be small, and a wave's own width bounds what runs at once.
-func newFunction(s settings, kept stores, found archives, of size, under []condition, may ...statement) function {
+// The function has no reserved concurrency, which would reduce the account's quota, and that quota may be small. Each wave already limits
+// its parallel invocations.
+func newFunction(s settings, storage stores, found archives, of functionSpec, under []condition, may ...statement) function {
 	log := newLogGroup(s, of.id+"Log", "/aws/lambda/"+*s.name(of.name))
 	may = slices.Concat([]statement{
-		// The log group is there; a function that is deleted last must not make it again.
+		// logs:CreateLogGroup is left out, so that a function can't recreate its log group while the stack is being deleted.
 		{Sid: "Log", Action: []string{"logs:CreateLogStream", "logs:PutLogEvents"}, Resource: []any{log.AttrArn()}},
 		tracing(),
-	}, s.stateAccess(layout.Role(of.name)), uploadsAccess(kept, layout.Role(of.name)), s.selfProtection(), may)
+	}, s.stateAccess(layout.Role(of.name)), uploadsAccess(storage, layout.Role(of.name)), s.selfProtection(), may)
 	role := newRole(s, of.id+"Role", lambdaService, "Slipway: "+of.description, may...)
 	add(role, append(under, s.networkUse(of.name))...)
 	code := awss3assets.NewAsset(s.stack, jsii.String(of.id+"Code"), &awss3assets.AssetProps{Path: jsii.String(found[of.name])})
@@ -145,15 +146,15 @@ func newFunction(s settings, kept stores, found archives, of size, under []condi
 			controlplane.EventBusVariable:           s.eventBus,
 			controlplane.StateBucketVariable:        s.stateBucket,
 			controlplane.StateBucketRegionVariable:  s.stateBucketRegion,
-			controlplane.UploadsBucketVariable:      kept.uploads.Ref(),
-			controlplane.TableNameVariable:          kept.table.Ref(),
+			controlplane.UploadsBucketVariable:      storage.uploads.Ref(),
+			controlplane.TableNameVariable:          storage.table.Ref(),
 			controlplane.RunStateMachineVariable:    s.runMachineARN(),
 			controlplane.JournalDaysVariable:        s.journalDays,
 			controlplane.StateFormatVariable:        s.stateFormat,
 			controlplane.AssetStorageVariable:       s.assetStorage,
 			controlplane.AccountConcurrencyVariable: s.accountConcurrency,
 			controlplane.ConcurrencyLimitVariable:   s.limit,
-			controlplane.VaultKeyVariable:           kept.vault.AttrArn(),
+			controlplane.VaultKeyVariable:           storage.vault.AttrArn(),
 		}},
 		LoggingConfig: &awslambda.CfnFunction_LoggingConfigProperty{LogGroup: log.Ref(), LogFormat: jsii.String("JSON")},
 		TracingConfig: &awslambda.CfnFunction_TracingConfigProperty{Mode: jsii.String("Active")},
@@ -168,8 +169,7 @@ func newFunction(s settings, kept stores, found archives, of size, under []condi
 	return function{CfnFunction: fn, id: of.id, role: role}
 }
 
-// newFailureTarget sends what a function was told asynchronously, and has not come through after all retries, to the
-// queue of what could not be delivered.
+// newFailureTarget sends a function's asynchronous invocations to the dead-letter queue once all retries have failed.
 func newFailureTarget(s settings, fn function, queue *string, age float64) {
 	awslambda.NewCfnEventInvokeConfig(s.stack, jsii.String(fn.id+"Invocations"), &awslambda.CfnEventInvokeConfigProps{
 		FunctionName: fn.Ref(), Qualifier: jsii.String("$LATEST"),
@@ -180,16 +180,16 @@ func newFailureTarget(s settings, fn function, queue *string, age float64) {
 	})
 }
 
-// newLogGroup is a log that goes with the stack and forgets after the chosen time.
+// newLogGroup adds a log group with the configured retention. It is deleted with the stack.
 func newLogGroup(s settings, id, name string) awslogs.CfnLogGroup {
 	return awslogs.NewCfnLogGroup(s.stack, jsii.String(id), &awslogs.CfnLogGroupProps{
 		LogGroupName: jsii.String(name), RetentionInDays: s.logRetention,
 	})
 }
 
-// networkUse lets Lambda make the network interfaces of a function in a VPC. Lambda asks for these actions on all
-// resources (https://docs.aws.amazon.com/lambda/latest/dg/configuration-vpc.html#configuration-vpc-permissions); the
-// function's own code is denied them, as that page advises.
+// networkUse lets Lambda create the network interfaces of a function in a VPC. Lambda requires these actions on all resources
+// (https://docs.aws.amazon.com/lambda/latest/dg/configuration-vpc.html#configuration-vpc-permissions). As that page advises, they are
+// denied to the function's own code.
 func (s settings) networkUse(name string) condition {
 	actions := []string{
 		"ec2:CreateNetworkInterface", "ec2:DeleteNetworkInterface", "ec2:DescribeNetworkInterfaces", "ec2:DescribeSubnets",

@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/statemachine"
 )
 
-// diedDefinition turns EventBridge's notice of a dead execution into the settle machine's input. It is no part
-// of a run and so not among the definitions that the local executor shares: it calls an intrinsic function.
+// diedDefinition is the state machine that converts EventBridge's event about an interrupted execution to the input of the recovery state
+// machine. It is not shared with the local executor, because it is not part of a run and it calls an intrinsic function.
 //
 //go:embed died.asl.json
 var diedDefinition []byte
@@ -20,18 +20,18 @@ type machines struct {
 	run, settle, died, rollout awsstepfunctions.CfnStateMachine
 }
 
-// all are the machines in the order of the dashboard.
+// all returns the state machines in the order in which the dashboard shows them.
 func (m machines) all() []awsstepfunctions.CfnStateMachine {
 	return []awsstepfunctions.CfnStateMachine{m.run, m.settle, m.died, m.rollout}
 }
 
-// newMachines makes the machines from the last that is called to the first.
+// newMachines adds the state machines. Each is added before the ones that start it, because they need its ARN.
 func newMachines(s settings, fns functions) machines {
 	var m machines
 	m.settle = newMachine(s, "SettleMachine", "settle", statemachine.Settle,
 		map[string]any{statemachine.JanitorFunction: fns.janitor.AttrArn()},
 		statement{Sid: "Functions", Action: []string{"lambda:InvokeFunction"}, Resource: []any{fns.janitor.AttrArn()}})
-	startSettling := statement{Sid: "Settle", Action: []string{"states:StartExecution"}, Resource: []any{m.settle.AttrArn()}}
+	startRecovery := statement{Sid: "Settle", Action: []string{"states:StartExecution"}, Resource: []any{m.settle.AttrArn()}}
 	m.run = newMachine(s, "RunMachine", "run", statemachine.Run,
 		map[string]any{
 			statemachine.PlannerFunction: fns.planner.AttrArn(), statemachine.ProvisionerFunction: fns.provisioner.AttrArn(),
@@ -40,13 +40,13 @@ func newMachines(s settings, fns functions) machines {
 		statement{Sid: "Functions", Action: []string{"lambda:InvokeFunction"}, Resource: []any{
 			fns.planner.AttrArn(), fns.provisioner.AttrArn(), fns.publisher.AttrArn(),
 		}},
-		startSettling,
-		// The runs of a deployment's stacks, and the successor of a long run.
+		startRecovery,
+		// The state machine starts itself for each stack of a deployment, and to continue a long run in a new execution.
 		statement{Sid: "StartRuns", Action: []string{"states:StartExecution"}, Resource: []any{s.runMachineARN()}},
 		statement{Sid: "WaitForSuccessor", Action: []string{"states:DescribeExecution", "states:StopExecution"}, Resource: []any{s.runExecutionsARN()}},
 		managedRule())
 	m.rollout = newRolloutMachine(s, fns.rollout, m.run)
-	m.died = newMachine(s, "DiedMachine", "died", diedDefinition, map[string]any{statemachine.SettleStateMachine: m.settle.AttrArn()}, startSettling)
+	m.died = newMachine(s, "DiedMachine", "died", diedDefinition, map[string]any{statemachine.SettleStateMachine: m.settle.AttrArn()}, startRecovery)
 	return m
 }
 
@@ -58,8 +58,7 @@ func managedRule() statement {
 	}}
 }
 
-// newMachine is a standard state machine in the stack's partition. Its log tells of errors, without what goes in and out of
-// states.
+// newMachine adds a standard state machine for the stack's partition. It logs errors, without the input and output of states.
 func newMachine(s settings, id, name string, definition []byte, substitutions map[string]any, may ...statement) awsstepfunctions.CfnStateMachine {
 	// Names under /aws/vendedlogs/ do not count towards the size of the account's log resource policy
 	// (https://docs.aws.amazon.com/step-functions/latest/dg/bp-cwl.html).

@@ -48,11 +48,11 @@ func main() {
 	}
 }
 
-// newApp makes the app; outDir is where the assembly goes, nil for where the caller's CDK_OUTDIR says.
+// newApp creates the app, which writes its assembly to outDir. If outDir is nil, CDK_OUTDIR applies.
 func newApp(outDir *string) awscdk.App {
 	return awscdk.NewApp(&awscdk.AppProps{
 		Outdir: outDir,
-		// The template holds what is described here and nothing that CDK adds for its own statistics.
+		// This keeps the CDK's analytics metadata out of the template.
 		AnalyticsReporting: jsii.Bool(false),
 		Context: &map[string]any{
 			// SAM finds a function's archive by this metadata.
@@ -61,20 +61,19 @@ func newApp(outDir *string) awscdk.App {
 	})
 }
 
-// newControlPlane adds the stack of the control plane. The parts refer to each other in one direction: stores,
-// functions, machines, rules, watch. Only the functions must know the run state machine, which comes after
-// them; they know it by its name.
+// newControlPlane adds the control plane's stack. It adds the stores, functions, state machines, rules and monitoring in this order, and
+// each refers only to earlier ones. The exception is the run state machine, whose ARN the functions derive from its name.
 func newControlPlane(app awscdk.App, found archives) {
 	stack := awscdk.NewStack(app, jsii.String(stackName), &awscdk.StackProps{
 		Description: jsii.String("Slipway's control plane: deploys CDK apps without CloudFormation"),
-		// `slipway bootstrap --destroy` passes the protection.
+		// `slipway bootstrap --destroy` overrides the protection.
 		TerminationProtection: jsii.Bool(true),
 		Synthesizer: awscdk.NewDefaultStackSynthesizer(&awscdk.DefaultStackSynthesizerProps{
-			// The rule reads an SSM parameter of CDK's bootstrap stack, which other tools than CDK's need not have.
+			// The rule reads an SSM parameter of the CDK's bootstrap stack, which may not exist if another tool deploys the template.
 			GenerateBootstrapVersionRule: jsii.Bool(false),
 		}),
 	})
-	// CDK's validation puts a parameter's default where Fn::If leaves the property out.
+	// These findings are false: the CDK validates a parameter's default even where Fn::If omits the property.
 	for id, reason := range map[string]string{
 		"W1030": "without a boundary, a topic or a key there is no property",
 		"F3031": "without subnets there is no VPC", "E1150": "without security groups there is no VPC",
@@ -82,28 +81,28 @@ func newControlPlane(app awscdk.App, found archives) {
 		awscdk.Validations_Of(stack).Acknowledge(&awscdk.Acknowledgment{Id: jsii.String("CloudFormation-Validate::" + id), Reason: jsii.String(reason)})
 	}
 	s := settings{stack: stack, parameters: newParameters(stack)}
-	kept := newStores(s)
+	storage := newStores(s)
 	undelivered := newUndelivered(s)
-	fns := newFunctions(s, kept, undelivered, found)
+	fns := newFunctions(s, storage, undelivered, found)
 	newResponses(s, fns)
 	m := newMachines(s, fns)
-	newRules(s, kept, fns, m, undelivered)
-	newCallers(s, kept, m)
-	newWatch(s, kept, fns, m, undelivered)
-	newDescriptor(s, kept, fns, m)
-	newOutputs(s, kept, fns, m)
+	newRules(s, storage, fns, m, undelivered)
+	newCallers(s, storage, m)
+	newMonitoring(s, storage, fns, m, undelivered)
+	newDescriptor(s, storage, fns, m)
+	newOutputs(s, storage, fns, m)
 }
 
-// newOutputs tells what the command line and the administrator need to find.
-func newOutputs(s settings, kept stores, fns functions, m machines) {
+// newOutputs adds the stack outputs that the CLI and administrators need.
+func newOutputs(s settings, storage stores, fns functions, m machines) {
 	for _, o := range []struct {
 		id, description string
 		value           *string
 	}{
 		{"RunStateMachineArn", "Starts a run: its input is {\"runId\": …}", m.run.AttrArn()},
-		{"TableName", "The run log", kept.table.Ref()},
-		{"UploadsBucketName", "The bucket for uploaded assemblies (uploads/) and inboxes (inbox/)", kept.uploads.Ref()},
-		{"VaultKeyArn", "Encrypts the secrets of runs", kept.vault.AttrArn()},
+		{"TableName", "The run log", storage.table.Ref()},
+		{"UploadsBucketName", "The bucket for uploaded assemblies (uploads/) and inboxes (inbox/)", storage.uploads.Ref()},
+		{"VaultKeyArn", "Encrypts the secrets of runs", storage.vault.AttrArn()},
 		{"PlannerRoleArn", "The planner's role, which recovers the operations of interrupted runs", fns.planner.role.AttrArn()},
 		{"ProvisionerRoleArn", "The provisioner's role: needs the permissions for the resources of your stacks", fns.provisioner.role.AttrArn()},
 		{"PublisherRoleArn", "The publisher's role, which publishes the assets of stacks without an execution role", fns.publisher.role.AttrArn()},

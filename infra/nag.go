@@ -14,8 +14,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 )
 
-// check has cdk-nag hold the app against its rules for AWS solutions (https://github.com/cdklabs/cdk-nag). What it
-// finds, and is not suppressed below with its reason, is a problem of the synthesis.
+// check applies cdk-nag's AWS Solutions rules to the app (https://github.com/cdklabs/cdk-nag). A finding fails the synthesis unless it is
+// suppressed below, with a reason.
 func check(app awscdk.App) {
 	awscdk.Aspects_Of(app).Add(cdknag.NewAwsSolutionsChecks(&cdknag.NagPackProps{Verbose: jsii.Bool(true), Reports: jsii.Bool(false)}), nil)
 	stack := app.Node().FindChild(jsii.String(stackName))
@@ -30,7 +30,7 @@ func check(app awscdk.App) {
 	} {
 		suppress(stack.Node().FindChild(jsii.String(s.construct)), s.rule, s.reason)
 	}
-	// What has wildcards in it, each by its own pattern: another wildcard is found.
+	// Each accepted wildcard has its own pattern, so that cdk-nag still reports any new wildcard.
 	for _, s := range []struct {
 		pattern, reason string
 		in              []string
@@ -62,7 +62,7 @@ func check(app awscdk.App) {
 	}
 }
 
-// suppressKeys accepts the wildcards that the table of stored files gives a role in a bucket, and no others.
+// suppressKeys accepts the wildcards that package layout grants a role in a bucket, and no others.
 func suppressKeys(role constructs.IConstruct, bucket string, grants []layout.Grant) {
 	var keys []string
 	for _, grant := range grants {
@@ -78,7 +78,7 @@ func suppressKeys(role constructs.IConstruct, bucket string, grants []layout.Gra
 	}
 }
 
-// suppress lets a rule be broken, by what is of one of the patterns if there are some.
+// suppress suppresses a rule for a construct. If patterns are given, it suppresses only the findings that match one.
 func suppress(of constructs.IConstruct, rule, reason string, patterns ...string) {
 	s := &cdknag.NagPackSuppression{Id: jsii.String("AwsSolutions-" + rule), Reason: jsii.String(reason)}
 	if len(patterns) > 0 {

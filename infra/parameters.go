@@ -9,13 +9,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// settings are the stack and what was chosen for this installation.
+// settings holds the stack and its parameters.
 type settings struct {
 	stack awscdk.Stack
 	parameters
 }
 
-// parameters are the template's.
+// parameters holds the template's parameters and the conditions derived from them.
 type parameters struct {
 	stateBucket, stateBucketRegion *string
 	prefix                         *string
@@ -33,18 +33,18 @@ type parameters struct {
 	alarmTopic                     *string
 	hasAlarmTopic, tableProtection awscdk.CfnCondition
 
-	// eventBus is the name of the bus that is told of runs, or empty.
+	// eventBus is the name of the EventBridge bus that receives events about runs, or empty.
 	eventBus *string
-	// executionRoles is the pattern of the names of roles that the functions may assume, paths included.
+	// executionRoles is the name pattern, including the path, of the roles that the functions may assume.
 	executionRoles *string
-	// Keys of the team's own, where there are some.
+	// These are the optional customer managed KMS keys.
 	stateKey, tableKey, uploadsKey          *string
 	hasStateKey, hasTableKey, hasUploadsKey awscdk.CfnCondition
 	subnets, securityGroups                 *[]*string
 	inVPC                                   awscdk.CfnCondition
 }
 
-// logRetentions are the periods that CloudWatch Logs knows, in days
+// logRetentions are the retention periods that CloudWatch Logs accepts, in days
 // (https://docs.aws.amazon.com/AmazonCloudWatchLogs/latest/APIReference/API_PutRetentionPolicy.html).
 var logRetentions = []string{"1", "3", "5", "7", "14", "30", "60", "90", "120", "150", "180", "365", "400", "545", "731", "1096", "1827", "2192", "2557", "2922", "3288", "3653"}
 
@@ -65,7 +65,7 @@ func newParameters(scope constructs.Construct) parameters {
 	p.stateBucket = text("StateBucketName", "The bucket that holds the state of your stacks. It must exist: this stack only refers to it.",
 		"^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$", nil)
 	p.stateBucketRegion = text("StateBucketRegion", "The state bucket's region, if it differs from this stack's.", "^[a-z0-9-]*$", "")
-	// The longest name that is made of it is an alarm's; a state machine's may have 80 characters.
+	// The prefix is short because other names contain it. Alarms get the longest names, and state machines allow 80 characters.
 	p.prefix = text("NamePrefix", "The prefix for the names of functions, state machines and log groups. Each control plane in a region needs its own.",
 		"^[a-z][a-z0-9-]{0,30}$", "slipway")
 	p.boundary = text("PermissionsBoundaryArn", "The permissions boundary for every role (optional).",
@@ -119,7 +119,7 @@ func newParameters(scope constructs.Construct) parameters {
 	return p
 }
 
-// name is a name under the installation's prefix.
+// name returns a resource name that starts with the installation's prefix.
 func (p parameters) name(suffix string) *string { return jsii.String(*p.prefix + "-" + suffix) }
 
 // arn is the ARN of a resource of this account and region.
@@ -130,14 +130,13 @@ func arn(service, resource string) string {
 // bucketARN is the ARN of a bucket, or of objects: "bucket/prefix/*".
 func bucketARN(path string) string { return "arn:" + *awscdk.Aws_PARTITION() + ":s3:::" + path }
 
-// runMachineARN is the ARN of the run state machine by its name. Its functions and its own role need it before
-// it exists.
+// runMachineARN builds the run state machine's ARN from its name. The functions and its own role need the ARN before it exists.
 func (p parameters) runMachineARN() string { return arn("states", "stateMachine:"+*p.name("run")) }
 
-// runExecutionsARN is all executions of the run state machine.
+// runExecutionsARN returns the ARN pattern that matches all executions of the run state machine.
 func (p parameters) runExecutionsARN() string { return arn("states", "execution:"+*p.name("run")+":*") }
 
-// when is a value under a condition, and no property without it.
+// when returns an Fn::If that yields value if the condition is true, and AWS::NoValue otherwise.
 func when(c awscdk.CfnCondition, value any) awscdk.IResolvable {
 	return awscdk.Fn_ConditionIf(c.LogicalId(), value, awscdk.Aws_NO_VALUE())
 }

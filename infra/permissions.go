@@ -45,25 +45,24 @@ func policy(statements ...statement) map[string]any {
 	return map[string]any{"Version": "2012-10-17", "Statement": out}
 }
 
-// condition are statements that a role has in some installations only, in a policy of their own.
+// condition is an inline policy that a role has only if a template condition is true.
 type condition struct {
 	when       awscdk.CfnCondition
 	name       string
 	statements []statement
 }
 
-// newRole is a role that one service may assume. Its policy is inline: the role and what it may do come and go
-// together.
+// newRole adds a role that one service may assume. Its policy is inline, so that both are created and deleted together.
 func newRole(s settings, id, service, description string, statements ...statement) awsiam.CfnRole {
 	assume := statement{Sid: "Assume", Principal: map[string]any{"Service": service}, Action: []string{"sts:AssumeRole"}}
 	if service != lambdaService {
-		// For the resources of this account only. Lambda tells nothing of the function for which it assumes a role.
+		// The service may assume the role only for this account's resources. Lambda does not supply this condition key.
 		assume.Condition = map[string]any{"StringEquals": map[string]any{"aws:SourceAccount": awscdk.Aws_ACCOUNT_ID()}}
 	}
 	return newRoleFor(s, id, assume, description, statements...)
 }
 
-// newRoleFor is a role that those may assume who are named in a statement of its trust policy.
+// newRoleFor adds a role whose trust policy is the statement assume.
 func newRoleFor(s settings, id string, assume statement, description string, statements ...statement) awsiam.CfnRole {
 	return awsiam.NewCfnRole(s.stack, jsii.String(id), &awsiam.CfnRoleProps{
 		Description: jsii.String(description), AssumeRolePolicyDocument: policy(assume), Path: s.rolePath,
@@ -72,8 +71,8 @@ func newRoleFor(s settings, id string, assume statement, description string, sta
 	})
 }
 
-// add gives a role what it needs in some installations only. It is an override, because cdk-nag reads no policies in
-// the midst of which one is chosen.
+// add gives a role conditional inline policies. It uses a property override, because cdk-nag can't read a list of policies that contains an
+// Fn::If.
 func add(role awsiam.CfnRole, under ...condition) {
 	for i, c := range under {
 		role.AddPropertyOverride(jsii.String("Policies."+strconv.Itoa(i+1)), when(c.when, map[string]any{
@@ -84,7 +83,7 @@ func add(role awsiam.CfnRole, under ...condition) {
 
 const lambdaService = "lambda.amazonaws.com"
 
-// bucketAccess returns the statements for what the table of stored files allows a role in one bucket.
+// bucketAccess returns the statements for the access that package layout grants a role in one bucket.
 func bucketAccess(role layout.Role, bucket layout.Bucket, sid, arn string) []statement {
 	var statements []statement
 	for i, grant := range bucket.Grants(role) {
@@ -94,7 +93,8 @@ func bucketAccess(role layout.Role, bucket layout.Bucket, sid, arn string) []sta
 		}
 		statements = append(statements, s)
 	}
-	// A writer reads the bucket's default encryption if a policy demands the encryption header. A response's URL has no such header.
+	// A writer reads the bucket's default encryption if a policy demands the encryption header. The presigned URL for a custom resource's
+	// response has no such header.
 	if role != layout.Responses && slices.ContainsFunc(bucket.Grants(role), func(g layout.Grant) bool { return g.Actions&layout.Write != 0 }) {
 		statements = append(statements, statement{Sid: sid + "Encryption", Action: []string{readEncryption}, Resource: []any{arn}})
 	}
@@ -123,56 +123,54 @@ func (s settings) stateAccess(role layout.Role) []statement {
 	return bucketAccess(role, layout.StateBucket, "State", bucketARN(*s.stateBucket))
 }
 
-func uploadsAccess(kept stores, role layout.Role) []statement {
-	return bucketAccess(role, layout.UploadsBucket, "Uploads", *kept.uploads.AttrArn())
+func uploadsAccess(storage stores, role layout.Role) []statement {
+	return bucketAccess(role, layout.UploadsBucket, "Uploads", *storage.uploads.AttrArn())
 }
 
 var (
 	// A transaction needs the permission for each of its parts.
-	writeJournal = []string{"dynamodb:GetItem", "dynamodb:PutItem", "dynamodb:ConditionCheckItem"}
-	keepJournal  = append([]string{"dynamodb:Query", "dynamodb:UpdateItem"}, writeJournal...)
+	writeRunLog  = []string{"dynamodb:GetItem", "dynamodb:PutItem", "dynamodb:ConditionCheckItem"}
+	manageRunLog = append([]string{"dynamodb:Query", "dynamodb:UpdateItem"}, writeRunLog...)
 )
 
-func journal(kept stores, actions []string) statement {
-	return statement{Sid: "Journal", Action: actions, Resource: []any{kept.table.AttrArn()}}
+func runLogAccess(storage stores, actions []string) statement {
+	return statement{Sid: "Journal", Action: actions, Resource: []any{storage.table.AttrArn()}}
 }
 
-// listRuns lets a function find runs: the indexes tell which there are, the
-// headers are in the table.
-func listRuns(kept stores, indexes ...string) []statement {
+// listRuns lets a function query the indexes for runs, and read the runs' headers from the table.
+func listRuns(storage stores, indexes ...string) []statement {
 	var resources []any
 	for _, name := range indexes {
-		resources = append(resources, *kept.table.AttrArn()+"/index/"+name)
+		resources = append(resources, *storage.table.AttrArn()+"/index/"+name)
 	}
 	return []statement{
 		{Sid: "ListRuns", Action: []string{"dynamodb:Query"}, Resource: resources},
-		{Sid: "ReadRuns", Action: []string{"dynamodb:BatchGetItem"}, Resource: []any{kept.table.AttrArn()}},
+		{Sid: "ReadRuns", Action: []string{"dynamodb:BatchGetItem"}, Resource: []any{storage.table.AttrArn()}},
 	}
 }
 
-func vault(kept stores, actions ...string) statement {
-	return statement{Sid: "Vault", Action: actions, Resource: []any{kept.vault.AttrArn()}}
+func vault(storage stores, actions ...string) statement {
+	return statement{Sid: "Vault", Action: actions, Resource: []any{storage.vault.AttrArn()}}
 }
 
-// describeRuns lets a function ask whether the execution of a run is still going on.
+// describeRuns lets a function check whether a run's execution is still running.
 func (s settings) describeRuns() statement {
 	return statement{Sid: "DescribeRuns", Action: []string{"states:DescribeExecution"}, Resource: []any{s.runExecutionsARN()}}
 }
 
-// wake lets a function end the wait of an execution. It supports no resource: the token is what allows.
+// wake lets a function resume a waiting execution. The action has no resource-level permissions; the task token authorizes the call.
 func wake() statement {
 	return statement{Sid: "Wake", Action: []string{"states:SendTaskSuccess"}, Resource: []any{"*"}}
 }
 
-// notify lets a function tell the chosen bus of runs.
+// notify lets a function send events about runs to the configured bus.
 func (s settings) notify() statement {
 	return statement{Sid: "Notify", Action: []string{"events:PutEvents"}, Resource: []any{arn("events", "event-bus/"+*s.eventBus)}}
 }
 
-// cloudControl lets a function call Cloud Control. The resources are all because none of these actions supports
-// anything narrower (https://docs.aws.amazon.com/service-authorization/latest/reference/list_awscloudformation.html:
-// their "Resource types" are empty). Alone it changes nothing: Cloud Control works with its caller's permissions, and
-// these roles have none for the resources of a stack.
+// cloudControl lets a function call Cloud Control. None of these actions supports resource-level permissions
+// (https://docs.aws.amazon.com/service-authorization/latest/reference/list_awscloudformation.html: their "Resource types" are empty). The
+// statement alone allows no change: Cloud Control uses its caller's permissions, and these roles have none for a stack's resources.
 func cloudControl() statement {
 	return statement{Sid: "CloudControl", Resource: []any{"*"}, Action: []string{
 		"cloudformation:CreateResource", "cloudformation:UpdateResource", "cloudformation:DeleteResource",
@@ -180,10 +178,9 @@ func cloudControl() statement {
 	}}
 }
 
-// executionRolesMay lets a function work on a stack under the role that the server's policy has chosen for it, in any
-// account, with the tags that tell of stack and run. Which role that is the policy says; here is only how it may be
-// called. The role's own trust policy must agree.
-func (s settings) executionRolesMay() statement {
+// assumeExecutionRoles lets a function assume a stack's execution role in any account, with session tags that identify the stack and the
+// run. The admission policy chooses the role, and this statement only restricts its name. The role's trust policy must also allow the call.
+func (s settings) assumeExecutionRoles() statement {
 	return statement{Sid: "ExecutionRoles", Action: []string{"sts:AssumeRole", "sts:TagSession", "sts:SetSourceIdentity"}, Resource: []any{
 		"arn:" + *awscdk.Aws_PARTITION() + ":iam::*:role/" + *s.executionRoles,
 	}}
@@ -194,12 +191,12 @@ func (s settings) startRuns() statement {
 	return statement{Sid: "StartRuns", Action: []string{"states:StartExecution"}, Resource: []any{s.runMachineARN()}}
 }
 
-// tellFailure lets Lambda put into the queue what a function was told and could not do.
-func tellFailure(undelivered awssqs.CfnQueue) statement {
+// sendDeadLetters lets Lambda send a function's failed asynchronous invocations to the dead-letter queue.
+func sendDeadLetters(undelivered awssqs.CfnQueue) statement {
 	return statement{Sid: "TellFailure", Action: []string{"sqs:SendMessage"}, Resource: []any{undelivered.AttrArn()}}
 }
 
-// keyUse lets a role use a key of the team's own, by way of one service only.
+// keyUse lets a role use a customer managed key, but only through one service.
 func keyUse(when awscdk.CfnCondition, name string, key *string, service string, actions ...string) condition {
 	return condition{when: when, name: name, statements: []statement{{
 		Sid: "Key", Action: actions, Resource: []any{key},
@@ -207,13 +204,13 @@ func keyUse(when awscdk.CfnCondition, name string, key *string, service string, 
 	}}}
 }
 
-// stateKeyUse lets a role read and write a state bucket under a key of the team's own.
+// stateKeyUse lets a role read and write a state bucket that is encrypted with a customer managed key.
 func (s settings) stateKeyUse() condition {
 	return keyUse(s.hasStateKey, "state-key", s.stateKey, "s3", "kms:Decrypt", "kms:GenerateDataKey")
 }
 
-// tableKeyUse lets a role use a table under a key of the team's own: DynamoDB asks for these on behalf of whoever uses
-// it (https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/encryption.usagenotes.html).
+// tableKeyUse lets a role use a table that is encrypted with a customer managed key. DynamoDB calls these actions on the caller's behalf
+// (https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/encryption.usagenotes.html).
 func (s settings) tableKeyUse() condition {
 	return keyUse(s.hasTableKey, "table-key", s.tableKey, "dynamodb",
 		"kms:Decrypt", "kms:DescribeKey", "kms:Encrypt", "kms:GenerateDataKey", "kms:ReEncryptFrom", "kms:ReEncryptTo")
@@ -223,8 +220,8 @@ func (s settings) uploadsKeyUse(actions ...string) condition {
 	return keyUse(s.hasUploadsKey, "uploads-key", s.uploadsKey, "s3", actions...)
 }
 
-// planFacts lets the planner read what templates ask for: availability zones, which support no narrower resource, and
-// the public parameters of AWS and of CDK's bootstrap stack. Other parameters are the stack's own.
+// planFacts lets the planner read values that templates refer to: availability zones (which have no resource-level permissions), AWS's
+// public SSM parameters and those of the CDK's bootstrap stack. Other parameters need the stack's own permissions.
 func planFacts() []statement {
 	public := "arn:" + *awscdk.Aws_PARTITION() + ":ssm:*::parameter/aws/service/*"
 	bootstrap := "arn:" + *awscdk.Aws_PARTITION() + ":ssm:*:" + *awscdk.Aws_ACCOUNT_ID() + ":parameter/cdk-bootstrap/*"
@@ -266,8 +263,8 @@ func assetBuckets() []statement {
 	}
 }
 
-// imageRepositories lets the publisher push to the image repositories of this account: what the CDK's bootstrap
-// gives its own role for publishing images. ECR has no resource for the password
+// imageRepositories lets the publisher push to this account's image repositories, like the CDK's image publishing role.
+// GetAuthorizationToken has no resource-level permissions
 // (https://docs.aws.amazon.com/service-authorization/latest/reference/list_amazonelasticcontainerregistry.html).
 func imageRepositories() []statement {
 	return []statement{
@@ -284,8 +281,7 @@ func tracing() statement {
 	return statement{Sid: "Tracing", Action: []string{"xray:PutTraceSegments", "xray:PutTelemetryRecords"}, Resource: []any{"*"}}
 }
 
-// machineObservation lets a state machine write its traces and set up the delivery of its log, as Step Functions
-// asks for; neither service supports a narrower resource
+// machineObservation lets a state machine write traces and set up log delivery. Step Functions requires these actions on all resources
 // (https://docs.aws.amazon.com/step-functions/latest/dg/cw-logs.html, .../xray-iam.html).
 func machineObservation() []statement {
 	return []statement{

@@ -8,10 +8,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 )
 
-// newResponses is the role whose sessions sign the URLs under which the handlers of custom resources answer. Whoever has
-// such a URL has this role's rights to the one object that it names, for as long as the session lasts. The functions need
-// no permission to assume it: its trust policy names them, and they are of the same account
-// (https://docs.aws.amazon.com/STS/latest/APIReference/API_AssumeRole.html).
+// newResponses adds the role that presigns the response URLs of custom resources. Such a URL grants this role's access to one object until
+// the role session expires. The functions need no permission to assume the role, because its trust policy names them and they are in the
+// same account (https://docs.aws.amazon.com/STS/latest/APIReference/API_AssumeRole.html).
 func newResponses(s settings, fns functions) awsiam.CfnRole {
 	callers := []function{fns.planner, fns.provisioner, fns.janitor}
 	var trusted []any

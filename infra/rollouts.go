@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/statemachine"
 )
 
-// The function knows the machine of rollouts by its name, as the others know that of runs.
+// rolloutMachineARN builds the rollout state machine's ARN from its name. The rollout function needs the ARN before the machine exists.
 func (p parameters) rolloutMachineARN() string {
 	return arn("states", "stateMachine:"+*p.name("rollout"))
 }
@@ -19,16 +19,18 @@ func (p parameters) rolloutExecutionsARN() string {
 	return arn("states", "execution:"+*p.name("rollout")+":*")
 }
 
-// newRolloutFunction is the function of rollouts. It asks for runs and reads records; it can change no stack, nor the policy.
-func newRolloutFunction(s settings, kept stores, undelivered awssqs.CfnQueue, found archives) function {
-	fn := newFunction(s, kept, found, size{
-		// The process for drivers may take most of a gigabyte before it is ended. A turn begins calls of five minutes for three minutes.
-		"Rollout", "rollout", "Admits rollouts and decisions, and advances rollouts by replay", 1769, longest, 0,
+// newRolloutFunction adds the function that advances rollouts. It requests runs and reads state, but it can't change a stack or the
+// admission policy.
+func newRolloutFunction(s settings, storage stores, undelivered awssqs.CfnQueue, found archives) function {
+	fn := newFunction(s, storage, found, functionSpec{
+		// The process that runs rollout programs may use almost 1 GB before it is killed. An invocation starts calls during its first three
+		// minutes, and each call may take five minutes.
+		"Rollout", "rollout", "Admits rollouts and decisions, and advances rollouts by replay", 1769, maxTimeout, 0,
 	}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:Decrypt", "kms:GenerateDataKey")},
-		journal(kept, []string{"dynamodb:GetItem", "dynamodb:PutItem", "dynamodb:Query"}), vault(kept, "kms:GenerateDataKey", "kms:Decrypt"),
-		s.executionRolesMay(), s.notify(), tellFailure(undelivered),
-		// Bake steps use these for a rule without roles. CloudWatch returns composite alarms only to a policy for all resources
-		// (https://docs.aws.amazon.com/AmazonCloudWatch/latest/APIReference/API_DescribeAlarms.html).
+		runLogAccess(storage, []string{"dynamodb:GetItem", "dynamodb:PutItem", "dynamodb:Query"}), vault(storage, "kms:GenerateDataKey", "kms:Decrypt"),
+		s.assumeExecutionRoles(), s.notify(), sendDeadLetters(undelivered),
+		// Bake steps use these if the admission rule has no execution roles. CloudWatch returns composite alarms only to a policy for all
+		// resources (https://docs.aws.amazon.com/AmazonCloudWatch/latest/APIReference/API_DescribeAlarms.html).
 		statement{Sid: "Alarms", Action: []string{"cloudwatch:DescribeAlarms", "cloudwatch:DescribeAlarmHistory"}, Resource: []any{"*"}},
 		statement{Sid: "Carry", Action: []string{"states:StartExecution"}, Resource: []any{s.rolloutMachineARN()}},
 		statement{Sid: "DescribeRollouts", Action: []string{"states:DescribeExecution"}, Resource: []any{s.rolloutExecutionsARN()}},
@@ -37,7 +39,7 @@ func newRolloutFunction(s settings, kept stores, undelivered awssqs.CfnQueue, fo
 	return fn
 }
 
-// newRolloutMachine is the machine that waits for the runs of a rollout, and for its own successors.
+// newRolloutMachine adds the state machine of rollouts. It waits for a rollout's runs, and for the executions that continue it.
 func newRolloutMachine(s settings, fn function, run awsstepfunctions.CfnStateMachine) awsstepfunctions.CfnStateMachine {
 	return newMachine(s, "RolloutMachine", "rollout", statemachine.Rollout,
 		map[string]any{statemachine.RolloutFunction: fn.AttrArn(), statemachine.RunStateMachine: run.AttrArn()},
@@ -47,8 +49,8 @@ func newRolloutMachine(s settings, fn function, run awsstepfunctions.CfnStateMac
 		managedRule())
 }
 
-// newRolloutRules have rollouts closed out whose execution has ended before them: at once where it was stopped, else by the schedule. One
-// that has failed is not followed by another at once, which could fail the same way without end.
+// newRolloutRules adds the rules that close a rollout whose execution ended early. A stopped execution is handled at once. A failed one
+// waits for the schedule, because an immediate new execution could fail in the same way and cause an endless loop.
 func newRolloutRules(s settings, fn function, machine awsstepfunctions.CfnStateMachine, queue *string) []awsevents.CfnRule {
 	newFailureTarget(s, fn, queue, 5*60)
 	return []awsevents.CfnRule{

@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
 )
 
-// stores are what keeps data. Each outlives the stack: deleting the stack leaves it.
+// stores holds the stateful resources. They are retained when the stack is deleted.
 type stores struct {
 	uploads awss3.CfnBucket
 	table   awsdynamodb.CfnTable
@@ -24,11 +24,11 @@ func newStores(s settings) stores {
 	return stores{uploads: newUploads(s), table: newTable(s), vault: newVault(s)}
 }
 
-// newUploads is the bucket for assemblies. Its name is generated: nobody can guess it and take it first. Old
-// versions are kept for a day only; an inbox object's version is what names its deployment.
+// newUploads adds the bucket for assemblies. It is versioned, because the version of an inbox object identifies its deployment. Old
+// versions expire after replacedUploadDays.
 func newUploads(s settings) awss3.CfnBucket {
 	bucket := awss3.NewCfnBucket(s.stack, jsii.String("Uploads"), &awss3.CfnBucketProps{
-		// A generated name is made of the stack's and the resource's, and names of buckets are everybody's.
+		// Bucket names are global. A name generated from the stack name and logical ID could collide with another account's.
 		BucketName: jsii.String(*s.prefix + "-" + *awscdk.Aws_ACCOUNT_ID() + "-" + *awscdk.Aws_REGION()),
 		BucketEncryption: &awss3.CfnBucket_BucketEncryptionProperty{
 			ServerSideEncryptionConfiguration: []any{&awss3.CfnBucket_ServerSideEncryptionRuleProperty{
@@ -36,11 +36,11 @@ func newUploads(s settings) awss3.CfnBucket {
 					SseAlgorithm:   awscdk.Token_AsString(awscdk.Fn_ConditionIf(s.hasUploadsKey.LogicalId(), "aws:kms", "AES256"), nil),
 					KmsMasterKeyId: awscdk.Token_AsString(when(s.hasUploadsKey, s.uploadsKey), nil),
 				},
-				// One data key for many objects: without it every read and write is a call of KMS.
+				// Without a bucket key, every read and write would call KMS.
 				BucketKeyEnabled: true,
 			}},
 		},
-		// What is put into the inbox is told to EventBridge, where the rule listens.
+		// The inbox rule needs the bucket's events in EventBridge.
 		NotificationConfiguration: &awss3.CfnBucket_NotificationConfigurationProperty{
 			EventBridgeConfiguration: &awss3.CfnBucket_EventBridgeConfigurationProperty{EventBridgeEnabled: true},
 		},
@@ -69,7 +69,7 @@ func newUploads(s settings) awss3.CfnBucket {
 // admitted, and may wait a week for an earlier upload's approval and another week for its own.
 const replacedUploadDays = 15
 
-// uploadsLifecycle returns the rules that expire the folders which the table of stored files marks.
+// uploadsLifecycle returns the lifecycle rules for the prefixes that package layout marks as expiring.
 func uploadsLifecycle(s settings) []any {
 	var rules []any
 	for _, prefix := range layout.UploadsBucket.ExpiringPrefixes() {
@@ -84,13 +84,13 @@ func uploadsLifecycle(s settings) []any {
 		}
 		rules = append(rules, rule)
 	}
-	// A rule cannot both expire objects after days and remove the markers that this leaves.
+	// One rule can't both set ExpirationInDays and remove expired delete markers.
 	return append(rules, &awss3.CfnBucket_RuleProperty{
 		Id: jsii.String("remove delete markers"), Status: jsii.String("Enabled"), ExpiredObjectDeleteMarker: true,
 	})
 }
 
-// newTable is the run log's table, as its store defines it.
+// newTable adds the run log's table, with the schema that package dynamo defines.
 func newTable(s settings) awsdynamodb.CfnTable {
 	defined := dynamo.Table("")
 	keys := func(elements []types.KeySchemaElement) []any {
@@ -120,7 +120,7 @@ func newTable(s settings) awsdynamodb.CfnTable {
 		AttributeDefinitions: attributes, GlobalSecondaryIndexes: indexes,
 		TimeToLiveSpecification:          &awsdynamodb.CfnTable_TimeToLiveSpecificationProperty{AttributeName: ttl.AttributeName, Enabled: aws.ToBool(ttl.Enabled)},
 		PointInTimeRecoverySpecification: &awsdynamodb.CfnTable_PointInTimeRecoverySpecificationProperty{PointInTimeRecoveryEnabled: true},
-		// Without a key of the team's own it is AWS's for DynamoDB in this account: its uses are in the account's trail.
+		// Without a customer managed key, the table uses the AWS managed key, whose use appears in the account's CloudTrail.
 		SseSpecification: &awsdynamodb.CfnTable_SSESpecificationProperty{
 			SseEnabled: true,
 			SseType:    awscdk.Token_AsString(when(s.hasTableKey, "KMS"), nil), KmsMasterKeyId: awscdk.Token_AsString(when(s.hasTableKey, s.tableKey), nil),
@@ -131,15 +131,14 @@ func newTable(s settings) awsdynamodb.CfnTable {
 	return table
 }
 
-// newVault is the key under which the secrets of runs are encrypted. A lost key loses the digests of NoEcho
-// values too: the next deploy takes each for changed.
+// newVault adds the KMS key that encrypts the secrets of runs. If the key is lost, the digests of NoEcho values can't be compared, and the
+// next deploy treats each such value as changed.
 func newVault(s settings) awskms.CfnKey {
 	key := awskms.NewCfnKey(s.stack, jsii.String("Vault"), &awskms.CfnKeyProps{
 		Description:       jsii.String("Slipway: secrets of runs"),
 		EnableKeyRotation: true,
 		KeyPolicy: policy(statement{
-			// The account decides with the policies of its roles, as in KMS's default key policy. Anything less
-			// makes a key that nobody can administer
+			// This delegates access to IAM policies, like the default key policy. Without it, nobody could administer the key
 			// (https://docs.aws.amazon.com/kms/latest/developerguide/key-policy-default.html).
 			Sid: "AccountDecides", Effect: "Allow", Action: []string{"kms:*"}, Resource: []any{"*"},
 			Principal: map[string]any{"AWS": "arn:" + *awscdk.Aws_PARTITION() + ":iam::" + *awscdk.Aws_ACCOUNT_ID() + ":root"},
@@ -152,5 +151,5 @@ func newVault(s settings) awskms.CfnKey {
 	return key
 }
 
-// retain leaves a resource where it is when its stack is deleted or it is replaced.
+// retain sets a resource's DeletionPolicy and UpdateReplacePolicy to Retain.
 func retain(r awscdk.CfnResource) { r.ApplyRemovalPolicy(awscdk.RemovalPolicy_RETAIN, nil) }

@@ -10,7 +10,7 @@ import (
 
 const daily = "rate(1 day)"
 
-// newUpkeepRules have the janitor look for drift, and delete old runs.
+// newUpkeepRules adds the schedules on which the janitor checks for drift and deletes old runs.
 func newUpkeepRules(s settings, janitor function, queue *string) []awsevents.CfnRule {
 	schedule := awscdk.NewCfnParameter(s.stack, jsii.String("DriftSchedule"), &awscdk.CfnParameterProps{
 		Type: jsii.String("String"), Default: daily, AllowedPattern: jsii.String(`^(off|rate\([1-9][0-9]* (hour|day)s?\)|cron\(.+\))$`),
@@ -30,7 +30,7 @@ func newUpkeepRules(s settings, janitor function, queue *string) []awsevents.Cfn
 	}
 }
 
-// forgetRuns lets a function delete from the run log.
-func forgetRuns(kept stores) statement {
-	return statement{Sid: "ForgetRuns", Action: []string{"dynamodb:DeleteItem"}, Resource: []any{kept.table.AttrArn()}}
+// deleteRuns lets a function delete from the run log.
+func deleteRuns(storage stores) statement {
+	return statement{Sid: "ForgetRuns", Action: []string{"dynamodb:DeleteItem"}, Resource: []any{storage.table.AttrArn()}}
 }

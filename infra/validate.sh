@@ -1,6 +1,6 @@
 #!/bin/sh
-# Has SAM, and cfn-lint in it, validate the synthesized template as samconfig.toml points to it. SAM comes from PyPI into
-# an environment of its own: its pins are not those of the emulators. No account and no credentials.
+# Validates the synthesized template that samconfig.toml names, with SAM and its cfn-lint. It needs no account or credentials.
+# SAM gets its own virtual environment, because its pinned dependencies differ from those of the emulators.
 set -eu
 
 root=$(cd "$(dirname "$0")/.." && pwd)

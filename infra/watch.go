@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 )
 
-// alarm is a sum over five minutes that must stay below a threshold.
+// alarm describes a CloudWatch alarm on a metric's statistic over five minutes.
 type alarm struct {
 	id, why           string
 	namespace, metric string
@@ -19,9 +19,9 @@ type alarm struct {
 	threshold         float64
 }
 
-// newWatch is what tells that the control plane itself is unwell: alarms and a dashboard. A deploy that fails is
-// not among the alarms: it is told to who has started it.
-func newWatch(s settings, kept stores, fns functions, m machines, undelivered awssqs.CfnQueue) {
+// newMonitoring adds the alarms and the dashboard that monitor the control plane itself. A failed deploy raises no alarm, because it is reported
+// to the caller that started it.
+func newMonitoring(s settings, storage stores, fns functions, m machines, undelivered awssqs.CfnQueue) {
 	alarms := []alarm{
 		{"SettleFailed", "An interrupted run could not be recovered. Its stack is still locked, and its state is not saved.",
 			"AWS/States", "ExecutionsFailed", "StateMachineArn", m.settle.AttrArn(), "Sum", 1},
@@ -33,7 +33,7 @@ func newWatch(s settings, kept stores, fns functions, m machines, undelivered aw
 			"AWS/SQS", "ApproximateNumberOfMessagesVisible", "QueueName", undelivered.AttrQueueName(), "Maximum", 1},
 	}
 	for _, fn := range fns.all() {
-		// One failure is repeated by whoever has invoked the function, and nothing to wake anybody for.
+		// The caller retries a failed invocation, so a single failure should not page anyone.
 		alarms = append(alarms, alarm{fn.id + "Errors", "Invocations keep failing. See the function's log.",
 			"AWS/Lambda", "Errors", "FunctionName", fn.Ref(), "Sum", 5})
 	}
@@ -54,11 +54,11 @@ func newWatch(s settings, kept stores, fns functions, m machines, undelivered aw
 		})
 		made.AddPropertyOverride(jsii.String("AlarmActions"), when(s.hasAlarmTopic, []any{s.alarmTopic}))
 	}
-	newDashboard(s, kept, fns, m, undelivered)
+	newDashboard(s, storage, fns, m, undelivered)
 }
 
-// newDashboard shows executions, invocations and what they take.
-func newDashboard(s settings, kept stores, fns functions, m machines, undelivered awssqs.CfnQueue) {
+// newDashboard adds a dashboard of executions and invocations, with their durations and the capacity that they use.
+func newDashboard(s settings, storage stores, fns functions, m machines, undelivered awssqs.CfnQueue) {
 	var widgets []any
 	graph := func(title, statistic string, metrics ...any) {
 		n := len(widgets)
@@ -69,7 +69,7 @@ func newDashboard(s settings, kept stores, fns functions, m machines, undelivere
 			},
 		})
 	}
-	// The functions' own metrics, as they write them.
+	// own selects a custom metric that the functions emit.
 	own := func(metric, dimension string, values ...string) (out []any) {
 		for _, v := range values {
 			out = append(out, []any{controlplane.MetricsNamespace, metric, controlplane.PlaneDimension, s.prefix, dimension, v})
@@ -90,7 +90,7 @@ func newDashboard(s settings, kept stores, fns functions, m machines, undelivere
 	}
 	perTable := func(metrics ...string) (out []any) {
 		for _, metric := range metrics {
-			out = append(out, []any{"AWS/DynamoDB", metric, "TableName", kept.table.Ref()})
+			out = append(out, []any{"AWS/DynamoDB", metric, "TableName", storage.table.Ref()})
 		}
 		return out
 	}

@@ -13,7 +13,7 @@ package statemachine
 
 import _ "embed"
 
-// Run is the definition of a run: open, waves, close.
+// Run is the state machine that opens a run, executes its waves of operations and closes it.
 //
 //go:embed run.asl.json
 var Run []byte
@@ -23,7 +23,7 @@ var Run []byte
 //go:embed settle.asl.json
 var Settle []byte
 
-// Rollout is the definition that carries a rollout: replay, wait, replay.
+// Rollout is the state machine of a rollout. It alternates between replaying the rollout's program and waiting.
 //
 //go:embed rollout.asl.json
 var Rollout []byte
@@ -37,6 +37,6 @@ const (
 	SettleStateMachine  = "SettleStateMachine"
 	RolloutFunction     = "RolloutFunction"
 	RunStateMachine     = "RunStateMachine"
-	// Partition is that of the ARNs in them: aws, aws-cn or aws-us-gov.
+	// Partition is the placeholder for the partition in ARNs: aws, aws-cn or aws-us-gov.
 	Partition = "Partition"
 )

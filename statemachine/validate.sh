@@ -1,6 +1,6 @@
 #!/bin/sh
 # Validates the shipped definitions with the Amazon States Language validator of npm, whose version is $1.
-# It takes the placeholder of a function or machine as it is, but wants the partition of an ARN.
+# The validator accepts placeholders for functions and state machines, but needs a real partition in an ARN.
 set -eu
 cd "$(dirname "$0")"
 filled=$(mktemp -d)

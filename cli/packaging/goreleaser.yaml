@@ -1,4 +1,4 @@
-# What `make packages` builds. It has made the control plane's assembly, the manual pages and the completions before.
+# `make packages` uses this file after it has built the control plane's assembly, the manual pages and the completions.
 version: 2
 project_name: slipway
 dist: dist/packages
@@ -44,7 +44,7 @@ nfpms:
 
 sboms:
   - artifacts: archive
-    # From what the program says of itself: nobody is asked.
+    # The SBOM comes from the binary's build information, without network requests.
     args: [$artifact, --output, spdx-json=$document]
     env: [SYFT_CHECK_FOR_APP_UPDATE=false]
 

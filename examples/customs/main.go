@@ -1,5 +1,5 @@
-// Command customs is a CDK app with the custom resources that most apps have: a bucket that is emptied before it is deleted, a
-// site that is copied into it, a call of AWS, and a resource of CDK's provider framework. The context "message" is shown by all.
+// Command customs is a CDK app with the most common custom resources: a bucket with autoDeleteObjects, a BucketDeployment, an
+// AwsCustomResource, and a resource of the CDK's provider framework. The context value "message" sets their content.
 package main
 
 import (
@@ -12,7 +12,7 @@ import (
 	"github.com/aws/jsii-runtime-go"
 )
 
-// greeter is the handler behind the provider framework: it greets in a parameter of Systems Manager.
+// greeter is the handler for the provider framework. It writes the message to an SSM parameter.
 const greeter = `
 const { SSMClient, PutParameterCommand, DeleteParameterCommand } = require('@aws-sdk/client-ssm');
 const ssm = new SSMClient({});

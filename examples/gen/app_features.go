@@ -19,7 +19,7 @@ func parameters(a *app) {
 	s.parameter("Zone", object{"Type": "AWS::EC2::AvailabilityZone::Name", "Default": "us-east-1a"})
 	s.parameter("Image", object{"Type": "AWS::EC2::Image::Id", "Default": "ami-0123456789abcdef0"})
 	s.parameter("Groups", object{"Type": "List<AWS::EC2::SecurityGroup::Id>", "Default": "sg-0123456789abcdef0,sg-0fedcba9876543210"})
-	// Of no use to a resource, as CDK writes it: its value is never looked up.
+	// The CDK adds this parameter. No resource uses it, so its value is never looked up.
 	s.parameter("BootstrapVersion", object{"Type": "AWS::SSM::Parameter::Value<String>", "Default": "/cdk-bootstrap/hnb659fds/version"})
 
 	s.parameterOf("FromText", ref("Text"))
@@ -72,7 +72,7 @@ func tagged(a *app) {
 	}
 	s.queue("Queue", object{"Tags": tags("colour", colour, "region", ref("AWS::Region"))})
 	s.topic("Topic", object{"Tags": tags("colour", colour, "queue", att("Queue", "QueueName"))})
-	// Here tags are a map.
+	// This resource type takes its tags as a map.
 	s.add("Parameter", "AWS::SSM::Parameter", object{"Type": "String", "Value": "x", "Tags": object{"colour": colour, "topic": att("Topic", "TopicName")}})
 	s.bucket("Bucket", object{"Tags": tags("colour", colour, "purpose", "to hold = anything: + - @ _ . /")})
 	s.role("Role", "lambda.amazonaws.com")

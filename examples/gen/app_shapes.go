@@ -11,13 +11,13 @@ func oneQueue(a *app) {
 		s.queue("Queue", object{"VisibilityTimeout": 60})
 	case 3: // replaced: a queue's name can't be changed
 		s.queue("Queue", object{"VisibilityTimeout": 60, "QueueName": "gen-one-queue"})
-	case 4: // renamed in the template: another resource to the engine
+	case 4: // a new logical ID, so the engine sees a different resource
 		s.queue("Inbox", object{"VisibilityTimeout": 60})
 	}
 }
 
-// chainOf makes n parameters, each holding the value of the one before. In version 2 the middle one gets a
-// name of its own, which replaces it; in version 3 the value at the head changes, and with it every value.
+// chainOf builds a chain of n parameters, each of which holds the previous one's value. Version 2 gives the middle one a custom name, which
+// replaces it. Version 3 changes the first value, and therefore all the others.
 func chainOf(n int) func(*app) {
 	return func(a *app) {
 		s := a.stack(fmt.Sprintf("Chain%d", n))
@@ -47,7 +47,7 @@ func diamond(a *app) {
 	s.parameterOf("Left", sub("left of ${Top}"))
 	right := s.queue("Right", object{"Tags": tags("topic", att("Top", "TopicName"))})
 	bottom := list{ref("Left"), att(right, "Arn")}
-	if a.since(2) { // one more between top and bottom
+	if a.since(2) { // adds a resource between the top and the bottom
 		s.parameterOf("Middle", ref("Top"))
 		bottom = append(bottom, ref("Middle"))
 	}
@@ -65,7 +65,7 @@ func lattice(a *app) {
 				s.parameterOf(id(row, column), fmt.Sprintf("seed %d", column))
 				continue
 			}
-			// Names, not values: a value made of two values would double in length with each row.
+			// Join the names, because joined values would double in length with each row.
 			s.parameterOf(id(row, column), join(" ", ref(id(row-1, column)), ref(id(row-1, column+1))))
 		}
 	}

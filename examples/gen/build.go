@@ -21,7 +21,7 @@ type (
 	list   = []any
 )
 
-// app is an assembly that is being put together.
+// app is an assembly under construction.
 type app struct {
 	// version is the version that is built; see Variant.
 	version int
@@ -52,7 +52,7 @@ func (a *app) stage(name string) *app {
 	return st.app
 }
 
-// stack is one stack that is being put together.
+// stack is a stack under construction.
 type stack struct {
 	app            *app
 	id, path, name string
@@ -83,7 +83,7 @@ func (s *stack) section(name string) object {
 	return m
 }
 
-// option changes a resource beside its properties.
+// option sets a resource attribute, such as DependsOn or DeletionPolicy.
 type option func(s *stack, id string, r object)
 
 // add adds a resource and returns its logical id.
@@ -117,14 +117,14 @@ func onlyIf(condition string) option {
 	return func(_ *stack, _ string, r object) { r["Condition"] = condition }
 }
 
-// deletionPolicy sets the policies for deletion and replacement alike. All but Delete leave the resource
-// behind when the stack is destroyed.
+// deletionPolicy sets both DeletionPolicy and UpdateReplacePolicy. Every policy except Delete leaves the resource behind when the stack is
+// destroyed.
 func deletionPolicy(policy string) option {
 	return func(s *stack, id string, r object) {
 		r["DeletionPolicy"] = policy
 		r["UpdateReplacePolicy"] = policy
 		if policy == "RetainExceptOnCreate" {
-			r["UpdateReplacePolicy"] = "Delete" // the policy for replacement has no such value
+			r["UpdateReplacePolicy"] = "Delete" // UpdateReplacePolicy does not accept RetainExceptOnCreate
 		}
 		if policy != "Delete" {
 			s.leaves = append(s.leaves, s.name+"/"+id)
@@ -146,8 +146,8 @@ func (s *stack) condition(name string, expression any, holds bool) {
 
 func (s *stack) output(name string, value any) { s.section("Outputs")[name] = object{"Value": value} }
 
-// export exports a value under "{stack}:{name}" and returns what another stack imports it with, as CDK does
-// for a reference from stack to stack.
+// export exports a value as "{stack}:{name}". The returned function imports it into another stack and adds the dependency, as the CDK does
+// for a cross-stack reference.
 func (s *stack) export(name string, value any) func(by *stack) object {
 	exported := s.name + ":" + name
 	s.section("Outputs")[name] = object{"Value": value, "Export": object{"Name": exported}}
@@ -184,7 +184,7 @@ func (s *stack) asset(a fileAsset, ext string) (bucket any, key string) {
 	return sub(assetBucket), key
 }
 
-// source is where an asset lies in the assembly; files keep their extension.
+// source returns the asset's path in the assembly. A file asset keeps its extension.
 func (a fileAsset) source() string {
 	if a.zip {
 		return "asset." + a.hash
@@ -192,7 +192,7 @@ func (a fileAsset) source() string {
 	return "asset." + a.hash + filepath.Ext(a.name)
 }
 
-// write lays the assembly out below dir. assets is where asset sources go, which stages share with their app.
+// write writes the assembly to dir, and its asset sources to the directory assets, which stages share with their app.
 func (a *app) write(dir, assets string) error {
 	artifacts := object{}
 	for _, s := range a.stacks {
@@ -305,7 +305,7 @@ func writeJSON(path string, v any) error {
 	return writeFile(path, b)
 }
 
-// encode gives sorted keys, so that equal values give equal bytes.
+// encode returns JSON with sorted keys, so that equal values give equal bytes.
 func encode(v any) ([]byte, error) {
 	var buf bytes.Buffer
 	e := json.NewEncoder(&buf)

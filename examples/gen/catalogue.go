@@ -1,7 +1,6 @@
 package gen
 
-// catalogue lists the assemblies. Names are unique, and so are the physical names their resources ask for,
-// so that all of them can be deployed into one account.
+// catalogue lists the assemblies. Their names and their resources' custom names are unique, so all can be deployed into one account.
 func catalogue() []entry {
 	return []entry{
 		// Shapes of graphs (app_shapes.go).

@@ -1,9 +1,7 @@
-// Package gen writes cloud assemblies of our own making: small and large, of every shape of graph and with
-// every intrinsic function, from types and properties that AWS accepts. They are what tests deploy that must
-// run everywhere, without a CDK app and without Node.js. The same call always writes the same bytes.
+// Package gen writes synthetic cloud assemblies, so that tests can deploy without a CDK app or Node.js. The assemblies cover many sizes and
+// dependency graphs and every intrinsic function, and use only types and properties that AWS accepts. The output is deterministic.
 //
-// catalogue.go lists them; the files app_*.go hold them; build.go is the writer; resources.go makes single
-// resources.
+// catalogue.go lists the assemblies, app_*.go define them, build.go writes them, and resources.go has helpers for single resources.
 package gen
 
 import (
@@ -17,23 +15,23 @@ type Spec struct {
 	Name string
 	// About says in a few words what the assembly is for.
 	About string
-	// Dir holds its manifest.
+	// Dir is the directory that contains the assembly's manifest.
 	Dir string
 	// Stacks counts the stacks, those of stages included.
 	Stacks int
-	// Resources counts the resources of all templates; Live those that exist after a deploy, that is without
-	// those whose condition is false. AWS::CDK::Metadata is not used.
+	// Resources counts the resources of all templates. Live leaves out those whose condition is false. The templates contain no
+	// AWS::CDK::Metadata.
 	Resources int
 	Live      int
 	// Intrinsics lists the intrinsic functions used, sorted: "Fn::Join", "Ref", and "AWS::NoValue".
 	Intrinsics []string
-	// LeavesBehind lists what a destroy leaves, because a DeletionPolicy says so: "stack/LogicalId".
+	// LeavesBehind lists the resources that a DeletionPolicy retains after a destroy, as "stack/LogicalId".
 	LeavesBehind []string
-	// Versions is how many versions Variant knows; 1 means that there is only the original.
+	// Versions is the number of versions that Variant can write, including the original.
 	Versions int
 }
 
-// Assemblies writes every assembly of the catalogue, each into a directory of its name below dir.
+// Assemblies writes every assembly of the catalogue to dir/NAME.
 func Assemblies(dir string) ([]Spec, error) { return writeAll(dir, catalogue()) }
 
 func writeAll(dir string, list []entry) ([]Spec, error) {
@@ -68,7 +66,7 @@ func Variant(dir, name string, v int) (Spec, error) {
 // source mapping, a rule and an alarm. Benchmarks deploy it.
 func Stack200(dir string) (Spec, error) { return Wide(dir, 200) }
 
-// Deep writes one stack of n queues and parameters in ten rows, each resource after the one before it in its row.
+// Deep writes one stack of n queues and parameters, which form ten dependency chains.
 func Deep(dir string, n int) (Spec, error) {
 	if n < 1 {
 		return Spec{}, fmt.Errorf("a stack of %d resources is not possible", n)

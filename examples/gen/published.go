@@ -2,9 +2,8 @@ package gen
 
 import "fmt"
 
-// Published writes the eight scenarios that cdkd publishes its times of, each into a directory of its name below dir: the same types
-// with the same dependencies, as the CDK's constructs make them.
-// https://github.com/go-to-k/cdkd-bench-terraform, https://github.com/go-to-k/cdkd/blob/main/docs/benchmarks.md
+// Published writes the eight scenarios of cdkd's published benchmarks to dir/NAME. They have the resource types and dependencies that the
+// CDK's constructs produce. https://github.com/go-to-k/cdkd-bench-terraform, https://github.com/go-to-k/cdkd/blob/main/docs/benchmarks.md
 func Published(dir string) ([]Spec, error) { return writeAll(dir, published()) }
 
 func published() []entry {
@@ -20,7 +19,8 @@ func published() []entry {
 	}
 }
 
-// SlowHour writes a stack that takes about an hour in AWS, into dir: search domains one after the other, and small services beside them.
+// SlowHour writes a stack that takes about an hour to deploy on AWS. It has a chain of OpenSearch domains, and small services that don't
+// depend on them.
 func SlowHour(dir string) (Spec, error) { return slowHour().write(dir, 1) }
 
 func slowHour() entry {
@@ -63,9 +63,9 @@ func publishedServerless(a *app) {
 			"Condition": object{"ArnEquals": object{"aws:SourceArn": ref("Topic")}}},
 	}}})
 	s.add("Subscription", "AWS::SNS::Subscription", object{"TopicArn": ref("Topic"), "Protocol": "sqs", "Endpoint": att("Queue", "Arn")}, dependsOn("QueuePolicy"))
-	s.worker("ApiFn", told("Table"), "Table", "Topic")
-	s.worker("QueueFn", told("Table"), "Table", "Queue")
-	s.worker("SchedFn", told("Table"), "Table")
+	s.worker("ApiFn", environmentWith("Table"), "Table", "Topic")
+	s.worker("QueueFn", environmentWith("Table"), "Table", "Queue")
+	s.worker("SchedFn", environmentWith("Table"), "Table")
 	s.add("QueueFnEsm", "AWS::Lambda::EventSourceMapping", object{"EventSourceArn": att("Queue", "Arn"), "FunctionName": ref("QueueFn")})
 	s.frontDoor("ApiFn")
 	s.add("Rule", "AWS::Events::Rule", object{"ScheduleExpression": "rate(5 minutes)", "Targets": list{object{"Id": "Target0", "Arn": att("SchedFn", "Arn")}}})
@@ -97,8 +97,8 @@ func publishedWebApp(a *app) {
 	s.table("Table", "id", nil)
 	s.queue("Queue", nil)
 	s.bucket("Bucket", nil)
-	s.worker("ApiFn", told("Table", "Queue", "Bucket"), "Table", "Queue", "Bucket")
-	s.worker("ConsumerFn", told("Table"), "Table", "Queue")
+	s.worker("ApiFn", environmentWith("Table", "Queue", "Bucket"), "Table", "Queue", "Bucket")
+	s.worker("ConsumerFn", environmentWith("Table"), "Table", "Queue")
 	s.add("ConsumerEsm", "AWS::Lambda::EventSourceMapping", object{"EventSourceArn": att("Queue", "Arn"), "FunctionName": ref("ConsumerFn")})
 	s.frontDoor("ApiFn")
 }
@@ -153,7 +153,7 @@ func publishedSample(a *app) {
 	s.add("RestrictSg", "AWS::CloudFormation::CustomResource", object{"ServiceToken": att("CrFn", "Arn"), "DefaultSecurityGroupId": att("Vpc", "DefaultSecurityGroup")}, deletionPolicy("Delete"), dependsOn("CrRole"))
 	inside := object{"VpcConfig": object{"SubnetIds": list{ref("Private1Subnet"), ref("Private2Subnet")}, "SecurityGroupIds": list{att("LambdaSg", "GroupId")}}}
 	s.worker("ConsumerFn", inside, "Queue")
-	inside["Environment"] = told("Queue")["Environment"]
+	inside["Environment"] = environmentWith("Queue")["Environment"]
 	s.worker("ApiFn", inside, "Queue")
 	s.logGroup("ApiFnLogs", 7)
 	s.logGroup("ConsumerFnLogs", 7)
@@ -169,7 +169,7 @@ func (s *stack) worker(id string, properties object, uses ...string) {
 	var resources list
 	for _, u := range uses {
 		if u == "Topic" {
-			resources = append(resources, ref(u)) // which is its ARN
+			resources = append(resources, ref(u)) // a topic's Ref is its ARN
 		} else {
 			resources = append(resources, att(u, "Arn"))
 		}
@@ -178,8 +178,8 @@ func (s *stack) worker(id string, properties object, uses ...string) {
 	s.function(id, id+"Role", properties, dependsOn(id+"Policy", id+"Role"))
 }
 
-// told are the properties of a function that is told names of resources.
-func told(names ...string) object {
+// environmentWith returns function properties that pass each resource's Ref in an environment variable.
+func environmentWith(names ...string) object {
 	variables := object{}
 	for _, n := range names {
 		variables[n] = ref(n)

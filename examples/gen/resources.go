@@ -147,8 +147,8 @@ func services(s *stack, n int) {
 	}
 }
 
-// neighbour is the queue of the service before, which service i sends to: every fifth service starts anew, so
-// that chains of five services arise.
+// neighbour returns the queue that service i sends to, which belongs to the previous service. Every fifth service has none, so the services
+// form chains of five.
 func (s *stack) neighbour(i int) any {
 	if i%5 == 1 {
 		return "none"

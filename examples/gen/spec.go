@@ -28,7 +28,7 @@ func (e entry) write(dir string, version int) (Spec, error) {
 	return s, nil
 }
 
-// describe adds what a holds to the description.
+// describe adds the app's counts to s, and its intrinsic functions to used.
 func (a *app) describe(s *Spec, used map[string]bool) {
 	for _, st := range a.stacks {
 		s.Stacks++
@@ -67,7 +67,7 @@ func intrinsics(v any, used map[string]bool) {
 	}
 }
 
-// The intrinsic functions, as the template has them.
+// The following helpers build intrinsic functions.
 
 func ref(id string) object { return object{"Ref": id} }
 

@@ -1,5 +1,5 @@
-// Command guestbook is a small CDK app of two stacks, an example for Slipway. GuestbookData keeps what must
-// outlive a deploy; GuestbookWeb serves it and refers to the data through an export.
+// Command guestbook is a small example CDK app with two stacks. GuestbookData has the stateful resources. GuestbookWeb serves the data, and
+// refers to it through an export.
 package main
 
 import (
@@ -18,7 +18,7 @@ import (
 func main() {
 	defer jsii.Close()
 	app := awscdk.NewApp(&awscdk.AppProps{Context: &map[string]any{
-		// Refer to the data through exports that protect it, and say so: without this CDK warns.
+		// Strong references use exports, which protect the data stack. The CDK warns unless the choice is explicit.
 		"@aws-cdk/core:defaultCrossStackReferences": "strong",
 	}})
 	cfg, err := configure(app)
@@ -39,8 +39,8 @@ func main() {
 	app.Synth(nil)
 }
 
-// config is what differs from deploy to deploy. Each setting comes from the context (-c message=…), then from
-// the environment (GUESTBOOK_MESSAGE), then from here.
+// config holds the settings that can differ between deploys. Each comes from the context (-c message=…), or else from the environment
+// (GUESTBOOK_MESSAGE), or else from its default.
 type config struct {
 	// message greets the visitor; changing it updates the function in place.
 	message string
@@ -48,9 +48,9 @@ type config struct {
 	visibility int
 	// route is the path of the guestbook; changing it puts new routes in place of the old ones.
 	route string
-	// archive adds a dead-letter queue: a resource that comes and goes.
+	// archive adds a dead-letter queue; changing it creates or deletes a resource.
 	archive bool
-	// queue names the queue; changing it replaces the queue and what reads from it. Empty: a generated name.
+	// queue is the queue's custom name, if any; changing it replaces the queue and its event source mapping.
 	queue string
 	// handler is the directory with the function's code.
 	handler string

@@ -1,6 +1,6 @@
-// Command network is a CDK app of one stack, an example for Slipway: a VPC over two availability zones with
-// public and private subnets, one NAT gateway, a security group and two VPC endpoints. Its NAT gateway and
-// its interface endpoint take minutes on AWS, so it shows how the rest does not wait for them.
+// Command network is an example CDK app with one stack: a VPC over two availability zones with public and private subnets, one NAT gateway,
+// a security group and two VPC endpoints. The NAT gateway and the interface endpoint take minutes on AWS, which shows that other resources
+// don't wait for them.
 package main
 
 import (

@@ -18,15 +18,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/prices"
 )
 
-// assumed are the memory, in GB, and the seconds of an invocation. No emulator tells how long AWS takes.
+// assumed has each function's memory in GB, and the assumed duration of one invocation in seconds.
 var assumed = map[string]struct{ memory, seconds float64 }{
 	"planner": {1769.0 / 1024, 1.5}, "provisioner": {0.5, 8}, "publisher": {1, 3}, "janitor": {1769.0 / 1024, 0.5}, "trigger": {0.25, 0.3},
 }
 
-// loggedEach is how much an invocation logs, in GB: some lines of JSON and Lambda's own.
+// loggedEach is the log volume of one invocation in GB: a few lines of JSON, plus the lines that Lambda adds.
 const loggedEach = 2e3 / 1e9
 
-// counted is what a deploy takes: see counts.json.
+// counted has the request counts of one deploy, as stored in counts.json.
 type counted struct {
 	What        string
 	Resources   int
@@ -42,8 +42,8 @@ type line struct {
 	amount float64
 }
 
-// bill is what was counted, in what is billed. A transaction writes each of its items twice over; an item has up to two
-// KB; a header is written to its index as well.
+// bill converts the counts to billed units. A transaction costs two writes per item, an item is up to 2 KB, and a run's header is also
+// written to its index.
 func (c counted) bill() []line {
 	var gbSeconds, invocations float64
 	for name, n := range c.Invocations {
@@ -65,14 +65,14 @@ func (c counted) bill() []line {
 		{prices.Write, 2*of("dynamodb:PutItem", "dynamodb:UpdateItem") + 2*transactions + 2*transactions},
 		{prices.Read, of("dynamodb:GetItem", "dynamodb:BatchGetItem") + 4*of("dynamodb:Query")},
 		{prices.Put, of("s3:PutObject")},
-		// Most of what is recorded as a listing is a GET of what is absent, which takes that permission.
+		// Most recorded uses of s3:ListBucket are GETs of missing objects, which need that permission.
 		{prices.Get, of("s3:GetObject", "s3:GetObjectVersion", "s3:ListBucket")},
 		{prices.KeyUse, of("kms:GenerateDataKey", "kms:Decrypt", "kms:Encrypt")},
 		{prices.Logged, invocations * loggedEach},
 	}
 }
 
-// atRest is a month in which nothing is deployed: the fixed charges, and the sweeps.
+// atRest returns the bill for a month without deploys: the fixed charges and the scheduled sweeps.
 func atRest() []line {
 	bill := []line{{prices.Key, 1}, {prices.Alarm, 11}, {prices.Dashboard, 1}}
 	for _, price := range []string{prices.Invocation, prices.GBSecond, prices.Read, prices.Put, prices.Logged} {
@@ -107,7 +107,7 @@ func amount(v float64) string {
 	return fmt.Sprintf("%.2g", v)
 }
 
-// summary prints what each comes to.
+// summary prints the total cost of each kind of deploy, and of an idle month.
 func summary(w io.Writer, deploys []counted) {
 	fmt.Fprint(w, "| | US dollars |\n|---|---:|\n")
 	for _, c := range deploys {
@@ -122,7 +122,7 @@ func summary(w io.Writer, deploys []counted) {
 	}
 }
 
-// report prints how the sums come about.
+// report prints the itemized bills, the assumptions and the sources of the prices.
 func report(w io.Writer, deploys []counted) {
 	for _, c := range deploys {
 		fmt.Fprintf(w, "A %s, of %d resources in one stack: %d executions, %d transitions, %d invocations.\n\n", c.What, c.Resources, c.Executions, c.Transitions, invocations(c))

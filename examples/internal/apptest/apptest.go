@@ -13,10 +13,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// beTheApp is the environment variable that makes the test's own binary the app.
+// beTheApp is the environment variable that makes the test binary run the app instead of the tests.
 const beTheApp = "EXAMPLE_TEST_APP"
 
-// Main is the TestMain of an example. It lets the test's own binary be the app, so that it need not be linked a second time.
+// Main is the TestMain of an example. The test binary doubles as the app, which saves linking a second binary.
 func Main(m *testing.M, app func()) {
 	if os.Getenv(beTheApp) != "" {
 		app()
@@ -25,7 +25,7 @@ func Main(m *testing.M, app func()) {
 	os.Exit(m.Run())
 }
 
-// Synthesize runs the app for eu-west-1, from a directory that is not its own, with the given context.
+// Synthesize runs the app for eu-west-1 with the given context, outside the app's source directory.
 func Synthesize(t *testing.T, context ...string) (*assembly.Assembly, error) {
 	t.Helper()
 	return SynthesizeFor(t, "111122223333", "eu-west-1", context...)
@@ -51,7 +51,7 @@ func SynthesizeFor(t *testing.T, account, region string, context ...string) (*as
 	})
 }
 
-// Template parses a stack's template and holds its literal properties against what AWS accepts.
+// Template parses a stack's template and validates its literal properties against the resource schemas.
 func Template(t *testing.T, s *assembly.Stack) *template.Template {
 	t.Helper()
 	tmpl, err := template.Parse(s.Template)
