@@ -1,5 +1,5 @@
-// Package schemas has the JSON Schemas of the documents that slipway prints and of the files that people write for it.
-// `make json-schemas` generates them, by internal/testsupport/shapes, from the types that the program encodes and decodes.
+// Package schemas has the JSON Schemas of Slipway's output documents and input files. `make json-schemas` generates them from the program's
+// Go types, with internal/testsupport/shapes.
 package schemas
 
 import "embed"

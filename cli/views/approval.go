@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
 
-// Risks are the parts of a plan that an approval is about.
+// Risks are the changes in a plan that may need approval.
 type Risks struct{ planrisk.Risks }
 
 // RisksOf finds the risks in the plans of all stacks.
@@ -34,7 +34,7 @@ func (r Risks) losses() (names []string) {
 	return names
 }
 
-// namedLosses is how many stateful resources the sentence about them names. The plan marks all of them.
+// namedLosses is the maximum number of resources that lossWarning names. The plan itself marks all of them.
 const namedLosses = 5
 
 // lossWarning is a sentence that names the stateful resources that are deleted, or "" if there are none.
@@ -55,7 +55,7 @@ func (r Risks) lossWarning() string {
 // Deprecated: Use the field Broadened of the result of [RisksOf].
 func Broadened(list []plan.StackView) int { return RisksOf(list).Broadened }
 
-// Security prints only the IAM and security group changes of plans, and the stacks that may have some and were not compared.
+// Security prints only the IAM and security group changes of plans. It also lists the stacks that could not be compared.
 func (s *Streams) Security(to Stream, list []plan.StackView) {
 	p := planPrinter{to: to, palette: to.palette(), width: to.Width(), style: Detail, verbose: s.Verbose}
 	among := planaddrs.Set(list)
@@ -83,7 +83,7 @@ func (s *Streams) Security(to Stream, list []plan.StackView) {
 	p.line(p.bold(total + "."))
 }
 
-// Destructive prints one line for each destructive change, and for each stack that may have some and was not compared.
+// Destructive prints one line for each destructive change, and one for each existing stack that could not be compared.
 func (s *Streams) Destructive(to Stream, r Risks) {
 	p := planPrinter{to: to, palette: to.palette(), width: to.Width()}
 	p.line(p.bold("Destructive changes"))

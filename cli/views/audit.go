@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// requester names who requested a run, for a table. A proven principal wins over the name that the requester gave itself.
+// requester returns the name of a run's requester for a table. It prefers the verified principal to the self-reported name.
 func requester(a *runlog.Audit) string {
 	if a == nil {
 		return "-"

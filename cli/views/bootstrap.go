@@ -2,25 +2,25 @@ package views
 
 import "fmt"
 
-// BootstrapIntent is what a bootstrap is going to make.
+// BootstrapIntent describes the resources that a bootstrap will create.
 type BootstrapIntent struct {
 	Account, Region, StateBucket string
-	// NewBucket: the state bucket is not there yet.
+	// NewBucket is true if the state bucket does not exist yet.
 	NewBucket bool
-	// Parts are what the control plane is made of; Monthly is what it costs at rest, in US dollars a month.
+	// Parts lists the control plane's resources by type. Monthly is its idle cost in US dollars per month.
 	Parts   []BootstrapPart
 	Monthly float64
 }
 
-// BootstrapPart is one kind of resource.
+// BootstrapPart has the count and monthly cost of one resource type.
 type BootstrapPart struct {
 	Type    string
 	Count   int
 	Monthly float64
 }
 
-// BootstrapIntent says what a bootstrap is going to make and what that costs at rest. It goes to standard error: it is
-// read before something is decided.
+// BootstrapIntent prints the resources that a bootstrap will create and their idle cost. It writes to standard error, like the confirmation
+// prompt that follows.
 func (s *Streams) BootstrapIntent(in BootstrapIntent) {
 	say := s.Notice
 	bucket := "exists"

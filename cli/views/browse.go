@@ -11,13 +11,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// glimpseWidth is how many columns of a value a list of members shows.
-const glimpseWidth = 100
+// previewWidth is the maximum width of a value in a list of keys.
+const previewWidth = 100
 
-// Browse shows a place in a document, and lets the person at a terminal go on from there.
+// Browse prints the value at a path in a JSON document. On a terminal, the user can then navigate and search the document.
 func (s *Streams) Browse(ctx context.Context, title string, document any, at secret.Path) error {
 	here := func() any { v, _ := secret.At(document, at); return v }
-	for choices := membersOf(here()); ; {
+	for choices := childPaths(here()); ; {
 		fmt.Fprintln(s.Out, s.Out.palette().bold(Clean(strings.Join(append([]string{title}, at...), " > "))))
 		s.listChoices(here(), choices)
 		if !s.InTerminal || !s.Out.Terminal {
@@ -36,12 +36,12 @@ func (s *Streams) Browse(ctx context.Context, title string, document any, at sec
 		case named:
 			at = append(slices.Clip(at), answer)
 		default:
-			if choices = placesWith(nil, here(), strings.ToLower(strings.TrimPrefix(answer, "/"))); len(choices) > 0 {
+			if choices = searchPaths(nil, here(), strings.ToLower(strings.TrimPrefix(answer, "/"))); len(choices) > 0 {
 				continue
 			}
 			s.Notice("Nothing here has %q.", answer)
 		}
-		choices = membersOf(here())
+		choices = childPaths(here())
 	}
 }
 
@@ -51,15 +51,15 @@ func (s *Streams) listChoices(here any, choices []secret.Path) {
 	}
 	for i, path := range choices {
 		member, _ := secret.At(here, path)
-		glimpse := value(member, glimpseWidth)
+		excerpt := value(member, previewWidth)
 		if r, _ := member.(map[string]any); r["resourceType"] != nil {
-			glimpse = Clean(fmt.Sprintf("%v  %v", r["resourceType"], r["physicalId"]))
+			excerpt = Clean(fmt.Sprintf("%v  %v", r["resourceType"], r["physicalId"]))
 		}
-		fmt.Fprintln(s.Out, fit(fmt.Sprintf("%4d  %s  %s", i, pad(Clean(strings.Join(path, " > ")), 24), glimpse), s.Out.Width()))
+		fmt.Fprintln(s.Out, fit(fmt.Sprintf("%4d  %s  %s", i, pad(Clean(strings.Join(path, " > ")), 24), excerpt), s.Out.Width()))
 	}
 }
 
-func membersOf(v any) (members []secret.Path) {
+func childPaths(v any) (members []secret.Path) {
 	switch v := v.(type) {
 	case map[string]any:
 		for _, name := range slices.Sorted(maps.Keys(v)) {
@@ -73,19 +73,19 @@ func membersOf(v any) (members []secret.Path) {
 	return members
 }
 
-// placesWith finds the outermost places whose name, or whose plain value, has a text in lower case.
-func placesWith(at secret.Path, v any, text string) (found []secret.Path) {
-	for _, name := range membersOf(v) {
+// searchPaths returns the outermost paths whose key or scalar value contains text, ignoring case. text must be in lower case.
+func searchPaths(at secret.Path, v any, text string) (found []secret.Path) {
+	for _, name := range childPaths(v) {
 		member, _ := secret.At(v, name)
 		path := slices.Concat(at, name)
 		words := name[0]
-		if len(membersOf(member)) == 0 {
+		if len(childPaths(member)) == 0 {
 			words += "\n" + fmt.Sprint(member)
 		}
 		if strings.Contains(strings.ToLower(words), text) {
 			found = append(found, path)
 		} else {
-			found = append(found, placesWith(path, member, text)...)
+			found = append(found, searchPaths(path, member, text)...)
 		}
 	}
 	return found

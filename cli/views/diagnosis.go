@@ -10,10 +10,10 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 )
 
-// causesShown is how many causes are shown without --verbose: the first must stay on the screen.
+// causesShown limits the causes shown without --verbose, so that the root cause does not scroll off the screen.
 const causesShown = 3
 
-// Diagnosis tells why a run has failed, the root cause first.
+// Diagnosis prints why a run failed, starting with the root cause.
 func (s *Streams) Diagnosis(r diagnosis.Report) {
 	if len(r.Causes) == 0 {
 		s.Text("Nothing failed in %s %s: %s.", r.Command, r.RunID, r.Status)
@@ -64,7 +64,7 @@ func (s *Streams) diagnosedCause(head string, c diagnosis.Cause) {
 		part("from AWS", evidenceText(e))
 	}
 	part("next", s.hint(c.Advice))
-	for _, command := range c.Commands { // never broken: they are copied
+	for _, command := range c.Commands { // Commands are not wrapped, so that they can be copied.
 		fmt.Fprintln(s.Out, margin+p.cyan(Clean(command)))
 	}
 	fmt.Fprintln(s.Out)

@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// Diagnostics prints problems on Err in one shape: what happened, why, where, what next.
+// Diagnostics prints errors and warnings on Err, each with its summary, cause, location and next step.
 func (s *Streams) Diagnostics(list diag.Diagnostics) {
 	for _, d := range list {
 		s.diagnostic(d)
@@ -53,7 +53,7 @@ func (s *Streams) diagnostic(d diag.Diagnostic) {
 	part("next", s.hint(d.Next))
 }
 
-// inApp says where in the app something comes from: "Shop/Jobs/Resource, lib/shop.ts:12".
+// inApp formats a construct's path and source location: "Shop/Jobs/Resource, lib/shop.ts:12".
 func inApp(o construct.Origin) string {
 	return Clean(texts.JoinNonEmpty(", ", o.ConstructPath, o.SourceIn(os.DirFS("."))))
 }
@@ -63,7 +63,7 @@ func (s *Streams) Notice(format string, args ...any) {
 	s.Err.say(Clean(s.hint(fmt.Sprintf(format, args...))), 2)
 }
 
-// Working tells a person who waits at a terminal what for. A log gets nothing: it is read afterwards.
+// Working prints the current activity on an interactive terminal. It prints nothing to a log, which is only read afterwards.
 func (s *Streams) Working(on string) {
 	if s.Live && !s.Quiet {
 		s.Notice("%s…", on)
@@ -73,7 +73,7 @@ func (s *Streams) Working(on string) {
 // slow is how often Waiting prints the elapsed time.
 const slow = 10 * time.Second
 
-// Waiting is Working for what may take long: it tells the time every now and then, until the function that it returns is called.
+// Waiting is like Working, for a step that may take long. It also prints the elapsed time periodically until done is called.
 func (s *Streams) Waiting(on string, clk clock.Clock) (done func()) {
 	s.Working(on)
 	if !s.Live || s.Quiet {
@@ -123,7 +123,7 @@ func (c *lineCleaner) Write(p []byte) (int, error) {
 	}
 }
 
-// Note prints one piece of information in the shape of a diagnostic: what, and where.
+// Note prints an informational message and its location, formatted like a diagnostic.
 func (s *Streams) Note(summary, where string) {
 	if s.Quiet {
 		return

@@ -9,12 +9,12 @@ import (
 
 // DoctorDocument is the JSON document of doctor.
 type DoctorDocument struct {
-	// OK: nothing has failed.
+	// OK is true if no check has failed.
 	OK     bool            `json:"ok"`
 	Checks []finding.Check `json:"checks"`
 }
 
-// NewDoctorDocument makes the document of checks.
+// NewDoctorDocument returns the JSON document for the results of the checks.
 func NewDoctorDocument(checks []finding.Check) DoctorDocument {
 	d := DoctorDocument{OK: true, Checks: checks}
 	for _, c := range checks {
@@ -23,7 +23,7 @@ func NewDoctorDocument(checks []finding.Check) DoctorDocument {
 	return d
 }
 
-// Checks prints what was looked at, a line for each.
+// Checks prints one line with the result of each check.
 func (s *Streams) Checks(checks []finding.Check) {
 	for _, c := range checks {
 		s.Out.say(strings.TrimRight(CleanLines(fmt.Sprintf("%-8s %s: %s", c.Verdict, c.Name, c.Detail)), "\n"), 9)

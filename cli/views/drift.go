@@ -23,7 +23,7 @@ const driftNames = 3
 // Drift prints how resources differ from their baselines, and what was not compared.
 func (s *Streams) Drift(w io.Writer, r tasks.DriftReport) { s.DriftAmong(w, r) }
 
-// DriftAmong is Drift for a command on the stacks asked, which may include some that were not checked.
+// DriftAmong is like Drift, but also takes the stacks that the user selected, which may include some that were not checked.
 func (s *Streams) DriftAmong(w io.Writer, r tasks.DriftReport, asked ...runlog.StackRef) {
 	s.drift(w, r, asked, s.Verbose)
 }

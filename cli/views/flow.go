@@ -7,19 +7,19 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
-// FlowDocument is what rollout validate has found, in the words of a rollout's reports. Problem is the first of Problems.
+// FlowDocument is the JSON output of rollout validate. Problems have the format of a rollout's events, and Problem repeats the first.
 type FlowDocument struct {
 	Valid    bool           `json:"valid"`
 	Problem  *rollout.Data  `json:"problem,omitempty"`
 	Problems []rollout.Data `json:"problems,omitempty"`
 }
 
-// ProgramDocument is what rollout assemble has made.
+// ProgramDocument is the JSON output of rollout assemble.
 type ProgramDocument struct {
 	Program string `json:"program"`
 }
 
-// Flow tells what is wrong with the flow definition in a file.
+// Flow prints the result of validating the flow definition in a file.
 func (s *Streams) Flow(file string, problems []rollout.Data, asJSON bool) error {
 	switch {
 	case asJSON && len(problems) == 0:
@@ -49,7 +49,7 @@ func (s *Streams) flowFailure(what string, d rollout.Data) {
 func (s *Streams) flowDiagnostic(what string, d rollout.Data) diag.Diagnostic {
 	problem := diag.Diagnostic{Severity: diag.Error, Summary: what + ": " + d.Error, Path: d.Path()}
 	if code := d.Reason; code != "" {
-		if !s.Verbose { // the namespace of a driver says who has failed, and that of the engine says nothing
+		if !s.Verbose { // Drop the built-in namespaces. A driver's namespace stays, because it shows which driver failed.
 			code = strings.TrimPrefix(strings.TrimPrefix(code, "com.gitlab.cd.reason."), "com.slipway.reason.")
 		}
 		problem.Detail = "reason code " + code

@@ -20,11 +20,11 @@ type Renderer interface {
 	Events(list []runlog.Event)
 	// Tick is called at every poll, with or without events, so that clocks and heartbeats move on.
 	Tick(now time.Time)
-	// Finish is called once, at the end: nothing may be left that a later print would disturb.
+	// Finish is called once, at the end. It must leave the terminal ready for ordinary output.
 	Finish()
 }
 
-// RunSource is the part of a run log that is followed.
+// RunSource has the methods of a run log that Follower needs.
 type RunSource interface {
 	Header(ctx context.Context, runID string) (runlog.Header, error)
 	Events(ctx context.Context, runID, after string) ([]runlog.Event, error)
@@ -35,14 +35,14 @@ const (
 	followInterval = 60 * time.Millisecond
 	// followPerRun stretches the interval when many stacks deploy at once, so that reads stay bounded.
 	followPerRun = 4 * time.Millisecond
-	// followWhole is how many events a run may have to be read as a whole at every poll, and followSweep the
-	// least number of polls after which a larger one is.
+	// A run with at most followWhole events is read in full at every poll. For a larger run, full reads are at least followSweep polls
+	// apart.
 	followWhole = 256
 	followSweep = 16
-	// followPatience is how long a failing store is asked again before the follower gives up.
-	followPatience = 30 * time.Second
-	// followAtOnce is how many runs are read concurrently where each read is a request.
-	followAtOnce = 16
+	// followRetryTimeout is how long the follower retries a failing store.
+	followRetryTimeout = 30 * time.Second
+	// followConcurrency is how many runs are read concurrently from a remote store.
+	followConcurrency = 16
 )
 
 // Follower reads the events of a deployment run and of every run it starts, until the deployment's run is
@@ -51,10 +51,9 @@ type Follower struct {
 	Log       RunSource
 	Clock     clock.Clock
 	Renderers []Renderer
-	// Notices, when set, are lines that somebody else has to say while the run is followed.
+	// Notices optionally delivers extra lines to show between the events.
 	Notices <-chan string
-	// Every, when set, is the least time between two looks.
-	// Each look is then a request, so the runs are read concurrently.
+	// Every is the optional minimum time between polls. Set it for a remote store; the runs are then read concurrently.
 	Every time.Duration
 	// Ended, when set, delivers the run's CLOSED header. The follower then reads the last events at once.
 	Ended <-chan runlog.Header
@@ -63,29 +62,29 @@ type Follower struct {
 	known map[string]bool
 }
 
-// teller is a RunSource that knows in which order the events of some runs have come: of those only new ones are read.
-type teller interface {
+// incrementalSource is a RunSource that knows the arrival order of some runs' events, and so can return only the new ones.
+type incrementalSource interface {
 	News(runID string, known int) (list []runlog.Event, ok bool)
 }
 
 // followedRun is the reading position in one run.
 //
-// Event ids sort by wave and then by operation, so a later event may have a smaller id than one already read:
-// within a wave, and where the planner itself ends an operation outside of any wave. Known ids are therefore
-// dropped and much is read again: a small run as a whole, of a large one the two newest waves at every poll
-// and the whole from time to time, the more rarely the larger it is, and at its end.
+// Event IDs sort by wave and then by operation, so a new event may have a smaller ID than one already read. This happens within a wave, and
+// when the planner ends an operation outside any wave. The follower therefore rereads events and drops those that it has seen. Each poll
+// reads all of a small run, or the two newest waves of a large one. A large run is also read in full when it ends, and at intervals that
+// grow with its size.
 type followedRun struct {
 	id   string
 	seen map[string]bool
 	wave int
-	// sweep is how many polls are left until the whole is read.
+	// sweep is the number of polls until the next full read.
 	sweep int
-	// heard counts the events that have been reported.
-	heard  int
-	closed bool
+	// received counts the events that have been reported.
+	received int
+	closed   bool
 }
 
-// after is the id to read from.
+// after returns the event ID after which the next poll reads, or "" for a full read.
 func (r *followedRun) after() string {
 	if r.sweep--; len(r.seen) <= followWhole || r.sweep <= 0 || r.wave <= 1 {
 		r.sweep = max(followSweep, len(r.seen)/followSweep)
@@ -105,7 +104,7 @@ func (f *Follower) Follow(ctx context.Context, runID string) (runlog.Header, err
 	f.known = map[string]bool{}
 	f.runs = nil
 	f.add(runID)
-	// The end of the run interrupts the current poll or pause, by cancelling open. closed is set before that.
+	// When the run ends, the goroutine stores its header in closed. It then cancels open, which interrupts the current poll or sleep.
 	var closed atomic.Pointer[runlog.Header]
 	open, ended := context.WithCancel(ctx)
 	defer ended()
@@ -141,7 +140,7 @@ func (f *Follower) Follow(ctx context.Context, runID string) (runlog.Header, err
 			return header, err
 		case failingSince.IsZero():
 			failingSince = now
-		case now.Sub(failingSince) > followPatience:
+		case now.Sub(failingSince) > followRetryTimeout:
 			return header, err
 		}
 		f.notice()
@@ -187,8 +186,8 @@ func (f *Follower) open() int {
 	return n
 }
 
-// poll reads what is new in every followed run and shows it. The header is read before the events: when it
-// says CLOSED, no event can come after this read. closed is that header, if it is known.
+// poll reads and shows the new events of every followed run. It reads the header first, so a CLOSED header guarantees that no event is
+// missed. If the caller already has the CLOSED header, it passes it as closed.
 func (f *Follower) poll(ctx context.Context, root string, closed *runlog.Header) (header runlog.Header, err error) {
 	if closed != nil {
 		header = *closed
@@ -197,7 +196,7 @@ func (f *Follower) poll(ctx context.Context, root string, closed *runlog.Header)
 	}
 	last := header.Status == runlog.StatusClosed
 	var batch []runlog.Event
-	// f.runs grows while it is walked: a child is read in the same poll that learns of it.
+	// f.runs grows during the loop, so a child run is read in the poll that discovers it.
 	for next := 0; next < len(f.runs) && err == nil; {
 		var list []runlog.Event
 		list, err = f.readAll(ctx, f.runs[next:], last)
@@ -216,7 +215,7 @@ func (f *Follower) readAll(ctx context.Context, runs []*followedRun, last bool) 
 	var reads errgroup.Group
 	reads.SetLimit(1)
 	if f.Every > 0 {
-		reads.SetLimit(followAtOnce)
+		reads.SetLimit(followConcurrency)
 	}
 	lists := make([][]runlog.Event, len(runs))
 	for i, r := range runs {
@@ -232,9 +231,9 @@ func (f *Follower) readAll(ctx context.Context, runs []*followedRun, last bool) 
 }
 
 func (f *Follower) read(ctx context.Context, r *followedRun, all bool) ([]runlog.Event, error) {
-	if log, tells := f.Log.(teller); tells {
-		if list, ok := log.News(r.id, r.heard); ok {
-			r.heard += len(list)
+	if log, incremental := f.Log.(incrementalSource); incremental {
+		if list, ok := log.News(r.id, r.received); ok {
+			r.received += len(list)
 			return r.fresh(list), nil
 		}
 	}
@@ -265,7 +264,7 @@ func (f *Follower) fetch(ctx context.Context, r *followedRun, after string) ([]r
 	return r.fresh(stored), nil
 }
 
-// fresh are the events that were not seen before.
+// fresh returns the events that have not been seen before, and marks them as seen.
 func (r *followedRun) fresh(read []runlog.Event) (list []runlog.Event) {
 	for _, e := range read {
 		if r.seen[e.ID] {
@@ -296,7 +295,7 @@ func (f *Follower) show(batch []runlog.Event) {
 // SortEvents puts events of any number of runs in the order in which they happened.
 func SortEvents(list []runlog.Event) { runlog.InOrder(list) }
 
-// Runs lists the ids of the followed runs, the deployment's first, the others as they became known.
+// Runs returns the IDs of the followed runs in order of discovery, starting with the deployment's.
 func (f *Follower) Runs() []string {
 	ids := make([]string, 0, len(f.runs))
 	for _, r := range f.runs {

@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 )
 
-// WriteJSON writes v as one indented JSON document. Control characters that JSON itself allows in a string
-// (DEL and C1) are written as escapes: the value is the same and a terminal stays unharmed.
+// WriteJSON writes v as one indented JSON document. To protect terminals, it also escapes the control characters that JSON allows in a
+// string (DEL and C1). This does not change the value.
 func WriteJSON(w io.Writer, v any) error {
 	text, err := jsonvalue.Encode(v, "  ")
 	if err != nil {
@@ -45,8 +45,7 @@ func WriteStored(s Stream, body []byte) error {
 	return nil
 }
 
-// escapeControls replaces DEL, C1 and the C0 characters that are not white space, which stand inside strings
-// only if they stand in a JSON document at all.
+// escapeControls escapes DEL, C1 and the C0 characters other than white space. In a JSON document, they can only occur inside strings.
 func escapeControls(doc []byte) []byte {
 	var out []byte
 	kept := 0

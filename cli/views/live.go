@@ -13,13 +13,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Live draws progress in place on a terminal: finished lines scroll up as ordinary output, and below them
-// stands a block of what is in flight, redrawn at every tick.
+// Live draws progress in place on a terminal. Finished lines scroll up as ordinary output. Below them, a block lists the operations in
+// flight, and is redrawn at every tick.
 //
-// It is a small renderer of its own and not a Bubble Tea program. A deploy's view takes no input, so raw mode,
-// an input reader and an event loop would only stand in the way of Ctrl-C and of a question asked later. It
-// draws on the caller's goroutine with the caller's clock, which makes every frame testable, and it leaves no
-// mode behind when the process is killed: each frame is one write that restores what it has changed.
+// Live does not use Bubble Tea. The view takes no input, so raw mode, an input reader and an event loop would only interfere with Ctrl-C
+// and later prompts. It draws on the caller's goroutine with the caller's clock, which makes every frame testable. Each frame is one write
+// that restores the terminal modes it changes, so a killed process leaves the terminal intact.
 //
 // The block is written with automatic wrapping off. So a line is one row even where the terminal and we disagree
 // about the width of a character, and moving up by the block's height is exact. Between frames the cursor rests on an
@@ -40,13 +39,13 @@ type Live struct {
 // verbWidth is the width of the longest verb, "publishing".
 const verbWidth = 10
 
-// maxBlock rows still fit 24 when each is broken in two, as when a large window is made small again.
+// maxBlock is the block's maximum height. The block still fits 24 rows if a narrowed window wraps each of its lines in two.
 const maxBlock = 11
 
 // spinner is in ASCII: every terminal font has it and it is one column wide everywhere.
 var spinner = [...]string{"|", "/", "-", `\`}
 
-// NewLive draws on to. title says what is going on: "Deploying 2 stacks".
+// NewLive returns a view that draws on the given stream. title describes the run, such as "Deploying 2 stacks".
 func NewLive(to Stream, title string, expect Expectation) *Live {
 	return &Live{to: to, palette: to.palette(), p: newProgress(expect), title: title}
 }
@@ -74,7 +73,7 @@ func (l *Live) Tick(now time.Time) {
 	l.draw(l.block(width, height), width)
 }
 
-// Finish implements Renderer: the block goes, the finished lines stay.
+// Finish implements Renderer. It erases the block and leaves the finished lines.
 func (l *Live) Finish() {
 	width, _ := l.to.size()
 	l.draw(nil, width)
@@ -83,7 +82,7 @@ func (l *Live) Finish() {
 // Failures are the failed operations so far, in the order in which they failed.
 func (l *Live) Failures() []runlog.Event { return l.p.failures }
 
-// finished lays out one line that stays.
+// finished formats a permanent line, which is printed above the block.
 func (l *Live) finished(ln line) string {
 	mark, paint := l.style(ln.tone)
 	parts := []string{paint(mark + " " + pad(ln.verb, verbWidth)), cmp.Or(ln.path, ln.name)}
@@ -116,8 +115,8 @@ func (l *Live) style(t tone) (mark string, paint func(string) string) {
 	}
 }
 
-// block is what stands at the bottom: one line about the whole and one for each operation in flight, in a third of the
-// terminal: it stays on the screen, where it can be erased, when that reflows to a third of its width.
+// block returns the rows that are redrawn: a status line, and a line for each operation in flight. It uses a third of the terminal's
+// height. If the window shrinks to a third of its width, the reflowed block is then still on the screen and can be erased.
 func (l *Live) block(width, height int) []string {
 	rows := min(height-1, max((height-1)/3, 4), maxBlock)
 	if l.p.quiet {
@@ -170,9 +169,9 @@ func (l *Live) draw(block []string, width int) {
 	// One column stays free: a terminal that has written its last column may wrap at the next character.
 	limit := max(1, width-1)
 	var b strings.Builder
-	b.WriteString("\x1b[?2026h") // synchronized output where it is known
+	b.WriteString("\x1b[?2026h") // begins synchronized output, if the terminal supports it
 	if len(l.drawn) > 0 {
-		// From the second column on: tmux moves the screen into its history when that is erased from the very corner.
+		// Erase from the second column, because tmux copies the screen to its scrollback when an erase starts in the top left corner.
 		b.WriteString("\r \x1b[J\r")
 	}
 	for _, s := range l.pending {

@@ -7,17 +7,17 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// NDJSON writes every event as one line of JSON (https://github.com/ndjson/ndjson-spec), as the run log has
-// it: members are added over time, "v" grows when one changes its meaning.
+// NDJSON writes every event as one line of JSON (https://github.com/ndjson/ndjson-spec), in the run log's format. Later releases may add
+// fields, and increase "v" if a field changes its meaning.
 type NDJSON struct {
 	to  io.Writer
 	err error
 }
 
-// NewNDJSON writes to to.
+// NewNDJSON returns a renderer that writes to the given writer.
 func NewNDJSON(to io.Writer) *NDJSON { return &NDJSON{to: to} }
 
-// Events implements Renderer. After a failed write nothing more is written; Err tells why.
+// Events implements Renderer. It stops writing after the first error, which Err returns.
 func (v *NDJSON) Events(list []runlog.Event) {
 	for _, e := range list {
 		if v.err == nil {
@@ -32,7 +32,7 @@ func (v *NDJSON) Tick(time.Time) {}
 // Finish implements Renderer.
 func (v *NDJSON) Finish() {}
 
-// Err is the first write that failed.
+// Err returns the first write error.
 func (v *NDJSON) Err() error { return v.err }
 
 var (

@@ -12,15 +12,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
-// outlet is an output that nobody watches: a pipe, a file, the log of a job. A reader that leaves, as head does, has had all it
-// wanted: that is no error, and the command goes on.
+// outlet wraps a non-interactive output, such as a pipe, a file or a CI log. It ignores a broken pipe, so that the command continues when a
+// reader such as head exits early.
 type outlet struct {
 	to io.Writer
-	// used is set by every write, gone once the reader has left.
+	// used is set by every write. gone is set once the reader has closed the pipe.
 	used, gone atomic.Bool
 }
 
-// Windows has these for EPIPE.
+// Windows returns these errors instead of EPIPE.
 const (
 	windowsBrokenPipe = syscall.Errno(109)
 	windowsNoData     = syscall.Errno(232)
@@ -36,8 +36,8 @@ func (o *outlet) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// KeepAlive writes a line into a log that has been silent for longer than a run's heartbeat ever is, whatever the command waits
-// for: an app, a build, an approval. CI systems end a job after ten silent minutes. It goes on until stop is called.
+// KeepAlive prints a line whenever a log has been silent for longer than maxHeartbeat, until stop is called. CI systems end a job after ten
+// silent minutes, and a command may wait that long for an app, a build or an approval.
 func (s *Streams) KeepAlive(clk clock.Clock) (stop func()) {
 	if s.log == nil {
 		return func() {}

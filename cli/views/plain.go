@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// The heartbeat of a silent deploy comes after 10 seconds, then after twice the time each, up to 5 minutes:
-// enough for a CI system that kills silent jobs (the usual limit is 10 minutes), and no flood in its log.
+// A silent deploy prints a heartbeat after 10 seconds, and the interval doubles up to 5 minutes. This keeps CI systems from killing the job
+// (usually after 10 silent minutes) without flooding the log.
 const (
 	firstHeartbeat = 10 * time.Second
 	maxHeartbeat   = 5 * time.Minute
@@ -26,11 +26,11 @@ type Plain struct {
 	title string
 	p     *progress
 
-	spoke time.Time     // when the last line was printed
-	wait  time.Duration // silence that the next heartbeat breaks
+	lastPrinted time.Time     // when the last line was printed
+	wait        time.Duration // how long to stay silent before the next heartbeat
 }
 
-// NewPlain prints on to.
+// NewPlain returns a view that prints to the given writer.
 func NewPlain(to io.Writer, title string, expect Expectation) *Plain {
 	return &Plain{to: to, title: title, p: newProgress(expect), wait: firstHeartbeat}
 }
@@ -43,21 +43,21 @@ func (v *Plain) Events(list []runlog.Event) {
 			continue
 		}
 		v.print(ln)
-		v.spoke = time.Time{}
+		v.lastPrinted = time.Time{}
 		v.wait = firstHeartbeat
 	}
 }
 
-// Tick implements Renderer: it breaks a long silence.
+// Tick implements Renderer. It prints a heartbeat after a long silence.
 func (v *Plain) Tick(now time.Time) {
-	if v.spoke.IsZero() {
-		v.spoke = now
+	if v.lastPrinted.IsZero() {
+		v.lastPrinted = now
 		return
 	}
-	if silence := now.Sub(v.spoke); silence < v.wait || v.p.quiet && silence < maxHeartbeat {
+	if silence := now.Sub(v.lastPrinted); silence < v.wait || v.p.quiet && silence < maxHeartbeat {
 		return
 	}
-	v.spoke = now
+	v.lastPrinted = now
 	v.wait = min(v.wait*2, maxHeartbeat)
 	v.heartbeat(now)
 }

@@ -22,8 +22,8 @@ import (
 // PlanStyle says how much of a plan is shown.
 type PlanStyle int
 
-// The styles. Summary is what a deploy shows before it asks: one line per changed property. Detail is what
-// diff shows: old and new value on their own lines and in full.
+// Summary has one line per changed property, and is shown before a deploy's prompt. Detail has the full old and new values on separate
+// lines, and is shown by diff.
 const (
 	Summary PlanStyle = iota
 	Detail
@@ -38,7 +38,7 @@ const maxValueLines = 30
 // namedUnchanged is how many stacks without changes a plan names; more are only counted.
 const namedUnchanged = 3
 
-// Plan prints plan views for people and returns what they add up to.
+// Plan prints plans in human-readable form and returns their total counts.
 func (s *Streams) Plan(to Stream, list []plan.StackView, style PlanStyle) PlanCounts {
 	p := planPrinter{to: to, palette: to.palette(), width: to.Width(), style: style, verbose: s.Verbose}
 	shown := slices.DeleteFunc(slices.Clone(list), Unchanged)
@@ -118,7 +118,7 @@ func (p planPrinter) stack(v plan.StackView) {
 	p.line("")
 }
 
-// entry prints what a rollback does not undo, and why.
+// entry prints a change that the rollback does not revert, with the reason.
 func (p planPrinter) entry(e plan.Entry) {
 	word := map[plan.Fate]string{
 		plan.EntryReverted: "skipped", plan.EntryLeft: "not reverted", plan.EntryLost: "can't be reverted",
@@ -129,7 +129,8 @@ func (p planPrinter) entry(e plan.Entry) {
 	p.line(fmt.Sprintf("  %s %s  %s", p.dim("·"), p.bold(Clean(e.LogicalID))+"  "+p.dim(Clean(e.Type)), word+": "+Clean(e.Reason)))
 }
 
-// stackTitle names a stack. A nested one is named by the way that leads to it: no stack name has a "~" of its own.
+// stackTitle returns a stack's display name. A nested stack is shown by its path, which is split at "~" because no real stack name contains
+// that character.
 func stackTitle(name string) string { return addrs.Title(Clean(name)) }
 
 // title names the stack of a plan.
@@ -147,7 +148,7 @@ func title(v plan.StackView) string {
 	return t
 }
 
-// symbol returns the mark of an action in two columns, and the word that always stands beside it.
+// symbol returns an action's mark, which is two columns wide, and the word that follows it.
 func (p planPrinter) symbol(action string) (mark, word string) {
 	switch action {
 	case "create", "add":
@@ -163,8 +164,8 @@ func (p planPrinter) symbol(action string) (mark, word string) {
 	}
 }
 
-// heading has the cells of a change's first line. A log names it by its logical ID, which people search for; a terminal by its construct's
-// path, which is shorter, and leaves out the ID of what is new in a summary.
+// heading returns the cells of a change's first line. In a log it starts with the logical ID, which people search for. On a terminal it
+// starts with the shorter construct path, and the Summary style omits the logical ID of a new resource.
 func (p planPrinter) heading(c diff.Change) []string {
 	action := string(c.Action)
 	mark, word := p.symbol(action)
@@ -239,7 +240,7 @@ func (p planPrinter) heading(c diff.Change) []string {
 	return []string{"  " + mark + " " + pad(word, 7), p.bold(Clean(name)), p.dim(Clean(texts.JoinNonEmpty("  ", c.Type, other))) + notes}
 }
 
-// change prints what stands below a change's heading.
+// change prints the details below a change's heading.
 func (p planPrinter) change(c diff.Change, actions map[string]diff.Action) {
 	if c.OldType != "" && c.OldType != c.Type {
 		p.line("       " + p.cyan("replaced because the type changes") + ": " + Clean(c.OldType) + " → " + Clean(c.Type))
@@ -248,7 +249,7 @@ func (p planPrinter) change(c diff.Change, actions map[string]diff.Action) {
 		p.line("       " + p.cyan("replaced: it can't be updated in place"))
 	}
 	if c.Action == diff.ActionCreate && p.style == Summary && !p.verbose {
-		return // everything is new: the values say nothing that the template does not
+		return // The values of a new resource would only repeat the template.
 	}
 	for _, ch := range c.Changes {
 		p.property(c, ch, actions)
@@ -298,7 +299,7 @@ func (p planPrinter) property(c diff.Change, ch diff.PropertyChange, actions map
 	}
 }
 
-// value is a value on one line, cut unless all is asked for.
+// value formats a value on one line, and truncates it unless verbose is set.
 func (p planPrinter) value(v any) string {
 	if p.verbose {
 		return value(v, 0)

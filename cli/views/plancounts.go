@@ -12,11 +12,11 @@ import (
 // PlanCounts says how many resources a plan would touch, by action.
 type PlanCounts struct {
 	Create, Update, Replace, Delete int
-	// Retain counts resources that leave the record and stay in AWS; Record changes of the record alone.
+	// Retain counts resources that leave the state but stay in AWS. Record counts changes that affect only the state.
 	Retain, Record     int
 	Unchanged, Outputs int
-	// Undecided counts nested stacks that can't be compared, Later stacks that can't be before others are deployed: that is no
-	// difference by itself.
+	// Undecided counts nested stacks that can't be compared. Later counts stacks that can only be compared after other stacks are deployed,
+	// which is not a difference in itself.
 	Undecided, Later int
 }
 
@@ -63,18 +63,17 @@ func CountPlan(list []plan.StackView) PlanCounts {
 	return c
 }
 
-// outputDiffers: an output that can't be computed before the deploy differs for certain only when some
-// resource does.
+// outputDiffers reports whether an output counts as changed. One that is unknown before the deploy counts only if a resource changes.
 func outputDiffers(o diff.OutputChange, resourceChanges int) bool {
 	return !(o.Kind == "modify" && o.Unknown && resourceChanges == 0)
 }
 
-// Any reports whether the plan changes anything at all, records and outputs included.
+// Any reports whether the plan changes anything, even if only the state or an output.
 func (c PlanCounts) Any() bool {
 	return c.Create+c.Update+c.Replace+c.Delete+c.Retain+c.Record+c.Outputs > 0
 }
 
-// String writes the counts as a sentence without its stop.
+// String formats the counts, such as "2 to create, 5 unchanged".
 func (c PlanCounts) String() string {
 	var parts []string
 	if !c.Any() {

@@ -15,10 +15,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// progress is what a person wants to know while a deployment runs. Live and Plain keep one each, so both tell
-// the same story.
+// progress derives a deployment's status from its events. Live and Plain both use it, so they show the same information.
 type progress struct {
-	manner
+	verbosity
 	expected Expectation
 	started  time.Time
 	command  runlog.Command
@@ -39,7 +38,7 @@ type runProgress struct {
 
 type opKey struct{ run, logicalID, action string }
 
-// flight is one operation that is going on.
+// flight is an operation in progress.
 type flight struct {
 	key     opKey
 	name    string
@@ -50,7 +49,7 @@ type flight struct {
 	since   time.Time
 }
 
-// Expectation is what the shown plan lets a renderer expect: operations by the stack's key in the plan's addrs.Set.
+// Expectation has the number of planned operations for each stack. Its keys come from the plan's addrs.Set.
 type Expectation map[string]int
 
 func newProgress(expect Expectation) *progress {
@@ -83,11 +82,10 @@ func (p *progress) run(e runlog.Event) *runProgress {
 
 func keyOf(e runlog.Event) opKey { return opKey{e.RunID, e.LogicalID, e.Action} }
 
-// apply takes one event and returns the line that it adds to the story; ok is false for an event that only
-// moves the state of what is in flight.
+// apply updates the status with one event and returns the line to print. ok is false if the event gets no line.
 func (p *progress) apply(e runlog.Event) (l line, ok bool) {
 	l, ok = p.take(e)
-	return l, ok && p.tells(e)
+	return l, ok && p.shows(e)
 }
 
 func (p *progress) take(e runlog.Event) (l line, ok bool) {
@@ -147,7 +145,7 @@ func (p *progress) take(e runlog.Event) (l line, ok bool) {
 		return line{at: e.Time, tone: toneWarn, verb: "warning", name: p.name(e), detail: Clean(e.Message)}, true
 	case runlog.StackFinished:
 		if p.runs[e.ChildRun] != nil {
-			return line{}, false // the child's own RUN_FINISHED has said it
+			return line{}, false // The child's RUN_FINISHED event has already printed the line.
 		}
 		return p.finished(e), true
 	case runlog.RunFinished:
@@ -160,7 +158,7 @@ func (p *progress) take(e runlog.Event) (l line, ok bool) {
 	return line{}, false
 }
 
-// start puts an operation in flight unless it has already ended: events of one moment may come in any order.
+// start marks an operation as in flight unless it has already ended. Events with the same timestamp may arrive in any order.
 func (p *progress) start(e runlog.Event) {
 	k := keyOf(e)
 	if p.inFlight[k] != nil || p.done[k] > 0 && e.Attempt <= p.done[k]-1 {
@@ -178,17 +176,17 @@ func (p *progress) end(e runlog.Event) {
 	p.done[k] = max(p.done[k], e.Attempt+1)
 }
 
-// drop forgets what a finished run has left in flight.
+// drop removes the operations that a finished run has left in flight.
 func (p *progress) drop(runID string) {
 	maps.DeleteFunc(p.inFlight, func(k opKey, _ *flight) bool { return k.run == runID })
 }
 
-// counts returns the operations on resources and assets that have ended, and how many there are as far as
-// it is known: by the engine's own plan where a stack has started, by the shown plan before.
+// counts returns the finished and total numbers of operations on resources and assets. The total uses the engine's plan for stacks that
+// have started, and the displayed plan for the others.
 func (p *progress) counts() (ended, total int) {
 	for _, r := range p.runs {
 		if r.deployment {
-			// Of a deployment's operations the stacks are counted by their own runs.
+			// A deployment counts only its assets here. Each stack is counted by its own run.
 			ended += r.ended
 			total += r.ended
 			continue
@@ -207,7 +205,7 @@ func (p *progress) counts() (ended, total int) {
 	return ended, total
 }
 
-// flights lists what is going on, the oldest first.
+// flights returns the operations in progress, oldest first.
 func (p *progress) flights() []*flight {
 	return slices.SortedFunc(maps.Values(p.inFlight), func(a, b *flight) int {
 		return cmp.Or(a.since.Compare(b.since), cmp.Compare(a.name, b.name), cmp.Compare(a.verb, b.verb))
@@ -223,7 +221,7 @@ func (p *progress) rollingBack() bool {
 	return false
 }
 
-// name is how an operation is called: "stack/LogicalID", or the asset's name.
+// name returns an operation's display name: "stack/LogicalID", or the asset's name.
 func (p *progress) name(e runlog.Event) string {
 	if stack, ok := addrs.OfOperation(e.Subject()); ok {
 		return Clean(p.names.Label(stack))
@@ -239,7 +237,7 @@ func (p *progress) name(e runlog.Event) string {
 	}
 }
 
-// label is name with the construct's path in place of the logical ID, where that is known.
+// label is like name, but uses the construct path instead of the logical ID if the path is known.
 func (p *progress) label(e runlog.Event) string {
 	if _, planned := p.expected[p.plannedAs(addrs.OfEvent(e))]; p.oneStack && planned && e.LogicalID != "" {
 		return Clean(e.Label(e.LogicalID))
@@ -295,15 +293,15 @@ func (p *progress) finished(e runlog.Event) line {
 	return l
 }
 
-// never is the duration in the last event of a run that has no start.
+// never is the overflowed duration that the last event of a run reports if the run never started.
 const never = math.MaxInt64 / int64(time.Millisecond)
 
 func (p *progress) stackName(e runlog.Event) string {
 	return Clean(cmp.Or(p.names.Label(addrs.OfEvent(e)), e.LogicalID))
 }
 
-// plannedAs returns a stack's key in the Expectation. The events of a control plane of release 0.2.0 have no account, but there the region
-// tells stacks of one name apart.
+// plannedAs returns a stack's key in the Expectation. Events from a 0.2.0 control plane have no account, so they are matched by stack name
+// and region, which are unique in that release.
 func (p *progress) plannedAs(stack runlog.StackRef) string {
 	for _, known := range p.names.Named(stack.Name) {
 		if stack.Account == "" && known.Region == stack.Region {
@@ -322,7 +320,7 @@ func ErrorText(err *runlog.OpError) string {
 	return Clean(fmt.Sprintf("%s: %s", code, err.Message))
 }
 
-// tone is the colour and the mark of a line. What it means is always also in the line's verb.
+// tone selects a line's colour and mark. The line's verb always conveys the same status.
 type tone int
 
 const (
@@ -332,7 +330,7 @@ const (
 	toneQuiet
 )
 
-// line is one finished line of the story.
+// line is one permanent line of progress output.
 type line struct {
 	at     time.Time
 	tone   tone
@@ -344,7 +342,7 @@ type line struct {
 	detail string
 }
 
-// present and past are the words for an action that goes on and one that is done.
+// present and past return an action's participles, such as "creating" and "created".
 func present(action string) string { return conjugate(action, "ing") }
 func past(action string) string    { return conjugate(action, "ed") }
 

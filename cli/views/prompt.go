@@ -9,8 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
 
-// Ask puts a yes-or-no question to the person at the terminal, on Err so that Out stays data. Anything but
-// "y" or "yes" is no; so is the end of the input. When ctx ends first its error is returned.
+// Ask asks a yes-or-no question. It prompts on Err, so that Out contains only data. Only "y" and "yes" mean yes, and end of input means no.
+// If ctx ends first, Ask returns its error.
 func (s *Streams) Ask(ctx context.Context, question string) (bool, error) {
 	line, err := s.ask(ctx, question+" [y/N]", len(question))
 	return isYes(line), err
@@ -18,8 +18,8 @@ func (s *Streams) Ask(ctx context.Context, question string) (bool, error) {
 
 func isYes(line string) bool { return strings.EqualFold(line, "y") || strings.EqualFold(line, "yes") }
 
-// Approve is Ask about plans: "d" shows them with all values, and asks again. The question starts with the number of
-// stateful resources that are deleted, because the plan may have gone to a file or scrolled away.
+// Approve is like Ask, but the answer "d" prints the plans in detail and asks again. The question starts with the number of stateful
+// resources that are deleted, because the plan may have gone to a file or scrolled away.
 func (s *Streams) Approve(ctx context.Context, question string, plans []plan.StackView) (bool, error) {
 	if lost := RisksOf(plans).losses(); len(lost) > 0 {
 		question = plural(len(lost), "stateful resource") + " will be deleted. " + question
@@ -32,16 +32,16 @@ func (s *Streams) Approve(ctx context.Context, question string, plans []plan.Sta
 	return s.Ask(ctx, question)
 }
 
-// AskText asks for a line of text, as Ask does; the end of the input is an empty one.
+// AskText prompts on Err for a line of text. It returns "" at end of input.
 func (s *Streams) AskText(ctx context.Context, question string) (string, error) {
 	return s.ask(ctx, question, len(question))
 }
 
-// ask shows a question, its first bytes in bold, and reads a line.
+// ask prints a question and reads a line. bold is the length of the question's prefix that is printed in bold.
 func (s *Streams) ask(ctx context.Context, question string, bold int) (string, error) {
 	_, _ = fmt.Fprint(s.Err, s.Err.palette().bold(Clean(question[:bold]))+Clean(question[bold:])+" ")
 	if s.log != nil && s.log.gone.Load() {
-		return "", nil // nobody has seen the question
+		return "", nil // Standard error is a closed pipe, so nobody saw the question.
 	}
 	if s.Asking != nil {
 		defer s.Asking()()

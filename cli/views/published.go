@@ -15,7 +15,7 @@ type PublishedDocument struct {
 	Error *runlog.Failure `json:"error,omitempty"`
 }
 
-// PublishedAsset is what has become of an asset: published, present, skipped or failed.
+// PublishedAsset is the result for one asset.
 type PublishedAsset struct {
 	Asset string `json:"asset"`
 	// Status is published, present, skipped or failed.
@@ -23,10 +23,10 @@ type PublishedAsset struct {
 	Reason string `json:"reason,omitempty"`
 }
 
-// alreadyThere is what the engine says of an asset that was there.
+// alreadyThere is the engine's message for an asset that was already published.
 const alreadyThere = "already there"
 
-// NewPublished collects what the events of a run tell of assets.
+// NewPublished builds the document from a run's asset events.
 func NewPublished(root runlog.Header, events []runlog.Event) PublishedDocument {
 	doc := PublishedDocument{Result: root.Result, RunID: root.RunID, Assets: []PublishedAsset{}}
 	for _, e := range events {

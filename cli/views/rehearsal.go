@@ -12,10 +12,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// namedAtMost is how many resources of a list are named before the rest is counted.
+// namedAtMost is how many resources a long list names before it ends with "and N more".
 const namedAtMost = 4
 
-// Rehearsal prints how a deploy would go.
+// Rehearsal prints the predicted steps and duration of a deploy.
 func (s *Streams) Rehearsal(r rehearsal.Rehearsal) {
 	among := &addrs.Set{}
 	for _, stack := range r.Stacks {
@@ -96,7 +96,7 @@ func (s *Streams) steps(list []rehearsal.Step, withStack bool, among *addrs.Set)
 	s.table([]string{"at", "takes", "action", "resource", "type"}, rows)
 }
 
-// Rehearsed says how close a deploy has come to its rehearsal.
+// Rehearsed compares a deploy's actual duration with the rehearsal's estimate.
 func (s *Streams) Rehearsed(c rehearsal.Comparison) {
 	s.Notice("The rehearsal estimated %s, and the deploy took %s (%+.0f %%). Largest error: %s, with %s instead of %s.",
 		predicted(c.Predicted), predicted(c.Took), 100*(c.Took/c.Predicted-1), c.Furthest.LogicalID, predicted(c.FurthestTook), predicted(c.Furthest.Seconds))

@@ -77,7 +77,7 @@ type DiffDocument struct {
 	Diagnostics diag.Diagnostics `json:"diagnostics,omitempty"`
 }
 
-// Outcome is one stack's run as it ended.
+// Outcome is the result of one stack's run.
 type Outcome struct {
 	Header  runlog.Header
 	Outputs map[string]any
@@ -138,7 +138,7 @@ func Duration(h runlog.Header) time.Duration {
 	return h.FinishedAt.Sub(start)
 }
 
-// Failures repeats failed operations on Err, so that they need not be looked for among the finished lines.
+// Failures lists the failed operations on Err, so that the user need not search the progress output.
 func (s *Streams) Failures(list []runlog.Event) { s.FailuresAmong(list, &addrs.Set{}) }
 
 // FailuresAmong is Failures for a run whose stacks may be in several accounts.
@@ -174,12 +174,11 @@ func errorLines(err *runlog.OpError) string {
 	return text
 }
 
-// Result prints how every stack ended, with its outputs, and the whole deployment in one line. Data goes to
-// Out, what went wrong to Err.
+// Result prints each stack's result and outputs, followed by one line for the whole deployment.
 func (s *Streams) Result(root runlog.Header, list []Outcome) { s.ResultAfter(0, root, list) }
 
-// ResultAfter is Result for a command for which the user has waited. Unless waited is 0, the last line with a time has that time: the line
-// of the whole deployment, or that of its only stack.
+// ResultAfter is like Result, but reports waited, the command's total time, instead of the run's duration. The time appears in the
+// deployment's line, or in the stack's line if there is only one stack. If waited is 0, the run's duration is used.
 func (s *Streams) ResultAfter(waited time.Duration, root runlog.Header, list []Outcome) {
 	p := s.Out.palette()
 	var total runlog.Counts
@@ -219,7 +218,7 @@ func rolledBack(h runlog.Header) bool {
 	return h.Command == runlog.CommandDeploy && plan.Phase(h.Phase) == plan.PhaseRollback
 }
 
-// OutcomeLine is CountsLine for a stack's run. The counts are those of the deploy, so it says if a rollback has followed.
+// OutcomeLine formats the counts of a stack's run. It mentions any rollback, because the counts don't reflect it.
 func OutcomeLine(h runlog.Header) string {
 	if !rolledBack(h) {
 		return CountsLine(h.Counts)
@@ -239,7 +238,7 @@ func rolledBackStacks(list []Outcome) string {
 	return ", before the rollback of " + plural(n, "stack")
 }
 
-// endingWord is how a run has ended, in its colour.
+// endingWord returns the coloured word for a run's result.
 func endingWord(p palette, h runlog.Header) string {
 	if word := runlog.Ending(h.Result, h.Failure); word != string(h.Result) {
 		return p.yellow(word)

@@ -75,7 +75,7 @@ func printReport[R any](asked approval.Request, show func(R)) error {
 	return nil
 }
 
-// ReviewOutcome says what becomes of a run after a review.
+// ReviewOutcome prints whether a run is approved, rejected or still waiting after a review.
 func (s *Streams) ReviewOutcome(d ReviewDocument) {
 	if d.Status != "WAITING" {
 		s.Notice("Run %s is %s. `slipway runs watch %s` shows its result.", d.RunID, strings.ToLower(d.Status), d.RunID)

@@ -35,7 +35,7 @@ type AlarmDocument struct {
 	State   string `json:"state"`
 }
 
-// NewRolloutDocument is a rollout of which nothing has been read.
+// NewRolloutDocument returns the document for a running rollout, without any events yet.
 func NewRolloutDocument(id string) *RolloutDocument {
 	return &RolloutDocument{Summary: eventlog.Summary{ID: id, Status: eventlog.Running}, Events: []eventlog.Event{}}
 }
@@ -127,7 +127,7 @@ func (s *Streams) RolloutPlans(r *RolloutDocument) {
 		if p.Commit != "" {
 			s.Text("Commit %s", texts.JoinNonEmpty(": ", shortCommit(p.Commit), p.Subject))
 		}
-		if p.Error != "" || p.Withheld { // Otherwise the heading of each stack says it.
+		if p.Error != "" || p.Withheld { // Otherwise each stack's heading shows its account and region.
 			for _, at := range p.Locations {
 				s.Text("Account %s, region %s", at.Account, at.Region)
 			}
@@ -162,7 +162,7 @@ func (s *Streams) RolloutPlans(r *RolloutDocument) {
 	}
 }
 
-// Rollout prints the events of a rollout, and where it stands.
+// Rollout prints a rollout's events and its status.
 func (s *Streams) Rollout(r *RolloutDocument, asJSON bool) error {
 	if !asJSON {
 		s.rolloutEvents(s.Out, r, 0, false)
@@ -170,7 +170,7 @@ func (s *Streams) Rollout(r *RolloutDocument, asJSON bool) error {
 	return s.RolloutResult(r, asJSON)
 }
 
-// RolloutProgress prints the events of a rollout after the first few.
+// RolloutProgress prints a rollout's new events. shown is the number that have already been printed.
 func (s *Streams) RolloutProgress(r *RolloutDocument, shown int) {
 	s.rolloutEvents(s.Err, r, shown, s.Quiet)
 }
@@ -197,7 +197,7 @@ func (s *Streams) rolloutEvents(to Stream, r *RolloutDocument, shown int, quiet 
 	}
 }
 
-// rolloutEvent is what an event is about.
+// rolloutEvent returns the description that follows an event's type.
 func rolloutEvent(id string, e eventlog.Event) string {
 	switch e.Type {
 	case eventlog.Started:
@@ -227,9 +227,9 @@ func place(d rollout.Data) string {
 
 func lastWord(name string) string { return name[strings.LastIndexByte(name, '.')+1:] }
 
-// RolloutResult says where a rollout stands, and why it has failed.
+// RolloutResult prints a rollout's status, and the cause if it failed.
 func (s *Streams) RolloutResult(r *RolloutDocument, asJSON bool) error {
-	// The failure of a revert command is that of one of its returns, which are printed below.
+	// A revert command fails because the revert of an environment failed. That error is printed below, so don't repeat it.
 	if ofRevert := r.Version == "" && len(r.Reverts) > 0; r.Failure != nil && (asJSON || !ofRevert) {
 		s.flowFailure("the rollout has failed", *r.Failure)
 	}
@@ -268,7 +268,7 @@ func (s *Streams) RolloutResult(r *RolloutDocument, asJSON bool) error {
 	return nil
 }
 
-// canBeRetried reports whether a rollout has failed after it began, and for a reason that the same flow may not meet again.
+// canBeRetried reports whether a rollout failed after its first step started, with an error that a retry might not repeat.
 func (r *RolloutDocument) canBeRetried() bool {
 	return r.Over() && r.Version != "" && r.Failure != nil && !slices.Contains([]string{"stale", "alarm_not_found", "output_not_found"}, lastWord(r.Failure.Reason)) &&
 		!strings.HasSuffix(r.Failure.Error, spec.StartNew) &&

@@ -33,7 +33,7 @@ type RunEntry struct {
 	Cancelled bool `json:"cancelled,omitempty"`
 	// Waiting is set while the run, or that of one of its stacks, waits for an earlier run, an approval, the queue or a lock.
 	Waiting *runlog.Waiting `json:"waiting,omitempty"`
-	// Audit says who requested the run. The run of a stack has that of its deployment in a list.
+	// Audit says who requested the run. In a list, a stack's run shows the audit record of its deployment.
 	Audit *runlog.Audit `json:"audit,omitempty"`
 
 	stacks []runlog.StackRef
@@ -47,7 +47,7 @@ func (e *RunEntry) AddStack(stack runlog.StackRef) {
 	}
 }
 
-// labels lists the run's stacks for people.
+// labels returns the display names of the run's stacks, separated by commas.
 func (e RunEntry) labels(among *addrs.Set) string {
 	labels := slices.Clone(e.Stacks)
 	for i, stack := range e.stacks {
@@ -56,7 +56,7 @@ func (e RunEntry) labels(among *addrs.Set) string {
 	return strings.Join(labels, ", ")
 }
 
-// ended is as much of a header as tells how the run has ended.
+// ended returns a header with only the run's result and failure.
 func (e RunEntry) ended() runlog.Header {
 	return runlog.Header{Result: e.Result, Failure: (*runlog.Failure)(e.Error)}
 }
@@ -95,7 +95,7 @@ type StackRunDocument struct {
 	Operations []OperationDocument `json:"operations"`
 }
 
-// NewStackRunDocument describes a stack's run from its header and its journal.
+// NewStackRunDocument describes a stack's run from its header and its operations in the run log.
 func NewStackRunDocument(h runlog.Header, ops []runlog.Op) StackRunDocument {
 	d := StackRunDocument{RunEntry: NewRunEntry(h), Phase: h.Phase, Operations: []OperationDocument{}}
 	if h.Stack.Name != "" {
@@ -138,7 +138,7 @@ type StartedDocument struct {
 	Runs   []StartedRun `json:"runs"`
 }
 
-// StartedRun is a run that goes on by itself.
+// StartedRun is a detached run, which continues after the command exits.
 type StartedRun struct {
 	RunID   string         `json:"runId"`
 	Command runlog.Command `json:"command"`
@@ -150,10 +150,10 @@ func NewStartedDocument(runID string, command runlog.Command, stacks []string) S
 	return StartedDocument{Result: "STARTED", Runs: []StartedRun{{RunID: runID, Command: command, Stacks: stacks}}}
 }
 
-// AddCounts adds up what runs have done.
+// AddCounts returns the sum of two runs' counts.
 func AddCounts(a, b runlog.Counts) runlog.Counts { return addCounts(a, b) }
 
-// RunSummary says in a few words what a run is.
+// RunSummary describes a run briefly, such as "deploy of Shop, running".
 func RunSummary(h runlog.Header) string {
 	text := string(h.Command)
 	if h.Stack.Name != "" {
@@ -162,7 +162,7 @@ func RunSummary(h runlog.Header) string {
 	return text + ", " + strings.ToLower(stateOf(NewRunEntry(h)))
 }
 
-// stateOf is a run's result, or where it stands.
+// stateOf returns a finished run's result, or an unfinished run's status.
 func stateOf(e RunEntry) string {
 	switch e.Status {
 	case runlog.StatusClosed:

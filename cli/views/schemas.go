@@ -7,7 +7,7 @@ type SchemaEntry struct {
 	Title string `json:"title"`
 }
 
-// SchemaTable prints which schemas there are.
+// SchemaTable lists the available schemas.
 func (s *Streams) SchemaTable(list []SchemaEntry) {
 	var rows [][]string
 	for _, e := range list {

@@ -71,10 +71,10 @@ func (s *Streams) StackTable(list []StackEntry) {
 	s.table([]string{"stack", "name", "account", "region", "depends on"}, rows)
 }
 
-// StateEntry is one stack record in the output of state list.
+// StateEntry is one stack in the output of state list.
 type StateEntry stacklist.Entry
 
-// StateTable prints the stacks that have a record.
+// StateTable prints the stacks that have state.
 func (s *Streams) StateTable(list []StateEntry) {
 	if len(list) == 0 {
 		s.Notice("No stack is deployed here.")
@@ -102,10 +102,10 @@ func moment(t time.Time) string {
 	return t.UTC().Format("2006-01-02 15:04:05Z")
 }
 
-// RecordResource is one resource of a record in the output of state show.
+// RecordResource is one resource in the output of state show.
 type RecordResource struct{ LogicalID, Type, PhysicalID, ProvisionedBy string }
 
-// Record prints a stack record without its property values; --json shows those.
+// Record prints a stack's state without its property values; --json shows those.
 func (s *Streams) Record(e StateEntry, resources []RecordResource, outputs map[string]any) {
 	p := s.Out.palette()
 	_, _ = fmt.Fprintf(s.Out, "%s (%s), last modified %s\n", p.bold("Stack "+Clean(e.Stack)), Clean(texts.JoinNonEmpty(", ", e.Account, e.Region)), moment(e.LastModified))
@@ -148,19 +148,18 @@ func (s *Streams) SandboxTable(list []SandboxEntry) {
 	s.tableWithAccounts([]string{"type", "identifier", "region"}, rows, func(i int) string { return list[i].Account })
 }
 
-// EventEntry is an event in the output of events: logicalId is always there, empty for what concerns the
-// whole run.
+// EventEntry is an event in the output of the events command. It always has logicalId, which is empty if the event concerns the whole run.
 type EventEntry struct {
 	runlog.Event
 	LogicalID string `json:"logicalId"`
 }
 
-// EventTable prints the story of one run.
+// EventTable prints the events of one run.
 //
 // Deprecated: Use [Streams.EventTree].
 func (s *Streams) EventTable(list []runlog.Event) { s.EventTree("", list) }
 
-// EventTree prints the events of a stack's run and of those of the stacks nested in it, one a line.
+// EventTree prints one line for each event of a stack's run, including the events of its nested stacks.
 func (s *Streams) EventTree(stack string, list []runlog.Event) {
 	var rows [][]string
 	header := []string{"time", "event", "logical id", "action", "took", "type", "detail"}
@@ -198,7 +197,7 @@ func (s *Streams) EventTree(stack string, list []runlog.Event) {
 	s.table(header, rows)
 }
 
-// within names what an event of a stack's run is about, or of the run of one that is nested in it: that by the way to it.
+// within returns an event's logical ID. For an event of a nested stack, it prepends the path from stack to the nested stack.
 func within(stack string, e runlog.Event) string {
 	way, nested := strings.CutPrefix(e.Stack, stack+"~")
 	if !nested {
@@ -207,7 +206,7 @@ func within(stack string, e runlog.Event) string {
 	return strings.TrimSuffix(strings.ReplaceAll(way, "~", "/")+"/"+e.LogicalID, "/")
 }
 
-// RunHeading prints which run follows and how it ended. It shows the stack's account if the header has one.
+// RunHeading prints a heading with a run's ID, command, stack and result. It shows the stack's account if the header has one.
 func (s *Streams) RunHeading(h runlog.Header) {
 	p := s.Out.palette()
 	result := "still " + string(h.Status)
@@ -221,7 +220,7 @@ func (s *Streams) RunHeading(h runlog.Header) {
 	s.Out.say(fmt.Sprintf("%s  %s of %s, %s: %s", p.bold("Run "+Clean(h.RunID)), h.Command, stack, moment(h.CreatedAt), result), 2)
 }
 
-// Text prints text as data, cleaned, with a line end.
+// Text prints a line on Out, without control characters.
 func (s *Streams) Text(format string, args ...any) {
 	_, _ = fmt.Fprintln(s.Out, strings.TrimRight(CleanLines(fmt.Sprintf(format, args...)), "\n"))
 }

@@ -13,18 +13,18 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// TaskDocument is what --json prints of a command that works on records.
+// TaskDocument is the --json output of a command that inspects or edits state.
 type TaskDocument[R any] struct {
 	Result runlog.Result `json:"result"`
 	RunID  string        `json:"runId"`
-	// DryRun: nothing was changed.
+	// DryRun is true for a dry run, which changes nothing.
 	DryRun      bool             `json:"dryRun"`
 	Report      *R               `json:"report,omitempty"`
 	Error       *ErrorDocument   `json:"error,omitempty"`
 	Diagnostics diag.Diagnostics `json:"diagnostics,omitempty"`
 }
 
-// Edits lists changes of records, and reports whether there are any.
+// Edits lists changes to the state, and reports whether there are any.
 func Edits(w io.Writer, r tasks.EditReport) bool {
 	var among addrs.Set
 	for _, e := range r.Edits {
@@ -51,7 +51,7 @@ func Imports(w io.Writer, r tasks.EditReport) bool {
 	return false
 }
 
-// Pruned lists the runs whose events go, and reports whether there are any.
+// Pruned lists the runs whose events are deleted, and reports whether there are any.
 func Pruned(w io.Writer, r tasks.PruneReport) bool {
 	for _, id := range r.Pruned {
 		fmt.Fprintln(w, "prune  "+Clean(id))
@@ -60,7 +60,7 @@ func Pruned(w io.Writer, r tasks.PruneReport) bool {
 	return len(r.Pruned) > 0
 }
 
-// OldRuns sums up what gc has found of runs.
+// OldRuns summarizes the old runs and uploaded templates that gc has found.
 func OldRuns(f retention.Found) string {
 	return fmt.Sprintf("%s and %s, %s", plural(len(f.Runs), "run"), plural(len(f.Templates), "uploaded template"), size(f.Bytes))
 }

@@ -12,14 +12,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Clean makes foreign text safe for one line of a terminal: escape sequences and control characters go,
-// line ends and tabs become blanks, and the characters that reorder text (Unicode bidirectional controls,
-// UAX #9) go too, because they can make a line read as something that it is not.
+// Clean makes untrusted text safe to print on one line. It removes escape sequences and control characters, and replaces newlines and tabs
+// with spaces. It also removes Unicode bidirectional controls (UAX #9), which can reorder a line to mislead the reader.
 func Clean(s string) string {
 	return strings.ReplaceAll(strings.Trim(CleanLines(s), "\n"), "\n", " ")
 }
 
-// CleanLines is Clean for text of several lines: line ends stay, tabs become four blanks.
+// CleanLines is like Clean, but keeps newlines. A tab becomes four spaces.
 func CleanLines(s string) string {
 	if plainASCII(s) {
 		return s
@@ -54,8 +53,8 @@ func isBidiControl(r rune) bool {
 		r == '\u200e' || r == '\u200f' || r == '\u061c'
 }
 
-// fit cuts a line to width columns, counting wide characters as two and escapes as none; the cut is shown
-// by "…". Width 0 means no limit.
+// fit truncates a line to width columns and marks the cut with "…". Wide characters count as two columns, and escape sequences as none.
+// Width 0 means no limit.
 func fit(s string, width int) string {
 	if width <= 0 {
 		return s
@@ -63,7 +62,7 @@ func fit(s string, width int) string {
 	return ansi.Truncate(s, width, "…")
 }
 
-// fitEnd is fit for a path, whose end says most: it cuts the beginning.
+// fitEnd is like fit, but truncates the beginning, because the end of a path matters most.
 func fitEnd(s string, width int) string {
 	if over := ansi.StringWidth(s) - width; over > 0 {
 		return fit(ansi.TruncateLeft(s, over+1, "…"), width)
@@ -117,8 +116,7 @@ func value(v any, limit int) string {
 	return fit(Clean(string(text)), limit)
 }
 
-// CountsLine writes counts as words: "3 created, 1 failed". Zeros are left out; with nothing to say it is
-// "no changes".
+// CountsLine formats the nonzero counts, such as "3 created, 1 failed". It says "no changes" if nothing changed.
 func CountsLine(c runlog.Counts) string {
 	var parts []string
 	add := func(n int, word string) {

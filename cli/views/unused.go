@@ -13,7 +13,7 @@ import (
 
 // UnusedDocument is what gc prints with --json.
 type UnusedDocument struct {
-	// Deleted: what is listed is gone.
+	// Deleted is true if the listed items have been deleted.
 	Deleted bool           `json:"deleted"`
 	Unused  []unused.Asset `json:"unused"`
 	Bytes   int64          `json:"bytes"`
@@ -32,7 +32,7 @@ type UnusedDocument struct {
 	Previews []stackgroup.Status `json:"previews,omitzero"`
 }
 
-// NewUnused is the document of a search.
+// NewUnused builds the document from the result of a search for unused assets.
 func NewUnused(f unused.Found) UnusedDocument {
 	doc := UnusedDocument{Unused: []unused.Asset{}, Published: f.Published, Records: f.Documents, Unrecorded: f.Unrecorded, Uncertain: f.Uncertain, Withheld: f.Withheld}
 	for _, a := range f.Unused {
@@ -59,7 +59,7 @@ func (s *Streams) Unused(doc UnusedDocument, age time.Duration) {
 
 func days(d time.Duration) string { return fmt.Sprintf("%.6g days", d.Hours()/24) }
 
-// WithheldAssets explains why gc keeps assets that nothing is known to need.
+// WithheldAssets returns warnings that explain why gc keeps assets that appear unused.
 func WithheldAssets(doc UnusedDocument) diag.Diagnostics {
 	var warnings diag.Diagnostics
 	if doc.Withheld > 0 && len(doc.Unrecorded) > 0 {

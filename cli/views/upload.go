@@ -15,9 +15,9 @@ const (
 	uploadEvery = 5 * time.Second
 )
 
-// Upload shows how far an upload has come: in place on a terminal, where it leaves nothing, and in lines of a log, some
-// seconds apart, where that is large. sent takes the bytes done and the total, and may be called concurrently and
-// more than once for the same; end follows the last call, however the upload has ended.
+// Upload shows an upload's progress. On a terminal it redraws one line, and erases it at the end. In a log it prints a line every few
+// seconds, and only for large uploads. Call sent with the bytes done and the total; concurrent and repeated calls are fine. Call end last,
+// even if the upload fails.
 func (s *Streams) Upload(now func() time.Time) (sent func(done, total int64), end func()) {
 	u := &upload{streams: s, now: now}
 	return u.sent, u.end
@@ -38,7 +38,7 @@ func (u *upload) sent(done, total int64) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if u.begun && done <= u.most {
-		return // calls overtake each other
+		return // Concurrent calls can arrive out of order.
 	}
 	u.most = done
 	first := !u.begun
@@ -67,5 +67,5 @@ func (u *upload) end() {
 	}
 }
 
-// size renders a number of bytes in the units of 1,000 that networks are measured in.
+// size formats a number of bytes in decimal units (kB, MB), as is usual for network transfers.
 func size(n int64) string { return humanize.Bytes(uint64(max(n, 0))) }

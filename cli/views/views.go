@@ -15,24 +15,24 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// Default terminal size for a terminal that does not tell its own.
+// These sizes apply if the terminal does not report its own.
 const (
 	defaultWidth  = 80
 	defaultHeight = 24
 )
 
-// Stream is one output and what it can show.
+// Stream is an output stream and its terminal capabilities.
 type Stream struct {
 	io.Writer
-	// Terminal: a person reads it and cursor moves work.
+	// Terminal is true if the stream is a terminal, which supports cursor movement.
 	Terminal bool
-	// Color: SGR colours are wanted.
+	// Color enables ANSI colours.
 	Color bool
-	// Size returns the terminal's columns and rows. It is asked at every frame, so a resize needs no signal.
+	// Size returns the terminal's columns and rows. It is called for every frame, so a resize needs no signal handler.
 	Size func() (width, height int)
 }
 
-// Width is the number of columns that a line may take: 0 (no limit) when nobody watches a terminal.
+// Width returns the maximum line width, or 0 (no limit) if the stream is not a terminal.
 func (s Stream) Width() int {
 	if !s.Terminal {
 		return 0
@@ -56,17 +56,17 @@ func (s Stream) size() (width, height int) {
 
 func (s Stream) palette() palette { return palette{on: s.Color} }
 
-// Streams is where a command reads and writes.
+// Streams holds a command's input and output streams, and the settings for its output.
 type Streams struct {
 	Out, Err Stream
 	In       io.Reader
-	// InTerminal: a person can answer a question.
+	// InTerminal is true if In is a terminal, so that the user can answer prompts.
 	InTerminal bool
-	// Live: progress may be drawn in place on Err. False without a terminal, in CI and on a dumb terminal.
+	// Live is true if progress may be redrawn in place on Err. It is false without a terminal, in CI and on a dumb terminal.
 	Live bool
 	// Verbose shows what is normally left out: skipped detail, full values.
 	Verbose bool
-	// Quiet leaves out progress: warnings, failures and results stay.
+	// Quiet hides progress, but not warnings, failures or results.
 	Quiet bool
 	// Told is an optional callback that receives every diagnostic that is printed.
 	Told func(diag.Diagnostic)
@@ -79,9 +79,9 @@ type Streams struct {
 	// Deprecated: It has no effect, because every plan shows its IAM and security group changes.
 	WithoutApp bool
 
-	// log is Err where nothing is drawn on it.
+	// log is the writer behind Err when Live is false, and nil otherwise.
 	log *outlet
-	// unfiltered is Err without the filter that Filter has put before it.
+	// unfiltered is the writer that Err had before Filter was called.
 	unfiltered io.Writer
 }
 
@@ -119,12 +119,12 @@ func NewStreams(in, out, errs *os.File, getenv func(string) string) *Streams {
 	return s
 }
 
-// Filter has all that slipway says on Err go through a filter. What a program that it runs says there stays that program's own.
+// Filter passes Slipway's own output on Err through a filter. The output of child processes is not filtered.
 func (s *Streams) Filter(through func(io.Writer) io.Writer) {
 	s.unfiltered, s.Err.Writer = s.Err.Writer, through(s.Err.Writer)
 }
 
-// hint returns a message with the commands that it suggests completed.
+// hint applies CompleteCommands to a message, if it is set.
 func (s *Streams) hint(message string) string {
 	if s.CompleteCommands == nil {
 		return message
@@ -152,5 +152,5 @@ func (p palette) green(s string) string  { return p.paint("32", s) }
 func (p palette) yellow(s string) string { return p.paint("33", s) }
 func (p palette) cyan(s string) string   { return p.paint("36", s) }
 
-// Help prints a command's help as data: asked for, it is what the command is for.
+// Help prints a command's help on Out, because requested help is the command's regular output.
 func (s *Streams) Help(text string) { _, _ = io.WriteString(s.Out, text) }

@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 )
 
-// wrapWord is a word with the blanks before it. A command in backticks is one word, and so is a time.
+// wrapWord matches a word and its leading spaces. A command in backticks counts as one word, and so does a duration such as "3 s".
 var wrapWord = regexp.MustCompile(" *(?:`[^`]*`|[0-9] s\\b|[^ ])+")
 
 // wrap breaks a line between words into rows of at most width columns, and indents all but the first by hang. Width 0 means no
@@ -53,10 +53,11 @@ func wrap(line string, width, hang int) string {
 	})
 }
 
-// painted is a colour with its text. Every row closes its own.
+// painted matches a colour code and its text, so that wrap can reset the colour at the end of each row.
 var painted = regexp.MustCompile(`\x1b\[[1-9]\d*m[^\x1b]*`)
 
-// say prints lines that are clean already. On a terminal each is wrapped, and hangs by so much more than it is indented.
+// say prints text that the caller has already cleaned. On a terminal it wraps each line, and indents the continuation rows by hang more
+// columns than the line itself.
 func (s Stream) say(text string, hang int) {
 	width := s.Width()
 	for line := range strings.SplitSeq(text, "\n") {
@@ -66,13 +67,14 @@ func (s Stream) say(text string, hang int) {
 
 const (
 	columnGap = 2
-	// tailRoom is the least room in which the rest of a row is wrapped beside the columns; tailHang its indent below them.
+	// tailRoom is the minimum width needed to wrap a row's remaining cells on the same line. With less room, they move to the next line,
+	// indented by tailHang.
 	tailRoom = 24
 	tailHang = 4
 )
 
-// columns lays rows out in columns, and cuts nothing. Where they are wider than width (0: no limit), an overlong cell has the rest of
-// its row go on below it, still in their columns, and the cells for whose columns there is no room follow as wrapped text.
+// columns aligns rows in columns without truncating anything. If the table is wider than width (0 means no limit), the cells after an
+// overlong cell move to the next line but keep their columns. Cells that still don't fit follow as wrapped text.
 func columns(rows [][]string, width int) []string {
 	starts := columnStarts(rows, 0)
 	if width > 0 && starts[len(starts)-1]-columnGap > width {
@@ -85,7 +87,8 @@ func columns(rows [][]string, width int) []string {
 	return lines
 }
 
-// columnStarts are where the columns begin, and one more would. Cells wider than limit, unless that is 0, don't widen theirs.
+// columnStarts returns the offset of each column, plus the offset after the last one. If limit is not 0, cells wider than limit don't widen
+// their column.
 func columnStarts(rows [][]string, limit int) []int {
 	starts := []int{0}
 	for _, cells := range rows {
@@ -124,7 +127,7 @@ func columnRow(cells []string, starts []int, width int) string {
 	return above + line
 }
 
-// columnTail puts the rest of a row beside its beginning where there is room for its words, and else below it.
+// columnTail appends a row's remaining text to the line if its words fit there, and puts it on the next line otherwise.
 func columnTail(line, rest string, start, width int, crowded bool) string {
 	room := width - start
 	switch {

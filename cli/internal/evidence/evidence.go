@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 )
 
-// Fetch follows a lead with the clients of its account and region.
+// Fetch retrieves the evidence that a lead points to. cfg must be for the lead's account and region.
 func Fetch(ctx context.Context, cfg aws.Config, lead diagnosis.Lead) []diagnosis.Evidence {
 	switch {
 	case lead.Function != "":

@@ -79,7 +79,8 @@ func Run(ctx context.Context, clients *accounts.Accounts, in request.Stack, patt
 	return checked, nil
 }
 
-// withoutSecrets reads no value from Secrets Manager. Properties with secrets are not compared, and ReadOnlyAccess does not allow it.
+// withoutSecrets never reads a value from Secrets Manager. The check does not compare properties with secrets, and the ReadOnlyAccess
+// policy would deny the read.
 type withoutSecrets struct{ secret.Source }
 
 // SecretString implements secret.Source.

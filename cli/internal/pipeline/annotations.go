@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// annotationsShown is how many errors, and how many warnings, GitHub takes of one step.
+// annotationsShown is GitHub's limit on annotations per step. It applies to errors and warnings separately.
 const annotationsShown = 10
 
 var (
@@ -21,7 +21,7 @@ var (
 	commandProperty = strings.NewReplacer("%", "%25", ":", "%3A", ",", "%2C")
 )
 
-// Annotations writes the problems as GitHub's workflow commands, at their lines of the checkout where those are known.
+// Annotations writes the problems as GitHub workflow commands, with their source file and line if known.
 func (r *Report) Annotations(w io.Writer, checkout fs.FS) {
 	property := func(text string) string { return commandProperty.Replace(views.Clean(text)) }
 	written := map[diag.Severity]int{}
@@ -41,13 +41,14 @@ func (r *Report) Annotations(w io.Writer, checkout fs.FS) {
 	}
 }
 
-// A runner takes a line of the log for a command when it begins with "::" after any white space, or has "##[" anywhere.
+// GitHub's runner treats a log line as a command if it begins with "::" after optional white space, or contains "##[".
 var commandStart = regexp.MustCompile(`(?m)^([\t\pZ]*:):`)
 
-// NoCommands returns a writer of whole lines in which GitHub's runner finds no command: a blank is put into what would begin one.
+// NoCommands returns a writer that inserts a space into anything that GitHub's runner would treat as a workflow command. Each write must
+// contain whole lines.
 func NoCommands(w io.Writer) io.Writer { return defused{w, "## ["} }
 
-// NoCommandsInJSON is NoCommands for JSON, whose values stay the same.
+// NoCommandsInJSON is like NoCommands, but uses a JSON escape so that the values don't change.
 func NoCommandsInJSON(w io.Writer) io.Writer { return defused{w, `##\u005b`} }
 
 type defused struct {

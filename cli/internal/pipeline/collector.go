@@ -18,13 +18,13 @@ import (
 // sendTimeout is OpenTelemetry's default for an export.
 const sendTimeout = 10 * time.Second
 
-// Collector takes traces by OTLP over HTTP. Its URL and headers may hold keys, so no error quotes them.
+// Collector is an endpoint that receives traces by OTLP over HTTP. Its URL and headers may contain API keys, so errors never quote them.
 type Collector struct {
 	url     *url.URL
 	headers http.Header
 }
 
-// NewCollector reads a URL, which without a path means /v1/traces, and headers as OTEL_EXPORTER_OTLP_HEADERS has them.
+// NewCollector parses a URL, whose path defaults to /v1/traces, and headers in the format of OTEL_EXPORTER_OTLP_HEADERS.
 func NewCollector(address, headers string) (*Collector, error) {
 	u, err := url.Parse(address)
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
@@ -48,7 +48,7 @@ func NewCollector(address, headers string) (*Collector, error) {
 
 var headerName = regexp.MustCompile(`^[\w.-]+$`)
 
-// Send posts a trace. It follows no redirect, which would take the headers elsewhere.
+// Send posts a trace. It does not follow redirects, which could leak the headers to another host.
 func (c *Collector) Send(ctx context.Context, trace []byte) error {
 	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
 	defer cancel()
@@ -65,7 +65,7 @@ func (c *Collector) Send(ctx context.Context, trace []byte) error {
 	var answer struct {
 		PartialSuccess struct{ RejectedSpans json.Number }
 	}
-	_ = json.NewDecoder(io.LimitReader(resp.Body, 1<<16)).Decode(&answer) // many say nothing
+	_ = json.NewDecoder(io.LimitReader(resp.Body, 1<<16)).Decode(&answer) // Many collectors return an empty body.
 	if n, _ := answer.PartialSuccess.RejectedSpans.Int64(); n > 0 {
 		return fmt.Errorf("%s has rejected %d spans", c.url.Host, n)
 	}

@@ -21,8 +21,8 @@ const (
 	valueBytes  = 120
 )
 
-// Comment is the Markdown for a pull request. More people read that than a job's log, so it has the values of properties, and the outputs
-// of permanent stacks, only if values is true.
+// Comment returns the Markdown for a pull request comment. A comment has more readers than a job's log, so it omits property values and the
+// outputs of non-preview stacks unless values is true.
 func (r *Report) Comment(values bool) string {
 	return CommentMarker + "\n" + r.markdown(commentLimit, style{comment: true, values: values})
 }

@@ -2,7 +2,7 @@ package pipeline
 
 import "github.com/slipway-cdk/slipway/cli/views"
 
-// GitLabCounts is what a merge request shows of a plan, as artifacts:reports:terraform takes it
+// GitLabCounts is the plan summary for a merge request, in the format of artifacts:reports:terraform
 // (https://docs.gitlab.com/user/infrastructure/iac/mr_integration).
 type GitLabCounts struct {
 	Create int `json:"create"`
@@ -10,7 +10,7 @@ type GitLabCounts struct {
 	Delete int `json:"delete"`
 }
 
-// GitLab counts the plans as Terraform would: a replacement creates and deletes.
+// GitLab counts the planned changes. As in Terraform, a replacement counts as one create and one delete.
 func (r *Report) GitLab() GitLabCounts {
 	c := views.CountPlan(r.Plans)
 	return GitLabCounts{Create: c.Create + c.Replace, Update: c.Update, Delete: c.Delete + c.Replace}

@@ -40,7 +40,7 @@ type testCase struct {
 	Skipped *verdict `xml:"skipped"`
 }
 
-// verdict has its message twice: some viewers show the one, some the other.
+// verdict has its message both as an attribute and as text, because viewers differ in which they show.
 type verdict struct {
 	Message string `xml:"message,attr"`
 	Text    string `xml:",chardata"`
@@ -63,8 +63,8 @@ func (s *testSuite) add(c testCase) {
 	s.Cases = append(s.Cases, c)
 }
 
-// JUnit writes a suite for each run, with a case for each operation and one for the run itself. What has refused the command is an
-// error, so a command that failed never leaves a report that passes.
+// JUnit writes a suite for each run, with a case for each operation and one for the run itself. Errors outside a run become cases too, so a
+// failed command never leaves a passing report.
 func (r *Report) JUnit(w io.Writer, checkout fs.FS) error {
 	doc := testSuites{Name: r.Command}
 	for _, run := range r.runs() {
@@ -99,9 +99,9 @@ func (r run) suite(checkout fs.FS) testSuite {
 		c.File, _ = sourceIn(s.Origin, checkout)
 		switch {
 		case s.failed():
-			c.Failure = because(said(s.Event))
+			c.Failure = because(messageOf(s.Event))
 		case s.skipped():
-			c.Skipped = because(said(s.Event))
+			c.Skipped = because(messageOf(s.Event))
 		case !s.ended && r.Result != runlog.ResultSucceeded:
 			c.Error = because("the run has ended without its result")
 		}

@@ -22,18 +22,18 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Report is a command as far as it has come. It is a views.Renderer, and so learns the events of a run.
+// Report collects a command's plans, results and problems. It implements views.Renderer to receive the run's events.
 type Report struct {
-	// Command is "slipway deploy".
+	// Command is the command's name, such as "slipway deploy".
 	Command string
 	// Plans is nil where nothing was planned.
 	Plans []plan.StackView
-	// Run is zero unless one was followed to its end. Stacks are the runs of its stacks.
+	// Run is the header of the finished run, or zero if the command did not follow a run to its end. Stacks has the result of each stack.
 	Run    runlog.Header
 	Stacks []views.Outcome
 	// Waited is how long the command has taken up to the end of that run. It is 0 if another command started the run.
 	Waited time.Duration
-	// Problems are those beside failed operations.
+	// Problems are the errors and warnings other than failed operations.
 	Problems diag.Diagnostics
 	// Preview names the preview that the command is about. Expires is zero if it is not deployed.
 	Preview string
@@ -45,7 +45,7 @@ type Report struct {
 	reported map[[2]string][]diag.Diagnostic
 }
 
-// step is one operation on a resource or an asset. Its event is that of its end, or of its start while it has none.
+// step is one operation on a resource or an asset. Event is its start event at first, and its final event once it has ended.
 type step struct {
 	runlog.Event
 	began   time.Time
@@ -84,7 +84,7 @@ func (r *Report) Tick(time.Time) {}
 // Finish implements views.Renderer.
 func (r *Report) Finish() {}
 
-// Problem adds one.
+// Problem adds an error or warning to the report.
 func (r *Report) Problem(d diag.Diagnostic) {
 	if r.reported == nil {
 		r.reported = map[[2]string][]diag.Diagnostic{}
@@ -121,7 +121,7 @@ func (r *Report) step(e runlog.Event) *step {
 func (s *step) failed() bool  { return s.Type == runlog.OpFail || s.Type == runlog.AssetFailed }
 func (s *step) skipped() bool { return s.Type == runlog.OpSkip || s.Type == runlog.AssetSkipped }
 
-// name is the same from run to run, and no two steps of a stack share it: "create Jobs", "delete Jobs (undo)".
+// name returns a name that is stable across runs and unique in the stack, such as "create Jobs" or "delete Jobs (rollback)".
 func (s *step) name() string {
 	name := s.Action + " " + s.Label(s.LogicalID)
 	role := plan.RoleOf(s.Subject())
@@ -134,8 +134,8 @@ func (s *step) name() string {
 	return views.Clean(name)
 }
 
-// said is what the service or the engine has said of an event.
-func said(e runlog.Event) string {
+// messageOf returns an event's error text, or its message if it has no error.
+func messageOf(e runlog.Event) string {
 	if e.Error != nil {
 		return views.ErrorText(e.Error)
 	}
@@ -150,7 +150,7 @@ type run struct {
 	label string
 }
 
-// runs are the one that was followed, then those of its stacks.
+// runs returns the followed run, and then the runs of its stacks.
 func (r *Report) runs() []run {
 	if r.Run.RunID == "" {
 		return nil
@@ -173,20 +173,20 @@ func (r run) name() string { return views.Clean(texts.JoinNonEmpty(" ", string(r
 
 func (r run) began() time.Time { return cmp.Or(r.StartedAt, r.CreatedAt) }
 
-// ending is how the run has ended, and why.
+// ending describes the run's result and the cause of any failure.
 func (r run) ending() string {
 	f := cmp.Or(r.Failure, &runlog.Failure{})
 	return views.Clean(texts.JoinNonEmpty(": ", runlog.Ending(r.Result, f), f.Summary, f.Detail))
 }
 
-// findings are all problems: failed operations, the first one first, then other errors, then warnings.
+// findings returns all problems: failed operations in chronological order, then other errors, then warnings.
 func (r *Report) findings() (list diag.Diagnostics) {
 	failed := slices.DeleteFunc(slices.Clone(r.steps), func(s *step) bool { return !s.failed() })
 	slices.SortStableFunc(failed, func(a, b *step) int { return a.Time.Compare(b.Time) })
 	stacks := r.stacks()
 	for _, s := range failed {
 		list = append(list, diag.Diagnostic{
-			Severity: diag.Error, Summary: s.name() + " failed", Detail: said(s.Event),
+			Severity: diag.Error, Summary: s.name() + " failed", Detail: messageOf(s.Event),
 			Stack: s.Stack, Account: stacks.Account(addrs.OfEvent(s.Event)), LogicalID: s.LogicalID, Origin: s.Origin,
 		})
 	}
@@ -198,7 +198,7 @@ func (r *Report) findings() (list diag.Diagnostics) {
 	return list
 }
 
-// sourceIn is the file of a checkout and the line that a resource comes from, or nothing.
+// sourceIn returns the file and line in the checkout that define a resource, or empty strings if they are unknown.
 func sourceIn(o construct.Origin, checkout fs.FS) (file, line string) {
 	source := o.SourceIn(checkout)
 	if colon := strings.LastIndexByte(source, ':'); colon > 0 && fs.ValidPath(source[:colon]) {

@@ -24,13 +24,13 @@ const (
 	tableRows = 500
 	openRows  = 20
 	cellBytes = 2000
-	// frameBytes is kept free for all that is not a row.
+	// frameBytes is the space reserved for everything other than table rows.
 	frameBytes = 4096
 )
 
-// Summary is GitHub's job summary in at most room bytes: what has failed, then what is lost, then the rest.
+// Summary returns GitHub's job summary in at most room bytes. Failures come first, and replacements and deletions precede other changes.
 //
-// Users' text stands in code elements of HTML blocks. No Markdown is read in such a block, and no link or mention is made in code.
+// Text from users goes into <code> elements inside HTML blocks, where GitHub renders no Markdown, links or mentions.
 func (r *Report) Summary(room int) string { return r.markdown(room, style{}) }
 
 func (r *Report) markdown(room int, as style) string {
@@ -84,8 +84,8 @@ func (r *Report) markdown(room int, as style) string {
 	return s.String()
 }
 
-// changeRows are those of the changes that end a resource's life, and of all others. A comment has them in the order of their
-// constructs, with the replacements first.
+// changeRows returns the table rows for replacements and deletions, and those for all other changes. In a pull request comment, they are
+// sorted by construct path, with replacements first.
 func (r *Report) changeRows(as style) (losses, others []string) {
 	var replacements []string
 	names := r.stacks()
@@ -132,11 +132,11 @@ func (r *Report) changeRows(as style) (losses, others []string) {
 
 type summary struct {
 	strings.Builder
-	// room is what is left for rows.
+	// room is the number of bytes left for rows.
 	room int
 }
 
-// table writes as many rows as fit into half of the room, so that the next table has some too.
+// table writes rows into at most half of the remaining space, which leaves room for later tables.
 func (s *summary) table(title string, rows []string, columns ...string) {
 	if len(rows) == 0 {
 		return
@@ -162,7 +162,8 @@ func row(cells ...string) string {
 	return "<tr><td>" + strings.Join(cells, "</td><td>") + "</td></tr>\n"
 }
 
-// code shows texts as they are, one below the other. It has no line end, since an empty line would end the HTML block.
+// code escapes each text, wraps it in <code>, and joins them with <br>. It emits no newline, because an empty line would end the HTML
+// block.
 func code(cells ...string) string {
 	for i, text := range cells {
 		text = texts.Clip(views.Clean(text), cellBytes)

@@ -13,8 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// The JSON of OTLP is written here and not by OpenTelemetry's SDK, which is made for spans that are going on in this process, and
-// whose exporters bring gRPC into the program.
+// span is a span in OTLP's JSON encoding. The OpenTelemetry SDK is not used, because it is designed for live spans of the current process,
+// and its exporters would link gRPC into the program.
 
 type span struct {
 	TraceID    string      `json:"traceId"`
@@ -50,7 +50,7 @@ const (
 	statusError  = 2
 )
 
-// attributes takes keys and values in turn, and leaves out empty values.
+// attributes builds a list from alternating keys and values. It omits empty values.
 func attributes(pairs ...string) (list []attribute) {
 	for i := 0; i < len(pairs); i += 2 {
 		if pairs[i+1] != "" {
@@ -60,7 +60,7 @@ func attributes(pairs ...string) (list []attribute) {
 	return list
 }
 
-// idOf makes an id of so many bytes from names, so that a run which is exported twice is one trace.
+// idOf derives an ID of size bytes from the names, so that exporting a run twice yields the same trace.
 func idOf(size int, names ...string) string {
 	sum := sha256.Sum256([]byte(strings.Join(names, "\x00")))
 	return hex.EncodeToString(sum[:size])
@@ -70,7 +70,7 @@ func spanID(names ...string) string { return idOf(8, names...) }
 
 var traceParent = regexp.MustCompile(`^00-([0-9a-f]{32})-([0-9a-f]{16})-[0-9a-f]{2}$`)
 
-// Tracing is who a trace is of.
+// Tracing identifies the program that emits a trace, and the trace's parent span.
 type Tracing struct {
 	// Service and Version name the program.
 	Service, Version string
@@ -78,7 +78,7 @@ type Tracing struct {
 	Parent string
 }
 
-// Trace is the run as one line of OTLP's JSON: a span for it, below that one for each stack, below those one for each operation.
+// Trace returns the run as one line of OTLP JSON. The run's span has a child for each stack, which has a child for each operation.
 func (r *Report) Trace(of Tracing) []byte {
 	traceID := idOf(16, "trace", r.Run.Root)
 	outside := ""
@@ -100,7 +100,7 @@ func (r *Report) Trace(of Tracing) []byte {
 		spans[i].TraceID, spans[i].Kind, spans[i].End = traceID, kindInternal, max(spans[i].Start, spans[i].End)
 	}
 	type object = map[string]any
-	body, _ := json.Marshal(object{"resourceSpans": []object{{ // it is made of texts and numbers
+	body, _ := json.Marshal(object{"resourceSpans": []object{{ // Strings and numbers can't fail to encode.
 		"resource":   object{"attributes": attributes("service.name", cmp.Or(of.Service, "slipway"), "service.version", of.Version)},
 		"scopeSpans": []object{{"scope": object{"name": "slipway"}, "spans": spans}},
 	}}})
@@ -128,7 +128,7 @@ func (s *step) span(in run) span {
 			"slipway.message", s.Message, "error.type", cmp.Or(failure.Code, string(failure.Kind)), "aws.request_id", failure.RequestID),
 	}
 	for _, e := range s.retries {
-		out.Events = append(out.Events, spanEvent{Time: e.Time.UnixNano(), Name: "retry", Attributes: attributes("slipway.message", said(e))})
+		out.Events = append(out.Events, spanEvent{Time: e.Time.UnixNano(), Name: "retry", Attributes: attributes("slipway.message", messageOf(e))})
 	}
 	if s.SettlingMs > 0 {
 		out.Events = append(out.Events, spanEvent{Time: s.Time.Add(-time.Duration(s.SettlingMs) * time.Millisecond).UnixNano(), Name: "accepted"})
@@ -137,7 +137,7 @@ func (s *step) span(in run) span {
 		out.End = in.FinishedAt.UnixNano()
 	}
 	if s.failed() {
-		out.Status = spanStatus{statusError, said(s.Event)}
+		out.Status = spanStatus{statusError, messageOf(s.Event)}
 	}
 	return out
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// deliveryPatience is how long an upload may take to become a run. A new bucket's notifications can take some minutes to begin.
-const deliveryPatience = 5 * time.Minute
+// deliveryTimeout is how long an upload may take to become a run. A new bucket's notifications can take some minutes to begin.
+const deliveryTimeout = 5 * time.Minute
 
 // uploadKey is the same in every test, because the control plane keeps a file for each key of an inbox.
 func uploadKey() string { return layout.InboxUpload.Key(Inbox, "app.zip") }
@@ -32,9 +32,9 @@ func (t *Test) submit(ctx context.Context, command runlog.Command, stack, resour
 	if err != nil {
 		return "", err
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), runPatience)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), runTimeout)
 	defer cancel()
-	return t.Plane.Submit(ctx, asm, asm.Stacks, run.Submission{Command: command, Caller: t.Caller, Options: run.Options{WaitForLock: int(runPatience.Seconds())}})
+	return t.Plane.Submit(ctx, asm, asm.Stacks, run.Submission{Command: command, Caller: t.Caller, Options: run.Options{WaitForLock: int(runTimeout.Seconds())}})
 }
 
 // upload puts an app into the inbox, and waits for the run that it starts. Like submit, it does not stop for an interrupt.
@@ -52,7 +52,7 @@ func (t *Test) upload(ctx context.Context, stack, resources string) (string, err
 	if err != nil {
 		return "", err
 	}
-	for deadline := t.Clock.Now().Add(deliveryPatience); t.Clock.Now().Before(deadline); {
+	for deadline := t.Clock.Now().Add(deliveryTimeout); t.Clock.Now().Before(deadline); {
 		recent, err := t.Plane.Log().ListRuns(ctx, runlog.Filter{Limit: 100})
 		if err != nil {
 			return "", err
@@ -64,12 +64,13 @@ func (t *Test) upload(ctx context.Context, stack, resources string) (string, err
 			return "", err
 		}
 	}
-	return "", fmt.Errorf("the upload to %s was not admitted as a run within %.0f minutes", uploadKey(), deliveryPatience.Minutes())
+	return "", fmt.Errorf("the upload to %s was not admitted as a run within %.0f minutes", uploadKey(), deliveryTimeout.Minutes())
 }
 
-// await returns the header of a run that has ended. It cancels a run that it stops waiting for, which could otherwise follow the destroy.
+// await waits for a run to end and returns its header. If it gives up, it cancels the run, which could otherwise recreate the stack after
+// the cleanup.
 func (t *Test) await(ctx context.Context, runID string) (runlog.Header, error) {
-	waiting, stop := context.WithTimeout(ctx, runPatience)
+	waiting, stop := context.WithTimeout(ctx, runTimeout)
 	defer stop()
 	h, err := t.Plane.Wait(waiting, runID)
 	if err == nil {

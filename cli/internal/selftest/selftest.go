@@ -1,5 +1,5 @@
-// Package selftest proves that a control plane works in its account. It takes two small stacks through their life, one as the command line
-// does and one through an inbox, and then removes them.
+// Package selftest verifies that a control plane works in its account. It deploys, updates, rolls back and destroys two small stacks. One
+// is submitted as the command line does it, and the other through an inbox.
 package selftest
 
 import (
@@ -25,9 +25,9 @@ const (
 	Inbox       = "self-test"
 
 	checkName = "self-test"
-	// runPatience is how long one run may take, and sweepPatience a little more than the time between two sweeps.
-	runPatience   = 10 * time.Minute
-	sweepPatience = 6 * time.Minute
+	// runTimeout is how long one run may take, and sweepTimeout a little more than the time between two sweeps.
+	runTimeout   = 10 * time.Minute
+	sweepTimeout = 6 * time.Minute
 )
 
 // Test is one self-test. It needs an administrator's credentials.
@@ -93,10 +93,10 @@ func (t *Test) Run(ctx context.Context, confirm func(stacks []string) error) (_ 
 		return nil, err
 	}
 	defer os.RemoveAll(t.dir)
-	deadline := t.Clock.Now().Add(sweepPatience)
+	deadline := t.Clock.Now().Add(sweepTimeout)
 	for _, r := range routes {
 		if !t.failed() {
-			t.live(ctx, r)
+			t.runLifecycle(ctx, r)
 		}
 	}
 	if !t.failed() {
@@ -124,8 +124,8 @@ func (t *Test) require(c finding.Check) {
 	t.checks = append(t.checks, c)
 }
 
-// live takes a stack through the steps until one fails, and destroys it.
-func (t *Test) live(ctx context.Context, r route) {
+// runLifecycle runs the steps on a stack until one fails, and then destroys the stack.
+func (t *Test) runLifecycle(ctx context.Context, r route) {
 	for _, s := range steps() {
 		name := r.name + ", " + s.name
 		t.Progress(name)

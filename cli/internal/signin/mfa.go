@@ -16,7 +16,7 @@ import (
 // (https://docs.aws.amazon.com/STS/latest/APIReference/API_GetSessionToken.html). Such a session needs a user's long-term keys, and gets
 // role sessions of at most an hour. Otherwise the code goes to AssumeRole, and the role's session can't be renewed.
 //
-// Its session serializes the calls.
+// mfaClient needs no lock, because the session that owns it serializes the calls.
 type mfaClient struct {
 	client  *sts.Client
 	device  string

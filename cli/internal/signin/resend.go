@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 )
 
-// signer records whose credentials have signed a request. One client may use several profiles, and roles that are not a session's.
+// signer records which session's credentials signed a request. One client may use several profiles, or roles that no session manages.
 type signer struct {
 	session     *session
 	credentials aws.Credentials
@@ -21,8 +21,8 @@ type signer struct {
 
 type signerKey struct{}
 
-// resendIfExpired renews credentials that AWS calls expired, and sends the request again. AWS has not acted on such a request. Credentials
-// from the environment have no known expiration, so this is also how their end is noticed.
+// resendIfExpired renews the credentials and resends a request if AWS reports them as expired. This is safe, because AWS has not acted on
+// the request. It also detects the expiry of credentials from the environment, whose expiration time is unknown.
 func resendIfExpired(stack *middleware.Stack) error {
 	return stack.Finalize.Add(middleware.FinalizeMiddlewareFunc("ResendIfExpired", resend), middleware.Before)
 }
@@ -43,7 +43,7 @@ func resend(ctx context.Context, in middleware.FinalizeInput, next middleware.Fi
 	case strings.HasPrefix(code, "ExpiredToken"):
 		used.session.reject(used.credentials)
 	case code == "RequestExpired", request.Method == http.MethodHead && awscall.Status(err) == http.StatusBadRequest:
-		// EC2 also uses its code for a wrong clock, and the response to a HEAD request has no code.
+		// These errors may not mean expiry. EC2 also returns RequestExpired for clock skew, and a HEAD response has no error code.
 		if now, failed := used.session.renew(ctx); failed != nil || sameKeys(now, used.credentials) {
 			return out, metadata, cmp.Or(failed, err)
 		}

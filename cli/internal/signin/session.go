@@ -22,7 +22,7 @@ const (
 	// timeout of a custom resource.
 	requestMargin = 5 * time.Minute
 	urlMargin     = time.Hour
-	// renewalPause separates the attempts to renew credentials that are still valid.
+	// renewalPause is the minimum time between attempts to renew credentials that are still valid.
 	renewalPause = time.Minute
 )
 
@@ -42,7 +42,7 @@ type session struct {
 
 	mu      sync.Mutex
 	current aws.Credentials
-	// rejected is true if AWS has called current expired.
+	// rejected is true if AWS has reported the current credentials as expired.
 	rejected  bool
 	attempted time.Time
 }
@@ -72,7 +72,7 @@ func (s *session) cached(margin time.Duration) (aws.Credentials, bool) {
 	return s.current, s.lasts(margin)
 }
 
-// lasts needs the mutex.
+// lasts reports whether the current credentials are valid for longer than d. The caller must hold s.mu.
 func (s *session) lasts(d time.Duration) bool {
 	return s.current.HasKeys() && !s.rejected && (!s.current.CanExpire || s.current.Expires.Sub(s.clock.Now()) > d)
 }
@@ -88,7 +88,7 @@ func sameKeys(a, b aws.Credentials) bool {
 	return a.AccessKeyID == b.AccessKeyID && a.SessionToken == b.SessionToken
 }
 
-// renew asks the source once for all concurrent callers. It returns the current credentials if they are valid and no others can be had.
+// renew fetches credentials once for all concurrent callers. If that fails, it returns the current ones as long as they are valid.
 func (s *session) renew(ctx context.Context) (aws.Credentials, error) {
 	done := s.renewal.DoChan("", func() (any, error) { return s.store(s.source.Retrieve(context.WithoutCancel(ctx))) })
 	select {
@@ -100,7 +100,7 @@ func (s *session) renew(ctx context.Context) (aws.Credentials, error) {
 	}
 }
 
-// store takes the result of a renewal.
+// store records the result of a renewal, and returns the credentials to use.
 func (s *session) store(c aws.Credentials, err error) (aws.Credentials, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

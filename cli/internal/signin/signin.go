@@ -49,7 +49,8 @@ func Load(ctx context.Context, o Options) (cfg aws.Config, needsCode bool, err e
 	if err != nil {
 		return cfg, false, err
 	}
-	// An instance has no login. The SDK keeps using its credentials during an outage of the metadata service, as AWS intends.
+	// An EC2 instance role has no login that could end. The SDK keeps using its credentials during an outage of the metadata service, as
+	// AWS intends.
 	if cache, ok := cfg.Credentials.(*aws.CredentialsCache); ok && !cache.IsCredentialsProvider((*ec2rolecreds.Provider)(nil)) {
 		cfg.Credentials = &session{source: uncached(cache), clock: clock.Real{}, profile: o.Profile, ended: o.Ended}
 	}

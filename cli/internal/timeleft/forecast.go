@@ -14,7 +14,7 @@ import (
 const (
 	// historyDelay is how long a run is followed before any history is read, so that a short run costs no requests.
 	historyDelay = 2 * time.Second
-	// An edit has at most editOperations, and is usually over before an estimate could help. Its delay is editDelay.
+	// A run with at most editOperations usually ends before an estimate could help, so it waits editDelay instead.
 	editOperations = 5
 	editDelay      = 10 * time.Second
 	// An operation counts as slow once it exceeds its earlier duration by a quarter plus leeway.

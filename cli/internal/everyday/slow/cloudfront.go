@@ -19,7 +19,7 @@ type configuration struct {
 	deployed time.Time
 }
 
-// enabled looks at the distribution's own flag. Those of the logging and of the trusted signers are in elements of their own.
+// enabled reports whether the distribution is enabled. It skips the Enabled flags of nested elements, such as Logging.
 func (c configuration) enabled() bool {
 	text := c.text
 	for _, inner := range []string{"Logging", "TrustedSigners", "TrustedKeyGroups", "OriginShield", "GrpcConfig"} {

@@ -30,7 +30,7 @@ type containers struct {
 }
 
 type service struct {
-	described         object // what the emulator said last
+	described         object // the emulator's latest description
 	breaker, rollback bool
 	deployments       []deployment // oldest first
 	drained           time.Time    // zero until the service is deleted

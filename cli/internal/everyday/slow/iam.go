@@ -11,21 +11,21 @@ import (
 // resources (github.com/go-to-k/cdkd, commits 9bf64d50 and 3dc205f5).
 const iamDelay = 8 * time.Second
 
-// identities know which policies the roles, users and groups have. IAM deletes neither side of an attachment, and no identity with
-// an inline policy (the API reference of DeleteRole and DeletePolicy).
+// identities tracks the policies of roles, users and groups. IAM refuses to delete an attached policy, or an identity that has an attached
+// or inline policy (the API reference of DeleteRole and DeletePolicy).
 type identities struct {
 	attached map[attachment]bool
 	granted  map[string]time.Time // when a role was last given a policy
 }
 
-// attachment is a policy of an identity: "Role/name", and the ARN of a managed policy or the name of an inline one.
-type attachment struct{ holder, policy string }
+// attachment pairs an identity, such as "Role/name", with the ARN of a managed policy or the name of an inline policy.
+type attachment struct{ identity, policy string }
 
 func attachmentOf(c Call) attachment {
 	a := attachment{policy: cmp.Or(c.Field("PolicyArn"), c.Field("PolicyName"))}
 	for _, kind := range []string{"Role", "User", "Group"} {
 		if name := c.Field(kind + "Name"); name != "" {
-			a.holder = kind + "/" + name
+			a.identity = kind + "/" + name
 		}
 	}
 	return a
@@ -39,7 +39,7 @@ func (i *identities) refuse(c Call, _ time.Time) *refusal {
 			if a.policy == deleted.policy {
 				return &refusal{409, "DeleteConflict", "Cannot delete a policy attached to entities."}
 			}
-			if a.holder == deleted.holder {
+			if a.identity == deleted.identity {
 				return &refusal{409, "DeleteConflict", "Cannot delete entity, must detach all policies first."}
 			}
 		}
@@ -53,7 +53,7 @@ func (i *identities) follow(c Call, r *response, now time.Time) {
 	}
 	a := attachmentOf(c)
 	switch {
-	case a.holder == "" || a.policy == "":
+	case a.identity == "" || a.policy == "":
 	case strings.HasPrefix(c.Operation, "Put"), strings.HasPrefix(c.Operation, "Attach"):
 		i.attached[a] = true
 		if role := c.Field("RoleName"); role != "" {

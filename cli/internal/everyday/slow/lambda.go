@@ -25,7 +25,8 @@ type function struct {
 	fails bool
 }
 
-// Function returns the parts of a call on a Lambda function: "PUT", its name, "code". The name of a create is that in the request.
+// Function splits a Lambda call into its HTTP method, function name and subresource, such as "code". For CreateFunction, the name comes
+// from the request body.
 func (c Call) Function() (method, name, part string) {
 	method, uri, _ := strings.Cut(c.Operation, " ")
 	rest, ok := strings.CutPrefix(uri, "/2015-03-31/functions")

@@ -16,7 +16,7 @@ type creation struct {
 	// ready matches the status in a response, which is replaced by pending.
 	ready   *regexp.Regexp
 	pending string
-	// refused are the calls that fail with the refusal until the resource is ready.
+	// refused lists the calls that fail until the resource is ready, and refusal is their error.
 	refused []string
 	refusal refusal
 }

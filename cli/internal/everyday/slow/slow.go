@@ -1,6 +1,6 @@
-// Package slow adds to the fault proxy what AWS does over time and the emulators do at once or not at all: pending states,
-// deployments that take minutes or fail, cool-downs, IAM's delay and IAM's conflicts. Each rule names its source. The durations are
-// fixed, so that a test gives the same result every time; they lie within what the sources report.
+// Package slow extends the fault proxy with AWS's asynchronous behaviour, which the emulators skip: pending states, deployments that take
+// minutes or fail, cool-downs, and IAM's propagation delay and delete conflicts. Each rule names its source. The durations are within the
+// ranges that the sources report, and are fixed so that tests are repeatable.
 package slow
 
 import (
@@ -21,7 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
 )
 
-// FailsLate marks what is accepted and then fails: a task definition or a function in a VPC that has this text anywhere.
+// FailsLate is a marker text. A task definition or VPC function that contains it is accepted at first, and fails later.
 const FailsLate = "fails-late"
 
 // Account is one account and region behind a fault proxy. It serves one request at a time.
@@ -89,7 +89,7 @@ func (a *Account) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.Header().Del("X-Amz-Crc32") // DynamoDB's checksum of the body
 	}
 	w.WriteHeader(answer.status)
-	_, _ = w.Write(answer.body) // the client may have left
+	_, _ = w.Write(answer.body) // the client may have disconnected
 }
 
 // Revision is a configuration that serves traffic.
@@ -126,14 +126,14 @@ type Call struct {
 func Read(r *http.Request) Call {
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
-		panic(http.ErrAbortHandler) // the client has left
+		panic(http.ErrAbortHandler) // the client has disconnected
 	}
 	r.Body = io.NopCloser(bytes.NewReader(body))
 	service, operation := faultproxy.Name(r, body)
 	return Call{Service: service, Operation: operation, Body: body}
 }
 
-// String is "ecs UpdateService".
+// String returns the service and operation, such as "ecs UpdateService".
 func (c Call) String() string { return c.Service + " " + c.Operation }
 
 // Field returns a top-level string of a JSON or form-encoded request.

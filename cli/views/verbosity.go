@@ -10,14 +10,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// ProgressView shows a run to people and remembers what has failed.
+// ProgressView displays a run's progress and collects its failed operations.
 type ProgressView interface {
 	Renderer
 	Failures() []runlog.Event
 }
 
-// SetStacks tells a view from Progress which stacks its run is known to have, before the first event. The view learns of others from
-// their events.
+// SetStacks gives a view from Progress the run's known stacks. Call it before the first event. Other stacks are added from their events.
 func SetStacks(view ProgressView, known *addrs.Set) {
 	switch v := view.(type) {
 	case *Live:
@@ -27,59 +26,59 @@ func SetStacks(view ProgressView, known *addrs.Set) {
 	}
 }
 
-// Progress is the view of a run that fits Err: drawn in place or in lines, quiet or verbose. left tells how long the run will still take.
+// Progress returns a Live view if Err is an interactive terminal, and a Plain view otherwise. left estimates the run's remaining time.
 func (s *Streams) Progress(title string, expect Expectation, left func(time.Time) timeleft.Estimate) ProgressView {
-	m := manner{quiet: s.Quiet, verbose: s.Verbose && !s.Quiet, left: left}
+	m := verbosity{quiet: s.Quiet, verbose: s.Verbose && !s.Quiet, left: left}
 	if s.Live {
 		v := NewLive(s.Err, title, expect)
-		v.p.manner = m
+		v.p.verbosity = m
 		v.p.oneStack = len(expect) == 1
 		return v
 	}
 	v := NewPlain(s.Err, title, expect)
-	v.p.manner = m
+	v.p.verbosity = m
 	return v
 }
 
-// manner is how much is shown of a run.
-type manner struct {
+// verbosity controls how much detail a progress view shows.
+type verbosity struct {
 	quiet, verbose bool
 	left           func(time.Time) timeleft.Estimate
 
-	// oneStack: labels need not begin with their stack.
+	// oneStack is true if the plan has a single stack, so labels can omit its name.
 	oneStack bool
 
-	// said is the time left as of a moment: it is worked out once a second.
-	said string
-	asOf time.Time
+	// estimate caches the result of timeLeft, which is recomputed once a second. asOf is when it was computed.
+	estimate string
+	asOf     time.Time
 }
 
-// tells reports whether an event's line is wanted. Failures are left out of a quiet story because the end repeats them.
-func (m *manner) tells(e runlog.Event) bool {
+// shows reports whether an event gets a line. Quiet mode omits failures, because the final result lists them.
+func (m *verbosity) shows(e runlog.Event) bool {
 	return !m.quiet || slices.Contains([]runlog.EventType{runlog.Warned, runlog.WaitingForLock, runlog.ApprovalRequested, runlog.Queued, runlog.RollbackStarted}, e.Type)
 }
 
 // timeLeft is "about 3 min left", or "" where nothing is known.
-func (m *manner) timeLeft(now time.Time) string {
+func (m *verbosity) timeLeft(now time.Time) string {
 	if m.left == nil || now.Sub(m.asOf) < time.Second {
-		return m.said
+		return m.estimate
 	}
 	e := m.left(now)
-	m.said = ""
+	m.estimate = ""
 	m.asOf = now
 	switch {
 	case e.Slow:
-		m.said = "slower than before"
+		m.estimate = "slower than before"
 	case e.Left < time.Second:
 	case e.AtLeast:
-		m.said = "at least " + roughly(e.Left) + " left"
+		m.estimate = "at least " + roughly(e.Left) + " left"
 	default:
-		m.said = "about " + roughly(e.Left) + " left"
+		m.estimate = "about " + roughly(e.Left) + " left"
 	}
-	return m.said
+	return m.estimate
 }
 
-// roughly writes a guess with no more digits than it deserves.
+// roughly formats an estimate, and rounds longer durations more coarsely.
 func roughly(d time.Duration) string {
 	switch {
 	case d < 10*time.Second:
