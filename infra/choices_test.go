@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 )
 
-func TestWhatIsPutIntoAnInboxIsToldToTheTrigger(t *testing.T) {
+func TestAnInboxUploadInvokesTheTrigger(t *testing.T) {
 	f := readTemplate(t)
 	rule := f.Resources["InboxObject"].Properties
 	if got := text(at(rule, "EventPattern")); got != `{"detail":{"bucket":{"name":[{"Ref":"Uploads"}]},"object":{"key":[{"prefix":"inbox/"}]}},"detail-type":["Object Created"],"source":["aws.s3"]}` {
@@ -28,7 +28,7 @@ func TestWhatIsPutIntoAnInboxIsToldToTheTrigger(t *testing.T) {
 	}
 }
 
-func TestNothingThatIsToldIsLost(t *testing.T) {
+func TestUndeliveredEventsGoToTheDeadLetterQueue(t *testing.T) {
 	f := readTemplate(t)
 	for id, r := range f.of(t, "AWS::Events::Rule", 7) {
 		targets := at(r.Properties, "Targets").([]any)
@@ -59,7 +59,7 @@ func TestFunctionsRunInAVPCIfThereIsOne(t *testing.T) {
 		if got := text(r.Properties["VpcConfig"]); got != want {
 			t.Errorf("%s: the VPC is %s", id, got)
 		}
-		// Lambda may make interfaces for the function; the function itself may not.
+		// Lambda may create network interfaces for the function, but the function's code may not.
 		var denied []any
 		for _, s := range f.statements(id + "Role") {
 			if at(s, "Effect") == "Deny" && strings.Contains(text(at(s, "Action")), "ec2:") {
@@ -73,7 +73,7 @@ func TestFunctionsRunInAVPCIfThereIsOne(t *testing.T) {
 	}
 }
 
-func TestKeysOfTheTeamsOwnAreUsedThroughTheirServiceOnly(t *testing.T) {
+func TestCustomerManagedKeysAreUsedOnlyThroughTheirService(t *testing.T) {
 	f := readTemplate(t)
 	for _, role := range []string{"PlannerRole", "ProvisionerRole", "PublisherRole", "JanitorRole", "RolloutRole"} {
 		for _, s := range f.statements(role) {
@@ -161,6 +161,6 @@ func TestTheSampleOfAnInboxEventIsOneThatTheRuleMatches(t *testing.T) {
 func TestNoRuleIsBroken(t *testing.T) {
 	assemblyDir(t)
 	for _, p := range synthesized.problems {
-		t.Error(p)
+		t.Errorf("the synthesis reported a problem: %s", p)
 	}
 }

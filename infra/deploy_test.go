@@ -106,7 +106,7 @@ func TestItDeploysInTheSandboxRedeploysAsNoChangesAndGoesAway(t *testing.T) {
 		}
 	}
 
-	// What can be chosen later changes in place: nothing that keeps data is replaced.
+	// Changing these parameters must update in place, and replace no stateful resource.
 	changed := i.deploy(map[string]string{
 		"LogRetentionDays": "7", "JournalDays": "30", "TableDeletionProtection": "false",
 		"PermissionsBoundaryArn": "arn:aws:iam::111122223333:policy/boundary", "AlarmTopicArn": "arn:aws:sns:us-east-1:111122223333:alarms",
@@ -122,7 +122,7 @@ func TestItDeploysInTheSandboxRedeploysAsNoChangesAndGoesAway(t *testing.T) {
 	}
 }
 
-// TestTwoControlPlanesShareNoName: what is named alike can't be made twice, in the sandbox as on AWS.
+// A shared name would fail the second deploy, because the sandbox rejects duplicate names as AWS does.
 func TestTwoControlPlanesShareNoName(t *testing.T) {
 	i := inSandbox(t)
 	resources := len(readTemplate(t).Resources)

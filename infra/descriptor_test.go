@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 )
 
-func TestCommandsLearnWhereThePartsAre(t *testing.T) {
+func TestTheDescriptorNamesTheResources(t *testing.T) {
 	p := readTemplate(t).Resources["Descriptor"].Properties
 	if got := rendered(p["Name"]); got != controlplane.DescriptorParameter("[NamePrefix]") {
 		t.Errorf("the parameter is called %s", got)

@@ -58,7 +58,7 @@ func TestEveryParameterIsDescribedAndOnlyTheStateBucketIsRequired(t *testing.T) 
 func TestFunctionsAreWhatLambdaRuns(t *testing.T) {
 	f := readTemplate(t)
 	codes := map[string]bool{}
-	// A slice of a wave is five minutes at most, and a janitor works four on each of twenty operations at a time.
+	// A wave works for at most five minutes. The janitor spends up to four minutes on each batch of twenty operations.
 	timeouts := map[string]string{"Planner": "600", "Provisioner": "360", "Publisher": "900", "Janitor": "900", "Trigger": "60", "Rollout": "900"}
 	for id, r := range f.of(t, "AWS::Lambda::Function", 6) {
 		p := r.Properties
@@ -71,7 +71,7 @@ func TestFunctionsAreWhatLambdaRuns(t *testing.T) {
 			}
 		}
 		codes[text(at(p, "Code.S3Key"))] = true
-		// SAM finds the archive by this.
+		// SAM finds the archive through this metadata.
 		archive, _ := r.Metadata["aws:asset:path"].(string)
 		if _, err := os.Stat(filepath.Join(assemblyDir(t), archive)); err != nil || archive == "" || r.Metadata["aws:asset:property"] != "Code" {
 			t.Errorf("%s: the metadata is %v: %v", id, r.Metadata, err)
@@ -98,7 +98,7 @@ func TestFunctionsAreWhatLambdaRuns(t *testing.T) {
 	}
 }
 
-func TestLogsAreForgotten(t *testing.T) {
+func TestLogsExpire(t *testing.T) {
 	for id, r := range readTemplate(t).of(t, "AWS::Logs::LogGroup", 10) {
 		if text(r.Properties["RetentionInDays"]) != `{"Ref":"LogRetentionDays"}` {
 			t.Errorf("%s is kept for %v", id, r.Properties["RetentionInDays"])
@@ -106,7 +106,7 @@ func TestLogsAreForgotten(t *testing.T) {
 	}
 }
 
-func TestWhatKeepsDataIsEncryptedAndOutlivesTheStack(t *testing.T) {
+func TestStatefulResourcesAreEncryptedAndRetained(t *testing.T) {
 	f := readTemplate(t)
 	for _, c := range []struct{ id, path, want string }{
 		{"Uploads", "BucketEncryption.ServerSideEncryptionConfiguration.0.ServerSideEncryptionByDefault.SSEAlgorithm", `{"Fn::If":["HasUploadsKey","aws:kms","AES256"]}`},
@@ -142,8 +142,8 @@ func TestWhatKeepsDataIsEncryptedAndOutlivesTheStack(t *testing.T) {
 	}
 }
 
-// allResources are the actions that support no narrower resource than all, because AWS lists no resource type for them
-// in its service authorization reference; and those on network interfaces, for which Lambda asks so; and those that read composite alarms.
+// allResources matches the actions that may be allowed on "*": those without a resource type in AWS's service authorization reference,
+// those on network interfaces (as Lambda requires), and those that read composite alarms.
 var allResources = regexp.MustCompile(`^(states:SendTaskSuccess$|cloudwatch:DescribeAlarm(s|History)$|ecr:GetAuthorizationToken$|xray:(Put|Get)|logs:(Create|Get|Update|Delete|List)LogDeliver|logs:PutResourcePolicy|logs:Describe|ec2:(DescribeAvailabilityZones$|DescribeNetworkInterfaces$|DescribeSubnets$|(Create|Delete)NetworkInterface$|(Una|A)ssignPrivateIpAddresses$)|cloudformation:(Create|Update|Delete|Get)Resource)`)
 
 func TestRolesAllowNoMoreThanTheyNeed(t *testing.T) {
@@ -312,7 +312,7 @@ func TestStateMachinesAreTheShippedOnesWithEveryPlaceholderFilled(t *testing.T) 
 				t.Errorf("%s is not the shipped definition", id)
 			}
 		} else {
-			// The local executor knows no intrinsic functions; all else in it must be right.
+			// The local executor does not support intrinsic functions, so replace the only one and validate the rest.
 			const intrinsic = "States.StringToJson($.input)"
 			if strings.Count(definition, intrinsic) != 1 {
 				t.Errorf("%s reads the execution's input in another way", id)
@@ -334,7 +334,7 @@ func TestStateMachinesAreTheShippedOnesWithEveryPlaceholderFilled(t *testing.T) 
 			t.Errorf("%s: its properties are %s", id, text(p))
 		}
 	}
-	// The functions know the run state machine by its name.
+	// The functions derive the run state machine's ARN from this name.
 	if got := rendered(machines["RunMachine"].Properties["StateMachineName"]); got != "[NamePrefix]-run" {
 		t.Errorf("the run state machine is called %s", got)
 	}
@@ -359,7 +359,7 @@ func TestADeadExecutionIsSettled(t *testing.T) {
 	}
 }
 
-func TestTheSweepComesRoundEveryFiveMinutes(t *testing.T) {
+func TestTheSweepRunsEveryFiveMinutes(t *testing.T) {
 	f := readTemplate(t)
 	rule := f.Resources["Sweep"].Properties
 	for path, want := range map[string]string{
@@ -417,7 +417,7 @@ func TestSAMIsPointedAtTheTemplate(t *testing.T) {
 	}
 }
 
-func TestCDKHasNothingToSayAgainstTheTemplate(t *testing.T) {
+func TestTheTemplatePassesCDKValidation(t *testing.T) {
 	b, err := os.ReadFile(filepath.Join(assemblyDir(t), "validation-report.json"))
 	if os.IsNotExist(err) {
 		return // it is written only where there is something to report
@@ -433,7 +433,7 @@ func TestCDKHasNothingToSayAgainstTheTemplate(t *testing.T) {
 	}
 	for _, p := range report.PluginReports {
 		for _, v := range p.Violations {
-			t.Errorf("%v: %v", v["ruleName"], v["description"])
+			t.Errorf("the template violates rule %v: %v", v["ruleName"], v["description"])
 		}
 	}
 }

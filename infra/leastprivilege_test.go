@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy/calls"
 )
 
-// installation values are what the recording's control plane was made with: see package leastprivilege.
+// installed substitutes the values of the control plane whose calls were recorded; see package leastprivilege.
 var installed = strings.NewReplacer(
 	"[AWS::Partition]", "aws", "[AWS::Region]", "us-east-1", "[AWS::AccountId]", "210987654321", "[NamePrefix]", "slipway",
 	"[StateBucketName]", "state-bucket", "[ExecutionRoleNames]", "slipway-execution-*", "[Uploads]", "uploads-bucket",
@@ -24,7 +24,7 @@ var installed = strings.NewReplacer(
 	"[StateBucketKeyArn]", "arn:aws:kms:us-east-1:210987654321:key/state", "[TableKeyArn]", "arn:aws:kms:us-east-1:210987654321:key/table",
 )
 
-// policiesOf are the synthesized policies of a principal of the recording, with the recording's values in them.
+// policiesOf returns a recorded principal's policies from the template, with the recording's values substituted.
 func policiesOf(t *testing.T, f templateFile, principal string) iampolicy.Document {
 	t.Helper()
 	var statements []any
@@ -45,7 +45,7 @@ func policiesOf(t *testing.T, f templateFile, principal string) iampolicy.Docume
 	return d
 }
 
-// recorded reads the recording, and those that SLIPWAY_CALLS names: more files of the same form, by a pattern.
+// recorded reads the recorded calls, and any further recordings that match the glob in SLIPWAY_CALLS.
 func recorded(t *testing.T) []calls.Recorded {
 	t.Helper()
 	files := []string{"testdata/calls.jsonl"}
@@ -83,7 +83,7 @@ func TestEveryRecordedCallIsAllowed(t *testing.T) {
 	}
 	for _, c := range recorded(t) {
 		made[c.Principal]++
-		// What the recording can't know is who the caller is, which S3 and KMS compare.
+		// The recording lacks the caller's identity, which the S3 and KMS statements depend on.
 		call := c.Call
 		call.Context = map[string][]string{"aws:userid": {"AROACALLER:ann"}, "aws:SecureTransport": {"true"}}
 		for k, v := range c.Context {
@@ -115,8 +115,7 @@ func TestEveryRecordedKeyIsInTheTableOfStoredFiles(t *testing.T) {
 	}
 }
 
-// trusted reports whether a call assumes a role of the template that trusts its caller by name: who is of the same account needs
-// no permission for it then.
+// trusted reports whether a call assumes a role whose trust policy names the caller. Within one account, that needs no other permission.
 func trusted(t *testing.T, f templateFile, c calls.Recorded) bool {
 	t.Helper()
 	_, id, _ := strings.Cut(c.Resource, ":role/slipway-")
@@ -135,8 +134,7 @@ func trusted(t *testing.T, f templateFile, c calls.Recorded) bool {
 	return trust == iampolicy.TrustNamed
 }
 
-// unrecorded are actions that are allowed and not in the recording, each with who else makes the call or when. The
-// principal "*" is every function.
+// unrecorded lists the allowed actions that the recording lacks, each with the reason. The principal "*" means every function.
 var unrecorded = []struct{ principal, action, resource, why string }{
 	{"*", "logs:CreateLogStream", "*", "Lambda writes the function's log"},
 	{"*", "logs:PutLogEvents", "*", "Lambda writes the function's log"},
@@ -182,13 +180,13 @@ var unrecorded = []struct{ principal, action, resource, why string }{
 	{"caller", "s3:ListMultipartUploadParts", "*", "goes on with the upload of a large archive"},
 }
 
-// refused are calls that were recorded and are not allowed, with what comes of it.
+// refused lists the recorded calls that are denied on purpose, each with the effect of the denial.
 var refused = []struct{ principal, action, resource, why string }{
 	{"caller", "s3:ListBucket", "arn:aws:s3:::uploads-bucket", "S3 says 403 of an object that is absent in place of 404, and the caller takes the one for the other"},
 	{"planner", "cloudformation:DescribeStacks", "*", "the first deploy of a stack without an execution role warns and goes on; the permission would let every caller read the outputs of CloudFormation's stacks"},
 }
 
-func TestNothingIsAllowedThatNobodyNeeds(t *testing.T) {
+func TestEveryPermissionIsNeeded(t *testing.T) {
 	f := readTemplate(t)
 	made := recorded(t)
 	excused := map[int]bool{}
@@ -246,8 +244,8 @@ func used(t *testing.T, one iampolicy.Statement, principal string, made []calls.
 	return false
 }
 
-// everything are the actions, or all of a service, that are allowed on "*", by the page of AWS's which says that there is nothing
-// narrower. infra/README.md has each of them.
+// everything lists the actions or service prefixes that are allowed on "*", keyed by the AWS page that requires it. infra/README.md lists
+// them too.
 var everything = map[string][]string{
 	"https://docs.aws.amazon.com/service-authorization/latest/reference/": {
 		"xray:", "states:SendTaskSuccess", "ecr:GetAuthorizationToken", "ec2:DescribeAvailabilityZones", "cloudformation:CreateResource", "cloudformation:UpdateResource",
@@ -258,7 +256,7 @@ var everything = map[string][]string{
 	"https://docs.aws.amazon.com/lambda/latest/dg/configuration-vpc.html":                      {"ec2:"},
 }
 
-// sourceFor is the page that says why an action is allowed on everything, "" for none.
+// sourceFor returns the page that explains why an action needs "*", or "" if there is none.
 func sourceFor(action string) string {
 	service, _, _ := strings.Cut(action, ":")
 	for _, name := range []string{action, service + ":"} {
@@ -271,7 +269,7 @@ func sourceFor(action string) string {
 	return ""
 }
 
-func TestWhatIsForEverythingHasNothingNarrower(t *testing.T) {
+func TestEveryWildcardResourceIsRequiredByAWS(t *testing.T) {
 	f := readTemplate(t)
 	docs, err := os.ReadFile("README.md")
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/aws/jsii-runtime-go"
 )
 
-// synthesized is what all tests look at: the app is run once, with archives that hold no function.
+// synthesized is the assembly that all tests share. The app runs once, with dummy function archives.
 var synthesized struct {
 	dir  string
 	err  error
@@ -122,7 +122,7 @@ func readTemplate(t *testing.T) templateFile {
 	return f
 }
 
-// of returns the resources of a type and fails when there are not as many.
+// of returns the resources of a type, and fails the test unless their number equals want.
 func (f templateFile) of(t *testing.T, typeName string, want int) map[string]resource {
 	t.Helper()
 	found := map[string]resource{}
@@ -137,7 +137,7 @@ func (f templateFile) of(t *testing.T, typeName string, want int) map[string]res
 	return found
 }
 
-// at walks down maps and lists: "Policies.0.PolicyName".
+// at returns the value at a dotted path, such as "Policies.0.PolicyName".
 func at(v any, path string) any {
 	for _, step := range strings.Split(path, ".") {
 		switch in := v.(type) {
@@ -164,7 +164,7 @@ func text(v any) string {
 	return string(b)
 }
 
-// rendered is a value with every reference replaced by its name in brackets and every join made.
+// rendered formats a value, with each reference replaced by its name in brackets and each Fn::Join evaluated.
 func rendered(v any) string {
 	switch v := v.(type) {
 	case string:
@@ -187,7 +187,7 @@ func rendered(v any) string {
 	return text(v)
 }
 
-// statements are those of all policies of a role, also of those that only some installations have.
+// statements returns the statements of all policies of a role, including conditional policies.
 func (f templateFile) statements(role string) []any {
 	var out []any
 	for _, p := range f.Resources[role].Properties["Policies"].([]any) {

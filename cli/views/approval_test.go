@@ -19,7 +19,7 @@ func TestTheQuestionCountsTheStatefulResourcesThatAreDeleted(t *testing.T) {
 		{LogicalID: "Stateless", Action: diff.ActionDelete},
 	}}}
 	if yes, err := s.Approve(t.Context(), "Deploy?", plans); yes || err != nil || !strings.HasPrefix(errs.String(), "2 stateful resources will be deleted. Deploy? [y/N]") {
-		t.Errorf("%t, %v: %s", yes, err, errs)
+		t.Errorf("got approval %t and error %v, want no approval and a prompt that counts 2 stateful resources: %s", yes, err, errs)
 	}
 }
 
@@ -42,7 +42,7 @@ func TestWhatOnlyTheDeployDecidesIsARisk(t *testing.T) {
 		}, true, true},
 	} {
 		if r := RisksOf(c.plans); r.MayBroaden() != c.broadens || r.MayDestroy() != c.destroys {
-			t.Errorf("%s: %+v", c.name, r)
+			t.Errorf("%s: got %+v, want MayBroaden = %t and MayDestroy = %t", c.name, r, c.broadens, c.destroys)
 		}
 	}
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// What people have asked of other tools' displays. Those that need a whole command are in package command.
+// These tests check complaints that users have filed about other tools' displays. Those that need a whole command are in package command.
 
 func shows(t *testing.T, text string, parts ...string) {
 	t.Helper()
@@ -72,7 +72,7 @@ func database(t runlog.EventType, second float64) runlog.Event {
 	return resource(t, second, "Db", "AWS::RDS::DBInstance", "update")
 }
 
-// waitForDatabase shows a run in which nothing happens for so many seconds.
+// waitForDatabase shows a run that has no events for the given number of seconds.
 func waitForDatabase(t *testing.T, s *Streams, seconds int) {
 	synctest.Test(t, func(*testing.T) {
 		change := diff.Change{LogicalID: "Db", Type: "AWS::RDS::DBInstance", Action: diff.ActionUpdate}

@@ -113,8 +113,8 @@ func TestFollowerShowsEachEventOnceInTheOrderOfTime(t *testing.T) {
 	}
 }
 
-// The planner ends and starts some operations itself: the id of such an event begins with wave 0 however late
-// it is. A stack's run has to be known when it starts.
+// The planner starts and ends some operations itself. Their event IDs begin with wave 0 even late in the run, but the follower must still
+// discover a stack's run as soon as it starts.
 func TestFollowerShowsAnEventOfNoWaveAtOnce(t *testing.T) {
 	late := event("d1", 0, "stack.web", runlog.StackStarted, 2)
 	late.ChildRun = "s2"
@@ -161,7 +161,7 @@ func TestFollowerFindsOldEventsOfALargeRunInTime(t *testing.T) {
 	}
 }
 
-// watcher looks after every poll.
+// watcher calls a function after every poll.
 type watcher struct {
 	*recorder
 	on func()
@@ -181,13 +181,13 @@ func TestFollowerDoesNotReadTheWholeRunAgainAtEveryPoll(t *testing.T) {
 	if _, _, err := follow(t, s); err != nil {
 		t.Fatal(err)
 	}
-	// Everything at every poll would be 1,000,000 events.
+	// Reading the whole run at every poll would return 1,000,000 events.
 	if s.reads > 120_000 {
 		t.Errorf("%d events were read for 2000", s.reads)
 	}
 }
 
-func TestFollowerOutlastsAFailingStoreForAWhile(t *testing.T) {
+func TestFollowerRetriesAFailingStore(t *testing.T) {
 	down := errors.New("the store is down")
 	s := &source{polls: []func(*source){
 		func(s *source) { s.fail = down }, func(*source) {}, func(s *source) { s.fail = nil },

@@ -4,7 +4,7 @@ import (
 	"bytes"
 )
 
-// buffers returns streams that nobody watches, and what was written to them.
+// buffers returns non-terminal streams and the buffers that they write to.
 func buffers() (s *Streams, out, errs *bytes.Buffer) {
 	out, errs = &bytes.Buffer{}, &bytes.Buffer{}
 	return &Streams{Out: Stream{Writer: out}, Err: Stream{Writer: errs}}, out, errs

@@ -76,8 +76,7 @@ func eventful() []runlog.Event {
 	}
 }
 
-// checkScreen asserts what holds of every frame: nothing wrapped, no line wider than the terminal, the block
-// bounded.
+// checkScreen checks the invariants of a frame: no line wraps or exceeds the terminal's width, and the block's height is bounded.
 func checkScreen(t *testing.T, v *terminal, l *Live) {
 	t.Helper()
 	if v.wrapped > 0 {

@@ -28,7 +28,7 @@ func nestedPlan() []plan.StackView {
 	}
 }
 
-func TestNestedStacksAreHeadedByTheWayToThem(t *testing.T) {
+func TestNestedStackHeadingsShowTheirPath(t *testing.T) {
 	s, out, _ := buffers()
 	s.Plan(s.Out, nestedPlan(), Detail)
 	golden.Check(t, "testdata/nested.golden", out.String())
@@ -40,10 +40,10 @@ func TestNestedStacksCount(t *testing.T) {
 	if c := CountPlan(list); c != want {
 		t.Errorf("counted %+v, want %+v", c, want)
 	}
-	// One that can't be compared is said to be, and is no difference.
+	// A nested stack that can't be compared is reported, but does not count as a difference.
 	c := CountPlan(list[3:4])
 	if got := c.String(); c.Any() || got != "no changes, 1 nested stack not compared, 0 unchanged" {
-		t.Errorf("%+v: %q", c, got)
+		t.Errorf("got %+v (%q), want no changes and 1 nested stack not compared", c, got)
 	}
 }
 

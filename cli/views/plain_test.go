@@ -55,7 +55,7 @@ func TestPlainHeartbeatBacksOff(t *testing.T) {
 	if first != "03:04:15  Deploying shop: still working, 0/3 done; creating shop/Db (10 s)" {
 		t.Errorf("the heartbeat reads %q", first)
 	}
-	// A change is a sign of life: the next silence is broken after ten seconds again.
+	// A new line resets the heartbeat interval to ten seconds.
 	v.Events([]runlog.Event{resource(runlog.OpDone, 1500, "Db", "AWS::RDS::DBInstance", "create")})
 	v.Tick(at(1500))
 	v.Tick(at(1509))

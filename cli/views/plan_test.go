@@ -95,7 +95,7 @@ func TestCountPlan(t *testing.T) {
 	if c != want {
 		t.Errorf("counted %+v, want %+v", c, want)
 	}
-	// An output that can't be computed is no change by itself.
+	// An output that can't be computed does not count as a change by itself.
 	if c := CountPlan(bigPlan()[1:]); c.Any() {
 		t.Errorf("%+v counts as a change", c)
 	}

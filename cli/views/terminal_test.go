@@ -8,9 +8,8 @@ import (
 	"github.com/mattn/go-runewidth"
 )
 
-// terminal is a small emulator of what a frame uses: printing, CR, LF, cursor up, erase below, SGR and private
-// modes. It measures characters with another library than the renderer, wraps as terminals do unless that is
-// switched off, and counts rows that a wrap has made.
+// terminal emulates the terminal features that a frame uses: printing, CR, LF, cursor up, erase below, SGR and private modes. It measures
+// characters with a different library than the renderer. It wraps lines unless that is switched off, and counts the wraps.
 type terminal struct {
 	t             *testing.T
 	width, height int
@@ -20,7 +19,7 @@ type terminal struct {
 	noWrap        bool
 	wrapped       int
 	escapes       int
-	// top is the first line on the screen: what is above it is scrollback, and out of reach.
+	// top is the first visible line. Earlier lines are scrollback, which the cursor can't reach.
 	top int
 }
 
@@ -89,8 +88,8 @@ func (v *terminal) feed() {
 	v.top = max(v.top, v.row+1-v.height)
 }
 
-// resize does what terminals do. One that gets lower gives up the rows below the cursor first. One that gets narrower breaks its
-// lines and pushes the topmost into the scrollback, as tmux does, or without reflow just hides their ends, as xterm does.
+// resize changes the terminal's size. A shorter terminal drops the rows below the cursor first. With reflow, a narrower one wraps its lines
+// and pushes the top ones into the scrollback, like tmux. Without reflow it hides their ends, like xterm.
 func (v *terminal) resize(width, height int, reflow bool) {
 	v.width, v.height = width, height
 	var lines []string

@@ -17,7 +17,7 @@ func TestALargeUploadIsLoggedAtIntervals(t *testing.T) {
 		now = time.Unix(int64(second), 0)
 		sent(int64(second)*4_000_000, total)
 		sent(int64(second)*4_000_000, total)
-		sent(1, total) // a call that was overtaken
+		sent(1, total) // a call that arrives out of order
 	}
 	end()
 	want := "Uploading 64 MB…\nUploading 64 MB: 31 % done\nUploading 64 MB: 62 % done\nUploading 64 MB: 93 % done\nUploading 64 MB: 100 % done\n"

@@ -17,7 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-func TestCleanRemovesWhatATerminalWouldObey(t *testing.T) {
+func TestCleanRemovesTerminalControlSequences(t *testing.T) {
 	for in, want := range map[string]string{
 		"plain text":                      "plain text",
 		"a\x1b[31mred\x1b[0m b":           "ared b",
@@ -131,7 +131,7 @@ func TestAsk(t *testing.T) {
 	}
 }
 
-func TestStreamsOfFilesAreNoTerminal(t *testing.T) {
+func TestFilesAreNotTerminals(t *testing.T) {
 	f, err := os.Create(t.TempDir() + "/out")
 	if err != nil {
 		t.Fatal(err)

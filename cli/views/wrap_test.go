@@ -40,7 +40,7 @@ func TestAtAnyWidthNothingIsCutAndNothingSticksOut(t *testing.T) {
 func TestCommandsAndLinksCanBeCopied(t *testing.T) {
 	got := wrap("Go back: `slipway rollback shop --local` or see https://example.com/a/long/way/down now", 20, 2)
 	if want := "Go back:\n  `slipway rollback shop --local`\n  or see\n  https://example.com/a/long/way/down\n  now"; got != want {
-		t.Errorf("%q", got)
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
@@ -90,12 +90,12 @@ func TestQuietAndVerboseProgress(t *testing.T) {
 	golden.Check(t, "testdata/manners.golden", log.String())
 }
 
-func TestWhoIsAskedCanSeeDetailsFirst(t *testing.T) {
+func TestTheApprovalPromptCanShowDetails(t *testing.T) {
 	for typed, want := range map[string]bool{"d\ny\n": true, "details\nd\n": false} {
 		s, _, errs := buffers()
 		s.In = iotest.OneByteReader(strings.NewReader(typed))
 		if yes, err := s.Approve(t.Context(), "Deploy?", bigPlan()); err != nil || yes != want || !strings.Contains(errs.String(), `"maxReceiveCount": 3`) {
-			t.Errorf("%q: %t, %v:\n%s", typed, yes, err, errs)
+			t.Errorf("input %q: got %t and error %v, want %t after the plan's details:\n%s", typed, yes, err, want, errs)
 		}
 	}
 }

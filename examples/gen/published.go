@@ -63,9 +63,9 @@ func publishedServerless(a *app) {
 			"Condition": object{"ArnEquals": object{"aws:SourceArn": ref("Topic")}}},
 	}}})
 	s.add("Subscription", "AWS::SNS::Subscription", object{"TopicArn": ref("Topic"), "Protocol": "sqs", "Endpoint": att("Queue", "Arn")}, dependsOn("QueuePolicy"))
-	s.worker("ApiFn", environmentWith("Table"), "Table", "Topic")
-	s.worker("QueueFn", environmentWith("Table"), "Table", "Queue")
-	s.worker("SchedFn", environmentWith("Table"), "Table")
+	s.worker("ApiFn", told("Table"), "Table", "Topic")
+	s.worker("QueueFn", told("Table"), "Table", "Queue")
+	s.worker("SchedFn", told("Table"), "Table")
 	s.add("QueueFnEsm", "AWS::Lambda::EventSourceMapping", object{"EventSourceArn": att("Queue", "Arn"), "FunctionName": ref("QueueFn")})
 	s.frontDoor("ApiFn")
 	s.add("Rule", "AWS::Events::Rule", object{"ScheduleExpression": "rate(5 minutes)", "Targets": list{object{"Id": "Target0", "Arn": att("SchedFn", "Arn")}}})
@@ -97,8 +97,8 @@ func publishedWebApp(a *app) {
 	s.table("Table", "id", nil)
 	s.queue("Queue", nil)
 	s.bucket("Bucket", nil)
-	s.worker("ApiFn", environmentWith("Table", "Queue", "Bucket"), "Table", "Queue", "Bucket")
-	s.worker("ConsumerFn", environmentWith("Table"), "Table", "Queue")
+	s.worker("ApiFn", told("Table", "Queue", "Bucket"), "Table", "Queue", "Bucket")
+	s.worker("ConsumerFn", told("Table"), "Table", "Queue")
 	s.add("ConsumerEsm", "AWS::Lambda::EventSourceMapping", object{"EventSourceArn": att("Queue", "Arn"), "FunctionName": ref("ConsumerFn")})
 	s.frontDoor("ApiFn")
 }
@@ -153,7 +153,7 @@ func publishedSample(a *app) {
 	s.add("RestrictSg", "AWS::CloudFormation::CustomResource", object{"ServiceToken": att("CrFn", "Arn"), "DefaultSecurityGroupId": att("Vpc", "DefaultSecurityGroup")}, deletionPolicy("Delete"), dependsOn("CrRole"))
 	inside := object{"VpcConfig": object{"SubnetIds": list{ref("Private1Subnet"), ref("Private2Subnet")}, "SecurityGroupIds": list{att("LambdaSg", "GroupId")}}}
 	s.worker("ConsumerFn", inside, "Queue")
-	inside["Environment"] = environmentWith("Queue")["Environment"]
+	inside["Environment"] = told("Queue")["Environment"]
 	s.worker("ApiFn", inside, "Queue")
 	s.logGroup("ApiFnLogs", 7)
 	s.logGroup("ConsumerFnLogs", 7)
@@ -178,8 +178,8 @@ func (s *stack) worker(id string, properties object, uses ...string) {
 	s.function(id, id+"Role", properties, dependsOn(id+"Policy", id+"Role"))
 }
 
-// environmentWith returns function properties that pass each resource's Ref in an environment variable.
-func environmentWith(names ...string) object {
+// told returns function properties that pass each resource's Ref in an environment variable.
+func told(names ...string) object {
 	variables := object{}
 	for _, n := range names {
 		variables[n] = ref(n)

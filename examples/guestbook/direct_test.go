@@ -24,14 +24,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/statebucket"
 )
 
-// The variables by which the test has another process deploy, which it then kills.
+// These variables configure a child process that the test kills during its deploy.
 const (
 	doomedAssembly = "GUESTBOOK_DOOMED_ASSEMBLY"
 	doomedBucket   = "GUESTBOOK_DOOMED_BUCKET"
 	doomedDir      = "GUESTBOOK_DOOMED_DIR"
 )
 
-// TestDirect deploys with --direct's plane against an emulator.
+// TestDirect deploys to an emulator in --direct mode.
 func TestDirect(t *testing.T) {
 	cfg := emulators.Config(t)
 	account, err := direct.Account(t.Context(), cfg)
@@ -65,7 +65,7 @@ func TestDirect(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := bufio.NewReader(out).ReadString('\n'); err != nil { // it says a line when it is in the middle of a call
+	if _, err := bufio.NewReader(out).ReadString('\n'); err != nil { // The child prints a line once it is inside a provider call.
 		t.Fatal(err)
 	}
 	if err := doomed.Process.Kill(); err != nil {
@@ -73,7 +73,7 @@ func TestDirect(t *testing.T) {
 	}
 	_ = doomed.Wait() // it was killed
 
-	// The dead one may have made the new queue.
+	// The killed deploy may already have created the new queue.
 	if c := directly(t, p, second, runlog.CommandDeploy); c.Created > 1 || c.Updated < 1 || c.Failed+c.Replaced+c.Deleted != 0 {
 		t.Errorf("the deploy after the dead one has done %+v", c)
 	}
@@ -95,7 +95,7 @@ func TestDirect(t *testing.T) {
 // TestADoomedDeploy is the process that is killed: its calls for queues never return.
 func TestADoomedDeploy(t *testing.T) {
 	if os.Getenv(doomedAssembly) == "" {
-		return // nobody has asked for it
+		return // This is not the child process of TestDirect.
 	}
 	asm, err := assembly.Read(os.Getenv(doomedAssembly))
 	if err != nil {
@@ -107,7 +107,7 @@ func TestADoomedDeploy(t *testing.T) {
 	directly(t, p, asm, runlog.CommandDeploy)
 }
 
-// stuck says a line and never returns from an update.
+// stuck is a provider whose Update prints a line and then blocks.
 type stuck struct{ provider.Provider }
 
 func (stuck) Update(ctx context.Context, _ provider.Request) (provider.Progress, error) {
@@ -132,7 +132,7 @@ func openDirect(t *testing.T, bucket, dir string, wrap func(provider.Provider) p
 	return p
 }
 
-// directly carries out a command and returns what it has done to both stacks.
+// directly runs a command and returns the combined counts of both stacks.
 func directly(t *testing.T, p *direct.Plane, asm *assembly.Assembly, command runlog.Command) runlog.Counts {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)

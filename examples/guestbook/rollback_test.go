@@ -29,7 +29,7 @@ const (
 	webName = "GuestbookWeb"
 )
 
-// taken is the name of a queue that somebody else has already made.
+// taken is the name of a queue that already exists outside the app.
 const taken = "inbox"
 
 // newPlane is a simulated AWS in which the name of a queue is taken.
@@ -75,7 +75,7 @@ func deploy(t *testing.T, p *local.Plane, asm *assembly.Assembly, opts run.Optio
 	return h
 }
 
-// record is the record of the web stack, nil where there is none.
+// record returns the web stack's state, or nil if it has none.
 func record(t *testing.T, p *local.Plane) *state.Record {
 	t.Helper()
 	rec, _, err := p.States().Load(context.Background(), webName, region)
@@ -89,7 +89,7 @@ func record(t *testing.T, p *local.Plane) *state.Record {
 	return rec
 }
 
-// live is everything that exists, by type and identifier.
+// live returns the sandbox's resources, by type and identifier.
 func live(t *testing.T, p *local.Plane) map[string]map[string]any {
 	t.Helper()
 	list, err := p.Sandbox().List(context.Background(), sandbox.Filter{})
@@ -103,7 +103,7 @@ func live(t *testing.T, p *local.Plane) map[string]map[string]any {
 	return out
 }
 
-// files are what stands beside the web stack's record.
+// files lists the web stack's files in the state bucket.
 func files(t *testing.T, p *local.Plane) []string {
 	t.Helper()
 	infos, err := p.States().Objects.List(context.Background(), "")
@@ -119,7 +119,7 @@ func files(t *testing.T, p *local.Plane) []string {
 	return out
 }
 
-// creations counts the requests that have made something.
+// creations counts the sandbox's create requests.
 func creations(p *local.Plane) int {
 	n := 0
 	for name, calls := range p.Sandbox().Calls() {
@@ -130,8 +130,8 @@ func creations(p *local.Plane) int {
 	return n
 }
 
-// settings differ from the defaults in the middle of the web stack: its queue gets a name, a dead-letter queue, and
-// the function and its routes change with it.
+// settings returns context that changes the web stack: the queue gets a custom name and a dead-letter queue, and the function and its
+// routes change too.
 func settings(queue string) []string {
 	return []string{"message=Hello, world", "visibility=90", "route=/notes", "archive=true", "queue=" + queue}
 }
@@ -229,7 +229,7 @@ func testGoneOn(t *testing.T, bad, fixed *assembly.Assembly) {
 
 var generated = regexp.MustCompile(`-[0-9a-f]{12}\b`)
 
-// anonymous is a record with the names that AWS has made up replaced by what they are the names of.
+// anonymous returns the state with each generated name replaced by a stable label, so that two deploys can be compared.
 func anonymous(t *testing.T, rec *state.Record) map[string]any {
 	t.Helper()
 	body, err := rec.Encode()
@@ -263,7 +263,7 @@ func anonymous(t *testing.T, rec *state.Record) map[string]any {
 		}
 		text = strings.ReplaceAll(text, strings.Trim(string(quoted), `"`), "<"+names[name]+">")
 	}
-	// Names from other stacks end in what their stack's instance has made them end in.
+	// Names from other stacks end in a suffix that depends on their stack's instance ID.
 	text = generated.ReplaceAllString(text, "-<end>")
 	var out map[string]any
 	if err := json.Unmarshal([]byte(text), &out); err != nil {

@@ -30,15 +30,15 @@ import (
 
 const region = "us-east-1"
 
-// account is an account of an emulator that one test has to itself. The calls of the program pass the laws, the stand-ins and the
-// slow account, one at a time.
+// account is an emulator account that belongs to one test. The program's calls pass, one at a time, through the invariant checks (laws),
+// the stand-ins for unsupported APIs and package slow.
 type account struct {
 	t            *testing.T
 	id, dir, url string
 	emulator     string
 	clock        *clock.Fake
 	slow         *slow.Account
-	// plain reaches the emulator without any of that.
+	// plain calls the emulator directly.
 	plain aws.Config
 	log   *os.File
 
@@ -100,7 +100,7 @@ func (a *account) s3() *s3.Client {
 	return s3.NewFromConfig(a.plain, func(o *s3.Options) { o.UsePathStyle = true })
 }
 
-// client returns a configuration whose calls take the same way as the program's. They don't move the account's clock.
+// client returns a configuration whose calls take the same path as the program's. They don't advance the account's clock.
 func (a *account) client() aws.Config {
 	cfg := a.plain.Copy()
 	cfg.BaseEndpoint = &a.url
@@ -127,7 +127,7 @@ func (a *account) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	maps.Copy(w.Header(), answer.Header())
 	w.Header()["Date"] = nil // the SDK would correct its clock by it
 	w.WriteHeader(answer.Code)
-	_, _ = answer.Body.WriteTo(w) // the client may have left
+	_, _ = answer.Body.WriteTo(w) // the client may have disconnected
 }
 
 // moreCertificates matches those that moto lists after a listener's first. The API reference of Listener says that Certificates is

@@ -187,7 +187,7 @@ type node struct {
 	Children []node `xml:",any"`
 }
 
-// value is the element as JSON would have it, with a list for each name of a child.
+// value converts the element to a JSON value, with a list of children for each element name.
 func (n node) value() any {
 	if len(n.Children) == 0 {
 		return n.Text

@@ -241,7 +241,7 @@ func TestTheCheckOfAMigration(t *testing.T) {
 	})
 }
 
-// TestTheCheckOfALargeStack checks a stack of 500 resources in five levels, from 100 ms away. The goal is 30 s.
+// TestTheCheckOfALargeStack checks a stack of 500 resources in five levels, with a latency of 100 ms. The goal is 30 s.
 func TestTheCheckOfALargeStack(t *testing.T) {
 	a := newAccount(t, newEmulators(t).url(t, "ministack"))
 	resources := object{}

@@ -31,7 +31,7 @@ const (
 	deploy      = "deploy --yes --json --force-stateful-recreation"
 )
 
-// result is what an app's life has shown.
+// result is the outcome of an app's lifecycle test.
 type result struct {
 	// Emulator is chosen by hand: "ministack", which is faster, or "moto".
 	Emulator string `json:"emulator"`
@@ -51,7 +51,7 @@ func readResults(t *testing.T) (results map[string]result) {
 	return results
 }
 
-// TestApps takes each app of the sample through its life, and compares the result with the committed one.
+// TestApps deploys, updates and destroys each sampled app, and compares the result with the committed one.
 func TestApps(t *testing.T) {
 	results := readResults(t)
 	all := slices.Sorted(maps.Keys(results))
@@ -106,7 +106,7 @@ func synthesize(t *testing.T, chosen []string) (dir string, all []string) {
 	return dir, strings.Fields(string(out))
 }
 
-// life is one app in its account.
+// life is the lifecycle test of one app in its own account.
 type life struct {
 	*account
 	name, assemblies string
@@ -186,7 +186,7 @@ func (l *life) create() (err error) {
 	return nil
 }
 
-// quiet checks that the account is as a version describes it, some time after its deploy.
+// quiet checks that a deployed version has no changes and no drift ten minutes later.
 func (l *life) quiet(version string) error {
 	l.clock.Advance(10 * time.Minute)
 	// The deploy may remove a task definition that the last one has left to the tasks that were draining.

@@ -10,9 +10,9 @@ import (
 
 // knownFailure is why an app does not finish every step.
 type knownFailure struct {
-	// says is in the error of each step that fails.
+	// says is a text that the error of each failing step must contain.
 	says string
-	// gap shows with plain SDK calls that the emulator is at fault. It returns an error that says the same.
+	// gap reproduces the error with plain SDK calls, which proves that the emulator is at fault.
 	gap func(a *account) error
 }
 
@@ -30,7 +30,7 @@ var known = map[string]knownFailure{
 func (l *life) explain(step string, err error) {
 	k, ok := known[l.name]
 	if !ok || !strings.Contains(err.Error(), k.says) {
-		l.t.Errorf("%s: %v", step, err)
+		l.t.Errorf("step %s failed unexpectedly: %v", step, err)
 		return
 	}
 	if plain := k.gap(l.account); plain == nil || !strings.Contains(plain.Error(), k.says) {

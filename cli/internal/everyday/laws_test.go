@@ -23,7 +23,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 )
 
-// The laws that are checked after every call that writes.
+// Laws are invariants that are checked after every mutating call. Each constant describes a violation.
 const (
 	lawInUse   = "deletes what a live or draining revision uses"
 	lawAccess  = "interrupts access that both templates grant"
@@ -31,7 +31,7 @@ const (
 	lawForeign = "changes a resource that somebody else owns"
 )
 
-// laws watch an account. They read it with plain calls, so that they don't depend on what the providers believe.
+// laws checks the invariants of an account. It reads the account with plain SDK calls, independently of the providers.
 type laws struct {
 	*account
 	foreignFacts []string
@@ -84,9 +84,9 @@ func (l *laws) check(c slow.Call, r *http.Request, succeeded bool) {
 	case c.Service == "iam" && c.Field("RoleName") != "":
 		l.observe(c, c.Field("RoleName"), l.roleGrants(c.Field("RoleName")))
 	case c.Service == "iam" && strings.Contains(c.Operation, "PolicyVersion"):
-		for holder := range l.grants {
-			if !strings.HasPrefix(holder, "sg-") {
-				l.observe(c, holder, l.roleGrants(holder))
+		for owner := range l.grants {
+			if !strings.HasPrefix(owner, "sg-") {
+				l.observe(c, owner, l.roleGrants(owner))
 			}
 		}
 	case c.Service == "ec2" && strings.Contains(c.Operation, "SecurityGroup") && c.Field("GroupId") != "":
@@ -122,29 +122,29 @@ func deletedBy(c slow.Call) string {
 	return ""
 }
 
-func (l *laws) observe(c slow.Call, holder string, now []string) {
-	for _, grant := range l.grants[holder] {
-		key := holder + " " + grant
+func (l *laws) observe(c slow.Call, owner string, now []string) {
+	for _, grant := range l.grants[owner] {
+		key := owner + " " + grant
 		if !slices.Contains(now, grant) {
 			l.revoked[key] = cmp.Or(l.revoked[key], c.String())
 		}
 	}
-	l.grants[holder] = now
+	l.grants[owner] = now
 }
 
 // access returns all grants that are in force.
 func (l *laws) access() map[string]bool {
 	all := map[string]bool{}
-	for holder, grants := range l.grants {
+	for owner, grants := range l.grants {
 		for _, grant := range grants {
-			all[holder+" "+grant] = true
+			all[owner+" "+grant] = true
 		}
 	}
 	return all
 }
 
-// watchAccess begins to watch for lapses. The function that it returns judges them: a grant that is in force at both times must
-// not have been removed in between.
+// watchAccess starts watching for interruptions of access. The returned function checks that no grant which exists both before and after
+// was removed in between.
 func (l *laws) watchAccess() (judge func()) {
 	before := l.access()
 	clear(l.revoked)

@@ -22,7 +22,7 @@ import (
 
 const deployer = "deployer"
 
-// enforcer holds the program to a policy.
+// enforcer applies an IAM policy to the program's calls.
 type enforcer struct {
 	// policy is nil while everything is allowed. printed has the policy of each version of the app.
 	policy  *iampolicy.Document

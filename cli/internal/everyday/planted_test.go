@@ -17,7 +17,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 )
 
-// TestEachLawCatchesItsPlantedFault makes by hand the calls of a deploy that breaks one law.
+// Each case makes the calls of a faulty deploy directly, and expects one invariant to be violated.
 func TestEachLawCatchesItsPlantedFault(t *testing.T) {
 	running := newEmulators(t)
 	putPolicy := func(a *account, name string) {

@@ -49,7 +49,7 @@ func TestProgram(t *testing.T) {
 	})
 }
 
-// outcome is how a command has ended.
+// outcome is a command's exit code and output.
 type outcome struct {
 	code           int
 	stdout, stderr string
@@ -58,7 +58,7 @@ type outcome struct {
 // progress matches the lines about operations that go well.
 var progress = regexp.MustCompile(`(?m)^\d\d:\d\d:\d\d  (created|updated|replaced|deleted|published|retrying|\w+ing \S+: still working,) .*\n`)
 
-// summary is what a command has said about its result.
+// summary returns a command's messages without its progress lines.
 func (o outcome) summary() string {
 	if strings.HasPrefix(o.stdout, "{") {
 		return progress.ReplaceAllString(o.stderr, "")

@@ -15,11 +15,11 @@ func TestMappingsAreReadAsPeopleWriteThem(t *testing.T) {
 	err := errors.Join(got.AddFile([]byte("\ufeff{\"A\": \" a \", // first\r\n\"B\": {\"Name\": \"b\"},}")), got.Add("Kid/C=tag:k=v=w"))
 	want := Resources{"A": {Name: "a"}, "B": {Identifier: map[string]string{"Name": "b"}}, "Kid/C": {Tags: map[string]string{"k": "v=w"}}}
 	if err != nil || !reflect.DeepEqual(got, want) {
-		t.Errorf("%v, %v", got, err)
+		t.Errorf("got %v and error %v, want %v", got, err, want)
 	}
 	moves, err := Moves([]byte(`{"environments": [{"account": "1", "region": "r", "resources": {"A.X": "B~Kid.Y"}}]}`))
 	if err != nil || !slices.Equal(moves, []tasks.Move{{From: "A.X", To: "B~Kid.Y", Account: "1", Region: "r"}}) {
-		t.Errorf("%v, %v", moves, err)
+		t.Errorf("got %v and error %v, want one move from A.X to B~Kid.Y in account 1 and region r", moves, err)
 	}
 }
 

@@ -29,14 +29,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// awkward has what means something in one of the formats.
+// awkward contains the special characters of every report format.
 const awkward = "</code><img src=x> ]]> \"&\n\n# [a](https://example.com) `|*b* @all\r::error::x,y=100%0A ##[group]\x00\x1b[2J\xff"
 
 var checkout = fstest.MapFS{"lib/shop.ts": {}}
 
 func at(second int64) time.Time { return time.Unix(1e9+second, 0) }
 
-// failedDeploy has text wherever a user chooses the words.
+// failedDeploy returns the report of a failed deploy, with text in every field that a user controls.
 func failedDeploy(text string) *Report {
 	origin := construct.Origin{ConstructPath: "Shop/" + text + "/Resource", Source: "/build/lib/shop.ts:12"}
 	root := runlog.Header{RunID: "d", Root: "d", Command: "deploy", Result: runlog.ResultFailed, StartedAt: at(0), FinishedAt: at(9), Failure: &runlog.Failure{Summary: text}}
@@ -69,7 +69,7 @@ func failedDeploy(text string) *Report {
 	return r
 }
 
-// rendered are the elements and the text of the page that a summary becomes.
+// rendered converts a summary to HTML, and returns its elements and its text.
 func rendered(t *testing.T, summary string) (elements []string, text string) {
 	var page bytes.Buffer
 	if err := goldmark.New(goldmark.WithExtensions(extension.GFM), goldmark.WithRendererOptions(html.WithUnsafe())).Convert([]byte(summary), &page); err != nil {
@@ -79,7 +79,7 @@ func rendered(t *testing.T, summary string) (elements []string, text string) {
 	return tag.FindAllString(page.String(), -1), stdhtml.UnescapeString(tag.ReplaceAllString(page.String(), ""))
 }
 
-func TestInTheSummaryTextStaysText(t *testing.T) {
+func TestTheSummaryEscapesUserText(t *testing.T) {
 	want, _ := rendered(t, failedDeploy("plain").Summary(SummaryLimit))
 	got, text := rendered(t, failedDeploy(awkward).Summary(SummaryLimit))
 	if !slices.Equal(got, want) || !strings.Contains(text, "Denied: "+views.Clean(awkward)) {
@@ -101,7 +101,7 @@ func TestALargeRunStaysWithinGitHubsLimits(t *testing.T) {
 	var log strings.Builder
 	r.Annotations(&log, checkout)
 	if !strings.HasPrefix(log.String(), "::error ") || strings.Count(log.String(), "\n::warning ") != annotationsShown {
-		t.Error(log.String())
+		t.Errorf("want an error and then %d warnings, got:\n%s", annotationsShown, log.String())
 	}
 }
 
@@ -111,7 +111,7 @@ func TestAnAnnotationIsOneCommandAtItsLine(t *testing.T) {
 	want := "::error title=slipway deploy%3A a%2Cb%3A%3A%250A %3A%3Ac/Table,file=lib/shop.ts,line=12::replace a,b::%250A ::c failed%0ADenied: a,b::%250A ::c\n" +
 		"::warning title=slipway deploy%3A a%2Cb%3A%3A%250A %3A%3Ac::a,b::%250A%0A::c\n"
 	if log.String() != want {
-		t.Error(log.String())
+		t.Errorf("got %q, want %q", log.String(), want)
 	}
 }
 
@@ -119,18 +119,18 @@ func TestTheLogHasNoCommands(t *testing.T) {
 	var log, document bytes.Buffer
 	fmt.Fprint(NoCommands(&log), "AWS::S3::Bucket\n \u00a0::error::x\n:::y ###[z]\n")
 	if want := "AWS::S3::Bucket\n \u00a0: :error::x\n: ::y ### [z]\n"; log.String() != want {
-		t.Errorf("%q", log.String())
+		t.Errorf("got %q, want %q", log.String(), want)
 	}
 	const text = `\##[error]` + "\n::x"
 	var back string
 	if err := errors.Join(views.WriteJSON(NoCommandsInJSON(&document), text), json.Unmarshal(document.Bytes(), &back)); err != nil || back != text || strings.Contains(document.String(), "##[") {
-		t.Errorf("%s: %v", &document, err)
+		t.Errorf("got %s and error %v, want JSON with the same value and no workflow command", &document, err)
 	}
 }
 
-func TestGitLabCountsAReplacementTwiceAndNothingThatStays(t *testing.T) {
+func TestGitLabCountsAReplacementTwiceAndSkipsRetainedResources(t *testing.T) {
 	if got := failedDeploy("x").GitLab(); got != (GitLabCounts{Create: 2, Delete: 1}) {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want 2 creates and 1 delete", got)
 	}
 }
 
@@ -146,10 +146,10 @@ func suitesOf(t *testing.T, r *Report) []testSuite {
 func TestJUnit(t *testing.T) {
 	s := suitesOf(t, failedDeploy(awkward))[1]
 	if s.Name != views.Clean(awkward) || s.Tests != 5 || s.Failures != 2 || s.Skipped != 1 || s.Errors != 1 {
-		t.Fatalf("%+v", s)
+		t.Fatalf("got suite %+v, want a cleaned name and 5 tests with 2 failures, 1 skip and 1 error", s)
 	}
 	if c := s.Cases; c[0].Time != "3.000" || c[1].Time != "1.000" || c[1].File != "lib/shop.ts" || c[1].Failure.Text != "Denied: "+views.Clean(awkward) || c[3].Name != "delete Queue (rollback)" {
-		t.Errorf("%+v", c)
+		t.Errorf("got cases %+v, want durations of 3 s and 1 s, a denial in lib/shop.ts, and the rollback of Queue", c)
 	}
 	for errs, r := range []*Report{{}, {Problems: diag.Errorf("refused", "")}} {
 		if s := suitesOf(t, r); len(s) != 1 || s[0].Tests != 1 || s[0].Errors != errs {
@@ -170,7 +170,7 @@ func TestATraceIsATreeBelowItsParent(t *testing.T) {
 		spans, depth, got := doc.ResourceSpans[0].ScopeSpans[0].Spans, map[string]int{want: 1}, ""
 		for _, s := range spans {
 			if depth[s.SpanID] != 0 || (s.TraceID == trace) != (want != "") || len(s.TraceID) != 32 {
-				t.Errorf("%s: %+v", given, s)
+				t.Errorf("parent %s: got span %+v, want a unique span ID and a 32-digit trace ID that is inherited only from a valid parent", given, s)
 			}
 			depth[s.SpanID] = depth[s.Parent] + 1
 			got += fmt.Sprintf("%d/%s/%d/%d ", depth[s.Parent], time.Duration(s.End-s.Start), s.Status.Code, len(s.Events))
@@ -201,17 +201,17 @@ func TestACollectorGetsTheTraceAndNoErrorHasItsKey(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := fmt.Sprint(c.Send(t.Context(), []byte("{}"))); !strings.Contains(got, want) || strings.Contains(got, "s3cret") {
-			t.Errorf("%s: %s", path, got)
+			t.Errorf("%s: got %q, want %q and no API key", path, got, want)
 		}
 	}
 	for _, headers := range []string{"s3cret", "Key: s3cret==", "a=s3cret%0Ab"} {
 		if _, err := NewCollector(server.URL, headers); err == nil || strings.Contains(err.Error(), "s3cret") {
-			t.Errorf("%s: %v", headers, err)
+			t.Errorf("headers %s: got %v, want an error without the API key", headers, err)
 		}
 	}
 }
 
-func TestInACommentTextStaysTextAndFitsGitHubsLimit(t *testing.T) {
+func TestACommentEscapesUserTextAndFitsGitHubsLimit(t *testing.T) {
 	preview := func(text string) *Report {
 		r := failedDeploy(text)
 		r.Preview = text

@@ -17,8 +17,9 @@ import (
 
 func at(second int) time.Time { return time.Unix(1e9+int64(second), 0) }
 
-// story makes events of "A:0-10 B:10", which has A done and B in flight. A name's first letter is its type.
-func story(text string, shift int) (list []runlog.Event) {
+// parseEvents builds events from text such as "A:0-10 B:10", in which A ran from second 0 to 10, and B started at 10 and is still in flight. A
+// name's first letter is its resource type.
+func parseEvents(text string, shift int) (list []runlog.Event) {
 	for word := range strings.FieldsSeq(text) {
 		id, times, _ := strings.Cut(word, ":")
 		for i, second := range strings.Split(times, "-") {
@@ -31,7 +32,7 @@ func story(text string, shift int) (list []runlog.Event) {
 	return list
 }
 
-// earlier are the stories of runs, the newest first.
+// earlier is a run log of past runs, newest first, in the notation of parseEvents.
 type earlier []string
 
 func (e earlier) ListRuns(context.Context, runlog.Filter) (list []runlog.Header, _ error) {
@@ -45,7 +46,7 @@ func (e earlier) Events(_ context.Context, id, _ string) ([]runlog.Event, error)
 	if id == "unreadable" {
 		return nil, errors.New("denied")
 	}
-	return story(id, -10000*(1+slices.Index(e, id))), nil
+	return parseEvents(id, -10000*(1+slices.Index(e, id))), nil
 }
 
 func planOf(ids string) (plans []plan.StackView) {
@@ -80,7 +81,7 @@ func TestEstimate(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			f := New(c.earlier, planOf(c.planned))
-			f.Events(story(c.sofar, 0))
+			f.Events(parseEvents(c.sofar, 0))
 			for second := range 20 {
 				f.Tick(at(second))
 				synctest.Wait()
@@ -96,17 +97,17 @@ func TestEstimate(t *testing.T) {
 	}
 }
 
-func TestWhoAttachesLaterGoesByWhatTheRunHasAnnounced(t *testing.T) {
+func TestAForecastWithoutAPlanUsesTheAnnouncedOperations(t *testing.T) {
 	f := New(nil, nil)
 	outline := &runlog.Outline{Operations: []runlog.PlannedOp{{LogicalID: "A", Type: "A", Action: "update"}, {LogicalID: "B", Type: "B", Action: "update"}}}
-	f.Events(append(story("A:0-5", 0), runlog.Event{Type: runlog.Planned, Stack: "shop", Outline: outline}))
-	f.learn([]timings{timingsOf(story("A:0-10 B:10-70", -100))})
+	f.Events(append(parseEvents("A:0-5", 0), runlog.Event{Type: runlog.Planned, Stack: "shop", Outline: outline}))
+	f.learn([]timings{timingsOf(parseEvents("A:0-10 B:10-70", -100))})
 	if got := f.Estimate(at(5)); got.Left != time.Minute {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want one minute left", got)
 	}
 }
 
-// stuck is a log that does not answer.
+// stuck is a run log whose reads block.
 type stuck struct {
 	earlier
 	asked int
@@ -118,7 +119,7 @@ func (s *stuck) ListRuns(ctx context.Context, _ runlog.Filter) ([]runlog.Header,
 	return nil, ctx.Err()
 }
 
-func TestAShortRunAsksNothingAndNoneWaitsForHistory(t *testing.T) {
+func TestHistoryIsSkippedForShortRunsAndNeverBlocks(t *testing.T) {
 	for seconds, want := range map[int]int{2: 0, 9: 0, 60: 1} {
 		log := &stuck{}
 		f := New(log, planOf("A"))
