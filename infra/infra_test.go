@@ -340,7 +340,7 @@ func TestStateMachinesAreTheShippedOnesWithEveryPlaceholderFilled(t *testing.T) 
 	}
 }
 
-func TestADeadExecutionIsSettled(t *testing.T) {
+func TestAnInterruptedExecutionIsRecovered(t *testing.T) {
 	f := readTemplate(t)
 	rule := f.Resources["RunDied"].Properties
 	if got := text(at(rule, "EventPattern.detail")); got != `{"stateMachineArn":[{"Fn::GetAtt":["RunMachine","Arn"]}],"status":["FAILED","TIMED_OUT","ABORTED"]}` {
