@@ -19,8 +19,8 @@ import (
 
 // lookUpStack returns the stack name that an address means, and the command's scope narrowed to the address's account and region.
 //
-// The name of a known stack means that stack. Anything else is looked up in the app, because only the app knows the name of the stack at a
-// construct path. A path that no app has means the name that the CDK gives it by default.
+// If the address is the name of a known stack, the app is not run. Any other address is looked up in the app, because only the app can map
+// a construct path to a stack name. A path that is not found falls back to the CDK's default stack name.
 func (env *environment) lookUpStack(ctx context.Context, plane Plane, address string) (scope, string, error) {
 	a := addrs.ParseStack(address)
 	ref := runlog.StackRef{Account: a.Account, Region: a.Region, Name: a.DefaultName()}
@@ -77,7 +77,7 @@ func isKnownStack(ctx context.Context, plane Plane, name string) bool {
 	return err != nil || len(found) > 0
 }
 
-// withStack is withPlane for a command about one deployed stack. It narrows the command's scope to the address.
+// withStack is like withPlane, for a command on one deployed stack. It narrows the command's scope to the address.
 func (env *environment) withStack(ctx context.Context, global *globalFlags, address string, f func(plane Plane, name string) error) error {
 	return env.withPlane(ctx, global, func(plane Plane) error {
 		within, name, err := env.lookUpStack(ctx, plane, address)
@@ -111,7 +111,7 @@ func (env *environment) eachStack(ctx context.Context, plane Plane, addresses []
 	return stacks, nil
 }
 
-// errNoRun is in the chain of the error for a word that means no run.
+// errNoRun is wrapped by the error for an argument that matches no run.
 var errNoRun = errors.New("no run")
 
 // byRunOrStack calls find with a word that is a run ID, a part of one, or a stack address.
@@ -128,7 +128,7 @@ func byRunOrStack[T any](ctx context.Context, env *environment, plane Plane, wor
 	return find(within, name)
 }
 
-// addressedApp is what the app says about addresses. It is empty if there is no app.
+// addressedApp has the app's stacks and resources, for resolving addresses. It is empty if there is no app.
 type addressedApp struct {
 	stacks    []*assembly.Stack
 	resources []addrs.Resource

@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// advise ends the report of a run that has failed or was cancelled with what can be done now.
+// advise prints the next steps after a failed or cancelled run.
 func (env *environment) advise(root runlog.Header, outcomes []views.Outcome) {
 	if !root.Cancelled() {
 		if root.Result != runlog.ResultSucceeded {
@@ -27,13 +27,14 @@ func (env *environment) advise(root runlog.Header, outcomes []views.Outcome) {
 		stacks = append(stacks, o.Header)
 	}
 	env.streams.Notice("Stopped: %s. The completed changes are saved, and nothing was rolled back.", root.Failure.Summary)
-	for _, way := range waysOn(root, stacks, env.home) {
+	for _, way := range cancellationAdvice(root, stacks, env.home) {
 		env.streams.Notice("%s", way)
 	}
 }
 
-// waysOn says how to go on from a cancelled run, and back where there is a way: a stack that was deployed to its end has no journal.
-func waysOn(root runlog.Header, stacks []runlog.Header, home diagnosis.Home) []string {
+// cancellationAdvice returns advice on how to continue or roll back a cancelled run. A stack whose deploy succeeded has no rollback journal, so it can
+// only be reverted by another deploy.
+func cancellationAdvice(root runlog.Header, stacks []runlog.Header, home diagnosis.Home) []string {
 	ways := []string{"To continue, run the same `slipway " + string(root.Command) + "` again. It skips the completed changes."}
 	changed := func(c runlog.Counts) bool { return c.Created+c.Updated+c.Replaced > 0 }
 	// One command rolls back the stacks that need the same flags.
@@ -59,7 +60,7 @@ func waysOn(root runlog.Header, stacks []runlog.Header, home diagnosis.Home) []s
 	return ways
 }
 
-// homeOf returns where a command with these flags looks for a stack.
+// homeOf returns the default account and region in which a command with these flags looks for a stack.
 func homeOf(ctx context.Context, plane Plane, g *globalFlags) (home diagnosis.Home, err error) {
 	home.Account, home.Region, err = plane.Identity(ctx)
 	home.Account = cmp.Or(g.Account, home.Account)
@@ -71,7 +72,7 @@ func homeOf(ctx context.Context, plane Plane, g *globalFlags) (home diagnosis.Ho
 
 var needsNoQuotes = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
 
-// forShell writes text as one word of a POSIX shell.
+// forShell quotes text as one argument for a POSIX shell.
 func forShell(text string) string {
 	if needsNoQuotes.MatchString(text) {
 		return text

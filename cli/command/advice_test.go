@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestAReaderThatLeavesDoesNotEndADeploy(t *testing.T) {
+func TestAClosedPipeDoesNotEndADeploy(t *testing.T) {
 	for _, shape := range []string{"--verbose", "--json"} {
 		p := newProject(t)
 		head, pipe, err := os.Pipe()
@@ -24,7 +24,7 @@ func TestAReaderThatLeavesDoesNotEndADeploy(t *testing.T) {
 	}
 }
 
-func TestACancelledRunIsCalledSoAndItsWayBackWorks(t *testing.T) {
+func TestACancelledRunIsReportedAndCanBeRolledBack(t *testing.T) {
 	t.Parallel()
 	p := newProject(t)
 	x := p.begin(slow("deploy", "--verbose")...)
@@ -43,7 +43,7 @@ func TestACancelledRunIsCalledSoAndItsWayBackWorks(t *testing.T) {
 	out.lacks("AWS::")
 }
 
-// failingLine fails at Twin, whose name is taken. One operation at a time, Apart has not begun by then.
+// failingLine fails at Twin, whose name is taken. With a concurrency of 1, Apart has not started by then.
 const failingLine = `{"Resources": {
 	"First": {"Type": "AWS::Logs::LogGroup", "Properties": {"LogGroupName": "taken"}},
 	"Twin": {"Type": "AWS::Logs::LogGroup", "Properties": {"LogGroupName": {"Ref": "First"}}, "Metadata": {"aws:cdk:path": "Line/<b>Twin ##[error]x/Resource"}},

@@ -18,14 +18,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
-// synthesize runs the app, or reads the assembly that --app names. plane tells the account and region that
-// the app is synthesized for; it may be nil.
+// synthesize runs the app, or reads the assembly that --app names. plane supplies the app's default account and region, and may be nil.
 func (env *environment) synthesize(ctx context.Context, plane Plane, a appFlags, g globalFlags) (*assembly.Assembly, error) {
 	opts, err := env.synthOptions(ctx, plane, a, g)
 	if err != nil {
 		return nil, err
 	}
-	if g.Verbose || !env.json { // with --json the document quotes an app that fails
+	if g.Verbose || !env.json { // With --json, the output of a failed app goes into the document instead.
 		opts.Stderr = env.streams.Passthrough()
 		opts.Shown = !env.json
 	}
@@ -48,9 +47,10 @@ func (env *environment) synthOptions(ctx context.Context, plane Plane, a appFlag
 	if opts.Context, err = synth.ParseContext(a.Context); err != nil {
 		return opts, err
 	}
-	// As under the CDK CLI, the app leaves its findings to the command, which knows the selected stacks and the flags.
+	// As with the CDK CLI, validation errors don't fail the synthesis. The command evaluates them, because it knows the selected stacks and
+	// the flags.
 	opts.Context = merged(map[string]any{"@aws-cdk/core:failSynthOnValidationErrors": false}, opts.Context)
-	// Without a home directory there is no .cdk.json of the user's, which is the usual case anyway.
+	// Without a home directory, the optional ~/.cdk.json is skipped.
 	opts.HomeDir, _ = os.UserHomeDir()
 	if plane != nil {
 		account, region, err := plane.Identity(ctx)
@@ -63,14 +63,14 @@ func (env *environment) synthOptions(ctx context.Context, plane Plane, a appFlag
 	return opts, nil
 }
 
-// atHome tells a selection where the stacks go that name no account or region.
+// atHome sets the default account and region for environment-agnostic stacks in the selection options.
 func (env *environment) atHome(opts assembly.SelectOptions) assembly.SelectOptions {
 	opts.Home = env.home.Account
 	opts.HomeRegion = env.home.Region
 	return opts
 }
 
-// ready waits for what a plane has been looking for while the app was synthesized.
+// ready waits for the setup checks that the mode ran in the background during synthesis, and prints their diagnostics.
 func (env *environment) ready(ctx context.Context, plane Plane) error {
 	wait := plane.Capabilities().Ready
 	if wait == nil {
@@ -81,12 +81,12 @@ func (env *environment) ready(ctx context.Context, plane Plane) error {
 	return err
 }
 
-// chooseStacks selects stacks and says which others come along. With --account, the stacks that name no account go there, and those of
-// other accounts are left out. plane may be nil.
+// chooseStacks selects stacks and reports those that are added as dependencies or dependents. With --account, stacks without an account are
+// assigned to it, and stacks of other accounts are left out. plane may be nil.
 func (env *environment) chooseStacks(ctx context.Context, plane Plane, asm *assembly.Assembly, patterns []string, opts assembly.SelectOptions) ([]*assembly.Stack, error) {
 	asm.AssignAccount(env.scope.account)
 	opts = env.atHome(opts)
-	everywhere, _, _ := assembly.Select(asm, patterns, opts) // the selection that counts reports the errors
+	everywhere, _, _ := assembly.Select(asm, patterns, opts) // The second Select below reports any error.
 	opts.Account = env.scope.account
 	opts.Unambiguous = true
 	if plane != nil {
@@ -161,7 +161,7 @@ func stackEntries(stacks []*assembly.Stack) []views.StackEntry {
 	return list
 }
 
-// desired is what the app and the command line ask for.
+// desired has the selected stacks of the app, with their parameters and tags.
 type desired struct {
 	asm        *assembly.Assembly
 	stacks     []*assembly.Stack
@@ -172,8 +172,8 @@ type desired struct {
 	stackNameTag string
 }
 
-// desired synthesizes the app, chooses its stacks with what they depend on, refuses those with error annotations,
-// and finds the values of their parameters.
+// desired synthesizes the app, selects stacks and their dependencies, and resolves their parameters. It fails if a selected stack has an
+// error annotation.
 func (env *environment) desired(ctx context.Context, plane Plane, args []string, global globalFlags, app appFlags, selection selectionFlags, values parameterFlags) (d desired, err error) {
 	if d.asm, err = env.synthesize(ctx, plane, app, global); err != nil {
 		return d, err

@@ -15,10 +15,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
-// slowSynthesis is the duration from which advice on the app's speed is worth a line.
+// slowSynthesis is the duration from which the command suggests how to speed up the app.
 const slowSynthesis = 5 * time.Second
 
-// runApp runs the app's command and measures it. meanwhile may be nil. Its error stops the app, and its context ends with the app.
+// runApp runs the app's command and measures its duration. The optional function meanwhile runs concurrently. If it fails, the app is
+// stopped, and when the app ends, its context is cancelled.
 func (env *environment) runApp(ctx context.Context, command string, opts synth.Options, meanwhile func(context.Context) error) (*assembly.Assembly, error) {
 	ctx, stop := context.WithCancel(ctx)
 	background, ctx := errgroup.WithContext(ctx)
@@ -44,7 +45,7 @@ func (env *environment) runApp(ctx context.Context, command string, opts synth.O
 	return asm, nil
 }
 
-// showSynthesis divides the time of a result between the app and the rest.
+// showSynthesis prints how much of the total time went to synthesis, and how much to the command itself.
 func (env *environment) showSynthesis(synthesis, total time.Duration, command runlog.Command) {
 	if synthesis > 0 && !env.streams.Quiet {
 		env.streams.Notice("Synthesis took %s, and the %s %s.", views.Elapsed(synthesis), command, views.Elapsed(max(total-synthesis, 0)))

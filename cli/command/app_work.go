@@ -9,16 +9,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 )
 
-// synthesisFlags say which of its work the app may skip. The zero value skips nothing.
+// synthesisFlags control which parts of the synthesis the app may skip. The zero value skips nothing.
 type synthesisFlags struct {
 	Validation, NoValidation bool
-	// flags has the two, and is nil if they were not registered.
+	// flags is the flag set with --validation and --no-validation, or nil if they were not registered.
 	flags *pflag.FlagSet
 	// noFindings is true for a command that skips the CDK's built-in validator by default.
 	noFindings bool
-	// needed is synth.Options.Needed.
+	// needed selects the stacks whose assets must be bundled; see synth.Options.Needed.
 	needed func(*assembly.Assembly) ([]*assembly.Stack, error)
-	// meanwhile runs while the app does. It may be nil.
+	// meanwhile is an optional function that runs concurrently with the app.
 	meanwhile func(context.Context) error
 }
 
@@ -32,7 +32,8 @@ func (s *synthesisFlags) register(fs *pflag.FlagSet) {
 	})
 }
 
-// environment returns the environment of the app. A flag wins over the user's CDK_VALIDATION, and that over the command's default.
+// environment returns the app's environment variables. CDK_VALIDATION comes from a flag, or else from the user's environment, or else from
+// the command's default.
 func (s synthesisFlags) environment() []string {
 	switch {
 	case s.Validation:
@@ -52,7 +53,8 @@ func (a appFlags) withoutFindings() appFlags {
 // noStacks is synth.Options.Needed for a command that needs no assets.
 func noStacks(*assembly.Assembly) ([]*assembly.Stack, error) { return nil, nil }
 
-// mayLeavePartial reports whether the command may leave an assembly that can't be deployed. The next line of a script may deploy it.
+// mayLeavePartial reports whether the command may skip bundling, which leaves an assembly that can't be deployed. That is unsafe in a
+// script, whose next command may deploy the assembly.
 func (env *environment) mayLeavePartial(a appFlags) bool {
 	return a.Output == "" && (env.ownOutput != nil || env.atPrompt && env.streams.InTerminal)
 }
@@ -78,8 +80,8 @@ func (env *environment) forSelection(plane Plane, patterns []string, a appFlags,
 	return a
 }
 
-// forDeploy returns the flags with which deploy and watch run the app. The commands plan and rehearse only look ahead, and a later deploy
-// uses their assembly.
+// forDeploy returns the flags with which deploy and watch run the app. looksAhead is true for plan and rehearse, which skip nothing because
+// a later deploy uses their assembly.
 func (env *environment) forDeploy(plane Plane, patterns []string, a appFlags, selection selectionFlags, looksAhead bool) appFlags {
 	if looksAhead {
 		return a

@@ -141,25 +141,25 @@ caller policy from its users, groups and roles first.`,
 	return cmd
 }
 
-// installation is what a bootstrap works on.
+// installation holds the inputs of a bootstrap, and what it has found in the account.
 type installation struct {
 	f               *bootstrapFlags
 	asm             *assembly.Assembly
 	account, region string
-	name            string // the control plane's
+	name            string // the control plane's name
 	bucket          statebucket.Found
 	newBucket       bool   // the state bucket did not exist when the command began
 	prefix          string // the value of --state-prefix
 	parameters      map[string]string
 	installed       bootstrap.Installed // the control plane before the command
 	before          installed.Stack     // its stack before the command
-	standby         *installed.Standby  // the one that --standby names
-	// judge says what the policies of the execution role lack; nil where there is no IAM to ask. role is what it has said.
+	standby         *installed.Standby  // the control plane that --standby names
+	// judge checks the execution role's policies for missing permissions, and is nil in the sandbox. role has its results.
 	judge func(ctx context.Context) []doctor.Check
 	role  []doctor.Check
 }
 
-// newInstallation reads the assembly and what the command line says of the control plane.
+// newInstallation reads the control plane's assembly, and its parameters from the command line.
 func (env *environment) newInstallation(ctx context.Context, f *bootstrapFlags) (*installation, error) {
 	in := &installation{f: f, parameters: map[string]string{}}
 	for _, p := range f.Parameters {
@@ -177,7 +177,7 @@ func (env *environment) newInstallation(ctx context.Context, f *bootstrapFlags) 
 	return in, err
 }
 
-// bootstrapLocal deploys the control plane's stack to the simulated AWS, where there are no buckets to be made.
+// bootstrapLocal deploys the control plane's stack to the sandbox, which needs no buckets to be created first.
 func (env *environment) bootstrapLocal(ctx context.Context, g globalFlags, f *bootstrapFlags) error {
 	in, err := env.newInstallation(ctx, f)
 	if err != nil {
@@ -196,7 +196,7 @@ func (env *environment) bootstrapLocal(ctx context.Context, g globalFlags, f *bo
 	})
 }
 
-// bootstrap makes the buckets and deploys the control plane to AWS.
+// bootstrap creates the buckets and deploys the control plane to AWS.
 func (env *environment) bootstrap(ctx context.Context, g globalFlags, f *bootstrapFlags) error {
 	cfg, err := awsConfig(ctx, g)
 	if err != nil {
@@ -261,7 +261,7 @@ func (env *environment) bootstrap(ctx context.Context, g globalFlags, f *bootstr
 				return err
 			}
 		}
-		if err := env.makeBuckets(ctx, cfg, in); err != nil {
+		if err := env.prepareBuckets(ctx, cfg, in); err != nil {
 			return err
 		}
 		if err := env.prepareStorage(ctx, cfg, objects, in); err != nil {
@@ -279,7 +279,7 @@ func (env *environment) bootstrap(ctx context.Context, g globalFlags, f *bootstr
 	}
 	g.Direct = true
 	g.StateBucket = in.bucket.Name
-	env.mode = env.mode.with("direct", " --direct") // the control plane does not know the runs that install it
+	env.mode = env.mode.with("direct", " --direct") // Hints need --direct, because the control plane does not see this run.
 	return env.withPlane(ctx, &g, func(plane Plane) error {
 		assets := bootstrap.AssetBucket(account, in.region)
 		marked, err := bootstrap.MarkedBucket(ctx, plane.States().Objects, in.region)
@@ -312,8 +312,8 @@ func (env *environment) bootstrap(ctx context.Context, g globalFlags, f *bootstr
 	})
 }
 
-// makeBuckets shows what is going to be made, asks where the state bucket is not there yet, and makes it.
-func (env *environment) makeBuckets(ctx context.Context, cfg aws.Config, in *installation) error {
+// prepareBuckets shows the resources that the bootstrap will create, and prepares the buckets. It asks before it creates the state bucket.
+func (env *environment) prepareBuckets(ctx context.Context, cfg aws.Config, in *installation) error {
 	intent := views.BootstrapIntent{Account: in.account, Region: in.region, StateBucket: in.bucket.Name, NewBucket: in.newBucket}
 	if !in.f.BucketOnly {
 		parts, err := bootstrap.Parts(in.asm.Stacks[0].Template)
@@ -361,7 +361,7 @@ func (env *environment) install(ctx context.Context, plane Plane, in *installati
 		return err
 	}
 	own := in.asm.Stacks[0]
-	own.TerminationProtection = true // also with the assembly of an earlier release
+	own.TerminationProtection = true // The assembly of an earlier release does not set this.
 	stacks := []*assembly.Stack{own}
 	values := map[string]map[string]string{own.ID: in.parameters}
 	in.parameters["StateBucketName"] = in.bucket.Name
@@ -403,7 +403,7 @@ func (env *environment) install(ctx context.Context, plane Plane, in *installati
 	return env.change(ctx, plane, in.asm, stacks, in.f.change, change{command: runlog.CommandDeploy, parameters: values, options: options, role: in.role})
 }
 
-// judge tells what the policies of the execution role lack, before the role is made of them.
+// judge warns about permissions that the execution role's policies lack, before the role is created.
 func (env *environment) judge(ctx context.Context, in *installation) {
 	if in.judge == nil || in.f.NoRole || in.f.Destroy {
 		return
@@ -423,7 +423,7 @@ func roleWarnings(checks []doctor.Check) diag.Diagnostics {
 	return warnings
 }
 
-// roleStack is the stack with the execution role; nil where there is none to be removed.
+// roleStack returns the execution role's stack. With --destroy, it returns nil if that stack is not deployed.
 func (env *environment) roleStack(ctx context.Context, plane Plane, in *installation) (*assembly.Stack, error) {
 	refs, err := plane.States().List(ctx)
 	if err != nil {
@@ -452,7 +452,7 @@ func (env *environment) roleStack(ctx context.Context, plane Plane, in *installa
 	}.Stack(in.asm.Stacks[0].Name)
 }
 
-// plane takes the control plane's name over from the command line.
+// plane sets the control plane's name from the NamePrefix parameter, or else from --plane.
 func (in *installation) plane(g globalFlags) {
 	if in.parameters["NamePrefix"] == "" {
 		in.parameters["NamePrefix"] = g.Plane

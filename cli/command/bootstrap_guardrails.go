@@ -60,7 +60,7 @@ func (in *installation) parameter(name string) string {
 	return in.before.Parameters[name]
 }
 
-// tags returns those of the command, or else those that the control plane has.
+// tags returns the tags from the command line, or else the installed control plane's tags.
 func (in *installation) tags() map[string]string {
 	if len(in.f.tags) > 0 {
 		return in.f.tags

@@ -183,7 +183,7 @@ func TestBootstrapReadsTheAccountsConcurrency(t *testing.T) {
 			in.parameters[bootstrap.ConcurrencyParameter] = c.given
 		}
 		if err := env.fitConcurrency(t.Context(), cfg, in); err != nil || in.parameters[bootstrap.ConcurrencyParameter] != c.want || !strings.Contains(errs.String(), c.says) {
-			t.Errorf("%s: %v, %v:\n%s", c.name, in.parameters, err, errs)
+			t.Errorf("%s: got parameters %v and error %v, want concurrency %q and the message %q:\n%s", c.name, in.parameters, err, c.want, c.says, errs)
 		}
 		server.Close()
 	}

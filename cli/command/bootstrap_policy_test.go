@@ -60,7 +60,7 @@ func environmentAt(t *testing.T, server *httptest.Server) (env *environment, out
 	}, out, errs
 }
 
-// TestADryRunOfBootstrapNamesWhatTheExecutionPolicyLacks is that of the first bootstrap of an account.
+// This test covers the first bootstrap of an account.
 func TestADryRunOfBootstrapNamesWhatTheExecutionPolicyLacks(t *testing.T) {
 	const policy = "arn:aws:iam::111122223333:policy/stacks"
 	server := httptest.NewServer(bareAccount{t, attachedtest.IAM{Policies: map[string]string{policy: `{"Effect":"Allow","NotAction":"sqs:TagQueue","Resource":"*"}`}}})

@@ -31,20 +31,20 @@ const (
 	}`
 )
 
-// TestBootstrapInstallsRepeatsRemovesAndInstallsAgain has the simulated AWS for an account.
+// This test uses the sandbox as the account.
 func TestBootstrapInstallsRepeatsRemovesAndInstallsAgain(t *testing.T) {
 	bootstraps(t, []bootstrapStep{
 		{"install", []string{"--execution-policy", "arn:aws:iam::aws:policy/PowerUserAccess"}, "3 created"},
 		{"repeat, without the policies", nil, "no changes, 3 unchanged"},
 		{"remove", []string{"--destroy"}, "2 deleted"},
 		{"remove again", []string{"--destroy"}, "no changes"},
-		// The table was kept, and has a name of its own: the next one takes it back.
+		// The table was retained and has a custom name, so the new installation adopts it.
 		{"install again", []string{"--execution-policy", "arn:aws:iam::aws:policy/ReadOnlyAccess"}, "2 created"},
 		{"repeat again", nil, "no changes, 3 unchanged"},
 	})
 }
 
-func TestControlPlanesOfARegionStandBesideEachOther(t *testing.T) {
+func TestSeveralControlPlanesCanShareARegion(t *testing.T) {
 	other := []string{"--plane", "other"}
 	policy := []string{"--execution-policy", "arn:aws:iam::aws:policy/PowerUserAccess"}
 	bootstraps(t, []bootstrapStep{
@@ -67,7 +67,7 @@ type bootstrapStep struct {
 	says string
 }
 
-// bootstraps plays bootstraps of one simulated AWS in a row.
+// bootstraps runs a sequence of bootstraps in one sandbox.
 func bootstraps(t *testing.T, steps []bootstrapStep) {
 	t.Helper()
 	dir, simulated := planeAssembly(t), t.TempDir()

@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// release returns the release that the command installs: the assembly's, which --assembly can make differ from the program's.
+// release returns the release of the assembly that is installed. With --assembly, it can differ from the program's release.
 func (in *installation) release() string {
 	return cmp.Or(bootstrap.ReleaseIn(in.asm.Stacks[0].Template), releaseName())
 }
@@ -42,7 +42,7 @@ func (env *environment) checkDowngrade(in *installation) error {
 	return nil
 }
 
-// fitConcurrency tells the control plane the account's Lambda concurrency, unless the command line does.
+// fitConcurrency passes the account's Lambda concurrency as a stack parameter, unless the user has set that parameter.
 func (env *environment) fitConcurrency(ctx context.Context, cfg aws.Config, in *installation) error {
 	if _, given := in.parameters[bootstrap.ConcurrencyParameter]; given {
 		return nil

@@ -32,7 +32,7 @@ const defaultConcurrency = 40
 type changeFlags struct {
 	Yes    bool
 	DryRun bool
-	// SkipFinalSnapshot deletes what a policy says to take a snapshot of without one.
+	// SkipFinalSnapshot deletes resources without the snapshot that their Snapshot policy requires.
 	SkipFinalSnapshot bool
 	Concurrency       int
 	WaitForLock       time.Duration
@@ -41,7 +41,7 @@ type changeFlags struct {
 	JSONInto          string
 	CloudControl      []string
 	CloudFormation    []string
-	habits            habitFlags
+	habits            cdkFlags
 	policies          policyFiles
 	instead           lookAhead
 	// keepsStateful is "watch" or "--hotswap" for a deploy that always asks before it deletes or replaces a stateful resource.
@@ -72,16 +72,16 @@ type change struct {
 	command    runlog.Command
 	options    run.Options
 	parameters map[string]map[string]string // by Stack.ID
-	role       []finding.Check              // of a bootstrap: what was found out about the execution role
+	role       []finding.Check              // for a bootstrap, the checks of the execution role
 	// saved is true if the plan is for a later command, so that its run must be stored.
 	saved bool
 	// ignoresDeleteRetained is true if the user has passed --delete-retained outside the sandbox.
 	ignoresDeleteRetained bool
-	// holds, when set, refuses another plan than the one that was approved before.
+	// holds is an optional check that fails if the new plan differs from one that was approved earlier.
 	holds func([]plan.StackView) error
 }
 
-// words are how a command is spoken of.
+// words returns the command's progress title, past participle and confirmation question.
 func (c change) words() (going, done, question string) {
 	switch c.command {
 	case runlog.CommandDestroy:
@@ -92,8 +92,8 @@ func (c change) words() (going, done, question string) {
 	return "Deploying", "deployed", "Deploy these changes?"
 }
 
-// change plans, shows the plan, asks, carries it out under the reader's eyes and reports. It returns nil, an
-// exitError when everything has been said, or what refused the command.
+// change plans a command, asks for approval, runs it with progress output and prints the result. It returns an exitError for a failure that
+// it has already reported. The caller must print any other error.
 func (env *environment) change(ctx context.Context, plane Plane, asm *assembly.Assembly, stacks []*assembly.Stack, f changeFlags, c change) error {
 	if f.Concurrency < 1 {
 		return usage("--concurrency must be at least 1", "")
@@ -130,7 +130,7 @@ func (env *environment) change(ctx context.Context, plane Plane, asm *assembly.A
 	return env.carryOut(ctx, plane, asm, stacks, f, c)
 }
 
-// carryOut is change once the flags are checked.
+// carryOut does the work of change, after the flags have been validated.
 func (env *environment) carryOut(ctx context.Context, plane Plane, asm *assembly.Assembly, stacks []*assembly.Stack, f changeFlags, c change) error {
 	events, err := openEvents(f.JSONInto)
 	if err != nil {
@@ -141,7 +141,7 @@ func (env *environment) carryOut(ctx context.Context, plane Plane, asm *assembly
 	sub := run.Submission{Command: c.command, Options: c.options, Parameters: c.parameters, Detach: f.Detach, Caller: caller(env.getenv)}
 	commit := make(chan string, 1)
 	if c.command == runlog.CommandDeploy && !f.DryRun {
-		go func() { commit <- gitCommit(ctx) }() // git compares every tracked file
+		go func() { commit <- gitCommit(ctx) }() // This can be slow, because git compares every tracked file.
 	} else {
 		commit <- ""
 	}
@@ -174,8 +174,8 @@ func (env *environment) carryOut(ctx context.Context, plane Plane, asm *assembly
 		}
 		return nil
 	}
-	// A plan without changes is carried out too, without asking: outputs are resolved again, and nothing else
-	// can come of it because the run is bound to this plan.
+	// A plan without changes also runs, without a prompt, so that the outputs are resolved again. The run is bound to the plan, so it can't
+	// change anything else.
 	if atRisk := statefulAtRisk(p.views, c); f.keepsStateful != "" && len(atRisk) > 0 {
 		err = env.approveStateful(ctx, p, f, atRisk)
 	} else if !f.Yes && reachesLevel(f.habits.RequireApproval, p.views) {
@@ -186,7 +186,7 @@ func (env *environment) carryOut(ctx context.Context, plane Plane, asm *assembly
 	}
 	runID := p.runID
 	if !submitted {
-		// A run that waits for a lock is not bound to a plan that nobody has approved, because the run before it will change the state.
+		// With --yes and --wait-for-lock, the run is not bound to the plan, because the lock's holder is likely to make that plan stale.
 		if !f.Yes || f.WaitForLock == 0 || c.holds != nil || f.keepsStateful != "" {
 			sub.PlanRun = p.runID
 		}
@@ -211,7 +211,7 @@ func (env *environment) carryOut(ctx context.Context, plane Plane, asm *assembly
 	if c.command == runlog.CommandDeploy {
 		defer env.reportExpiry(ctx, plane, c.options.Group)
 	}
-	rehearsed := rehearsal.Key(p.views) // now, so that the plan need not stay in memory during the run
+	rehearsed := rehearsal.Key(p.views) // Computed now, so that the plan need not stay in memory during the run.
 	if err := env.follow(ctx, plane, stacks, runID, p, f, c, events); err != nil {
 		return err
 	}
@@ -219,7 +219,7 @@ func (env *environment) carryOut(ctx context.Context, plane Plane, asm *assembly
 	return nil
 }
 
-// approve asks. Where nobody can answer it says what would have needed approval.
+// approve asks the user to approve the plan. Without a terminal, it fails and reports the changes that need approval.
 func (env *environment) approve(ctx context.Context, p planned, f changeFlags, c change) error {
 	_, done, question := c.words()
 	counts := views.CountPlan(p.views)
@@ -260,7 +260,7 @@ func (env *environment) approve(ctx context.Context, p planned, f changeFlags, c
 	return nil
 }
 
-// chooseFormat takes the version that new stacks' records get from the environment.
+// chooseFormat reads the state format version for new stacks from the environment.
 func (env *environment) chooseFormat(c *change) error {
 	if c.command != runlog.CommandDeploy {
 		return nil
@@ -270,14 +270,14 @@ func (env *environment) chooseFormat(c *change) error {
 	return err //nolint:wrapcheck // it is a diagnostic that says it all
 }
 
-// planned is a plan run and what it has found.
+// planned is the result of a plan run.
 type planned struct {
 	runID    string
 	views    []plan.StackView
 	warnings diag.Diagnostics
 }
 
-// plan computes the plan of a command and prints its warnings. What refuses the command is returned.
+// plan computes a command's plan and prints its warnings. It returns the plan's errors without printing them.
 func (env *environment) plan(ctx context.Context, plane Plane, asm *assembly.Assembly, stacks []*assembly.Stack, c change) (planned, error) {
 	env.streams.Working("Planning " + subject(stacks))
 	runID, err := plane.Submit(ctx, asm, stacks, run.Submission{
@@ -331,7 +331,7 @@ func planDiagnostics(h runlog.Header) diag.Diagnostics {
 	return list
 }
 
-// headerDiagnostics is what one header says.
+// headerDiagnostics returns a run's diagnostics. If none of them is an error, it adds the run's failure.
 func headerDiagnostics(h runlog.Header) diag.Diagnostics {
 	list := h.Diagnostics.InStack(h.Stack.Name)
 	if !list.HasErrors() && h.Failure != nil && h.Failure.Summary != "" {
@@ -366,7 +366,7 @@ func expectation(list []plan.StackView) views.Expectation {
 	return e
 }
 
-// caller is who asks, for the lock and the log: "user@host".
+// caller returns "user@host", which identifies the user in locks and in the run log.
 func caller(getenv func(string) string) string {
 	name := getenv("USER")
 	if u, err := user.Current(); err == nil && u.Username != "" {
@@ -397,7 +397,7 @@ func openEvents(path string) (*eventFile, error) {
 	return &eventFile{file: file, view: views.NewNDJSON(file)}, nil
 }
 
-// close closes the file and returns the first write that failed.
+// close closes the file, and also returns any earlier write error.
 func (e *eventFile) close() error {
 	if e.file == nil {
 		return nil

@@ -15,11 +15,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// session runs commands in process, on a plane of the test's own and with a person who types.
+// session runs commands in this process, with a fake plane and scripted user input.
 type session struct {
 	plane     *fakePlane
 	out, errs bytes.Buffer
-	// interrupts, when set, are the test's own Ctrl-C.
+	// interrupts optionally lets the test simulate Ctrl-C.
 	interrupts *interrupts
 }
 
@@ -37,7 +37,7 @@ func (s *session) run(ctx context.Context, typed string, args ...string) int {
 	return execute(ctx, env, append(args, "--local"))
 }
 
-// onePlan is a plane on which one stack has one change, or none, and deploys well.
+// onePlan returns a fake plane with one stack, which has the given changes and deploys successfully.
 func onePlan(changes ...diff.Change) *fakePlane {
 	stack := runlog.StackRef{Account: "1", Region: "eu-west-1", Name: "shop-data"}
 	return &fakePlane{
@@ -95,7 +95,7 @@ func TestADeployWithoutChangesIsCarriedOutWithoutAsking(t *testing.T) {
 	}
 }
 
-func TestADestroyIsAskedForInItsOwnWords(t *testing.T) {
+func TestADestroyHasItsOwnPrompt(t *testing.T) {
 	plane := onePlan(diff.Change{LogicalID: "Table", Type: "AWS::DynamoDB::Table", Action: diff.ActionDelete})
 	s := &session{plane: plane}
 	if code := s.run(t.Context(), "n\n", "destroy", "--all", "--app", "testdata/assembly"); code != exitFailed {
@@ -232,7 +232,7 @@ func TestTheLiveViewIsGoneBeforeTheResultIsPrinted(t *testing.T) {
 	}
 }
 
-// lostPlane is a plane whose runs nothing carries any more.
+// lostPlane is a fake plane whose runs have lost their process or execution.
 type lostPlane struct{ *fakePlane }
 
 func (p lostPlane) Wait(ctx context.Context, runID string) (runlog.Header, error) {
@@ -242,7 +242,7 @@ func (p lostPlane) Wait(ctx context.Context, runID string) (runlog.Header, error
 	return runlog.Header{}, errors.New("the execution was aborted")
 }
 
-func TestARunThatNothingCarriesAnyMoreIsNotFollowedForEver(t *testing.T) {
+func TestFollowingStopsWhenARunsProcessHasDied(t *testing.T) {
 	plane := onePlan(create)
 	plane.Runs[0].Status = runlog.StatusOpen
 	s := &session{plane: plane}

@@ -28,7 +28,7 @@ func gitCommit(ctx context.Context) string {
 	return audit.Commit(commit)
 }
 
-// gitSubject returns the first line of that commit's message, or "".
+// gitSubject returns the first line of the current commit's message, or "".
 func gitSubject(ctx context.Context) string {
 	return strings.TrimSpace(git(ctx, "log", "-1", "--no-show-signature", "--format=%s"))
 }

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// What people have asked of other tools' commands, on the simulated AWS. Those about displays are in package views.
+// These tests check, in the sandbox, complaints that users have filed about other tools. Package views covers those about displays.
 
 // printed is what a command has written to one of its pipes.
 type printed struct {
@@ -35,7 +35,7 @@ func (p printed) lacks(parts ...string) printed {
 	return p
 }
 
-// piped runs a command line to its end with this exit code. No pipe ever gets an escape or a carriage return.
+// piped runs a command and checks its exit code, and that its piped output has no escape sequence or carriage return.
 func (p project) piped(code int, line string) (stdout, stderr printed) {
 	p.Helper()
 	x := p.begin(strings.Fields(line)...)

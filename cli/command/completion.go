@@ -42,7 +42,8 @@ func newCompletion(env *environment) *cobra.Command {
 	}
 }
 
-// Tree returns the commands to be described, not run: with the defaults that they have in an empty environment.
+// Tree returns the command tree for generating documentation and completions. Its flag defaults ignore the environment, and its commands
+// are not meant to be run.
 func Tree() *cobra.Command {
 	unset := func(string) string { return "" }
 	return newRoot(&environment{streams: views.NewStreams(os.Stdin, os.Stdout, os.Stderr, unset), getenv: unset})

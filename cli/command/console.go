@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/console"
 )
 
-// consoleDocument says where the console is.
+// consoleDocument is the JSON output of the console command.
 type consoleDocument struct {
 	// URL lets one browser in.
 	URL string `json:"url"`
@@ -45,7 +45,7 @@ in any form that "slipway diagnose" accepts.`,
 			return env.withPlane(ctx, global, func(p Plane) (err error) {
 				var runID string
 				if len(args) > 0 {
-					if runID, err = env.runInQuestion(ctx, p, args); err != nil {
+					if runID, err = env.runToDiagnose(ctx, p, args); err != nil {
 						return err
 					}
 				}
@@ -53,7 +53,7 @@ in any form that "slipway diagnose" accepts.`,
 				if err != nil {
 					return usage("the console can't be served: "+err.Error(), "Choose another --port, or leave it out to use a free one.")
 				}
-				defer func() { _ = listener.Close() }() // Serve has closed it, if it came to that
+				defer func() { _ = listener.Close() }() // Serve may have closed it already.
 				server := console.New(p, console.Options{
 					Address: listener.Addr().String(), Place: consolePlace(global), AllowActions: actions,
 					Caller: caller(env.getenv), Reader: env.diagnosisReader(cmd, global), Checkout: ".",
@@ -81,11 +81,11 @@ func (env *environment) announceConsole(link string, open bool) error {
 	}
 	fmt.Fprintln(env.streams.Out, link)
 	env.streams.Notice("The link works once. Press Ctrl-C to stop the console.")
-	// Over ssh a browser would begin on the wrong machine, or in this terminal.
+	// Over SSH, a browser would open on the remote machine or inside this terminal.
 	if open && env.streams.Out.Terminal && env.getenv("SSH_CONNECTION") == "" {
 		browser.Stdout = io.Discard
 		browser.Stderr = io.Discard
-		go func() { _ = browser.OpenURL(link) }() // where there is none, the link is on the screen
+		go func() { _ = browser.OpenURL(link) }() // If there is no browser, the user can copy the printed link.
 	}
 	return nil
 }

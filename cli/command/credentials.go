@@ -29,7 +29,7 @@ func awsConfig(ctx context.Context, g globalFlags) (aws.Config, error) {
 	shared, _ := l.credentials.LoadOrStore(g.Profile, cfg.Credentials)
 	cfg.Credentials, _ = shared.(aws.CredentialsProvider)
 	if needsCode {
-		// The question comes now, before the output of the app or a live display could hide it.
+		// Ask for the MFA code now, before the app's output or the progress display could hide the prompt.
 		if _, err := cfg.Credentials.Retrieve(ctx); err != nil {
 			return aws.Config{}, fmt.Errorf("signing in with MFA: %w", err)
 		}
@@ -46,7 +46,7 @@ func (l *login) askCode(device string) (string, error) {
 	return strings.TrimSpace(code), err
 }
 
-// reachable checks that there is an account in which to look for a control plane.
+// reachable checks that a region and credentials are configured, which are needed to find a control plane.
 func reachable(ctx context.Context, cfg aws.Config) error {
 	if cfg.Region == "" {
 		return noControlPlane("no AWS region is configured")

@@ -27,7 +27,7 @@ func (env *environment) loginProblem(ctx context.Context, err error) diag.Diagno
 	return diag.Diagnostics{d}
 }
 
-// withoutLogin says in what state a run leaves its stacks if the login ends, and how to continue.
+// withoutLogin returns the advice for credentials that expire during a run: the state of its stacks, and how to continue.
 func withoutLogin(plane Plane, stacks []*assembly.Stack, runID string, c change) string {
 	if plane.Capabilities().Reports != nil {
 		return "The control plane continues the run. Log in again, and follow it with `slipway runs watch " + runID + "`."

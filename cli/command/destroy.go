@@ -18,7 +18,7 @@ type destroyFlags struct {
 	DeleteRetained   bool
 	FromState        bool
 	Group            string
-	// deleteRetainedGiven tells the flag from its default.
+	// deleteRetainedGiven is true if --delete-retained was passed explicitly.
 	deleteRetainedGiven bool
 }
 

@@ -45,8 +45,8 @@ func (env *environment) destroyGroup(ctx context.Context, plane Plane, args []st
 	return env.change(ctx, plane, nil, stacks, f.change, c)
 }
 
-// stacksOfGroup returns a group and those of its stacks that --account allows, dependencies first. With recoverFirst it recovers the runs
-// whose process has died, so that a plan has what they have created.
+// stacksOfGroup returns a group and its stacks, filtered by --account, with dependencies first. With recoverFirst it recovers interrupted
+// runs, so that the plan includes the resources that they created.
 func (env *environment) stacksOfGroup(ctx context.Context, plane Plane, name string, recoverFirst bool) (stackgroup.Group, []*assembly.Stack, error) {
 	if recoverDead := plane.Capabilities().SettleDead; recoverFirst && recoverDead != nil {
 		if err := recoverDead(ctx); err != nil {

@@ -130,8 +130,8 @@ func notDeployed(severity diag.Severity, ref runlog.StackRef, namesakes []runlog
 	return d
 }
 
-// warnDeployedElsewhere explains a destroy without changes, if it has looked in the caller's own account only because neither the app
-// nor the command names one.
+// warnDeployedElsewhere warns if a destroy found nothing in the caller's account, but a stack of the same name exists elsewhere. It applies
+// only if neither the app nor the command names an account.
 func (env *environment) warnDeployedElsewhere(ctx context.Context, plane Plane, stacks []*assembly.Stack) {
 	stacks = slices.DeleteFunc(slices.Clone(stacks), func(s *assembly.Stack) bool { return s.Account != "" })
 	if len(stacks) == 0 || env.scope.account != "" {

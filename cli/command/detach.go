@@ -15,9 +15,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/inprocess"
 )
 
-// carrier starts `slipway runs carry` as a process of its own, in a session of its own: it outlives the terminal. What
-// it says goes to a log in dir. where are the flags that make it work where this one does; it has this one's environment, too.
-func carrier(dir string, where ...string) inprocess.Carrier {
+// detachedRunner returns a function that starts `slipway runs carry` in a new session, so that a detached run outlives the terminal. The process
+// logs to a file in dir. It inherits the environment, and where has the flags that select the same mode and state.
+func detachedRunner(dir string, where ...string) inprocess.Carrier {
 	return func(_ context.Context, runID string) (<-chan struct{}, error) {
 		exe, err := os.Executable()
 		if err != nil {
@@ -31,8 +31,8 @@ func carrier(dir string, where ...string) inprocess.Carrier {
 		if err != nil {
 			return nil, err
 		}
-		defer log.Close() // the other process has its own
-		// It must outlive this command, so it is bound to no context.
+		defer log.Close() // The child process has its own descriptor.
+		// The process must outlive this command, so it does not use the context.
 		cmd := exec.Command(exe, append([]string{"runs", "carry", runID}, where...)...)
 		cmd.Args[0] = os.Args[0]
 		cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = log, log, ownSession()
@@ -42,13 +42,13 @@ func carrier(dir string, where ...string) inprocess.Carrier {
 		ended := make(chan struct{})
 		go func() {
 			defer close(ended)
-			_ = cmd.Wait() // how it has ended is in its log
+			_ = cmd.Wait() // The process reports any failure in its log.
 		}()
 		return ended, nil
 	}
 }
 
-// newRunsCarry is the command of the process that carries a detached run, or rollout. People have no use for it.
+// newRunsCarry returns the internal command that executes a detached run or rollout.
 func newRunsCarry(env *environment, global *globalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:    "carry RUN",
@@ -71,7 +71,7 @@ func newRunsCarry(env *environment, global *globalFlags) *cobra.Command {
 				followed := make(chan struct{})
 				go func() {
 					defer close(followed)
-					_, _ = follower.Follow(following, args[0]) // a log that breaks off must not end the run
+					_, _ = follower.Follow(following, args[0]) // An error in following the run must not end it.
 				}()
 				if err := carry(ctx, args[0]); err != nil {
 					return err

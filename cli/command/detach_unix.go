@@ -4,5 +4,5 @@ package command
 
 import "syscall"
 
-// ownSession takes a process out of the terminal's session, so that neither Ctrl-C nor the terminal's end reaches it.
+// ownSession starts a process in a new session, so that it survives Ctrl-C and the closing of the terminal.
 func ownSession() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setsid: true} }

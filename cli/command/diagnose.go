@@ -40,7 +40,7 @@ and for Python with JSII_HOST_STACK_TRACES=1. It records none for Go.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
 			return env.withPlane(ctx, global, func(p Plane) error {
-				id, err := env.runInQuestion(ctx, p, args)
+				id, err := env.runToDiagnose(ctx, p, args)
 				if err != nil {
 					return err
 				}
@@ -94,22 +94,24 @@ func (env *environment) diagnosisReader(cmd *cobra.Command, global *globalFlags)
 	return r
 }
 
-// executionOfRun is the end of an execution's name: see execution.Name.
+// executionOfRun matches the run ID at the end of an execution's name; see execution.Name.
 var executionOfRun = regexp.MustCompile(`-(\d{8}T\d{9}Z-[0-9a-f]+)$`)
 
-// deploying are the commands that are in question however they have ended. Others are what people run to look into a failure.
+// deploying lists the commands that change resources. By default, diagnose picks their runs whatever the result, and skips successful runs
+// of other commands, which users run to investigate a failure.
 var deploying = []runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback}
 
-// runInQuestion returns the ID of the run that the optional argument of diagnose or console means.
-func (env *environment) runInQuestion(ctx context.Context, p Plane, args []string) (string, error) {
+// runToDiagnose returns the ID of the run that the optional argument of diagnose or console means.
+func (env *environment) runToDiagnose(ctx context.Context, p Plane, args []string) (string, error) {
 	if len(args) == 0 {
-		return env.scope.runInQuestion(ctx, p.Log(), nil)
+		return env.scope.runToDiagnose(ctx, p.Log(), nil)
 	}
-	return byRunOrStack(ctx, env, p, args[0], func(s scope, word string) (string, error) { return s.runInQuestion(ctx, p.Log(), []string{word}) })
+	return byRunOrStack(ctx, env, p, args[0], func(s scope, word string) (string, error) { return s.runToDiagnose(ctx, p.Log(), []string{word}) })
 }
 
-// runInQuestion finds the run that somebody asks about. Unlike resolveRun it knows those that were refused before their stacks had runs.
-func (s scope) runInQuestion(ctx context.Context, log runlog.Store, args []string) (string, error) {
+// runToDiagnose returns the ID of the run to diagnose. Unlike resolveRun, it also finds deployments that were rejected before any of their
+// stacks had a run.
+func (s scope) runToDiagnose(ctx context.Context, log runlog.Store, args []string) (string, error) {
 	latest, err := log.ListRuns(ctx, runlog.Filter{Limit: 100})
 	if err != nil {
 		return "", fmt.Errorf("listing the runs: %w", err)
@@ -151,7 +153,7 @@ func (s scope) refusedIn(h runlog.Header) bool {
 	return h.Stack.Name == "" && slices.ContainsFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return s.refuses(d, d.Stack) })
 }
 
-// showEvidence follows the errors of a run with the logs that explain them. They go only to standard error, and into no report.
+// showEvidence prints the AWS logs that explain a run's errors. They go only to standard error, and never into a report.
 func (env *environment) showEvidence(ctx context.Context, p Plane, root runlog.Header, failures []runlog.Event) {
 	denied := func(e runlog.Event) bool { return e.Error != nil && diagnosis.Denied(*e.Error) }
 	if i := slices.IndexFunc(failures, denied); i >= 0 && root.Command == runlog.CommandDeploy {

@@ -77,7 +77,7 @@ Use diff for a quick look or as a check in CI. Use "slipway plan" to save the ch
 			if err != nil {
 				return err
 			}
-			f.selection.All = f.selection.All || len(args) == 0 // looking harms nobody
+			f.selection.All = f.selection.All || len(args) == 0 // A diff is read-only, so it defaults to all stacks.
 			group, contextDigest, err := f.group.resolve(cmd.Flags(), &f.app, len(args) == 0)
 			if err != nil {
 				return err

@@ -38,7 +38,7 @@ func TestASecretThatIsPassedToNestedStacksAsBeforeIsNoChange(t *testing.T) {
 	does("deploy --yes"+two, exitDone)
 	does("diff --fail"+two, exitDone)
 
-	// Something new needs the value, which is the parent's to give.
+	// A new resource in the nested stack needs the secret, which the parent passes in.
 	k.write("App.json", strings.Replace(app, "first", "second", 1))
 	k.write("kid.json", strings.Replace(kid, `"Middle":`, `"Added":`+topic+`,"Middle":`, 1))
 	if said := does("diff --fail"+two, exitFailed, "Added"); strings.Contains(said, "Middle") {

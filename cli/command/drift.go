@@ -91,7 +91,8 @@ func (f driftFlags) check(args []string) error {
 	return nil
 }
 
-// unnamedStacks are all stacks, or the only one: of the records, or of the app where one is named or the records are out of reach.
+// unnamedStacks selects stacks when none is named: all with --all, and otherwise the only one. It lists them from the state, or from the
+// app if --app is given or a control plane keeps the state.
 func (env *environment) unnamedStacks(ctx context.Context, plane Plane, global globalFlags, f driftFlags) ([]*assembly.Stack, error) {
 	if plane.Capabilities().Reports != nil || f.app.App != "" {
 		asm, err := env.synthesize(ctx, plane, f.app, global)
@@ -126,14 +127,14 @@ func (env *environment) drift(ctx context.Context, plane Plane, stacks []*assemb
 	switch {
 	case f.Accept:
 		t.command = tasks.DriftAccept
-		return changeRecords(ctx, env, plane, t, f.taskFlags, "Make these values the baseline?", func(w io.Writer, r tasks.DriftReport) bool {
+		return changeState(ctx, env, plane, t, f.taskFlags, "Make these values the baseline?", func(w io.Writer, r tasks.DriftReport) bool {
 			env.streams.DriftToAccept(w, r, refsOf(stacks)...)
 			in.Approved = append(r.Revertible(), recordable(r)...)
 			return len(in.Approved) > 0
 		})
 	case f.Revert:
 		t.command = tasks.DriftRevert
-		return changeRecords(ctx, env, plane, t, f.taskFlags, "Revert these changes?", func(w io.Writer, r tasks.DriftReport) bool {
+		return changeState(ctx, env, plane, t, f.taskFlags, "Revert these changes?", func(w io.Writer, r tasks.DriftReport) bool {
 			env.streams.DriftAmong(w, r, refsOf(stacks)...)
 			in.Approved = r.Revertible()
 			return len(in.Approved) > 0

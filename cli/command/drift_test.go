@@ -103,8 +103,8 @@ func TestASettingThatAnOlderBaselineLacksIsNotComparedUntilItIsAccepted(t *testi
 	k.does("drift", exitFailed, "1 modified", "alias/second", "denyAll")
 }
 
-// meddleBesideSecrets changes the objects and lists in which secretsApp has secrets of every kind.
-func (k kept) meddleBesideSecrets() {
+// driftNextToSecrets changes the objects and lists in which secretsApp has secrets of every kind.
+func (k kept) driftNextToSecrets() {
 	k.byHand("Function", func(live object) { live["Environment"].(object)["Variables"].(object)["By"] = "hand" })
 	k.byHand("JoinedGroup", func(live object) {
 		live["Tags"] = append([]any{object{"Key": "by", "Value": "hand"}}, live["Tags"].([]any)...)

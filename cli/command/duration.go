@@ -14,7 +14,7 @@ const oneDay = 24 * time.Hour
 // duration is the value of every flag that takes a length of time: Go's syntax with days added, such as 30d, 1d12h or 10m.
 type duration struct {
 	value *time.Duration
-	// bareDays allows a number of days without a unit, as --older-than was released.
+	// bareDays allows a number of days without a unit, which --older-than accepts for backward compatibility.
 	bareDays bool
 	// inDays says that the flag was released as a number. The help and the flag's type keep showing it as one.
 	inDays bool

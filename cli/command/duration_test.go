@@ -31,7 +31,7 @@ func TestEveryDurationFlagHasTheSameSyntax(t *testing.T) {
 			seen++
 			for _, text := range []string{"30d", "12h"} {
 				if err := f.Value.Set(text); err != nil {
-					t.Errorf("%s --%s %s: %v", cmd.CommandPath(), f.Name, text, err)
+					t.Errorf("%s --%s %s: got %v, want no error", cmd.CommandPath(), f.Name, text, err)
 				}
 			}
 		})

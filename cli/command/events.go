@@ -43,7 +43,7 @@ plane must allow the command "events".`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
 			return env.withStack(ctx, global, args[0], func(plane Plane, stack string) error {
-				log, err := env.logBesideCdkd(ctx, plane, stack, f.Cdkd)
+				log, err := env.logWithCdkdRuns(ctx, plane, stack, f.Cdkd)
 				if err != nil {
 					return err
 				}
@@ -103,7 +103,7 @@ plane must allow the command "events".`,
 	return cmd
 }
 
-// findRun returns the run that is asked for, and the next other ones of the stack, newest first.
+// findRun returns the run with runID. If runID is empty, it returns the stack's latest run and a few others, newest first.
 func (s scope) findRun(ctx context.Context, log runlog.Store, stack, runID string) (runlog.Header, []runlog.Header, error) {
 	runs, err := log.ListRuns(ctx, runlog.Filter{Stack: s.filter(stack), Limit: listedRuns})
 	if err != nil {
@@ -146,14 +146,13 @@ func (s scope) findRun(ctx context.Context, log runlog.Store, stack, runID strin
 	if err := unambiguous(stack, candidates); err != nil {
 		return runlog.Header{}, nil, err
 	}
-	// A look for drift, which comes every day, does not hide the last change.
+	// Skip drift checks, because a daily check would otherwise hide the last change.
 	at := max(slices.IndexFunc(changes, func(h runlog.Header) bool { return h.Command != tasks.Drift }), 0)
 	others := slices.Concat(changes[:at], changes[at+1:])
 	return changes[at], others[:min(len(others), maxOtherRuns)], nil
 }
 
-// refusedPlan returns the latest plan that was refused for the sake of a stack: all that there is to tell of one that nothing was ever
-// done to.
+// refusedPlan returns the latest plan run that failed because of the stack. For a stack that was never deployed, it is the only history.
 func (s scope) refusedPlan(ctx context.Context, log runlog.Store, stack string) (runlog.Header, error) {
 	runs, err := log.ListRuns(ctx, runlog.Filter{Limit: listedRuns})
 	if err != nil {
@@ -162,7 +161,7 @@ func (s scope) refusedPlan(ctx context.Context, log runlog.Store, stack string) 
 	for _, h := range runs {
 		refused := func(d diag.Diagnostic) bool { return s.refuses(d, stack) }
 		if h.Command == runlog.CommandPlan && slices.ContainsFunc(h.Diagnostics, refused) {
-			h.Stack.Name = stack // of all that were planned
+			h.Stack.Name = stack // The plan may have covered several stacks.
 			return h, nil
 		}
 	}

@@ -18,8 +18,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// sharedLog is a plane's run log with the runs of one stack that only the files beside its record tell of: cdkd's, and those of
-// other planes on the same bucket.
+// sharedLog extends a run log with the runs that appear only in a stack's history files in the state bucket. They come from cdkd, or from
+// other modes and control planes that share the bucket.
 type sharedLog struct {
 	runlog.Store
 	states stackstate.Bucket
@@ -28,8 +28,9 @@ type sharedLog struct {
 	reported map[string][]state.DeploymentEvent
 }
 
-// logBesideCdkd adds them. The caller of a control plane may not read its bucket: there it takes a run, which is only made if asked for.
-func (env *environment) logBesideCdkd(ctx context.Context, plane Plane, stack string, asked bool) (runlog.Store, error) {
+// logWithCdkdRuns returns a sharedLog for the stack. A control plane's caller can't read the bucket and needs an extra run to get the
+// history, so that happens only if asked is true.
+func (env *environment) logWithCdkdRuns(ctx context.Context, plane Plane, stack string, asked bool) (runlog.Store, error) {
 	log := sharedLog{Store: plane.Log(), states: statesOf(plane), others: map[string]runlog.Header{}, reported: map[string][]state.DeploymentEvent{}}
 	if plane.Capabilities().Reports == nil {
 		if err := log.find(ctx, plane.States().Objects, stack, env.scope); err != nil {
@@ -64,7 +65,7 @@ func (l sharedLog) add(at runlog.StateAddress, r state.DeploymentRun) {
 	}
 }
 
-// find adds the runs that the history of each stack with a name lists.
+// find adds the runs from the history files of every stack with the given name.
 func (l sharedLog) find(ctx context.Context, objects objectstore.Store, stack string, within scope) error {
 	found, err := within.list(ctx, l.states, func(ctx context.Context) ([]runlog.StateAddress, error) { return l.histories(ctx, objects, stack) }, stack)
 	if err != nil {
@@ -104,7 +105,7 @@ func (l sharedLog) histories(ctx context.Context, objects objectstore.Store, sta
 	return found, nil
 }
 
-// cdkdTime is zero for a time that is missing.
+// cdkdTime parses a timestamp of cdkd. It returns the zero time if the text is empty or invalid.
 func cdkdTime(text string) time.Time {
 	t, _ := time.Parse(time.RFC3339Nano, text)
 	return t
@@ -152,7 +153,7 @@ func (l sharedLog) Events(ctx context.Context, runID, after string) ([]runlog.Ev
 	return events, err
 }
 
-// cdkdEvent says the nth event of a run in Slipway's words.
+// cdkdEvent converts the nth event of a cdkd run to a run log event.
 func cdkdEvent(h runlog.Header, n int, d state.DeploymentEvent) runlog.Event {
 	e := runlog.Event{
 		Version: runlog.EventVersion, Type: runlog.EventType(d.EventType), Time: cdkdTime(d.Timestamp), RunID: h.RunID, Root: h.RunID,

@@ -47,7 +47,7 @@ Without STACK, "slipway events prune" shows the events of a stack that is named 
 					return err
 				}
 				t := taskCall{command: tasks.EventsPrune, stacks: stacks, input: tasks.PruneInput{Stack: stack, Keep: f.Keep, OlderThan: int64(f.OlderThan.Seconds())}}
-				return changeRecords(ctx, env, plane, t, f.taskFlags, "Delete them permanently?", views.Pruned)
+				return changeState(ctx, env, plane, t, f.taskFlags, "Delete them permanently?", views.Pruned)
 			})
 		},
 	}
@@ -60,7 +60,7 @@ Without STACK, "slipway events prune" shows the events of a stack that is named 
 	return cmd
 }
 
-// check lets the default of --keep count only where nothing else was said.
+// check validates the flags, and drops the default of --keep if --all or --older-than is given. keeps is true if --keep was passed.
 func (f *pruneFlags) check(keeps bool) error {
 	switch {
 	case f.Keep < 0 || f.OlderThan < 0:
@@ -73,13 +73,14 @@ func (f *pruneFlags) check(keeps bool) error {
 	return nil
 }
 
-// yieldToStack takes the command prune out of a tree where the command line is a whole one of events: it asks for a stack of that name.
+// yieldToStack lets `slipway events prune` show the events of a stack named "prune". It removes the subcommand prune if the arguments are
+// already a complete events command.
 func yieldToStack(root *cobra.Command, args []string) {
 	prune, rest, err := root.Find(args)
 	if err != nil || prune.CommandPath() != "slipway events prune" {
 		return
 	}
-	// Flags keep what they have parsed, so they are those of another tree.
+	// Parse with a separate command tree, because flags keep their parsed values.
 	if events, _, err := Tree().Find([]string{"events"}); err == nil && events.ParseFlags(rest) == nil && events.Flags().NArg() == 0 {
 		prune.Parent().RemoveCommand(prune)
 	}

@@ -23,9 +23,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// fakePlane answers from a script. It is what the commands are tested against; the engine has its own tests.
+// fakePlane returns scripted responses, so that commands can be tested without the engine.
 type fakePlane struct {
-	// Plan is the header of every plan run, Views what it has found.
+	// Plan is the header of every plan run, and Views is its result.
 	Plan  runlog.Header    `json:"plan"`
 	Views []plan.StackView `json:"views"`
 	// Runs are the headers that a deploy or destroy leads to, the deployment's first.
@@ -39,13 +39,13 @@ type fakePlane struct {
 	// SubmitError refuses every submission.
 	SubmitError *diag.Diagnostic `json:"submitError"`
 
-	mu sync.Mutex // of Runs and what follows
-	// submitted remembers what was asked, and onEvents runs before every read of events.
+	mu sync.Mutex // guards Runs and the following fields
+	// submitted records the submissions. onEvents is called before every read of events.
 	submitted []submission
 	record    string // file that submissions are written to
 	onEvents  func()
 	closed    bool
-	// cancelled are the runs that were cancelled, with by whom; stubborn runs go on all the same.
+	// cancelled maps each cancelled run to the caller that cancelled it. If stubborn is set, the runs continue anyway.
 	cancelled map[string]string
 	stubborn  bool
 }
@@ -62,7 +62,7 @@ type submission struct {
 
 const planRunID = "plan-run"
 
-// readFake reads a script; without the file it is a plane on which nothing has ever happened.
+// readFake loads a fake plane from a file. It returns an empty one if the file does not exist.
 func readFake(path string) (*fakePlane, error) {
 	f := &fakePlane{}
 	body, err := os.ReadFile(path)
@@ -114,7 +114,7 @@ func (f *fakePlane) Submit(_ context.Context, _ *assembly.Assembly, stacks []*as
 	return f.Runs[0].RunID, nil
 }
 
-// Wait answers for plan runs. Other runs are followed; a test decides when they close.
+// Wait returns at once for a plan run. It blocks for other runs, because the test decides when they close.
 func (f *fakePlane) Wait(ctx context.Context, runID string) (runlog.Header, error) {
 	if runID == planRunID {
 		return f.Log().Header(ctx, runID)

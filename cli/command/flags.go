@@ -20,12 +20,12 @@ type globalFlags struct {
 	StateBucket string
 	StatePrefix string
 	Profile     string
-	// CDKStorage has assets go to the storage of CDK's bootstrap, with Direct.
+	// CDKStorage makes --direct publish assets to the CDK's bootstrap storage.
 	CDKStorage bool
 	// RoleARN is the first --role-arn, and MoreRoleARNs are the others.
 	RoleARN      string
 	MoreRoleARNs []string
-	// Account is the account that the command is about, or "". StateAccount is the account of stored state that names none.
+	// Account limits the command to one account, if set. StateAccount is the account assumed for state that does not record one.
 	Account      string
 	StateAccount string
 	SandboxSpeed float64
@@ -34,7 +34,7 @@ type globalFlags struct {
 	Region          string
 	// Plane is the name of the control plane.
 	Plane string
-	// PlaneRegion is the control plane's region; "" is Region.
+	// PlaneRegion is the control plane's region. It defaults to Region.
 	PlaneRegion string
 	Verbose     bool
 	// deploys is true for a command that waits for the plane to be ready after it has run the app.
@@ -55,7 +55,8 @@ type login struct {
 	connections sync.Map
 }
 
-// askedRegion is the region that the command was asked for, or "". Only that narrows a search: a stack may name its own.
+// askedRegion returns the value of an explicit --region, or "". A default region must not narrow a search, because a stack may specify its
+// own.
 func askedRegion(cmd *cobra.Command, global *globalFlags) string {
 	if !cmd.Flags().Changed("region") {
 		return ""
@@ -71,7 +72,7 @@ var regionName = regexp.MustCompile(`^[a-z]+(-[a-z]+)+-[0-9]+$`)
 const localRegion = "us-east-1"
 
 const (
-	// jsonShape marks a command whose failures are printed in the shape that its results have.
+	// jsonShape is the annotation for a command whose --json output has the same format for failures as for results.
 	jsonShape  = "slipway/json"
 	jsonResult = "result"
 	// flagGroup is the pflag annotation that holds a flag's heading in the help.
@@ -111,7 +112,7 @@ func (g *globalFlags) register(fs *pflag.FlagSet, getenv func(string) string) {
 	})
 }
 
-// choose lets a place that the command line names win over one that the environment names, and refuses two.
+// choose resolves a conflict between --local and --direct. A flag overrides the environment, and any other conflict is an error.
 func (g *globalFlags) choose(fs *pflag.FlagSet) error {
 	if !g.Local || !g.Direct {
 		return nil
@@ -126,7 +127,7 @@ func (g *globalFlags) choose(fs *pflag.FlagSet) error {
 	return nil
 }
 
-// check completes the flags from the environment and refuses values that mean nothing.
+// check fills in defaults from the environment and validates the flags.
 func (g *globalFlags) check(getenv func(string) string) error {
 	if g.SandboxSpeed < 0 {
 		return usage("--sandbox-speed can't be negative", "0 is instant, 1 is real time, and 60 simulates a minute in a second.")
@@ -203,7 +204,7 @@ func wantsJSON(cmd *cobra.Command) bool {
 	return f != nil && f.Value.String() == "true"
 }
 
-// grouped puts the flags that add defines under a heading of the help.
+// grouped calls add to define flags, and lists them under heading in the help.
 func grouped(fs *pflag.FlagSet, heading string, add func(*pflag.FlagSet)) {
 	sub := pflag.NewFlagSet("", pflag.ContinueOnError)
 	add(sub)
@@ -216,7 +217,7 @@ func grouped(fs *pflag.FlagSet, heading string, add func(*pflag.FlagSet)) {
 	})
 }
 
-// usage is a command line that means nothing.
+// usage returns the error for an invalid command line.
 func usage(summary, next string) error {
 	return diag.Diagnostics{{Severity: diag.Error, Summary: summary, Next: next}}
 }
@@ -229,7 +230,7 @@ func noArguments(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// oneArgument asks for exactly one argument, called as the help calls it.
+// oneArgument requires exactly one argument. The error describes it as what, such as "a RUN".
 func oneArgument(what string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		switch {

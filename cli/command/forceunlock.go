@@ -59,7 +59,7 @@ and "slipway cancel" stops a running one.`,
 	}
 }
 
-// holder says who held a lock, and for what.
+// holder describes a lock's holder, operation and expiry.
 func holder(l state.StandingLock) string {
 	if l.Unreadable {
 		return "an unreadable lock"

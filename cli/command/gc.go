@@ -76,7 +76,7 @@ type gcFlags struct {
 	JSON      bool
 }
 
-// collect finds what is not needed, and deletes it where that is asked for.
+// collect finds unused assets, old runs or expired previews, and deletes them with --delete.
 func (env *environment) collect(ctx context.Context, plane Plane, f gcFlags) error {
 	if f.Previews {
 		return env.collectPreviews(ctx, plane, f)
@@ -112,7 +112,7 @@ func (env *environment) collect(ctx context.Context, plane Plane, f gcFlags) err
 		if err := env.approveDeletion(ctx, f, doc); err != nil {
 			return err
 		}
-		// Somebody may have deployed while the question stood there.
+		// Check again, because someone may have deployed during the prompt.
 		if err := found.Again(ctx, objects, now); err != nil {
 			return err
 		}

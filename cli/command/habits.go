@@ -12,18 +12,18 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// habitFlags are flags that people know from the cdk command and that have a meaning here.
-type habitFlags struct {
+// cdkFlags are the flags of the CDK CLI that Slipway also supports.
+type cdkFlags struct {
 	RequireApproval string
 	OutputsFile     string
-	// Progress chooses between a view that is drawn in place and lines.
+	// Progress is "bar" for a view that is redrawn in place, or "events" for plain lines.
 	Progress string
-	// Tags are more tags of the stacks, as KEY=VALUE.
+	// Tags are additional stack tags, as KEY=VALUE.
 	Tags []string
 }
 
-// register adds those of deploy. dryRun is what cdk calls --no-execute.
-func (h *habitFlags) register(cmd *cobra.Command, dryRun *bool) {
+// register adds the flags of cdk deploy. --no-execute sets dryRun.
+func (h *cdkFlags) register(cmd *cobra.Command, dryRun *bool) {
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.StringVar(&h.RequireApproval, "require-approval", approveAnyChange, "ask before `WHAT`: any-change, broadening (of permissions and network access), destructive, never")
 	})
@@ -43,7 +43,7 @@ func (h *habitFlags) register(cmd *cobra.Command, dryRun *bool) {
 	})
 }
 
-// takeHabits gives the command line what cdk has whatever the command: --version and --ci.
+// takeHabits adds the CDK CLI's global flags --version and --ci.
 func takeHabits(root *cobra.Command, streams *views.Streams) {
 	root.Version = releaseName()
 	hidden(root.Flags(), func(fs *pflag.FlagSet) { fs.Bool("version", false, "slipway version") })
@@ -58,7 +58,7 @@ func takeHabits(root *cobra.Command, streams *views.Streams) {
 	}
 }
 
-// hidden adds flags that the help does not list, because others say the same.
+// hidden adds flags that the help omits, because they duplicate other flags.
 func hidden(fs *pflag.FlagSet, add func(*pflag.FlagSet)) {
 	sub := pflag.NewFlagSet("", pflag.ContinueOnError)
 	add(sub)
@@ -68,8 +68,8 @@ func hidden(fs *pflag.FlagSet, add func(*pflag.FlagSet)) {
 	})
 }
 
-// check refuses values that mean nothing, and applies those about what is printed.
-func (h *habitFlags) check(streams *views.Streams) error {
+// check validates the flags and applies --progress.
+func (h *cdkFlags) check(streams *views.Streams) error {
 	if err := checkLevel("--require-approval", h.RequireApproval); err != nil {
 		return err
 	}

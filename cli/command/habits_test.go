@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// The flags that people know from cdk, on the simulated AWS.
+// This test uses the CDK CLI's flags in the sandbox.
 func TestDeploysAreApprovedAsWithCDK(t *testing.T) {
 	in := newInside(t, "")
 	role := func(service string) string {
@@ -64,7 +64,7 @@ func TestARoleIsNamedByItsARN(t *testing.T) {
 	} {
 		g := globalFlags{Direct: true, RoleARN: role}
 		if err := g.check(func(string) string { return "" }); (err == nil) != right {
-			t.Errorf("%q: %v", role, err)
+			t.Errorf("role %q: got error %v, want valid = %t", role, err, right)
 		}
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
-// inside is a folder with an assembly of one stack, App, on which commands run in this process against its own simulated AWS.
+// inside runs commands in this process, with its own sandbox and an assembly that has one stack, App.
 type inside struct {
 	*testing.T
 	dir, app string

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// instead says what to do in the place of flags of cdk that have no equal here. Each stands for its form with "no-" as well.
+// instead has advice for the CDK CLI's flags that Slipway does not support. Each entry also covers the flag's "no-" form.
 var instead = []struct{ flags, advice string }{
 	{"method change-set-name change-set changeset execute", "Leave it out: there are no change sets. --dry-run shows the plan and stops."},
 	{"toolkit-stack-name toolkit-bucket-name", "Leave it out: no bootstrap stack is needed."},
@@ -33,7 +33,7 @@ var instead = []struct{ flags, advice string }{
 	{"hotswap-ecs-minimum-healthy-percent hotswap-ecs-maximum-healthy-percent hotswap-ecs-stabilization-timeout-seconds", "Set it on the service in the app."},
 }
 
-// insteadOf finds the advice for the flag that an error of the parser is about, "" for none.
+// insteadOf returns the advice for the flag in an "unknown flag" error, or "" if there is none.
 func insteadOf(err error) string {
 	_, flag, _ := strings.Cut(err.Error(), "unknown flag: --")
 	for _, i := range instead {

@@ -16,22 +16,22 @@ import (
 // errInterrupted is the cause of a context that Ctrl-C has ended.
 var errInterrupted = errors.New("interrupted")
 
-// interrupts tells a command of a second Ctrl-C. The first ends the command's context.
+// interrupts notifies a command of a second Ctrl-C. The first one cancels the command's context.
 type interrupts struct {
-	// again is closed by the second; a nil channel never is.
+	// again is closed on the second Ctrl-C.
 	again chan struct{}
-	// awaited: a command answers the second itself. Else it ends the process at once.
+	// awaited is true while a command handles the second Ctrl-C itself. Otherwise that signal exits the process at once.
 	awaited atomic.Bool
 }
 
-// interruptible returns a context that the first Ctrl-C or SIGTERM ends, so that the command can say what goes on
-// without it or bring it to an end. The second makes the command leave at once, and the third needs no answer.
+// interruptible returns a context that the first Ctrl-C or SIGTERM cancels, so that the command can stop its work or report what keeps
+// running. A second signal makes the command return at once, and a third exits the process unconditionally.
 func interruptible(ctx context.Context) (context.Context, *interrupts, func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	in := &interrupts{again: make(chan struct{})}
 	signals := make(chan os.Signal, 3)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
-	// A reader that leaves must not end a deploy. Unlike ignoring the signal, this is not passed on to the programs that are started.
+	// A closed pipe must not end a deploy. SIGPIPE is caught instead of ignored, because child processes would inherit an ignored signal.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 	go func() {
 		<-signals
@@ -47,8 +47,8 @@ func interruptible(ctx context.Context) (context.Context, *interrupts, func()) {
 	return ctx, in, func() { signal.Stop(signals) }
 }
 
-// cancelOnInterrupt asks a run to end at the first Ctrl-C and leaves it at the second. leave ends the following; say
-// tells the person at the terminal. It returns once done is closed or the run was left.
+// cancelOnInterrupt cancels a run on the first Ctrl-C, and calls leave on the second to stop following it. say prints a message for the
+// user. It returns once done is closed or leave has been called.
 func (env *environment) cancelOnInterrupt(ctx context.Context, plane Plane, runID string, done <-chan struct{}, say func(string), leave func(error)) {
 	var again <-chan struct{}
 	if env.interrupts != nil {
@@ -82,8 +82,8 @@ func (env *environment) cancelOnInterrupt(ctx context.Context, plane Plane, runI
 	}
 }
 
-// watchOrCancel follows a run like watch. The first Ctrl-C cancels the run, which is then followed to its end;
-// interrupted tells so. The second returns at once, with errInterrupted.
+// watchOrCancel follows a run like watch. The first Ctrl-C cancels the run and sets interrupted, but the run is still followed to its end.
+// A second Ctrl-C returns errInterrupted at once.
 func (env *environment) watchOrCancel(ctx context.Context, plane Plane, follower *views.Follower, runID string) (root runlog.Header, interrupted bool, err error) {
 	watching, leave := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer leave(nil)

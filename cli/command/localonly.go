@@ -13,8 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
-// With the tag localonly the program knows the simulated AWS alone. `make demo` builds it so: most of a first build goes into the clients
-// of AWS's services.
+// With the build tag localonly, the program supports only the sandbox. `make demo` uses the tag, because compiling the AWS service clients
+// takes most of a first build.
 
 const defaultPlane = ""
 

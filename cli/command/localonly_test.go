@@ -9,7 +9,7 @@ import (
 func TestTheProgramOfTheDemoCompilesWithoutTheProvidersOfAWS(t *testing.T) {
 	out, err := exec.CommandContext(t.Context(), "go", "list", "-export", "-deps", "-tags", "localonly", ".").CombinedOutput()
 	if err != nil {
-		t.Fatalf("%v\n%s", err, out)
+		t.Fatalf("the go command failed: %v\n%s", err, out)
 	}
 	for _, heavy := range []string{"service/ec2", "service/iam", "internal/feature/accounts", "pkg/controlplane"} {
 		if strings.Contains(string(out), heavy+"\n") {
@@ -22,7 +22,7 @@ func TestTheProgramOfTheDemoCompilesWithoutTheProvidersOfAWS(t *testing.T) {
 func TestTheProgramDoesNotImportTheLambdaRuntime(t *testing.T) {
 	out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "../slipway").CombinedOutput()
 	if err != nil {
-		t.Fatalf("%v\n%s", err, out)
+		t.Fatalf("go list failed: %v\n%s", err, out)
 	}
 	for line := range strings.Lines(string(out)) {
 		if strings.Contains(line, "aws-lambda-go") || line == "net/rpc\n" {

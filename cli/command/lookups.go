@@ -15,16 +15,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
-// How long a command without a plane looks for the account that the app is synthesized for. Outside of EC2 nobody may
-// answer for an instance's role, and then the app should not be kept waiting.
+// These timeouts limit the lookup of the app's default account in a command that opens no plane. The one for an instance role is short,
+// because outside EC2 the metadata service may never respond.
 const (
-	identityPatience = 10 * time.Second
-	instancePatience = time.Second
+	identityTimeout = 10 * time.Second
+	instanceTimeout = time.Second
 )
 
-// lookups says who answers the app's questions about its account: the simulated AWS where the plane has one, else AWS itself, with the
-// caller's own credentials, also where the deploy will run in a control plane. AWS is not asked before the app asks,
-// except for the account of the credentials where the mode has not returned it.
+// lookups configures the app's context lookups. They go to the sandbox with --local. Otherwise they go to AWS with the caller's own
+// credentials, even if a control plane runs the deploy. AWS is called only when the app needs a value, or to identify the account if plane
+// is nil.
 func (env *environment) lookups(opts *synth.Options, plane Plane, g globalFlags) {
 	if g.Local || plane != nil && plane.Capabilities().Simulation != nil {
 		opts.Lookup, opts.Account = lookup.Local(), cmp.Or(opts.Account, sandbox.DefaultAccount)
@@ -41,18 +41,18 @@ func (env *environment) lookups(opts *synth.Options, plane Plane, g globalFlags)
 	}
 }
 
-// identity is the account of the credentials here and the configured region, as far as they are known. Without them
-// an app can be synthesized all the same; if it asks for an account, the lookup says what is wrong with the credentials.
+// identity returns the credentials' account and the configured region, or "" for whichever is unknown. It ignores errors, because an app
+// can be synthesized without them. A lookup that needs the credentials reports their problem.
 func identity(ctx context.Context, config func(context.Context) (aws.Config, error), from *cloud.Lookups) (account, region string) {
 	cfg, err := config(ctx)
 	if err != nil {
 		return "", ""
 	}
-	patience := identityPatience
+	timeout := identityTimeout
 	if cloud.OfInstance(cfg.Credentials) {
-		patience = instancePatience
+		timeout = instanceTimeout
 	}
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	if account, _, err = from.Identity(ctx); err != nil {
 		return "", cfg.Region

@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
-// awsHere sets what the AWS configuration of this process is: nothing, but for the given variables.
+// awsHere clears this process's AWS configuration, and then sets the given variables.
 func awsHere(t *testing.T, variables map[string]string) {
 	t.Helper()
 	none := filepath.Join(t.TempDir(), "none")
@@ -28,7 +28,7 @@ func awsHere(t *testing.T, variables map[string]string) {
 	}
 }
 
-func TestWhoLooksUp(t *testing.T) {
+func TestTheModeSelectsTheLookupSource(t *testing.T) {
 	env := &environment{streams: &views.Streams{}}
 	for name, c := range map[string]struct {
 		plane      Plane

@@ -45,7 +45,7 @@ func Main() int {
 	return execute(ctx, env, os.Args[1:])
 }
 
-// environment is what the commands get from outside, so that tests can put something else there.
+// environment holds the commands' external dependencies, so that tests can replace them.
 type environment struct {
 	streams *views.Streams
 	getenv  func(string) string
@@ -53,7 +53,7 @@ type environment struct {
 	open    func(context.Context, globalFlags) (Plane, error)
 	// evidence fetches the logs of failures. It may be nil.
 	evidence func(globalFlags) diagnosis.Fetcher
-	// json: the command prints a document.
+	// json is true if the command prints a JSON document.
 	json bool
 	// mode are the flags that are added to suggested commands.
 	mode modeFlags
@@ -61,10 +61,10 @@ type environment struct {
 	requests savedRequests
 	// scope narrows the stacks that the command is about.
 	scope scope
-	// home is where a command with the same flags looks for a stack. It is known once the plane is open.
+	// home has the default account and region for stacks. It is set once the plane is open.
 	home    diagnosis.Home
 	reports reports
-	// warned are the warnings that the run which is followed has shown.
+	// warned has the warnings that were already shown while following the run.
 	warned shownWarnings
 	// settings are those of cdk.json that are in effect.
 	settings appliedSettings
@@ -74,20 +74,20 @@ type environment struct {
 	addressed *addressedApp
 	// ownOutput is set while watch runs an app.
 	ownOutput *ownOutput
-	// atPrompt is true if the process is a job of its own, as it is when an interactive shell starts it, and not a step of a script.
+	// atPrompt is true if the process leads its own process group, which indicates an interactive shell instead of a script.
 	atPrompt bool
 	// advised is true once the user was told how to speed up the app.
 	advised bool
 	// waited measures the time that a command reports. If it is nil, the command reports the duration of its run.
 	waited *stopwatch
-	// interrupts tells of a second Ctrl-C; nil where nobody can press it.
+	// interrupts reports a second Ctrl-C. It is nil if the command handles no signals.
 	interrupts *interrupts
-	// stop cancels the command. unfinished says how to continue the run that it follows, if its login ends.
+	// stop cancels the command. unfinished is the advice to print if the credentials expire while a run is being followed.
 	stop       context.CancelCauseFunc
 	unfinished string
 }
 
-// exitError ends a command that has already said everything, with its exit code.
+// exitError carries the exit code of a command that has already printed its errors.
 type exitError struct{ code int }
 
 func (e exitError) Error() string { return "the command failed" }
@@ -116,7 +116,7 @@ func execute(ctx context.Context, env *environment, args []string) int {
 	return env.reports.write(ctx, env.streams, env.exitCode(ctx, cmd, err))
 }
 
-// exitCode says what has failed a command, unless that has said it itself.
+// exitCode returns the exit code for a command's error, and prints the error unless the command has already done so.
 func (env *environment) exitCode(ctx context.Context, cmd *cobra.Command, err error) int {
 	if err == nil {
 		return exitDone
@@ -143,7 +143,7 @@ func (env *environment) exitCode(ctx context.Context, cmd *cobra.Command, err er
 	return code
 }
 
-// problems turns an error into diagnostics that always hold an error.
+// problems converts an error to diagnostics, of which at least one has the severity Error.
 func problems(cmd *cobra.Command, err error) diag.Diagnostics {
 	list := diag.From(err)
 	if !list.HasErrors() {

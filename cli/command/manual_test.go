@@ -123,7 +123,7 @@ func visitCommands(cmd *cobra.Command, visit func(*cobra.Command)) {
 }
 
 func addManualFlag(flags []*manualFlag, f *pflag.Flag, command string) []*manualFlag {
-	// --json is of every command that prints something, and the page tells what it prints.
+	// Skip --json, because the page describes it separately for all commands.
 	if f.Hidden || f.Annotations[unlisted] != nil || f.Name == "help" || f.Name == "json" {
 		return flags
 	}
@@ -154,7 +154,7 @@ func (f *manualFlag) cells() string {
 }
 
 var (
-	// advised is a command as messages, help and pages name it.
+	// advised matches a slipway command in a message, a help text or a page.
 	advised = regexp.MustCompile(`(?m)\bslipway ([a-z][a-z-]*)(?: ([a-z][a-z-]*))?`)
 	inCode  = regexp.MustCompile("(?ms)^```.*?^```|`[^`\n]+`")
 )
@@ -199,7 +199,7 @@ func TestAdviceNamesCommandsThatExist(t *testing.T) {
 	}
 }
 
-// placeholder stands for what a message names: STACK, LOGICALID.
+// placeholder matches the placeholders in a quoted message, such as STACK.
 var placeholder = regexp.MustCompile(`\b(STACK|LOGICALID|OTHER|TYPE|ID|NAME|PROPERTY|MACRO|ACCOUNT|DIRECTORY)\b`)
 
 func TestTheManualQuotesMessagesOfToday(t *testing.T) {
@@ -224,7 +224,7 @@ func TestTheManualQuotesMessagesOfToday(t *testing.T) {
 	}
 }
 
-// eachText visits the texts of the program's source, tests left out.
+// eachText visits the string literals in the source files, excluding tests.
 func eachText(t *testing.T, dir string, visit func(where, text string)) {
 	t.Helper()
 	files := token.NewFileSet()

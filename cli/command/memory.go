@@ -7,21 +7,22 @@ import (
 	"time"
 )
 
-// roomy is how much memory the garbage collector may let the process take without working harder.
-const roomy = 270 << 20
+// initialMemoryLimit is the initial soft memory limit. The garbage collector runs more often as the process approaches it.
+const initialMemoryLimit = 270 << 20
 
-// large is the live heap from which on a collection is dear, and all that room is used between two.
+// large is the live heap size above which collections are expensive. GOGC is then raised, so that the heap can grow up to the memory limit
+// between collections.
 const large = 40 << 20
 
-// saveMemory lets a process that carries large stacks take about half as much again as it needs, and not twice that: it runs on laptops and
-// in small containers. Who sets GOMEMLIMIT decides alone.
+// saveMemory limits memory use with large stacks to about 1.5 times the live heap, instead of Go's default of twice, because Slipway runs
+// on laptops and in small containers. It does nothing if GOMEMLIMIT is set.
 func saveMemory() {
 	if os.Getenv("GOMEMLIMIT") != "" {
 		return
 	}
-	debug.SetMemoryLimit(roomy)
+	debug.SetMemoryLimit(initialMemoryLimit)
 	go func() {
-		limit := int64(roomy)
+		limit := int64(initialMemoryLimit)
 		rarely := os.Getenv("GOGC") != ""
 		live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 		for range time.Tick(time.Second / 4) {
@@ -31,7 +32,7 @@ func saveMemory() {
 				rarely = true
 				debug.SetGCPercent(400)
 			}
-			// The limit has to stay away from what is needed, or the collector would never rest.
+			// Keep the limit well above the live heap, or the collector would run constantly.
 			if needed*5/4 > limit {
 				limit = needed * 3 / 2
 				debug.SetMemoryLimit(limit)

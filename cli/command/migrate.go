@@ -62,7 +62,7 @@ CloudFormation stack or a glob; the default is every stack in the region. It exi
 	return cmd
 }
 
-// migration returns the task that migrates a stack from CloudFormation, and the question before it.
+// migration returns the task that migrates a stack from CloudFormation, and its confirmation question.
 func migration(in tasks.HandoverInput) (_ taskCall, question string) {
 	if in.Abort {
 		return taskCall{command: tasks.Migrate, input: in}, "Leave these with CloudFormation?"

@@ -207,7 +207,7 @@ func (env *environment) onboard(ctx context.Context, cfg aws.Config, f *onboardF
 			ARN: role.ARN, Inline: role.Base, Policies: role.Policies, Boundary: role.Boundary, Region: f.Regions[0], Qualifier: f.Qualifier,
 		})
 		env.streams.Diagnostics(append(roleWarnings(doc.ExecutionRole), roleNameWarning(role)...))
-		// A dry run that changes the role may have drawn an external ID, and the real run would draw another.
+		// A dry run that changes the role prints no rule, because the real run may generate a different external ID.
 		if !f.DryRun || plan.Steps[0].Action == onboarding.Keep {
 			doc.Rule = role.Rule(f.Account)
 		}

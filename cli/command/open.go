@@ -12,19 +12,19 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
-// Plane is where a command's runs happen.
+// Plane executes a command's runs in one of the modes: --local, --direct or a control plane.
 type Plane = plane.Plane
 
 // imageBuilder names the command that builds container images, as for the CDK CLI.
 const imageBuilder = "CDK_DOCKER"
 
-// openPlane opens the plane that the flags choose. Nothing else of the command line opens one.
+// openPlane opens the Plane for the mode that the flags select.
 func openPlane(ctx context.Context, g globalFlags) (p Plane, err error) {
 	switch {
 	case g.Local:
 		p, err = local.Open(ctx, local.Options{
 			Dir: g.LocalDir, Region: g.Region, Speed: g.SandboxSpeed, Eventual: g.SandboxEventual, ImageBuilder: os.Getenv(imageBuilder),
-			Carrier: carrier(g.LocalDir, "--local", "--local-dir="+g.LocalDir, fmt.Sprint("--sandbox-speed=", g.SandboxSpeed),
+			Carrier: detachedRunner(g.LocalDir, "--local", "--local-dir="+g.LocalDir, fmt.Sprint("--sandbox-speed=", g.SandboxSpeed),
 				fmt.Sprint("--sandbox-eventual=", g.SandboxEventual), "--region="+g.Region),
 		})
 	case g.Direct:
@@ -50,7 +50,7 @@ func (env *environment) withPlane(ctx context.Context, g *globalFlags, f func(Pl
 		if err == nil {
 			err = closing
 		}
-		// Whatever the plane has failed at, it may know the reason that lies behind it.
+		// The mode may know the underlying cause of the error.
 		if can.Explain != nil {
 			err = can.Explain(err)
 		}
@@ -67,8 +67,8 @@ func (env *environment) withPlane(ctx context.Context, g *globalFlags, f func(Pl
 	return f(plane)
 }
 
-// withOptionalPlane opens the plane for a command that can do without: with --local or --direct it tells the account that the app
-// is synthesized for.
+// withOptionalPlane is for commands that work without a plane. It opens one only with --local or --direct, to get the app's default
+// account, and otherwise passes nil.
 func (env *environment) withOptionalPlane(ctx context.Context, g *globalFlags, f func(Plane) error) error {
 	if !g.Local && !g.Direct {
 		return f(nil)
@@ -76,7 +76,7 @@ func (env *environment) withOptionalPlane(ctx context.Context, g *globalFlags, f
 	return env.withPlane(ctx, g, f)
 }
 
-// stateBucketChoice is what names the state bucket here: the command line, the environment, the app's cdk.json.
+// stateBucketChoice reads the state bucket's name from the flags, the environment or the app's cdk.json.
 func stateBucketChoice(g globalFlags) (statebucket.Choice, error) {
 	appContext, err := projectContext()
 	if err != nil {
@@ -87,13 +87,13 @@ func stateBucketChoice(g globalFlags) (statebucket.Choice, error) {
 	return choice, nil
 }
 
-// projectContext is the context that cdk.json has here.
+// projectContext returns the context from cdk.json in the working directory.
 func projectContext() (map[string]any, error) {
-	home, _ := os.UserHomeDir() // without one there is no .cdk.json of the user's
+	home, _ := os.UserHomeDir() // Without a home directory, ~/.cdk.json is skipped.
 	return synth.ProjectContext("", home)
 }
 
-// processDir is where the processes of this user know of each other, and where detached ones leave their logs.
+// processDir returns the directory in which the user's Slipway processes register themselves, and detached ones write their logs.
 func processDir() string {
 	cache, err := os.UserCacheDir()
 	if err != nil {

@@ -30,7 +30,7 @@ func (f *ownershipFlags) register(cmd *cobra.Command) {
 // resolver turns the resource addresses in the input of a task into those that the run takes.
 type resolver func(Plane, desired) error
 
-// changeOwners runs such a command on stacks of the app. resolve may be nil.
+// changeOwners runs a command that changes which stack owns a resource, such as import or refactor. resolve may be nil.
 func (env *environment) changeOwners(ctx context.Context, global *globalFlags, stacks []string, f ownershipFlags, t taskCall, question string, resolve resolver) error {
 	return env.withPlane(ctx, global, func(plane Plane) error {
 		several := t.command == tasks.Refactor
@@ -50,13 +50,13 @@ func (env *environment) changeOwners(ctx context.Context, global *globalFlags, s
 		t.options.SkipAssets = true
 		t.options.StackNameTag = d.stackNameTag
 		if t.command == tasks.Import {
-			return changeRecords(ctx, env, plane, t, f.task, question, views.Imports)
+			return changeState(ctx, env, plane, t, f.task, question, views.Imports)
 		}
-		return changeRecords(ctx, env, plane, t, f.task, question, views.Edits)
+		return changeState(ctx, env, plane, t, f.task, question, views.Edits)
 	})
 }
 
-// handoverFlags registers the flags of a way from or to CloudFormation.
+// handoverFlags registers the flags for a migration from or to CloudFormation.
 func handoverFlags(cmd *cobra.Command, in *tasks.HandoverInput) {
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.StringVar(&in.Name, "cfn-stack-name", "", "`NAME` of the CloudFormation stack, if it differs")
@@ -64,7 +64,7 @@ func handoverFlags(cmd *cobra.Command, in *tasks.HandoverInput) {
 	})
 }
 
-// readMapping has a mapping file read, if one is named.
+// readMapping passes the content of a mapping file to read. It does nothing if path is empty.
 func readMapping(ctx context.Context, path string, read func([]byte) error) error {
 	if path == "" {
 		return nil

@@ -28,7 +28,7 @@ import (
 type parameterFlags struct {
 	Values []string
 	File   string
-	// home is where the stacks go that name no account or region.
+	// home has the default account and region for environment-agnostic stacks.
 	home diagnosis.Home
 }
 
@@ -39,16 +39,16 @@ func (f *parameterFlags) register(fs *pflag.FlagSet) {
 	})
 }
 
-// given is one value as it was given, for one stack or, with stack "", for all that declare the parameter.
+// given is a parameter value from a flag or file. If stack is empty, it applies to every stack that declares the parameter.
 type given struct {
 	stack, key, value string
 	from              string // the flag, for messages
-	// meant are the stacks that stack names, if that is decided already.
+	// meant has the stacks that the field stack matches, once they have been resolved.
 	meant []*assembly.Stack
 }
 
-// resolve says which value each parameter of each stack gets: by Stack.ID and parameter name. Every value has to
-// fit a parameter of one of the stacks, and no parameter may get two. tags are those of a file in CodePipeline's format.
+// resolve returns the parameter values by Stack.ID and parameter name. It fails if a value matches no parameter, or if a parameter gets two
+// values. tags come from a file in CodePipeline's format.
 func (f parameterFlags) resolve(ctx context.Context, stacks []*assembly.Stack) (values map[string]map[string]string, tags map[string]string, err error) {
 	list, err := f.readFlags()
 	if err != nil {
@@ -79,7 +79,7 @@ func (f parameterFlags) resolve(ctx context.Context, stacks []*assembly.Stack) (
 	return values, tags, err
 }
 
-// assign is resolve for values that have been read.
+// assign distributes the given values to the stacks that declare their parameters.
 func assign(list []given, stacks []*assembly.Stack) (map[string]map[string]string, error) {
 	declared := make(map[string][]string, len(stacks))
 	for _, s := range stacks {
@@ -124,7 +124,7 @@ func assign(list []given, stacks []*assembly.Stack) (map[string]map[string]strin
 	return out, diags.Err()
 }
 
-// stacks are those that a value is meant for.
+// stacks returns the stacks that the value applies to.
 func (g given) stacks(all []*assembly.Stack) ([]*assembly.Stack, *diag.Diagnostic) {
 	if g.stack == "" {
 		return all, nil
@@ -182,7 +182,7 @@ func (f parameterFlags) readFlags() ([]given, error) {
 		if !found || key == "" || prefixed && stack == "" {
 			d := diag.Diagnostic{Severity: diag.Error, Summary: "--parameters takes KEY=VALUE or STACK:KEY=VALUE", Next: "For example: --parameters Size=3"}
 			if found || len(f.Values) > 1 {
-				// What stands there is not quoted: it may be a value whose key was forgotten.
+				// Don't quote the argument, because it may be a secret value without its key.
 				d.Detail = "number " + strconv.Itoa(i+1) + " has neither form"
 			}
 			return nil, diag.Diagnostics{d}
@@ -243,7 +243,7 @@ func fromCodePipeline(path string, body []byte) (parameters []byte, tags map[str
 	return body, tags, nil
 }
 
-// parseParameters reads the plain JSON of a parameters file. The problem never quotes it, and neither does a JSON error.
+// parseParameters parses the JSON of a parameters file. The returned problem never quotes a value, which may be secret.
 func parseParameters(body []byte) (list []given, problem string) {
 	body = bytes.TrimSpace(body)
 	dec := json.NewDecoder(bytes.NewReader(body))
@@ -259,7 +259,7 @@ func parseParameters(body []byte) (list []given, problem string) {
 		}
 		for i, e := range entries {
 			if e.UsePreviousValue && e.ParameterValue == nil {
-				continue // what a deploy does with what it is not given
+				continue // A parameter without a value keeps its previous one anyway.
 			}
 			value, ok := scalar.Text(e.ParameterValue)
 			if e.ParameterKey == "" || !ok {
@@ -293,14 +293,14 @@ func parseParameters(body []byte) (list []given, problem string) {
 	return list, ""
 }
 
-// entry is a member of an object, in the order of the file and with repetitions, which a map would hide. The value
-// of an object is its own list of entries.
+// entry is a key and value of a JSON object. Unlike a map, a list of entries preserves order and duplicate keys. The value of a nested
+// object is another list of entries.
 type entry struct {
 	key   string
 	value any
 }
 
-// members reads an object, and objects in it.
+// members decodes a JSON object, including nested objects, into entries.
 func members(dec *json.Decoder) ([]entry, string) {
 	const invalid = "it is not valid JSON"
 	if t, err := dec.Token(); err != nil || t != json.Delim('{') {

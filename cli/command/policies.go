@@ -23,7 +23,7 @@ func (p *policyFiles) register(fs *pflag.FlagSet) {
 	})
 }
 
-// appendTo reads and checks them.
+// appendTo reads and validates the policy files, and appends them to list.
 func (p *policyFiles) appendTo(ctx context.Context, list []plan.Policy) ([]plan.Policy, error) {
 	for _, path := range *p {
 		body, err := input.FileOrPipe(ctx, path, limits.Settings)

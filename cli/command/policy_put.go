@@ -51,7 +51,7 @@ stores their IDs, and keeps each ARN as a comment. A role that is deleted and re
 }
 
 func (env *environment) putPolicy(ctx context.Context, stored *storedPolicy, file []byte, f policyPutFlags) error {
-	// The file is checked before its ARNs are replaced too, so that an error names a position in the file.
+	// Check the file once before its ARNs are resolved, so that the positions in errors match the user's file.
 	stored.target.Strict = true
 	if _, found := policyfile.Check(file, stored.target); found.HasErrors() {
 		return append(errorsOf(found), diag.Diagnostic{Severity: diag.Error, Summary: "nothing was stored", Next: "Correct the file, and repeat the command."})

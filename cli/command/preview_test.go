@@ -203,7 +203,7 @@ func TestTheExampleWorkflowsDeployAndDestroyAPreview(t *testing.T) {
 	}
 }
 
-// outsideSandbox is a plane that the command line takes for AWS.
+// outsideSandbox hides the sandbox, so that the CLI treats the plane as real AWS.
 type outsideSandbox struct{ keptOpen }
 
 func (p outsideSandbox) Capabilities() plane.Capabilities {

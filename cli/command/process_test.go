@@ -22,13 +22,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// These tests run the command as processes of their own, on a simulated AWS whose calls take their time.
+// These tests run the command in child processes, against a sandbox with simulated latency.
 
 // processTest is the environment variable that makes the test binary the command.
 const processTest = "SLIPWAY_PROCESS_TEST"
 
-// project is a directory with an assembly of one stack, "line": three keys that follow one another, each of which takes Cloud
-// Control some seconds.
+// project is a directory with an assembly of one stack, "line". It has a chain of three keys, each of which takes Cloud Control a few
+// seconds to create.
 type project struct {
 	testing.TB
 	dir string
@@ -56,7 +56,7 @@ func (p project) write(name, text string) {
 	}
 }
 
-// process is a slipway that runs.
+// process is a running slipway command.
 type process struct {
 	project
 	cmd    *exec.Cmd
@@ -111,7 +111,7 @@ func (x *process) listen(pipe io.Reader) {
 	close(x.done)
 }
 
-// until waits until the process has said something on standard error.
+// until waits until text appears on the process's standard error.
 func (x *process) until(text string) {
 	x.Helper()
 	x.mu.Lock()
@@ -140,7 +140,7 @@ func (x *process) end(code int) {
 	}
 }
 
-// slipway runs a command to its end, which must be a good one, and decodes its JSON document.
+// slipway runs a command that must succeed, and decodes its JSON output.
 func (p project) slipway(into any, args ...string) {
 	p.Helper()
 	x := p.begin(append(args, "--json")...)
@@ -173,7 +173,7 @@ func (p project) journal() *state.Journal {
 	return j
 }
 
-// converges deploys, and checks that all is well after it: the three keys exist, once, and nothing is locked.
+// converges deploys, and checks that each of the three keys exists exactly once and that no lock remains.
 func (p project) converges() views.ResultDocument {
 	p.Helper()
 	var doc views.ResultDocument
@@ -200,11 +200,11 @@ func TestCtrlCOnceSavesAndTheNextDeployGoesOn(t *testing.T) {
 	x.end(exitInterrupted)
 	var doc views.ResultDocument
 	if err := json.Unmarshal(x.stdout.Bytes(), &doc); err != nil {
-		t.Fatalf("%v:\n%s", err, x.stdout.String())
+		t.Fatalf("decoding the JSON output: %v:\n%s", err, x.stdout.String())
 	}
 	done := doc.Runs[0].Counts.Created
 	if doc.Result != runlog.ResultFailed || done == 0 || done == 3 || !strings.Contains(doc.Runs[0].Error.Summary, "cancelled by") {
-		t.Errorf("%+v", doc)
+		t.Errorf("got %+v, want a cancelled run that has created one or two resources", doc)
 	}
 	j := p.journal()
 	if j == nil || len(j.Segments) != 1 || j.Segments[0].Reason != state.ReasonInterrupted || len(j.Segments[0].Operations) != done {
@@ -215,7 +215,7 @@ func TestCtrlCOnceSavesAndTheNextDeployGoesOn(t *testing.T) {
 	}
 }
 
-func TestCtrlCTwiceLeavesAndTheNextDeploySettles(t *testing.T) {
+func TestCtrlCTwiceExitsAndTheNextDeployRecovers(t *testing.T) {
 	t.Parallel()
 	p := newProject(t)
 	x := p.begin(slow("deploy", "--verbose")...)
@@ -257,7 +257,7 @@ func TestADeployIsCancelledFromAnotherProcess(t *testing.T) {
 		statuses[o.LogicalID] = o.Status
 	}
 	if detail.Result != runlog.ResultFailed || statuses["A"] != runlog.OpSucceeded || statuses["C"] != runlog.OpSkipped || detail.Next == "" {
-		t.Errorf("%+v", detail)
+		t.Errorf("got %+v, want a failed run with A succeeded, C skipped and a next step", detail)
 	}
 	p.converges()
 	// A run that has ended can't be cancelled, and can be replayed.
@@ -273,7 +273,7 @@ func TestADeployIsCancelledFromAnotherProcess(t *testing.T) {
 	}
 }
 
-// lock takes the stack's lock as another tool does, and returns what frees it.
+// lock acquires the stack's lock as another tool would, and returns a function that releases it.
 func (p project) lock() (free func()) {
 	p.Helper()
 	plane, err := local.Open(p.Context(), local.Options{Dir: filepath.Join(p.dir, ".slipway")})
@@ -292,7 +292,7 @@ func (p project) lock() (free func()) {
 	}
 }
 
-func TestThoseWhoWaitForALockHaveTheirTurn(t *testing.T) {
+func TestDeploysThatWaitForALockRunInTurn(t *testing.T) {
 	t.Parallel()
 	p := newProject(t)
 	free := p.lock()
@@ -344,7 +344,7 @@ func TestADetachedDeployGoesOnByItself(t *testing.T) {
 	id := p.detach()
 	watching := p.begin("runs", "watch", id, "--json")
 	watching.until("created line/A")
-	// To stop watching is not to cancel.
+	// Interrupting runs watch must not cancel the run.
 	watching.interrupt()
 	watching.end(exitInterrupted)
 	again := p.begin("runs", "watch", id)
@@ -361,7 +361,7 @@ func TestADetachedDeployGoesOnByItself(t *testing.T) {
 	}
 }
 
-func TestADetachedDeployWhoseProcessDiesIsSettled(t *testing.T) {
+func TestADetachedDeployWhoseProcessDiesIsRecovered(t *testing.T) {
 	t.Parallel()
 	p := newProject(t)
 	id := p.detach()

@@ -82,7 +82,7 @@ already published, changes no stack, and asks for no approval.
 	return cmd
 }
 
-// buildFlag is --build.
+// buildFlag registers --build.
 func buildFlag(fs *pflag.FlagSet, into *bool) {
 	fs.BoolVar(into, "build", false, "with --local: fail if a container image can't be built")
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestDeploysEndAsOnRealAccounts deploys templates to the simulated AWS of which it is recorded what CloudFormation makes.
+// This test deploys templates in the sandbox, and compares the results with those recorded from CloudFormation.
 func TestDeploysEndAsOnRealAccounts(t *testing.T) {
 	type object = map[string]any
 	resource := func(typeName string, properties object) object {

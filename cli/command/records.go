@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// withheld is a stored record without the stack's instance id.
+// withheld redacts the stack's instance ID in a state file.
 func withheld(record []byte) []byte {
 	var head struct {
 		ID string `json:"stackInstanceId"`
@@ -23,12 +23,12 @@ func withheld(record []byte) []byte {
 	return bytes.ReplaceAll(record, []byte(head.ID), []byte("<withheld>"))
 }
 
-// stackOutputs reads a stack's outputs from its record. The record also holds the export names
-// (docs/state-format.md#outputs-and-exports); only what the template declares as an output is returned.
+// stackOutputs reads a stack's outputs from its state. It omits the entries for export names, which the state also has
+// (docs/state-format.md#outputs-and-exports).
 func stackOutputs(ctx context.Context, files stackstate.Files, template []byte) (map[string]any, error) {
 	rec, _, err := files.Load(ctx)
 	if errors.Is(err, state.ErrNotFound) {
-		return nil, nil // a stack whose every resource is conditioned away may have none
+		return nil, nil // A stack may have no state if conditions exclude all its resources.
 	}
 	if err != nil {
 		return nil, err
@@ -37,12 +37,12 @@ func stackOutputs(ctx context.Context, files stackstate.Files, template []byte) 
 		Outputs map[string]json.RawMessage
 	}
 	if json.Unmarshal(template, &declared) != nil {
-		return rec.Outputs, nil // not JSON: better too much than nothing
+		return rec.Outputs, nil // The template is not JSON, so the outputs can't be filtered.
 	}
 	outputs := map[string]any{}
 	for name, v := range rec.Outputs {
 		_, written := declared.Outputs[name]
-		// What a loop has made is an output that the template does not spell out.
+		// An output that Fn::ForEach generates does not appear by name in the template.
 		made := rec.ExportNames != nil && !slices.Contains(rec.ExportNames, name)
 		if written || made {
 			outputs[name] = diff.OutputText(v)

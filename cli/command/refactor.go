@@ -93,7 +93,7 @@ func (env *environment) resolveMoves(ctx context.Context, plane Plane, d desired
 			if isPlain(*side.address) {
 				continue
 			}
-			// A resource can't move to another account or region, so the source's narrow the search for the target.
+			// A resource can't move to another account or region, so look for the target only in the source's account and region.
 			here := scope{account: m.Account, region: m.Region}
 			r, ok, err := addrs.Find(slices.DeleteFunc(slices.Clone(side.list), func(r addrs.Resource) bool { return !here.has(r.Stack) }), *side.address)
 			if err != nil {

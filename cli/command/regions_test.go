@@ -12,8 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
-// TestOneAppHasOtherNamesInEveryRegion: the names of roles are one for all regions of an account, those of buckets one for all
-// accounts.
+// Generated names must differ between regions, because role names are unique per account, and bucket names are globally unique.
 func TestOneAppHasOtherNamesInEveryRegion(t *testing.T) {
 	app, simulated := t.TempDir(), t.TempDir()
 	for name, body := range map[string]string{

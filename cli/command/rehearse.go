@@ -111,7 +111,7 @@ func resolveFailAt(plans []plan.StackView, d desired, address string) (string, e
 	return planaddrs.Set(plans).Label(r.Stack) + "/" + r.LogicalID, nil
 }
 
-// rehearsalFile is where the rehearsal of a plan waits for its deploy.
+// rehearsalFile returns the path at which a rehearsal is saved for comparison with the later deploy.
 func rehearsalFile(key string) (string, error) {
 	dir, err := os.UserCacheDir()
 	return filepath.Join(dir, "slipway", "rehearsals", key+".json"), err
@@ -127,7 +127,7 @@ func (env *environment) keepRehearsal(list []plan.StackView, r rehearsal.Rehears
 	}
 }
 
-// compareRehearsal says how close a deploy has come to its rehearsal. It is silent where there was none, or where that is not known.
+// compareRehearsal compares a deploy's duration with its saved rehearsal. It prints nothing if there is none, or on any error.
 func (env *environment) compareRehearsal(ctx context.Context, plane Plane, runID, key string) {
 	path, err := rehearsalFile(key)
 	if err != nil {
@@ -138,7 +138,7 @@ func (env *environment) compareRehearsal(ctx context.Context, plane Plane, runID
 	if err != nil || (format.Document{Member: "version", Newest: rehearsal.Version}).Decode(path, body, &r) != nil {
 		return
 	}
-	_ = os.Remove(path) // else the same changes are compared with it once more
+	_ = os.Remove(path) // Each rehearsal is compared with only one deploy.
 	runs, err := plane.Log().ListRuns(ctx, runlog.Filter{Root: runID})
 	if err != nil {
 		return

@@ -138,7 +138,7 @@ func commandTree(getenv func(string) string) *environment {
 	return &environment{streams: &views.Streams{}, getenv: getenv}
 }
 
-// environmentLines asks whatever reads the environment for what it reads.
+// environmentLines lists the environment variables that the program reads, by recording its lookups.
 func environmentLines(t *testing.T) []string {
 	var lines []string
 	read := func(name string) string {
@@ -158,7 +158,7 @@ func environmentLines(t *testing.T) []string {
 			read(name)
 		}
 	}
-	// The functions': a control plane may be kept by a template of one's own.
+	// The functions' variables count too, because users may deploy a control plane from their own template.
 	if _, err := controlplane.ReadEnvironment(read); err == nil {
 		t.Error("an empty environment was taken for a function's")
 	}
@@ -174,8 +174,8 @@ func exitLines() []string {
 	return lines
 }
 
-// documents are what commands print with --json. What has failed prints a failure, or a result where that is the
-// command's document. A line here gives a document its JSON Schema, by `make json-schemas`.
+// documents lists the --json output of each command. A failed command prints "failure", unless its usual document is "result". `make
+// json-schemas` generates a schema for each entry.
 var documents = map[string]struct {
 	shape    any
 	commands []string
@@ -260,7 +260,7 @@ var (
 	marshalsText = reflect.TypeFor[encoding.TextMarshaler]()
 )
 
-// jsonMembers lists the members of the JSON that encoding/json makes of a type: "runs[].runId string".
+// jsonMembers lists the fields of a type's JSON encoding, such as "runs[].runId string".
 func jsonMembers(t reflect.Type, path string) []string {
 	switch {
 	case t.Kind() == reflect.Pointer:
@@ -318,7 +318,7 @@ func targetLines(t *testing.T) []string {
 	return lines
 }
 
-// withoutUnpromisedTargets removes the make targets that the README does not name from the lines that no release has.
+// withoutUnpromisedTargets filters the unreleased lines, and drops each make target that the README does not name.
 func withoutUnpromisedTargets(added []string, readme string) []string {
 	var promised []string
 	for _, m := range regexp.MustCompile("(?m)(?:^ *|`|\\$ )(make [a-z-]+)").FindAllStringSubmatch(readme, -1) {

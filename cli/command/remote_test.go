@@ -23,7 +23,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// reportingFake is a plane whose records are out of reach.
+// reportingFake is a fake control plane, whose state the caller can't read.
 type reportingFake struct {
 	*fakePlane
 	outputs map[string]map[string]any
@@ -51,22 +51,22 @@ func (f reportingFake) Link(runID string, command runlog.Command) string {
 	return "https://console.example/" + string(command) + "/" + runID
 }
 
-func TestOutputsComeFromTheReportsOfAPlaneWhoseRecordsAreOutOfReach(t *testing.T) {
+func TestOutputsComeFromAControlPlanesReports(t *testing.T) {
 	plane := reportingFake{&fakePlane{}, map[string]map[string]any{"r1": {"Url": "https://x"}}}
 	out, err := outputsOf(context.Background(), plane, runlog.Header{RunID: "r1", Command: runlog.CommandDeploy}, nil)
 	if err != nil || out["Url"] != "https://x" {
-		t.Errorf("%v, %v", out, err)
+		t.Errorf("got outputs %v and error %v, want Url = https://x", out, err)
 	}
 }
 
-func TestARollbackOfNamedStacksNeedsNoRecords(t *testing.T) {
+func TestARollbackOfNamedStacksNeedsNoStateAccess(t *testing.T) {
 	plane := reportingFake{&fakePlane{}, nil}
 	stacks, err := scope{region: "eu-west-1"}.journaled(context.Background(), plane, []string{"web", "api"})
 	if err != nil || len(stacks) != 2 || stacks[1].Name != "api" || stacks[1].Region != "eu-west-1" || stacks[1].Account == "" {
-		t.Errorf("%+v, %v", stacks, err)
+		t.Errorf("got %+v and error %v, want two stacks, the second being api in eu-west-1 with an account", stacks, err)
 	}
 	if _, err := (scope{}).onlyJournaled(context.Background(), plane, false); err == nil || !strings.Contains(err.Error(), "no stack was named") {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want the error that no stack was named", err)
 	}
 }
 
@@ -109,7 +109,7 @@ func TestAnUploadIsShownWhereverItIsMade(t *testing.T) {
 func TestRunsThatOnlyCancelAreNotListed(t *testing.T) {
 	list := changes([]runlog.Header{{RunID: "1", Command: runlog.CommandCancel}, {RunID: "2", Command: runlog.CommandPlan}, {RunID: "3", Command: runlog.CommandDeploy}})
 	if len(list) != 1 || list[0].RunID != "3" {
-		t.Errorf("%+v", list)
+		t.Errorf("got runs %+v, want only run 3", list)
 	}
 }
 
@@ -125,7 +125,7 @@ func TestWithoutRegionOrCredentialsThereIsNowhereToLook(t *testing.T) {
 		err := reachable(context.Background(), cfg)
 		var list diag.Diagnostics
 		if !errors.As(err, &list) {
-			t.Fatalf("%s: %v", name, err)
+			t.Fatalf("%s: got %v, want diagnostics", name, err)
 		}
 		for _, word := range []string{"bootstrap", "--direct", "--local"} {
 			if !strings.Contains(list[0].Next, word) {

@@ -21,7 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// file is what a file of the project holds.
+// file returns the content of a file in the project.
 func (p project) file(name string) printed {
 	p.Helper()
 	body, err := os.ReadFile(filepath.Join(p.dir, name))
@@ -67,7 +67,7 @@ func TestAFailedDeployIsReportedInEveryWay(t *testing.T) {
 	errs.has("Warning: the trace could not be sent")
 }
 
-func TestReportsHaveNoSecretAndTellOfARefusal(t *testing.T) {
+func TestReportsOmitSecretsAndIncludeErrors(t *testing.T) {
 	onGitHub(t)
 	p := withPassword(t)
 	const deploy = "deploy --yes --app app --junit junit.xml --trace trace.json --gitlab-report plan.json"
@@ -103,7 +103,7 @@ func pipelineExample(t *testing.T, name string) []byte {
 	return []byte(project{t, "../../examples/pipelines"}.file(name).text)
 }
 
-// runner is a project in which the scripts of a job find slipway, on the simulated AWS, and an npm and a go that install nothing.
+// runner returns a project and a function that runs a CI job's script in it. slipway uses the sandbox, and the installers are stubs.
 func runner(t *testing.T) (p project, script func(lines ...string)) {
 	p, bin := newProject(t), t.TempDir()
 	exe, _ := os.Executable()
@@ -119,7 +119,7 @@ func runner(t *testing.T) (p project, script func(lines ...string)) {
 		cmd.Env = append(os.Environ(), processTest+"=1", "SLIPWAY_LOCAL=1", "SLIPWAY_APP=app", "HOME="+p.dir, "TMPDIR="+p.dir, "PATH="+bin+":"+os.Getenv("PATH"),
 			"SLIPWAY_VERSION=v1.2.3", "CI_PROJECT_DIR="+p.dir, "GITHUB_PATH="+filepath.Join(bin, "path"))
 		if out, err := cmd.CombinedOutput(); err != nil {
-			t.Fatalf("%q: %v\n%s", lines, err, out)
+			t.Fatalf("the script %q failed: %v\n%s", lines, err, out)
 		}
 	}
 }
@@ -184,7 +184,7 @@ func TestTheExampleRolesTrustOneRepository(t *testing.T) {
 		}
 		p.slipway(&record, "state", "show", "line")
 		for _, role := range []string{"Plan", "Deploy"} {
-			// A trust policy is the role's own: it has no resource.
+			// A trust policy has no Resource, so add one for the evaluation.
 			trust, err := iampolicy.Parse(bytes.ReplaceAll(record.Resources[role+"Role"].Properties["AssumeRolePolicyDocument"], []byte(`"Effect"`), []byte(`"Resource": "*", "Effect"`)))
 			if err != nil {
 				t.Fatal(err)
@@ -212,7 +212,7 @@ func TestTheExamplePolicyLetsOnlyOneRoleDeploy(t *testing.T) {
 		for _, command := range []runlog.Command{"plan", "deploy", "cancel", "destroy"} {
 			_, refusal := policy.Decide(admission.Ask{Who: admission.Who{Principal: who}, Command: command, Of: runlog.CommandDeploy, Stack: stack, Own: stack.Account})
 			if (refusal == nil) != strings.Contains(allowed, string(command)) {
-				t.Errorf("%s, %s: %v", who, command, refusal)
+				t.Errorf("%s, %s: got error %v, want only %q to be allowed", who, command, refusal, allowed)
 			}
 		}
 	}

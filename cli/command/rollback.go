@@ -142,7 +142,7 @@ func (s scope) journaled(ctx context.Context, plane Plane, names []string) ([]*a
 	var stacks []*assembly.Stack
 	for _, name := range names {
 		found := slices.DeleteFunc(slices.Clone(journals), func(at runlog.StateAddress) bool { return at.Name != name })
-		if len(found) == 0 { // if the stack is locked, the run reports who works on it
+		if len(found) == 0 { // If the stack is locked, the run reports the lock's holder.
 			if found, err = s.locks(ctx, states, name); err != nil {
 				return nil, err
 			}
@@ -159,7 +159,7 @@ func (s scope) journaled(ctx context.Context, plane Plane, names []string) ([]*a
 	return stacks, nil
 }
 
-// named are the stacks with these names, for a plane whose journals can't be looked at from here: the run looks.
+// named resolves stack names for a control plane. Its callers can't read rollback journals, so the run checks whether each stack has one.
 func (s scope) named(ctx context.Context, plane Plane, names []string) ([]*assembly.Stack, error) {
 	if len(names) == 0 {
 		return nil, diag.Diagnostics{{
@@ -190,7 +190,7 @@ func severalJournals(refs []runlog.StackRef) error {
 	}}
 }
 
-// nothingToRollBack says so: that is no failure.
+// nothingToRollBack reports that no stack needs a rollback, which counts as success.
 func (env *environment) nothingToRollBack(names []string, asJSON bool) error {
 	if asJSON {
 		return views.WriteJSON(env.streams.Out, views.ResultDocument{Result: runlog.ResultSucceeded, Runs: []views.RunDocument{}})

@@ -88,8 +88,8 @@ To roll back a single failed deploy, use "slipway rollback".`,
 	return cmd
 }
 
-// versionOf returns the version that a rollout has deployed, which is not its own ID if it is a retry. The run log may have forgotten the
-// rollout of a version that a stack still remembers, so a full ID is always accepted.
+// versionOf returns the version that a rollout deployed. That is the rollout's ID, unless it was a retry. A full ID is always accepted,
+// because a stack may still record a version whose rollout has expired from the run log.
 func (env *environment) versionOf(ctx context.Context, p Plane, word string) (id string, err error) {
 	id = word
 	if word == "" {

@@ -51,8 +51,8 @@ func engineProblems(ctx context.Context, o spec.Order, all bool, printed func(st
 	})
 }
 
-// previousValues looks for parameter values in the sidecars of deployed stacks. It can't rule a value out if p is nil or if the state can't
-// be read, which is always so for the caller of a control plane.
+// previousValues returns a function that reports whether a deployed stack's sidecar has a value for a parameter. It assumes so if p is nil
+// or the state can't be read, which is always the case for a control plane's caller.
 func previousValues(ctx context.Context, p Plane) flowcheck.Previous {
 	return func(stack spec.Target, parameter string) bool {
 		if p == nil {

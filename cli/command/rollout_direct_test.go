@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
-// newJob leaves nothing of the last machine but the AWS account, as a CI system does between two jobs.
+// newJob discards all local files and keeps the AWS account, as a CI system does between two jobs.
 func (u *upgrade) newJob() {
 	u.background.Wait()
 	jobs := filepath.Join(u.dir, "jobs")

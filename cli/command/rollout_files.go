@@ -25,7 +25,7 @@ func (f *driverFlags) register(fs *pflag.FlagSet) {
 	fs.StringArrayVar(&f.Files, "driver", nil, "`FILE` of a driver in Starlark; may be repeated")
 }
 
-// read returns the drivers in the order in which they were named. One is called by its file's name.
+// read loads the drivers in the order of the flags. Each is named after its file.
 func (f *driverFlags) read(ctx context.Context) ([]rollout.Driver, error) {
 	var drivers []rollout.Driver
 	for _, path := range f.Files {
@@ -82,7 +82,7 @@ func readDocument(ctx context.Context, path string, into *any) error {
 	if err != nil {
 		return err
 	}
-	// The name of a pipe says nothing.
+	// A pipe has no file extension, so its format is detected from the content.
 	if ext := strings.ToLower(filepath.Ext(path)); ext == ".yaml" || ext == ".yml" || ext == "" && !strings.HasPrefix(strings.TrimSpace(string(body)), "{") {
 		body, err = yamlAsJSON(body)
 	}
@@ -106,7 +106,7 @@ func yamlAsJSON(body []byte) ([]byte, error) {
 	if expandedSize(&root, map[*yaml.Node]int{}) > limits.Settings {
 		return nil, fmt.Errorf("with its aliases written out, it has more than %d bytes", limits.Settings)
 	}
-	keepTexts(&root, false)
+	preserveScalars(&root, false)
 	var value any
 	if err := root.Decode(&value); err != nil {
 		return nil, err
@@ -129,11 +129,12 @@ func expandedSize(n *yaml.Node, known map[*yaml.Node]int) int {
 	return size
 }
 
-// keepTexts has as text what would not come through as it is written: keys, dates, the account 012345678901, the version 1.10.
-func keepTexts(n *yaml.Node, key bool) {
+// preserveScalars marks as strings the YAML scalars that decoding would alter: keys, dates, and numbers such as the account 012345678901 or the
+// version 1.10.
+func preserveScalars(n *yaml.Node, key bool) {
 	if n.Kind == yaml.ScalarNode {
 		var value any
-		_ = n.Decode(&value) // the whole is decoded next, which tells
+		_ = n.Decode(&value) // Decoding the whole document reports any error later.
 		written, _ := format.Marshal(value)
 		switch tag := n.ShortTag(); {
 		case key && tag != "!!merge", tag == "!!timestamp", (tag == "!!int" || tag == "!!float") && string(written) != n.Value:
@@ -141,6 +142,6 @@ func keepTexts(n *yaml.Node, key bool) {
 		}
 	}
 	for i, child := range n.Content {
-		keepTexts(child, n.Kind == yaml.MappingNode && i%2 == 0)
+		preserveScalars(child, n.Kind == yaml.MappingNode && i%2 == 0)
 	}
 }

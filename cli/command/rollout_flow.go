@@ -22,7 +22,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
-// flowFlags say what a rollout is made of, for validate and run.
+// flowFlags are the inputs of a rollout, shared by rollout validate and rollout run.
 type flowFlags struct {
 	app     appFlags
 	drivers driverFlags
@@ -44,7 +44,7 @@ func (f *flowFlags) register(fs *pflag.FlagSet) {
 	})
 }
 
-// order reads the files of a rollout.
+// order builds the request for a rollout from the files that the flags name.
 func (f *flowFlags) order(ctx context.Context, flow string) (o *spec.Order, err error) {
 	o = &spec.Order{Name: filepath.Base(flow), Organization: "1", VersionSet: versionsOf(nil)}
 	if err := readDocument(ctx, flow, &o.Flow); err != nil {
@@ -52,7 +52,7 @@ func (f *flowFlags) order(ctx context.Context, flow string) (o *spec.Order, err 
 	}
 	environments := map[string]any{}
 	for name := range spec.Members(o.Flow, "environments") {
-		environments[name] = map[string]any{} // the plane's own account and region
+		environments[name] = map[string]any{} // uses the default account and region
 	}
 	o.Environments = environments
 	if err := errors.Join(readDocument(ctx, f.Environments, &o.Environments), readDocument(ctx, f.VersionSet, &o.VersionSet)); err != nil {
@@ -108,8 +108,8 @@ func hasGroup(flow any) bool {
 	return spec.Members(flow, "options")["group"] != nil || slices.ContainsFunc(steps, hasGroup)
 }
 
-// addApp synthesizes the app where the flow needs one or --app names one, and tells the order of its stacks. It takes the values of
-// parameters out of the order: they are secrets. p may be nil.
+// addApp synthesizes the app if the flow needs one or --app is given, and adds its stacks to o. It moves parameter values from o to the
+// returned secrets. p may be nil.
 func (env *environment) addApp(ctx context.Context, p Plane, g globalFlags, f *flowFlags, o *spec.Order) (asm *assembly.Assembly, s spec.Secrets, err error) {
 	values, err := f.values(o)
 	if err != nil || f.app.App == "" && !needsApp(o.Flow) {
@@ -182,7 +182,7 @@ func (f *flowFlags) values(o *spec.Order) (map[string][]given, error) {
 			continue
 		}
 		delete(spec.Members(environment), "parameters")
-		body, _ := format.Marshal(written) // it was JSON
+		body, _ := format.Marshal(written) // The value was decoded from JSON, so it can be encoded.
 		list, problem := parseParameters(body)
 		if problem != "" {
 			return nil, usage("the parameters of the environment "+name+" can't be read: "+problem, `They are {"Key": "Value"} or {"Stack": {"Key": "Value"}}.`)
@@ -203,7 +203,8 @@ func (f *flowFlags) values(o *spec.Order) (map[string][]given, error) {
 	return values, nil
 }
 
-// versionsOf is the version set of stacks: the digests of their templates, which name their assets.
+// versionsOf builds a version set from the digests of the stacks' templates. These also cover the assets, whose hashes are in the
+// templates.
 func versionsOf(stacks []*assembly.Stack) any {
 	services := []any{}
 	for _, s := range stacks {

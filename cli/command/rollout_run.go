@@ -91,7 +91,7 @@ pauses until "slipway runs watch" or a decision resumes it, as it does after a c
 	return cmd
 }
 
-// check refuses flags that mean nothing, and returns the callback's token.
+// check validates the flags and returns the callback's token.
 func (f *rolloutRunFlags) check(getenv func(string) string) (string, error) {
 	token := strings.TrimSpace(getenv(tokenVariable))
 	switch {

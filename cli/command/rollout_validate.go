@@ -88,13 +88,13 @@ func (env *environment) flowProblems(ctx context.Context, o *spec.Order, paramet
 	return problems, nil
 }
 
-// refusedDriver says what keeps a driver from being used.
+// refusedDriver converts an error from loading the drivers to a diagnostic.
 func refusedDriver(err error) error {
 	if err == nil {
 		return nil
 	}
 	d := diag.Diagnostic{Severity: diag.Error, Summary: "the drivers can't be used", Detail: err.Error(), Next: "Correct the driver."}
-	if strings.HasSuffix(d.Detail, rollout.ErrNoDeploy.Error()) { // it may come from another process
+	if strings.HasSuffix(d.Detail, rollout.ErrNoDeploy.Error()) { // Compare the text, because the error may come from a child process.
 		d.Next = "Register its step types in a function deploy(): register(\"com.example.steps.roll\", run = …)."
 	}
 	return diag.Diagnostics{d}

@@ -34,12 +34,12 @@ func untilApprovalFlag(cmd *cobra.Command, into *bool) {
 	})
 }
 
-// lookEvery is how often a rollout is looked at.
-func lookEvery(p Plane) time.Duration {
+// pollInterval returns the interval at which a rollout is polled.
+func pollInterval(p Plane) time.Duration {
 	return cmp.Or(p.Capabilities().FollowEvery, 100*time.Millisecond)
 }
 
-// followRollout shows a rollout until it has ended, and returns how as an exitError.
+// followRollout shows a rollout's progress until it ends, and returns an exitError if it failed.
 func (env *environment) followRollout(ctx context.Context, p Plane, r *views.RolloutDocument, untilApproval bool) error {
 	for shown := 0; ; shown = len(r.Events) {
 		busy, err := p.Capabilities().Rollouts.Attend(ctx, r.ID)
@@ -51,7 +51,7 @@ func (env *environment) followRollout(ctx context.Context, p Plane, r *views.Rol
 			break
 		}
 		if err == nil {
-			err = env.clock.Sleep(ctx, lookEvery(p))
+			err = env.clock.Sleep(ctx, pollInterval(p))
 		}
 		if err != nil {
 			env.streams.Notice("No longer following rollout %s, which has not ended. Resume with `slipway runs watch %s`.", r.ID, r.ID)
@@ -68,15 +68,15 @@ func (env *environment) followRollout(ctx context.Context, p Plane, r *views.Rol
 	return exitOf(runlog.Result(r.Status))
 }
 
-// offerPlans is readPlans for a command that is useful without them. It reports an error as a warning.
+// offerPlans calls readPlans for a command in which the plans are optional. It prints an error as a warning.
 func (env *environment) offerPlans(ctx context.Context, p Plane, r *views.RolloutDocument) {
 	if err := readPlans(ctx, p, r); err != nil {
 		env.streams.Diagnostics(diag.Diagnostics{{Severity: diag.Warning, Summary: "the plans of the approval can't be read", Detail: err.Error()}})
 	}
 }
 
-// leaveRollout has a rollout go on without this process, and says what was done to it. answered is the reply of
-// a request that the next command is not to find open.
+// leaveRollout prints "Rollout ID <done>." and detaches the rollout from this process. answered identifies an approval request that was
+// just decided. The function waits up to 30 seconds for it to close, so that the next command does not find it open.
 func (env *environment) leaveRollout(ctx context.Context, p Plane, r *views.RolloutDocument, done, answered string) error {
 	if !env.json {
 		env.streams.Text("Rollout %s %s.", r.ID, done)
@@ -91,7 +91,7 @@ func (env *environment) leaveRollout(ctx context.Context, p Plane, r *views.Roll
 		if r.Approval == nil || r.Approval.Reply != answered || env.clock.Now().After(until) {
 			break
 		}
-		if err := env.clock.Sleep(ctx, lookEvery(p)); err != nil {
+		if err := env.clock.Sleep(ctx, pollInterval(p)); err != nil {
 			return err
 		}
 	}

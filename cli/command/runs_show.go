@@ -82,10 +82,10 @@ func describeRun(ctx context.Context, log runlog.Store, h runlog.Header, home di
 	}
 	doc.RunEntry = entry[0]
 	if h.Cancelled() {
-		doc.Next = strings.Join(waysOn(h, stacks, home), "\n")
+		doc.Next = strings.Join(cancellationAdvice(h, stacks, home), "\n")
 	}
 	for _, s := range stacks {
-		// A list may lag, a header does not.
+		// Read the header again, because the list is eventually consistent.
 		s, err := log.Header(ctx, s.RunID)
 		if err != nil {
 			return doc, fmt.Errorf("reading the header of run %s: %w", s.RunID, err)

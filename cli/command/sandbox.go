@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
-// sandboxEntries are resources as they are printed.
+// sandboxEntries converts the sandbox's resources to their output format.
 func sandboxEntries(list []sandbox.Resource) []views.SandboxEntry {
 	entries := []views.SandboxEntry{}
 	for _, r := range list {
@@ -37,7 +37,7 @@ func newSandbox(env *environment, global *globalFlags) *cobra.Command {
 	return cmd
 }
 
-// withSimulation opens the simulated AWS. There is only one, so --local goes without saying.
+// withSimulation opens the sandbox for f. It implies --local.
 func (env *environment) withSimulation(ctx context.Context, global *globalFlags, f func(Plane, *plane.Simulation) error) error {
 	g := *global
 	g.Local = true

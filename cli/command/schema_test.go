@@ -23,7 +23,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
-// occasions are when the documents are written whose commands don't say it all.
+// occasions has the schema titles for documents that the list of their commands does not describe fully.
 var occasions = map[string]string{
 	"check": "migrate --check; the file of --share",
 	"plan":  "plan, show; the file of deploy --plan", "deployed": "rollout list --versions",
@@ -32,7 +32,7 @@ var occasions = map[string]string{
 
 func TestJSONSchemas(t *testing.T) {
 	for name, d := range documents {
-		if name != "record" { // pkg/state keeps it
+		if name != "record" { // pkg/state generates this schema
 			shapes.Keep(t, name, cmp.Or(occasions[name], strings.Join(d.commands, ", ")), shapes.Of(t, d.shape, shapes.Options{}))
 		}
 	}
@@ -41,7 +41,7 @@ func TestJSONSchemas(t *testing.T) {
 	t.Run("rollouts", rolloutSchemas)
 }
 
-// The files below have several forms, and so no one type. Their schemas are held against their readers.
+// The following file formats have several forms and no single Go type, so their schemas are checked against their parsers.
 
 func parametersSchema(t *testing.T) {
 	value := func(more ...string) *shapes.Schema {
@@ -117,7 +117,7 @@ func TestTheExamplesFitTheirSchemas(t *testing.T) {
 		err := readDocument(t.Context(), "../../examples/"+path, &value)
 		body, _ := json.Marshal(value)
 		if err := errors.Join(err, shapes.Check(name, body)); err != nil {
-			t.Errorf("%s: %v", path, err)
+			t.Errorf("%s does not match its schema: %v", path, err)
 		}
 	}
 	body, _ := json.Marshal(versionsOf([]*assembly.Stack{{DisplayName: "Web"}}))
@@ -126,7 +126,7 @@ func TestTheExamplesFitTheirSchemas(t *testing.T) {
 	}
 }
 
-// documentOf holds what a command line with --json has printed against the schemas that it may have, and names the one that fits.
+// documentOf validates a command's --json output against its possible schemas, and returns the name of the one that matches.
 func documentOf(args []string, code int, stdout []byte) (name string, err error) {
 	cmd, _, _ := Tree().Find(args)
 	var names []string
@@ -153,7 +153,7 @@ func documentOf(args []string, code int, stdout []byte) (name string, err error)
 	return "", err
 }
 
-// tour has every document printed on the simulated AWS, in this order.
+// tour lists commands that print each kind of document when they are run in this order in the sandbox.
 var tour = []struct{ document, line string }{
 	{"version", "version"}, {"schemas", "schema"}, {"failure", "schema none"}, {"checks", "doctor --local=false"},
 	{"policy", "policy check"}, {"explained", "policy explain AIDA deploy line"},
@@ -175,7 +175,7 @@ var tour = []struct{ document, line string }{
 func TestEveryDocumentThatIsPrintedFitsItsSchema(t *testing.T) {
 	refusing := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }))
 	defer refusing.Close()
-	for name, value := range map[string]string{ // doctor knows no simulated AWS
+	for name, value := range map[string]string{ // doctor does not support the sandbox
 		"AWS_ENDPOINT_URL": refusing.URL, "AWS_ACCESS_KEY_ID": "a", "AWS_SECRET_ACCESS_KEY": "b", "AWS_PROFILE": "", "AWS_EC2_METADATA_DISABLED": "true", "SLIPWAY_APP": "app",
 	} {
 		t.Setenv(name, value)
@@ -206,12 +206,12 @@ func TestEveryDocumentThatIsPrintedFitsItsSchema(t *testing.T) {
 	delete(unseen, "reviewed")  // it needs a control plane, so the test of approvals checks it
 	delete(unseen, "onboarded") // it needs AWS, so the tests of onboard check it
 	for name, list := range map[string][]string{
-		"console": {firstWordOf(t, "console", "--no-open", "--json")}, "outputs": {p.file("outputs.json").text}, "event": strings.Split(strings.TrimSpace(p.file("events.jsonl").text), "\n"),
+		"console": {firstOutputOf(t, "console", "--no-open", "--json")}, "outputs": {p.file("outputs.json").text}, "event": strings.Split(strings.TrimSpace(p.file("events.jsonl").text), "\n"),
 	} {
 		delete(unseen, name)
 		for _, document := range list {
 			if err := shapes.CheckPrinted(name, []byte(document)); err != nil {
-				t.Errorf("%s: %v", name, err)
+				t.Errorf("the document does not match the schema %s: %v", name, err)
 			}
 		}
 	}
@@ -225,8 +225,8 @@ type onWrite func()
 
 func (f onWrite) Write(p []byte) (int, error) { f(); return len(p), nil }
 
-// firstWordOf is what a command that does not end by itself prints first.
-func firstWordOf(t *testing.T, args ...string) string {
+// firstOutputOf returns the first output of a long-running command, and then stops it.
+func firstOutputOf(t *testing.T, args ...string) string {
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	var out strings.Builder
@@ -236,7 +236,7 @@ func firstWordOf(t *testing.T, args ...string) string {
 }
 
 func TestASchemaIsPrintedAndRefusesWhatDoesNotFit(t *testing.T) {
-	printed{t, firstWordOf(t, "schema", "result")}.has(`"SUCCEEDED"`, "`plan` is there on a dry run")
+	printed{t, firstOutputOf(t, "schema", "result")}.has(`"SUCCEEDED"`, "`plan` is there on a dry run")
 	for _, document := range []string{`{"runs": []}`, `{"result": 1, "runs": []}`, `{"result": "FAILED", "runs": [{}]}`} {
 		if shapes.Check("result", []byte(document)) == nil {
 			t.Errorf("%s fits", document)

@@ -19,14 +19,14 @@ import (
 // scope narrows the deployed stacks that a name can mean. An empty field allows all.
 type scope struct {
 	account, region string
-	// stateAccount is the account of stored state that names none. Without it such state belongs to the bucket's own account.
+	// stateAccount is the account assumed for state that does not record one. The default is the bucket's own account.
 	stateAccount string
 }
 
 // statesOf returns the state of the stacks of all accounts.
 func statesOf(plane Plane) stackstate.Bucket { return stackstate.New(plane.States(), plane.Log()) }
 
-// has reports whether a stack is in the scope. State of format version 1 has no region, and is in all.
+// has reports whether a stack is in the scope. State of format version 1 has no region, and matches every region.
 func (s scope) has(ref runlog.StackRef) bool {
 	return (s.account == "" || ref.Account == "" || ref.Account == s.account) &&
 		(s.region == "" || ref.Region == "" || ref.Region == state.Region(s.region))
@@ -52,7 +52,7 @@ func inRegion(region string) string {
 	return " in " + region
 }
 
-// list calls one of the bucket's List methods, and returns the stacks that are in the scope and have the name. An empty name is any.
+// list calls one of the bucket's List methods, and returns the stacks in the scope with the given name. An empty name matches all.
 func (s scope) list(ctx context.Context, states stackstate.Bucket, list func(context.Context) ([]runlog.StateAddress, error), name string) ([]runlog.StateAddress, error) {
 	all, err := list(ctx)
 	if err != nil {
@@ -80,7 +80,7 @@ func (s scope) list(ctx context.Context, states stackstate.Bucket, list func(con
 	return found, nil
 }
 
-// deployed returns the stacks in the scope that have state and the given name. An empty name is any.
+// deployed returns the stacks in the scope that have state and the given name. An empty name matches all.
 func (s scope) deployed(ctx context.Context, states stackstate.Bucket, name string) ([]runlog.StateAddress, error) {
 	return s.list(ctx, states, func(ctx context.Context) ([]runlog.StateAddress, error) { return states.Search(ctx, s.account, name) }, name)
 }
@@ -90,7 +90,7 @@ func (s scope) locks(ctx context.Context, states stackstate.Bucket, name string)
 	return s.list(ctx, states, func(ctx context.Context) ([]runlog.StateAddress, error) { return states.ListLocks(ctx, name) }, name)
 }
 
-// oneAccount returns an error if a name means one of the given stacks, and also a deployed stack of another account.
+// oneAccount returns an error if the found stacks and the deployed stacks with this name span several accounts.
 func (s scope) oneAccount(ctx context.Context, states stackstate.Bucket, name string, found []runlog.StateAddress) error {
 	deployed, err := s.deployed(ctx, states, name)
 	if all := identities(slices.Concat(found, deployed)); err != nil || addrs.Of(all...).SeveralAccounts() {

@@ -19,15 +19,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
-// TestMain gives the scripts a slipway that runs on a fake plane, scripted by fake.json in its directory, or on the real one of
-// --local where SIMULATED is set.
+// TestMain provides the slipway command for the scripts. It uses a fake plane from fake.json in the working directory, or the sandbox if
+// SIMULATED is set.
 func TestMain(m *testing.M) {
 	isolated.Serve()
 	if os.Getenv(processTest) != "" {
 		os.Exit(Main()) // a test runs this binary as the command itself
 	}
 	if filepath.Base(os.Args[0]) != "slipway" {
-		_ = os.Unsetenv("GITHUB_ACTIONS") // the job that runs these tests is not theirs to report to
+		_ = os.Unsetenv("GITHUB_ACTIONS") // The tested commands must not report to the real CI job.
 	}
 	testscript.Main(m, map[string]func(){
 		"slipway": func() {
@@ -55,11 +55,11 @@ func TestMain(m *testing.M) {
 			env.streams.Out.Writer = io.MultiWriter(env.streams.Out.Writer, &stdout)
 			code := execute(ctx, env, os.Args[1:])
 			stop()
-			// Every document of the real engine is held against its schema. Records are printed as the scripts have made them up.
+			// Validate every document from the real engine against its schema. State files are exempt, because the scripts invent them.
 			if env.json && os.Getenv("SIMULATED") != "" && !slices.Contains(documents["record"].commands, strings.Join(os.Args[1:3], " ")) {
 				if _, err := documentOf(os.Args[1:], code, stdout.Bytes()); err != nil {
 					fmt.Fprintln(os.Stderr, err)
-					code = 1 - min(code, 1) // whichever the script does not expect
+					code = 1 - min(code, 1) // Invert the exit code, so that the script fails.
 				}
 			}
 			os.Exit(code)

@@ -45,7 +45,7 @@ the earlier versions of the files, so rotate every secret that scrub finds.`,
 				}
 				t := taskCall{command: tasks.Scrub, asm: d.asm, stacks: d.stacks, parameters: d.parameters, options: run.Options{Tags: d.tags}}
 				found := false
-				err = changeRecords(ctx, env, plane, t, f.taskFlags, "Replace these secrets?", func(w io.Writer, r tasks.EditReport) bool {
+				err = changeState(ctx, env, plane, t, f.taskFlags, "Replace these secrets?", func(w io.Writer, r tasks.EditReport) bool {
 					found = views.Edits(w, r)
 					return found
 				})

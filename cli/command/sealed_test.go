@@ -65,7 +65,7 @@ func TestNoCommandCallsAWSOrSavesInventedValuesWithLocal(t *testing.T) {
 		"flow.json": `{"environments": {"prod": {}}, "steps": [{"type": "com.slipway.steps.deploy", "environment": "prod"}]}`,
 	})
 	if out := asProcess(t, dir, env, "deploy", "--yes", "--local"); !strings.Contains(out, "SUCCEEDED") {
-		t.Fatal(out)
+		t.Fatalf("the deploy did not succeed:\n%s", out)
 	}
 	arguments := map[string]string{"FLOW": "flow.json", "FILE": "policy.json", "COMMAND": "deploy", "SHELL": "bash"}
 	// These don't end by themselves, or build a control plane. They open the sandbox as the other commands do.

@@ -29,7 +29,7 @@ import (
 
 type object = map[string]any
 
-// marker is in both halves of every secret, beside characters that JSON, URLs and Go write in other ways.
+// marker appears in both halves of every secret, next to characters that JSON, URLs and Go escape differently.
 const marker = "mArKeRx7Qz"
 
 func secretOf(kind string, round int) string {
@@ -57,7 +57,8 @@ func secretForms(v any) object {
 	}
 }
 
-// sentForms are what AWS has to be sent for them. Functions work on the text of a dynamic reference, not on what it comes to.
+// sentForms returns the values that AWS must receive for secretForms. Intrinsic functions operate on a dynamic reference's text, and not on
+// its resolved value.
 func sentForms(kind string, round int) map[string]string {
 	v := secretOf(kind, round)
 	encoded, part := v, strings.Split(v, "&")[0]
@@ -67,8 +68,8 @@ func sentForms(kind string, round int) map[string]string {
 	return map[string]string{"Alone": v, "Joined": "has " + v, "Inside": "has " + v, "Encoded": base64.StdEncoding.EncodeToString([]byte(encoded)), "Part": part}
 }
 
-// secretsApp has every kind in every form: in nested objects, lists and tags, on all routes, in what AWS gives back, in outputs
-// and in exports. The groups come last.
+// secretsApp uses every kind of secret in every form: in nested objects, lists and tags, with every kind of provider, in AWS's responses,
+// in outputs and in exports. The Athena workgroups are deployed last.
 func secretsApp(round int) object {
 	const function = "arn:aws:lambda:us-east-1:000000000000:function:f"
 	resources := object{"Handler": object{"Type": "Custom::Credentials", "Properties": object{"ServiceToken": function, "Round": object{"Ref": "Round"}}}}
@@ -85,7 +86,7 @@ func secretsApp(round int) object {
 			outputs[kind+"Named"] = object{"Value": object{"Ref": "Round"}, "Export": object{"Name": object{"Fn::Join": []any{"", []any{kind, v}}}}}
 		}
 		for form, v := range secretForms(v) {
-			// One form alone: what a service quotes of it stands nowhere else in what it was sent.
+			// Each workgroup has only one form, so that the text quoted in an error can't match another value of the request.
 			resources[kind+form+"Group"] = object{"Type": "AWS::Athena::WorkGroup", "DependsOn": []any{kind + "Function", kind + "Custom"}, "Properties": object{
 				"Name": kind + form, "Description": v, "State": object{"Ref": "State"},
 				"Tags": []any{object{"Key": "round", "Value": object{"Ref": "Round"}}, object{"Key": "secret", "Value": v}},
@@ -100,8 +101,8 @@ func secretsApp(round int) object {
 	}}
 }
 
-// answering is a provider whose custom resource Handler answers with a secret, and which refuses groups, on request, with
-// a message that quotes what it was sent in every way that a service may write it.
+// answering is a provider whose custom resource Handler returns a secret. If refuses is set, workgroups fail with an error that quotes the
+// request in every encoding that a service may use.
 type answering struct {
 	provider.Provider
 	refuses bool
@@ -142,29 +143,29 @@ func quoted(properties object) string {
 	return strings.Join(said, "\n")
 }
 
-// overheard is all that goes in and out of the states of executions, and all that is logged.
-type overheard struct {
+// executionRecorder records the input and output of all state machine states, and all log output.
+type executionRecorder struct {
 	asl.Store
 	mu   *sync.Mutex
 	text *bytes.Buffer
 }
 
-func (o overheard) Write(p []byte) (int, error) {
+func (o executionRecorder) Write(p []byte) (int, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.text.Write(p)
 }
 
 // AppendHistory implements asl.Store.
-func (o overheard) AppendHistory(_ context.Context, _ string, events []asl.Event) error {
+func (o executionRecorder) AppendHistory(_ context.Context, _ string, events []asl.Event) error {
 	return json.NewEncoder(o).Encode(events)
 }
 
-// searched is a journey on which everything is searched for the marker.
+// searched is a test scenario that searches all output and stored data for the marker.
 type searched struct {
 	inside
 	step  string
-	forms []string // the marker as it is, in hex, and in Base64 wherever it begins in what is encoded
+	forms []string // the marker as plain text, in hex, and in Base64 at every alignment
 }
 
 func (s *searched) search(where string, text []byte) {
@@ -177,8 +178,8 @@ func (s *searched) search(where string, text []byte) {
 	}
 }
 
-// files searches the local folder, but for the simulated AWS's own files, and every column of the database: its file has long
-// texts in pieces.
+// files searches the local directory, except for the sandbox's own files. It also queries every database column, because the database file
+// splits long values.
 func (s *searched) files(db *sql.DB) {
 	s.Helper()
 	err := filepath.WalkDir(filepath.Join(s.dir, "local"), func(path string, d fs.DirEntry, err error) error {
@@ -222,7 +223,7 @@ func (s *searched) query(db *sql.DB, text string) (cells []string) {
 	return cells
 }
 
-// live checks that the groups in AWS have the secrets of a round, and that nothing there has what stands for one elsewhere.
+// live checks that the sandbox's workgroups have the secrets of a round, and that no resource received a placeholder instead.
 func (s *searched) live(round int) {
 	s.Helper()
 	p, err := local.Open(s.Context(), local.Options{Dir: filepath.Join(s.dir, "local")})
@@ -263,7 +264,7 @@ func TestASecretIsFoundNowhereButInTheCallToAWS(t *testing.T) {
 		"First":{"Type":"AWS::SecretsManager::Secret","Properties":{"Name":"whole","SecretString":{"Ref":"Whole"}}},
 		"Second":{"Type":"AWS::SecretsManager::Secret","Properties":{"Name":"object","SecretString":{"Ref":"Object"}}},
 		"Third":{"Type":"AWS::SSM::Parameter","Properties":{"Name":"/secure","Type":"String","Value":{"Ref":"Secure"}}}}}`)
-	heard, refuses := overheard{mu: &sync.Mutex{}, text: &bytes.Buffer{}}, false
+	heard, refuses := executionRecorder{mu: &sync.Mutex{}, text: &bytes.Buffer{}}, false
 	s.open = func(ctx context.Context, g globalFlags) (Plane, error) {
 		p, err := local.Open(ctx, local.Options{
 			Dir: g.LocalDir, Logger: slog.New(slog.NewJSONHandler(heard, &slog.HandlerOptions{Level: slog.LevelDebug})),
@@ -272,17 +273,17 @@ func TestASecretIsFoundNowhereButInTheCallToAWS(t *testing.T) {
 		if err != nil {
 			return nil, err
 		}
-		p.Executions = overheard{p.Executions, heard.mu, heard.text}
+		p.Executions = executionRecorder{p.Executions, heard.mu, heard.text}
 		return p, p.Start()
 	}
 	var db *sql.DB
 	for i, c := range []struct {
-		round   int // of the secrets that VALUES and the template have
+		round   int // the round of the secrets in VALUES and the template
 		refuses bool
 		command string
 		code    int
 		says    string
-		live    int // the round of the secrets that AWS has afterwards, 0 where that is not looked at
+		live    int // the round of the secrets that AWS must have afterwards; 0 skips the check
 	}{
 		{1, false, "deploy Source --yes VALUES", exitDone, "SUCCEEDED", 0},
 		{1, false, "diff App --verbose VALUES", exitDone, "***", 0},
@@ -340,7 +341,7 @@ func TestASecretIsFoundNowhereButInTheCallToAWS(t *testing.T) {
 			args = append(args, "--app", s.app)
 		}
 		if strings.Contains(c.command, "MEDDLED") {
-			kept{s.inside}.meddleBesideSecrets()
+			kept{s.inside}.driftNextToSecrets()
 		}
 		text, code := s.execute(args...)
 		if args[1] == "pull" {
@@ -358,7 +359,7 @@ func TestASecretIsFoundNowhereButInTheCallToAWS(t *testing.T) {
 			s.search("--json-into", written)
 		}
 		if db == nil {
-			// As long as it is open the write-ahead log stays, for all to see.
+			// An open connection preserves the write-ahead log, so that it is searched too.
 			var err error
 			if db, err = localdb.Open(filepath.Join(s.dir, "local", localdir.Database)); err != nil {
 				t.Fatal(err)

@@ -25,7 +25,7 @@ func (p project) replaced(put func(path string) error) {
 	}
 }
 
-func TestWhatIsNoTemplateIsRefusedUnread(t *testing.T) {
+func TestAnInvalidTemplateFileIsRejectedUnread(t *testing.T) {
 	t.Parallel()
 	for want, put := range map[string]func(string) error{
 		"it is a named pipe and not a regular file": func(path string) error { return syscall.Mkfifo(path, 0o600) },

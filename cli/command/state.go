@@ -23,7 +23,7 @@ func newState(env *environment, global *globalFlags) *cobra.Command {
 	return cmd
 }
 
-// argumentsBetween asks for the arguments that the usage line names.
+// argumentsBetween checks the number of arguments. Its error quotes the usage line.
 func argumentsBetween(least, most int) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) >= least && len(args) <= most {

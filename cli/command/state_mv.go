@@ -37,7 +37,7 @@ deletion. A nested stack is named PARENT~LOGICALID.`,
 				if err != nil {
 					return err
 				}
-				return changeRecords(ctx, env, plane, taskCall{command: tasks.StateMove, stacks: stacks, input: in}, *f, "Rename it?", views.Edits)
+				return changeState(ctx, env, plane, taskCall{command: tasks.StateMove, stacks: stacks, input: in}, *f, "Rename it?", views.Edits)
 			})
 		},
 	}

@@ -35,7 +35,7 @@ Keep the file private. It has the stack's instance ID, from which the names of f
 	return cmd
 }
 
-// pullAddress is pull for a command that needs nothing else.
+// pullAddress opens the plane and reads the state file of the stack at an address.
 func (env *environment) pullAddress(ctx context.Context, global *globalFlags, address string) (body []byte, err error) {
 	err = env.withStack(ctx, global, address, func(plane Plane, stack string) error {
 		body, err = env.pull(ctx, plane, env.scope, stack)
@@ -44,7 +44,7 @@ func (env *environment) pullAddress(ctx context.Context, global *globalFlags, ad
 	return body, err
 }
 
-// pull reads a stack's state file. Only a control plane needs a run for that, whose report is one more copy of the state.
+// pull reads a stack's state file. It starts a run only with a control plane, because the run's report stores another copy of the state.
 func (env *environment) pull(ctx context.Context, plane Plane, within scope, stack string) ([]byte, error) {
 	if plane.Capabilities().Reports == nil {
 		files, err := within.find(ctx, statesOf(plane), stack)

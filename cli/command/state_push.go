@@ -35,7 +35,7 @@ export that another stack imports.`,
 		Args: argumentsBetween(2, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
-			body, rec, err := readRecordFile(ctx, args[1])
+			body, rec, err := readStateFile(ctx, args[1])
 			if err != nil {
 				return diag.From(err).InStack(args[0])
 			}
@@ -50,7 +50,7 @@ export that another stack imports.`,
 				if t.stacks, err = within.recordedOrNew(ctx, plane, ref.Stack); err != nil {
 					return err
 				}
-				return changeRecords(ctx, env, plane, t, *f, "Replace the state?", views.Edits)
+				return changeState(ctx, env, plane, t, *f, "Replace the state?", views.Edits)
 			})
 		},
 	}
@@ -63,10 +63,10 @@ func forceFlag(cmd *cobra.Command, into *bool, usage string) {
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) { fs.BoolVar(into, "force", false, usage) })
 }
 
-// keyPart is a name that can stand in the keys of a stack's files.
+// keyPart matches the names that are valid in the S3 keys of a stack's files.
 var keyPart = regexp.MustCompile(`^[A-Za-z0-9][-\w.]*$`)
 
-// checkRef refuses a stack or a region that no record was found by, and that can't be one.
+// checkRef validates a stack name and region that come from the user instead of from existing state.
 func checkRef(ref state.Ref) error {
 	if !keyPart.MatchString(ref.Stack) || ref.Region != "" && !keyPart.MatchString(ref.Region) {
 		return usage(fmt.Sprintf("%q%s is not a valid stack", ref.Stack, inRegion(ref.Region)), "Stacks and regions have names of letters, digits and hyphens.")
@@ -74,8 +74,8 @@ func checkRef(ref state.Ref) error {
 	return nil
 }
 
-// readRecordFile reads a record as an editor or a shell has saved it.
-func readRecordFile(ctx context.Context, path string) ([]byte, *state.Record, error) {
+// readStateFile reads a state file, in any encoding that an editor or shell may have saved it in.
+func readStateFile(ctx context.Context, path string) ([]byte, *state.Record, error) {
 	body, err := input.FileOrPipe(ctx, path, limits.Document)
 	if err == nil {
 		body, err = input.JSON(body)

@@ -29,7 +29,7 @@ account or has a resource of another stack.`,
 			return env.withVersionedStack(ctx, global, args[0], func(plane Plane, stack string, stacks []*assembly.Stack) error {
 				t.input = tasks.RestoreInput{Stack: stack, Version: args[1]}
 				t.stacks = stacks
-				return changeRecords(ctx, env, plane, t, *f, "Restore this version?", views.Edits)
+				return changeState(ctx, env, plane, t, *f, "Restore this version?", views.Edits)
 			})
 		},
 	}

@@ -39,7 +39,7 @@ Without --force, rm refuses state that is damaged, protected or left by a failed
 					return err
 				}
 				t.input = tasks.RemoveInput{Stack: stack, LogicalIDs: ids}
-				return changeRecords(ctx, env, plane, t, *f, "Remove these from the state? They stay in AWS.", views.Edits)
+				return changeState(ctx, env, plane, t, *f, "Remove these from the state? They stay in AWS.", views.Edits)
 			})
 		},
 	}

@@ -17,7 +17,7 @@ import (
 
 const appRecord = "cdkd/App/us-east-1/state.json"
 
-// attended runs a command some days from now, for a person who types some lines.
+// attended runs a command on a terminal with the typed input, and with the clock advanced by the given days.
 func (k kept) attended(days int, typed, command string, says ...string) {
 	k.Helper()
 	var out bytes.Buffer
@@ -33,7 +33,7 @@ func (k kept) attended(days int, typed, command string, says ...string) {
 	}
 }
 
-func TestARecordIsEditedLostAndBroughtBack(t *testing.T) {
+func TestStateIsEditedLostAndRestored(t *testing.T) {
 	k := newKept(t, keptApp)
 	pulled := k.does("state pull App", exitDone, "stackInstanceId")
 	k.write("kept.json", pulled)
@@ -57,7 +57,7 @@ func TestARecordIsEditedLostAndBroughtBack(t *testing.T) {
 	k.does("deploy --app @ --yes --on-drift fail", exitDone, "4 unchanged")
 }
 
-func TestOldEventsAndRunsGo(t *testing.T) {
+func TestOldEventsAndRunsAreDeleted(t *testing.T) {
 	k := newKept(t, keptApp)
 	for _, word := range []string{"second", "third", "fourth"} {
 		k.write("App.json", strings.Replace(keptApp, "first", word, 1))

@@ -6,8 +6,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
-// stopwatch measures how long the user has waited for a command. It stands still while the command waits for the user. A nil stopwatch
-// measures nothing.
+// stopwatch measures how long the user has waited for a command. It pauses during prompts. A nil stopwatch measures nothing.
 type stopwatch struct {
 	clock clock.Clock
 	began time.Time

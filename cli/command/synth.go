@@ -97,7 +97,7 @@ template. Other commands synthesize by themselves, so use synth to read a templa
 	return cmd
 }
 
-// includeImages builds the container images of stacks into the assembly, and the files that commands make.
+// includeImages builds the stacks' container images and command-generated file assets, and adds them to the assembly.
 func (env *environment) includeImages(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack) error {
 	builder := &image.Builder{Command: env.getenv(imageBuilder)}
 	images := map[string]*image.Image{}

@@ -23,7 +23,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// taskFlags are the flags that the commands share which work on records.
+// taskFlags are shared by the commands that inspect or edit state.
 type taskFlags struct {
 	Yes         bool
 	DryRun      bool
@@ -40,12 +40,12 @@ func (f *taskFlags) register(cmd *cobra.Command) {
 	f.registerReading(cmd)
 }
 
-// registerReading is register for a command that changes nothing.
+// registerReading registers only the flags that apply to a read-only command.
 func (f *taskFlags) registerReading(cmd *cobra.Command) {
 	jsonFlag(cmd, &f.JSON, "print one JSON document")
 }
 
-// taskCall is one task to carry out.
+// taskCall is the request for a task, which is a run that inspects or edits state.
 type taskCall struct {
 	command runlog.Command
 	input   any
@@ -60,7 +60,7 @@ type taskCall struct {
 	outcome string
 }
 
-// taskOutcome is how a task has ended. Report is nil where it has made none.
+// taskOutcome is a task's result. Report is nil if the task produced none.
 type taskOutcome[R any] struct {
 	Header runlog.Header
 	Report *R
@@ -69,7 +69,7 @@ type taskOutcome[R any] struct {
 	dryRun, interrupted bool
 }
 
-// runTask carries out a task and waits for its end. A run that has failed is no error.
+// runTask submits a task and waits for it. A failed run is reported in the outcome, and not as an error.
 func runTask[R any](ctx context.Context, env *environment, plane Plane, t taskCall) (taskOutcome[R], error) {
 	out := taskOutcome[R]{dryRun: t.dryRun}
 	if wait := t.options.WaitForLock; wait < 0 || wait > run.MaxWaitForLock {
@@ -109,7 +109,7 @@ func runTask[R any](ctx context.Context, env *environment, plane Plane, t taskCa
 	return out, nil
 }
 
-// awaitOrCancel waits for the end of a run. The first Ctrl-C cancels it, the second leaves it.
+// awaitOrCancel waits for a run to end. The first Ctrl-C cancels the run, and the second stops waiting.
 func (env *environment) awaitOrCancel(ctx context.Context, plane Plane, runID string) (runlog.Header, error) {
 	waiting, leave := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer leave(nil)
@@ -126,7 +126,7 @@ func (env *environment) awaitOrCancel(ctx context.Context, plane Plane, runID st
 	return plane.Wait(waiting, runID)
 }
 
-// end prints the problems of a task, and its document where one is wanted, and returns its exit code.
+// end prints a task's diagnostics, and its JSON document if asJSON is set. It returns the exit code as an error.
 func (o taskOutcome[R]) end(env *environment, asJSON bool) error {
 	found := headerDiagnostics(o.Header)
 	env.streams.Diagnostics(found)
@@ -142,9 +142,9 @@ func (o taskOutcome[R]) end(env *environment, asJSON bool) error {
 	return exitOf(o.Header.Result)
 }
 
-// changeRecords shows what a task would do, asks, and carries it out on the records that were shown. With --yes it is carried out at
-// once. show prints a report, and says whether it has anything to do.
-func changeRecords[R any](ctx context.Context, env *environment, plane Plane, t taskCall, f taskFlags, question string, show func(io.Writer, R) bool) error {
+// changeState shows a task's dry run, asks for confirmation, and runs the task against the same version of the state. --yes skips the dry
+// run. show prints a report and returns whether it has any changes.
+func changeState[R any](ctx context.Context, env *environment, plane Plane, t taskCall, f taskFlags, question string, show func(io.Writer, R) bool) error {
 	t.options.WaitForLock = int(f.WaitForLock.Seconds())
 	t.dryRun = f.DryRun || !f.Yes
 	out, err := runTask[R](ctx, env, plane, t)
@@ -179,7 +179,7 @@ func changeRecords[R any](ctx context.Context, env *environment, plane Plane, t 
 	return out.end(env, f.JSON)
 }
 
-// confirm asks, and refuses unless the answer is yes.
+// confirm asks a question, and returns an error unless the answer is yes.
 func (env *environment) confirm(ctx context.Context, question string) error {
 	if !env.streams.InTerminal {
 		return diag.Diagnostics{{
@@ -194,8 +194,8 @@ func (env *environment) confirm(ctx context.Context, question string) error {
 	return err
 }
 
-// recordedStacks are deployed stacks by their names, without an app. For a nested one it is the outermost stack around it: that is what
-// a policy allows, and whose lock a deploy takes.
+// recordedStacks finds deployed stacks by name, without an app. For a nested stack it returns the root stack, because admission policies
+// and locks apply to that.
 func (s scope) recordedStacks(ctx context.Context, plane Plane, wanted []string) ([]*assembly.Stack, error) {
 	var stacks []*assembly.Stack
 	for _, name := range wanted {
@@ -222,7 +222,7 @@ func (s scope) recorded(ctx context.Context, plane Plane, name string) (runlog.S
 	return runlog.StackRef{Account: files.Account, Region: cmp.Or(files.Region, s.region), Name: name}, err
 }
 
-// recordedOrNew is recordedStacks for one stack that need not have state.
+// recordedOrNew is like recordedStacks, for one stack that may have no state.
 func (s scope) recordedOrNew(ctx context.Context, plane Plane, name string) ([]*assembly.Stack, error) {
 	stacks, err := s.recordedStacks(ctx, plane, []string{name})
 	if errors.Is(err, errNoState) {

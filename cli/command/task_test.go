@@ -23,7 +23,7 @@ const keptApp = `{"Resources":{
 	"Hook":{"Type":"Custom::Hook","Properties":{"ServiceToken":"arn:aws:lambda:us-east-1:000000000000:function:f"}}},
 	"Outputs":{"Jobs":{"Value":{"Ref":"Jobs"},"Export":{"Name":"jobs"}}}}`
 
-// kept is a folder whose stack App is deployed, and looked after.
+// kept is a test project whose stack App is already deployed.
 type kept struct{ inside }
 
 func newKept(t *testing.T, source string) kept {
@@ -42,7 +42,7 @@ func (k kept) does(command string, code int, says ...string) string {
 	return text
 }
 
-// behind does something behind the back of the commands.
+// behind gives do direct access to the sandbox and the stack's state, bypassing the CLI.
 func (k kept) behind(do func(p *local.Plane, rec *state.Record) error) {
 	k.Helper()
 	p, err := local.Open(k.Context(), local.Options{Dir: filepath.Join(k.dir, "local")})
@@ -63,7 +63,7 @@ func (k kept) store(key, body string) {
 	})
 }
 
-// byHand changes the live resources whose logical IDs end in a way, or deletes them where change is nil.
+// byHand changes the live resources whose logical IDs have the suffix. If change is nil, it deletes them.
 func (k kept) byHand(suffix string, change func(live object)) {
 	k.Helper()
 	k.behind(func(p *local.Plane, rec *state.Record) (err error) {
@@ -86,7 +86,7 @@ func changeLive(ctx context.Context, service provider.Provider, r *state.Resourc
 	call := service.Delete
 	if change != nil {
 		call, req.Previous, req.Properties = service.Update, found.Properties, format.Clone(found.Properties)
-		if code := r.Properties["Code"]; code != nil { // which is never read
+		if code := r.Properties["Code"]; code != nil { // A read never returns the code.
 			req.Properties["Code"] = code
 		}
 		change(req.Properties)
@@ -98,7 +98,7 @@ func changeLive(ctx context.Context, service provider.Provider, r *state.Resourc
 	return err
 }
 
-func TestBadInputChangesNoRecord(t *testing.T) {
+func TestBadInputChangesNoState(t *testing.T) {
 	k := newKept(t, keptApp)
 	k.store("cdkd/Other/us-east-1/state.json", `{"version":8,"stackName":"Other","region":"us-east-1","outputs":{},"lastModified":1,
 		"imports":[{"sourceStack":"App","sourceRegion":"us-east-1","exportName":"jobs"}],

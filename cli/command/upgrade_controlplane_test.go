@@ -95,7 +95,7 @@ func (u *upgrade) openRunsFinish() {
 	for _, h := range open {
 		u.run("runs watch " + h.RunID)
 	}
-	// The password was sealed by the release, and is not given again.
+	// The password was encrypted by the release, and is not given again.
 	u.interruptedStackIsComplete()
 	u.cloud.With(func(c *fakeaws.Contents) {
 		if len(c.Stacks) > 0 {

@@ -318,7 +318,7 @@ func (u *upgrade) waitingRolloutFinishes() {
 	u.run("rollout approve latest")
 	u.run("rollout watch latest", "SUCCEEDED")
 	u.background.Wait()
-	// The password was sealed by the release, and is not given again.
+	// The password was encrypted by the release, and is not given again.
 	u.wantResource(releases.PartnerAccount + " eu-central-1 service " + releases.Password)
 	u.destroyService(releases.PartnerAccount, "eu-central-1")
 }

@@ -17,8 +17,8 @@ import (
 // maxShown is how many characters of a value a problem shows.
 const maxShown = 100
 
-// withValues adds to problems with a value of which property it is, and what. Runs record no values, so the template at hand tells, and what its
-// parameters are given: as it is written there, never what a NoEcho parameter holds.
+// withValues adds the property name and the offending value to diagnostics about invalid values. Runs don't record values, so they come
+// from the local template, unevaluated, and from the given parameters. NoEcho values are never shown.
 func withValues(list diag.Diagnostics, stacks []*assembly.Stack, given map[string]map[string]string) diag.Diagnostics {
 	templates := map[string]*template.Template{}
 	for i, d := range list {
@@ -55,13 +55,13 @@ func withValues(list diag.Diagnostics, stacks []*assembly.Stack, given map[strin
 	return list
 }
 
-// mayBeIn reports whether a stack can be the one of its name in an account. An empty account is any.
+// mayBeIn reports whether s can be the stack that its name refers to in an account. An empty account matches every stack.
 func mayBeIn(s *assembly.Stack, account string, all []*assembly.Stack) bool {
 	named := func(other *assembly.Stack) bool { return other.Name == s.Name && other.Account == account }
 	return account == "" || named(s) || s.Account == "" && !slices.ContainsFunc(all, named)
 }
 
-// written is the value at the place of a problem, or "" if it is not known.
+// written returns the template's value at a diagnostic's path, or "" if it is unknown.
 func written(t *template.Template, d diag.Diagnostic, values map[string]string) string {
 	path := strings.Split(d.Path, ".")
 	name := path[len(path)-1]
@@ -77,7 +77,7 @@ func written(t *template.Template, d diag.Diagnostic, values map[string]string) 
 		switch at := v.(type) {
 		case map[string]any:
 			if _, _, function := template.Intrinsic(at); function {
-				return shown(at) // what is wrong is in what it comes to
+				return shown(at) // The path continues into the function's result, so show the function.
 			}
 			v = at[name]
 		case []any:
@@ -108,7 +108,7 @@ func valueOfParameter(p *template.Parameter, values map[string]string) string {
 	return shown(p.Default)
 }
 
-// shown is a value as JSON, cut where it is long.
+// shown formats a value as JSON, truncated to maxShown characters.
 func shown(v any) string {
 	if v == nil {
 		return ""

@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// dividedWalk deploys the versions of one graph in one division.
+// dividedWalk deploys successive versions of a resource graph, with one way of dividing it into stacks.
 type dividedWalk struct {
 	*walkWorld
 	graph    *division.Graph
@@ -88,7 +88,7 @@ func (w *dividedWalk) command(failing string, args ...string) int {
 	return w.change(append(args, "--app", w.dir)...)
 }
 
-// change adds the check of references to walkWorld.change.
+// change calls walkWorld.change, and then checks for dangling references.
 func (w *dividedWalk) change(args ...string) int {
 	code, _ := w.walkWorld.change(args...)
 	if dangling := w.topics().Dangling(); dangling != "" {

@@ -50,7 +50,7 @@ type revertResource struct {
 	reads int
 }
 
-// revertVersion is what a rollout has left.
+// revertVersion records the app and its resources after a rollout.
 type revertVersion struct {
 	app      map[int]revertResource
 	physical map[walkPlace]string

@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// shownWarnings is a views.Renderer that remembers the warnings that a run has emitted as events. A run emits those of its plan.
-// Those that arise when it closes, such as an old resource that could not be deleted, are only in its header.
+// shownWarnings is a views.Renderer that records the warnings that a run has emitted as events, which are those of its plan. Later
+// warnings, such as a failure to delete an old resource, appear only in the run's header.
 type shownWarnings map[[2]string]bool
 
 // Events implements views.Renderer.
