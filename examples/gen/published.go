@@ -2,9 +2,8 @@ package gen
 
 import "fmt"
 
-// Published writes the eight scenarios that cdkd publishes its times of, each into a directory of its name below dir: the same types
-// with the same dependencies, as the CDK's constructs make them.
-// https://github.com/go-to-k/cdkd-bench-terraform, https://github.com/go-to-k/cdkd/blob/main/docs/benchmarks.md
+// Published writes the eight scenarios of cdkd's published benchmarks to dir/NAME. They have the resource types and dependencies that the
+// CDK's constructs produce. https://github.com/go-to-k/cdkd-bench-terraform, https://github.com/go-to-k/cdkd/blob/main/docs/benchmarks.md
 func Published(dir string) ([]Spec, error) { return writeAll(dir, published()) }
 
 func published() []entry {
@@ -20,7 +19,8 @@ func published() []entry {
 	}
 }
 
-// SlowHour writes a stack that takes about an hour in AWS, into dir: search domains one after the other, and small services beside them.
+// SlowHour writes a stack that takes about an hour to deploy on AWS. It has a chain of OpenSearch domains, and small services that don't
+// depend on them.
 func SlowHour(dir string) (Spec, error) { return slowHour().write(dir, 1) }
 
 func slowHour() entry {
@@ -169,7 +169,7 @@ func (s *stack) worker(id string, properties object, uses ...string) {
 	var resources list
 	for _, u := range uses {
 		if u == "Topic" {
-			resources = append(resources, ref(u)) // which is its ARN
+			resources = append(resources, ref(u)) // a topic's Ref is its ARN
 		} else {
 			resources = append(resources, att(u, "Arn"))
 		}
@@ -178,7 +178,7 @@ func (s *stack) worker(id string, properties object, uses ...string) {
 	s.function(id, id+"Role", properties, dependsOn(id+"Policy", id+"Role"))
 }
 
-// told are the properties of a function that is told names of resources.
+// told returns function properties that pass each resource's Ref in an environment variable.
 func told(names ...string) object {
 	variables := object{}
 	for _, n := range names {
