@@ -76,7 +76,7 @@ var samples = map[string][]string{
 	"Pointers to a stack's runs, and the time of the first one": {`dynamodb:stack#runs#.*`, `dynamodb:stack#runs/since`},
 	"First events of a `--direct` run":                          {`s3:slipway/log/runs/.*/run.json "events"`},
 
-	"Rollout definition, journal, approvals and cancellation": {
+	"Rollout definition, replay log, approvals and cancellation": {
 		rollout + `order.json`, rollout + `journal/.*`, rollout + `decisions/.*`, rollout + `stop.json`,
 	},
 	"Execution and secrets of an open rollout": {`s3:slipway/rollouts/open/.* "sealed"`},
