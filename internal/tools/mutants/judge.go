@@ -1,19 +1,20 @@
 package main
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
+	"log"
 	"os"
-	"os/exec"
 	"path/filepath"
+	"regexp"
+	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
+	"golang.org/x/sync/errgroup"
 	"golang.org/x/tools/go/packages"
-
-	"github.com/slipway-cdk/slipway/internal/tools/mutants/fault"
 )
 
 // verdict is the result of running the tests on a mutant.
@@ -21,24 +22,30 @@ type verdict string
 
 const (
 	killed    verdict = "killed"    // a test fails
-	endless   verdict = "endless"   // a test does not end
+	endless   verdict = "endless"   // a test reaches its limit on processor time
+	stalled   verdict = "stalled"   // a test hangs; this does not count as noticed, because a busy machine looks the same
 	lived     verdict = "lived"     // all pass
 	unreached verdict = "unreached" // it changes no value in any test
 	unbuilt   verdict = "unbuilt"   // it does not compile
 )
 
+// open reports whether a further test can change the verdict.
+func (v verdict) open() bool { return v == lived || v == unreached }
+
 // trial is a package and its subpackages, instrumented and ready for testing mutants.
 type trial struct {
-	root, work string
-	sources    map[string][]byte
-	mutants    []*mutant
-	tests      []test
-	// budget is the processor time of tests after which a mutant counts as missed.
-	budget time.Duration
+	root, report     string
+	sources, planted map[string][]byte
+	// faults is the highest fault number.
+	faults    int
+	mutants   []*mutant
+	packages  []testPackage
+	board     scoreboard
+	compiling sync.Mutex
 }
 
-// prepare instruments the packages below a directory, and finds out which faults each test reaches. It keeps one in stride of the mutants.
-func prepare(root, work string, stride uint64) (*trial, error) {
+// prepare instruments the packages below a directory, and lists the tests. It keeps one in stride of the mutants.
+func prepare(root, report string, stride uint64) (*trial, error) {
 	loaded, err := packages.Load(&packages.Config{Dir: root, Mode: packages.LoadSyntax}, "./...")
 	if err != nil {
 		return nil, err
@@ -46,7 +53,7 @@ func prepare(root, work string, stride uint64) (*trial, error) {
 	if packages.PrintErrors(loaded) > 0 {
 		return nil, fmt.Errorf("%s does not compile", root)
 	}
-	t := &trial{root: root, work: work, sources: map[string][]byte{}}
+	t := &trial{root: root, report: report, sources: map[string][]byte{}, planted: map[string][]byte{}}
 	planted := map[string][]byte{}
 	var p planter
 	for _, pkg := range loaded {
@@ -57,113 +64,148 @@ func prepare(root, work string, stride uint64) (*trial, error) {
 			planted[name] = p.plant(pkg.Fset, pkg.TypesInfo, pkg.Syntax[i], t.sources[name])
 		}
 	}
+	t.faults = len(p.mutants)
 	t.mutants = sampleOf(p.mutants, stride)
-	for _, pkg := range loaded {
-		if files, _ := filepath.Glob(filepath.Join(pkg.Dir, "*_test.go")); len(files) == 0 {
-			continue
-		}
-		s, err := compile(work, pkg.Dir, planted)
-		if err != nil {
-			return nil, err
-		}
-		tests, err := s.tests()
-		if err != nil {
-			return nil, err
-		}
-		t.tests = append(t.tests, tests...)
+	for _, m := range t.mutants {
+		t.planted[m.at.Filename] = planted[m.at.Filename]
 	}
-	t.budget = budgetOf(t.tests, stride)
-	return t, nil
-}
-
-// budgetOf returns the budget of each mutant. For a sample it is a share of the time of all tests, so that a faster machine runs the same ones.
-func budgetOf(tests []test, stride uint64) time.Duration {
-	if seconds := setting("MUTANT_SECONDS", 0); seconds > 0 {
-		return time.Duration(seconds) * time.Second
-	}
-	if stride == 1 {
-		return time.Hour
-	}
-	var all time.Duration
-	for _, x := range tests {
-		all += x.cpu
-	}
-	return max(all/10, 5*time.Second)
-}
-
-// judge tests a mutant with the tests of its own package, and then with those of the root package.
-func (t *trial) judge(m *mutant) (v verdict, err error) {
-	v = unreached
-	for _, dir := range slices.Compact([]string{filepath.Dir(m.at.Filename), t.root}) {
-		tests := slices.DeleteFunc(slices.Clone(t.tests), func(x test) bool { return x.dir != dir || m.number > 0 && !x.meets[m.number] })
-		switch {
-		case len(tests) == 0:
-			continue
-		case m.number > 0:
-			v, err = t.try(tests[0].suite, tests, m.number)
-		default:
-			v, err = t.tryCompiled(m, tests)
-		}
-		if v != lived {
-			break
-		}
-	}
-	return v, err
-}
-
-// tryCompiled is try for a mutant that must be compiled separately.
-func (t *trial) tryCompiled(m *mutant, tests []test) (verdict, error) {
-	work, err := os.MkdirTemp(t.work, "")
+	only, err := regexp.Compile(os.Getenv("MUTANT_TESTS"))
 	if err != nil {
-		return "", err
+		return nil, fmt.Errorf("MUTANT_TESTS: %w", err)
 	}
-	defer os.RemoveAll(work)
-	name := m.at.Filename
-	at := m.at.Offset
-	text := slices.Concat(t.sources[name][:at], []byte(m.to.String()), t.sources[name][at+len(m.from.String()):])
-	s, err := compile(work, tests[0].dir, map[string][]byte{name: text})
-	switch {
-	case err == nil:
-		return t.try(s, tests, 0)
-	case strings.Contains(err.Error(), ".go:"):
-		return unbuilt, nil
-	}
-	return "", err
+	t.packages, err = testPackages(root, only)
+	return t, err
 }
 
-// try runs tests in growing batches until one fails. It starts with the tests that are fast or have caught other faults.
-func (t *trial) try(s suite, tests []test, number int) (verdict, error) {
-	price := map[string]int64{}
-	for _, x := range tests {
-		price[x.name] = int64(x.cpu) / (1 + 3*x.kills.Load())
-	}
-	slices.SortFunc(tests, func(a, b test) int { return cmp.Compare(price[a.name], price[b.name]) })
-	all := tests
-	left := t.budget
-	for budget := 30 * time.Millisecond; len(tests) > 0 && left > 0; budget = min(2*budget, left) {
-		var names []string
-		var cpu time.Duration
-		for ; len(tests) > 0 && cpu < budget; tests = tests[1:] {
-			names = append(names, tests[0].name)
-			cpu += tests[0].cpu
+// judge gives the mutants their verdicts. The packages outside the root have the slowest tests, so they only get the mutants that the
+// others have missed.
+func (t *trial) judge(mutants []*mutant) error {
+	switched, constants := partition(mutants, func(m *mutant) bool { return m.number > 0 })
+	var workers errgroup.Group
+	workers.SetLimit(setting("MUTANT_WORKERS", runtime.NumCPU()))
+	for _, p := range t.packages {
+		workers.Go(func() error { return t.tryPackage(p, switched) })
+		if p.dir != t.root {
+			continue
 		}
-		out, _, err := s.run(3*cpu+2*time.Second, fmt.Sprint(fault.Chosen, "=", number), "-test.run=^("+strings.Join(names, "|")+")$")
-		var exit *exec.ExitError
-		switch {
-		case err == nil:
-			left -= cpu
-		case !errors.As(err, &exit) || exit.ExitCode() > 2:
-			return "", fmt.Errorf("running the tests of %s: %w", s.dir, err)
-		case exit.Exited():
-			for _, x := range all {
-				if strings.Contains(out, "--- FAIL: "+x.name+" ") {
-					x.kills.Add(1)
-				}
-			}
-			return killed, nil
-		default:
-			return endless, nil
+		if err := workers.Wait(); err != nil {
+			return err
 		}
 	}
-	return lived, nil
+	for _, m := range constants {
+		workers.Go(func() error { return t.judgeConstant(m) })
+	}
+	return errors.Join(workers.Wait(), t.writeReport())
+}
+
+// tryPackage runs each test of a package on the undecided mutants that its binary contains.
+func (t *trial) tryPackage(p testPackage, mutants []*mutant) error {
+	mutants, _ = partition(t.board.undecided(mutants), func(m *mutant) bool { return p.links[filepath.Dir(m.at.Filename)] })
+	if len(mutants) == 0 {
+		return nil
+	}
+	s, err := t.compile(p.dir, t.planted)
+	if err != nil {
+		return err
+	}
+	defer s.remove()
+	s.faults = t.faults
+	limit := 10 * time.Second
+	if p.rank(t.root) == outsideRoot {
+		limit = time.Minute
+		s.sweepStride = 10
+	}
+	for _, test := range p.tests {
+		find := search{board: &t.board, run: s.run, test: test, limit: limit}
+		if err := find.among(mutants); errors.Is(err, errUnusable) {
+			log.Printf("%s: %s is not used: %v", p.dir, test, err)
+		} else if err != nil {
+			return err
+		}
+		if err := t.writeReport(); err != nil {
+			return err
+		}
+	}
+	log.Printf("%s: %d tests, %d of %d mutants left", p.dir, len(p.tests), len(t.board.undecided(mutants)), len(mutants))
+	return nil
+}
+
+// judgeConstant tests a mutant that must be compiled separately. Compiling every package for it would take minutes, so it only gets the
+// tests of its own package and of the root package.
+func (t *trial) judgeConstant(m *mutant) error {
+	for _, p := range t.packages {
+		if p.dir != filepath.Dir(m.at.Filename) && p.dir != t.root || len(t.board.undecided([]*mutant{m})) == 0 {
+			continue
+		}
+		if err := t.tryConstant(p, m); err != nil {
+			return err
+		}
+	}
+	return t.writeReport()
+}
+
+func (t *trial) tryConstant(p testPackage, m *mutant) error {
+	source := t.sources[m.at.Filename]
+	text := slices.Concat(source[:m.at.Offset], []byte(m.to.String()), source[m.at.Offset+len(m.from.String()):])
+	mutated, err := t.compile(p.dir, map[string][]byte{m.at.Filename: text})
+	if err != nil && strings.Contains(err.Error(), ".go:") {
+		t.board.record(m, unbuilt, "")
+		return nil
+	} else if err != nil {
+		return err
+	}
+	defer mutated.remove()
+	t.board.record(m, lived, "")
+	o, err := mutated.run("^("+strings.Join(p.tests, "|")+")$", nil, 3*time.Minute)
+	if err != nil || o.verdict == lived {
+		return err
+	}
+	tests := p.tests
+	if _, rest, ok := strings.Cut(o.output, "--- FAIL: "); ok {
+		tests = strings.Fields(rest)[:1]
+	}
+	original, err := t.compile(p.dir, nil)
+	if err != nil {
+		return err
+	}
+	defer original.remove()
+	run := func(pattern string, enabled []*mutant, limit time.Duration) (outcome, error) {
+		if len(enabled) == 0 {
+			return original.run(pattern, nil, limit)
+		}
+		return mutated.run(pattern, nil, limit)
+	}
+	for ; len(tests) > 0 && len(t.board.undecided([]*mutant{m})) > 0; tests = tests[1:] {
+		find := search{board: &t.board, run: run, test: tests[0]}
+		if err := find.confirm(m, o.verdict); err != nil && !errors.Is(err, errUnusable) {
+			return err
+		}
+	}
+	return nil
+}
+
+// compile builds one suite at a time, so that two builds don't compile the same dependency. The caller must remove the suite.
+func (t *trial) compile(dir string, files map[string][]byte) (suite, error) {
+	t.compiling.Lock()
+	defer t.compiling.Unlock()
+	work, err := os.MkdirTemp("", "slipway-mutants-")
+	if err != nil {
+		return suite{}, err
+	}
+	s, err := compile(work, dir, files)
+	if err != nil {
+		return suite{}, errors.Join(err, os.RemoveAll(work))
+	}
+	return s, nil
+}
+
+// writeReport saves the verdicts so far.
+func (t *trial) writeReport() error {
+	t.board.Lock()
+	defer t.board.Unlock()
+	var text []byte
+	for _, m := range t.mutants {
+		text = fmt.Appendln(text, m.verdict, m.key, strings.TrimPrefix(m.at.String(), t.root+"/"), m.from, "→", m.to, m.test)
+	}
+	return os.WriteFile(t.report, text, 0o600)
 }

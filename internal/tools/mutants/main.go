@@ -3,15 +3,16 @@
 //	go run ./internal/tools/mutants [-all] [-again] [pkg/state pkg/run]
 //
 // A fault replaces one operator with another, as gremlins (https://gremlins.dev) does by default. That tool compiles a binary for each
-// fault and runs all tests on it. This one compiles all faults into one binary and enables them in turn. It runs only the tests in which
-// a fault changes a value, the fastest first. The source must not change while it runs.
+// fault and runs all tests on it. This one compiles all faults into the test binary of each package that imports them, and runs each test
+// with the remaining faults enabled together. A fault counts as noticed only if a test fails with it, passes without it, and then fails with
+// that fault alone. The source must not change while the command runs.
 //
 // Of pkg/state and pkg/run it tests a fixed sample, unless -all or MUTANT_ONLY is given. In both cases it exits with 1 if the score of that
 // sample has regressed from its recorded figure. Other packages are tested whole, and must reach the goal until a figure is recorded.
 //
-//	MUTANT_WORKERS  how many mutants are tested at a time (the number of processors)
+//	MUTANT_WORKERS  how many packages are tested at a time (the number of processors)
 //	MUTANT_FLOOR    replaces the goal of 80 percent, and makes it a minimum
-//	MUTANT_SECONDS  the seconds of tests after which a mutant counts as missed (3600, or for a sample a tenth of all tests)
+//	MUTANT_TESTS    a regular expression for the names of the tests to use (all); with -again it tries new tests on the survivors
 //	MUTANT_DIR      the directory for the reports (.cache/mutants)
 //	MUTANT_ONLY     a file of positions to test again, "file.go:line:column" or "file.go"; other mutants keep their last verdict
 package main
@@ -24,12 +25,9 @@ import (
 	"log"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
-
-	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/internal/tools/figures"
 )
@@ -39,7 +37,7 @@ func main() {
 	again := flag.Bool("again", false, "judge only what was not noticed the last time, or is in a declaration that has changed")
 	all := flag.Bool("all", false, "test every mutant instead of a sample")
 	flag.Parse()
-	keeps := func(_ *mutant, last verdict) bool { return *again && last != lived && last != unreached }
+	keeps := func(_ *mutant, last verdict) bool { return *again && !last.open() && last != stalled }
 	if file := os.Getenv("MUTANT_ONLY"); file != "" {
 		text, err := os.ReadFile(file)
 		if err != nil {
@@ -93,41 +91,28 @@ func judgeAll(root, report string, stride uint64, keeps func(*mutant, verdict) b
 	if err != nil {
 		return nil, err
 	}
-	work, err := os.MkdirTemp("", "slipway-mutants-")
+	t, err := prepare(root, report, stride)
 	if err != nil {
 		return nil, err
 	}
-	defer os.RemoveAll(work)
-	t, err := prepare(root, work, stride)
-	if err != nil {
-		return nil, err
-	}
-	last := verdictsIn(report)
 	if err := os.MkdirAll(filepath.Dir(report), 0o755); err != nil {
 		return nil, err
 	}
-	out, err := os.Create(report)
-	if err != nil {
-		return nil, err
-	}
-	var judging errgroup.Group
-	judging.SetLimit(setting("MUTANT_WORKERS", runtime.NumCPU()))
-	// The mutants that must be compiled separately come last.
-	for _, m := range slices.SortedStableFunc(slices.Values(t.mutants), func(a, b *mutant) int { return b.number - a.number }) {
+	last := verdictsIn(report)
+	var open []*mutant
+	for _, m := range t.mutants {
 		if keeps(m, last[m.key]) {
 			m.verdict = cmp.Or(m.verdict, last[m.key])
 		}
-		judging.Go(func() (err error) {
-			if m.verdict == "" {
-				m.verdict, err = t.judge(m)
+		if m.verdict == "" {
+			m.verdict = unreached
+			if last[m.key] == lived && os.Getenv("MUTANT_TESTS") != "" {
+				m.verdict = lived // a test that does not run this time has reached it
 			}
-			if err == nil {
-				_, err = fmt.Fprintln(out, m.verdict, m.key, strings.TrimPrefix(m.at.String(), root+"/"), m.from, "→", m.to)
-			}
-			return err
-		})
+			open = append(open, m)
+		}
 	}
-	return t.mutants, errors.Join(judging.Wait(), out.Close())
+	return t.mutants, t.judge(open)
 }
 
 // verdictsIn returns the verdicts in a report, by mutant key.
@@ -167,7 +152,7 @@ func score(name string, mutants []*mutant) float64 {
 	if all > 0 {
 		percent = 100 * float64(noticed) / float64(all)
 	}
-	fmt.Printf("%s: %.1f %% noticed, %d of %d (%d killed, %d endless, %d lived, %d unreached); %d more don't compile\n",
-		name, percent, noticed, all, n[killed], n[endless], n[lived], n[unreached], n[unbuilt])
+	fmt.Printf("%s: %.1f %% noticed, %d of %d (%d killed, %d endless, %d stalled, %d lived, %d unreached); %d more don't compile\n",
+		name, percent, noticed, all, n[killed], n[endless], n[stalled], n[lived], n[unreached], n[unbuilt])
 	return percent
 }

@@ -36,7 +36,7 @@ func TestMutantsDoNotRewriteGoldenFiles(t *testing.T) {
 	if err := os.WriteFile(s.program, []byte("#!/bin/sh\necho \"update=$SLIPWAY_TEST_UPDATE\"\n"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if out, _, err := s.run(time.Minute, "", ""); err != nil || !strings.HasSuffix(out, "update=\n") {
-		t.Errorf("the tests print %q with the error %v, want the switch to be empty", out, err)
+	if o, err := s.run("", nil, time.Minute); err != nil || !strings.HasSuffix(o.output, "update=\n") {
+		t.Errorf("the tests print %q with the error %v, want the switch to be empty", o.output, err)
 	}
 }

@@ -32,6 +32,10 @@ type mutant struct {
 	// number is the fault number that enables the mutant. It is 0 for a mutant in a constant, which must be compiled separately.
 	number  int
 	verdict verdict
+	// decl is the enclosing declaration.
+	decl ast.Decl
+	// test names the test that failed or did not end.
+	test string
 }
 
 // planter finds the mutants in files, and rewrites the files so that each mutant can be enabled at run time.
@@ -138,7 +142,7 @@ func (p *planter) switchable(x ast.Expr, around []ast.Node) bool {
 // add records the mutants of an operator, and returns the number of the first.
 func (p *planter) add(at token.Pos, op token.Token, switched bool) (first int) {
 	for _, to := range wrong[op] {
-		m := &mutant{at: p.files.Position(at), from: op, to: to}
+		m := &mutant{at: p.files.Position(at), from: op, to: to, decl: p.decl}
 		m.key = fmt.Sprintf("%.8x", sha256.Sum256(fmt.Append(nil, m.at.Filename, p.text(p.decl), at-p.decl.Pos(), to)))
 		m.lot = lotOf(m, p.decl, p.source)
 		p.mutants = append(p.mutants, m)

@@ -3,37 +3,45 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/tools/mutants/fault"
 )
 
-// suite is the compiled tests of the package in a directory.
-type suite struct{ dir, program string }
+// buildTags has "mutants", which adds complete simulated deployments to the tests of pkg/run.
+const buildTags = "-tags=mutants,lambda.norpc"
 
-// test is one test of a suite, with the measurements of its run without a fault.
-type test struct {
-	suite
-	name string
-	cpu  time.Duration
-	// meets has the faults that change a value in this test. No other fault can make it fail.
-	meets map[int]bool
-	kills *atomic.Int64
+// suite is the compiled tests of a package. It runs one test at a time, because the files that enable faults lie beside its program.
+type suite struct {
+	dir, program string
+	// faults is the highest fault number.
+	faults int
+	// sweepStride makes each sweep take every Nth case.
+	sweepStride int
 }
 
-// compile builds a directory's tests into work, with some files replaced. The build tag "mutants" adds complete simulated deployments to
-// the tests of pkg/run.
+// outcome is the result of one run of a test.
+type outcome struct {
+	// verdict is lived if the test passed, and otherwise killed, endless or stalled.
+	verdict verdict
+	output  string
+	cpu     time.Duration
+	// reached has the faults that changed a value, or would have. No other fault can affect this run.
+	reached map[int]bool
+}
+
+// compile builds a directory's tests into work, with some files replaced.
 func compile(work, dir string, files map[string][]byte) (suite, error) {
 	replace := map[string]string{}
 	for name, text := range files {
-		replace[name] = filepath.Join(work, flat(name))
+		replace[name] = filepath.Join(work, strconv.Itoa(len(replace))+".go")
 		if err := os.WriteFile(replace[name], text, 0o600); err != nil {
 			return suite{}, err
 		}
@@ -43,61 +51,74 @@ func compile(work, dir string, files map[string][]byte) (suite, error) {
 	if err := os.WriteFile(overlay, text, 0o600); err != nil {
 		return suite{}, err
 	}
-	s := suite{dir, filepath.Join(work, flat(dir)+".test")}
-	out, err := exec.Command("go", "test", "-c", "-vet=off", "-ldflags=-s -w", "-tags=mutants", "-overlay", overlay, "-o", s.program, dir).CombinedOutput()
+	s := suite{dir: dir, program: filepath.Join(work, filepath.Base(dir)+".test"), sweepStride: 1}
+	link := fmt.Sprintf("-ldflags=-s -w -X '%s.dir=%s'", faultPackage, work)
+	out, err := exec.Command("go", "test", "-c", "-vet=off", link, buildTags, "-overlay", overlay, "-o", s.program, dir).CombinedOutput()
 	if err != nil {
 		return s, fmt.Errorf("compiling the tests of %s: %w\n%s", dir, err, out)
 	}
 	return s, nil
 }
 
-// flat turns a path into a file name.
-func flat(path string) string { return strings.ReplaceAll(path, string(filepath.Separator), "~") }
-
-// tests runs each test by itself, without a fault.
-func (s suite) tests() ([]test, error) {
-	names, _, err := s.run(time.Minute, "", "-test.list=^(Test|Fuzz|Example)")
-	if err != nil {
-		return nil, fmt.Errorf("listing the tests of %s: %w\n%s", s.dir, err, names)
-	}
-	var all []test
-	list := s.program + ".met"
-	for name := range strings.FieldsSeq(names) {
-		if err := os.WriteFile(list, nil, 0o600); err != nil {
-			return nil, err
-		}
-		out, cpu, err := s.run(10*time.Minute, fault.Listed+"="+list, "-test.run=^"+name+"$")
-		if err != nil {
-			return nil, fmt.Errorf("%s fails without a fault, so its verdicts would be worth nothing: %w\n%s", name, err, out)
-		}
-		met, err := os.ReadFile(list)
-		if err != nil {
-			return nil, err
-		}
-		t := test{s, name, cpu, map[int]bool{}, new(atomic.Int64)}
-		for number := range strings.FieldsSeq(string(met)) {
-			n, _ := strconv.Atoi(number) // package fault has written it
-			t.meets[n] = true
-		}
-		all = append(all, t)
-	}
-	return all, nil
+// remove deletes the program and the files beside it.
+func (s suite) remove() {
+	_ = os.RemoveAll(filepath.Dir(s.program)) // the directory is temporary
 }
 
-// run runs tests with a limit on processor time, which load on the machine does not affect. The limit on wall time, for tests that hang
+// run runs the tests that match a pattern, with some mutants enabled and with a limit on processor time.
+func (s suite) run(pattern string, enabled []*mutant, limit time.Duration) (outcome, error) {
+	work := filepath.Dir(s.program)
+	switches := make([]byte, s.faults+1)
+	for _, m := range enabled {
+		switches[m.number] = 1
+	}
+	if err := errors.Join(os.WriteFile(work+fault.Switches, switches, 0o600), os.WriteFile(work+fault.Reached, nil, 0o600)); err != nil {
+		return outcome{}, err
+	}
+	o, err := s.execute(pattern, limit.Round(time.Second))
+	if err != nil {
+		return o, err
+	}
+	numbers, err := os.ReadFile(work + fault.Reached)
+	o.reached = map[int]bool{}
+	for number := range strings.FieldsSeq(string(numbers)) {
+		n, _ := strconv.Atoi(number) // package fault has written it
+		o.reached[n] = true
+	}
+	return o, err
+}
+
+// execute starts the program. Load on the machine does not affect the limit on processor time. The limit on wall time, for tests that hang
 // without using the processor, is twenty times as long. -short samples the tests that make every call fail in turn.
-func (s suite) run(most time.Duration, variable, which string) (out string, cpu time.Duration, err error) {
-	ctx, cancel := context.WithTimeout(context.Background(), 20*most)
+func (s suite) execute(pattern string, limit time.Duration) (outcome, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), 20*limit)
 	defer cancel()
-	limited := fmt.Sprintf(`ulimit -t %.0f; ulimit -v 8000000; exec "$@"`, most.Seconds())
-	cmd := exec.CommandContext(ctx, "sh", "-c", limited, "sh", s.program, "-test.short", "-test.failfast", which)
+	limited := fmt.Sprintf(`ulimit -t %.0f; ulimit -d 8000000; exec "$@"`, limit.Seconds())
+	cmd := exec.CommandContext(ctx, "sh", "-c", limited, "sh", s.program, "-test.short", "-test.failfast", "-test.run="+pattern)
 	cmd.Dir = s.dir
 	cmd.WaitDelay = time.Second
-	// The switch that records this tool's figures must not let a mutant rewrite golden files.
-	cmd.Env = append(os.Environ(), "GOGC=400", "GOMAXPROCS=1", "RAPID_NOFAILFILE=true", "RAPID_SEED=1", "SLIPWAY_TEST_UPDATE=", variable)
+	cmd.Env = append(os.Environ(), "GOGC=400", "GOMAXPROCS=1", "RAPID_NOFAILFILE=true", "RAPID_SEED=1", "RAPID_SHRINKTIME=1ms",
+		fmt.Sprint("SLIPWAY_TEST_SAMPLE=", s.sweepStride),
+		"SLIPWAY_TEST_UPDATE=", // The switch that records this tool's figures must not let a mutant rewrite golden files.
+		"GOCACHE=off",          // A program that a test builds would contain no mutants, so such a test fails at once and is not used.
+	)
 	output, err := cmd.CombinedOutput()
-	if cmd.ProcessState != nil {
-		cpu = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
+	end := cmd.ProcessState
+	if end == nil {
+		return outcome{}, fmt.Errorf("running the tests of %s: %w", s.dir, err)
 	}
-	return string(output), cpu, err
+	o := outcome{output: string(output), cpu: end.UserTime() + end.SystemTime()}
+	switch {
+	case end.Success():
+		o.verdict = lived
+	case end.ExitCode() > 2:
+		return o, fmt.Errorf("running the tests of %s: %w\n%s", s.dir, err, output)
+	case end.Exited():
+		o.verdict = killed
+	case ctx.Err() == nil && o.cpu >= limit/2: // The kernel enforces the limit by counting clock ticks, which can overstate the time.
+		o.verdict = endless
+	default:
+		o.verdict = stalled
+	}
+	return o, nil
 }

@@ -1,41 +1,53 @@
-// Package fault has the functions that replace operators in an instrumented test binary. Each process can enable one fault.
+// Package fault has the functions that replace operators in an instrumented test binary.
 package fault
 
 import (
 	"cmp"
 	"fmt"
 	"os"
-	"strconv"
-	"sync"
+	"sync/atomic"
 )
 
-// These environment variables control a test. Chosen has the number of the fault to enable. Listed names a file in which the test instead
-// lists the faults that would have changed a value.
+// These files control a test binary. Switches has one byte for each fault number, which is 1 if the fault is enabled. The binary appends
+// to Reached the number of each fault that changes a value, or that would change one if it were enabled.
 const (
-	Chosen = "SLIPWAY_FAULT"
-	Listed = "SLIPWAY_FAULTS_MET"
+	Switches = "/switches"
+	Reached  = "/reached"
 )
+
+// dir is the directory of those files. The linker sets it, because some tests start their own binary with an empty environment.
+var dir string
 
 var (
-	chosen, _ = strconv.Atoi(os.Getenv(Chosen))
-	list      = os.Getenv(Listed)
-	met       sync.Map
+	switches = readSwitches()
+	reached  = make([]atomic.Bool, len(switches))
 )
+
+func readSwitches() []byte {
+	if dir == "" {
+		return nil
+	}
+	text, err := os.ReadFile(dir + Switches)
+	if err != nil {
+		panic(err)
+	}
+	return text
+}
 
 // On reports whether fault n is enabled in this process. It is called only where the fault would make a difference.
 func On(n int) bool {
-	if list == "" {
-		return n == chosen
+	if n >= len(switches) {
+		return false
 	}
-	if _, again := met.LoadOrStore(n, true); !again {
-		f, err := os.OpenFile(list, os.O_APPEND|os.O_WRONLY, 0)
+	if !reached[n].Swap(true) {
+		f, err := os.OpenFile(dir+Reached, os.O_APPEND|os.O_WRONLY, 0)
 		if err != nil {
 			panic(err)
 		}
 		defer f.Close()
 		fmt.Fprintln(f, n)
 	}
-	return false
+	return switches[n] == 1
 }
 
 // Compare returns a op b. Fault n negates the result, and fault n+1 moves the boundary.

@@ -1,0 +1,113 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// testPackage is a package that has tests.
+type testPackage struct {
+	dir   string
+	tests []string
+	// links has the directories of the packages in its test binary.
+	links map[string]bool
+}
+
+// listedPackage is an entry in the output of `go list`.
+type listedPackage struct {
+	ImportPath, Dir                 string
+	Deps, TestGoFiles, XTestGoFiles []string
+}
+
+var testFunction = regexp.MustCompile(`(?m)^func ((?:Test|Fuzz|Example)\w*)\((?:\w+ \*testing\.[TF])?\)`)
+
+// testPackages returns the packages below root and below the working directory, with those of their tests that match a pattern. The
+// subpackages of root come first, then root, and then the others. Among equals, the package with the most tests comes first.
+func testPackages(root string, only *regexp.Regexp) ([]testPackage, error) {
+	listed, err := listPackages(root)
+	if err != nil {
+		return nil, err
+	}
+	var all []testPackage
+	for path, pkg := range listed {
+		binary, ok := listed[path+".test"]
+		if !ok {
+			continue
+		}
+		p := testPackage{dir: pkg.Dir, links: map[string]bool{}}
+		for _, dep := range binary.Deps {
+			imported, _, _ := strings.Cut(dep, " ") // A package that is recompiled for a test is listed as "path [test]".
+			p.links[listed[imported].Dir] = true
+		}
+		if p.tests, err = pkg.testNames(only); err != nil {
+			return nil, err
+		}
+		if len(p.tests) > 0 {
+			all = append(all, p)
+		}
+	}
+	slices.SortFunc(all, func(a, b testPackage) int {
+		return cmp.Or(a.rank(root)-b.rank(root), len(b.tests)-len(a.tests), cmp.Compare(a.dir, b.dir))
+	})
+	return all, nil
+}
+
+// The ranks of packages, in the order in which their tests run.
+const (
+	belowRoot = iota
+	atRoot
+	outsideRoot
+)
+
+func (p testPackage) rank(root string) int {
+	switch {
+	case strings.HasPrefix(p.dir, root+string(filepath.Separator)):
+		return belowRoot
+	case p.dir == root:
+		return atRoot
+	}
+	return outsideRoot
+}
+
+// listPackages returns packages and their test binaries by import path.
+func listPackages(root string) (map[string]listedPackage, error) {
+	cmd := exec.Command("go", "list", "-test", buildTags, "-json=ImportPath,Dir,Deps,TestGoFiles,XTestGoFiles", "./...", root+"/...")
+	cmd.Stderr = os.Stderr
+	out, err := cmd.Output()
+	if err != nil {
+		return nil, fmt.Errorf("listing the packages: %w", err)
+	}
+	listed := map[string]listedPackage{}
+	for entries := json.NewDecoder(bytes.NewReader(out)); entries.More(); {
+		var pkg listedPackage
+		if err := entries.Decode(&pkg); err != nil {
+			return nil, err
+		}
+		listed[pkg.ImportPath] = pkg
+	}
+	return listed, nil
+}
+
+// testNames reads the names from the source, so that a package without a matching test is never compiled.
+func (p listedPackage) testNames(only *regexp.Regexp) (names []string, err error) {
+	for _, file := range slices.Concat(p.TestGoFiles, p.XTestGoFiles) {
+		source, err := os.ReadFile(filepath.Join(p.Dir, file))
+		if err != nil {
+			return nil, err
+		}
+		for _, match := range testFunction.FindAllSubmatch(source, -1) {
+			if only.Match(match[1]) {
+				names = append(names, string(match[1]))
+			}
+		}
+	}
+	return names, nil
+}

@@ -1,0 +1,175 @@
+package main
+
+import (
+	"errors"
+	"go/ast"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+)
+
+// errUnusable means that a test says nothing about mutants.
+var errUnusable = errors.New("it fails without a mutant")
+
+// longestTest limits the processor time of a run without mutants.
+const longestTest = 10 * time.Minute
+
+// scoreboard guards the verdicts of mutants while several suites run.
+type scoreboard struct{ sync.Mutex }
+
+// undecided returns the mutants that have passed every test so far.
+func (b *scoreboard) undecided(mutants []*mutant) []*mutant {
+	b.Lock()
+	defer b.Unlock()
+	open, _ := partition(mutants, func(m *mutant) bool { return m.verdict.open() })
+	return open
+}
+
+func (b *scoreboard) record(m *mutant, v verdict, test string) {
+	b.Lock()
+	defer b.Unlock()
+	if m.verdict.open() {
+		m.verdict = v
+		m.test = test
+	}
+}
+
+// search finds the mutants that one test notices. It enables many at once, so a test that notices none runs only once. If the test fails,
+// it divides the mutants until one is left. One mutant can hide another, which can only lower the score.
+type search struct {
+	board *scoreboard
+	run   func(pattern string, enabled []*mutant, limit time.Duration) (outcome, error)
+	test  string
+	// limit is the processor time of each run. It is a guess until measured is true.
+	limit    time.Duration
+	measured bool
+}
+
+// among records a verdict for each of the mutants that the test reaches.
+func (s *search) among(mutants []*mutant) error {
+	mutants = s.board.undecided(mutants)
+	if len(mutants) == 0 {
+		return nil
+	}
+	enabled, waiting := onePerDeclaration(mutants)
+	o, err := s.run(patternOf(s.test), enabled, s.limit)
+	if err != nil {
+		return err
+	}
+	isReached := func(m *mutant) bool { return o.reached[m.number] }
+	suspects, others := partition(enabled, isReached)
+	switch {
+	case o.verdict == lived:
+		for _, m := range suspects {
+			s.board.record(m, lived, "")
+		}
+		waiting, _ = partition(waiting, isReached)
+		return s.among(waiting)
+	case o.verdict == killed && len(suspects) == 0:
+		return errUnusable
+	}
+	if found, err := s.inSubtest(o, suspects); err != nil {
+		return err
+	} else if found {
+		return s.among(mutants)
+	}
+	if !s.measured {
+		if mutants, err = s.measure(mutants); err != nil {
+			return err
+		}
+		return s.among(mutants)
+	}
+	if err := s.blame(suspects, o.verdict); err != nil {
+		return err
+	}
+	return s.among(slices.Concat(others, waiting))
+}
+
+// blame finds out which of the mutants that a failed run has reached caused the failure.
+func (s *search) blame(suspects []*mutant, v verdict) error {
+	switch len(suspects) {
+	case 0:
+		return errUnusable
+	case 1:
+		return s.confirm(suspects[0], v)
+	}
+	half := len(suspects) / 2
+	if err := s.among(suspects[:half]); err != nil {
+		return err
+	}
+	return s.among(suspects[half:])
+}
+
+// confirm runs a failed test without the mutant, and then with that mutant alone. A test that a busy machine has broken either fails the
+// first run or passes the second.
+func (s *search) confirm(m *mutant, v verdict) error {
+	if _, err := s.measure(nil); err != nil {
+		return err
+	}
+	again, err := s.run(patternOf(s.test), []*mutant{m}, s.limit)
+	if err != nil {
+		return err
+	}
+	if again.verdict == v {
+		s.board.record(m, v, s.test)
+	} else {
+		s.board.record(m, lived, "")
+	}
+	return nil
+}
+
+// measure runs the test without mutants, and sets the limit from its processor time. It returns the mutants that the test reaches.
+func (s *search) measure(mutants []*mutant) ([]*mutant, error) {
+	o, err := s.run(patternOf(s.test), nil, longestTest)
+	if err != nil {
+		return nil, err
+	}
+	if o.verdict != lived {
+		return nil, errUnusable
+	}
+	s.limit = 3*o.cpu + 2*time.Second
+	s.measured = true
+	reached, _ := partition(mutants, func(m *mutant) bool { return o.reached[m.number] })
+	return reached, nil
+}
+
+// inSubtest searches with only the subtest that failed, which is faster. It reports whether that has decided a mutant.
+func (s *search) inSubtest(o outcome, suspects []*mutant) (bool, error) {
+	_, rest, ok := strings.Cut(o.output, "--- FAIL: "+s.test+"/")
+	if !ok {
+		return false, nil
+	}
+	name, _, _ := strings.Cut(rest, " ")
+	sub := search{board: s.board, run: s.run, test: s.test + "/" + name, limit: s.limit}
+	if err := sub.among(suspects); err != nil && !errors.Is(err, errUnusable) { // A subtest may depend on those before it.
+		return false, err
+	}
+	return len(s.board.undecided(suspects)) < len(suspects), nil
+}
+
+// patternOf returns the value of -test.run that selects one test or subtest.
+func patternOf(test string) string {
+	return "^" + strings.ReplaceAll(regexp.QuoteMeta(test), "/", "$/^") + "$"
+}
+
+// onePerDeclaration chooses mutants to enable together. Two in the same function would often cancel each other.
+func onePerDeclaration(mutants []*mutant) (chosen, others []*mutant) {
+	count := map[ast.Decl]int{}
+	return partition(mutants, func(m *mutant) bool {
+		count[m.decl]++
+		return count[m.decl] == 1
+	})
+}
+
+func partition(mutants []*mutant, matches func(*mutant) bool) (matching, others []*mutant) {
+	for _, m := range mutants {
+		if matches(m) {
+			matching = append(matching, m)
+		} else {
+			others = append(others, m)
+		}
+	}
+	return matching, others
+}
