@@ -76,7 +76,7 @@ func admitted(w *world, in run.PlannerInput, want run.StepKind) *machine {
 func notAdmitted(w *world, in run.PlannerInput) {
 	w.Helper()
 	if step, err := w.engine.Admit(w.Context(), in); failure(err) != run.ErrorBadRequest {
-		w.Errorf("%+v, %v", step, err)
+		w.Errorf("Admit returned %+v, %v, want ErrorBadRequest", step, err)
 	}
 }
 
@@ -94,7 +94,7 @@ func TestAnAdmittedUploadBecomesARunOnce(t *testing.T) {
 	w.sound(in.RunID)
 }
 
-func TestWhatIsNoUploadOfARunIsRefusedWithoutARun(t *testing.T) {
+func TestAnInvalidUploadIsRefusedWithoutARun(t *testing.T) {
 	for name, spoil := range map[string]func(*world, *run.PlannerInput){
 		"there is no admission":   func(w *world, _ *run.PlannerInput) { w.engine.Admission = nil },
 		"the id is not one":       func(_ *world, in *run.PlannerInput) { in.RunID = "../x" },
@@ -113,7 +113,7 @@ func TestWhatIsNoUploadOfARunIsRefusedWithoutARun(t *testing.T) {
 	}
 }
 
-func TestTheIDOfAnothersRunIsNotTaken(t *testing.T) {
+func TestAnUploadCannotTakeTheIDOfAnotherRun(t *testing.T) {
 	for name, other := range map[string]func(*gate, *run.PlannerInput){
 		"by another caller": func(g *gate, _ *run.PlannerInput) {
 			g.caller = func(run.UploadRef) (string, error) { return "mallory", nil }
@@ -136,7 +136,7 @@ func ended(w *world, in run.PlannerInput, result runlog.Result, parts ...string)
 	equal(w, 1, len(w.events(in.RunID, runlog.RunStarted)), "it is told %d times to have begun")
 }
 
-func TestARefusedUploadIsARunThatTellsWhy(t *testing.T) {
+func TestARefusedUploadIsARunThatReportsWhy(t *testing.T) {
 	why := diag.Errorf("the archive can't be read", "it is not a zip")
 	for name, refuse := range map[string]func(*gate){
 		"nobody knows who has put it there": func(g *gate) { g.caller = func(run.UploadRef) (string, error) { return "", why } },
@@ -152,13 +152,13 @@ func TestARefusedUploadIsARunThatTellsWhy(t *testing.T) {
 	}
 }
 
-func TestAnUploadThatCannotBeLookedAtNowIsLookedAtAgain(t *testing.T) {
+func TestAnUploadThatCannotBeReadIsRetried(t *testing.T) {
 	w, g := admitting(t)
 	ask := g.request
 	g.request = func(string) (run.Request, error) { return run.Request{}, errors.New("the bucket does not answer") }
 	in := uploaded(w.newRunID(), runlog.CommandDeploy)
 	if step, err := w.engine.Admit(t.Context(), in); err == nil {
-		t.Fatalf("%+v", step)
+		t.Fatalf("Admit returned %+v, want an error", step)
 	}
 	if h := w.header(in.RunID); h.Result != "" || h.Status != runlog.StatusNew {
 		t.Errorf("it is %s, %s", h.Status, h.Result)
@@ -181,7 +181,7 @@ func TestAdmissionSurvivesEveryBrokenCall(t *testing.T) {
 		step, err := w.engine.Admit(t.Context(), in)
 		w.faults.revive()
 		if err == nil && step.Kind != run.StepOpen {
-			t.Errorf("%+v", step)
+			t.Errorf("Admit returned %+v, want the step that opens the run", step)
 		}
 		w.succeeded(w.finish(admitted(w, in, run.StepOpen)))
 	})
@@ -200,7 +200,7 @@ func TestAnUploadMayCancelARun(t *testing.T) {
 	}
 }
 
-func TestAnUploadThatCannotCancelTellsWhy(t *testing.T) {
+func TestAnUploadThatCannotCancelReportsWhy(t *testing.T) {
 	for name, prepare := range map[string]func(*world, *gate) string{
 		"it has ended": func(w *world, g *gate) string {
 			h := w.deploy(resources(object{"A": topic(object{})}))
@@ -228,7 +228,7 @@ func TestAnUploadThatCannotCancelTellsWhy(t *testing.T) {
 	g.cancel = func() (string, string, error) { return "", "", errors.New("the bucket does not answer") }
 	in := uploaded(w.newRunID(), runlog.CommandCancel)
 	if step, err := w.engine.Admit(t.Context(), in); err == nil {
-		t.Errorf("%+v", step)
+		t.Errorf("Admit returned %+v, want an error", step)
 	}
 	if h := w.header(in.RunID); h.Result != "" {
 		t.Errorf("it has ended as %s", h.Result)

@@ -68,7 +68,7 @@ func TestTheNextDeployAdoptsAnOrphan(t *testing.T) {
 	}
 }
 
-func TestAnOrphanThatIsGoneIsMadeAnew(t *testing.T) {
+func TestAnOrphanThatIsGoneIsRecreated(t *testing.T) {
 	w := orphaned(t)
 	delete(w.cloud.live, w.record("App").Orphans[0].Resource.PhysicalID)
 	w.succeeded(w.deploy(one("Data", data(object{"DisplayName": "one"}))), warns("Data"), orphans(), recorded("Data"))
@@ -114,8 +114,8 @@ func TestADestroyKeepsOrphansAndNamesThem(t *testing.T) {
 	w.succeeded(w.finish(w.submit(order{command: runlog.CommandDestroy, options: run.Options{DeleteRetained: true}})), unrecorded, lives(0))
 }
 
-// TestADeadAdoptionIsGoneOnWith at every point.
-func TestADeadAdoptionIsGoneOnWith(t *testing.T) {
+// TestAnInterruptedAdoptionIsResumed at every point.
+func TestAnInterruptedAdoptionIsResumed(t *testing.T) {
 	template := resources(object{"Data": data(object{"DisplayName": "two"}), "Reader": queue(object{"KmsMasterKeyId": ref("Data")})})
 	for at := 0; ; at++ {
 		w := orphaned(t, "point ", at)

@@ -116,8 +116,8 @@ func DivideParameters(source []byte, values map[string]string) (plain, secret ma
 	return secrets.DivideParameters(source, values)
 }
 
-// SealParameters stores the values of a stack's NoEcho parameters in the vault of the root run. It returns their handles, and the other
-// values as they are. Every mode calls it before it stores a request.
+// SealParameters stores the values of a stack's NoEcho parameters in the vault of the root run. It returns their vault entry IDs, and the
+// other values as they are. Every mode calls it before it stores a request.
 func (e *Engine) SealParameters(ctx context.Context, root string, source []byte, values map[string]string) (plain, handles map[string]string, err error) {
 	return secrets.SealParameters(ctx, e.Vault, root, source, values)
 }

@@ -80,7 +80,7 @@ func TestValuesOfOtherAccountsAndOfCloudFormation(t *testing.T) {
 		}
 		w.succeeded(h)
 		if rec := w.record("App"); rec.Outputs["Id"] != c.want || len(rec.Imports)+len(rec.OutputReads) > 0 {
-			w.Errorf("%v, %v, %v", rec.Outputs, rec.Imports, rec.OutputReads)
+			w.Errorf("got outputs %v, imports %v and output reads %v, want the Id %v and no imports or reads", rec.Outputs, rec.Imports, rec.OutputReads, c.want)
 		}
 	}
 }

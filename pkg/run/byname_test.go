@@ -54,7 +54,7 @@ func TestAPlanTakesAParameterFromTheStackThatWritesIt(t *testing.T) {
 	}
 }
 
-func TestAParameterThatIsDeletedFirstCanNotBeRead(t *testing.T) {
+func TestAParameterThatIsDeletedFirstCannotBeRead(t *testing.T) {
 	w := newWorld(t)
 	w.ssm["/p"] = "v"
 	w.cloud.script("create W", script{id: "/p"})
@@ -71,7 +71,7 @@ func TestAStackWaitsForWhatItsDynamicReferencesName(t *testing.T) {
 	}
 }
 
-func TestARecordFollowsWhereItsValuesComeFrom(t *testing.T) {
+func TestTheStateTracksTheSourcesOfItsValues(t *testing.T) {
 	w, from := newWorld(t), appStack{name: "Giver", template: publishing(row(), "v")}
 	output := object{"Fn::GetStackOutput": object{"StackName": "Giver", "OutputName": "Out"}}
 	for _, c := range []struct {
@@ -86,7 +86,7 @@ func TestARecordFollowsWhereItsValuesComeFrom(t *testing.T) {
 	w.failed(w.deployAll(from, taker(object{"R": showing(importOf("out"))})), unbegun, says("no stack exports out"))
 }
 
-func TestAnImportedResourceIsNotReplacedBehindItsImporter(t *testing.T) {
+func TestAResourceIsNotReplacedWhileItsExportIsImported(t *testing.T) {
 	w := newWorld(t)
 	named := func(name string) appStack {
 		return appStack{name: "Giver", template: publishing(one("A", topic(object{"TopicName": name})), ref("A"))}

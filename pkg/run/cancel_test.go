@@ -60,7 +60,7 @@ func TestARunThatIsCancelledBeforeItOpensTouchesNothing(t *testing.T) {
 	}
 }
 
-func TestACancelledDeployFinishesWhatIsInFlightAndCanBeGoneOnWith(t *testing.T) {
+func TestACancelledDeployFinishesWhatIsInFlightAndCanBeResumed(t *testing.T) {
 	w := newWorld(t)
 	w.cloud.script("create B", script{takes: time.Minute})
 	m := w.submitDeploy(line())
@@ -116,7 +116,7 @@ func TestACleanupThatIsCancelledIsLeftToTheNextDeploy(t *testing.T) {
 	w.succeeded(w.deploy(next), did(counts{Deleted: 1, Unchanged: 1}))
 }
 
-func TestACancelledDestroyKeepsTheRecordOfWhatIsLeft(t *testing.T) {
+func TestACancelledDestroyKeepsTheStateOfWhatIsLeft(t *testing.T) {
 	w := newWorld(t)
 	w.deploy(line())
 	m := w.submit(order{command: runlog.CommandDestroy})
@@ -126,7 +126,7 @@ func TestACancelledDestroyKeepsTheRecordOfWhatIsLeft(t *testing.T) {
 	w.succeeded(w.destroy(), unrecorded)
 }
 
-func TestTheFirstWhoCancelsIsWhoHas(t *testing.T) {
+func TestTheFirstCallerToCancelIsRecorded(t *testing.T) {
 	w := newWorld(t)
 	m := w.submitDeploy(line())
 	m.until(m.atItem("A"))
@@ -138,7 +138,7 @@ func TestTheFirstWhoCancelsIsWhoHas(t *testing.T) {
 	w.cut(w.finish(m))
 }
 
-func TestWhatHasEndedCanNotBeCancelled(t *testing.T) {
+func TestAFinishedRunCannotBeCancelled(t *testing.T) {
 	w := newWorld(t)
 	if err := w.canceller().Cancel(t.Context(), "nobody", "you@desk"); !errors.Is(err, runlog.ErrNotFound) {
 		t.Errorf("an unknown run: %v", err)

@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-func TestAnExecutionOfSomebodyElseDoesNothingToARun(t *testing.T) {
+func TestAnUnrelatedExecutionCannotChangeARun(t *testing.T) {
 	w := newWorld(t)
 	for _, stack := range []string{"App", strings.Repeat("a-very-long-name-", 6)} {
 		m := w.submit(order{stack: stack, template: one("A", topic(object{}))})
@@ -34,7 +34,7 @@ func TestAnExecutionOfSomebodyElseDoesNothingToARun(t *testing.T) {
 	}
 }
 
-func TestTheExecutionOfARunIsSettled(t *testing.T) {
+func TestTheExecutionOfARunIsRecovered(t *testing.T) {
 	w := newWorld(t)
 	m := w.submit(order{template: before()})
 	m.until(func() bool { return len(m.items) > 0 })
@@ -50,6 +50,6 @@ func TestTheExecutionOfARunIsSettled(t *testing.T) {
 	// What has made no run has left nothing to settle.
 	in.RunID = run.NewRunID(w.clk.Now())
 	if err := w.call(w.engine.HandleJanitor, in, &s); err != nil || !s.Settled {
-		t.Errorf("%+v, %v", s, err)
+		t.Errorf("the janitor returned %+v, %v, want the run to be recovered", s, err)
 	}
 }

@@ -113,7 +113,7 @@ func later(a, b time.Time) time.Time {
 
 func TestAQueuedRunShowsItsPlaceAndCanBeCancelled(t *testing.T) {
 	inCompany(t, 4, everybody, func(c *company) {
-		slow := topics(c.world, "T", 6, 20*time.Second) // a run that waits longer returns its slots
+		slow := topics(c.world, "T", 6, 20*time.Second) // a run that waits longer returns its capacity
 		first := c.requestDeploy(ann, "first", slow)
 		c.until(first, func(h runlog.Header) bool { return h.Status == runlog.StatusOpen })
 		second := c.requestDeploy(bob, "second", slow)

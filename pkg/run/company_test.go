@@ -46,9 +46,9 @@ const (
 // concurrency that its functions can exhaust.
 type company struct {
 	*hosted
-	bucket *uploadtest.Bucket
-	slots  chan struct{}
-	// throttles counts the invocations that found no free slot.
+	bucket   *uploadtest.Bucket
+	capacity chan struct{}
+	// throttles counts the invocations that found no free capacity.
 	throttles atomic.Int64
 	sequencer atomic.Int64
 }
@@ -56,7 +56,7 @@ type company struct {
 func inCompany(t *testing.T, concurrency int, policy string, test func(c *company)) {
 	t.Helper()
 	onControlPlane(t, func(h *hosted) {
-		c := &company{hosted: h, bucket: &uploadtest.Bucket{Owner: account}, slots: make(chan struct{}, concurrency)}
+		c := &company{hosted: h, bucket: &uploadtest.Bucket{Owner: account}, capacity: make(chan struct{}, concurrency)}
 		e := h.engine
 		h.x.Functions, e.States.Account = c, account
 		e.Vault = h.guard().Vault(&secret.Vault{Objects: h.objects, Sealer: &secret.KeyFile{Path: filepath.Join(h.TempDir(), "key")}})
@@ -73,8 +73,8 @@ func inCompany(t *testing.T, concurrency int, policy string, test func(c *compan
 // Invoke implements asl.Functions.
 func (c *company) Invoke(ctx context.Context, function string, payload []byte) ([]byte, error) {
 	select {
-	case c.slots <- struct{}{}:
-		defer func() { <-c.slots }()
+	case c.capacity <- struct{}{}:
+		defer func() { <-c.capacity }()
 	default:
 		c.throttles.Add(1)
 		return nil, &asl.FunctionError{Type: "Lambda.TooManyRequestsException", Message: "Rate Exceeded."}

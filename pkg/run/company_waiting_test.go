@@ -75,13 +75,13 @@ func TestAStackThatHasWaitedForAWSQueuesAgainAndGoesFirst(t *testing.T) {
 		c.waitsFor(c.children(id)["web"].RunID, runlog.ForQueue, "")
 		done := c.succeeds(id).FinishedAt
 		if took := done.Sub(c.succeeds(busy).FinishedAt); took > 5*time.Second {
-			c.Errorf("the stack ended %s after the slots were free, want at most 5s", took)
+			c.Errorf("the stack ended %s after capacity was free, want at most 5s", took)
 		}
 		c.promptly("the turn of the run that had not begun", done, c.succeeds(later).StartedAt)
 	})
 }
 
-func TestARunThatWaitsForALockSaysSoHoldsNoSlotAndIsWoken(t *testing.T) {
+func TestARunThatWaitsForALockReportsItUsesNoCapacityAndIsWoken(t *testing.T) {
 	const policy = `{"version": 1, "rules": [{"principals": ["*"], "stacks": ["*"], "commands": ["deploy", "state-rm"]}]}`
 	for _, sub := range []run.Submission{{Command: runlog.CommandDeploy}, taskOf(tasks.StateRemove, tasks.RemoveInput{Stack: "web", LogicalIDs: []string{"B"}})} {
 		t.Run(string(sub.Command), func(t *testing.T) {
@@ -148,7 +148,7 @@ func (c *company) aroundStores(before func(intercept.Call) error) {
 	})
 }
 
-func TestServerErrorsAreOutwaitedAndADenialIsNot(t *testing.T) {
+func TestServerErrorsAreRetriedAndADenialIsNot(t *testing.T) {
 	for _, test := range []struct {
 		code, call    string
 		lasts, within time.Duration

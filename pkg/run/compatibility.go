@@ -8,10 +8,10 @@ import (
 // Release 0.2.0 had no fields for some of the engine's dependencies. It found them as further methods of Facts, Macros, Reports and the
 // providers. This file keeps programs working that set up an Engine in that way. Slipway's own modes set the fields.
 
-// orReleased returns field if it is set. Otherwise it returns holder if that has the methods of T, or nil.
-func orReleased[T any](field T, holder any) T {
+// orReleased returns field if it is set. Otherwise it returns fallback if that has the methods of T, or nil.
+func orReleased[T any](field T, fallback any) T {
 	if any(field) == nil {
-		field, _ = holder.(T)
+		field, _ = fallback.(T)
 	}
 	return field
 }

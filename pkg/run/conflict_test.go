@@ -19,7 +19,7 @@ func during(t *testing.T, op string, fn func(w *world)) (*world, runlog.Header) 
 	return w, w.finish(m)
 }
 
-func TestWhatAnotherToolAddsStays(t *testing.T) {
+func TestEntriesThatAnotherToolAddsAreKept(t *testing.T) {
 	w, h := during(t, "Changed", func(w *world) {
 		w.cloud.live["theirs"] = thing{Type: "AWS::SNS::Topic"}
 		w.edit(func(rec *state.Record) {
@@ -102,20 +102,20 @@ func TestARollbackLeavesAForeignResourceAlone(t *testing.T) {
 	}
 }
 
-func TestAResourceThatAnotherToolHasTakenOutOfTheRecordComesBack(t *testing.T) {
+func TestAResourceThatAnotherToolHasTakenOutOfTheStateComesBack(t *testing.T) {
 	w, h := during(t, "Changed", func(w *world) {
 		w.edit(func(rec *state.Record) { delete(rec.Resources, "Changed") })
 	})
 	w.succeeded(h, warns("Changed"), recorded("Changed", "New", "Reader", "Replaced", "Same"))
 }
 
-func TestADeletionLeavesAForeignResourceInTheRecord(t *testing.T) {
+func TestADeletionLeavesAForeignResourceInTheState(t *testing.T) {
 	w, h := during(t, "Gone", func(w *world) {
 		w.cloud.live["theirs"] = thing{Type: "AWS::SQS::Queue"}
 		w.edit(func(rec *state.Record) { rec.Resources["Gone"].PhysicalID = "theirs" })
 	})
 	if got := w.record("App").Resources["Gone"]; got == nil || got.PhysicalID != "theirs" {
-		t.Errorf("%s, %+v", h.Result, got)
+		t.Errorf("got %s with the entry %+v, want the other tool's resource", h.Result, got)
 	}
 }
 
@@ -147,7 +147,7 @@ func TestAWriteBetweenLoadAndSaveIsNotOverwritten(t *testing.T) {
 	}
 }
 
-func TestUnknownMembersOfARecordSurvive(t *testing.T) {
+func TestUnknownFieldsOfAStateSurvive(t *testing.T) {
 	w := newWorld(t)
 	w.putRecord("App", `"outputs":{},"lastModified":1,"future":{"a":[1]},"resources":{"P":{"physicalId":"P-0","resourceType":"AWS::SNS::Topic",`+
 		`"properties":{"DisplayName":"one"},"attributes":{},"provisionedBy":"sdk","metadata":{"m":1},"future":"b"}}`)
@@ -155,7 +155,7 @@ func TestUnknownMembersOfARecordSurvive(t *testing.T) {
 	w.succeeded(w.deploy(one("P", topic(object{"DisplayName": "two"}))))
 	got := w.record("App")
 	if string(got.Extra["future"]) == "" || string(got.Resources["P"].Extra["future"]) != `"b"` || got.Resources["P"].Metadata == nil {
-		t.Errorf("%+v %+v", got.Extra, got.Resources["P"])
+		t.Errorf("got the extra fields %+v and the entry %+v, want the unknown fields and the metadata to be kept", got.Extra, got.Resources["P"])
 	}
 	equal(t, "two", got.Resources["P"].Properties["DisplayName"], "P has %v")
 }

@@ -50,8 +50,8 @@ func TestADeploymentAddsUpWhatItsStacksHaveDone(t *testing.T) {
 	}
 }
 
-// TestOnlyAnAssetThatWasPublishedWithAWordIsWarnedOf: an asset that is there already is as it should be.
-func TestOnlyAnAssetThatWasPublishedWithAWordIsWarnedOf(t *testing.T) {
+// TestOnlyAPublishedAssetWithAMessageCausesAWarning: an asset that is there already is as it should be.
+func TestOnlyAPublishedAssetWithAMessageCausesAWarning(t *testing.T) {
 	const word = "its bucket is not there yet"
 	for outcome, warnings := range map[*asset.Outcome]int{
 		{Status: asset.Published}: 0, {Status: asset.Present}: 0, {Status: asset.Skipped, Reason: word}: 2,
@@ -60,7 +60,7 @@ func TestOnlyAnAssetThatWasPublishedWithAWordIsWarnedOf(t *testing.T) {
 		w.outcome = outcome
 		h := w.finish(w.submitApp(chain()))
 		if h.Result != runlog.ResultSucceeded || len(h.Diagnostics) != warnings {
-			t.Errorf("%q: %s, %+v", outcome.Status, h.Result, h.Diagnostics)
+			t.Errorf("%q: got %s with %+v, want success with %d warnings", outcome.Status, h.Result, h.Diagnostics, warnings)
 		}
 		for _, d := range h.Diagnostics {
 			if d.Severity != diag.Warning || d.Summary != word {

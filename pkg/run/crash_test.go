@@ -82,8 +82,8 @@ func writes(name string) bool {
 	return false
 }
 
-// TestABrokenCallIsMadeAgainAndTheRunEndsWell: the state machine repeats the call that a fault has ended.
-func TestABrokenCallIsMadeAgainAndTheRunEndsWell(t *testing.T) {
+// TestARunSucceedsAfterAFailedCallIsRetried: the state machine repeats the call that a fault has ended.
+func TestARunSucceedsAfterAFailedCallIsRetried(t *testing.T) {
 	want := map[string]map[string]string{}
 	for _, s := range stages() {
 		w, m := s.world(t)
@@ -100,8 +100,8 @@ func TestABrokenCallIsMadeAgainAndTheRunEndsWell(t *testing.T) {
 	})
 }
 
-// TestADeadExecutionIsSettled: the execution ends with the call that breaks, and the janitor comes.
-func TestADeadExecutionIsSettled(t *testing.T) {
+// TestADeadExecutionIsRecovered: the execution ends with the call that breaks, and the janitor comes.
+func TestADeadExecutionIsRecovered(t *testing.T) {
 	each(t, func(t *testing.T, s stage, b breakage) {
 		if !b.dies {
 			return
@@ -115,8 +115,8 @@ func TestADeadExecutionIsSettled(t *testing.T) {
 	})
 }
 
-// TestTheNextRunSettlesADeadOne: nobody comes, until the next run finds the lock.
-func TestTheNextRunSettlesADeadOne(t *testing.T) {
+// TestTheNextRunRecoversADeadOne: nobody comes, until the next run finds the lock.
+func TestTheNextRunRecoversADeadOne(t *testing.T) {
 	each(t, func(t *testing.T, s stage, b breakage) {
 		if !b.dies || b.call%3 != 0 {
 			return // the ways in which it dies are those of the test above
@@ -133,8 +133,8 @@ func TestTheNextRunSettlesADeadOne(t *testing.T) {
 	})
 }
 
-// TestSettleThatBreaksIsMadeAgain: the run dies in the middle, and then every call of the janitor breaks in turn.
-func TestSettleThatBreaksIsMadeAgain(t *testing.T) {
+// TestAFailedRecoveryIsRetried: the run dies in the middle, and then every call of the janitor breaks in turn.
+func TestAFailedRecoveryIsRetried(t *testing.T) {
 	s := stages()[1]
 	dead := func(t *testing.T) (*world, *machine) {
 		w, m := s.world(t)

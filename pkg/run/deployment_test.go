@@ -109,7 +109,7 @@ func TestAChainOfStacks(t *testing.T) {
 		}
 		for _, ev := range append(w.events(m.runID, runlog.StackFinished), w.events(m.runID, runlog.StackStarted)...) {
 			if ev.Command != runlog.CommandDeploy || ev.Root != m.runID || ev.ChildRun == "" || ev.Stack == "" {
-				t.Errorf("%+v", ev)
+				t.Errorf("got the event %+v, want one of this deploy that names a child run and a stack", ev)
 			}
 		}
 		w.succeeded(w.finish(w.submitApp(destroyed(chain()))), lives(0))
@@ -143,7 +143,7 @@ func TestAnAssetThatCannotBePublishedStopsItsStacks(t *testing.T) {
 	equal(t, 1, len(w.events(m.runID, runlog.AssetFailed)), "%d events tell of the asset")
 }
 
-func TestAnAssetIsPublishedAgainAfterAPassingFailure(t *testing.T) {
+func TestAnAssetIsPublishedAgainAfterATransientFailure(t *testing.T) {
 	w := newWorld(t)
 	w.unpublishable["data"] = &provider.Error{Kind: provider.KindThrottled, Message: "slow down"}
 	m := w.submitApp(chain())
@@ -249,7 +249,7 @@ func TestAStackThatCannotBeStartedFailsAndSaysWhy(t *testing.T) {
 	}
 }
 
-func TestTheRefusalOfAStartDecidesHowOftenItIsTriedAgain(t *testing.T) {
+func TestTheErrorOfAStartDecidesHowOftenItIsRetried(t *testing.T) {
 	for _, c := range []struct {
 		why  run.Refusal
 		want int
@@ -290,7 +290,7 @@ func TestAStartThatWasRefusedAtFirstLeavesNothing(t *testing.T) {
 	}
 }
 
-func TestARefusalThatComesTooLateIsDropped(t *testing.T) {
+func TestALateErrorOfAStartIsIgnored(t *testing.T) {
 	w := newWorld(t)
 	m := w.submitApp(chain())
 	w.finish(m)
@@ -314,7 +314,7 @@ func TestARefusalThatComesTooLateIsDropped(t *testing.T) {
 	}
 }
 
-func TestAChildWhoseExecutionDiedIsSettledByItsParent(t *testing.T) {
+func TestAChildWhoseExecutionDiedIsRecoveredByItsParent(t *testing.T) {
 	w := newWorld(t)
 	m := w.submitApp(chain())
 	var two *machine

@@ -80,11 +80,11 @@ func TestAMissingDestinationStopsTheDeployBeforeAnyChange(t *testing.T) {
 		t.Errorf("checked %q, want %q", checked, want)
 	}
 	if h.Result != runlog.ResultFailed || len(h.Diagnostics) != 2 {
-		t.Fatalf("%s: %+v", h.Result, h.Diagnostics)
+		t.Fatalf("got %s with %+v, want a failure with two diagnostics", h.Result, h.Diagnostics)
 	}
 	for _, d := range h.Diagnostics {
 		if d.Stack != "Api" || !strings.Contains(d.Summary, "account "+account) || d.Next != "Create it." {
-			t.Errorf("%+v", d)
+			t.Errorf("got %+v, want a diagnostic about Api that names the account and the next step", d)
 		}
 	}
 	if stacks := must(w.states.List(t.Context()))(w); len(stacks) > 0 || len(w.published) > 0 {
@@ -118,7 +118,7 @@ func TestWhatThePlanSaysAboutADestination(t *testing.T) {
 				return
 			}
 			if len(h.Diagnostics) != 1 || h.Diagnostics[0].Severity != c.severity || !strings.Contains(h.Diagnostics[0].Error()+h.Diagnostics[0].Next, c.says) {
-				t.Errorf("%+v", h.Diagnostics)
+				t.Errorf("got %+v, want one diagnostic of severity %v that says %q", h.Diagnostics, c.severity, c.says)
 			}
 		})
 	}

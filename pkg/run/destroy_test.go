@@ -63,7 +63,7 @@ func destroyPlanOf(w *world, options run.Options) plan.StackView {
 	return views[0]
 }
 
-func TestADestroyLeavesWhatIsRetainedUnlessItIsToldOtherwise(t *testing.T) {
+func TestADestroyKeepsRetainedResourcesByDefault(t *testing.T) {
 	for _, deleteRetained := range []bool{false, true} {
 		w := newWorld(t)
 		w.strays = !deleteRetained
@@ -119,7 +119,7 @@ func TestADestroyThatLeavesOrphansForgetsEverythingElse(t *testing.T) {
 	}
 }
 
-func TestARecordWithoutASidecarIsDestroyedDownToItsOrphans(t *testing.T) {
+func TestAStateWithoutASidecarIsDestroyedDownToItsOrphans(t *testing.T) {
 	w := orphaned(t)
 	w.cloud.script("create Bad", script{})
 	w.deploy(one("Other", topic(object{})))
@@ -131,7 +131,7 @@ func TestARecordWithoutASidecarIsDestroyedDownToItsOrphans(t *testing.T) {
 	w.succeeded(w.destroy(), orphans("Data"), recorded())
 }
 
-func TestNoUnreadableRecordKeepsAnotherStackFromBeingDestroyed(t *testing.T) {
+func TestNoUnreadableStateKeepsAnotherStackFromBeingDestroyed(t *testing.T) {
 	w := newWorld(t)
 	w.deploy(producer(true))
 	w.unreadable()
@@ -158,7 +158,7 @@ func TestAnImportThatCannotBeLookedUpIsRefused(t *testing.T) {
 	w.failed(w.deployStack("Consumer", consumer()), says("Broken"), silent("no stack exports"))
 }
 
-func TestARemnantGoesBeforeTheNextReplacement(t *testing.T) {
+func TestARemnantIsDeletedBeforeTheNextReplacement(t *testing.T) {
 	w := newWorld(t)
 	w.deploy(one("A", topic(object{})))
 	// Both attempts leave the same resource, and it can't be removed.

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-func TestAStepWhoseAnswerIsLostIsRepeatedUnderItsToken(t *testing.T) {
+func TestAStepWhoseResponseIsLostIsRepeatedUnderItsToken(t *testing.T) {
 	for _, takes := range []time.Duration{0, time.Minute} {
 		for _, step := range []string{"create A", "update A", "delete A"} {
 			t.Run(fmt.Sprint(step, " in ", takes), func(t *testing.T) {
@@ -39,7 +39,7 @@ func TestAStepWhoseAnswerIsLostIsRepeatedUnderItsToken(t *testing.T) {
 	}
 }
 
-func TestAStepThatIsNeverAnsweredIsNotBegunAgain(t *testing.T) {
+func TestAStepThatNeverGetsAResponseIsNotRestarted(t *testing.T) {
 	w := newWorld(t)
 	w.strays = true // nobody has heard what A is called
 	w.cloud.script("create A", script{silent: func(int) bool { return true }})
@@ -49,6 +49,6 @@ func TestAStepThatIsNeverAnsweredIsNotBegunAgain(t *testing.T) {
 		t.Errorf("%d calls under %d tokens, want 21 under one", n, w.cloud.effects()["create A"])
 	}
 	if op, err := w.log.Op(t.Context(), m.runID, "A"); err != nil || op.Error == nil || op.Error.Kind != provider.KindTimeout {
-		t.Errorf("%+v, %v", op.Error, err)
+		t.Errorf("the operation's error is %+v (reading it: %v), want a timeout", op.Error, err)
 	}
 }

@@ -66,7 +66,7 @@ func TestADynamicReferenceIsResolvedForTheProviderAlone(t *testing.T) {
 	w.deploy(referring("2"))
 	check()
 	if calls := w.cloud.steps("update A"); len(calls) != 1 || calls[0].previous["DisplayName"] != dbReference || calls[0].properties["DisplayName"] != firstPassword {
-		t.Errorf("%+v", calls)
+		t.Errorf("got the calls %+v, want one update from the reference to the resolved password", calls)
 	}
 	// What a service quotes of it is masked.
 	w.cloud.script("update A", script{fails: func(int) *provider.Error {
@@ -74,7 +74,7 @@ func TestADynamicReferenceIsResolvedForTheProviderAlone(t *testing.T) {
 	}})
 	h := w.deploy(referring("1"))
 	if h.Result != runlog.ResultFailed || h.Failure == nil || strings.Contains(h.Failure.Detail, firstPassword) || !strings.Contains(h.Failure.Detail, "bad value: ") {
-		t.Errorf("%s %+v", h.Result, h.Failure)
+		t.Errorf("got %s with %+v, want a failure that quotes the error without the password", h.Result, h.Failure)
 	}
 	check()
 	// A deletion needs none of it.
@@ -110,7 +110,7 @@ func (c cleaning) Clean(_ context.Context, req provider.Request) error {
 	return errors.New("what can't be removed is of no use to anybody")
 }
 
-func TestWhatAProviderKeepsForARepetitionIsRemovedAfterTheResult(t *testing.T) {
+func TestTheIdempotencyDataOfAProviderIsRemovedAfterTheResult(t *testing.T) {
 	w := newWorld(t)
 	c := cleaning{w.cloud, map[string]string{}}
 	w.engine.Providers = c
@@ -154,7 +154,7 @@ func (e expander) Poll(_ context.Context, req macro.Request, _ macro.Handle) (ma
 
 func (e expander) Discard(context.Context, macro.Handle) error { return nil }
 
-func TestATemplateWithMacrosIsDeployedAsTheyHaveMadeIt(t *testing.T) {
+func TestATemplateIsDeployedAsItsMacrosExpandedIt(t *testing.T) {
 	w := newWorld(t)
 	template := one("Given", topic(object{}))
 	template["Transform"] = []any{"MyMacro"}
@@ -173,7 +173,7 @@ func TestATemplateWithMacrosIsDeployedAsTheyHaveMadeIt(t *testing.T) {
 	delete(w.machines, m.name)
 }
 
-func TestWhatCannotBeReadForATemplateIsRefused(t *testing.T) {
+func TestATemplateWithUnreadableInputsIsRefused(t *testing.T) {
 	ssm := one("A", topic(object{"DisplayName": ref("P")}))
 	ssm["Parameters"] = object{"P": object{"Type": "AWS::SSM::Parameter::Value<String>", "Default": "/name"}}
 	w := newWorld(t)
@@ -229,8 +229,8 @@ func TestAStackReadsTheOutputsOfOnesThatAreDeployedWithIt(t *testing.T) {
 	}
 }
 
-// TestAHalfMadeUpdateIsTakenBackFromTheSecretsThatItWasSent: the provider is told in clear what the resource may have.
-func TestAHalfMadeUpdateIsTakenBackFromTheSecretsThatItWasSent(t *testing.T) {
+// TestAPartialUpdateIsRolledBackFromTheSecretsThatItWasSent: the provider is told in clear what the resource may have.
+func TestAPartialUpdateIsRolledBackFromTheSecretsThatItWasSent(t *testing.T) {
 	for _, next := range []string{firstPassword, secondPassword} {
 		w := secretWorld(t)
 		at := func(version string) object {
@@ -252,7 +252,7 @@ func TestAHalfMadeUpdateIsTakenBackFromTheSecretsThatItWasSent(t *testing.T) {
 	}
 }
 
-func TestACreateInFlightOutwaitsASecretThatCannotBeRead(t *testing.T) {
+func TestACreateInFlightWaitsOutASecretThatCannotBeRead(t *testing.T) {
 	w := newWorld(t)
 	source := &secrets{values: map[string]string{"db": firstPassword}}
 	w.engine.Secrets = source

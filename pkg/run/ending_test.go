@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-func TestARefusedRunTellsItsFirstProblem(t *testing.T) {
+func TestARefusedRunReportsItsFirstProblem(t *testing.T) {
 	w := newWorld(t)
 	h := w.deploy(resources(object{"C": object{"Type": "AWS::Nowhere::Thing", "Properties": object{}}}))
 	if h.Result != runlog.ResultFailed || h.Failure == nil || h.Failure.Summary != h.Diagnostics[0].Summary {
@@ -29,8 +29,8 @@ func closing(t *testing.T) (*world, *machine) {
 	return w, m
 }
 
-// TestOfTwoThatEndARunTheSecondTakesTheWordOfTheFirst: nothing is tried again, because the end is decided.
-func TestOfTwoThatEndARunTheSecondTakesTheWordOfTheFirst(t *testing.T) {
+// TestTheSecondProcessToEndARunKeepsTheFirstResult: nothing is tried again, because the end is decided.
+func TestTheSecondProcessToEndARunKeepsTheFirstResult(t *testing.T) {
 	w, m := closing(t)
 	w.faults.meanwhile("update header OPEN SUCCEEDED", func() {
 		h := w.header(m.runID)
@@ -57,7 +57,7 @@ func TestADecidedRunIsClosedThoughItsHeaderHasMoved(t *testing.T) {
 	equal(t, 0, m.tries, "closing was tried again %d times")
 }
 
-func TestTheVaultIsEmptiedByTheRunThatWasAskedForAndNotByOneOfItsStacks(t *testing.T) {
+func TestOnlyTheRootRunEmptiesTheVault(t *testing.T) {
 	w := newWorld(t)
 	w.engine.Vault = w.vault()
 	full := func(root string) bool { return len(must(w.vault().Filled(t.Context(), root))(t)) > 0 }
@@ -105,15 +105,15 @@ func TestADeploymentIsPartialWhenAStackIsAndFailedWhenAnotherFails(t *testing.T)
 	}
 }
 
-func TestWhatWasNeverBegunIsCountedAsSkipped(t *testing.T) {
+func TestUnstartedOperationsAreCountedAsSkipped(t *testing.T) {
 	w := newWorld(t)
 	w.cloud.script("create A", script{fails: fails(provider.KindInvalid)})
 	after := func(id string) object { return with(topic(object{}), object{"DependsOn": id}) }
 	w.failed(w.deploy(resources(object{"A": topic(object{}), "B": after("A"), "C": after("B")}), noRollback), did(counts{Failed: 1, Skipped: 2}))
 }
 
-// TestAStackOfNothingIsRecorded: it has been deployed, and can be listed and destroyed.
-func TestAStackOfNothingIsRecorded(t *testing.T) {
+// TestAnEmptyStackGetsAState: it has been deployed, and can be listed and destroyed.
+func TestAnEmptyStackGetsAState(t *testing.T) {
 	w := newWorld(t)
 	nothing := object{
 		"Conditions": object{"Never": object{"Fn::Equals": []any{"a", "b"}}},
@@ -139,7 +139,7 @@ func (r *reports) Deployed(_ context.Context, _ run.Request, _ string, outputs m
 	return r.fails
 }
 
-func TestOutputsAreReportedToWhoHasUploadedTheRun(t *testing.T) {
+func TestOutputsAreReportedToTheUploader(t *testing.T) {
 	template := func(label string) object {
 		return object{"Resources": object{"A": topic(object{"DisplayName": label})}, "Outputs": object{
 			"Out": object{"Value": ref("A"), "Export": object{"Name": "out"}},

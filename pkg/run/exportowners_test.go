@@ -40,7 +40,7 @@ func TestAnExportHasOneOwner(t *testing.T) {
 	w.deployStack("Owner", exporting("one", object{}))
 	h := w.deployStack("Rival", exporting("two", object{}))
 	if h.Result != runlog.ResultFailed || !told(h, "the-id is already exported by stack Owner") || w.record("Rival") != nil {
-		t.Errorf("%s %v", h.Result, h.Diagnostics)
+		t.Errorf("got %s with %v, want a failure that names the export's owner, and no state for Rival", h.Result, h.Diagnostics)
 	}
 	both := []appStack{{name: "Left", template: exporting("l", object{})}, {name: "Right", template: exporting("r", object{})}}
 	for i := range both {

@@ -57,8 +57,8 @@ func TestAnImportedStackIsNotDestroyed(t *testing.T) {
 	w.succeeded(w.destroyStacks("Producer", "Consumer"), lives(0), exported(0))
 }
 
-// TestAProducerStaysWhenItsConsumerCouldNotGo: the consumer's destroy leaves something behind.
-func TestAProducerStaysWhenItsConsumerCouldNotGo(t *testing.T) {
+// TestAProducerStaysIfItsConsumerCannotBeDestroyed: the consumer's destroy leaves something behind.
+func TestAProducerStaysIfItsConsumerCannotBeDestroyed(t *testing.T) {
 	w := imported(t)
 	w.cloud.script("delete C", script{fails: fails("AccessDenied")})
 	w.cloud.forget()
@@ -84,7 +84,7 @@ func TestAnExportThatIsImportedDoesNotVanish(t *testing.T) {
 	same(w, "counts", counts{Updated: 1, Unchanged: 1}, h.Counts)
 }
 
-func TestWhoGivesAnImportUpGoesFirstWhereverItStands(t *testing.T) {
+func TestAStackThatDropsAnImportIsDeployedFirst(t *testing.T) {
 	other := appStack{name: "Other", template: resources(object{"O": queue(object{})})}
 	from := appStack{name: "Producer", template: producer(false)}
 	to := appStack{name: "Consumer", template: resources(object{"C": queue(object{})})}
@@ -119,7 +119,7 @@ func TestOutputsFollowTheTemplate(t *testing.T) {
 	equal(t, rec.Resources["P"].PhysicalID, rec.Outputs["Id"], "Id is %v")
 }
 
-func TestTheSidecarTellsWhatTheRecordWasMadeFrom(t *testing.T) {
+func TestTheSidecarHasTheInputsOfTheState(t *testing.T) {
 	w := newWorld(t)
 	m := w.submit(order{template: object{
 		"Parameters": object{"Size": object{"Type": "Number", "Default": 3}, "Name": object{"Type": "String"}},
@@ -128,7 +128,7 @@ func TestTheSidecarTellsWhatTheRecordWasMadeFrom(t *testing.T) {
 	w.succeeded(w.finish(m))
 	c := w.sidecar()
 	if c.Next.Parameters["Name"] != "given" || c.Next.RunID != m.runID || c.Next.TemplateDigest == "" {
-		t.Errorf("%+v", c.Next)
+		t.Errorf("the sidecar has %+v, want the given parameter, the run ID and a template digest", c.Next)
 	}
 }
 
@@ -151,7 +151,7 @@ func TestAStackThatCdkdHasDeployedKeepsItsStackID(t *testing.T) {
 	}
 }
 
-func TestADamagedRecordIsRefusedAndAPassingFaultIsNot(t *testing.T) {
+func TestADamagedStateIsRefusedAndATransientFaultIsNot(t *testing.T) {
 	w := newWorld(t)
 	w.putRecord("App", `"resources":"none"`)
 	m := w.submitDeploy(before())

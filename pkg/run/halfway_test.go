@@ -28,7 +28,7 @@ func TestAnUpdateThatFailsHalfwayIsRecordedAsFarAsItHasCome(t *testing.T) {
 	same(w, "what is live", object{"DisplayName": "one", "SignatureVersion": "1"}, w.cloud.live[id].Properties)
 }
 
-func TestARunThatEndsBetweenTwoAttemptsRecordsHowFarAnUpdateHasCome(t *testing.T) {
+func TestARunThatEndsBetweenTwoAttemptsRecordsTheProgressOfAnUpdate(t *testing.T) {
 	for _, cancelled := range []bool{false, true} {
 		w, _, next := halfUpdated(t)
 		half := object{"DisplayName": "two", "SignatureVersion": "1"}
@@ -90,9 +90,9 @@ func TestAnUpdateThatFailsHalfwayIsRolledBack(t *testing.T) {
 	same(w, "what is live", object{"DisplayName": "one", "SignatureVersion": "1"}, w.cloud.live[id].Properties)
 }
 
-// TestADeletionThatIsFoldedLateDoesNotTakeOutALaterResource: somebody frees the lock of a destroy in the middle of it,
+// TestADeleteThatIsAppliedLateDoesNotRemoveANewerResource: somebody frees the lock of a destroy in the middle of it,
 // destroys the stack and deploys it again; then the first destroy is settled. What has its old name now is another one.
-func TestADeletionThatIsFoldedLateDoesNotTakeOutALaterResource(t *testing.T) {
+func TestADeleteThatIsAppliedLateDoesNotRemoveANewerResource(t *testing.T) {
 	w := newWorld(t)
 	w.cloud.script("create A", script{id: "named"})
 	w.deploy(one("A", topic(object{})))

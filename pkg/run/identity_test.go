@@ -60,7 +60,7 @@ func TestNoGeneratedNameIsUsedTwice(t *testing.T) {
 	}
 }
 
-func TestADestroyLeavesWordOfWhatItKeeps(t *testing.T) {
+func TestADestroyRecordsTheResourcesThatItRetains(t *testing.T) {
 	w := newWorld(t)
 	w.strays = true
 	w.deploy(resources(object{"Kept": with(showing("x"), object{"DeletionPolicy": "Retain"}), "Gone": showing("x")}))
@@ -70,7 +70,7 @@ func TestADestroyLeavesWordOfWhatItKeeps(t *testing.T) {
 	}
 }
 
-func TestWhatReceivesSignalsGoesWithItsStackOnly(t *testing.T) {
+func TestTheSignalReceiverIsOnlyDeletedWithItsStack(t *testing.T) {
 	w := newWorld(t)
 	w.deploy(one("A", showing("x")))
 	w.editUnderSidecar(func(rec *state.Record) { rec.SignalReceiver = "receiver" })
@@ -88,7 +88,7 @@ func TestANewStackNeedsANameThatIsLegalAndFree(t *testing.T) {
 	w.failed(w.deploy(row()), says("under the prefix theirs"), calls())
 }
 
-func TestARecordTellsOtherToolsWhatIsSecretExportedAndProtected(t *testing.T) {
+func TestTheStateMarksSecretsExportsAndProtectionForOtherTools(t *testing.T) {
 	w, s := secretWorld(t), giver(firstPassword)
 	s.template, s.protected = publishing(hidden(object{"DisplayName": withPassword()}, object{}), "plain"), true
 	w.succeeded(w.deployAll(s))
@@ -98,7 +98,7 @@ func TestARecordTellsOtherToolsWhatIsSecretExportedAndProtected(t *testing.T) {
 	equal(w, true, rec.TerminationProtection, "protected: %v")
 }
 
-func TestAnUnsettledPropertyIsUpdatedFromWhatIsLive(t *testing.T) {
+func TestAPropertyWithAnUnknownOutcomeIsUpdatedFromItsLiveValue(t *testing.T) {
 	for _, was := range []object{{"DisplayName": "half"}, {}} {
 		w := newWorld(t)
 		w.deploy(one("A", showing("x")))

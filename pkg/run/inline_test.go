@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-func TestAnEntryOfTheJournalIsAboutTheResourceThatStands(t *testing.T) {
+func TestAnOperationHasThePhysicalIDOfTheCurrentResource(t *testing.T) {
 	a, b := &state.Resource{PhysicalID: "a"}, &state.Resource{PhysicalID: "b"}
 	for _, c := range []struct {
 		before, after *state.Resource
@@ -16,7 +16,7 @@ func TestAnEntryOfTheJournalIsAboutTheResourceThatStands(t *testing.T) {
 	}{{a, b, "b"}, {a, nil, "a"}, {nil, b, "b"}, {nil, nil, ""}} {
 		var op runlog.Op
 		if err := workingstate.SetRecords(&op, c.before, c.after); err != nil || op.PhysicalID != c.id || (len(op.Before) > 0) != (c.before != nil) || (len(op.After) > 0) != (c.after != nil) {
-			t.Errorf("%+v, %v", op, err)
+			t.Errorf("got %+v, %v, want the given entries and the physical ID %q", op, err, c.id)
 		}
 	}
 }

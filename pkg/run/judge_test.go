@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-func TestAPolicyIsAskedAgainWhenValuesAreKnown(t *testing.T) {
+func TestAPolicyIsEvaluatedAgainWhenValuesAreKnown(t *testing.T) {
 	w := newWorld(t)
 	a := chain()
 	a.options = run.Options{Policies: []plan.Policy{{Name: "p"}}}
@@ -22,6 +22,6 @@ func TestAPolicyIsAskedAgainWhenValuesAreKnown(t *testing.T) {
 		return nil
 	}
 	if h := w.finish(w.submitApp(a)); h.Result != runlog.ResultFailed || w.record("One") == nil || w.record("Two") != nil {
-		t.Error(w.story(h.RunID))
+		t.Errorf("the result is %s, want a failure after One is deployed and before Two: %s", h.Result, w.story(h.RunID))
 	}
 }

@@ -22,7 +22,7 @@ func TestADeployBeginsNothingMoreOnceSomethingHasFailed(t *testing.T) {
 	same(w, "calls", []string{"create A", "create B"}, sorted(stepsOf(w)))
 }
 
-func TestADestroyGoesOnWhereItCan(t *testing.T) {
+func TestADestroyContinuesWhereItCan(t *testing.T) {
 	w := newWorld(t)
 	w.deploy(apart())
 	w.cloud.forget()
@@ -31,7 +31,7 @@ func TestADestroyGoesOnWhereItCan(t *testing.T) {
 	same(w, "calls", []string{"delete A", "delete B", "delete C"}, sorted(stepsOf(w)))
 }
 
-func TestARollbackGoesOnWhereItCan(t *testing.T) {
+func TestARollbackContinuesWhereItCan(t *testing.T) {
 	w := newWorld(t)
 	template := apart()
 	template["Resources"].(object)["Bad"] = with(topic(object{}), object{"DependsOn": []any{"A", "C"}})
@@ -40,14 +40,14 @@ func TestARollbackGoesOnWhereItCan(t *testing.T) {
 	same(w, "calls", []string{"create A", "create B", "create Bad", "create C", "delete A", "delete B", "delete C"}, sorted(stepsOf(w)))
 }
 
-func TestTheStoryOfARunStandsBesideTheRecord(t *testing.T) {
+func TestTheEventsOfARunAreStoredNextToTheState(t *testing.T) {
 	w := newWorld(t)
 	var logged strings.Builder
 	w.engine.Logger = slog.New(slog.NewTextHandler(&logged, nil))
 	h := w.deploy(apart())
 	index, _, err := w.states.LoadDeployments(t.Context(), "App", region)
 	if err != nil || len(index.Runs) != 1 || index.Runs[0].RunID != h.RunID || index.Runs[0].Result != "SUCCEEDED" {
-		t.Fatalf("%+v, %v", index, err)
+		t.Fatalf("got the index %+v, %v, want only this run, as SUCCEEDED", index, err)
 	}
 	events, err := w.states.LoadDeploymentEvents(t.Context(), "App", region, h.RunID)
 	if err != nil || len(events) != 8 || logged.Len() != 0 {
@@ -60,7 +60,7 @@ func TestTheStoryOfARunStandsBesideTheRecord(t *testing.T) {
 	}
 }
 
-func TestARunIsLookedAtAsItStandsBeforeItIsCalledDead(t *testing.T) {
+func TestARunIsReadAgainBeforeItIsDeclaredDead(t *testing.T) {
 	w := newWorld(t)
 	m := w.submitDeploy(apart())
 	m.until(m.atNext)
@@ -70,7 +70,7 @@ func TestARunIsLookedAtAsItStandsBeforeItIsCalledDead(t *testing.T) {
 	equal(t, 0, len(must(w.engine.Dead(t.Context()))(t)), "%d runs are dead")
 }
 
-func TestARunThatBeginsWhileItIsLookedAtIsNotDead(t *testing.T) {
+func TestARunThatBeginsDuringTheCheckIsNotDead(t *testing.T) {
 	w := newWorld(t)
 	m := w.submitDeploy(apart())
 	begins := w.machines

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-func TestAnOldHalfTellsWhichRunHasLeftIt(t *testing.T) {
+func TestAnOldResourceNamesTheRunThatLeftIt(t *testing.T) {
 	w := newWorld(t)
 	w.deploy(before())
 	w.cloud.script("delete Replaced", script{fails: fails(provider.KindAccessDenied)})
@@ -89,8 +89,8 @@ func TestADecisionIsRememberedWithoutMovingTheRun(t *testing.T) {
 	w.succeeded(w.finish(m))
 }
 
-// TestAnOpenIsRefusedWhereTheRunIsSettledMeanwhile: between its plan and its header.
-func TestAnOpenIsRefusedWhereTheRunIsSettledMeanwhile(t *testing.T) {
+// TestAnOpenIsRefusedWhereTheRunIsRecoveredMeanwhile: between its plan and its header.
+func TestAnOpenIsRefusedWhereTheRunIsRecoveredMeanwhile(t *testing.T) {
 	w := newWorld(t)
 	m := w.submitDeploy(after())
 	w.faults.meanwhile("update header OPEN", func() {
@@ -108,7 +108,7 @@ func TestAnOpenIsRefusedWhereTheRunIsSettledMeanwhile(t *testing.T) {
 	}
 }
 
-func TestDeploymentsAreSettledBeforeTheRunsOfTheirStacks(t *testing.T) {
+func TestDeploymentsAreRecoveredBeforeTheRunsOfTheirStacks(t *testing.T) {
 	w := newWorld(t)
 	alone := w.submitDeploy(before())
 	alone.until(alone.atNext)

@@ -7,7 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-func TestLeftoversOfOneNameAreToldApartByTheirType(t *testing.T) {
+func TestLeftoversWithOneNameAreDistinguishedByType(t *testing.T) {
 	w := newWorld(t)
 	w.cloud.script("create A", script{id: "one-name"})
 	w.deploy(one("A", topic(object{})))
@@ -34,9 +34,9 @@ func TestLeftoversOfOneNameAreToldApartByTheirType(t *testing.T) {
 	empty(t, w.pending("App"), "%v is still to be removed")
 }
 
-// TestAnOldHalfGoesBeforeItsNameIsTakenBack: a rename whose cleanup was cancelled is reverted. The old resource still has
+// TestAnOldResourceIsDeletedBeforeItsNameIsReused: a rename whose cleanup was cancelled is reverted. The old resource still has
 // the name, so it is used again, or deleted first if it does not fit.
-func TestAnOldHalfGoesBeforeItsNameIsTakenBack(t *testing.T) {
+func TestAnOldResourceIsDeletedBeforeItsNameIsReused(t *testing.T) {
 	named := func(name string) object {
 		name, fifo := strings.CutSuffix(name, " as FIFO")
 		if fifo {

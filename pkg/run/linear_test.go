@@ -10,9 +10,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// TestAWaveCostsWhatHasChanged deploys resources one after the other, and counts what grows with the stack: reads and writes of what
-// is as large as it.
-func TestAWaveCostsWhatHasChanged(t *testing.T) {
+// TestTheCostOfAWaveDependsOnlyOnItsChanges deploys resources one after the other, and counts what grows with the stack: reads and writes
+// of what is as large as it.
+func TestTheCostOfAWaveDependsOnlyOnItsChanges(t *testing.T) {
 	calls := func(length int) map[string]int {
 		w := newWorld(t)
 		chain := object{}
@@ -49,8 +49,8 @@ func TestAWaveCostsWhatHasChanged(t *testing.T) {
 	}
 }
 
-// TestWhatAFailedAttemptLeavesIsRecordedBeforeTheNext: the journal tells of the last attempt only. The run dies at every point.
-func TestWhatAFailedAttemptLeavesIsRecordedBeforeTheNext(t *testing.T) {
+// TestTheRemnantOfAFailedAttemptIsRecordedBeforeTheNextAttempt: the run log only has the last attempt. The run dies at every point.
+func TestTheRemnantOfAFailedAttemptIsRecordedBeforeTheNextAttempt(t *testing.T) {
 	for at := 0; ; at++ {
 		w := newWorld(t)
 		w.engine.Unsaved = 100
@@ -72,7 +72,7 @@ func TestWhatAFailedAttemptLeavesIsRecordedBeforeTheNext(t *testing.T) {
 	}
 }
 
-func TestWhatIsWrittenOfARecordIsAFewTimesItsSize(t *testing.T) {
+func TestTheWritesOfAStateTotalAFewTimesItsSize(t *testing.T) {
 	w := newWorld(t)
 	key, written := w.states.StateKey("App", region), 0
 	w.engine.States.Objects = intercept.Objects(func(c intercept.Call, do func(objectstore.Store) error) error {

@@ -105,7 +105,7 @@ func (m *machine) ticket() string {
 	return ""
 }
 
-func TestARunDoesNotOvertakeThoseWhoWait(t *testing.T) {
+func TestARunDoesNotOvertakeWaitingRuns(t *testing.T) {
 	w := newWorld(t)
 	first := working(w)
 	second := w.submitDeploy(line(), waits(600)).waitIn()
@@ -113,14 +113,14 @@ func TestARunDoesNotOvertakeThoseWhoWait(t *testing.T) {
 	// The lock is free, and the second has not looked again.
 	refused := w.finishOnly(w.submitDeploy(line()))
 	if refused.Result != runlog.ResultFailed || !strings.Contains(refused.Failure.Detail, "1 run is waiting for its lock") {
-		t.Errorf("%s %+v", refused.Result, refused.Failure)
+		t.Errorf("got %s with %+v, want a failure that mentions the waiting run", refused.Result, refused.Failure)
 	}
 	third := w.submitDeploy(line(), waits(600)).waitIn()
 	if got := w.events(third.runID, runlog.WaitingForLock); len(got) != 1 || got[0].Message != "place 2 in the line" {
 		t.Errorf("told: %+v", got)
 	}
 	if h := w.finish(third); h.Result != runlog.ResultSucceeded || w.header(second.runID).Result != runlog.ResultSucceeded {
-		t.Errorf("%s, %s", w.header(second.runID).Result, h.Result)
+		t.Errorf("the waiting runs ended as %s and %s, want both to succeed", w.header(second.runID).Result, h.Result)
 	}
 }
 
@@ -137,7 +137,7 @@ func TestAForeignHolderIsWaitedForToo(t *testing.T) {
 	equal(t, 1, len(w.events(m.runID, runlog.WaitingForLock)), "told %d times")
 }
 
-func TestTheTimeToWaitEnds(t *testing.T) {
+func TestTheWaitForALockTimesOut(t *testing.T) {
 	w := newWorld(t)
 	first := working(w)
 	begun := w.clk.Now()
@@ -169,7 +169,7 @@ func TestARunThatWaitsIsCancelled(t *testing.T) {
 	w.finish(first)
 }
 
-func TestARunThatDiesInTheLineIsSettled(t *testing.T) {
+func TestARunThatDiesInTheLockQueueIsRecovered(t *testing.T) {
 	w := newWorld(t)
 	first := working(w)
 	m := w.submitDeploy(line(), waits(600)).waitIn()
@@ -200,9 +200,9 @@ func TestStacksOfADeploymentWaitForTheirLocks(t *testing.T) {
 // answered: the planner has answered for the first time.
 func (m *machine) answered() bool { return len(m.steps) > 0 }
 
-// TestABrokenCallInTheLine breaks every store call of two runs that wait, one after the other, in turn: both always get
+// TestABrokenCallInTheLockQueue breaks every store call of two runs that wait, one after the other, in turn: both always get
 // the lock, one after the other, and nothing is left.
-func TestABrokenCallInTheLine(t *testing.T) {
+func TestABrokenCallInTheLockQueue(t *testing.T) {
 	serve := func(t *testing.T, b breakage) (w *world, second, third *machine) {
 		w = newWorld(t)
 		first := working(w)

@@ -204,7 +204,7 @@ func TestMacrosThatFailAreNotRunAgainByTheSameDeployment(t *testing.T) {
 	empty(t, mw.cloud.calls, "something was deployed: %+v")
 }
 
-func TestAnUnansweredServiceIsAskedUntilTheTimeIsOver(t *testing.T) {
+func TestAnUnresponsiveServiceIsRetriedUntilTheTimeout(t *testing.T) {
 	mw := newMacroWorld(t)
 	mw.service.Around = func(context.Context, string, func() error) error { return errors.New("no route to host") }
 	began := mw.clk.Now()
@@ -214,7 +214,7 @@ func TestAnUnansweredServiceIsAskedUntilTheTimeIsOver(t *testing.T) {
 	}
 }
 
-func TestARejectionByEarlyValidationIsTriedAgainUnderAnotherName(t *testing.T) {
+func TestARejectionByEarlyValidationIsRetriedUnderAnotherName(t *testing.T) {
 	mw := newMacroWorld(t)
 	mw.service.Macro = func(in *cloudformation.CreateChangeSetInput, n int) (string, string) {
 		if n < 3 {
@@ -350,7 +350,7 @@ func others(k int, name string) bool {
 	return k%sampled != 0 && !ofMacros
 }
 
-func TestAStackThatCanNotBeDeletedIsAWarningAndKeepsNoRunFromClosing(t *testing.T) {
+func TestAStackThatCannotBeDeletedIsAWarningAndKeepsNoRunFromClosing(t *testing.T) {
 	mw := newMacroWorld(t)
 	mw.service.Around = func(_ context.Context, call string, do func() error) error {
 		if call == "delete stack" {

@@ -50,7 +50,7 @@ func (w *world) noJournals() {
 	}
 }
 
-func TestNestedStacksCleanUpLastAndGoInsideOut(t *testing.T) {
+func TestNestedStacksCleanUpLastAndAreDeletedInnermostFirst(t *testing.T) {
 	w := newWorld(t)
 	w.succeeded(w.deployAll(w.levels("1", 0)), did(counts{Created: 7}))
 	w.succeeded(w.deployAll(w.levels("2", 0)), did(counts{Created: 1, Updated: 5, Replaced: 1, Deleted: 1}),
@@ -61,7 +61,7 @@ func TestNestedStacksCleanUpLastAndGoInsideOut(t *testing.T) {
 	same(w, "the innermost record", nil, w.record("App~Kid~Kid"))
 }
 
-func TestAFailureAtAnyDepthIsTakenBackAtAllOfThem(t *testing.T) {
+func TestAFailureAtAnyDepthIsRolledBackAtAllOfThem(t *testing.T) {
 	for bad := 1; bad <= 3; bad++ {
 		w := newWorld(t, "depth ", bad)
 		w.failed(w.deployAll(w.levels("1", bad)), lives(0), unrecorded)
@@ -80,7 +80,7 @@ func TestAFailureAtAnyDepthIsTakenBackAtAllOfThem(t *testing.T) {
 	}
 }
 
-func TestANestedStackThatCanNotGoKeepsThoseAroundIt(t *testing.T) {
+func TestANestedStackThatCannotBeDeletedKeepsItsParents(t *testing.T) {
 	w := newWorld(t)
 	w.succeeded(w.deployAll(w.levels("1", 0)))
 	w.cloud.script("delete T", script{fails: fails(provider.KindInvalid)})
@@ -100,7 +100,7 @@ func TestANameDoesNotMoveIntoANestedStack(t *testing.T) {
 	w.succeeded(w.deployAll(s), calls("create Moved", "delete T"))
 }
 
-func TestARollbackReachesANestedStackWhoseResourceTellsNothing(t *testing.T) {
+func TestARollbackReachesANestedStackWhoseResourceReportsNothing(t *testing.T) {
 	w := secretWorld(t)
 	// It is passed a secret, and changes because an SSM parameter has.
 	inner := kid(text, resources(object{"T": showing(ref("Read"))}))

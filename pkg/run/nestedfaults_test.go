@@ -25,7 +25,7 @@ func (w *world) rollBackApp() runlog.Header {
 	return w.finish(w.submitApp(app{command: runlog.CommandRollback, stacks: []appStack{{name: "App"}}}))
 }
 
-func TestABrokenWriteAboutANestedStackIsMadeAgain(t *testing.T) {
+func TestABrokenWriteAboutANestedStackIsRetried(t *testing.T) {
 	w, m := changingLevels(t)
 	want := w.finish(m).Counts
 	others := func(k int, name string) bool {
@@ -41,7 +41,7 @@ func TestABrokenWriteAboutANestedStackIsMadeAgain(t *testing.T) {
 	})
 }
 
-func TestNestedStacksThatHaveDiedTogetherAreSettledAndTakenBack(t *testing.T) {
+func TestNestedStacksThatHaveDiedTogetherAreRecoveredAndRolledBack(t *testing.T) {
 	for _, last := range []string{"create R", "update Reader2", "update Reader1"} {
 		w, m := changingLevels(t, last)
 		first := w.asLevelsAre()
@@ -81,7 +81,7 @@ func TestANestedStackWhoseStartWasLostIsStartedAgain(t *testing.T) {
 	equal(t, 2, starts, "it was started %d times")
 }
 
-func TestWhatIsTakenBackInANestedStackKeepsItsSecret(t *testing.T) {
+func TestARollbackInANestedStackKeepsItsSecret(t *testing.T) {
 	w := secretWorld(t)
 	version := func(key string, r object) appStack {
 		s := appStack{name: "App", values: password(firstPassword)}
@@ -110,7 +110,7 @@ func TestTheCleanupOfANestedStackKeepsItsPlaceAmongOthers(t *testing.T) {
 		calls("create Base2", "create Inner2", "create User2", "delete User1", "delete User1", "delete Inner1", "delete Base1"))
 }
 
-func TestNestedStacksSideBySideAreEachTakenBackWithWhatTheyPublish(t *testing.T) {
+func TestNestedStacksSideBySideAreEachRolledBackWithWhatTheyPublish(t *testing.T) {
 	w, from := newWorld(t), appStack{name: "Giver", template: publishing(row(), "v")}
 	version := func(v string, r object) app {
 		s := taker(r)
@@ -137,7 +137,7 @@ func TestNestedStacksSideBySideAreEachTakenBackWithWhatTheyPublish(t *testing.T)
 	w.noJournals()
 }
 
-func TestWhatHoldsDataDoesNotMoveIntoANestedStack(t *testing.T) {
+func TestAStatefulResourceDoesNotMoveIntoANestedStack(t *testing.T) {
 	w, r := newWorld(t), object{}
 	bucket := object{"Type": "AWS::S3::Bucket"}
 	w.succeeded(w.deployAll(taker(object{"Data": bucket})))

@@ -89,19 +89,19 @@ func TestNestedStacksArePlannedWithWhatTheirParentPasses(t *testing.T) {
 			h, views := planRecursively(w, resources(object{"Kid": nestedIn(c.parameters), "Late": topic(object{})}), nested)
 			if c.refused != "" {
 				if h.Result != runlog.ResultFailed || !strings.Contains(w.story(h.RunID)+nextSteps(h), c.refused) {
-					t.Errorf("%s: %s", h.Result, w.story(h.RunID))
+					t.Errorf("got %s with the events %s, want a failure that says %q", h.Result, w.story(h.RunID), c.refused)
 				}
 				return
 			}
 			v, ok := views[kidName]
 			if !ok || v.Nested == nil || v.Nested.Parent != "App" || v.Nested.LogicalID != "Kid" || v.Nested.Gone {
-				t.Fatalf("%+v: %s", v, w.story(h.RunID))
+				t.Fatalf("got the plan %+v, want that of the nested stack Kid, which stays in App: %s", v, w.story(h.RunID))
 			}
 			if len(v.Changes) != c.created || c.undecided == "" != (v.Nested.Undecided == "") || !strings.Contains(v.Nested.Undecided, c.undecided) {
 				t.Errorf("%d changes, %+v", len(v.Changes), v.Nested)
 			}
 			if c.undecided != "" && !told(h, "can't be compared") {
-				t.Errorf("%v", h.Diagnostics)
+				t.Errorf("got the diagnostics %v, want one that says that the stack can't be compared", h.Diagnostics)
 			}
 			if len(w.cloud.calls) != 0 {
 				t.Errorf("calls %v", stepsOf(w))
@@ -128,7 +128,7 @@ func TestStacksInNestedStacksArePlannedToo(t *testing.T) {
 	kidName := state.NestedStackName("App", "Kid")
 	v, ok := views[state.NestedStackName(kidName, "Leaf")]
 	if len(views) != 3 || !ok || v.Nested.Parent != kidName || v.Nested.LogicalID != "Leaf" || len(v.Changes) != 1 || v.Changes[0].LogicalID != "T" {
-		t.Errorf("%+v", views)
+		t.Errorf("got the plans %+v, want three, with one change of T in Leaf", views)
 	}
 }
 
@@ -140,11 +140,11 @@ func TestASecretIsNotPassedToANestedStack(t *testing.T) {
 	template["Parameters"].(object)["Q"] = text
 	_, views := planRecursively(w, parent, map[string]run.NestedTemplate{"Kid": {TemplateKey: w.store(template)}})
 	if v := views[state.NestedStackName("App", "Kid")]; v.Nested == nil || !strings.Contains(v.Nested.Undecided, "the condition C needs the parameter P") {
-		t.Errorf("%+v", v)
+		t.Errorf("got the plan %+v, want it to be undecided because the condition C needs the parameter P", v)
 	}
 }
 
-func TestANestedStackThatGoesIsPlannedAsADestroy(t *testing.T) {
+func TestARemovedNestedStackIsPlannedAsADestroy(t *testing.T) {
 	kidName := state.NestedStackName("App", "Kid")
 	leafName := state.NestedStackName(kidName, "Leaf")
 	for _, retained := range []bool{false, true} {
@@ -169,11 +169,11 @@ func TestANestedStackThatGoesIsPlannedAsADestroy(t *testing.T) {
 		for _, name := range []string{kidName, leafName} {
 			v := views[name]
 			if v.Nested == nil || !v.Nested.Gone {
-				t.Fatalf("%s: %+v: %s", name, v, w.story(h.RunID))
+				t.Fatalf("%s: got the plan %+v, want that of a removed nested stack: %s", name, v, w.story(h.RunID))
 			}
 			for _, c := range v.Changes {
 				if c.Action != diff.ActionDelete {
-					t.Errorf("%+v", c)
+					t.Errorf("got the change %+v, want a delete", c)
 				}
 				got[c.LogicalID] = c.Retain
 			}

@@ -26,7 +26,7 @@ func pair() object {
 	return resources(object{"New": topic(object{}), "Reader": queue(object{"KmsMasterKeyId": ref("New")})})
 }
 
-func TestWhatRefersToSomethingNewIsTriedAgain(t *testing.T) {
+func TestAnOperationThatRefersToANewResourceIsRetried(t *testing.T) {
 	for name, fails := range map[string]func(int) *provider.Error{
 		"a VPC that EC2 does not know yet":     refuses(4, provider.KindNotFound, "InvalidVpcID.NotFound", "The vpc ID 'vpc-1' does not exist"),
 		"a user that IAM does not know yet":    refuses(4, provider.KindNotFound, "NoSuchEntity", "The user with name u cannot be found."),
@@ -45,14 +45,14 @@ func TestWhatRefersToSomethingNewIsTriedAgain(t *testing.T) {
 	}
 }
 
-func TestARefusalThatCanNotComeFromWhatIsNewIsFinalAtOnce(t *testing.T) {
+func TestAnErrorThatEventualConsistencyCannotCauseIsFinal(t *testing.T) {
 	w := newWorld(t)
 	w.cloud.script("create Reader", script{fails: refuses(never, provider.KindInvalid, "InvalidAttributeValue", "Value 50000 for parameter VisibilityTimeout is invalid. Reason: Must be between 0 and 43200.")})
 	w.failed(w.deploy(pair()))
 	equal(t, 1, len(w.cloud.steps("create Reader")), "it was tried %d times")
 }
 
-func TestARefusalIsFinalWhereNothingIsNew(t *testing.T) {
+func TestAnErrorIsFinalIfNoDependencyIsNew(t *testing.T) {
 	w := newWorld(t)
 	w.deploy(resources(object{"New": topic(object{})}))
 	w.clk.Advance(time.Hour)
@@ -65,7 +65,7 @@ func TestARefusalIsFinalWhereNothingIsNew(t *testing.T) {
 }
 
 // A process that dies does not start the wait again: it depends on when the new resource was written.
-func TestTheWaitForWhatIsNewEndsThoughProcessesDie(t *testing.T) {
+func TestTheWaitForEventualConsistencyEndsDespiteCrashes(t *testing.T) {
 	for name, dies := range map[string]bool{"all live": false, "every second one dies": true} {
 		w := newWorld(t)
 		w.cloud.script("create Reader", script{fails: refuses(never, provider.KindAccessDenied, "AccessDenied", "Access denied")})

@@ -208,7 +208,7 @@ func TestThePlanMissesAKeptValueBesideAnotherThatChanges(t *testing.T) {
 	}
 }
 
-func TestAConditionGoesByAKeptValueAsLongAsItsBasisStays(t *testing.T) {
+func TestAConditionKeepsItsResultWhileItsInputsAreUnchanged(t *testing.T) {
 	conditional := func(compared string) object {
 		t := hidden(object{"DisplayName": "a"}, object{"DisplayName": "b"})
 		t["Conditions"] = object{
@@ -276,7 +276,7 @@ func TestANoEchoParameterNeedsAVault(t *testing.T) {
 	w.failed(h, says("no run vault"))
 }
 
-func TestValuesAreDividedIntoThoseThatMayBeStored(t *testing.T) {
+func TestParametersAreSplitIntoPlainAndSecretValues(t *testing.T) {
 	plain, secrets, err := run.DivideParameters(encoded(hidden(object{}, object{})), map[string]string{"Size": "s", "Password": "p", "Unknown": "u"})
 	if err != nil || !maps.Equal(plain, map[string]string{"Size": "s"}) || !maps.Equal(secrets, map[string]string{"Password": "p", "Unknown": "u"}) {
 		t.Errorf("plain %v, secret %v, %v", plain, secrets, err)
@@ -289,7 +289,7 @@ func TestValuesAreDividedIntoThoseThatMayBeStored(t *testing.T) {
 	}
 }
 
-func TestAKeptValueStandsBesideOneThatIsGiven(t *testing.T) {
+func TestAKeptValueCanBeCombinedWithAGivenOne(t *testing.T) {
 	w := secretWorld(t)
 	template := hidden(object{"DisplayName": withPassword()}, object{"DisplayName": ref("Other")})
 	template["Parameters"].(object)["Other"] = object{"Type": "String", "NoEcho": true}
@@ -315,7 +315,7 @@ func TestAConditionIsNotGuessedWhereItsOutcomeIsNotReadable(t *testing.T) {
 	w.deployWith(template, password(firstPassword))
 	w.editSidecar(func(c *state.Sidecar) {
 		if len(c.Next.Extra) != 1 {
-			t.Fatalf("%+v", c.Next)
+			t.Fatalf("the sidecar has %+v, want one extra field", c.Next)
 		}
 		for name := range c.Next.Extra {
 			c.Next.Extra[name] = json.RawMessage(`"damaged"`)

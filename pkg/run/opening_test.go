@@ -44,7 +44,7 @@ func TestOfTwoOpensOneIsEnough(t *testing.T) {
 				t.Errorf("it answers %+v, %v", m.steps, m.failed)
 			}
 			if h := w.finish(m); h.Result != c.result {
-				t.Errorf("%s: %s", h.Result, w.story(h.RunID))
+				t.Errorf("got %s with the events %s, want %s", h.Result, w.story(h.RunID), c.result)
 			}
 		})
 	}
@@ -60,7 +60,7 @@ func TestAnOpenThatIsRepeatedRenewsItsLock(t *testing.T) {
 	m.step()
 	lock, err := w.states.ReadLock(t.Context(), "App", region)
 	if err != nil || len(m.steps) != 1 {
-		t.Fatalf("%+v, %v", m.steps, err)
+		t.Fatalf("got the steps %+v and the error %v, want one step", m.steps, err)
 	}
 	if left := time.UnixMilli(lock.ExpiresAt).Sub(w.clk.Now()); left < state.LockTTL*9/10 {
 		t.Errorf("the lock ends in %s", left)
@@ -87,7 +87,7 @@ func TestADeploymentThatIsRefusedLateClosesTheRunsThatItHasMade(t *testing.T) {
 	}
 }
 
-func TestALoopIsDeployedWrittenOut(t *testing.T) {
+func TestALoopIsDeployedExpanded(t *testing.T) {
 	w := newWorld(t)
 	template := object{
 		"Transform":  "AWS::LanguageExtensions",
@@ -104,7 +104,7 @@ func TestALoopIsDeployedWrittenOut(t *testing.T) {
 	w.failed(w.deploy(template), says("Nothing"), calls())
 }
 
-func TestATemplateThatIsWrittenOutIsStoredOnce(t *testing.T) {
+func TestAnExpandedTemplateIsStoredOnce(t *testing.T) {
 	w := newWorld(t)
 	template := object{
 		"Transform": "AWS::LanguageExtensions",
@@ -120,7 +120,7 @@ func TestATemplateThatIsWrittenOutIsStoredOnce(t *testing.T) {
 	}
 }
 
-func TestAFirstDeployThatIsTakenBackIsForgottenAtTheNextTryToo(t *testing.T) {
+func TestAFirstDeployThatIsRolledBackIsForgottenAtTheNextTryToo(t *testing.T) {
 	w := newWorld(t)
 	w.deploy(resources(object{"A": topic(object{}), "Bad": with(topic(object{}), object{"DependsOn": "A"})}), noRollback)
 	w.faults.on = "delete " + w.states.StateKey("App", region)

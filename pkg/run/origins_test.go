@@ -50,7 +50,7 @@ func TestEveryEventOfAResourceSaysWhereItComesFrom(t *testing.T) {
 	}
 }
 
-func TestTheLogNamesWhatChangesAndGoesAndOnlyThePlanHasValues(t *testing.T) {
+func TestTheLogNamesUpdatesAndDeletesAndOnlyThePlanHasValues(t *testing.T) {
 	w := newWorld(t)
 	w.deploy(resources(object{"Stays": topic(object{"DisplayName": "before"}), "Goes": madeAt("App/Goes", topic(object{}))}))
 	h := w.deploy(resources(object{"Stays": topic(object{"DisplayName": "afterwards"})}))

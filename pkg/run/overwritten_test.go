@@ -18,7 +18,7 @@ func TestARunThatHasLostItsLockIsNoticedByWhatItOverwrites(t *testing.T) {
 		w.strays = true // New, whose record is lost
 		h := w.deploy(resources(object{"Old": topic(object{}), "New": topic(object{})}))
 		if told(h, said) {
-			t.Fatal(h.Diagnostics)
+			t.Fatalf("got the diagnostics %v, want none that says %q", h.Diagnostics, said)
 		}
 		lost := w.record("App").Resources["New"].PhysicalID
 		w.clk.Advance(time.Minute)

@@ -165,7 +165,7 @@ func assumed(service string) object {
 	}}}
 }
 
-func TestANewRoleIsWaitedForDenselyAndLong(t *testing.T) {
+func TestAnOperationOnANewRoleIsRetriedOftenAndForLong(t *testing.T) {
 	w := newWorld(t)
 	ready := w.clk.Now().Add(100 * time.Second)
 	w.cloud.script("create F", script{fails: func(attempt int) *provider.Error {
@@ -218,7 +218,7 @@ func TestANewPolicyOfAnOldRoleIsWaitedFor(t *testing.T) {
 	w.succeeded(w.finish(m))
 }
 
-func TestADeletionGoesAheadOnceAnotherHasEnded(t *testing.T) {
+func TestADeleteIsRetriedEarlyOnceAnotherHasEnded(t *testing.T) {
 	w := newWorld(t)
 	w.deploy(resources(object{"A": topic(object{}), "Slow": topic(object{})}))
 	gone := false

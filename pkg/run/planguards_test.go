@@ -21,7 +21,7 @@ func bucket(properties object) object {
 
 func unforced(o *run.Options) { o.ForceStatefulRecreation = false }
 
-func TestDataIsNotLostByAReplacementUnlessThatIsMeant(t *testing.T) {
+func TestReplacingAStatefulResourceNeedsConsent(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		next object
@@ -52,11 +52,11 @@ func TestDataIsNotLostByAReplacementUnlessThatIsMeant(t *testing.T) {
 		stacks: []appStack{{name: "App", template: one("B", bucket(object{"BucketName": "two"}))}},
 	}))
 	if h.Result != runlog.ResultSucceeded || len(h.Diagnostics) != 1 || h.Diagnostics[0].Severity != diag.Warning || !told(h, "BucketName") {
-		t.Errorf("%s %v", h.Result, h.Diagnostics)
+		t.Errorf("got %s with %v, want success with one warning about BucketName", h.Result, h.Diagnostics)
 	}
 }
 
-func TestAPlanThatIsOnlyLookedAtIsMadeFromADamagedRecordTooIfItCanBeReadAtAll(t *testing.T) {
+func TestAReadOnlyPlanAcceptsADamagedButReadableState(t *testing.T) {
 	for body, planned := range map[string]bool{
 		`{"version":8,"stackName":"App","region":"` + region + `","resources":"none"}`: true,
 		`no JSON`: false,
@@ -108,7 +108,7 @@ func TestWhichSubmissionsDeploy(t *testing.T) {
 	}
 }
 
-func TestAnAssetOfAnUploadNeedsSomebodyWhoReadsUploads(t *testing.T) {
+func TestAnUploadedAssetNeedsAnUploadReader(t *testing.T) {
 	w := newWorld(t)
 	m := w.submitApp(chain())
 	req := w.request(m.runID)
@@ -118,7 +118,7 @@ func TestAnAssetOfAnUploadNeedsSomebodyWhoReadsUploads(t *testing.T) {
 	equal(t, 0, w.published["code"], "it was published %d times")
 }
 
-func TestAnOldHalfThatNobodyCanReadIsTakenToExistWhereNobodyCanHaveDeletedIt(t *testing.T) {
+func TestAnUnreadableOldResourceIsAssumedToExistIfNothingCouldHaveDeletedIt(t *testing.T) {
 	for name, c := range map[string]struct {
 		policy   object
 		lose     bool // the list of what waits for its cleanup is lost
@@ -161,7 +161,7 @@ func (r *planReports) Planned(_ context.Context, _ run.Request, views []plan.Sta
 	return nil
 }
 
-func TestAPlanIsReportedToWhoHasUploadedIt(t *testing.T) {
+func TestAPlanIsReportedToTheUploader(t *testing.T) {
 	for _, from := range []string{"", "uploads/me/submissions/x.json"} {
 		w := newWorld(t)
 		told := &planReports{}
@@ -178,7 +178,7 @@ func TestAPlanIsReportedToWhoHasUploadedIt(t *testing.T) {
 	}
 }
 
-func TestARunThatHasWaitedIsToldHowToGoOnWithoutThePlanThatWasShown(t *testing.T) {
+func TestARunThatWaitedExplainsHowToContinueWithoutTheShownPlan(t *testing.T) {
 	for _, wait := range []int{0, 60} {
 		w := newWorld(t)
 		planned := w.submitApp(app{command: runlog.CommandPlan, of: runlog.CommandDeploy, stacks: []appStack{{name: "App", template: before()}}})
@@ -201,7 +201,7 @@ func TestAPlanRunWritesNothing(t *testing.T) {
 	m := w.submitApp(a)
 	w.succeeded(w.finish(m), calls())
 	if views := must(w.engine.PlanViews(t.Context(), m.runID))(t); len(views) != 3 || len(views[0].Changes) != 1 {
-		t.Errorf("%+v", views)
+		t.Errorf("got the plans %+v, want three, with one change in the first", views)
 	}
 	equal(t, 0, len(w.objects.Bodies("cdkd/")), "it has written %d objects")
 }
@@ -222,7 +222,7 @@ func TestADeployIsBoundToThePlanThatWasShown(t *testing.T) {
 			}})
 			h := w.finish(m)
 			if meanwhile != (h.Result == runlog.ResultFailed) {
-				t.Errorf("%s: %s", h.Result, w.story(m.runID))
+				t.Errorf("got %s with the events %s, want failed = %t", h.Result, w.story(m.runID), meanwhile)
 			}
 		})
 	}

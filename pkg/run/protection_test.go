@@ -32,9 +32,9 @@ func TestOnlyADeployTurnsProtectionOff(t *testing.T) {
 	w.succeeded(guarded(w, runlog.CommandDestroy, true, run.Options{}))
 }
 
-// TestWhoKnowsOfProtection: a record from before it was kept leaves it to the app, and what an old cdkd has dropped from the
+// TestWhereTerminationProtectionIsReadFrom: a record from before it was kept leaves it to the app, and what an old cdkd has dropped from the
 // record still counts.
-func TestWhoKnowsOfProtection(t *testing.T) {
+func TestWhereTerminationProtectionIsReadFrom(t *testing.T) {
 	for _, c := range []struct {
 		name              string
 		version           int

@@ -23,7 +23,7 @@ func interrupted(t *testing.T) (*world, *machine) {
 	return w, m
 }
 
-func TestSettleFencesWhatComesLate(t *testing.T) {
+func TestRecoveryRejectsLateWrites(t *testing.T) {
 	w, m := interrupted(t)
 	m.buried()
 	w.cloud.forget()
@@ -58,7 +58,7 @@ func TestALateResultIsRefusedAndTheJanitorFindsItByItsToken(t *testing.T) {
 	w.sound(m.runID)
 }
 
-func TestSettleOutwaitsALivingProvisioner(t *testing.T) {
+func TestRecoveryWaitsOutALivingProvisioner(t *testing.T) {
 	for _, alive := range []bool{true, false} {
 		t.Run(fmt.Sprintf("alive %v", alive), func(t *testing.T) {
 			w, m := interrupted(t)
@@ -75,7 +75,7 @@ func TestSettleOutwaitsALivingProvisioner(t *testing.T) {
 	}
 }
 
-func TestSettleFollowsSlowWorkToItsEnd(t *testing.T) {
+func TestRecoveryFollowsSlowWorkToItsEnd(t *testing.T) {
 	w := newWorld(t)
 	all := object{}
 	for i := range 30 {
@@ -94,7 +94,7 @@ func TestSettleFollowsSlowWorkToItsEnd(t *testing.T) {
 	eachOnce(w)
 }
 
-func TestSettleAtOnceInManyProcesses(t *testing.T) {
+func TestConcurrentRecoveryInManyProcesses(t *testing.T) {
 	for _, s := range stages() {
 		t.Run(s.name, func(t *testing.T) {
 			for after := range 12 {
@@ -135,8 +135,8 @@ func TestSettleAtOnceInManyProcesses(t *testing.T) {
 	}
 }
 
-// TestSettleBesideTheLiveRun: the janitor was called although the run lives, at any moment of it.
-func TestSettleBesideTheLiveRun(t *testing.T) {
+// TestRecoveryWhileTheRunIsAlive: the janitor was called although the run lives, at any moment of it.
+func TestRecoveryWhileTheRunIsAlive(t *testing.T) {
 	for _, s := range stages() {
 		t.Run(s.name, func(t *testing.T) {
 			for after := 0; after < 40; after += stride() {
@@ -150,7 +150,7 @@ func TestSettleBesideTheLiveRun(t *testing.T) {
 	}
 }
 
-func TestASettledDeployLeavesAJournal(t *testing.T) {
+func TestARecoveredDeployLeavesAJournal(t *testing.T) {
 	w, m := stages()[1].world(t)
 	m.until(m.atItem("Reader"))
 	w.deadHolders["process-1"] = true
@@ -158,7 +158,7 @@ func TestASettledDeployLeavesAJournal(t *testing.T) {
 	w.failed(w.header(m.runID), journaled(state.ReasonInterrupted, 3), awaits(1)) // the old half of Replaced
 	seg := w.journal().Segments[0]
 	if seg.RunID != m.runID || seg.InitialDeploy || seg.FailedOperations != nil {
-		t.Errorf("%+v", seg)
+		t.Errorf("got the segment %+v, want one of this run that is not a first deploy and has no failed operations", seg)
 	}
 	got := map[string]string{}
 	for _, op := range seg.Operations {
@@ -167,7 +167,7 @@ func TestASettledDeployLeavesAJournal(t *testing.T) {
 	same(w, "operations", map[string]string{"Changed": "UPDATE", "New": "CREATE", "Replaced": "UPDATE"}, got)
 }
 
-func TestARunThatNeverBeganIsSettled(t *testing.T) {
+func TestARunThatNeverBeganIsRecovered(t *testing.T) {
 	w := newWorld(t)
 	m := w.submitDeploy(before())
 	m.stop()
@@ -179,8 +179,8 @@ func TestARunThatNeverBeganIsSettled(t *testing.T) {
 	w.sound(m.runID)
 }
 
-// TestSettleWhileTheRunOpens: Open holds the lock and plans when its run is settled and closed.
-func TestSettleWhileTheRunOpens(t *testing.T) {
+// TestRecoveryWhileTheRunOpens: Open holds the lock and plans when its run is settled and closed.
+func TestRecoveryWhileTheRunOpens(t *testing.T) {
 	for _, at := range []string{"put cdkd/App/eu-west-1/lock.json", "set head", "plan.json", "update header OPEN"} {
 		w := newWorld(t, at)
 		m := w.submitDeploy(before())
@@ -197,7 +197,7 @@ func TestALiveRunKeepsOthersOut(t *testing.T) {
 	w.succeeded(w.finish(m))
 }
 
-func TestARunWaitsForItsPredecessorToBeSettled(t *testing.T) {
+func TestARunWaitsForItsPredecessorToBeRecovered(t *testing.T) {
 	w, m := interrupted(t)
 	m.diesIn("Changed", runlog.OpSucceeded)
 	m.stop() // its provisioner may still be at work for the time of its lease
@@ -232,7 +232,7 @@ func TestALostLockStopsTheRun(t *testing.T) {
 	equal(t, "golden@vm:1", must(w.states.ReadLock(t.Context(), "App", region))(t).Owner, "the new holder's lock is that of %s")
 }
 
-func TestASettledRollbackKeepsWhatItHasNotUndone(t *testing.T) {
+func TestARecoveredRollbackKeepsWhatItHasNotReverted(t *testing.T) {
 	w, m := stages()[2].world(t)
 	m.until(m.atItem("Replaced.undo"))
 	w.deadHolders["process-1"] = true
@@ -241,7 +241,7 @@ func TestASettledRollbackKeepsWhatItHasNotUndone(t *testing.T) {
 	w.succeeded(w.deploy(after()))
 }
 
-func TestSettleRecoversAnUndo(t *testing.T) {
+func TestARollbackOperationIsRecovered(t *testing.T) {
 	w := newWorld(t)
 	w.deploy(before())
 	w.cloud.script("update Reader", script{fails: failsFirst()})
@@ -256,9 +256,9 @@ func TestSettleRecoversAnUndo(t *testing.T) {
 	equal(t, 1, w.cloud.effects()["delete Replaced"], "the new half was deleted under %d tokens")
 }
 
-// TestAProcessSettlesNothingThatItIsStillWorkingOn: an execution is stopped, and what it had begun goes on in the process that
+// TestAProcessRecoversNothingThatItIsStillWorkingOn: an execution is stopped, and what it had begun goes on in the process that
 // settles it. Whoever made the call again now could meet its effect after others have taken it back.
-func TestAProcessSettlesNothingThatItIsStillWorkingOn(t *testing.T) {
+func TestAProcessRecoversNothingThatItIsStillWorkingOn(t *testing.T) {
 	w := newWorld(t)
 	m := w.submitDeploy(resources(object{"A": topic(object{})}))
 	m.until(m.atItem("A"))

@@ -16,7 +16,7 @@ func recreate(via provider.Route, ids ...string) func(*run.Options) {
 	}
 }
 
-func TestAResourceIsMadeAgainByAnotherLayer(t *testing.T) {
+func TestAResourceIsRecreatedByAnotherProvider(t *testing.T) {
 	w := newWorld(t)
 	template := resources(object{"A": topic(object{}), "B": queue(object{"KmsMasterKeyId": ref("A")}), "C": topic(object{})})
 	w.deploy(template)
@@ -33,7 +33,7 @@ func TestAResourceIsMadeAgainByAnotherLayer(t *testing.T) {
 	w.succeeded(w.deploy(template), did(counts{Unchanged: 3}), calls())
 }
 
-func TestWhatCanNotBeMadeAgainIsRefused(t *testing.T) {
+func TestAnImpossibleRecreationIsRefused(t *testing.T) {
 	template := resources(object{
 		"A": topic(object{}), "New": topic(object{}), "C": object{"Type": "Custom::Thing", "Properties": object{"ServiceToken": "arn:aws:lambda:eu-west-1:1:function:f"}},
 	})
@@ -48,7 +48,7 @@ func TestWhatCanNotBeMadeAgainIsRefused(t *testing.T) {
 	}
 }
 
-func TestWhatNoStackHasIsNotMadeAgain(t *testing.T) {
+func TestAResourceThatNoStackHasIsNotRecreated(t *testing.T) {
 	w := newWorld(t)
 	a := chain()
 	w.succeeded(w.finish(w.submitApp(a)))

@@ -105,7 +105,7 @@ func (s stage) check(w *world, m *machine) {
 	same(w, "the calls by token", want, w.cloud.effects())
 }
 
-func TestARunLeavesTheSameHoweverOftenEveryCallIsMade(t *testing.T) {
+func TestEveryCallOfARunIsIdempotent(t *testing.T) {
 	for _, s := range stages() {
 		t.Run(s.name, func(t *testing.T) {
 			once, m := s.world(t)
@@ -148,19 +148,19 @@ func TestADecisionOutOfTurnIsRefused(t *testing.T) {
 	stages()[1].check(w, m)
 }
 
-func TestNextGoesOnAfterItWasAskedTheLastDecisionAgain(t *testing.T) {
+func TestNextContinuesAfterARepeatedRequestForTheLastDecision(t *testing.T) {
 	w, m := stages()[1].world(t)
 	m.until(func() bool { return m.atNext() && m.next.Decision > 2 })
 	last, err := m.ask(w.engine, m.next.Decision-1)
 	if err != nil || last.Kind != run.StepWave {
-		t.Fatalf("%+v, %v", last, err)
+		t.Fatalf("got the step %+v, %v, want a wave", last, err)
 	}
 	w.finish(m)
 	stages()[1].check(w, m)
 }
 
-// TestTwinsOfEveryPlannerCall makes every call of the planner in four processes at once.
-func TestTwinsOfEveryPlannerCall(t *testing.T) {
+// TestDuplicatesOfEveryPlannerCall makes every call of the planner in four processes at once.
+func TestDuplicatesOfEveryPlannerCall(t *testing.T) {
 	for _, s := range stages() {
 		t.Run(s.name, func(t *testing.T) {
 			w, m := s.world(t)
@@ -184,14 +184,14 @@ func TestTwinsOfEveryPlannerCall(t *testing.T) {
 	}
 }
 
-func TestTwinsOfEveryProvisionerCall(t *testing.T) {
+func TestDuplicatesOfEveryProvisionerCall(t *testing.T) {
 	w, m := stages()[1].world(t)
 	m.onItem = func(it run.Item) bool {
 		var wg sync.WaitGroup
 		for i := range 4 {
 			wg.Go(func() {
 				if _, err := m.provision(w.process(fmt.Sprint("twin-", i)), it.Op); err != nil && failure(err) != run.ErrorUnavailable {
-					t.Errorf("%s: %v", it.Op, err)
+					t.Errorf("%s: got the error %v, want none or ErrorUnavailable", it.Op, err)
 				}
 			})
 		}
@@ -202,7 +202,7 @@ func TestTwinsOfEveryProvisionerCall(t *testing.T) {
 	stages()[1].check(w, m)
 }
 
-func TestTwinsOfClose(t *testing.T) {
+func TestDuplicatesOfClose(t *testing.T) {
 	for _, s := range stages() {
 		w, m := s.world(t)
 		m.until(m.atClose)
@@ -245,7 +245,7 @@ func TestALateProvisionerOfAnEarlierWaveChangesNothing(t *testing.T) {
 	equal(t, 3, w.cloud.effects()["create A"], "A was tried %d times")
 }
 
-func TestALateMessageDoesNotTakeASlowOperationBack(t *testing.T) {
+func TestALateMessageDoesNotResetASlowOperation(t *testing.T) {
 	w := newWorld(t)
 	w.cloud.script("create A", script{takes: 20 * time.Minute})
 	m := w.submitDeploy(one("A", topic(object{})))
@@ -262,9 +262,9 @@ func TestALateMessageDoesNotTakeASlowOperationBack(t *testing.T) {
 	w.finish(m)
 }
 
-// TestOfTwoDecisionsTheFirstStands: a twin decides at another moment, and so otherwise, just before this process
+// TestTheFirstOfTwoDecisionsWins: a twin decides at another moment, and so otherwise, just before this process
 // writes its decision.
-func TestOfTwoDecisionsTheFirstStands(t *testing.T) {
+func TestTheFirstOfTwoDecisionsWins(t *testing.T) {
 	w := newWorld(t)
 	w.cloud.script("create A", script{takes: 20 * time.Minute})
 	m := w.submitDeploy(one("A", topic(object{})))
@@ -282,7 +282,7 @@ func TestOfTwoDecisionsTheFirstStands(t *testing.T) {
 	})
 	mine, mineErr := m.ask(w.engine, n)
 	if err != nil || mineErr != nil {
-		t.Fatal(err, mineErr)
+		t.Fatalf("the two decisions returned the errors %v and %v, want none", err, mineErr)
 	}
 	if twin.Kind != run.StepWave || cmp.Diff(twin, mine) != "" {
 		t.Errorf("the twin has decided %+v, this process %+v", twin, mine)
@@ -290,7 +290,7 @@ func TestOfTwoDecisionsTheFirstStands(t *testing.T) {
 	w.finish(m)
 }
 
-func TestRequestsThatAreNotOursAreRefused(t *testing.T) {
+func TestInvalidRequestsAreRefused(t *testing.T) {
 	w := newWorld(t)
 	m := w.submitDeploy(before())
 	for name, call := range map[string]func() error{
@@ -308,7 +308,7 @@ func TestRequestsThatAreNotOursAreRefused(t *testing.T) {
 		},
 	} {
 		if err := call(); failure(err) != run.ErrorBadRequest {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got the error %v, want ErrorBadRequest", name, err)
 		}
 	}
 }
@@ -325,8 +325,8 @@ func resourceIDs(rec *state.Record) []string {
 	return out
 }
 
-// TestTheBeginOfAnOperationIsToldOnce: also where the process dies before it has told it, and where another wave goes on.
-func TestTheBeginOfAnOperationIsToldOnce(t *testing.T) {
+// TestTheStartOfAnOperationIsReportedOnce: also where the process dies before it has told it, and where another wave goes on.
+func TestTheStartOfAnOperationIsReportedOnce(t *testing.T) {
 	for _, at := range []string{"RESOURCE_STARTED", "put op A SUCCEEDED"} {
 		w := newWorld(t)
 		m := w.submitDeploy(one("A", topic(object{})))

@@ -47,7 +47,7 @@ func TestAReplacementCleansUpOnceEverythingHasMoved(t *testing.T) {
 	equal(t, w.record("App").Resources["Replaced"].PhysicalID, w.record("App").Resources["Reader"].Properties["KmsMasterKeyId"], "Reader reads %v")
 }
 
-func TestACleanupThatFailsIsMadeUpForByTheNextRun(t *testing.T) {
+func TestTheNextRunRetriesAFailedCleanup(t *testing.T) {
 	w := newWorld(t)
 	w.deploy(before())
 	w.cloud.script("delete Replaced", script{fails: fails(provider.KindAccessDenied)})
@@ -56,7 +56,7 @@ func TestACleanupThatFailsIsMadeUpForByTheNextRun(t *testing.T) {
 	w.succeeded(w.deploy(after()), awaits(0))
 }
 
-func TestAnOldHalfIsRetainedWhereThePolicySaysSo(t *testing.T) {
+func TestAnOldResourceIsRetainedWhereThePolicySaysSo(t *testing.T) {
 	w := newWorld(t)
 	retain := func(fifo bool) object {
 		r := topic(object{"FifoTopic": fifo})
@@ -75,8 +75,8 @@ func TestDeleteFirst(t *testing.T) {
 	w.succeeded(w.deploy(one("A", association("subnet-2"))), did(counts{Replaced: 1}), calls("delete A", "create A"))
 }
 
-// TestDeleteFirstDiesBetweenItsHalves: at every store call of the deploy.
-func TestDeleteFirstDiesBetweenItsHalves(t *testing.T) {
+// TestDeleteFirstSurvivesACrashBetweenTheDeleteAndTheCreate: at every store call of the deploy.
+func TestDeleteFirstSurvivesACrashBetweenTheDeleteAndTheCreate(t *testing.T) {
 	start := func() (*world, *machine) {
 		w := newWorld(t)
 		w.deploy(one("A", association("subnet-1")))
@@ -123,14 +123,14 @@ func TestDeleteFirstCreatesNothingBeforeTheDeletionIsRecorded(t *testing.T) {
 	w.succeeded(w.deploy(one("A", association("two"))), calls("delete A", "delete A", "create A"))
 }
 
-func TestDeleteFirstGoesOnWhereItWasAfterAFailure(t *testing.T) {
+func TestDeleteFirstContinuesWhereItWasAfterAFailure(t *testing.T) {
 	w := newWorld(t)
 	w.deploy(one("A", association("subnet-1")))
 	w.cloud.forget()
 	w.cloud.script("create A", script{fails: failsUntil(3, provider.KindThrottled)})
 	h := w.deploy(one("A", association("subnet-2")))
 	if h.Result != runlog.ResultSucceeded || len(w.header(h.RunID).Diagnostics) > 0 {
-		t.Fatalf("%s: %s", h.Result, w.story(h.RunID))
+		t.Fatalf("the result is %s, want success without diagnostics: %s", h.Result, w.story(h.RunID))
 	}
 	same(w, "calls by token", map[string]int{"delete A": 1, "create A": 3}, w.cloud.effects())
 }
@@ -150,8 +150,8 @@ func TestTheJournalKnowsWhatWasDeletedFirst(t *testing.T) {
 	}
 }
 
-// TestALeftoverThatTheRecordHoldsIsNotDeleted: a crash between sidecar and record leaves the two at odds.
-func TestALeftoverThatTheRecordHoldsIsNotDeleted(t *testing.T) {
+// TestALeftoverThatTheStateHoldsIsNotDeleted: a crash between sidecar and record leaves the two at odds.
+func TestALeftoverThatTheStateHoldsIsNotDeleted(t *testing.T) {
 	w := newWorld(t)
 	w.deploy(before())
 	w.editSidecar(func(c *state.Sidecar) {
@@ -171,7 +171,7 @@ func TestDeleteFirstThatFailsInTheMiddle(t *testing.T) {
 	w.succeeded(w.deploy(one("A", association("subnet-2"))))
 }
 
-func TestAServiceThatAnswersWithTheOldResource(t *testing.T) {
+func TestAServiceThatReturnsTheOldResource(t *testing.T) {
 	w := newWorld(t)
 	w.deploy(one("A", topic(object{})))
 	id := w.record("App").Resources["A"].PhysicalID
@@ -202,7 +202,7 @@ func TestARemnantIsRemovedSlowlyToo(t *testing.T) {
 	}
 }
 
-func TestWhatAFailedCreationLeavesIsRemembered(t *testing.T) {
+func TestTheRemnantOfAFailedCreateIsRecorded(t *testing.T) {
 	for _, stubborn := range []script{
 		{fails: fails(provider.KindAccessDenied)}, {skip: "it can't be addressed"}, {takes: 1e15},
 	} {
@@ -264,7 +264,7 @@ func TestAnUpdateThatLeadsToAnotherResourceBesideALeftover(t *testing.T) {
 	same(w, "both old halves are removed by the deploy that leaves the second", []string{"C-third"}, w.cloud.exists())
 }
 
-func TestASkippedDeletionKeepsTheRecord(t *testing.T) {
+func TestASkippedDeletionKeepsTheState(t *testing.T) {
 	w := newWorld(t)
 	w.deploy(resources(object{"A": topic(object{}), "B": topic(object{})}))
 	w.cloud.script("delete B", script{skip: "it can't be addressed"})

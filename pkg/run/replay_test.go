@@ -101,7 +101,7 @@ func TestThereIsNothingToRollBackWithoutAJournal(t *testing.T) {
 	w.succeeded(w.rollback(), back)
 }
 
-func TestSeveralFailedRunsAreUndoneFromTheNewestOn(t *testing.T) {
+func TestSeveralFailedRunsAreRevertedFromTheNewestOn(t *testing.T) {
 	w := newWorld(t)
 	w.deploy(one("A", topic(object{"DisplayName": "one"})))
 	back := w.asNow()
@@ -124,7 +124,7 @@ func TestARollbackThatStopsHalfwayIsRepeated(t *testing.T) {
 	w.accounted()
 }
 
-func TestADeadRollbackIsSettledAndRepeated(t *testing.T) {
+func TestADeadRollbackIsRecoveredAndRepeated(t *testing.T) {
 	for _, at := range []string{"User.undo", "Created.undo", "Replaced.undo", "Updated.undo"} {
 		t.Run(at, func(t *testing.T) {
 			w, _, back := halfDone(t)
@@ -138,8 +138,8 @@ func TestADeadRollbackIsSettledAndRepeated(t *testing.T) {
 	}
 }
 
-// TestACancelledRollbackIsGoneOnWith cancels a rollback at every one of its calls; the next one finishes it.
-func TestACancelledRollbackIsGoneOnWith(t *testing.T) {
+// TestACancelledRollbackIsResumed cancels a rollback at every one of its calls; the next one finishes it.
+func TestACancelledRollbackIsResumed(t *testing.T) {
 	cancelled := 0
 	for k := 0; ; k += stride() {
 		w, _, back := halfDone(t)
@@ -166,7 +166,7 @@ func TestACancelledRollbackIsGoneOnWith(t *testing.T) {
 	}
 }
 
-func TestAnOldHalfThatIsGoneIsMadeAgain(t *testing.T) {
+func TestAnOldResourceThatIsGoneIsRecreated(t *testing.T) {
 	for _, c := range []struct {
 		name      string
 		old, next object
@@ -208,7 +208,7 @@ func TestAnOldHalfThatIsGoneIsMadeAgain(t *testing.T) {
 	}
 }
 
-func TestWhatHasFailedIsUndoneOnDemand(t *testing.T) {
+func TestFailedOperationsAreRevertedOnRequest(t *testing.T) {
 	w := newWorld(t)
 	w.deploy(one("A", topic(object{"DisplayName": "one"})))
 	w.cloud.script("update A", script{fails: failsFirst()})
@@ -226,7 +226,7 @@ func TestWhatHasFailedIsUndoneOnDemand(t *testing.T) {
 	}
 }
 
-func TestWhatHasFailedIsLeftAloneOtherwise(t *testing.T) {
+func TestFailedOperationsAreNotRevertedByDefault(t *testing.T) {
 	w := newWorld(t)
 	w.deploy(one("A", topic(object{"DisplayName": "one"})))
 	w.cloud.script("update A", script{fails: failsFirst()})
@@ -247,7 +247,7 @@ func TestAnOrphanIsLeftInAWS(t *testing.T) {
 	h := w.rollback(orphan("A", "U"))
 	rec := w.record("App")
 	if h.Result != runlog.ResultSucceeded || w.journal() != nil || rec.Resources["A"] != nil || len(rec.Orphans) != 1 || rec.Orphans[0].LogicalID != "A" {
-		t.Fatalf("%+v: %s", rec, w.story(h.RunID))
+		t.Fatalf("the state is %+v, want a successful rollback that leaves A as the only orphan: %s", rec, w.story(h.RunID))
 	}
 	if rec.Resources["U"].Properties["DisplayName"] != "two" {
 		t.Error("U was undone")
@@ -258,7 +258,7 @@ func segmentOf(operations string) string {
 	return `{"runId":"r","timestamp":1,"reason":"no-rollback-failure","initialDeploy":false,"operations":[` + operations + `]}`
 }
 
-func TestADeletionIsNotUndone(t *testing.T) {
+func TestADeletionIsNotReverted(t *testing.T) {
 	w := newWorld(t)
 	w.deploy(one("A", topic(object{})))
 	w.putJournal(segmentOf(`{"logicalId":"D","changeType":"DELETE","resourceType":"AWS::SNS::Topic","physicalId":"d"}`))
@@ -287,7 +287,7 @@ func TestAValueThatIsNotKeptIsNotSent(t *testing.T) {
 	h := w.rollback()
 	fail := w.events(h.RunID, runlog.OpFail)
 	if h.Result != runlog.ResultPartial || len(w.cloud.calls) != 0 || w.journal() == nil || len(fail) != 1 || !strings.Contains(fail[0].Error.Message, "Properties.DisplayName") {
-		t.Fatalf("%s: %s", h.Result, w.story(h.RunID))
+		t.Fatalf("the result is %s, want a partial rollback that sends nothing and names DisplayName: %s", h.Result, w.story(h.RunID))
 	}
 	w.partial(w.rollback(force), calls(), noJournal)
 }
@@ -298,7 +298,7 @@ func TestAJournalOfANewerFormatIsRefused(t *testing.T) {
 	w.putRaw(w.states.JournalKey("App", region), `{"journalVersion":2,"stackName":"App","region":"`+region+`","segments":[]}`)
 	h := w.rollback()
 	if h.Result != runlog.ResultFailed || !h.Diagnostics.HasErrors() {
-		t.Error(w.story(h.RunID))
+		t.Errorf("the result is %s, want a failure with an error: %s", h.Result, w.story(h.RunID))
 	}
 	if _, err := w.objects.Get(t.Context(), w.states.JournalKey("App", region)); err != nil {
 		t.Error(err)

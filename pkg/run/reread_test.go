@@ -29,9 +29,9 @@ var intruders = map[string]func(w *world, was *state.Record){
 	"an empty record": func(w *world, was *state.Record) { empty := *was; empty.Resources = nil; w.rewrite(&empty) },
 }
 
-// TestWhatARunHasMadeKeepsItsNameWhateverIsWritten lets another tool write at every point of a run, of its rollback
+// TestACreatedResourceStaysInTheStateWhateverOthersWrite lets another tool write at every point of a run, of its rollback
 // and of its settling.
-func TestWhatARunHasMadeKeepsItsNameWhateverIsWritten(t *testing.T) {
+func TestACreatedResourceStaysInTheStateWhateverOthersWrite(t *testing.T) {
 	for name, intrude := range intruders {
 		for _, course := range []string{"success", "rollback", "dead"} {
 			t.Run(name+"/"+course, func(t *testing.T) {
@@ -76,8 +76,8 @@ func intrudeAt(t *testing.T, at int, course string, intrude func(*world, *state.
 	return true
 }
 
-// TestAnOldCopyOfTheRecordChangesNothingInTheEnd: an unconditional write of what stood before the run.
-func TestAnOldCopyOfTheRecordChangesNothingInTheEnd(t *testing.T) {
+// TestAnOldCopyOfTheStateChangesNothingInTheEnd: an unconditional write of what stood before the run.
+func TestAnOldCopyOfTheStateChangesNothingInTheEnd(t *testing.T) {
 	for at := 0; ; at++ {
 		w := newWorld(t, at)
 		w.deploy(before())
@@ -108,7 +108,7 @@ func meanwhile(t *testing.T) (*world, *machine) {
 	return w, m
 }
 
-func TestWhatAnotherToolHasDestroyedLeavesTheRecord(t *testing.T) {
+func TestAResourceThatAnotherToolDeletedLeavesTheState(t *testing.T) {
 	w, m := meanwhile(t)
 	w.edit(func(rec *state.Record) {
 		delete(w.cloud.live, rec.Resources["New"].PhysicalID)
@@ -120,8 +120,8 @@ func TestWhatAnotherToolHasDestroyedLeavesTheRecord(t *testing.T) {
 	}
 }
 
-// TestNoUpdateIsAskedOfAResourceWithoutAName takes a resource's record away before the run comes to its update.
-func TestNoUpdateIsAskedOfAResourceWithoutAName(t *testing.T) {
+// TestNoUpdateIsSentForAResourceWithoutAPhysicalID takes a resource's record away before the run comes to its update.
+func TestNoUpdateIsSentForAResourceWithoutAPhysicalID(t *testing.T) {
 	refused := 0
 	for at := 0; ; at++ {
 		w := newWorld(t, at)
@@ -147,7 +147,7 @@ func TestNoUpdateIsAskedOfAResourceWithoutAName(t *testing.T) {
 	}
 }
 
-func TestOfTwoLivingResourcesTheirsIsRecordedAndOursIsCleanedUp(t *testing.T) {
+func TestTheResourceOfAnotherToolIsKeptAndOurDuplicateIsDeleted(t *testing.T) {
 	for _, theirsLives := range []bool{true, false} {
 		t.Run(fmt.Sprint(theirsLives), func(t *testing.T) {
 			w, m := meanwhile(t)
@@ -220,7 +220,7 @@ func TestADeadRunWhoseWorkWasDoneEndsWithItsTrueResult(t *testing.T) {
 	w.settle(janitor, m.runID)
 	h := w.header(m.runID)
 	if h.Result != runlog.ResultSucceeded || h.Failure != nil || w.journal() != nil {
-		t.Errorf("%s %+v: %s", h.Result, h.Failure, w.story(m.runID))
+		t.Errorf("got %s with %+v, want success without a rollback journal: %s", h.Result, h.Failure, w.story(m.runID))
 	}
 	if got := fmt.Sprint(w.record("App").Outputs["Id"]); !strings.HasPrefix(got, "Replaced") {
 		t.Errorf("the outputs have %v", w.record("App").Outputs)

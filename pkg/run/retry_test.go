@@ -12,7 +12,7 @@ import (
 
 func one(id string, r object) object { return resources(object{id: r}) }
 
-func TestWhatMayPassIsTriedAgainWithAnotherToken(t *testing.T) {
+func TestATransientErrorIsRetriedWithAnotherToken(t *testing.T) {
 	for _, kind := range []provider.Kind{provider.KindThrottled, provider.KindUnavailable, provider.KindConflict, provider.KindRecentlyDeleted} {
 		t.Run(string(kind), func(t *testing.T) {
 			w := newWorld(t)
@@ -39,7 +39,7 @@ func TestWhatMayPassIsTriedAgainWithAnotherToken(t *testing.T) {
 	}
 }
 
-func TestWhatWillNotPassIsTriedOnce(t *testing.T) {
+func TestAPermanentErrorIsNotRetried(t *testing.T) {
 	for _, kind := range []provider.Kind{
 		provider.KindFailed, provider.KindInvalid, provider.KindAccessDenied, provider.KindAlreadyExists, provider.KindNotFound,
 		provider.KindImmutable, provider.KindUnsupported, provider.KindTimeout, provider.KindTokenConflict, provider.KindDependencyViolation,
@@ -142,7 +142,7 @@ func TestAFullWaveEndsLongBeforeTheLock(t *testing.T) {
 	}
 }
 
-func TestALongRunGoesOnInSuccessors(t *testing.T) {
+func TestALongRunContinuesInSuccessors(t *testing.T) {
 	w := newWorld(t)
 	w.engine.History = 100
 	all := object{name(0): topic(object{})}

@@ -123,7 +123,7 @@ func TestEachStackIsWorkedOnUnderItsOwnRole(t *testing.T) {
 
 func withRole(req *run.Request) { req.Stacks[0].Role = roleOf("App") }
 
-func TestWhoeverSettlesADeadRunHasItsRole(t *testing.T) {
+func TestRecoveryUsesTheRoleOfTheDeadRun(t *testing.T) {
 	w := watch(newWorld(t))
 	m := w.submit(order{template: before(), change: withRole})
 	m.until(m.atItem("Changed"))
@@ -150,18 +150,18 @@ func TestAFailedDeployIsRolledBackUnderItsRole(t *testing.T) {
 	bad := object{"Type": "AWS::SQS::Queue", "DependsOn": "Good"}
 	m := w.submit(order{template: resources(object{"Good": good, "Bad": bad}), change: withRole})
 	if h := w.finish(m); h.Result == runlog.ResultSucceeded {
-		t.Fatalf("%+v", h)
+		t.Fatalf("got the header %+v, want the run to fail", h)
 	}
 	w.only("delete Good", "App", m.runID)
 }
 
-func TestARoleThatCannotBeAssumedIsToldBeforeAnythingIsTouched(t *testing.T) {
+func TestARoleThatCannotBeAssumedIsReportedBeforeAnythingIsTouched(t *testing.T) {
 	w := watch(newWorld(t))
 	w.refused[account] = true
 	m := w.submit(order{template: before(), change: withRole})
 	h := w.finish(m)
 	if h.Result != runlog.ResultFailed || len(h.Diagnostics) != 1 || h.Diagnostics[0].Stack != "App" {
-		t.Errorf("%+v", h)
+		t.Errorf("got the header %+v, want a failure with one diagnostic about App", h)
 	}
 	empty(t, w.cloud.calls, "the calls are %v")
 }

@@ -31,8 +31,8 @@ func TestARollbackPutsEverythingBack(t *testing.T) {
 	w.succeeded(w.deploy(old), did(counts{Unchanged: 6}))
 }
 
-// TestACreationThatIsUndoneDoesNotTakeUpARemnant: what an earlier failure has left under the same name was removed before.
-func TestACreationThatIsUndoneDoesNotTakeUpARemnant(t *testing.T) {
+// TestTheRollbackOfACreateDoesNotAdoptARemnant: what an earlier failure has left under the same name was removed before.
+func TestTheRollbackOfACreateDoesNotAdoptARemnant(t *testing.T) {
 	w := newWorld(t)
 	w.cloud.script("create A", script{fails: fails(provider.KindFailed), remnant: true})
 	w.cloud.script("delete A", script{fails: fails(provider.KindAccessDenied)})
@@ -78,7 +78,7 @@ func TestEveryRetainedCreationIsRememberedOnce(t *testing.T) {
 	}
 }
 
-func TestAFirstDeployThatIsUndoneLeavesNothing(t *testing.T) {
+func TestAFirstDeployThatIsRevertedLeavesNothing(t *testing.T) {
 	w := newWorld(t)
 	w.failed(w.deploy(resources(object{"A": topic(object{}), "Bad": with(topic(object{}), object{"DependsOn": "A"})})), unrecorded, noJournal, lives(0))
 }
@@ -101,7 +101,7 @@ func TestARollbackThatFailsKeepsItsJournal(t *testing.T) {
 	w.succeeded(w.deploy(one("A", topic(object{"DisplayName": "two"}))), noJournal)
 }
 
-func TestAHalfMadeUpdateIsTakenBackFromWhatWasAttempted(t *testing.T) {
+func TestAPartialUpdateIsRolledBackFromWhatWasAttempted(t *testing.T) {
 	w := newWorld(t)
 	w.deploy(one("A", topic(object{"DisplayName": "one"})))
 	w.cloud.forget()
@@ -113,7 +113,7 @@ func TestAHalfMadeUpdateIsTakenBackFromWhatWasAttempted(t *testing.T) {
 	empty(t, h.Diagnostics, "a clean rollback says %v")
 }
 
-func TestAnUpdateThatWasPlannedAsAReplacementIsNotUndoneByADeletion(t *testing.T) {
+func TestAnUpdateThatWasPlannedAsAReplacementIsNotRevertedByADeletion(t *testing.T) {
 	w := newWorld(t)
 	// Sub has to be replaced if Place gets another id, which it does not: it only reads the new Dead.
 	template := func(subnet string, fifo bool, extra object) object {
@@ -149,7 +149,7 @@ func TestAnUpdateThatWasPlannedAsAReplacementIsNotUndoneByADeletion(t *testing.T
 	same(w, "what exists", live, w.cloud.exists())
 }
 
-func TestWithoutRollbackTheNextDeployGoesOn(t *testing.T) {
+func TestWithoutRollbackTheNextDeployContinues(t *testing.T) {
 	w := newWorld(t)
 	template := resources(object{"A": topic(object{}), "Bad": with(topic(object{"DisplayName": "x"}), object{"DependsOn": "A"}), "Last": queue(object{"KmsMasterKeyId": ref("Bad")})})
 	w.failed(w.deploy(template, noRollback), did(counts{Created: 1, Failed: 1, Skipped: 1}))

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-func TestAChangeThatNobodyCanMakeIsRefusedBeforeAnythingIsTouched(t *testing.T) {
+func TestAnUnsupportedChangeIsRefusedBeforeAnyChange(t *testing.T) {
 	for name, next := range map[string]object{
 		"an update":     queue(object{"DelaySeconds": 1}),
 		"a replacement": queue(object{"DelaySeconds": 1, "FifoQueue": true}),
@@ -60,8 +60,8 @@ func TestARunWhoseTicketWasTakenKeepsItsPlace(t *testing.T) {
 	w.succeeded(w.finish(third))
 }
 
-// TestADeadDeploymentIsSettledAfterTheRunsOfItsStacks: one of them still runs, then it is dead as well.
-func TestADeadDeploymentIsSettledAfterTheRunsOfItsStacks(t *testing.T) {
+// TestADeadDeploymentIsRecoveredAfterTheRunsOfItsStacks: one of them still runs, then it is dead as well.
+func TestADeadDeploymentIsRecoveredAfterTheRunsOfItsStacks(t *testing.T) {
 	w := newWorld(t)
 	m := w.submitApp(chain())
 	child := func() *machine { return w.machines[w.children(m.runID)["One"].Execution] }
@@ -101,18 +101,18 @@ func TestADeadDeploymentWhoseWorkWasDoneEndsWithItsTrueResult(t *testing.T) {
 	}
 	m.buried()
 	if h := w.header(m.runID); h.Result != runlog.ResultSucceeded || h.Counts.Created != 3 || h.Failure != nil {
-		t.Errorf("%s %+v %+v", h.Result, h.Counts, h.Failure)
+		t.Errorf("got %s with %+v and the failure %+v, want success with 3 creates", h.Result, h.Counts, h.Failure)
 	}
 }
 
-func TestOfTwoWhoSettleTheSecondHasNothingToDo(t *testing.T) {
+func TestTheSecondOfTwoRecoveriesDoesNothing(t *testing.T) {
 	w := newWorld(t)
 	m := w.submitDeploy(before())
 	m.until(m.atNext)
 	m.stop()
 	w.faults.meanwhile("get "+w.states.StateKey("App", region), func() { w.settle(w.process("process-3"), m.runID) })
 	if s, err := w.settleOnce(w.process("process-2"), m.runID); err != nil || !s.Settled {
-		t.Errorf("%+v, %v", s, err)
+		t.Errorf("the janitor returned %+v, %v, want the run to be recovered", s, err)
 	}
 	w.sound(m.runID)
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-func TestAProviderIsToldTheOperationItsRepetitionAndTheWaitMode(t *testing.T) {
+func TestAProviderGetsTheOperationItsRepetitionAndTheWaitMode(t *testing.T) {
 	w := newWorld(t)
 	var created []provider.Request
 	w.cloud.around = func(_ context.Context, _ string, req provider.Request, do try) (provider.Progress, error) {
@@ -28,7 +28,7 @@ func TestAProviderIsToldTheOperationItsRepetitionAndTheWaitMode(t *testing.T) {
 	equal(t, provider.WaitFull, first.Wait, "the wait mode is %q")
 }
 
-func TestAPropertyThatNobodyCanSetIsRefusedBeforeAnythingIsTouched(t *testing.T) {
+func TestAnUnsupportedPropertyIsRefusedBeforeAnyChange(t *testing.T) {
 	w := newWorld(t)
 	w.cloud.lacks = "DelaySeconds"
 	w.failed(w.deploy(resources(object{"A": queue(nil), "B": queue(object{"DelaySeconds": 5})})), calls())

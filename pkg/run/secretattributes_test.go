@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-func TestTheSecretAnswerOfAHandlerReachesItsReaders(t *testing.T) {
+func TestTheSecretResponseOfAHandlerReachesItsReaders(t *testing.T) {
 	w := secretWorld(t)
 	// The handlers of custom resources answer with a secret of their own, which changes with their properties.
 	w.cloud.around = func(_ context.Context, _ string, req provider.Request, do try) (provider.Progress, error) {
@@ -58,7 +58,7 @@ func TestTheSecretAnswerOfAHandlerReachesItsReaders(t *testing.T) {
 	} {
 		h := w.deploy(c.template)
 		if h.Result != runlog.ResultSucceeded || h.Counts.Updated != c.changed {
-			t.Errorf("%s: %s %+v: %s", c.name, h.Result, h.Counts, w.story(h.RunID))
+			t.Errorf("%s: got %s with %+v and the events %s, want success with %d updates", c.name, h.Result, h.Counts, w.story(h.RunID), c.changed)
 		}
 		w.has("A", "DisplayName", c.has)
 	}
@@ -89,7 +89,7 @@ func TestAnOutputOfASecretIsMasked(t *testing.T) {
 	}
 }
 
-func TestWhatAServiceEchoesOfASecretIsNotRecorded(t *testing.T) {
+func TestASecretThatAServiceEchoesIsNotStored(t *testing.T) {
 	encoded := base64.StdEncoding.EncodeToString([]byte(firstPassword))
 	at := func(version string) object {
 		return hidden(object{"DisplayName": object{"Fn::Base64": ref("Password")}, "SignatureVersion": version}, object{})
@@ -115,7 +115,7 @@ func TestWhatAServiceEchoesOfASecretIsNotRecorded(t *testing.T) {
 	refusal = "no " + firstPassword + ", nor " + encoded
 	h := w.deployWith(at("3"), password(firstPassword))
 	if h.Failure == nil || strings.Contains(h.Failure.Detail, encoded) || !strings.Contains(h.Failure.Detail, "no ***, nor ***") {
-		t.Errorf("%+v", h.Failure)
+		t.Errorf("the failure is %+v, want both forms of the secret to be redacted", h.Failure)
 	}
 	concealed(w)
 	// A value that this run does not have is not found by its text: the whole property is masked.

@@ -73,7 +73,7 @@ func TestASecretOutputReachesItsReadersInTheSameDeployment(t *testing.T) {
 	}
 }
 
-func TestAnImportedSecretDoesNotChangeBehindItsImporter(t *testing.T) {
+func TestASecretExportDoesNotChangeWhileItIsImported(t *testing.T) {
 	w, reader := secretWorld(t), taker(object{"R": showing(importOf("out"))})
 	w.succeeded(w.deployAll(giver(firstPassword), reader))
 	w.succeeded(w.deployAll(giver(firstPassword)))
@@ -139,7 +139,7 @@ func (w *world) nesting(template, parameters object, inner map[string]run.Nested
 	return r, map[string]run.NestedTemplate{"Kid": {TemplateKey: key, Nested: inner}}
 }
 
-func TestTheSecretAnswerOfAHandlerReachesOtherStacks(t *testing.T) {
+func TestTheSecretResponseOfAHandlerReachesOtherStacks(t *testing.T) {
 	for _, inside := range []bool{false, true} {
 		w := secretWorld(t)
 		stacks := func(version string, readers ...string) []appStack {

@@ -116,7 +116,7 @@ func TestAPostponedDeleteWaitsUntilItsUserIsStable(t *testing.T) {
 	w.succeeded(w.deploy(site("Two")), lives(3), recorded("Site", "Two", "TwoPolicy"))
 }
 
-func TestWhatAServiceHasFallenBackToIsNotDeleted(t *testing.T) {
+func TestTheRevisionThatAServiceFellBackToIsNotDeleted(t *testing.T) {
 	w := newWorld(t)
 	w.succeeded(w.deploy(service("1", "One", nil)))
 	id := w.record("App").Resources["Service"].PhysicalID
@@ -136,7 +136,7 @@ func TestAReturnToThePendingTaskDefinitionWaitsBeforeItDeletes(t *testing.T) {
 	same(w, "the wait", provider.WaitFull, modes["update Service"])
 }
 
-func TestWhatCanFailLateIsAwaited(t *testing.T) {
+func TestAResourceThatCanFailLateIsAwaited(t *testing.T) {
 	breaker := func(enabled any) object {
 		return service("1", "One", object{"DeploymentConfiguration": object{"DeploymentCircuitBreaker": object{"Enable": enabled, "Rollback": true}}})
 	}
@@ -177,7 +177,7 @@ func TestAReplicatedVersionStaysPendingAndFailsNoDeploy(t *testing.T) {
 	w.succeeded(w.destroy(), lives(0))
 }
 
-func TestAGatewayOutwaitsItsPublicAddresses(t *testing.T) {
+func TestAGatewayWaitsOutItsPublicAddresses(t *testing.T) {
 	w := newWorld(t)
 	w.succeeded(w.deploy(one("At", typed("EC2::VPCGatewayAttachment", object{"VpcId": "vpc-1", "InternetGatewayId": "igw-1"}))))
 	free := w.clk.Now().Add(10 * time.Minute)

@@ -89,13 +89,13 @@ func TestAFinalSnapshotIsTakenWhereAPolicyAsksForOne(t *testing.T) {
 	}
 }
 
-func TestWhatCanNotBeSnapshottedStays(t *testing.T) {
+func TestAResourceIsKeptIfItsSnapshotCannotBeTaken(t *testing.T) {
 	w := newWorld(t)
 	w.deploy(one("V", database("a", object{"DeletionPolicy": "Snapshot"})))
 	w.cloud.script("delete V", script{fails: fails(provider.KindUnsupported)})
 	h := w.destroy()
 	if h.Result != runlog.ResultPartial || w.record("App").Resources["V"] == nil {
-		t.Errorf("%s: %s", h.Result, w.story(h.RunID))
+		t.Errorf("the result is %s, want a partial result with V still in the state: %s", h.Result, w.story(h.RunID))
 	}
 }
 
@@ -106,6 +106,6 @@ func TestASnapshotOfATypeThatHasNoneIsRefused(t *testing.T) {
 	w.deploy(one("T", topic(object{})))
 	w.edit(func(rec *state.Record) { rec.Resources["T"].DeletionPolicy = "Snapshot" })
 	if h := w.destroy(); h.Result != runlog.ResultPartial || len(w.cloud.steps("delete")) != 0 {
-		t.Errorf("%s: %s", h.Result, w.story(h.RunID))
+		t.Errorf("the result is %s, want a partial destroy without a delete: %s", h.Result, w.story(h.RunID))
 	}
 }

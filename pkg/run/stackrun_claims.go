@@ -66,29 +66,29 @@ func (e stackRun) claim(ctx context.Context, h runlog.Header, req request.Reques
 			return nil, 0, err
 		}
 	}
-	self := claims.Holder{Stack: h.Stack, AccountPrefix: h.AccountPrefix, RunID: h.RunID, Deployment: req.VaultRun()}
+	self := claims.Claimant{Stack: h.Stack, AccountPrefix: h.AccountPrefix, RunID: h.RunID, Deployment: req.VaultRun()}
 	store := claims.Store{Objects: e.Objects, States: e.states()}
 	recovered := map[string]bool{}
 	for {
 		conflict, err := store.Take(ctx, self, wanted, together)
-		if err != nil || conflict == nil || conflict.Lock == nil || recovered[conflict.Holder.RunID] {
+		if err != nil || conflict == nil || conflict.Lock == nil || recovered[conflict.Claimant.RunID] {
 			return conflict, 0, err
 		}
 		if free, wait, err := e.recoverLockHolder(ctx, *conflict.Lock); err != nil || !free {
 			return conflict, wait, err
 		}
-		recovered[conflict.Holder.RunID] = true
+		recovered[conflict.Claimant.RunID] = true
 	}
 }
 
 func refuseConflict(c claims.Conflict) diag.Diagnostics {
 	d := diag.Diagnostic{
 		Severity: diag.Error, LogicalID: c.Claim.LogicalID,
-		Summary: "stack " + c.Holder.Stack.Name + " (" + c.Holder.Stack.Region + ") has claimed " + c.Claim.Subject,
-		Detail:  "its run " + c.Holder.RunID + " has not ended", Next: "Wait for that run, and then run the command again.",
+		Summary: "stack " + c.Claimant.Stack.Name + " (" + c.Claimant.Stack.Region + ") has claimed " + c.Claim.Subject,
+		Detail:  "its run " + c.Claimant.RunID + " has not ended", Next: "Wait for that run, and then run the command again.",
 	}
 	if c.Lock == nil {
-		d.Detail = "its run " + c.Holder.RunID + " has failed, and can still be rolled back"
+		d.Detail = "its run " + c.Claimant.RunID + " has failed, and can still be rolled back"
 		d.Next = "Deploy, roll back or destroy that stack first, or deploy both stacks together."
 	}
 	return diag.Diagnostics{d}

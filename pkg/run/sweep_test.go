@@ -40,7 +40,7 @@ func (w *world) trySweep() (run.Swept, error) {
 	return out, err
 }
 
-func TestASweepSettlesWhatNobodyCarriesOn(t *testing.T) {
+func TestASweepRecoversRunsWithoutAnExecution(t *testing.T) {
 	w, m := interrupted(t)
 	w.sweeps()
 	m.stop()
@@ -49,7 +49,7 @@ func TestASweepSettlesWhatNobodyCarriesOn(t *testing.T) {
 	w.sweeps()
 }
 
-func TestASweepOutwaitsALeaseAndTheNextGoesOn(t *testing.T) {
+func TestASweepWaitsOutALeaseAndTheNextContinues(t *testing.T) {
 	w, m := interrupted(t)
 	// A provisioner dies in the middle of its call, and nobody can tell that it is dead.
 	w.cloud.script("create Changed", script{before: func() {
@@ -60,7 +60,7 @@ func TestASweepOutwaitsALeaseAndTheNextGoesOn(t *testing.T) {
 	w.faults.revive()
 	m.stop()
 	if got := w.sweep(); !slices.Equal(got.Waiting, []string{m.runID}) {
-		t.Fatalf("%+v", got)
+		t.Fatalf("the sweep returned %+v, want it to wait for run %s", got, m.runID)
 	}
 	w.clk.Advance(5 * time.Minute)
 	w.sweeps(m.runID)
@@ -121,11 +121,11 @@ func TestASweepFreesTheLockOfAClosedRun(t *testing.T) {
 	must(w.states.Acquire(t.Context(), "App", region, "other@host:1", "deploy"))(t)
 	w.sweep()
 	if lock, err := w.states.ReadLock(t.Context(), "App", region); err != nil || lock.Owner != "other@host:1" {
-		t.Errorf("%+v, %v", lock, err)
+		t.Errorf("got the lock %+v, %v, want that of other@host:1", lock, err)
 	}
 }
 
-func TestASweepAsksForTheLockOfAStackOnceAndForgetsRunsAfterADay(t *testing.T) {
+func TestASweepReadsEachLockOnceAndForgetsRunsAfterADay(t *testing.T) {
 	w := newWorld(t)
 	var last runlog.Header
 	for range 5 {
@@ -172,13 +172,13 @@ func TestASweepEmptiesTheVaultsOfADayAgo(t *testing.T) {
 		return fmt.Sprintf("%s-%08x", strings.ReplaceAll(now.Add(-ago).Format("20060102T150405.000Z"), ".", ""), n)
 	}
 	const day = 24 * time.Hour
-	closed, open, orphan, young, old := id(day+30*time.Minute, 1), id(day+30*time.Minute, 2), id(3*day+30*time.Minute, 3), id(time.Hour, 4), id(3*day+30*time.Minute, 5)
+	closed, open, headerless, young, old := id(day+30*time.Minute, 1), id(day+30*time.Minute, 2), id(3*day+30*time.Minute, 3), id(time.Hour, 4), id(3*day+30*time.Minute, 5)
 	// Nobody here knows it; another's run may be going on for a day.
 	another := id(day+30*time.Minute, 6)
 	for _, r := range []struct {
 		id     string
 		status runlog.Status
-	}{{closed, runlog.StatusClosed}, {open, runlog.StatusOpen}, {orphan, ""}, {another, ""}, {young, runlog.StatusClosed}, {old, runlog.StatusClosed}} {
+	}{{closed, runlog.StatusClosed}, {open, runlog.StatusOpen}, {headerless, ""}, {another, ""}, {young, runlog.StatusClosed}, {old, runlog.StatusClosed}} {
 		if r.status != "" {
 			h := runlog.Header{RunID: r.id, Kind: runlog.KindStack, Command: runlog.CommandDeploy, Stack: stackRef(r.id), Root: r.id, Status: r.status, Owner: "x@" + r.id}
 			h.Execution = run.ExecutionName(h.Stack.Name, h.Command, h.RunID)
@@ -190,9 +190,9 @@ func TestASweepEmptiesTheVaultsOfADayAgo(t *testing.T) {
 		}
 		w.put("slipway/runs/"+r.id+"/request.json", run.Request{RunID: r.id})
 	}
-	want := sorted([]string{closed, orphan, old})
+	want := sorted([]string{closed, headerless, old})
 	same(t, "emptied", want, sorted(w.sweep().Emptied))
-	for _, root := range []string{closed, open, orphan, another, young, old} {
+	for _, root := range []string{closed, open, headerless, another, young, old} {
 		full := must(w.vault().Filled(ctx, root))(t)
 		if (len(full) == 1) == slices.Contains(want, root) {
 			t.Errorf("the vault of %s: %v", root, full)
@@ -200,7 +200,7 @@ func TestASweepEmptiesTheVaultsOfADayAgo(t *testing.T) {
 	}
 }
 
-func TestWhatFailsDoesNotKeepASweepFromTheRest(t *testing.T) {
+func TestASweepContinuesAfterAFailure(t *testing.T) {
 	w, m := interrupted(t)
 	m.stop()
 	w.deadHolders["process-1"] = true

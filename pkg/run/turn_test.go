@@ -21,7 +21,7 @@ func TestTheHistoryThatAStepCosts(t *testing.T) {
 	}
 }
 
-func TestEverySweepGoesOnWhereTheLastHasStopped(t *testing.T) {
+func TestEverySweepContinuesWhereTheLastHasStopped(t *testing.T) {
 	dead := make([]runlog.Header, 61)
 	for i := range dead {
 		dead[i].Epoch = i

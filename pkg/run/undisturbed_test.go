@@ -6,7 +6,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-func TestARollbackNeverPassesByWhatIsGoingOn(t *testing.T) {
+func TestARollbackNeverSkipsAnOperationInFlight(t *testing.T) {
 	w := newWorld(t)
 	m := w.submitDeploy(before())
 	m.until(m.atItem("Same"))

@@ -18,7 +18,7 @@ import (
 )
 
 // A run waits in the same way for an earlier run, an approval, the queue and a lock. Its header and an event say what it waits for, and it
-// holds no slot. On a control plane its execution waits for a task token, which the process that ends the wait sends.
+// uses no capacity. On a control plane its execution waits for a task token, which the process that ends the wait sends.
 
 // A waiting run checks its situation after a twentieth of the time that it has waited, within these bounds. That updates its place, and
 // makes up for a lost task token. A week of these checks adds about 4,000 events to the history of its execution.

@@ -43,7 +43,7 @@ func (m *machine) await(token string) {
 	equal(m.w, nil, m.w.call(m.w.engine.HandlePlanner, in, &struct{}{}), "awaiting: %v")
 }
 
-func TestTheEndOfAStackWakesItsDeploymentWhenEverThatBeginsToWait(t *testing.T) {
+func TestTheEndOfAStackWakesItsDeploymentWheneverThatBeginsToWait(t *testing.T) {
 	for at, more := 0, true; more; at++ {
 		w, deployment, stack, woken := waiting(t)
 		more = stack.proceed(at)
@@ -98,7 +98,7 @@ func TestAWaveInManyProcessesEndsWhenSomethingCanBegin(t *testing.T) {
 	})
 }
 
-func TestWhatIsDueSoonIsTakenAlongAndPolledWhenItIs(t *testing.T) {
+func TestAWaveIncludesAPollThatIsDueSoon(t *testing.T) {
 	w := newWorld(t)
 	w.engine.Together = true
 	w.cloud.script("create Slow", script{takes: 8 * time.Second})

@@ -30,9 +30,9 @@ func kinds(m *machine) []run.StepKind {
 	return out
 }
 
-// TestARunGoesOnInASuccessorWhenItsBudgetIsSpent: a wave of one item costs 32 events. A step that still fits is done, and
+// TestARunContinuesInASuccessorWhenItsBudgetIsSpent: a wave of one item costs 32 events. A step that still fits is done, and
 // an end is never put off.
-func TestARunGoesOnInASuccessorWhenItsBudgetIsSpent(t *testing.T) {
+func TestARunContinuesInASuccessorWhenItsBudgetIsSpent(t *testing.T) {
 	w := newWorld(t)
 	w.engine.History = 64
 	m := w.submitDeploy(row())
@@ -54,7 +54,7 @@ func TestOperationsWhoseFunctionsNeverRunAreGivenUpTogether(t *testing.T) {
 	for _, ev := range w.events(h.RunID, runlog.OpFail) {
 		waves[ev.LogicalID] += ev.Wave
 		if ev.Error == nil || ev.Error.Code != "NotInvoked" {
-			t.Errorf("%+v", ev)
+			t.Errorf("got the event %+v, want the error NotInvoked", ev)
 		}
 	}
 	if len(waves) != 2 || waves["A"] == 0 || waves["A"] != waves["B"] || h.Counts.Failed != 2 || h.Counts.Created != 1 {
@@ -62,7 +62,7 @@ func TestOperationsWhoseFunctionsNeverRunAreGivenUpTogether(t *testing.T) {
 	}
 }
 
-func TestAnAssetWhosePublisherNeverRunsIsToldOfAsOne(t *testing.T) {
+func TestAnAssetWhosePublisherNeverRunsIsReportedAsAnAsset(t *testing.T) {
 	w := newWorld(t)
 	m := w.submitApp(chain())
 	m.onItem = func(it run.Item) bool { return it.Op == "asset.data" }
@@ -73,8 +73,8 @@ func TestAnAssetWhosePublisherNeverRunsIsToldOfAsOne(t *testing.T) {
 	}
 }
 
-// TestAPublisherIsAskedAgainOnlyForWhatIsNotDone: its result is lost, and messages come late.
-func TestAPublisherIsAskedAgainOnlyForWhatIsNotDone(t *testing.T) {
+// TestAPublisherOnlyRepeatsUnfinishedWork: its result is lost, and messages come late.
+func TestAPublisherOnlyRepeatsUnfinishedWork(t *testing.T) {
 	w := newWorld(t)
 	m := w.submitApp(chain())
 	m.until(m.atItem("asset.data"))
@@ -106,7 +106,7 @@ func TestAPublisherIsAskedAgainOnlyForWhatIsNotDone(t *testing.T) {
 	}
 }
 
-func TestAnotherAttemptAtAnAssetBeginsAnew(t *testing.T) {
+func TestAnotherAttemptAtAnAssetStartsFromTheBeginning(t *testing.T) {
 	w := newWorld(t)
 	w.unpublishable["data"] = &provider.Error{Kind: provider.KindUnavailable, Message: "no answer"}
 	m := w.submitApp(chain())
@@ -120,7 +120,7 @@ func TestAnotherAttemptAtAnAssetBeginsAnew(t *testing.T) {
 	}
 }
 
-func TestWhatBecomesOfAnAssetIsToldInItsOwnWord(t *testing.T) {
+func TestEachOutcomeOfAnAssetIsReportedByName(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		outcome asset.Outcome
@@ -149,7 +149,7 @@ func TestWhatBecomesOfAnAssetIsToldInItsOwnWord(t *testing.T) {
 	}
 }
 
-func TestOnlySoManyStacksAreWorkedOnAtOnce(t *testing.T) {
+func TestTheNumberOfConcurrentStacksIsLimited(t *testing.T) {
 	w, a := newWorld(t), app{command: runlog.CommandDeploy, options: run.Options{Stacks: 2}}
 	for _, name := range []string{"A", "B", "C", "D"} {
 		a.stacks = append(a.stacks, appStack{name: name, template: one(name, topic(object{}))})
@@ -169,8 +169,8 @@ func TestAssetsArePublishedWithoutTheirStacks(t *testing.T) {
 	same(w, "published", map[string]int{"code": 1, "data": 1}, w.published)
 }
 
-// TestWhoWaitsForAnotherProcessWaitsInRealTime: an instant clock does not speed that one up.
-func TestWhoWaitsForAnotherProcessWaitsInRealTime(t *testing.T) {
+// TestAWaitForAnotherProcessUsesRealTime: an instant clock does not speed that one up.
+func TestAWaitForAnotherProcessUsesRealTime(t *testing.T) {
 	w := newWorld(t)
 	began := w.clk.Now()
 	outside := clock.NewFake(began)
@@ -185,7 +185,7 @@ func TestWhoWaitsForAnotherProcessWaitsInRealTime(t *testing.T) {
 	equal(t, 500*time.Millisecond, outside.Now().Sub(began), "for a stack, from the 42nd look on: %s")
 }
 
-func TestAChangeOfTheRecordAloneIsToldOf(t *testing.T) {
+func TestAChangeOfOnlyTheStateIsReported(t *testing.T) {
 	w := newWorld(t)
 	w.deploy(one("A", showing("x")))
 	h := w.succeeded(w.deploy(one("A", with(showing("x"), object{"DeletionPolicy": "Retain"}))), calls("create A"))

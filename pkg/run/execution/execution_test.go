@@ -7,7 +7,7 @@ import (
 )
 
 // Runs outlive releases: one that has begun under a name is looked for under the same name by every later release.
-func TestNamesStayWhatTheyWere(t *testing.T) {
+func TestExecutionNamesAreStable(t *testing.T) {
 	const id = "20260102T030405006Z-0123abcd"
 	for subject, want := range map[string]string{
 		"deployment": "deployment-deploy-" + id,
@@ -19,7 +19,7 @@ func TestNamesStayWhatTheyWere(t *testing.T) {
 	}
 }
 
-func TestTheInputOfAnUploadPointsAndSaysNoMore(t *testing.T) {
+func TestTheInputOfAnUploadOnlyHasItsLocation(t *testing.T) {
 	x := Upload{RunID: "r", Command: runlog.CommandDeploy, Upload: UploadRef{Key: "inbox/a&b.zip", Version: "v"}}
 	got, err := x.Input()
 	if want := `{"runId":"r","command":"` + string(runlog.CommandDeploy) + `","upload":{"key":"inbox/a&b.zip","version":"v"}}`; err != nil || string(got) != want {

@@ -14,7 +14,7 @@ import (
 // (https://docs.aws.amazon.com/step-functions/latest/apireference/API_StartExecution.html).
 var legalName = regexp.MustCompile(`^[A-Za-z0-9_-]{1,80}$`)
 
-func TestExecutionNamesAreLegalAndTellRunsApart(t *testing.T) {
+func TestExecutionNamesAreValidAndUnique(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a := rapid.String().Draw(t, "a")
 		b := rapid.String().Draw(t, "b")

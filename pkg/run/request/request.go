@@ -71,7 +71,7 @@ type Request struct {
 	// stack, which does the rest after the stacks that read from it have been deployed.
 	DeferCleanup bool `json:"deferCleanup,omitempty"`
 	Cleanup      bool `json:"cleanup,omitempty"`
-	// Slots are the holders of the slots that concern several stacks. A deployment sets it for the runs of its stacks.
+	// Slots are the owners of the slots that concern several stacks. A deployment sets it for the runs of its stacks.
 	Slots []SlotHolder `json:"slots,omitempty"`
 	// Forecast is what the plan of the deployment knows about the values between stacks. A deployment sets it for the runs of its stacks.
 	Forecast crossstack.Forecast `json:"forecast,omitzero"`
@@ -145,9 +145,9 @@ type Stack struct {
 	// AssetNames are the object keys and image tags that the stack's template may refer to, whether or not the run publishes them.
 	// It is nil in the request of an earlier release, and empty for a stack without assets.
 	AssetNames []string `json:"assetNames,omitzero"`
-	// NoEcho has the vault handles of the values of NoEcho parameters.
+	// NoEcho has the vault entry IDs of the values of NoEcho parameters.
 	NoEcho map[string]string `json:"noEcho,omitempty"`
-	// Defaults has the vault handles of their default values, which are removed from the stored template.
+	// Defaults has the vault entry IDs of their default values, which are removed from the stored template.
 	Defaults              map[string]string `json:"defaults,omitempty"`
 	Tags                  map[string]string `json:"tags,omitempty"`
 	TerminationProtection bool              `json:"terminationProtection,omitempty"`

@@ -106,7 +106,7 @@ func TestARequestNamesPlacesAndKeepsTemplatesUnderTheirDigests(t *testing.T) {
 	}
 }
 
-func TestARequestMayBeMadeAgain(t *testing.T) {
+func TestBuildingARequestIsIdempotent(t *testing.T) {
 	d := desk()
 	d.RunID, d.CreatedAt = "20261130T110000000Z-01234567", now.Add(-time.Hour)
 	sub := run.Submission{Command: runlog.CommandPlan, Of: runlog.CommandDeploy}
@@ -122,7 +122,7 @@ func TestARequestMayBeMadeAgain(t *testing.T) {
 		t.Errorf("it asks for %s", asJSON(t, one))
 	}
 	if diff := cmp.Diff(asJSON(t, one), asJSON(t, two)); diff != "" {
-		t.Error(diff)
+		t.Errorf("the result differs from the expected one:\n%s", diff)
 	}
 }
 
@@ -131,14 +131,14 @@ func TestADestroyNeedsNoTemplate(t *testing.T) {
 	d := desk()
 	got, err := d.Prepare(t.Context(), nil, twoStacks(), run.Submission{Command: runlog.CommandDestroy})
 	if err != nil || got.Stacks[0].TemplateKey != "" || got.Stacks[0].Parameters != nil {
-		t.Errorf("%v: %s", err, asJSON(t, got))
+		t.Errorf("got the error %v and the request %s, want no template and no parameters", err, asJSON(t, got))
 	}
 	if kept, err := d.Engine.Objects.List(t.Context(), "slipway/"); err != nil || len(kept) > 0 {
 		t.Errorf("kept are %v, %v", kept, err)
 	}
 }
 
-func TestParametersThatNobodyMayReadNeedAVault(t *testing.T) {
+func TestNoEchoParametersNeedAVault(t *testing.T) {
 	d := desk()
 	stacks := twoStacks()[:1]
 	stacks[0].Template = []byte(strings.Replace(parameterized, `"P":{`, `"P":{"NoEcho":true,`, 1))
@@ -184,7 +184,7 @@ func TestNestedTemplatesAreKeptInAllDepths(t *testing.T) {
 	}
 }
 
-func TestADefaultThatNobodyMayReadIsNotKeptInATemplate(t *testing.T) {
+func TestANoEchoDefaultIsRemovedFromTheStoredTemplate(t *testing.T) {
 	d := desk()
 	asm := nesting(t, `{"Parameters":{"P":{"Type":"String","NoEcho":true,"Default":"marker"},"L":{"Type":"String","NoEcho":"true","Default":["marker"]},
 		"Named":{"Type":"AWS::SSM::Parameter::Value<String>","NoEcho":true,"Default":"/a/name"}},"Resources":{}}`)

@@ -28,7 +28,7 @@ type Mode int
 const (
 	// Use imports a new value. Any number of runs may do that at once.
 	Use Mode = iota + 1
-	// Share fills a slot that may have several holders. It is like Change, but a rollback does not need it.
+	// Share fills a slot that may have several owners. It is like Change, but a rollback does not need it.
 	Share
 	// Change changes an export or a slot, or gives it up. It excludes the runs of other deployments. The plan of its own deployment has
 	// put the stacks in order.
@@ -51,8 +51,8 @@ func Export(region, name string, mode Mode) Claim {
 	return Claim{Key: "export/" + state.Region(region) + "/" + name, Mode: mode, Subject: "the export " + name}
 }
 
-// Holder is the run of an outermost stack. It also holds the claims of its nested stacks, because it can roll them back.
-type Holder struct {
+// Claimant is the run of an outermost stack. It also holds the claims of its nested stacks, because it can roll them back.
+type Claimant struct {
 	Stack         runlog.StackRef `json:"stack"`
 	AccountPrefix bool            `json:"accountPrefix,omitempty"`
 	RunID         string          `json:"runId"`
@@ -61,14 +61,14 @@ type Holder struct {
 }
 
 type document struct {
-	Version int      `json:"version"`
-	Holders []Holder `json:"holders"`
+	Version   int        `json:"version"`
+	Claimants []Claimant `json:"holders"`
 }
 
 // Conflict is a claim that another run prevents.
 type Conflict struct {
-	Claim  Claim
-	Holder Holder
+	Claim    Claim
+	Claimant Claimant
 	// Lock is the lock of that run. It is nil if the run has failed and can still be rolled back.
 	Lock *state.StandingLock
 }
@@ -82,13 +82,13 @@ type Store struct {
 const (
 	// maxAttempts limits the conditional writes. Each failed one means that another run has succeeded.
 	maxAttempts = 100
-	// checkedHolders is how many unrelated holders a run checks for removal. A run adds only one, so the document stays small.
-	checkedHolders = 2
+	// checkedClaimants is how many unrelated claimants a run checks for removal. A run adds only one, so the document stays small.
+	checkedClaimants = 2
 )
 
-// Take gives a holder all the wanted claims, or none if it returns a conflict. It is idempotent. together are the stacks of the holder's
+// Take gives a claimant all the wanted claims, or none if it returns a conflict. It is idempotent. together are the stacks of the claimant's
 // deployment, which continues from their failed runs.
-func (s Store) Take(ctx context.Context, self Holder, wanted []Claim, together []runlog.StackRef) (*Conflict, error) {
+func (s Store) Take(ctx context.Context, self Claimant, wanted []Claim, together []runlog.StackRef) (*Conflict, error) {
 	key := layout.Claims.Key(s.States.Prefix(), self.Stack.Account)
 	for attempt := range maxAttempts {
 		doc, condition, err := s.load(ctx, key)
@@ -96,14 +96,14 @@ func (s Store) Take(ctx context.Context, self Holder, wanted []Claim, together [
 			return nil, err
 		}
 		self.Claims = map[string]Mode{}
-		var unchecked, checked []Holder
-		for i, other := range doc.Holders {
+		var unchecked, checked []Claimant
+		for i, other := range doc.Claimants {
 			if other.RunID == self.RunID {
 				maps.Copy(self.Claims, other.Claims)
 				continue
 			}
 			blocked := blockedBy(other, self, wanted)
-			if len(blocked) == 0 && (i >= checkedHolders || attempt > 0) {
+			if len(blocked) == 0 && (i >= checkedClaimants || attempt > 0) {
 				unchecked = append(unchecked, other)
 				continue
 			}
@@ -116,7 +116,7 @@ func (s Store) Take(ctx context.Context, self Holder, wanted []Claim, together [
 			}
 			for _, c := range blocked {
 				if lock != nil || neededForRollback(other.Claims[c.Key], c.Mode) && !slices.Contains(together, other.Stack) {
-					return &Conflict{Claim: c, Holder: other, Lock: lock}, nil
+					return &Conflict{Claim: c, Claimant: other, Lock: lock}, nil
 				}
 			}
 			checked = append(checked, other)
@@ -124,7 +124,7 @@ func (s Store) Take(ctx context.Context, self Holder, wanted []Claim, together [
 		for _, c := range wanted {
 			self.Claims[c.Key] = max(self.Claims[c.Key], c.Mode)
 		}
-		err = s.save(ctx, key, slices.Concat(unchecked, checked, []Holder{self}), condition)
+		err = s.save(ctx, key, slices.Concat(unchecked, checked, []Claimant{self}), condition)
 		if !errors.Is(err, objectstore.ErrPrecondition) && !runstore.IsAbsent(err) {
 			return nil, err
 		}
@@ -132,8 +132,8 @@ func (s Store) Take(ctx context.Context, self Holder, wanted []Claim, together [
 	return nil, fmt.Errorf("writing %s: other runs have changed it %d times", key, maxAttempts)
 }
 
-// blockedBy returns the wanted claims that another holder's claims exclude, if those still count.
-func blockedBy(other, self Holder, wanted []Claim) []Claim {
+// blockedBy returns the wanted claims that another claimant's claims exclude, if those still count.
+func blockedBy(other, self Claimant, wanted []Claim) []Claim {
 	if other.Stack == self.Stack {
 		return nil // The stack's lock keeps its runs apart.
 	}
@@ -150,9 +150,9 @@ func blockedBy(other, self Holder, wanted []Claim) []Claim {
 // what its rollback would restore or remove.
 func neededForRollback(held, wanted Mode) bool { return held == Change || held == Own && wanted == Use }
 
-// status reports whether a holder's claims still count, and returns its lock if it has one. It uses the stack's files and not the run log,
+// status reports whether a claimant's claims still count, and returns its lock if it has one. It uses the stack's files and not the run log,
 // because --direct and a control plane can share a bucket. A run writes its rollback journal before it releases its lock.
-func (s Store) status(ctx context.Context, h Holder) (_ *state.StandingLock, counts bool, _ error) {
+func (s Store) status(ctx context.Context, h Claimant) (_ *state.StandingLock, counts bool, _ error) {
 	files := s.States.Of(runlog.StateAddress{StackRef: h.Stack, AccountPrefix: h.AccountPrefix})
 	if !h.AccountPrefix && h.Stack.Account != s.States.Account() { // Its state may have been moved since.
 		var err error
@@ -193,8 +193,8 @@ func (s Store) load(ctx context.Context, key string) (document, objectstore.Cond
 	return doc, objectstore.Condition{IfMatch: stored.ETag}, err
 }
 
-func (s Store) save(ctx context.Context, key string, holders []Holder, condition objectstore.Condition) error {
-	body, err := runstore.Encode(key, document{Version: runstore.Version, Holders: holders})
+func (s Store) save(ctx context.Context, key string, claimants []Claimant, condition objectstore.Condition) error {
+	body, err := runstore.Encode(key, document{Version: runstore.Version, Claimants: claimants})
 	if err != nil {
 		return err
 	}

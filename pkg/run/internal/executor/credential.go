@@ -25,10 +25,10 @@ func credential(typeName string, before *state.Resource, p provider.Progress) st
 func (e Executor) concealOnly(name string) func(context.Context, runstore.OperationInput, *provider.Progress) (string, map[string]string, error) {
 	return func(ctx context.Context, input runstore.OperationInput, p *provider.Progress) (string, map[string]string, error) {
 		part := provider.Progress{Attributes: map[string]any{name: p.Attributes[name]}}
-		handle, digests, err := e.Sealing.ConcealAttributes(ctx, input, &part)
+		entryID, digests, err := e.Sealing.ConcealAttributes(ctx, input, &part)
 		p.Attributes, p.Observed = maps.Clone(p.Attributes), maps.Clone(p.Observed)
 		delete(p.Observed, name) // Cloud Control's model has the attributes too
 		p.Attributes[name] = secret.Mask
-		return handle, digests, err
+		return entryID, digests, err
 	}
 }

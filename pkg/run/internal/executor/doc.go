@@ -9,7 +9,7 @@
 // # Files
 //
 //   - operation.go: Executor and the three steps. publish.go has the same steps for assets.
-//   - journal.go: the reads and writes of the run log, which both share.
+//   - runlog.go: the reads and writes of the run log, which both share.
 //   - calls.go and route.go: the provider calls, and the choice between an SDK provider and Cloud Control.
 //   - results.go: the state entry after a success, with credential.go for secret attributes and nested.go for nested stacks.
 //   - baseline.go and former.go: the values that are read before an update, for drift detection and for a rollback.

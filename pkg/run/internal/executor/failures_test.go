@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-func TestAFailureTellsWhatTheServiceHasSaid(t *testing.T) {
+func TestAFailureQuotesTheMessageOfTheService(t *testing.T) {
 	for _, c := range []struct {
 		err  provider.Error
 		want string
@@ -20,7 +20,7 @@ func TestAFailureTellsWhatTheServiceHasSaid(t *testing.T) {
 		{provider.Error{Message: "said", Err: errors.New("wrapped")}, "said"}, {provider.Error{Err: errors.New("wrapped")}, "wrapped"}, {provider.Error{}, ""},
 	} {
 		if got := failed(runlog.Op{}, &c.err); got.Status != runlog.OpFailed || got.Error.Message != c.want {
-			t.Errorf("%+v", got)
+			t.Errorf("got %+v, want a failed operation with the message %q", got, c.want)
 		}
 	}
 }

@@ -48,9 +48,9 @@ func unfinished(op runlog.Op, input runstore.OperationInput) (runlog.Op, error) 
 	return op, nil
 }
 
-// secretOutputs turns the outputs that a nested stack has saved as "***" into secret attributes. It returns the vault's handle for the
+// secretOutputs turns the outputs that a nested stack has saved as "***" into secret attributes. It returns the ID of the vault entry for the
 // values that this deployment knows, and the digests of all of them by path.
-func (e Executor) secretOutputs(ctx context.Context, input runstore.OperationInput, p *provider.Progress) (handle string, digests map[string]string, err error) {
+func (e Executor) secretOutputs(ctx context.Context, input runstore.OperationInput, p *provider.Progress) (entryID string, digests map[string]string, err error) {
 	var wanted []string
 	for _, attribute := range slices.Sorted(maps.Keys(p.Attributes)) {
 		if secrets.HasMask(p.Attributes[attribute]) {
@@ -71,7 +71,7 @@ func (e Executor) secretOutputs(ctx context.Context, input runstore.OperationInp
 		}
 	}
 	if len(values) > 0 {
-		handle, err = e.Sealing.Vault.Put(ctx, input.Root, values)
+		entryID, err = e.Sealing.Vault.Put(ctx, input.Root, values)
 	}
-	return handle, digests, err
+	return entryID, digests, err
 }

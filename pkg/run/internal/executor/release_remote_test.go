@@ -22,7 +22,7 @@ func TestOnlyGroupsThatCanEndAWaveEarlyAreWatched(t *testing.T) {
 	} {
 		w := runstore.Wave{Awaited: c.awaited, Operations: map[string]json.RawMessage{"a": nil, "b": nil, "c": nil}}
 		if own, others := earlyGroups(w, "a"); !reflect.DeepEqual(own, c.own) || others != c.others {
-			t.Errorf("%s: %v, %t", c.name, own, others)
+			t.Errorf("%s: earlyGroups = %v, %t, want %v, %t", c.name, own, others, c.own, c.others)
 		}
 	}
 }

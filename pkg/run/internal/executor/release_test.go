@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// TestWhoWaitsReturnsWhenSomethingCanBegin has three operations in a wave, of which one only waits for AWS.
-func TestWhoWaitsReturnsWhenSomethingCanBegin(t *testing.T) {
+// TestAWaitingProvisionerReturnsWhenAnotherOperationCanBegin has three operations in a wave, of which one only waits for AWS.
+func TestAWaitingProvisionerReturnsWhenAnotherOperationCanBegin(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		groups [][]string

@@ -15,7 +15,7 @@ import (
 
 type object = map[string]any
 
-func TestAnUpdateKeepsWhatItsAnswerLeavesOut(t *testing.T) {
+func TestAnUpdateKeepsWhatItsResponseLeavesOut(t *testing.T) {
 	before := &state.Resource{
 		PhysicalID: "a", ResourceType: "AWS::SNS::Topic", Properties: object{"P": "old"}, Attributes: object{"Arn": "old"}, Metadata: object{"m": "1"},
 	}
@@ -35,14 +35,14 @@ func TestAnUpdateKeepsWhatItsAnswerLeavesOut(t *testing.T) {
 		in := runstore.OperationInput{Operation: plan.Operation{Action: c.action}, Properties: object{"P": "new"}}
 		op, err := Executor{}.succeeded(t.Context(), runlog.Op{Type: "AWS::SNS::Topic"}, in, provider.RouteSDK, before, c.answer)
 		if err != nil || op.Status != runlog.OpSucceeded || op.PhysicalID != c.id {
-			t.Fatalf("%s: %+v, %v", c.name, op, err)
+			t.Fatalf("%s: got %+v, %v, want success with the physical ID %q", c.name, op, err, c.id)
 		}
 		var after struct{ Attributes, Properties, Metadata object }
 		if err := runstore.Unmarshal(op.After, &after); err != nil {
 			t.Fatal(err)
 		}
 		if d := cmp.Diff(c.attributes, after.Attributes, cmpopts.EquateEmpty()); d != "" || cmp.Diff(c.properties, after.Properties) != "" || (len(after.Metadata) > 0) != (c.action == plan.ActionUpdate) {
-			t.Errorf("%s: %s", c.name, op.After)
+			t.Errorf("%s: got the entry %s, want the attributes %v, the properties %v, and metadata only after an update", c.name, op.After, c.attributes, c.properties)
 		}
 	}
 }

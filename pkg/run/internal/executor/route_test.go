@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-func TestWhichLayerAnOperationAsksFor(t *testing.T) {
+func TestWhichProviderAnOperationUses(t *testing.T) {
 	const database = "AWS::RDS::DBInstance"
 	recorded := func(action plan.Action, snapshot string) runstore.OperationInput {
 		return runstore.OperationInput{Operation: plan.Operation{Action: action}, Route: provider.RouteCloudControl, FinalSnapshot: snapshot}

@@ -26,7 +26,7 @@ func TestWhyARunCannotHaveTheLock(t *testing.T) {
 	} {
 		d := Locker{}.Diagnostic(t.Context(), "App", Result{Held: c.held, Ahead: c.ahead, TimedOut: c.waited})
 		if d.Summary != c.summary || !strings.Contains(d.Detail, c.detail) || !strings.Contains(d.Next, c.next) || strings.Contains(d.Detail, "waiting for its lock") != (c.ahead > 0) {
-			t.Errorf("%s: %+v", c.name, d)
+			t.Errorf("%s: got %+v, want the summary %q, the detail %q, the next step %q and %d waiting runs", c.name, d, c.summary, c.detail, c.next, c.ahead)
 		}
 	}
 }

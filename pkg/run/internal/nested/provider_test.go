@@ -14,13 +14,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-func TestOnlyWhatAStoreFailsAtIsTriedAgain(t *testing.T) {
+func TestOnlyErrorsOfAStoreAreRetried(t *testing.T) {
 	if !provider.IsUndecided(asProviderError(errors.New("no answer"))) || provider.IsUndecided(asProviderError(diag.Errorf("refused", "for good"))) {
 		t.Fail()
 	}
 }
 
-func TestANestedStackIsThereAsLongAsItsRecord(t *testing.T) {
+func TestANestedStackExistsAsLongAsItsState(t *testing.T) {
 	p := Provider{States: stackstate.New(&state.Store{Objects: &memory.Objects{}}, nil)}
 	around := runlog.StackRef{Account: "1", Region: "eu-west-1", Name: "App"}
 	ref, req := StateOf(runlog.StateAddress{StackRef: around}, "Kid"), provider.Request{PhysicalID: PhysicalID(around, "Kid"), Region: around.Region}
@@ -31,7 +31,7 @@ func TestANestedStackIsThereAsLongAsItsRecord(t *testing.T) {
 		t.Fatal(err)
 	}
 	if found, err := p.Read(t.Context(), req); err != nil || found.Attributes["Outputs.O"] != "v" {
-		t.Errorf("%+v, %v", found, err)
+		t.Errorf("Read returned %+v, %v, want the output O with the value v", found, err)
 	}
 	for action, want := range map[plan.Action]bool{plan.ActionCreate: true, plan.ActionDelete: true, plan.ActionUpdate: false} {
 		if left, err := p.unfinished(t.Context(), runstore.OperationInput{Operation: plan.Operation{Action: action}}, ref); err != nil || left != want {

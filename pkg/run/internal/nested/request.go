@@ -123,7 +123,7 @@ func (p Provider) childRunOf(ctx context.Context, runID string, parent request.S
 	return "", nil
 }
 
-// setTemplate sets the template and the parameters of a nested stack. sealed has the parameters with vault handles in place of secrets, and
+// setTemplate sets the template and the parameters of a nested stack. sealed has the parameters with vault references in place of secrets, and
 // clear has them in plaintext. A value that is secret in the parent stays secret, even if the nested template does not declare it NoEcho.
 func (p Provider) setTemplate(ctx context.Context, root string, s *request.Stack, of request.Nested, sealed, clear any) error {
 	if of.TemplateKey == "" {
@@ -168,7 +168,7 @@ func (p Provider) setTemplate(ctx context.Context, root string, s *request.Stack
 	return err
 }
 
-// isSealed reports whether any part of a value is a vault handle.
+// isSealed reports whether any part of a value is a vault reference.
 func isSealed(v any) bool {
 	return jsonvalue.Any(v, func(leaf any) bool {
 		_, _, sealed := secret.ParseHandle(leaf)

@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-func TestWhatFollowsAReplacementIsMoreThanPossible(t *testing.T) {
+func TestWhichChangesFollowFromAReplacement(t *testing.T) {
 	change := diff.Change{LogicalID: "Reader", Changes: []diff.PropertyChange{{Path: "P", Cause: "A"}, {Path: "Q"}}}
 	for _, c := range []struct {
 		name string
@@ -21,7 +21,7 @@ func TestWhatFollowsAReplacementIsMoreThanPossible(t *testing.T) {
 		{"something else is replaced", []diff.Change{{LogicalID: "A", Action: diff.ActionUpdate}, {LogicalID: "B", Action: diff.ActionReplace}}, false},
 	} {
 		if got := followsReplacement(change, c.all); got != c.want {
-			t.Errorf("%s: %v", c.name, got)
+			t.Errorf("%s: followsReplacement = %v, want %v", c.name, got, c.want)
 		}
 	}
 }

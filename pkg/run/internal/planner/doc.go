@@ -21,14 +21,14 @@
 // # Slots
 //
 // A slot is a setting of one resource that the template describes as a resource of its own, such as a queue's policy (see
-// internal/model/slot). A resource that fills a slot is its holder. The planner gives each slot one owner, and keeps the slot filled when
+// internal/model/slot). A resource that fills a slot is its owner. The planner gives each slot one owner, and keeps the slot filled when
 // the owner changes.
 //
-// A holder that is renamed or moved takes over the state entry of its predecessor before anything is sent to AWS. From then on it is an
+// An owner that is renamed or moved takes over the state entry of its predecessor before anything is sent to AWS. From then on it is an
 // ordinary resource: a difference is an update, and a rollback reverts that update. A resource that gives up a slot which still has
-// another holder leaves the state without a request to AWS, or first loses that slot from its entry. See [SlotEdit].
+// another owner leaves the state without a request to AWS, or first loses that slot from its entry. See [SlotEdit].
 //
-// The planner finds the holders in other stacks by reading their state. The plan of a deployment adds what its stacks are about to do,
+// The planner finds the owners in other stacks by reading their state. The plan of a deployment adds what its stacks are about to do,
 // and passes that to their runs in request.Request.Slots, so the order in which the stacks run does not matter.
 //
 // # Files

@@ -22,7 +22,7 @@ type File struct {
 	Plan        plan.Plan        `json:"plan"`
 	TemplateKey string           `json:"templateKey,omitempty"`
 	Facts       resolver.FactSet `json:"facts"`
-	// Limit is the number of concurrency slots that the control plane's queue has granted to a deployment. 0 means no limit.
+	// Limit is the number of concurrent invocations that the control plane's queue has granted to a deployment. 0 means no limit.
 	Limit int `json:"limit,omitempty"`
 	// Dependencies are the dependencies to store in each resource's state entry. Attributes are those that the template reads of it.
 	Dependencies map[string][]string `json:"dependencies,omitempty"`
@@ -45,9 +45,9 @@ type File struct {
 	Orphans []workingstate.OrphanDecision `json:"orphans,omitempty"`
 	// Reverted are the Orphans of the run that Of names.
 	Reverted []workingstate.OrphanDecision `json:"reverted,omitempty"`
-	// Slots are the edits of the state with which resources take over slots, or leave them to other holders.
+	// Slots are the edits of the state with which resources take over slots, or leave them to other owners.
 	Slots []SlotEdit `json:"slots,omitempty"`
-	// SlotsHeld are the logical IDs that a rollback only removes from the state, because their slots have other holders.
+	// SlotsHeld are the logical IDs that a rollback only removes from the state, because their slots have other owners.
 	SlotsHeld []string `json:"slotsHeld,omitempty"`
 	// Signals are the resources for which instances call cfn-init or cfn-signal.
 	Signals map[string]signals.Use `json:"signals,omitempty"`

@@ -33,7 +33,7 @@ func moveCandidates(types schema.Registered, stack string, changes []diff.Change
 		r := moveCandidate{stack: stack, id: c.LogicalID, typeName: c.Type, change: c}
 		switch before := workingstate.Entry(rec, c.LogicalID); {
 		case before != nil && len(slot.Of("", c.Type, before.Properties)) > 0:
-			// A new holder takes over the slot, so no refactor is needed.
+			// A new owner takes over the slot, so no refactor is needed.
 		case c.Action == diff.ActionCreate && !c.Adopted:
 			r.names = givenNames(types, c.Type, desired[c.LogicalID])
 			r.properties = desired[c.LogicalID]

@@ -53,7 +53,7 @@ func (planner Planner) warnOverwritten(ctx context.Context, ref runlog.StateAddr
 func (planner Planner) unrecorded(ctx context.Context, runID string, rec *state.Record) []string {
 	ops, err := planner.Runs.Ops(ctx, runID)
 	if err != nil {
-		return nil // the run's journal has expired
+		return nil // the run has expired from the run log
 	}
 	var lost []string
 	for _, op := range ops {

@@ -156,7 +156,7 @@ func holdingOf(in runlog.StackRef, id string, sl slot.Slot, inline bool, r *stat
 
 func keyOf(account string, sl slot.Slot) string { return runstore.Digest(account, sl.Key)[:32] }
 
-// NeedsSearch reports whether the plan depends on the holders in other stacks: it fills or empties a slot of a target that exists before
+// NeedsSearch reports whether the plan depends on the owners in other stacks: it fills or empties a slot of a target that exists before
 // and after it.
 func (s *stackSlots) NeedsSearch() bool {
 	return slices.ContainsFunc(s.holdings, s.concernsOthers)
@@ -185,7 +185,7 @@ func (s *stackSlots) has(h request.SlotHolder) bool {
 	return h.Stack == s.ref.Name && h.Region == s.ref.Region
 }
 
-// name returns the name of a holder for messages about this stack.
+// name returns the name of an owner for messages about this stack.
 func (s *stackSlots) name(h holding) string {
 	switch {
 	case s.has(h.SlotHolder):

@@ -15,11 +15,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// slotOutcome is the effect that the holders of slots have on the plan of a stack.
+// slotOutcome is the effect that the owners of slots have on the plan of a stack.
 type slotOutcome struct {
 	// Edits have to be applied to the state. If there are any, the caller must compare and decide again, and ignore the other fields.
 	Edits []SlotEdit
-	// HeldBy maps the logical ID of each resource that must not be deleted to the name of its slot's new holder.
+	// HeldBy maps the logical ID of each resource that must not be deleted to the name of its slot's new owner.
 	HeldBy map[string]string
 	Diags  diag.Diagnostics
 }
@@ -28,18 +28,18 @@ type slotOutcome struct {
 type decision struct {
 	*stackSlots
 	slotOutcome
-	// holders has the holdings of this stack and of the others, by key.
-	holders map[string][]holding
+	// owners has the holdings of this stack and of the others, by key.
+	owners map[string][]holding
 	// announced has the keys of the slots that this stack gives up according to the deployment's plan.
 	announced map[string]bool
 }
 
-// Decide determines what happens to the slots of the stack. stored are the holders that a slotSearch has found, and planned are those from
-// the deployment's plan. Either may be empty, and may include holders of this stack.
+// Decide determines what happens to the slots of the stack. stored are the owners that a slotSearch has found, and planned are those from
+// the deployment's plan. Either may be empty, and may include owners of this stack.
 func (s *stackSlots) Decide(stored, planned []request.SlotHolder) slotOutcome {
-	d := &decision{stackSlots: s, slotOutcome: slotOutcome{HeldBy: map[string]string{}}, holders: map[string][]holding{}, announced: map[string]bool{}}
+	d := &decision{stackSlots: s, slotOutcome: slotOutcome{HeldBy: map[string]string{}}, owners: map[string][]holding{}, announced: map[string]bool{}}
 	for _, h := range s.holdings {
-		d.holders[h.Key] = append(d.holders[h.Key], h)
+		d.owners[h.Key] = append(d.owners[h.Key], h)
 	}
 	for _, h := range slices.Concat(stored, planned) {
 		d.note(holding{SlotHolder: h})
@@ -67,16 +67,16 @@ func (s *stackSlots) Decide(stored, planned []request.SlotHolder) slotOutcome {
 	return d.slotOutcome
 }
 
-// note adds a holder of another stack. For a known holder, it merges the planned change with the data from the state.
+// note adds an owner of another stack. For a known owner, it merges the planned change with the data from the state.
 func (d *decision) note(h holding) {
 	if d.has(h.SlotHolder) {
 		d.announced[h.Key] = d.announced[h.Key] || h.leaves()
 		return
 	}
-	list := d.holders[h.Key]
+	list := d.owners[h.Key]
 	i := slices.IndexFunc(list, func(known holding) bool { return sameResource(known, h) })
 	if i < 0 {
-		d.holders[h.Key] = append(list, h)
+		d.owners[h.Key] = append(list, h)
 		return
 	}
 	list[i].Change = h.Change
@@ -87,7 +87,7 @@ func (d *decision) note(h holding) {
 
 // rivals returns the other resources that have or want the slot of a holding.
 func (d *decision) rivals(h holding) []holding {
-	return slices.DeleteFunc(slices.Clone(d.holders[h.Key]), func(other holding) bool {
+	return slices.DeleteFunc(slices.Clone(d.owners[h.Key]), func(other holding) bool {
 		return sameResource(h, other) || other.Change == request.SlotEmptied
 	})
 }
@@ -112,7 +112,7 @@ func (d *decision) claim(held []holding) {
 	}
 }
 
-// predecessor returns the holder whose state entry a new resource can take over.
+// predecessor returns the owner whose state entry a new resource can take over.
 func (d *decision) predecessor(held []holding) (holding, bool) {
 	var best holding
 	for _, h := range held {
@@ -141,14 +141,14 @@ func (d *decision) soleSuccessor(held []holding, from holding) bool {
 	for _, sl := range slot.Of(from.Region, from.Resource.ResourceType, from.Resource.Properties) {
 		key := keyOf(d.ref.Account, sl)
 		inherited[key] = true
-		if slices.ContainsFunc(d.holders[key], func(other holding) bool { return other.arrives() && !sameResource(other, held[0]) }) {
+		if slices.ContainsFunc(d.owners[key], func(other holding) bool { return other.arrives() && !sameResource(other, held[0]) }) {
 			return false
 		}
 	}
 	return !slices.ContainsFunc(held, func(h holding) bool { return !inherited[h.Key] && len(d.rivals(h)) > 0 })
 }
 
-// takeOver gives a new resource the entry of the holder of its slot.
+// takeOver gives a new resource the entry of the owner of its slot.
 func (d *decision) takeOver(id string, from holding, shared bool) {
 	want := d.wanted[id]
 	e := SlotEdit{LogicalID: id, ConstructPath: want.ConstructPath}
@@ -170,8 +170,8 @@ func (d *decision) takeOver(id string, from holding, shared bool) {
 	d.Edits = append(d.Edits, e)
 }
 
-// respelled returns the properties of a shared slot as the new holder spells them, so that "6" instead of "tcp" causes no replacement. A
-// new Description causes an update, unless the other holder stays, because the two would then overwrite each other.
+// respelled returns the properties of a shared slot as the new owner spells them, so that "6" instead of "tcp" causes no replacement. A
+// new Description causes an update, unless the other owner stays, because the two would then overwrite each other.
 func respelled(was *state.Resource, wanted map[string]any, otherStays bool) map[string]any {
 	properties := maps.Clone(wanted)
 	for _, name := range slices.Concat(slices.Collect(maps.Keys(wanted)), []string{"Description"}) {
@@ -185,7 +185,7 @@ func respelled(was *state.Resource, wanted map[string]any, otherStays bool) map[
 	return properties
 }
 
-// refuseRival reports the error if a slot that a resource is about to fill has another holder.
+// refuseRival reports the error if a slot that a resource is about to fill has another owner.
 func (d *decision) refuseRival(h holding) bool {
 	id := h.LogicalID
 	rivals := d.rivals(h)
@@ -245,8 +245,8 @@ func (d *decision) warn(id, summary, detail, next string) {
 	d.Diags = append(d.Diags, diag.Diagnostic{Severity: diag.Warning, Stack: d.ref.Name, LogicalID: id, Summary: summary, Detail: detail, Next: next})
 }
 
-// successor returns the resource that holds a slot after this stack has given it up. When all holders leave, each deletes the slot.
-// A holder in another stack counts as leaving only if the deployment knows that this one leaves too: a nested stack that is destroyed by a
+// successor returns the resource that holds a slot after this stack has given it up. When all owners leave, each deletes the slot.
+// An owner in another stack counts as leaving only if the deployment knows that this one leaves too: a nested stack that is destroyed by a
 // rollback must not rely on the rest of the deployment.
 func (d *decision) successor(h holding) (holding, bool) {
 	rivals := d.rivals(h)

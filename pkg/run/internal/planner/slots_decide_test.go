@@ -89,7 +89,7 @@ func TestPoliciesOnSeveralQueues(t *testing.T) {
 	}
 }
 
-func TestADeleteIsDroppedOnlyIfEverySlotHasAHolderThatStays(t *testing.T) {
+func TestADeleteIsDroppedOnlyIfEverySlotHasAnOwnerThatStays(t *testing.T) {
 	entry := func(queues ...any) *state.Resource {
 		return &state.Resource{ResourceType: queuePolicy, Properties: on("x", queues...)}
 	}

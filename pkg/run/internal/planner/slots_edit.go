@@ -20,7 +20,7 @@ type SlotEdit struct {
 	// Rewrite is a property that AWS may no longer have, so that the run has to send it again.
 	Rewrite string `json:"rewrite,omitempty"`
 
-	// Replaces and Shares name the other holder, for display. Replaces is set if that holder leaves the slot, and Shares if it stays.
+	// Replaces and Shares name the other owner, for display. Replaces is set if that owner leaves the slot, and Shares if it stays.
 	Replaces string `json:"-"`
 	Shares   string `json:"-"`
 }

@@ -20,7 +20,7 @@ import (
 // concurrentReads is how many stacks a search reads at once.
 const concurrentReads = 16
 
-// slotSearch finds the holders of slots in the state of an account's stacks. The first search in an account lists its stacks and reads the
+// slotSearch finds the owners of slots in the state of an account's stacks. The first search in an account lists its stacks and reads the
 // state of each from S3. Later searches use the cached result. It is not safe for concurrent use.
 type slotSearch struct {
 	States stackstate.Bucket
@@ -29,10 +29,10 @@ type slotSearch struct {
 	warnings map[string]diag.Diagnostics
 }
 
-// Holders returns the holders in an account, and a warning for each state that is damaged.
+// Holders returns the owners in an account, and a warning for each state that is damaged.
 func (s *slotSearch) Holders(ctx context.Context, account string) ([]request.SlotHolder, diag.Diagnostics, error) {
-	if holders, done := s.found[account]; done {
-		return holders, s.warnings[account], nil
+	if owners, done := s.found[account]; done {
+		return owners, s.warnings[account], nil
 	}
 	stacks, err := s.States.ListAccount(ctx, account)
 	if err != nil {
@@ -55,7 +55,7 @@ func (s *slotSearch) Holders(ctx context.Context, account string) ([]request.Slo
 					Detail: "its state can't be read", Next: "Run `slipway state show " + at.Name + "` to see why.",
 				}}
 			default:
-				found[i] = holdersIn(runlog.StackRef{Account: account, Region: at.Region, Name: at.Name}, record)
+				found[i] = ownersIn(runlog.StackRef{Account: account, Region: at.Region, Name: at.Name}, record)
 			}
 			return nil
 		})
@@ -71,14 +71,14 @@ func (s *slotSearch) Holders(ctx context.Context, account string) ([]request.Slo
 	return s.found[account], s.warnings[account], nil
 }
 
-func holdersIn(ref runlog.StackRef, record *state.Record) (holders []request.SlotHolder) {
+func ownersIn(ref runlog.StackRef, record *state.Record) (owners []request.SlotHolder) {
 	for _, id := range slices.Sorted(maps.Keys(record.Resources)) {
 		r := record.Resources[id]
 		for _, sl := range slotsOf(ref.Region, r) {
-			holders = append(holders, holdingOf(ref, id, sl, !slot.Occupies(r.ResourceType), r).SlotHolder)
+			owners = append(owners, holdingOf(ref, id, sl, !slot.Occupies(r.ResourceType), r).SlotHolder)
 		}
 	}
-	return holders
+	return owners
 }
 
 // slotsOf returns the slots that a deployed resource fills, including its inline ones.
@@ -86,9 +86,9 @@ func slotsOf(region string, r *state.Resource) []slot.Slot {
 	return append(slot.Of(region, r.ResourceType, r.Properties), slot.Inline(region, r.ResourceType, r.PhysicalID, r.Properties)...)
 }
 
-// Between returns the holders of the slots that concern one of the planned stacks and at least one other stack. changing is true if the
-// deployment changes one of these holders. The stacks then have to be planned again with the result.
-func (s *slotSearch) Between(planned []*stackSlots) (holders []request.SlotHolder, changing bool) {
+// Between returns the owners of the slots that concern one of the planned stacks and at least one other stack. changing is true if the
+// deployment changes one of these owners. The stacks then have to be planned again with the result.
+func (s *slotSearch) Between(planned []*stackSlots) (owners []request.SlotHolder, changing bool) {
 	byKey := map[string][]holding{}
 	for _, p := range planned {
 		for _, h := range p.holdings {
@@ -112,11 +112,11 @@ func (s *slotSearch) Between(planned []*stackSlots) (holders []request.SlotHolde
 			if !h.leaves() {
 				h.Resource = nil // a run that needs the entry finds it in the state
 			}
-			holders = append(holders, h.SlotHolder)
+			owners = append(owners, h.SlotHolder)
 			changing = changing || h.Change != request.SlotKept
 		}
 	}
-	return holders, changing
+	return owners, changing
 }
 
 // hiddenSlotConflicts reports each new resource whose target is an output of a nested stack, if another stack of the deployment removes a resource

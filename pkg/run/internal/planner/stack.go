@@ -60,7 +60,7 @@ type Planner struct {
 	// Closed is true in the simulated AWS, which rejects everything that the schemas forbid. See diff.Input.Closed.
 	Closed bool
 
-	// holders finds the holders of slots for all stacks of a deployment. It is nil in a stack's own run.
+	// holders finds the owners of slots for all stacks of a deployment. It is nil in a stack's own run.
 	holders *slotSearch
 	// names looks up custom names for all stacks of a deployment. It is nil in a stack's own run.
 	names *nameSearch

@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-func TestWhatIsPublishedAsAMaskIsNotRead(t *testing.T) {
+func TestARedactedOutputIsNotRead(t *testing.T) {
 	f := FactSet{Imports: map[string]any{"a": "x", "b": secret.Mask}, StackOutputs: map[string]any{"c": secret.Mask, "d": "has *** in it"}}
 	var got []string
 	diags, err := Gatherer{}.fetchSecrets(t.Context(), "run", runlog.StackRef{}, nil, &f)

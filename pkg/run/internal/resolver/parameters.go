@@ -46,16 +46,16 @@ func (g Gatherer) parameters(ctx context.Context, root string, s request.Stack, 
 	if len(s.NoEcho)+len(s.Defaults) > 0 && g.Sealing.Vault == nil {
 		return nil, secrets.ErrNoVault
 	}
-	for name, handle := range s.Defaults {
+	for name, entryID := range s.Defaults {
 		var value any
-		if err := g.Sealing.Vault.Get(ctx, root, handle, &value); err != nil {
+		if err := g.Sealing.Vault.Get(ctx, root, entryID, &value); err != nil {
 			return nil, fmt.Errorf("the Default of parameter %s of stack %s: %w", name, s.Name, err)
 		}
 		p.defaults[name] = value
 	}
-	for name, handle := range s.NoEcho {
+	for name, entryID := range s.NoEcho {
 		var text string
-		if err := g.Sealing.Vault.Get(ctx, root, handle, &text); err != nil {
+		if err := g.Sealing.Vault.Get(ctx, root, entryID, &text); err != nil {
 			return nil, fmt.Errorf("the value of parameter %s of stack %s: %w", name, s.Name, err)
 		}
 		p.texts[name] = text

@@ -34,7 +34,7 @@ func TestAParameterWithoutAValueIsUnknownToExpressions(t *testing.T) {
 			t.Errorf("%s: unknown (-want +got):\n%s", c.name, d)
 		}
 		if n := len(c.facts.Parameters) + len(c.facts.clear) + len(c.want); len(values) != n || c.facts.clear["S"] != values["S"] || values["A"] != c.facts.Parameters["A"] {
-			t.Errorf("%s: %v", c.name, values)
+			t.Errorf("%s: got the values %v, want %d values that include the given ones", c.name, values, n)
 		}
 		if !maps.Equal(given, c.facts.Parameters) {
 			t.Errorf("%s: the facts have become %v", c.name, c.facts.Parameters)
@@ -42,7 +42,7 @@ func TestAParameterWithoutAValueIsUnknownToExpressions(t *testing.T) {
 	}
 }
 
-func TestWhatHasNoValueIsNotBound(t *testing.T) {
+func TestAParameterWithoutAValueIsNotBound(t *testing.T) {
 	full := &template.Template{Parameters: map[string]*template.Parameter{"A": {}, "K": {}, "U": {}}}
 	for _, c := range []struct {
 		kept, unknown []string
@@ -75,7 +75,7 @@ func TestWhatTheSidecarSaysOfParameters(t *testing.T) {
 	given, recorded := map[string]string{"P": "p"}, map[string]string{"S": "digest"}
 	gen := FactSet{NoEcho: secrets.NoEcho{Recorded: recorded}}.Generation(given)
 	if gen.Extra != nil || !maps.Equal(gen.Parameters, given) || !maps.Equal(gen.NoEcho, recorded) {
-		t.Errorf("%+v", gen)
+		t.Errorf("got %+v, want only the parameters %v and the NoEcho entries %v", gen, given, recorded)
 	}
 	gen = FactSet{NoEcho: secrets.NoEcho{Conditions: map[string]secrets.RecordedCondition{"C": {Value: true, Basis: "b"}}}}.Generation(given)
 	if got := string(gen.Extra[conditionsKey]); got != `{"C":{"value":true,"basis":"b"}}` {

@@ -123,7 +123,7 @@ func TestFailuresAreCountedByKind(t *testing.T) {
 	}
 }
 
-func TestWhatTheServiceAsksForIsWaitedForWithinReason(t *testing.T) {
+func TestTheDelayThatAServiceRequestsIsUsedUpToALimit(t *testing.T) {
 	for asked, want := range map[time.Duration]time.Duration{time.Minute: time.Minute, 3 * time.Hour: maxHint} {
 		op := failedOp(plan.ActionCreate, provider.KindUnavailable, 1)
 		op.NotBefore = failedAt.Add(asked)
@@ -165,7 +165,7 @@ func TestPausesKeepTheirBounds(t *testing.T) {
 	})
 }
 
-func TestThoseRefusedTogetherDoNotComeBackTogether(t *testing.T) {
+func TestRetriesHaveJitter(t *testing.T) {
 	seconds := map[time.Duration]int{}
 	for i := range 40 {
 		op := failedOp(plan.ActionCreate, provider.KindThrottled, 4)
@@ -182,7 +182,7 @@ func TestThoseRefusedTogetherDoNotComeBackTogether(t *testing.T) {
 	}
 }
 
-func TestPausesBetweenTheCallsOfAStepThatIsInDoubt(t *testing.T) {
+func TestPausesBetweenCallsWithAnUnknownOutcome(t *testing.T) {
 	pause := func(doubts int, cause error) time.Duration {
 		op := UnknownOutcome(runlog.Op{Doubts: doubts, Token: "t"}, cause, failedAt, real)
 		if op.Doubts != doubts+1 {
@@ -218,7 +218,7 @@ func TestPausesBetweenTheCallsOfAStepThatIsInDoubt(t *testing.T) {
 	}
 }
 
-func TestWhatIsNeverDecidedQuotesTheLastAnswer(t *testing.T) {
+func TestAnOutcomeThatStaysUnknownQuotesTheLastResponse(t *testing.T) {
 	for _, c := range []struct {
 		err  provider.Error
 		want string
@@ -229,12 +229,12 @@ func TestWhatIsNeverDecidedQuotesTheLastAnswer(t *testing.T) {
 	} {
 		got := Unresolved(&c.err, MaxUnknownOutcomes)
 		if got.Kind != provider.KindTimeout || !strings.Contains(got.Message, "unknown 21 times") || !strings.HasSuffix(got.Message, c.want) {
-			t.Errorf("%+v", got)
+			t.Errorf("got %+v, want a timeout after 21 unknown outcomes that ends with %q", got, c.want)
 		}
 	}
 }
 
-func TestADeletionGoesAheadOnlySoOften(t *testing.T) {
+func TestEarlyRetriesOfADeleteAreLimited(t *testing.T) {
 	for attempt, want := range map[int]bool{1: true, maxFreed - 1: true, maxFreed: false} {
 		op := failedOp(plan.ActionDelete, provider.KindDependencyViolation, attempt)
 		other := runlog.Op{OpID: "B", Action: string(plan.ActionDelete), Status: runlog.OpSucceeded}
@@ -244,7 +244,7 @@ func TestADeletionGoesAheadOnlySoOften(t *testing.T) {
 	}
 }
 
-func TestWhatWasWrittenIsNewForTwoMinutes(t *testing.T) {
+func TestEventualConsistencyIsAssumedForTwoMinutesAfterAWrite(t *testing.T) {
 	at := time.Unix(1e9, 0)
 	if !RecentlyWritten(at, at.Add(119*time.Second)) || RecentlyWritten(at, at.Add(2*time.Minute)) {
 		t.Fail()
@@ -259,6 +259,6 @@ func TestANameThatWasJustFreedIsWaitedForOverAMinute(t *testing.T) {
 		op.Failures = Failures(op)
 	}
 	if waited < time.Minute || waited > 2*time.Minute {
-		t.Errorf("%s", waited)
+		t.Errorf("waited %s, want one to two minutes", waited)
 	}
 }

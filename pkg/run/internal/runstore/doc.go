@@ -1,4 +1,4 @@
-// Package runstore reads and writes what the engine stores about a run: its documents in the object store, and its header, journal and
+// Package runstore reads and writes what the engine stores about a run: its documents in the object store, and its header, operations and
 // events in the run log. The other packages of the engine build on it.
 //
 // A document is a JSON object with a version, below slipway/runs/{id}/. Most documents are written once, with a conditional write, and
@@ -10,7 +10,7 @@
 //
 //   - documents.go reads and writes documents, keys.go has their keys, and diagnostics.go separates permanent errors from transient ones.
 //   - names.go derives IDs, names and tokens.
-//   - runs.go reads headers and journals, and runs_executions.go decides which executions belong to a run.
+//   - runs.go reads headers and operations, and runs_executions.go decides which executions belong to a run.
 //   - wave_operation.go has the input of an operation, wave_reader.go caches the inputs of a wave, and wave_codes.go classifies failures.
 //   - events.go writes events, events_outline.go adds a plan's outline to them, and events_export.go copies them in cdkd's format.
 //   - templates.go stores templates under their digests, and planviews.go has the result of a plan run.

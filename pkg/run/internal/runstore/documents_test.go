@@ -10,7 +10,7 @@ type needy struct{}
 
 func (*needy) Missing() string { return "wave" }
 
-func TestADocumentThatLacksAMemberIsRefused(t *testing.T) {
+func TestADocumentThatLacksAFieldIsRefused(t *testing.T) {
 	if err := Decode("k", []byte(`{"version":1}`), &needy{}); !format.IsRefused(err) {
 		t.Error(err)
 	}

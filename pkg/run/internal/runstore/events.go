@@ -11,8 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// EventWriter writes the events of runs. Events are best effort, because the engine relies only on the journal. So a failure is logged,
-// and the run continues.
+// EventWriter writes the events of runs. Events are best effort, because the engine relies only on the operations in the run log. So a
+// failure is logged, and the run continues.
 type EventWriter struct {
 	Log    runlog.Store
 	States stackstate.Bucket

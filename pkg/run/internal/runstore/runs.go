@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Runs reads the headers and journals of runs, and names their executions. Its errors name the run.
+// Runs reads the headers and operations of runs, and names their executions. Its errors name the run.
 type Runs struct {
 	runlog.Store
 	// Executions reports which executions are still running.

@@ -16,7 +16,7 @@ func TestCountsAddUp(t *testing.T) {
 		return runlog.Counts{Created: n, Updated: 2 * n, Replaced: 3 * n, Deleted: 4 * n, Unchanged: 5 * n, Failed: 6 * n, Skipped: 7 * n}
 	}
 	if got := add(times(1), times(2)); got != times(3) {
-		t.Errorf("%+v", got)
+		t.Errorf("the sum is %+v, want %+v", got, times(3))
 	}
 	var c runlog.Counts
 	count(&c, runlog.Op{Action: string(plan.ActionUpdate), Reason: workingstate.ReasonUnchanged})

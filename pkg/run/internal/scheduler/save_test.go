@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-func TestWhenARecordIsSavedWhileItsRunGoesOn(t *testing.T) {
+func TestWhenAStateIsSavedWhileItsRunContinues(t *testing.T) {
 	now := time.UnixMilli(1e12)
 	for _, c := range []struct {
 		name   string

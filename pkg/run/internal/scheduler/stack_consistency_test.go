@@ -26,7 +26,7 @@ func TestAStackThatDependsOnAnotherReliesOnWhatThatMayHaveMade(t *testing.T) {
 		s.Header, s.Request.Stacks = c.header, c.stacks
 		s.Header.StartedAt = throttledAt
 		if got := s.writesBefore(s.byID["A"]); got.access != c.want || got.at.Equal(throttledAt) != c.want {
-			t.Errorf("%s: %+v", c.name, got)
+			t.Errorf("%s: writesBefore = %+v, want a recent change of access = %t", c.name, got, c.want)
 		}
 	}
 }

@@ -36,12 +36,12 @@ func TestADeletionTakesTheSnapshotThatItsPolicyAsksFor(t *testing.T) {
 		s := turnAt(1, nil)
 		s.Request.Options.SkipFinalSnapshot = c.skip
 		if got := s.finalSnapshot(c.op, c.before, c.replace); (got != "") != c.want {
-			t.Errorf("%s: %q", c.name, got)
+			t.Errorf("%s: finalSnapshot = %q, want a snapshot = %t", c.name, got, c.want)
 		}
 	}
 }
 
-func TestWhatAnOperationTurnsOutToBe(t *testing.T) {
+func TestTheActionOfAnOperationOnceItsValuesAreKnown(t *testing.T) {
 	const topicType = "AWS::SNS::Topic"
 	before := &state.Resource{ResourceType: topicType, PhysicalID: "a", Properties: object{"DisplayName": "one"}}
 	same, other, fifo := object{"DisplayName": "one"}, object{"DisplayName": "two"}, object{"DisplayName": "one", "FifoTopic": true}

@@ -48,7 +48,7 @@ func TestWhichResultsSlowAServiceDown(t *testing.T) {
 	} {
 		paces := turnAt(5, map[string]runlog.Op{"A": c.op}).learn(nil)
 		if p, slowed := paces["SNS"]; p.Limited() != c.slows || slowed != c.slows || len(paces) > 1 {
-			t.Errorf("%s: %+v", c.name, paces)
+			t.Errorf("%s: got the paces %+v, want SNS limited = %t and no other service", c.name, paces, c.slows)
 		}
 	}
 	folded := turnAt(5, map[string]runlog.Op{"A": op(func(o *runlog.Op) {
@@ -60,7 +60,7 @@ func TestWhichResultsSlowAServiceDown(t *testing.T) {
 	}
 }
 
-func TestACallThatIsMadeAgainWaitsForItsServiceAndAPollDoesNot(t *testing.T) {
+func TestACallThatIsRetriedWaitsForItsServiceAndAPollDoesNot(t *testing.T) {
 	for _, c := range []struct {
 		op   runlog.Op
 		goes int

@@ -10,19 +10,19 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Queue gives the run of a stack its slots in a control plane's queue. Both methods are idempotent.
+// Queue gives the run of a stack its capacity in a control plane's queue. Both methods are idempotent.
 type Queue interface {
-	// Take returns the run's slots, given how many operations it has left. If that is 0, the run is in the queue and its header says so.
-	Take(ctx context.Context, operations int) (slots int, err error)
-	// Return gives back the run's own slots, and those of its deployment too if ofDeployment is true.
+	// Take returns the run's capacity, given how many operations it has left. If that is 0, the run is in the queue and its header says so.
+	Take(ctx context.Context, operations int) (capacity int, err error)
+	// Return gives back the run's own capacity, and that of its deployment too if ofDeployment is true.
 	Return(ctx context.Context, ofDeployment bool) error
 }
 
-// longWait is the shortest wait, such as that before a retry, for which it pays to return slots.
+// longWait is the shortest wait, such as that before a retry, for which it pays to return capacity.
 const longWait = 10 * time.Second
 
-// useQueue takes the slots that a wave needs, or returns them if the run is about to wait or to end. It returns a step if the wave has to
-// wait for slots. A round of polls needs none, because its invocations return at once.
+// useQueue takes the capacity that a wave needs, or returns it if the run is about to wait or to end. It returns a step if the wave has to
+// wait for capacity. A round of polls needs none, because its invocations return at once.
 func (s *StackTurn) useQueue(ctx context.Context, due plan.Wave) (held *step.Step, err error) {
 	s.width = s.Request.Width
 	works := len(due.Start) > 0 || slices.ContainsFunc(due.Poll, func(id string) bool { return !s.inRounds() || !Stabilizing(s.Ops[id]) })
@@ -38,7 +38,7 @@ func (s *StackTurn) useQueue(ctx context.Context, due plan.Wave) (held *step.Ste
 		if s.width, err = s.Queue.Take(ctx, left); err == nil && s.width == 0 {
 			return &step.Step{Kind: step.Wait, Seconds: int(maxWait / time.Second), Park: true}, nil
 		}
-	case due.Done, s.followed > 0: // other stacks may be using the deployment's slots
+	case due.Done, s.followed > 0: // other stacks may be using the deployment's capacity
 		err = s.Queue.Return(ctx, false)
 	case s.inRounds(), due.Wait > longWait:
 		err = s.Queue.Return(ctx, true)

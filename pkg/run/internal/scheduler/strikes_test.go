@@ -20,7 +20,7 @@ func TestWhichOperationsTheLastWaveHasLeftAlone(t *testing.T) {
 		{"it has ended", runlog.Op{Status: runlog.OpSucceeded, Wave: 3, Lease: held}, false},
 	} {
 		if got := tr.struck(c.op); got != c.want {
-			t.Errorf("%s: %v", c.name, got)
+			t.Errorf("%s: struck = %v, want %v", c.name, got, c.want)
 		}
 	}
 }

@@ -12,7 +12,7 @@ import (
 
 var failedAt = time.Date(2026, 11, 29, 21, 0, 0, 0, time.UTC)
 
-func TestHowLongProvisionersMayStay(t *testing.T) {
+func TestHowLongProvisionersMayRun(t *testing.T) {
 	ended := func(ago time.Duration) runlog.Op { return runlog.Op{FinishedAt: failedAt.Add(-ago)} }
 	for _, c := range []struct {
 		name                     string
@@ -51,7 +51,7 @@ type faster struct {
 
 func (f faster) Now() time.Time { return f.now }
 
-func TestSlicesAreThoseOfAWSWhenItIsPlayedFaster(t *testing.T) {
+func TestTimeSlicesScaleWithTheSpeedOfTheSimulation(t *testing.T) {
 	tr := &Turn{Clock: faster{clock.Scaled{Speed: 60}, failedAt}, Header: runlog.Header{StartedAt: failedAt.Add(-10 * time.Second)}}
 	if got := tr.Slice(2, 2, 9); got != 30*time.Second {
 		t.Errorf("ten minutes into the run, which were ten seconds: %s", got)
@@ -79,7 +79,7 @@ func TestAWaitIsWholeSecondsAndNeverLong(t *testing.T) {
 	}
 }
 
-func TestStacksAreLookedAtLessAndLessOften(t *testing.T) {
+func TestStacksArePolledLessAndLessOften(t *testing.T) {
 	tr := &Turn{}
 	for i, want := range []int{1, 1, 2, 3, 5, 5, 5} {
 		answer := tr.WaitForStacks()
@@ -90,7 +90,7 @@ func TestStacksAreLookedAtLessAndLessOften(t *testing.T) {
 	}
 }
 
-func TestAnHourOfWaitingForStacksIsFewLooks(t *testing.T) {
+func TestAnHourOfWaitingForStacksNeedsFewPolls(t *testing.T) {
 	for here, most := range map[bool]int{false: 120, true: 80} {
 		tr, looks, last := &Turn{}, 0, 0
 		if here {
@@ -107,7 +107,7 @@ func TestAnHourOfWaitingForStacksIsFewLooks(t *testing.T) {
 	}
 }
 
-func TestADeploymentThatIsWokenLooksEveryTwoMinutesInTheEnd(t *testing.T) {
+func TestADeploymentThatCanBeWokenBacksOffToTwoMinutes(t *testing.T) {
 	tr := &Turn{Header: runlog.Header{Kind: runlog.KindDeployment}, Await: func([][]string) {}, Last: Decision{Idle: 30}}
 	if got := tr.WaitForStacks().Seconds; got != 120 {
 		t.Errorf("after %d seconds", got)

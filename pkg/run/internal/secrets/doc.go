@@ -1,12 +1,12 @@
 // Package secrets keeps secret values out of everything that a run stores or reports, and gives them in clear text only to providers.
-// The primitives for encryption, handles and redaction are in pkg/secret. This package decides when the engine uses them.
+// The primitives for encryption, vault references and redaction are in pkg/secret. This package decides when the engine uses them.
 // docs/secrets.md describes what users see.
 //
 // # Terms
 //
 //   - A secret is the value of a NoEcho parameter, a secret attribute, or an output of another stack that derives from either. A secret
 //     attribute is a custom resource's NoEcho response, a credential such as an access key, or a secret output of a nested stack.
-//   - The run vault stores encrypted values for one root run and the runs below it. A handle identifies an entry, and a handle expression
+//   - The run vault stores encrypted values for one root run and the runs below it. Each entry has an ID, and a vault reference
 //     takes the place of a secret in an operation's stored input.
 //   - A place is a position in a resource's properties or in an output whose value derives from a secret.
 //   - A digest is a keyed hash. It shows whether a value has changed, and does not reveal the value.
@@ -16,12 +16,12 @@
 // # The life of a secret
 //
 //  1. Submission. Before a request and its template are stored, [SealParameters] and [SealDefaults] move the NoEcho values into the
-//     vault. The request has only their handles.
+//     vault. The request has only their vault entry IDs.
 //  2. Planning. Package resolver reads the values into memory and computes their digests ([NoEcho]). [Places] compares the digest of
 //     each place with the one in the sidecar to find out what has changed. If a change must write a kept secret, [Places.Missing]
 //     rejects the plan and names the secret.
 //  3. Scheduling. When an operation is ready, [Places.Conceal] marks the secret values in its properties, and [Vault.Seal] replaces them
-//     with handle expressions. The wave's input can then be stored.
+//     with vault references. The wave's input can then be stored.
 //  4. Execution. [Vault.Reveal] puts the values into the provider's request, and wraps the provider so that its responses and errors
 //     are redacted. [RedactQuoted] also removes ordinary property values from error messages.
 //  5. Results. [Vault.ConcealAttributes] moves the secret attributes of a response into the vault, and [Places.RevealAttributes] reads

@@ -66,9 +66,9 @@ func DivideParameters(source []byte, values map[string]string) (plain, secret ma
 	return plain, secret, nil
 }
 
-// SealParameters puts the secret parameter values into the vault of the root run. It returns the other values, and the handles of the
+// SealParameters puts the secret parameter values into the vault of the root run. It returns the other values, and the vault entry IDs of the
 // secret ones. It must be called before a request is stored.
-func SealParameters(ctx context.Context, vault *secret.Vault, root string, source []byte, values map[string]string) (plain, handles map[string]string, err error) {
+func SealParameters(ctx context.Context, vault *secret.Vault, root string, source []byte, values map[string]string) (plain, entryIDs map[string]string, err error) {
 	plain, hidden, err := DivideParameters(source, values)
 	if err != nil || len(hidden) == 0 {
 		return plain, nil, err
@@ -76,19 +76,19 @@ func SealParameters(ctx context.Context, vault *secret.Vault, root string, sourc
 	if vault == nil {
 		return nil, nil, ErrNoVault
 	}
-	handles = map[string]string{}
+	entryIDs = map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(hidden)) {
-		if handles[name], err = vault.Put(ctx, root, hidden[name]); err != nil {
+		if entryIDs[name], err = vault.Put(ctx, root, hidden[name]); err != nil {
 			return nil, nil, err
 		}
 	}
-	return plain, handles, nil
+	return plain, entryIDs, nil
 }
 
 // SealDefaults moves the Defaults of NoEcho parameters from a template into the vault of the root run, so that the template may be stored.
 // The Default of a parameter of an SSM type stays, because it is only a name. SealDefaults does not validate the template. The planner
 // does, and reports the problems with the plan.
-func SealDefaults(ctx context.Context, vault *secret.Vault, root string, source []byte) (body []byte, handles map[string]string, err error) {
+func SealDefaults(ctx context.Context, vault *secret.Vault, root string, source []byte) (body []byte, entryIDs map[string]string, err error) {
 	var sections, declared map[string]json.RawMessage
 	if !bytes.Contains(source, []byte(`"NoEcho"`)) || json.Unmarshal(source, &sections) != nil || json.Unmarshal(sections["Parameters"], &declared) != nil {
 		return source, nil, nil
@@ -110,10 +110,10 @@ func SealDefaults(ctx context.Context, vault *secret.Vault, root string, source 
 		if _, ok := scalar.Text(p["Default"]); !ok {
 			p["Default"] = secret.Masked(p["Default"]) // the planner rejects a Default that is not a scalar
 		} else {
-			if handles == nil {
-				handles = map[string]string{}
+			if entryIDs == nil {
+				entryIDs = map[string]string{}
 			}
-			if handles[name], err = vault.Put(ctx, root, p["Default"]); err != nil {
+			if entryIDs[name], err = vault.Put(ctx, root, p["Default"]); err != nil {
 				return nil, nil, err
 			}
 			delete(p, "Default")
@@ -130,5 +130,5 @@ func SealDefaults(ctx context.Context, vault *secret.Vault, root string, source 
 		return nil, nil, err
 	}
 	body, err = format.Marshal(sections)
-	return body, handles, err
+	return body, entryIDs, err
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 )
 
-func TestAnUndoIsSentTheSecretsThatTheUndoneWasSent(t *testing.T) {
+func TestARevertGetsTheSecretsOfTheOperationThatItReverts(t *testing.T) {
 	forward := func(secrets *runstore.OperationSecrets, properties object) runstore.OperationInput {
 		return runstore.OperationInput{Secrets: secrets, Properties: properties}
 	}
@@ -33,7 +33,7 @@ func TestAnUndoIsSentTheSecretsThatTheUndoneWasSent(t *testing.T) {
 		in := runstore.OperationInput{Operation: plan.Operation{LogicalID: "A"}, Properties: object{"P": "***"}}
 		err := RestoreForRollback(&in, c.forward, c.old, c.succeeded)
 		if (err != nil) != c.refused {
-			t.Errorf("%s: %v", c.name, err)
+			t.Errorf("%s: got the error %v, want an error = %t", c.name, err, c.refused)
 		}
 		if err != nil {
 			continue
@@ -44,7 +44,7 @@ func TestAnUndoIsSentTheSecretsThatTheUndoneWasSent(t *testing.T) {
 			digest = "digest"
 		}
 		if in.Properties["P"] != c.property || same != c.same || c.property == "sealed" && (in.Secrets.Handle != "h" || in.Secrets.Masked["P"] != digest) {
-			t.Errorf("%s: %v, %+v", c.name, in.Properties, in.Secrets)
+			t.Errorf("%s: got the properties %v and the secrets %+v, want P = %v and same = %t", c.name, in.Properties, in.Secrets, c.property, c.same)
 		}
 	}
 }

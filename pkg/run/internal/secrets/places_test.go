@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-func TestWhatTheRecordHoldsAsAMaskIsUnknown(t *testing.T) {
+func TestARedactedValueInTheStateIsUnknown(t *testing.T) {
 	resources := func() map[string]intrinsic.Resource {
 		return map[string]intrinsic.Resource{
 			"A": {Attributes: object{"Arn": "arn:a", "Whole": "***", "Part": object{"In": "x ***"}}, Properties: object{"P": "***", "Q": "q"}, Observed: object{"O": "***", "N": "n"}},
@@ -64,7 +64,7 @@ func TestWhatAChangeWrites(t *testing.T) {
 		{"no record", diff.Change{Action: diff.ActionUpdate, Changes: changes("Other")}, nil, secret.Path{"Name"}, false},
 	} {
 		if got := new(Places).mustWrite(c.change, c.before, c.path); (got != "") != c.writes {
-			t.Errorf("%s: %q", c.name, got)
+			t.Errorf("%s: mustWrite = %q, want a reason = %t", c.name, got, c.writes)
 		}
 	}
 }

@@ -91,7 +91,7 @@ func (m redactingProvider) secretReference(text string) bool {
 	return false
 }
 
-// position redacts the parts of v at which the request had a handle, "***" or a dynamic reference to a secret.
+// position redacts the parts of v at which the request had a vault reference, "***" or a dynamic reference to a secret.
 func (m redactingProvider) position(expression, v any) any {
 	if _, _, ok := secret.ParseHandle(expression); ok {
 		return secret.Masked(v)

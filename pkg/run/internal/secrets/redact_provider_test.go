@@ -10,14 +10,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-func TestWhatAProviderGivesBackIsMaskedByItsPosition(t *testing.T) {
-	handle := secret.Handle("0123456789abcdef0123456789abcdef", 0)
+func TestTheResponseOfAProviderIsRedactedByPosition(t *testing.T) {
+	inVault := secret.Handle("0123456789abcdef0123456789abcdef", 0)
 	named := map[string]string{"marker-value": reference}
 	m := redactingProvider{
 		redactor: secret.NewRedactor([]any{"marker-sealed"}, named), named: named, hide: map[string]bool{"Whole": true, "Absent": true},
 		expressions: object{
-			"Sealed": handle, "Kept": secret.Mask, "Referred": "x " + reference, "Plain": "plain",
-			"In": []any{object{"Sealed": handle, "Other": "o"}}, "Shape": object{"Sealed": handle}, "List": []any{handle},
+			"Sealed": inVault, "Kept": secret.Mask, "Referred": "x " + reference, "Plain": "plain",
+			"In": []any{object{"Sealed": inVault, "Other": "o"}}, "Shape": object{"Sealed": inVault}, "List": []any{inVault},
 		},
 	}
 	in := object{

@@ -18,7 +18,7 @@ func property(t *testing.T, value string) (v map[string]any) {
 	return v
 }
 
-func TestAVeilFollowsASecretThatHasMoved(t *testing.T) {
+func TestRedactionFollowsASecretThatHasMoved(t *testing.T) {
 	for _, c := range []struct{ recorded, live, want, lifted string }{
 		{`{"A":"***","B":"b"}`, `{"A":"hush","B":"c","C":"c"}`, `{"A":"***","B":"c","C":"c"}`, `{"A":"hush","B":"b"}`},
 		{`[{"K":"a","V":"***"},{"K":"b","V":"b"}]`, `[{"K":"c","V":"c"},{"K":"a","V":"hush"}]`, `[{"K":"c","V":"c"},{"K":"a","V":"***"}]`, `[{"K":"a","V":"hush"},{"K":"b","V":"b"}]`},

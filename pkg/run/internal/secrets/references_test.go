@@ -37,7 +37,7 @@ func TestOnlyTheTextOfADynamicReferenceIsReplaced(t *testing.T) {
 	}
 }
 
-func TestWhatAReferenceCameToIsWhatWasSeenThere(t *testing.T) {
+func TestAReferenceIsTakenToHaveItsObservedValue(t *testing.T) {
 	other := "{{resolve:secretsmanager:other}}"
 	for _, c := range []struct {
 		name                            string

@@ -42,7 +42,7 @@ func HasMask(v any) bool {
 // Relay passes secret outputs from a stack to the stacks that read them.
 //
 // The producer's state has "***" for such an output. Its sidecar has a keyed digest of what the output derives from, so a reader can see in
-// any later deployment whether the output has changed. The value is in the vault of the deployment that computed it, under a handle that is
+// any later deployment whether the output has changed. The value is in the vault of the deployment that computed it, under an entry ID that is
 // derived from the digest. It is deleted when that deployment ends.
 type Relay struct {
 	States stackstate.Bucket

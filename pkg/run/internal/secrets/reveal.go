@@ -21,7 +21,7 @@ import (
 // codeDynamicReference is the error code of an operation whose secrets could not be resolved.
 const codeDynamicReference = "DynamicReference"
 
-// Reveal puts an operation's secrets into its request: the values that the vault has for its handles, and the values of its dynamic
+// Reveal puts an operation's secrets into its request: the values that the vault has for its vault references, and the values of its dynamic
 // references. The returned request is in clear text, and must only be passed to the returned provider. That provider wraps p and redacts
 // everything that p returns.
 func (vault Vault) Reveal(ctx context.Context, p provider.Provider, input runstore.OperationInput, req provider.Request) (provider.Provider, provider.Request, error) {
@@ -99,11 +99,11 @@ func echoes(input runstore.OperationInput, clear map[string]any) map[string]bool
 	return hide
 }
 
-// opener replaces handle expressions with their values. It reads each handle from the vault once.
+// opener replaces vault references with their values. It reads each entry from the vault once.
 type opener struct {
 	vault    *secret.Vault
 	root     string
-	contents map[string]sealed // by handle
+	contents map[string]sealed // by entry ID
 }
 
 func (o opener) object(ctx context.Context, properties map[string]any) (map[string]any, error) {
@@ -112,11 +112,11 @@ func (o opener) object(ctx context.Context, properties map[string]any) (map[stri
 	}
 	var failure error
 	out := secret.Leaves(properties, func(leaf any) any {
-		handle, n, ok := secret.ParseHandle(leaf)
+		entryID, n, ok := secret.ParseHandle(leaf)
 		if !ok || failure != nil {
 			return leaf
 		}
-		content, err := o.content(ctx, handle)
+		content, err := o.content(ctx, entryID)
 		if err == nil && n >= len(content.Leaves) {
 			err = secret.ErrNotInVault
 		}
@@ -129,31 +129,31 @@ func (o opener) object(ctx context.Context, properties map[string]any) (map[stri
 	return out.(map[string]any), failure
 }
 
-func (o opener) content(ctx context.Context, handle string) (sealed, error) {
-	if content, ok := o.contents[handle]; ok {
+func (o opener) content(ctx context.Context, entryID string) (sealed, error) {
+	if content, ok := o.contents[entryID]; ok {
 		return content, nil
 	}
 	if o.vault == nil {
 		return sealed{}, ErrNoVault
 	}
 	var content sealed
-	if err := o.vault.Get(ctx, o.root, handle, &content); err != nil {
+	if err := o.vault.Get(ctx, o.root, entryID, &content); err != nil {
 		return content, err
 	}
-	o.contents[handle] = content
+	o.contents[entryID] = content
 	return content, nil
 }
 
 // parameters returns the values of the run's NoEcho parameters.
-func (o opener) parameters(ctx context.Context, handle string) ([]any, error) {
-	if handle == "" {
+func (o opener) parameters(ctx context.Context, entryID string) ([]any, error) {
+	if entryID == "" {
 		return nil, nil
 	}
 	if o.vault == nil {
 		return nil, ErrNoVault
 	}
 	var byName map[string]any
-	if err := o.vault.Get(ctx, o.root, handle, &byName); err != nil {
+	if err := o.vault.Get(ctx, o.root, entryID, &byName); err != nil {
 		return nil, err
 	}
 	var values []any
@@ -166,8 +166,8 @@ func (o opener) parameters(ctx context.Context, handle string) ([]any, error) {
 // values returns all the secrets that the opener has read.
 func (o opener) values() []any {
 	var all []any
-	for _, handle := range slices.Sorted(maps.Keys(o.contents)) {
-		all = append(all, o.contents[handle].Leaves...)
+	for _, entryID := range slices.Sorted(maps.Keys(o.contents)) {
+		all = append(all, o.contents[entryID].Leaves...)
 	}
 	return all
 }

@@ -19,8 +19,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/upload/uploadtest"
 )
 
-func TestWhatCannotBeFoundByItsTextIsHiddenAltogether(t *testing.T) {
-	handle := secret.Handle("0123456789abcdef0123456789abcdef", 0)
+func TestASecretThatCannotBeFoundByItsTextRedactsEverything(t *testing.T) {
+	inVault := secret.Handle("0123456789abcdef0123456789abcdef", 0)
 	before, err := format.Marshal(&state.Resource{
 		PhysicalID: "a", ResourceType: "AWS::SNS::Topic", Properties: object{},
 		Attributes: object{"Echoed": "is ***", "Plain": "p"}, ObservedProperties: object{"Seen": []any{"***"}, "Unseen": "u"},
@@ -29,7 +29,7 @@ func TestWhatCannotBeFoundByItsTextIsHiddenAltogether(t *testing.T) {
 		t.Fatal(err)
 	}
 	in := runstore.OperationInput{
-		Properties: object{"Long": handle, "Short": handle, "Kept": "***", "Null": nil, "Other": "o"}, Before: before,
+		Properties: object{"Long": inVault, "Short": inVault, "Kept": "***", "Null": nil, "Other": "o"}, Before: before,
 		Secrets: &runstore.OperationSecrets{Masked: map[string]string{"Long": "d", "Short": "d", "Kept": "d", "Null": "d"}},
 	}
 	clear := object{"Long": "marker-sealed", "Short": "abc", "Kept": "***", "Null": nil, "Other": "o"}
@@ -51,16 +51,16 @@ func TestWhatCannotBeFoundByItsTextIsHiddenAltogether(t *testing.T) {
 	}
 }
 
-func TestAHandleIsOpenedOrRefused(t *testing.T) {
+func TestAVaultReferenceIsResolvedOrRefused(t *testing.T) {
 	objects := &memory.Objects{}
 	v := &secret.Vault{Objects: objects, Sealer: &secret.KeyFile{Path: filepath.Join(t.TempDir(), "keys")}}
-	handle, err := v.Put(t.Context(), "root", sealed{Leaves: []any{"one", "two"}})
+	entryID, err := v.Put(t.Context(), "root", sealed{Leaves: []any{"one", "two"}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	open := func(v *secret.Vault, n int) (map[string]any, error) {
 		o := opener{vault: v, root: "root", contents: map[string]sealed{}}
-		return o.object(t.Context(), object{"A": []any{secret.Handle(handle, n)}, "B": "b"})
+		return o.object(t.Context(), object{"A": []any{secret.Handle(entryID, n)}, "B": "b"})
 	}
 	for n, want := range []string{"one", "two"} {
 		got, err := open(v, n)
@@ -72,7 +72,7 @@ func TestAHandleIsOpenedOrRefused(t *testing.T) {
 		t.Errorf("a leaf that there is not: %v", err)
 	}
 	if _, err := open(nil, 0); err == nil {
-		t.Error("a handle is opened without a vault")
+		t.Error("a vault reference is resolved without a vault")
 	}
 	v.Objects = &memory.Objects{}
 	if _, err := open(v, 0); !errors.Is(err, secret.ErrNotInVault) {
@@ -85,32 +85,32 @@ func TestAHandleIsOpenedOrRefused(t *testing.T) {
 	if got, err := o.parameters(t.Context(), ""); got != nil || err != nil {
 		t.Errorf("the values of no parameters: %v, %v", got, err)
 	}
-	if _, err := o.parameters(t.Context(), handle); err == nil {
+	if _, err := o.parameters(t.Context(), entryID); err == nil {
 		t.Error("parameters are read without a vault")
 	}
 }
 
 // MapObjects is as much of an object store as a vault needs.
-func TestWhyAReferenceCannotBeResolvedDecidesWhetherItIsTriedAgain(t *testing.T) {
+func TestWhyAReferenceCannotBeResolvedDecidesWhetherItIsRetried(t *testing.T) {
 	for cause, want := range map[error]provider.Kind{
 		secret.ErrUnavailable: provider.KindUnavailable, secret.ErrDenied: provider.KindAccessDenied, secret.ErrNotFound: provider.KindInvalid, secret.ErrNotInVault: provider.KindInvalid,
 		uploadtest.Status(500): provider.KindUnavailable, uploadtest.Status(400): provider.KindInvalid,
 	} {
 		if got := Unresolvable(fmt.Errorf("the secret db: %w", cause)); got.Kind != want || got.Code != codeDynamicReference {
-			t.Errorf("%v: %+v", cause, got)
+			t.Errorf("%v: got %+v, want a dynamic reference error of kind %v", cause, got, want)
 		}
 	}
 }
 
-func TestAnAnswerWithoutAttributesIsNotSealed(t *testing.T) {
+func TestAResponseWithoutAttributesIsNotSealed(t *testing.T) {
 	objects := &memory.Objects{}
 	e := Vault{Vault: &secret.Vault{Objects: objects, Sealer: &secret.KeyFile{Path: filepath.Join(t.TempDir(), "keys")}}}
-	handle, digests, err := e.ConcealAttributes(t.Context(), runstore.OperationInput{}, &provider.Progress{Done: true, NoEcho: true})
-	if handle != "" || len(digests) != 0 || err != nil || len(objects.Bodies("")) != 0 {
-		t.Errorf("%q, %v, %v", handle, digests, err)
+	entryID, digests, err := e.ConcealAttributes(t.Context(), runstore.OperationInput{}, &provider.Progress{Done: true, NoEcho: true})
+	if entryID != "" || len(digests) != 0 || err != nil || len(objects.Bodies("")) != 0 {
+		t.Errorf("got the entry %q, the digests %v and the error %v, want nothing to be stored", entryID, digests, err)
 	}
 	p := provider.Progress{Attributes: object{"A": "a"}, Observed: object{"B": "b"}}
-	if handle, digests, err = (Vault{}).ConcealAttributes(t.Context(), runstore.OperationInput{}, &p); handle != "" || len(digests) != 1 || err != nil || p.Attributes["A"] != "***" || p.Observed != nil {
-		t.Errorf("without a vault: %q, %v, %v, %+v", handle, digests, err, p)
+	if entryID, digests, err = (Vault{}).ConcealAttributes(t.Context(), runstore.OperationInput{}, &p); entryID != "" || len(digests) != 1 || err != nil || p.Attributes["A"] != "***" || p.Observed != nil {
+		t.Errorf("without a vault: %q, %v, %v, %+v", entryID, digests, err, p)
 	}
 }

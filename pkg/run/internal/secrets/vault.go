@@ -49,7 +49,7 @@ type sealed struct {
 	Leaves []any `json:"leaves"`
 }
 
-// Seal moves the secret.Hidden leaves of an operation's properties into one vault entry, and replaces them with handle expressions. The
+// Seal moves the secret.Hidden leaves of an operation's properties into one vault entry, and replaces them with vault references. The
 // input that it returns may be stored.
 func (vault Vault) Seal(ctx context.Context, root string, in runstore.OperationInput) (runstore.OperationInput, error) {
 	if in.Secrets == nil {
@@ -63,12 +63,12 @@ func (vault Vault) Seal(ctx context.Context, root string, in runstore.OperationI
 		return leaf
 	}
 	secret.Leaves(in.Properties, collect)
-	// No handle expression refers to the sources. They are in the entry so that responses that quote them are redacted too.
+	// No vault reference refers to the sources. They are in the entry so that responses that quote them are redacted too.
 	secret.Leaves(in.Sources, collect)
 	if len(content.Leaves) == 0 {
 		return in, nil
 	}
-	handle, err := vault.Vault.Put(ctx, root, content)
+	entryID, err := vault.Vault.Put(ctx, root, content)
 	if err != nil {
 		return in, fmt.Errorf("concealing the properties of %s: %w", in.Operation.LogicalID, err)
 	}
@@ -78,19 +78,19 @@ func (vault Vault) Seal(ctx context.Context, root string, in runstore.OperationI
 			return leaf
 		}
 		n++
-		return secret.Handle(handle, n-1)
+		return secret.Handle(entryID, n-1)
 	}).(map[string]any)
 	secrets := *in.Secrets
-	secrets.Handle = handle
+	secrets.Handle = entryID
 	in.Secrets = &secrets
 	in.Sources = nil
 	return in, nil
 }
 
 // ConcealAttributes moves the attributes of a provider's response into the vault before the response is stored. It leaves "***" in p, and
-// drops the observed properties. It returns the handle of the vault entry, and the attributes' digests by path. For a custom resource,
+// drops the observed properties. It returns the ID of the vault entry, and the attributes' digests by path. For a custom resource,
 // the digests include the sealed attributes.
-func (vault Vault) ConcealAttributes(ctx context.Context, input runstore.OperationInput, p *provider.Progress) (handle string, digests map[string]string, err error) {
+func (vault Vault) ConcealAttributes(ctx context.Context, input runstore.OperationInput, p *provider.Progress) (entryID string, digests map[string]string, err error) {
 	ref := runlog.StackRef{Account: input.Account, Region: input.Region, Name: input.Stack}
 	digests = map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(p.Attributes)) {
@@ -104,11 +104,11 @@ func (vault Vault) ConcealAttributes(ctx context.Context, input runstore.Operati
 		digests[path.Key()] = digest
 	}
 	if vault.Vault != nil && len(digests) > 0 {
-		if handle, err = vault.Vault.Put(ctx, input.Root, p.Attributes); err != nil {
+		if entryID, err = vault.Vault.Put(ctx, input.Root, p.Attributes); err != nil {
 			return "", nil, fmt.Errorf("concealing the attributes of %s: %w", input.Operation.LogicalID, err)
 		}
 	}
-	if handle != "" && provider.IsCustom(input.Operation.Type) {
+	if entryID != "" && provider.IsCustom(input.Operation.Type) {
 		if digests[sealedPath], err = vault.sealAttributes(ctx, ref, p.Attributes); err != nil {
 			return "", nil, fmt.Errorf("encrypting the attributes of %s: %w", input.Operation.LogicalID, err)
 		}
@@ -119,7 +119,7 @@ func (vault Vault) ConcealAttributes(ctx context.Context, input runstore.Operati
 	}
 	p.Attributes = masked
 	p.Observed = nil
-	return handle, digests, nil
+	return entryID, digests, nil
 }
 
 // PlaceKey returns the key of a place's digest in the sidecar: "LogicalID.Path", with the dots inside path segments escaped.

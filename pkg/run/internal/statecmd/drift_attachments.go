@@ -17,7 +17,7 @@ type attachments struct {
 }
 
 type attached struct {
-	byHolder map[string][]*state.Resource
+	byTarget map[string][]*state.Resource
 	err      error
 }
 
@@ -26,10 +26,10 @@ func (a *attachments) to(ctx context.Context, s *Session, account, physicalID st
 	defer a.mu.Unlock()
 	found, read := a.byAccount[account]
 	if !read {
-		found.byHolder = map[string][]*state.Resource{}
+		found.byTarget = map[string][]*state.Resource{}
 		complete, err := s.VisitOwned(ctx, account, func(_ OwnedResource, r *state.Resource) {
-			for _, holder := range drift.AttachedTo(r) {
-				found.byHolder[holder] = append(found.byHolder[holder], r)
+			for _, target := range drift.AttachedTo(r) {
+				found.byTarget[target] = append(found.byTarget[target], r)
 			}
 		})
 		if found.err = err; err == nil && !complete {
@@ -40,5 +40,5 @@ func (a *attachments) to(ctx context.Context, s *Session, account, physicalID st
 		}
 		a.byAccount[account] = found
 	}
-	return found.byHolder[physicalID], found.err
+	return found.byTarget[physicalID], found.err
 }

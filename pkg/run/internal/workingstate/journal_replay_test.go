@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-func TestAReplayIsShownByWhatBecomesOfTheResources(t *testing.T) {
+func TestAReplayShowsItsEffectOnEachResource(t *testing.T) {
 	bucket := &state.Resource{PhysicalID: "b", ResourceType: "AWS::S3::Bucket", Properties: object{}}
 	topic := &state.Resource{PhysicalID: "t", ResourceType: "AWS::SNS::Topic", Properties: object{"DisplayName": "now"}}
 	was := &state.Resource{PhysicalID: "t", ResourceType: "AWS::SNS::Topic", Properties: object{"DisplayName": "was"}}
@@ -53,13 +53,13 @@ func TestAReplayIsShownByWhatBecomesOfTheResources(t *testing.T) {
 	}
 }
 
-func TestWhichOperationsOfAReplayNeedWhatAResourceWas(t *testing.T) {
+func TestWhichOperationsOfAReplayNeedThePreviousEntry(t *testing.T) {
 	for action, want := range map[plan.Action]bool{
 		plan.ActionCreate: true, plan.ActionUpdate: true, plan.ActionReplace: true, plan.ActionDelete: false, plan.ActionForget: false, plan.ActionRecord: false,
 	} {
 		p := plan.Plan{Operations: []plan.Operation{{ID: "o", Undoes: "other", Action: plan.ActionCreate}, {ID: "u", Undoes: "entry", Action: action}}}
 		if got := sends(p, "entry"); got != want {
-			t.Errorf("%s: %v", action, got)
+			t.Errorf("%s: sends = %v, want %v", action, got, want)
 		}
 		if sends(p, "none") {
 			t.Error("an entry that nothing takes back needs something")
@@ -78,7 +78,7 @@ func TestAReplayWarnsOfSecretsThatItWouldHaveToSend(t *testing.T) {
 	}
 	diags := replayWarnings(replay)
 	if len(diags) != 1 || diags[0].LogicalID != "A" || diags[0].Path != "Properties.P" {
-		t.Errorf("%v", diags)
+		t.Errorf("got the diagnostics %v, want one about Properties.P of A", diags)
 	}
 }
 
@@ -104,6 +104,6 @@ func TestEachReplacementOfARollbackIsShownFromTheStateBeforeIt(t *testing.T) {
 	}
 	want := []string{"replace third to second, retained: true", "replace second to first, retained: false"}
 	if d := cmp.Diff(want, got); d != "" {
-		t.Error(d)
+		t.Errorf("the changes differ from the expected ones:\n%s", d)
 	}
 }

@@ -17,7 +17,7 @@ import (
 
 type object = map[string]any
 
-func TestAnEntryOfTheJournalSaysWhoProvisions(t *testing.T) {
+func TestAJournalEntryNamesItsProvider(t *testing.T) {
 	before := &state.Resource{PhysicalID: "a", ProvisionedBy: "before"}
 	after := []byte(`{"physicalId":"a","resourceType":"AWS::SNS::Topic","properties":{"P":"p"},"provisionedBy":"after"}`)
 	for _, c := range []struct {
@@ -32,7 +32,7 @@ func TestAnEntryOfTheJournalSaysWhoProvisions(t *testing.T) {
 	} {
 		got, err := completed(runlog.Op{After: c.after}, c.before)
 		if d := cmp.Diff(c.properties, got.Properties); err != nil || got.ProvisionedBy != c.by || d != "" {
-			t.Errorf("%s: %+v, %v", c.name, got, err)
+			t.Errorf("%s: got %+v, %v, want the properties %v, provisioned by %q", c.name, got, err, c.properties, c.by)
 		}
 	}
 	if _, err := completed(runlog.Op{After: []byte(`"damaged"`)}, before); err == nil {
@@ -68,12 +68,12 @@ func TestAnEntryOfTheJournalSaysWhatWasAttempted(t *testing.T) {
 		e := &Journal{Waves: runstore.WaveReader{Objects: objects, Cache: &runstore.WaveCache{}}}
 		got, err := e.failed(t.Context(), runlog.Header{RunID: "r"}, c.op, &state.Resource{PhysicalID: "a", ProvisionedBy: "sdk"})
 		if d := cmp.Diff(c.want, got.AttemptedProperties); d != "" || (err != nil) != c.fails || got.PhysicalID != "a" || got.ProvisionedBy != "sdk" {
-			t.Errorf("%s: %+v, %v", c.name, got, err)
+			t.Errorf("%s: got %+v, %v, want the SDK resource a with the attempted properties %v (error: %t)", c.name, got, err, c.want, c.fails)
 		}
 	}
 }
 
-func TestWhatBecameOfAnOperationAsFarAsUndoingItGoes(t *testing.T) {
+func TestTheOutcomeOfAnOperationForARollback(t *testing.T) {
 	op := func(status runlog.OpStatus, action plan.Action, stage string) runlog.Op {
 		return runlog.Op{Status: status, Action: string(action), Stage: stage, Error: &runlog.OpError{Kind: provider.KindFailed}}
 	}
@@ -96,7 +96,7 @@ func TestWhatBecameOfAnOperationAsFarAsUndoingItGoes(t *testing.T) {
 		{"a creation that has failed", op(runlog.OpFailed, plan.ActionCreate, ""), plan.Outcome{}},
 	} {
 		if got, err := OutcomeOf(c.op); err != nil || got != c.want {
-			t.Errorf("%s: %+v, %v", c.name, got, err)
+			t.Errorf("%s: got the outcome %+v, %v, want %+v", c.name, got, err, c.want)
 		}
 	}
 }

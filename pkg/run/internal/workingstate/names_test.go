@@ -7,14 +7,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-func TestRecordsAreComparedWithoutTheirHighestGeneration(t *testing.T) {
+func TestStatesAreComparedWithoutTheirHighestGeneration(t *testing.T) {
 	r := &state.Resource{NameGenerationHigh: 3}
 	if withoutHigh(nil) != nil || withoutHigh(r).NameGenerationHigh != 0 || r.NameGenerationHigh != 3 {
 		t.Fail()
 	}
 }
 
-func TestOnlyWhatHasLeftIsNotedAsRetained(t *testing.T) {
+func TestOnlyResourcesThatLeftTheStateAreNotedAsRetained(t *testing.T) {
 	kept := &state.Resource{DeletionPolicy: "Retain"}
 	l := &State{
 		Persisted: &state.Record{Resources: map[string]*state.Resource{"Stays": kept, "Left": kept, "Deleted": {}}},
@@ -22,6 +22,6 @@ func TestOnlyWhatHasLeftIsNotedAsRetained(t *testing.T) {
 	}
 	l.keepGenerations()
 	if !slices.Equal(l.Sidecar.Retained, []string{"Left"}) {
-		t.Error(l.Sidecar.Retained)
+		t.Errorf("the sidecar lists %v as retained, want only Left", l.Sidecar.Retained)
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-func TestWhatUndoesAnOperationComesAfterItWhateverTheClocksSay(t *testing.T) {
+func TestARevertIsOrderedAfterItsOperationDespiteClockSkew(t *testing.T) {
 	now := time.Date(2026, 11, 29, 21, 0, 0, 0, time.UTC)
 	ended := []runlog.Op{
 		{OpID: "A.undo", LogicalID: "A", Attempt: 1, Wave: 3, FinishedAt: now},
