@@ -106,7 +106,7 @@ func takeStateAccount(root *cobra.Command, global *globalFlags) {
 	}
 }
 
-// scopeOf returns the stacks that a command is about, as far as its flags say.
+// scopeOf returns the account and region to which a command's flags limit it.
 func scopeOf(cmd *cobra.Command, g *globalFlags) scope {
 	s := scope{account: g.Account, region: askedRegion(cmd, g), stateAccount: g.StateAccount}
 	// A control plane of release 0.2.0 refuses the option, so it is never implied there.

@@ -45,7 +45,7 @@ func (env *environment) follow(ctx context.Context, plane Plane, stacks []*assem
 	}
 	var unstored error
 	if plane.Capabilities().Remembers {
-		// The follower has read the end from this process's memory. The user waits until it is stored.
+		// The follower has read the result from memory. Wait until it has also been stored.
 		_, unstored = plane.Wait(ctx, runID)
 	}
 	outcomes, err := completeOutcomes(ctx, plane, stacks, root, follower.Runs(), early.result())
@@ -180,11 +180,11 @@ func watch(ctx context.Context, plane Plane, follower *views.Follower, runID str
 		}
 	}
 	stop(nil)
-	<-ended // the plane is closed next
+	<-ended // Wait must return before the caller closes the plane.
 	return header, err
 }
 
-// outcomes reads how every stack's run has ended, in stack order.
+// outcomes reads the result of every stack's run, in stack order.
 func (env *environment) outcomes(ctx context.Context, plane Plane, stacks []*assembly.Stack, root runlog.Header, runs []string) ([]views.Outcome, error) {
 	return completeOutcomes(ctx, plane, stacks, root, runs, nil)
 }
@@ -196,7 +196,8 @@ func completeOutcomes(ctx context.Context, plane Plane, stacks []*assembly.Stack
 	if err != nil {
 		return nil, err
 	}
-	// The events don't name a run that has never started, and an event can be lost. Listing takes three requests in a row.
+	// The events miss a run that never started, and an event can be lost. List the runs only if some may be missing, because that takes
+	// three sequential requests.
 	found := len(slices.DeleteFunc(slices.Clone(list), func(o views.Outcome) bool { return o.Header.Parent != root.RunID }))
 	if root.Result != runlog.ResultSucceeded || len(stacks) == 0 || found < len(stacks) {
 		listed, err := plane.Log().ListRuns(ctx, runlog.Filter{Root: root.RunID})
@@ -285,7 +286,7 @@ func outputsOf(ctx context.Context, plane Plane, h runlog.Header, template []byt
 	return stackOutputs(ctx, files, template)
 }
 
-// position is a stack's place in the order of the submission.
+// position returns the index of ref in stacks, or len(stacks) if it is not there.
 func position(stacks []*assembly.Stack, ref runlog.StackRef) int {
 	if i := slices.IndexFunc(stacks, func(s *assembly.Stack) bool { return isStack(s, ref) && s.Account == ref.Account }); i >= 0 {
 		return i

@@ -19,7 +19,7 @@ type modeFlags []modeFlag
 
 func modeFlagsOf(cmd *cobra.Command) (flags modeFlags) {
 	if cmd.Name() == "onboard" {
-		return nil // it runs with the credentials of another account than the commands that it suggests
+		return nil // onboard uses another account's credentials than the commands that it suggests.
 	}
 	for _, name := range []string{"local", "local-dir", "direct", "plane", "plane-region", "profile", "account", "region", "role-arn", "state-bucket", "state-prefix"} {
 		switch f := cmd.Flags().Lookup(name); {
@@ -73,7 +73,7 @@ func takesFlag(words []string, name string) bool {
 		// It installs with the caller's own credentials, and in one region.
 		return !slices.Contains([]string{"direct", "account", "role-arn"}, name) && !(name == "plane-region" && has("region"))
 	case slices.Contains(words[:min(len(words), 2)], "list"):
-		return name != "account" // a list is suggested to show what the command has not found
+		return name != "account" // A suggested list should also show the stacks of other accounts.
 	}
 	return true
 }

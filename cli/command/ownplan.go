@@ -9,8 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// needsNoPlanRun reports whether a deploy can be submitted at once and show its own plan, because nobody decides on that plan. Container
-// images are built before a deploy is submitted, so their stacks are planned first.
+// needsNoPlanRun reports whether a deploy needs no approval, and so can skip the separate plan run and show its own plan. Stacks with
+// container images are always planned first, because submitting them builds the images.
 func needsNoPlanRun(plane Plane, stacks []*assembly.Stack, f changeFlags, c change) bool {
 	decided := f.Yes && !f.DryRun && f.keepsStateful == "" && c.holds == nil
 	hasImages := slices.ContainsFunc(stacks, func(s *assembly.Stack) bool {

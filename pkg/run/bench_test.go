@@ -85,7 +85,7 @@ func BenchmarkRun(b *testing.B) {
 						m.step()
 					}
 					if m.result != string(runlog.ResultSucceeded) {
-						b.Fatalf("%s %v", m.result, m.failed)
+						b.Fatalf("got %s with the failure %v, want success", m.result, m.failed)
 					}
 				}
 				b.ReportMetric(float64(b.Elapsed().Microseconds())/float64(b.N)/float64(n), "µs/resource")

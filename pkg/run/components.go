@@ -143,7 +143,7 @@ func (e *Engine) turn(h runlog.Header, decision int) *scheduler.Turn {
 		}
 	}
 	if h.Kind == runlog.KindStack {
-		t.Memory = e.memory() // a deployment's journal has other writers, so it can't be cached
+		t.Memory = e.memory() // a deployment's operations have other writers, so they can't be cached
 	}
 	return t
 }

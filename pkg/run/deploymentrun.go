@@ -60,7 +60,7 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 		return e.refuse(ctx, h, diags)
 	}
 	warnings := diags
-	req.Slots = planner.SlotHolders(plans)
+	req.Slots = planner.SlotOwners(plans)
 	var cleanups map[string][]string
 	if h.Command == runlog.CommandDeploy {
 		req.Again = planner.NestedStacksToRun(plans)
@@ -91,7 +91,7 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 	}
 	shown := req.PlanRun != ""
 	showing := e.showOwnPlans(ctx, &req, plans)
-	held, slots, err := e.passGate(ctx, &h, &req, plans)
+	held, capacity, err := e.passGate(ctx, &h, &req, plans)
 	if held != nil || err != nil {
 		return *cmp.Or(held, &step.Step{}), errors.Join(err, showing())
 	}
@@ -104,7 +104,7 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 	for _, s := range order.Stacks {
 		children[runstore.StackID(s.StackRef)] = runstore.ChildRunID(req.SaltedRoot(), s.Name, s.StackRef)
 	}
-	file := planner.File{Version: runstore.Version, Plan: scheduler.PlanDeployment(order, h.Command, children, cleanups), Limit: slots}
+	file := planner.File{Version: runstore.Version, Plan: scheduler.PlanDeployment(order, h.Command, children, cleanups), Limit: capacity}
 	planner.AwaitDestinations(ctx, file.Plan.Operations, req, plans, children)
 	inline := ""
 	if inv := invocationOf(ctx); inv != nil && endsWithItsOnlyStack(file.Plan) {
@@ -241,7 +241,7 @@ func (e deploymentRun) conclude(ctx context.Context, h *runlog.Header) (runlog.R
 
 // recoverRun recovers the stack runs that were interrupted together with a deployment, and then closes the deployment.
 func (e deploymentRun) recoverRun(ctx context.Context, h runlog.Header) (Settled, error) {
-	ops, err := e.runs().Journal(ctx, h.RunID)
+	ops, err := e.runs().Operations(ctx, h.RunID)
 	if err != nil {
 		return Settled{}, err
 	}

@@ -26,14 +26,14 @@
 // A wave is a set of operations that start together. The journal has one item for each operation of a run. It is not the rollback journal,
 // which belongs to a stack and lists the changes that a rollback reverts. A decision is the stored response to one call of Next.
 //
-// The gate is where a NEW run waits for its approval, and for its slots in the control plane's queue.
+// The gate is where a NEW run waits for its approval, and for its capacity in the control plane's queue.
 //
 // # Crashes and repeated calls
 //
 // A step can die on any line, and can be invoked twice, even concurrently. So every step reads what is stored and does only the rest:
 //
 //   - Every write of the header is conditional on its version. The late steps of a fenced run fail with runlog.ErrFenced.
-//   - The journal records an operation's intent before the call to AWS, and its result after it. A repeated call sends the same
+//   - The run log records an operation's intent before the call to AWS, and its result after it. A repeated call sends the same
 //     idempotency token.
 //   - Decision n is stored once, and a repeated Next returns it.
 //   - One write of the header decides the result. The terminal event repeats that result, and only then is the run CLOSED.

@@ -39,9 +39,9 @@ import (
 // coordinate through conditional writes and through the lock of each stack, which a stack's run holds from Open to Close.
 //
 // Each step of the planner reads the run's header. A decision also writes one object and the header, and a wave adds one object with the
-// inputs of its operations. Each operation writes at least its intent and its result to the journal.
+// inputs of its operations. Each operation writes at least its intent and its result to the run log.
 type Engine struct {
-	// Objects stores the documents of runs, Log their headers, journals and events, and States the state and locks of stacks.
+	// Objects stores the documents of runs, Log their headers, operations and events, and States the state and locks of stacks.
 	Objects objectstore.Store
 	Log     runlog.Store
 	States  *state.Store
@@ -212,7 +212,7 @@ func (e *Engine) KeepTemplate(ctx context.Context, body []byte, what string) (st
 }
 
 // KeepSealed is KeepTemplate for the template of a run. It moves the defaults of NoEcho parameters from the template into the vault of the
-// root run, and returns their handles.
+// root run, and returns their vault entry IDs.
 func (e *Engine) KeepSealed(ctx context.Context, root string, source []byte, what string) (key string, defaults map[string]string, err error) {
 	body, defaults, err := secrets.SealDefaults(ctx, e.Vault, root, source)
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 )
 
 // The gate holds a NEW deployment back until the runs before it have ended (gate_order.go), it has its approval (gate_approval.go), and it
-// has its slots in the queue (gate_queue.go). wait.go says how it waits. Open calls resumeAtGate first, which is cheap. Then it plans, and
+// has its capacity in the queue (gate_queue.go). wait.go says how it waits. Open calls resumeAtGate first, which is cheap. Then it plans, and
 // calls passGate with the plan. A run that has waited is planned again.
 
 // resumeAtGate returns the step of a run that must keep waiting or that ends here. It returns nil if the run may be planned.
@@ -29,7 +29,7 @@ func (e *Engine) resumeAtGate(ctx context.Context, h *runlog.Header, req request
 		if err != nil || at.Place == 0 {
 			return nil, err
 		}
-		return e.awaitSlots(ctx, *h, req, at.Place)
+		return e.awaitCapacity(ctx, *h, req, at.Place)
 	case runlog.ForApproval:
 		asked, err := approval.Read(ctx, e.Objects, h.RunID)
 		if err != nil {
@@ -40,23 +40,23 @@ func (e *Engine) resumeAtGate(ctx context.Context, h *runlog.Header, req request
 	return nil, nil
 }
 
-// passGate returns the step of a planned deployment that has to wait or that ends here. Otherwise it returns the run's slots, which are 0
+// passGate returns the step of a planned deployment that has to wait or that ends here. Otherwise it returns the run's capacity, which is 0
 // without a limit, and binds the request to the plan that was approved.
-func (e *Engine) passGate(ctx context.Context, h *runlog.Header, req *request.Request, plans []*planner.Stack) (held *step.Step, slots int, err error) {
+func (e *Engine) passGate(ctx context.Context, h *runlog.Header, req *request.Request, plans []*planner.Stack) (held *step.Step, capacity int, err error) {
 	if demandsApproval(*req) {
 		if held, err = e.approvePlans(ctx, h, *req, plans); held != nil || err != nil {
 			return held, 0, err
 		}
 		req.PlanRun = h.RunID
 	}
-	held, slots, err = e.joinQueue(ctx, *h, *req, entryOf(*req, plans))
-	if slots > 0 {
-		req.Width = slots / stacksAtOnce(*req, plans, slots)
+	held, capacity, err = e.joinQueue(ctx, *h, *req, entryOf(*req, plans))
+	if capacity > 0 {
+		req.Width = capacity / stacksAtOnce(*req, plans, capacity)
 	}
 	if held == nil && err == nil && req.InboxKey != "" {
 		held, err = e.awaitEarlier(ctx, *h, *req, true)
 	}
-	return held, slots, err
+	return held, capacity, err
 }
 
 // passGateAsTask is resumeAtGate and passGate for a task. It returns the ETags of the state that was approved, if any was.

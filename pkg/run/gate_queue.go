@@ -30,7 +30,7 @@ func entryOf(req request.Request, plans []*planner.Stack) *runqueue.Entry {
 	widest := 0
 	for _, p := range plans {
 		counts := p.Operations()
-		for _, n := range counts { // a stack and its nested stacks divide their slots evenly
+		for _, n := range counts { // a stack and its nested stacks divide their capacity evenly
 			total, widest = total+n, max(widest, len(counts)*min(n, cmp.Or(req.Options.Concurrency, plan.MapWidth), plan.MapWidth))
 		}
 	}
@@ -50,17 +50,17 @@ func entryOf(req request.Request, plans []*planner.Stack) *runqueue.Entry {
 }
 
 // stacksAtOnce returns how many of a deployment's stacks can have operations at the same time.
-func stacksAtOnce(req request.Request, plans []*planner.Stack, slots int) int {
+func stacksAtOnce(req request.Request, plans []*planner.Stack, capacity int) int {
 	changing := 0
 	for _, p := range plans {
 		if !p.Idle() {
 			changing++
 		}
 	}
-	return max(min(changing, cmp.Or(req.Options.Stacks, request.StacksAtOnce), slots), 1)
+	return max(min(changing, cmp.Or(req.Options.Stacks, request.StacksAtOnce), capacity), 1)
 }
 
-// joinQueue puts a run into the queue. It returns the run's slots, or the step that waits for them. entry may be nil.
+// joinQueue puts a run into the queue. It returns the run's capacity, or the step that waits for it. entry may be nil.
 func (e *Engine) joinQueue(ctx context.Context, h runlog.Header, req request.Request, entry *runqueue.Entry) (*step.Step, int, error) {
 	if e.Limit == 0 || entry == nil {
 		return nil, 0, nil
@@ -72,11 +72,11 @@ func (e *Engine) joinQueue(ctx context.Context, h runlog.Header, req request.Req
 	case err != nil || at.Slots > 0:
 		return nil, at.Slots, err
 	}
-	held, err := e.awaitSlots(ctx, h, req, at.Place)
+	held, err := e.awaitCapacity(ctx, h, req, at.Place)
 	return held, 0, err
 }
 
-func (e *Engine) awaitSlots(ctx context.Context, h runlog.Header, req request.Request, place int) (*step.Step, error) {
+func (e *Engine) awaitCapacity(ctx context.Context, h runlog.Header, req request.Request, place int) (*step.Step, error) {
 	return e.waitAtGate(ctx, h, req, inQueue(place), maxGateCheck)
 }
 
@@ -84,23 +84,23 @@ func inQueue(place int) runlog.Waiting {
 	return runlog.Waiting{For: runlog.ForQueue, Place: place, Reason: fmt.Sprintf("the control plane is busy, and this run is number %d in its queue", place)}
 }
 
-// returnSlots removes runs that are about to wait from the queue.
-func (e *Engine) returnSlots(ctx context.Context, runIDs ...string) error {
+// returnCapacity removes runs that are about to wait from the queue.
+func (e *Engine) returnCapacity(ctx context.Context, runIDs ...string) error {
 	if e.Limit == 0 {
 		return nil
 	}
 	return e.runQueue().Leave(ctx, runIDs...)
 }
 
-// stackSlots implements scheduler.Queue for one turn. A stack's run uses the slots of its deployment until one of the deployment's stacks
-// has to wait, and returns them all. From then on, each stack that has work joins the queue by itself. Every turn reads the queue, so an
-// entry that a crash or a duplicate invocation has left lasts for one turn at most.
-type stackSlots struct {
+// stackCapacity implements scheduler.Queue for one turn. A stack's run uses the capacity of its deployment until one of the deployment's
+// stacks has to wait, and returns all of it. From then on, each stack that has work joins the queue by itself. Every turn reads the queue,
+// so an entry that a crash or a duplicate invocation has left lasts for one turn at most.
+type stackCapacity struct {
 	*Engine
 	t *scheduler.Turn
 }
 
-func (s stackSlots) Take(ctx context.Context, operations int) (int, error) {
+func (s stackCapacity) Take(ctx context.Context, operations int) (int, error) {
 	h := &s.t.Header
 	req := s.t.Request
 	entry := runqueue.Entry{RunID: h.RunID, Caller: h.Root, Class: runqueue.Large, Wants: min(req.Width, operations), Begun: true}
@@ -114,14 +114,14 @@ func (s stackSlots) Take(ctx context.Context, operations int) (int, error) {
 	return min(at.Slots, req.Width), err
 }
 
-func (s stackSlots) Return(ctx context.Context, ofDeployment bool) error {
+func (s stackCapacity) Return(ctx context.Context, ofDeployment bool) error {
 	if ofDeployment {
-		return s.returnSlots(ctx, s.t.Header.RunID, s.t.Header.Root)
+		return s.returnCapacity(ctx, s.t.Header.RunID, s.t.Header.Root)
 	}
-	return s.returnSlots(ctx, s.t.Header.RunID)
+	return s.returnCapacity(ctx, s.t.Header.RunID)
 }
 
-// leaveQueue frees the slots of a run that has ended or died. If that fails, the next sweep frees them.
+// leaveQueue frees the capacity of a run that has ended or died. If that fails, the next sweep frees it.
 func (e *Engine) leaveQueue(ctx context.Context, h runlog.Header) {
 	mayHaveJoined := []runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback, tasks.Drift}
 	if e.Limit == 0 || !slices.Contains(mayHaveJoined, h.Command) {

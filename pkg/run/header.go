@@ -196,7 +196,7 @@ func (e *Engine) closeHeader(ctx context.Context, h runlog.Header, result runlog
 	return h, fmt.Errorf("closing run %s: %w", h.RunID, runlog.ErrConflict)
 }
 
-// cleanUp removes the secrets and macro stacks that a deployment has kept for its steps, frees its slots and writes its audit record.
+// cleanUp removes the secrets and macro stacks that a deployment has kept for its steps, frees its capacity and writes its audit record.
 func (e *Engine) cleanUp(ctx context.Context, h runlog.Header) (warnings diag.Diagnostics, err error) {
 	root := h.RunID
 	var steps errgroup.Group

@@ -30,7 +30,7 @@ func hasTimeout(w *world, want string) {
 	}
 }
 
-func TestASettlerThatIsHeldUpDoesNotFoldOverTheNextDeploy(t *testing.T) {
+func TestADelayedRecoveryDoesNotOverwriteTheNextDeploy(t *testing.T) {
 	w := newWorld(t)
 	m := w.submitDeploy(timeout("1"))
 	m.until(m.atNext)
@@ -43,7 +43,7 @@ func TestASettlerThatIsHeldUpDoesNotFoldOverTheNextDeploy(t *testing.T) {
 	hasTimeout(w, "2")
 }
 
-func TestAPlannerThatIsHeldUpDoesNotFoldOverTheNextDeploy(t *testing.T) {
+func TestADelayedPlannerDoesNotOverwriteTheNextDeploy(t *testing.T) {
 	w := newWorld(t)
 	m := w.submitDeploy(timeout("1"))
 	m.until(m.atNext)
@@ -58,9 +58,9 @@ func TestAPlannerThatIsHeldUpDoesNotFoldOverTheNextDeploy(t *testing.T) {
 	hasTimeout(w, "2")
 }
 
-// TestAFirstRecordThatIsSavedLateNamesNothingThatIsGone: the put of a stack's first record is held up until others have
+// TestAFirstStateThatIsSavedLateNamesNothingThatIsGone: the put of a stack's first record is held up until others have
 // settled the run and destroyed the stack. Its condition, that there is no record, holds again.
-func TestAFirstRecordThatIsSavedLateNamesNothingThatIsGone(t *testing.T) {
+func TestAFirstStateThatIsSavedLateNamesNothingThatIsGone(t *testing.T) {
 	for name, next := range map[string]func(w *world){
 		"destroyed": func(w *world) { w.destroy() },
 		"retained": func(w *world) {
@@ -107,9 +107,9 @@ func TestACustomResourceWhoseStackIsGoneIsNotRecordedLate(t *testing.T) {
 	w.holds(w.header(m.runID), unrecorded, lives(0))
 }
 
-// TestACustomResourceStaysInTheRecordThatATwinHasSavedAndClosed: of two that fold a dead run alike, the second finds its own
+// TestACustomResourceStaysInTheStateThatADuplicateInvocationSaved: of two that fold a dead run alike, the second finds its own
 // words in the record of the first, who has closed the run by then.
-func TestACustomResourceStaysInTheRecordThatATwinHasSavedAndClosed(t *testing.T) {
+func TestACustomResourceStaysInTheStateThatADuplicateInvocationSaved(t *testing.T) {
 	for _, held := range []string{"put cdkd/App/eu-west-1/state.json", "header "} {
 		w := newWorld(t)
 		m := w.submitDeploy(resources(object{"A": object{"Type": "Custom::Thing", "Properties": object{"ServiceToken": "arn:aws:lambda:eu-west-1:1:function:f"}}}))
@@ -128,9 +128,9 @@ func TestACustomResourceStaysInTheRecordThatATwinHasSavedAndClosed(t *testing.T)
 	}
 }
 
-// TestARecordThatOthersRemoveIsMadeAnewOfWhatThereIs: another tool removes the record of a run that goes on, and one of
+// TestADeletedStateIsRebuiltFromTheExistingResources: another tool removes the record of a run that goes on, and one of
 // the two resources in it after the run has looked at them.
-func TestARecordThatOthersRemoveIsMadeAnewOfWhatThereIs(t *testing.T) {
+func TestADeletedStateIsRebuiltFromTheExistingResources(t *testing.T) {
 	w := newWorld(t)
 	m := w.submitDeploy(resources(object{"A": topic(object{}), "B": topic(object{}), "C": with(topic(object{}), object{"DependsOn": []any{"A", "B"}})}))
 	m.until(func() bool { return w.header(m.runID).StateETag != "" })
@@ -140,9 +140,9 @@ func TestARecordThatOthersRemoveIsMadeAnewOfWhatThereIs(t *testing.T) {
 	w.succeeded(w.finish(m), recorded("B", "C"))
 }
 
-// TestARunIsSettledWhoseRecordWasSavedAndRemoved: a run dies after it has saved the stack's first record and before its
+// TestARunIsRecoveredWhoseStateWasSavedAndRemoved: a run dies after it has saved the stack's first record and before its
 // header says so; somebody frees its lock and destroys the stack. What it had made is gone when it is settled.
-func TestARunIsSettledWhoseRecordWasSavedAndRemoved(t *testing.T) {
+func TestARunIsRecoveredWhoseStateWasSavedAndRemoved(t *testing.T) {
 	w := newWorld(t)
 	m := w.submitDeploy(timeout("1"))
 	m.until(m.atNext)
@@ -162,7 +162,7 @@ func TestARunIsSettledWhoseRecordWasSavedAndRemoved(t *testing.T) {
 	}
 }
 
-func TestAnOpenThatIsHeldUpLeavesNoLock(t *testing.T) {
+func TestAnOpenThatIsDelayedLeavesNoLock(t *testing.T) {
 	w := newWorld(t)
 	m := w.submitDeploy(timeout("1"))
 	w.faults.meanwhile("put cdkd/App/eu-west-1/lock.json", func() { w.settle(w.process("process-2"), m.runID) })
@@ -190,7 +190,7 @@ func TestAResourceThatIsRecordedAfterThePlanKeepsAName(t *testing.T) {
 	w.finish(m)
 }
 
-func TestWhatAFailedCreationHasLeftMakesWayForTheNext(t *testing.T) {
+func TestTheRemnantOfAFailedCreateIsDeletedBeforeTheNextCreate(t *testing.T) {
 	w := newWorld(t)
 	w.cloud.script("create A", script{id: "the-name", remnant: true, fails: fails(provider.KindFailed)})
 	w.cloud.script("delete A", script{fails: fails(provider.KindFailed)})

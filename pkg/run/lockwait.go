@@ -57,7 +57,7 @@ func (e *Engine) awaitLock(ctx context.Context, h runlog.Header, req request.Req
 	case result.Seconds == 0:
 		return e.refuseAtGate(ctx, h, diag.Diagnostics{*e.locker().Diagnostic(ctx, h.Stack.Name, result)})
 	case result.Held == nil && result.Ahead == 0: // a dead run is being recovered
-		return &step.Step{RunID: h.RunID, Kind: step.Wait, Decision: h.Decision + 1, Seconds: result.Seconds}, e.returnSlots(ctx, h.Root)
+		return &step.Step{RunID: h.RunID, Kind: step.Wait, Decision: h.Decision + 1, Seconds: result.Seconds}, e.returnCapacity(ctx, h.Root)
 	}
 	why := e.locker().Waiting(ctx, result)
 	why.Reason = texts.JoinNonEmpty("; ", why.Reason, fmt.Sprintf("place %d in the line", why.Place))

@@ -78,7 +78,7 @@ func TestARollingUpdateReachesAGroupThatCloudControlHasMadeAndItsRollback(t *tes
 	}
 }
 
-func TestWhatTheDirectProviderCannotChangeGoesToCloudControl(t *testing.T) {
+func TestAChangeThatTheSDKProviderCannotMakeGoesToCloudControl(t *testing.T) {
 	for _, property := range []string{"Context", "Cooldown"} {
 		w := newWorld(t, property)
 		own, control := layered(w)
@@ -89,7 +89,7 @@ func TestWhatTheDirectProviderCannotChangeGoesToCloudControl(t *testing.T) {
 	}
 }
 
-func TestThePlanTellsWhatBecomesOfAnUpdatePolicy(t *testing.T) {
+func TestThePlanExplainsTheEffectOfAnUpdatePolicy(t *testing.T) {
 	for _, c := range []struct {
 		next    object
 		says    string
@@ -143,7 +143,7 @@ func TestThePolicyOfAnAliasIsResolvedWhenItsTurnHasCome(t *testing.T) {
 	}
 }
 
-func TestNoWaitHoldsForACertificateOnlyWhereNothingDependsOnIt(t *testing.T) {
+func TestNoWaitAppliesToACertificateOnlyIfNothingDependsOnIt(t *testing.T) {
 	w := newWorld(t)
 	_, control := layered(w)
 	certificate := object{"Type": "AWS::CertificateManager::Certificate", "Properties": object{"DomainName": "www.example.com"}}

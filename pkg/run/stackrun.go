@@ -148,7 +148,7 @@ func (e stackRun) choose(ctx context.Context, t *scheduler.Turn) (step.Step, err
 	}}
 	s.Finishing = func() { e.readsOfClose(t.Header).startEarly(ctx) }
 	if e.Limit > 0 && t.Request.Width > 0 {
-		s.Queue = stackSlots{e.Engine, t}
+		s.Queue = stackCapacity{e.Engine, t}
 	}
 	next, err := s.Decide(t.Request.Stacks[0].Acting(ctx, t.Header.RunID))
 	if err == nil && t.Number == 1 && t.File.Imports() {
@@ -191,7 +191,7 @@ func (e stackRun) recoverRun(ctx context.Context, h runlog.Header) (Settled, err
 	if ctx, err = e.actingFor(ctx, h); err != nil {
 		return Settled{}, err
 	}
-	ops, err := e.runs().Journal(ctx, h.RunID)
+	ops, err := e.runs().Operations(ctx, h.RunID)
 	if err != nil {
 		return Settled{}, err
 	}

@@ -30,7 +30,7 @@ const (
 // waitAtGate returns the step with which a NEW run waits for at most the given time.
 func (e *Engine) waitAtGate(ctx context.Context, h runlog.Header, req request.Request, why runlog.Waiting, atMost time.Duration) (*step.Step, error) {
 	if why.For != runlog.ForQueue && (h.Kind == runlog.KindStack || why.For == runlog.ForRun) {
-		if err := e.returnSlots(ctx, h.Root); err != nil {
+		if err := e.returnCapacity(ctx, h.Root); err != nil {
 			return nil, err
 		}
 	}

@@ -255,7 +255,7 @@ var (
 		Contents: "the result of the macros",
 	})
 	Secret = add(Entry{
-		Pattern: "slipway/runs/{run}/vault/{handle...}", Order: Private, Retention: WithRun,
+		Pattern: "slipway/runs/{run}/vault/{entry...}", Order: Private, Retention: WithRun,
 		Access:   Access{Planner: DeleteVersion, Janitor: DeleteVersion},
 		Contents: "an encrypted secret; it is normally deleted when the run ends",
 	})
@@ -347,7 +347,7 @@ var (
 	})
 	RolloutJournal = add(Entry{
 		Pattern: "slipway/rollouts/{rollout}/journal/{n}.json", Keeps: KeepsRuns | KeepsAssetsWhileOpen,
-		Contents: "a part of the rollout's journal",
+		Contents: "a part of the rollout's replay log",
 	})
 	OpenRollout = add(Entry{
 		Pattern: "slipway/rollouts/open/{rollout}", Retention: WhileNeeded, Keeps: KeepsRuns,

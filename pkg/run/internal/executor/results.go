@@ -28,14 +28,14 @@ func (e Executor) succeed(ctx context.Context, op runlog.Op, input runstore.Oper
 	} else if !p.NoEcho || p.Skipped != "" {
 		return e.succeeded(ctx, op, input, route, before, p)
 	}
-	handle, digests, err := conceal(ctx, input, &p)
+	entryID, digests, err := conceal(ctx, input, &p)
 	if err != nil {
 		return op, err
 	}
 	if op, err = e.succeeded(ctx, op, input, route, before, p); err != nil || op.Status != runlog.OpSucceeded {
 		return op, err
 	}
-	op.Attributes, op.Masked = handle, maps.Clone(op.Masked)
+	op.Attributes, op.Masked = entryID, maps.Clone(op.Masked)
 	if op.Masked == nil {
 		op.Masked = map[string]string{}
 	}

@@ -1,7 +1,7 @@
 // Package nested is the provider for nested stacks.
 //
 // To its parent, a nested stack is one resource: it has dependencies, can fail and is rolled back like any other. The provider carries out
-// each create, update and delete as a child run over the nested stack's resources. The child run has its own state, lock, journal and
+// each create, update and delete as a child run over the nested stack's resources. The child run has its own state, lock, run log and
 // events. Its ID is derived from the step's idempotency token, so a retried step finds the same run. The provider only prepares the child
 // run and reads its result. Package scheduler has it started and waits for it.
 //

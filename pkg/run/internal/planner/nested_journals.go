@@ -75,7 +75,7 @@ func (p NestedJournals) writeRun(ctx context.Context, runID string, deep bool) e
 		}
 		return err
 	}
-	ops, err := p.Runs.Journal(ctx, runID)
+	ops, err := p.Runs.Operations(ctx, runID)
 	if err != nil {
 		return err
 	}

@@ -49,7 +49,7 @@ func (c *comparison) toRecreate() (map[string]string, diag.Diagnostics) {
 // heldByReplacement is the diff.Change.HeldBy of a resource whose replacement fills the same slot.
 const heldByReplacement = "its replacement"
 
-// orderRecreations deletes a resource before it is recreated if both would be one thing in AWS. That applies to the holder of a slot, and to
+// orderRecreations deletes a resource before it is recreated if both would be one thing in AWS. That applies to the owner of a slot, and to
 // a custom resource, where a later Delete would remove what the Create has set up.
 func (c *comparison) orderRecreations(context.Context) error {
 	for i := range c.result.Changes {

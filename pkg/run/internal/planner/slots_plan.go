@@ -32,7 +32,7 @@ type slotPlan struct {
 // All plans every stack of a deployment. If a slot moves between two stacks, it plans all stacks a second time, so that each plan accounts
 // for the others.
 func (planner Planner) All(ctx context.Context, req request.Request) ([]*Stack, diag.Diagnostics, error) {
-	planner.holders = &slotSearch{States: planner.States}
+	planner.owners = &slotSearch{States: planner.States}
 	req.Slots = nil
 	planner.names = planner.newNameSearch()
 	defer planner.names.running.Wait()
@@ -47,7 +47,7 @@ func (planner Planner) All(ctx context.Context, req request.Request) ([]*Stack, 
 		}
 	}
 	var changing bool
-	if req.Slots, changing = planner.holders.Between(initial); changing {
+	if req.Slots, changing = planner.owners.Between(initial); changing {
 		if plans, diags, err = planner.predicting(ctx, req); err != nil {
 			return nil, nil, err
 		}
@@ -60,8 +60,8 @@ func (planner Planner) All(ctx context.Context, req request.Request) ([]*Stack, 
 	return plans, diags, nil
 }
 
-// SlotHolders returns request.Request.Slots for the runs of a deployment's stacks.
-func SlotHolders(plans []*Stack) []request.SlotHolder {
+// SlotOwners returns request.Request.Slots for the runs of a deployment's stacks.
+func SlotOwners(plans []*Stack) []request.SlotHolder {
 	if len(plans) == 0 {
 		return nil
 	}
@@ -89,10 +89,10 @@ func orderSharers(req request.Request, plans []*Stack) {
 // decideSlots decides on the slots of one stack. search is nil in the stack's own run. The state of other stacks is read only if the
 // plan depends on it, and once in each deployment for the warning about two owners.
 func (planner Planner) decideSlots(ctx context.Context, req request.Request, account string, s *stackSlots, search *slotSearch) (slotOutcome, error) {
-	if !s.NeedsSearch() && (planner.holders == nil || !s.HoldsForeignSlots()) {
+	if !s.NeedsSearch() && (planner.owners == nil || !s.HoldsForeignSlots()) {
 		return s.Decide(nil, req.Slots), nil
 	}
-	stored, warnings, err := search.Holders(ctx, account)
+	stored, warnings, err := search.Owners(ctx, account)
 	if err != nil {
 		return slotOutcome{}, err
 	}
@@ -103,13 +103,13 @@ func (planner Planner) decideSlots(ctx context.Context, req request.Request, acc
 
 // slotSearch returns the search of the deployment, or a new one in the stack's own run.
 func (planner Planner) slotSearch() *slotSearch {
-	if planner.holders != nil {
-		return planner.holders
+	if planner.owners != nil {
+		return planner.owners
 	}
 	return &slotSearch{States: planner.States}
 }
 
-// slotRounds bounds the comparisons of one stack: as it is, after takeovers, and after slots were left to other holders.
+// slotRounds bounds the comparisons of one stack: as it is, after takeovers, and after slots were left to other owners.
 const slotRounds = 3
 
 // compareWithSlots calls compare, and repeats it on an edited copy of the state if resources take over or give up slots.
@@ -150,7 +150,7 @@ func (c *comparison) reportSlots(diags diag.Diagnostics) {
 		if d.Severity == diag.Error {
 			d.Severity = c.req.Options.Severity()
 		}
-		if d.Severity == diag.Error && c.holders != nil {
+		if d.Severity == diag.Error && c.owners != nil {
 			c.plan.slots.errors = append(c.plan.slots.errors, inAccount(c.stack, from.locate(diag.Diagnostics{d}))...)
 		} else {
 			c.diags = append(c.diags, d)

@@ -29,8 +29,8 @@ type slotSearch struct {
 	warnings map[string]diag.Diagnostics
 }
 
-// Holders returns the owners in an account, and a warning for each state that is damaged.
-func (s *slotSearch) Holders(ctx context.Context, account string) ([]request.SlotHolder, diag.Diagnostics, error) {
+// Owners returns the owners in an account, and a warning for each state that is damaged.
+func (s *slotSearch) Owners(ctx context.Context, account string) ([]request.SlotHolder, diag.Diagnostics, error) {
 	if owners, done := s.found[account]; done {
 		return owners, s.warnings[account], nil
 	}

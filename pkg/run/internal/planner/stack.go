@@ -60,8 +60,8 @@ type Planner struct {
 	// Closed is true in the simulated AWS, which rejects everything that the schemas forbid. See diff.Input.Closed.
 	Closed bool
 
-	// holders finds the owners of slots for all stacks of a deployment. It is nil in a stack's own run.
-	holders *slotSearch
+	// owners finds the owners of slots for all stacks of a deployment. It is nil in a stack's own run.
+	owners *slotSearch
 	// names looks up custom names for all stacks of a deployment. It is nil in a stack's own run.
 	names *nameSearch
 	// predicted has prediction.replacements when a deployment is planned for the second time.

@@ -162,20 +162,20 @@ func (f *FactSet) Seal(ctx context.Context, vault *secret.Vault, root string) er
 	if len(f.clear) == 0 {
 		return nil
 	}
-	handle, err := vault.Put(ctx, root, f.clear)
-	f.NoEcho.Handle = handle
+	entryID, err := vault.Put(ctx, root, f.clear)
+	f.NoEcho.EntryID = entryID
 	return err
 }
 
 // Open reads the values that Seal has stored back from the vault.
 func (f *FactSet) Open(ctx context.Context, vault *secret.Vault, root string) error {
-	if f.NoEcho.Handle == "" {
+	if f.NoEcho.EntryID == "" {
 		return nil
 	}
 	if vault == nil {
 		return secrets.ErrNoVault
 	}
-	return vault.Get(ctx, root, f.NoEcho.Handle, &f.clear)
+	return vault.Get(ctx, root, f.NoEcho.EntryID, &f.clear)
 }
 
 // ParameterDigest returns a digest of the parameter values, which binds a run to its plan. It leaves out the values that are read from SSM

@@ -87,7 +87,7 @@ func TestSealedParametersAreNotOpenedWithoutAVault(t *testing.T) {
 	if err := (&FactSet{}).Open(t.Context(), nil, "run"); err != nil {
 		t.Errorf("where there are none: %v", err)
 	}
-	if err := (&FactSet{NoEcho: secrets.NoEcho{Handle: "handle"}}).Open(t.Context(), nil, "run"); err == nil {
+	if err := (&FactSet{NoEcho: secrets.NoEcho{EntryID: "handle"}}).Open(t.Context(), nil, "run"); err == nil {
 		t.Error("where there are some: no error")
 	}
 	if err := (&FactSet{}).Seal(t.Context(), nil, "run"); err != nil {

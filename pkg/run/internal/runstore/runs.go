@@ -50,8 +50,8 @@ func (r Runs) UncachedHeader(ctx context.Context, runID string) (h runlog.Header
 	return h, nil
 }
 
-// Journal returns the operations of a run by their IDs.
-func (r Runs) Journal(ctx context.Context, runID string) (map[string]runlog.Op, error) {
+// Operations returns the operations of a run by their IDs.
+func (r Runs) Operations(ctx context.Context, runID string) (map[string]runlog.Op, error) {
 	list, err := r.Ops(ctx, runID)
 	if err != nil {
 		return nil, fmt.Errorf("reading the journal of run %s: %w", runID, err)

@@ -70,7 +70,7 @@ type OperationInput struct {
 	Former json.RawMessage `json:"former,omitempty"`
 	// Secrets says which of the properties are secret.
 	Secrets *OperationSecrets `json:"secrets,omitempty"`
-	// Mask is the vault handle of the values of the run's NoEcho parameters. They are redacted from every response.
+	// Mask is the vault entry ID of the values of the run's NoEcho parameters. They are redacted from every response.
 	Mask string `json:"mask,omitempty"`
 	// The following fields become part of the resource's entry in the state.
 	Dependencies        []string       `json:"dependencies,omitempty"`
@@ -199,8 +199,8 @@ func (in *OperationInput) Restore(was *state.Resource) {
 
 // OperationSecrets tells a provisioner which positions of an operation's properties are secret.
 type OperationSecrets struct {
-	// Handle is the vault handle of the values that the properties' handle expressions refer to.
-	Handle string `json:"handle,omitempty"`
+	// EntryID is the vault entry ID of the values that the properties' vault references refer to.
+	EntryID string `json:"handle,omitempty"`
 	// Masked has the digests of the secret values, by path. The sidecar stores them once the operation is done.
 	Masked map[string]string `json:"masked,omitempty"`
 	// Same lists the paths whose secret values are unchanged. The provider sees no change there.

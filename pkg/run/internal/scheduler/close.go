@@ -65,7 +65,7 @@ func (c Closer) Stack(ctx context.Context, h *runlog.Header) (runlog.Result, err
 	if err := c.confirmLock(ctx, lock, ws, *h); err != nil {
 		return "", err
 	}
-	ops, err := c.Runs.Journal(ctx, h.RunID)
+	ops, err := c.Runs.Operations(ctx, h.RunID)
 	if err != nil {
 		return "", err
 	}
@@ -117,7 +117,7 @@ func (c Closer) Stack(ctx context.Context, h *runlog.Header) (runlog.Result, err
 
 // Deployment adds up the results of a deployment's stacks and assets, and returns the result of the deployment.
 func (c Closer) Deployment(ctx context.Context, h *runlog.Header) (runlog.Result, error) {
-	ops, err := c.Runs.Journal(ctx, h.RunID)
+	ops, err := c.Runs.Operations(ctx, h.RunID)
 	if err != nil {
 		return "", err
 	}

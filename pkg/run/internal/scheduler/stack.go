@@ -26,7 +26,7 @@ type StackTurn struct {
 	Journal workingstate.Journal
 	Writer  StateWriter
 	Nested  Nested
-	// Queue is nil if the run needs no slots.
+	// Queue is nil if the run needs no capacity.
 	Queue Queue
 	// Finishing is called before the last turn saves the state, unless the run was rolled back or cancelled. It may be nil.
 	Finishing func()

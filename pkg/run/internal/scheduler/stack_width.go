@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
 
-// narrow limits a wave to the run's slots, and returns the operations that it has left out. Starts come first, and then the
+// narrow limits a wave to the run's capacity, and returns the operations that it has left out. Starts come first, and then the
 // operations that were polled least recently. A nested stack needs no provisioner, so it is never left out.
 func (s *StackTurn) narrow(next plan.Wave) (_ plan.Wave, left []string) {
 	room := s.width

@@ -124,7 +124,7 @@ func (t *Turn) read(ctx context.Context) error {
 		}
 	}
 	var err error
-	if t.Ops, err = t.Runs.Journal(ctx, t.Header.RunID); err != nil {
+	if t.Ops, err = t.Runs.Operations(ctx, t.Header.RunID); err != nil {
 		return err
 	}
 	if err := t.File.AddUndone(t.Ops); err != nil {
@@ -247,7 +247,7 @@ func (t *Turn) Ended(planned plan.Operation, status runlog.OpStatus, reason stri
 func (t *Turn) About() runstore.OperationInput {
 	in := runstore.OperationInput{
 		Stack: t.Header.Stack.Name, Region: t.Header.Stack.Region, Account: t.Header.Stack.Account, AccountPrefix: t.Header.AccountPrefix,
-		Root: t.Header.Root, Command: t.Header.Command, Mask: t.File.Facts.NoEcho.Handle, Salt: t.Request.Salt,
+		Root: t.Header.Root, Command: t.Header.Command, Mask: t.File.Facts.NoEcho.EntryID, Salt: t.Request.Salt,
 	}
 	if t.Header.Kind == runlog.KindStack && len(t.Request.Stacks) == 1 {
 		in.Role = t.Request.Stacks[0].Role

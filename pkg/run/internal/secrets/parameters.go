@@ -20,8 +20,8 @@ const KeptPrefix = "parameter:"
 // NoEcho is what a run knows about a stack's NoEcho parameters, and about the secrets that the stack reads from other stacks. It may be
 // stored, because the values themselves are only in memory and in the run vault.
 type NoEcho struct {
-	// Handle identifies the vault entry that has the values, by name.
-	Handle string `json:"handle,omitempty"`
+	// EntryID identifies the vault entry that has the values, by name.
+	EntryID string `json:"handle,omitempty"`
 	// Kept lists the secrets that had a value in an earlier deploy and have none in this run. The properties that derive from them stay
 	// unchanged.
 	Kept []string `json:"kept,omitempty"`

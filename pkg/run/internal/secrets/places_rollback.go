@@ -32,7 +32,7 @@ func RestoreForRollback(in *runstore.OperationInput, forward runstore.OperationI
 			}}
 		}
 		if in.Secrets == nil {
-			in.Secrets = &runstore.OperationSecrets{Handle: forward.Secrets.Handle, Masked: map[string]string{}}
+			in.Secrets = &runstore.OperationSecrets{EntryID: forward.Secrets.EntryID, Masked: map[string]string{}}
 		}
 		in.Properties = secret.ReplaceIn(in.Properties, path, sent)
 		digest := forward.Secrets.Masked[text]

@@ -12,7 +12,7 @@ func TestARevertGetsTheSecretsOfTheOperationThatItReverts(t *testing.T) {
 	forward := func(secrets *runstore.OperationSecrets, properties object) runstore.OperationInput {
 		return runstore.OperationInput{Secrets: secrets, Properties: properties}
 	}
-	sent := &runstore.OperationSecrets{Handle: "h", Masked: map[string]string{"P": "digest"}}
+	sent := &runstore.OperationSecrets{EntryID: "h", Masked: map[string]string{"P": "digest"}}
 	for _, c := range []struct {
 		name      string
 		forward   runstore.OperationInput
@@ -43,7 +43,7 @@ func TestARevertGetsTheSecretsOfTheOperationThatItReverts(t *testing.T) {
 		if c.same {
 			digest = "digest"
 		}
-		if in.Properties["P"] != c.property || same != c.same || c.property == "sealed" && (in.Secrets.Handle != "h" || in.Secrets.Masked["P"] != digest) {
+		if in.Properties["P"] != c.property || same != c.same || c.property == "sealed" && (in.Secrets.EntryID != "h" || in.Secrets.Masked["P"] != digest) {
 			t.Errorf("%s: got the properties %v and the secrets %+v, want P = %v and same = %t", c.name, in.Properties, in.Secrets, c.property, c.same)
 		}
 	}

@@ -81,7 +81,7 @@ func (vault Vault) Seal(ctx context.Context, root string, in runstore.OperationI
 		return secret.Handle(entryID, n-1)
 	}).(map[string]any)
 	secrets := *in.Secrets
-	secrets.Handle = entryID
+	secrets.EntryID = entryID
 	in.Secrets = &secrets
 	in.Sources = nil
 	return in, nil

@@ -70,13 +70,13 @@ func TestOfTwoStacksThatTakeAResourceAtOnceOneGetsIt(t *testing.T) {
 			w.must(w.carry(b))
 			w.oneOwner(when, a, b)
 			if said := fmt.Sprint(w.header(a).Diagnostics, w.header(b).Diagnostics); !strings.Contains(said, "two owners") && !strings.Contains(said, "belongs to A/Logs") {
-				t.Fatalf("%s: %s", when, said)
+				t.Fatalf("%s: got the diagnostics %s, want them to name the other owner", when, said)
 			}
 		}
 	}
 }
 
-func TestAnImportThatHasDiedIsSettledBeforeAnotherLooksForOwners(t *testing.T) {
+func TestAnImportThatHasDiedIsRecoveredBeforeAnotherLooksForOwners(t *testing.T) {
 	for n, died := 1, new(true); *died; n++ {
 		w := newWorld(t)
 		a, b := w.claim(tasks.Import, "A"), w.claim(tasks.Import, "B")
@@ -98,12 +98,12 @@ func TestAnImportThatWaitsKeepsNoOtherWaiting(t *testing.T) {
 	w.must(err)
 	id := w.submitFor("Web", key, tasks.Import, request.Task{}, 60)
 	if next, err := w.engine.Open(t.Context(), run.PlannerInput{RunID: id}); err != nil || next.Kind != run.StepWait {
-		t.Fatal(next, err, w.header(id).Diagnostics)
+		t.Fatalf("Open returned %+v, %v with the diagnostics %v, want a wait", next, err, w.header(id).Diagnostics)
 	}
 	w.ownersFree("between two turns")
 }
 
-func TestNobodyWaitsForTheLockOfAllStacksForEver(t *testing.T) {
+func TestTheWaitForTheOwnersLockTimesOut(t *testing.T) {
 	w := newWorld(t)
 	_, err := w.engine.States.Acquire(t.Context(), "_owners", "global", "another plane", "import")
 	w.must(err)
@@ -111,11 +111,11 @@ func TestNobodyWaitsForTheLockOfAllStacksForEver(t *testing.T) {
 	w.engine.Clock.(*clock.Fake).Advance(5 * time.Minute)
 	w.must(w.carry(id))
 	if !strings.Contains(fmt.Sprint(w.header(id).Diagnostics), "slipway force-unlock _owners") {
-		t.Errorf("%+v", w.header(id))
+		t.Errorf("got the header %+v, want the advice to force-unlock _owners", w.header(id))
 	}
 }
 
-func TestWhatADeployHasMadeAndNotRecordedYetIsItsOwn(t *testing.T) {
+func TestADeployOwnsTheResourcesThatItHasNotSavedYet(t *testing.T) {
 	for _, op := range []runlog.Op{
 		{Status: runlog.OpRunning, PhysicalID: "logs"},
 		{Status: runlog.OpSucceeded, After: []byte(`{"physicalId":"logs","resourceType":"AWS::Logs::LogGroup","properties":{}}`)},

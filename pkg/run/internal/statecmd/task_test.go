@@ -157,7 +157,7 @@ func (w *world) dieAfter(writes int) (died *bool) {
 	return &crash.Dead
 }
 
-func TestKilledAtAnyWriteAllRecordsChangeOrNone(t *testing.T) {
+func TestKilledAtAnyWriteAllStatesChangeOrNone(t *testing.T) {
 	for _, c := range []struct {
 		command runlog.Command
 		input   string
@@ -213,7 +213,7 @@ func TestARevertThatIsRepeatedAnywhereSendsEachUpdateUnderOneToken(t *testing.T)
 	}
 }
 
-func TestATurnThatGoesOnAfterItsRunWasSettledChangesNothing(t *testing.T) {
+func TestATurnThatContinuesAfterItsRunWasRecoveredChangesNothing(t *testing.T) {
 	for n, reached := 1, true; reached; n++ {
 		w, left := newWorld(t), n
 		id := w.submit(tasks.DriftAccept, request.Task{}, 0)
@@ -242,7 +242,7 @@ func TestATurnThatGoesOnAfterItsRunWasSettledChangesNothing(t *testing.T) {
 	}
 }
 
-func TestTheLockOfAnotherIsRespected(t *testing.T) {
+func TestTheLockOfAnotherProcessIsRespected(t *testing.T) {
 	w := newWorld(t)
 	held, err := w.engine.States.Acquire(t.Context(), "Web~Kid", region, "cdkd", "deploy")
 	w.must(err)
@@ -255,7 +255,7 @@ func TestTheLockOfAnotherIsRespected(t *testing.T) {
 		id = w.submit(c.command, request.Task{}, c.patience)
 		w.must(w.carry(id))
 		if w.header(id).Result != c.want || w.count(accepted) != 0 {
-			t.Fatalf("%+v: %+v", c, w.header(id))
+			t.Fatalf("%+v: got the header %+v, want %s and no accepted change", c, w.header(id), c.want)
 		}
 	}
 	w.must(held.Release(t.Context()))
@@ -287,7 +287,7 @@ func TestATaskDoesOnlyWhatWasAdmittedAndShown(t *testing.T) {
 	}
 }
 
-func TestALongTaskGoesOnInAnotherTurnUnlessItIsCancelled(t *testing.T) {
+func TestALongTaskContinuesInAnotherTurnUnlessItIsCancelled(t *testing.T) {
 	for cancelled, want := range map[bool]int{false: 2, true: 1} {
 		w := newWorld(t)
 		w.readTakes = 3 * time.Minute
