@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/asl/shipped"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
@@ -56,6 +57,14 @@ type functions struct{ plane *Plane }
 
 // Invoke implements asl.Functions.
 func (f functions) Invoke(ctx context.Context, name string, payload []byte) ([]byte, error) {
+	if name != rolloutFunction && f.plane.Fresh != nil && !f.plane.Fresh() {
+		// The process may send no more requests, so retries would never end. A rollout has its own message for this.
+		f.plane.leave(diag.Diagnostics{{
+			Severity: diag.Error, Summary: "the run was interrupted", Detail: errSuspended.Error(),
+			Next: "Run the command again. It recovers the interrupted run and continues.",
+		}})
+		return nil, errSuspended
+	}
 	var out []byte
 	var err error
 	engine := f.plane.Engine
