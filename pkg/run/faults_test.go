@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 )
 
 var errBroken = errors.New("the connection broke")
@@ -109,13 +110,12 @@ func (f *faults) call(c intercept.Call, do func() error) error {
 	return f.around(strings.Join(strings.Fields(c.Name+" "+c.Of+" "+c.Run), " "), do)
 }
 
-// sampled is the distance between the calls that a short test breaks: it has one go at every kind of call, not at every
-// call.
+// sampled is the distance between the calls that fail in a short test.
 const sampled = 31
 
-// stride is the distance between the points of a run that a test tries out.
-func stride() int {
-	if testing.Short() {
+// stride is the distance between the points of a run that a sweep tries. A short or sampled sweep takes every fifth.
+func stride(t testing.TB) int {
+	if testing.Short() || sample.Count(t, 2) < 2 {
 		return 5
 	}
 	return 1

@@ -83,7 +83,7 @@ func TestTheWritesOfAStateTotalAFewTimesItsSize(t *testing.T) {
 		return err
 	})
 	chain := object{"Q0": queue(object{})}
-	for i := 1; i < 240/stride(); i++ {
+	for i := 1; i < 240/stride(t); i++ {
 		chain[fmt.Sprint("Q", i)] = with(queue(object{}), object{"DependsOn": fmt.Sprint("Q", i-1)})
 	}
 	w.succeeded(w.deploy(resources(chain)))

@@ -29,7 +29,7 @@ func TestABrokenWriteAboutANestedStackIsRetried(t *testing.T) {
 	w, m := changingLevels(t)
 	want := w.finish(m).Counts
 	others := func(k int, name string) bool {
-		return k%min(stride(), 3) != 0 || !strings.HasPrefix(name, "put op Kid") && !strings.HasPrefix(name, "create ")
+		return k%min(stride(t), 3) != 0 || !strings.HasPrefix(name, "put op Kid") && !strings.HasPrefix(name, "create ")
 	}
 	breaking(t, w.faults.names, others, func(t *testing.T, b breakage) {
 		if b.dies {

@@ -139,7 +139,7 @@ func TestConcurrentRecoveryInManyProcesses(t *testing.T) {
 func TestRecoveryWhileTheRunIsAlive(t *testing.T) {
 	for _, s := range stages() {
 		t.Run(s.name, func(t *testing.T) {
-			for after := 0; after < 40; after += stride() {
+			for after := 0; after < 40; after += stride(t) {
 				w, m := s.world(t)
 				m.proceed(after)
 				_, _ = w.settleOnce(w.process("janitor"), m.runID)

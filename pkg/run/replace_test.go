@@ -6,6 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -87,7 +88,7 @@ func TestDeleteFirstSurvivesACrashBetweenTheDeleteAndTheCreate(t *testing.T) {
 	w, m := start()
 	w.finish(m)
 	for k, name := range w.faults.names {
-		if testing.Short() && k%sampled != 0 {
+		if most(k, name) || !testing.Short() && !sample.Has(t, k, len(w.faults.names)) {
 			continue
 		}
 		for _, after := range []bool{false, true} {

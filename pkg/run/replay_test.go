@@ -141,7 +141,7 @@ func TestADeadRollbackIsRecoveredAndRepeated(t *testing.T) {
 // TestACancelledRollbackIsResumed cancels a rollback at every one of its calls; the next one finishes it.
 func TestACancelledRollbackIsResumed(t *testing.T) {
 	cancelled := 0
-	for k := 0; ; k += stride() {
+	for k := 0; ; k += stride(t) {
 		w, _, back := halfDone(t)
 		m := w.submit(order{command: runlog.CommandRollback})
 		ahead := w.faults.n + k + 1

@@ -54,7 +54,7 @@ func TestOnlyADeployThatWritesNothingDoesWithoutTheLock(t *testing.T) {
 
 func TestADeployWithoutChangesSurvivesEveryBrokenCall(t *testing.T) {
 	a := only(one("A", topic(object{})))
-	for call, struck := 0, true; struck; call += stride() {
+	for call, struck := 0, true; struck; call += stride(t) {
 		w := newWorld(t, "call ", call)
 		w.finish(w.submitApp(a))
 		m := w.submitApp(a)

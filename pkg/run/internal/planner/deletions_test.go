@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -31,7 +31,7 @@ func TestTheDeleteOfALeftoverIsCheckedAgainstThatResource(t *testing.T) {
 
 func TestThePlanOfARollbackSaysWhetherANestedStackIsRetained(t *testing.T) {
 	for action, retained := range map[plan.Action]bool{plan.ActionDelete: false, plan.ActionForget: true} {
-		op := plan.Operation{ID: "Data" + plan.UndoSuffix, LogicalID: "Data", Type: nested.Type, Action: action}
+		op := plan.Operation{ID: "Data" + plan.UndoSuffix, LogicalID: "Data", Type: resourcetype.Stack, Action: action}
 		got := nestedInReplay(plan.Replay{Plan: plan.Plan{Operations: []plan.Operation{op}}})
 		if len(got) != 1 || !got[0].gone || got[0].retained != retained {
 			t.Errorf("%s: got %+v, want one removed stack with retained = %t", action, got, retained)
