@@ -126,6 +126,10 @@ func (q request) target() ([]iampolicy.Call, error) {
 			}
 			return call("ssm:GetParameter", named("ssm", "parameter/", strings.TrimPrefix(name, "/"))), nil
 		}
+	case "AmazonSQS":
+		if operation == "ListQueues" {
+			return call("sqs:ListQueues", "*"), nil
+		}
 	case "secretsmanager":
 		if operation == "GetSecretValue" {
 			return call("secretsmanager:GetSecretValue", named("secretsmanager", "secret:", text("SecretId"))), nil
