@@ -126,7 +126,7 @@ func TestASecurityGroupRuleIsUnique(t *testing.T) {
 	b.viaDirect("AWS::EC2::SecurityGroupIngress", "", rule("192.168.0.0/16"))
 }
 
-// The direct API enforces the same rules.
+// The direct API enforces the same rules as Cloud Control.
 func TestTheDirectAPIIsAsStrictAsCloudControl(t *testing.T) {
 	b := newBench(t, Options{})
 	d := b.direct()
@@ -176,7 +176,7 @@ func TestACallerChosenIDContainsTheLabel(t *testing.T) {
 	}
 }
 
-// Earlier releases stored Cloud Control's identifier for every resource, whichever API created it.
+// Earlier releases stored the Cloud Control identifier of every resource, even if the direct API had created the resource.
 func TestResourcesInAnOlderDatabaseKeepTheirIdentifiers(t *testing.T) {
 	dir := t.TempDir()
 	db, err := sql.Open("sqlite", "file:"+filepath.Join(dir, DatabaseName))
@@ -194,7 +194,7 @@ func TestResourcesInAnOlderDatabaseKeepTheirIdentifiers(t *testing.T) {
 			('123456789012', 'us-east-1', 'AWS::ApiGatewayV2::Stage', 'api|prod', 'cc-api', '{"ApiId":"api","StageName":"prod"}', '[]', 0)`,
 	}
 	for s := range strings.SplitSeq(tables, ";") {
-		if !strings.Contains(s, " resources (") { // the rest is as it was
+		if !strings.Contains(s, " resources (") { // the other tables are the same in both layouts
 			statements = append(statements, s)
 		}
 	}
@@ -206,7 +206,7 @@ func TestResourcesInAnOlderDatabaseKeepTheirIdentifiers(t *testing.T) {
 	if err := db.Close(); err != nil {
 		t.Fatal(err)
 	}
-	for range 2 { // the second process finds the new layout
+	for range 2 { // the second iteration opens an already migrated database
 		b := openBench(t, dir, Options{})
 		if r, err := b.direct().Get(bg, "AWS::IAM::Policy", "policy-0123456789abcdef", map[string]any{"Roles": []any{"r"}}); err != nil || r.Properties["PolicyName"] != "p" {
 			t.Errorf("the policy: %+v, %v", r, err)
@@ -224,7 +224,7 @@ func TestResourcesInAnOlderDatabaseKeepTheirIdentifiers(t *testing.T) {
 	}
 }
 
-// The direct API's rules in shapes.txt, including their parent properties, must use only paths that the schema has.
+// Every path that a direct API rule in shapes.txt uses must exist in the schema. This includes the paths of parent properties.
 func TestDirectAPIShapesMatchTheSchemas(t *testing.T) {
 	shapes, err := parseShapes(shapesTable)
 	if err != nil {

@@ -22,8 +22,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// subject is one resource that the real Cloud Control provider manages in the sandbox. It is also the provider's client, which calls the
-// sandbox without HTTP, because the sweeps make many requests.
+// subject is one resource that the real Cloud Control provider manages in the sandbox. It also serves as the provider's client. It calls
+// the sandbox without HTTP, because the tests that cover every resource type make many requests.
 type subject struct {
 	t      *testing.T
 	s      *Sandbox
@@ -31,7 +31,7 @@ type subject struct {
 	caller Caller
 	id     string
 	tokens int
-	// filled are the paths that the sandbox has generated in the create.
+	// filled lists the paths whose values the sandbox generated when it created the resource.
 	filled []string
 	// patch is the last patch that was sent.
 	patch []cc.PatchOperation
@@ -107,7 +107,8 @@ func (r *subject) GetResourceRequestStatus(ctx context.Context, in *cloudcontrol
 	return callSandbox[cloudcontrol.GetResourceRequestStatusOutput](ctx, r, "GetResourceRequestStatus", in)
 }
 
-// run completes a create, or an update if the request has previous properties.
+// run performs an operation and waits for it to finish. The operation is an update if the request has previous properties, and otherwise a
+// create.
 func (r *subject) run(req provider.Request) (provider.Progress, error) {
 	p := &cc.Provider{Clock: r.s.clock, Client: func(string, string) cc.API { return r }}
 	r.tokens++
@@ -152,7 +153,7 @@ func (r *subject) stored() map[string]any {
 	return model
 }
 
-// store replaces the resource's model, as only AWS could.
+// store overwrites the resource's model directly, to simulate a change that only AWS could make.
 func (r *subject) store(model map[string]any) {
 	r.t.Helper()
 	err := r.s.db.update(r.t.Context(), func(tx *tx) error {
@@ -164,7 +165,7 @@ func (r *subject) store(model map[string]any) {
 	}
 }
 
-// lacking returns the paths of the leaves of want that got does not have.
+// lacking compares got with want, and returns the paths of the leaf values that are missing from got.
 func lacking(got, want any) []string {
 	var paths []string
 	jsonvalue.Walk(want, nil, func(path []string, leaf any) {
@@ -175,7 +176,7 @@ func lacking(got, want any) []string {
 	return paths
 }
 
-// tally counts the outcomes of a sweep.
+// tally counts the outcomes of a test that covers many resource types.
 type tally map[string]int
 
 func (c tally) log(t *testing.T) {

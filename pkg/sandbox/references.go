@@ -15,13 +15,13 @@ import (
 //go:embed relations.txt
 var relationsTable string
 
-// relations describes which references the services enforce, in addition to those in required properties.
+// relations describes which references between resources the services enforce. References in required properties are enforced as well.
 type relations struct {
 	refuses map[string]bool // target types that can't be deleted while anything refers to them
 	exists  map[string]bool // "type path" of the properties whose target must exist
-	// unrelated are "type path" of properties that the schema wrongly relates to a type.
+	// unrelated is the set of properties that the schema wrongly describes as references. Its keys have the form "type path".
 	unrelated map[string]bool
-	// owns, outlives and blocks say what a reference means when its target is deleted; see relations.txt.
+	// The sets owns, outlives and blocks determine what happens when the target of a reference is deleted; see relations.txt.
 	owns, outlives, blocks map[referenceKind]bool
 	// related maps "type path" to the target type, for relations that the schema lacks.
 	related map[string]string
@@ -62,7 +62,7 @@ func parseRelations(table string) (relations, error) {
 	return r, nil
 }
 
-// reference is one string in a model that names, or may name, another resource.
+// reference is a string in a resource model that may refer to another resource.
 type reference struct {
 	value string
 	path  string // without list indices: "Subnets", "VpcConfig/SubnetIds"
@@ -77,7 +77,7 @@ var free = regexp.MustCompile(`^(Tags?|TagList|.*Description|.*PolicyDocument|.*
 
 var arnPattern = regexp.MustCompile(`arn:aws[a-z-]*:[a-z0-9-]+:[a-z0-9-]*:[0-9]*:[A-Za-z0-9_./:+=,@$!|-]+`)
 
-// references lists what a model refers to.
+// references returns all references in a model.
 func (r relations) references(t *schema.Type, model map[string]any) []reference {
 	w := &referenceWalk{t: t, unrelated: r.unrelated, related: r.related, seen: map[string]bool{}}
 	w.object(&t.Definition, model, "", true)
@@ -145,7 +145,7 @@ func (w *referenceWalk) value(p *schema.Property, v any, path string, required b
 	}
 }
 
-// definition returns a property's object definition. For a union it uses the first alternative that has one.
+// definition returns the object definition of a property. For a union, it uses the first alternative that has a definition.
 func (w *referenceWalk) definition(p *schema.Property) *schema.Definition {
 	if p == nil {
 		return nil
@@ -180,7 +180,7 @@ func (w *referenceWalk) text(r reference, s string) {
 		if arn != s {
 			add(arn)
 		}
-		// "arn:…:log-group:x:*" and "arn:…:function:x:prod" name the group and the function, too.
+		// An ARN with a suffix, such as "arn:…:log-group:x:*" or "arn:…:function:x:prod", also refers to the log group or function itself.
 		if strings.Count(arn, ":") > 6 {
 			add(arn[:strings.LastIndexByte(arn, ':')])
 		}

@@ -11,9 +11,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// renew handles the generated attributes that this update changes according to the schema. It increments numbers, and removes other
-// values so that they are generated again. It leaves the caller's values alone, and does nothing if no property changes. It returns the
-// paths in filled that still have a value.
+// renew refreshes the generated attributes that, according to the schema, change with this update. It increments numbers, and removes
+// other values so that they are generated again. It never changes a value that the caller supplied, and does nothing if no property
+// changes. It returns the list of generated paths (filled), minus the paths that it removed.
 func renew(t *schema.Type, before, desired map[string]any, filled []string) []string {
 	kept := slices.Clone(filled)
 	changed := func(property string) bool {

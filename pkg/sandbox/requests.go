@@ -17,7 +17,7 @@ type ProgressEvent struct {
 	Operation       string  `json:"Operation"`
 	OperationStatus string  `json:"OperationStatus"`
 	EventTime       float64 `json:"EventTime"`
-	// ResourceModel is the resource as JSON, without write-only properties; after a successful create or update.
+	// ResourceModel is the resource as JSON, without write-only properties. It is set after a successful create or update.
 	ResourceModel string `json:"ResourceModel,omitempty"`
 	StatusMessage string `json:"StatusMessage,omitempty"`
 	ErrorCode     string `json:"ErrorCode,omitempty"`
@@ -25,7 +25,7 @@ type ProgressEvent struct {
 	RetryAfter float64 `json:"RetryAfter,omitempty"`
 }
 
-// requestRow is one operation as stored: its outcome, and when that becomes visible.
+// requestRow is the database row of an operation. It holds the outcome and the time at which the outcome becomes visible.
 type requestRow struct {
 	token       string
 	caller      Caller
@@ -68,9 +68,9 @@ func (r requestRow) over(now time.Time) bool {
 	return r.status == statusCancelled || r.due <= millis(now)
 }
 
-// event returns the operation's progress. The response to the mutation itself (first) is always IN_PROGRESS, because even instant
-// operations are asynchronous. RetryAfter is in unscaled AWS time, so a client that divides its waits by speed polls when the operation
-// ends.
+// event returns the operation's progress. The argument first is true for the response that starts the operation. That response is always
+// IN_PROGRESS, because even instant operations are asynchronous. RetryAfter reflects the duration on real AWS. A client that divides the
+// delay by speed therefore polls just when the simulated operation ends.
 func (r requestRow) event(now time.Time, first bool, speed float64) ProgressEvent {
 	e := ProgressEvent{
 		TypeName: r.typeName, Identifier: r.identifier, RequestToken: r.token, Operation: r.operation, EventTime: seconds(r.started),
@@ -149,7 +149,8 @@ func (s *Sandbox) status(caller Caller, r route, token string) (ProgressEvent, e
 // requestFilter selects operations by kind and status; an empty list selects all.
 type requestFilter struct{ operations, statuses []string }
 
-// requests lists a caller's Cloud Control operations, the newest first, from an offset; next is 0 at the end.
+// requests returns a page of a caller's Cloud Control operations, newest first. It also returns the offset of the next page, or 0 after
+// the last page.
 func (s *Sandbox) requests(caller Caller, f requestFilter, offset, limit int) (events []ProgressEvent, next int, err error) {
 	rows, err := s.db.read.Query(`SELECT `+requestColumns+` FROM requests WHERE account = ? AND region = ? AND route = ? ORDER BY started DESC, token`,
 		caller.Account, caller.Region, routeCloudControl)

@@ -19,11 +19,11 @@ type resourceRow struct {
 	typeName   string
 	identifier string
 	route      route
-	// direct is the ID in the service's own API, and attributes has the attributes that only that API returns.
+	// direct is the resource's ID in the service's own API. The next field holds the attributes that only that API returns.
 	direct     string
 	attributes map[string]any
 	model      map[string]any
-	// prior is the model before the update in progress. Readers see it until the time in changed.
+	// prior is the model from before the current update. Reads return this model until the time stored in the field "changed".
 	prior   map[string]any
 	filled  []string // paths that the sandbox wrote
 	born    int64
@@ -95,7 +95,8 @@ func find(tx *tx, caller Caller, typeName, identifier string) (resourceRow, bool
 	return findVia(tx, routeCloudControl, nil, caller, typeName, identifier, nil)
 }
 
-// findVia reads a resource by its identifier in a route's API. known distinguishes resources that share the identifier.
+// findVia reads a resource by its identifier in the given API. If several resources share the identifier, the known properties select one
+// of them.
 func findVia(tx *tx, via route, s *shape, caller Caller, typeName, identifier string, known []map[string]any) (resourceRow, bool, error) {
 	statement, args := query(via, caller, typeName, identifier)
 	var all []resourceRow
@@ -106,8 +107,8 @@ func findVia(tx *tx, via route, s *shape, caller Caller, typeName, identifier st
 	return r, found, nil
 }
 
-// insert stores a new resource with its claims, identities and references. If a unique name is already taken, it stores nothing and
-// returns that property's path.
+// insert stores a new resource with its unique names, identities and references. If a unique name is already taken, insert stores nothing
+// and returns the path of the conflicting property.
 func (r *resourceRow) insert(tx *tx, t *schema.Type, s *shape, rel relations) (claimed string, err error) {
 	spaces := claimsOf(r, s)
 	for _, c := range spaces {
@@ -191,7 +192,7 @@ func sweep(tx *tx, now time.Time) error {
 	return tx.exec(`DELETE FROM requests WHERE started < ?`, millis(now.Add(-requestLife)))
 }
 
-// claimed is one name that a resource occupies.
+// claimed is a unique name that a resource has reserved.
 type claimed struct{ space, name, path string }
 
 func claimsOf(r *resourceRow, s *shape) []claimed {
@@ -240,7 +241,7 @@ type dependent struct {
 	required       bool
 }
 
-// dependents lists the live resources that refer to this one, once for each property.
+// dependents lists the live resources that refer to r. The list has one entry for each referring property.
 func (r *resourceRow) dependents(tx *tx, t *schema.Type) ([]dependent, error) {
 	var out []dependent
 	collect := func(query string, args ...any) error {
@@ -262,7 +263,8 @@ func (r *resourceRow) dependents(tx *tx, t *schema.Type) ([]dependent, error) {
 			return nil, err
 		}
 	}
-	// A plain name counts only where the schema says that it names this type, in the same account and region.
+	// A plain name counts as a reference only within the same account and region, and only if the schema says that the property refers to this
+	// type.
 	for _, v := range namesOf(t, r) {
 		if err := collect(`SELECT o.id, o.type, f.path, f.required FROM refs f JOIN resources o ON o.id = f.resource
 			WHERE f.value = ? AND f.resource <> ? AND f.relation = ? AND o.account = ? AND (? = '`+GlobalRegion+`' OR o.region = ?)`,
@@ -285,8 +287,8 @@ func (r *resourceRow) identityValues(tx *tx) ([]string, error) {
 	return out, err
 }
 
-// namesOf returns the names and IDs by which other resources may refer to r. Of a composite identifier it uses only the read-only
-// parts.
+// namesOf returns the names and IDs by which other resources may refer to r. If the identifier is composite, only its read-only parts are
+// included.
 func namesOf(t *schema.Type, r *resourceRow) []string {
 	out := []string{r.identifier}
 	if len(t.PrimaryIdentifier) > 1 {
@@ -306,9 +308,9 @@ func namesOf(t *schema.Type, r *resourceRow) []string {
 	return out
 }
 
-// dangling returns a model's first reference to a sandbox resource that was deleted or is still being created. A resource that the
-// sandbox never created is assumed to exist elsewhere. References that are also in previous, which is nil for a create, are not checked
-// again.
+// dangling returns a model's first reference to a sandbox resource that was deleted or is still being created. A resource that the sandbox
+// never created is assumed to exist elsewhere. References that the previous model already had are not checked again. For a create, the
+// previous model is nil.
 func (o *operation) dangling(model, previous map[string]any) (reference, bool, error) {
 	before := o.s.relations.references(o.t, previous)
 	for _, ref := range o.s.relations.references(o.t, model) {

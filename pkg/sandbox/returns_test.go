@@ -44,7 +44,7 @@ func misread(typ *schema.Type, id string, model map[string]any) string {
 	return ""
 }
 
-// refOf writes the Ref that the schema describes from the values of the live resource.
+// refOf builds the Ref value of a live resource, in the format that the schema describes.
 func refOf(typ *schema.Type, id string, model map[string]any) string {
 	parts := strings.Split(id, "|")
 	var values []string

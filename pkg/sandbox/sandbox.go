@@ -25,8 +25,8 @@ type Options struct {
 	Speed float64
 	// Typical makes every operation take its median duration instead of a random one.
 	Typical bool
-	// Clock defaults to real time. It must not be scaled, because Speed already scales latencies. Only custom resource handlers sleep on
-	// it. Other operations compare it with their end time.
+	// Clock defaults to real time. It must not be scaled, because Speed already scales latencies. Only custom resource handlers use the clock
+	// to sleep. Other operations compare the current time with their end time.
 	Clock clock.Clock
 	// Seed makes IDs, names and latencies reproducible. 0 chooses a random seed. Two processes that share a directory must not use the
 	// same nonzero seed, because they would generate the same IDs.
@@ -59,7 +59,7 @@ type Sandbox struct {
 	eventual  bool
 	waits     float64
 	types     func(string) (*schema.Type, bool)
-	schemas   map[string][]byte // of registered types
+	schemas   map[string][]byte // the schemas of the registered types
 	shapes    map[string]*shape
 	relations relations
 	latencies latencies
@@ -109,8 +109,8 @@ func Open(ctx context.Context, dir string, opts Options) (*Sandbox, error) {
 	return s, nil
 }
 
-// Serve starts the HTTP server on a free loopback port, once, and returns its URL: the endpoint of Cloud Control,
-// STS and the direct API.
+// Serve starts the HTTP server on a free loopback port, unless it is already running. It returns the server's URL, which is the endpoint
+// for Cloud Control, STS and the direct API.
 func (s *Sandbox) Serve() (string, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -141,7 +141,7 @@ func (s *Sandbox) Close() error {
 
 func (s *Sandbox) now() time.Time { return s.clock.Now() }
 
-// draw calls use with an empty generator whose random source is seeded from the sandbox's.
+// draw passes a new, empty generator to the callback. The generator's seed comes from the sandbox's random source.
 func (s *Sandbox) draw(use func(*generator)) {
 	s.mu.Lock()
 	rng := rand.New(rand.NewPCG(s.rng.Uint64(), s.rng.Uint64()))
@@ -155,8 +155,8 @@ func (s *Sandbox) count(call string) {
 	s.mu.Unlock()
 }
 
-// Calls is how often each operation was called on this Sandbox since it was opened: "CreateResource",
-// "GetCallerIdentity", "Sandbox.Create".
+// Calls returns the number of calls to each operation since the Sandbox was opened. The keys are names such as "CreateResource",
+// "GetCallerIdentity" and "Sandbox.Create".
 func (s *Sandbox) Calls() map[string]int {
 	s.mu.Lock()
 	defer s.mu.Unlock()

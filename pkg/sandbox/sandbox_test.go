@@ -58,7 +58,7 @@ func openBench(t testing.TB, dir string, opts Options) *bench {
 	return b
 }
 
-// client is the real Cloud Control client as a caller.
+// client returns a real Cloud Control client that uses the given access key and region.
 func (b *bench) client(accessKey, region string) *cloudcontrol.Client {
 	return cloudcontrol.New(cloudcontrol.Options{
 		Region: region, BaseEndpoint: aws.String(b.url),

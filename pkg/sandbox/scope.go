@@ -2,7 +2,7 @@ package sandbox
 
 import "strings"
 
-// Caller is the account and region of a request, taken from its credentials and their scope.
+// Caller is the account and region of a request. They come from the request's access key and credential scope.
 type Caller struct {
 	Account string
 	Region  string
@@ -11,7 +11,7 @@ type Caller struct {
 // DefaultAccount is the account of a caller whose access key ID is not an account ID.
 const DefaultAccount = "123456789012"
 
-// GlobalRegion stands for the region of a resource of a global service.
+// GlobalRegion is the pseudo-region in which the resources of global services are stored.
 const GlobalRegion = "global"
 
 // isGlobal reports whether a type belongs to a service without regions: its resources are seen from every region.
@@ -24,7 +24,7 @@ func isGlobal(typeName string) bool {
 	return false
 }
 
-// scopeOf is the region under which a caller's resources of a type are kept.
+// scopeOf returns the region in which the sandbox stores the caller's resources of the given type.
 func (c Caller) scopeOf(typeName string) string {
 	if isGlobal(typeName) {
 		return GlobalRegion

@@ -27,7 +27,7 @@ func (s *Sandbox) SecretString(ctx context.Context, caller Caller, id string) (s
 	return s.SecretVersion(ctx, caller, id, "", "")
 }
 
-// SecretVersion is like SecretString for the version with a staging label or a version ID. If both are empty, it returns AWSCURRENT.
+// SecretVersion is like SecretString, but selects a version by staging label or version ID. If both are empty, it returns AWSCURRENT.
 // Simulated secrets have the labels AWSCURRENT and AWSPREVIOUS.
 func (s *Sandbox) SecretVersion(ctx context.Context, caller Caller, id, stage, versionID string) (string, error) {
 	arn := ""
@@ -65,7 +65,7 @@ func secretVersionID(arn string, number int) string {
 	return uuid.NewSHA1(uuid.NameSpaceURL, fmt.Appendf(nil, "%s#%d", arn, number)).String()
 }
 
-// isSuffix reports whether arn is partial followed by a hyphen and six characters.
+// isSuffix reports whether arn consists of the given partial ARN, a hyphen and six more characters.
 func isSuffix(arn, partial string) bool {
 	rest, ok := strings.CutPrefix(arn, partial+"-")
 	return ok && len(rest) == 6

@@ -21,8 +21,8 @@ var shapesTable string
 type rule struct {
 	path     string
 	template string
-	// condition is an optional path. The rule applies only if the property there equals value, or, if value is empty, is set and not
-	// false. unless inverts the test.
+	// condition is the optional path of a property. The rule applies only if that property equals the field "value". If "value" is empty, the
+	// property only has to be set and not false. The field "unless" inverts the test.
 	condition string
 	value     string
 	unless    bool
@@ -132,9 +132,9 @@ type generator struct {
 	rng    *rand.Rand
 	// label is the caller's name for the resource, or "".
 	label string
-	// sequence counts from 1 for each key: revisions, versions.
+	// sequence returns the next number for a key, starting at 1. It is used for revisions and versions.
 	sequence func(key string) (int, error)
-	// complete is true once no more values may be generated in the model. physical is then the resource's ID.
+	// complete is true once no more values may be generated in the model. From then on, the field "physical" holds the resource's ID.
 	complete bool
 	physical string
 
@@ -143,8 +143,8 @@ type generator struct {
 	err    error
 }
 
-// fill completes the model: rules first, then identifiers, then every attribute that the schema names.
-// It returns the paths it wrote.
+// fill completes the model. It first applies the rules, then generates the identifiers, and then every attribute in the schema. It returns
+// the paths that it wrote.
 func (m *generator) fill() ([]string, error) {
 	m.busy = map[string]bool{}
 	if m.shape != nil {
@@ -184,7 +184,8 @@ func (m *generator) withheld(path string) bool {
 	}
 }
 
-// hasConditionalParts reports whether an object attribute has fields with conditional rules. Only those rules then fill it.
+// hasConditionalParts reports whether an object attribute has fields with conditional rules. If so, only the rules for its fields may fill
+// the attribute.
 func (m *generator) hasConditionalParts(path string) bool {
 	if m.shape == nil {
 		return false
@@ -281,8 +282,8 @@ func (m *generator) placeholder(name string) string {
 	return ""
 }
 
-// value returns the value at a path, applying its rule first if necessary. If must is true and there is still no value, it generates a
-// fallback.
+// value returns the value at a path, and first applies the path's rule if necessary. If there is still no value and the argument "must" is
+// true, it generates a fallback.
 func (m *generator) value(path string, must bool) string {
 	if !m.complete {
 		m.resolve(path)
@@ -322,7 +323,7 @@ func (m *generator) function(fn, argument string) string {
 			return m.expand("{Name}|{HostedZoneId}|{Type}|{" + argument + "}")
 		}
 		return m.expand("{HostedZoneId}|{Name}|{Type}")
-	case "part0", "part1", "part2": // of an ID whose parts are joined by "|"
+	case "part0", "part1", "part2": // one part of an ID whose parts are joined by "|"
 		return append(strings.Split(m.value(argument, false), "|"), "", "")[fn[len("part")]-'0']
 	case "nohttps":
 		return strings.TrimPrefix(m.value(argument, true), "https://")
@@ -336,7 +337,7 @@ func (m *generator) function(fn, argument string) string {
 			return v
 		}
 		return "/"
-	case "fn": // the name in a function's name, ARN or partial ARN
+	case "fn": // the bare function name, taken from a name, an ARN or a partial ARN
 		return functionName(m.value(argument, true))
 	case "qualifier":
 		if v := m.value(argument, false); v != "" {
@@ -372,7 +373,7 @@ func (m *generator) function(fn, argument string) string {
 		return first
 	case "joined":
 		return m.joined(argument, ",")
-	case "port": // -1 stands for all
+	case "port": // -1 means all ports
 		if v := m.value(argument, false); v != "" {
 			return v
 		}
@@ -485,7 +486,7 @@ func afterLast(s, separators string) string {
 	return s[strings.LastIndexAny(s, separators)+1:]
 }
 
-// functionName takes the name out of a Lambda function's name, partial or full ARN, with or without a qualifier.
+// functionName extracts the bare name of a Lambda function. s may be a name, a partial ARN or a full ARN, with or without a qualifier.
 func functionName(s string) string {
 	if _, rest, ok := strings.Cut(s, ":function:"); ok {
 		s = rest

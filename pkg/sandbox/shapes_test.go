@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// A rule for a type or path that does not exist would never be noticed otherwise.
+// Without this test, a rule for a nonexistent type or path would go unnoticed.
 func TestTheShapeTableNamesWhatTheSchemaHas(t *testing.T) {
 	shapes, err := parseShapes(shapesTable)
 	if err != nil {
@@ -238,13 +238,13 @@ func toAny(m map[string]bool) map[string]any {
 	return out
 }
 
-// A model survives the round trip through its own paths: what set writes, get reads, remove removes.
+// The path helpers must agree: after set() writes a value at a path, get() returns the value and remove() deletes it.
 func TestPathsAreConsistent(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		path := strings.Join(rapid.SliceOfN(rapid.StringMatching(`[A-C]`), 1, 4).Draw(rt, "path"), "/")
 		model := map[string]any{"A": map[string]any{"B": json.Number("1")}}
 		if !set(model, path, "v") {
-			return // a number is in the way
+			return // the path leads through a number, which can't have fields
 		}
 		if v, ok := get(model, path); !ok || v != "v" || !present(model, path) {
 			rt.Fatalf("%s reads %v", path, v)

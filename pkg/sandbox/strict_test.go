@@ -30,7 +30,7 @@ func newWorld(t *testing.T) *world {
 
 const lambdaModel = `{"FunctionName":"fn","Role":"ROLE","Runtime":"nodejs22.x","Handler":"index.handler","Code":{"ZipFile":"x"}}`
 
-// Each case is a request that AWS rejects, with the code of the immediate exception or of the failed operation.
+// Each case is a request that AWS rejects. The expected error code comes either from an immediate exception or from the failed operation.
 func TestRefusals(t *testing.T) {
 	create := func(typeName, model string) func(*world) string {
 		return func(w *world) string { return w.refusedCreate(typeName, model) }

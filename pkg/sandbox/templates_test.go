@@ -11,8 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// stack deploys a template directly to a sandbox, with just enough of CloudFormation to create real models in dependency order. It is
-// independent of the engine, so that the two can't share a bug.
+// stack deploys a template directly to a sandbox. It implements just enough of CloudFormation to create real models in dependency order.
+// It does not use the engine, so it can't share a bug with the engine.
 type stack struct {
 	b        *bench
 	name     string
@@ -21,7 +21,7 @@ type stack struct {
 
 	refs       map[string]string
 	attributes map[string]map[string]any
-	order      []string // logical IDs as created
+	order      []string // logical IDs, in order of creation
 	types      map[string]string
 	ids        map[string]string
 }

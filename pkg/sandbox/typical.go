@@ -8,11 +8,12 @@ import (
 )
 
 var embeddedLatencies = sync.OnceValue(func() latencies {
-	l, _ := parseLatencies(latencyTable) // Open reports an invalid table
+	l, _ := parseLatencies(latencyTable) // if the table is invalid, Open reports the error
 	return l
 })
 
-// Latency returns the median and the 90th percentile duration of an operation (CREATE, UPDATE or DELETE) on a type. by is the route.
+// Latency returns the median and the 90th percentile duration of an operation (CREATE, UPDATE or DELETE) on a type. The argument "by"
+// selects the API through which the operation runs.
 func Latency(typeName, operation, by string, wait provider.WaitMode) (typical, slow time.Duration) {
 	if provider.IsCustom(typeName) {
 		by = string(routeCustom)

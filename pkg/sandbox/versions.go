@@ -29,7 +29,8 @@ type version struct {
 	model  map[string]any
 }
 
-// keepVersion stores the version that an update creates, visible from due. The first version is stored only when the second is created.
+// keepVersion stores the version that an update creates. The version becomes visible at the due time. Version 1 is not stored until
+// version 2 is created.
 func (r *resourceRow) keepVersion(tx *tx, next map[string]any, due int64) error {
 	if !slices.ContainsFunc(versionedBy(r.typeName), func(name string) bool { return !reflect.DeepEqual(r.model[name], next[name]) }) {
 		return nil
@@ -89,7 +90,8 @@ func (s *Sandbox) ParameterValue(ctx context.Context, caller Caller, name, numbe
 	return "", refuse(codeNotFound, "Parameter %s not found.", name)
 }
 
-// versioned lists the versions of the resource that match accepts, or nil if there is none. A non-empty identifier narrows the search.
+// versioned finds the resource for which the match function returns true, and lists its versions. It returns nil if no resource matches. A
+// non-empty identifier narrows the search.
 func (s *Sandbox) versioned(ctx context.Context, caller Caller, typeName, identifier string, match func(r resourceRow, model map[string]any) bool) ([]version, error) {
 	rows, err := s.db.read.QueryContext(ctx, `SELECT `+resourceColumns+` FROM resources WHERE type = ? AND account = ? AND region = ? AND (? = '' OR identifier = ?)`,
 		typeName, caller.Account, caller.scopeOf(typeName), identifier, identifier)

@@ -23,7 +23,7 @@ type corpusTemplate struct {
 	}
 }
 
-// corpusTemplates reads every template of the corpus, by path relative to it.
+// corpusTemplates reads every template of the corpus. The keys are paths relative to the corpus directory.
 func corpusTemplates(t *testing.T) map[string]corpusTemplate {
 	t.Helper()
 	corpusDir := outsidedata.Corpus(t)
@@ -95,12 +95,12 @@ func attributesRead(value any, visit func(id, attribute string)) {
 
 // wrong lists the expected problems of invalid templates, which CloudFormation would also reject.
 var wrong = map[string]string{
-	// Rain's own directives, which its packager replaces before a deploy.
+	// These templates use directives of the Rain CLI, which Rain replaces before a deploy.
 	"aws-cloudformation-templates--apigateway_lambda_integration.json LambdaFunction Code/ZipFile type":   "Rain::Embed",
 	"aws-cloudformation-templates--log-setup-management.json TargetAccountLogging TemplateBody type":      "Rain::Embed",
 	"aws-cloudformation-templates--python.json TransformFunction Code/ZipFile type":                       "Rain::Embed",
 	"aws-cloudformation-templates--test.json Bucket LifecycleConfiguration/Rules/0/ExpirationInDays type": "text of a macro (!Explode)",
-	// The translator's unit tests, which never deploy.
+	// These templates come from the unit tests of the SAM translator, and are never deployed.
 	"sam--connector_dependson_replace.json SomeFunction Code required":                                            "only a name is given",
 	"sam--connector_dependson_replace.json SomeTable KeySchema required":                                          "only a name is given",
 	"sam--connector_hardcoded_props.json MyFunction Code required":                                                "only a name is given",

@@ -13,12 +13,12 @@ import (
 //go:embed types.bin
 var typesFile []byte
 
-// SourceVersions names what the embedded index was generated from.
+// SourceVersions holds the versions of the data from which the embedded index was generated.
 type SourceVersions struct {
 	ServiceSpec string `json:"serviceSpec"` // npm @aws-cdk/aws-service-spec
 	CfnLint     string `json:"cfnLint"`     // PyPI cfn-lint
-	SchemaDate  string `json:"schemaDate"`  // when cfn-lint took the registry schemas, RFC 3339
-	Region      string `json:"region"`      // whose registry schemas
+	SchemaDate  string `json:"schemaDate"`  // when cfn-lint downloaded the registry schemas, in RFC 3339 format
+	Region      string `json:"region"`      // the region that the registry schemas come from
 }
 
 // Index looks up resource types in one generated file. It decodes each type on first use and caches it. It is safe for concurrent use.
@@ -26,7 +26,8 @@ type Index struct {
 	file    *archive.Reader
 	sources SourceVersions
 	types   sync.Map // name → *Type
-	// patterns are compiled once for all types: many share one, and a template has many resources of one type.
+	// patterns caches the compiled regular expressions of all types. Many types share a pattern, and a template often has many resources of
+	// the same type.
 	patterns patternCache
 }
 
@@ -62,7 +63,7 @@ func Names() []string { return embedded().Names() }
 // Sources returns the versions of the data that the embedded index was generated from.
 func Sources() SourceVersions { return embedded().Sources() }
 
-// Lookup is the function Lookup on this index.
+// Lookup is like the package-level Lookup, but uses this index.
 func (x *Index) Lookup(name string) (*Type, bool) {
 	if t, special := special(name); special {
 		return t, true
@@ -83,8 +84,8 @@ func (x *Index) Lookup(name string) (*Type, bool) {
 	return kept.(*Type), true
 }
 
-// Sources is the function Sources on this index.
+// Sources is like the package-level Sources, but uses this index.
 func (x *Index) Sources() SourceVersions { return x.sources }
 
-// Names is the function Names on this index.
+// Names is like the package-level Names, but uses this index.
 func (x *Index) Names() []string { return x.file.Names() }

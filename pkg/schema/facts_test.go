@@ -70,7 +70,7 @@ func TestReplacementFollowsPathsDownwardsOnly(t *testing.T) {
 	}
 	for path, want := range map[string]Replacement{
 		"Whole":        ReplaceAlways,
-		"Whole/Inner":  ReplaceAlways, // always overrides maybe
+		"Whole/Inner":  ReplaceAlways, // ReplaceAlways overrides ReplaceMaybe
 		"Wholesale":    ReplaceNever,
 		"Part":         ReplaceNever, // a create-only child does not make its parent create-only
 		"Part/Fixed/x": ReplaceAlways,
@@ -153,8 +153,8 @@ func TestRefIsEitherOnePropertyOrSeveral(t *testing.T) {
 	}
 }
 
-// cdkd lists types that Cloud Control can't provision. Those that still lack a create, read or delete
-// handler in the registry are here; the rest have gained handlers since and are in the second list.
+// cdkd has a list of types that Cloud Control can't provision. The first list below has the types that still lack a create, read or delete
+// handler in the registry. The second list has the types that have since gained their handlers.
 func TestWhatCloudControlCanProvision(t *testing.T) {
 	for _, name := range strings.Fields(`
 		AWS::AppMesh::Mesh AWS::AppMesh::VirtualNode

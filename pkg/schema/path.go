@@ -122,8 +122,8 @@ func (p *Property) Of(kind PropertyKind) *Property {
 	return nil
 }
 
-// RefPaths are the properties or attributes whose values Ref returns, joined with "|" unless there is a RefTemplate. If the result is
-// empty, Ref returns the physical ID.
+// RefPaths returns the properties or attributes that make up the value of Ref. Their values are joined with "|", unless the type has a
+// RefTemplate. If the result is empty, Ref returns the physical ID.
 func (t *Type) RefPaths() []string {
 	if t.RefTemplate != "" {
 		var out []string

@@ -5,8 +5,8 @@ import (
 	"sync"
 )
 
-// patternCache compiles each pattern once: compiling takes a thousand times as long as matching. Safe for
-// concurrent use. It is bounded by the patterns of the index.
+// patternCache compiles each pattern once, because compiling takes a thousand times as long as matching. It is safe for concurrent use.
+// Its size is limited by the number of patterns in the index.
 type patternCache struct {
 	bySource sync.Map // string → *regexp.Regexp
 }

@@ -1,7 +1,7 @@
 package schema
 
-// Registered has, by name, the resource types that are in an account's regional registry but not in the embedded index: private types,
-// third-party types and new AWS types.
+// Registered holds the resource types that are in an account's regional registry but not in the embedded index, keyed by name. These are
+// private types, third-party types and new AWS types.
 type Registered map[string]*Type
 
 // Lookup looks for a type in r, and then in the embedded index.

@@ -1,5 +1,6 @@
-// Package schema describes every CloudFormation resource type: its properties and their types, which are required, which need a
-// replacement to change, its attributes, its identifier, and whether Cloud Control supports it. Callers decide how to act on that.
+// Package schema describes every CloudFormation resource type: its properties, attributes and identifier, and whether Cloud Control
+// supports it. For each property, it gives the data type, whether the property is required, and whether a change causes a replacement.
+// Callers decide how to act on this information.
 //
 // The data is one embedded, compressed file. `make schema` regenerates it from npm @aws-cdk/aws-service-spec (properties, attributes,
 // replacement, statefulness) and from the registry schemas that PyPI cfn-lint ships (createOnly, readOnly, writeOnly, handlers, enums,
@@ -35,7 +36,7 @@ const (
 // Property describes one property or nested value.
 type Property struct {
 	Kind PropertyKind `json:"k"`
-	// Ref names the definition (Type.Definitions) of an object.
+	// Ref is the key of an object's definition in Type.Definitions.
 	Ref          string      `json:"r,omitempty"`
 	Elem         *Property   `json:"e,omitempty"`
 	Alternatives []*Property `json:"a,omitempty"`
@@ -49,8 +50,8 @@ type Property struct {
 	MaxItems     *int        `json:"xi,omitempty"`
 	// Unordered is true if the order of a list's items has no meaning (insertionOrder false).
 	Unordered bool `json:"u,omitempty"`
-	// RelationType and RelationProperty say what the value refers to, where the registry knows:
-	// "AWS::KMS::Key", "Arn".
+	// RelationType and RelationProperty identify the resource type and property that the value refers to, such as "AWS::KMS::Key" and "Arn".
+	// They are set only if the registry has this information.
 	RelationType     string `json:"rt,omitempty"`
 	RelationProperty string `json:"rp,omitempty"`
 }
@@ -70,7 +71,7 @@ type Type struct {
 	// Definition holds the properties a template may set.
 	Definition
 	Definitions map[string]*Definition `json:"d,omitempty"`
-	// Attributes are what Fn::GetAtt can read: dotted names.
+	// Attributes holds the attributes that Fn::GetAtt can read, keyed by dotted name.
 	Attributes map[string]*Property `json:"at,omitempty"`
 	// PropertiesReadable is true if Fn::GetAtt can also read every property.
 	PropertiesReadable bool `json:"pr,omitempty"`
@@ -81,20 +82,20 @@ type Type struct {
 	// RefProperty is the property or attribute whose value Ref returns. If it is "Id" and the type has no such attribute, Ref returns the
 	// physical ID. It is empty if Ref returns several values; see RefIdentifier.
 	RefProperty string `json:"rf,omitempty"`
-	// RefIdentifier lists the properties whose values, joined with "|", Ref returns, when there are several.
+	// RefIdentifier is set if Ref returns the values of several properties, joined with "|". It lists those properties.
 	RefIdentifier []string `json:"ri,omitempty"`
 	// RefTemplate is the format of Ref if its values are not joined with "|", such as "${ClusterName}/${FargateProfileName}".
 	RefTemplate string `json:"rx,omitempty"`
-	// ChangedBy maps an attribute to the top-level properties whose update changes it, apart from a property of the same name. "*" means
-	// any update, as for a revision number.
+	// ChangedBy maps an attribute to the top-level properties that affect its value. A property with the same name as the attribute is not
+	// listed. "*" means that every update changes the attribute, for example a revision number.
 	ChangedBy  map[string][]string `json:"ch,omitempty"`
 	ReadOnly   []string            `json:"ro,omitempty"`
 	WriteOnly  []string            `json:"wo,omitempty"`
 	CreateOnly []string            `json:"co,omitempty"`
 	// ConditionalCreateOnly lists the paths for which the service decides whether a change needs a replacement.
 	ConditionalCreateOnly []string `json:"cc,omitempty"`
-	// Replacements has additional replacement behavior, by path. It comes from the service specification, except where the registry or
-	// the documentation contradicts that.
+	// Replacements holds additional replacement behavior, by path. The entries come from the service specification, unless the registry or the
+	// documentation contradicts the specification.
 	Replacements map[string]Replacement `json:"rs,omitempty"`
 	// Provisionable is true if Cloud Control can create, read and delete the type. Updatable is true if it has an update handler.
 	Provisionable bool `json:"cp,omitempty"`

@@ -2,8 +2,8 @@ package schema
 
 import "github.com/slipway-cdk/slipway/internal/model/resourcetype"
 
-// special returns the schemas of the types that CloudFormation implements itself, which the sources don't describe. Custom resources
-// and the CDK's metadata resource accept any property.
+// special returns the schemas of the types that CloudFormation implements itself. The data sources of the index don't describe these
+// types. Custom resources and the CDK's metadata resource accept any property.
 func special(name string) (*Type, bool) {
 	switch {
 	case resourcetype.IsValidCustom(name):

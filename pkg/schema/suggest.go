@@ -12,7 +12,7 @@ import (
 // Suggest returns up to three resource types that are similar to a misspelled name, closest first.
 func Suggest(name string) []string { return embedded().Suggest(name) }
 
-// Suggest is the function Suggest on this index.
+// Suggest is like the package-level Suggest, but uses this index.
 func (x *Index) Suggest(name string) []string { return closest(name, x.Names(), 3) }
 
 // SuggestProperty returns the property of def that is closest to a misspelled name, or "" if none is close. A nil def means the type's
@@ -37,8 +37,8 @@ func (t *Type) SuggestAttribute(name string) string {
 	return ""
 }
 
-// closest ranks candidates by edit distance, ignoring case, and keeps those within a fifth of the length (at
-// least two edits for names longer than four letters).
+// closest ranks candidates by their edit distance from name, ignoring case. It drops a candidate whose distance exceeds a fifth of the
+// name's length. For a name longer than four letters, it always allows two edits.
 func closest(name string, candidates []string, most int) []string {
 	type ranked struct {
 		name     string

@@ -18,7 +18,7 @@ type ProblemKind string
 const (
 	ProblemRequired ProblemKind = "required" // a property that must be given is missing
 	ProblemUnknown  ProblemKind = "unknown"  // the type has no such property
-	ProblemType     ProblemKind = "type"     // text where a list belongs, and so on
+	ProblemType     ProblemKind = "type"     // the wrong type, such as a string instead of a list
 	ProblemEnum     ProblemKind = "enum"     // not one of the allowed values
 	ProblemPattern  ProblemKind = "pattern"  // does not match the pattern
 	ProblemRange    ProblemKind = "range"    // too long, too short, too large, too small, too many or few items
@@ -39,7 +39,7 @@ type Problem struct {
 	Doubtful bool
 }
 
-// String is "Path/To/Value: message".
+// String formats the problem as "Path/To/Value: message".
 func (p Problem) String() string {
 	if len(p.Path) == 0 {
 		return p.Message
@@ -122,7 +122,7 @@ func (v *validator) object(def *Definition, value map[string]any, path []string)
 		case p != nil:
 			v.value(p, value[name], at)
 		case def.Open || name == "Fn::Transform" || strings.HasPrefix(name, "Fn::ForEach::"):
-			// A macro or a loop is a sibling of the properties that it adds.
+			// Fn::Transform and Fn::ForEach appear at the same level as the properties that they add.
 		case len(path) == 0 && slices.Contains(v.t.ReadOnly, name):
 			v.report(at, ProblemReadOnly, "", "%s is set by AWS and can't be given", name)
 		default:

@@ -12,7 +12,7 @@ const (
 	runtimeVersion = "Docker version 25.0.13"
 )
 
-// ecsImage returns the JSON document of an ECS-optimized AMI, or the field of it that the parameter names.
+// ecsImage returns the JSON document of an ECS-optimized AMI. If the parameter's name selects a field, it returns only that field.
 func ecsImage(p parameter) (string, bool) {
 	return documentField(func(region, of string) any {
 		name := imageName(of)
@@ -64,8 +64,8 @@ type bottlerocketDocument struct {
 	Version string `json:"image_version"`
 }
 
-// documentField returns the value function for a family of JSON parameters. The first captured part selects the document. The second
-// selects a field, or the whole document if it is empty.
+// documentField returns a function that computes the values of a family of JSON parameters. The first capture group of the family's
+// pattern selects the document, and the second selects a field. If the second group is empty, the value is the whole document.
 func documentField(document func(region, of string) any) func(parameter) (string, bool) {
 	return func(p parameter) (string, bool) {
 		whole, err := json.Marshal(document(p.region, p.parts[0]))

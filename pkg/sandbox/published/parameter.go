@@ -32,13 +32,14 @@ func Parameter(region, name string) (value string, ok bool) {
 	return "", false
 }
 
-// parameter is a name that matched a family. parts has the groups that the family's pattern captured.
+// parameter is a parameter name that matched the pattern of a family. The parts field holds the capture groups.
 type parameter struct {
 	region, name string
 	parts        []string
 }
 
-// family is a group of parameters with one name pattern and one value format. name matches everything after root.
+// family is a group of parameters that share a name pattern and a value format. The pattern matches the part of the name after
+// "/aws/service/".
 type family struct {
 	name  *regexp.Regexp
 	value func(parameter) (string, bool)
@@ -64,11 +65,11 @@ var families = sync.OnceValue(func() []family {
 		of(`(eks/optimized-ami/\d\.\d+/amazon-linux[\w.-]*(?:/[\w.-]+)*?/(?:recommended|amazon-eks-[\w.-]+))(?:/(\w+))?`, eksImage),
 		// https://bottlerocket.dev/en/os/latest/#/install/quickstart/aws/ami-ids/
 		of(`(bottlerocket/aws-[\w.-]+/(?:x86_64|arm64)/[\w.-]+)/(image_id|image_version)`, documentField(bottlerocketImage)),
-		// Third-party and special-purpose AMIs. The last path segment is a word for an image ID, a version or an architecture.
+		// Third-party and special-purpose AMIs. The last path segment is a keyword such as "image_id", a version or an architecture.
 		of(`(?:canonical/ubuntu|deeplearning/ami)/.+/ami-id|(?:ec2-macos|neuron/dlami)/.+/image_id`, image),
 		of(`debian/(?:release|daily)/[\w.-]+/.+|freebsd/(?:amd64|arm64|aarch64)/.+|marketplace/prod-\w+/[\w.-]+`, image),
 		of(`cloud9/amis/[\w.-]+|datasync/ami(?:/[\w.-]+)*|storagegateway/ami/\w+/[\w.-]+`, image),
-		// Containers, and the accounts whose registries have them.
+		// Container images, and the IDs of the accounts that host them.
 		of(`(aws-for-fluent-bit)/([\w.-]+)`, container),
 		of(`(appmesh)/(envoy)`, container),
 		of(`sagemaker-distribution/ecr-account-id`, func(p parameter) (string, bool) { return owner(p.name), true }),

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/coverage"
 )
 
-// handlerWrites returns the writing actions of CloudFormation's handlers, by type and operation.
+// handlerWrites returns the IAM write actions of CloudFormation's handlers, by type and operation.
 func handlerWrites(t *testing.T) map[string]map[string][]string {
 	t.Helper()
 	data, err := os.ReadFile("testdata/writes.txt")
@@ -33,8 +33,9 @@ var (
 	removing = regexp.MustCompile(`(?i):(Delete|Deregister|Detach|Disable|Disassociate|Release|Remove|Revoke|ScheduleKeyDeletion|Terminate|Unsubscribe|Untag)`)
 )
 
-// makes reports whether the SDK provider of a type takes an action in an operation. The table has no operations, so an action counts only
-// where its verb belongs. A create that removes something, or a delete that writes something else, has a side effect and needs a look.
+// makes reports whether the SDK provider of a type calls an IAM action during an operation. The permissions table is not divided by
+// operation, so the action's verb decides: removals count for a delete, other writes count for a create, and both count for an update. A
+// removal during a create, or another write during a delete, is a side effect that needs review.
 func makes(typeName, operation, action string) bool {
 	if operation != "update" && removing.MatchString(action) != (operation == "delete") {
 		return false
@@ -47,9 +48,10 @@ func makes(typeName, operation, action string) bool {
 	return false
 }
 
-// explanation says why an SDK provider lacks writes that a handler may make.
+// explanation says why an SDK provider omits write actions that CloudFormation's handler may call.
 type explanation struct {
-	// types are without "AWS::". Each of the three is a regular expression for the whole name, and an empty one matches all.
+	// Each of these fields is a regular expression that must match the whole name. An empty field matches everything. Type names omit the
+	// prefix "AWS::".
 	types, operations, actions string
 	reason                     string
 }
@@ -139,7 +141,7 @@ var ownWrites = []explanation{
 	{"S3::Bucket", "", "s3:DeleteObjectVersion", "it empties a bucket that has autoDeleteObjects"},
 }
 
-// onlyToRead matches what the read handlers need beside their reads.
+// onlyToRead matches the additional permissions that read handlers need besides their read actions.
 var onlyToRead = regexp.MustCompile(`^kms:`)
 
 const (
@@ -153,7 +155,8 @@ const (
 	tags       = "the tags of a resource go with it"
 )
 
-// explanations are tried in order. Those with a text of their own are differences from CloudFormation.
+// explanations are tried in order. An entry with a literal reason, instead of one of the constants above, describes a difference from
+// CloudFormation.
 var explanations = []explanation{
 	{"", "", `iam:(PassRole|CreateServiceLinkedRole)|kms:(CreateGrant|RetireGrant|RevokeGrant|Decrypt|Encrypt|ReEncrypt\w*|GenerateDataKey\w*)`, checked},
 	{"", "create", `ec2:DeleteTags|iam:UntagRole|rds:RemoveTagsFromResource|wafv2:UntagResource|dynamodb:DisableKinesisStreamingDestination|ec2:DisassociateIamInstanceProfile|s3:DeleteObject`, nothingYet},
@@ -232,7 +235,7 @@ var explanations = []explanation{
 	{"Route53::HostedZone", "update", "route53:UpdateHostedZoneTier", noProperty},
 	{"Route53::RecordSet|SNS::TopicPolicy|SQS::QueuePolicy", "delete", "route53:ChangeResourceRecordSets|sns:SetTopicAttributes|sqs:SetQueueAttributes", sameCall},
 
-	// The handler's list has names of operations beside those of their actions.
+	// The handler's permissions list API operation names in addition to the corresponding IAM action names.
 	{"S3::Bucket", "", "s3:(PutBucketReplication|PutObjectLockConfiguration|DeleteBucket(Cors|Encryption|Lifecycle|Replication))", sameCall},
 	{"S3::Bucket", "", `s3:(\w+(Analytics|IntelligentTiering|Metrics|Table)Configuration|PutBucketAbac)|s3tables:\w+`, unhandled},
 	{"S3::Bucket", "", "s3:(PutBucketDefaultStorageClass|PutObjectAcl)", noProperty},

@@ -22,14 +22,16 @@ type Need struct {
 	Elsewhere bool
 }
 
-// directFile joins the files actions.txt of the providers' packages, so that this package need not import the providers. A test regenerates
-// it, and another one compares it with the calls in the providers' source. pkg/provider/direct/README.md describes the format.
+// directFile is the concatenation of the actions.txt files of all provider packages, so that this package need not import the providers.
+// One test regenerates the file, and another test compares it with the calls in the providers' source. pkg/provider/direct/README.md
+// describes the format.
 //
 //go:embed direct.txt
 var directFile string
 
-// direct returns the actions of the SDK providers, with spaces between them, by type and key. A key is "" for the actions that every resource
-// needs, the path of a property, or one of the constants below. "~" precedes an action that is not on the resource's own ARN.
+// direct returns the IAM actions of the SDK providers as space-separated lists, by resource type and key. A key is a property path, one of
+// the constants below, or "" for the actions that every resource needs. The prefix "~" marks an action that does not apply to the
+// resource's own ARN.
 var direct = sync.OnceValue(func() map[string]map[string]string {
 	all := map[string]map[string]string{}
 	var current map[string]string
@@ -48,7 +50,8 @@ var direct = sync.OnceValue(func() map[string]map[string]string {
 	return all
 })
 
-// seldom is the key of the actions that only a lost response, a leftover, an UpdatePolicy or a final snapshot needs.
+// seldom is the key for rarely needed actions: those that handle a lost response, a leftover resource, an UpdatePolicy or a final
+// snapshot.
 const seldom = "+rarely"
 
 // driftOnly is the key of the actions that only drift detection needs. A deploy does not require them.
@@ -59,16 +62,18 @@ const driftOnly = "+drift"
 const (
 	// Shifted means that CodeDeploy shifts an alias to its new version.
 	Shifted = "+shifted"
-	// Interfaces means that a function may leave network interfaces in a subnet or security group. They must be deleted first.
+	// Interfaces means that a Lambda function may leave network interfaces behind in a subnet or security group. The interfaces must be
+	// deleted first.
 	Interfaces = "+interfaces"
 )
 
-// On returns the permissions that a type's SDK provider needs in one of these situations, in addition to those from Direct.
+// On returns the extra permissions that a type's SDK provider needs in a situation such as Shifted or Interfaces. They are needed in
+// addition to the result of Direct.
 func On(occasion, typeName string) []Need {
 	return added(nil, typeName, direct()[typeName][occasion])
 }
 
-// Occasional returns what the SDK provider of a type needs only to recover, to clean up or to detect drift.
+// Occasional returns the permissions that a type's SDK provider needs only for recovery, cleanup or drift detection.
 func Occasional(typeName string) []Need {
 	by := direct()[typeName]
 	needs := added(nil, typeName, by[seldom]+by[driftOnly])
@@ -85,7 +90,7 @@ func Occasional(typeName string) []Need {
 
 var readsSetting = lazy.Regexp(`:(Describe|Get|List)`)
 
-// added appends each of the space-separated actions that needs does not contain yet.
+// added appends the space-separated actions to the given slice, and skips duplicates.
 func added(needs []Need, typeName, actions string) []Need {
 	for action := range strings.FieldsSeq(actions) {
 		action, elsewhere := strings.CutPrefix(action, "~")
@@ -109,7 +114,7 @@ func Direct(typeName string, properties map[string]any) (needs []Need, ok bool) 
 	return needs, ok
 }
 
-// has reports whether there is something at the path of a property.
+// has reports whether the property at path is set.
 func has(properties map[string]any, path string) bool {
 	name, rest, deeper := strings.Cut(path, "/")
 	if !deeper {
@@ -134,8 +139,8 @@ var handlers = sync.OnceValue(func() *archive.Reader {
 	return file
 })
 
-// Handlers returns the actions that the registry lists for creating, reading, changing and deleting resources of a type, sorted. The
-// registry does not say which of them only certain properties need.
+// Handlers returns the sorted actions that the registry lists for creating, reading, changing and deleting resources of a type. Some
+// actions are needed only for certain properties, but the registry does not mark them.
 // https://docs.aws.amazon.com/cloudformation-cli/latest/userguide/resource-type-schema.html#schema-properties-handlers
 func Handlers(typeName string) []string {
 	actions, _, err := handlers().Read(typeName)

@@ -29,7 +29,7 @@ var services = map[string]string{
 	"internal/lakeformation": "lakeformation", "internal/pipes": "pipes",
 }
 
-// renamed are the operations whose action has another name
+// renamed maps an API operation to its IAM action, if their names differ
 // (https://docs.aws.amazon.com/AmazonS3/latest/userguide/using-with-s3-policy-actions.html).
 var renamed = map[string]string{
 	"cloudfront:CreateDistributionWithTags": "cloudfront:CreateDistribution", "acm:ChangeResourceRecordSets": "route53:ChangeResourceRecordSets",
@@ -46,10 +46,10 @@ var renamed = map[string]string{
 	"s3:GetPublicAccessBlock": "s3:GetBucketPublicAccessBlock", "s3:PutPublicAccessBlock": "s3:PutBucketPublicAccessBlock",
 	"s3:ListBucketInventoryConfigurations": "s3:GetInventoryConfiguration", "s3:PutBucketInventoryConfiguration": "s3:PutInventoryConfiguration", "s3:DeleteBucketInventoryConfiguration": "s3:PutInventoryConfiguration",
 	"s3:DeleteBucketOwnershipControls": "s3:PutBucketOwnershipControls",
-	"states:GetObject":                 "s3:GetObject", // the definition's
+	"states:GetObject":                 "s3:GetObject", // reads the state machine's definition from S3
 }
 
-// besides lists the additional actions that services require for calls of other operations.
+// besides lists the dependent actions: permissions that a service requires when a different operation is called.
 var besides = map[string]string{
 	"codedeploy:GetApplicationRevision":      "CreateDeployment",
 	"codedeploy:GetDeploymentConfig":         "the same",
@@ -86,7 +86,8 @@ var (
 	verbs  = regexp.MustCompile(`^apigateway:(Create|Get|Update|Delete|Put)\w+$`)
 )
 
-// operationsIn returns the operations that a source file calls on a client or declares through package mapped.
+// operationsIn returns the API operations that a source file uses, either by calling a client or by declaring them with the "mapped"
+// package.
 func operationsIn(source, prefix string) (names []string) {
 	for _, m := range called.FindAllStringSubmatch(source, -1) {
 		if m[1] != "Options" && m[1] != "Client" {
