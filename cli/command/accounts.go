@@ -17,7 +17,7 @@ import (
 
 const accountVariable = "SLIPWAY_ACCOUNT"
 
-// roleFlag is the value of --role-arn. Its type stays "string", as it was released.
+// roleFlag is the value of --role-arn. It reports its type as "string", as the flag did in earlier releases.
 type roleFlag struct{ g *globalFlags }
 
 func (f roleFlag) Type() string   { return "string" }
@@ -34,7 +34,7 @@ func (f roleFlag) Set(role string) error {
 	return nil
 }
 
-// flagValues returns the values of a flag, one for each time that it has to be given.
+// flagValues returns the values of a flag. To pass them on a command line, repeat the flag once for each value.
 func flagValues(f *pflag.Flag) []string {
 	if roles, ok := f.Value.(roleFlag); ok {
 		return roles.g.roleARNs()
@@ -106,10 +106,10 @@ func takeStateAccount(root *cobra.Command, global *globalFlags) {
 	}
 }
 
-// scopeOf returns the account and region to which a command's flags limit it.
+// scopeOf returns the account and region that a command's flags select.
 func scopeOf(cmd *cobra.Command, g *globalFlags) scope {
 	s := scope{account: g.Account, region: askedRegion(cmd, g), stateAccount: g.StateAccount}
-	// A control plane of release 0.2.0 refuses the option, so it is never implied there.
+	// A control plane of release 0.2.0 rejects the state account option, so --account implies it only with --local or --direct.
 	implied := slices.Contains(stateAccountImplied, commandName(cmd)) && (g.Local || g.Direct)
 	if implied && cmd.Flags().Changed("account") {
 		s.stateAccount = cmp.Or(s.stateAccount, g.Account)

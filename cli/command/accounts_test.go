@@ -35,8 +35,8 @@ const (
 	tracker        = `{"Resources": {"Tracker": {"Type": "AWS::Location::Tracker", "Properties": {"TrackerName": "trucks"}}}}`
 )
 
-// organization runs the command, as a process of its own, against an in-memory AWS with several accounts. The credentials in the
-// environment are those of fakeaws.Account, and the profile "prod" has those of production.
+// organization runs the command in a separate process, against an in-memory AWS with several accounts. The environment has credentials for
+// fakeaws.Account, and the profile "prod" has credentials for the production account.
 type organization struct {
 	*testing.T
 	dir, endpoint string
@@ -44,7 +44,7 @@ type organization struct {
 	sandbox       *sandbox.Sandbox
 }
 
-// newOrganization writes an app with a stack "web" for each account. An empty account is a stack without env.
+// newOrganization writes an app with a stack "web" for each account. An empty account ID produces an environment-agnostic stack.
 func newOrganization(t *testing.T, accounts ...string) *organization {
 	t.Parallel()
 	o := &organization{T: t, dir: t.TempDir(), cloud: fakeaws.New(fakeplane.StateBucket, fakeplane.UploadsBucket)}
@@ -70,7 +70,8 @@ func newOrganization(t *testing.T, accounts ...string) *organization {
 	return o
 }
 
-// serve keeps SSM parameters, and so the control plane's descriptor, in one region.
+// serve passes requests to the fake AWS, but responds with ParameterNotFound to SSM requests outside fakeaws.Region. The SSM parameter
+// that describes the control plane is therefore found only in that region.
 func (o *organization) serve(w http.ResponseWriter, r *http.Request) {
 	if scope := r.Header.Get("Authorization"); strings.Contains(scope, "/ssm/") && !strings.Contains(scope, "/"+fakeaws.Region+"/") {
 		fakeaws.ServeJSON(w, r, func(string, struct{}) (any, *fakeaws.Error) { return nil, &fakeaws.Error{Code: "ParameterNotFound"} })
@@ -113,7 +114,7 @@ func (o *organization) run(code int, line string) printed {
 	return printed{o.T, string(out)}
 }
 
-// hasResourcesIn checks which accounts have a resource, in ascending order.
+// hasResourcesIn checks that exactly the given accounts have resources. The account IDs must be in ascending order.
 func (o *organization) hasResourcesIn(want ...string) {
 	o.Helper()
 	resources, err := o.sandbox.List(o.Context(), sandbox.Filter{})
@@ -156,7 +157,7 @@ func TestDirectTakesRolesAndProfilesFromCdkJSON(t *testing.T) {
 	}
 	o.hasResourcesIn()
 
-	// The flag wins over the wrong profile, and the detached process finds the right one.
+	// The -r flag overrides the wrong profile for staging, and the detached process finds the profile for production.
 	o.configure(`{"` + staging + `": {"profile": "typo"}, "` + production + `": {"profile": "prod"}}`)
 	started := o.run(exitDone, "deploy --all --yes --direct --detach -r "+stagingRole)
 	o.run(exitDone, "runs watch --direct "+regexp.MustCompile(`Started run (\S+)\.`).FindStringSubmatch(started.text)[1]).has(production + "/web/Tracker")
@@ -192,7 +193,7 @@ func (o *organization) killFirstDeploy(t *testing.T) func() int {
 	if err := deploy.Start(); err != nil {
 		t.Fatal(err)
 	}
-	for began := time.Now(); streams() == 0; time.Sleep(10 * time.Millisecond) { // it is another process, with the machine's clock
+	for began := time.Now(); streams() == 0; time.Sleep(10 * time.Millisecond) { // the deploy runs in another process, which uses the real clock
 		if time.Since(began) > time.Minute {
 			t.Fatal("the deploy has not created the stream")
 		}

@@ -56,8 +56,8 @@ func nestedRef(parent runlog.StackRef, logicalID string) runlog.StackRef {
 // deployedResources are the resources in the state of some stacks.
 type deployedResources struct {
 	list []addrs.Resource
-	// unused has the logical and physical IDs of orphans and of old resources that await deletion. Runs take these as they are, even
-	// if a construct has the same name.
+	// unused has the logical and physical IDs of orphans and of old resources that await deletion. These IDs are passed to the run unchanged,
+	// even if a construct has the same name.
 	unused map[string]bool
 	// complete is false if unused may lack IDs, as with a control plane, whose callers can't read the sidecar. An address that looks like
 	// an ID is then not treated as a construct path.
@@ -67,8 +67,8 @@ type deployedResources struct {
 // mayBeID reports whether an address has the form of a logical ID or a resource's name.
 func mayBeID(address string) bool { return !strings.ContainsAny(address, "/.") }
 
-// readResources reads the state of stacks and their nested stacks, if it is needed to resolve the addresses. It skips state that it can't
-// read: the run reports damaged state, and logical IDs work without it.
+// readResources reads the state of stacks and their nested stacks, if the addresses can't be resolved otherwise. It skips unreadable
+// state, because the run reports the damage, and logical IDs need no lookup.
 func (env *environment) readResources(ctx context.Context, plane Plane, stacks []*assembly.Stack, addresses []string) deployedResources {
 	d := deployedResources{unused: map[string]bool{}, complete: plane.Capabilities().Reports == nil}
 	if !slices.ContainsFunc(addresses, func(address string) bool { return d.complete || !mayBeID(address) }) {
@@ -139,7 +139,7 @@ func (d *deployedResources) keepCleanup(ctx context.Context, plane Plane, within
 	}
 }
 
-// isLiteral reports whether an address has to reach the run as it is.
+// isLiteral reports whether an address must be passed to the run unchanged.
 func (d *deployedResources) isLiteral(address string) bool {
 	return d.unused[address] || !d.complete && mayBeID(address)
 }
@@ -164,8 +164,8 @@ func (env *environment) logicalIDs(ctx context.Context, plane Plane, outermost *
 	return ids, nil
 }
 
-// sharedLogicalID resolves an address for a flag whose logical ID applies to all selected stacks. It refuses an address that means one
-// stack's resource if another stack has the same logical ID.
+// sharedLogicalID resolves an address for a flag that applies a logical ID to all selected stacks. It fails if the address refers to a
+// resource in one stack, but another stack uses the same logical ID.
 func sharedLogicalID(list []addrs.Resource, flag, address string) (string, error) {
 	if slices.ContainsFunc(list, func(r addrs.Resource) bool { return r.LogicalID == address }) {
 		return address, nil

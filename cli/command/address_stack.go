@@ -17,7 +17,7 @@ import (
 
 // This file resolves stack addresses for the commands that work on deployed stacks and otherwise need no app.
 
-// lookUpStack returns the stack name that an address means, and the command's scope narrowed to the address's account and region.
+// lookUpStack resolves an address to a stack name. It also returns the command's scope, narrowed to the address's account and region.
 //
 // If the address is the name of a known stack, the app is not run. Any other address is looked up in the app, because only the app can map
 // a construct path to a stack name. A path that is not found falls back to the CDK's default stack name.
@@ -49,7 +49,8 @@ func (env *environment) lookUpStack(ctx context.Context, plane Plane, address st
 	return within, ref.Name + a.Nested, err
 }
 
-// narrowed returns the scope with the account and region of an addressed stack. As with a stack's env, the region wins over --region.
+// narrowed returns the scope, limited to the account and region of the stack at address. That region overrides --region, just as the
+// region in a stack's env does.
 func (s scope) narrowed(address string, ref runlog.StackRef) (scope, error) {
 	if s.account != "" && ref.Account != "" && ref.Account != s.account {
 		return s, usage(fmt.Sprintf("stack %s is in account %s, and this command is limited to account %s", address, ref.Account, s.account),
@@ -59,8 +60,8 @@ func (s scope) narrowed(address string, ref runlog.StackRef) (scope, error) {
 	return s, nil
 }
 
-// isKnownStack reports whether a stack of that name has runs, state or a lock. It reports true if that can't be read, so that the command
-// itself reports the error.
+// isKnownStack reports whether a stack with the given name has runs, state or a lock. It also returns true if a read fails, so that the
+// command continues and reports the error itself.
 func isKnownStack(ctx context.Context, plane Plane, name string) bool {
 	runs, err := plane.Log().ListRuns(ctx, runlog.Filter{Stack: runlog.StackRef{Name: name}, Limit: 1})
 	if err != nil || len(runs) > 0 || name == "" {
@@ -114,7 +115,7 @@ func (env *environment) eachStack(ctx context.Context, plane Plane, addresses []
 // errNoRun is wrapped by the error for an argument that matches no run.
 var errNoRun = errors.New("no run")
 
-// byRunOrStack calls find with a word that is a run ID, a part of one, or a stack address.
+// byRunOrStack uses find to look up an argument, which may be a run ID, part of a run ID, or a stack address.
 func byRunOrStack[T any](ctx context.Context, env *environment, plane Plane, word string, find func(scope, string) (T, error)) (found T, err error) {
 	if a := addrs.ParseStack(word); !a.IsPath() && a.Name+a.Nested == word {
 		if found, err = find(env.scope, word); !errors.Is(err, errNoRun) {
@@ -134,8 +135,9 @@ type addressedApp struct {
 	resources []addrs.Resource
 }
 
-// appForAddresses runs the app, at most once for a command. It uses a temporary directory, because a deploy in another terminal may be
-// reading cdk.out. The logical IDs of some resources depend on the hashes of assets, so bundling is skipped unless resources are wanted.
+// appForAddresses runs the app, at most once per command. It uses a temporary directory, because a deploy in another terminal may be
+// reading cdk.out. It skips bundling unless withResources is true. In that case bundling is needed, because some logical IDs depend on
+// asset hashes.
 func (env *environment) appForAddresses(ctx context.Context, plane Plane, withResources bool) (app addressedApp, err error) {
 	if env.addressed != nil && (env.addressed.resources != nil || !withResources) {
 		return *env.addressed, nil

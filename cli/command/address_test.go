@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// asControlPlane is the simulated AWS with the limits of a control plane's caller, who can't read state.
+// asControlPlane wraps the simulated AWS so that the caller can't read state, which is also true with a real control plane.
 type asControlPlane struct{ Plane }
 
 func (p asControlPlane) States() *state.Store { return &state.Store{Objects: outOfReach{}} }

@@ -37,7 +37,7 @@ func (env *environment) advise(root runlog.Header, outcomes []views.Outcome) {
 func cancellationAdvice(root runlog.Header, stacks []runlog.Header, home diagnosis.Home) []string {
 	ways := []string{"To continue, run the same `slipway " + string(root.Command) + "` again. It skips the completed changes."}
 	changed := func(c runlog.Counts) bool { return c.Created+c.Updated+c.Replaced > 0 }
-	// One command rolls back the stacks that need the same flags.
+	// Stacks that need the same flags share one suggested rollback command.
 	names := map[string]string{}
 	whole := false
 	several := addrs.OfRuns(stacks)

@@ -43,7 +43,8 @@ func TestACancelledRunIsReportedAndCanBeRolledBack(t *testing.T) {
 	out.lacks("AWS::")
 }
 
-// failingLine fails at Twin, whose name is taken. With a concurrency of 1, Apart has not started by then.
+// failingLine is a template whose resource Twin fails because its name is already in use. With a concurrency of 1, the resource Apart has
+// not started by then.
 const failingLine = `{"Resources": {
 	"First": {"Type": "AWS::Logs::LogGroup", "Properties": {"LogGroupName": "taken"}},
 	"Twin": {"Type": "AWS::Logs::LogGroup", "Properties": {"LogGroupName": {"Ref": "First"}}, "Metadata": {"aws:cdk:path": "Line/<b>Twin ##[error]x/Resource"}},

@@ -18,13 +18,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
-// synthesize runs the app, or reads the assembly that --app names. plane supplies the app's default account and region, and may be nil.
+// synthesize runs the app, or reads the assembly given by --app. plane supplies the app's default account and region, and may be nil.
 func (env *environment) synthesize(ctx context.Context, plane Plane, a appFlags, g globalFlags) (*assembly.Assembly, error) {
 	opts, err := env.synthOptions(ctx, plane, a, g)
 	if err != nil {
 		return nil, err
 	}
-	if g.Verbose || !env.json { // With --json, the output of a failed app goes into the document instead.
+	if g.Verbose || !env.json { // With --json, the output of a failed app goes into the JSON document instead.
 		opts.Stderr = env.streams.Passthrough()
 		opts.Shown = !env.json
 	}
@@ -70,7 +70,7 @@ func (env *environment) atHome(opts assembly.SelectOptions) assembly.SelectOptio
 	return opts
 }
 
-// ready waits for the setup checks that the mode ran in the background during synthesis, and prints their diagnostics.
+// ready waits for the plane's setup checks, which run in the background during synthesis, and prints their diagnostics.
 func (env *environment) ready(ctx context.Context, plane Plane) error {
 	wait := plane.Capabilities().Ready
 	if wait == nil {
@@ -140,7 +140,7 @@ func (env *environment) annotations(stacks []*assembly.Stack, a appFlags) error 
 	return fatal.Err()
 }
 
-// refOf returns the identity of a stack. Account and region are empty if the stack names none.
+// refOf returns the identity of a stack. The account and region are empty if the stack does not specify them.
 func refOf(s *assembly.Stack) runlog.StackRef {
 	return runlog.StackRef{Account: s.Account, Region: s.Region, Name: s.Name}
 }
@@ -199,7 +199,7 @@ func (env *environment) desired(ctx context.Context, plane Plane, args []string,
 	return d, err
 }
 
-// stackNameTag returns the key of the tag that gets the name of each stack, or "" if cdk.json sets none.
+// stackNameTag returns the key of the tag whose value is the stack's name, or "" if cdk.json configures no such tag.
 func stackNameTag() (string, error) {
 	appContext, err := projectContext()
 	if err != nil {

@@ -15,11 +15,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
-// slowSynthesis is the duration from which the command suggests how to speed up the app.
+// slowSynthesis is how long synthesis must take before the command suggests ways to speed up the app.
 const slowSynthesis = 5 * time.Second
 
-// runApp runs the app's command and measures its duration. The optional function meanwhile runs concurrently. If it fails, the app is
-// stopped, and when the app ends, its context is cancelled.
+// runApp runs the app's command and measures its duration. The optional callback runs concurrently with the app. If the callback fails,
+// the app is stopped. When the app exits, the callback's context is cancelled.
 func (env *environment) runApp(ctx context.Context, command string, opts synth.Options, meanwhile func(context.Context) error) (*assembly.Assembly, error) {
 	ctx, stop := context.WithCancel(ctx)
 	background, ctx := errgroup.WithContext(ctx)
@@ -56,11 +56,11 @@ var (
 	runsTsNode     = lazy.Regexp(`\bts-node(/register|/esm)?(\s|$)`)
 	skipsTypeCheck = lazy.Regexp(`\s(-T|--swc|--transpile-?[oO]nly)\b`)
 	runsTsc        = lazy.Regexp(`\btsc\b.*&&.*\btsx\b`)
-	// dockerBundling matches the CDK's build images, and its message when it can't bundle locally.
+	// dockerBundling matches the names of the CDK's build images, and the message that the CDK prints when it can't bundle locally.
 	dockerBundling = lazy.Regexp(`/sam/build-|Switching to Docker bundling`)
 )
 
-// speedAdvice returns what would shorten the synthesis of an app.
+// speedAdvice returns suggestions for speeding up the synthesis of an app.
 func speedAdvice(command string, usedDocker bool) (advice []string) {
 	switch {
 	case runsTsNode().MatchString(command) && !skipsTypeCheck().MatchString(command):

@@ -53,8 +53,8 @@ func (a appFlags) withoutFindings() appFlags {
 // noStacks is synth.Options.Needed for a command that needs no assets.
 func noStacks(*assembly.Assembly) ([]*assembly.Stack, error) { return nil, nil }
 
-// mayLeavePartial reports whether the command may skip bundling, which leaves an assembly that can't be deployed. That is unsafe in a
-// script, whose next command may deploy the assembly.
+// mayLeavePartial reports whether the command may skip bundling. An assembly with unbundled assets can't be deployed. Skipping is
+// therefore unsafe in a script, where the next command may try to deploy the assembly.
 func (env *environment) mayLeavePartial(a appFlags) bool {
 	return a.Output == "" && (env.ownOutput != nil || env.atPrompt && env.streams.InTerminal)
 }
@@ -67,8 +67,8 @@ func (env *environment) forDestroy(a appFlags) appFlags {
 	return a.withoutFindings()
 }
 
-// forSelection limits bundling to the selected stacks, for watch and --exclusively. A control plane reads the whole assembly, so it never
-// gets a partial one.
+// forSelection limits bundling to the selected stacks, for the watch command and --exclusively. It does not limit bundling for a control
+// plane, which reads the whole assembly.
 func (env *environment) forSelection(plane Plane, patterns []string, a appFlags, selection selectionFlags) appFlags {
 	narrow := len(patterns) > 0 && (selection.Exclusively || env.ownOutput != nil)
 	if narrow && env.mayLeavePartial(a) && plane.Capabilities().Reports == nil && env.scope.account == "" {

@@ -15,7 +15,7 @@ const (
 	approveDestructive = "destructive"
 )
 
-// checkLevel refuses a value of flag that is not a level. An empty value is the flag's default.
+// checkLevel returns an error if a flag's value is not a valid approval level. An empty value selects the flag's default.
 func checkLevel(flag, level string) error {
 	switch level {
 	case "", approveNever, approveAnyChange, approveBroadening, approveDestructive:
@@ -24,7 +24,7 @@ func checkLevel(flag, level string) error {
 	return usage(fmt.Sprintf("%s can't be %q", flag, level), "Choose any-change, broadening, destructive or never.")
 }
 
-// reachesLevel reports whether plans have, or may have, a change of the kind that level names. An empty level is any-change.
+// reachesLevel reports whether the plans have, or may have, a change that matches the approval level. An empty level means any-change.
 func reachesLevel(level string, list []plan.StackView) bool {
 	switch risks := views.RisksOf(list); level {
 	case approveNever:

@@ -46,7 +46,7 @@ type bootstrapFlags struct {
 	RolePath string
 	Boundary string
 	Standby  string
-	// tags are the parsed Tags.
+	// tags is the parsed form of the Tags field.
 	tags map[string]string
 }
 
@@ -141,7 +141,7 @@ caller policy from its users, groups and roles first.`,
 	return cmd
 }
 
-// installation holds the inputs of a bootstrap, and what it has found in the account.
+// installation holds the inputs of the bootstrap command, and the information that the command has read from the account.
 type installation struct {
 	f               *bootstrapFlags
 	asm             *assembly.Assembly
@@ -151,10 +151,10 @@ type installation struct {
 	newBucket       bool   // the state bucket did not exist when the command began
 	prefix          string // the value of --state-prefix
 	parameters      map[string]string
-	installed       bootstrap.Installed // the control plane before the command
-	before          installed.Stack     // its stack before the command
-	standby         *installed.Standby  // the control plane that --standby names
-	// judge checks the execution role's policies for missing permissions, and is nil in the sandbox. role has its results.
+	installed       bootstrap.Installed // the control plane as it was when the command began
+	before          installed.Stack     // the control plane's stack as it was when the command began
+	standby         *installed.Standby  // the control plane given by --standby
+	// judge checks the execution role's policies for missing permissions, and is nil in the sandbox. The role field holds the results.
 	judge func(ctx context.Context) []doctor.Check
 	role  []doctor.Check
 }
@@ -279,7 +279,7 @@ func (env *environment) bootstrap(ctx context.Context, g globalFlags, f *bootstr
 	}
 	g.Direct = true
 	g.StateBucket = in.bucket.Name
-	env.mode = env.mode.with("direct", " --direct") // Hints need --direct, because the control plane does not see this run.
+	env.mode = env.mode.with("direct", " --direct") // Suggested commands need --direct, because the control plane does not know about this run.
 	return env.withPlane(ctx, &g, func(plane Plane) error {
 		assets := bootstrap.AssetBucket(account, in.region)
 		marked, err := bootstrap.MarkedBucket(ctx, plane.States().Objects, in.region)
@@ -398,7 +398,7 @@ func (env *environment) install(ctx context.Context, plane Plane, in *installati
 	if err := bootstrap.Recall(ctx, plane.States(), own.Name, in.region); err != nil {
 		return err
 	}
-	// A dry run has not created the bucket for the functions, so its plan must not look for that bucket.
+	// A dry run does not create the bucket for the Lambda functions' code, so the plan must not look for that bucket.
 	options := run.Options{Concurrency: defaultConcurrency, SkipAssets: in.f.change.DryRun, Tags: in.tags()}
 	return env.change(ctx, plane, in.asm, stacks, in.f.change, change{command: runlog.CommandDeploy, parameters: values, options: options, role: in.role})
 }
@@ -412,7 +412,7 @@ func (env *environment) judge(ctx context.Context, in *installation) {
 	env.streams.Diagnostics(roleWarnings(in.role))
 }
 
-// roleWarnings turns the checks of an execution role that are not OK into warnings.
+// roleWarnings returns a warning for each execution role check that did not pass.
 func roleWarnings(checks []doctor.Check) diag.Diagnostics {
 	var warnings diag.Diagnostics
 	for _, c := range checks {

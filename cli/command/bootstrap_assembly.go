@@ -15,8 +15,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
 )
 
-// planeAssembly returns the control plane's assembly: the named one, the one that was installed with the program, or one
-// that is built from the program's own source.
+// planeAssembly returns the control plane's cloud assembly. It uses the assembly that the user specified, or else the assembly installed
+// with the program. Otherwise it builds the assembly from the program's source.
 func (env *environment) planeAssembly(ctx context.Context, named string) (*assembly.Assembly, error) {
 	program, err := os.Executable()
 	if err != nil {

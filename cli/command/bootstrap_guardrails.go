@@ -90,7 +90,7 @@ func (in *installation) readBefore(ctx context.Context, states *state.Store) (er
 	return nil
 }
 
-// findStandby looks up the control plane that --standby names.
+// findStandby looks up the control plane given by --standby.
 func (in *installation) findStandby(ctx context.Context, cfg aws.Config) (err error) {
 	if in.f.Standby == "" || in.f.Standby == onboarding.None {
 		return nil
@@ -104,7 +104,8 @@ func (in *installation) findStandby(ctx context.Context, cfg aws.Config) (err er
 	return err
 }
 
-// chooseStandby returns the standby of the command, or else the one that the execution role trusts already.
+// chooseStandby returns the standby control plane given by --standby. Without that flag, it returns the standby that the execution role
+// already trusts.
 func (in *installation) chooseStandby(ctx context.Context, states *state.Store) (*installed.Standby, error) {
 	if in.f.Standby != "" {
 		return in.standby, nil

@@ -20,13 +20,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// operator is an administrator of one simulated AWS.
+// operator runs commands as the administrator of a simulated AWS.
 type operator struct {
 	*testing.T
 	dir string
 }
 
-// run runs a command with --local, which must end with a code and print some texts. It returns the standard output.
+// run runs a command with --local, and checks that it exits with the given code and prints the given strings. It returns the standard
+// output.
 func (o operator) run(code int, line string, says ...string) string {
 	o.Helper()
 	var out, errs bytes.Buffer
@@ -57,7 +58,7 @@ func (o operator) file(name, body string) string {
 	return path
 }
 
-// release writes the assembly of a small control plane of a release, and returns its directory.
+// release writes a small control plane assembly for the given release, and returns its directory.
 func (o operator) release(name string) string {
 	dir := planeAssembly(o.T)
 	template := strings.NewReplacer(
@@ -131,7 +132,7 @@ func TestADowngradeNeedsAFlag(t *testing.T) {
 	o.run(exitDone, install("0.2.0")+" --destroy")
 }
 
-// The procedure is that of docs/recovery.md.
+// This test follows the procedure in docs/recovery.md.
 func TestALostTableIsRecreated(t *testing.T) {
 	o := operator{t, t.TempDir()}
 	install := "bootstrap --yes --no-execution-role --assembly " + o.release("0.3.0")

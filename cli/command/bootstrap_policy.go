@@ -16,8 +16,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// checkStoredPolicies stops an upgrade after which the control plane would refuse every deploy, because the release to be installed
-// can't use the admission policy or one of the plan policies there.
+// checkStoredPolicies stops an upgrade if the new release can't use the stored admission policy or one of its plan policies. After such an
+// upgrade, the control plane would reject every deploy.
 func (env *environment) checkStoredPolicies(ctx context.Context, objects objectstore.Store, in *installation) error {
 	where := "s3://" + in.bucket.Name + "/" + admission.PolicyKey
 	stored, err := objects.Get(ctx, admission.PolicyKey)

@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy/attached/attachedtest"
 )
 
-// bareAccount is an AWS account with one IAM policy and nothing else, that refuses every write.
+// bareAccount is a fake AWS account that contains only one IAM policy. It rejects every write.
 type bareAccount struct {
 	*testing.T
 	iam attachedtest.IAM
@@ -44,7 +44,7 @@ func (a bareAccount) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// environmentAt is the environment of a command whose AWS is the server.
+// environmentAt returns a command environment that sends AWS requests to the test server.
 func environmentAt(t *testing.T, server *httptest.Server) (env *environment, out, errs *bytes.Buffer) {
 	t.Helper()
 	for name, value := range map[string]string{
@@ -88,7 +88,7 @@ func TestBootstrapChecksTheStoredPoliciesBeforeItChangesAnything(t *testing.T) {
 	stored := func(expression string) string {
 		return `{"version":1,"rules":[],"plans":[{"name":"keep","cel":"` + expression + `"}]}`
 	}
-	const goesOn = "the upgrade goes on" // the error with which the test ends a command that has passed the check
+	const goesOn = "the upgrade goes on" // the test uses this error to stop a command that has passed the check
 	const wrong, corrected = "changes.all(c, c.action != 'Delete')", "changes.all(c, c.action != 'delete')"
 	for _, c := range []struct {
 		name, body string

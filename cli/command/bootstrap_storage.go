@@ -17,11 +17,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// assetStorageParameter is the parameter of the control plane's stack that says where it publishes assets.
+// assetStorageParameter is the stack parameter that selects where the control plane publishes assets.
 const assetStorageParameter = "AssetStorage"
 
-// prepareStorage creates Slipway's own asset storage if the command asks for it, or if it installs a new control plane. An upgrade
-// keeps the storage that the control plane has.
+// prepareStorage creates Slipway's own asset storage if the user requests it, or if the command installs a new control plane. An upgrade
+// keeps the control plane's current storage.
 func (env *environment) prepareStorage(ctx context.Context, cfg aws.Config, objects objectstore.Store, in *installation) error {
 	asked := in.f.Assets || in.parameters[assetStorageParameter] == descriptor.OwnStorage
 	byDefault, err := in.getsOwnStorage()
@@ -76,8 +76,8 @@ func (env *environment) prepareBucket(ctx context.Context, cfg aws.Config, in *i
 	return env.applyStorage(ctx, p, in.f.change)
 }
 
-// applyStorage creates a bucket or a repository. It lists the changes to one that exists, and makes them only with consent. Without
-// consent it warns and succeeds, because the storage works without them.
+// applyStorage creates a bucket or a repository. If the resource already exists, applyStorage lists the changes and applies them only if
+// the user agrees. Otherwise it warns and succeeds, because the storage works without the changes.
 func (env *environment) applyStorage(ctx context.Context, p *storage.Plan, f changeFlags) (err error) {
 	env.streams.Diagnostics(collections.Map(p.Manual, p.ManualWarning))
 	if len(p.Changes) > 0 {

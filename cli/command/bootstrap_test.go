@@ -60,7 +60,7 @@ func TestSeveralControlPlanesCanShareARegion(t *testing.T) {
 	})
 }
 
-// bootstrapStep is one bootstrap, and what it must say on standard output.
+// bootstrapStep is one bootstrap command and its expected standard output.
 type bootstrapStep struct {
 	what string
 	args []string

@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// release returns the release of the assembly that is installed. With --assembly, it can differ from the program's release.
+// release returns the release of the assembly being installed. With --assembly, it can differ from the program's release.
 func (in *installation) release() string {
 	return cmp.Or(bootstrap.ReleaseIn(in.asm.Stacks[0].Template), releaseName())
 }

@@ -44,7 +44,8 @@ type changeFlags struct {
 	habits            cdkFlags
 	policies          policyFiles
 	instead           lookAhead
-	// keepsStateful is "watch" or "--hotswap" for a deploy that always asks before it deletes or replaces a stateful resource.
+	// keepsStateful, if set, makes the deploy always ask before it deletes or replaces a stateful resource. The value is the reason: "watch"
+	// or "--hotswap".
 	keepsStateful string
 }
 
@@ -73,7 +74,7 @@ type change struct {
 	options    run.Options
 	parameters map[string]map[string]string // by Stack.ID
 	role       []finding.Check              // for a bootstrap, the checks of the execution role
-	// saved is true if the plan is for a later command, so that its run must be stored.
+	// saved is true if the plan is saved for a later command. The plan's run must then be stored too.
 	saved bool
 	// ignoresDeleteRetained is true if the user has passed --delete-retained outside the sandbox.
 	ignoresDeleteRetained bool
@@ -130,7 +131,7 @@ func (env *environment) change(ctx context.Context, plane Plane, asm *assembly.A
 	return env.carryOut(ctx, plane, asm, stacks, f, c)
 }
 
-// carryOut does the work of change, after the flags have been validated.
+// carryOut implements the change method, after the flags have been validated.
 func (env *environment) carryOut(ctx context.Context, plane Plane, asm *assembly.Assembly, stacks []*assembly.Stack, f changeFlags, c change) error {
 	events, err := openEvents(f.JSONInto)
 	if err != nil {
@@ -174,8 +175,8 @@ func (env *environment) carryOut(ctx context.Context, plane Plane, asm *assembly
 		}
 		return nil
 	}
-	// A plan without changes also runs, without a prompt, so that the outputs are resolved again. The run is bound to the plan, so it can't
-	// change anything else.
+	// The run starts even if the plan has no changes, so that the outputs are resolved again. The user is not prompted in that case, and the
+	// run can't make changes that are not in the plan.
 	if atRisk := statefulAtRisk(p.views, c); f.keepsStateful != "" && len(atRisk) > 0 {
 		err = env.approveStateful(ctx, p, f, atRisk)
 	} else if !f.Yes && reachesLevel(f.habits.RequireApproval, p.views) {
@@ -186,7 +187,8 @@ func (env *environment) carryOut(ctx context.Context, plane Plane, asm *assembly
 	}
 	runID := p.runID
 	if !submitted {
-		// With --yes and --wait-for-lock, the run is not bound to the plan, because the lock's holder is likely to make that plan stale.
+		// With --yes and --wait-for-lock, the run need not match the plan, because the process that holds the lock is likely to make the plan
+		// stale.
 		if !f.Yes || f.WaitForLock == 0 || c.holds != nil || f.keepsStateful != "" {
 			sub.PlanRun = p.runID
 		}
@@ -226,7 +228,7 @@ func (env *environment) approve(ctx context.Context, p planned, f changeFlags, c
 	if f.JSON {
 		env.streams.Plan(env.streams.Err, p.views, views.Summary)
 	}
-	switch { // show what the question is about
+	switch { // show the changes that need approval
 	case f.habits.RequireApproval == approveBroadening && !env.streams.Verbose:
 		env.streams.Security(env.streams.Err, p.views)
 	case f.habits.RequireApproval == approveDestructive:
@@ -309,7 +311,7 @@ func (env *environment) plan(ctx context.Context, plane Plane, asm *assembly.Ass
 	return planned{runID: runID, views: list, warnings: found}, nil
 }
 
-// planRefusal returns why a run has ended without a plan.
+// planRefusal returns the reason why a run ended without a plan.
 func planRefusal(h runlog.Header, stacks []*assembly.Stack, parameters map[string]map[string]string) diag.Diagnostics {
 	found := withValues(planDiagnostics(h), stacks, parameters)
 	if !found.HasErrors() {
@@ -318,7 +320,7 @@ func planRefusal(h runlog.Header, stacks []*assembly.Stack, parameters map[strin
 	return found
 }
 
-// planDiagnostics returns the diagnostics of a plan's run, each once. A plan starts no other runs.
+// planDiagnostics returns the diagnostics of a plan run, without duplicates. A plan run has no child runs to read.
 func planDiagnostics(h runlog.Header) diag.Diagnostics {
 	var list diag.Diagnostics
 	seen := map[diag.Diagnostic]bool{}
@@ -337,7 +339,7 @@ func headerDiagnostics(h runlog.Header) diag.Diagnostics {
 	if !list.HasErrors() && h.Failure != nil && h.Failure.Summary != "" {
 		d := diag.Diagnostic{Severity: diag.Error, Summary: h.Failure.Summary, Detail: h.Failure.Detail, LogicalID: h.Failure.LogicalID, Stack: h.Stack.Name}
 		if h.Result == runlog.ResultPartial {
-			d.Severity = diag.Warning // the work was finished
+			d.Severity = diag.Warning // a run with a partial result did finish, so this is only a warning
 		}
 		list = append(list, d)
 	}
@@ -352,7 +354,7 @@ func inAccount(list diag.Diagnostics, account string) diag.Diagnostics {
 	return list
 }
 
-// expectation counts the operations that each stack's plan announces.
+// expectation counts the operations in each stack's plan.
 func expectation(list []plan.StackView) views.Expectation {
 	e := views.Expectation{}
 	names := planaddrs.Set(list)

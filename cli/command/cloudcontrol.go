@@ -14,7 +14,8 @@ func chooseRoutes(o *run.Options, cloudControl, cloudFormation []string) error {
 	return chooseTypes(&o.CloudFormation, "--cloudformation", cloudFormation, "cloudFormation", synth.CloudFormation)
 }
 
-// chooseTypes keeps the types of a saved plan. Otherwise it takes those of a flag, or else those of a key in cdk.json.
+// chooseTypes sets a list of resource types, unless a saved plan has already set it. The list comes from the given flag, or else from the
+// given key in cdk.json.
 func chooseTypes(types *provider.TypePatterns, flag string, given []string, key string, read func(map[string]any) ([]string, error)) error {
 	source := flag
 	if *types == nil {

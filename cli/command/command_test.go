@@ -108,7 +108,7 @@ func TestADestroyHasItsOwnPrompt(t *testing.T) {
 	}
 }
 
-// interruptedDeploy deploys a run that does not end by itself, and presses Ctrl-C the given number of times.
+// interruptedDeploy starts a deploy that never ends by itself, and simulates Ctrl-C the given number of times.
 func interruptedDeploy(t *testing.T, times int, change func(*fakePlane), more ...string) (*session, int) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	plane := onePlan(create)
@@ -232,7 +232,7 @@ func TestTheLiveViewIsGoneBeforeTheResultIsPrinted(t *testing.T) {
 	}
 }
 
-// lostPlane is a fake plane whose runs have lost their process or execution.
+// lostPlane is a fake plane in which the process or Step Functions execution behind each run has died.
 type lostPlane struct{ *fakePlane }
 
 func (p lostPlane) Wait(ctx context.Context, runID string) (runlog.Header, error) {

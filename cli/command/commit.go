@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/audit"
 )
 
-// gitTimeout bounds the time that a command spends on finding its commit.
+// gitTimeout limits the time spent looking up the current git commit.
 const gitTimeout = 2 * time.Second
 
 // gitCommit returns the commit of the working directory for the audit trail, with "-dirty" if tracked files have changed. It returns ""

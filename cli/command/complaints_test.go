@@ -7,9 +7,10 @@ import (
 	"testing"
 )
 
-// These tests check, in the sandbox, complaints that users have filed about other tools. Package views covers those about displays.
+// These tests check in the sandbox that Slipway avoids problems that users have reported in other tools. Package views tests the display
+// problems.
 
-// printed is what a command has written to one of its pipes.
+// printed is the text that a command wrote to standard output or standard error.
 type printed struct {
 	testing.TB
 	text string
@@ -35,7 +36,8 @@ func (p printed) lacks(parts ...string) printed {
 	return p
 }
 
-// piped runs a command and checks its exit code, and that its piped output has no escape sequence or carriage return.
+// piped runs a command with piped output and checks its exit code. It also checks that the output has no escape sequence or carriage
+// return.
 func (p project) piped(code int, line string) (stdout, stderr printed) {
 	p.Helper()
 	x := p.begin(strings.Fields(line)...)

@@ -17,7 +17,7 @@ import (
 
 // consoleDocument is the JSON output of the console command.
 type consoleDocument struct {
-	// URL lets one browser in.
+	// URL is the link to the console. Only one browser can use it.
 	URL string `json:"url"`
 }
 
@@ -53,7 +53,7 @@ in any form that "slipway diagnose" accepts.`,
 				if err != nil {
 					return usage("the console can't be served: "+err.Error(), "Choose another --port, or leave it out to use a free one.")
 				}
-				defer func() { _ = listener.Close() }() // Serve may have closed it already.
+				defer func() { _ = listener.Close() }() // Serve may have closed the listener already.
 				server := console.New(p, console.Options{
 					Address: listener.Addr().String(), Place: consolePlace(global), AllowActions: actions,
 					Caller: caller(env.getenv), Reader: env.diagnosisReader(cmd, global), Checkout: ".",
@@ -100,7 +100,7 @@ func consolePlace(g *globalFlags) string {
 	return "control plane " + g.Plane
 }
 
-// portValue is a uint16 flag whose error names the range. pflag's own error says only that it must not be negative.
+// portValue is a uint16 flag whose error message gives the valid range. pflag's own message says only that the value must not be negative.
 type portValue uint16
 
 func (p *portValue) String() string { return strconv.Itoa(int(*p)) }

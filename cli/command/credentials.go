@@ -15,7 +15,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lookup/cloud"
 )
 
-// awsConfig loads the AWS configuration as the AWS CLI does. Every client of a command comes from here, so the sandbox can't reach AWS.
+// awsConfig loads the AWS configuration as the AWS CLI does. All of a command's AWS clients are configured here, so this one function can
+// keep sandbox commands from reaching AWS.
 func awsConfig(ctx context.Context, g globalFlags) (aws.Config, error) {
 	if g.Local {
 		return aws.Config{}, usage("this command works on a real AWS account, so it can't be used with --local",

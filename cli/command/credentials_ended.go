@@ -8,13 +8,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// loginError is the error of package signin, which a build for --local does not link.
+// loginError matches the error type of package signin. It is an interface because a build that supports only --local does not link that
+// package.
 type loginError interface {
 	error
 	LoginProblem() diag.Diagnostic
 }
 
-// loginProblem returns what to report if a command has failed for lack of credentials, or nil. All other errors are then consequences.
+// loginProblem returns the diagnostics for a command that failed for lack of credentials, and nil otherwise. If credentials are missing,
+// all other errors are just consequences of that.
 func (env *environment) loginProblem(ctx context.Context, err error) diag.Diagnostics {
 	ended, ok := errors.AsType[loginError](errors.Join(context.Cause(ctx), err))
 	if !ok {
@@ -27,7 +29,8 @@ func (env *environment) loginProblem(ctx context.Context, err error) diag.Diagno
 	return diag.Diagnostics{d}
 }
 
-// withoutLogin returns the advice for credentials that expire during a run: the state of its stacks, and how to continue.
+// withoutLogin returns the advice to print when credentials expire during a run. It describes the state of the run's stacks, and how to
+// continue.
 func withoutLogin(plane Plane, stacks []*assembly.Stack, runID string, c change) string {
 	if plane.Capabilities().Reports != nil {
 		return "The control plane continues the run. Log in again, and follow it with `slipway runs watch " + runID + "`."

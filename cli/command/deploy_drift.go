@@ -31,8 +31,8 @@ func (o *onDrift) Set(word string) error {
 	return nil
 }
 
-// beforeDeploy checks the stacks that are already deployed for drift. Except with "warn", the deploy continues only if they are known to
-// have none.
+// beforeDeploy runs a drift check on the stacks that are already deployed. Unless the flag is "warn", the deploy continues only if the
+// check confirms that there is no drift.
 func (o onDrift) beforeDeploy(ctx context.Context, env *environment, plane Plane, stacks []*assembly.Stack, f changeFlags) error {
 	if o == "" {
 		return nil
@@ -71,7 +71,7 @@ func (o onDrift) beforeDeploy(ctx context.Context, env *environment, plane Plane
 	return nil
 }
 
-// showDrift runs a drift task as part of a deploy, and shows its report. sure is true if the task has skipped nothing.
+// showDrift runs a drift task as part of a deploy, and shows its report. The boolean result is true if the task skipped nothing.
 func (env *environment) showDrift(ctx context.Context, plane Plane, t taskCall) (report tasks.DriftReport, sure bool, err error) {
 	out, err := runTask[tasks.DriftReport](ctx, env, plane, t)
 	found := headerDiagnostics(out.Header)

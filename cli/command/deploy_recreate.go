@@ -18,7 +18,7 @@ func (env *environment) resourcesToRecreate(d desired, addresses []string) ([]st
 			return nil, err
 		}
 		if !found {
-			resolved = append(resolved, address) // A macro may add it. Otherwise the planner refuses it.
+			resolved = append(resolved, address) // A macro may add the resource. If not, the planner rejects the address.
 			continue
 		}
 		for _, other := range declared {

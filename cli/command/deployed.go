@@ -13,8 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// deployedWithNames returns the deployed stacks, in any account and region, that have the name of one of the given stacks. The callers of a
-// control plane can't list state, so for them it searches the run log, which has only recent runs.
+// deployedWithNames returns the deployed stacks, in any account and region, that share a name with one of the given stacks. With a control
+// plane, the CLI can't list state and searches the run log instead. The run log has only recent runs.
 func (env *environment) deployedWithNames(ctx context.Context, plane Plane, stacks []*assembly.Stack) (found []runlog.StackRef, err error) {
 	var names []string
 	for _, s := range stacks {
@@ -35,7 +35,8 @@ func (env *environment) deployedWithNames(ctx context.Context, plane Plane, stac
 	return found, nil
 }
 
-// targetOf returns the account and region to which a stack is deployed. home supplies those of an environment-agnostic stack.
+// targetOf returns the account and region to which a stack is deployed. For an environment-agnostic stack, they come from the home
+// argument.
 func targetOf(s *assembly.Stack, home diagnosis.Home) runlog.StackRef {
 	return runlog.StackRef{Account: cmp.Or(s.Account, home.Account), Region: state.Region(cmp.Or(s.Region, home.Region)), Name: s.Name}
 }

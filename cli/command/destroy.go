@@ -22,7 +22,7 @@ type destroyFlags struct {
 	deleteRetainedGiven bool
 }
 
-// asChange returns the destroy that the flags request.
+// asChange converts the flags to a change value that describes the destroy.
 func (f destroyFlags) asChange(plane Plane) change {
 	simulated := plane.Capabilities().Simulation != nil
 	return change{

@@ -69,7 +69,7 @@ func (env *environment) stacksOfGroup(ctx context.Context, plane Plane, name str
 	return found[0], stacks, nil
 }
 
-// warnOfDeleteRetained warns that --delete-retained has no effect, unless the plans are those of a preview.
+// warnOfDeleteRetained warns that --delete-retained has no effect. It prints nothing if the plans are for a preview.
 func (env *environment) warnOfDeleteRetained(plans []plan.StackView) {
 	if slices.ContainsFunc(plans, func(v plan.StackView) bool { return v.Nested == nil && v.Preview == "" }) {
 		env.streams.Diagnostics(diag.Diagnostics{{

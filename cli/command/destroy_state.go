@@ -14,8 +14,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
-// stacksToDestroy finds the stacks of a destroy. A name that the app does not have means the deployed stack of that name. asm is nil if
-// the app was not used.
+// stacksToDestroy selects the stacks to destroy. A name that is not in the app is looked up among the deployed stacks. asm is nil if the
+// app was not used.
 func (env *environment) stacksToDestroy(ctx context.Context, plane Plane, args []string, g globalFlags, f destroyFlags) (asm *assembly.Assembly, stacks []*assembly.Stack, err error) {
 	onlyNames := len(args) > 0 && !f.selection.All && !slices.ContainsFunc(args, isPattern)
 	if f.FromState && !onlyNames {
@@ -62,7 +62,7 @@ func (env *environment) stacksToDestroy(ctx context.Context, plane Plane, args [
 		stacks, err = orderByState(ctx, plane, absent)
 		return nil, stacks, err
 	}
-	// Annotations are about what would be deployed: they don't concern a destroy.
+	// Annotations apply only to deploying the templates, so destroy ignores them.
 	opts := assembly.SelectOptions{All: f.selection.All, Exclusively: f.selection.Exclusively, Dependents: true}
 	if stacks, err = env.chooseWithStages(ctx, plane, asm, patterns, opts); err != nil {
 		return nil, nil, err
@@ -72,8 +72,9 @@ func (env *environment) stacksToDestroy(ctx context.Context, plane Plane, args [
 
 func isPattern(arg string) bool { return strings.ContainsAny(arg, "*?[{!") }
 
-// deployedStack returns the stack at an address, by default in the command's own account and region. It never chooses a stack elsewhere, because that
-// may belong to someone else. unmatched is the error of the search in the app, if there was one.
+// deployedStack returns the stack at an address, by default in the command's own account and region. It never falls back to another
+// account or region, because a stack there may belong to someone else. If the address was first looked up in the app, unmatched is the
+// error from that lookup.
 func (env *environment) deployedStack(ctx context.Context, plane Plane, address string, fromState bool, unmatched error) (*assembly.Stack, error) {
 	a := addrs.ParseStack(address)
 	if a.Nested != "" {
@@ -92,7 +93,7 @@ func (env *environment) deployedStack(ctx context.Context, plane Plane, address 
 	}
 	onlyLog := plane.Capabilities().Reports != nil
 	if !onlyLog && !isAmong(deployed, ref) {
-		// A first deploy that was killed may have created resources without saving any state. The destroy recovers it.
+		// A first deploy that was killed may have created resources without saving any state. The destroy recovers that interrupted run.
 		locked, err := scope{stateAccount: env.scope.stateAccount}.locks(ctx, statesOf(plane), name)
 		if err != nil {
 			return nil, err
@@ -153,7 +154,8 @@ func (env *environment) warnDeployedElsewhere(ctx context.Context, plane Plane, 
 	}
 }
 
-// orderByState puts stacks of one account and region in dependency order, by the exports and outputs that their state says they read.
+// orderByState sorts the stacks of one account and region in dependency order. Each stack's state lists the exports and outputs that the
+// stack reads, and these determine its dependencies.
 func orderByState(ctx context.Context, plane Plane, stacks []*assembly.Stack) (ordered []*assembly.Stack, err error) {
 	if len(stacks) == 1 {
 		return stacks, nil
@@ -172,7 +174,7 @@ func orderByState(ctx context.Context, plane Plane, stacks []*assembly.Stack) (o
 		}
 		rec, err := files.Look(ctx)
 		if state.IsNotFound(err) {
-			continue // Its first deploy was killed.
+			continue // The stack's first deploy was killed.
 		}
 		if err != nil {
 			return nil, err
@@ -196,7 +198,7 @@ func orderByState(ctx context.Context, plane Plane, stacks []*assembly.Stack) (o
 				continue
 			}
 			visit(source)
-			if slices.Contains(ordered, source) { // it is missing only if the stacks read each other
+			if slices.Contains(ordered, source) { // source is missing only if the stacks have a dependency cycle
 				s.DependsOn = append(s.DependsOn, source.Name)
 			}
 		}

@@ -15,8 +15,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/inprocess"
 )
 
-// detachedRunner returns a function that starts `slipway runs carry` in a new session, so that a detached run outlives the terminal. The process
-// logs to a file in dir. It inherits the environment, and where has the flags that select the same mode and state.
+// detachedRunner returns a function that starts `slipway runs carry` in a new session, so that a detached run outlives the terminal. The
+// process inherits the environment and logs to a file in dir. The remaining arguments are the flags that select the current mode and
+// state.
 func detachedRunner(dir string, where ...string) inprocess.Carrier {
 	return func(_ context.Context, runID string) (<-chan struct{}, error) {
 		exe, err := os.Executable()
@@ -31,7 +32,7 @@ func detachedRunner(dir string, where ...string) inprocess.Carrier {
 		if err != nil {
 			return nil, err
 		}
-		defer log.Close() // The child process has its own descriptor.
+		defer log.Close() // The child process has its own file descriptor.
 		// The process must outlive this command, so it does not use the context.
 		cmd := exec.Command(exe, append([]string{"runs", "carry", runID}, where...)...)
 		cmd.Args[0] = os.Args[0]
@@ -71,7 +72,7 @@ func newRunsCarry(env *environment, global *globalFlags) *cobra.Command {
 				followed := make(chan struct{})
 				go func() {
 					defer close(followed)
-					_, _ = follower.Follow(following, args[0]) // An error in following the run must not end it.
+					_, _ = follower.Follow(following, args[0]) // The run must continue even if following its events fails.
 				}()
 				if err := carry(ctx, args[0]); err != nil {
 					return err

@@ -97,11 +97,11 @@ func (env *environment) diagnosisReader(cmd *cobra.Command, global *globalFlags)
 // executionOfRun matches the run ID at the end of an execution's name; see execution.Name.
 var executionOfRun = regexp.MustCompile(`-(\d{8}T\d{9}Z-[0-9a-f]+)$`)
 
-// deploying lists the commands that change resources. By default, diagnose picks their runs whatever the result, and skips successful runs
-// of other commands, which users run to investigate a failure.
+// deploying lists the commands that change resources. When diagnose chooses a run by default, it considers every run of these commands. It
+// skips successful runs of other commands, because users run those commands while investigating a failure.
 var deploying = []runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback}
 
-// runToDiagnose returns the ID of the run that the optional argument of diagnose or console means.
+// runToDiagnose resolves the optional argument of the diagnose or console command to a run ID.
 func (env *environment) runToDiagnose(ctx context.Context, p Plane, args []string) (string, error) {
 	if len(args) == 0 {
 		return env.scope.runToDiagnose(ctx, p.Log(), nil)
@@ -148,7 +148,7 @@ func (s scope) runToDiagnose(ctx context.Context, log runlog.Store, args []strin
 	return h.RunID, err
 }
 
-// refusedIn reports whether a run without a stack of its own was refused because of a stack that may be in the scope.
+// refusedIn reports whether a run that belongs to no single stack was rejected with an error about a stack that may be in the scope.
 func (s scope) refusedIn(h runlog.Header) bool {
 	return h.Stack.Name == "" && slices.ContainsFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return s.refuses(d, d.Stack) })
 }
@@ -165,7 +165,7 @@ func (env *environment) showEvidence(ctx context.Context, p Plane, root runlog.H
 	}
 	events := timeline.New(root.RunID)
 	if events.Refresh(ctx, p.Log()) != nil {
-		return // The errors have been shown, and the last line names `slipway diagnose`.
+		return // The errors have been shown, and the last line suggests `slipway diagnose`.
 	}
 	reader := diagnosis.Reader{Home: env.home, Profile: env.global.Profile, Fetch: env.evidence(*env.global)}
 	causes := reader.Diagnose(events).Causes

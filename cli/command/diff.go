@@ -46,7 +46,7 @@ func (f *diffFlags) failLevels(fs *pflag.FlagSet) ([]string, error) {
 			return nil, err
 		}
 		if f.SecurityOnly && level == approveAnyChange {
-			levels[i] = approveBroadening // only the differences that are shown count
+			levels[i] = approveBroadening // fail only on the differences that are shown
 		}
 	}
 	return levels, nil

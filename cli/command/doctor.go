@@ -98,7 +98,7 @@ It exits with 1 if a check fails. Warnings alone are not a failure.`,
 	return cmd
 }
 
-// printChecks prints checks, and fails the command if one has failed.
+// printChecks prints the results of checks, and returns an error if any check failed.
 func (env *environment) printChecks(checks []doctor.Check, asJSON bool) (err error) {
 	if asJSON {
 		err = views.WriteJSON(env.streams.Out, views.NewDoctorDocument(checks))

@@ -20,7 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// doctorActions are the flags with which doctor changes something, in place of its usual checks.
+// doctorActions are the flags that make the doctor command change something instead of running its usual checks.
 type doctorActions struct{ SelfTest, Retry, Yes bool }
 
 func (env *environment) doctorAction(ctx context.Context, cfg aws.Config, g globalFlags, f doctorActions) ([]doctor.Check, error) {
@@ -60,7 +60,7 @@ func (env *environment) doctorAction(ctx context.Context, cfg aws.Config, g glob
 		Uploads:  &s3.Store{Client: s3.NewClient(cfg, d.Region), Bucket: d.UploadsBucket, Owner: d.Account},
 		Progress: func(step string) { env.streams.Notice("Self-test: %s", step) },
 	}
-	// The test's first check reports a state bucket that can't be read.
+	// Ignore the error, because the self-test's first check reports an unreadable state bucket.
 	own, _ := installed.Read(ctx, &state.Store{Objects: test.State, Prefix: g.StatePrefix}, bootstrap.StackName(g.Plane), d.Region)
 	test.Tags = own.Tags()
 	checks, err := test.Run(ctx, confirm("The self-test deploys, changes, rolls back and destroys these stacks of empty SQS queues in account "+d.Account+":"))

@@ -91,8 +91,8 @@ func (f driftFlags) check(args []string) error {
 	return nil
 }
 
-// unnamedStacks selects stacks when none is named: all with --all, and otherwise the only one. It lists them from the state, or from the
-// app if --app is given or a control plane keeps the state.
+// unnamedStacks selects stacks when the command line has no stack names. It returns all stacks with --all, and otherwise expects exactly
+// one stack. The stacks normally come from the state. With --app or a control plane, they come from the app.
 func (env *environment) unnamedStacks(ctx context.Context, plane Plane, global globalFlags, f driftFlags) ([]*assembly.Stack, error) {
 	if plane.Capabilities().Reports != nil || f.app.App != "" {
 		asm, err := env.synthesize(ctx, plane, f.app, global)

@@ -16,13 +16,13 @@ type duration struct {
 	value *time.Duration
 	// bareDays allows a number of days without a unit, which --older-than accepts for backward compatibility.
 	bareDays bool
-	// inDays says that the flag was released as a number. The help and the flag's type keep showing it as one.
+	// inDays is true if earlier releases defined the flag as a number of days. The help and the flag's type still show it as a number.
 	inDays bool
 }
 
 var _ pflag.Value = duration{}
 
-// durationFlag is pflag's DurationVar with the syntax of duration.
+// durationFlag is like pflag's DurationVar, but also accepts days, such as 30d.
 func durationFlag(fs *pflag.FlagSet, into *time.Duration, name string, value time.Duration, usage string) {
 	*into = value
 	fs.Var(duration{value: into}, name, usage)

@@ -22,7 +22,7 @@ type eventsFlags struct {
 	JSON bool
 }
 
-// maxOtherRuns is how many other runs of a stack are named.
+// maxOtherRuns is the maximum number of a stack's other runs that the events command lists.
 const maxOtherRuns = 5
 
 func newEvents(env *environment, global *globalFlags) *cobra.Command {
@@ -168,7 +168,7 @@ func (s scope) refusedPlan(ctx context.Context, log runlog.Store, stack string) 
 	return runlog.Header{}, nil
 }
 
-// refuses reports whether a diagnostic is an error about a stack of the scope.
+// refuses reports whether a diagnostic is an error about the given stack within the scope.
 func (s scope) refuses(d diag.Diagnostic, stack string) bool {
 	return d.Severity == diag.Error && d.Stack == stack && s.has(runlog.StackRef{Account: d.Account})
 }

@@ -28,8 +28,8 @@ type sharedLog struct {
 	reported map[string][]state.DeploymentEvent
 }
 
-// logWithCdkdRuns returns a sharedLog for the stack. A control plane's caller can't read the bucket and needs an extra run to get the
-// history, so that happens only if asked is true.
+// logWithCdkdRuns returns a sharedLog for the stack. With a control plane, the CLI can't read the state bucket and must start an extra run
+// to get the history. It starts that run only if the asked argument is true.
 func (env *environment) logWithCdkdRuns(ctx context.Context, plane Plane, stack string, asked bool) (runlog.Store, error) {
 	log := sharedLog{Store: plane.Log(), states: statesOf(plane), others: map[string]runlog.Header{}, reported: map[string][]state.DeploymentEvent{}}
 	if plane.Capabilities().Reports == nil {
@@ -83,8 +83,8 @@ func (l sharedLog) find(ctx context.Context, objects objectstore.Store, stack st
 	return nil
 }
 
-// histories returns the stacks with a name that may have a history: those with state, and the destroyed ones that have left a history under
-// cdkd's keys.
+// histories returns the stacks of the given name that may have history files. These are the stacks that have state, and destroyed stacks
+// whose history remains under cdkd's keys.
 func (l sharedLog) histories(ctx context.Context, objects objectstore.Store, stack string) ([]runlog.StateAddress, error) {
 	found, err := scope{}.deployed(ctx, l.states, stack)
 	if err != nil {

@@ -25,10 +25,10 @@ import (
 
 // fakePlane returns scripted responses, so that commands can be tested without the engine.
 type fakePlane struct {
-	// Plan is the header of every plan run, and Views is its result.
+	// Plan is the header returned for every plan run, and Views holds the resulting plans.
 	Plan  runlog.Header    `json:"plan"`
 	Views []plan.StackView `json:"views"`
-	// Runs are the headers that a deploy or destroy leads to, the deployment's first.
+	// Runs are the headers of the runs that a deploy or destroy starts. The first header is that of the deployment itself.
 	Runs   []runlog.Header `json:"runs"`
 	Events []runlog.Event  `json:"events"`
 	// Ops are the operations of runs, by run.
@@ -36,7 +36,7 @@ type fakePlane struct {
 	// Objects are the files of the state store.
 	Objects map[string]string  `json:"objects"`
 	Sandbox []sandbox.Resource `json:"sandbox"`
-	// SubmitError refuses every submission.
+	// SubmitError, if set, is returned for every submission.
 	SubmitError *diag.Diagnostic `json:"submitError"`
 
 	mu sync.Mutex // guards Runs and the following fields
@@ -123,7 +123,7 @@ func (f *fakePlane) Wait(ctx context.Context, runID string) (runlog.Header, erro
 	return runlog.Header{}, ctx.Err()
 }
 
-// Cancel ends every run of the script as cancelled.
+// Cancel marks every scripted run as cancelled.
 func (f *fakePlane) Cancel(_ context.Context, runID, by string) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -156,7 +156,7 @@ func (f *fakePlane) States() *state.Store {
 	return &state.Store{Objects: fakeObjects{f.Objects}, Account: account}
 }
 
-// Capabilities are those of --local: there is a simulated AWS.
+// Capabilities returns the capabilities of --local mode, which has a simulated AWS.
 func (f *fakePlane) Capabilities() plane.Capabilities {
 	return plane.Capabilities{Simulation: &plane.Simulation{
 		List: func(_ context.Context, by sandbox.Filter) ([]sandbox.Resource, error) {

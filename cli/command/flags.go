@@ -43,20 +43,20 @@ type globalFlags struct {
 	login *login
 }
 
-// login lets one command sign in to each profile only once.
+// login caches credentials, so that a command signs in to each profile only once.
 type login struct {
-	// ask is nil without a terminal.
+	// ask prompts the user. It is nil if there is no terminal.
 	ask func(question string) (string, error)
-	// end stops the command when its login has ended.
+	// end stops the command when the user's login session has expired.
 	end func(error)
 	// credentials has the credentials of each profile, by name.
 	credentials sync.Map
-	// connections has the HTTP client of each profile, so that the deploys of a watch share their connections.
+	// connections has the HTTP client of each profile, so that the watch command reuses connections between deploys.
 	connections sync.Map
 }
 
-// askedRegion returns the value of an explicit --region, or "". A default region must not narrow a search, because a stack may specify its
-// own.
+// askedRegion returns the value of an explicit --region, or "". The default region must not limit a search for stacks, because a stack may
+// specify a different region.
 func askedRegion(cmd *cobra.Command, global *globalFlags) string {
 	if !cmd.Flags().Changed("region") {
 		return ""
@@ -68,7 +68,7 @@ const planeRegionVariable = "SLIPWAY_PLANE_REGION"
 
 var regionName = regexp.MustCompile(`^[a-z]+(-[a-z]+)+-[0-9]+$`)
 
-// localRegion is the sandbox's region when nothing names one.
+// localRegion is the sandbox's default region.
 const localRegion = "us-east-1"
 
 const (
@@ -79,7 +79,7 @@ const (
 	flagGroup = "slipway/group"
 )
 
-// The headings of flags in the help, in their order there.
+// These are the headings under which the help groups flags, in display order.
 const (
 	groupSelection = "Selection"
 	groupRun       = "Behavior"
@@ -146,7 +146,7 @@ func (g *globalFlags) check(getenv func(string) string) error {
 	return nil
 }
 
-// appFlags say which CDK app is meant and how it is synthesized.
+// appFlags select the CDK app and control its synthesis.
 type appFlags struct {
 	App          string
 	Context      []string
@@ -167,11 +167,11 @@ func (a *appFlags) register(fs *pflag.FlagSet) {
 	a.synthesisFlags.register(fs)
 }
 
-// selectionFlags say which of the app's stacks are meant.
+// selectionFlags select stacks from the app.
 type selectionFlags struct {
 	All         bool
 	Exclusively bool
-	// otherAccounts is true for a command whose --account does not leave out the stacks that name another account.
+	// otherAccounts is true if the command keeps stacks of other accounts in the selection when --account is given.
 	otherAccounts bool
 }
 
@@ -204,7 +204,7 @@ func wantsJSON(cmd *cobra.Command) bool {
 	return f != nil && f.Value.String() == "true"
 }
 
-// grouped calls add to define flags, and lists them under heading in the help.
+// grouped defines flags by calling the given function. The help lists those flags under the given heading.
 func grouped(fs *pflag.FlagSet, heading string, add func(*pflag.FlagSet)) {
 	sub := pflag.NewFlagSet("", pflag.ContinueOnError)
 	add(sub)
@@ -222,7 +222,7 @@ func usage(summary, next string) error {
 	return diag.Diagnostics{{Severity: diag.Error, Summary: summary, Next: next}}
 }
 
-// noArguments refuses arguments.
+// noArguments returns an error if the command has positional arguments.
 func noArguments(cmd *cobra.Command, args []string) error {
 	if len(args) > 0 {
 		return usage(fmt.Sprintf("slipway %s takes no arguments, but got %q", cmd.Name(), args[0]), "`"+cmd.CommandPath()+" --help` shows its flags.")
@@ -230,7 +230,7 @@ func noArguments(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// oneArgument requires exactly one argument. The error describes it as what, such as "a RUN".
+// oneArgument requires exactly one argument. The given string, such as "a RUN", describes that argument in the error message.
 func oneArgument(what string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		switch {

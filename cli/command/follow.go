@@ -45,7 +45,7 @@ func (env *environment) follow(ctx context.Context, plane Plane, stacks []*assem
 	}
 	var unstored error
 	if plane.Capabilities().Remembers {
-		// The follower has read the result from memory. Wait until it has also been stored.
+		// The follower read the result from memory. Wait until the result has also been stored.
 		_, unstored = plane.Wait(ctx, runID)
 	}
 	outcomes, err := completeOutcomes(ctx, plane, stacks, root, follower.Runs(), early.result())
@@ -87,7 +87,7 @@ func (env *environment) follower(plane Plane, title string, expect views.Expecta
 	return &views.Follower{Log: plane.Log(), Clock: cmp.Or(can.Clock, env.clock), Every: can.FollowEvery, Renderers: renderers}, view
 }
 
-// report prints the result of a run, and returns it as an exitError. watch is nil if another command started the run.
+// report prints the result of a run, and returns it as an exitError. The watch argument is nil if another command started the run.
 func (env *environment) report(ctx context.Context, plane Plane, root runlog.Header, outcomes []views.Outcome, view views.ProgressView, json bool, watch *stopwatch) error {
 	waited := watch.elapsed()
 	env.reports.Run = root
@@ -159,7 +159,8 @@ func onlyErrors(list diag.Diagnostics) diag.Diagnostics {
 	return errs
 }
 
-// watch follows a run's events while the plane waits for its end. Unlike the run log, the plane notices if the run's process has died.
+// watch follows a run's events, and concurrently calls plane.Wait. Wait detects that the run's process has died, which the run log does
+// not show.
 func watch(ctx context.Context, plane Plane, follower *views.Follower, runID string) (runlog.Header, error) {
 	watching, stop := context.WithCancelCause(ctx)
 	ended := make(chan struct{})
@@ -189,15 +190,15 @@ func (env *environment) outcomes(ctx context.Context, plane Plane, stacks []*ass
 	return completeOutcomes(ctx, plane, stacks, root, runs, nil)
 }
 
-// completeOutcomes is outcomes for a caller that has already read some of them.
+// completeOutcomes is like the outcomes method, for a caller that has already read some of the results.
 func completeOutcomes(ctx context.Context, plane Plane, stacks []*assembly.Stack, root runlog.Header, runs []string, known map[string]views.Outcome) ([]views.Outcome, error) {
 	runs = slices.DeleteFunc(slices.Clone(runs), func(id string) bool { return id == root.RunID && root.Kind != runlog.KindStack })
 	list, err := readOutcomes(ctx, plane, stacks, runs, known)
 	if err != nil {
 		return nil, err
 	}
-	// The events miss a run that never started, and an event can be lost. List the runs only if some may be missing, because that takes
-	// three sequential requests.
+	// The events may not mention every run: a run that never started has no events, and an event can be lost. Listing the runs takes three
+	// sequential requests, so do it only if some runs may be missing.
 	found := len(slices.DeleteFunc(slices.Clone(list), func(o views.Outcome) bool { return o.Header.Parent != root.RunID }))
 	if root.Result != runlog.ResultSucceeded || len(stacks) == 0 || found < len(stacks) {
 		listed, err := plane.Log().ListRuns(ctx, runlog.Filter{Root: root.RunID})
@@ -225,7 +226,8 @@ func completeOutcomes(ctx context.Context, plane Plane, stacks []*assembly.Stack
 // outcomesAtOnce is how many runs' outcomes are read concurrently.
 const outcomesAtOnce = 16
 
-// readOutcomes reads the outcomes of the stack runs among runs, in the given order. known has those that need no read, by run ID.
+// readOutcomes reads the outcome of each given run that belongs to a stack, in the given order. The known map has the outcomes that were
+// already read, by run ID.
 func readOutcomes(ctx context.Context, plane Plane, stacks []*assembly.Stack, runs []string, known map[string]views.Outcome) ([]views.Outcome, error) {
 	list := make([]views.Outcome, len(runs))
 	var reads errgroup.Group
@@ -246,8 +248,8 @@ func readOutcomes(ctx context.Context, plane Plane, stacks []*assembly.Stack, ru
 	return slices.DeleteFunc(list, func(o views.Outcome) bool { return o.Header.Kind != runlog.KindStack }), nil
 }
 
-// readOutcome reads the header of a run and, if it has deployed a stack, the outputs. A control plane's report is requested together with
-// the header, before it is known whether the run has one.
+// readOutcome reads a run's header, and also the outputs if the run deployed a stack. With a control plane, it requests the run's report
+// together with the header, without knowing yet whether a report exists.
 func readOutcome(ctx context.Context, plane Plane, stacks []*assembly.Stack, runID string) (views.Outcome, error) {
 	var reported map[string]any
 	var report errgroup.Group
