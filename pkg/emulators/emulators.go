@@ -20,7 +20,7 @@ const (
 	endpointVariable = "SLIPWAY_TEST_ENDPOINT"
 	nameVariable     = "SLIPWAY_TEST_EMULATOR"
 	reportVariable   = "SLIPWAY_TEST_REPORT"
-	// serialVariable asks for one request at a time.
+	// serialVariable makes clients send only one request at a time.
 	serialVariable = "SLIPWAY_TEST_SERIAL"
 )
 
@@ -31,7 +31,7 @@ func Config(t *testing.T) aws.Config {
 	if endpoint == "" {
 		t.Fatalf("%s is not set: run pkg/emulators/run.sh", endpointVariable)
 	}
-	// The racing cases open many connections at once; idle ones are kept so that they do not run out of ports.
+	// Tests of concurrent writers open many connections at once. Keep idle connections for reuse, so that the tests don't run out of ports.
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.MaxIdleConnsPerHost = 64
 	t.Cleanup(transport.CloseIdleConnections)
@@ -47,8 +47,9 @@ func Config(t *testing.T) aws.Config {
 	}
 }
 
-// plainBodies hides the WriteTo of request bodies. The SDK closes a body when the response starts, and WriteTo fails from then on. If an
-// emulator responds before the transport has read the body to its end, the transport would drop the connection and lose the response.
+// plainBodies hides the WriteTo method of request bodies. The SDK closes a request body when the response starts, and WriteTo fails from
+// then on. An emulator may respond before the transport has read the whole body. The error from WriteTo would then make the transport drop
+// the connection and lose the response.
 type plainBodies struct{ next http.RoundTripper }
 
 func (p plainBodies) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -59,8 +60,8 @@ func (p plainBodies) RoundTrip(r *http.Request) (*http.Response, error) {
 	return p.next.RoundTrip(r)
 }
 
-// oneAtATime serializes requests. Some emulators check a condition and write without a lock, so their conditional writes are atomic only
-// this way. Concurrent writers still race for their turn.
+// oneAtATime serializes requests. Some emulators hold no lock between checking a condition and writing, so their conditional writes are
+// atomic only if requests are serialized. Concurrent writers still race to go first.
 type oneAtATime struct {
 	next http.RoundTripper
 	turn chan struct{} // a semaphore, held while a request is in flight
@@ -76,10 +77,10 @@ func (o oneAtATime) RoundTrip(r *http.Request) (*http.Response, error) {
 	return o.next.RoundTrip(r)
 }
 
-// Capability is something that AWS does and an emulator may not.
+// Capability is an AWS behavior that an emulator may lack.
 type Capability struct {
 	Name string
-	// Cases are the test cases that require the capability. If it is empty, the code that relies on the capability is tested elsewhere.
+	// Cases are the test cases that require the capability. If the list is empty, the code that relies on the capability is tested elsewhere.
 	Cases []string
 	// Probe tests the capability with plain API calls. It returns "" if the emulator has it, and otherwise describes what happened.
 	Probe func(ctx context.Context) (lacks string, err error)
@@ -112,7 +113,8 @@ func LeaveOut(t *testing.T, capabilities []Capability) func(t *testing.T) {
 	}
 }
 
-// Unless builds the result of a probe. It returns "" if has is true, and otherwise saw.
+// Unless builds the result of a probe. It returns "" if the emulator has the capability. Otherwise it returns the argument "saw", which
+// describes what the probe observed.
 func Unless(has bool, saw string) string {
 	if has {
 		return ""
@@ -120,7 +122,8 @@ func Unless(has bool, saw string) string {
 	return saw
 }
 
-// report adds a line to the table that run.sh prints: emulator, capability, what it did instead, cases left out.
+// report adds a line to the table that run.sh prints. The columns are the emulator, the capability, the emulator's actual behavior, and
+// the skipped test cases.
 func report(t *testing.T, c Capability, lacks string) {
 	t.Helper()
 	cases := "-"

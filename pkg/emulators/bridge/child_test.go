@@ -15,14 +15,14 @@ import (
 	"github.com/aws/aws-lambda-go/lambda/messages"
 )
 
-// The variables of a function whose bootstrap is this test's own binary.
+// These environment variables configure a function that uses the test binary as its bootstrap executable.
 const (
 	binaryVariable = "BRIDGE_TEST_BINARY"
 	gateVariable   = "BRIDGE_TEST_GATE"
 	startVariable  = "BRIDGE_TEST_START"
 )
 
-// TestMain lets the test's own binary be a bootstrap.
+// TestMain lets the test binary also act as a Lambda function's bootstrap executable.
 func TestMain(m *testing.M) {
 	if os.Getenv("AWS_LAMBDA_RUNTIME_API") != "" {
 		child()

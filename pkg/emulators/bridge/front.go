@@ -102,11 +102,11 @@ func (f *Front) empty() bool {
 // maxEvent bounds the payload of an asynchronous invocation, in bytes.
 const maxEvent = 1 << 20
 
-// invoke is https://docs.aws.amazon.com/lambda/latest/api/API_Invoke.html.
+// invoke implements Lambda's Invoke API (https://docs.aws.amazon.com/lambda/latest/api/API_Invoke.html).
 func (f *Front) invoke(w http.ResponseWriter, r *http.Request) {
 	fn, ok := f.function(r.PathValue("name"))
 	if !ok && f.empty() {
-		f.other(w, r) // the emulator keeps its functions itself
+		f.other(w, r) // the emulator manages the functions itself
 		return
 	}
 	if !ok {
@@ -172,7 +172,7 @@ func (f *Front) invokeSync(w http.ResponseWriter, r *http.Request, fn Function, 
 	_, _ = w.Write(result.Payload)
 }
 
-// retries are the pauses before an asynchronous invocation that has failed is repeated
+// retries returns the delays before each retry of a failed asynchronous invocation
 // (https://docs.aws.amazon.com/lambda/latest/dg/invocation-async-error-handling.html).
 func retries() []time.Duration { return []time.Duration{time.Minute, 2 * time.Minute} }
 

@@ -20,7 +20,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 )
 
-// front serves a trial's bridge, with its function, in front of an emulator that answers everything with its path.
+// front serves the bridge and the function of tr over HTTP. Other requests go to a fake emulator, which responds with the request's path.
 func front(tr *trial) (address string, client *lambda.Client) {
 	tr.Helper()
 	emulator := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -72,7 +72,7 @@ func digestOf(b []byte) string {
 // ErrNoCode says that a function's archive has not been added.
 var ErrNoCode = errors.New("the function's code is not known")
 
-// maxUnpacked is the most that an archive may hold, in bytes
+// maxUnpacked is the maximum unpacked size of an archive, in bytes
 // (https://docs.aws.amazon.com/lambda/latest/dg/gettingstarted-limits.html).
 const maxUnpacked = 250 << 20
 

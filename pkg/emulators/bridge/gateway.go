@@ -51,14 +51,15 @@ func NewGateway(target string, oneAtATime bool) (*Gateway, error) {
 	return g, nil
 }
 
-// Guard checks every call against the caller's policies in the emulator's IAM, and denies it as AWS would. The caller is a function's own
-// role, a role that a function has assumed, or the signer of a presigned URL. Call Guard before the first request.
+// Guard makes the gateway enforce the policies in the emulator's IAM: a call that the caller's policies don't allow is denied, as on AWS.
+// The caller is a function's own role, a role that a function has assumed, or the signer of a presigned URL. Call Guard before the first
+// request.
 func (g *Gateway) Guard() { g.guard = newGuard(g.target.String(), g.next) }
 
 // Through routes calls to the emulator through a proxy, keeping the emulator's host name. Call it before the first request.
 func (g *Gateway) Through(proxy *url.URL) { g.next.Proxy = http.ProxyURL(proxy) }
 
-// Record adds all further calls to a bridge's Book, and counts them for its KillAt.
+// Record makes the gateway add all further calls to b's Book. The calls are also counted for b.KillAt.
 func (g *Gateway) Record(b *Bridge) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -165,8 +166,9 @@ func (c *Call) authorize(r *http.Request, body []byte) {
 
 var accountID = regexp.MustCompile(`^[0-9]{12}$`)
 
-// send forwards a request and relays the response, unless denied returns a denial for the response's status. It records the outcome in c.
-// unheard is true if the call failed because of simulated eventual consistency.
+// send forwards a request, relays the response, and records the outcome in c. If the callback "denied" returns a denial for the response's
+// status, send responds with that denial instead. The result "unheard" is true if the call failed because of simulated eventual
+// consistency.
 func (g *Gateway) send(w http.ResponseWriter, r *http.Request, sent []byte, denied func(status int) *denial, c *Call) (unheard bool, err error) {
 	out, err := http.NewRequestWithContext(r.Context(), r.Method, strings.TrimSuffix(g.target.String(), "/")+r.URL.RequestURI(), bytes.NewReader(sent))
 	if err != nil {
@@ -206,8 +208,8 @@ func (g *Gateway) send(w http.ResponseWriter, r *http.Request, sent []byte, deni
 	return answer.Header.Get(faultproxy.FaultHeader) == string(faultproxy.Unheard), err
 }
 
-// s3Operation names the operations of S3 that the control plane uses. For other requests it returns the method and the names of the query
-// parameters. https://docs.aws.amazon.com/AmazonS3/latest/API/API_Operations.html
+// s3Operation returns the operation name of an S3 request, for the operations that the control plane uses. For other requests it returns
+// the method and the names of the query parameters. https://docs.aws.amazon.com/AmazonS3/latest/API/API_Operations.html
 func s3Operation(r *http.Request) string {
 	bucket, key, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/")
 	q := r.URL.Query()

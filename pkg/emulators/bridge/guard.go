@@ -22,8 +22,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy/calls"
 )
 
-// guard authorizes calls as IAM does, using the policies that the emulator stores for the functions' own and assumed roles. It supports the
-// same requests as calls.Of and the same policies as iampolicy.Parse. It allows anything else, and records why in Call.Unread.
+// guard authorizes calls as IAM does. It uses the policies that the emulator stores for the functions' own and assumed roles. If calls.Of
+// does not support a request, or iampolicy.Parse does not support a policy, the guard allows the call and records the reason in
+// Call.Unread.
 type guard struct {
 	roles roles
 	clock clock.Clock
@@ -69,12 +70,12 @@ func (s *status) WriteHeader(code int) {
 // caller identifies the role that signed a request, and the account that the request goes to.
 type caller struct {
 	role, account string
-	ends          time.Time // when the credentials expire; zero for a function's own
+	ends          time.Time // when the credentials expire; zero for a function's own credentials
 	tags          map[string]string
 }
 
-// signer identifies who signed a request. function is the function that sent it, or "" for another sender. ok is false if the guard does
-// not know the signer.
+// signer identifies who signed a request. The "function" argument is the Lambda function that sent the request, or "" for any other
+// sender. ok is false if the guard does not know the signer.
 func (g *guard) signer(ctx context.Context, r *http.Request, function string) (c caller, ok bool, err error) {
 	s, signed := calls.SignatureOf(r)
 	if !signed {
@@ -92,15 +93,15 @@ func (g *guard) signer(ctx context.Context, r *http.Request, function string) (c
 	}
 	// A function's own access key is its account ID (see Bridge.environment).
 	role, err := g.roles.of(ctx, s.AccessKey, g.roles.base.Region, function)
-	if err != nil { // A standby is in another region.
+	if err != nil { // The functions of a standby control plane are in another region.
 		role, err = g.roles.of(ctx, s.AccessKey, s.Region, function)
 	}
 	return caller{role: role, account: s.AccessKey}, err == nil, err
 }
 
-// holds authorizes a request. The returned function gives the denial to respond with, or nil. It is called with status 0 before the request
-// is forwarded, and again with the emulator's status. If holds can't decide, it records why in c. It also rewrites the signature of a
-// presigned request for the emulator.
+// holds authorizes a request. It returns a function that yields the denial to respond with, or nil. The gateway calls that function with
+// status 0 before forwarding the request, and again with the status of the emulator's response. If no decision is possible, the reason is
+// recorded in c. This method also rewrites the signature of a presigned request for the emulator.
 func (g *guard) holds(r *http.Request, body []byte, function string, c *Call) func(status int) *denial {
 	if no := g.organization(r, body); no != nil {
 		return func(int) *denial { return no }
@@ -145,8 +146,8 @@ func (g *guard) holds(r *http.Request, body []byte, function string, c *Call) fu
 	}
 }
 
-// allows returns a denial if the caller's role lacks a permission that a request needs. known has the condition keys that are the same for
-// all of the request's actions.
+// allows returns a denial if the caller's role lacks a permission that a request needs. The map "known" contains the condition keys that
+// are the same for all of the request's actions.
 func (g *guard) allows(ctx context.Context, by caller, needs []iampolicy.Call, known map[string][]string, body []byte) (*denial, error) {
 	role, err := g.roles.read(ctx, by.role)
 	if err = errors.Join(err, role.Unread); err != nil {
@@ -234,8 +235,9 @@ func (g *guard) checkExpiry(r *http.Request, by caller) *denial {
 	return nil
 }
 
-// moveSignatureToHeader moves the signature of a presigned request into its header. The emulator verifies presigned signatures, and would reject this
-// one because it covers the gateway's host name. From a signature in the header, it reads only the account.
+// moveSignatureToHeader moves the signature of a presigned request from the URL into the header. The emulator verifies signatures in URLs,
+// and would reject this signature because it was computed for the gateway's host name. If the signature is in the header, the emulator
+// only reads the account from it.
 func moveSignatureToHeader(r *http.Request, by caller) {
 	q := r.URL.Query()
 	_, scope, _ := strings.Cut(q.Get("X-Amz-Credential"), "/")
@@ -248,8 +250,8 @@ func moveSignatureToHeader(r *http.Request, by caller) {
 	r.URL.RawQuery = q.Encode()
 }
 
-// versioned changes reads from an inbox to s3:GetObjectVersion, which is what they need on AWS. There the bucket is versioned, and every
-// event names a version. The emulators' events don't.
+// versioned replaces the action of each read from an inbox with s3:GetObjectVersion. On AWS these reads need that action, because the
+// bucket is versioned and every S3 event includes a version ID. The emulators' events have no version ID.
 func versioned(needs []iampolicy.Call) []iampolicy.Call {
 	for i, c := range needs {
 		if _, key, _ := strings.Cut(c.Resource, "/"); c.Action == "s3:GetObject" && strings.HasPrefix(key, "inbox/") {

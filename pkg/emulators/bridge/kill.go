@@ -5,17 +5,19 @@ import (
 	"sync"
 )
 
-// kills ends invocations at chosen AWS calls.
+// kills tracks the AWS calls at which invocations are to be killed.
 type kills struct {
 	mu sync.Mutex
-	// at has the numbers of the remaining calls at which to kill, in ascending order. calls counts the calls since KillAt.
+	// at lists the numbers of the remaining calls that trigger a kill, in ascending order. The field "calls" is the number of calls since
+	// KillAt.
 	at      []int
 	calls   int
 	serving []*process
 }
 
-// KillAt kills functions at some of their next AWS calls, which are counted from 0 over all functions. The emulator executes such a call,
-// and then all running invocations of the calling function fail with ErrorExit. KillAt replaces the calls that were chosen before.
+// KillAt chooses the upcoming AWS calls at which the calling function is killed. Calls are numbered from 0, across all functions. The
+// emulator executes a chosen call, and then all running invocations of the calling function fail with ErrorExit. KillAt replaces any
+// earlier choice.
 func (b *Bridge) KillAt(calls ...int) {
 	b.kills.mu.Lock()
 	defer b.kills.mu.Unlock()
@@ -23,7 +25,7 @@ func (b *Bridge) KillAt(calls ...int) {
 	b.kills.calls = 0
 }
 
-// serve has a process serve an event, and lets KillAt find the process in the meantime.
+// serve passes an event to a process. While the event is being handled, the process is registered so that KillAt can kill it.
 func (b *Bridge) serve(p *process, e Event) (r Result, delivered bool) {
 	k := &b.kills
 	k.mu.Lock()
@@ -36,7 +38,8 @@ func (b *Bridge) serve(p *process, e Event) (r Result, delivered bool) {
 	return r, delivered
 }
 
-// called counts a call of a function. A kill that finds no running invocation moves to the next call.
+// called counts an AWS call made by a function. If a kill is due but the function has no running invocation, the kill is postponed to the
+// next call.
 func (k *kills) called(function string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

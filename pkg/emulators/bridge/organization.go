@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy/calls"
 )
 
-// lockedDown is the prefix of the IDs of accounts with an organization's guardrails. They apply to every caller, as service control
-// policies do.
+// lockedDown is the account ID prefix that turns on an organization's guardrails for an account. Like service control policies, the
+// guardrails apply to every caller.
 const lockedDown = "7777"
 
 // organization returns the denial of a request that breaks a guardrail, or nil.

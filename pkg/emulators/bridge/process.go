@@ -37,11 +37,11 @@ type process struct {
 	mu       sync.Mutex
 	current  *invocation // the invocation that awaits a response
 	waits    bool        // the process has requested an event
-	initFail []byte      // what it has posted to init/error
-	status   string      // how it ended
+	initFail []byte      // the body that the process posted to init/error
+	status   string      // the exit status of the process
 }
 
-// invocation is an event on its way through a process.
+// invocation is an event that a process is handling or is about to handle.
 type invocation struct {
 	Event
 	outcome chan Result // receives one result
@@ -100,8 +100,8 @@ func (b *Bridge) start(f Function, dir, requestID string) (*process, *Result) {
 	return p, nil
 }
 
-// startRetrying starts a command, and retries on ETXTBSY. A process that was forked while the executable was being written keeps it open
-// until its own exec, and until then the kernel refuses to run the file (golang.org/issue/22315).
+// startRetrying starts a command, and retries on ETXTBSY. A process that was forked while the executable was being written keeps the file
+// open until that process calls exec. Until then, the kernel refuses to run the file (golang.org/issue/22315).
 func startRetrying(cmd *exec.Cmd) error {
 	again := *cmd
 	err := cmd.Start()
@@ -150,7 +150,7 @@ func (b *Bridge) environment(f Function, dir, api string) ([]string, error) {
 	return out, nil
 }
 
-// ready waits until the process requests its first event, and kills it if that takes longer than limit.
+// ready waits until the process requests its first event. It kills the process if the wait exceeds limit.
 func (p *process) ready(ctx context.Context, limit time.Duration, requestID string) *Result {
 	expired, stop := after(ctx, p.clock, limit)
 	defer stop()
@@ -264,7 +264,7 @@ func failed(requestID, kind, message string) Result {
 	return Result{RequestID: requestID, Payload: payload, FunctionError: "Unhandled", ErrorType: kind}
 }
 
-// errorResult is an error that the runtime has posted.
+// errorResult returns the Result for an error that the runtime has posted.
 func errorResult(body []byte) Result {
 	var said struct {
 		ErrorType string `json:"errorType"`

@@ -7,7 +7,7 @@ import (
 	"strconv"
 )
 
-// runtimeAPI is the API of https://docs.aws.amazon.com/lambda/latest/dg/runtimes-api.html.
+// runtimeAPI implements the Lambda Runtime API (https://docs.aws.amazon.com/lambda/latest/dg/runtimes-api.html).
 func (p *process) runtimeAPI() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /2018-06-01/runtime/invocation/next", p.next)

@@ -33,7 +33,7 @@ func (b *Bridge) newTail(name string) (*tail, error) {
 	return &tail{file: f, out: b.opts.Log, lock: &b.logs, name: name}, nil
 }
 
-// take copies the output since its last call to out, and returns the last tailSize bytes of it.
+// take copies the output written since the previous call into t.out. It returns the last tailSize bytes of that output.
 func (t *tail) take() []byte {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -66,7 +66,7 @@ func (t *tail) more() []byte {
 	return written[max(0, len(written)-tailSize):]
 }
 
-// close removes the file. take still returns the remaining output.
+// close removes the file. The take method can still return the remaining output afterwards.
 func (t *tail) close() {
 	t.mu.Lock()
 	defer t.mu.Unlock()

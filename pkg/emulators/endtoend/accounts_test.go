@@ -85,8 +85,8 @@ func (e *estate) write(name, text string) string {
 	return name
 }
 
-// synthesize writes a version of the app for some environments. If e.failing is set, the stack db fails in dev's first region after it
-// has changed a parameter.
+// synthesize writes a version of the app for the given environments. If e.failing is set, the stack "db" in the dev account's first region
+// changes a parameter and then fails.
 func (e *estate) synthesize(version string, environments ...string) {
 	parameter := func(name, value string) string {
 		return `{"Type": "AWS::SSM::Parameter", "Properties": {"Name": "/NAME/` + name + `", "Type": "String", "Value": ` + value + `}}`
@@ -121,7 +121,8 @@ func environmentsOf(accounts ...string) (all []string) {
 	return all
 }
 
-// want checks the version that the three stacks of each environment have in the emulator. "" means that they don't exist.
+// want checks that the given version of all three stacks is deployed in each environment. An empty version means that the stacks must not
+// exist.
 func (e *estate) want(version string, environments ...string) {
 	e.Helper()
 	for _, environment := range environments {

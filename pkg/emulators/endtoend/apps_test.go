@@ -32,13 +32,13 @@ import (
 // appsVariable names the examples/apps directory, in which install.sh must have been run.
 const appsVariable = "SLIPWAY_TEST_APPS"
 
-// example is one of the example apps. It writes the SSM parameter /apps/NAME, whose value is its message followed by text that matches
-// rest.
+// example is one of the example apps. The app writes the SSM parameter /apps/NAME. The parameter's value is the app's message, followed by
+// text that matches the field "rest".
 type example struct {
 	name, rest string
 	// secret is true if the app takes a Password parameter and stores it in /apps/login.
 	secret bool
-	// published checks the assets that the parameter's value names, and deletes them.
+	// published checks and then deletes the assets that are listed in the parameter's value.
 	published func(w *world, words []string)
 }
 
@@ -71,8 +71,8 @@ func TestAppsAreSynthesizedAsByTheCDKAndLiveInEveryMode(t *testing.T) {
 	}
 }
 
-// synthesized returns the assemblies of an app's versions, keyed by message. The third version is broken. The first must equal the CDK
-// CLI's output.
+// synthesized returns the assembly of each version of an app, keyed by the version's message. The third version is broken. The first
+// version's assembly must equal the CDK CLI's output.
 func synthesized(t *testing.T, u user, dir, context string) map[string]string {
 	t.Helper()
 	caches := strings.Fields(string(user{program: "go"}.must(t, "env", "GOCACHE", "GOMODCACHE")))
@@ -103,7 +103,7 @@ func synthesized(t *testing.T, u user, dir, context string) map[string]string {
 	return versions
 }
 
-// kernelFolder matches a directory in the stack traces of Python and Go apps, whose name differs in every run.
+// kernelFolder matches a directory that appears in the stack traces of Python and Go apps. The directory's name differs in every run.
 var kernelFolder = regexp.MustCompile(`jsii-(kernel-|runtime\.)\w+`)
 
 func filesOf(t *testing.T, dir string) map[string]string {
@@ -117,7 +117,7 @@ func filesOf(t *testing.T, dir string) map[string]string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	delete(bodies, "performance-counters.json") // timings for the telemetry of the CDK CLI, where a synthesis was slow
+	delete(bodies, "performance-counters.json") // timings for the CDK CLI's telemetry, written if synthesis was slow
 	return bodies
 }
 
@@ -149,7 +149,7 @@ func (app example) lives(w *world, u user, mode string, versions map[string]stri
 		r := change(want, append([]string{"deploy", "**", "--app", versions[version]}, more...)...)
 		if slices.Contains(more, "--no-rollback") {
 			args := []string{"rollback"}
-			if mode == "plane" { // its callers can't look up the stack
+			if mode == "plane" { // a control plane's callers can't look up which stack failed
 				args = append(args, r.failed())
 			}
 			change(runlog.ResultSucceeded, args...)
@@ -179,7 +179,7 @@ func (app example) lives(w *world, u user, mode string, versions map[string]stri
 	}
 }
 
-// failed is the outermost stack whose run has failed.
+// failed returns the outermost stack whose run has failed.
 func (r result) failed() string {
 	for _, one := range r.Runs {
 		if one.Result == runlog.ResultFailed {
@@ -207,7 +207,7 @@ func (w *world) parameter(name string) string {
 	return *out.Parameter.Value
 }
 
-// repository is the one that bootstrap creates for a new control plane.
+// repository is the ECR repository that bootstrap creates for a new control plane.
 const repository = "cdkd-container-assets-" + account + "-" + region
 
 // furnish creates the resources that the apps expect to find in their account.

@@ -102,10 +102,10 @@ func TestAControlPlaneIsInstalledLookedAtAndRemoved(t *testing.T) {
 	}
 }
 
-// check is one check of doctor.
+// check is the result of one check by `slipway doctor`.
 type check struct{ Name, Verdict, Detail string }
 
-// resourceChecks is the name of doctor's checks of the control plane's resources.
+// resourceChecks is the name under which `slipway doctor` reports on the control plane's resources.
 const resourceChecks = "control plane: resources"
 
 // doctor runs `slipway doctor`, which must succeed.

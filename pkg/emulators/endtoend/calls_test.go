@@ -22,8 +22,8 @@ import (
 // callsVariable names the output directory for the functions' calls (calls.jsonl) and their unused permissions (unused).
 const callsVariable = "SLIPWAY_TEST_CALLS"
 
-// made collects the calls of the installed functions, keyed by their JSON, and the policies of their roles, keyed by the function's short
-// name.
+// made collects the AWS calls of the installed functions and the policies of the functions' roles. Calls are keyed by their JSON encoding,
+// and policies by the function's short name.
 var made struct {
 	mu       sync.Mutex
 	calls    map[string]calls.Recorded
@@ -80,7 +80,7 @@ func (w *world) policies() map[string][]iampolicy.Document {
 	return out
 }
 
-// requested adds the condition keys that every request has to a call.
+// requested returns c extended with the condition keys that every request has.
 func requested(c iampolicy.Call) iampolicy.Call {
 	out := iampolicy.Call{Action: c.Action, Resource: c.Resource, Context: map[string][]string{"aws:SecureTransport": {"true"}}}
 	maps.Copy(out.Context, c.Context)
@@ -111,8 +111,8 @@ func (w *world) heldAgainstPolicies() {
 			if err != nil {
 				w.Fatal(err)
 			}
-			// A principal that a trust policy names needs no permission of its own to assume the role. The bridge has checked the trust
-			// policy.
+			// A principal that is listed in a role's trust policy needs no permission of its own to assume the role. The bridge has already checked
+			// the trust policy.
 			trusted := strings.HasPrefix(need.Action, "sts:") && c.Status == http.StatusOK
 			if !d.Allowed && !trusted {
 				refused[fmt.Sprintf("%s may not %s on %s %v, and does", part, need.Action, need.Resource, need.Context)] = true

@@ -20,7 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// startConsole starts the user's console, and returns the link to it.
+// startConsole starts the web console as this user, and returns its URL.
 func (u user) startConsole(t *testing.T, flags ...string) string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), u.program, append([]string{"console", "--json"}, flags...)...)
@@ -32,7 +32,7 @@ func (u user) startConsole(t *testing.T, flags ...string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = cmd.Wait() }) // it is killed
+	t.Cleanup(func() { _ = cmd.Wait() }) // the process is killed, so an error is expected
 	var decoded struct{ URL string }
 	if err := json.NewDecoder(out).Decode(&decoded); err != nil {
 		t.Fatal(err)
@@ -40,7 +40,7 @@ func (u user) startConsole(t *testing.T, flags ...string) string {
 	return decoded.URL
 }
 
-// console starts the user's console, and returns a function that queries it as its web page does.
+// console starts the web console as this user. The returned function sends requests to the console's server, as the web page would.
 func (u user) console(t *testing.T) (get func(path string) string) {
 	check := func(err error) {
 		t.Helper()
@@ -103,8 +103,8 @@ func TestAFailureIsDiagnosedAndShownInBothPlanesOfAnAccount(t *testing.T) {
 	}
 }
 
-// The page is driven by internal/feature/console/web/test/plane.js. The caller may read the values of one stack and the names of another.
-// It may not see the third, and it approves a run of somebody else and a rollout.
+// The web page is driven by internal/feature/console/web/test/plane.js. There are three stacks. The caller may see values in the first
+// stack, only names in the second, and nothing of the third. The caller also approves another user's run and a rollout.
 func TestTheConsoleOfACaller(t *testing.T) {
 	w, suffix := newWorld(t), randomHex(3)
 	defer w.admit()

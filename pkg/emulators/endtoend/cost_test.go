@@ -26,13 +26,14 @@ const costsVariable = "SLIPWAY_TEST_COSTS"
 type cost struct {
 	Resources  int `json:"resources"`
 	Executions int `json:"executions"`
-	// Transitions are state transitions, those within waves included.
+	// Transitions is the number of state transitions, including those within waves.
 	Transitions int `json:"stateTransitions"`
-	// Waits counts how often an execution waited for running operations. Each wait takes three transitions (Wait, Plan next wave, What
-	// next) and one planner invocation. The emulator shortens waits to a tenth, so AWS has fewer of them.
+	// Waits is the number of times that an execution waited for running operations. Each wait takes three transitions ("Wait", "Plan next
+	// wave", "What next") and one planner invocation. The emulator shortens each wait to a tenth of its duration, so there are fewer waits on
+	// AWS.
 	Waits     int              `json:"waits"`
 	Functions map[string]*used `json:"functions"`
-	// Calls are those of the functions, by service and operation.
+	// Calls counts the functions' AWS calls, by service and operation.
 	Calls map[string]map[string]int `json:"calls"`
 	// BytesRead is the size of the responses to those calls, by service.
 	BytesRead map[string]int `json:"bytesRead"`
@@ -75,20 +76,21 @@ func TestWhatADeployUses(t *testing.T) {
 		}
 	}
 	for name, c := range counted {
-		// A deploy has its own planner calls and at least one transition for each resource, and records each of them.
+		// Check that the counts are plausible. Besides its planner calls, a deploy takes at least one transition and one DynamoDB transaction per
+		// resource.
 		if c.Transitions < c.Resources || c.Functions["provisioner"] == nil || c.Calls["dynamodb"]["TransactWriteItems"] < c.Resources {
 			t.Errorf("%s: these are no counts of a deploy: %+v", name, c)
 		}
 	}
 }
 
-// count reads the bridge's book and the histories of a deployment's executions.
+// count computes a deployment's usage from the bridge's Book and the execution histories.
 func (w *world) count(root runlog.Header) cost {
 	w.Helper()
 	c := cost{Resources: root.Counts.Created, Functions: map[string]*used{}, Calls: map[string]map[string]int{}, BytesRead: map[string]int{}}
 	for _, h := range w.runs(root.RunID) {
 		if h.Inline {
-			continue // it is counted with its deployment
+			continue // an inline run is counted as part of its deployment
 		}
 		c.Executions++
 		transitions, waits := w.transitions(w.descriptor.Execution(h.Execution))
@@ -99,7 +101,7 @@ func (w *world) count(root runlog.Header) cost {
 	for _, i := range book.Invocations {
 		name := strings.TrimPrefix(i.Function, w.prefix+"-")
 		if name == i.Function || name == "janitor" {
-			continue // it sweeps every five minutes, whether something is deployed or not
+			continue // the janitor sweeps every five minutes, even if nothing is deployed
 		}
 		u := c.Functions[name]
 		if u == nil {

@@ -27,7 +27,7 @@ import (
 type issuer struct {
 	account string
 	next    http.Handler
-	// process is the file that credential_process prints.
+	// process is the file whose content the credential_process command prints.
 	process string
 
 	mu      sync.Mutex
@@ -59,14 +59,14 @@ func (i *issuer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// respond returns false for a request that the emulator should get.
+// respond handles a request, or returns false if the request should be forwarded to the emulator.
 func (i *issuer) respond(w http.ResponseWriter, r *http.Request, body []byte, signer string) bool {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	if strings.HasSuffix(r.Header.Get("X-Amz-Target"), ".CreateQueue") {
 		i.queues++
 		i.expired = i.queues >= 2
-		_ = i.writeProcess() // The deploy fails without it.
+		_ = i.writeProcess() // If this write fails, the deploy fails too.
 	}
 	form, _ := url.ParseQuery(string(body))
 	action := form.Get("Action")

@@ -18,7 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// customsVariable names the built app of package customs.
+// customsVariable is the environment variable with the path of the app built from package customs.
 const customsVariable = "SLIPWAY_TEST_CUSTOMS"
 
 // TestCustomResourcesLiveOnTheControlPlane deploys, changes and destroys CDK's own custom resources. Their handlers run in the emulator's

@@ -25,7 +25,7 @@ const (
 	webStack  = "GuestbookWeb"
 )
 
-// guestbook synthesizes the example with a context.
+// guestbook synthesizes the guestbook example with the given CDK context values.
 func guestbook(t *testing.T, context ...string) *assembly.Assembly {
 	t.Helper()
 	values, err := synth.ParseContext(context)
@@ -42,7 +42,7 @@ func guestbook(t *testing.T, context ...string) *assembly.Assembly {
 	return asm
 }
 
-// exceptUsedNames ignores the retired name generations when comparing states, because a rollback does not restore them.
+// exceptUsedNames ignores the RetiredNameGenerations field when comparing states, because a rollback does not restore that field.
 var exceptUsedNames = cmpopts.IgnoreFields(state.Record{}, "RetiredNameGenerations")
 
 // failing returns the arguments of a deploy that updates, replaces and creates resources, and then fails at a queue whose name is taken.
@@ -53,7 +53,7 @@ func failing(taken string) []string {
 	}
 }
 
-// somebodysQueue creates a queue that no deploy may touch, and returns its name. At the end of the test it must still be there.
+// somebodysQueue creates a queue that no deploy may touch, and returns its name. The queue must still exist at the end of the test.
 func (w *world) somebodysQueue() (name string) {
 	w.Helper()
 	name = "inbox-" + randomHex(4)

@@ -26,21 +26,21 @@ import (
 
 const (
 	guideRegion = "eu-west-1"
-	// installGuide installs a control plane, and removes it in its last steps.
+	// installGuide is the guide that installs a control plane. The guide's last steps remove the control plane again.
 	installGuide  = "docs/self-hosting.md"
 	pipelineGuide = "docs/pipelines.md"
 )
 
 var externalID = regexp.MustCompile(`"[A-Z2-7]{26}"`)
 
-// Package guidetest describes how a page is followed.
+// See package guidetest for how the commands of a guide are run and checked.
 func TestTheGuidesShowWhatTheirCommandsPrint(t *testing.T) {
 	if name := os.Getenv(emulatorVariable); name != "ministack" {
 		t.Skipf("the emulator cannot do this: %s has no accounts by access key", name)
 	}
 	for _, page := range guidetest.AWSPages {
 		if page == pipelineGuide {
-			continue // it is followed while the control plane of installGuide exists
+			continue // this guide is run while the control plane from installGuide exists
 		}
 		t.Run(filepath.Base(page), func(t *testing.T) {
 			t.Parallel()
@@ -57,7 +57,8 @@ func TestTheGuidesShowWhatTheirCommandsPrint(t *testing.T) {
 	}
 }
 
-// reader is an administrator of two new accounts. The default profile has the first, and the profile prod has the second.
+// reader simulates a user who follows the guides as the administrator of two new accounts. The default profile uses the first account, and
+// the profile "prod" uses the second.
 type reader struct {
 	*guidetest.Reader
 	t         *testing.T
@@ -69,7 +70,7 @@ func newReader(t *testing.T) *reader {
 	r := &reader{Reader: guidetest.NewReader(t, guidetest.AWS, need(t, programVariable)), t: t, own: newAccount(), prod: newAccount()}
 	r.Env = []string{"AWS_ENDPOINT_URL=" + need(t, bridgeVariable), "AWS_REGION=" + guideRegion, "AWS_DEFAULT_REGION=" + guideRegion, "USER=me"}
 	r.Directives = map[string]func(string){"rule": r.addRule, "until": r.until}
-	// MiniStack takes an access key of 12 digits for the account.
+	// MiniStack treats a 12-digit access key as the account ID.
 	const profile = "[%s]\naws_access_key_id = %s\naws_secret_access_key = testing\n"
 	r.Save(".aws/credentials", fmt.Sprintf(profile+profile, "default", r.own, "prod", r.prod))
 
@@ -87,7 +88,7 @@ func newReader(t *testing.T) *reader {
 	return r
 }
 
-// page returns a page's text with the reader's accounts in place of those of the manual.
+// page returns a page's text, with the manual's example account IDs replaced by the reader's account IDs.
 func (r *reader) page(path string) string {
 	return strings.NewReplacer("111122223333", r.own, "444455556666", r.prod).Replace(guidetest.Page(r.t, path))
 }
@@ -101,8 +102,8 @@ func (r *reader) until(command string) {
 	}
 }
 
-// addRule adds a rule to the admission policy. With "shown", it is the block before the directive. With "printed", it is the rule
-// that the latest command has printed, which must match that block.
+// addRule adds a rule to the admission policy. If the argument is "shown", the rule comes from the guide's preceding code block. If the
+// argument is "printed", the rule comes from the latest command's output, and must match that code block.
 func (r *reader) addRule(which string) {
 	text := r.Block
 	if which == "printed" {

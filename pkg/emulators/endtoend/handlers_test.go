@@ -32,7 +32,8 @@ const (
 	handlersBucket = "state-of-handlers"
 )
 
-// TestTheHandlersOfTheCDK takes examples/handlers through its life with --direct. The handlers are those of the installed aws-cdk-lib.
+// TestTheHandlersOfTheCDK tests the whole lifecycle of examples/handlers with --direct. The custom resource handlers come from the
+// installed aws-cdk-lib.
 func TestTheHandlersOfTheCDK(t *testing.T) {
 	a := newHandlersApp(t)
 	a.change(runlog.ResultSucceeded, "first", "deploy", "--all")
@@ -67,7 +68,7 @@ func TestTheHandlersOfTheCDK(t *testing.T) {
 	a.expectNoSecretVersions("the destroy")
 }
 
-// handlersWork returns what the handlers must have done for a version of the app.
+// handlersWork returns the expected effects of the custom resource handlers for a version of the app.
 func handlersWork(version, retention string, references ...string) map[string]string {
 	work := map[string]string{
 		"bucket handlers-shared":          "",
@@ -116,7 +117,8 @@ func newHandlersApp(t *testing.T) *handlersApp {
 	return a
 }
 
-// assume returns a user with the session of a new role. The bridge enforces the role's policy, and accepts the URLs that it signs.
+// assume returns a user who has assumed a new role. The bridge enforces the role's policy, and accepts URLs presigned with the role's
+// credentials.
 func (a *handlersApp) assume(name, actions string) user {
 	t := a.t
 	t.Helper()
@@ -167,7 +169,8 @@ func (a *handlersApp) fail(stack string) {
 	}
 }
 
-// updateUnderAnOlderRole updates the first stack without the permission to delete versions, and then scrubs with it.
+// updateUnderAnOlderRole updates the first stack under a role that lacks s3:DeleteObjectVersion. It then runs `slipway scrub`, first
+// without that permission and then with it.
 func (a *handlersApp) updateUnderAnOlderRole() {
 	t := a.t
 	t.Helper()
@@ -189,7 +192,7 @@ func (a *handlersApp) updateUnderAnOlderRole() {
 	a.expectNoSecretVersions("the scrub")
 }
 
-// secretVersions returns the keys of the state bucket's versions that are responses or vault entries.
+// secretVersions returns the keys of the object versions in the state bucket that contain custom resource responses or vault entries.
 func (a *handlersApp) secretVersions() (keys []string) {
 	pages := sdk.NewListObjectVersionsPaginator(a.s3, &sdk.ListObjectVersionsInput{Bucket: new(handlersBucket)})
 	for pages.HasMorePages() {
@@ -216,7 +219,7 @@ func (a *handlersApp) expect(after string, want map[string]string) {
 	}
 }
 
-// work reads what the handlers have done from the services.
+// work queries the AWS services for the actual effects of the handlers.
 func (a *handlersApp) work() map[string]string {
 	t := a.t
 	work := a.buckets()

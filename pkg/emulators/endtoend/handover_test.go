@@ -37,7 +37,7 @@ func TestAStackComesFromCloudFormationAndGoesBackThroughThePlane(t *testing.T) {
 		"Kid":{"Type":"AWS::CloudFormation::Stack","Metadata":{"aws:asset:path":"kid.json"},
 			"Properties":{"TemplateURL":"https://s3.us-east-1.amazonaws.com/` + assets + `/kid.json","Parameters":{"Word":{"Ref":"Word"}}}}},
 		"Outputs":{"Jobs":{"Value":{"Ref":"Jobs"},"Export":{"Name":"` + stack + `"}}}}`
-	asm := written(t, stack, kid) // this reads the assembly, so the real template is added later, with the nested one
+	asm := written(t, stack, kid) // this call loads the assembly, so the real template and the nested template are added afterwards
 	cfn := client.Client{API: cloudformation.NewFromConfig(w.cfg), S3: s3.NewClient(w.cfg, region), Account: account}
 	err := errors.Join(
 		os.WriteFile(filepath.Join(asm.Dir, "template.json"), []byte(source), 0o600),
@@ -103,7 +103,7 @@ func TestAStackComesFromCloudFormationAndGoesBackThroughThePlane(t *testing.T) {
 	does("deploy APP --yes", 0, "no changes")
 }
 
-// firstPolicy restores the admission policy that bootstrap writes, until the next test replaces it.
+// firstPolicy restores the admission policy that bootstrap writes. The policy stays in effect until the next test replaces it.
 func (w *world) firstPolicy() {
 	objects := w.plane.Engine.Objects
 	err := objects.Delete(w.Context(), admission.PolicyKey, objectstore.Condition{})

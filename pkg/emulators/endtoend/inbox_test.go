@@ -39,7 +39,7 @@ func zipped(t *testing.T, asm *assembly.Assembly) []byte {
 	return b.Bytes()
 }
 
-// notices sends the events that match a pattern to a new queue, and returns a function that receives one.
+// notices routes the events that match a pattern to a new queue. The returned function receives one event from the queue.
 func (w *world) notices(pattern string) (take func() []byte) {
 	w.Helper()
 	ctx := w.Context()

@@ -97,7 +97,7 @@ func (w *world) inventory() map[string]bool {
 	return found
 }
 
-// difference is what one inventory has and the other has not.
+// difference returns the resources that are in one inventory but not in the other.
 func difference(before, after map[string]bool) []string {
 	var out []string
 	for name := range before {

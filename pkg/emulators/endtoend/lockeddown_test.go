@@ -25,7 +25,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// company is a new account with the guardrails of bridge/organization.go. cfg reaches it without them.
+// company is a new account with the guardrails of bridge/organization.go. Clients that use cfg are not subject to the guardrails.
 type company struct {
 	*testing.T
 	id    string
@@ -43,7 +43,7 @@ func newCompany(t *testing.T, plane string) company {
 	return c
 }
 
-// ok takes the results of a call that must succeed.
+// ok fails the test if a call returned an error.
 func (c company) ok(_ any, err error) {
 	c.Helper()
 	if err != nil {
@@ -51,7 +51,8 @@ func (c company) ok(_ any, err error) {
 	}
 }
 
-// prints runs a command that must end with a code and print some texts, however they are wrapped. It returns the standard output.
+// prints runs a command and returns its standard output. It checks the exit code, and that the command printed each of the texts, ignoring
+// line wrapping.
 func (u user) prints(t *testing.T, args []string, code int, texts ...string) []byte {
 	t.Helper()
 	out, told, got := u.run(t, args...)
@@ -62,7 +63,7 @@ func (u user) prints(t *testing.T, args []string, code int, texts ...string) []b
 	return out
 }
 
-// putRules replaces the admission policy with the command line.
+// putRules uses the CLI to replace the admission policy.
 func (u user) putRules(t *testing.T, rules ...string) {
 	t.Helper()
 	dir := folderWith(t, map[string]string{"policy.json": `{"version": 1, "rules": [` + strings.Join(rules, ",") + `]}`})
@@ -80,7 +81,7 @@ func folderWith(t *testing.T, files map[string]string) string {
 	return dir
 }
 
-// app returns the flag for an app with a file and two queues, one after the other.
+// app returns the --app flag for an app with a file asset and two queues. The second queue depends on the first.
 func (c company) app(stack string) string {
 	return "--app=" + folderWith(c.T, map[string]string{
 		"code.txt": stack,
@@ -100,7 +101,8 @@ func (c company) hasQueues(prefix string, want int) {
 	}
 }
 
-// shareStateBucket creates the state bucket with two versions of another tool's object. check fails if something now affects them.
+// shareStateBucket creates the state bucket with two versions of another tool's object. The returned function fails the test if a version
+// is missing, or if a lifecycle rule or the bucket policy affects the object.
 func (c company) shareStateBucket() (check func()) {
 	const key = "terraform/prod.tfstate"
 	client := s3.NewClient(c.cfg, "")

@@ -50,7 +50,7 @@ type parts struct {
 	}
 }
 
-// newMotoWorld is the control plane's state machines on moto, with its functions behind them.
+// newMotoWorld sets up the control plane's state machines on moto, together with the functions that they invoke.
 func newMotoWorld(t *testing.T) *world {
 	if name := os.Getenv(emulatorVariable); name != "moto" {
 		t.Skipf("this is about moto, not %s", name)
@@ -89,8 +89,8 @@ func newMotoWorld(t *testing.T) *world {
 	}
 }
 
-// TestMotoAcceptsTheDefinitionsAndRunsThemToTheSameEnd runs a stack's lifecycle on moto's Step Functions, which execute definitions with a
-// parser of their own. Its functions are the control plane's binaries.
+// TestMotoAcceptsTheDefinitionsAndRunsThemToTheSameEnd runs a stack's lifecycle on moto's Step Functions, which has its own parser for
+// state machine definitions. The state machines invoke the control plane's real binaries.
 func TestMotoAcceptsTheDefinitionsAndRunsThemToTheSameEnd(t *testing.T) {
 	w := newMotoWorld(t)
 	machines := w.machines
@@ -156,7 +156,7 @@ func setUp(t *testing.T, machines *sfn.Client, prefix string, values map[string]
 		case "AWS::Lambda::Function":
 			arns[id] = "arn:aws:lambda:" + region + ":" + motoAccount + ":function:" + prefix + "-" + id
 		case "AWS::StepFunctions::StateMachine":
-			// The functions find the run state machine by its name.
+			// The functions look up the "run" state machine by name.
 			arns[id] = machineARN(prefix + "-" + strings.ToLower(strings.TrimSuffix(id, "Machine")))
 		}
 	}
@@ -210,7 +210,7 @@ func setUp(t *testing.T, machines *sfn.Client, prefix string, values map[string]
 	}
 }
 
-// lastState is the state that an execution was in last.
+// lastState returns the last state that an execution entered.
 func lastState(t *testing.T, machines *sfn.Client, arn string) string {
 	t.Helper()
 	last := ""

@@ -23,7 +23,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// onboarded is the account that the test onboards. MiniStack takes an access key of 12 digits for the account.
+// onboarded is the account that the test onboards. MiniStack treats a 12-digit access key as the account ID.
 const onboarded = "444455556666"
 
 // appWithAssets writes an assembly of one stack in the onboarded account, with a file and an image that are named after the stack.

@@ -85,8 +85,8 @@ func TestAProgramFromGoInstallBuildsItsControlPlane(t *testing.T) {
 	}
 }
 
-// deploysAndBootstraps checks an installed program outside the checkout: it deploys with --local, and it installs a control
-// plane of its own version.
+// deploysAndBootstraps checks that an installed CLI works outside the checkout. The CLI must deploy with --local, and install a control
+// plane of the same version as itself.
 func (u user) deploysAndBootstraps(t *testing.T, plane string) {
 	t.Helper()
 	for _, args := range [][]string{

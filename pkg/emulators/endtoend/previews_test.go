@@ -30,7 +30,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// previewApp has resources that an ordinary destroy leaves behind or fails on. They take several waves, so that a deploy can be killed.
+// previewApp has resources that an ordinary destroy retains or fails to delete. Creating them takes several waves, so the test can kill a
+// deploy partway through.
 const previewApp = `{"Resources": {
 	"Bucket": {"Type": "AWS::S3::Bucket", "DeletionPolicy": "Retain", "Properties": {"VersioningConfiguration": {"Status": "Enabled"}}},
 	"Table": {"Type": "AWS::DynamoDB::Table", "DeletionPolicy": "Retain", "Properties": {"DeletionProtectionEnabled": true, "BillingMode": "PAY_PER_REQUEST",
@@ -101,7 +102,7 @@ func (p previewUser) allowPreviews() {
 	p.setPolicy(string(body))
 }
 
-// use fills the bucket of a stack and invokes its function. The sandbox has no objects and runs no code.
+// use fills a stack's bucket and invokes the stack's function. The sandbox supports neither S3 objects nor running code.
 func (p previewUser) use(stack string) {
 	if p.mode == "local" {
 		return
@@ -130,7 +131,7 @@ func (p previewUser) logGroups(function string) (names []string) {
 	return names
 }
 
-// everything lists the resources of the account, and the stacks' files apart from their history.
+// everything lists the account's resources and the stacks' files, except for the history files.
 func (p previewUser) everything() map[string]bool {
 	found := map[string]bool{}
 	if p.mode == "local" {
@@ -153,7 +154,7 @@ func (p previewUser) everything() map[string]bool {
 	return collections.Merge(found, p.inventory(), collections.Set(p.logGroups(p.app)))
 }
 
-// kill starts a first deploy, and kills its process or its execution when it has created a resource.
+// kill starts a stack's first deploy. Once a resource has been created, it kills the deploy's process or execution.
 func (p previewUser) kill(stack string, deploy []string) {
 	events := filepath.Join(p.TempDir(), "events")
 	cmd := exec.CommandContext(p.Context(), p.user.program, append(deploy, "--json-into", events)...)
@@ -164,7 +165,7 @@ func (p previewUser) kill(stack string, deploy []string) {
 	}
 	p.check(cmd.Start())
 	p.until(stack+" has a resource", func(context.Context) (bool, error) {
-		body, _ := os.ReadFile(events) // It does not exist at first.
+		body, _ := os.ReadFile(events) // The file does not exist at first.
 		return bytes.Contains(body, []byte(runlog.OpDone)), nil
 	})
 	p.check(cmd.Process.Kill())
@@ -179,7 +180,8 @@ func (p previewUser) kill(stack string, deploy []string) {
 	}
 }
 
-// expire moves the expiry of every preview into the past, and lets the mode destroy them.
+// expire moves the expiry of every preview into the past. It then destroys the previews, through the janitor on a control plane and with
+// `slipway gc` in the other modes.
 func (p previewUser) expire() {
 	states := p.plane.Engine.States
 	if p.mode == "local" {

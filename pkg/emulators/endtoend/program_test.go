@@ -18,8 +18,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// slipway runs the command line against a control plane, with its AWS settings in the environment. Its requests go through the bridge, so
-// it sees the same eventual consistency as the functions. It returns stdout, stderr and the exit code.
+// slipway runs the CLI against a control plane, and returns stdout, stderr and the exit code. The AWS settings are passed in the
+// environment. The CLI's requests go through the bridge, so the CLI sees the same eventual consistency as the functions.
 func slipway(t *testing.T, plane string, args ...string) (out, errOut []byte, code int) {
 	t.Helper()
 	return slipwayIn(t, t.TempDir(), plane, args...)
@@ -37,7 +37,7 @@ func slipwayIn(t *testing.T, home, plane string, args ...string) (out, errOut []
 type user struct {
 	program, dir string
 	env          []string
-	// patience replaces the usual time limit of a command.
+	// patience overrides the default timeout of a command.
 	patience time.Duration
 }
 

@@ -68,7 +68,7 @@ func TestDriftAndStateCommandsWorkOnTheControlPlaneAndDirectly(t *testing.T) {
 	}
 }
 
-// says runs a command, and checks its exit code and that its output contains text but not secret.
+// says runs a command and checks its exit code. The output must contain the given text, and must not contain the given secret.
 func (u user) says(t *testing.T, args []string, want int, text, secret string) []byte {
 	t.Helper()
 	out, stderr, code := u.run(t, args...)
@@ -78,7 +78,7 @@ func (u user) says(t *testing.T, args []string, want int, text, secret string) [
 	return out
 }
 
-// allowTasks allows callers all commands that work on state, until the next test replaces the policy.
+// allowTasks lets callers run all commands that operate on state, until the next test replaces the admission policy.
 func (w *world) allowTasks() {
 	commands, _ := json.Marshal(run.TaskCommands())
 	body := bytes.Replace(policy(w.descriptor, w.prefix), []byte(`"drift"`), bytes.Trim(commands, "[]"), 1)

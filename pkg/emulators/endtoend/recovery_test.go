@@ -84,7 +84,7 @@ var goneResource = regexp.MustCompile(`"(\w+) \(AWS::[\w:]+\) is gone"`)
 
 func (r *recovery) loseTableAndFunctions() {
 	ctx, bucket := r.Context(), []string{"--state-bucket", r.descriptor.StateBucket}
-	// A run was open, and its header is lost with the table.
+	// Simulate an open run whose header is lost together with the table.
 	if _, err := r.plane.Engine.States.Acquire(ctx, r.stack, region, state.Owner("me@host", "20260101T000000000Z-0123abcd"), "deploy"); err != nil {
 		r.Fatal(err)
 	}
@@ -203,7 +203,7 @@ func (r *recovery) loseRegion() {
 	r.change(r.admin, "bootstrap", "--assembly", need(r.T, planeVariable), "--state-bucket", r.descriptor.StateBucket, "--destroy", "--no-execution-role")
 	before := r.iamOf(account, prodID)
 	admin.must(r.T, "policy", "put", filepath.Join(saved, "policy.json"), "--yes")
-	// The secret counts as changed once, because the standby has another key.
+	// The standby control plane has a different key, so its first deploy sees the secret as changed.
 	if c := r.deploy(admin, "60"); c.Updated != 1 || c.Unchanged != 1 {
 		r.Errorf("the first deploy from the other region: %+v", c)
 	}

@@ -48,7 +48,7 @@ const (
 		{type: com.gitlab.cd.steps.stage, name: production, on_failure: revert, steps: [
 			{type: com.slipway.steps.deploy, environments: [us, eu]},
 			{type: com.slipway.steps.bake, environments: [us, eu], seconds: 3600, interval: 2}]}`
-	// This flow fails before it has published anything, if the alarm is firing.
+	// If the alarm is firing, this flow fails before it publishes anything.
 	guardedFlow = `{type: com.gitlab.cd.steps.stage, name: eu, steps: [
 		{type: com.slipway.steps.bake, environment: eu, seconds: 1}, {type: com.slipway.steps.deploy, environment: eu}]}`
 
@@ -89,7 +89,7 @@ func TestAnAlarmReturnsProductionToItsPreviousVersion(t *testing.T) {
 		failed := r.start("v4", guardedFlow, "FAILED")
 		r.setAlarm("eu", alarmtypes.StateValueOk)
 		retried := r.rollout(r.colleague(), "SUCCEEDED", "retry", failed.ID)
-		// Only a control plane knows its callers by their credentials.
+		// Only a control plane identifies callers by their credentials.
 		if retried.Version != failed.ID || mode == nil && retried.Caller == failed.Caller {
 			r.Errorf("%s has deployed version %s, want another caller than %s and version %s", retried.Caller, retried.Version, failed.Caller, failed.ID)
 		}
@@ -142,7 +142,7 @@ func (r release) failInProduction(version, previous string) (events []string) {
 	r.wantDeployed("v1", "us", "eu")
 	r.wantListed("eu "+previous+" DEPLOYED", "staging "+id+" DEPLOYED", "us "+previous+" DEPLOYED")
 	for _, e := range ended.Events {
-		if e.Type != eventlog.RunStarted && e.Type != eventlog.Warned { // A kill can add these.
+		if e.Type != eventlog.RunStarted && e.Type != eventlog.Warned { // Killing an invocation can add events of these two types.
 			events = append(events, e.Type+":"+e.Data.Environment)
 		}
 	}
@@ -171,7 +171,7 @@ func (r release) start(version, steps, status string) rolloutOutput {
 	return r.rollout(r.user, status, "run", flow, "--environments", r.write("places.yaml", r.text(places)), "--app", ".", "--until-approval")
 }
 
-// rollout runs a command, after which the rollout must have a status; "" is any.
+// rollout runs a command and then checks the rollout's status. An empty status matches any status.
 func (r release) rollout(u user, status string, args ...string) (s rolloutOutput) {
 	r.Helper()
 	out, stderr, _ := u.run(r.T, slices.Concat([]string{"rollout"}, args, r.mode, []string{"--json"})...)
@@ -232,7 +232,7 @@ func (r release) expireUploads() {
 	}
 }
 
-// wantDeployed checks that environments serve the asset of a version, and have its secret.
+// wantDeployed checks that each environment has the asset and the secret of the given version.
 func (r release) wantDeployed(version string, environments ...string) {
 	r.Helper()
 	for _, environment := range environments {
@@ -252,7 +252,7 @@ func (r release) wantDeployed(version string, environments ...string) {
 	}
 }
 
-// wantListed checks what `rollout list` says of this app's environments.
+// wantListed checks the output of `rollout list` for this app's environments.
 func (r release) wantListed(want ...string) {
 	r.Helper()
 	var list []versions.Deployed
@@ -268,7 +268,7 @@ func (r release) wantListed(want ...string) {
 	}
 }
 
-// wantNoSecrets checks that nothing which rollouts have stored has a parameter in plain text.
+// wantNoSecrets checks that the data stored by rollouts contains no parameter value in plain text.
 func (r release) wantNoSecrets() {
 	infos, err := r.plane.Engine.Objects.List(r.Context(), "slipway/rollouts/")
 	r.check(err)
@@ -281,8 +281,9 @@ func (r release) wantNoSecrets() {
 	}
 }
 
-// repeatWithKills repeats the release until enough invocations have been killed at random AWS calls. calls is how many calls the release
-// makes without kills. The work that a kill repeats adds more, so the points are spread over twice as many, and not all of them are reached.
+// repeatWithKills repeats the release until enough invocations have been killed at random AWS calls. The "calls" argument is the number of
+// AWS calls in a release without kills. Each kill causes retries, which add calls. The kill points are therefore spread over twice that
+// number, and some are never reached.
 func (r release) repeatWithKills(calls int, previous string, want []string) {
 	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("SLIPWAY_KILL_SEED"), "0"), 10, 64)
 	r.check(err)

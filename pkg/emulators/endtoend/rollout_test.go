@@ -55,7 +55,7 @@ func (r *rolling) file(name, text string) string {
 	return name
 }
 
-// rollout runs a command, after which the rollout must have a status; "" is any.
+// rollout runs a command and then checks the rollout's status. An empty status matches any status.
 func (r *rolling) rollout(status string, args ...string) (s eventlog.Summary) {
 	r.Helper()
 	out, stderr, _ := slipwayIn(r.T, r.home, r.prefix, slices.Concat([]string{"rollout"}, args, r.where, []string{"--json"})...)

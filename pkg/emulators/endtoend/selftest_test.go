@@ -25,7 +25,7 @@ func (c company) rule(plane, logicalID string) *string {
 	return out.Rules[0].Name
 }
 
-// hurrySweep gives the sweep the shortest schedule.
+// hurrySweep schedules the janitor's sweep at the shortest possible interval.
 func (c company) hurrySweep(plane string) {
 	c.ok(eventbridge.NewFromConfig(c.cfg).PutRule(c.Context(), &eventbridge.PutRuleInput{Name: c.rule(plane, "Sweep"), ScheduleExpression: new("rate(1 minute)")}))
 }
@@ -59,7 +59,7 @@ func (c company) selfTest(plane string) {
 	}
 }
 
-// retryUndelivered fills the dead-letter queue as Lambda and EventBridge would.
+// retryUndelivered fills the dead-letter queue as Lambda and EventBridge would, and then tests `doctor --retry-undelivered`.
 func (c company) retryUndelivered(plane string) {
 	queues := sqs.NewFromConfig(c.cfg)
 	found, err := queues.ListQueues(c.Context(), &sqs.ListQueuesInput{QueueNamePrefix: new(install.StackName(plane))})

@@ -75,7 +75,7 @@ func TestAnAppWithThreeStagesIsRevertedToItsResources(t *testing.T) {
 	})
 }
 
-// rollStages writes a version of the app, in which a parameter has a logical ID, and rolls it out.
+// rollStages writes a version of the app and rolls it out. logicalID is the logical ID of an SSM parameter in that version.
 func (r release) rollStages(status, logicalID string, hasTable bool, options, bake string) rolloutOutput {
 	r.Helper()
 	table, tableName := "", "none"

@@ -88,7 +88,7 @@ func TestAnExecutionThatIsStoppedInAWaveIsRecoveredAndNothingIsLost(t *testing.T
 		t.Fatalf("the execution is %s, %v", x.Status, err)
 	}
 
-	// The test does not invoke the janitor. EventBridge starts the state machine that does.
+	// The test does not invoke the janitor itself. EventBridge starts a state machine, which invokes the janitor.
 	child = w.wait(child.RunID)
 	if child.Result != runlog.ResultFailed {
 		t.Errorf("the stopped run ended as %s", child.Result)

@@ -19,8 +19,8 @@ import (
 // releaseVariable names the directory in which release.sh has built a release.
 const releaseVariable = "SLIPWAY_TEST_RELEASE"
 
-// One run has a long chain of waves when the upgrade begins. The other waits for a lock until the upgrade is over, so that all of its waves
-// have the release's state machine and today's functions.
+// Two runs are open when the upgrade begins. The first is in the middle of a long chain of waves. The second waits for a lock until the
+// upgrade is over, so all of its waves use the old release's state machine with the upgraded functions.
 func TestAnUpgradeFinishesTheRunsThatTheReleaseHasOpen(t *testing.T) {
 	release := os.Getenv(releaseVariable)
 	if release == "" {
@@ -71,7 +71,7 @@ func TestAnUpgradeFinishesTheRunsThatTheReleaseHasOpen(t *testing.T) {
 		}
 	}
 
-	// The release's command line works under the policy that the release has written.
+	// The old release's CLI still works under the policy that the old release wrote.
 	old.must(t, "destroy", "--all", "--yes", "--app", chains(t, "Locked", 2, 2).Dir)
 	w.nestedAccessKey()
 }

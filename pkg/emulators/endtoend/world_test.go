@@ -35,11 +35,11 @@ import (
 const (
 	// bridgeVariable is the bridge's address.
 	bridgeVariable = "SLIPWAY_TEST_BRIDGE"
-	// programVariable is the command line, built.
+	// programVariable is the path of the CLI binary.
 	programVariable = "SLIPWAY_TEST_PROGRAM"
-	// planeVariable is the control plane's own assembly, with functions for this machine.
+	// planeVariable is the path of the control plane's own assembly, whose functions are built for this machine.
 	planeVariable = "SLIPWAY_TEST_PLANE"
-	// guestbookVariable is the guestbook's app, built.
+	// guestbookVariable is the path of the built guestbook app.
 	guestbookVariable = "SLIPWAY_TEST_GUESTBOOK"
 	emulatorVariable  = "SLIPWAY_TEST_EMULATOR"
 )
@@ -52,7 +52,7 @@ const (
 // patience is how long a run may take on a busy machine.
 const patience = 8 * time.Minute
 
-// world is a control plane on the emulator, as a caller of it sees it.
+// world is a caller's view of a control plane on the emulator.
 type world struct {
 	*testing.T
 	cfg        aws.Config
@@ -68,7 +68,8 @@ type world struct {
 // name is the name of one of the control plane's parts.
 func (w *world) name(part string) string { return w.prefix + "-" + part }
 
-// policy lets every caller do everything, and one inbox deploy, under the execution role that bootstrap has made.
+// policy returns an admission policy that lets every caller do everything, and allows deploys from one inbox. Both rules use the execution
+// role that bootstrap created.
 func policy(d controlplane.Descriptor, plane string) []byte {
 	roles := `"roles":[{"arn":"arn:aws:iam::` + d.Account + `:role/` + install.RoleName(plane, d.Region) + `"}]`
 	return []byte(`{"version":1,"rules":[
@@ -77,7 +78,7 @@ func policy(d controlplane.Descriptor, plane string) []byte {
 		{"inboxes":["web"],"stacks":["*"],"commands":["deploy"],` + roles + `}]}`)
 }
 
-// deployed is the control plane of this process.
+// deployed is the control plane that the tests of this process share.
 var deployed struct {
 	once       sync.Once
 	prefix     string
@@ -93,7 +94,7 @@ func skipWithoutFunctions(t *testing.T) {
 	}
 }
 
-// newWorld installs the control plane, once in a process.
+// newWorld installs the control plane, once per test process.
 func newWorld(t *testing.T) *world {
 	t.Helper()
 	skipWithoutFunctions(t)
@@ -116,7 +117,7 @@ func newWorld(t *testing.T) *world {
 	return w
 }
 
-// admit puts the policy into the control plane.
+// admit stores the tests' admission policy in the control plane.
 func (w *world) admit() {
 	w.Helper()
 	w.setPolicy(string(policy(w.descriptor, w.prefix)))
@@ -161,7 +162,7 @@ func randomHex(n int) string {
 	return hex.EncodeToString(b)
 }
 
-// submit uploads what is to be done and starts its execution, as a caller of the plane does, and returns its run.
+// submit uploads a request and starts its execution, as a caller of the control plane does. It returns the header of the new run.
 func (w *world) submit(asm *assembly.Assembly, sub run.Submission) runlog.Header {
 	w.Helper()
 	ctx := w.Context()
@@ -207,7 +208,7 @@ func (w *world) wait(runID string) runlog.Header {
 	return h
 }
 
-// until polls until ask returns true.
+// until polls the given function until it returns true.
 func (w *world) until(what string, ask func(context.Context) (bool, error)) {
 	w.Helper()
 	ctx, cancel := context.WithTimeout(w.Context(), patience)
@@ -246,7 +247,7 @@ func (w *world) runs(root string) []runlog.Header {
 	return list
 }
 
-// tell logs what a run and its stacks' runs say.
+// tell writes the logs of a run and of its stacks' runs to the test log.
 func tell(t *testing.T, log runlog.Store, root string) {
 	t.Helper()
 	list, err := log.ListRuns(t.Context(), runlog.Filter{Root: root})
@@ -278,7 +279,7 @@ func (w *world) book() bridge.Book {
 	return b
 }
 
-// forget checks the recorded calls against the policies, and then clears them.
+// forget checks the recorded calls against the policies, and then clears the recording.
 func (w *world) forget() {
 	w.Helper()
 	w.heldAgainstPolicies()
