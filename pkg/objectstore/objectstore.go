@@ -14,7 +14,8 @@ var (
 	// ErrNotFound means that no object exists under the key.
 	ErrNotFound = errors.New("object not found")
 	// ErrPrecondition means that the object exists (IfNoneMatch) or has a different ETag (IfMatch). S3 responds with 412. After a lost
-	// response, the conflict may be with the caller's own write, so read the object and compare it first.
+	// response, the conflict may be with the caller's own earlier attempt. The caller should therefore first read the object and compare it
+	// with the body that was sent.
 	ErrPrecondition = errors.New("precondition failed")
 )
 
@@ -52,8 +53,8 @@ type Store interface {
 	Head(ctx context.Context, key string) (Info, error)
 	// Put stores the body and returns the new ETag, or ErrPrecondition. With IfMatch and no object, it returns ErrNotFound, as S3 does.
 	Put(ctx context.Context, key string, body []byte, cond Condition) (etag string, err error)
-	// Delete removes the object. It succeeds if there is none, except that with IfMatch it then returns ErrNotFound. A different ETag
-	// gives ErrPrecondition. IfNoneMatch is an error.
+	// Delete removes the object. Deleting a missing object succeeds, but returns ErrNotFound if IfMatch is set. If the ETag does not match,
+	// Delete returns ErrPrecondition. Setting IfNoneMatch is an error.
 	Delete(ctx context.Context, key string, cond Condition) error
 	// List returns every object whose key starts with prefix, in byte order of the keys, paging as needed.
 	List(ctx context.Context, prefix string) ([]Info, error)

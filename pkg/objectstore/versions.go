@@ -25,7 +25,7 @@ type Versioned interface {
 	GetVersion(ctx context.Context, key, id string) ([]byte, error)
 }
 
-// DeniedError is the error of a Versioned whose credentials lack a permission.
+// DeniedError is returned by a Versioned store whose credentials lack a permission.
 type DeniedError struct {
 	// Action is the IAM action, such as s3:ListBucketVersions.
 	Action string
@@ -38,8 +38,8 @@ func (e *DeniedError) Error() string { return e.Action + " is denied: " + e.Err.
 // Unwrap returns the error of the service.
 func (e *DeniedError) Unwrap() error { return e.Err }
 
-// VersionsOf returns the versions of a store, or nil if it keeps none. It looks through every wrapper that has the method
-// Unwrap() Store. Versions never change, so a cache has nothing to add. A write that a wrapper has not sent yet is not listed.
+// VersionsOf returns a store's Versioned interface, or nil if the store keeps no versions. It unwraps every wrapper that has the method
+// Unwrap() Store. Bypassing a cache is safe, because versions never change. A write that a wrapper has not sent yet is not listed.
 func VersionsOf(store Store) Versioned {
 	for {
 		if versioned, ok := store.(Versioned); ok {

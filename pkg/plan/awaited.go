@@ -7,9 +7,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 )
 
-// Awaited returns the groups of operations in flight whose completion may unblock another operation, once the wave has started. For
-// each waiting operation outside the cleanup phase that waits only for operations in flight, it lists their IDs. Duplicate groups are
-// left out.
+// Awaited returns groups of operation IDs such that the completion of a whole group may unblock another operation. It treats the
+// operations that w starts as already running. There is one group for each waiting operation that is blocked only by running operations.
+// Waiting operations in the cleanup phase are ignored, and duplicate groups are left out.
 func Awaited(p Plan, states map[string]OpState, w Wave) [][]string {
 	inFlight := collections.Set(w.Start)
 	for id, s := range states {

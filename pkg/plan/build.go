@@ -13,21 +13,22 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// OldSuffix and UndoSuffix end the IDs of cleanup operations and rollback operations.
+// OldSuffix and UndoSuffix are the ID suffixes of cleanup operations and rollback operations.
 const (
 	OldSuffix  = ".old"
 	UndoSuffix = ".undo"
 )
 
-// Role says whether an operation is a cleanup or a rollback. The zero Role is the change itself.
+// Role says whether an operation is a cleanup or a rollback. The zero Role means an ordinary change.
 type Role struct {
 	// Old is true if the operation removes a replaced resource or another leftover.
 	Old bool
-	// Undo is true if the operation reverts another one. Together with Old, it removes the replacement that the other one created.
+	// Undo is true if the operation reverts an earlier operation. If Old is also true, it removes the replacement resource that the earlier
+	// operation created.
 	Undo bool
 }
 
-// RoleOf derives the role of an operation from its ID, which is all that journals and events store about the operation.
+// RoleOf derives the role of an operation from its ID. Journals and events store only the ID, not the whole operation.
 func RoleOf(id string) Role {
 	rest, old := strings.CutSuffix(id, OldSuffix)
 	return Role{Old: old, Undo: strings.HasSuffix(rest, UndoSuffix)}
@@ -35,13 +36,13 @@ func RoleOf(id string) Role {
 
 // Input is what a stack's plan is built from.
 type Input struct {
-	// Changes are the results of diff.Compute, in its order.
+	// Changes are the results of diff.Compute, in the order returned.
 	Changes []diff.Change
 	// Dependencies lists the dependencies of every resource in the template. It is diff.Result.Dependencies.
 	Dependencies map[string][]string
 	// Record is the stack's state, or nil if the stack is not deployed.
 	Record *state.Record
-	// DeleteEdges order deletions in addition to the dependencies in the state. They come from template.DeleteEdges.
+	// DeleteEdges are ordering constraints for deletions, in addition to the dependencies in the state. They come from template.DeleteEdges.
 	DeleteEdges []template.DeleteEdge
 	// Leftovers are the resources that an earlier run did not clean up.
 	Leftovers []Leftover
@@ -56,12 +57,12 @@ type Leftover struct {
 	PhysicalID   string
 	Dependencies []string
 	Policy       string
-	// RunID is the run that left it behind.
+	// RunID is the run that left the resource behind.
 	RunID string
-	// DeleteFirst is true if it must be deleted before the resource is recreated, instead of in the cleanup phase. That is the case if
-	// a failed create left it, or if it has the name that the new resource needs.
+	// DeleteFirst is true if the leftover must be deleted before the resource is recreated, instead of in the cleanup phase. It is set if the
+	// leftover comes from a failed create, or has the name that the new resource needs.
 	DeleteFirst bool
-	// Retain is true if it stays in AWS and Slipway only stops tracking it.
+	// Retain is true if the leftover stays in AWS and Slipway only stops tracking it.
 	Retain bool
 }
 
@@ -143,7 +144,8 @@ func forward(in Input) []Operation {
 	return ops
 }
 
-// dependencies is the template's graph, with the nodes in the order of the changes, then sorted.
+// dependencies returns the template's dependency graph. Changed resources come first, in the order of the changes, followed by the other
+// resources in sorted order.
 func dependencies(in Input) *graph.Graph {
 	g := graph.New(len(in.Dependencies))
 	for _, c := range in.Changes {
@@ -209,7 +211,7 @@ func cleanup(in Input) []Operation {
 		}
 	}
 	if len(ids) > 0 {
-		c.record(in.Record, true) // A resource may still refer to a leftover instead of its successor.
+		c.record(in.Record, true) // A resource may still refer to a leftover instead of the leftover's replacement.
 	}
 	for _, e := range in.DeleteEdges {
 		c.before(e.First, e.Then, true)
@@ -240,9 +242,9 @@ func physicalID(record *state.Record, id string) string {
 	return record.Resources[id].PhysicalID
 }
 
-// BuildDestroy plans the removal of every resource in a stack's state, in reverse dependency order. extra orders deletions in addition
-// to the dependencies in the state (template.DeleteEdges). Resources with the policy Retain or RetainExceptOnCreate are only removed
-// from the state.
+// BuildDestroy plans the removal of every resource in a stack's state, in reverse dependency order. The extra argument adds ordering
+// constraints (template.DeleteEdges) to the dependencies in the state. Resources with the policy Retain or RetainExceptOnCreate are only
+// removed from the state.
 func BuildDestroy(record *state.Record, extra []template.DeleteEdge, leftovers ...Leftover) Plan {
 	in := Input{Record: record, DeleteEdges: extra, Leftovers: leftovers}
 	if record != nil {
@@ -295,7 +297,7 @@ func (c *removals) record(record *state.Record, soft bool) {
 	}
 }
 
-// before orders the removals of two logical IDs: those of first run before those of then.
+// before takes two logical IDs, and makes the removals of the first resource run before those of the second.
 func (c *removals) before(first, then string, soft bool) {
 	for _, f := range c.byResource[first] {
 		for _, t := range c.byResource[then] {
@@ -319,8 +321,8 @@ func (c *removals) beforeOperation(op, then string) {
 	}
 }
 
-// operations returns the operations with their dependencies. State entries from different deploys can contradict each other. A cycle is
-// broken at a soft edge if it has one; if the order is then wrong, providers retry the "in use" errors.
+// operations returns the operations with their dependencies. State entries from different deploys can contradict each other and form a
+// cycle. A cycle is broken at an edge in c.soft, if possible. If the resulting order is wrong, providers retry on the "in use" errors.
 func (c *removals) operations() []Operation {
 	for {
 		cycles := c.g.Cycles()

@@ -35,7 +35,7 @@ func list(p Plan) string {
 	return strings.Join(lines, "\n")
 }
 
-// deps reads "B:A C:A,B".
+// deps parses a dependency list such as "B:A C:A,B".
 func deps(text string) map[string][]string {
 	out := map[string][]string{}
 	for _, word := range strings.Fields(text) {
@@ -245,7 +245,7 @@ func TestBuildRollback(t *testing.T) {
 		t.Errorf("irreversible: %v", undo.Irreversible)
 	}
 
-	// An operation that changed nothing is not reverted, but still orders the operations around it.
+	// An operation that changed nothing is not reverted, but its dependents are still reverted before its dependencies.
 	done["B"] = Outcome{}
 	undo = BuildRollback(p, done)
 	if got := undo.Operations[len(undo.Operations)-1]; got.ID != "A.undo" || !slices.Contains(got.DependsOn, "C.undo") {
@@ -267,7 +267,7 @@ func TestBuildRollback(t *testing.T) {
 	if got := strings.Join(lost, " "); got != "x y" {
 		t.Errorf("irreversible: %s", got)
 	}
-	// The old B is deleted, so it is recreated before its replacement is deleted.
+	// The old B has already been deleted, so the rollback recreates it and then deletes the replacement.
 	if got := list(undo); got != "replace B.undo rollback\ndelete B.undo.old rollback <B.undo" {
 		t.Errorf("B is undone by:\n%s", got)
 	}

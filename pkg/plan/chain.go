@@ -2,9 +2,9 @@ package plan
 
 import "slices"
 
-// Chain returns up to limit operations that can run in sequence after the running operation head, independently of all other work. Each
-// one is the only successor that becomes ready when its predecessor succeeds. accept is called with each predecessor and candidate, and
-// ends the chain by returning false.
+// Chain returns a sequence of operations that can follow the running operation whose ID is head, independently of all other work. The
+// result has at most limit entries. Each entry is the only operation that becomes ready when its predecessor succeeds. The accept function
+// is called with each predecessor and candidate, and can end the chain by returning false.
 func (o *Order) Chain(head string, states map[string]OpState, limit int, accept func(before, op Operation) bool) []string {
 	ops := o.plan.Operations
 	chain := []int{o.index[head]}
@@ -29,7 +29,7 @@ func (o *Order) Chain(head string, states map[string]OpState, limit int, accept 
 	return ids
 }
 
-// successors returns the operations that name an operation in DependsOn or After, each once.
+// successors returns the operations that list operation i in DependsOn or After, without duplicates.
 func (o *Order) successors(i int) []int {
 	if o.following == nil {
 		o.following = make([][]int, len(o.needs))

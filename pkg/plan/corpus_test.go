@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// run carries a plan out without a failure and counts its waves.
+// run executes a plan, with every operation succeeding, and returns the number of waves.
 func run(t *testing.T, p Plan) (waves int) {
 	t.Helper()
 	st := map[string]OpState{}

@@ -13,7 +13,7 @@ import (
 // https://docs.aws.amazon.com/IAM/latest/UserGuide/troubleshoot.html#troubleshoot_general_eventual-consistency
 const PolicyDelay = 10 * time.Second
 
-// RunsCode reports whether the operation invokes a custom resource's handler, or switches the code of something that is running.
+// RunsCode reports whether the operation invokes a custom resource's handler, or switches a running workload to new code.
 func (op Operation) RunsCode() bool {
 	switch {
 	case op.Phase != PhaseForward, op.Action != ActionCreate && op.Action != ActionUpdate && op.Action != ActionReplace:

@@ -23,7 +23,7 @@ func (p Plan) graph() *graph.Graph {
 	return g
 }
 
-// WithDependents returns the IDs of some operations and of all that depend on them, directly or not.
+// WithDependents returns the given operation IDs, plus the IDs of all their direct and indirect dependents.
 func (p Plan) WithDependents(ids []string) map[string]bool {
 	order := NewOrder(p)
 	found := map[string]bool{}

@@ -19,7 +19,7 @@ type Status string
 // The statuses. An operation without a state is waiting.
 const (
 	StatusWaiting   Status = ""
-	StatusRunning   Status = "running" // started; polled or retried from NotBefore on
+	StatusRunning   Status = "running" // started; polled or retried once NotBefore is reached
 	StatusSucceeded Status = "succeeded"
 	StatusFailed    Status = "failed" // final; an operation that will be retried is still running
 	StatusSkipped   Status = "skipped"
@@ -46,12 +46,12 @@ type Options struct {
 	// Concurrency limits the operations in flight, counting both the new and the running ones. If it is 0 or at least MapWidth, only
 	// the Map state limits them.
 	Concurrency int
-	// KeepGoing continues after a failure with the operations that don't depend on it. The cleanup and rollback phases always
-	// continue, because whatever they skip is left behind.
+	// KeepGoing makes the run continue after a failure, with the operations that don't depend on the failed one. The cleanup and rollback
+	// phases always continue, because skipping their operations would leave resources behind.
 	KeepGoing bool
-	// Ahead is how long before its next poll an operation with OpState.Patient may be included in a wave.
+	// Ahead is how early a wave may include an operation whose next poll is not due yet. It applies only if OpState.Patient is set.
 	Ahead time.Duration
-	// Stop starts no new operation in any phase. Running operations are polled until they end, and the rest are then skipped.
+	// Stop prevents new operations from starting in any phase. Running operations are polled until they end, and the rest are then skipped.
 	Stop bool
 	// Delays may be nil.
 	Delays Delays
@@ -65,24 +65,24 @@ type Delays interface {
 
 // Wave is the result of Next: the operations to start, poll and skip now.
 type Wave struct {
-	// Start lists the operations to start, and Poll those to continue. Together they have at most MaxItems. Each list is sorted by the
-	// number of operations that wait for an entry, most first, and then by plan order.
+	// Start lists the operations to start, and Poll lists the running operations to continue. Together they have at most MaxItems entries. In
+	// each list, the operations with the most dependents come first, and ties are in plan order.
 	Start []string
 	Poll  []string
-	// Skip lists the operations that will never run, in plan order. Either a dependency has failed or was skipped, or the run is
-	// ending early. Because maps each one to the ID of the failed operation that caused the skip, if there is one.
+	// Skip lists the operations that will never run, in plan order. Either a dependency has failed or was skipped, or the run is ending early.
+	// The Because field maps each skipped operation to the ID of the failed operation that caused the skip, if any.
 	Skip    []string
 	Because map[string]string
 	// Stopped has the operations in Skip that depend on no failed operation. The run ended before their turn.
 	Stopped map[string]bool
 	// Wait is how long to wait until a poll is due, when there is nothing else to do and Done is false.
 	Wait time.Duration
-	// Waiting counts the operations that have not started and are in no list, which the work in flight may still unblock. It is 0 once
-	// nothing new will start.
+	// Waiting counts the operations that have not started and are not in Start, Poll or Skip. Running operations may still unblock them. The
+	// count is 0 once nothing new will start.
 	Waiting int
-	// Delayed counts the waiting operations that only Options.Delays holds back.
+	// Delayed counts the operations that would be ready if Options.Delays did not hold them back.
 	Delayed int
-	// Done is true if nothing is running and nothing more will start. The caller still has to record Skip.
+	// Done is true if nothing is running and nothing more will start. The caller still has to record the operations in Skip as skipped.
 	Done bool
 	// Failed is true if an operation has failed.
 	Failed bool
@@ -151,7 +151,8 @@ func (o *Order) Next(states map[string]OpState, opts Options) Wave {
 			early = append(early, op.ID)
 		}
 	}
-	// Include the early polls if the wave has room. A poller that waits by itself returns sooner than a wait of whole seconds.
+	// Include polls that are not due yet if the wave has room. A poller that does its own waiting finishes sooner, because a wait between
+	// waves lasts whole seconds.
 	if len(w.Start)+len(w.Poll)+len(early) <= MapWidth {
 		w.Poll = append(w.Poll, early...)
 	}
@@ -208,7 +209,8 @@ func (w *Wave) inPlanOrder(n *choice) {
 type choice struct {
 	*Order
 	status []Status
-	// blocked marks the waiting operations that will never run. cause has the ID of the failed operation that blocks each one.
+	// blocked marks the waiting operations that will never run. For each of them, the cause field has the ID of the failed operation that
+	// blocks it.
 	blocked []bool
 	cause   []string
 	// failed is true if any operation has failed, forwardFailed if a forward operation has failed or was skipped, and forwardDone if

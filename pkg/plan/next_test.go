@@ -32,7 +32,8 @@ func ops(text string) Plan {
 
 var start = time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// states reads "a=s b=f c=r d=r+5 e=k": succeeded, failed, running (due, or in seconds), skipped.
+// states parses text such as "a=s b=f c=r d=r+5 e=k". The codes are s for succeeded, f for failed, r for running and due now, r+5 for
+// running and due in 5 seconds, and k for skipped.
 func states(text string) map[string]OpState {
 	out := map[string]OpState{}
 	for _, word := range strings.Fields(text) {
@@ -159,7 +160,7 @@ func TestAWaveHasAtMost200Items(t *testing.T) {
 	}
 }
 
-// drawPlan draws a valid plan: dependencies lead to earlier operations of the same phase.
+// drawPlan generates a random valid plan, in which each operation depends only on earlier operations of the same phase.
 func drawPlan(t *rapid.T) Plan {
 	n := rapid.IntRange(0, 25).Draw(t, "operations")
 	p := Plan{Version: Version}
@@ -287,7 +288,7 @@ func TestEveryOperationRunsOnceInOrderOrIsSkippedForAReason(t *testing.T) {
 	})
 }
 
-// layeredPlan has three dependencies per operation, in the manner of a large stack.
+// layeredPlan returns a plan that resembles a large stack, with three dependencies per operation.
 func layeredPlan(n int) Plan {
 	p := Plan{Version: Version}
 	for i := range n {

@@ -7,10 +7,11 @@ import "slices"
 type Order struct {
 	plan  Plan
 	index map[string]int
-	// needs and after have each operation's DependsOn and After as positions in the plan. An ID outside the plan is unknown.
+	// needs and after hold each operation's DependsOn and After lists, as indexes into the plan. An ID that is not in the plan is stored as
+	// the constant unknown.
 	needs, after [][]int
 	dependents   [][]int
-	// following is the result of successors. It is computed on first use.
+	// following caches the results of the successors method. It is computed on first use.
 	following [][]int
 	// rank counts the operations that wait for each operation, directly or indirectly.
 	rank []int

@@ -8,27 +8,28 @@ import (
 type Outline struct {
 	// Basis identifies the inputs of the plan.
 	Basis Basis `json:"basis"`
-	// Operations are the steps, with what each waits for.
+	// Operations are the steps of the plan, with their dependencies.
 	Operations []Operation `json:"operations,omitempty"`
 	// Routes has the API that each operation uses, by operation ID: "sdk" or "cc-api".
 	Routes map[string]string `json:"routes,omitempty"`
-	// After are the stacks that are deployed before this one.
+	// After lists the stacks that are deployed before this one.
 	After []string `json:"after,omitempty"`
-	// Obstacles reports names that are taken and quotas that would be exceeded, if those were checked.
+	// Obstacles lists name conflicts and quotas that would be exceeded, if those checks were run.
 	Obstacles diag.Diagnostics `json:"obstacles,omitempty"`
-	// Needs are the permissions for the stack's whole life. Only a rehearsal has them.
+	// Needs lists the permissions required over the stack's whole lifecycle. It is set only in a rehearsal.
 	Needs []Need `json:"needs,omitempty"`
 }
 
 // Need is a group of IAM actions that the deploying role needs on one resource.
 type Need struct {
-	// LogicalID and Type are those of the resource that needs them. They are empty for what the stack as a whole needs.
+	// LogicalID and Type identify the resource that needs the actions. Both are empty if the stack as a whole needs the actions.
 	LogicalID string   `json:"logicalId,omitempty"`
 	Type      string   `json:"type,omitempty"`
 	Actions   []string `json:"actions"`
 	// Resources are the forms of the resource's ARN, which may have wildcards, or "*".
 	Resources []string `json:"resources"`
-	// Listed is true if the actions come from the type's schema, which does not say when its handlers use each.
+	// Listed is true if the actions come from the resource type's schema. The schema does not say under which conditions a handler uses each
+	// action.
 	Listed bool `json:"listed,omitempty"`
 }
 

@@ -14,11 +14,11 @@ const (
 	shrink = 0.5
 )
 
-// Pace limits the rate at which operations of one service start while that service throttles requests. It is the state of a token
-// bucket, which each decision passes to the next. The planner keeps it because provisioners are separate processes, and only the
-// planner sees all of them. The zero value sets no limit.
+// Pace limits the rate at which operations of one service start while that service throttles requests. It is the state of a token bucket,
+// carried over from one wave to the next. The planner keeps this state because provisioners are separate processes, and only the planner
+// sees all of them. The zero value sets no limit.
 type Pace struct {
-	// PerSecond is the rate; 0 is without a limit.
+	// PerSecond is the rate. Zero means no limit.
 	PerSecond float64 `json:"perSecond"`
 	// Tokens is the number of operations that may start at the time At.
 	Tokens float64   `json:"tokens"`
@@ -28,9 +28,9 @@ type Pace struct {
 // Limited reports whether there is a rate limit.
 func (p Pace) Limited() bool { return p.PerSecond > 0 }
 
-// Learn returns the pace after a wave that took d, by additive increase and multiplicative decrease. A throttled wave halves the rate;
-// the first one halves the rate at which the service accepted operations (taken). A wave without throttling adds one operation per
-// second, and the limit is lifted when the rate reaches MapWidth.
+// Learn returns the pace after a wave of duration d, using additive increase and multiplicative decrease. The taken argument counts the
+// operations that the service accepted. The first throttled wave sets the rate to half the accepted rate, and each later throttled wave
+// halves it again. A wave without throttling adds one operation per second, and the limit is lifted when the rate reaches MapWidth.
 func (p Pace) Learn(throttled, taken int, d time.Duration) Pace {
 	switch {
 	case throttled > 0 && !p.Limited():
@@ -48,7 +48,7 @@ func (p Pace) Learn(throttled, taken int, d time.Duration) Pace {
 	return p
 }
 
-// Refill returns the pace at a later time. The bucket holds the tokens of two seconds, or one token if that is more.
+// Refill returns the pace at a later time. The bucket's capacity is two seconds' worth of tokens, but at least one token.
 func (p Pace) Refill(now time.Time) Pace {
 	if !p.Limited() {
 		return p
@@ -70,9 +70,9 @@ func (p Pace) wait() time.Duration {
 	return time.Duration(math.Ceil(missing / p.PerSecond * float64(time.Second)))
 }
 
-// Paced removes from a wave the operations that would exceed the pace of their service, last ones first, and returns the updated paces.
-// begins reports whether an operation sends a new request; operations that only poll an earlier request are never held back. If the
-// wave becomes empty, its Wait is the time until the next operation may start.
+// Paced removes from a wave the operations that would exceed the pace of their service, starting from the end, and returns the updated
+// paces. The begins callback reports whether an operation sends a new request. Operations that only poll an earlier request are never held
+// back. If the wave becomes empty, its Wait is the time until the next operation may start.
 func (w Wave) Paced(paces map[string]Pace, service func(id string) string, begins func(id string) bool, now time.Time) (Wave, map[string]Pace) {
 	left := make(map[string]Pace, len(paces))
 	for s, p := range paces {

@@ -46,7 +46,8 @@ const (
 	ActionRollback Action = "rollback"
 )
 
-// Phase orders operations in a run: everything forward, then cleanup; a rollback replaces both.
+// Phase orders the operations of a run. All forward operations run first, then the cleanup operations. A rollback has only the rollback
+// phase.
 type Phase string
 
 // The phases.
@@ -67,25 +68,26 @@ type Operation struct {
 	Phase     Phase         `json:"phase"`
 	LogicalID string        `json:"logicalId"`
 	Type      string        `json:"type,omitempty"`
-	// DependsOn lists the operation ids that must have succeeded before.
+	// DependsOn lists the IDs of the operations that must succeed before this one starts.
 	DependsOn []string `json:"dependsOn,omitempty"`
 	// After lists the IDs of the operations that must have ended before this one starts, successfully or not.
 	After []string `json:"after,omitempty"`
 	// Speculative is true if the operation may turn out to have nothing to do.
 	Speculative bool `json:"speculative,omitempty"`
-	// MayReplace is true for an update that is a replacement if it returns another physical ID.
+	// MayReplace is true for an update that may turn out to be a replacement. It counts as a replacement if the provider returns a different
+	// physical ID.
 	MayReplace bool `json:"mayReplace,omitempty"`
-	// Await is true if the operation is followed until its resource is stable, as with --full-wait.
+	// Await is true if the run polls the operation until the resource is stable, as with --full-wait.
 	Await bool `json:"await,omitempty"`
-	// Retain is true if the resource that the operation replaces or removes from the state stays in AWS.
+	// Retain is true if the old resource stays in AWS when the operation replaces it or removes it from the state.
 	Retain bool `json:"retain,omitempty"`
 	// DeleteFirst is true if the old resource and its replacement can't coexist. The operation itself deletes the old resource before
 	// it creates the new one, and there is no cleanup operation for it.
 	DeleteFirst bool `json:"deleteFirst,omitempty"`
-	// Policy is the policy under which the operation, or one that reverts it, removes the resource: Delete,
-	// Retain, Snapshot or RetainExceptOnCreate; "" when none is stated.
+	// Policy applies when this operation or its rollback removes the resource. It is Delete, Retain, Snapshot, RetainExceptOnCreate, or "" if
+	// no policy is specified.
 	Policy string `json:"policy,omitempty"`
-	// PhysicalID names the resource that a cleanup or a rollback works on, where the plan knows it.
+	// PhysicalID identifies the resource that a cleanup or a rollback works on, if it is known at planning time.
 	PhysicalID string `json:"physicalId,omitempty"`
 	// Undoes is the id of the operation that this one reverts.
 	Undoes string `json:"undoes,omitempty"`
@@ -108,15 +110,15 @@ const Version = 1
 
 // Irreversible is an operation that a rollback can't fully revert.
 type Irreversible struct {
-	// ID is the operation's id, LogicalID its resource.
+	// ID identifies the operation, and LogicalID identifies its resource.
 	ID        string `json:"id"`
 	LogicalID string `json:"logicalId"`
 	Reason    string `json:"reason"`
-	// Emptied is true if the resource is recreated without its data. Otherwise the rollback leaves it as it is.
+	// Emptied is true if the resource is recreated without its data. If it is false, the rollback leaves the resource unchanged.
 	Emptied bool `json:"emptied,omitempty"`
 }
 
-// StackView is the redacted plan of one stack, as people see it.
+// StackView is the redacted plan of one stack, as shown to users.
 type StackView struct {
 	Stack   string              `json:"stack"`
 	Region  string              `json:"region"`
@@ -128,13 +130,13 @@ type StackView struct {
 	Broadened []diff.Broadening `json:"broadened,omitempty"`
 	// Unchanged counts the resources that stay as they are.
 	Unchanged int `json:"unchanged"`
-	// Undecided says why the stack can't be compared before another one is deployed; there are no changes in the view then.
+	// Undecided says why the stack's diff can't be computed until another stack is deployed. If it is set, the view lists no changes.
 	Undecided string `json:"undecided,omitempty"`
 	// Replay says, for a rollback, what happens to each entry of the stack's rollback journal.
 	Replay []Entry `json:"replay,omitempty"`
-	// Nested is set for a nested stack, which follows its parent.
+	// Nested is set for a nested stack. The view of a nested stack is listed after its parent's.
 	Nested *NestedView `json:"nested,omitempty"`
-	// Preview names the preview of a stack that is destroyed.
+	// Preview is the name of the preview environment that the stack belongs to. It is set for a stack that is being destroyed.
 	Preview string `json:"preview,omitempty"`
 	// Pruned is true if a deploy destroys the stack, because the app no longer has it.
 	Pruned bool `json:"pruned,omitempty"`
@@ -150,6 +152,6 @@ type NestedView struct {
 	LogicalID string `json:"logicalId"`
 	// Gone is true if the nested stack is in the parent's state but no longer in its template.
 	Gone bool `json:"gone,omitempty"`
-	// Undecided says why it can't be compared before the deploy; there are no changes in the view then.
+	// Undecided says why the nested stack's diff can't be computed before the deploy. If it is set, the view lists no changes.
 	Undecided string `json:"undecided,omitempty"`
 }

@@ -37,7 +37,7 @@ func TestSharedObjectsKeepTheContract(t *testing.T) {
 	objectstoretest.Run(t, func(*testing.T) objectstore.Store { return behind.New(&memory.Objects{}, clock.Real{}, kindOf) })
 }
 
-// distant is a store with latency and injected failures. Objects has what is stored.
+// distant is a store with latency and injected failures. Its Objects field holds the stored data.
 type distant struct {
 	*memory.Objects
 	took func() time.Duration
@@ -73,7 +73,7 @@ func (d *distant) store() *behind.Store {
 
 func always(d time.Duration) func() time.Duration { return func() time.Duration { return d } }
 
-// head is the content of a run's head: it names documents.
+// head is the content of a run's head object, which lists the run's documents.
 type head struct {
 	store *behind.Store
 	key   string
@@ -100,8 +100,8 @@ func put(t *testing.T, s *behind.Store, key string) {
 	}
 }
 
-// Several callers write documents and refer to them, while any call may be slow, fail or lose its response. Whenever a head is stored, its
-// documents must exist, because the process may die at that moment.
+// Several callers write documents and add them to a head, while any call may be slow, fail or lose its response. Whenever a head is
+// stored, the documents that it lists must already exist, because the process may die at that moment.
 func TestAHeadRefersOnlyToStoredDocuments(t *testing.T) {
 	for seed := range uint64(40) {
 		synctest.Test(t, func(t *testing.T) {
@@ -176,7 +176,7 @@ func TestManyChangesCostTwoTrips(t *testing.T) {
 		if took := time.Since(began); took != 0 {
 			t.Errorf("the caller has waited for %s", took)
 		}
-		put(t, s, "shared") // after all of that
+		put(t, s, "shared") // waits for all the writes above
 		if took := time.Since(began); took != 3*time.Second {
 			t.Errorf("it took %s", took)
 		}
@@ -273,7 +273,7 @@ func TestListingsReflectPendingWrites(t *testing.T) {
 	})
 }
 
-// A command calls Apart for its plan run, whose slow writes must not delay the deploy.
+// A command calls Store.Apart for the run that computes its plan, so that slow writes of that run don't delay the deploy.
 func TestNobodyWaitsForARunApart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := &distant{took: always(time.Second)}

@@ -12,17 +12,18 @@ import (
 )
 
 const (
-	// trusted is how long after reading or writing a lock this process assumes that it still holds it. Its writes in that time are still
-	// conditional on what it read.
+	// trusted is how long this process assumes that it still holds a lock after last reading or writing the lock object. Writes during that
+	// time are still conditional on the ETags that the process read.
 	trusted = 10 * time.Second
-	// glance is how long two results are cached: that a Sign does not exist, and a file that was read without its lock.
+	// glance is the cache lifetime for two kinds of read result: the absence of a Sign object, and a file that was read without holding its
+	// lock.
 	glance = 2 * time.Second
 )
 
 // guard is a lock that this process holds, with a cache of the files that the lock protects.
 type guard struct {
-	// since is when the lock was acquired. An earlier read may have missed the previous holder's writes. seen is when the lock was last
-	// known to be held.
+	// since is when the lock was acquired. A read before that time may have missed the previous holder's writes. The seen field is when the
+	// lock was last known to be held.
 	since, seen time.Time
 	lock        known
 	files       map[string]known
@@ -47,8 +48,8 @@ func (k known) answer() (objectstore.Object, error) {
 // wall returns wall-clock time, because the monotonic clock stops while a machine sleeps.
 func (s *writer) wall() time.Time { return s.clock.Now().UTC() }
 
-// guardOf returns the guard of a group, or nil if this process does not hold its lock. A group without a slash, such as "a", is guarded by
-// the lock of any group "a/…". The caller holds mu, here and below.
+// guardOf returns the guard of a group of files, or nil if this process does not hold the group's lock. A group without a slash, such as
+// "a", is guarded by the lock of any group "a/…". The caller must hold mu, as must the callers of forget, unguard and renewed.
 func (s *writer) guardOf(group string) *guard {
 	if g := s.guards[group]; g != nil || strings.Contains(group, "/") {
 		return g
@@ -65,7 +66,7 @@ func (s *writer) guardOf(group string) *guard {
 	return s.guards[first]
 }
 
-// forget drops every cached copy of a guarded file that this process changes. Several guards can have one.
+// forget drops every cached copy of a guarded file when this process changes the file. Several guards may each have a copy.
 func (s *writer) forget(key string) {
 	delete(s.glanced, key)
 	s.changed = s.wall()
@@ -74,7 +75,8 @@ func (s *writer) forget(key string) {
 	}
 }
 
-// knows returns the result of a read from the cache, if possible. A file that was read without its lock is valid up to the given age.
+// knows serves a read from the cache, if possible. A file that was read without its lock is served only if the cached copy is younger than
+// age.
 func (s *writer) knows(key string, age time.Duration) (k known, ok bool) {
 	kind, of := s.kind(key)
 	s.mu.Lock()
@@ -142,7 +144,7 @@ func (s *writer) learn(key string, asked time.Time, o *objectstore.Object, err e
 	}
 }
 
-// unguard forgets a lock that is being released. Its files stay cached briefly.
+// unguard removes the guard of a lock that is being released. The files that the lock protected stay cached briefly.
 func (s *writer) unguard(group, key string) {
 	if g := s.guards[group]; g != nil && s.wall().Sub(g.seen) < trusted {
 		for file, k := range g.files {
@@ -181,7 +183,7 @@ func (s *Store) putGuarded(ctx context.Context, kind Kind, of, key string, body 
 	case kind == Lock && err == nil:
 		lock := s.newObject()
 		lock.etag, written.object.ETag = etag, lock.tag
-		clear(s.glanced) // they were read before the lock was taken
+		clear(s.glanced) // these files were read before the lock was taken
 		s.guards[of] = &guard{since: s.wall(), seen: asked, lock: written, files: map[string]known{}}
 		s.ours[key] = lock
 		return lock.tag, nil
@@ -189,7 +191,7 @@ func (s *Store) putGuarded(ctx context.Context, kind Kind, of, key string, body 
 	case g != nil && err == nil:
 		g.files[key] = written
 	case g != nil:
-		// the other writer may also have taken the lock
+		// The write may have conflicted with another process, and that process may also have taken the lock.
 		g.files = map[string]known{}
 		g.seen = time.Time{}
 	}

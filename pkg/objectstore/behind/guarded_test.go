@@ -16,7 +16,7 @@ import (
 
 var onlyNew = objectstore.Condition{IfNoneMatch: true}
 
-// asking is a store whose reads are counted.
+// asking returns a store that counts its reads.
 func asking(reads *int) (*distant, *behind.Store) {
 	d := &distant{took: always(100 * time.Millisecond)}
 	d.fails = func(c intercept.Call) (bool, bool) {
@@ -59,7 +59,7 @@ func TestWhatWasReadUnderALockIsNotReadAgain(t *testing.T) {
 		}
 		tag := take(t, s, "mine")
 		reads = 0
-		file := read(t, s, "App/file", "theirs") // what was read before the lock was taken does not count
+		file := read(t, s, "App/file", "theirs") // a copy that was read before the lock was taken is not reused
 		for range 3 {
 			read(t, s, "App/file", "theirs")
 			read(t, s, "App/lock", "mine")
@@ -74,7 +74,7 @@ func TestWhatWasReadUnderALockIsNotReadAgain(t *testing.T) {
 		if reads != 1 {
 			t.Errorf("the file was read %d times", reads)
 		}
-		// The caller does not wait for a renewal, but Flush does.
+		// The caller does not wait for the write that renews the lock, but Flush does.
 		began := time.Now()
 		if _, err := s.Put(t.Context(), "App/lock", []byte("mine, longer"), objectstore.Condition{IfMatch: tag}); err != nil || time.Since(began) != 0 {
 			t.Errorf("%v after %s", err, time.Since(began))
@@ -82,7 +82,7 @@ func TestWhatWasReadUnderALockIsNotReadAgain(t *testing.T) {
 		if err := s.Flush(t.Context()); err != nil || d.Bodies("")["App/lock"] != "mine, longer" {
 			t.Errorf("got error %v and objects %v, want the renewed lock", err, d.Bodies(""))
 		}
-		// After a long wave everything is read again.
+		// After a long-running wave the cache has expired, so everything is read again.
 		time.Sleep(time.Minute)
 		reads = 0
 		read(t, s, "App/lock", "mine, longer")
@@ -123,7 +123,7 @@ func TestALockThatSomebodyHasForcedIsNoticed(t *testing.T) {
 	})
 }
 
-// TestTheLockOfTheNextRunIsNotTouchedByTheLast has two runs of one process hold a lock in turn.
+// TestTheLockOfTheNextRunIsNotTouchedByTheLast covers two runs in one process that hold the same lock, one after the other.
 func TestTheLockOfTheNextRunIsNotTouchedByTheLast(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		reads := 0
@@ -184,14 +184,15 @@ func TestTheAbsenceOfASignIsCachedBriefly(t *testing.T) {
 		}
 		time.Sleep(3 * time.Second)
 		read(t, s, "r/sign", "stop")
-		// The process sees its own sign at once.
+		// The process immediately sees a Sign object that it wrote itself.
 		read(t, s, "r/sign-b", "")
 		put(t, s, "r/sign-b")
 		read(t, s, "r/sign-b", "r/sign-b")
 	})
 }
 
-// The response to the lock's write was lost. The caller has read that it holds the lock, but the store does not know that.
+// The response to the write of the lock was lost. The caller learned that it holds the lock by reading the lock back, but the write-behind
+// store has not recorded the lock as held.
 func TestALockIsReleasedAfterALostResponse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var order []string
@@ -216,7 +217,7 @@ func TestALockIsReleasedAfterALostResponse(t *testing.T) {
 	})
 }
 
-// The state of a stack without a region in its key is guarded by the stack's lock in any region.
+// If the key of a stack's state has no region, the stack's lock in any region guards that state.
 func TestAFileUnderSeveralLocksIsReadAsItWasLastWritten(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := behind.New(&memory.Objects{}, clock.Real{}, func(key string) (behind.Kind, string) {

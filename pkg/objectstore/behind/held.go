@@ -2,7 +2,7 @@ package behind
 
 // hold delays the writes of a run that may never have to be stored.
 type hold struct {
-	// over is closed when the writes go ahead, or when dropped is set.
+	// over is closed when the writes are released or dropped.
 	over    chan struct{}
 	dropped bool
 }
@@ -10,8 +10,9 @@ type hold struct {
 // Hold keeps the writes of a new run in memory. It is for a run that changes nothing and that only this process needs, such as the plan
 // that a deploy shows before it begins. Listings omit a held run.
 //
-// The run is stored after all as soon as anything depends on that: a synchronous write of one of its objects, a read of one that no cache
-// has, FlushAll, Wait or Leave. Hold does nothing if the run already has private files, which a recovery must be able to find.
+// A held run is written to the store as soon as a call needs it there. Such calls are a synchronous write of one of the run's objects, a
+// read of an uncached object of the run, FlushAll, Wait and Leave. Hold does nothing if the run already has private files, because
+// recovery must be able to find those files.
 func (s *writer) Hold(run string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -32,7 +33,7 @@ func (s *writer) DropHeld() {
 	}
 }
 
-// release lets the writes of a run go ahead if it is held. The caller holds mu.
+// release lets the writes of a held run proceed. The caller holds mu.
 func (s *writer) release(run string) {
 	if h := s.held[run]; h != nil {
 		close(h.over)
@@ -41,7 +42,7 @@ func (s *writer) release(run string) {
 	}
 }
 
-// wait waits for the end of a hold, which may be nil, and reports whether its writes are dropped.
+// wait blocks until the hold ends, and reports whether the held writes were dropped. h may be nil.
 func (h *hold) wait() (dropped bool) {
 	if h == nil {
 		return false

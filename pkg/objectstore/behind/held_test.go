@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore/behind"
 )
 
-// heldRun writes the held run "p" as far as its end.
+// heldRun holds the run "p" and performs all its writes, from start to finish.
 func heldRun(t *testing.T, s *behind.Store) {
 	t.Helper()
 	s.Hold("p")

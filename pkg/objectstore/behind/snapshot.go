@@ -8,9 +8,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// A snapshot is a set of concurrent reads under fresh.Snapshot. A command takes one for its plan, and its deploy reuses the results for two
-// seconds (glance). That is as safe as a deploy that read them itself and was then delayed. The first synchronous write, which is normally
-// the attempt to take a lock, discards the snapshot.
+// A snapshot is the results of a set of concurrent reads made with fresh.Snapshot. A command takes a snapshot to compute its plan, and the
+// deploy that follows reuses the results for two seconds (the glance constant). Reusing them is as safe as if the deploy had made the
+// reads itself and had then been delayed. The first synchronous write, which is normally the attempt to take a lock, discards the
+// snapshot.
 
 // listingKey returns the key under which a snapshot records that a listing was empty.
 func listingKey(prefix string) string { return "\x00" + prefix }
@@ -37,7 +38,7 @@ func (s *writer) setInSnapshot(key string, k known, usable bool) {
 	}
 }
 
-// inSnapshot returns what a recent snapshot has for a key.
+// inSnapshot returns the snapshot's result for a key, if that result is recent.
 func (s *writer) inSnapshot(key string) (k known, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

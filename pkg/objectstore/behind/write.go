@@ -17,7 +17,8 @@ import (
 const (
 	// tries is the maximum number of attempts of a write. firstPause is the first delay between attempts, which then doubles.
 	tries = 7
-	// grace is how long a head that no caller waits for still collects changes after its predecessors are stored.
+	// grace is how long a head keeps collecting changes after the writes before it are stored. It applies only while no caller is waiting for
+	// the head.
 	grace      = 5 * time.Millisecond
 	firstPause = 500 * time.Millisecond
 )
@@ -30,23 +31,23 @@ type write struct {
 	body     []byte
 	cond     objectstore.Condition
 	of       *object
-	// render encodes a head once it stops collecting changes.
+	// render encodes the head. It is called when the head stops collecting changes.
 	render func() ([]byte, error)
-	// due receives a head's predecessors when the head is to be written.
+	// due signals that it is time to write the head. The value sent lists the writes that must finish first.
 	due   chan []*write
 	isDue bool
-	// unwanted is cancelled when a caller waits for the head. That ends the head's grace period.
+	// unwanted is cancelled when a caller starts waiting for the head. The cancellation ends the head's grace period.
 	unwanted context.Context
 	wanted   context.CancelFunc
-	// place is the write's position in the order, or 0 for a head that still collects changes. The write waits for earlier writes up to
-	// the position after. It waits for writes to other keys only if follows is set.
+	// place is the write's sequence number, or 0 for a head that is still collecting changes. The write waits for earlier writes whose
+	// sequence number is at most w.after. It waits for writes to other keys only if w.follows is set.
 	place, after int
 	follows      bool
-	// hasResult is true for a head that has the run's result, which the final event repeats.
+	// hasResult is true for a head that contains the run's result. The run's final event contains the same result.
 	hasResult bool
-	// began is when it was last sent.
+	// began is when the latest attempt of the write was sent.
 	began time.Time
-	// apart is true if only the write's own run waits for it.
+	// apart is true if no other run waits for this write.
 	apart bool
 	// hold delays the write. It is nil unless the write's run was held or batched when the write was made.
 	hold *hold
@@ -58,12 +59,12 @@ type write struct {
 	err      error
 }
 
-// trails reports whether the write blocks nothing, except perhaps a later head of its run.
+// trails reports whether later writes can proceed without waiting for w. A later head of the same run may still have to wait.
 func (w *write) trails() bool {
 	return w.kind == Last || w.kind == Listed || w.kind == Own && w.cond.IfMatch != "" || w.removes && w.kind != Lock
 }
 
-// needs reports whether a write has to come after an earlier one.
+// needs reports whether w has to wait for the earlier write o.
 func (w *write) needs(o *write) bool {
 	switch {
 	case o.key == w.key && o.key != "":
@@ -89,7 +90,8 @@ func (s *writer) want(w *write) {
 	}
 }
 
-// makeDue starts the write of a head. The caller holds mu, so the head's predecessors don't depend on when its goroutine is scheduled.
+// makeDue starts the write of a head. It determines the head's predecessors now, while the caller holds mu, so that they don't depend on
+// goroutine scheduling.
 func (s *writer) makeDue(w *write) {
 	if !w.isDue {
 		w.isDue = true
@@ -105,12 +107,12 @@ func (w *write) wait(ctx context.Context) error {
 		return ctx.Err()
 	}
 	if !w.answered {
-		runtime.Goexit() // the goroutine that made the call has exited too
+		runtime.Goexit() // the goroutine that called the store has exited too
 	}
 	return nil
 }
 
-// follow orders a write after all earlier ones. The caller holds mu, here and below.
+// follow orders a write after all earlier writes. The caller must hold mu, as must the callers of finalize and begin.
 func (s *writer) follow(w *write) {
 	for _, h := range slices.Clone(s.heads) {
 		h.hasResult = h.hasResult || w.kind == Last && h.run == w.run
@@ -121,7 +123,7 @@ func (s *writer) follow(w *write) {
 	w.follows = true
 }
 
-// finalize fixes the content of a write and its position in the order.
+// finalize freezes the content of a write and assigns its sequence number.
 func (s *writer) finalize(w *write) {
 	if w.render != nil {
 		w.body, w.err = w.render()
@@ -147,7 +149,7 @@ func (s *writer) begin(ctx context.Context, w *write) {
 	}()
 }
 
-// performHead writes a head when a caller waits for it, or after linger.
+// performHead writes a head as soon as a caller waits for it, or else when the linger interval has passed.
 func (s *writer) performHead(ctx context.Context, w *write) {
 	defer close(w.done)
 	defer w.wanted()
@@ -166,7 +168,7 @@ func (s *writer) performHead(ctx context.Context, w *write) {
 	if dropped := w.hold.wait(); !dropped {
 		waitForAll(predecessors)
 	}
-	_ = s.clock.Sleep(w.unwanted, grace) // the owner may be waiting for the same writes, and then changes the head again
+	_ = s.clock.Sleep(w.unwanted, grace) // the run may have been waiting for the same writes, and be about to change the head again
 	s.mu.Lock()
 	if w.place == 0 {
 		s.finalize(w)
@@ -175,7 +177,7 @@ func (s *writer) performHead(ctx context.Context, w *write) {
 	s.perform(ctx, w)
 }
 
-// predecessors returns the open writes that a write follows. The caller holds mu.
+// predecessors returns the pending writes that must finish before w. The caller holds mu.
 func (s *writer) predecessors(w *write) []*write {
 	if w.after == 0 {
 		return nil
@@ -185,7 +187,7 @@ func (s *writer) predecessors(w *write) []*write {
 	})
 }
 
-// waitForAll waits until the writes have ended. It ignores their errors, which are reported to their own runs.
+// waitForAll waits until the writes have ended. It ignores their errors, because each error is reported to the run that made the write.
 func waitForAll(writes []*write) {
 	for _, w := range writes {
 		_ = w.wait(context.Background())
@@ -240,7 +242,7 @@ func (s *writer) try(ctx context.Context, w *write) (etag string, err error) {
 	}
 	if w.removes {
 		if err = s.to.Delete(ctx, w.key, cond); errors.Is(err, objectstore.ErrNotFound) || errors.Is(err, objectstore.ErrPrecondition) {
-			return "", nil // it is gone, or another process has replaced it
+			return "", nil // the object is gone, or another process has replaced it
 		}
 		return "", err
 	}
@@ -250,9 +252,9 @@ func (s *writer) try(ctx context.Context, w *write) (etag string, err error) {
 		return etag, err
 	}
 	if w.kind == Note || w.kind == Last {
-		return "", nil // it is already stored
+		return "", nil // the object is already stored
 	}
-	// The conflict may be with this same write, if its response was lost.
+	// The conflict may be with an earlier attempt of this write whose response was lost.
 	stored, err := s.to.Get(ctx, w.key)
 	switch {
 	case err == nil && bytes.Equal(stored.Body, w.body):
@@ -292,7 +294,7 @@ func (s *writer) ended(w *write, etag string, err error) {
 			delete(s.ours, w.key)
 		}
 	case err != nil && (w.kind == Own || w.kind == Note):
-		// Readers can do without these objects.
+		// Ignore the error, because readers don't require these objects.
 	case err != nil:
 		first = !s.lost[w.run]
 		s.lost[w.run] = true

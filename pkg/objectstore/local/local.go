@@ -34,7 +34,7 @@ type statements struct {
 
 var _ objectstore.Store = (*Store)(nil)
 
-// New prepares a store on db. clk stamps LastModified; nil is real time. The store does not close db.
+// New prepares a store on db. clk provides the LastModified times, and nil means the system clock. The store does not close db.
 func New(db *sql.DB, clk clock.Clock) (*Store, error) {
 	if clk == nil {
 		clk = clock.Real{}
@@ -102,8 +102,7 @@ func (s *Store) Head(ctx context.Context, key string) (objectstore.Info, error) 
 	return i, nil
 }
 
-// Put implements objectstore.Store. The ETag is the quoted MD5 of the body, as S3's is for a single put
-// without SSE-KMS.
+// Put implements objectstore.Store. The ETag is the quoted MD5 of the body, as in S3 for a single-part upload without SSE-KMS.
 func (s *Store) Put(ctx context.Context, key string, body []byte, cond objectstore.Condition) (string, error) {
 	if err := checkKey(key); err != nil {
 		return "", err

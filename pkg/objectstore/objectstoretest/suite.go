@@ -19,8 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// Run checks everything that the contract of objectstore.Store promises. open returns an empty store; it is
-// called once per case.
+// Run checks every guarantee of objectstore.Store. The open function is called once per test case, and must return an empty store.
 func Run(t *testing.T, open func(t *testing.T) objectstore.Store) {
 	ofOneCaller.Check(t, open)
 	ofMany.Check(t, open)
@@ -143,7 +142,7 @@ func bodies(t *testing.T, s objectstore.Store) {
 	}
 }
 
-// odd are keys that are legal in S3 and that a careless implementation confuses.
+// odd lists unusual keys that are legal in S3 and that a careless implementation would mix up.
 var odd = []string{
 	"a", "A", "a/", "a//b", "a b", "a+b", "a%20b", "a%2Fb", "a&b=c", "a?b#c", "a'b", `a"b`, `a\b`, "a~b", "a*b", "a_b", "a%",
 	"Parent~Kid~x/us-east-1/state.json", "ünï/é", "e\u0301", "日本語/鍵", "🚢", "<&>", "a:b@c,d;e=f", "(a)[b]{c}|^`",

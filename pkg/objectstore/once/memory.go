@@ -17,7 +17,7 @@ type Memory struct {
 
 	mu          sync.Mutex
 	recent, old map[string]objectstore.Object
-	size        int // of recent, in bytes
+	size        int // total bytes in the recent field
 }
 
 // Get returns the cached object for a key.

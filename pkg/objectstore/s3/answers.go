@@ -16,13 +16,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// A call is attempted at most attempts times. The delay grows from 50 ms to 1.6 s.
+// These constants limit the retries of a call. The delay between attempts grows from 50 ms to 1.6 s.
 const (
 	attempts  = 7
 	firstWait = 50 * time.Millisecond
 )
 
-// repeat retries f while again reports true for its error.
+// repeat calls f, and retries while again(err) is true.
 func (s *Store) repeat(ctx context.Context, again func(error) bool, f func() error) error {
 	clk := s.Clock
 	if clk == nil {
@@ -48,7 +48,7 @@ func inFlight(err error) bool {
 		(awscall.Code(err) == "ConditionalRequestConflict" || awscall.Code(err) == "OperationAborted")
 }
 
-// bodyError is a body that could not be read to its end.
+// bodyError means that a response body could not be read to its end.
 type bodyError struct{ err error }
 
 func (e *bodyError) Error() string { return "reading its body: " + e.err.Error() }

@@ -13,8 +13,8 @@ import (
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 )
 
-// NewClient returns a client for buckets in region; "" is the configuration's own. Its uploads satisfy a policy that demands the
-// encryption header.
+// NewClient returns a client for buckets in the given region, or in the region of cfg if region is "". The client's uploads satisfy
+// policies that require the server-side encryption header.
 //
 // Checksums stay at the SDK's default, which sends a CRC and checks the one that comes back. With a custom endpoint, such as an emulator,
 // the client uses path-style addressing, because the host has no bucket subdomains.
@@ -27,17 +27,17 @@ func NewClient(cfg aws.Config, region string) *sdk.Client {
 		}
 		o.UsePathStyle = o.BaseEndpoint != nil || cfg.BaseEndpoint != nil
 		if c, ok := o.HTTPClient.(*awshttp.BuildableClient); ok {
-			// The SDK keeps only ten idle connections, fewer than a wave uses, and each new connection costs round trips.
+			// By default the SDK keeps only ten idle connections. A wave of operations uses more, and each new connection costs round trips.
 			o.HTTPClient = c.WithTransportOptions(func(t *http.Transport) { t.MaxIdleConnsPerHost = t.MaxIdleConns })
 		}
-		// Objects that other tools wrote may have no checksum, which is not worth logging.
+		// Don't log a missing checksum, because objects that other tools wrote may not have one.
 		o.DisableLogOutputChecksumValidationSkipped = true
 	})
 	return e.client
 }
 
-// BucketRegion returns the region of a bucket, whatever the client's region, because S3 includes it even in a redirect
-// (https://docs.aws.amazon.com/AmazonS3/latest/API/API_HeadBucket.html). owner may be empty.
+// BucketRegion returns the region of a bucket. It works with a client for any region, because S3 reports the bucket's region even in a
+// redirect (https://docs.aws.amazon.com/AmazonS3/latest/API/API_HeadBucket.html). owner may be empty.
 func BucketRegion(ctx context.Context, client API, bucket, owner string) (string, error) {
 	in := &sdk.HeadBucketInput{Bucket: &bucket}
 	if owner != "" {

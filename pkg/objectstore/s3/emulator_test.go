@@ -59,8 +59,8 @@ func TestTheS3StoreKeepsTheContractOnAnEmulator(t *testing.T) {
 	})
 }
 
-// conflicting fails every seventh conditional request with S3's error for a concurrent request, which no emulator returns. At a higher
-// rate, one racer would sometimes fail in all its attempts.
+// conflicting fails every seventh conditional request with S3's error for concurrent requests. No emulator returns that error. At a higher
+// failure rate, one of the competing writers would sometimes run out of retries.
 type conflicting struct {
 	next http.RoundTripper
 	n    atomic.Int64

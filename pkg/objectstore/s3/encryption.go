@@ -17,12 +17,12 @@ import (
 
 // encryption satisfies policies that deny uploads without the header x-amz-server-side-encryption.
 //
-// After a denial, it reads the bucket's default encryption and repeats the upload with those values. It then sends them with each later
-// upload. Accounts without such a policy therefore need no further request or permission. It never guesses, because the header for S3's key
-// would override a bucket's KMS key.
+// When an upload is denied, the middleware reads the bucket's default encryption settings and retries with those settings in the header.
+// It then adds the header to every later upload. Accounts without such a policy therefore need no extra request or permission. The
+// middleware never guesses the settings, because a header that selects S3-managed keys would override the bucket's KMS key.
 type encryption struct {
 	client *sdk.Client
-	// demanded has the header values of each bucket that has needed them.
+	// demanded caches the encryption header for each bucket that has required it.
 	demanded sync.Map
 }
 
@@ -31,7 +31,8 @@ type encryptionHeader struct {
 	key       string
 }
 
-// register leaves out presigned requests, whose senders would not add a signed header.
+// register adds the middleware, except to presigned requests. The header would become part of the signature, and the user of the presigned
+// URL would not send it.
 func (e *encryption) register(stack *middleware.Stack) error {
 	if stack.ID() != "PutObject" && stack.ID() != "CreateMultipartUpload" {
 		return nil
@@ -58,7 +59,7 @@ func (e *encryption) upload(ctx context.Context, in middleware.InitializeInput, 
 	case awscall.Denied(unread):
 		return out, metadata, fmt.Errorf("%w (if a policy demands the encryption header, allow s3:GetEncryptionConfiguration on bucket %s)", err, u.bucket)
 	case awscall.Status(unread) >= http.StatusInternalServerError:
-		return out, metadata, unread // The caller may retry this, but would not retry the denial.
+		return out, metadata, unread // The caller may retry a server error, but would not retry the original denial.
 	case unread != nil || header == sent || u.rewind() != nil:
 		return out, metadata, err
 	}
@@ -69,7 +70,7 @@ func (e *encryption) upload(ctx context.Context, in middleware.InitializeInput, 
 	return out, metadata, err
 }
 
-// read returns the header that names the bucket's default encryption.
+// read fetches the bucket's default encryption settings and returns them as a header.
 func (e *encryption) read(ctx context.Context, u upload) (encryptionHeader, error) {
 	header := encryptionHeader{algorithm: types.ServerSideEncryptionAes256}
 	out, err := e.client.GetBucketEncryption(ctx, &sdk.GetBucketEncryptionInput{Bucket: &u.bucket, ExpectedBucketOwner: u.owner})
@@ -120,7 +121,7 @@ func (u upload) rewind() error {
 	return err
 }
 
-// with returns a copy of the request that has the header.
+// with returns a copy of the request with the header added.
 func (u upload) with(h encryptionHeader) (out middleware.InitializeInput) {
 	var key *string
 	if h.key != "" {

@@ -37,7 +37,7 @@ func (s *Store) list(ctx context.Context, prefix string, bounds listing.Bounds) 
 		if err != nil {
 			return nil, err
 		}
-		omitted := "" // the omitted folder in which the page ends
+		omitted := "" // the folder of the page's last key, if the listing omits that folder
 		for _, o := range page.Contents {
 			key, err := decodeKey(aws.ToString(o.Key), page.EncodingType)
 			if err != nil {
@@ -49,7 +49,8 @@ func (s *Store) list(ctx context.Context, prefix string, bounds listing.Bounds) 
 				})
 			}
 		}
-		// A tilde follows the first character of every name that Slipway gives. Any key after it is reached page by page.
+		// Skip the rest of the omitted folder. A tilde sorts after the first character of every name that Slipway generates. Keys that sort after
+		// the tilde are reached by normal pagination.
 		pastOmitted := omitted + "~"
 		switch {
 		case !aws.ToBool(page.IsTruncated), bounds.Limit > 0 && len(infos) >= bounds.Limit:

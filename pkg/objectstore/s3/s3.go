@@ -26,7 +26,7 @@ import (
 // (https://docs.aws.amazon.com/AmazonS3/latest/userguide/object-keys.html).
 const maxKey = 1024
 
-// API is the part of the S3 client that is used.
+// API is the subset of the S3 client that this package uses.
 type API interface {
 	GetObject(context.Context, *sdk.GetObjectInput, ...func(*sdk.Options)) (*sdk.GetObjectOutput, error)
 	HeadObject(context.Context, *sdk.HeadObjectInput, ...func(*sdk.Options)) (*sdk.HeadObjectOutput, error)
@@ -40,16 +40,16 @@ var _ API = (*sdk.Client)(nil)
 
 // Store is an objectstore.Store in one bucket. It is safe for concurrent use.
 //
-// The client's own retries stay enabled. If the response to a conditional write is lost, the client sends the write again, and it fails
-// with ErrPrecondition, as objectstore.Store specifies.
+// The client's own retries stay enabled. If the response to a conditional write is lost, the client sends the write again. That second
+// attempt fails with ErrPrecondition, as objectstore.Store specifies.
 type Store struct {
-	// Client must work in the bucket's region.
+	// Client must be configured for the bucket's region.
 	Client API
 	Bucket string
 	// Owner is the expected bucket owner. S3 rejects every call if another account owns the bucket, which keeps state out of a bucket that
 	// someone else created under the expected name. "" disables the check.
 	Owner string
-	// Clock times the delays between retries. Nil is real time.
+	// Clock is used to wait between retries. Nil means the system clock.
 	Clock clock.Clock
 }
 
@@ -61,7 +61,7 @@ func (s *Store) Get(ctx context.Context, key string) (objectstore.Object, error)
 		return objectstore.Object{}, err
 	}
 	var o objectstore.Object
-	// A connection may break while the body is read, which is after the client's own retries.
+	// The connection may break while the body is being read, and the client's own retries don't cover that stage.
 	err := s.repeat(ctx, brokenBody, func() error {
 		out, err := s.Client.GetObject(ctx, &sdk.GetObjectInput{
 			Bucket: &s.Bucket, Key: &key, ExpectedBucketOwner: s.owner(),
@@ -161,7 +161,8 @@ func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Conditi
 	return fmt.Errorf("deleting object %q: %w", key, s.refused(ctx, key, cond, err))
 }
 
-// refused distinguishes the two failures of IfMatch. S3 also returns 412 for a delete marker, which must be reported as ErrNotFound.
+// refused determines whether IfMatch failed because the ETag differs or because the object is missing. S3 also returns 412 if the latest
+// version is a delete marker, and that case must be reported as ErrNotFound.
 func (s *Store) refused(ctx context.Context, key string, cond objectstore.Condition, err error) error {
 	if cond.IfMatch == "" || !errors.Is(err, objectstore.ErrPrecondition) {
 		return err

@@ -25,7 +25,7 @@ type response struct {
 	status int
 	header http.Header
 	body   string
-	// broken ends the body with an error.
+	// broken makes reading the body end with an error.
 	broken bool
 }
 
@@ -83,7 +83,7 @@ func (errReader) Read([]byte) (int, error) { return 0, io.ErrUnexpectedEOF }
 
 const owner = "111111111111"
 
-// over returns a store that gets scripted responses, with its transport and its clock.
+// over returns a store that receives the scripted responses. It also returns the store's transport and clock.
 func over(t *testing.T, responses ...response) (*s3.Store, *wire, *clock.Fake) {
 	t.Helper()
 	w := &wire{responses: responses}
@@ -106,7 +106,7 @@ func over(t *testing.T, responses ...response) (*s3.Store, *wire, *clock.Fake) {
 	return &s3.Store{Client: client, Bucket: "state", Owner: owner, Clock: clk}, w, clk
 }
 
-// etag is the header of a successful put.
+// etag returns the response header of a successful put.
 func etag(v string) http.Header { return http.Header{"Etag": {v}} }
 
 func TestConditionsAreSentAsHeaders(t *testing.T) {
@@ -168,7 +168,7 @@ func TestResponsesBecomeTheErrorsOfTheContract(t *testing.T) {
 		name      string
 		call      func(context.Context, *s3.Store) error
 		responses []response
-		want      error // nil: neither of the two
+		want      error // nil means neither ErrNotFound nor ErrPrecondition
 	}{
 		{"reading a key that is not there", get, []response{errorResponse(404, "NoSuchKey")}, missing},
 		{"reading from a bucket that is not there", get, []response{errorResponse(404, "NoSuchBucket")}, nil},
@@ -219,7 +219,7 @@ func TestAConcurrentRequestConflictIsRetriedWithBackoff(t *testing.T) {
 			t.Errorf("attempt %d sends %q", i, b)
 		}
 	}
-	// 50 + 100 + 200 ms, each at least half of it.
+	// The delays are 50, 100 and 200 ms, and jitter shortens each by at most half.
 	if waited := clk.Now().Sub(start); waited < 175*time.Millisecond || waited > 350*time.Millisecond {
 		t.Errorf("it waited %v", waited)
 	}
@@ -252,7 +252,7 @@ func TestACancelledContextStopsTheRetries(t *testing.T) {
 	}
 }
 
-// cancelling is a clock whose sleeper is interrupted.
+// cancelling is a clock that cancels the context when Sleep is called.
 type cancelling struct{ cancel context.CancelFunc }
 
 func (cancelling) Now() time.Time { return time.Time{} }

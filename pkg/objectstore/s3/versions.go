@@ -17,7 +17,7 @@ import (
 
 var _ erase.Bucket = (*Store)(nil)
 
-// Versions implements objectstore.Versioned. The store's client must have the method ListObjectVersions, as the SDK's has.
+// Versions implements objectstore.Versioned. The store's client must have a ListObjectVersions method, as the SDK's client does.
 func (s *Store) Versions(ctx context.Context, key string) ([]objectstore.Version, error) {
 	if err := checkKey(key); err != nil {
 		return nil, err
@@ -38,8 +38,8 @@ func (s *Store) Versions(ctx context.Context, key string) ([]objectstore.Version
 	return all, nil
 }
 
-// versionsIn merges the versions and the delete markers of a key, which the SDK returns in two lists. Only the latest entry is marked, so
-// the order of an older version and a delete marker of the same second is not known. The version then comes first.
+// versionsIn merges the versions and the delete markers of a key. The SDK returns them in two lists and flags only the latest entry. If an
+// older version and a delete marker date from the same second, their order is therefore unknown, and versionsIn puts the version first.
 func versionsIn(page *sdk.ListObjectVersionsOutput, key string) []objectstore.Version {
 	var latest, older []objectstore.Version
 	add := func(of *string, isLatest *bool, v objectstore.Version) {
@@ -87,8 +87,8 @@ func (s *Store) GetVersion(ctx context.Context, key, id string) ([]byte, error) 
 	return body, nil
 }
 
-// DeletedKeys returns the keys with a prefix whose latest version is a delete marker, and that still have a version with a body. The
-// store's client must have the method ListObjectVersions.
+// DeletedKeys returns the deleted keys under a prefix. A key is included if its latest version is a delete marker and an older version
+// with a body still exists. The store's client must have a ListObjectVersions method.
 func (s *Store) DeletedKeys(ctx context.Context, prefix string) ([]string, error) {
 	client, ok := s.Client.(sdk.ListObjectVersionsAPIClient)
 	if !ok {
@@ -102,7 +102,7 @@ func (s *Store) DeletedKeys(ctx context.Context, prefix string) ([]string, error
 		if err != nil {
 			return nil, fmt.Errorf("listing the versions below %q: %w", prefix, denied("s3:ListBucketVersions", err))
 		}
-		// S3 lists the newest version of each key first. If that is not the latest entry, a delete marker is.
+		// S3 lists the newest version of each key first. If that version is not flagged as the latest, the key's latest entry is a delete marker.
 		for _, v := range page.Versions {
 			key := aws.ToString(v.Key)
 			if key != previous && !aws.ToBool(v.IsLatest) {
@@ -114,7 +114,7 @@ func (s *Store) DeletedKeys(ctx context.Context, prefix string) ([]string, error
 	return keys, nil
 }
 
-// DeleteVersion permanently deletes a version or a delete marker. It succeeds if there is none.
+// DeleteVersion permanently deletes a version or a delete marker. It also succeeds if the version does not exist.
 func (s *Store) DeleteVersion(ctx context.Context, key, id string) error {
 	if err := checkKey(key); err != nil {
 		return err
