@@ -13,7 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy/calls"
 )
 
-// installed substitutes the values of the control plane whose calls were recorded; see package leastprivilege.
+// installed replaces the template's references with the values of the control plane whose AWS calls were recorded. See package
+// leastprivilege.
 var installed = strings.NewReplacer(
 	"[AWS::Partition]", "aws", "[AWS::Region]", "us-east-1", "[AWS::AccountId]", "210987654321", "[NamePrefix]", "slipway",
 	"[StateBucketName]", "state-bucket", "[ExecutionRoleNames]", "slipway-execution-*", "[Uploads]", "uploads-bucket",
@@ -24,7 +25,7 @@ var installed = strings.NewReplacer(
 	"[StateBucketKeyArn]", "arn:aws:kms:us-east-1:210987654321:key/state", "[TableKeyArn]", "arn:aws:kms:us-east-1:210987654321:key/table",
 )
 
-// policiesOf returns a recorded principal's policies from the template, with the recording's values substituted.
+// policiesOf returns the policies that the template gives a principal, with the values of the recorded control plane substituted.
 func policiesOf(t *testing.T, f templateFile, principal string) iampolicy.Document {
 	t.Helper()
 	var statements []any
@@ -115,7 +116,8 @@ func TestEveryRecordedKeyIsInTheTableOfStoredFiles(t *testing.T) {
 	}
 }
 
-// trusted reports whether a call assumes a role whose trust policy names the caller. Within one account, that needs no other permission.
+// trusted reports whether a call assumes a role whose trust policy lists the caller. Within one account, such a call needs no other
+// permission.
 func trusted(t *testing.T, f templateFile, c calls.Recorded) bool {
 	t.Helper()
 	_, id, _ := strings.Cut(c.Resource, ":role/slipway-")
@@ -134,7 +136,8 @@ func trusted(t *testing.T, f templateFile, c calls.Recorded) bool {
 	return trust == iampolicy.TrustNamed
 }
 
-// unrecorded lists the allowed actions that the recording lacks, each with the reason. The principal "*" means every function.
+// unrecorded lists the actions that are allowed but appear in no recorded call, each with the reason. The principal "*" means every
+// function.
 var unrecorded = []struct{ principal, action, resource, why string }{
 	{"*", "logs:CreateLogStream", "*", "Lambda writes the function's log"},
 	{"*", "logs:PutLogEvents", "*", "Lambda writes the function's log"},
@@ -221,7 +224,7 @@ func TestEveryPermissionIsNeeded(t *testing.T) {
 	}
 }
 
-// used reports whether one action on one resource of a statement allows a call that was recorded.
+// used reports whether a statement, reduced to a single action and resource, allows any of the recorded calls.
 func used(t *testing.T, one iampolicy.Statement, principal string, made []calls.Recorded) bool {
 	t.Helper()
 	for _, c := range made {
@@ -244,8 +247,8 @@ func used(t *testing.T, one iampolicy.Statement, principal string, made []calls.
 	return false
 }
 
-// everything lists the actions or service prefixes that are allowed on "*", keyed by the AWS page that requires it. infra/README.md lists
-// them too.
+// everything lists the actions and service prefixes that are allowed on the resource "*". Each key is the AWS documentation page that says
+// why the wildcard is required. infra/README.md has the same list.
 var everything = map[string][]string{
 	"https://docs.aws.amazon.com/service-authorization/latest/reference/": {
 		"xray:", "states:SendTaskSuccess", "ecr:GetAuthorizationToken", "ec2:DescribeAvailabilityZones", "cloudformation:CreateResource", "cloudformation:UpdateResource",

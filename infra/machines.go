@@ -10,8 +10,9 @@ import (
 	"github.com/slipway-cdk/slipway/statemachine"
 )
 
-// diedDefinition is the state machine that converts EventBridge's event about an interrupted execution to the input of the recovery state
-// machine. It is not shared with the local executor, because it is not part of a run and it calls an intrinsic function.
+// diedDefinition defines a state machine that receives the EventBridge event for an interrupted execution and converts the event to the
+// input of the recovery state machine. The local executor does not share this definition, because the definition is not part of a run and
+// calls an intrinsic function.
 //
 //go:embed died.asl.json
 var diedDefinition []byte
@@ -25,7 +26,7 @@ func (m machines) all() []awsstepfunctions.CfnStateMachine {
 	return []awsstepfunctions.CfnStateMachine{m.run, m.settle, m.died, m.rollout}
 }
 
-// newMachines adds the state machines. Each is added before the ones that start it, because they need its ARN.
+// newMachines adds the state machines. If one machine starts another, it needs the other's ARN and is therefore added later.
 func newMachines(s settings, fns functions) machines {
 	var m machines
 	m.settle = newMachine(s, "SettleMachine", "settle", statemachine.Settle,
@@ -41,7 +42,8 @@ func newMachines(s settings, fns functions) machines {
 			fns.planner.AttrArn(), fns.provisioner.AttrArn(), fns.publisher.AttrArn(),
 		}},
 		startRecovery,
-		// The state machine starts itself for each stack of a deployment, and to continue a long run in a new execution.
+		// The state machine starts new executions of itself: one for each stack of a deployment, and one whenever a long run must continue in a
+		// new execution.
 		statement{Sid: "StartRuns", Action: []string{"states:StartExecution"}, Resource: []any{s.runMachineARN()}},
 		statement{Sid: "WaitForSuccessor", Action: []string{"states:DescribeExecution", "states:StopExecution"}, Resource: []any{s.runExecutionsARN()}},
 		managedRule())

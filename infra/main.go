@@ -3,9 +3,9 @@
 //
 //	make synth
 //
-// The context value "dist" names the directory of the functions' archives. The default is ../dist.
+// The context value "dist" is the directory that contains the functions' archives. The default is ../dist.
 //
-// The control plane reports the version of its source. -ldflags "-X main.release=1.2.3" sets another.
+// By default, the control plane reports the version in its source code. To override the version, use -ldflags "-X main.release=1.2.3".
 package main
 
 import (
@@ -20,7 +20,7 @@ import (
 // stackName is the stack's name and the first part of its template's file name.
 const stackName = "SlipwayControlPlane"
 
-// release replaces the version that the control plane reports if it is set by the linker.
+// release can be set by the linker to override the version that the control plane reports.
 var release string
 
 func main() {
@@ -62,18 +62,20 @@ func newApp(outDir *string) awscdk.App {
 }
 
 // newControlPlane adds the control plane's stack. It adds the stores, functions, state machines, rules and monitoring in this order, and
-// each refers only to earlier ones. The exception is the run state machine, whose ARN the functions derive from its name.
+// each group refers only to earlier groups. The one exception is that the functions refer to the run state machine, so they derive its ARN
+// from its name.
 func newControlPlane(app awscdk.App, found archives) {
 	stack := awscdk.NewStack(app, jsii.String(stackName), &awscdk.StackProps{
 		Description: jsii.String("Slipway's control plane: deploys CDK apps without CloudFormation"),
 		// `slipway bootstrap --destroy` overrides the protection.
 		TerminationProtection: jsii.Bool(true),
 		Synthesizer: awscdk.NewDefaultStackSynthesizer(&awscdk.DefaultStackSynthesizerProps{
-			// The rule reads an SSM parameter of the CDK's bootstrap stack, which may not exist if another tool deploys the template.
+			// The bootstrap version rule reads an SSM parameter of the CDK's bootstrap stack. That parameter may not exist if another tool deploys the
+			// template.
 			GenerateBootstrapVersionRule: jsii.Bool(false),
 		}),
 	})
-	// These findings are false: the CDK validates a parameter's default even where Fn::If omits the property.
+	// These findings are false positives: the CDK validates a parameter's default even where Fn::If omits the property.
 	for id, reason := range map[string]string{
 		"W1030": "without a boundary, a topic or a key there is no property",
 		"F3031": "without subnets there is no VPC", "E1150": "without security groups there is no VPC",

@@ -62,7 +62,8 @@ func check(app awscdk.App) {
 	}
 }
 
-// suppressKeys accepts the wildcards that package layout grants a role in a bucket, and no others.
+// suppressKeys suppresses cdk-nag's findings for the wildcard keys that package layout lets a role access in a bucket. Other wildcards are
+// still reported.
 func suppressKeys(role constructs.IConstruct, bucket string, grants []layout.Grant) {
 	var keys []string
 	for _, grant := range grants {

@@ -28,7 +28,7 @@ type parameters struct {
 
 	boundary    *string
 	hasBoundary awscdk.CfnCondition
-	// rolePath has no value for the default path, because adding the property would replace the roles of an earlier release.
+	// rolePath has no value if the path is the default. Adding the Path property would replace the roles that an earlier release created.
 	rolePath                       *string
 	alarmTopic                     *string
 	hasAlarmTopic, tableProtection awscdk.CfnCondition
@@ -65,7 +65,8 @@ func newParameters(scope constructs.Construct) parameters {
 	p.stateBucket = text("StateBucketName", "The bucket that holds the state of your stacks. It must exist: this stack only refers to it.",
 		"^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$", nil)
 	p.stateBucketRegion = text("StateBucketRegion", "The state bucket's region, if it differs from this stack's.", "^[a-z0-9-]*$", "")
-	// The prefix is short because other names contain it. Alarms get the longest names, and state machines allow 80 characters.
+	// The prefix must be short because it is part of resource names. Alarms have the longest names, and the name of a state machine is limited
+	// to 80 characters.
 	p.prefix = text("NamePrefix", "The prefix for the names of functions, state machines and log groups. Each control plane in a region needs its own.",
 		"^[a-z][a-z0-9-]{0,30}$", "slipway")
 	p.boundary = text("PermissionsBoundaryArn", "The permissions boundary for every role (optional).",
@@ -130,7 +131,8 @@ func arn(service, resource string) string {
 // bucketARN is the ARN of a bucket, or of objects: "bucket/prefix/*".
 func bucketARN(path string) string { return "arn:" + *awscdk.Aws_PARTITION() + ":s3:::" + path }
 
-// runMachineARN builds the run state machine's ARN from its name. The functions and its own role need the ARN before it exists.
+// runMachineARN builds the run state machine's ARN from its name. The functions and the machine's own role need the ARN before the machine
+// exists.
 func (p parameters) runMachineARN() string { return arn("states", "stateMachine:"+*p.name("run")) }
 
 // runExecutionsARN returns the ARN pattern that matches all executions of the run state machine.

@@ -52,7 +52,7 @@ type condition struct {
 	statements []statement
 }
 
-// newRole adds a role that one service may assume. Its policy is inline, so that both are created and deleted together.
+// newRole adds a role that one service may assume. The policy is inline, so that the role and the policy are created and deleted together.
 func newRole(s settings, id, service, description string, statements ...statement) awsiam.CfnRole {
 	assume := statement{Sid: "Assume", Principal: map[string]any{"Service": service}, Action: []string{"sts:AssumeRole"}}
 	if service != lambdaService {
@@ -93,8 +93,8 @@ func bucketAccess(role layout.Role, bucket layout.Bucket, sid, arn string) []sta
 		}
 		statements = append(statements, s)
 	}
-	// A writer reads the bucket's default encryption if a policy demands the encryption header. The presigned URL for a custom resource's
-	// response has no such header.
+	// If a policy requires the encryption header, a role that writes objects must read the bucket's default encryption. The role for custom
+	// resource responses is exempt, because its presigned URLs have no such header.
 	if role != layout.Responses && slices.ContainsFunc(bucket.Grants(role), func(g layout.Grant) bool { return g.Actions&layout.Write != 0 }) {
 		statements = append(statements, statement{Sid: sid + "Encryption", Action: []string{readEncryption}, Resource: []any{arn}})
 	}
@@ -179,7 +179,8 @@ func cloudControl() statement {
 }
 
 // assumeExecutionRoles lets a function assume a stack's execution role in any account, with session tags that identify the stack and the
-// run. The admission policy chooses the role, and this statement only restricts its name. The role's trust policy must also allow the call.
+// run. The admission policy chooses the role, and this statement only restricts the role's name. The role's trust policy must also allow
+// the call.
 func (s settings) assumeExecutionRoles() statement {
 	return statement{Sid: "ExecutionRoles", Action: []string{"sts:AssumeRole", "sts:TagSession", "sts:SetSourceIdentity"}, Resource: []any{
 		"arn:" + *awscdk.Aws_PARTITION() + ":iam::*:role/" + *s.executionRoles,
@@ -231,13 +232,14 @@ func planFacts() []statement {
 	}
 }
 
-// findAssetStorage lets the planner check that the asset buckets and repositories of this account exist.
-// It needs that only for stacks that have no execution role.
+// findAssetStorage lets the planner check that the asset buckets and repositories of this account exist. The planner needs this permission
+// only for stacks that have no execution role.
 func findAssetStorage() []statement {
 	return []statement{assetBuckets()[0], {Sid: "FindImageRepositories", Action: []string{"ecr:DescribeRepositories"}, Resource: imageRepositoryARNs()}}
 }
 
-// assetStorages are the name patterns of this account's asset storage, in any region: the CDK's with any qualifier, and Slipway's own.
+// assetStorages returns the name patterns of this account's asset storage in any region. The patterns match the CDK's storage, with any
+// qualifier, and Slipway's own storage.
 func assetStorages() []assetstore.Storage {
 	return []assetstore.Storage{assetstore.CDKNames("*", *awscdk.Aws_ACCOUNT_ID(), "*"), assetstore.OwnNames(*awscdk.Aws_ACCOUNT_ID(), "*")}
 }

@@ -23,14 +23,15 @@ func (p parameters) rolloutExecutionsARN() string {
 // admission policy.
 func newRolloutFunction(s settings, storage stores, undelivered awssqs.CfnQueue, found archives) function {
 	fn := newFunction(s, storage, found, functionSpec{
-		// The process that runs rollout programs may use almost 1 GB before it is killed. An invocation starts calls during its first three
-		// minutes, and each call may take five minutes.
+		// The process that runs rollout programs may use almost 1 GB before it is killed. An invocation may start new calls for its first three
+		// minutes, and each call may then take another five minutes.
 		"Rollout", "rollout", "Admits rollouts and decisions, and advances rollouts by replay", 1769, maxTimeout, 0,
 	}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:Decrypt", "kms:GenerateDataKey")},
 		runLogAccess(storage, []string{"dynamodb:GetItem", "dynamodb:PutItem", "dynamodb:Query"}), vault(storage, "kms:GenerateDataKey", "kms:Decrypt"),
 		s.assumeExecutionRoles(), s.notify(), sendDeadLetters(undelivered),
-		// Bake steps use these if the admission rule has no execution roles. CloudWatch returns composite alarms only to a policy for all
-		// resources (https://docs.aws.amazon.com/AmazonCloudWatch/latest/APIReference/API_DescribeAlarms.html).
+		// A rollout's bake steps use these permissions if the admission rule has no execution roles. CloudWatch returns composite alarms only if
+		// the policy allows the action on all resources
+		// (https://docs.aws.amazon.com/AmazonCloudWatch/latest/APIReference/API_DescribeAlarms.html).
 		statement{Sid: "Alarms", Action: []string{"cloudwatch:DescribeAlarms", "cloudwatch:DescribeAlarmHistory"}, Resource: []any{"*"}},
 		statement{Sid: "Carry", Action: []string{"states:StartExecution"}, Resource: []any{s.rolloutMachineARN()}},
 		statement{Sid: "DescribeRollouts", Action: []string{"states:DescribeExecution"}, Resource: []any{s.rolloutExecutionsARN()}},
@@ -39,7 +40,8 @@ func newRolloutFunction(s settings, storage stores, undelivered awssqs.CfnQueue,
 	return fn
 }
 
-// newRolloutMachine adds the state machine of rollouts. It waits for a rollout's runs, and for the executions that continue it.
+// newRolloutMachine adds the state machine that executes rollouts. The machine waits for a rollout's runs, and for the later executions
+// that continue the rollout.
 func newRolloutMachine(s settings, fn function, run awsstepfunctions.CfnStateMachine) awsstepfunctions.CfnStateMachine {
 	return newMachine(s, "RolloutMachine", "rollout", statemachine.Rollout,
 		map[string]any{statemachine.RolloutFunction: fn.AttrArn(), statemachine.RunStateMachine: run.AttrArn()},
@@ -49,8 +51,9 @@ func newRolloutMachine(s settings, fn function, run awsstepfunctions.CfnStateMac
 		managedRule())
 }
 
-// newRolloutRules adds the rules that close a rollout whose execution ended early. A stopped execution is handled at once. A failed one
-// waits for the schedule, because an immediate new execution could fail in the same way and cause an endless loop.
+// newRolloutRules adds the rules that close a rollout whose execution ended early. A stopped execution is handled at once. A failed
+// execution is left to the scheduled rule, because a new execution started immediately could fail in the same way and cause an endless
+// loop.
 func newRolloutRules(s settings, fn function, machine awsstepfunctions.CfnStateMachine, queue *string) []awsevents.CfnRule {
 	newFailureTarget(s, fn, queue, 5*60)
 	return []awsevents.CfnRule{

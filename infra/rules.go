@@ -87,8 +87,8 @@ func endings(machine awsstepfunctions.CfnStateMachine, statuses ...any) map[stri
 	}
 }
 
-// sweepSchedule sets how often the functions look for interrupted executions that no event reported. Step Functions delivers those events
-// on a best-effort basis (https://docs.aws.amazon.com/step-functions/latest/dg/eventbridge-integration.html).
+// sweepSchedule sets how often the functions search for interrupted executions whose EventBridge event never arrived. Step Functions
+// delivers those events on a best-effort basis (https://docs.aws.amazon.com/step-functions/latest/dg/eventbridge-integration.html).
 const sweepSchedule = "rate(5 minutes)"
 
 // newSweepRule adds a rule that invokes a function with the action "sweep".
@@ -133,8 +133,8 @@ func newInboxRule(s settings, storage stores, trigger function, queue *string) a
 	return rule
 }
 
-// mayInvoke lets a rule invoke a function. The rule's ARN names the account, and AWS advises against SourceAccount
-// (https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-troubleshooting.html).
+// mayInvoke lets a rule invoke a function. It omits SourceAccount, because the rule's ARN already contains the account and AWS advises
+// against that property (https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-troubleshooting.html).
 func mayInvoke(s settings, id string, fn function, rule awsevents.CfnRule) {
 	awslambda.NewCfnPermission(s.stack, jsii.String(id), &awslambda.CfnPermissionProps{
 		Action: jsii.String("lambda:InvokeFunction"), FunctionName: fn.Ref(),

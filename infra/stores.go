@@ -65,8 +65,8 @@ func newUploads(s settings) awss3.CfnBucket {
 	return bucket
 }
 
-// replacedUploadDays is how long an upload stays readable after it was replaced or has expired. A run reads the version that it has
-// admitted, and may wait a week for an earlier upload's approval and another week for its own.
+// replacedUploadDays is how many days an upload stays readable after it was replaced or has expired. A run reads the object version that
+// was admitted. Before that read, the run may wait a week for the approval of an earlier upload and another week for its own approval.
 const replacedUploadDays = 15
 
 // uploadsLifecycle returns the lifecycle rules for the prefixes that package layout marks as expiring.

@@ -19,7 +19,7 @@ var synthesized struct {
 	dir  string
 	err  error
 	skip string
-	// problems are what CDK and cdk-nag have found.
+	// problems lists the findings of the CDK and cdk-nag.
 	problems []string
 }
 

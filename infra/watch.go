@@ -19,8 +19,8 @@ type alarm struct {
 	threshold         float64
 }
 
-// newMonitoring adds the alarms and the dashboard that monitor the control plane itself. A failed deploy raises no alarm, because it is reported
-// to the caller that started it.
+// newMonitoring adds the alarms and the dashboard that monitor the control plane itself. A failed deploy raises no alarm, because the
+// failure is reported to the caller who started the deploy.
 func newMonitoring(s settings, storage stores, fns functions, m machines, undelivered awssqs.CfnQueue) {
 	alarms := []alarm{
 		{"SettleFailed", "An interrupted run could not be recovered. Its stack is still locked, and its state is not saved.",

@@ -25,7 +25,8 @@ func Denied(err error) bool {
 
 type presigningKey struct{}
 
-// Presigning marks a request for credentials that will sign a URL. The URL expires with them, so their provider should renew them first.
+// Presigning marks a context to say that the requested credentials will presign a URL. The URL expires when the credentials do, so the
+// credentials provider should renew them first.
 func Presigning(ctx context.Context) context.Context {
 	return context.WithValue(ctx, presigningKey{}, true)
 }

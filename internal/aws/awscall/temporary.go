@@ -11,14 +11,14 @@ func Temporary(err error) bool {
 	return Throttled(err) || status >= http.StatusInternalServerError && status != http.StatusNotImplemented
 }
 
-// Rejected reports whether AWS has denied a request or found it invalid, so that waiting does not help. A request
-// without a response was not rejected, and neither was one that timed out or conflicted with a concurrent request.
+// Rejected reports whether AWS has denied a request or found it invalid, in which case a later retry does not help. It returns false if
+// the request got no response, timed out or conflicted with a concurrent request.
 func Rejected(err error) bool {
 	switch Code(err) {
 	case "RequestTimeout", "RequestTimeoutException", "ConditionalRequestConflict", "OperationAborted",
 		"TransactionConflictException", "TransactionInProgressException":
 		return false
-	case "TransactionCanceledException": // its message lists the reasons
+	case "TransactionCanceledException": // the error message lists the reasons for the cancellation
 		return strings.Contains(err.Error(), "ValidationError")
 	case "AccessDenied", "AccessDeniedException":
 		return true

@@ -8,7 +8,7 @@ import (
 	"github.com/aws/smithy-go"
 )
 
-// ErrThrottled marks throttling that a response's error code does not show, as in a cancelled DynamoDB transaction.
+// ErrThrottled marks an error as throttling when the error code does not say so. A cancelled DynamoDB transaction is an example.
 var ErrThrottled = errors.New("the request was throttled")
 
 // Throttled reports whether a request failed because AWS throttled it, or because the SDK's retry quota ran out. The same request
@@ -22,7 +22,7 @@ func Throttled(err error) bool {
 		"ProvisionedThroughputExceededException", "RequestLimitExceeded", "SlowDown", "KMS.ThrottlingException", "ExecutionLimitExceeded":
 		return true
 	}
-	// The response to a HEAD request has no body, so only its status says SlowDown.
+	// The response to a HEAD request has no body, so a SlowDown error can be recognized only by its HTTP status.
 	var response interface{ HTTPStatusCode() int }
 	call, ok := errors.AsType[*smithy.OperationError](err)
 	return ok && call.ServiceID == "S3" && errors.As(err, &response) && response.HTTPStatusCode() == http.StatusServiceUnavailable

@@ -1,8 +1,8 @@
-// Package cfn operates on CloudFormation stacks, for migrations and for the last resort. It reads stacks, changes them with change
-// sets that may not remove or replace any resource, and deletes them while retaining their resources.
+// Package cfn operates on CloudFormation stacks. Migrations and package lastresort use it. It can read a stack, update a stack with a
+// change set that must not remove or replace any resource, and delete a stack while retaining the resources.
 //
-// Nothing in this package waits. Each method of Driver reads the current state, takes one step and returns. The caller repeats the call
-// until it is done, possibly from another process.
+// Nothing in this package waits. Each method of Driver reads the current state, takes one step and returns. The caller repeats the call,
+// possibly from another process, until the method reports that it is done.
 package cfn
 
 import (
@@ -37,8 +37,8 @@ type Service interface {
 
 // Connector is implemented by the modes that can reach CloudFormation.
 type Connector interface {
-	// CloudFormation returns the service for the account and region of the context's stack. keep stores a template that is too large to
-	// send inline.
+	// CloudFormation returns the service for the account and region of the stack in ctx. The keep callback stores a template that is too large
+	// to send inline.
 	CloudFormation(ctx context.Context, keep func(ctx context.Context, body []byte) (key string, err error)) Service
 }
 
@@ -48,7 +48,8 @@ type Stack struct {
 	// Parent is the ID of a nested stack's parent.
 	Parent    string
 	Protected bool
-	// Parameters are the values that were passed. Resolved has the resolved values of those that name an SSM parameter.
+	// Parameters has the parameter values as they were passed. Resolved has the resolved value of each parameter that refers to an SSM
+	// parameter.
 	Parameters, Resolved map[string]string
 	Tags                 map[string]string
 	Outputs              map[string]string
@@ -80,7 +81,7 @@ type Change struct {
 	// The change set is an import if Imports is set, a creation if New is set, and otherwise an update.
 	Imports []Import
 	New     bool
-	// Parameters are new values in plain text. Kept names the parameters that keep their previous values.
+	// Parameters has new parameter values in plain text. Kept lists the parameters that keep their previous values.
 	Parameters map[string]string
 	Kept       []string
 	// The stack keeps its current Tags and Topics if these are empty.
@@ -100,11 +101,12 @@ type Import struct {
 type Proposal struct {
 	// Status and Execution are the change set's Status and ExecutionStatus. Both are empty if it no longer exists.
 	Status, Execution, Reason string
-	// Lost are the resources that it removes or replaces, and Edited those whose properties the template changes.
+	// Lost lists the resources that the change set removes or replaces. Edited lists the resources whose properties change in the template.
 	Lost, Edited []string
 }
 
-// PolicyReader is a Service that can read stack policies. It is separate, because Service is part of a released API.
+// PolicyReader is a Service that can read stack policies. It is a separate interface, because Service is part of a released API and can't
+// gain methods.
 type PolicyReader interface {
 	// StackPolicy returns the policy that protects the stack's resources from updates, or "" if it has none.
 	StackPolicy(ctx context.Context, stack string) (string, error)

@@ -16,13 +16,13 @@ type Driver struct {
 	Service
 	// Attempt is the prefix of the change sets' names. To retry a failed change, use a driver with a different Attempt.
 	Attempt string
-	// Begun records the steps that the attempt has started, such as the IDs of its change sets by name. The caller stores it between
-	// calls.
+	// Begun records the steps that the attempt has started. For example, it maps the names of change sets to their IDs. The caller stores the
+	// map between calls.
 	Begun map[string]string
 }
 
-// Apply advances a change by one step: it creates, checks or executes the change set, or reads the result. step distinguishes the change
-// from the attempt's other changes.
+// Apply advances a change by one step: it creates, checks or executes the change set, or reads the result. The step argument distinguishes
+// this change from the other changes of the same attempt.
 func (d Driver) Apply(ctx context.Context, step string, c Change) (done bool, err error) {
 	name := d.Attempt + "-" + step
 	if d.Begun[name] == "" {

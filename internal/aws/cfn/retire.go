@@ -11,10 +11,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// Retain takes one step towards giving every resource of a stack, including its nested stacks, the DeletionPolicy Retain. It is done when
-// CloudFormation returns such a template, or when the stack does not exist.
+// Retain takes one step towards setting the DeletionPolicy of every resource of a stack, including its nested stacks, to Retain. It is
+// done when the template that CloudFormation returns has that policy on every resource, or when the stack does not exist.
 //
-// Call it for parents first, because updating a stack restores the old templates of its nested stacks.
+// Call Retain for a parent stack before its nested stacks, because updating a stack restores the old templates of its nested stacks.
 func (d Driver) Retain(ctx context.Context, step, stack string) (done bool, err error) {
 	return d.SetPolicy(ctx, step, stack, "Retain")
 }
@@ -61,7 +61,8 @@ func withPolicy(s *Stack, body []byte, policy string) (c Change, needed bool, er
 	for _, name := range slices.Sorted(maps.Keys(declared)) {
 		p := t.Parameters[name]
 		if value, resolved := s.Resolved[name]; resolved && !p.NoEcho {
-			// An update would read the SSM parameter again, and it may name another AMI by now. The current value is pinned instead.
+			// An update would read the SSM parameter again, and the parameter may point to a different AMI by now. Pin the stack's current value
+			// instead.
 			clear(declared[name])
 			declared[name]["Type"] = "String"
 			c.Parameters[name] = value
@@ -72,7 +73,7 @@ func withPolicy(s *Stack, body []byte, policy string) (c Change, needed bool, er
 		}
 		c.Kept = append(c.Kept, name)
 		if p.NoEcho {
-			delete(declared[name], "Default") // a large template is stored before it is sent, and the default is a secret
+			delete(declared[name], "Default") // The default is a secret, and would be stored along with a template that is too large to send inline.
 		}
 	}
 	text, err := template.EncodeValue(doc)
@@ -92,7 +93,8 @@ func Section(doc map[string]any, name string) map[string]map[string]any {
 	return entries
 }
 
-// Remove takes one step towards deleting a stack. The caller must already have made the stack retain the resources that are to stay.
+// Remove takes one step towards deleting a stack. The caller must first set the DeletionPolicy to Retain on every resource that should
+// survive.
 func (d Driver) Remove(ctx context.Context, stack string) (done bool, err error) {
 	s, err := d.Stack(ctx, stack)
 	if err != nil || s == nil || s.Busy() {

@@ -1,7 +1,7 @@
 // Package consolelink builds links into the AWS Management Console.
 //
-// AWS does not document these addresses, and may change them. Every link has the host of its region's partition, and the text of users
-// appears in it only escaped. A function returns "" if it knows no link.
+// AWS does not document these URLs, and may change them. Every link uses the console host of its region's partition, and user-supplied
+// text is always escaped. A function returns "" if it can't build a link.
 package consolelink
 
 import (
@@ -47,7 +47,7 @@ func Resource(region, resourceType, physicalID, resourceARN string) string {
 
 // Logs returns a CloudWatch Logs Insights query over some log groups and a period.
 func Logs(region string, groups []string, query string, from, to time.Time) string {
-	// The console expects JSURL (https://github.com/Sage/jsurl), whose strings have "*" and two hex digits for most characters.
+	// The console expects JSURL (https://github.com/Sage/jsurl), which escapes most characters in a string as "*" followed by two hex digits.
 	quote := func(text string) string {
 		var b strings.Builder
 		b.WriteString("~'")

@@ -6,7 +6,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
 )
 
-// CallerScope names the resources that the callers' IAM policy covers. Its values may contain variables that a template substitutes
+// CallerScope identifies the resources that the callers' IAM policy covers. Its values may contain variables that a template substitutes
 // later.
 type CallerScope struct {
 	// Plane is the name of the control plane.
@@ -34,11 +34,11 @@ func (d Descriptor) Scope(plane string) CallerScope {
 const (
 	// UploadsPrefix is where callers upload assemblies, each below their own user ID.
 	UploadsPrefix = layout.UploadsPrefix
-	// InboxPrefix is where an uploaded assembly starts a deployment. The name of the inbox follows the prefix.
+	// InboxPrefix is the key prefix under which uploading an assembly starts a deployment. The name of the inbox follows the prefix.
 	InboxPrefix = layout.InboxPrefix
 )
 
-// These are the IDs of the statements that the policy has only with customer managed KMS keys.
+// These are the IDs of the statements that are in the policy only if customer managed KMS keys are used.
 const (
 	UploadsKeyStatement = "UploadsKey"
 	TableKeyStatement   = "TableKey"
@@ -55,18 +55,17 @@ func CallerPolicy(s CallerScope) iampolicy.Document {
 		return "arn:" + s.Partition + ":" + service + ":" + s.Region + ":" + s.Account + ":" + resource
 	}
 	bucket := "arn:" + s.Partition + ":s3:::" + s.UploadsBucket
-	upload := layout.UploadsBucket.Grants(layout.Caller)[0] // the layout table grants callers only their own folder
+	upload := layout.UploadsBucket.Grants(layout.Caller)[0] // package layout grants each caller access to only that caller's own prefix
 	table := arn("dynamodb", "table/"+s.Table)
 	readable := []string{dynamo.RunPartitions + "*", dynamo.StackPartitions + "*"}
 	statements := []iampolicy.Statement{
 		iampolicy.Allow("FindControlPlane", []string{"ssm:GetParameter"}, arn("ssm", "parameter"+Parameter(s.Plane))),
 		iampolicy.Allow("Upload", upload.Actions.IAM(), bucket+upload.Resources[0]),
-		// If a policy requires the encryption header, an upload reads the bucket's default encryption in order to send
-		// it.
+		// If a policy requires the encryption header, the uploader reads the bucket's default encryption to fill in that header.
 		iampolicy.Allow("UploadEncryption", []string{"s3:GetEncryptionConfiguration"}, bucket),
 		iampolicy.Allow("StartRuns", []string{"states:StartExecution"}, s.StateMachine),
-		// This covers headers and events. The run log's operation entries contain resource properties, so they have
-		// other partition keys.
+		// Callers may read only the headers and events of runs. The run log's operation entries contain resource properties, so they are stored
+		// under other partition keys.
 		iampolicy.Allow("FollowRuns", []string{"dynamodb:GetItem", "dynamodb:BatchGetItem", "dynamodb:Query"}, table).
 			If("ForAllValues:StringLike", "dynamodb:LeadingKeys", readable...),
 		iampolicy.Allow("ListRuns", []string{"dynamodb:Query"}, table+"/index/"+dynamo.RunsIndex, table+"/index/"+dynamo.OpenIndex).

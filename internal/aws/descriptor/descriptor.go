@@ -56,9 +56,10 @@ type Descriptor struct {
 	Janitor string `json:"janitor"`
 	// AssetStorage says where the control plane publishes assets: "slipway" or "cdk". "" means "cdk".
 	AssetStorage string `json:"assetStorage,omitempty"`
-	// Protocol says which submissions the control plane understands. It is 0 up to release 0.2.0.
+	// Protocol is the version of the submission format that the control plane understands. It is 0 in release 0.2.0 and earlier.
 	Protocol int `json:"protocol,omitempty"`
-	// AccountConcurrency and ConcurrencyLimit are the stack parameters of these names. They are 0 up to release 0.2.0.
+	// AccountConcurrency and ConcurrencyLimit are the values of the stack parameters with the same names. They are 0 in release 0.2.0 and
+	// earlier.
 	AccountConcurrency int `json:"accountConcurrency,omitempty,string"`
 	ConcurrencyLimit   int `json:"concurrencyLimit,omitempty,string"`
 }
@@ -66,10 +67,10 @@ type Descriptor struct {
 // Protocol is the Descriptor.Protocol of this release. Protocol 1 adds commits, approvals and queries to submissions.
 const Protocol = Groups
 
-// Groups is the protocol that adds groups, previews and the digest of the context to submissions.
+// Groups is the protocol version from which a submission can have a group, a preview and a digest of the CDK context.
 const Groups = 3
 
-// RolloutSettings is the protocol that adds the settings of cdk.json and the commit's subject to rollouts.
+// RolloutSettings is the protocol version from which a rollout can have the settings of cdk.json and the commit's subject line.
 const RolloutSettings = 2
 
 // Limit returns how many operations the control plane runs at once, or 0 if it has no limit. Unless ConcurrencyLimit is set, half

@@ -2,7 +2,8 @@ package descriptor
 
 import "strings"
 
-// These are the stacks that `slipway bootstrap` deploys. A control plane with a name other than the default adds "-NAME".
+// These are the names of the stacks that `slipway bootstrap` deploys. If the control plane has a non-default name, "-NAME" is appended to
+// them.
 const (
 	PlaneStack = "SlipwayControlPlane"
 	RoleStack  = "SlipwayExecutionRole"

@@ -156,7 +156,8 @@ func TestEndpointsAndSigningScopesEqualThoseOfTheSDK(t *testing.T) {
 	ecrTwins[0].compare(t, aws.Config{Region: "eu-west-1", BaseEndpoint: new("https://proxy.example:8443")}, modelOf("ecr"))
 }
 
-// No service with a model of restJson1 has an SDK client among the dependencies, so this test has a model of EventBridge Scheduler.
+// None of the restJson1 services in models/ has an SDK client among the dependencies, so this test brings its own model of EventBridge
+// Scheduler.
 func TestRESTJSONRequestsEqualThoseOfTheSDK(t *testing.T) {
 	arn := member{Shape: "string", Location: "uri", LocationName: "ResourceArn"}
 	query := func(shape, name string) member {

@@ -1,5 +1,5 @@
-// Package approval stores the approval that an admission rule requires for a run: the plan to approve, and the reviews that it has
-// received. The engine writes the request and waits. Package admission decides who may review it.
+// Package approval stores the approval request of a run for which an admission rule requires approval. The request has the plan to approve
+// and the reviews received so far. The engine writes the request and waits. Package admission decides who may review the request.
 package approval
 
 import (
@@ -19,15 +19,14 @@ import (
 
 // Request is slipway/runs/{id}/approval.json. Only its reviews change after it is stored.
 type Request struct {
-	// Stacks are the stacks that need approval. It is empty if no change in the plan is of a kind for which the rules
-	// require approval.
+	// Stacks lists the stacks that need approval. It is empty if the rules require approval for none of the changes in the plan.
 	Stacks  []runlog.StackRef `json:"stacks"`
 	Expires time.Time         `json:"expires"`
 	// Plans are the redacted plans of a deploy, destroy or rollback. Task is the dry run of any other command.
 	Plans   []plan.StackView   `json:"plans,omitempty"`
 	Task    request.TaskReport `json:"task,omitzero"`
 	Reviews []runlog.Review    `json:"reviews,omitempty"`
-	// Digest identifies the stacks and plans that a reviewer is shown. Only the response to a reviewer has it.
+	// Digest identifies the stacks and plans that a reviewer is shown. It is set only in the copy that is sent to a reviewer.
 	Digest string `json:"digest,omitempty"`
 }
 
@@ -37,11 +36,11 @@ const (
 	Reject  = "reject"
 )
 
-// Decision is what a reviewer submits. Without a verdict it only asks for the plan.
+// Decision is a reviewer's submission. A Decision without a verdict is only a request to see the plan.
 type Decision struct {
 	Verdict string `json:"verdict,omitempty"`
 	Comment string `json:"comment,omitempty"`
-	// Digest, if it is set, is the Request.Digest that the reviewer has seen. The control plane refuses to approve anything else.
+	// Digest, if set, is the Request.Digest that the reviewer has seen. The control plane refuses the approval if the digests differ.
 	Digest string `json:"digest,omitempty"`
 }
 
@@ -90,7 +89,7 @@ func read(ctx context.Context, objects objectstore.Store, runID string) (r Reque
 	return r, obj.ETag, err
 }
 
-// Create stores a request unless the run has one, and returns the one that is stored.
+// Create stores a request unless the run already has one. In both cases it returns the stored request.
 func Create(ctx context.Context, objects objectstore.Store, runID string, r Request) (Request, error) {
 	err := write(ctx, objects, runID, r, objectstore.Condition{IfNoneMatch: true})
 	if errors.Is(err, objectstore.ErrPrecondition) {
@@ -99,7 +98,8 @@ func Create(ctx context.Context, objects objectstore.Store, runID string, r Requ
 	return r, err
 }
 
-// Update stores the reviews that add returns, and returns the result. It calls add again if another review was stored first.
+// Update stores the reviews returned by the add callback, and returns the updated request. If another review was stored concurrently, it
+// runs the callback again.
 func Update(ctx context.Context, objects objectstore.Store, runID string, add func(Request) ([]runlog.Review, error)) (Request, error) {
 	for {
 		r, etag, err := read(ctx, objects, runID)
@@ -111,7 +111,7 @@ func Update(ctx context.Context, objects objectstore.Store, runID string, add fu
 			return r, err
 		}
 		r.Reviews = append(r.Reviews, reviews...)
-		// Each conflict means one more reviewed stack, so the loop ends.
+		// The loop terminates, because each write conflict means that another of the stacks has been reviewed.
 		if err := write(ctx, objects, runID, r, objectstore.Condition{IfMatch: etag}); !errors.Is(err, objectstore.ErrPrecondition) {
 			return r, err
 		}

@@ -1,7 +1,7 @@
 // Package audit keeps the audit trail: one record for each finished run, in the state bucket. A record is the run's header without its
 // diagnostics. It is written once, nothing deletes it, and the callers of a control plane can't reach it.
 //
-// Commands that only read have their own part of the trail, because the console sends thousands of them a day.
+// Read-only commands are recorded in a separate part of the trail, because the console sends thousands of them a day.
 package audit
 
 import (
@@ -37,11 +37,12 @@ func FileOf(command runlog.Command) *layout.Entry {
 }
 
 const (
-	// keyTime sorts the records by the time at which their runs were admitted. A caller chooses a run's ID, but not that time.
+	// keyTime is the time format in object keys, which sort by the time at which the run was admitted. A caller can choose a run's ID, but not
+	// that time.
 	keyTime   = "2006/01/02/150405.000"
 	monthTime = "2006/01/"
 	dayTime   = "2006/01/02/"
-	// batch is how many records are read at once, and maxRead how many one search reads.
+	// batch is the number of records that are read at once. maxRead is the maximum number that one search reads.
 	batch   = 32
 	maxRead = 20000
 )
@@ -92,15 +93,15 @@ func Search(ctx context.Context, objects objectstore.Store, f Filter, now time.T
 	return found, nil
 }
 
-// list returns the records in a folder that can match, newest first. It lists the records of read-only commands only if
-// the filter can match one.
+// list returns those records of a folder that may match the filter, newest first. It includes the records of read-only commands only if
+// the filter can match such a command.
 func (f Filter) list(ctx context.Context, objects objectstore.Store, folder string) ([]objectstore.Info, error) {
 	files := []*layout.Entry{layout.Audit}
 	if slices.ContainsFunc(reads, func(c runlog.Command) bool { return !slices.Contains(f.Except, c) }) {
 		files = append(files, layout.AuditOfRead)
 	}
 	var found []objectstore.Info
-	names := map[string]string{} // the keys without their prefixes, which sort by time
+	names := map[string]string{} // Without their prefixes, the keys sort by time.
 	for _, file := range files {
 		infos, err := objects.List(ctx, file.Prefix()+folder)
 		if err != nil {

@@ -102,7 +102,7 @@ func (c Client) Execute(ctx context.Context, id string) error {
 	}
 	_, err := c.API.ExecuteChangeSet(ctx, in)
 	if awscall.Code(err) == "InvalidChangeSetStatus" {
-		return nil // an earlier request succeeded and its response was lost, or the next poll reports the problem
+		return nil // Either an earlier request already executed the change set and its response was lost, or the next poll will report the problem.
 	}
 	return WrapError("cloudformation:ExecuteChangeSet", err)
 }

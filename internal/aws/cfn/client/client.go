@@ -27,7 +27,7 @@ type Client struct {
 	Account string
 	// URL stores a template that is too large to send inline, and returns a URL from which CloudFormation can read it.
 	URL func(ctx context.Context, body []byte) (string, error)
-	// RetainExceptOnCreate lets the rollback of a change set delete the resources that it has created, whatever their DeletionPolicy.
+	// RetainExceptOnCreate lets a rollback delete the resources that the failed change set created, regardless of their DeletionPolicy.
 	RetainExceptOnCreate bool
 }
 
@@ -52,7 +52,8 @@ func WrapError(action string, err error) error {
 	return diag.Diagnostics{d}
 }
 
-// isValidationError reports whether err is a ValidationError that contains words. CloudFormation uses that code for nearly all errors.
+// isValidationError reports whether err is a ValidationError whose message contains the given text. CloudFormation uses that error code
+// for nearly all errors.
 func isValidationError(err error, words string) bool {
 	return awscall.Code(err) == "ValidationError" && strings.Contains(err.Error(), words)
 }
