@@ -19,7 +19,7 @@ func TestSearchFindsRecordsAcrossMonthsNewestFirst(t *testing.T) {
 		35:  {Name: "bob@laptop", Options: []string{"removeProtection"}, Reviews: []runlog.Review{{Principal: "AIDAOLIVIA"}}},
 		400: {Principal: "AROADEV:ann", Assembly: "ff00", Reviews: []runlog.Review{{Approved: true, Principal: "AIDAOLIVIA"}}},
 	} {
-		// The ID's time is the caller's choice, and must not hide a record.
+		// The caller chooses the timestamp in a run ID. A false timestamp must not hide the record from a search.
 		h := runlog.Header{RunID: fmt.Sprint("19990101T000000000Z-", days), Command: runlog.CommandDeploy, CreatedAt: now.AddDate(0, 0, -days), Audit: &a}
 		for range 2 {
 			if err := audit.Write(t.Context(), objects, h); err != nil {

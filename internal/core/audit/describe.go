@@ -18,8 +18,8 @@ func OptionNames(o request.Options) []string {
 		names = append(names, "dryRun")
 	}
 	o.Task = nil
-	o.Outline = false // The command line sets it, not the user.
-	o.Context = ""    // The command line always sends it.
+	o.Outline = false // The CLI sets this option without the user asking for it.
+	o.Context = ""    // The CLI always sends this option.
 	if o.Group.Preview {
 		names = append(names, "preview")
 	}
@@ -33,7 +33,7 @@ func OptionNames(o request.Options) []string {
 		o.Stacks = 0
 	}
 	var set map[string]json.RawMessage
-	body, _ := json.Marshal(o) // the options have no value that can't be encoded
+	body, _ := json.Marshal(o) // encoding the options can't fail
 	_ = json.Unmarshal(body, &set)
 	return slices.Sorted(slices.Values(slices.AppendSeq(names, maps.Keys(set))))
 }

@@ -16,11 +16,11 @@ type Filter struct {
 	RunID string    `json:"runId,omitempty"`
 	Since time.Time `json:"since,omitzero"`
 	Until time.Time `json:"until,omitzero"`
-	// By, ApprovedBy and Role match a part of a principal, a name or a role's ARN, in any letter case.
+	// By, ApprovedBy and Role are matched as case-insensitive substrings of a principal, a name or a role's ARN.
 	By         string `json:"by,omitempty"`
 	ApprovedBy string `json:"approvedBy,omitempty"`
 	Role       string `json:"role,omitempty"`
-	// Commit and Assembly match the beginning of a hash.
+	// Commit and Assembly are matched as prefixes of a hash.
 	Commit   string `json:"commit,omitempty"`
 	Assembly string `json:"assembly,omitempty"`
 	Option   string `json:"option,omitempty"`
@@ -82,7 +82,7 @@ func (f Filter) folders(now time.Time) (list []string) {
 	}
 }
 
-// matchesKey reports whether a record can match, so that the others need not be read.
+// matchesKey reports whether a record may match the filter, judging by its key alone. This avoids reading records that can't match.
 func (f Filter) matchesKey(file *layout.Entry, key string) bool {
 	stamp := file.Value(key, "time")
 	runID := file.Value(key, "run")

@@ -10,7 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Accepted returns the resource with the live values of some properties in its baseline. The rest of the baseline stays as it is.
+// Accepted returns the resource with the live values of the given properties copied into its baseline. The rest of the baseline is
+// unchanged.
 func (s Subject) Accepted(live map[string]any, properties []string) *state.Resource {
 	accepted := *s.Resource
 	baseline := maps.Clone(s.ObservedProperties)
@@ -25,13 +26,15 @@ func (s Subject) Accepted(live map[string]any, properties []string) *state.Resou
 	return &accepted
 }
 
-// Completed returns the resource with a complete baseline, which has the live values of the recordable gaps. It accepts no drift.
+// Completed returns the resource with its baseline completed: the live value of each recordable Gap is added. Drifted values are not
+// accepted into the baseline.
 func (s Subject) Completed(live map[string]any, gaps []Gap) *state.Resource {
 	completed := *s.Resource
 	baseline := map[string]any{}
 	complete, _ := s.Baseline()
 	for name, was := range s.ObservedProperties {
-		// Drop a value that only another tool reads. A complete baseline would report it as removed.
+		// Drop a value that another tool recorded and that Slipway does not read. Once the baseline is complete, that value would be reported as
+		// removed.
 		_, returned := live[name]
 		foreign := !complete && !returned && s.Properties[name] == nil && s.Unread[name] == "" && !s.knownUnset(name)
 		if !foreign || off(s.shape().normalize([]string{name}, was)) {
@@ -62,8 +65,8 @@ type Update struct {
 	Desired  map[string]any `json:"desired"`
 }
 
-// Revert returns the update that restores the given properties to their baseline. All other properties have the value that was last sent or
-// accepted, because a provider may send them too.
+// Revert returns the update that restores the given properties to their baseline. A provider may send the other properties too, so the
+// update gives each of them the value that was last sent or accepted.
 func (s Subject) Revert(live map[string]any, properties []string) Update {
 	t := s.shape()
 	u := Update{Desired: map[string]any{}}

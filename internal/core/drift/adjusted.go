@@ -8,14 +8,14 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 )
 
-// AWS changes some values by itself, as the template asks it to. That is not drift, and a revert leaves those values alone.
+// A template can ask AWS to adjust some values automatically. Such an adjustment is not drift, and a revert leaves those values alone.
 
 func (s Subject) isTable() bool {
 	return resourcetype.Of(s.ResourceType).HasIndexesAndTTL
 }
 
-// withAdjustedIndexes returns the value of a property with the live warm throughput of each global secondary index, and with its live
-// capacity if the table is auto scaled. It returns the value of any other property as it is.
+// withAdjustedIndexes copies the live warm throughput of each global secondary index into a property's value, and returns the result. If
+// the table is auto scaled, it also copies each index's live capacity. The value of a property without such indexes is returned unchanged.
 func (s Subject) withAdjustedIndexes(name string, value, live any) any {
 	indexes, isList := value.([]any)
 	if !s.isTable() || name != "GlobalSecondaryIndexes" || !isList {
@@ -44,8 +44,8 @@ func (s Subject) withAdjustedIndexes(name string, value, live any) any {
 	return indexes
 }
 
-// minorUpgrade reports whether a property is the engine version of a database that RDS upgrades by itself, and only its minor version
-// differs from the baseline. RDS can't go back to an earlier version.
+// minorUpgrade reports whether a property is a database engine version that differs from the baseline only in the minor version, on a
+// database that RDS upgrades automatically. RDS can't go back to an earlier version.
 func (s Subject) minorUpgrade(name string, live map[string]any) bool {
 	if name != "EngineVersion" || !resourcetype.UpgradesMinorVersions(s.ResourceType) || text(live["AutoMinorVersionUpgrade"]) != text(true) {
 		return false

@@ -9,10 +9,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// itemLists are the lists whose items can be resources of their own, and are added and removed one by one.
+// itemLists are the list properties whose items can also be declared as separate resources. Their items are added and removed
+// individually.
 var itemLists = []string{"Groups", "ManagedPolicyArns", "Policies", "SecurityGroupEgress", "SecurityGroupIngress", "Subscription"}
 
-// AttachedTo lists the physical IDs of the resources that r is an item of, or sets a property of. They can be in any stack.
+// AttachedTo lists the physical IDs of the resources that r modifies, either by adding an item to one of their lists or by setting one of
+// their properties. Those resources can be in any stack.
 func AttachedTo(r *state.Resource) (ids []string) {
 	facts := resourcetype.Of(r.ResourceType)
 	names := facts.AttachesTo
@@ -30,7 +32,7 @@ func AttachedTo(r *state.Resource) (ids []string) {
 	return ids
 }
 
-// MayBeAttached reports whether a resource of another stack can explain the live value of a property.
+// MayBeAttached reports whether the live value of a property could have been set by a resource in another stack.
 func MayBeAttached(property string) bool {
 	for facts := range resourcetype.All() {
 		if slices.Contains(facts.Sets.Properties, property) {
@@ -40,7 +42,7 @@ func MayBeAttached(property string) bool {
 	return slices.Contains(itemLists, property)
 }
 
-// WithoutAttachments returns a live model without the list items that are resources of their own.
+// WithoutAttachments returns a live model without the list items that are managed as separate resources.
 func (s Subject) WithoutAttachments(live map[string]any) map[string]any {
 	out := maps.Clone(live)
 	for name, v := range live {
@@ -49,8 +51,8 @@ func (s Subject) WithoutAttachments(live map[string]any) map[string]any {
 	return out
 }
 
-// attached splits the value of a property into the resource's own part and the items that are resources of their own, such as a policy of a
-// role, a rule of a security group or a subscription of a topic.
+// attached splits the value of a property into the resource's own part and the items that are managed as separate resources. Examples of
+// such items are a role's policy, a security group's rule and a topic's subscription.
 func (s Subject) attached(name string, v any) (own any, others []any) {
 	list, ok := v.([]any)
 	if !ok || len(s.Dependents) == 0 {
@@ -67,8 +69,8 @@ func (s Subject) attached(name string, v any) (own any, others []any) {
 	}), others
 }
 
-// createdBy reports whether a list item comes from a resource. The item is then the resource's ID, the group that it adds users to, a
-// managed policy that a custom resource names, or an object that has only properties of the resource.
+// createdBy reports whether resource r added a list item. That is the case if the item is r's ID, a group to which r adds users, or an
+// object whose fields are all properties of r. If r is a custom resource, a managed policy that appears in its properties also counts.
 func createdBy(item any, r *state.Resource) bool {
 	fields, ok := item.(map[string]any)
 	if !ok {
@@ -80,7 +82,7 @@ func createdBy(item any, r *state.Resource) bool {
 	shared := 0
 	for name, field := range fields {
 		switch {
-		case name == "PolicyDocument" && r.Properties[name] != nil, text(field) == text(r.Properties[name]): // A changed document is that resource's drift.
+		case name == "PolicyDocument" && r.Properties[name] != nil, text(field) == text(r.Properties[name]): // A changed policy document counts as drift of r itself.
 			shared++
 		case field != "" && !strings.HasSuffix(name, "OwnerId"):
 			return false

@@ -32,15 +32,17 @@ func (s Subject) knownUnset(name string) bool {
 	return s.ObservedProperties != nil && s.shape().isTags([]string{name}) && !slices.Contains(s.AlsoRead(), name)
 }
 
-// AfterCreate marks the ObservedProperties of a new resource as its complete baseline. unread is what its provider skipped.
+// AfterCreate marks the ObservedProperties of a new resource as its complete baseline. unread lists the properties that the provider did
+// not read.
 func AfterCreate(r *state.Resource, unread []string) {
 	r.SetBaseline(r.ObservedProperties, true, slices.DeleteFunc(slices.Clone(unread), func(name string) bool {
 		return slices.Contains(resourcetype.Of(r.ResourceType).InitiallyUnset, name)
 	}))
 }
 
-// MayHaveSideEffects reports whether an update can make AWS change other properties than those that it writes. For example, a KMS key
-// on a queue turns SqsManagedSseEnabled off. The two most frequent updates can't: those of tags and of a function's code.
+// MayHaveSideEffects reports whether an update can make AWS change properties that the update does not write. For example, setting a KMS
+// key on a queue turns SqsManagedSseEnabled off. The two most frequent kinds of update, tag changes and function code changes, have no
+// side effects.
 func MayHaveSideEffects(before *state.Resource, desired map[string]any) bool {
 	t := Subject{Resource: before}.shape()
 	return len(before.UnsettledProperties) > 0 || secret.HasReference(desired) || slices.ContainsFunc(collections.UnionKeys(before.Properties, desired), func(name string) bool {
@@ -61,10 +63,12 @@ func Changed(r *state.Resource, live map[string]any) []string {
 	return changed
 }
 
-// AfterUpdate sets the baseline of an updated resource. On entry, after.ObservedProperties is the model that was read after the update,
-// and unread is what the provider skipped. drifted is the result of Changed before the update, or nil if the resource was not read.
+// AfterUpdate sets the baseline of an updated resource. On entry, after.ObservedProperties is the model that was read after the update.
+// unread lists the properties that the provider did not read. drifted is the result of calling Changed before the update, or nil if the
+// resource was not read then.
 //
-// A property takes its new value if the update wrote it, or if it had not drifted before. Every other property keeps its baseline.
+// The baseline of a property is set to the new live value if the update wrote the property, or if the property had not drifted before.
+// Every other property keeps its baseline.
 func AfterUpdate(before, after *state.Resource, drifted, unread []string) {
 	live := after.ObservedProperties
 	if live == nil {
@@ -96,13 +100,13 @@ func AfterUpdate(before, after *state.Resource, drifted, unread []string) {
 	after.SetBaseline(baseline, true, stillUnread)
 }
 
-// update is a resource before its update, with the properties that were sent before and now.
+// update holds a resource as it was before an update, with the previously sent and the newly sent properties.
 type update struct {
 	Subject
 	sentBefore, sent map[string]any
 }
 
-// baselineOf returns the new baseline of a property that may have drifted. was is its old baseline, and now is its live value.
+// baselineOf returns the new baseline of a property that may have drifted, given its old baseline (was) and its live value (now).
 func (u update) baselineOf(name string, was, now any) any {
 	t := u.shape()
 	sent := u.sent[name]
@@ -189,12 +193,12 @@ func (u update) mergeItems(name string, was, now any) any {
 	}
 	for _, want := range sent {
 		if (len(old) == 0 || !among(sentBefore, want)) && !slices.ContainsFunc(live, func(item any) bool { return t.satisfies(path, want, item) }) {
-			return now // AWS returns the new item in another form, so it can't be told from an item that was added outside.
+			return now // AWS returns the new item in a different form, so it can't be distinguished from an item that was added outside of Slipway.
 		}
 	}
 	merged := slices.DeleteFunc(slices.Clone(live), func(item any) bool { return !declared(sent, item) && !among(old, item) })
 	for _, item := range old {
-		// The SDK providers read back only the inline policies that the template names, and not those that were accepted.
+		// The SDK providers read back only the inline policies that the template declares. They do not read policies that were accepted as drift.
 		accepted := name == "Policies" && !u.byCloudControl() && !declared(sentBefore, item)
 		if (declared(sent, item) || accepted) && !among(merged, item) {
 			merged = append(merged, item)

@@ -115,7 +115,8 @@ func TestAPropertyThatCouldNotBeReadIsNotTakenForRemoved(t *testing.T) {
 
 func TestAnUpdateMovesTheBaselineOnlyForWhatItChanges(t *testing.T) {
 	const tagA, tagB, byHand = `{"Key":"a","Value":"1"}`, `{"Key":"b","Value":"2"}`, `{"Key":"by","Value":"hand"}`
-	// ahead is the live model before the update, "-" if it was not read. live is the model after it.
+	// The field "ahead" is the live model before the update, or "-" if that model was not read. The field "live" is the model after the
+	// update.
 	for name, c := range map[string]struct{ typeName, sentBefore, observed, sent, ahead, live, want string }{
 		"a value of the template": {"Logs::LogGroup", `"RetentionInDays":30`, "=", `"RetentionInDays":30,"Tags":[` + tagA + `]`,
 			"-", `"RetentionInDays":1,"Tags":[` + tagA + `]`, "RetentionInDays"},

@@ -1,13 +1,13 @@
 // Package drift compares a live resource with its baseline, and maintains that baseline. It does no I/O, and the live models that it
 // receives have their secrets redacted.
 //
-// The baseline is the model that was read after the resource was created. An update moves it only for the properties that the update
-// changes, and `drift --accept` moves it for the rest. Where the baseline lacks a property that the template sets, the template's value
-// takes its place.
+// The baseline is the model that was read after the resource was created. An update refreshes the baseline only for the properties that
+// the update changes, and `drift --accept` refreshes it for the rest. If the template sets a property that the baseline lacks, the
+// template's value is used as the baseline.
 //
-// If both the baseline and the template lack a property, it was either unset or not read. Baselines of cdkd, of imports and of older
-// releases do not say which, so a live value for such a property is reported as not compared.
-// In a complete baseline (state.Resource.Baseline) it is drift.
+// If both the baseline and the template lack a property, the property was either unset or not read. A baseline written by cdkd, an import
+// or an older release does not distinguish the two cases, so a live value for such a property is reported as not compared. If the baseline
+// is complete (state.Resource.Baseline), such a value is reported as drift.
 package drift
 
 import (
@@ -25,7 +25,7 @@ import (
 
 // Difference is one value in which a resource has drifted.
 type Difference struct {
-	// Path is dotted, and begins with the property. A tag is named by its key.
+	// Path is a dot-separated path that begins with the property's name. A tag is identified by its key.
 	Path string `json:"path"`
 	// Expected is the value of the baseline. It is absent if the value was added.
 	Expected any `json:"expected,omitempty"`
@@ -43,13 +43,13 @@ func Properties(found []Difference) []string {
 	return collections.SortUnique(list)
 }
 
-// Subject is a resource of the state, with what is needed to compare it with its live model.
+// Subject is a resource from the state, together with the information needed to compare the resource with its live model.
 type Subject struct {
 	*state.Resource
-	// Dependents has the resources of its stack that depend on it, and those of other stacks that are AttachedTo it. The changes that they
-	// make to it are not drift.
+	// Dependents has the resources of the same stack that depend on this resource, and the resources of other stacks that are attached to it
+	// (see AttachedTo). Changes that they make to this resource are not drift.
 	Dependents []*state.Resource
-	// Unread are the properties that the live model lacks, or has only in part, each with the reason.
+	// Unread maps each property that is wholly or partly missing from the live model to the reason.
 	Unread map[string]string
 }
 
@@ -63,10 +63,10 @@ type Gap struct {
 	Actual any `json:"actual,omitempty"`
 }
 
-// NotRead is the reason for a property that the provider does not read.
+// NotRead is the Gap.Reason for a property that the provider does not read.
 const NotRead = "not read unless the template sets it"
 
-// NotReturned is the reason for a property that the live model lacks although it was read.
+// NotReturned is the Gap.Reason for a property that the provider tried to read but that is missing from the live model.
 const NotReturned = "not returned by AWS"
 
 func (s Subject) shape() shape {
@@ -95,7 +95,7 @@ func (s Subject) Compare(live map[string]any) (found []Difference, gaps []Gap) {
 	return found, gaps
 }
 
-// compare compares one property. The gap has no reason if the property was compared.
+// compare compares one property. If the comparison was possible, the returned Gap has an empty Reason.
 func (s Subject) compare(name string, live map[string]any) ([]Difference, Gap) {
 	t := s.shape()
 	path := []string{name}
@@ -150,7 +150,7 @@ func (s Subject) added(name string, now any) ([]Difference, Gap) {
 		return nil, Gap{Reason: "may be set by " + by}
 	}
 	if s.ObservedProperties == nil && !s.knownUnset(name) && redacted(s.Properties) {
-		return nil, Gap{Reason: "secret values"} // Without a baseline, nothing says where AWS echoes a secret.
+		return nil, Gap{Reason: "secret values"} // Without a baseline, there is no way to know which live properties repeat a secret.
 	}
 	if !s.knownUnset(name) {
 		return nil, Gap{Reason: "not in the baseline", Recordable: true, Actual: now}
@@ -158,8 +158,8 @@ func (s Subject) added(name string, now any) ([]Difference, Gap) {
 	return []Difference{{Path: name, Actual: now}}, Gap{}
 }
 
-// removed compares a property that only the baseline has. Providers leave out some properties that the template does not set, and
-// another tool's baseline has properties of its own. So a missing property is drift only where the provider is known to read it.
+// removed compares a property that only the baseline has. The missing property is drift only if the provider is known to read it.
+// Providers omit some properties that the template does not set, and a baseline written by another tool has extra properties.
 func (s Subject) removed(name string, was any) ([]Difference, Gap) {
 	switch complete, _ := s.Baseline(); {
 	case !complete, off(was):
@@ -181,8 +181,8 @@ func (s Subject) hidden(name string) string {
 	return ""
 }
 
-// off reports whether a value says no more than that a feature is turned off. AWS returns false for some features that were never set,
-// and a bucket's versioning or acceleration can only be suspended once it was enabled.
+// off reports whether a value only says that a feature is turned off. AWS returns false for some features that were never configured.
+// Also, once a bucket's versioning or acceleration has been enabled, it can be suspended but not removed.
 func off(v any) bool {
 	if object, ok := v.(map[string]any); ok {
 		return len(object) > 0 && !slices.ContainsFunc(slices.Sorted(maps.Keys(object)), func(name string) bool {
@@ -192,8 +192,8 @@ func off(v any) bool {
 	return v == nil || v == false || v == "false"
 }
 
-// asSent reports whether a property is exactly what the template says. That is never drift: the baseline may have been read too early,
-// or in part.
+// asSent reports whether a property's live value equals the template's value. Such a value is never drift, because the baseline may have
+// been read too early or incompletely.
 func (s Subject) asSent(name string, live any) bool {
 	t := s.shape()
 	path := []string{name}
@@ -237,8 +237,8 @@ func differences(found []Difference, path string, was, now any) []Difference {
 	return append(found, Difference{Path: path, Expected: was, Actual: now})
 }
 
-// restrictTo restricts a live value to the fields that were sent, because services add fields. Where a dynamic reference was sent, it
-// returns the reference, because the live value is the resolved one.
+// restrictTo restricts a live value to the fields that were sent, because services add fields. For a field that was sent as a dynamic
+// reference, it returns the reference, because the live field holds the resolved value.
 func restrictTo(sent, live any) any {
 	switch sent := sent.(type) {
 	case string:
@@ -268,7 +268,7 @@ func restrictTo(sent, live any) any {
 // scaled reports whether auto scaling controls a property.
 func (s Subject) scaled(name string) bool {
 	if name == "WarmThroughput" && s.isTable() {
-		return true // DynamoDB raises it as the table grows, and nobody can lower it.
+		return true // DynamoDB raises this value as the table grows, and the value can't be lowered.
 	}
 	if !slices.Contains([]string{"DesiredCount", "DesiredCapacity", "ProvisionedThroughput", "ProvisionedConcurrencyConfig"}, name) {
 		return false

@@ -21,8 +21,8 @@ var managed = lazy.Regexp(`^(Creat(ion|ed?)(Date|Time|Timestamp|At)|Last(Modifie
 // identifier matches an ARN or an ID in the style of EC2.
 var identifier = lazy.Regexp(`^(arn:|[a-z]+-[0-9a-f]{8,17}$)`)
 
-// foreignTag matches the keys of the tags that AWS, Slipway and cdkd put on resources. An ECS capacity provider tags its Auto Scaling
-// group.
+// foreignTag matches the keys of the tags that AWS, Slipway and cdkd put on resources. AmazonECSManaged is the tag that an ECS capacity
+// provider puts on its Auto Scaling group.
 var foreignTag = lazy.Regexp(`^((aws|slipway|cdkd):|AmazonECSManaged$)`)
 
 // shape interprets values with the schema of their resource type.
@@ -84,7 +84,7 @@ func (s shape) normalizeObject(path []string, v map[string]any) any {
 	out := map[string]any{}
 	for name, field := range v {
 		if s.isReplica(path) && off(field) {
-			continue // A deploy doesn't read the features that the template leaves out, and drift detection reads them as off.
+			continue // A deploy doesn't read the features that the template omits. Drift detection does read them, and finds them turned off.
 		}
 		if field = s.normalize(below(path, name), field); field != nil && !(s.isTags(path) && foreignTag().MatchString(name)) {
 			out[name] = field

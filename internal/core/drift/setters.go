@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// setBy returns the type of a managed resource that sets a property, or "" if there is none. A custom resource counts if its
-// properties name both this resource and the property, as the parameters of an AwsCustomResource do.
+// setBy returns the type of a managed resource that sets the given property, or "" if there is none. A custom resource is assumed to set
+// the property if its input mentions both this resource and the property, as the parameters of an AwsCustomResource do.
 func (s Subject) setBy(name string) string {
 	for _, r := range s.Dependents {
 		if sets := resourcetype.Of(r.ResourceType).Sets; sets.Target != "" {
@@ -23,8 +23,9 @@ func (s Subject) setBy(name string) string {
 	return ""
 }
 
-// mayBeAddedBy returns what may have added a property that neither the template nor the baseline has: "AWS" or a resource type. It returns
-// "" if only a change outside of Slipway explains it. A revert would remove the property, so any plausible source counts.
+// mayBeAddedBy returns the possible source of a property that neither the template nor the baseline has: "AWS" or a resource type. It
+// returns "" if the property can only have been added outside of Slipway. Any plausible source is accepted, because a revert would
+// otherwise remove the property.
 func (s Subject) mayBeAddedBy(name string) string {
 	facts := resourcetype.Of(s.ResourceType)
 	objectLock := text(s.Properties["ObjectLockEnabled"]) == text(true) || s.Properties["ObjectLockConfiguration"] != nil
@@ -32,7 +33,7 @@ func (s Subject) mayBeAddedBy(name string) string {
 		return "AWS"
 	}
 	if slices.Contains(itemLists, name) || s.shape().isTags([]string{name}) {
-		return "" // The items of other resources were already left out.
+		return "" // The list items that belong to other resources have already been removed.
 	}
 	service := s.ResourceType[:strings.LastIndex(s.ResourceType, ":")+1]
 	for _, r := range s.Dependents {
@@ -44,14 +45,14 @@ func (s Subject) mayBeAddedBy(name string) string {
 	return ""
 }
 
-// inputOf returns the properties of a custom resource as JSON if they name this resource, and "" otherwise.
+// inputOf returns the properties of the custom resource r as JSON if they contain the subject's physical ID, and "" otherwise.
 func (s Subject) inputOf(r *state.Resource) string {
 	if !isCustom(r) || resourcetype.Of(r.ResourceType).ContentOnly {
 		return ""
 	}
 	input := map[string]any{}
 	for name, value := range r.Properties {
-		if name != "ServiceToken" { // The handler is not a target.
+		if name != "ServiceToken" { // ServiceToken identifies the handler, not a resource that the handler changes.
 			input[name] = value
 		}
 	}

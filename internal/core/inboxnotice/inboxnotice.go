@@ -1,6 +1,6 @@
-// Package inboxnotice passes the uploads to inboxes from the trigger to the planner. Every caller can write an
-// execution's input, so the planner trusts only the notice that the trigger has stored in the state bucket. A notice
-// stays until its run has ended, so that the janitor finds an upload whose execution was never started.
+// Package inboxnotice lets the trigger function tell the planner about an upload to an inbox. Any caller can write an execution's input,
+// so the planner trusts only the notice that the trigger has stored in the state bucket. A notice is kept until its run has ended, so that
+// the janitor can find an upload whose execution was never started.
 package inboxnotice
 
 import (

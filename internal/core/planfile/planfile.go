@@ -29,7 +29,7 @@ type File struct {
 	Version int `json:"version"`
 	// CreatedAt is when the plan was created.
 	CreatedAt time.Time `json:"createdAt"`
-	// Account and Region are the defaults for stacks that don't name their own.
+	// Account and Region are the defaults for stacks that specify no account or region.
 	Account string `json:"account"`
 	Region  string `json:"region"`
 	// OnlyAccount is the --account that the plan was created with. It overrides Account for stacks that name no account.
@@ -60,7 +60,7 @@ func Read(ctx context.Context, path string) (File, error) {
 		err = format.Document{Member: "version", Newest: Version}.Decode(path, body, &struct{}{})
 	}
 	if err == nil {
-		err = input.DecodeKnown(body, &f) // reject unknown keys, which might be options
+		err = input.DecodeKnown(body, &f) // An unknown key might be an option, so reject it instead of ignoring it.
 	}
 	if err == nil && (len(f.Stacks) == 0 || len(f.Plan) == 0 || slices.ContainsFunc(f.Plan, func(v plan.StackView) bool { return v.Outline == nil })) {
 		err = errors.New("it lacks stacks, plan, or the outline of a stack")
@@ -71,7 +71,8 @@ func Read(ctx context.Context, path string) (File, error) {
 	return f, nil
 }
 
-// CheckTarget returns an error if the plan was created for another account or region, or differs in whether AWS is simulated.
+// CheckTarget returns an error if the plan was created for another account or region. It also returns an error if the plan is for
+// simulated AWS and the target is real, or vice versa.
 func (f File) CheckTarget(account, region string, simulated bool) error {
 	place := func(account, region string, simulated bool) string {
 		if simulated {
@@ -104,7 +105,7 @@ func (f File) CheckAccount(account string) error {
 	return nil
 }
 
-// CheckFresh returns an error if the current plan has other changes or other inputs than the saved one.
+// CheckFresh returns an error if the changes or the inputs of the current plan differ from those of the saved plan.
 func (f File) CheckFresh(now []plan.StackView) error {
 	key := func(v plan.StackView) string { return v.Account + " " + v.Region + " " + v.Stack }
 	saved := map[string]plan.StackView{}

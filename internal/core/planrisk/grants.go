@@ -10,17 +10,17 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
 
-// Grant is an IAM or security group change as people read it. Its values name resources by their construct paths.
+// Grant is an IAM or security group change in human-readable form. Its values refer to resources by construct path.
 type Grant struct {
 	// Resource is the construct path of the resource that grants the access, or its logical ID.
 	Resource string
 	diff.Broadening
 }
 
-// unknownValue matches what diff.Redact writes for a value that the plan does not know.
+// unknownValue matches the placeholder that diff.Redact writes for a value that is unknown at plan time.
 var unknownValue = regexp.MustCompile(`\(known after deploy: ([^()]*)\)`)
 
-// Grants returns the IAM and security group changes of a stack. A value that is known after the deploy is written as the CDK writes it,
+// Grants returns the IAM and security group changes of a stack. A value that is unknown until the deploy is written in the CDK's notation,
 // such as ${Orders.Arn}.
 func Grants(v plan.StackView) []Grant {
 	if len(v.Broadened) == 0 {

@@ -55,7 +55,8 @@ func Of(list []plan.StackView) Risks {
 	return r
 }
 
-// actionInParent is what the parent's plan does to a nested stack. Every other stack is deployed, which counts as an update.
+// actionInParent returns the action that the parent's plan has for a nested stack. For a stack without a parent in the list, it returns
+// ActionUpdate, because deploying the stack counts as an update.
 func actionInParent(v plan.StackView, list []plan.StackView) diff.Action {
 	parent := slices.IndexFunc(list, func(p plan.StackView) bool {
 		return v.Nested != nil && p.Stack == v.Nested.Parent && p.Account == v.Account && p.Region == v.Region
@@ -76,7 +77,7 @@ func actionInParent(v plan.StackView, list []plan.StackView) diff.Action {
 	return action
 }
 
-// MayBroaden reports whether the deploy may allow more than before. A stack that is not compared counts as if it did.
+// MayBroaden reports whether the deploy may broaden permissions. A stack that could not be compared is assumed to broaden them.
 func (r Risks) MayBroaden() bool { return r.Broadened > 0 || len(r.NotCompared) > 0 }
 
 // MayDestroy reports whether the deploy may delete, replace or orphan a resource.
@@ -84,7 +85,8 @@ func (r Risks) MayDestroy() bool {
 	return len(r.Destructive) > 0 || slices.ContainsFunc(r.NotCompared, func(n NotCompared) bool { return !n.New })
 }
 
-// AtRisk names the resources of the destructive changes that match, and the deployed stacks whose changes are not known.
+// AtRisk returns the names of the resources whose destructive changes satisfy the predicate. It also returns the names of the deployed
+// stacks whose changes are not known.
 func (r Risks) AtRisk(matches func(diff.Change) bool) (names []string) {
 	for _, d := range r.Destructive {
 		if matches(d.Change) {
@@ -114,7 +116,7 @@ func Family(list []plan.StackView, stack runlog.StackRef) []plan.StackView {
 	})
 }
 
-// DataLoss names the destructive changes that lose data or a protection of data. A resource that is retained loses nothing.
+// DataLoss returns the names of the resources whose changes lose data or remove a safeguard for data. A retained resource loses nothing.
 func DataLoss(list []plan.StackView) []string {
 	return Of(list).AtRisk(func(c diff.Change) bool {
 		return c.Stateful && !c.Retain && c.Action != diff.ActionUpdate || c.Stateful && c.MayReplace && c.UpdateReplacePolicy != "Retain" ||

@@ -70,8 +70,8 @@ func (q Queue) Join(ctx context.Context, e Entry) (Position, error) {
 	return q.JoinUnlessServed(ctx, e, e.RunID)
 }
 
-// JoinUnlessServed is like Join, for a run that can share the capacity of the run named by other. If that run has
-// capacity, JoinUnlessServed returns its position and adds nothing.
+// JoinUnlessServed is like Join, but is for a run that can share the capacity of another run with the given ID. If the other run already
+// has capacity, JoinUnlessServed returns the other run's position and leaves the queue unchanged.
 func (q Queue) JoinUnlessServed(ctx context.Context, e Entry, other string) (Position, error) {
 	e.Wants = max(e.Wants, 1)
 	e.Slots = 0
@@ -95,7 +95,7 @@ func (q Queue) Leave(ctx context.Context, runIDs ...string) error {
 	return err
 }
 
-// Prune removes the runs that have ended without leaving, and applies a changed limit. It returns how many runs were waiting.
+// Prune removes the runs that ended without leaving the queue, and applies any change to Limit. It returns how many runs were waiting.
 func (q Queue) Prune(ctx context.Context, ended func(runID string) (bool, error)) (waiting int, err error) {
 	list, _, err := q.read(ctx)
 	if err != nil || len(list) == 0 {
@@ -116,8 +116,8 @@ func (q Queue) Prune(ctx context.Context, ended func(runID string) (bool, error)
 	return waiting, q.Leave(ctx, gone...)
 }
 
-// update changes the queue, grants the free capacity and stores the result. It does not call Granted for the caller's
-// run, whose ID is own.
+// update changes the queue, grants the free capacity and stores the result. The argument "own" is the ID of the caller's run, for which
+// Granted is not called.
 func (q Queue) update(ctx context.Context, own string, change func(entries) entries) (entries, error) {
 	for attempt := range attempts {
 		before, etag, err := q.read(ctx)
@@ -149,8 +149,8 @@ func (q Queue) update(ctx context.Context, own string, change func(entries) entr
 	return nil, ErrBusy
 }
 
-// backoff returns a pause that differs between the writers of a conflict. It is derived from the time and from what the writer wanted to
-// store, so that a simulation in virtual time repeats it.
+// backoff returns a delay with jitter, so that conflicting writers retry at different times. The jitter is derived from the current time
+// and the entries to be stored, which makes it reproducible in a simulation with virtual time.
 func (q Queue) backoff(attempt int, wanted entries) time.Duration {
 	seed := sha256.Sum256(fmt.Append(nil, q.Clock.Now().UnixNano(), wanted))
 	return time.Duration(rand.New(rand.NewChaCha8(seed)).Int64N(int64(20 * time.Millisecond << attempt)))

@@ -1,7 +1,6 @@
-// Package runqueue limits how many operations a control plane runs at once. Capacity is counted in concurrent function
-// invocations. A deployment gets its capacity before it takes any lock, and releases it when it has to wait for
-// anything else. Its stacks then join the queue again when they have work. They hold locks, so they have priority over
-// runs that have not started.
+// Package runqueue limits how many operations a control plane runs at once. Capacity is counted in concurrent function invocations. A
+// deployment gets its capacity before it takes any lock, and releases the capacity whenever it has to wait for anything else. Its stacks
+// rejoin the queue when they have work again. Because those stacks hold locks, they have priority over runs that have not started.
 //
 // Three rules keep the queue fair. Callers take turns, so that one caller's backlog does not delay the others. A
 // quarter of the capacity is reserved for small runs, which therefore never wait for large ones. Scheduled runs start
@@ -36,7 +35,7 @@ type Entry struct {
 	// waits.
 	Wants int `json:"wants"`
 	Slots int `json:"slots,omitempty"`
-	// Begun is true for the run of a stack whose deployment has had capacity before.
+	// Begun is true if this is the run of a stack, and the stack's deployment was granted capacity earlier.
 	Begun bool `json:"begun,omitempty"`
 }
 
@@ -107,7 +106,7 @@ func (list entries) grant(limit int) (granted []string) {
 		e := &list[i]
 		free := limit - used[Large] - used[Small] - used[Scheduled]
 		spare := min(free, max(reserved-used[Small], 0)) // the free capacity that is reserved for small runs
-		// The runs behind this one and those yet to arrive get a share too.
+		// Leave a share of the capacity for the runs further back in the queue and for runs that arrive later.
 		share := func(of int) int { return min(e.Wants, max(least, of/(len(order)-n+1))) }
 		switch {
 		case e.Class == Small && blocked:

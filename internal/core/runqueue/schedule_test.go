@@ -31,7 +31,8 @@ func TestASingleRunGetsItsFullCapacityAtTheDefaultConcurrency(t *testing.T) {
 	}
 }
 
-// Runs of random sizes come and go. The limit holds, a small run waits only for small ones, and the queue never stalls.
+// Runs of random sizes join and leave the queue. The test checks that the limit is never exceeded, that a small run waits only for small
+// runs, and that the queue never stalls.
 func TestTheRulesHoldForRandomArrivals(t *testing.T) {
 	for seed := range uint64(200) {
 		dice := rand.New(rand.NewPCG(seed, 0))

@@ -18,17 +18,18 @@ const maxSiblings = 32
 
 // App is what a stack's sidecar records about the app that deployed the stack.
 type App struct {
-	// Context is the digest of the command line's context.
+	// Context is the digest of the CDK context values given on the command line.
 	Context string `json:"context"`
 	// Siblings are stacks that were synthesized together with this one.
 	Siblings []runlog.StackRef `json:"siblings,omitempty"`
-	// Left are former siblings that are still deployed.
+	// Left lists the stacks that have left the app but are still deployed.
 	Left []runlog.StackRef `json:"left,omitempty"`
 }
 
-// ContextDigest identifies the context of a command line. It is not empty, even without any context.
+// ContextDigest returns a digest of the CDK context values given on a command line. The digest is never empty, even if there are no
+// values.
 func ContextDigest(values map[string]any) string {
-	body, _ := json.Marshal(collections.Merge(values)) // The values are strings or decoded JSON.
+	body, _ := json.Marshal(collections.Merge(values)) // This can't fail, because the values are strings or decoded JSON.
 	sum := sha256.Sum256(body)
 	return hex.EncodeToString(sum[:8])
 }
@@ -49,19 +50,19 @@ func Siblings(sorted []runlog.StackRef, self runlog.StackRef) []runlog.StackRef 
 	return siblings
 }
 
-// Names returns the set of the stacks' names. A stack has left an app only if the app has no stack with its name, because the account and
-// the region of a stack often follow the caller's credentials.
+// Names returns the set of the stacks' names. Only names are compared to decide whether a stack has left an app, because a stack's account
+// and region often depend on the caller's credentials.
 func Names(stacks []runlog.StackRef) map[string]bool {
 	return collections.Set(collections.Map(stacks, func(s runlog.StackRef) string { return s.Name }))
 }
 
-// Unrelated reports whether the app is known to have had none of the named stacks. a may be nil.
+// Unrelated reports whether it is certain that the app contained none of the named stacks. The receiver may be nil.
 func (a *App) Unrelated(names map[string]bool) bool {
 	return a != nil && len(a.Siblings) < maxSiblings && !slices.ContainsFunc(a.Siblings, func(s runlog.StackRef) bool { return names[s.Name] })
 }
 
-// TakenFrom reports whether the stack has moved to another app: it was once a sibling of one of the named stacks, but
-// the app that last deployed it has none of them.
+// TakenFrom reports whether the stack has moved to another app. That is the case if it once shared an app with one of the named stacks,
+// but was last deployed by an app that has none of those stacks.
 func (a *App) TakenFrom(names map[string]bool) bool {
 	return a.Unrelated(names) && slices.ContainsFunc(a.Left, func(s runlog.StackRef) bool { return names[s.Name] })
 }

@@ -25,7 +25,7 @@ import (
 type Group struct {
 	Name    string `json:"name"`
 	Preview bool   `json:"preview,omitempty"`
-	// Context is the digest of the command line's context in the group's last deploy.
+	// Context is the digest of the CDK context values given on the command line of the group's last deploy.
 	Context string `json:"context,omitempty"`
 	// Deployed is when a preview was last deployed, and Expires is when it may be destroyed.
 	Deployed time.Time `json:"deployed,omitzero"`
@@ -41,14 +41,14 @@ type Entry struct {
 	runlog.StackRef
 	// DependsOn is a copy of Part.DependsOn. It orders the stacks when the group is destroyed without its app.
 	DependsOn []string `json:"dependsOn,omitempty"`
-	// Role is the execution role under which a control plane has admitted the stack of a preview.
+	// Role is the execution role that a control plane assigned to this stack when it admitted the preview.
 	Role *acting.Role `json:"role,omitempty"`
 }
 
 // Cleanup is a control plane's progress in cleaning up an expiring preview. Each deploy resets it.
 type Cleanup struct {
 	Announced bool `json:"announced,omitempty"`
-	// RunID is the latest destroy, Started is when it was requested, and Attempts counts the destroys.
+	// RunID is the ID of the latest destroy run, and Started is when that run was requested. Attempts is the number of destroy runs so far.
 	RunID    string    `json:"runId,omitempty"`
 	Started  time.Time `json:"started,omitzero"`
 	Attempts int       `json:"attempts,omitempty"`
@@ -67,7 +67,7 @@ func (all Groups) Sorted() []Group {
 	return slices.SortedFunc(maps.Values(all), func(a, b Group) int { return cmp.Compare(a.Name, b.Name) })
 }
 
-// Admits returns diag.Diagnostics if no stack can be deployed to a group. limit may be nil.
+// Admits checks whether stacks may be deployed to a group, and returns diagnostics if they may not. limit may be nil.
 func (all Groups) Admits(spec Spec, limit *Limit) diag.Diagnostics {
 	g, exists := all[spec.Name]
 	if exists && g.Preview != spec.Preview {
@@ -147,7 +147,8 @@ func (all Groups) Remove(name string, stack runlog.StackRef) {
 	}
 }
 
-// Index is the file that lists all groups. It is one file, so that a limit holds for concurrent deploys and a sweep needs one read.
+// Index is the file that lists all groups. Because it is a single file, the limit on previews can be enforced across concurrent deploys,
+// and a sweep needs only one read.
 type Index struct {
 	Objects objectstore.Store
 	States  stackstate.Bucket
@@ -159,7 +160,7 @@ type indexFile struct {
 
 var indexFormat = format.Document{Member: "version", Newest: 1}
 
-// maxAttempts limits the conditional writes. Each failed one means that another run has succeeded.
+// maxAttempts limits how many times a conditional write is attempted. Each failure means that another run's write has succeeded.
 const maxAttempts = 100
 
 func (x Index) key() string { return layout.Groups.Key(x.States.Prefix()) }
@@ -182,7 +183,8 @@ func (x Index) load(ctx context.Context) (Groups, objectstore.Condition, error) 
 	return collections.Merge(file.Groups), objectstore.Condition{IfMatch: stored.ETag}, x.explain(err)
 }
 
-// Update applies a change with a conditional write, unless the change has no effect. It calls change again after a conflict.
+// Update applies a change to the index with a conditional write, and skips the write if nothing changed. After a conflict, it runs the
+// callback again.
 func (x Index) Update(ctx context.Context, change func(Groups) error) error {
 	for range maxAttempts {
 		all, condition, err := x.load(ctx)

@@ -6,7 +6,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// These are keys of the sidecar. Earlier releases keep them as they are.
+// These are keys in the sidecar. Earlier releases preserve them unchanged.
 const (
 	memberKey = "group"
 	appKey    = "app"
@@ -16,21 +16,22 @@ const (
 type Membership struct {
 	Name    string `json:"name"`
 	Preview bool   `json:"preview,omitempty"`
-	// Instance is the stack's instance ID. A sidecar can outlive its state, and must not apply to a later stack with the same name.
+	// Instance is the stack's instance ID. A sidecar can outlive the stack's state, and this ID keeps it from being applied to a later stack
+	// with the same name.
 	Instance string `json:"instance,omitempty"`
-	// Context is the digest of the command line's context in the group's last deploy of the stack.
+	// Context is the digest of the CDK context values given on the command line when the stack was last deployed with the group.
 	Context string `json:"context,omitempty"`
 }
 
-// Member is what a sidecar records about its stack's group. Only a preview has the fields after Membership.
+// Member is the group information in a stack's sidecar. The fields after Membership are set only for a preview.
 type Member struct {
 	Membership
 	// Created has the Key of each resource that the stack has created and has not deleted.
 	Created map[string]bool `json:"created,omitempty"`
-	// Retained has the last state entries of the created resources that left the stack because a policy retains them,
-	// by Key.
+	// Retained has the last state entry, by Key, of each resource that the stack created and that a policy retained when the resource left the
+	// stack.
 	Retained map[string]state.OldHalf `json:"retained,omitempty"`
-	// LogGroups has the log groups that AWS creates for those resources, by name.
+	// LogGroups has the log groups that AWS creates for the stack's resources, by name.
 	LogGroups map[string]LogSource `json:"logGroups,omitempty"`
 	// AbsentLogGroups are the log groups with custom names that did not exist when the latest deploy began.
 	AbsentLogGroups []string `json:"absentLogGroups,omitempty"`
@@ -81,8 +82,8 @@ func (m Member) Disposable(key string) bool { return m.Preview && m.Created[key]
 // HasLeftovers reports whether a preview may have resources that its state does not list.
 func (m Member) HasLeftovers() bool { return len(m.Retained)+len(m.LogGroups) > 0 }
 
-// read decodes a value of the sidecar. It returns nil if the value is absent or damaged, which is safe because nil
-// never allows a deletion.
+// read decodes a value in the sidecar. It returns nil if the value is absent or damaged. That is safe, because no caller deletes anything
+// on the basis of a nil result.
 func read[T any](sidecar *state.Sidecar, key string) *T {
 	var value *T
 	if sidecar == nil || sidecar.Extra[key] == nil || format.Unmarshal(sidecar.Extra[key], &value) != nil {

@@ -1,11 +1,11 @@
 // Package stackgroup describes groups and previews. A group is a named set of stacks that are deployed together. A
 // preview is a group that expires. Destroying a preview overrides the protections of the resources that it created.
 //
-// A stack's sidecar decides whether it belongs to a group (member.go). The index only finds the stacks of a group, and has its expiry
-// (index.go). A stack's run adds the stack to the index before its first operation, and removes it after its last one, both under the
-// stack's lock. After a crash the index may therefore list too many stacks, but never too few.
+// A stack's sidecar is the source of truth for the stack's group (member.go). The index is used only to find the stacks of a group and to
+// store the group's expiry (index.go). A run adds its stack to the index before the first operation, and removes the stack only after the
+// last operation. It holds the stack's lock both times. After a crash the index may therefore list too many stacks, but never too few.
 //
-// app.go has what a sidecar records about the stack's app, with or without a group.
+// app.go defines the information that a sidecar records about the stack's app, whether or not the stack is in a group.
 package stackgroup
 
 import (
@@ -25,15 +25,15 @@ const ContextKey = "slipway:preview"
 // MaxLife is the longest time from the deploy of a preview to its expiry.
 const MaxLife = 365 * 24 * time.Hour
 
-// Spec is what a deploy or destroy requests for its group.
+// Spec holds the group settings of a deploy or destroy request.
 type Spec struct {
-	// Name is the name of the group. It is empty only with Change, which then takes the stacks out of their groups.
+	// Name is the name of the group. It may be empty only if Change is set. In that case the stacks are removed from their groups.
 	Name string `json:"name,omitempty"`
 	// Preview is true if the group is a preview.
 	Preview bool `json:"preview,omitempty"`
 	// Seconds is how long a preview lives after this deploy.
 	Seconds int64 `json:"seconds,omitempty"`
-	// Prune makes a deploy destroy the stacks of the group that the app no longer has.
+	// Prune tells a deploy to destroy any stack that is in the group but no longer in the app.
 	Prune bool `json:"prune,omitempty"`
 	// Change lets a deploy take stacks from another group.
 	Change bool `json:"change,omitempty"`
@@ -44,7 +44,7 @@ type Spec struct {
 // Life returns Seconds as a duration.
 func (s Spec) Life() time.Duration { return time.Duration(s.Seconds) * time.Second }
 
-// An app puts the name of a preview into the names of stacks and buckets, so it has only the characters that both allow.
+// An app uses the name of a preview in stack names and bucket names, so the name may contain only characters that are valid in both.
 var (
 	previewName = lazy.Regexp(`^[a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?$`)
 	groupName   = lazy.Regexp(`^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$`)
@@ -105,9 +105,9 @@ type Part struct {
 	Pruned bool `json:"pruned,omitempty"`
 	// DependsOn has the names of the stacks that the app declares as dependencies, whether or not they are selected.
 	DependsOn []string `json:"dependsOn,omitempty"`
-	// App is what the stack's run stores about the app. The plan of the deployment sets it.
+	// App is the information about the app that the stack's run stores. It is set when the deployment is planned.
 	App *App `json:"app,omitempty"`
-	// Limit is set by the admission of a preview.
+	// Limit is set when a preview is admitted.
 	Limit *Limit `json:"limit,omitempty"`
 }
 

@@ -15,7 +15,7 @@ import (
 // concurrentReads is how many stacks are read at once.
 const concurrentReads = 16
 
-// Stored is what the files of a stack say about its group and its app.
+// Stored is the information about a stack's group and app that is stored in the stack's files.
 type Stored struct {
 	// Exists is true if the stack has a state.
 	Exists bool
@@ -50,9 +50,9 @@ func Inspect(ctx context.Context, states stackstate.Bucket, stacks []runlog.Stac
 	return found, reads.Wait()
 }
 
-// Members returns the stacks to destroy with a group, dependencies first. It skips an entry if a stack outside the
-// group now has that address. It keeps an entry whose stack has no state, because destroying it recovers an interrupted
-// first deploy and removes the entry.
+// Members returns the stacks to destroy with a group, dependencies first. It skips an index entry whose name, account and region now
+// belong to a stack outside the group. It includes a stack that has no state, because destroying that stack recovers an interrupted first
+// deploy and removes the index entry.
 func (x Index) Members(ctx context.Context, g Group) ([]Entry, error) {
 	found, err := Inspect(ctx, x.States, collections.Map(g.Stacks, func(e Entry) runlog.StackRef { return e.StackRef }))
 	if err != nil {
@@ -67,7 +67,7 @@ func (x Index) Members(ctx context.Context, g Group) ([]Entry, error) {
 	return ordered(members), nil
 }
 
-// Forget removes a group for which Members has found no stack, unless it has been deployed since it was read.
+// Forget removes a group for which Members found no stacks. It does nothing if the group has been deployed again since g was read.
 func (x Index) Forget(ctx context.Context, g Group) error {
 	return x.Update(ctx, func(all Groups) error {
 		if now := all[g.Name]; now.Preview && now.Deployed.Equal(g.Deployed) {
@@ -77,7 +77,8 @@ func (x Index) Forget(ctx context.Context, g Group) error {
 	})
 }
 
-// ordered puts dependencies first, and keeps only the dependencies on earlier entries. Entries from different deploys can form a cycle.
+// ordered sorts entries so that dependencies come first. Entries from different deploys can form a cycle, so it keeps only the
+// dependencies that point to earlier entries.
 func ordered(entries []Entry) []Entry {
 	unvisited := map[string][]Entry{}
 	for _, e := range entries {

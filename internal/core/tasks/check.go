@@ -11,7 +11,7 @@ import (
 // CheckedStack is the result of migrate --check for one CloudFormation stack and its nested stacks.
 type CheckedStack struct {
 	Stack string `json:"stack,omitempty"`
-	// Verdict is ready, incomplete, differs or blocked.
+	// Verdict is "ready", "incomplete", "differs" or "blocked".
 	Verdict   string            `json:"verdict"`
 	Resources []CheckedResource `json:"resources"`
 	Compared  Compared          `json:"compared"`
@@ -40,11 +40,11 @@ type CheckedResource struct {
 
 // CheckFinding is something that a user should know before a migration.
 type CheckFinding struct {
-	// Kind is refused, ref, attribute, output, export, property, unchecked, prepare or behavior.
+	// Kind is one of "refused", "ref", "attribute", "output", "export", "property", "unchecked", "prepare" and "behavior".
 	Kind     string `json:"kind"`
 	Resource string `json:"resource,omitempty"`
 	Type     string `json:"type,omitempty"`
-	// Path names the property, attribute, output or export.
+	// Path is the name of the property, attribute, output or export.
 	Path    string `json:"path,omitempty"`
 	Summary string `json:"summary,omitempty"`
 	Next    string `json:"next,omitempty"`
@@ -90,8 +90,8 @@ func VerdictOf(findings []CheckFinding) string {
 	return VerdictReady
 }
 
-// Shareable returns the result without names, IDs and values. It copies only counts, Slipway's own constants, and the
-// names that AWS's public schemas have, so a new field is left out until it is added here.
+// Shareable returns the result without names, IDs and values. It copies only counts, Slipway's own constants, and names that appear in
+// AWS's public schemas. A new field is therefore omitted until this function is changed to copy it.
 func (s CheckedStack) Shareable() CheckedStack {
 	out := CheckedStack{Verdict: s.Verdict, Compared: s.Compared, Resources: []CheckedResource{}, Findings: []CheckFinding{}}
 	for _, r := range s.Resources {

@@ -22,7 +22,7 @@ const (
 type DriftInput struct {
 	// SkipAbsent skips stacks that have no state, and those of an account for which there are no credentials.
 	SkipAbsent bool `json:"skipAbsent,omitempty"`
-	// Approved has the fingerprints of the findings that may be accepted or reverted. If it is empty, all may be.
+	// Approved has the fingerprints of the findings that may be accepted or reverted. An empty list approves all findings.
 	Approved []string `json:"approved,omitempty"`
 }
 
@@ -41,7 +41,7 @@ type DriftStack struct {
 	InSync int `json:"inSync"`
 	// Resources lists all other resources.
 	Resources []Finding `json:"resources"`
-	// NotCompared are the resources that were read, but of which some properties were not compared.
+	// NotCompared lists the resources that were read but have properties that were not compared.
 	NotCompared []NotCompared `json:"notCompared,omitempty"`
 }
 
@@ -59,7 +59,8 @@ func (n NotCompared) Recordable() bool {
 	return slices.ContainsFunc(n.Properties, func(g drift.Gap) bool { return g.Recordable })
 }
 
-// Fingerprint identifies the values that --accept would record. It leaves out the other properties, whose reasons can quote a request ID.
+// Fingerprint identifies the values that --accept would record. It ignores the properties that are not recordable, because their Reason
+// can contain a request ID.
 func (n NotCompared) Fingerprint() string {
 	n.Properties = slices.DeleteFunc(slices.Clone(n.Properties), func(g drift.Gap) bool { return !g.Recordable })
 	return fingerprint(n)
@@ -79,7 +80,7 @@ type Finding struct {
 	LogicalID  string `json:"logicalId"`
 	Type       string `json:"type"`
 	PhysicalID string `json:"physicalId"`
-	// Status is modified, deleted, unchecked, accepted or reverted.
+	// Status is "modified", "deleted", "unchecked", "accepted" or "reverted".
 	Status string `json:"status"`
 	// Differences lists the values that differ. Secrets are redacted.
 	Differences []drift.Difference `json:"differences,omitempty"`
@@ -91,7 +92,7 @@ type Finding struct {
 func (f Finding) Fingerprint() string { return fingerprint(f) }
 
 func fingerprint(v any) string {
-	body, _ := json.Marshal(v) // It was decoded from JSON.
+	body, _ := json.Marshal(v) // This can't fail, because the value was decoded from JSON.
 	return fmt.Sprintf("%x", sha256.Sum256(body))
 }
 
@@ -105,8 +106,8 @@ func (s DriftStack) Count(statuses ...string) (n int) {
 	return n
 }
 
-// ForgetCommand returns the command that removes deleted resources from the stack's state, so that the next deploy recreates them. It
-// names the account and the region, because stacks elsewhere can have the same name.
+// ForgetCommand returns the command that removes deleted resources from the stack's state, so that the next deploy recreates them. The
+// command includes the account and the region, because stacks elsewhere can have the same name.
 func (s DriftStack) ForgetCommand(logicalIDs ...string) string {
 	command := "slipway state rm " + s.Stack + " " + strings.Join(logicalIDs, " ") + " --region " + s.Region
 	if s.Account != "" {

@@ -7,7 +7,8 @@ import (
 // EventsPrune deletes the events of a stack's old runs.
 const EventsPrune runlog.Command = "events-prune"
 
-// PruneInput is the input of EventsPrune. The newest Keep runs keep their events, and so do the runs of the last OlderThan seconds.
+// PruneInput is the input of EventsPrune. Keep is the number of newest runs whose events are preserved. Events are also preserved for runs
+// that are less than OlderThan seconds old.
 type PruneInput struct {
 	Stack     string `json:"stack"`
 	Keep      int    `json:"keep"`

@@ -18,7 +18,7 @@ const (
 type ImportInput struct {
 	// Resources is keyed by logical ID ("Nested/ID" in a nested stack) or construct path.
 	Resources map[string]Selector `json:"resources,omitempty"`
-	// ByName and Tags find the resources that Resources does not name.
+	// ByName and Tags are used to find the resources that are not listed in Resources.
 	ByName bool              `json:"byName,omitempty"`
 	Tags   map[string]string `json:"tags,omitempty"`
 }
@@ -36,13 +36,14 @@ type Selector struct {
 type HandoverInput struct {
 	// Name is the stack's name in CloudFormation, if that is different.
 	Name string `json:"name,omitempty"`
-	// Abort rolls back what an interrupted run has begun.
+	// Abort rolls back the partial work of an interrupted run.
 	Abort bool `json:"abort,omitempty"`
 	// Custom allows an export to recreate custom resources.
 	Custom bool `json:"custom,omitempty"`
 }
 
-// OrphanInput is the input of Orphan. It names resources as an import does. The path of a construct selects all resources in it.
+// OrphanInput is the input of Orphan. It identifies resources in the same way as ImportInput. A construct path selects all resources in
+// that construct.
 type OrphanInput struct {
 	Resources []string `json:"resources"`
 }
@@ -50,7 +51,7 @@ type OrphanInput struct {
 // RefactorInput is the input of Refactor.
 type RefactorInput struct {
 	Moves []Move `json:"moves,omitempty"`
-	// Only restricts the refactor to Moves, so that no other moves are inferred.
+	// Only, if true, applies just the listed Moves and infers no others.
 	Only bool `json:"only,omitempty"`
 }
 
@@ -71,8 +72,8 @@ const (
 	Aborted   = "abort"
 )
 
-// History reads the past runs that are stored next to a stack's state, for a caller who may not read the state bucket. The runs of cdkd are
-// stored only there.
+// History reads the past runs that are stored next to a stack's state, on behalf of a caller who has no access to the state bucket. The
+// runs of cdkd are stored only in that bucket.
 const History runlog.Command = "events"
 
 // PastRun is a past run in cdkd's format. The report of History is a list of them.

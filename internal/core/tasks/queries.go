@@ -6,9 +6,10 @@ import "github.com/slipway-cdk/slipway/pkg/runlog"
 const (
 	// Approve reviews a run that waits for approval.
 	Approve runlog.Command = "approve"
-	// StateList lists the deployed stacks for which the caller has a rule.
+	// StateList lists the deployed stacks that an admission rule lets the caller access.
 	StateList runlog.Command = "state-list"
-	// StackView reads stacks for the console. It returns names under any rule, and values only under a rule with StatePull.
+	// StackView reads stacks for the console. Any admission rule for the stack lets the caller see names. Values require a rule that allows
+	// StatePull.
 	StackView runlog.Command = "stack-view"
 	// Audit searches the audit trail. Its records are run headers, which all callers may read.
 	Audit runlog.Command = "audit"

@@ -1,5 +1,5 @@
-// Package tasks defines the names, inputs and reports of the commands that work on state, with one file for each group of commands. The
-// names are those that an admission policy allows. The packages statecmd and migrate in pkg/run/internal execute the commands.
+// Package tasks defines the names, inputs and reports of the commands that work on state, with one file for each group of commands. An
+// admission policy uses these names to allow the commands. The packages statecmd and migrate in pkg/run/internal execute the commands.
 package tasks
 
 import (
@@ -40,7 +40,7 @@ type Edit struct {
 	PhysicalID string `json:"physicalId,omitempty"`
 	// To is the new logical ID.
 	To string `json:"to,omitempty"`
-	// Fields names the fields that change.
+	// Fields lists the names of the fields that change.
 	Fields []string `json:"members,omitempty"`
 }
 

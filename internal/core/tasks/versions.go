@@ -33,7 +33,7 @@ type StateVersion struct {
 	// Version is the S3 version ID.
 	Version string    `json:"version"`
 	Written time.Time `json:"written"`
-	// Status is current or earlier for a version that can be restored. Otherwise it is deleted, unreadable or other-account.
+	// Status is "current" or "earlier" for a version that can be restored. Otherwise it is "deleted", "unreadable" or "other-account".
 	Status    string `json:"status"`
 	Resources int    `json:"resources"`
 	// RunID is the run that saved the version. It is absent if another tool wrote it.

@@ -28,19 +28,19 @@ import (
 // Accounts creates the AWS clients for a stack's account and region. It caches the Cloud Control clients and the role sessions, so the
 // invocations of a Lambda function share them. It is safe for concurrent use.
 //
-// The credentials are chosen for each request, from the run.Acting in its context. A stack that has a role uses that role. A stack
-// without one uses the process's credentials in the process's account. In another account it needs an entry in Profiles or Roles, and
-// otherwise its requests fail with a RoleError.
+// The credentials are chosen for each request, from the run.Acting in the request's context. A stack that has a role uses that role. A
+// stack without a role uses the process's credentials if it is in the process's account. If it is in another account, that account needs
+// an entry in Profiles or Roles. Without an entry, requests fail with a RoleError.
 type Accounts struct {
 	Base aws.Config
 	Own  string // the account of Base's credentials
 	// Direct is true if Base has the user's own credentials. Errors then suggest --role-arn instead of a control plane's policy.
 	Direct bool
-	// Profiles are the credentials of other accounts, by account. Roles are the ARNs of roles in other accounts. Both are used for a stack
-	// that was given no role, and only --direct has them.
+	// Profiles has the credentials of other accounts, by account. Roles has the ARNs of roles in other accounts. Both fields are set only with
+	// --direct, and are used for a stack that was given no role.
 	Profiles map[string]*Profile
 	Roles    map[string]string
-	// Clock times the retries for roles that were just created. The default is clock.Real.
+	// Clock is used to wait between attempts to assume a newly created role. The default is clock.Real.
 	Clock clock.Clock
 
 	mu      sync.Mutex
@@ -58,16 +58,18 @@ type place struct{ account, region string }
 func (a *Accounts) Config(account, region string) aws.Config {
 	cfg := a.Base.Copy()
 	cfg.Region = region
-	// The SDK calls the provider for every request. It must not cache, because one client serves many roles.
+	// The SDK calls this credentials provider for every request. The credentials must not be cached in the client, because one client serves
+	// many roles.
 	cfg.Credentials = aws.CredentialsProviderFunc(func(ctx context.Context) (aws.Credentials, error) {
 		return a.credentials(a.withDestinationRole(ctx), account)
 	})
 	return cfg
 }
 
-// withDestinationRole returns the context for requests that publish an asset to an account other than the stack's. They use the role that
-// the asset's destination names. This applies only to --direct: on a control plane, anyone who can upload an assembly could choose among
-// the roles that trust the control plane. There the context is unchanged, so the request fails for lack of a role in that account.
+// withDestinationRole returns the context for requests that publish an asset to an account other than the stack's. With --direct, those
+// requests use the role specified in the asset's destination. A control plane must not do that, because anyone who can upload an assembly
+// could then pick any role that trusts the control plane. On a control plane the context is therefore unchanged, and the request fails
+// because it has no role in the other account.
 func (a *Accounts) withDestinationRole(ctx context.Context) context.Context {
 	to := asset.ForeignOf(ctx)
 	if to.Account == "" || !a.Direct {
