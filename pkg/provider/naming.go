@@ -52,9 +52,9 @@ func GeneratedName(rule NameRule, stack, logicalID, suffix string, props map[str
 	return rule.Prefix + name + tail
 }
 
-// StableName returns the physical name "{stack}-{logicalId}-{end}" for a stack that has an instance ID. end is derived from the instance ID
-// and the resource's generation (state.NameSuffix). The name therefore differs between accounts, regions, stacks and generations, and between
-// logical IDs that differ only in case. cdkd has used this rule since state format 13.
+// StableName returns the physical name "{stack}-{logicalId}-{end}" for a stack that has an instance ID. The end argument is derived from
+// the instance ID and the resource's generation (state.NameSuffix). The name therefore differs between accounts, regions, stacks and
+// generations, and between logical IDs that differ only in case. cdkd has used this rule since state format 13.
 func StableName(rule NameRule, stack, logicalID, end string, props map[string]any) string {
 	tail := fifoSuffix(rule, props)
 	name := cleanName(rule, stack+"-"+logicalID)

@@ -28,7 +28,8 @@ func Service() direct.Set {
 	}, stream())
 }
 
-// stream waits in every wait mode, because a stream accepts no other change until it is active, and a new one accepts no consumer.
+// stream provisions a stream, and waits for it in every wait mode. A stream accepts no other change until it is active, and a new stream
+// accepts no consumer until then.
 func stream() mapped.Kind {
 	r := &mapped.Resource{
 		Type: "AWS::Kinesis::Stream", Fixed: "Name", Renames: direct.Renames{"Name": "StreamName"},
@@ -102,7 +103,8 @@ type change struct {
 
 func (c change) String() string { return c.operation + direct.Text(c.in) }
 
-// lags reports whether a description predates the last change. Kinesis briefly keeps reporting the stream as active, with its old settings.
+// lags reports whether the live settings are stale. After a change, Kinesis briefly keeps reporting the stream as active, with its old
+// settings.
 func lags(c *mapped.Call, live doc) bool {
 	for _, next := range []func(want, live doc) change{capacity, retention, encryption, monitoring} {
 		if next(c.Properties, live).String() == c.Noted("sent") {

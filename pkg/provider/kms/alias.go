@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// alias is recognized by its target key after a lost response, because an alias has no tags.
+// alias provisions a key alias. An alias has no tags, so after a lost create response the provider recognizes it by its target key.
 func alias() direct.Kind[*kms.Client] {
 	return direct.Kind[*kms.Client]{
 		Type: "AWS::KMS::Alias", Identity: direct.ByName, Unmarkable: true,

@@ -25,7 +25,7 @@ func key() direct.Kind[*kms.Client] {
 		// https://docs.aws.amazon.com/kms/latest/developerguide/accessing-kms.html#programming-eventual-consistency
 		Type: "AWS::KMS::Key", Identity: direct.ByMark, DeniedAtFirst: true, Window: time.Minute,
 		Create: createKey, Find: findKey, Stable: stableKey, Read: readKey, Delete: deleteKey,
-		// The rotation of a disabled key can't be changed, so enabling comes before that facet and disabling after it.
+		// The rotation of a disabled key can't be changed, so a key is enabled before the rotation facet runs, or disabled after it has run.
 		Facets: []direct.Facet[*kms.Client]{
 			{
 				Properties: []string{"KeySpec", "KeyUsage", "MultiRegion", "Origin"}, Created: true, Defaults: fixed,
@@ -61,7 +61,7 @@ func key() direct.Kind[*kms.Client] {
 	}
 }
 
-// orElse is a value as text, or its default.
+// orElse returns v as a string, or defaultValue if v is not set.
 func orElse(v, defaultValue any) string {
 	if v == nil {
 		v = defaultValue
@@ -88,8 +88,8 @@ func createKey(ctx context.Context, c *call) (string, error) {
 	return *out.KeyMetadata.KeyId, nil
 }
 
-// findKey checks every key for the mark, because KMS can't search by tag. It skips keys whose tags it may not read, and keys
-// that are pending deletion.
+// findKey checks the tags of every key for this operation's mark, because KMS can't search by tag. It skips a key if access to the tags is
+// denied or the key is pending deletion.
 func findKey(ctx context.Context, c *call) (direct.Found, error) {
 	keys := kms.NewListKeysPaginator(c.Client, &kms.ListKeysInput{Limit: aws.Int32(1000)})
 	for keys.HasMorePages() {
@@ -145,7 +145,7 @@ func describeKey(ctx context.Context, c *call, id string) (*types.KeyMetadata, e
 	return out.KeyMetadata, nil
 }
 
-// alive converts the invalid state error of a key that is pending deletion to NotFound. It returns other errors unchanged.
+// alive converts an invalid state error to NotFound if the key is pending deletion. It returns other errors unchanged.
 func alive(ctx context.Context, c *call, err error) error {
 	if awscall.Code(err) == "KMSInvalidStateException" {
 		if _, gone := describeKey(ctx, c, c.PhysicalID); gone != nil {

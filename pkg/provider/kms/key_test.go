@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
 )
 
-// vault has one key, and denies the first calls on it.
+// vault is a fake KMS with one key. It denies the first calls on that key.
 type vault struct {
 	denials int
 	why     string

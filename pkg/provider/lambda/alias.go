@@ -65,8 +65,8 @@ func alias() direct.Kind[*client] {
 	}
 }
 
-// routing converts RoutingConfig for the API. Without the property, it returns nil in a create. In an update it returns an empty
-// configuration, because Lambda would otherwise keep the weights.
+// routing converts RoutingConfig for the API. If the property is absent, it returns nil for a create and an empty configuration for an
+// update. Without the empty configuration, Lambda would keep the old weights.
 func routing(c *call) *types.AliasRoutingConfiguration {
 	config, _ := c.Properties["RoutingConfig"].(map[string]any)
 	list, _ := config["AdditionalVersionWeights"].([]any)

@@ -119,8 +119,8 @@ func otherMapping(ctx context.Context, c *call) (direct.Found, error) {
 	return direct.Found{ID: aws.ToString(all[0].UUID)}, nil
 }
 
-// mappingLevel treats a mapping as Ready immediately, because nothing in a deploy needs it and Lambda validates it in the request. It is
-// Settled once it polls its source, which is what CloudFormation waits for.
+// mappingLevel treats a mapping as Ready immediately, because nothing in a deploy depends on a mapping and Lambda validates it
+// synchronously. The mapping is Settled once it polls its source. CloudFormation waits for that state.
 func mappingLevel(ctx context.Context, c *call) (direct.Level, error) {
 	out, err := c.Client.GetEventSourceMapping(ctx, &lambda.GetEventSourceMappingInput{UUID: &c.PhysicalID})
 	if err != nil {

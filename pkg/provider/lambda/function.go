@@ -80,8 +80,8 @@ func function() direct.Kind[*client] {
 			"PublishToLatestPublished": "for managed instances",
 		},
 		Read: readFunction,
-		// Lambda deletes the network interfaces of a VPC function some time after the function. Other functions may share them, so the deletes
-		// of the subnets and security groups wait for them instead.
+		// Lambda deletes a VPC function's network interfaces some time after the function. This delete does not wait for the interfaces, because
+		// other functions may share them. The deletes of the subnets and security groups wait instead.
 		// https://docs.aws.amazon.com/lambda/latest/dg/configuration-vpc.html
 		Delete: direct.CallByID((*client).DeleteFunction, "FunctionName"),
 	}
@@ -133,13 +133,12 @@ func findFunction(ctx context.Context, c *call) (direct.Found, error) {
 	return found, nil
 }
 
-// functionLevel implements Kind.Stable. Other resources can refer to a pending function, so a create waits for it only with
-// --full-wait, in a replacement, or if further settings need an active function. An update always waits, because Lambda rejects
-// the next change until it has finished.
-// https://docs.aws.amazon.com/lambda/latest/dg/functions-states.html
+// functionLevel implements Kind.Stable. Other resources can refer to a pending function, so a create waits only in three cases: with
+// --full-wait, in a replacement, or if further settings need an active function. An update always waits, because Lambda rejects other
+// changes while an update is in progress. https://docs.aws.amazon.com/lambda/latest/dg/functions-states.html
 func functionLevel(ctx context.Context, c *call) (direct.Level, error) {
 	created := c.Previous == nil
-	replaces := c.NameSuffix != "" && c.Wait != provider.WaitNone // It is about to get the traffic of the old function.
+	replaces := c.NameSuffix != "" && c.Wait != provider.WaitNone // A replacement is about to get the old function's traffic.
 	active := c.Wait == provider.WaitFull || replaces || slices.ContainsFunc(afterwards, c.Has)
 	if created && !active {
 		return direct.Ready, nil
@@ -184,7 +183,7 @@ func putConfiguration(ctx context.Context, c *call) error {
 	return err
 }
 
-// putCode updates the code. A change of runtime alone requires that too if it changes the file name of inline code.
+// putCode updates the code. Unchanged inline code is also uploaded again if a new runtime needs a different file name.
 func putCode(ctx context.Context, c *call) error {
 	parts, _ := c.Properties["Code"].(map[string]any)
 	renamed := parts["ZipFile"] != nil && inlineFile(c.Text("Runtime")) != inlineFile(direct.Text(c.Previous["Runtime"]))

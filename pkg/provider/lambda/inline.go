@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// CloudFormation packages these modules with inline code that imports them. They send the response of a custom resource.
+// These modules send the response of a custom resource. CloudFormation bundles them with any inline code that imports them.
 // https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/cfn-lambda-function-code-cfnresponsemodule.html
 var (
 	//go:embed cfn-response.js

@@ -52,7 +52,7 @@ var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindPropagation: "EC2AccessDeniedException KMSAccessDeniedException",
 })
 
-// taken converts the conflict error of a create to KindAlreadyExists if find finds the resource.
+// taken converts a create's conflict error to KindAlreadyExists if the find callback reports that the resource exists.
 func taken(ctx context.Context, c *call, err error, find func(context.Context, *call) (direct.Found, error)) error {
 	if !errorKinds.IsKind(err, provider.KindConflict) {
 		return err
@@ -74,7 +74,8 @@ func functionOf(ref string) (name, qualifier string) {
 	return name, qualifier
 }
 
-// functionName returns the template's or the state's reference to a function if it matches arn. Otherwise it returns the function's name.
+// functionName returns the property's value from the template or the state, if that value refers to the same function as arn. Otherwise it
+// returns the function's name.
 func functionName(c *call, property, arn string) string {
 	name, qualifier := functionOf(arn)
 	known := direct.Text(c.Known(property))

@@ -17,8 +17,8 @@ import (
 
 var layerProperties = []string{"CompatibleArchitectures", "CompatibleRuntimes", "Content", "Description", "LayerName", "LicenseInfo"}
 
-// layerVersion recognizes the version of an earlier call by its readable properties and its archive, because a layer version has no unique
-// name, tags or client token.
+// layerVersion provisions a layer version, which has no unique name, tags or client token. To recognize a version that an earlier call
+// published, the provider compares the readable properties and the archive.
 func layerVersion() direct.Kind[*client] {
 	return direct.Kind[*client]{
 		Type: "AWS::Lambda::LayerVersion", Identity: direct.ByMark, CreateOnly: layerProperties,

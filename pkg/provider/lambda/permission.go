@@ -15,8 +15,8 @@ var permissionProperties = []string{
 	"Action", "EventSourceToken", "FunctionName", "FunctionUrlAuthType", "InvokedViaFunctionUrl", "Principal", "PrincipalOrgID", "SourceAccount", "SourceArn",
 }
 
-// permission is a statement in a function's policy. The statement ID is the physical ID. It ends with the mark, so it shows which operation
-// added the statement.
+// permission provisions a statement in a function's policy. The physical ID is the statement ID. That ID ends with the mark of the
+// operation that added the statement.
 func permission() direct.Kind[*client] {
 	return direct.Kind[*client]{
 		Type: "AWS::Lambda::Permission", Identity: direct.ByName, CreateOnly: permissionProperties,

@@ -26,7 +26,8 @@ func putProvisioned(ctx context.Context, c *call, function, qualifier string) er
 	return err
 }
 
-// provisionedLevel waits for provisioned concurrency. Calls work while it is being allocated, but the allocation can fail until the end.
+// provisionedLevel waits for provisioned concurrency. The function can be invoked during the allocation, but the allocation can fail at
+// any time before it completes.
 func provisionedLevel(ctx context.Context, c *call, function, qualifier string) (direct.Level, error) {
 	if !c.Has("ProvisionedConcurrencyConfig") {
 		return direct.Settled, nil

@@ -49,8 +49,9 @@ func shiftTraffic(ctx context.Context, c *call) error {
 	return direct.ErrWait
 }
 
-// findShift returns the deployment that an earlier call started. It waits for any other deployment, because a deployment group runs one at a
-// time. The alias does not show how a deployment ended, because a hook that fails after the shift may leave it at the new version.
+// findShift returns the deployment that an earlier call started. If another deployment is running, findShift waits, because a deployment
+// group runs only one deployment at a time. The outcome of a deployment can't be read from the alias: if a hook fails after the traffic
+// shift, the alias may still point to the new version.
 func findShift(ctx context.Context, c *call, group jsonapi.Doc) (string, error) {
 	api := c.Client.deployments()
 	statuses := underWay

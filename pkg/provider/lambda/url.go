@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// url is the function URL of a function or an alias. Each can have only one, so the physical ID is the ARN of the function or alias.
+// url provisions a function URL. A function or alias can have only one URL, so the physical ID is the ARN of the function or alias.
 func url() direct.Kind[*client] {
 	return direct.Kind[*client]{
 		Type: "AWS::Lambda::Url", Identity: direct.ByName, Unmarkable: true,

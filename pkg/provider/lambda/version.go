@@ -40,7 +40,7 @@ func version() direct.Kind[*client] {
 		Delete: func(ctx context.Context, c *call) error {
 			function, number := versionOf(c)
 			if _, err := strconv.Atoi(number); err != nil {
-				return direct.Invalid("the physical ID is not that of a published version") // without a number the call deletes the function
+				return direct.Invalid("the physical ID is not that of a published version") // without a version number, the call would delete the whole function
 			}
 			_, err := c.Client.DeleteFunction(ctx, &lambda.DeleteFunctionInput{FunctionName: &function, Qualifier: &number})
 			return err
@@ -82,7 +82,7 @@ func publishVersion(ctx context.Context, c *call) (string, error) {
 	return aws.ToString(out.FunctionArn), nil
 }
 
-// lastVersion is the highest number of a version, 0 when there is none.
+// lastVersion returns the function's highest version number, or 0 if it has no published version.
 func lastVersion(ctx context.Context, c *call) (int, error) {
 	last := 0
 	pages := lambda.NewListVersionsByFunctionPaginator(c.Client, &lambda.ListVersionsByFunctionInput{FunctionName: aws.String(c.Text("FunctionName"))})
@@ -100,7 +100,7 @@ func lastVersion(ctx context.Context, c *call) (int, error) {
 	return last, nil
 }
 
-// versionLevel waits while a version is pending. With SnapStart that takes minutes, during which it can't be invoked.
+// versionLevel waits while a version is pending. With SnapStart, a version is pending for minutes and can't be invoked during that time.
 // https://docs.aws.amazon.com/lambda/latest/dg/snapstart.html
 func versionLevel(ctx context.Context, c *call) (direct.Level, error) {
 	out, err := c.Client.GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: &c.PhysicalID})

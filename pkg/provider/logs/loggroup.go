@@ -110,7 +110,8 @@ func putIndexPolicy(ctx context.Context, c *call) error {
 	return direct.Invalid("a log group can have one field index policy")
 }
 
-// readLogGroup reads a policy only if the group's description, the template or the state shows that there is one.
+// readLogGroup reads a log group. It fetches a policy only if the DescribeLogGroups response, the template or the state shows that the
+// group has that policy.
 func readLogGroup(ctx context.Context, c *call) (direct.Live, error) {
 	group, err := getLogGroup(ctx, c, c.PhysicalID)
 	if err != nil {

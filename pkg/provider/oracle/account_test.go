@@ -23,7 +23,8 @@ import (
 
 var onAccount = realaccount.Flags()
 
-// TestOnAnAccount is the second half of `make test-aws`: every trial both ways, on an AWS account and with AWS's CloudFormation.
+// TestOnAnAccount is the second half of `make test-aws`. It deploys every trial to an AWS account, once with Slipway and once with the
+// real CloudFormation.
 func TestOnAnAccount(t *testing.T) {
 	if onAccount.Dir == "" {
 		return // No run on an account was requested.
@@ -40,7 +41,7 @@ func TestOnAnAccount(t *testing.T) {
 	explanations = slices.DeleteFunc(explanations, func(e Explanation) bool { return e.Right == "ours" })
 	var all []realaccount.Case
 	for _, trial := range trials {
-		// Each way creates a resource, and may replace it.
+		// Slipway and CloudFormation each create a resource and may replace it, which makes four rounds.
 		one := realaccount.Case{Name: trial.Name, Rounds: 4, Run: func(s *realaccount.Session) error { return compareOnAccount(t, s, trial, explanations) }}
 		resources := maps.Clone(trial.Template["Resources"].(map[string]any))
 		maps.Copy(resources, trial.Changed()["Resources"].(map[string]any))
@@ -89,7 +90,7 @@ func TestAKilledComparisonIsCleanedUpAndRunsAgain(t *testing.T) {
 		return len(out.LogGroups)
 	}
 	flags := []string{"-aws.account=" + e.Account, "-aws.only=^logs-group$"}
-	// The first kill leaves a resource of ours, and the second a stack of CloudFormation.
+	// The first kill leaves behind a resource that Slipway created. The second leaves behind a CloudFormation stack.
 	for _, killAfter := range []string{"CreateLogGroup", "UpdateStack"} {
 		if succeeded, output, _ := e.Run(killAfter, flags...); succeeded || groups() != 1 {
 			t.Fatalf("the run that is killed after %s leaves %d log groups:\n%s", killAfter, groups(), output)

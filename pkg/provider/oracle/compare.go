@@ -28,7 +28,7 @@ type Stack struct {
 // Resource is one resource as its service describes it.
 type Resource struct {
 	Type string
-	// ID is the physical ID by which the provider reads it, and Ref what Ref returns.
+	// ID is the physical ID that the provider uses to read the resource. Ref is the value of the Ref intrinsic.
 	ID, Ref    string
 	Properties map[string]any
 	Attributes map[string]any
@@ -99,13 +99,13 @@ var (
 	// its own, with timestamps.
 	host   = regexp.MustCompile(`https://[a-z0-9]{10,32}\.(lambda-url|execute-api)\.`)
 	digest = regexp.MustCompile(`^[A-Za-z0-9+/]{43}=$`)
-	// random matches our token, and the random parts of the hosts, IDs and ARNs of load balancers, databases, distributions and
-	// Auto Scaling groups.
+	// random matches Slipway's token. It also matches the random parts of host names, IDs and ARNs for load balancers, databases,
+	// distributions and Auto Scaling groups.
 	random    = regexp.MustCompile(`\b[a-z0-9]{8,14}(\.us-east-1\.(?:docdb|elb|rds)\.|\.cloudfront\.net)|\b[0-9A-F]{20}$|[0-9a-f-]{36}(:autoScalingGroupName)|^[0-9a-f]{32}$`)
 	timestamp = regexp.MustCompile(`\b20\d\d-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|\+\d\d:?\d\d)?`)
 )
 
-// Add records the generated names and IDs of a resource. It skips those that appear in given, the text of the template.
+// Add records the generated names and IDs of a resource. It skips values that appear in the template, whose text is the `given` argument.
 func (a Atoms) Add(logicalID string, r Resource, given string) {
 	put := func(value, token string) {
 		if len(value) >= 5 && a[value] == "" && !strings.Contains(given, `"`+value+`"`) {

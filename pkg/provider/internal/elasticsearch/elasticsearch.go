@@ -20,7 +20,7 @@ import (
 
 type call = direct.Call[*es.Client]
 
-// change is the note with the ID of the configuration change that this operation has requested, or "unknown".
+// change is the key of the note that stores the ID of the configuration change requested by this operation, or "unknown".
 const change = "change"
 
 // Service returns the service's resource types.
@@ -88,8 +88,8 @@ func busy(status *types.ElasticsearchDomainStatus) bool {
 	return aws.ToBool(status.Processing) || aws.ToBool(status.UpgradeProcessing)
 }
 
-// stable waits for the endpoint in every mode, because it is an attribute. The service validates a configuration change after it has
-// accepted it, and reports the result in the progress of the change.
+// stable waits for the endpoint in every wait mode, because the endpoint is an attribute. The service accepts a configuration change first
+// and validates it afterwards. The result appears in the change's progress report.
 func stable(ctx context.Context, c *call) (direct.Level, error) {
 	status, err := get(ctx, c)
 	if err != nil {
@@ -134,7 +134,7 @@ func put(ctx context.Context, c *call) error {
 		}
 		values["LogPublishingOptions"] = direct.Filled(c.Properties["LogPublishingOptions"], logs)
 	}
-	// The master user's password may have been changed since, so it is sent only if the template has another one.
+	// The master user's password may have been changed since the last deploy, so it is sent only if it has changed in the template.
 	if security := direct.Filled(values["AdvancedSecurityOptions"], nil); len(security) > 0 {
 		if direct.Same(c.Type, "", direct.Dig(c.Previous, "AdvancedSecurityOptions/MasterUserOptions"), security["MasterUserOptions"]) {
 			delete(security, "MasterUserOptions")

@@ -13,12 +13,13 @@ import (
 
 const (
 	version = "ElasticsearchVersion"
-	// upgradeTimeout is how long an idle domain may have its old version after the service has accepted an upgrade.
+	// upgradeTimeout is how long an idle domain may still report its old version after the service has accepted an upgrade.
 	upgradeTimeout = 5 * time.Minute
 )
 
-// upgrade changes the version in place. The planner requests that only under the UpdatePolicy EnableVersionUpgrade, and otherwise replaces
-// the domain. It waits in every mode, because the domain accepts no other change meanwhile. A rollback leaves the new version.
+// upgrade changes the version in place. The planner requests an upgrade only if the UpdatePolicy sets EnableVersionUpgrade, and otherwise
+// replaces the domain. The function waits in every wait mode, because the domain accepts no other change during an upgrade. A rollback
+// keeps the new version.
 func upgrade(ctx context.Context, c *call) error {
 	const requested, idle = "upgrade", "idle"
 	if c.Undoing {

@@ -1,5 +1,5 @@
-// Package flink provisions the logging options of applications of Amazon Managed Service for Apache Flink. The CDK's construct adds one
-// to every application. Cloud Control has the applications themselves.
+// Package flink provisions the logging options of Amazon Managed Service for Apache Flink applications. The CDK's construct adds a logging
+// option to every application. The applications themselves go through Cloud Control.
 package flink
 
 import (
@@ -30,7 +30,8 @@ var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindInvalid:  "InvalidArgumentException InvalidApplicationConfigurationException",
 })
 
-// loggingOption has the physical ID "application|option". Every write names the version of the application that it has read.
+// loggingOption provisions a logging option, whose physical ID is "application|option". Every write request includes the application
+// version that the provider last read.
 func loggingOption() direct.Kind[*analytics.Client] {
 	return direct.Kind[*analytics.Client]{
 		Type: "AWS::KinesisAnalyticsV2::ApplicationCloudWatchLoggingOption", Identity: direct.ByName, LookFirst: true, Unmarkable: true,
@@ -47,7 +48,7 @@ func loggingOption() direct.Kind[*analytics.Client] {
 			if err != nil || busy(app) {
 				return direct.Usable, err
 			}
-			// The service rolls an update back if the application does not start with it.
+			// The service rolls an update back if the updated application fails to start.
 			if _, live, err := lookUp(c, app); err != nil || c.Noted(option) != "" && live != stream(c) {
 				return direct.NotYet, cmp.Or(err, direct.Broken("the application has rolled back the change of its log stream"))
 			}
@@ -109,7 +110,7 @@ func create(ctx context.Context, c *call) (string, error) {
 	if err != nil || busy(app) {
 		return "", cmp.Or(err, direct.ErrWait)
 	}
-	// A request whose response was lost may have arrived since the last lookup.
+	// An earlier request whose response was lost may have taken effect since the last lookup.
 	if id := idOf(c, app.CloudWatchLoggingOptionDescriptions); id != "" && c.Doubt {
 		return id, nil
 	}

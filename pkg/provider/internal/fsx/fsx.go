@@ -22,7 +22,7 @@ type call = direct.Call[*fsx.Client]
 
 const (
 	lustre = "LustreConfiguration"
-	// requested is the note that this operation has requested an update.
+	// requested is the key of the note that is set once this operation has requested an update.
 	requested = "requested"
 )
 
@@ -61,7 +61,7 @@ func fileSystem() direct.Kind[*fsx.Client] {
 			return direct.Err(c.Client.DeleteFileSystem(ctx, &fsx.DeleteFileSystemInput{FileSystemId: &c.PhysicalID}))
 		},
 	}
-	// Each setting is an update of its own, which waits for the one before it.
+	// Each setting is sent in a separate update, after the previous update has finished.
 	for _, name := range settings {
 		k.Facets = append(k.Facets, direct.Facet[*fsx.Client]{
 			Properties: []string{name}, Created: true, Put: func(ctx context.Context, c *call) error { return put(ctx, c, name) },
@@ -80,7 +80,7 @@ func create(ctx context.Context, c *call) (string, error) {
 	var out any
 	var err error
 	if c.Text("BackupId") != "" {
-		delete(values, "FileSystemType") // The backup decides it.
+		delete(values, "FileSystemType") // The backup determines the file system type.
 		out, err = direct.Submit(ctx, c.Client.CreateFileSystemFromBackup, &fsx.CreateFileSystemFromBackupInput{}, values, nil)
 	} else {
 		delete(values, "BackupId")
@@ -113,7 +113,8 @@ func get(ctx context.Context, c *call) (*types.FileSystem, error) {
 	return direct.Sole(out.FileSystems, "file system", c.PhysicalID)
 }
 
-// lastUpdate returns the newest update of a file system. FSx accepts an update at once, and reports there how it ends.
+// lastUpdate returns the administrative action for a file system's newest update. FSx accepts an update immediately, and reports the
+// outcome in that action.
 func lastUpdate(system *types.FileSystem) (last types.AdministrativeAction) {
 	for _, action := range system.AdministrativeActions {
 		if action.AdministrativeActionType == types.AdministrativeActionTypeFileSystemUpdate && !aws.ToTime(action.RequestTime).Before(aws.ToTime(last.RequestTime)) {
@@ -129,7 +130,7 @@ func busy(system *types.FileSystem) bool {
 		update == types.StatusPending || update == types.StatusInProgress
 }
 
-// failure returns the error of a file system that has failed, or whose requested update has.
+// failure returns an error if the file system or the requested update has failed.
 func failure(c *call, system *types.FileSystem) error {
 	if update := lastUpdate(system); c.Noted(requested) != "" && update.Status == types.StatusFailed {
 		return direct.Broken("the update of the file system failed", cmp.Or(update.FailureDetails, &types.AdministrativeActionFailureDetails{}).Message)
@@ -174,7 +175,7 @@ func put(ctx context.Context, c *call, name string) error {
 	if name == "FileSystemTypeVersion" && c.Undoing {
 		return nil // Lustre can't be downgraded.
 	}
-	// Storage never shrinks, so a rollback leaves it.
+	// Storage can't shrink, so a rollback keeps the larger size.
 	size, _ := strconv.Atoi(c.Text("StorageCapacity"))
 	grown := name == "StorageCapacity" && c.Undoing && size < int(aws.ToInt32(system.StorageCapacity))
 	if value == nil || direct.Text(value) == "{}" || grown || direct.Covers(c.Type, name, live, value) {
@@ -187,7 +188,7 @@ func put(ctx context.Context, c *call, name string) error {
 func model(c *call, system *types.FileSystem) direct.Live {
 	more := map[string]any{}
 	if configuration := system.LustreConfiguration; configuration != nil {
-		// A template has the fields of the data repository beside the others.
+		// In a template, the data repository's fields are directly under LustreConfiguration.
 		more[lustre] = direct.Filled(direct.Tree(configuration), direct.Tree(configuration.DataRepositoryConfiguration))
 	}
 	return direct.View{Attributes: map[string]string{

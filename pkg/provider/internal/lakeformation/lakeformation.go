@@ -28,7 +28,7 @@ var errorKinds = direct.Codes(map[provider.Kind]string{
 
 var settings = []string{"HybridAccessEnabled", "RoleArn", "WithFederation"}
 
-// location has the ARN of its S3 location as its physical ID.
+// location provisions a data location. The physical ID is the ARN of the S3 location.
 func location() direct.Kind[*lakeformation.Client] {
 	fixed := []string{"ResourceArn", "UseServiceLinkedRole"}
 	return direct.Kind[*lakeformation.Client]{
@@ -46,7 +46,7 @@ func location() direct.Kind[*lakeformation.Client] {
 	}
 }
 
-// put repeats the live value of each setting that has not changed, because the call requires the role.
+// put updates the settings. It also sends the live values of the unchanged settings, because UpdateResource always requires the role.
 func put(ctx context.Context, c *call) error {
 	live, err := read(ctx, c)
 	if err != nil {

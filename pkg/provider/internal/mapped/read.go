@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// Describe returns the service's description of the resource, KindNotFound when there is none.
+// Describe fetches the resource and returns it as the API describes it. It returns KindNotFound if the resource does not exist.
 func (r *Resource) Describe(ctx context.Context, c *Call) (described Doc, err error) {
 	if r.Get != "" {
 		described, err = r.Ask(ctx, c, r.Get, nil)
@@ -29,7 +29,7 @@ func (r *Resource) Describe(ctx context.Context, c *Call) (described Doc, err er
 	return described, err
 }
 
-// Listed returns all items of List.
+// Listed calls the List operation and returns all its items.
 func (r *Resource) Listed(ctx context.Context, c *Call) (items []Doc, err error) {
 	all, err := c.Client.api.All(ctx, r.List, r.keyed(c, r.List, nil), r.Items)
 	for _, item := range all {
@@ -44,7 +44,7 @@ func (r *Resource) Gone(ctx context.Context, c *Call) (bool, error) {
 	return false, err
 }
 
-// Read is Kind.Read.
+// Read implements Kind.Read.
 func (r *Resource) Read(ctx context.Context, c *Call) (direct.Live, error) {
 	described, err := r.Describe(ctx, c)
 	if err != nil {
@@ -83,13 +83,14 @@ func (r *Resource) Read(ctx context.Context, c *Call) (direct.Live, error) {
 	return direct.Live{Properties: properties, Attributes: attributes}, nil
 }
 
-// Wanted reports whether a Read should make the extra API call for some space-separated properties. It should if the template or the state has
-// one of them, or if the request has no properties at all.
+// Wanted reports whether a Read should make the extra API call that fetches the given space-separated properties. It returns true if the
+// template or the state has any of those properties, or if the request has no properties at all.
 func Wanted(c *Call, properties string) bool {
 	return c.AsksAny(strings.Fields(properties)...)
 }
 
-// Also calls an operation if the property is Wanted, and adds the value at a path of the response to the description.
+// Also reads a property that needs an extra API call. If Wanted is true for the property, it calls the operation and copies the value at
+// the given path of the response into described.
 func (r *Resource) Also(ctx context.Context, c *Call, described Doc, property, operation, path string) error {
 	if !Wanted(c, property) {
 		return nil
@@ -99,7 +100,7 @@ func (r *Resource) Also(ctx context.Context, c *Call, described Doc, property, o
 	return Absent(err)
 }
 
-// find is Kind.Find.
+// find implements Kind.Find.
 func (r *Resource) find(ctx context.Context, c *Call) (direct.Found, error) {
 	c = r.named(c)
 	if r.List == "" {
@@ -123,8 +124,8 @@ func (r *Resource) find(ctx context.Context, c *Call) (direct.Found, error) {
 	return direct.Found{}, err
 }
 
-// examine returns the tags or properties that show whether a resource is ours. It examines the listed item or, if item is nil, the resource
-// with the requested name.
+// examine returns the tags or properties that show whether this operation created a resource. item is the resource's entry in the List
+// response. If item is nil, the resource is looked up by the requested name.
 func (r *Resource) examine(ctx context.Context, c Call, item Doc) (found direct.Found, err error) {
 	c.PhysicalID = fill(r.ID, &c, item)
 	switch {

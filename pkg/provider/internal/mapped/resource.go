@@ -15,23 +15,24 @@ import (
 type Resource struct {
 	Type     string
 	Identity direct.Identity
-	// Create, Get and Delete are operations. Without Get the resource is looked up in List.
+	// Create, Get and Delete are the names of API operations. If Get is empty, the resource is looked up with List.
 	Create, Get, Delete string
-	// At is the path of the resource's description in the response to Get, and in the response to Create if that has one.
+	// At is the path of the object that describes the resource in the Get response. The same path applies to the Create response, if it
+	// includes that object.
 	At string
-	// List is the operation that lists resources, and Items is their path in its response. List is needed if the properties don't determine
-	// ID. Alike names the properties in which an item must match to be a candidate for the result of a create.
+	// List is the operation that lists resources, and Items is the path of the list in the response. List is needed if ID can't be derived
+	// from the properties. Alike lists the properties that an item must match when the provider searches for the result of an earlier create.
 	List, Items, Alike string
 
-	// ID is the template of the physical ID.
+	// ID is the pattern of the physical ID. See Templates for the placeholders.
 	ID string
-	// Key has the input fields that identify the resource, and any others that are always sent. Each operation gets the fields that its input
-	// has. Read also returns the fields that are properties.
+	// Key has the input fields that identify the resource, and any other fields that are always sent. Each operation receives only the fields
+	// that it accepts. If a field is also a resource property, Read returns it.
 	Key Templates
-	// KeyOf returns additional fields of Key that a template can't express.
+	// KeyOf returns additional Key fields that can't be expressed with placeholders.
 	KeyOf      func(id string) Doc
 	Attributes Templates
-	// Values has the attributes that are not strings, with their paths in the description.
+	// Values maps each non-string attribute to its path in the result of Describe.
 	Values map[string]string
 
 	// Fixed lists the properties that Create sets and that can't be updated.
@@ -42,17 +43,19 @@ type Resource struct {
 	Verbatim string
 	// Name is the property that is set to OwnName if neither the template nor provider.Named sets it.
 	Name string
-	// Marked is the string property that carries the mark of a type without tags.
+	// Marked is the string property that stores the operation's ownership mark, for a type that has no tags.
 	Marked string
 	Tags   Tagging
 
-	// Sending adjusts the input of a create or update where Renames is not enough. It gets a deep copy.
+	// Sending is a hook that adjusts the input of a create or update if Renames is not enough. It receives a deep copy of the input.
 	Sending func(ctx context.Context, c *Call, in Doc) error
-	// Reading adjusts the description, or adds the results of other calls, before the properties and attributes are extracted.
+	// Reading is a hook that runs before the properties and attributes are extracted from the result of Describe. It adjusts that result, or
+	// adds the results of other calls.
 	Reading func(ctx context.Context, c *Call, described Doc) error
 }
 
-// Kind builds the type's Kind. Its Create sends the Fixed properties, the properties of the facets with Created, and the tags.
+// Kind builds the type's direct.Kind. The create request includes the Fixed properties, the properties of every facet whose Created field
+// is true, and the tags.
 func (r *Resource) Kind(facets ...Facet) Kind {
 	k := Kind{
 		Type: r.Type, Identity: r.Identity, CreateOnly: strings.Fields(r.Fixed), Unhandled: r.Unhandled,
@@ -77,10 +80,12 @@ func (r *Resource) Kind(facets ...Facet) Kind {
 	return k
 }
 
-// longestMarked is the maximum length of the Marked property, including the mark. Whole sets a longer value after the create.
+// longestMarked is the maximum length of the Marked property, including the mark. A longer value is set after the create, by the facet
+// that Resource.Whole builds.
 const longestMarked = 255
 
-// Whole is direct.Whole for the Marked text; update is the facet that changes it.
+// Whole builds the facet that sets the Marked property after the create, if the value was too long to be sent with the mark (see
+// direct.Whole). The update argument is the facet that updates that property.
 func (r *Resource) Whole(update Facet) Facet {
 	return direct.Whole(r.Marked, longestMarked, update.Put)
 }
@@ -123,7 +128,7 @@ func OwnName(c *Call) string {
 	return strings.ToLower(c.LogicalID[:min(len(c.LogicalID), 38)]) + c.Mark()[:12]
 }
 
-// Input is a deep copy of some properties, under the service's names.
+// Input returns a deep copy of the given properties, renamed to the API's field names.
 func (r *Resource) Input(c *Call, properties ...string) Doc {
 	in := Doc{}
 	for _, name := range properties {
@@ -171,14 +176,14 @@ func (r *Resource) Do(ctx context.Context, c *Call, operation string, in Doc) er
 	return err
 }
 
-// Step calls an operation with some properties.
+// Step returns a step that calls an operation with the given properties.
 func (r *Resource) Step(operation, properties string) Step {
 	return func(ctx context.Context, c *Call) error {
 		return r.Do(ctx, c, operation, r.Input(c, strings.Fields(properties)...))
 	}
 }
 
-// Update builds the facet for properties that Create sets and that one operation updates together.
+// Update builds the facet for properties that are first set by Create and later updated together by a single operation.
 func (r *Resource) Update(operation, properties string, defaults Doc) Facet {
 	names := strings.Fields(properties)
 	return Facet{Properties: names, Created: true, Defaults: defaults, Put: func(ctx context.Context, c *Call) error {
@@ -198,7 +203,7 @@ func (r *Resource) Patch(operation, properties string, defaults Doc) Facet {
 	return f
 }
 
-// After is the facet of properties that Create does not set.
+// After builds the facet for properties that are set after the create call.
 func After(properties string, put Step) Facet {
 	return Facet{Properties: strings.Fields(properties), Put: put}
 }
@@ -217,5 +222,5 @@ func (r *Resource) Setting(property, put, field, remove string) Facet {
 	})
 }
 
-// Creating reports whether Sending was called for a create.
+// Creating reports whether the call is a create. It is for use in the Sending hook.
 func Creating(c *Call) bool { return c.PhysicalID == "" }

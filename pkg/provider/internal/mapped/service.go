@@ -30,8 +30,8 @@ type (
 	Step  = func(context.Context, *Call) error
 )
 
-// Refusal is a rule that classifies an error as the kind Is. It matches if the error has Code, the operation's name starts with Of, and the
-// message contains Saying, ignoring case.
+// Refusal is a rule that classifies an API error. The rule matches if the error code equals `Code`, the operation's name starts with `Of`,
+// and the message contains `Saying`, ignoring case. A matching error gets the kind in the `Is` field.
 type Refusal struct {
 	Code, Of, Saying string
 	Is               provider.Kind
@@ -70,7 +70,7 @@ func (c *Client) classify(operation string, err error) error {
 // largestObject is larger than any definition that these services accept.
 const largestObject = 16 << 20
 
-// Fetch returns the text of an object in S3. at has its Bucket and Key, and may have a Version and an ETag.
+// Fetch returns the text of an S3 object. The `at` argument has the object's Bucket and Key, and optionally its Version and ETag.
 func Fetch(ctx context.Context, c *Call, at Doc) (string, error) {
 	var in s3.GetObjectInput
 	if err := direct.Into(at, &in, direct.Renames{"Version": "VersionId", "ETag": "IfMatch"}); err != nil {

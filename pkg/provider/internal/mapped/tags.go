@@ -15,11 +15,11 @@ import (
 type Tagging struct {
 	// Property is the template's tag property. The default is "Tags".
 	Property string
-	// At is the path of the tags in the response to the operation Get or, without Get, in the description. Listed is true if the items of
-	// Resource.List also have the tags.
+	// At is the path of the tags in the response of the Get operation. If Get is empty, the path applies to the result of Describe. Listed is
+	// true if the items that Resource.List returns also include the tags.
 	Get, At string
 	Listed  bool
-	// Add and Remove are operations. Without them the type has a facet of its own for tags.
+	// Add and Remove are the operations that add and remove tags. If they are empty, the type provides its own facet for tags.
 	Add, Remove string
 }
 
@@ -35,7 +35,8 @@ func (r *Resource) tagFacet() Facet {
 		})
 }
 
-// TagsOf returns the tags of a described resource, with the mark and without AWS's own; nil when the type has none.
+// TagsOf returns a resource's tags, including the ownership mark but excluding the tags that AWS adds. It returns nil if the type has no
+// tags.
 func (r *Resource) TagsOf(ctx context.Context, c *Call, described Doc) (tags jsonapi.Tags, err error) {
 	if r.Tags.At == "" {
 		return nil, nil

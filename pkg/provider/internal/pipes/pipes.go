@@ -67,7 +67,7 @@ func whenIdle(step mapped.Step) mapped.Step {
 // stable waits for the result of a create or an update. The service checks the role only after it has accepted the request.
 func (p pipe) stable(ctx context.Context, c *call) (direct.Level, error) {
 	if len(c.Properties) > 0 && !slices.ContainsFunc(strings.Fields(settings), c.Changed) {
-		return direct.Settled, nil // An earlier failure of the pipe must not fail a change of its tags.
+		return direct.Settled, nil // An update that changes only tags must not fail because the pipe failed earlier.
 	}
 	described, err := p.Describe(ctx, c)
 	if err != nil {
@@ -90,7 +90,7 @@ func (p pipe) gone(ctx context.Context, c *call) (bool, error) {
 	return false, err
 }
 
-// read keeps the attributes out of the properties, because they change without an update.
+// read omits the attributes from the returned properties, because attributes can change without an update.
 func (p pipe) read(ctx context.Context, c *call) (direct.Live, error) {
 	live, err := p.Read(ctx, c)
 	for name := range live.Attributes {

@@ -11,20 +11,20 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
 )
 
-// sending completes the input of a create, or that of an update, which has the changed properties.
+// sending completes the input of a create or update request. For an update, the input starts with only the changed properties.
 // https://docs.aws.amazon.com/eventbridge/latest/pipes-reference/API_UpdatePipe.html
 func sending(_ context.Context, c *call, in doc) error {
 	if logs, ok := in["LogConfiguration"].(doc); ok {
-		mapped.Default(logs, "Level", "OFF") // The API requires it, and the schema does not.
+		mapped.Default(logs, "Level", "OFF") // The API requires Level, although the schema does not.
 	}
 	if mapped.Creating(c) {
 		return nil
 	}
-	in["RoleArn"] = c.Properties["RoleArn"] // Every update requires it.
+	in["RoleArn"] = c.Properties["RoleArn"] // Every update requires the role.
 	if c.Changed("SourceParameters") {
 		in["SourceParameters"] = parameters(c, "Source")
 	}
-	// The parameters depend on the kind of resource that they are for, so the two are sent together.
+	// A stage's parameters depend on the kind of resource that the stage uses, so the resource and the parameters are sent together.
 	for _, stage := range []string{"Enrichment", "Target"} {
 		if !c.Changed(stage) && !c.Changed(stage+"Parameters") {
 			continue
@@ -37,8 +37,8 @@ func sending(_ context.Context, c *call, in doc) error {
 	return nil
 }
 
-// parameters returns what an update sends as the parameters of a stage: Source, Enrichment or Target. UpdatePipe keeps a field that it is
-// not sent, so each removed field gets the value that clears it. It does not take create-only fields.
+// parameters returns the parameters that an update sends for a stage: Source, Enrichment or Target. UpdatePipe leaves omitted fields
+// unchanged, so each removed field is sent with an empty value. Create-only fields are dropped, because UpdatePipe does not accept them.
 func parameters(c *call, stage string) doc {
 	property := stage + "Parameters"
 	fields := mapped.Object(c.Properties, property)
@@ -47,7 +47,7 @@ func parameters(c *call, stage string) doc {
 		case name == "InputTemplate":
 			mapped.Default(fields, name, "")
 		case resourceKind(mapped.Text(c.Previous, stage)) == resourceKind(c.Text(stage)):
-			mapped.Default(fields, name, doc{}) // The service rejects the parameters of another kind of resource.
+			mapped.Default(fields, name, doc{}) // The service would reject this field if the kind of resource had changed.
 		}
 	}
 	for name, value := range fields {

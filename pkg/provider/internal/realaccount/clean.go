@@ -19,7 +19,8 @@ import (
 )
 
 const (
-	// cleanPasses is how often a removal is tried: one resource may be in use until another is gone, or for some minutes more.
+	// cleanPasses is how many times a deletion is tried. A resource may stay in use until another resource is deleted, or for a few minutes
+	// after that.
 	cleanPasses = 10
 	passPause   = time.Minute
 )
@@ -66,7 +67,7 @@ func (s *Session) remove(ctx context.Context, e entry) error {
 	}
 	req := provider.Request{Account: s.Account, Region: Region, Stack: e.Stack, LogicalID: e.LogicalID, Type: e.Type, PhysicalID: e.PhysicalID}
 	if e.PhysicalID == "" {
-		// The create is repeated, as in the recovery of a deploy. It finds the resource, or creates it, and the ledger learns its ID.
+		// Repeat the create, as the recovery of a deploy does. The provider finds or creates the resource, and its ID is recorded in the ledger.
 		create := req
 		create.Properties = e.Created
 		create.Operation = e.Operation
@@ -89,7 +90,7 @@ func (s *Session) remove(ctx context.Context, e entry) error {
 	req.Attempt = 1
 	err := s.finish(ctx, p, p.Delete, req)
 	if err != nil {
-		// A case may have turned on deletion protection. The next pass deletes the resource as it was created.
+		// A case may have turned on deletion protection. Restore the original properties, so that the next pass can delete the resource.
 		req.Properties = e.Created
 		req.Token += "-revert"
 		if revertErr := s.finish(ctx, p, p.Update, req); revertErr != nil {

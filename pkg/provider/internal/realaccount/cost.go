@@ -9,11 +9,11 @@ import (
 	"strings"
 )
 
-// expensive is the hourly price from which a type runs only on request, in US dollars.
+// expensive is an hourly price in US dollars. A type that costs this much or more is tested only on request.
 const expensive = 0.02
 
-// hourly is what an idle resource of the size that the cases use costs in an hour, in US dollars, by type or by service. The figures
-// are rough upper estimates that nobody has checked against a bill. A tenth of a cent stands for the requests to a free resource.
+// hourly maps a type or service to the hourly cost of an idle resource in US dollars, at the size that the cases use. The figures are
+// rough upper estimates that nobody has checked against a bill. A free resource is listed at a tenth of a cent to cover its API requests.
 var hourly = map[string]float64{
 	"ApiGateway": 0.001, "ApiGateway::Stage": 0.04, "ApiGatewayV2": 0.001, "AppSync": 0.001, "ApplicationAutoScaling": 0.001,
 	"AutoScaling": 0.2, "CloudFormation": 0.001, "CloudFront": 0.001, "CloudWatch": 0.005, "CodeBuild": 0.001, "Cognito": 0.001,
@@ -28,7 +28,7 @@ var hourly = map[string]float64{
 	"Pipes": 0.001, "Scheduler": 0.001, "SecretsManager": 0.002, "StepFunctions": 0.001, "WAFv2": 0.015,
 }
 
-// price counts a type that the table lacks as expensive.
+// price returns a type's hourly price. A type that is missing from the table counts as expensive.
 func price(typeName string) float64 {
 	name := strings.TrimPrefix(typeName, "AWS::")
 	service, _, _ := strings.Cut(name, "::")
@@ -46,13 +46,13 @@ func cost(cases []Case) float64 {
 	return max(sum, 0.01)
 }
 
-// never lists the types that can't be tested in a real account, with the reason.
+// never maps each type that can't be tested in a real account to the reason why.
 var never = map[string]string{
 	"AWS::ApiGateway::Account":             "it would overwrite a setting of the whole region",
 	"AWS::CertificateManager::Certificate": "a certificate is issued only for a domain that the account controls",
 }
 
-// choose returns the cases that run, and the others that match, each with its reason.
+// choose splits the cases that match the filter into those to run and those to skip. Each skipped case comes with a reason.
 func choose(cases []Case, only *regexp.Regexp, withExpensive bool) (chosen []Case, leftOut []string) {
 	for _, c := range cases {
 		if !only.MatchString(c.Name) {

@@ -19,8 +19,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
 )
 
-// Emulated runs a suite's TestOnAnAccount against an account of MiniStack, in a process that it can kill. The tests of
-// `make test-aws` itself use it. The process gets the emulator's address, dummy credentials and nothing else of the environment.
+// Emulated runs a suite's TestOnAnAccount against a MiniStack account, in a child process that can be killed. It is used to test `make
+// test-aws` itself. The child's environment contains only the emulator's address and dummy credentials.
 type Emulated struct {
 	// Account is the account of the credentials, and Dir the directory of the ledger and the report.
 	Account, Dir string
@@ -35,7 +35,7 @@ type Emulated struct {
 	calls     []string
 }
 
-// Emulate returns nil on any emulator but MiniStack, which alone chooses the account by the access key.
+// Emulate returns nil unless the emulator is MiniStack. Only MiniStack derives the account from the access key.
 func Emulate(t *testing.T, account string) *Emulated {
 	t.Helper()
 	if os.Getenv("SLIPWAY_TEST_EMULATOR") != "ministack" {
@@ -74,7 +74,8 @@ func (e *Emulated) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// Run runs the suite with flags. It kills the process when the operation killAfter has taken effect, before its response.
+// Run runs the suite with the given flags. killAfter is the name of an API operation. Run kills the process after that operation has taken
+// effect, but before the process receives the response.
 func (e *Emulated) Run(killAfter string, flags ...string) (succeeded bool, output string, calls []string) {
 	e.t.Helper()
 	cmd := exec.CommandContext(e.t.Context(), os.Args[0], append([]string{"-test.run=^TestOnAnAccount$", "-aws.dir=" + e.Dir}, flags...)...)

@@ -19,7 +19,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// Ledger is a file that names everything that a run may have created and has not deleted. An entry is on disk before its create is sent.
+// Ledger is a file that lists every resource that a run may have created and has not deleted. Each entry is written to disk before the
+// create request is sent.
 type Ledger struct {
 	path string
 	lock *os.File
@@ -34,10 +35,10 @@ type ledgerFile struct {
 	Entries  []entry `json:"entries"`
 }
 
-// stackType is the type of the entry for a stack of CloudFormation.
+// stackType is the entry type for a CloudFormation stack.
 const stackType = "stack"
 
-// entry has what a provider needs to find the resource of a create again, and to delete it.
+// entry holds the data that a provider needs to find a created resource and delete it.
 type entry struct {
 	Type       string `json:"type"`
 	PhysicalID string `json:"physicalId,omitempty"` // empty while the outcome of the create is unknown
@@ -86,7 +87,7 @@ func (l *Ledger) load(endpoint string) error {
 			return err
 		}
 	}
-	// At another endpoint, every resource would look deleted and be dropped from the ledger.
+	// The ledger's resources don't exist at a different endpoint, so they would all look deleted and be dropped from the ledger.
 	if len(l.file.Entries) > 0 && l.file.Endpoint != endpoint {
 		return fmt.Errorf("its resources are at %s, and this run is for %s", cmp.Or(l.file.Endpoint, "AWS"), cmp.Or(endpoint, "AWS"))
 	}
@@ -94,7 +95,7 @@ func (l *Ledger) load(endpoint string) error {
 	return nil
 }
 
-// change edits the entries, and replaces the file in one step.
+// change edits the entries and replaces the file atomically.
 func (l *Ledger) change(edit func([]entry) []entry) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -120,7 +121,7 @@ func (l *Ledger) entries() []entry {
 	return slices.Clone(l.file.Entries)
 }
 
-// add keeps an earlier entry of the same operation, as that may know the physical ID.
+// add adds an entry unless the operation already has one. The earlier entry is kept because it may contain the physical ID.
 func (l *Ledger) add(e entry) error {
 	return l.change(func(all []entry) []entry {
 		if slices.ContainsFunc(all, func(other entry) bool { return other.Operation == e.Operation }) {
@@ -145,7 +146,7 @@ func (l *Ledger) drop(chosen func(entry) bool) error {
 	return l.change(func(all []entry) []entry { return slices.DeleteFunc(all, chosen) })
 }
 
-// AddStack records a stack of CloudFormation that is about to be created. Its name must be one that no other stack has.
+// AddStack records a CloudFormation stack that is about to be created. The name must be unique.
 func (l *Ledger) AddStack(name string) error {
 	return l.add(entry{Type: stackType, PhysicalID: name, Operation: name})
 }
@@ -223,7 +224,8 @@ func (r recording) note(req provider.Request, p provider.Progress, stepErr error
 	return stepErr
 }
 
-// createdNothing reports whether the error of a create shows that no resource exists. A denial shows nothing about an earlier call.
+// createdNothing reports whether a create's error proves that no resource was created. An access denial is no proof, because an earlier
+// call may have succeeded.
 func createdNothing(e *provider.Error) bool {
 	return !e.Undecided && (e.NoEffect || slices.Contains([]provider.Kind{provider.KindAlreadyExists, provider.KindNotFound, provider.KindInvalid}, e.Kind))
 }

@@ -25,11 +25,11 @@ import (
 // Region is the region that the cases are written for.
 const Region = "us-east-1"
 
-// Options are what the user has asked for. They are flags, so that nothing in the environment can start a run.
+// Options are the user's settings for a run. They come from flags, so that an environment variable can't start a run.
 type Options struct {
 	// Dir holds the ledger and the report. Nothing runs without it.
 	Dir string
-	// Account is the ID of the account, as confirmation.
+	// Account is the account ID that the user passes to confirm the target account.
 	Account string
 	// Only is a regular expression that chooses cases by name.
 	Only             string
@@ -50,7 +50,7 @@ func Flags() *Options {
 // Case is one test on the account.
 type Case struct {
 	Name string
-	// Types has the type of each resource, and Rounds is how often each is created.
+	// Types has the type of each resource, and Rounds is how many times each resource is created.
 	Types  []string
 	Rounds int
 	// LeftOut says why the case can't run on AWS, if it can't.
@@ -58,7 +58,7 @@ type Case struct {
 	Run     func(*Session) error
 }
 
-// Session is a confirmed account.
+// Session gives access to an account whose ID has been confirmed.
 type Session struct {
 	Account string
 	Config  aws.Config
@@ -67,8 +67,8 @@ type Session struct {
 	Ledger *Ledger
 }
 
-// Run runs the cases of a suite, and returns an error if one has failed or a resource is left. It sends no request before it has
-// stated the cost, and none but GetCallerIdentity before it has confirmed the account.
+// Run runs the cases of a suite. It returns an error if a case fails or a resource is left behind. It prints the cost before it sends any
+// request. Until the account is confirmed, it calls only GetCallerIdentity.
 func Run(ctx context.Context, o Options, suite string, cases []Case, out io.Writer) error {
 	only, err := regexp.Compile(o.Only)
 	if err != nil {
@@ -97,7 +97,7 @@ func Run(ctx context.Context, o Options, suite string, cases []Case, out io.Writ
 		left := s.clean(ctx, out)
 		r.add(c.Name, time.Since(started), errors.Join(failure, left))
 		fmt.Fprintln(out, r.rows[len(r.rows)-1])
-		// A resource that can't be removed goes on costing money, so no more are created.
+		// A resource that can't be deleted keeps costing money, so stop before creating more resources.
 		if err := errors.Join(left, r.write()); err != nil {
 			return err
 		}
@@ -139,7 +139,7 @@ func confirm(ctx context.Context, account string) (*Session, error) {
 	return s, nil
 }
 
-// report is the outcome of a suite. It is written after each case, so that a killed run has one, too.
+// report is the outcome of a suite. It is written after each case, so that even a killed run leaves a report.
 type report struct {
 	path, suite     string
 	session         *Session

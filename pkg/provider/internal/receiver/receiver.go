@@ -1,9 +1,9 @@
-// Package receiver lets instances call cfn-init and cfn-signal. Both programs ask CloudFormation about a stack and a logical ID, so a stack
-// with such instances has a receiver: a CloudFormation stack of the same name, with one entry under the logical ID of each resource.
-// An entry holds the resource's metadata, and while the resource is created it counts the signals.
+// Package receiver lets instances call cfn-init and cfn-signal. Both programs call CloudFormation with a stack name and a logical ID. A
+// Slipway stack with such instances therefore gets a receiver: a CloudFormation stack of the same name, with one entry under the logical
+// ID of each resource. An entry holds the resource's metadata, and counts the signals while the resource is being created.
 //
-// The first resource that needs the receiver creates it, and the last one deletes it. The design and what CloudFormation does for it are
-// from cdkd's measurements on AWS (docs/design/6705-cloudformation-signal-receiver.md in its repository).
+// The receiver is created with the first resource that needs it, and deleted with the last. The design, and the CloudFormation behavior
+// that it relies on, come from cdkd's measurements on AWS (docs/design/6705-cloudformation-signal-receiver.md in cdkd's repository).
 package receiver
 
 import (
@@ -22,7 +22,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// Provider adds the receiver to the provider of instances or Auto Scaling groups. It passes a request without Signals on unchanged.
+// Provider wraps the provider of instances or Auto Scaling groups, and maintains the receiver. It forwards a request unchanged if Signals
+// is nil.
 type Provider struct {
 	provider.Provider
 	Client func(account, region string) API
@@ -49,7 +50,7 @@ type position struct {
 	Action string    `json:"action"`
 	Phase  string    `json:"phase"`
 	Since  time.Time `json:"since"`
-	// Receiver is the ID of the receiver, and Writes counts the operation's changes of it.
+	// Receiver is the receiver's stack ID. Writes is how many times the operation has changed the receiver.
 	Receiver string `json:"receiver,omitempty"`
 	Writes   int    `json:"writes,omitempty"`
 	// Warning says why the operation goes on without the receiver.
@@ -104,7 +105,8 @@ func (p Provider) Poll(ctx context.Context, req provider.Request, h provider.Han
 func (p Provider) run(ctx context.Context, req provider.Request, pos position) (provider.Progress, error) {
 	s := stack{api: p.Client(req.Account, req.Region), req: req, wanted: *req.Signals}
 	if pos.Action == actionDelete {
-		// Only a rollback leaves another resource in its place. Other deletes may carry the Signals of the create that they belong to.
+		// A delete may carry the Signals of the corresponding create. Keep the metadata only in a rollback, because only then does another
+		// resource take the deleted resource's place.
 		s.wanted.Count = 0
 		if !req.Undoing {
 			s.wanted.Metadata = ""
@@ -144,7 +146,7 @@ func (p Provider) changeReceiver(ctx context.Context, s stack, pos *position) (d
 	return done || pos.Warning != "", nil
 }
 
-// changeResource takes a step of the resource's own provider.
+// changeResource runs one step of the wrapped provider.
 func (p Provider) changeResource(ctx context.Context, s stack, pos position) (provider.Progress, error) {
 	req := s.req
 	signalled := pos.Action == actionCreate && s.wanted.Count > 0 && pos.Warning == ""
@@ -215,7 +217,8 @@ func (p Provider) giveUp(ctx context.Context, s stack, pos position, failure err
 	return failure
 }
 
-// finished notes in the resource's attributes that the receiver serves it, so that its delete and a rollback know.
+// finished records in the resource's attributes that the resource has an entry in the receiver. A later delete or rollback needs this
+// information.
 func finished(s stack, pos position, progress provider.Progress) provider.Progress {
 	progress.PhysicalID = pos.PhysicalID
 	progress.Warning = pos.Warning

@@ -23,7 +23,8 @@ type fakeEntry struct {
 	Metadata json.RawMessage
 }
 
-// formation is CloudFormation with at most one stack. A change lasts until its waiter is signalled, and other changes are rejected until then.
+// formation is a fake CloudFormation with at most one stack. A stack operation stays in progress until its wait condition is signalled,
+// and other changes are rejected until then.
 type formation struct {
 	status              types.StackStatus
 	body, previous      string
@@ -129,7 +130,7 @@ func (f *formation) DeleteStack(context.Context, *cloudformation.DeleteStackInpu
 	return &cloudformation.DeleteStackOutput{}, nil
 }
 
-// hosts is the provider of instances. boot is what a new instance does.
+// hosts is a fake provider of instances. Its boot function simulates the startup of a new instance.
 type hosts struct {
 	provider.Provider
 	boot     func(req provider.Request) error

@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// The tag, the description and the anchor are cdkd's, so that either tool recognizes the other's receiver.
+// The stack's tag, description and anchor resource are the same as in cdkd, so that each tool recognizes the other's receiver.
 const (
 	tagKey      = "cdkd:signal-receiver"
 	description = "cdkd signal receiver: answers cfn-signal / cfn-init for the cdkd stack of the same name (do not edit)"
@@ -43,7 +43,7 @@ type API interface {
 	DeleteStack(context.Context, *cloudformation.DeleteStackInput, ...func(*cloudformation.Options)) (*cloudformation.DeleteStackOutput, error)
 }
 
-// mark identifies the content of an entry. Token is set in an entry that waits for the signals of one attempt at a create.
+// mark identifies the content of an entry. If the entry waits for signals, Token identifies the create attempt that the signals belong to.
 type mark struct {
 	Digest string `json:"digest"`
 	Token  string `json:"token,omitempty"`
@@ -56,11 +56,11 @@ type entry struct {
 	reason string
 }
 
-// stack is the receiver, seen from the operation on one resource.
+// stack accesses the receiver on behalf of one resource's operation.
 type stack struct {
 	api API
 	req provider.Request
-	// wanted is what the receiver must serve for the resource.
+	// wanted is the desired content of the resource's entry in the receiver.
 	wanted provider.Signals
 }
 
@@ -72,7 +72,7 @@ func (s stack) mark() mark {
 	return m
 }
 
-// describe returns the stack of a name or ID, or nil if there is none.
+// describe returns the stack with the given name or ID, or nil if there is none.
 func (s stack) describe(ctx context.Context, name string) (*types.Stack, error) {
 	out, err := s.api.DescribeStacks(ctx, &cloudformation.DescribeStacksInput{StackName: &name})
 	if direct.Says(err, "does not exist") || err == nil && (len(out.Stacks) == 0 || out.Stacks[0].StackStatus == types.StackStatusDeleteComplete) {
@@ -101,15 +101,17 @@ func (s stack) entry(ctx context.Context, stackID string) (entry, error) {
 	var metadata map[string]json.RawMessage
 	e := entry{status: out.StackResourceDetail.ResourceStatus, reason: aws.ToString(out.StackResourceDetail.ResourceStatusReason)}
 	if json.Unmarshal([]byte(aws.ToString(out.StackResourceDetail.Metadata)), &metadata) == nil {
-		_ = json.Unmarshal(metadata[markKey], &e.mark) // an entry of cdkd has no mark
+		_ = json.Unmarshal(metadata[markKey], &e.mark) // entries that cdkd wrote have no mark
 	}
 	return e, nil
 }
 
-// converge takes one step towards the wanted entry. It returns the receiver's ID once the entry is as wanted, and done.
+// converge takes one step toward the desired entry. It stores the receiver's ID in pos, and returns true once the entry is in the desired
+// state.
 //
-// Neither type of entry can be updated, so a change removes the entry and then adds it. The receiver takes one update at a time, and an
-// update that adds a waiter lasts until the signals have come. The other resources of the stack wait for that.
+// Neither a metadata entry nor a wait condition can be updated, so a change removes the entry and adds it again. The receiver accepts one
+// update at a time. An update that adds a wait condition lasts until the signals arrive, and the stack's other resources must wait for
+// that update.
 func (s stack) converge(ctx context.Context, pos *position) (done bool, err error) {
 	found, err := s.describe(ctx, s.req.Stack)
 	switch {
@@ -165,7 +167,8 @@ func (s stack) serves(ctx context.Context, stackID string) (bool, error) {
 	return e.Digest == want.Digest && e.status == types.ResourceStatusCreateComplete, err
 }
 
-// maxWrites bounds the changes of the receiver for one operation. Two are needed; more mean that CloudFormation keeps rolling them back.
+// maxWrites limits how many times one operation changes the receiver. Two changes are enough unless CloudFormation keeps rolling them
+// back.
 const maxWrites = 6
 
 // write sends one change. If another resource's change came first, the next step tries again.
@@ -190,7 +193,8 @@ func (s stack) create(ctx context.Context) error {
 	}))
 }
 
-// resource is the wanted entry. Slipway counts the timeout itself, from the moment when the resource exists.
+// resource returns the template definition of the desired entry. Slipway enforces the signal timeout itself, starting when the real
+// resource has been created.
 func (s stack) resource() object {
 	r := object{"Type": metadataType, "Metadata": direct.Filled(direct.ParseDocument(&s.wanted.Metadata), object{markKey: s.mark()})}
 	if s.wanted.Count > 0 {
@@ -212,7 +216,8 @@ func body(resources object) *string {
 	return new(direct.Text(object{"Description": description, "Resources": resources}))
 }
 
-// abandon ends the change of the receiver that waits for this attempt's signals, so that it does not block the next one for hours.
+// abandon ends the stack operation that is waiting for this attempt's signals. The operation would otherwise block the receiver's next
+// change for hours.
 func (s stack) abandon(ctx context.Context, stackID string) error {
 	e, err := s.entry(ctx, stackID)
 	if err != nil || e.mark != s.mark() || e.status != types.ResourceStatusCreateInProgress {
