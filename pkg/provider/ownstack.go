@@ -1,12 +1,12 @@
 package provider
 
-// RouteCloudFormation asks Registry.For for the last resort, which deploys a resource in a CloudFormation stack of its own. The state does
-// not store it as provisionedBy.
+// RouteCloudFormation asks Registry.For for the provider of last resort, which deploys a resource in a dedicated CloudFormation stack.
+// This route is never stored as provisionedBy in the state.
 const RouteCloudFormation Route = "cloudformation"
 
 // OwnStack describes the CloudFormation stack that deploys a single resource. In a Progress, only ID and Ref are set.
 type OwnStack struct {
-	// ID is the stack's ID, and Ref is the value that Ref has for the resource there. Both are empty if the resource has no stack yet.
+	// ID is the stack's ID. Ref is the resource's Ref value in that stack. Both are empty if the resource has no stack yet.
 	ID, Ref string
 	// Stale is true if the resource has been changed outside of its stack.
 	Stale bool

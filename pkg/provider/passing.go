@@ -19,14 +19,15 @@ func MayPass(e *Error) bool {
 	case !slices.Contains(propagationKinds, e.Kind):
 		return false
 	case e.Code == CodeHandlerFailed:
-		// Of a custom resource handler's errors, only a denial can mean that its role has not propagated.
+		// An error from a custom resource handler can mean that the handler's role has not propagated, but only if the error is an access denial.
 		return containsAny(message, denials)
 	}
 	return !slices.Contains(permanentCodes, e.Code) && !containsAny(e.Code, permanentWords) && !containsAny(message, permanentPhrases)
 }
 
-// Replicated reports whether Lambda has rejected a delete because Lambda@Edge still has replicas of the function. CloudFront removes them
-// within hours of the last association. https://docs.aws.amazon.com/AmazonCloudFront/latest/DeveloperGuide/lambda-edge-delete-replicas.html
+// Replicated reports whether Lambda has rejected a delete because Lambda@Edge still has replicas of the function. CloudFront deletes the
+// replicas within hours after the function's last association is removed.
+// https://docs.aws.amazon.com/AmazonCloudFront/latest/DeveloperGuide/lambda-edge-delete-replicas.html
 func Replicated(typeName string, e *Error) bool {
 	return strings.HasPrefix(typeName, "AWS::Lambda::") && strings.Contains(e.Error(), "because it is a replicated function")
 }
@@ -46,10 +47,10 @@ var denials = []string{"is not authorized to perform", "accessdenied", "access d
 
 // permanentCodes are the codes of errors that waiting does not fix.
 var permanentCodes = []string{
-	// The caller's own credentials.
+	// Problems with the caller's own credentials.
 	"ExpiredToken", "ExpiredTokenException", "InvalidClientTokenId", "UnrecognizedClientException", "IncompleteSignature",
 	"SignatureDoesNotMatch", "OptInRequired", "Blocked",
-	// A request that is wrong in itself.
+	// Invalid requests.
 	"InvalidParams", "InvalidProperties", "InvalidParameterCombination", "MissingParameter", "MissingParameterValue",
 	"SerializationException", "MalformedQueryString", "MalformedXML", "MalformedInput", "UnreadableModel",
 	"InvalidBucketName", "InvalidTag", "InvalidEventPatternException", "InvalidDefinition", "InvalidVpc.Range", "InvalidSubnet.Range",

@@ -16,8 +16,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// Route names the kind of provider that manages a resource, as provisionedBy does in the state (docs/state-format.md#state-file): "sdk"
-// for an SDK provider, "cc-api" for Cloud Control. An existing resource keeps its route.
+// Route identifies the kind of provider that manages a resource: "sdk" for an SDK provider, "cc-api" for Cloud Control. The state stores
+// it as provisionedBy (docs/state-format.md#state-file). An existing resource keeps its route.
 type Route string
 
 // The two routes of the state format.
@@ -26,10 +26,11 @@ const (
 	RouteCloudControl Route = "cc-api"
 )
 
-// RouteHandOver asks Registry.For to change a resource of an SDK provider through Cloud Control, if that supports the type. It is never stored.
+// RouteHandOver asks Registry.For to use Cloud Control for a resource that an SDK provider manages, if Cloud Control supports the type.
+// This route is never stored.
 const RouteHandOver Route = "hand-over"
 
-// Request asks for one step on one resource.
+// Request is the input of one step of an operation on a resource.
 type Request struct {
 	Stack     string
 	Region    string
@@ -54,19 +55,19 @@ type Request struct {
 	// Token makes the call idempotent: two requests with the same token count as one. It has at most 128 characters of
 	// [-A-Za-z0-9+/=], as Cloud Control's ClientToken requires.
 	Token string
-	// Attempt is 1 for the first try. A deliberate retry after a recorded failure raises it (and so the token).
+	// Attempt is 1 for the first try. A deliberate retry after a recorded failure increments it, which also changes Token.
 	Attempt int
 	// Operation identifies the operation that the step belongs to. Unlike Token, it is the same for all attempts. If it is empty,
 	// Token is used instead.
 	Operation string
-	// Repeat is true if an earlier call of this Operation may have been sent and its outcome is unknown. A create then looks for that
-	// call's resource before it creates another.
+	// Repeat is true if an earlier call of this Operation may have been sent and its outcome is unknown. A create then first checks whether
+	// the earlier call created the resource.
 	Repeat bool
 	// Undoing is true if the operation is part of a rollback. Changes that AWS can't revert, such as an increased size, are then kept.
 	Undoing bool
-	// Former is set in the rollback of an update that added properties. It has their live values from before that update, with nil for a
-	// property that was unset. A property that was not read is absent. The key of a nested setting is its dotted path, and the key of the
-	// type's RestoredAttribute is the attribute's name.
+	// Former is set when rolling back an update that added properties. It holds the live values that those properties had before the update,
+	// with nil for a property that was unset. A property that was not read is absent. A nested setting is keyed by its dotted path, and the
+	// type's RestoredAttribute is keyed by the attribute name.
 	Former map[string]any
 	// Wait says how long a create or update waits for the resource to stabilize.
 	Wait WaitMode
@@ -74,10 +75,10 @@ type Request struct {
 	UpdatePolicy, CreationPolicy map[string]any
 	// Signals is set for a resource whose instances call cfn-init or cfn-signal, or did so before the operation.
 	Signals *Signals
-	// FinalSnapshot is the name of the final snapshot that Delete takes first, or "" for none. A repeated deletion uses the same name
-	// for the same snapshot. A provider that can't take one returns NoFinalSnapshot and deletes nothing.
+	// FinalSnapshot is the name of the final snapshot that Delete takes first, or "" for none. A retried delete uses the same snapshot name. A
+	// provider that can't take snapshots returns NoFinalSnapshot and deletes nothing.
 	FinalSnapshot string
-	// DeleteContents makes Delete empty a bucket or a repository. It is set only for a resource that a preview has created.
+	// DeleteContents tells Delete to empty the bucket or repository first. It is set only for a resource that a preview has created.
 	DeleteContents bool
 	// NameSuffix is set when a resource with a generated name is replaced, so that the replacement's name differs from that of the old
 	// resource, which still exists.
@@ -85,18 +86,18 @@ type Request struct {
 	// NameEnd is the ending of a generated name, in a stack that derives names from its instance ID. It differs for every account,
 	// region, stack and incarnation of the resource. It is empty in older stacks.
 	NameEnd string
-	// WantAttributes names the attributes of this resource that the template references.
+	// WantAttributes lists the attributes of this resource that the template references.
 	WantAttributes []string
-	// AlsoRead names properties that a Read returns in full although the request does not give them. A provider otherwise skips
-	// the properties that need an API call of their own.
+	// AlsoRead lists properties that Read must return in full even though the request does not include them. A provider otherwise skips the
+	// properties that need a separate API call.
 	AlsoRead []string
 	// OwnStack is set if the resource is deployed in a CloudFormation stack of its own.
 	OwnStack *OwnStack
-	// Release is closed when other work is waiting for the step to return. An operation that continues on its own should then return a
-	// handle. A nil channel never releases.
+	// Release is closed when other work is waiting for the step to return. The step should then return a handle if the operation can continue
+	// on its own. If the channel is nil, the step is never asked to return early.
 	Release <-chan struct{}
-	// Peek is set only for the Poll of a passive handle, which must then change nothing. It returns the same handle if the operation is
-	// where it was. After any other result, which is discarded, the engine polls again without Peek.
+	// Peek requests a read-only Poll, and is set only for a passive handle. Poll returns the same handle if the operation has not advanced. If
+	// Poll returns anything else, the engine discards the result and polls again without Peek.
 	Peek bool
 }
 
@@ -119,7 +120,7 @@ type WaitMode string
 const (
 	// WaitDefault waits until the rest of the deploy can use the resource and the operation can no longer fail.
 	WaitDefault WaitMode = ""
-	// WaitNone waits only until the resource can be called.
+	// WaitNone waits only until the resource accepts calls.
 	WaitNone WaitMode = "none"
 	// WaitFull waits as long as CloudFormation would.
 	WaitFull WaitMode = "full"
@@ -135,38 +136,39 @@ type Handle struct {
 	Passive bool `json:"passive,omitempty"`
 }
 
-// Progress is the result of a step. Either the operation is done and Progress describes the resource, or Handle continues it.
+// Progress is the result of a step. If the operation is done, Progress describes the resource. Otherwise it has a Handle for polling the
+// operation.
 type Progress struct {
 	Done bool
 	// PhysicalID is the ID to store in the state (docs/state-format.md#physical-ids). If it is set before Done, it is recorded
 	// immediately, so that a failed create can be cleaned up.
 	PhysicalID string
-	// Attributes are the values that Fn::GetAtt reads, by attribute name; nested ones as flat dotted keys
-	// or nested objects.
+	// Attributes are the values that Fn::GetAtt reads, by attribute name. A nested attribute may be stored under a dotted key or in a nested
+	// object.
 	Attributes map[string]any
 	// Effective has the properties to store in the state if the provider sent other values than it was given. If it is nil, the
 	// requested properties are stored.
 	Effective map[string]any
 	// Observed has the live properties after the step, which become the drift baseline. It is nil if the resource was not read.
 	Observed map[string]any
-	// Unread names the properties that the provider skipped when it read Observed.
+	// Unread lists the properties that the provider skipped when it read Observed.
 	Unread []string
-	// NoEcho is true if the attributes are secret. Other resources of the same run get them through its vault, and the state stores
+	// NoEcho is true if the attributes are secret. Other resources in the same run read the values from the run's vault, and the state stores
 	// "***".
 	NoEcho bool
 	// Skipped says why a delete could not address the resource. The resource then stays in the state, and the run is PARTIAL.
 	Skipped string
 
-	// Warning is reported at the end of the run. The operation has succeeded in spite of it.
+	// Warning is a message to report at the end of the run. The operation still counts as successful.
 	Warning string
 
-	// OwnStack names the CloudFormation stack that now has the resource, if the request had one.
+	// OwnStack identifies the CloudFormation stack that now contains the resource. It is set if Request.OwnStack was set.
 	OwnStack *OwnStack
 	// Handle continues the operation when Done is false.
 	Handle *Handle
 	// Throttled is true if the wait is caused by throttling.
 	Throttled bool
-	// RetryAfter is the earliest useful moment for the next Poll.
+	// RetryAfter is how long the caller should wait, at least, before the next Poll.
 	RetryAfter time.Duration
 }
 
@@ -175,7 +177,7 @@ type Snapshot struct {
 	PhysicalID string
 	Properties map[string]any
 	Attributes map[string]any
-	// Unread names the properties that the provider skipped. The resource may have a value for them.
+	// Unread lists the properties that the provider did not read. They may still be set on the resource.
 	Unread []string
 	// Unstable is true if the last change of the resource is still in progress, or has failed. Only a Read with WaitFull reports it.
 	Unstable bool
@@ -183,11 +185,11 @@ type Snapshot struct {
 
 // Provider creates, updates, deletes and reads the resources of some types.
 //
-// Every step is idempotent for one token, so the engine may repeat it after a crash or a lost response. Errors are *Error values, whose
-// Kind decides what the engine does. If a failed step leaves a resource behind, Error.PhysicalID names it. No method sleeps; slow work
-// returns a Handle.
+// Every step is idempotent for a given token, so the engine may repeat it after a crash or a lost response. Errors are *Error values,
+// whose Kind decides what the engine does. If a failed step leaves a resource behind, Error.PhysicalID identifies that resource. No method
+// sleeps; slow work returns a Handle.
 type Provider interface {
-	// Create creates the resource. If another resource has its name, the error satisfies IsAlreadyExists.
+	// Create creates the resource. If the name is already taken, the error satisfies IsAlreadyExists.
 	Create(ctx context.Context, req Request) (Progress, error)
 	// Update changes the resource in place from req.Previous to req.Properties.
 	Update(ctx context.Context, req Request) (Progress, error)

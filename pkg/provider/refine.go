@@ -8,7 +8,7 @@ import (
 
 // Refine returns the kind that [Refined] would give a failure.
 //
-// Deprecated: Use [Refined], which also adds the wait and the advice.
+// Deprecated: Use [Refined], which also adds the retry delay and advice for the user.
 func Refine(kind Kind, code, message string) Kind {
 	if r := refinementOf(kind, code, message); r != nil {
 		return r.to
@@ -16,12 +16,12 @@ func Refine(kind Kind, code, message string) Kind {
 	return kind
 }
 
-// Refined makes the kind of a failure more precise, in place, where the service has no error code for the cause. For example, a role
-// that can't be assumed yet is an InvalidRequest to one handler and a GeneralServiceException to another. Refined also fills in the wait
-// that the service documents, or what the user has to do first.
+// Refined gives an error a more precise kind when the service has no specific error code for the cause. It modifies e in place. For
+// example, if a role can't be assumed yet, one handler reports InvalidRequest and another reports GeneralServiceException. Refined also
+// adds the service's documented retry delay, or advice on what the user must do first.
 //
-// A phrase counts only under the kinds that services report it with. Each phrase is a sentence of the service, longer than the name of
-// any resource that the message may quote.
+// Causes are recognized by phrases in the error message. A phrase matches only if the error has a kind that services use for that cause.
+// Each phrase is taken from a service's own message, and is longer than any resource name that the message may quote.
 func Refined(e *Error) *Error {
 	if r := refinementOf(e.Kind, e.Code, e.Message); r != nil {
 		e.Kind = r.to
@@ -86,8 +86,8 @@ var refinements = []refinement{
 		},
 	},
 	{
-		// Secrets Manager deletes in the background, and frees the name within minutes. It returns the same error for a secret in its recovery
-		// window, which keeps the name for days. Only the SDK provider can distinguish the two.
+		// Secrets Manager deletes a secret in the background, and frees the name within minutes. It returns the same error for a secret in its
+		// recovery window, whose name stays taken for days. Only the SDK provider can distinguish the two cases.
 		// https://docs.aws.amazon.com/secretsmanager/latest/apireference/API_DeleteSecret.html
 		to: KindRecentlyDeleted, from: slices.Concat(vague, []Kind{KindAlreadyExists, KindConflict}),
 		phrases: []string{"a secret with this name is already scheduled for deletion"},
@@ -137,13 +137,13 @@ var refinements = []refinement{
 			"Invalid value for the parameter Policy.",                                // SQS
 			"Policy contains a statement with one or more invalid principals",        // KMS
 			"resource policy contains an unsupported principal",                      // Secrets Manager
-			"KMS key is invalid for CreateGrant",                                     // Lambda, on the key of the environment
+			"KMS key is invalid for CreateGrant",                                     // Lambda, for the key that encrypts environment variables
 			"Invalid IAM Instance Profile",                                           // EC2, Auto Scaling
 			"Invalid InstanceProfile",                                                // EMR
 			"Failed to authorize instance profile",                                   // EMR
 			"Caught ServiceAccessDeniedException",                                    // ECS
 			"does not have a trust relationship allowing",                            // Cognito, on the role that sends messages
-			"Role does not have permission to publish with SNS",                      // Cognito, likewise
+			"Role does not have permission to publish with SNS",                      // Cognito, for the role that sends messages
 			"permissions required to assume the role",                                // CodeDeploy
 			"Verify in IAM that the role has adequate trust relationships",           // CloudTrail
 			"required permissions for: ENHANCED_MONITORING",                          // RDS

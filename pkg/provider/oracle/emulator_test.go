@@ -22,8 +22,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/services"
 )
 
-// TestBothWays creates, updates and deletes every template with both Slipway and CloudFormation, and compares the resources after each step.
-// Only MiniStack's CloudFormation creates real resources in its other services.
+// TestBothWays creates, updates and deletes a stack for every template with both Slipway and CloudFormation, and compares the resources
+// after each step. MiniStack is the only emulator whose CloudFormation creates resources in the other emulated services.
 func TestBothWays(t *testing.T) {
 	if emulator := os.Getenv("SLIPWAY_TEST_EMULATOR"); emulator != "ministack" {
 		t.Logf("%s is no oracle: its CloudFormation is not tried", emulator)

@@ -45,7 +45,7 @@ const (
 	executionName = "arn:aws:states:us-east-1:" + account + ":execution:slipway-run:"
 )
 
-// engine is the engine with its own state machines and stores in this process, and the SDK providers on the emulator.
+// engine runs Slipway's engine, state machines and stores in this process. Its SDK providers call the emulator.
 type engine struct {
 	*run.Engine
 	account   string
@@ -220,7 +220,8 @@ func (e *engine) read(t *testing.T, typeName, id string, properties map[string]a
 	if p == nil {
 		return Resource{}, fmt.Errorf("%s has no direct provider", typeName)
 	}
-	// A resource without properties still has a generated name. A request without any property would be treated as a drift check.
+	// Even a resource without properties has a generated name. Pass the name, because a request with no properties would be treated as a drift
+	// check.
 	if rule, ok := provider.NameRuleOf(typeName); ok && len(properties) == 0 {
 		properties = map[string]any{rule.Property: last(id)}
 	}
@@ -242,7 +243,8 @@ func (e *engine) read(t *testing.T, typeName, id string, properties map[string]a
 	return Resource{Type: typeName, ID: id, Properties: snap.Properties, Attributes: snap.Attributes}, nil
 }
 
-// left lists, sorted, the resources of a deleted stack that can still be read. ours is the stack that r describes.
+// left returns a sorted list of the resources that can still be read after stack s was deleted. The `ours` argument is Slipway's stack,
+// and r is its state.
 func (e *engine) left(t *testing.T, s, ours Stack, r recorded) []string {
 	t.Helper()
 	var out []string

@@ -17,7 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// formation is a stack of CloudFormation.
+// formation is a CloudFormation stack.
 type formation struct {
 	client *cloudformation.Client
 	name   string
@@ -31,7 +31,7 @@ func newFormation(t *testing.T, name string) *formation {
 	return &formation{client: cloudformation.NewFromConfig(clients(t)), name: "theirs-" + name, pause: 50 * time.Millisecond}
 }
 
-// deploy creates or updates the stack and waits for the end.
+// deploy creates or updates the stack and waits for the operation to finish.
 func (f *formation) deploy(t *testing.T, stage string, template map[string]any) error {
 	t.Helper()
 	body := text(template)
@@ -113,7 +113,7 @@ func (f *formation) look(t *testing.T, e *engine, record recorded, ours Stack) (
 		have := record.resources[logicalID]
 		id, ok := ids[logicalID]
 		if !ok {
-			continue // The comparison reports it as missing.
+			continue // The comparison reports the resource as missing.
 		}
 		properties, _ := own.Own(plain.Plain(have.Properties)).(map[string]any)
 		r, err := e.read(t, have.ResourceType, addressed(e.account, have.ResourceType, id, properties), properties)
@@ -138,8 +138,8 @@ func (f *formation) look(t *testing.T, e *engine, record recorded, ours Stack) (
 	return s, nil
 }
 
-// addressed returns the ID that a provider needs for a resource whose physical ID in the emulator's CloudFormation differs from AWS's. The
-// comparison still reports that difference.
+// addressed returns the ID that a provider needs to read a resource. For some types, the emulator's CloudFormation reports a different
+// physical ID than AWS does. The comparison still reports that difference.
 func addressed(account, typeName, id string, properties map[string]any) string {
 	of := func(names ...string) (parts string) {
 		for _, name := range names {

@@ -64,7 +64,7 @@ func TestProviderFramework(t *testing.T) {
 	f.fails(t, object{"Name": "one", "Color": "red", "Do": "hang"}, "Operation timed out")
 	f.expect(t, map[string]string{"/things/quick/one": "blue 0", "/things/slow/one": "blue 3"})
 
-	// A response with a new physical ID is a replacement, so the framework gets a delete for the old one.
+	// A response with a new physical ID means a replacement, so the framework gets a Delete request for the old resource.
 	f.deploy(t, two)
 	f.expect(t, map[string]string{"/things/quick/two": "blue 0", "/things/slow/two": "blue 3"})
 	f.says(t, map[string]string{"QuickId": "/things/quick/two", "SlowId": "/things/slow/two"})
@@ -98,7 +98,7 @@ func newFramework(t *testing.T) *framework {
 	e := newEngine(t)
 	inBuckets := func(o *s3.Options) { o.UsePathStyle = true }
 	buckets := s3.NewFromConfig(cfg, inBuckets)
-	// The emulator verifies the credentials of a presigned URL, although it accepts any for other requests.
+	// The emulator verifies the credentials of a presigned URL, although it accepts any credentials for other requests.
 	cfg.Credentials = credentials.NewStaticCredentialsProvider("test", "test", "")
 	signing := s3.NewFromConfig(cfg, inBuckets)
 	cfg = clients(t)
@@ -203,7 +203,7 @@ func (f *framework) expect(t *testing.T, want map[string]string) {
 	}
 }
 
-// synthesized is the assembly of the app. npm installs CDK below .cache, once for each version.
+// synthesized returns the app's cloud assembly. npm installs each CDK version once, under .cache.
 func synthesized(t *testing.T) *assembly.Assembly {
 	t.Helper()
 	dir, err := filepath.Abs("../../../.cache/framework")
@@ -272,7 +272,7 @@ func (b bucketOf) Put(ctx context.Context, bucket, key string, body io.ReadSeeke
 	return err
 }
 
-// removeBucket deletes a bucket with what is in it.
+// removeBucket deletes a bucket and its contents.
 func removeBucket(t *testing.T, client *s3.Client, name string) {
 	ctx := context.WithoutCancel(t.Context())
 	pages := s3.NewListObjectsV2Paginator(client, &s3.ListObjectsV2Input{Bucket: &name})

@@ -1,6 +1,7 @@
-// Package oracle deploys one template to an emulator in two ways: with the emulator's own CloudFormation, and with the engine and the
-// SDK providers. It reads both results through the services and compares every value of every resource. Each difference must be fixed,
-// or explained in differences.json with the documentation page that decides it. The test that deploys has the build tag "emulators".
+// Package oracle deploys one template to an emulator in two ways: with the emulator's own CloudFormation, and with the engine and the SDK
+// providers. It reads both results through the services and compares every value of every resource. Each difference must be fixed, or
+// explained in differences.json with a link to the documentation that shows which side is right. The test that deploys has the build tag
+// "emulators".
 package oracle
 
 import (
@@ -20,13 +21,13 @@ var templates embed.FS
 //go:embed differences.json
 var differences []byte
 
-// Trial is one template and its change.
+// Trial is a test case: a template and an update to that template.
 type Trial struct {
-	// Name is the file's, without ".json".
+	// Name is the file name without ".json".
 	Name string `json:"-"`
-	// About says in a few words what is built.
+	// About is a short description of the template.
 	About string `json:"about"`
-	// Archive optionally names a bucket to create before the trial. It gets code.zip, a Python module.
+	// Archive is the optional name of a bucket to create before the trial. A Python module is uploaded to the bucket as code.zip.
 	Archive  string         `json:"archive"`
 	Template map[string]any `json:"template"`
 	// Change is a JSON merge patch (RFC 7396) that turns Template into the template of the update.
@@ -55,7 +56,7 @@ func Trials() ([]Trial, error) {
 	return out, nil
 }
 
-// Changed is the template of the update.
+// Changed returns the template with Change applied.
 func (t Trial) Changed() map[string]any {
 	return patched(t.Template, t.Change).(map[string]any)
 }
@@ -88,7 +89,8 @@ var elsewhere = []string{
 
 // Explanation documents an accepted difference.
 type Explanation struct {
-	// Type and What are what differs: "Ref", "property Tags", "attribute Arn" or "output Url"; the type of an output is "".
+	// Type is the resource type, or "" for an output. The What field identifies the value that differs, such as "Ref", "property Tags",
+	// "attribute Arn" or "output Url".
 	Type string `json:"type"`
 	What string `json:"what"`
 	// Trials and Stage limit the explanation to some templates and to one stage. Empty means all.
@@ -97,7 +99,7 @@ type Explanation struct {
 	// Right says which side matches AWS: "ours", "theirs" or "both".
 	Right   string `json:"right"`
 	Because string `json:"because"`
-	// Page is the URL of the documentation that shows this.
+	// Page is the URL of the documentation that supports the explanation.
 	Page string `json:"page"`
 }
 

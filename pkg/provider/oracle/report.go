@@ -15,11 +15,11 @@ const (
 	stageUpdate = "update"
 )
 
-// Measured is what the last run of a trial has found.
+// Measured is the result of a trial's last run.
 type Measured struct {
 	Types     []string `json:"types"`
 	Resources int      `json:"resources"`
-	// Create and Update are how many values were compared after each.
+	// Create and Update are the numbers of values compared after the create and after the update.
 	Create int `json:"create"`
 	Update int `json:"update"`
 	// Deleted is true if Slipway's delete left no resource behind.
@@ -29,7 +29,7 @@ type Measured struct {
 	Differences []Difference `json:"differences,omitempty"`
 }
 
-// report renders what has been measured.
+// report renders the recorded results of the trials.
 func report(dir string, trials []Trial, explanations []Explanation) (string, error) {
 	var b strings.Builder
 	b.WriteString(`# The same template both ways

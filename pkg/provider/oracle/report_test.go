@@ -12,7 +12,7 @@ import (
 
 const reportFile = "testdata/report.md"
 
-// TestReport keeps testdata/report.md in step with what has been measured.
+// TestReport keeps testdata/report.md in sync with the recorded results.
 func TestReport(t *testing.T) {
 	trials, err := Trials()
 	if err != nil {
@@ -59,7 +59,7 @@ func TestTrialsUseSDKProvidersAndHaveAChange(t *testing.T) {
 	}
 	// For these types, MiniStack's CloudFormation generates an ID but creates no resource.
 	tried = append(tried, "AWS::ApiGateway::RequestValidator", "AWS::AppSync::FunctionConfiguration", "AWS::CloudFront::CloudFrontOriginAccessIdentity")
-	// A logging option needs an application, and a target group a proxy. Neither has an SDK provider.
+	// A logging option needs a Flink application, and a target group needs an RDS proxy. Applications and proxies have no SDK provider.
 	tried = append(tried, "AWS::KinesisAnalyticsV2::ApplicationCloudWatchLoggingOption", "AWS::RDS::DBProxyTargetGroup")
 	for _, typeName := range direct {
 		if !slices.Contains(tried, typeName) {

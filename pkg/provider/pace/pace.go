@@ -19,8 +19,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// The bounds of a bucket's rate, in calls per second. A bucket is unlimited until its service throttles, and again once it has recovered to
-// maxRate. minRate keeps a run going under heavy throttling.
+// The bounds of a bucket's rate, in calls per second. A bucket has no limit until the service throttles a call. The limit is lifted again
+// once the rate has recovered to maxRate. minRate keeps a run going under heavy throttling.
 const (
 	maxRate = 40
 	minRate = 0.5
@@ -32,8 +32,8 @@ const (
 	MaxWait = 10 * time.Second
 )
 
-// CodeHeldBack is the code of an undecided KindThrottled error for a call that was not sent, because it would have waited longer than MaxWait.
-// RetryAfter says when a token will be available.
+// CodeHeldBack is the error code for a call that was not sent because it would have waited longer than MaxWait. The error has
+// KindThrottled and is marked Undecided. Its RetryAfter says when a token will be available.
 const CodeHeldBack = "HeldBack"
 
 // Buckets are the token buckets of one process. The zero value with a Clock is ready to use, and safe for concurrent
@@ -56,7 +56,7 @@ type bucket struct {
 	shrunk  time.Time // when the rate was last lowered, or zero
 }
 
-// Wrap puts the buckets in front of a provider.
+// Wrap returns a provider whose calls are rate-limited by the buckets.
 func (b *Buckets) Wrap(p provider.Provider) provider.Provider { return &paced{next: p, buckets: b} }
 
 // Rate is how many calls per second the bucket lets through now.
@@ -66,7 +66,7 @@ func (b *Buckets) Rate(account, region, service string) float64 {
 	return float64(b.bucket(lane{account: account, region: region, service: service}).limiter.Limit())
 }
 
-// Service is the part of a resource type that names its service: "SQS" of "AWS::SQS::Queue".
+// Service returns the service part of a resource type, such as "SQS" for "AWS::SQS::Queue".
 func Service(typeName string) string {
 	parts := strings.Split(typeName, "::")
 	if len(parts) < 3 {
@@ -132,7 +132,7 @@ func (b *Buckets) learn(l lane, err error) {
 	}
 }
 
-// paced is a provider behind buckets.
+// paced is a rate-limited provider.
 type paced struct {
 	next    provider.Provider
 	buckets *Buckets
@@ -154,7 +154,8 @@ func (p *paced) call(ctx context.Context, req provider.Request, do func() (provi
 	return out, err
 }
 
-// outcome returns the error of a call. It also reports throttling that the provider waits out itself, without returning an error.
+// outcome returns the error of a call. If the provider returned no error but is waiting because it was throttled, outcome returns a
+// throttling error.
 func outcome(out provider.Progress, err error) error {
 	if err == nil && out.Throttled {
 		return &provider.Error{Kind: provider.KindThrottled}
@@ -177,9 +178,9 @@ func (p *paced) Delete(ctx context.Context, req provider.Request) (provider.Prog
 	return p.call(ctx, req, func() (provider.Progress, error) { return p.next.Delete(ctx, req) })
 }
 
-// Poll implements provider.Provider. If a poll would wait longer than MaxWait, it returns the handle again, because an error would count as
-// the failure of the operation. Throttling in a poll's result also slows writes, because it may be the service's response to the write that
-// started the operation.
+// Poll implements provider.Provider. If the wait for a token would exceed MaxWait, Poll returns the handle again, because an error would
+// fail the operation. A poll that reports throttling also lowers the write rate, because the throttled request may have been the write
+// that started the operation.
 func (p *paced) Poll(ctx context.Context, req provider.Request, h provider.Handle) (provider.Progress, error) {
 	if held := p.buckets.wait(ctx, laneOf(req, true)); held != nil {
 		if e, ok := held.(*provider.Error); ok { //nolint:errorlint // wait does not wrap this error

@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// scripted is a provider whose calls all return the result of answer.
+// scripted is a provider whose methods all return the result of its answer function.
 type scripted struct {
 	provider.Provider
 	calls  int
@@ -116,7 +116,7 @@ func TestACallThatWouldWaitTooLongIsNotSent(t *testing.T) {
 	_, b, s, p := setUp()
 	b.learn(laneOf(request, false), errThrottled)
 	now := b.Clock.Now()
-	for range 100 { // what other goroutines have reserved
+	for range 100 { // simulates the reservations of other goroutines
 		b.bucket(laneOf(request, false)).limiter.ReserveN(now, 1)
 	}
 	err := create(t, p)

@@ -60,14 +60,14 @@ func onlyWriteOnly(t *schema.Type, path []string, m map[string]any) bool {
 	return true
 }
 
-// with is a copy of properties in which one has another value.
+// with returns a copy of properties with the named property set to value.
 func with(properties map[string]any, name string, value any) map[string]any {
 	out := format.Clone(properties)
 	out[name] = value
 	return out
 }
 
-// without is a copy of properties that lacks one.
+// without returns a copy of properties with the named property removed.
 func without(properties map[string]any, name string) map[string]any {
 	out := format.Clone(properties)
 	delete(out, name)

@@ -63,7 +63,7 @@ func (l *life) another(r made) {
 	}
 }
 
-// changes updates and reverts every mutable property, first alone and then all together.
+// changes updates and reverts the mutable properties, first one at a time and then all together.
 func (l *life) changes(r made) made {
 	l.Helper()
 	names := slices.Sorted(maps.Keys(l.c.Change))
@@ -234,7 +234,7 @@ func (l *life) crash() {
 	}
 }
 
-// tokenConflict uses a create's token for another create.
+// tokenConflict reuses a create's client token for a different create.
 func (l *life) tokenConflict() {
 	names := slices.Sorted(maps.Keys(l.c.Change))
 	if len(names) == 0 {
@@ -251,7 +251,7 @@ func (l *life) tokenConflict() {
 	l.must(l.p.Delete, l.removal(r, l.c.Properties))
 }
 
-// busy begins a second operation on a resource while the first one runs, where operations take time.
+// busy starts a second operation on a resource while the first is still running. It applies only to providers whose operations take time.
 func (l *life) busy() {
 	names := slices.Sorted(maps.Keys(l.c.Change))
 	if len(names) == 0 {

@@ -21,7 +21,7 @@ import (
 
 // Subject is the provider under test.
 type Subject struct {
-	// Open returns a new provider, as a new process would have. The providers share only the service.
+	// Open returns a fresh provider, to simulate a new process. The returned providers share nothing but the service that they call.
 	Open    func(t *testing.T) provider.Provider
 	Account string
 	Region  string
@@ -29,8 +29,8 @@ type Subject struct {
 	Pass func(time.Duration)
 	// Unsupported is a type that the provider can't provision.
 	Unsupported string
-	// Look reads a resource directly, for providers that can't read. It returns false if the resource does not exist. If it is
-	// nil, Read is used.
+	// Look reads a resource directly, for providers that don't support Read. It returns false if the resource does not exist. If Look is nil,
+	// the suite uses Read.
 	Look func(t *testing.T, req provider.Request) (map[string]any, bool)
 }
 
@@ -43,10 +43,10 @@ type Case struct {
 	Properties map[string]any
 	// Named is true if the properties include a name that must be unique. Otherwise two creates result in two resources.
 	Named bool
-	// Change holds another value for mutable properties, also for some that Properties does not have. Each is changed
-	// alone, then all together, and back.
+	// Change holds new values for mutable properties, and may include properties that are not in Properties. The suite applies and reverts the
+	// changes, first one at a time and then all together.
 	Change map[string]any
-	// Optional names those of Properties that have no default, and must be absent after their removal.
+	// Optional lists the keys of Properties that have no default. After an update removes such a property, the live resource must not have it.
 	Optional []string
 	// CreateOnly holds another value for a property that can't be changed in place.
 	CreateOnly map[string]any
@@ -54,7 +54,8 @@ type Case struct {
 	Invalid map[string]any
 	// Attributes are names of attributes that must have a value after a create, in dotted form.
 	Attributes []string
-	// HeldBy, if set, gets this resource's attributes and returns a resource that blocks its delete.
+	// HeldBy is optional. It receives this resource's attributes, and returns a second resource that prevents this resource from being
+	// deleted.
 	HeldBy func(attributes map[string]any) Case
 }
 

@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// Sample returns a value for a property with every field in its schema set, which reveals the fields that a provider can't send. For a union
-// it uses the first alternative.
+// Sample returns a value for a property, with every field of the property's schema set. Tests use the value to find fields that a provider
+// can't send. For a union, Sample uses the first alternative.
 func Sample(t *schema.Type, property string) any { return sample(t, t.Properties[property], nil) }
 
 func sample(t *schema.Type, p *schema.Property, within []string) any {

@@ -10,12 +10,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// applyTimeout is how long an available instance without pending changes may still be described with its previous settings.
+// applyTimeout is how long RDS may keep reporting an instance's old settings once the instance is available and has no pending changes.
 const applyTimeout = 2 * time.Minute
 
-// applied returns the level of an instance that is available and has no pending changes. RDS accepts a change of the hardware at once and
-// may give it up later, for example for lack of capacity. It reports that only in an event, so the settings are read back.
-// https://docs.aws.amazon.com/AmazonRDS/latest/UserGuide/USER_Events.Messages.html
+// applied returns the readiness level of an instance that is available and has no pending changes. RDS accepts a hardware change
+// immediately but may abandon it later, for example for lack of capacity. RDS reports that failure only in an event, so this function
+// checks the live settings. https://docs.aws.amazon.com/AmazonRDS/latest/UserGuide/USER_Events.Messages.html
 func applied(c *call, db *types.DBInstance) (direct.Level, error) {
 	if c.Noted(modified) == "" {
 		return direct.Settled, nil

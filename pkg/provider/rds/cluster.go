@@ -34,7 +34,7 @@ func cluster() kind {
 		Create: func(ctx context.Context, c *call) (string, error) {
 			values := keyed(tagged(c, slices.Concat(fixed, clusterSettings)...))
 			if !c.Has("Port") && c.Text("Engine") == "aurora-postgresql" && c.Text("EngineMode") != "serverless" {
-				values["Port"] = 3306 // The handler's ModelAdapter chooses it, although the default of RDS is 5432.
+				values["Port"] = 3306 // CloudFormation's handler (ModelAdapter) uses this port, although the RDS default is 5432.
 			}
 			_, err := direct.Submit(ctx, c.Client.CreateDBCluster, &rds.CreateDBClusterInput{}, values, clusterNames)
 			return nameOf(c, "DBClusterIdentifier"), err
@@ -50,7 +50,7 @@ func cluster() kind {
 		Facets: []facet{
 			{
 				Properties: clusterSettings, Created: true, Put: putCluster,
-				// The handler's ModelAdapter.setDefaults and Translator.modifyDbClusterRequest reset the last two.
+				// CloudFormation's handler resets the last two of these properties, in ModelAdapter.setDefaults and Translator.modifyDbClusterRequest.
 				Defaults: direct.Filled(sharedDefaults, map[string]any{"BacktrackWindow": 0, "BackupRetentionPeriod": 1, "EnableLocalWriteForwarding": false}),
 			},
 			callOptions("DBInstanceParameterGroupName", "DeleteAutomatedBackups"),
@@ -101,7 +101,8 @@ func putCluster(ctx context.Context, c *call) error {
 	return direct.Err(direct.Submit(ctx, c.Client.ModifyDBCluster, &rds.ModifyDBClusterInput{DBClusterIdentifier: &c.PhysicalID, ApplyImmediately: new(true)}, values, clusterNames))
 }
 
-// withAutoPause fills in SecondsUntilAutoPause for a cluster that can pause, as the handler's ModelAdapter does. RDS would keep a removed one.
+// withAutoPause fills in SecondsUntilAutoPause for a cluster that can pause, as ModelAdapter does in CloudFormation's handler. RDS would
+// otherwise keep the old value when the field is removed.
 func withAutoPause(scaling any) any {
 	if least, err := strconv.ParseFloat(direct.Text(direct.Dig(scaling, "MinCapacity")), 64); err != nil || least > 0 {
 		return scaling

@@ -18,7 +18,7 @@ import (
 
 const deadline = 8 * time.Hour
 
-// modified is the note that this operation has asked for a change.
+// modified is the key of the note that is set once this operation has requested a modification.
 const modified = "modified"
 
 // statusLag is how long a database may still be reported as available after a modification was requested.
@@ -29,8 +29,8 @@ var sharedSettings = strings.Fields(`AllocatedStorage AutoMinorVersionUpgrade Ba
 	EnableCloudwatchLogsExports EnableIAMDatabaseAuthentication EngineVersion Iops ManageMasterUserPassword MasterUserPassword MasterUserSecret MonitoringInterval
 	MonitoringRoleArn NetworkType PerformanceInsightsRetentionPeriod Port PreferredBackupWindow PreferredMaintenanceWindow StorageType`)
 
-// sharedDefaults are what CloudFormation's handlers of instances and clusters both reset. Nearly all other settings keep their values when
-// they are removed: see provider.KeptWhenRemoved.
+// sharedDefaults has the settings that CloudFormation resets on removal, for both instances and clusters. Nearly all other settings keep
+// their values when they are removed: see provider.KeptWhenRemoved.
 var sharedDefaults = map[string]any{"ManageMasterUserPassword": false}
 
 // together lists the groups of properties that RDS accepts only together.
@@ -48,8 +48,8 @@ func keyed(values map[string]any) map[string]any {
 	return values
 }
 
-// modification returns the input of a modify call, which has the changed settings and those that must be sent with them. logs
-// and storage are the live values.
+// modification returns the input of a modify call: the changed settings, plus any settings that RDS requires alongside them. The logs and
+// storage arguments are the live values.
 func modification(c *call, settings, logs []string, storage *int32) map[string]any {
 	values := c.Changes(settings...)
 	for _, names := range together {
@@ -77,7 +77,8 @@ func defaultGroup(ctx context.Context, c *call, engine, version *string) (string
 	return "default." + direct.Text(direct.Dig(direct.Tree(out), "DBEngineVersions/0/DBParameterGroupFamily")), err
 }
 
-// noGroups hands the removal of all security groups to Cloud Control, because the database would otherwise stay in its old groups.
+// noGroups hands an update over to Cloud Control if the update removes all security groups. The database would otherwise stay in its old
+// groups.
 func noGroups(c *call, property string) error {
 	if !c.Emptied(property) {
 		return nil

@@ -17,7 +17,7 @@ import (
 const docDBEngine = "docdb"
 
 var (
-	// docDBRestored are the settings that a restore takes, and docDBLater those that are set after it.
+	// docDBRestored lists the settings that a restore request accepts. docDBLater lists the settings that are applied after the restore.
 	docDBRestored = strings.Fields("DeletionProtection EnableCloudwatchLogsExports NetworkType Port ServerlessV2ScalingConfiguration StorageType VpcSecurityGroupIds")
 	docDBLater    = strings.Fields(`BackupRetentionPeriod CopyTagsToSnapshot DBClusterParameterGroupName ManageMasterUserPassword MasterUserPassword
 		MasterUserSecretKmsKeyId PreferredBackupWindow PreferredMaintenanceWindow`)
@@ -28,7 +28,7 @@ var (
 	docDBInstanceSettings = strings.Fields("AutoMinorVersionUpgrade CACertificateIdentifier DBInstanceClass EnablePerformanceInsights PreferredMaintenanceWindow")
 )
 
-// docDBCluster waits, takes its final snapshot and is deleted as an Aurora cluster does.
+// docDBCluster provisions a DocumentDB cluster. Waiting, final snapshots and deletion work the same way as for an Aurora cluster.
 func docDBCluster() kind {
 	aurora := cluster()
 	return kind{
@@ -67,8 +67,8 @@ func restoresDocDB(c *call) bool {
 	return c.Text("SnapshotIdentifier")+c.Text("SourceDBClusterIdentifier") != ""
 }
 
-// upgradeDocDBCluster changes the engine's version in place. Only the parameter group is sent with it, because it must fit the version.
-// DocumentDB requires a second request for other settings, after the upgrade has finished.
+// upgradeDocDBCluster changes the engine version in place. The only other setting in the request is the parameter group, which must match
+// the version. DocumentDB requires a second request for the remaining settings, after the upgrade has finished.
 // https://docs.aws.amazon.com/documentdb/latest/developerguide/API_ModifyDBCluster.html
 func upgradeDocDBCluster(ctx context.Context, c *call) error {
 	const requested = "upgrade"
@@ -80,7 +80,7 @@ func upgradeDocDBCluster(ctx context.Context, c *call) error {
 		if reached, err := level(c, db.Status, db.EngineVersion, db.PendingModifiedValues); err != nil || reached < direct.Settled {
 			return cmp.Or(err, direct.ErrWait)
 		}
-		// A change of other settings is waited for separately.
+		// Clear the note, so that a later change of other settings gets its own wait.
 		c.Note(modified, "")
 		c.Note("asked", "")
 		return nil
@@ -101,7 +101,8 @@ func upgradeDocDBCluster(ctx context.Context, c *call) error {
 	return direct.ErrWait
 }
 
-// putDocDBCluster sends the changed settings of an update, or the settings that a restore does not take.
+// putDocDBCluster sends the changed settings in an update. After a restore, it sends the settings that the restore request does not
+// accept.
 func putDocDBCluster(ctx context.Context, c *call) error {
 	values := c.Changes(docDBSettings...)
 	switch {
@@ -154,7 +155,7 @@ func readDocDBCluster(ctx context.Context, c *call) (direct.Live, error) {
 	}.Of(c.Type, db, map[string]any{"ManageMasterUserPassword": db.MasterUserSecret != nil})
 	live.Attributes["Port"] = direct.Text(aws.ToInt32(db.Port))
 	live.Attributes["PortAsString"] = live.Attributes["Port"]
-	// DocumentDB's API does not have the tags in its descriptions.
+	// DocumentDB's Describe responses do not include tags.
 	return withTags(ctx, c, db.DBClusterArn, live)
 }
 

@@ -96,7 +96,8 @@ func putInstance(ctx context.Context, c *call) error {
 	return err
 }
 
-// rebootForParameters puts another parameter group into effect, as CloudFormation does unless ApplyImmediately is false.
+// rebootForParameters reboots the instance so that a new parameter group takes effect. CloudFormation does the same unless
+// ApplyImmediately is false.
 func rebootForParameters(ctx context.Context, c *call) error {
 	db, err := getInstance(ctx, c)
 	if err != nil || c.Noted(modified) == "" {

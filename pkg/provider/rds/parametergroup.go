@@ -15,14 +15,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// groupCalls are the calls in which the parameter groups of instances and of clusters differ.
+// groupCalls holds the API calls that differ between instance parameter groups and cluster parameter groups.
 type groupCalls struct {
 	typeName, name, resource string
 	attributes               map[string]string
 
 	create   func(ctx context.Context, c *call, values map[string]any) error
 	describe func(ctx context.Context, c *call) (group any, err error)
-	// list returns the parameters of a source, or all.
+	// list returns the parameters with the given source, or all parameters if source is nil.
 	list          func(ctx context.Context, c *call, source *string) ([]types.Parameter, error)
 	modify, reset func(ctx context.Context, c *call, some []types.Parameter) error
 	remove        func(ctx context.Context, c *call) error

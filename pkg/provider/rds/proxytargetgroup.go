@@ -25,8 +25,8 @@ const (
 )
 
 // proxyTargetGroup provisions the target group that RDS creates and deletes with each proxy. A create registers the databases and
-// configures the connection pool, and a delete deregisters the databases. The physical ID is the group's ARN. No request accepts it, so the
-// proxy's name comes from the properties.
+// configures the connection pool, and a delete deregisters the databases. The physical ID is the group's ARN. The API does not accept that
+// ARN, so requests use the proxy name from the properties.
 func proxyTargetGroup() kind {
 	groupTags := direct.TagsBy((*rds.Client).AddTagsToResource, (*rds.Client).RemoveTagsFromResource, "ResourceName", direct.ID)
 	groupTags.Created = false
@@ -107,14 +107,14 @@ func getTargetGroup(ctx context.Context, c *call) (*types.DBProxyTargetGroup, er
 	if err != nil {
 		return nil, err
 	}
-	// A group with another ARN belongs to a later proxy of the same name.
+	// A group with a different ARN belongs to a newer proxy with the same name.
 	groups := slices.DeleteFunc(out.TargetGroups, func(g types.DBProxyTargetGroup) bool {
 		return !c.Creating() && aws.ToString(g.TargetGroupArn) != c.PhysicalID
 	})
 	return direct.Sole(groups, "target group", c.PhysicalID)
 }
 
-// listTargets needs one page, because a proxy has one instance, or one cluster with its instances.
+// listTargets reads only one page, because a proxy targets either one instance or one cluster and its instances.
 func listTargets(ctx context.Context, c *call) ([]types.DBProxyTarget, error) {
 	out, err := c.Client.DescribeDBProxyTargets(ctx, &rds.DescribeDBProxyTargetsInput{DBProxyName: proxyName(c), TargetGroupName: targetGroupName(c)})
 	if err != nil {
@@ -142,7 +142,7 @@ func describeTargetGroup(ctx context.Context, c *call) (*types.DBProxyTargetGrou
 	return group, live, err
 }
 
-// findTargetGroup takes the resource to exist once one of its databases is registered.
+// findTargetGroup reports the resource as existing if at least one of its databases is registered.
 func findTargetGroup(ctx context.Context, c *call) (direct.Found, error) {
 	group, live, err := describeTargetGroup(ctx, c)
 	if err != nil || live.among(declaredTargets(c.Properties)).empty() {
@@ -198,7 +198,7 @@ func putTargets(ctx context.Context, c *call) error {
 
 func putConnectionPool(ctx context.Context, c *call) error {
 	pool := direct.Filled(c.Properties[connectionPool], nil)
-	// A removed field keeps its value, so a rollback has to clear those that had none before.
+	// RDS keeps the value of an omitted field, so a rollback must explicitly clear the fields that were unset before the update.
 	for name, none := range map[string]any{"InitQuery": "", "SessionPinningFilters": []any{}} {
 		if c.Undoing && pool[name] == nil && direct.Dig(c.Previous[connectionPool], name) != nil {
 			pool[name] = none

@@ -7,18 +7,18 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// The notes of an upgrade of the engine.
+// The keys of the notes that track an engine upgrade.
 const (
-	former = "former" // the version that it starts from
-	idle   = "idle"   // when the database became idle while still on that version
+	former = "former" // the version before the upgrade
+	idle   = "idle"   // when the database became idle while still on the old version
 )
 
 // upgradeTimeout is how long an idle database may keep its old version after RDS has accepted an upgrade.
 const upgradeTimeout = 5 * time.Minute
 
-// upgrades reports whether a modification changes the engine version. It removes a version from values that the database already has ("8.0.42"
-// matches "8.0"), because RDS would choose a minor version for it and rejects a downgrade. The version is still sent if it cancels a pending
-// upgrade. A rollback does not revert a completed upgrade.
+// upgrades reports whether a modification changes the engine version. If the database already has the requested version ("8.0.42" matches
+// "8.0"), the version is removed from the values map. RDS would otherwise pick a minor version itself, and reject the request if that
+// meant a downgrade. The version is still sent if it cancels a pending upgrade. A rollback does not revert a completed upgrade.
 func upgrades(c *call, values map[string]any, live string, pending any) bool {
 	keepUpgradedGroups(c, values, live)
 	switch want := direct.Text(values["EngineVersion"]); {
@@ -32,8 +32,8 @@ func upgrades(c *call, values map[string]any, live string, pending any) bool {
 	return false
 }
 
-// keepUpgradedGroups takes the parameter and option groups out of the rollback of a major upgrade. The database keeps its new version,
-// which the former groups do not fit.
+// keepUpgradedGroups leaves the parameter and option groups unchanged when a major upgrade is rolled back. The database keeps its new
+// version, and the old groups are not compatible with that version.
 func keepUpgradedGroups(c *call, values map[string]any, live string) {
 	engine := c.Text("Engine")
 	if c.Undoing && c.Has("EngineVersion") && c.Changed("EngineVersion") && major(engine, live) != major(engine, c.Text("EngineVersion")) {
@@ -56,7 +56,7 @@ func upgraded(c *call, live string) (direct.Level, error) {
 	return direct.NotYet, direct.Broken("the database still has version " + live + ": its events in RDS show why it was not upgraded")
 }
 
-// major is the major version of a cluster's engine: "16" of PostgreSQL, "8.0" of MySQL.
+// major returns the major version of a cluster's engine, such as "16" for PostgreSQL or "8.0" for MySQL.
 func major(engine, version string) string {
 	first, rest, _ := strings.Cut(version, ".")
 	if strings.Contains(engine, "postgres") {
