@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// Collect begins to delete the runs that are older than age, and returns how many it has deleted in its first few minutes. With an age
-// of 0, all runs are kept.
+// Collect starts deleting the runs that are older than age. It works for a few minutes, and returns the number of runs deleted so far. If
+// age is 0, all runs are kept.
 func Collect(ctx context.Context, e *run.Engine, age time.Duration) (deleted int, err error) {
 	return collect(ctx, e, age, true)
 }

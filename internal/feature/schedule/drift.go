@@ -23,15 +23,15 @@ import (
 const (
 	// period is the deduplication window: requests within one period get the same runs, because EventBridge delivers at least once.
 	period = time.Hour
-	// mostChecks limits how many checks run at once. They are also limited to a tenth of the concurrency limit.
+	// mostChecks limits how many drift checks run at once. The checks are also limited to a tenth of the concurrency limit.
 	mostChecks = 20
-	// pollEvery is the interval at which the open checks are read. patience is how long to wait for one to end. After
-	// that they are probably queued behind deploys, so the invocation leaves the round to the next sweep.
+	// pollEvery is the interval at which unfinished checks are polled. The constant patience is how long to wait for a check to end. If none
+	// ends in that time, the checks are probably queued behind deploys. The invocation then stops, and the next sweep continues the round.
 	pollEvery = 2 * time.Second
 	patience  = 30 * time.Second
 )
 
-// round is the progress of one check of all stacks.
+// round is the progress of one round of drift checks over all stacks.
 type round struct {
 	// Hour is when the round began. The IDs of its runs derive from it.
 	Hour       time.Time `json:"hour,omitzero"`
@@ -42,9 +42,9 @@ type round struct {
 	Open []string `json:"open,omitempty"`
 }
 
-// Drift begins a round of drift checks, unless one is unfinished. The round covers each deployed stack that the
-// admission policy has a rule for. Drift starts as many checks as there is capacity for, and returns their run IDs. own
-// is the control plane's account.
+// Drift begins a round of drift checks, unless an earlier round is unfinished. The round covers each deployed stack that has a rule in the
+// admission policy. Drift starts as many checks as capacity allows, and returns their run IDs. The argument own is the control plane's
+// account.
 func Drift(ctx context.Context, e *run.Engine, own string) (started []string, err error) {
 	err = advance(ctx, e, "drift", func(r *round) (err error) {
 		if hour := e.Clock.Now().UTC().Truncate(period); !r.Unfinished && hour.After(r.Hour) {
@@ -56,7 +56,7 @@ func Drift(ctx context.Context, e *run.Engine, own string) (started []string, er
 	return started, err
 }
 
-// ContinueDrift starts the remaining checks of an unfinished round as capacity becomes free, for a few minutes.
+// ContinueDrift works on an unfinished round for a few minutes. It starts the remaining checks as capacity becomes available.
 func ContinueDrift(ctx context.Context, e *run.Engine, own string) (started []string, err error) {
 	err = advance(ctx, e, "drift", func(r *round) (err error) {
 		started, err = r.startChecks(ctx, e, own, endOfSlice(ctx, e))
@@ -122,7 +122,8 @@ func (r *round) remaining(ctx context.Context, e *run.Engine, own string) ([]run
 	return stacks, nil
 }
 
-// position orders the stacks of a round. It mixes the accounts, so that the checks which are open together seldom share an API's quota.
+// position returns a stack's sort key within a round. The order interleaves the accounts, so that concurrent checks seldom share an API
+// quota.
 func position(stack runlog.StackRef) string {
 	return fmt.Sprintf("%08x %s", crc32.ChecksumIEEE([]byte(stack.String())), stack)
 }
@@ -156,7 +157,7 @@ func (r *round) awaitCapacity(ctx context.Context, e *run.Engine, until time.Tim
 	return true, nil
 }
 
-// seedOf returns the random bytes for the ID of the run that the schedule starts for a subject at a time.
+// seedOf returns the random bytes for the ID of a scheduled run. They are derived from the run's subject and its scheduled time.
 func seedOf(ctx context.Context, e *run.Engine, subject string, at time.Time) (_ [sha256.Size]byte, err error) {
 	seed := e.Plane + "/" + subject
 	if e.Vault != nil { // callers must not be able to compute the ID
@@ -170,7 +171,8 @@ func start(ctx context.Context, e *run.Engine, stack run.StackRequest, hour time
 	if err != nil {
 		return "", err
 	}
-	// The 32 random bits of an ID would collide about once a year among 5,000 daily checks, so its milliseconds are random too.
+	// With only 32 random bits, the IDs of 5,000 daily checks would collide about once a year. The milliseconds in the ID's timestamp are
+	// therefore random too.
 	id := state.DeploymentRunID(hour.Add(time.Duration(binary.BigEndian.Uint16(sum[4:]))*time.Millisecond), binary.BigEndian.Uint32(sum[:]))
 	h, err := e.Submit(ctx, run.Request{
 		Version: run.RequestVersion, RunID: id, Command: tasks.Drift, Caller: run.Schedule, Region: stack.Region, Stacks: []run.StackRequest{stack},

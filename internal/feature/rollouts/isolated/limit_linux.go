@@ -8,8 +8,8 @@ import (
 	"syscall"
 )
 
-// limitAddresses limits the address space, so that the kernel denies one large allocation that watchMemory would notice too late. The Go
-// runtime reserves much address space that it never uses, so the limit is added to the current size.
+// limitAddresses limits the address space, so that the kernel denies a single large allocation that watchMemory would notice too late. The
+// Go runtime reserves a lot of address space that it never uses, so the allowance is added to the current size of the address space.
 func limitAddresses() {
 	var pages uint64
 	sizes, _ := os.ReadFile("/proc/self/statm")

@@ -17,7 +17,7 @@ import (
 // partSize is the size of a part before its encryption, in bytes.
 const partSize = 8 << 20
 
-// pack passes the parts of an archive to flush. add writes its entries.
+// pack builds an archive and passes each part to the flush callback. The add callback writes the archive's entries.
 func pack(add func(*tar.Writer) error, flush func(part []byte) error) error {
 	parts := &splitter{flush: flush}
 	compressed, _ := gzip.NewWriterLevel(parts, gzip.BestSpeed) // the level is valid
@@ -59,7 +59,8 @@ func addDocuments(w *tar.Writer, asm *assembly.Assembly) error {
 	return nil
 }
 
-// findNested adds nested templates at all depths to paths. It skips those that can't be read, because a deploy of their stack reports that.
+// findNested adds the nested templates at every depth to paths. It skips an unreadable template, because deploying that template's stack
+// reports the error.
 func findNested(asm *assembly.Assembly, s *assembly.Stack, templates map[string]string, paths map[string]bool) {
 	for _, file := range templates {
 		if paths[file] {
@@ -73,7 +74,8 @@ func findNested(asm *assembly.Assembly, s *assembly.Stack, templates map[string]
 	}
 }
 
-// unpack writes an archive into a directory, and nothing outside it. next returns its parts, and then io.EOF.
+// unpack extracts an archive into dir, and never writes outside dir. The next callback returns the archive's parts one by one, and then
+// io.EOF.
 func unpack(dir string, next func() ([]byte, error)) error {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
@@ -109,7 +111,7 @@ func unpackEntry(root *os.Root, h *tar.Header, content io.Reader) error {
 	if h.Typeflag == tar.TypeSymlink {
 		return root.Symlink(h.Linkname, name)
 	}
-	f, err := root.OpenFile(name, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o666|h.FileInfo().Mode().Perm()) // as os.CopyFS does
+	f, err := root.OpenFile(name, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o666|h.FileInfo().Mode().Perm()) // the same file mode that os.CopyFS uses
 	if err != nil {
 		return err
 	}
@@ -135,7 +137,7 @@ func (s *splitter) Write(p []byte) (int, error) {
 // Close flushes the last part.
 func (s *splitter) Close() error { return s.flush(s.part) }
 
-// joiner is a reader of the parts that next returns, until that returns io.EOF.
+// joiner is a reader that concatenates parts. It calls its next function for each part, until the function returns io.EOF.
 type joiner struct {
 	next func() ([]byte, error)
 	part []byte

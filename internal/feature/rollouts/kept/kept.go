@@ -1,10 +1,10 @@
-// Package kept stores the assembly and the parameters of each version in the state bucket. Any machine can then continue a rollout, run it
-// again, or return an environment to it.
+// Package kept stores the assembly and the parameters of each version in the state bucket. Any machine can then continue a rollout, retry
+// a rollout, or revert an environment to a stored version.
 //
-// A version has an archive of its manifests and templates. With --local and --direct it has a second one that also has the sources of its
-// assets. An archive is a compressed tar file. It is stored in parts, because the object store takes whole objects, and each part is
-// encrypted, because a template can have the default value of a NoEcho parameter. plain.go has the one exception. The manifest is written
-// last, so a version without one is incomplete.
+// Each version has an archive of its manifests and templates. With --local and --direct, a second archive also contains the asset sources.
+// An archive is a compressed tar file. It is stored in parts, because the object store accepts only whole objects. Each part is encrypted,
+// because a template can contain the default value of a NoEcho parameter; see plain.go for the only exception. The version's Manifest is
+// written last, so a version without a Manifest is incomplete.
 package kept
 
 import (
@@ -29,7 +29,7 @@ import (
 // Prefix is the key prefix of all kept versions.
 var Prefix = layout.KeptFolder.Prefix()
 
-// ErrAbsent means that a version is not stored: release 0.2.0 began its rollout, or it was deleted.
+// ErrAbsent means that a version is not stored. Either its rollout was started by release 0.2.0, or the version was deleted.
 var ErrAbsent = errors.New("its assembly is not in the state bucket")
 
 // Store stores versions. All its writes are idempotent.
@@ -38,14 +38,14 @@ type Store struct {
 	Sealer  secret.Sealer
 }
 
-// Of returns the store that uses the objects and the key of an engine.
+// Of returns a Store that uses the engine's object store and encryption key.
 func Of(e *run.Engine) Store { return Store{Objects: e.Objects, Sealer: e.Vault.Sealer} }
 
 // Manifest counts the parts of the archives of a version.
 type Manifest struct {
 	Documents int `json:"documents"`
-	// Whole is 0 if the sources of the assets are not stored. A control plane does not need them, because it has published the assets of
-	// every version that an environment can return to.
+	// Whole is the number of parts in the archive that includes the asset sources, or 0 if the sources are not stored. A control plane does
+	// not need the sources, because it has already published the assets of every version that an environment can be reverted to.
 	Whole int `json:"whole,omitempty"`
 	// Plain is true if the parts are not encrypted. See mayStorePlain.
 	Plain bool `json:"plain,omitempty"`
@@ -58,7 +58,8 @@ func partKey(id, archive string, n int) string {
 	return layout.KeptPart.Key(id, archive, fmt.Sprintf("%05d", n))
 }
 
-// PutAssembly stores the documents of an assembly. If whole is not nil, it also stores all files in whole.
+// PutAssembly stores the manifests and templates of an assembly. If the argument whole is not nil, all files of that file system are
+// stored too.
 func (s Store) PutAssembly(ctx context.Context, id string, asm *assembly.Assembly, whole fs.FS) error {
 	var m Manifest
 	var body []byte
@@ -116,8 +117,8 @@ func (s Store) Manifest(ctx context.Context, id string) (m Manifest, err error) 
 	return m, err
 }
 
-// Extract writes the assembly of a version into an empty directory. With assets it includes their sources, if those are stored. It reports
-// whether it has. The error has ErrAbsent if the version is not stored.
+// Extract writes the assembly of a version into an empty directory. If assets is true and the asset sources are stored, Extract writes
+// them too and returns true. The error wraps ErrAbsent if the version is not stored.
 func (s Store) Extract(ctx context.Context, id, dir string, assets bool) (whole bool, err error) {
 	m, err := s.Manifest(ctx, id)
 	if err != nil {
@@ -170,7 +171,7 @@ func (s Store) Parameters(ctx context.Context, id string) (spec.Secrets, error) 
 	return spec.Unseal(ctx, s.Sealer, obj.Body, parametersKey(id))
 }
 
-// StoredBefore lists the versions that have an object older than a time, in order.
+// StoredBefore returns a sorted list of the versions that have an object older than the given time.
 func (s Store) StoredBefore(ctx context.Context, before time.Time) (ids []string, err error) {
 	infos, err := s.Objects.List(ctx, Prefix)
 	for _, info := range infos {
@@ -182,7 +183,7 @@ func (s Store) StoredBefore(ctx context.Context, before time.Time) (ids []string
 	return slices.Compact(ids), err
 }
 
-// Delete deletes a version. The manifest goes first, so that nobody deploys a version whose parameters are gone.
+// Delete deletes a version. The manifest is deleted first, so that nobody deploys a version whose parameters are gone.
 func (s Store) Delete(ctx context.Context, id string) error {
 	if err := s.Objects.Delete(ctx, manifestKey(id), objectstore.Condition{}); err != nil {
 		return err

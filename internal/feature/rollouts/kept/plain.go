@@ -12,15 +12,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// mayStorePlain reports whether an assembly may be stored without encryption, after an attempt with it has returned err. Users of --direct
-// need permission for the key only if they have NoEcho parameters. A control plane, which stores no whole assembly, always has a key.
+// mayStorePlain reports whether an assembly may be stored unencrypted, after the attempt to store it encrypted has failed with err. Users
+// of --direct need permission for the encryption key only if they have NoEcho parameters. A control plane stores no asset sources, and
+// always has a key.
 func mayStorePlain(err error, asm *assembly.Assembly, whole fs.FS) bool {
 	hasSecret := func(body []byte) bool { return bytes.Contains(body, []byte("NoEcho")) }
 	if whole == nil || awscall.Code(err) != "AccessDeniedException" ||
 		slices.ContainsFunc(asm.Stacks, func(s *assembly.Stack) bool { return hasSecret(s.Template) }) {
 		return false
 	}
-	// Nested templates, and templates that an earlier synthesis has left, are stored too.
+	// The archive also includes nested templates, and templates left over from an earlier synthesis.
 	found := false
 	err = fs.WalkDir(whole, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.Type().IsRegular() || path.Ext(name) != ".json" {

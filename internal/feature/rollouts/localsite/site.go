@@ -23,7 +23,7 @@ type Site struct {
 	Runs *run.Engine
 	// Dir has a subdirectory for each open rollout.
 	Dir string
-	// Accounts is nil with simulated AWS. CloudWatch returns the reader of the alarms in an account and region of AWS.
+	// Accounts is nil when AWS is simulated. CloudWatch returns a client that reads the alarms in a real AWS account and region.
 	Accounts   invoke.Accounts
 	CloudWatch func(as run.Acting) alarms.Reader
 }

@@ -34,7 +34,8 @@ type Input struct {
 	Environment Environment `json:"environment"`
 	// StepType is the type of the step that is evaluated, or "" for a stage or the whole rollout.
 	StepType string `json:"step_type"`
-	// Approval is {decision_id, actor} if an approval was requested and given at this boundary, and null otherwise.
+	// Approval is {decision_id, actor} if an approval was requested and given at the point of the rollout that is being evaluated. Otherwise
+	// it is null.
 	Approval   any    `json:"approval"`
 	VersionSet any    `json:"version_set"`
 	Caller     string `json:"caller"`

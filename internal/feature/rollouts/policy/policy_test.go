@@ -10,7 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 )
 
-// judged evaluates a policy for a stage that follows those in ledger. It returns the verdict with its reason, or the error.
+// judged evaluates a policy for a stage. The ledger argument lists the earlier stages. The result is the verdict with its reason, or the
+// error.
 func judged(t *testing.T, p spec.Policy, tier, ledger string) string {
 	in := Input{Ledger: json.RawMessage(ledger), Time: "2026-12-25T10:00:00Z"}
 	in.Environment.Tier = tier

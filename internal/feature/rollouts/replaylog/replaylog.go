@@ -2,8 +2,8 @@
 // conditional write updates all three. If two processes record the same call, one of them fails, and an event is never stored without its
 // call.
 //
-// The replay log is stored in pages, so that a replay reads few objects. The last page is overwritten, on condition that its ETag is
-// unchanged, until it is full. Then the next page is created, on condition that it doesn't exist.
+// The replay log is stored in pages, so that a replay reads few objects. Until the last page is full, each save overwrites it, on
+// condition that its ETag is unchanged. The next page is then created, on condition that it doesn't exist yet.
 package replaylog
 
 import (
@@ -27,8 +27,8 @@ import (
 const (
 	// fullPage is the size, in bytes, at which a page is full and is not written again.
 	fullPage = 32 << 10
-	// parallelReads is how many pages are read at once. tries is the number of attempts to write a page. Writes are retried because the
-	// result of a function exists nowhere else.
+	// parallelReads is how many pages are read at once. The constant tries is the number of attempts to write a page. Writes are retried
+	// because the replay log is the only place where the result of a function call is stored.
 	parallelReads = 32
 	tries         = 4
 )
@@ -39,7 +39,7 @@ var ErrConcurrentWrite = errors.New("another process has continued the rollout")
 // Entry is a completed call with its result.
 type Entry struct {
 	Seq int `json:"seq"`
-	// Step is the position in the flow of the step that made the call. At is the call's location in the program.
+	// Step identifies the step that made the call, by its position in the flow. At is the call's location in the program.
 	Step []int  `json:"step,omitempty"`
 	At   string `json:"at"`
 	rollout.Record
@@ -50,7 +50,7 @@ type Pending struct {
 	Since time.Time `json:"since"`
 	// Jobs are the runs that the call needs.
 	Jobs []*Job `json:"jobs,omitempty"`
-	// Run and Execution are those of the only Job, as release 0.2.0 stored it.
+	// Run and Execution were stored by release 0.2.0, which had only one job per call. They correspond to the fields of Job.
 	Run       string `json:"run,omitempty"`
 	Execution string `json:"carrier,omitempty"`
 	// Warnings are the warnings that the call has emitted, and must not emit again.
@@ -62,22 +62,22 @@ type Pending struct {
 // Job is a deployment, destroy or plan that the pending call needs. It takes more than one run if a run is interrupted.
 type Job struct {
 	Key string `json:"key"`
-	// Run is the ID of the current run, and Execution is the name of the execution that submitted it. Attempts counts the runs that were
-	// refused because another run came first, and Crashes those that a crash of a function has ended.
+	// Run is the ID of the current run, and Execution is the name of the execution that submitted the run. Attempts counts the runs that were
+	// rejected because another run came first. Crashes counts the runs that ended because a function crashed.
 	Run       string `json:"run,omitempty"`
 	Execution string `json:"execution,omitempty"`
 	Attempts  int    `json:"attempts,omitempty"`
 	Crashes   int    `json:"crashes,omitempty"`
 	// Warnings are the warnings of the job's runs that have been emitted as events.
 	Warnings []string `json:"warnings,omitempty"`
-	// States are the states that the run starts from, by runlog.StackRef.String.
+	// States are the stack states that the run starts from, keyed by runlog.StackRef.String.
 	States map[string]State `json:"states,omitempty"`
-	// Done is true once the job has its result. Failure is nil if it has succeeded. Deployed lists the services that a failed deployment has
-	// deployed nevertheless.
+	// Done is true once the job has a result. Failure is nil if the job succeeded. If a deployment failed, Deployed lists the services that
+	// were deployed despite the failure.
 	Done     bool          `json:"done,omitempty"`
 	Failure  *spec.Failure `json:"failure,omitempty"`
 	Deployed []string      `json:"deployed,omitempty"`
-	// Partial is true if a state command has left something out.
+	// Partial is true if a state command did only part of its work.
 	Partial bool `json:"partial,omitempty"`
 }
 
@@ -87,7 +87,7 @@ type State struct {
 	Content string `json:"content,omitempty"`
 }
 
-// Running returns the IDs of the runs whose end the call waits for.
+// Running returns the IDs of the runs that the call is waiting for.
 func (p *Pending) Running() (ids []string) {
 	if p == nil {
 		return nil
@@ -105,16 +105,16 @@ func (p *Pending) Running() (ids []string) {
 
 // Plan is the plan of a step in one environment, or of a spec.Return. The deployment is bound to it.
 type Plan struct {
-	// Key identifies the step and the environment. Reply is the approval request that shows the plan, or "" if the plan
-	// was made after the approval.
+	// Key identifies the step and the environment. Reply identifies the approval request that shows the plan. Reply is "" if the plan was
+	// created after the approval.
 	Key   string       `json:"key"`
 	Reply string       `json:"reply"`
 	Step  rollout.Data `json:"step"`
-	// Run is the plan's run, and Failure says why there is no plan. Version is set for a revert.
+	// Run is the ID of the run that computed the plan. If there is no plan, Failure gives the reason. Version is set for a revert.
 	Run     string        `json:"run,omitempty"`
 	Failure *spec.Failure `json:"failure,omitempty"`
 	Version string        `json:"to,omitempty"`
-	// Blocked is the error that the deploy of this plan would end with. The plan itself has it only as a warning.
+	// Blocked is the error that deploying this plan would fail with. The plan itself reports the problem only as a warning.
 	Blocked *spec.Failure `json:"blocked,omitempty"`
 	// Stacks are the step's stacks, and States are their states when they were planned.
 	Stacks []runlog.StackRef `json:"stacks"`
@@ -138,7 +138,8 @@ type Head struct {
 	Pending *Pending `json:"pending,omitempty"`
 	// Plans are the plans that approvers have been shown, and that steps may still need.
 	Plans []Plan `json:"plans,omitempty"`
-	// Revert follows the program if a stage reverts on failure. It replaces the program in the rollout of `slipway rollout revert`.
+	// Revert is the progress of a revert. If a stage reverts on failure, the revert runs after the rollout's program. In a rollout started by
+	// `slipway rollout revert`, the revert runs instead of the program.
 	Revert *Revert `json:"revert,omitempty"`
 	// Logged counts the events in the run log. Sent counts the events that were delivered to the receiver or given up on.
 	Logged int `json:"logged"`
@@ -171,7 +172,7 @@ type Log struct {
 	number          int
 	etag            string
 	entries, events int
-	// saved is the encoding of that page after the last Load or Save. Save compares with it to skip needless writes.
+	// saved is the encoding of the current page as of the last Load or Save. Save skips the write if the encoding has not changed.
 	saved []byte
 }
 

@@ -1,4 +1,4 @@
-// Package review has the document that shows an approver what a rollout will change.
+// Package review defines the document that shows an approver what a rollout will change.
 package review
 
 import (
@@ -21,7 +21,8 @@ type Request struct {
 	// Reply is the reply channel of the request. It is empty if the rollout waits for no approval.
 	Reply string `json:"reply,omitempty"`
 	Plans []Plan `json:"plans"`
-	// Reverted has a sentence for each earlier environment that has been reverted since. The approver has to confirm them.
+	// Reverted contains one sentence for each environment of an earlier stage that has been reverted in the meantime. The approver has to
+	// acknowledge these reverts.
 	Reverted []string `json:"reverted,omitempty"`
 }
 
@@ -36,14 +37,14 @@ type Plan struct {
 	Subject string `json:"subject,omitempty"`
 	// Locations are the accounts and regions of the stacks.
 	Locations []Location `json:"locations,omitempty"`
-	// Summary counts the changes, and Stacks has them.
+	// Summary counts the changes, and Stacks lists them in full.
 	Summary  string           `json:"summary"`
 	Stacks   []plan.StackView `json:"stacks"`
 	Warnings diag.Diagnostics `json:"warnings,omitempty"`
-	// Withheld is true if Stacks is empty because the admission policy lets the caller neither plan nor approve these stacks.
+	// Withheld is true if Stacks was left empty because the admission policy does not allow the caller to plan or approve these stacks.
 	Withheld bool `json:"withheld,omitempty"`
-	// Error says why the step could not be planned. The rollout plans it when it gets there, and fails if that plan deletes or
-	// replaces anything.
+	// Error says why the step could not be planned in advance. The step is then planned when the rollout reaches it. The rollout fails if that
+	// plan deletes or replaces anything.
 	Error string `json:"error,omitempty"`
 	// Stale says why the step would fail if it ran now.
 	Stale []string `json:"stale,omitempty"`
@@ -55,7 +56,7 @@ type Location struct {
 	Region  string `json:"region"`
 }
 
-// Notice announces an approval request to people who may not see its plans. It has counts, and no values.
+// Notice announces an approval request to people who are not allowed to see the plans. It contains the numbers of changes, but no values.
 type Notice struct {
 	Rollout string `json:"rolloutId"`
 	// Message is the reason of the request, and Command is the command that approves it.
@@ -66,7 +67,7 @@ type Notice struct {
 	Plans   []NoticePlan `json:"plans"`
 }
 
-// NoticePlan is the part of a Plan that a Notice has.
+// NoticePlan is the subset of a Plan that is included in a Notice.
 type NoticePlan struct {
 	Environment string     `json:"environment"`
 	Locations   []Location `json:"locations"`
@@ -75,7 +76,7 @@ type NoticePlan struct {
 	Summary     string     `json:"summary"`
 }
 
-// Summarize counts the changes of a plan. It names no value, so the result may be in an event.
+// Summarize counts the changes of a plan. The summary contains no property values, so it is safe to include in an event.
 func Summarize(stacks []plan.StackView) string {
 	counts := map[diff.Action]int{}
 	outputs := 0
@@ -101,7 +102,7 @@ func Summarize(stacks []plan.StackView) string {
 	return cmp.Or(strings.Join(parts, ", "), "no changes")
 }
 
-// Differences returns a sentence for each way in which the result of a revert will differ from its version.
+// Differences returns a sentence for each way in which the result of a revert will differ from the version being restored.
 func Differences(p Plan) (sentences []string) {
 	for _, d := range p.Warnings {
 		if d.Summary == restore.SummaryDiffers {

@@ -17,7 +17,7 @@ import (
 //   - A pattern becomes one service for each stack that it matches.
 //   - A service that a destroy step names and the app lacks becomes a Stack that is Removed.
 //
-// Expand ignores whatever is malformed, because the program reports that. The error is diag.Diagnostics, for a pattern without a match.
+// Expand ignores malformed input, because the rollout's program reports it. If a pattern matches no stack, the error is diag.Diagnostics.
 func (o *Order) Expand(asm *assembly.Assembly) error {
 	o.Stacks = StacksOf(asm)
 	flow := Members(o.Flow)
@@ -45,8 +45,8 @@ func (o *Order) Expand(asm *assembly.Assembly) error {
 	return nil
 }
 
-// declare adds an environment to a flow that lists none, if o.Environments defines it. If no environments were given, a
-// CDK Stage of that name is enough.
+// declare adds an environment to a flow that has no list of environments. The environment must be defined in o.Environments. If the user
+// defined no environments, a CDK Stage with the same name is enough.
 func (o *Order) declare(name string, isStage bool) {
 	given := Members(o.Environments)
 	if _, ok := given[name]; !ok {
@@ -64,7 +64,8 @@ func (o *Order) declare(name string, isStage bool) {
 	}
 }
 
-// environmentsGiven reports whether one of the environments has a setting. A name that they lack is then probably a mistake.
+// environmentsGiven reports whether any environment in o.Environments has a setting. If so, an environment name that is missing from
+// o.Environments is probably a mistake.
 func (o *Order) environmentsGiven() bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(Members(o.Environments))), func(settings any) bool { return len(Members(settings)) > 0 })
 }
@@ -110,7 +111,7 @@ func isPattern(stack string) bool {
 	return strings.ContainsAny(stack, "*?[") || strings.HasPrefix(stack, "!")
 }
 
-// stackOfService returns the stack or the pattern that a service names.
+// stackOfService returns the stack name or pattern that a service refers to.
 func stackOfService(service string, settings any) string {
 	if stack, _ := Members(settings)["stack"].(string); stack != "" {
 		return stack
@@ -118,8 +119,8 @@ func stackOfService(service string, settings any) string {
 	return service
 }
 
-// addServices adds a service for each stack that has none yet. Its name is the stack's own ID in the app, so that it is the same in every
-// Stage. If that is ambiguous, it is the stack's path.
+// addServices adds a service for each stack that has no service yet. The service is named after the stack's construct ID, so that the name
+// is the same in every Stage. If the ID is ambiguous, the stack's path is used instead.
 func addServices(services map[string]any, stacks []*assembly.Stack) {
 	named := map[string]bool{}
 	count := map[string]int{}
@@ -155,7 +156,7 @@ func stacksOfStage(asm *assembly.Assembly, environment string) []*assembly.Stack
 
 var stackName = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9-]*$`)
 
-// addRemoved lets a destroy step name a deployed stack that the app no longer has.
+// addRemoved allows a destroy step to refer to a deployed stack that has been removed from the app.
 func (o *Order) addRemoved(environment, service string) {
 	written := Members(o.Flow, "environments", environment)
 	name := stackOfService(service, Members(written, "services")[service])
@@ -208,7 +209,7 @@ func (o *Order) LeftOut() []string {
 	return paths
 }
 
-// Notes returns the warnings about the stacks of the flow, for validate and for the start of the rollout.
+// Notes returns warnings about the stacks of the flow. They are shown by the validate command and when the rollout starts.
 func (o *Order) Notes() []string {
 	var notes []string
 	if paths := o.LeftOut(); len(paths) > 0 {

@@ -9,14 +9,14 @@ var Documents = format.Document{Member: "version", Newest: 1}
 type Message struct {
 	Version int    `json:"version"`
 	Rollout string `json:"rollout"`
-	// Caller is the name that the sender gives itself. Only the key of the upload proves the sender's identity.
+	// Caller is the sender's self-reported name. Only the object key of the upload proves the sender's identity.
 	Caller string `json:"caller"`
 	Order  *Order `json:"order,omitempty"`
 	// Sealed holds the spec's Secrets, encrypted and bound to the object key of this message.
 	Sealed   []byte    `json:"sealed,omitempty"`
 	Decision *Decision `json:"decision,omitempty"`
 	Cancel   bool      `json:"cancel,omitempty"`
-	// Query is QueryPlans or QueryVersions. The response is the caller's report with the ID of the message.
+	// Query is QueryPlans or QueryVersions. The response is stored as a report for the caller, under the ID of this message.
 	Query string `json:"query,omitempty"`
 }
 

@@ -34,7 +34,8 @@ type Order struct {
 	Flow         any `json:"flow"`
 	Environments any `json:"environments"`
 	VersionSet   any `json:"versionSet"`
-	// Organization and Number form the canonical name. Number is the receiver's ID for the rollout, and defaults to ID.
+	// Organization and Number form the rollout's canonical name. Number is the ID by which the event receiver knows the rollout. It defaults
+	// to the ID field.
 	Organization string `json:"organization"`
 	Number       string `json:"number,omitempty"`
 	// Callback is the URL of the event receiver, or "" if there is none.
@@ -52,22 +53,23 @@ type Order struct {
 	// Settings are the options that cdk.json gives every deploy. A step's own option of the same name wins.
 	Settings map[string]any `json:"settings,omitempty"`
 
-	// Retry is set for a rollout that runs a failed one again, and Revert for one that returns environments to an earlier version. For
-	// these, the caller leaves out the flow and the stacks, and the engine fills them in.
+	// Retry is set if this rollout retries a failed rollout. Revert is set if it reverts environments to an earlier version. In both cases,
+	// the caller omits the flow and the stacks, and the engine fills them in.
 	Retry  *Retry  `json:"retry,omitempty"`
 	Revert *Revert `json:"revert,omitempty"`
-	// Start is what the engine has determined when it began the rollout. It is nil if release 0.2.0 began it.
+	// Start holds the values that the engine determined when the rollout started. It is nil for a rollout started by release 0.2.0.
 	Start *Start `json:"start,omitempty"`
 }
 
-// Retry names a failed rollout to run again.
+// Retry identifies a failed rollout to run again.
 type Retry struct {
 	Of string `json:"of"`
-	// AllowStale makes the rollout count as a new one, so that it may overwrite what was deployed after the failed one began.
+	// AllowStale makes the retry count as a new rollout. The retry may then overwrite changes that were deployed after the failed rollout
+	// began.
 	AllowStale bool `json:"allowStale,omitempty"`
 }
 
-// Revert names the environments to return to an earlier version.
+// Revert specifies which environments to revert to an earlier version.
 type Revert struct {
 	Environments []string `json:"environments"`
 	// Stack selects one of several apps whose environments have the same name. To is a version, or "" for the previous one.
@@ -77,39 +79,40 @@ type Revert struct {
 	Review bool `json:"review,omitempty"`
 }
 
-// Start is the part of a spec that the engine fills in. It ignores what a caller sends here.
+// Start is the part of a spec that the engine fills in. The engine ignores any values that a caller sends in it.
 type Start struct {
 	// Version is the ID of the rollout whose assembly and parameters are deployed. It differs from the rollout's own ID only in a retry.
 	Version string `json:"versionId"`
-	// Rank orders rollouts by age. A rollout never overwrites what one with a greater rank has deployed.
+	// Rank orders rollouts by age. A rollout never overwrites a deployment made by a rollout with a greater rank.
 	Rank string `json:"rank"`
 	// Sequence orders the list of rollouts. It differs from Rank only in a retry, and is empty if release 0.3.0 began the rollout.
 	Sequence string `json:"sequence,omitempty"`
-	// Baseline identifies the content of each stack's state when the rollout began, by runlog.StackRef.String. It is "" without state.
+	// Baseline identifies the content of each stack's state when the rollout began. It is keyed by runlog.StackRef.String. The value is "" for
+	// a stack that had no state.
 	Baseline map[string]string `json:"baseline,omitempty"`
 	// FirstStep is the index of the top-level step that a retry begins with.
 	FirstStep int `json:"firstStep,omitempty"`
-	// Returns are the deployments of a revert.
+	// Returns lists the deployments that make up a revert.
 	Returns []Return `json:"returns,omitempty"`
 }
 
 // Return is a deployment that reverts the stacks of one environment to an earlier version.
 type Return struct {
 	Environment string `json:"environment"`
-	// To is the version that the stacks get.
+	// To is the version that the stacks are reverted to.
 	To      string   `json:"to"`
 	Targets []Target `json:"targets"`
-	// Baseline is like Start.Baseline, for the time at which the revert was computed. Parameters are those that each
-	// stack had in the version, with the same keys.
+	// Baseline is like Start.Baseline, but was taken when the revert was computed. Parameters holds the parameters that each stack had in the
+	// target version. Both maps have the same keys.
 	Baseline   map[string]string             `json:"baseline"`
 	Parameters map[string]*request.Inherited `json:"parameters"`
-	// Left are the stacks of the environment that are newer than the version. They stay as they are.
+	// Left lists the stacks that were added to the environment after the target version. The revert leaves them unchanged.
 	Left []runlog.StackRef `json:"left,omitempty"`
 	// Options are the options of the deploy step that deployed the earlier version.
 	Options map[string]any `json:"options,omitempty"`
-	// Replace is true if a later version was deployed with the option replace, which the revert then needs too.
+	// Replace is true if a later version was deployed with the "replace" option. The revert then needs that option too.
 	Replace bool `json:"replace,omitempty"`
-	// Cautions are reasons to wait for an approval that the plan does not show.
+	// Cautions are reasons to wait for an approval. These reasons are not visible in the plan.
 	Cautions []string `json:"cautions,omitempty"`
 }
 
@@ -121,7 +124,7 @@ func (o *Order) Version() string {
 	return o.Start.Version
 }
 
-// Rank returns Start.Rank. Without a Start, it returns the rank that follows from the time at which the rollout began.
+// Rank returns Start.Rank. If Start is nil, the rank is derived from the rollout's start time.
 func (o *Order) Rank() string {
 	if o.Start == nil {
 		return o.RankAfter(nil)
@@ -132,8 +135,9 @@ func (o *Order) Rank() string {
 // RankTime is the format of the time that a rank begins with.
 const RankTime = "20060102T150405.000"
 
-// RankAfter returns a rank for the rollout that is greater than some others. A rank has the form of a time, which is all that earlier
-// releases compare. It is the time at which the rollout began, unless a clock was wrong.
+// RankAfter returns a rank for the rollout that is greater than all the given ranks. A rank begins with a timestamp, because earlier
+// releases compare only timestamps. The timestamp is the rollout's start time, unless a clock was wrong and the time has to be moved
+// forward.
 func (o *Order) RankAfter(others []string) string {
 	at := o.CreatedAt.UTC()
 	for _, rank := range others {
@@ -145,7 +149,7 @@ func (o *Order) RankAfter(others []string) string {
 	return at.Format(RankTime) + "-" + o.ID
 }
 
-// Origin is the part of a spec that the mode fills in.
+// Origin is the part of a spec that is filled in by the mode (--local, --direct or control plane).
 type Origin struct {
 	// Account, Region and Role are the defaults for environments that don't set them.
 	Account string `json:"account"`
@@ -153,17 +157,19 @@ type Origin struct {
 	Role    string `json:"role,omitempty"`
 	// Roles overrides Role for individual accounts, as in package submit.
 	Roles map[string]string `json:"roles,omitempty"`
-	// Commit is the git commit of the app, for the audit trail. Subject is the first line of its message. The caller states both.
+	// Commit is the git commit of the app, for the audit trail. Subject is the first line of the commit message. Both are supplied by the
+	// caller.
 	Commit  string `json:"commit,omitempty"`
 	Subject string `json:"subject,omitempty"`
 	// OwnStorage has the same meaning as in package submit.
 	OwnStorage bool `json:"ownStorage,omitempty"`
-	// Upload is the object key that the spec was uploaded to, which proves who sent it. Assembly and Images are digests, as in
+	// Upload is the object key that the spec was uploaded to. The key proves who sent the spec. Assembly and Images are digests, as in
 	// admission.Submission.
 	Upload   string            `json:"upload,omitempty"`
 	Assembly string            `json:"assembly,omitempty"`
 	Images   map[string]string `json:"images,omitempty"`
-	// FirstUpload is the Upload of the rollout that a retry repeats. The assembly and the images are below that caller's prefix.
+	// FirstUpload is set in a retry, to the Upload of the original rollout. The assembly and the images are stored under the prefix of the
+	// original caller.
 	FirstUpload string `json:"firstUpload,omitempty"`
 }
 
@@ -228,8 +234,8 @@ func (o *Order) Program() []rollout.Driver {
 	return append([]rollout.Driver{rollout.Stacks()}, o.Drivers...)
 }
 
-// Arguments returns the arguments of the Starlark engine's main function. The callback token is a placeholder. It is always set, because
-// events always go to the run log, and the program never needs the real token.
+// Arguments returns the arguments of the Starlark engine's main function. The callback token is a placeholder, because the program never
+// needs the real token. The placeholder is always set, because events always go to the run log.
 func (o *Order) Arguments() map[string]any {
 	arguments := map[string]any{
 		"flow_definition": o.Flow, "environments": o.Environments, "version_set": o.VersionSet,

@@ -7,7 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
-// The step types that the host has to recognize.
+// The step types that the Go code hosting the Starlark program has to recognize.
 const (
 	StageType    = "com.gitlab.cd.steps.stage"
 	ApprovalType = "com.gitlab.cd.steps.approval"
@@ -16,20 +16,22 @@ const (
 	DestroyType  = rollout.StacksSteps + "destroy"
 )
 
-// Step is a step or a stage of the flow. The host reads the flow to look ahead of the program.
+// Step is a step or a stage of the flow. The Go host parses the flow too, so that it knows about steps that the Starlark program has not
+// reached yet.
 type Step struct {
 	Position    []int
 	Stage, Type string
-	// Environments has the step's "environment", or its "environments". Services is nil if the step names none.
+	// Environments holds the value of the step's "environment" or "environments" key. Services is nil if the step lists no services.
 	Environments, Services []string
 	Options                map[string]any
 	// RevertsOnFailure is true if the step's stage has "on_failure: revert".
 	RevertsOnFailure bool
-	// Fields are the fields as the flow has them.
+	// Fields are the step's fields as they are written in the flow.
 	Fields map[string]any
 }
 
-// Steps lists the steps of the flow in order, without the stages. It ignores whatever is malformed, because the program reports that.
+// Steps lists the steps of the flow in order, without the stages. It ignores malformed entries, because the rollout's program reports
+// them.
 func (o *Order) Steps() []Step {
 	return slices.DeleteFunc(StagesAndSteps(o.Flow), func(s Step) bool { return s.Type == StageType && len(s.Position) == 1 })
 }
@@ -80,8 +82,8 @@ func (s Step) Within(position []int) bool {
 	return len(position) <= len(s.Position) && slices.Equal(s.Position[:len(position)], position)
 }
 
-// ReleasedBy returns the steps that an approval lets run. An approval step releases all steps up to the next one. The approval that a
-// policy requires releases only the step, the stage or the rollout that the policy has evaluated.
+// ReleasedBy returns the steps that may run once a request is approved. For an approval step, these are all steps up to the next approval
+// step. An approval that a policy requires covers only the step, stage or rollout that the policy evaluated.
 func (o *Order) ReleasedBy(request rollout.Data) []Step {
 	var released []Step
 	for _, s := range o.Steps() {
@@ -110,7 +112,7 @@ func (s Step) MayChange() bool {
 	return !slices.Contains([]string{ApprovalType, WaitType, rollout.StacksSteps + "bake", rollout.StacksSteps + "verify", rollout.StacksSteps + "probe"}, s.Type)
 }
 
-// DeploysBefore reports whether the last step before a position that deploys or destroys a target is a deploy.
+// DeploysBefore finds the last step that deploys or destroys t before the given position, and reports whether that step is a deploy.
 func (o *Order) DeploysBefore(position []int, t Target) (deploys bool) {
 	for _, s := range o.Steps() {
 		if (s.Type == DeployType || s.Type == DestroyType) && slices.Compare(s.Position, position) < 0 && s.Covers(t) {
@@ -147,7 +149,8 @@ func (o *Order) MayPrepare(steps []Step, targets []Target) bool {
 // Location is an environment with one account and region that it deploys to.
 type Location struct{ Environment, Account, Region string }
 
-// Locations returns where the steps at a position work. An environment has several locations if the app puts its stacks into several.
+// Locations returns the accounts and regions that the steps at a position operate in. An environment has several locations if its stacks
+// are in different accounts or regions.
 func (o *Order) Locations(position []int) []Location {
 	var all []Location
 	targets := o.Targets()
@@ -169,7 +172,7 @@ func (o *Order) locationsOf(environment string, targets []Target) (all []Locatio
 			all = append(all, Location{environment, t.Place.Account, t.Place.Region})
 		}
 	}
-	if all == nil { // without stacks, an environment's location is known only if its settings name it
+	if all == nil { // an environment without stacks has a known location only if its settings specify one
 		where, _ := o.where(environment)
 		all = []Location{{environment, where["account"], where["region"]}}
 	}

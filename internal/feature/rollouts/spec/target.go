@@ -21,7 +21,7 @@ type Stack struct {
 	Account               string `json:"account,omitempty"`
 	Region                string `json:"region,omitempty"`
 	TerminationProtection bool   `json:"terminationProtection,omitempty"`
-	// Removed is true for a stack that the app no longer has. Only a destroy step can name it.
+	// Removed is true for a stack that is no longer in the app. Only a destroy step can refer to such a stack.
 	Removed bool `json:"removed,omitempty"`
 }
 
@@ -42,7 +42,7 @@ type Target struct {
 	Place       runlog.StackRef `json:"place"`
 	// Role is the ARN of the requested role, or "" to let the mode choose.
 	Role string `json:"role,omitempty"`
-	// Placed is true if the environment names an account or a region.
+	// Placed is true if the environment specifies an account or a region.
 	Placed bool `json:"-"`
 }
 
@@ -55,7 +55,7 @@ func Members(v any, path ...string) map[string]any {
 	return object
 }
 
-// forms has the valid pattern for each key that locates an environment.
+// forms maps each key that specifies an environment's location to the pattern that its value must match.
 var forms = map[string]*regexp.Regexp{
 	"account": regexp.MustCompile(`^[0-9]{12}$`),
 	"region":  regexp.MustCompile(`^[a-z]{2,8}(-[a-z]+)+-[0-9]{1,2}$`),
@@ -108,8 +108,8 @@ func (o *Order) where(environment string) (map[string]string, error) {
 	return where, nil
 }
 
-// misspelt returns a key whose value looks as if it was meant for the key name, or "". Ignoring such a typo would deploy production to
-// the caller's own account.
+// misspelt looks for a key that is probably a misspelling of name, judging by the key's value. It returns "" if there is none. Ignoring
+// such a typo would deploy production to the caller's own account.
 func misspelt(name string, given map[string]any) string {
 	for _, field := range slices.Sorted(maps.Keys(given)) {
 		if forms[name].MatchString(fmt.Sprint(given[field])) {
@@ -135,7 +135,7 @@ func (o *Order) RoleIn(account string) string {
 	return o.Origin.roleIn(account)
 }
 
-// roleIn returns the role that the rollout's starter has for an account, or "".
+// roleIn returns the role for an account, as configured by the user who started the rollout, or "".
 func (o Origin) roleIn(account string) string {
 	if role, listed := o.Roles[account]; listed {
 		return role
@@ -143,7 +143,7 @@ func (o Origin) roleIn(account string) string {
 	return o.Role
 }
 
-// stack returns the stack that a service names with its "stack" key, or else with its own name.
+// stack returns the stack given by a service's "stack" key. The key defaults to the name of the service.
 func (o *Order) stack(environment, service string) (Stack, error) {
 	if s, ok := o.removed(environment, service); ok {
 		return s, nil

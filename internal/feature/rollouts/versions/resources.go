@@ -18,15 +18,15 @@ type Entry struct {
 	Stack     string          `json:"stack"`
 	LogicalID string          `json:"logicalId"`
 	Resource  *state.Resource `json:"resource"`
-	// Rank is that of the last rollout that has seen the resource in the state.
+	// Rank is the rank of the last rollout that saw the resource in the state.
 	Rank string `json:"rank"`
-	// Left is true once the resource has left the state, and ByRevert if a revert has taken it out.
+	// Left is true once the resource has been removed from the state. ByRevert is true if a revert removed it.
 	Left     bool `json:"left,omitempty"`
 	ByRevert bool `json:"byRevert,omitempty"`
 }
 
-// retains reports whether a policy of a resource can keep it in AWS. Only such a resource is ever used again. Any other was deleted, so a
-// resource that has its name now belongs to somebody else.
+// retains reports whether a resource has a policy that can retain it in AWS. Only a retained resource is ever reused. Other resources were
+// deleted, so an existing resource with the same name belongs to somebody else.
 func retains(r *state.Resource) bool {
 	return diff.Retained(r.DeletionPolicy) || r.UpdateReplacePolicy == "Retain"
 }
@@ -40,7 +40,7 @@ func (r *Record) Observe(family Family, rank string, reverted bool) {
 		for _, id := range slices.Sorted(maps.Keys(family[stack].Resources)) {
 			resource := family[stack].Resources[id]
 			present[restore.ID(resource)] = true
-			// The change that replaces a stateful resource often brings the policy that retains it.
+			// The retain policy is often added by the same change that replaces a stateful resource.
 			if retains(resource) || diff.Stateful(resource) {
 				entries = append(entries, Entry{Stack: stack, LogicalID: id, Resource: resource, Rank: rank})
 			}
@@ -53,7 +53,7 @@ func (r *Record) Observe(family Family, rank string, reverted bool) {
 				replaced := *e.Resource
 				replaced.UpdateReplacePolicy = successor.UpdateReplacePolicy
 				if successor.UpdateReplacePolicy != "Retain" {
-					replaced.DeletionPolicy = "" // It does not apply to a replacement.
+					replaced.DeletionPolicy = "" // DeletionPolicy does not apply when a resource is replaced.
 				}
 				e.Resource = &replaced
 			}
@@ -80,8 +80,9 @@ func (r *Record) rememberedResources() map[string]bool {
 	return ids
 }
 
-// LeftByReverts returns the spec for a deploy that is not a revert. It offers the resources that reverts have retained, because the deploy of
-// a corrected version would otherwise collide with their names. It returns nil if there are none.
+// LeftByReverts returns the restore.Spec for a deploy that is not a revert. The spec lets the deploy reuse the resources that earlier
+// reverts retained. Otherwise, deploying a corrected version would cause name conflicts with those resources. The result is nil if there
+// are no such resources.
 func (r *Record) LeftByReverts() *restore.Spec {
 	spec := &restore.Spec{Stacks: map[string]restore.Stack{}}
 	byAge := slices.SortedStableFunc(slices.Values(r.Entries), func(a, b Entry) int { return cmp.Compare(a.Rank, b.Rank) })

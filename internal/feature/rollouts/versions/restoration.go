@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Current is the record of a stack with its present states.
+// Current is a stack's version record, together with the current states of the stack and its nested stacks.
 type Current struct {
 	Record *Record
 	Family Family
@@ -38,7 +38,7 @@ type Move struct {
 
 // Restoration says how reverted stacks get back the resources that they had in the earlier version.
 type Restoration struct {
-	// Specs are for the requests of the stacks.
+	// Specs holds the restore.Spec to put in each stack's request.
 	Specs map[runlog.StackRef]*restore.Spec
 	// Moves are the resources that have another address now. A refactor moves them back before the deploy.
 	Moves []Move
@@ -49,8 +49,8 @@ type Restoration struct {
 // placed is a restore.ID in an account and region.
 type placed struct{ account, region, id string }
 
-// Restoring computes the Restoration for the version id. returning are the stacks whose records list that version, and
-// others are the stacks that stay as they are.
+// Restoring computes the Restoration for the version with the given ID. The argument returning holds the stacks whose records list that
+// version. The argument others holds the stacks that stay unchanged.
 func Restoring(id string, returning, others []Current) Restoration {
 	now := map[placed][]Address{}
 	had := map[placed]int{}
@@ -115,6 +115,6 @@ func (s Current) place(id string) placed {
 	return placed{s.Record.Stack.Account, s.Record.Stack.Region, id}
 }
 
-// movable reports whether a resource needs a refactor to get another address. A deploy itself hands a slot to the resource that now
-// occupies it.
+// movable reports whether changing a resource's address requires a refactor. A resource that occupies a slot (a setting of another
+// resource) needs no refactor, because the deploy itself transfers the slot to its new occupant.
 func movable(r *state.Resource) bool { return len(resourcetype.Of(r.ResourceType).Slots) == 0 }

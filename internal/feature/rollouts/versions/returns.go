@@ -17,8 +17,9 @@ import (
 
 const seeList = "`slipway rollout list` shows the versions of each environment."
 
-// InEnvironment returns the stacks of one app in an environment. Stacks belong to the same app if they have the same App or
-// remember a common version. If several apps have an environment of that name, stack must name a stack of one of them. The error is diag.Diagnostics.
+// InEnvironment returns the stacks of one app in an environment. Stacks belong to the same app if they have the same App or their records
+// share a version. If several apps have an environment with that name, the stack argument must select an app by giving one of its stacks.
+// The error is diag.Diagnostics.
 func InEnvironment(all []Observed, environment, stack string) ([]Observed, error) {
 	rest := slices.DeleteFunc(slices.Clone(all), func(o Observed) bool { return len(o.Versions) == 0 || o.Versions[0].Target.Environment != environment })
 	var apps [][]Observed
@@ -45,7 +46,8 @@ func InEnvironment(all []Observed, environment, stack string) ([]Observed, error
 	return nil, diag.Diagnostics{d}
 }
 
-// related splits stacks into those that are connected to the first one by their App or by common versions, and the rest.
+// related splits stacks into two lists. The first list has the stacks that are connected to stacks[0] by their App or by shared versions.
+// The second list has the rest.
 func related(stacks []Observed) (app, rest []Observed) {
 	app = []Observed{stacks[0]}
 	rest = stacks[1:]
@@ -61,8 +63,8 @@ func related(stacks []Observed) (app, rest []Observed) {
 	return app, rest
 }
 
-// Latest returns the most recently started of the stacks' current versions. It ignores a version from which the other
-// stacks have been reverted.
+// Latest compares the current versions of the stacks, and returns the version that was started last. It ignores a stack's version if the
+// other stacks have been reverted from that version.
 func Latest(stacks []Observed) string {
 	rank := func(o Observed) string {
 		if o.Versions[0].Left {
@@ -75,8 +77,8 @@ func Latest(stacks []Observed) string {
 	}).Versions[0].ID
 }
 
-// Undo returns the deployments that revert stacks from the version named by from to their previous version. It also returns the stacks that
-// have none, and so stay as they are.
+// Undo returns the deployments that revert stacks from the given version to their previous version. It also returns the stacks that have
+// no previous version and therefore stay unchanged.
 func Undo(stacks []Observed, from string) (returns []spec.Return, left []runlog.StackRef) {
 	to := map[string][]Observed{}
 	for _, s := range stacks {
@@ -94,8 +96,8 @@ func Undo(stacks []Observed, from string) (returns []spec.Return, left []runlog.
 	return returns, left
 }
 
-// Restore returns the deployments that revert stacks to the version named by to. They cover every stack whose record
-// lists that version.
+// Restore returns the deployments that revert stacks to the given version. The deployments cover every stack whose record lists that
+// version.
 func Restore(stacks []Observed, to string) []spec.Return {
 	var remembering, others []Observed
 	var rank string
@@ -116,11 +118,12 @@ func Restore(stacks []Observed, to string) []spec.Return {
 	return returnsTo(remembering, to, left)
 }
 
-// oneTime are the options that allowed something for one deploy. A revert does not repeat them.
+// oneTime lists the options that grant a permission for a single deploy. A revert does not reuse them.
 var oneTime = []string{"forceStatefulRecreation", "group", "moves", "noRollback", "onDrift", "prune", "recreateVia", "removeProtection", "replace", "skipFinalSnapshot", "waitForLock"}
 
-// returnsTo returns one deployment for the stacks, because exports can change only together with their importers. It returns several only
-// if the stacks got different tags, or got the version under different environment names. The stacks that were deployed last then go first.
+// returnsTo normally returns a single deployment for all the stacks, because exports can change only together with their importers. It
+// returns several deployments only if the version was deployed to the stacks with different tags or under different environment names. In
+// that case, the most recently deployed stacks are reverted first.
 func returnsTo(stacks []Observed, to string, left []runlog.StackRef) []spec.Return {
 	slices.SortStableFunc(stacks, func(a, b Observed) int {
 		first, _ := a.Find(to)
@@ -157,7 +160,7 @@ func (o Observed) crossed(to Version) []Version {
 	if at := o.Index(to.ID); at >= 0 {
 		return o.Versions[:at]
 	}
-	to.Overwrote = false // The change that it has overwritten is gone already.
+	to.Overwrote = false // The change that this version overwrote is already gone.
 	return append(slices.DeleteFunc(slices.Clone(o.Versions), func(v Version) bool { return v.rank() < to.rank() }), to)
 }
 

@@ -1,8 +1,9 @@
-// Package versions records which versions rollouts have deployed to each stack, and works out how an environment returns to an earlier
-// one. A version is what one rollout has deployed, and has that rollout's ID. Package kept stores its assembly and its parameters. The
-// record has its physical IDs and the values that it read from outside.
+// Package versions records which versions rollouts have deployed to each stack, and works out how to revert an environment to an earlier
+// version. A version is everything that one rollout deployed, and has that rollout's ID. The version's assembly and parameters are stored
+// by package kept. A Record holds the version's physical IDs and the external values that its deploy read.
 //
-// The record is kept by stack, because environment names are not unique: two apps can both have a "production". The package does no I/O.
+// There is one Record per stack, not per environment, because environment names are not unique: two apps can both have a "production". The
+// package does no I/O.
 package versions
 
 import (
@@ -35,20 +36,21 @@ type Record struct {
 	Runs []string `json:"runs,omitempty"`
 	// Destroyed is true if the last step that a rollout began on the stack was a destroy.
 	Destroyed bool `json:"destroyed,omitempty"`
-	// Versions has the current version first. Only that one can be incomplete.
+	// Versions lists the stack's versions, starting with the current version. Only the current version can be incomplete.
 	Versions []Version `json:"versions,omitempty"`
 	// Reverted are the complete versions that the stack was reverted from, most recently reverted first.
 	Reverted []Version `json:"reverted,omitempty"`
 	// Entries are the resources that a later deploy may use again after they have left the state.
 	Entries []Entry `json:"entries,omitempty"`
-	// Reverting is true if a revert has begun to change the stack while it had its current version, and has not succeeded.
+	// Reverting is true if a revert from the current version has begun to change the stack but has not succeeded.
 	Reverting bool `json:"reverting,omitempty"`
 	// Discarding is set while a revert is discarding a change that was made outside a rollout.
 	Discarding *Discarding `json:"discarding,omitempty"`
 }
 
-// Discarding identifies a stack's state as it was before a revert. A run may write only the sidecar and then fail. The sidecar then names
-// that run as the writer, although the state and its ETag are still those of the change.
+// Discarding identifies a stack's state from before a revert that discards a change made outside a rollout. A run may write only the
+// state's sidecar file and then fail. The sidecar then lists that run as the writer, although the state and its ETag still come from the
+// outside change.
 type Discarding struct {
 	ETag    string `json:"etag"`
 	Content string `json:"content"`
@@ -62,24 +64,24 @@ type Version struct {
 	// Options are those of the deploy step, and Began is when that step began.
 	Options map[string]any `json:"options,omitempty"`
 	Began   time.Time      `json:"began"`
-	// Rank is that of the rollout that began the deploy. Release 0.3.0 did not record it.
+	// Rank is the rank of the rollout that began the deploy. Release 0.3.0 did not record it.
 	Rank string `json:"rank,omitempty"`
-	// DeployedAt is when the version was last deployed completely. It is zero while its deploy is running, and if that has failed.
+	// DeployedAt is when the version was last deployed completely. It is zero while the deploy is running and after the deploy has failed.
 	DeployedAt time.Time `json:"deployedAt,omitzero"`
 	// Untouched is true if the deploy has failed and left the stack as it was. Before identifies the state at that time.
 	Untouched bool   `json:"untouched,omitempty"`
 	Before    string `json:"before,omitempty"`
-	// Unhealthy is true if the stage failed after the deploy. Left is true if the rest of the app has returned from this version, and this
-	// stack had no earlier one.
+	// Unhealthy is true if the stage failed after the deploy. Left is true if the rest of the app was reverted from this version, but this
+	// stack had no earlier version to revert to.
 	Unhealthy bool `json:"unhealthy,omitempty"`
 	Left      bool `json:"left,omitempty"`
-	// Fingerprint identifies the template and the parameters that the stack had after the deploy. A different one reveals a later deploy
-	// that no rollout made. Overwrote is true if there was such a deploy between the previous version and this one.
+	// Fingerprint identifies the template and the parameters that the stack had after the deploy. If the stack's fingerprint differs later,
+	// the stack was deployed outside a rollout. Overwrote is true if there was such a deploy between the previous version and this one.
 	Fingerprint string `json:"fingerprint,omitempty"`
 	Overwrote   bool   `json:"overwrote,omitempty"`
 	// Parameters are those that the stack had after the deploy, including the ones that it inherited from an earlier deploy.
 	Parameters *request.Inherited `json:"parameters,omitempty"`
-	// Stacks has what the deploy left in the stack and its nested stacks, by name. Release 0.3.0 did not record it.
+	// Stacks holds snapshots of the stack and its nested stacks after the deploy, keyed by stack name. Release 0.3.0 did not record them.
 	Stacks map[string]restore.Snapshot `json:"stacks,omitempty"`
 	// Assets are the names of the version's assets, which gc keeps.
 	Assets []string `json:"assets,omitempty"`
@@ -104,7 +106,7 @@ func (r *Record) Find(id string) (Version, bool) {
 	return Version{}, false
 }
 
-// HasLeft reports whether a revert has taken the stack, or the rest of its app, away from a version.
+// HasLeft reports whether the stack, or the rest of its app, has been reverted from the given version.
 func (r *Record) HasLeft(id string) bool {
 	v, known := r.Find(id)
 	return known && (v.Left || r.Index(id) < 0)
@@ -131,15 +133,15 @@ func (r *Record) Push(v Version) {
 	r.Versions = append([]Version{v}, earlier[:min(len(earlier), Remembered-1)]...)
 }
 
-// Result is what a deploy has left. Content identifies the state, as Version.Before does.
+// Result describes a stack after a deploy. Content identifies the state, as Version.Before does.
 type Result struct {
 	Fingerprint, Content string
 	Parameters           *request.Inherited
 	Stacks               map[string]restore.Snapshot
 }
 
-// Deployed records the successful deploy of a remembered version. After a revert, the versions that came after it count
-// as reverted.
+// Deployed records that a version in the record was deployed successfully. If the deploy was a revert, all later versions are marked as
+// reverted.
 func (r *Record) Deployed(id string, left Result, now time.Time) {
 	target, known := r.Find(id)
 	if !known {
@@ -184,13 +186,13 @@ func (r *Record) Repeats() string {
 
 // sameSnapshots compares snapshots in the form in which they are stored.
 func sameSnapshots(a, b map[string]restore.Snapshot) bool {
-	first, _ := json.Marshal(a) // They have only strings.
+	first, _ := json.Marshal(a) // Snapshots contain only strings, so Marshal can't fail.
 	second, _ := json.Marshal(b)
 	return bytes.Equal(first, second)
 }
 
-// ForgetRepeated forgets the previous version if it is id, and the current one repeats it. Rollouts without changes thus don't push the
-// versions that differ out of the record.
+// ForgetRepeated removes the previous version if it has the given ID and equals the current version. This keeps rollouts that change
+// nothing from evicting distinct versions from the record.
 func (r *Record) ForgetRepeated(id string) {
 	if id != "" && r.Repeats() == id {
 		r.Versions[0].Overwrote = r.Versions[1].Overwrote
@@ -201,9 +203,9 @@ func (r *Record) ForgetRepeated(id string) {
 // Observed is a version record, compared with the current state of its stack.
 type Observed struct {
 	Record
-	// Changed is true if the stack was deployed or destroyed without a rollout after it got its current version.
+	// Changed is true if the stack has been deployed or destroyed outside a rollout since its current version was deployed.
 	Changed bool
-	// Edited is true if a state command, such as refactor, has changed which resources the stack has since then.
+	// Edited is true if a state command, such as refactor, has changed the stack's set of resources since the current version was deployed.
 	Edited bool
 	// Content identifies the stack's state.
 	Content string
@@ -212,18 +214,19 @@ type Observed struct {
 // The values of Deployed.Status.
 const (
 	StatusDeployed   = "DEPLOYED"
-	StatusIncomplete = "INCOMPLETE" // its deploy or its revert is running, or has failed
-	StatusUnhealthy  = "UNHEALTHY"  // it was deployed, and then its stage failed
-	StatusChanged    = "CHANGED"    // the stack was deployed, destroyed or refactored without a rollout since
+	StatusIncomplete = "INCOMPLETE" // the version's deploy or revert is running, or has failed
+	StatusUnhealthy  = "UNHEALTHY"  // the version was deployed, and then its stage failed
+	StatusChanged    = "CHANGED"    // the stack was later deployed, destroyed or refactored outside a rollout
 )
 
-// Deployed says which version some stacks of an environment have. They have the same account, region, history and status.
+// Deployed describes the version of a group of stacks in an environment. The stacks in the group share their account, region, history and
+// status.
 type Deployed struct {
 	Environment string   `json:"environment"`
 	Account     string   `json:"account"`
 	Region      string   `json:"region"`
 	Stacks      []string `json:"stacks"`
-	// Version is the ID of the rollout that brought the assembly, and Commit is the git commit of its app.
+	// Version is the ID of the rollout that supplied the assembly. Commit is the git commit of the app.
 	Version string    `json:"version"`
 	Commit  string    `json:"commit,omitempty"`
 	Since   time.Time `json:"since,omitzero"`
@@ -232,11 +235,11 @@ type Deployed struct {
 	Status string `json:"status"`
 	// Earlier are the versions that the stacks can return to, newest first.
 	Earlier []string `json:"earlier"`
-	// Reverted are the versions that reverts have left. `slipway rollout revert --to` accepts them too.
+	// Reverted lists the versions that the stacks were reverted from. `slipway rollout revert --to` accepts these versions too.
 	Reverted []string `json:"reverted,omitempty"`
 }
 
-// Describe summarizes records for people. It leaves out the stacks without a version.
+// Describe summarizes version records for display. It omits stacks that have no version.
 func Describe(stacks []Observed) []Deployed {
 	out := []Deployed{}
 	index := map[string]int{}
