@@ -11,8 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// earlyOutcomes reads the outcomes of a deployment's stacks while the follower reads the last events, which saves a round trip to the
-// control plane. It wraps the follower's log to learn of the stacks' runs, and the plane to learn of the deployment's end.
+// earlyOutcomes reads the outcomes of a deployment's stacks while the follower is still reading the last events. This saves a round trip
+// to the control plane. It wraps the follower's log to discover the stacks' runs, and wraps the plane to detect the end of the deployment.
 type earlyOutcomes struct {
 	Plane
 	views.RunSource
@@ -47,7 +47,7 @@ func (e *earlyOutcomes) Events(ctx context.Context, runID, after string) ([]runl
 	return events, err
 }
 
-// Wait implements Plane. It starts the reads when the run is closed, and must be called only once.
+// Wait implements Plane. It starts reading the outcomes when the run ends, and must be called only once.
 func (e *earlyOutcomes) Wait(ctx context.Context, runID string) (runlog.Header, error) {
 	h, err := e.Plane.Wait(ctx, runID)
 	if err != nil || h.Status != runlog.StatusClosed {
@@ -57,7 +57,7 @@ func (e *earlyOutcomes) Wait(ctx context.Context, runID string) (runlog.Header, 
 	defer e.mu.Unlock()
 	runs := slices.Sorted(maps.Keys(e.runs))
 	e.reading.Go(func() {
-		// After an error, the caller of result reads the outcomes again.
+		// The error can be ignored, because the caller reads any missing outcomes again.
 		e.read, _ = readOutcomes(context.WithoutCancel(ctx), e.Plane, e.stacks, runs, nil)
 	})
 	return h, nil

@@ -17,7 +17,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/unused"
 )
 
-// collectPreviews lists the previews, and with --delete destroys those that have expired. One that fails does not stop the others.
+// collectPreviews lists the previews, and with --delete destroys those that have expired. If destroying a preview fails, it continues with
+// the others.
 func (env *environment) collectPreviews(ctx context.Context, plane Plane, f gcFlags) error {
 	if f.Delete && plane.Capabilities().Reports != nil {
 		return usage("a control plane destroys its expired previews itself", "To destroy one now, run `slipway destroy --group NAME`.")
@@ -71,8 +72,8 @@ func (env *environment) collectPreviews(ctx context.Context, plane Plane, f gcFl
 	return failed
 }
 
-// destroyExpired runs an ordinary destroy, which checks the expiry again under the lock of each stack. Its plan and its result go to
-// standard error, because they are the progress of gc.
+// destroyExpired runs an ordinary destroy, which checks the expiry again while holding each stack's lock. The plan and the result go to
+// standard error, because the gc command treats them as progress output.
 func (env *environment) destroyExpired(ctx context.Context, plane Plane, name string, f gcFlags) error {
 	g, stacks, err := env.stacksOfGroup(ctx, plane, name, true)
 	switch {

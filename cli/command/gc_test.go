@@ -16,7 +16,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// assetApp is a stack whose assets are named only in text that the state redacts, so only the recorded lists can keep them.
+// assetApp is a stack that refers to its assets only in values that are redacted in the state. Only the asset lists in the sidecar can
+// stop gc from deleting these assets.
 type assetApp struct{ kept }
 
 func newAssetApp(t *testing.T) assetApp {
@@ -30,7 +31,7 @@ func newAssetApp(t *testing.T) assetApp {
 
 func assetKey(name string) string { return fmt.Sprintf("%x.sh", sha256.Sum256([]byte(name))) }
 
-// userOf returns a resource that refers to an asset. attributes are added to it.
+// userOf returns a resource that refers to an asset and has the given additional attributes.
 func userOf(id, asset, attributes string) string {
 	return fmt.Sprintf(`%q:{"Type":"AWS::SSM::Parameter"%s,"Properties":{"Type":"String","Value":{"Fn::Sub":"${Secret} s3://assets/%s"}}}`, id, attributes, assetKey(asset))
 }
@@ -41,12 +42,12 @@ func secretTemplate(resources ...string) string {
 
 const (
 	retain = `,"DeletionPolicy":"Retain","UpdateReplacePolicy":"Retain"`
-	// failsLast fails after the resource A, because the parameter Taken has its name.
+	// failsLast is a resource that is created after resource A. It fails because the SSM parameter Taken already has the same name.
 	failsLast = `"Fails":{"Type":"AWS::SSM::Parameter","DependsOn":["A","Taken"],"Properties":{"Name":"taken","Type":"String","Value":"v"}}`
 	taken     = `"Taken":{"Type":"AWS::SSM::Parameter","Properties":{"Name":"taken","Type":"String","Value":"v"}}`
 )
 
-// synth writes the template, and a manifest with the assets in a list that is separated by spaces.
+// synth writes the template and an asset manifest. The assets argument is a space-separated list.
 func (a assetApp) synth(assets string, resources ...string) {
 	files := map[string]any{}
 	for name := range strings.FieldsSeq(assets) {
@@ -70,7 +71,7 @@ func (a assetApp) deploy(assets string, resources ...string) {
 	a.does("deploy --yes --app @", exitDone)
 }
 
-// collectLater runs gc 40 days from now, and compares the assets that remain with a sorted list.
+// collectLater runs gc with the clock advanced by 40 days. It checks the remaining assets against the sorted list in want.
 func (a assetApp) collectLater(want string, says ...string) {
 	a.Helper()
 	a.attended(40, "", "gc --delete --yes", append(says, "assets deleted")...)
@@ -121,7 +122,7 @@ func TestGCKeepsTheAssetsOfRetainedResources(t *testing.T) {
 	a.deploy("added destroyed replacement", userOf("Added", "added", ""), userOf("Destroyed", "destroyed", retain), renamed)
 	a.collectLater("added destroyed removed replaced replacement")
 	a.does("destroy --yes --delete-retained=false --app @", exitDone)
-	// The lists are by logical ID, so the asset of the replacement is kept together with that of the resource that it replaced.
+	// Assets are recorded by logical ID, so gc keeps the assets of both the old resource and its replacement.
 	a.collectLater("destroyed removed replaced replacement")
 }
 
@@ -158,7 +159,7 @@ func TestGCKeepsTheAssetsOfNestedStacks(t *testing.T) {
 	a.does("deploy --disable-validation --yes --app @", exitFailed)
 	a.collectLater("three two")
 
-	// An unchanged nested stack of an earlier release is covered by the list of its parent.
+	// If an earlier release deployed a nested stack that has not changed since, the parent's asset list protects its assets.
 	a.write("Child.json", secretTemplate(userOf("B", "two", "")))
 	a.forgetAssets("App~A")
 	a.deploy("two", fmt.Sprintf(child, "v2"), taken)

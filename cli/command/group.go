@@ -16,7 +16,7 @@ import (
 // defaultPreviewLife is the default of --expires.
 const defaultPreviewLife = 3 * oneDay
 
-// groupFlags are the flags with which deploy and diff name a group or a preview.
+// groupFlags are the flags that select a group or a preview for the deploy and diff commands.
 type groupFlags struct {
 	Group, Preview string
 	Expires        time.Duration
@@ -36,7 +36,7 @@ func (f *groupFlags) register(fs *pflag.FlagSet) {
 // resolve returns the group of a deploy and the digest of its context. It adds the name of a preview to the app's context. wholeApp is
 // true if the command selects all stacks.
 func (f groupFlags) resolve(fs *pflag.FlagSet, app *appFlags, wholeApp bool) (group stackgroup.Spec, contextDigest string, err error) {
-	// A flag with an empty value, as from an unset variable in a pipeline, must not deploy the permanent stacks.
+	// An unset variable in a pipeline can leave a flag's value empty. That must not cause the permanent stacks to be deployed.
 	group = stackgroup.Spec{Name: f.Group, Preview: fs.Changed("preview"), Prune: f.Prune, Change: f.Change}
 	switch {
 	case group.Preview && fs.Changed("group"):
@@ -65,14 +65,14 @@ func (f groupFlags) resolve(fs *pflag.FlagSet, app *appFlags, wholeApp bool) (gr
 	return group, stackgroup.ContextDigest(values), err
 }
 
-// inPreview gives the app the name of the group, if that is a preview.
+// inPreview adds the group's name to the app's context if the group is a preview.
 func (a *appFlags) inPreview(group stackgroup.Spec) {
 	if group.Preview {
 		a.Context = append(a.Context, stackgroup.ContextKey+"="+group.Name)
 	}
 }
 
-// groupSetting returns the group that cdk.json names, or "".
+// groupSetting returns the group that is configured in cdk.json, or "".
 func groupSetting() (string, error) {
 	appContext, err := projectContext()
 	settings, _ := appContext["slipway"].(map[string]any)
@@ -86,7 +86,7 @@ func groupSetting() (string, error) {
 	return name, nil
 }
 
-// readGroups returns the group with a name, or all groups if the name is empty.
+// readGroups returns the group with the given name, or all groups if the name is empty.
 func (env *environment) readGroups(ctx context.Context, plane Plane, name string) ([]stackgroup.Group, error) {
 	var read func(context.Context, stackview.Query) (stackview.Response, error)
 	switch can := plane.Capabilities(); {
@@ -101,7 +101,7 @@ func (env *environment) readGroups(ctx context.Context, plane Plane, name string
 	return response.Groups, err
 }
 
-// reportExpiry tells the user and the reports when a preview expires. It does nothing for another group.
+// reportExpiry prints a preview's expiry time and adds it to the CI reports. It does nothing if the group is not a preview.
 func (env *environment) reportExpiry(ctx context.Context, plane Plane, group stackgroup.Spec) {
 	if !group.Preview || ctx.Err() != nil {
 		return

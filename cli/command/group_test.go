@@ -41,7 +41,7 @@ func newGroupWorld(t *testing.T) groupWorld {
 	return w
 }
 
-// aheadClock is the real clock, plus the time by which a fake one has been advanced.
+// aheadClock runs ahead of the real clock by the amount that the test has advanced a fake clock.
 type aheadClock struct {
 	clock.Real
 	offset *clock.Fake
@@ -64,7 +64,7 @@ func (w groupWorld) synth(pairs ...string) {
 	w.write("manifest.json", `{"version": "48.0.0", "artifacts": {`+strings.Join(artifacts, ",")+`}}`)
 }
 
-// expect runs a command. Its output must have each of the texts, or must lack one that starts with "!".
+// expect runs a command and checks that its output contains each of the given strings. A string prefixed with "!" must not appear.
 func (w groupWorld) expect(code int, command string, texts ...string) {
 	w.Helper()
 	args := strings.Fields(command)

@@ -8,7 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// guardrailAdvice says how to go on after a denial by AWS Organizations, which no IAM policy of the account can lift.
+// guardrailAdvice is the advice for a request that a service control policy denied. No IAM policy in the account can override such a
+// denial.
 const guardrailAdvice = "A service control policy of your organization denies this, so more IAM permissions won't help. Ask its administrators " +
 	"what it demands. Typical demands are a region, tags, a role path or a permissions boundary; docs/guardrails.md says how to meet each."
 
@@ -17,7 +18,7 @@ func deniedByOrganization(message string) bool {
 	return strings.Contains(message, "service control policy")
 }
 
-// withGuardrailAdvice replaces the next step of the problems that a service control policy has caused.
+// withGuardrailAdvice replaces the suggested next step in each diagnostic that was caused by a service control policy.
 func withGuardrailAdvice(list diag.Diagnostics) diag.Diagnostics {
 	list = slices.Clone(list)
 	for i, d := range list {
@@ -28,7 +29,7 @@ func withGuardrailAdvice(list diag.Diagnostics) diag.Diagnostics {
 	return list
 }
 
-// adviseOnGuardrails prints the advice once if a service control policy has failed an operation.
+// adviseOnGuardrails prints guardrailAdvice once if any operation failed because of a service control policy.
 func (env *environment) adviseOnGuardrails(failures []runlog.Event) {
 	if slices.ContainsFunc(failures, func(e runlog.Event) bool { return e.Error != nil && deniedByOrganization(e.Error.Message) }) {
 		env.streams.Notice("%s", guardrailAdvice)

@@ -14,7 +14,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// Package guidetest describes how a page is followed. With SLIPWAY_TEST_UPDATE=1 this test records the missing assemblies.
+// Package guidetest describes how the commands in a guide are run. With SLIPWAY_TEST_UPDATE=1, this test records any missing cloud
+// assemblies.
 func TestTheGuidesShowWhatTheirCommandsPrint(t *testing.T) {
 	exe, err := os.Executable()
 	if err != nil {
@@ -22,7 +23,7 @@ func TestTheGuidesShowWhatTheirCommandsPrint(t *testing.T) {
 	}
 	for _, page := range guidetest.SandboxPages {
 		t.Run(filepath.Base(page), func(t *testing.T) {
-			if !golden.Update() { // two guides would record the same assembly at once
+			if !golden.Update() { // in parallel, two guides could record the same assembly at the same time
 				t.Parallel()
 			}
 			r := guidetest.NewReader(t, guidetest.Sandbox, exe)

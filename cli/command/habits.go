@@ -97,9 +97,9 @@ func parseTags(values []string) (tags map[string]string, err error) {
 	return tags, nil
 }
 
-// writeOutputs writes what --outputs-file asks for: the outputs of each stack that was deployed, by its name. Stacks
-// that share a name are listed as "account/region/name". If they are all in one account, the name also has the outputs of the last one, as
-// in earlier releases.
+// writeOutputs writes the --outputs-file, which has the outputs of each deployed stack under the stack's name. Stacks that share a name
+// are listed as "account/region/name". If those stacks are all in one account, the last stack's outputs also appear under the plain name,
+// as in earlier releases.
 func writeOutputs(outcomes []views.Outcome, path string) error {
 	if path == "" {
 		return nil

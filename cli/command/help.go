@@ -11,8 +11,8 @@ import (
 // helpWidth is where flag descriptions wrap.
 const helpWidth = 100
 
-// helpText writes the help of a command: what it does, examples, subcommands and flags under headings. It is
-// our own and not cobra's template, because cobra can't group flags and its template functions are global.
+// helpText returns a command's help: its description, examples, subcommands, and flags grouped under headings. It does not use cobra's
+// template, because cobra can't group flags and its template functions are global.
 func helpText(cmd *cobra.Command) string {
 	var b strings.Builder
 	text := cmp.Or(cmd.Long, cmd.Short+".")
@@ -78,7 +78,7 @@ func flagsHelp(b *strings.Builder, cmd *cobra.Command) {
 		}
 		shown := *f
 		if f.Value.Type() == "bool" {
-			// pflag appends "[=true|false]" to every value with the method IsBoolFlag, which would fill the help with it.
+			// Hide the IsBoolFlag method. pflag appends "[=true|false]" to every flag that has this method, which would clutter the help.
 			shown.Value = struct{ pflag.Value }{f.Value}
 		}
 		if f.DefValue == "0s" {

@@ -10,16 +10,18 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 )
 
-// modeFlag is a flag that says where a command works, and its text on a command line, with a leading blank.
+// modeFlag is a flag that selects where a command runs, such as --local. The text field is the flag as written on a command line, with a
+// leading space.
 type modeFlag struct{ name, text string }
 
-// modeFlags are the flags that a suggested command needs to work where the current one does. Without --local, for example, it would
-// go to AWS. Settings of the environment and of cdk.json are not among them, because they also apply to the next command.
+// modeFlags are the flags that make a suggested command run against the same target as the current command. Without --local, for example,
+// the suggested command would go to AWS. Settings from the environment and from cdk.json are not included, because they apply to the next
+// command anyway.
 type modeFlags []modeFlag
 
 func modeFlagsOf(cmd *cobra.Command) (flags modeFlags) {
 	if cmd.Name() == "onboard" {
-		return nil // onboard uses another account's credentials than the commands that it suggests.
+		return nil // The onboard command and the commands that it suggests use credentials for different accounts.
 	}
 	for _, name := range []string{"local", "local-dir", "direct", "plane", "plane-region", "profile", "account", "region", "role-arn", "state-bucket", "state-prefix"} {
 		switch f := cmd.Flags().Lookup(name); {
@@ -35,7 +37,7 @@ func modeFlagsOf(cmd *cobra.Command) (flags modeFlags) {
 	return flags
 }
 
-// with adds a flag, unless there is one of that name.
+// with adds a flag, unless the list already has a flag of that name.
 func (flags modeFlags) with(name, text string) modeFlags {
 	if slices.ContainsFunc(flags, func(f modeFlag) bool { return f.name == name }) {
 		return flags
@@ -59,7 +61,7 @@ func (flags modeFlags) complete(message string) string {
 	})
 }
 
-// takesFlag reports whether a mode flag is added to the command with these words.
+// takesFlag reports whether the named mode flag should be added to a suggested command line, which is split into words.
 func takesFlag(words []string, name string) bool {
 	has := func(name string) bool { return hasFlag(words, name) }
 	switch {
@@ -70,7 +72,7 @@ func takesFlag(words []string, name string) bool {
 	case words[0] == "sandbox":
 		return name == "local-dir"
 	case words[0] == "bootstrap":
-		// It installs with the caller's own credentials, and in one region.
+		// This command installs resources with the caller's own credentials, and in only one region.
 		return !slices.Contains([]string{"direct", "account", "role-arn"}, name) && !(name == "plane-region" && has("region"))
 	case slices.Contains(words[:min(len(words), 2)], "list"):
 		return name != "account" // A suggested list should also show the stacks of other accounts.
@@ -78,8 +80,8 @@ func takesFlag(words []string, name string) bool {
 	return true
 }
 
-// appRequest has the stacks and the app flags of a command, quoted for a shell. A suggested command that runs the app needs the same, or it
-// would be about other templates or stacks.
+// appRequest holds a command's stack selection and app flags, quoted for a shell. A suggested command that runs the app must repeat these
+// arguments, or it would act on different templates or stacks.
 type appRequest struct {
 	// Command is the command without the program's name, such as "deploy".
 	Command string `json:"command"`
@@ -89,7 +91,7 @@ type appRequest struct {
 	Flags []string `json:"flags,omitempty"`
 }
 
-// These flags are part of every request.
+// Every appRequest records these flags.
 var (
 	stackFlags   = []string{"all", "exclusively"}
 	requestFlags = []string{"app", "context", "parameters", "parameters-file", "group", "preview", "expires"}
@@ -97,7 +99,7 @@ var (
 
 func commandName(cmd *cobra.Command) string { return strings.TrimPrefix(cmd.CommandPath(), "slipway ") }
 
-// requestOf returns the request of a command. more names further flags to include.
+// requestOf returns the appRequest for a command. The remaining arguments are the names of additional flags to include.
 func requestOf(cmd *cobra.Command, more ...string) appRequest {
 	r := appRequest{Command: commandName(cmd)}
 	for _, stack := range cmd.Flags().Args() {
@@ -125,17 +127,18 @@ func requestOf(cmd *cobra.Command, more ...string) appRequest {
 	return r
 }
 
-// complete adds the request to each command that a message quotes.
+// complete adds the request's stacks and flags to each command that is quoted in a message.
 func (r appRequest) complete(root *cobra.Command, message string) string {
 	return suggestedCommand.ReplaceAllStringFunc(message, func(quoted string) string {
 		return "`" + r.completeCommand(root, strings.Trim(quoted, "`")) + "`"
 	})
 }
 
-// completeCommand adds the stacks and the flags to a command line, as far as it takes them and has none of its own.
+// completeCommand adds the request's stacks and flags to a command line. It skips any that the command does not accept or already
+// specifies.
 func (r appRequest) completeCommand(root *cobra.Command, line string) string {
 	target, rest, err := root.Find(strings.Fields(line)[1:])
-	// A saved plan has its own app.
+	// A saved plan already specifies its app.
 	if err != nil || target.Flags().Lookup("app") == nil || hasFlag(rest, "help") || hasFlag(rest, "plan") {
 		return line
 	}
@@ -144,9 +147,9 @@ func (r appRequest) completeCommand(root *cobra.Command, line string) string {
 		name, value, _ := strings.Cut(strings.TrimPrefix(flag, "--"), "=")
 		switch {
 		case commandName(target) == "destroy" && (name == "group" && len(rest) > 0 || hasFlag(rest, "group") && name == "preview"):
-			// The command already says what it destroys.
+			// The suggested command already selects the stacks to destroy.
 		case name == "preview" && target.Flag(name) == nil:
-			words = append(words, "--context="+stackgroup.ContextKey+"="+value) // Without it, the app has the permanent stacks.
+			words = append(words, "--context="+stackgroup.ContextKey+"="+value) // Without this context value, the app synthesizes the permanent stacks.
 		case target.Flag(name) != nil && !hasFlag(rest, name):
 			words = append(words, flag)
 		}
@@ -154,7 +157,8 @@ func (r appRequest) completeCommand(root *cobra.Command, line string) string {
 	return strings.Join(words, " ")
 }
 
-// stacksFor returns the selection of stacks for a command of the same kind. One with arguments of its own only keeps --exclusively.
+// stacksFor returns the stack selection arguments for a suggested command. It returns nil unless both commands are destroys, or both are
+// deploy-like, such as diff and plan. If the suggested command already selects stacks, only --exclusively is carried over.
 func (r appRequest) stacksFor(command string, given []string) []string {
 	deploys := []string{"deploy", "diff", "plan", "rehearse", "watch"}
 	sameKind := slices.Contains(deploys, r.Command) && slices.Contains(deploys, command) || r.Command == "destroy" && command == "destroy"

@@ -20,9 +20,9 @@ import (
 // keptRequests is the number of runs whose requests are kept.
 const keptRequests = 200
 
-// savedRequests keeps the requests of the latest runs on the user's machine, so that a later command can suggest how to repeat one.
-// They are not in the run log, because every caller of a control plane can read that, and context values may be confidential.
-// The files only improve hints, so their errors are ignored. The zero value keeps nothing.
+// savedRequests stores the appRequest of each recent run on the user's machine, so that a later command can suggest how to repeat the run.
+// Requests are not stored in the run log, because context values may be confidential and every caller of a control plane can read the log.
+// File errors are ignored, because the files only improve hints. The zero value stores nothing.
 type savedRequests struct {
 	dir string
 	cmd *cobra.Command
@@ -38,7 +38,7 @@ func savedRequestsOf(cmd *cobra.Command, global *globalFlags) savedRequests {
 
 func (s savedRequests) folder() string { return filepath.Join(s.dir, localdir.Logs, "requests") }
 
-// save stores the current command as the request of a run. more names further flags to include.
+// save stores the current command's appRequest under a run ID. The remaining arguments are the names of additional flags to include.
 func (s savedRequests) save(runID string, more ...string) {
 	if s.cmd == nil {
 		return
@@ -48,7 +48,7 @@ func (s savedRequests) save(runID string, more ...string) {
 		return
 	}
 	files, _ := os.ReadDir(s.folder())
-	for _, oldest := range files[:max(len(files)-keptRequests+1, 0)] { // an ID begins with its time
+	for _, oldest := range files[:max(len(files)-keptRequests+1, 0)] { // run IDs start with a timestamp, so the oldest files sort first
 		os.Remove(filepath.Join(s.folder(), oldest.Name()))
 	}
 	_ = os.WriteFile(filepath.Join(s.folder(), runID+".json"), body, 0o600)
@@ -73,7 +73,8 @@ func (s savedRequests) completeCommand(runID, line string) (string, bool) {
 	return r.completeCommand(s.cmd.Root(), line), true
 }
 
-// planID names the request of a saved plan. It has the form of a run ID, so that both kinds of request are removed in the order of their age.
+// planID returns the ID under which a saved plan's request is stored. The ID has the form of a run ID, so that the oldest requests are
+// removed first, whether they belong to plans or to runs.
 func planID(file planfile.File) string {
 	return state.DeploymentRunID(file.CreatedAt, uint32(file.CreatedAt.Nanosecond()))
 }
@@ -92,7 +93,7 @@ func (s savedRequests) savePlan(file planfile.File) {
 	s.save(planID(file), names...)
 }
 
-// checkFresh is like File.CheckFresh. If the plan was saved on this machine, the error quotes the command that saves it again.
+// checkFresh is like File.CheckFresh. If the plan was saved on this machine, the error includes the command to regenerate the plan.
 func (s savedRequests) checkFresh(file planfile.File, now []plan.StackView) error {
 	stale := diag.From(file.CheckFresh(now))
 	if command, known := s.completeCommand(planID(file), "slipway plan"); known {

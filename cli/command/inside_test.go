@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
-// inside runs commands in this process, with its own sandbox and an assembly that has one stack, App.
+// inside is a test fixture that runs commands in this process. It has its own sandbox and an assembly with one stack, App.
 type inside struct {
 	*testing.T
 	dir, app string

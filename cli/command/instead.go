@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// instead has advice for the CDK CLI's flags that Slipway does not support. Each entry also covers the flag's "no-" form.
+// instead is a table of advice for the CDK CLI flags that Slipway does not support. Each entry also covers the flag's "no-" form.
 var instead = []struct{ flags, advice string }{
 	{"method change-set-name change-set changeset execute", "Leave it out: there are no change sets. --dry-run shows the plan and stops."},
 	{"toolkit-stack-name toolkit-bucket-name", "Leave it out: no bootstrap stack is needed."},

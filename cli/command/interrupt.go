@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// errInterrupted is the cause of a context that Ctrl-C has ended.
+// errInterrupted is the context's cancellation cause when the user presses Ctrl-C.
 var errInterrupted = errors.New("interrupted")
 
 // interrupts notifies a command of a second Ctrl-C. The first one cancels the command's context.
@@ -47,8 +47,8 @@ func interruptible(ctx context.Context) (context.Context, *interrupts, func()) {
 	return ctx, in, func() { signal.Stop(signals) }
 }
 
-// cancelOnInterrupt cancels a run on the first Ctrl-C, and calls leave on the second to stop following it. say prints a message for the
-// user. It returns once done is closed or leave has been called.
+// cancelOnInterrupt cancels a run on the first Ctrl-C. On the second Ctrl-C, it stops following the run by calling the leave callback, and
+// returns. It also returns when the done channel is closed. Messages for the user go to the say callback.
 func (env *environment) cancelOnInterrupt(ctx context.Context, plane Plane, runID string, done <-chan struct{}, say func(string), leave func(error)) {
 	var again <-chan struct{}
 	if env.interrupts != nil {

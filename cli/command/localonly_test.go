@@ -18,7 +18,8 @@ func TestTheProgramOfTheDemoCompilesWithoutTheProvidersOfAWS(t *testing.T) {
 	}
 }
 
-// The Lambda runtime imports net/rpc, which finds methods by name. The linker then keeps every method of every AWS client.
+// The Lambda runtime imports net/rpc, which looks up methods by name. That would force the linker to keep every method of every AWS
+// client.
 func TestTheProgramDoesNotImportTheLambdaRuntime(t *testing.T) {
 	out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "../slipway").CombinedOutput()
 	if err != nil {

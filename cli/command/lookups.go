@@ -15,8 +15,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
-// These timeouts limit the lookup of the app's default account in a command that opens no plane. The one for an instance role is short,
-// because outside EC2 the metadata service may never respond.
+// These timeouts limit the lookup of the app's default account in a command that does not open a Plane. The timeout for instance role
+// credentials is short, because outside EC2 the metadata service may never respond.
 const (
 	identityTimeout = 10 * time.Second
 	instanceTimeout = time.Second
@@ -42,7 +42,7 @@ func (env *environment) lookups(opts *synth.Options, plane Plane, g globalFlags)
 }
 
 // identity returns the credentials' account and the configured region, or "" for whichever is unknown. It ignores errors, because an app
-// can be synthesized without them. A lookup that needs the credentials reports their problem.
+// can be synthesized without an account or region. If a context lookup needs the credentials, that lookup reports the error.
 func identity(ctx context.Context, config func(context.Context) (aws.Config, error), from *cloud.Lookups) (account, region string) {
 	cfg, err := config(ctx)
 	if err != nil {

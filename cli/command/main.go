@@ -55,20 +55,20 @@ type environment struct {
 	evidence func(globalFlags) diagnosis.Fetcher
 	// json is true if the command prints a JSON document.
 	json bool
-	// mode are the flags that are added to suggested commands.
+	// mode holds the flags that are added to suggested commands.
 	mode modeFlags
-	// requests has the app flags of earlier runs, for the commands that are suggested about them.
+	// requests stores the app flags of earlier runs, so that suggested commands can repeat those flags.
 	requests savedRequests
-	// scope narrows the stacks that the command is about.
+	// scope limits the command to the stacks of an account or region.
 	scope scope
 	// home has the default account and region for stacks. It is set once the plane is open.
 	home    diagnosis.Home
 	reports reports
 	// warned has the warnings that were already shown while following the run.
 	warned shownWarnings
-	// settings are those of cdk.json that are in effect.
+	// settings are the cdk.json settings that are in effect.
 	settings appliedSettings
-	// global and app say how to run the app to look up an address, and addressed is the result.
+	// global and app are the flags used to run the app when an address must be looked up. The addressed field caches the result.
 	global    *globalFlags
 	app       appFlags
 	addressed *addressedApp
@@ -78,7 +78,7 @@ type environment struct {
 	atPrompt bool
 	// advised is true once the user was told how to speed up the app.
 	advised bool
-	// waited measures the time that a command reports. If it is nil, the command reports the duration of its run.
+	// waited measures the elapsed time that a command reports. If it is nil, the command reports the duration of its run instead.
 	waited *stopwatch
 	// interrupts reports a second Ctrl-C. It is nil if the command handles no signals.
 	interrupts *interrupts

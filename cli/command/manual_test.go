@@ -47,13 +47,13 @@ func TestTheManualListsCommandsAndFlags(t *testing.T) {
 	}
 }
 
-// manualFlag is a flag with the commands in which it has the same meaning.
+// manualFlag is a flag in the manual, together with the commands that give it the same meaning.
 type manualFlag struct {
 	flag     *pflag.Flag
 	commands []string
 }
 
-// manualTables renders the commands, the flags that all of them take, and every other flag with the commands that take it.
+// manualTables renders the manual's tables: the commands, the global flags, and each remaining flag with the commands that accept it.
 func manualTables(root *cobra.Command) string {
 	var b strings.Builder
 	var flags []*manualFlag
@@ -87,7 +87,7 @@ func unlistedTable(root *cobra.Command) string {
 		}
 		cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
 			for _, why := range f.Annotations[unlisted] {
-				if f.Name == "state-account" { // It is the same in all its commands.
+				if f.Name == "state-account" { // This flag has the same meaning in every command.
 					rows = append(rows, fmt.Sprintf("|`--%s`|%s|\n", f.Name, why))
 				} else {
 					rows = append(rows, fmt.Sprintf("|`%s --%s`|%s|\n", name, f.Name, why))
@@ -106,13 +106,13 @@ func unlistedTable(root *cobra.Command) string {
 
 func inCell(text string) string { return strings.ReplaceAll(text, "|", `\|`) }
 
-// visitCommands visits the commands that do something, in the order of the help.
+// visitCommands visits the runnable commands, in the order in which the help lists them.
 func visitCommands(cmd *cobra.Command, visit func(*cobra.Command)) {
 	for _, sub := range cmd.Commands() {
 		switch {
 		case !isListed(sub) || sub.Name() == "help":
 		case sub.HasAvailableSubCommands():
-			if sub.Use != sub.Name() { // it takes arguments of its own
+			if sub.Use != sub.Name() { // the subcommand takes its own arguments
 				visit(sub)
 			}
 			visitCommands(sub, visit)
@@ -165,7 +165,7 @@ func TestAdviceNamesCommandsThatExist(t *testing.T) {
 	check := func(where, text string) {
 		for _, m := range advised.FindAllStringSubmatch(text, -1) {
 			if m[1] == "command" || m[1] == "itself" {
-				continue // prose
+				continue // the match is prose, not a command
 			}
 			seen++
 			cmd, _, err := root.Find([]string{m[1]})

@@ -14,8 +14,8 @@ const initialMemoryLimit = 270 << 20
 // between collections.
 const large = 40 << 20
 
-// saveMemory limits memory use with large stacks to about 1.5 times the live heap, instead of Go's default of twice, because Slipway runs
-// on laptops and in small containers. It does nothing if GOMEMLIMIT is set.
+// saveMemory limits memory use for large stacks to about 1.5 times the live heap. Go's default is twice the live heap, but Slipway runs on
+// laptops and in small containers. saveMemory does nothing if GOMEMLIMIT is set.
 func saveMemory() {
 	if os.Getenv("GOMEMLIMIT") != "" {
 		return

@@ -161,8 +161,8 @@ func (f *onboardFlags) complete(g globalFlags) error {
 	return f.Check()
 }
 
-// localPlane identifies the control plane of the account that is onboarded. If its descriptor can't be read, it assumes the names
-// that bootstrap would choose.
+// localPlane identifies the control plane in the account being onboarded. If the control plane's descriptor can't be read from SSM,
+// localPlane assumes the names that the bootstrap command would choose.
 func (env *environment) localPlane(ctx context.Context, cfg aws.Config, g globalFlags, account string) (*bootstrap.Installation, error) {
 	cfg.Region = cmp.Or(g.PlaneRegion, cfg.Region)
 	in := &bootstrap.Installation{Plane: g.Plane, Account: account, Region: cfg.Region}
@@ -190,7 +190,7 @@ func projectQualifier() (string, error) {
 	return qualifier, err
 }
 
-// onboard shows the plan, asks, applies it, and prints the admission rule.
+// onboard shows the plan, asks for confirmation, applies the plan, and prints the admission rule.
 func (env *environment) onboard(ctx context.Context, cfg aws.Config, f *onboardFlags) error {
 	plan, err := onboarding.NewPlan(ctx, cfg, env.clock, f.Request)
 	if err != nil {
@@ -207,7 +207,7 @@ func (env *environment) onboard(ctx context.Context, cfg aws.Config, f *onboardF
 			ARN: role.ARN, Inline: role.Base, Policies: role.Policies, Boundary: role.Boundary, Region: f.Regions[0], Qualifier: f.Qualifier,
 		})
 		env.streams.Diagnostics(append(roleWarnings(doc.ExecutionRole), roleNameWarning(role)...))
-		// A dry run that changes the role prints no rule, because the real run may generate a different external ID.
+		// If the plan changes the role, a dry run prints no admission rule, because the real run may generate a different external ID.
 		if !f.DryRun || plan.Steps[0].Action == onboarding.Keep {
 			doc.Rule = role.Rule(f.Account)
 		}
@@ -233,7 +233,7 @@ func (env *environment) onboard(ctx context.Context, cfg aws.Config, f *onboardF
 	return env.printOnboarded(doc, plan.Role)
 }
 
-// printOnboardingTemplate prints the template, and says how to admit its accounts.
+// printOnboardingTemplate prints the onboarding template, and explains how to add the onboarded accounts to the admission policy.
 func (env *environment) printOnboardingTemplate(r onboarding.Request) error {
 	template, err := onboarding.Template(r)
 	if err != nil {
@@ -261,8 +261,8 @@ func (env *environment) printOnboarded(doc views.OnboardDocument, role *onboardi
 	return views.WriteJSON(env.streams.Out, doc.Rule)
 }
 
-// roleNameWarning warns of a name that a control plane with default parameters may not assume. The control plane's actual
-// parameters can't be read from this account.
+// roleNameWarning warns if the role's name would prevent a control plane with default parameters from assuming the role. The control
+// plane's actual parameters can't be read from this account.
 func roleNameWarning(role *onboarding.Role) diag.Diagnostics {
 	if role.PlaneAccount == "" {
 		return nil

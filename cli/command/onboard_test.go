@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
-// emptyAccount responds as an account that has no role and no storage. It counts the requests that are not reads.
+// emptyAccount simulates an account that has no role and no storage. It counts all requests other than reads.
 func emptyAccount(t *testing.T) *atomic.Int32 {
 	var writes atomic.Int32
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

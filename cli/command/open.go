@@ -15,7 +15,7 @@ import (
 // Plane executes a command's runs in one of the modes: --local, --direct or a control plane.
 type Plane = plane.Plane
 
-// imageBuilder names the command that builds container images, as for the CDK CLI.
+// imageBuilder is the environment variable that selects the command for building container images, as in the CDK CLI.
 const imageBuilder = "CDK_DOCKER"
 
 // openPlane opens the Plane for the mode that the flags select.
@@ -50,7 +50,7 @@ func (env *environment) withPlane(ctx context.Context, g *globalFlags, f func(Pl
 		if err == nil {
 			err = closing
 		}
-		// The mode may know the underlying cause of the error.
+		// The plane may be able to explain the underlying cause of the error.
 		if can.Explain != nil {
 			err = can.Explain(err)
 		}
@@ -67,8 +67,8 @@ func (env *environment) withPlane(ctx context.Context, g *globalFlags, f func(Pl
 	return f(plane)
 }
 
-// withOptionalPlane is for commands that work without a plane. It opens one only with --local or --direct, to get the app's default
-// account, and otherwise passes nil.
+// withOptionalPlane is for commands that can work without a Plane. With --local or --direct, it opens the Plane to get the app's default
+// account. Otherwise it passes nil to f.
 func (env *environment) withOptionalPlane(ctx context.Context, g *globalFlags, f func(Plane) error) error {
 	if !g.Local && !g.Direct {
 		return f(nil)
@@ -93,7 +93,8 @@ func projectContext() (map[string]any, error) {
 	return synth.ProjectContext("", home)
 }
 
-// processDir returns the directory in which the user's Slipway processes register themselves, and detached ones write their logs.
+// processDir returns the directory in which the user's Slipway processes register themselves. Detached processes also write their logs
+// there.
 func processDir() string {
 	cache, err := os.UserCacheDir()
 	if err != nil {

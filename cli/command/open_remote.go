@@ -22,7 +22,7 @@ import (
 // defaultPlane is the default name of the control plane.
 const defaultPlane = descriptor.DefaultName
 
-// openRemote connects to the control plane that g names, in the account and region of the user's AWS configuration.
+// openRemote connects to the control plane selected by the flags, in the account and region of the user's AWS configuration.
 func openRemote(ctx context.Context, g globalFlags) (Plane, error) {
 	cfg, err := awsConfig(ctx, g)
 	if err != nil {
@@ -45,7 +45,7 @@ func openRemote(ctx context.Context, g globalFlags) (Plane, error) {
 	return p, nil
 }
 
-// prepareInstallation applies --plane-region and --account to the commands that set up or examine the account of the credentials.
+// prepareInstallation applies --plane-region and --account for commands that set up or inspect the caller's own account.
 func prepareInstallation(cmd *cobra.Command, g *globalFlags) error {
 	name := commandName(cmd)
 	given := cmd.Flags().Changed
@@ -59,7 +59,8 @@ func prepareInstallation(cmd *cobra.Command, g *globalFlags) error {
 	case given("plane-region") && g.Region != g.PlaneRegion:
 		return usage(name+" works in one region, but --region and --plane-region differ", "Leave out one of them.")
 	}
-	// Doctor examines all accounts, and changes nothing. It need not stop for a variable that is set for deploys.
+	// The doctor command checks all accounts and changes nothing. It therefore ignores an account that comes from an environment variable
+	// meant for deploys.
 	if g.Account == "" || name == "doctor" && !given("account") {
 		return nil
 	}
@@ -67,7 +68,7 @@ func prepareInstallation(cmd *cobra.Command, g *globalFlags) error {
 	if err != nil {
 		return err
 	}
-	cfg.Region = cmp.Or(cfg.Region, localRegion) // STS answers in every region
+	cfg.Region = cmp.Or(cfg.Region, localRegion) // any region works for STS
 	own, err := direct.Account(cmd.Context(), cfg)
 	if err != nil {
 		return err
@@ -75,7 +76,7 @@ func prepareInstallation(cmd *cobra.Command, g *globalFlags) error {
 	return onlyOwnAccount(name, g.Account, own)
 }
 
-// noControlPlane is the error of a command that has no mode and finds no control plane.
+// noControlPlane returns the error for a command that was run without --local or --direct and found no control plane.
 func noControlPlane(why string) error {
 	return diag.Diagnostics{{
 		Severity: diag.Error,

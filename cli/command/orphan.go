@@ -46,7 +46,7 @@ RESOURCE is a logical ID, NESTED/ID in a nested stack, or a construct path.`,
 // resolveOrphans returns the logical IDs of the deployed resources that the addresses cover.
 func (env *environment) resolveOrphans(ctx context.Context, plane Plane, d desired, addresses []string) (ids []string, err error) {
 	declared := env.declaredResources(d.asm, d.stacks)
-	// The run resolves logical IDs and whole construct paths itself, which needs no permission to read the state.
+	// The run can resolve logical IDs and full construct paths itself. For those addresses, the user needs no permission to read the state.
 	hasPaths := bytes.Contains(d.stacks[0].Template, []byte(`"aws:cdk:path"`))
 	isPlain := func(address string) bool {
 		path := strings.TrimSuffix(address, "/") + "/"
@@ -55,7 +55,7 @@ func (env *environment) resolveOrphans(ctx context.Context, plane Plane, d desir
 		})
 	}
 	deployed := env.readResources(ctx, plane, d.stacks, slices.DeleteFunc(slices.Clone(addresses), isPlain))
-	// The state lacks the paths of resources that cdkd or an earlier release has written.
+	// State written by cdkd or by an earlier release has no construct paths.
 	paths := map[string]string{}
 	for _, r := range declared {
 		paths[r.String()] = r.Path

@@ -50,8 +50,8 @@ The admission policy of a control plane must allow the command "state-pull".`,
 
 var outputName = regexp.MustCompile(`^[A-Za-z0-9]+$`)
 
-// storedOutputs returns the outputs in a stack's state. The state also has each exported value under its export name
-// (docs/state-format.md#outputs-and-exports). Such a key is left out unless it could be the name of an output too.
+// storedOutputs returns the outputs in a stack's state. The state also stores each exported value under its export name
+// (docs/state-format.md#outputs-and-exports). storedOutputs omits these entries, unless the export name could also be an output name.
 func storedOutputs(rec *state.Record) map[string]any {
 	outputs := map[string]any{}
 	for name, v := range rec.Outputs {

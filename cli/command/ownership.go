@@ -27,7 +27,7 @@ func (f *ownershipFlags) register(cmd *cobra.Command) {
 	cmd.ValidArgsFunction = cobra.NoFileCompletions
 }
 
-// resolver turns the resource addresses in the input of a task into those that the run takes.
+// resolver converts the resource addresses in a task's input to the form that the run expects.
 type resolver func(Plane, desired) error
 
 // changeOwners runs a command that changes which stack owns a resource, such as import or refactor. resolve may be nil.
@@ -64,7 +64,7 @@ func handoverFlags(cmd *cobra.Command, in *tasks.HandoverInput) {
 	})
 }
 
-// readMapping passes the content of a mapping file to read. It does nothing if path is empty.
+// readMapping reads a mapping file and passes its content to the callback. It does nothing if path is empty.
 func readMapping(ctx context.Context, path string, read func([]byte) error) error {
 	if path == "" {
 		return nil

@@ -9,8 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// needsNoPlanRun reports whether a deploy needs no approval, and so can skip the separate plan run and show its own plan. Stacks with
-// container images are always planned first, because submitting them builds the images.
+// needsNoPlanRun reports whether a deploy can skip the separate plan run because it needs no approval. The command then shows the plan
+// that the deploy run computes. Stacks with container images are always planned first, because submitting the deploy builds the images.
 func needsNoPlanRun(plane Plane, stacks []*assembly.Stack, f changeFlags, c change) bool {
 	decided := f.Yes && !f.DryRun && f.keepsStateful == "" && c.holds == nil
 	hasImages := slices.ContainsFunc(stacks, func(s *assembly.Stack) bool {
@@ -19,8 +19,9 @@ func needsNoPlanRun(plane Plane, stacks []*assembly.Stack, f changeFlags, c chan
 	return decided && c.command == runlog.CommandDeploy && plane.Capabilities().OwnPlan != nil && !hasImages
 }
 
-// submitAndPlan submits a deploy and returns its own plan. A deploy that is refused while it is planned fails as a plan run would. If the
-// user interrupts the wait, the result has no views, and the caller has to follow the run so that it is cancelled.
+// submitAndPlan submits a deploy and returns the plan that the deploy run computes. Planning errors are reported in the same way as for a
+// plan run. If the user interrupts the wait, the result contains no plans. The caller must then follow the run, so that the run gets
+// cancelled.
 func (env *environment) submitAndPlan(ctx context.Context, plane Plane, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission) (planned, error) {
 	env.streams.Working("Planning " + subject(stacks))
 	sub.ShowPlan = true

@@ -43,7 +43,7 @@ func (f *parameterFlags) register(fs *pflag.FlagSet) {
 type given struct {
 	stack, key, value string
 	from              string // the flag, for messages
-	// meant has the stacks that the field stack matches, once they have been resolved.
+	// meant holds the stacks that match the stack field. It is set when that field is resolved.
 	meant []*assembly.Stack
 }
 
@@ -61,11 +61,11 @@ func (f parameterFlags) resolve(ctx context.Context, stacks []*assembly.Stack) (
 	for i, g := range list {
 		if addrs.ParseStack(g.stack).Account != "" {
 			opts := assembly.SelectOptions{Exclusively: true, Home: f.home.Account, HomeRegion: f.home.Region}
-			list[i].meant, _, _ = assembly.Select(&assembly.Assembly{Stacks: stacks}, []string{g.stack}, opts) // assign reports an unknown stack
+			list[i].meant, _, _ = assembly.Select(&assembly.Assembly{Stacks: stacks}, []string{g.stack}, opts) // the assign function reports unknown stacks
 			continue
 		}
 		// A value for one account's stack must not reach the stack of that name in another account.
-		named, _ := g.stacks(stacks) // assign reports an unknown stack
+		named, _ := g.stacks(stacks) // the assign function reports unknown stacks
 		if g.stack == "" || len(named) < 2 {
 			continue
 		}
@@ -210,7 +210,7 @@ func (f parameterFlags) readFile(ctx context.Context, stacks []*assembly.Stack) 
 	if err != nil {
 		return nil, nil, diag.Diagnostics{{Severity: diag.Error, Summary: "the parameters file can't be read", Detail: err.Error(), Next: "Give --parameters-file a JSON file."}}
 	}
-	// A key "Parameters" means the stack of that name if there is one.
+	// If a stack is named "Parameters", the key "Parameters" refers to that stack.
 	if _, noSuchStack := (given{stack: "Parameters"}).stacks(stacks); noSuchStack != nil {
 		if body, tags, err = fromCodePipeline(f.File, body); err != nil {
 			return nil, nil, err

@@ -16,10 +16,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// lookAhead handles a deploy instead of executing it, for commands such as plan and rehearse.
+// lookAhead is called in place of executing a deploy, by commands such as plan and rehearse.
 type lookAhead func(ctx context.Context, plane Plane, d desired, c change) error
 
-// beforeDeploy gives a command the arguments of deploy, and those of its flags that decide what is deployed.
+// beforeDeploy makes cmd accept the same arguments as the deploy command. It also adds the deploy flags that determine what is deployed.
 func beforeDeploy(env *environment, global *globalFlags, cmd *cobra.Command, instead lookAhead) {
 	deploy, f := deployCommand(env, global)
 	f.change.instead = instead
@@ -113,7 +113,7 @@ func (env *environment) planFile(ctx context.Context, plane Plane, d desired, c 
 		Version: planfile.Version, CreatedAt: env.clock.Now().UTC(), Simulated: plane.Capabilities().Simulation != nil,
 		Assembly: d.asm.Dir, Options: c.options, Parameters: map[string]map[string]string{},
 	}
-	// Another job of a pipeline may have the project in another place.
+	// Another job in the pipeline may check out the project in a different directory.
 	if here, err := os.Getwd(); err == nil {
 		if below, err := filepath.Rel(here, d.asm.Dir); err == nil && filepath.IsLocal(below) {
 			file.Assembly = filepath.ToSlash(below)

@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
 
-// policyFiles are the files that --policy names.
+// policyFiles are the files given with --policy.
 type policyFiles []string
 
 func (p *policyFiles) register(fs *pflag.FlagSet) {
@@ -33,7 +33,7 @@ func (p *policyFiles) appendTo(ctx context.Context, list []plan.Policy) ([]plan.
 		if err != nil {
 			return nil, diag.Diagnostics{{Severity: diag.Error, Summary: "the policy " + path + " can't be read", Detail: err.Error(), Next: "Give --policy a file with an expression in CEL."}}
 		}
-		// In CEL, a carriage return alone does not end a comment, which would then hide the rest of the policy.
+		// Normalize line endings. In CEL, a lone carriage return does not end a comment, so the rest of the policy would be commented out.
 		policy := plan.Policy{Name: filepath.Base(path), CEL: strings.NewReplacer("\r\n", "\r\n", "\r", "\n").Replace(string(body))}
 		if err := planpolicy.Check(policy); err != nil {
 			return nil, err

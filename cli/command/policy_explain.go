@@ -76,7 +76,8 @@ It exits with 1 if the request is refused.`,
 	return cmd
 }
 
-// policyToExplain returns the stored policy, or the one that put would store for a file.
+// policyToExplain returns the stored policy. If a file is given, it returns the policy that `slipway policy put` would store for that
+// file.
 func (env *environment) policyToExplain(ctx context.Context, stored *storedPolicy, file string) (admission.Policy, error) {
 	body, warnings, err := stored.inForce()
 	if file == "" {

@@ -57,7 +57,7 @@ func (env *environment) withPolicy(ctx context.Context, g *globalFlags, f func(*
 	return use(env.remotePolicy(ctx, *g))
 }
 
-// localPolicy is the policy in the local database. The sandbox has IDs only for its roles.
+// localPolicy returns the admission policy in the local database. The sandbox can resolve only IAM roles to principal IDs.
 func localPolicy(ctx context.Context, plane Plane) (*storedPolicy, error) {
 	account, region, err := plane.Identity(ctx)
 	lookup := func(ctx context.Context, kind, name string) (string, error) {
@@ -77,8 +77,8 @@ func localPolicy(ctx context.Context, plane Plane) (*storedPolicy, error) {
 	}, err
 }
 
-// remotePolicy is the policy in the control plane's state bucket. With --direct, with --state-bucket, or if there is no control plane, it
-// is the one in the bucket that --direct uses.
+// remotePolicy returns the admission policy in the control plane's state bucket. It uses the state bucket of --direct mode instead if
+// --direct or --state-bucket is given, or if there is no control plane.
 func (env *environment) remotePolicy(ctx context.Context, g globalFlags) (*storedPolicy, error) {
 	cfg, err := awsConfig(ctx, g)
 	if err != nil {
@@ -151,7 +151,7 @@ func (p *storedPolicy) replace(ctx context.Context, body []byte) error {
 		}}
 	}
 	if now, err := p.objects.Get(ctx, admission.PolicyKey); err == nil && bytes.Equal(now.Body, body) {
-		return nil // the response to an earlier attempt was lost
+		return nil // an earlier attempt succeeded, but its response was lost
 	}
 	return diag.Diagnostics{{
 		Severity: diag.Error, Summary: "nothing was stored", Detail: "somebody else has changed " + p.location + " since the command read it",

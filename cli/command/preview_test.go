@@ -149,7 +149,7 @@ func TestOnlyAnExpiredPreviewIsCollected(t *testing.T) {
 		w.synth(name, oneQueue)
 		w.expect(0, "deploy --yes --expires 2d --preview "+name)
 	}
-	// The index still lists this stack when a permanent one takes its name.
+	// The preview's index still lists this stack when a permanent stack is deployed under the same name.
 	w.expect(0, "state rm reused --yes")
 	w.expect(0, "deploy --yes")
 

@@ -24,7 +24,7 @@ import (
 
 // These tests run the command in child processes, against a sandbox with simulated latency.
 
-// processTest is the environment variable that makes the test binary the command.
+// processTest is the environment variable that makes the test binary act as the slipway command.
 const processTest = "SLIPWAY_PROCESS_TEST"
 
 // project is a directory with an assembly of one stack, "line". It has a chain of three keys, each of which takes Cloud Control a few
@@ -150,7 +150,7 @@ func (p project) slipway(into any, args ...string) {
 	}
 }
 
-// slow are the flags of a deploy whose keys take between half a second and two seconds each.
+// slow returns the arguments for a command in which each key takes between half a second and two seconds.
 func slow(command string, more ...string) []string {
 	return append([]string{command, "line", "--yes", "--app", "app", "--sandbox-speed", "10"}, more...)
 }
@@ -173,7 +173,7 @@ func (p project) journal() *state.Journal {
 	return j
 }
 
-// converges deploys, and checks that each of the three keys exists exactly once and that no lock remains.
+// converges runs a deploy, and checks that each of the three keys exists exactly once and that no lock remains.
 func (p project) converges() views.ResultDocument {
 	p.Helper()
 	var doc views.ResultDocument
@@ -260,7 +260,7 @@ func TestADeployIsCancelledFromAnotherProcess(t *testing.T) {
 		t.Errorf("got %+v, want a failed run with A succeeded, C skipped and a next step", detail)
 	}
 	p.converges()
-	// A run that has ended can't be cancelled, and can be replayed.
+	// A run that has ended can't be cancelled, but its events can be replayed.
 	late := p.begin("cancel", done.RunID)
 	late.end(exitFailed)
 	if !strings.Contains(late.stderr.String(), "can't be cancelled any more") {
@@ -327,7 +327,7 @@ func TestDeploysThatWaitForALockRunInTurn(t *testing.T) {
 	}
 }
 
-// detach begins a deploy in a process of its own, and returns its run.
+// detach starts a deploy with --detach, and returns the run ID.
 func (p project) detach(more ...string) string {
 	p.Helper()
 	var doc views.StartedDocument
@@ -344,7 +344,7 @@ func TestADetachedDeployGoesOnByItself(t *testing.T) {
 	id := p.detach()
 	watching := p.begin("runs", "watch", id, "--json")
 	watching.until("created line/A")
-	// Interrupting runs watch must not cancel the run.
+	// Interrupting `slipway runs watch` must not cancel the run.
 	watching.interrupt()
 	watching.end(exitInterrupted)
 	again := p.begin("runs", "watch", id)

@@ -84,7 +84,7 @@ Use rehearse before a large or first deploy. To see the changes property by prop
 	return cmd
 }
 
-// resolveFailAt returns the address of --fail-at as the rehearsal takes it.
+// resolveFailAt converts the address given with --fail-at to the form that the rehearsal expects.
 func resolveFailAt(plans []plan.StackView, d desired, address string) (string, error) {
 	var changed []addrs.Resource
 	for _, v := range plans {

@@ -31,8 +31,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
-// The command-line surface is listed with one line for each thing that a script can rely on. A file in releasedDir has the
-// lines that one release added, and never changes. unreleasedFile has the lines that were added since the last release.
+// These files list the command-line interface, with one line for each feature that a script can rely on. Each file in releasedDir has the
+// lines that one release added, and never changes. unreleasedFile has the lines added since the last release.
 const (
 	releasedDir    = "testdata/released"
 	unreleasedFile = "testdata/unreleased.txt"
@@ -67,8 +67,8 @@ func TestWhatScriptsRelyOnStays(t *testing.T) {
 	}
 }
 
-// nowGlobal reports whether a line is the flag of a command that still exists, and all commands now have that flag with the same type and
-// default. The line of the command itself is checked on its own.
+// nowGlobal reports whether a line describes a command's flag that has since become a global flag with the same type and default. A
+// separate line checks that the command still exists.
 func nowGlobal(line string, now []string) bool {
 	command, flag, _ := strings.Cut(line, " --")
 	return strings.HasPrefix(command, "flag ") && slices.Contains(now, "flag slipway --"+flag)
@@ -104,7 +104,7 @@ func TestOnlyAdditionsPass(t *testing.T) {
 	}
 }
 
-// commandLines names every command under each of its names, with its flags, their types and defaults.
+// commandLines lists every command and alias, with the name, type and default of each flag.
 func commandLines(t *testing.T) []string {
 	var lines []string
 	var walk func(cmd *cobra.Command, names []string)
@@ -158,7 +158,7 @@ func environmentLines(t *testing.T) []string {
 			read(name)
 		}
 	}
-	// The functions' variables count too, because users may deploy a control plane from their own template.
+	// Include the Lambda functions' environment variables, because users may deploy a control plane from their own template.
 	if _, err := controlplane.ReadEnvironment(read); err == nil {
 		t.Error("an empty environment was taken for a function's")
 	}
@@ -174,8 +174,8 @@ func exitLines() []string {
 	return lines
 }
 
-// documents lists the --json output of each command. A failed command prints "failure", unless its usual document is "result". `make
-// json-schemas` generates a schema for each entry.
+// documents lists the JSON documents that commands print with --json. A failed command prints the "failure" document, unless it normally
+// prints the "result" document. `make json-schemas` generates a schema for each entry.
 var documents = map[string]struct {
 	shape    any
 	commands []string
@@ -198,7 +198,7 @@ var documents = map[string]struct {
 	"reviewed":  {views.ReviewDocument{}, []string{"runs approve", "runs reject"}},
 	"cancelled": {views.CancelDocument{}, []string{"cancel", "runs cancel"}},
 	"records":   {[]views.StateEntry{}, []string{"state list"}},
-	"record":    {json.RawMessage{}, []string{"state show", "state pull", "state browse"}}, // as it is stored: docs/compatibility.md
+	"record":    {json.RawMessage{}, []string{"state show", "state pull", "state browse"}}, // the stored state format; see docs/compatibility.md
 	"drift":     {views.TaskDocument[tasks.DriftReport]{}, []string{"drift"}},
 	"edits":     {views.TaskDocument[tasks.EditReport]{}, []string{"import", "migrate", "orphan", "export", "refactor", "state mv", "state rm", "state push", "state restore", "scrub"}},
 	"versions":  {views.TaskDocument[tasks.VersionsReport]{}, []string{"state versions"}},
@@ -220,7 +220,7 @@ var documents = map[string]struct {
 	"deployed": {[]versions.Deployed{}, []string{"rollout list"}}, // with --versions
 	"alarm":    {views.AlarmDocument{}, []string{"sandbox set-alarm"}},
 	"schemas":  {[]views.SchemaEntry{}, []string{"schema"}},
-	"outputs":  {map[string]map[string]any{}, []string{"outputs"}}, // and --outputs-file
+	"outputs":  {map[string]map[string]any{}, []string{"outputs"}}, // also the format of --outputs-file
 	"version":  {version{}, []string{"version"}},
 }
 
@@ -305,7 +305,7 @@ func orName(name string, f reflect.StructField) string {
 	return name
 }
 
-// targetLines names the targets that `make help` lists.
+// targetLines returns a line for each target that `make help` lists.
 func targetLines(t *testing.T) []string {
 	makefile, err := os.ReadFile("../../Makefile")
 	if err != nil {

@@ -70,7 +70,7 @@ func TestARollbackOfNamedStacksNeedsNoStateAccess(t *testing.T) {
 	}
 }
 
-// uploadingFake uploads before it submits.
+// uploadingFake is a fake plane that has an upload step before it submits a run.
 type uploadingFake struct {
 	*fakePlane
 	watch func() (sent func(done, total int64), end func())

@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// The commands that have a plan to report, and those that have a run.
+// These are the commands that can report on a plan, and the commands that can report on a run.
 var (
 	reportPlans = []string{"plan", "diff", "deploy", "watch", "destroy", "rollback"}
 	reportRuns  = []string{"deploy", "watch", "destroy", "rollback", "runs watch"}
@@ -109,8 +109,8 @@ func (r *reports) guardLog(cmd *cobra.Command, streams *views.Streams) {
 	}
 }
 
-// quoting lists the commands whose standard output is for people, and can contain text from templates or from AWS. Other commands may
-// print a file, which must stay unchanged.
+// quoting lists the commands whose standard output is human-readable and may include text from templates or from AWS. Other commands may
+// print the content of a file, so their output must not be altered.
 var quoting = slices.Concat(reportPlans, reportRuns, []string{"rehearse", "show", "outputs", "events", "runs show", "state show", "rollout show", "diagnose", "drift"})
 
 // prepare checks that each report can be written, before the command changes anything. It truncates the files, so that no old report
@@ -158,8 +158,8 @@ func (r *reports) prepare(cmd *cobra.Command, streams *views.Streams) (err error
 	return nil
 }
 
-// write writes the reports, and returns the command's exit code. The command fails if a requested file can't be written. An unreachable
-// trace collector or a failure to write the automatic job summary does not fail it.
+// write writes the reports, and returns the command's exit code. The command fails if a requested file can't be written. It does not fail
+// if the trace collector is unreachable, or if the automatic job summary can't be written.
 func (r *reports) write(ctx context.Context, streams *views.Streams, code int) int {
 	if !r.wanted {
 		return code

@@ -94,7 +94,7 @@ PARTIAL. Changes that could not be reverted stay in the journal for another atte
 // journals lists the stacks that have a rollback journal.
 func (s scope) journals(ctx context.Context, plane Plane) ([]runlog.StateAddress, error) {
 	if recoverDead := plane.Capabilities().SettleDead; recoverDead != nil {
-		// An interrupted deploy has no journal before it is recovered.
+		// An interrupted deploy has no rollback journal until the run is recovered.
 		if err := recoverDead(ctx); err != nil {
 			return nil, err
 		}
@@ -103,8 +103,8 @@ func (s scope) journals(ctx context.Context, plane Plane) ([]runlog.StateAddress
 	return s.list(ctx, states, states.ListJournals, "")
 }
 
-// onlyJournaled returns the only stack that has something to roll back, or none. The journal of a stack that was rolled back completely
-// still lists the operations that failed, which matter only to --revert-failed.
+// onlyJournaled returns the single stack that has changes to roll back, if there is one. After a complete rollback, a stack's journal
+// still lists the failed operations. Those operations count only with --revert-failed.
 func (s scope) onlyJournaled(ctx context.Context, plane Plane, revertFailed bool) ([]*assembly.Stack, error) {
 	if plane.Capabilities().Reports != nil {
 		return s.named(ctx, plane, nil)
@@ -159,7 +159,8 @@ func (s scope) journaled(ctx context.Context, plane Plane, names []string) ([]*a
 	return stacks, nil
 }
 
-// named resolves stack names for a control plane. Its callers can't read rollback journals, so the run checks whether each stack has one.
+// named resolves stack names when a control plane is used. The CLI can't read rollback journals in that mode, so the run checks whether
+// each stack has a journal.
 func (s scope) named(ctx context.Context, plane Plane, names []string) ([]*assembly.Stack, error) {
 	if len(names) == 0 {
 		return nil, diag.Diagnostics{{

@@ -51,7 +51,7 @@ func rolloutQueriesOf(p Plane) (plane.RolloutQueries, error) {
 	return nil, usage("this control plane does not remember the versions of rollouts", "`slipway bootstrap` upgrades it.")
 }
 
-// aboutRollout sets cmd up to load the rollout that its argument names, and to pass it to do.
+// aboutRollout configures cmd to load the rollout given as its argument and pass that rollout to the callback.
 func (env *environment) aboutRollout(cmd *cobra.Command, global *globalFlags, do func(context.Context, Plane, *views.RolloutDocument) error) *cobra.Command {
 	cmd.Args = oneArgument("a ROLLOUT")
 	cmd.ValidArgsFunction = cobra.NoFileCompletions
@@ -103,7 +103,7 @@ func (env *environment) readOn(ctx context.Context, p Plane, r *views.RolloutDoc
 	return err
 }
 
-// notePaused finds out whether a running rollout has lost its process.
+// notePaused checks whether a running rollout is paused because no process is executing it.
 func notePaused(ctx context.Context, p Plane, r *views.RolloutDocument) (err error) {
 	if paused := p.Capabilities().RolloutPaused; paused != nil && r.Status == eventlog.Running {
 		r.Paused, err = paused(ctx, r.ID)
@@ -111,7 +111,7 @@ func notePaused(ctx context.Context, p Plane, r *views.RolloutDocument) (err err
 	return err
 }
 
-// readPlans adds the plans of the approval that a rollout waits for.
+// readPlans adds to r the plans that are awaiting approval.
 func readPlans(ctx context.Context, p Plane, r *views.RolloutDocument) error {
 	queries := p.Capabilities().RolloutQueries
 	if r.Approval == nil || queries == nil {

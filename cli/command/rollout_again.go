@@ -88,8 +88,8 @@ To roll back a single failed deploy, use "slipway rollback".`,
 	return cmd
 }
 
-// versionOf returns the version that a rollout deployed. That is the rollout's ID, unless it was a retry. A full ID is always accepted,
-// because a stack may still record a version whose rollout has expired from the run log.
+// versionOf returns the version that a rollout deployed. The version is the rollout's ID, unless the rollout was a retry. An unabbreviated
+// rollout ID is accepted even if the rollout has expired from the run log, because a stack may still record that version.
 func (env *environment) versionOf(ctx context.Context, p Plane, word string) (id string, err error) {
 	id = word
 	if word == "" {
@@ -105,7 +105,7 @@ func (env *environment) versionOf(ctx context.Context, p Plane, word string) (id
 	return cmp.Or(r.Version, id), err
 }
 
-// beginWithoutApp starts a rollout of a version that the plane has kept.
+// beginWithoutApp starts a rollout of a version that is already stored, without running the app.
 func (env *environment) beginWithoutApp(ctx context.Context, p Plane, f *rolloutRunFlags, o *spec.Order) error {
 	token, err := f.check(env.getenv)
 	if err != nil {

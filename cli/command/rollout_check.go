@@ -14,10 +14,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// checkRollout rejects a rollout before anything is stored or uploaded. It sets the account and the region of o.Origin.
+// checkRollout rejects an invalid rollout before anything is stored or uploaded. It sets the account and the region of o.Origin.
 //
-// It returns nil for a rollout that will reject itself before its first step, because receivers and scripts expect such a flow to end as a
-// failed rollout. See flowcheck.LeftToRollout.
+// It returns nil if the rollout's own checks will reject the flow before the first step. Callback receivers and scripts expect such a flow
+// to end as a failed rollout. See flowcheck.LeftToRollout.
 func (env *environment) checkRollout(ctx context.Context, p Plane, o *spec.Order, asm *assembly.Assembly, secrets spec.Secrets) (err error) {
 	if o.Origin.Account, o.Origin.Region, err = p.Identity(ctx); err != nil {
 		return err
@@ -26,12 +26,13 @@ func (env *environment) checkRollout(ctx context.Context, p Plane, o *spec.Order
 	if len(problems) == 0 {
 		return nil
 	}
-	rejected, err := engineProblems(ctx, *o, false, func(string) {}) // if the rollout starts, it shows what drivers print
+	rejected, err := engineProblems(ctx, *o, false, func(string) {}) // discard the drivers' output; the rollout shows it if it starts
 	failure, failed := errors.AsType[*isolated.Failure](err)
 	if err != nil && !failed && !errors.Is(err, rollout.ErrCalls) {
 		return err
 	}
-	// A driver whose process was lost may succeed the next time, and the rollout would then run with the problems.
+	// The loss of a driver's process does not count as a rejection. The driver may succeed next time, and the rollout would then run despite
+	// the problems.
 	if flowcheck.LeftToRollout(o, len(rejected) > 0 || failed && !failure.Lost) {
 		return nil
 	}
@@ -43,7 +44,7 @@ func appProblems(ctx context.Context, p Plane, o *spec.Order, asm *assembly.Asse
 	return slices.Concat(flowcheck.Parameters(o, asm, secrets.Parameters, previousValues(ctx, p)), flowcheck.Bakes(o, asm))
 }
 
-// engineProblems runs the checks of the Starlark engine and the drivers. It returns the first problem, or all.
+// engineProblems runs the checks of the Starlark engine and the drivers. It returns only the first problem, unless all is true.
 func engineProblems(ctx context.Context, o spec.Order, all bool, printed func(string)) ([]rollout.Data, error) {
 	o.ID = "0"
 	return rollout.Validation{All: all, Functions: builtin.Offline(&o)}.Problems(o.Arguments(), func(host rollout.Host, arguments map[string]any) error {
@@ -51,8 +52,8 @@ func engineProblems(ctx context.Context, o spec.Order, all bool, printed func(st
 	})
 }
 
-// previousValues returns a function that reports whether a deployed stack's sidecar has a value for a parameter. It assumes so if p is nil
-// or the state can't be read, which is always the case for a control plane's caller.
+// previousValues returns a function that reports whether a deployed stack's sidecar has a value for a parameter. The function returns true
+// if p is nil or the state can't be read. With a control plane, the CLI can never read the state.
 func previousValues(ctx context.Context, p Plane) flowcheck.Previous {
 	return func(stack spec.Target, parameter string) bool {
 		if p == nil {

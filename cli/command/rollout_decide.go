@@ -70,7 +70,8 @@ fails as stale if anything else changes one of their stacks first.`
 // searchedForWaiting is how many of the newest rollouts checkOnlyWaiting reads.
 const searchedForWaiting = 100
 
-// checkOnlyWaiting returns an error if several rollouts wait for an approval, because "latest" may then not be the one that the user has seen.
+// checkOnlyWaiting returns an error if several rollouts are waiting for approval. In that case, "latest" might not refer to the rollout
+// that the user reviewed.
 func (env *environment) checkOnlyWaiting(ctx context.Context, p Plane, command string) error {
 	list, err := env.newestRollouts(ctx, p, searchedForWaiting)
 	if err != nil {
@@ -89,7 +90,7 @@ func (env *environment) checkOnlyWaiting(ctx context.Context, p Plane, command s
 		"Name one: `slipway runs "+command+" ROLLOUT`. `slipway runs show ROLLOUT` prints its plans.")
 }
 
-// reviewPlans prints the plans that an approval is for, and asks if there are any.
+// reviewPlans prints the plans that are awaiting approval. If there are any and asks is true, it prompts for confirmation.
 func (env *environment) reviewPlans(ctx context.Context, p Plane, r *views.RolloutDocument, asks bool) error {
 	if err := readPlans(ctx, p, r); err != nil {
 		return err
