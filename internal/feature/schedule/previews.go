@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	// An expiry is announced in the last quarter of a preview's life, and at most maxNotice before its end.
+	// A preview's expiry is announced during the last quarter of its lifetime, and at most maxNotice in advance.
 	maxNotice = 24 * time.Hour
 	// The pause after a failed destroy starts at firstPause and doubles up to maxDoublings times, to about four hours.
 	firstPause   = 4 * time.Minute
@@ -38,12 +38,12 @@ type Expiring struct {
 // Previews destroys the expired previews that a control plane has admitted.
 type Previews struct {
 	Engine *run.Engine
-	// Announce emits the event. A preview is not destroyed before that has succeeded.
+	// Announce emits the Expiring event. A preview is not destroyed until the event has been emitted successfully.
 	Announce func(context.Context, Expiring) error
 }
 
-// Expire announces the previews that expire soon, and starts a destroy for those that have expired. It is idempotent. It returns the
-// runs that it has started, and an error for each preview whose clean-up has failed. Without previews it costs one read.
+// Expire announces the previews that expire soon, and starts a destroy for each expired preview. It is idempotent. It returns the IDs of
+// the started runs, and an error for each preview whose clean-up failed. If there are no previews, Expire makes only one read.
 func (p Previews) Expire(ctx context.Context) (started []string, failures []error) {
 	all, err := p.index().Read(ctx)
 	if err != nil {
@@ -88,7 +88,7 @@ func (p Previews) advance(ctx context.Context, g stackgroup.Group) (string, erro
 		h, err := p.Engine.Log.Header(ctx, last.RunID)
 		switch {
 		case errors.Is(err, runlog.ErrNotFound), err == nil && h.Status == runlog.StatusNew && h.Waiting == nil:
-			return p.start(ctx, g) // The sweep that recorded the run may have died before it started it.
+			return p.start(ctx, g) // An earlier sweep may have recorded the run and then died before starting it.
 		case err != nil || h.Status != runlog.StatusClosed:
 			return "", err
 		case h.Result != runlog.ResultSucceeded:
@@ -114,7 +114,7 @@ func (p Previews) advance(ctx context.Context, g stackgroup.Group) (string, erro
 // errChanged means that a deploy, a destroy or another sweep has changed a preview since it was read.
 var errChanged = errors.New("the preview has changed")
 
-// record stores the progress of a clean-up in the index and in g.
+// record stores the progress of a clean-up in the index of stack groups and in g.
 func (p Previews) record(ctx context.Context, g *stackgroup.Group, next stackgroup.Cleanup) error {
 	was := *g
 	return p.index().Update(ctx, func(all stackgroup.Groups) error {
@@ -128,7 +128,7 @@ func (p Previews) record(ctx context.Context, g *stackgroup.Group, next stackgro
 	})
 }
 
-// start starts the destroy that the index names, under the roles with which the stacks were admitted.
+// start starts the destroy run that is recorded in the index of stack groups. The run uses the roles that the stacks were admitted with.
 func (p Previews) start(ctx context.Context, g stackgroup.Group) (string, error) {
 	policy, err := admission.ReadPolicy(ctx, p.Engine.Objects)
 	if err != nil {

@@ -1,9 +1,9 @@
 // Package schedule does the jobs that a control plane performs on a schedule: the drift checks, the collection of old runs and the expiry
 // of previews.
 //
-// A job can take longer than one invocation of the janitor. So its schedule only begins it, its progress is stored in
-// the state bucket, and every sweep continues it. The work is idempotent. If an invocation dies or two of them overlap,
-// some of the work is simply repeated.
+// A job can take longer than one invocation of the janitor function. The scheduled invocation therefore only starts the job. The job's
+// progress is stored in the state bucket, and each of the janitor's periodic sweeps continues from there. The work is idempotent: if an
+// invocation dies or two invocations overlap, some of the work is simply repeated.
 package schedule
 
 import (
@@ -31,7 +31,8 @@ type Result struct {
 	Runs int `json:"runs,omitempty"`
 }
 
-// Continue works on the unfinished jobs for a few minutes. own is the control plane's account, and age is as for Collect.
+// Continue works on the unfinished jobs for a few minutes. The argument own is the control plane's account. The argument age has the same
+// meaning as in Collect.
 func Continue(ctx context.Context, e *run.Engine, own string, age time.Duration) (Result, error) {
 	var result Result
 	collected := make(chan error)
@@ -46,7 +47,8 @@ func Continue(ctx context.Context, e *run.Engine, own string, age time.Duration)
 	return result, err
 }
 
-// endOfSlice returns when to stop beginning new work. It leaves half of the invocation's remaining time to finish that work.
+// endOfSlice returns the time after which no new work should start. Half of the invocation's remaining time is reserved for finishing the
+// work in progress.
 func endOfSlice(ctx context.Context, e *run.Engine) time.Time {
 	now := e.Clock.Now()
 	if deadline, ok := ctx.Deadline(); ok {
@@ -57,8 +59,8 @@ func endOfSlice(ctx context.Context, e *run.Engine) time.Time {
 
 var document = format.Document{Member: "version", Newest: 1}
 
-// advance reads a job's progress, calls work, and stores the progress if it has changed, even if work fails. If another
-// invocation has stored its progress in the meantime, that progress is kept instead.
+// advance reads a job's progress and passes it to the work callback. It then stores any change to the progress, even if the callback
+// failed. If another invocation has stored its progress in the meantime, that progress is kept instead.
 func advance[Progress any](ctx context.Context, e *run.Engine, job string, work func(*Progress) error) error {
 	key := layout.Schedule.Key(fmt.Sprintf("%.8x", sha256.Sum256([]byte(e.Plane))), job)
 	var progress Progress

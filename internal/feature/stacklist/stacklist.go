@@ -27,7 +27,7 @@ type Entry struct {
 	LockedBy string `json:"lockedBy,omitempty"`
 	// Damaged is true if the state file is not valid.
 	Damaged bool `json:"damaged,omitempty"`
-	// Newer is true if a newer Slipway wrote the state, and this one can't read it.
+	// Newer is true if a newer release of Slipway wrote the state, and this release can't read it.
 	Newer bool `json:"newer,omitempty"`
 }
 

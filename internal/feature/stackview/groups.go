@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// groups returns the groups in which the caller may see every stack, without their roles. With a name it returns only
-// that group, with the stacks that destroying the group would delete.
+// groups returns each group whose stacks are all visible to the caller. The stacks' roles are omitted. If name is set, only that group is
+// returned, with the stacks that destroying the group would delete.
 func (r Reader) groups(ctx context.Context, name string) ([]stackgroup.Group, error) {
 	index := stackgroup.Index{Objects: r.States.Objects, States: r.bucket()}
 	all, err := index.Read(ctx)
@@ -36,7 +36,8 @@ func (r Reader) groups(ctx context.Context, name string) ([]stackgroup.Group, er
 	return visible, nil
 }
 
-// groupNames returns the group of each stack that the index lists. A list is still useful without them, so it ignores an error.
+// groupNames returns the group name of each stack in the index of groups. It ignores errors, because the list of stacks is still useful
+// without group names.
 func (r Reader) groupNames(ctx context.Context) map[runlog.StackRef]string {
 	all, _ := stackgroup.Index{Objects: r.States.Objects, States: r.bucket()}.Read(ctx)
 	names := map[runlog.StackRef]string{}

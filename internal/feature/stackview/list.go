@@ -18,12 +18,12 @@ import (
 type Listing struct {
 	// Stacks are the stacks that have state or a lock, without nested stacks.
 	Stacks []Entry `json:"stacks"`
-	// Admitted are the stacks of the query that the caller may see, and Approves those whose runs the caller may approve.
+	// Admitted lists the stacks in the query that the caller may see. Approves lists the stacks whose runs the caller may approve.
 	Admitted []runlog.StackRef `json:"admitted,omitempty"`
 	Approves []runlog.StackRef `json:"approves,omitempty"`
 }
 
-// Entry is what is known of a stack without reading its state.
+// Entry holds the information about a stack that is available without reading its state.
 type Entry struct {
 	runlog.StackRef
 	// Group is the name of the stack's group or preview.
@@ -93,7 +93,7 @@ func (r Reader) list(ctx context.Context, named []runlog.StackRef) (*Listing, er
 	return out, nil
 }
 
-// each calls do for the indexes below n, concurrently.
+// each calls do(i) concurrently for every i from 0 to n-1.
 func each(n int, do func(i int)) {
 	var group errgroup.Group
 	group.SetLimit(concurrentReads)
@@ -131,8 +131,8 @@ func (r Reader) check(ctx context.Context, refs []runlog.StackRef) []Entry {
 	return slices.DeleteFunc(found, func(e Entry) bool { return e.Problem == nil })
 }
 
-// problemOf describes the error of reading a state. It returns nil if there is no error or no state. The description of damage can quote
-// the file, so it needs the right to read values.
+// problemOf converts an error from reading a state to a Problem. It returns nil if there is no error or no state. The error for a damaged
+// state can quote the file, so its text is shown only to callers who may read values.
 func problemOf(err error, rights Rights) *Problem {
 	version, versioned := errors.AsType[*state.VersionError](err)
 	switch {

@@ -30,11 +30,11 @@ type Stack struct {
 	Parameters  []Value    `json:"parameters,omitempty"`
 	Exports     []Value    `json:"exports,omitempty"`
 	Imports     []Import   `json:"imports,omitempty"`
-	// Nested names the stacks that are nested in this one, at any depth.
+	// Nested lists the names of the stacks that are nested in this stack, at any depth.
 	Nested []string `json:"nested,omitempty"`
-	// Past is the history that Slipway shares with cdkd, newest first. It outlives the run log.
+	// Past is the deployment history that Slipway shares with cdkd, newest first. It is kept longer than the run log.
 	Past []state.DeploymentRun `json:"past,omitempty"`
-	// Notes say what could not be read besides the state.
+	// Notes describe errors from reading files other than the state.
 	Notes []string `json:"notes,omitempty"`
 }
 
@@ -119,7 +119,7 @@ func (r Reader) details(ctx context.Context, ref runlog.StackRef) (*Stack, error
 	return s, nil
 }
 
-// note records an error that leaves the rest of the stack usable, and reports whether there was none.
+// note records an error that leaves the rest of the stack usable. It returns true if err is nil.
 func (s *Stack) note(err error) bool {
 	switch {
 	case err == nil:
@@ -184,7 +184,7 @@ func resourcesOf(rec *state.Record) (list []Resource) {
 
 var outputName = lazy.Regexp(`^[A-Za-z0-9]+$`)
 
-// outputsOf separates outputs from exports, which the state has in one map (docs/state-format.md#outputs-and-exports).
+// outputsOf separates outputs from exports. The state stores both in one map (docs/state-format.md#outputs-and-exports).
 func outputsOf(rec *state.Record, declared *template.Template) (outputs, exports []Value) {
 	for _, name := range slices.Sorted(maps.Keys(rec.Outputs)) {
 		v := Value{Name: name, Text: text(rec.Outputs[name])}
@@ -196,7 +196,7 @@ func outputsOf(rec *state.Record, declared *template.Template) (outputs, exports
 		if out != nil {
 			v.Description = out.Description
 		}
-		// Without the template, an export whose name is valid for an output may be both.
+		// If the template is not available, an export whose name is a valid output name may also be an output.
 		if out != nil || !exported || declared.Outputs == nil && outputName().MatchString(name) {
 			outputs = append(outputs, v)
 		}
@@ -209,7 +209,7 @@ func text(v any) string {
 	if s, ok := scalar.Format(v); ok || v == nil {
 		return s
 	}
-	body, _ := format.Marshal(v) // it was decoded from JSON
+	body, _ := format.Marshal(v) // v was decoded from JSON, so Marshal can't fail
 	return string(body)
 }
 

@@ -1,8 +1,8 @@
-// Package stackview reads what the console shows of the state bucket: the list of stacks, and the details of one.
+// Package stackview reads the data that the console displays from the state bucket: the list of stacks, and the details of each stack.
 //
-// With --local and --direct the console calls a Reader itself. With a control plane it submits the Query, and the planner calls a Reader
-// whose Access is the admission policy. A Response therefore has only what its caller may see. It never has the properties of a resource's
-// entry in the state, because another tool may have stored secrets in them.
+// With --local and --direct, the console calls a Reader itself. With a control plane, the console submits the Query, and the planner calls
+// a Reader that enforces the admission policy. A Response therefore contains only data that the caller may see. It never contains resource
+// properties from the state, because another tool may have stored secrets in them.
 //
 // list.go lists the stacks, stack.go describes one, and values.go reads its parameters, its template and the changes of its runs.
 package stackview
@@ -21,23 +21,23 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Subject is what a Query requests. Each one fills the field of Response that has its name.
+// Subject is the kind of information that a Query requests. The result is returned in the Response field with the same name as the
+// subject.
 type Subject string
 
 // The subjects.
 const (
-	// List lists all stacks without reading their state. Query.Stacks names additional stacks to check access for,
-	// which need not have state.
+	// List lists all stacks without reading their state. Access is also checked for any stacks in Query.Stacks, even if they have no state.
 	List Subject = "list"
 	// Check reads the state of Query.Stacks, and returns the entries of those that have a problem.
 	Check Subject = "check"
-	// Details, Importers and Template are about the only stack in Query.Stacks.
+	// Details, Importers and Template describe a single stack, which must be the only element of Query.Stacks.
 	Details   Subject = "details"
 	Importers Subject = "importers"
 	Template  Subject = "template"
-	// Changes returns the property changes of Query.Runs, which are runs of stacks.
+	// Changes returns the property changes of the stack runs listed in Query.Runs.
 	Changes Subject = "changes"
-	// Groups returns the group that Query.Group names, or all groups.
+	// Groups returns the group given by Query.Group, or all groups if that field is empty.
 	Groups Subject = "groups"
 )
 

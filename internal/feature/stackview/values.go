@@ -25,8 +25,8 @@ import (
 // plainName matches the digests and run IDs that may become part of a key.
 var plainName = lazy.Regexp(`^[\w-]{1,100}$`)
 
-// deployed has the template and the parameters that produced a state. It is empty for a state that another tool wrote.
-// template is nil once it has been deleted.
+// deployed holds the template and the parameters that produced a state. It is empty for a state that another tool wrote. The template
+// field is nil if the stored template has been deleted.
 type deployed struct {
 	generation state.Generation
 	template   *template.Template

@@ -15,11 +15,12 @@ import (
 type Assets struct {
 	Account, Region string
 	Tags            map[string]string
-	// Objects is the state bucket, whose marker names the storage.
+	// Objects is the state bucket. A marker file in that bucket records the names of the asset bucket and the image repository.
 	Objects objectstore.Store
 }
 
-// Prepare calls apply with the plans for the bucket and the repository, and returns their names. It does not write the marker.
+// Prepare passes the plans for the bucket and the repository to the apply callback, and returns the names of both resources. It does not
+// write the marker file.
 func (a Assets) Prepare(ctx context.Context, cfg aws.Config, apply func(*Plan) error) (names assetstore.Storage, marked bool, err error) {
 	names, err = assetstore.Read(ctx, a.Objects, a.Region)
 	if err != nil {
@@ -34,7 +35,7 @@ func (a Assets) Prepare(ctx context.Context, cfg aws.Config, apply func(*Plan) e
 	for _, read := range []func(context.Context, aws.Config) (*Plan, error){bucket.Plan, repository.Plan} {
 		p, err := read(ctx, cfg)
 		if marked && (awscall.Status(err) == http.StatusForbidden || err == nil && p.Unknown) {
-			continue // The storage was complete once, so an upgrade needs no access to it.
+			continue // The storage was fully set up earlier, so an upgrade does not need to access it.
 		}
 		if err == nil {
 			err = apply(p)

@@ -25,7 +25,8 @@ type Bucket struct {
 	// Tags are given to a new bucket.
 	Tags      map[string]string
 	Versioned bool
-	// Prefixes are where Slipway writes. Without any, it writes everywhere, as in an asset bucket.
+	// Prefixes are the key prefixes that Slipway writes to. If the list is empty, Slipway uses the whole bucket, as it does with an asset
+	// bucket.
 	Prefixes []string
 	// Expires are the prefixes whose objects expire after Days.
 	Expires []string
@@ -73,8 +74,8 @@ func (b Bucket) Plan(ctx context.Context, cfg aws.Config) (*Plan, error) {
 	return p, p.read(ctx)
 }
 
-// DeniedByOrganization returns AWS's error if a service control policy denies looking for a bucket, and otherwise nil. The response
-// to a HEAD request has no message that would say so.
+// DeniedByOrganization returns AWS's error if a service control policy denies checking whether a bucket exists, and otherwise nil. A HEAD
+// request can't reveal this, because its response has no error message.
 func DeniedByOrganization(ctx context.Context, client *s3.Client, bucket string) error {
 	_, err := client.ListObjectsV2(ctx, &s3.ListObjectsV2Input{Bucket: &bucket, MaxKeys: new(int32(0))})
 	if err != nil && strings.Contains(err.Error(), "service control policy") {
@@ -83,7 +84,7 @@ func DeniedByOrganization(ctx context.Context, client *s3.Client, bucket string)
 	return nil
 }
 
-// create sends the tags with the request, because a policy that demands tags tests aws:RequestTag.
+// create sends the tags with the create request, because policies that require tags check the aws:RequestTag condition key.
 func (c bucketClient) create(ctx context.Context) error {
 	in := &s3.CreateBucketInput{Bucket: &c.Name, ObjectOwnership: types.ObjectOwnershipBucketOwnerEnforced}
 	configuration := types.CreateBucketConfiguration{Tags: BucketTags(c.Tags)}
@@ -191,6 +192,6 @@ func (c bucketClient) versioning(ctx context.Context) (*Change, error) {
 	return change, nil
 }
 
-// unset reports whether a bucket lacks the setting that was read. S3 has a different error code for each setting, but
-// always the same status.
+// unset reports whether err means that the requested bucket setting is not configured. S3 uses a different error code for each setting,
+// but always the same HTTP status.
 func unset(err error) bool { return awscall.Status(err) == http.StatusNotFound }

@@ -15,15 +15,16 @@ import (
 )
 
 const (
-	// overwrittenRule is the ID of the rule with which releases up to 0.3.0 expired the old versions in the whole bucket.
+	// overwrittenRule is the ID of a lifecycle rule that releases up to 0.3.0 created. The rule expires old object versions in the whole
+	// bucket.
 	overwrittenRule = "slipway-overwritten"
 	runsRule        = "slipway-runs"
 	abortDays       = 7
 )
 
-// lifecycle narrows overwrittenRule if nobody has edited it, and adds Slipway's rules, each for one of its prefixes. It
-// keeps all other rules. S3 applies the shortest expiration, so lifecycle adds no rule where the user has already set
-// an expiration.
+// lifecycle narrows the scope of overwrittenRule, unless somebody has edited that rule. It also adds Slipway's rules, each of which covers
+// one Slipway prefix. All other rules are kept. No rule is added where the user has already set an expiration, because S3 applies the
+// shortest expiration.
 func (c bucketClient) lifecycle(ctx context.Context) (*Change, error) {
 	if len(c.Expires) == 0 {
 		return nil, nil
@@ -47,7 +48,7 @@ func (c bucketClient) lifecycle(ctx context.Context) (*Change, error) {
 			actions = append(actions, describe(rules[i]))
 		}
 	}
-	// If the bucket has some of Slipway's rules, the user has removed the others.
+	// If the bucket has only some of Slipway's rules, the user must have removed the missing rules.
 	if !slices.ContainsFunc(rules, func(r types.LifecycleRule) bool { return strings.HasPrefix(aws.ToString(r.ID), "slipway-") }) {
 		// In an existing bucket, the old versions of the state may be cdkd's history.
 		for _, rule := range append(c.versionRules(c.isNew), c.runRules()...) {
@@ -72,7 +73,7 @@ func (c bucketClient) lifecycle(ctx context.Context) (*Change, error) {
 	return &Change{Problem: strings.Join(problems, "; "), Action: strings.Join(actions, "; "), write: write}, nil
 }
 
-// withFilter returns the same rule in the current syntax, because S3 rejects a configuration that mixes both.
+// withFilter converts a rule to the current syntax, because S3 rejects a configuration that mixes the legacy and the current syntax.
 //
 //nolint:staticcheck // Existing rules may have the deprecated field Prefix.
 func withFilter(r types.LifecycleRule) types.LifecycleRule {
@@ -96,8 +97,8 @@ func competes(a, b types.LifecycleRule) bool {
 	return overlap && (a.Expiration != nil && b.Expiration != nil || a.NoncurrentVersionExpiration != nil && b.NoncurrentVersionExpiration != nil)
 }
 
-// keepRuns extends Slipway's rule for the documents of runs to RunDays, and reports whether it has changed r. It never shortens the
-// time, because another control plane may share the bucket.
+// keepRuns extends the expiration of Slipway's rule for run documents to RunDays, and reports whether it changed r. It never shortens the
+// expiration, because another control plane may share the bucket.
 func (b Bucket) keepRuns(r *types.LifecycleRule) bool {
 	ours := strings.HasPrefix(aws.ToString(r.ID), runsRule) && prefixOf(*r) == layout.RunFolder.Prefix()
 	switch {

@@ -13,7 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 )
 
-// BucketPolicy returns the policy of a new bucket. It denies other accounts, as cdkd's does, and requests without TLS.
+// BucketPolicy returns the policy of a new bucket. Like cdkd's policy, it denies access from other accounts. It also denies requests
+// without TLS.
 func BucketPolicy(bucketARN, account string) iampolicy.Document {
 	return denials([]string{bucketARN, bucketARN + "/*"}, account)
 }
@@ -77,7 +78,7 @@ func (c bucketClient) policyScope() (resources []string, description string) {
 	return resources, strings.Join(c.Prefixes, ", ")
 }
 
-// withStatement appends a statement to a policy, whose other contents it does not interpret.
+// withStatement appends a statement to a policy, without interpreting the rest of the policy.
 func withStatement(policy string, s iampolicy.Statement) (map[string]any, error) {
 	document := map[string]any{}
 	decoder := json.NewDecoder(strings.NewReader(policy))

@@ -1,7 +1,7 @@
 // Package storage creates and configures the state bucket, asset buckets and image repositories, for bootstrap and for onboard.
 //
-// It reads before it writes. A Plan lists the settings that a resource lacks, and nothing changes until the plan is applied. Other
-// tools may share a resource that exists, so the caller must have the user's consent to apply such a plan.
+// The package reads the current configuration before it writes. A Plan lists the settings that a resource lacks, and nothing changes until
+// the plan is applied. An existing resource may be shared with other tools, so the caller must get the user's consent before changing it.
 package storage
 
 import (
@@ -25,22 +25,22 @@ type Change struct {
 // setting reads one setting, and returns the change that it needs, or nil.
 type setting func(context.Context) (*Change, error)
 
-// Plan is what a bucket or a repository needs.
+// Plan lists the changes that a bucket or a repository needs.
 type Plan struct {
-	// Resource is its type and name, as in "bucket state".
+	// Resource is the type and name of the resource. For a bucket named "state", it is "bucket state".
 	Resource string
 	// New is true if the resource does not exist. It then gets all settings, and Changes is empty.
 	New bool
-	// Unknown is true if New is only assumed, because the caller may not look for the resource.
+	// Unknown is true if New is only an assumption, because the caller lacks permission to check whether the resource exists.
 	Unknown bool
-	// Changes are what Apply does to a resource that exists, and Manual are the changes that it leaves to the user.
+	// Changes lists the changes that Apply makes to an existing resource. Manual lists the changes that the user has to make.
 	Changes, Manual []Change
 
 	create   func(context.Context) error
 	settings []setting
 }
 
-// read fills in the changes of a resource that exists, and keeps only the settings that need one.
+// read fills in the changes for an existing resource, and drops the settings that need no change.
 func (p *Plan) read(ctx context.Context) error {
 	if p.New {
 		return nil

@@ -14,7 +14,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials"
 )
 
-// existing is a bucket that exists. It has its settings by their query parameter. The value "denied" denies the read.
+// existing is a fake of an existing bucket. It maps the S3 query parameter of each setting to the setting's value. The value "denied"
+// makes the read fail with an access error.
 type existing map[string]string
 
 func (e existing) ServeHTTP(w http.ResponseWriter, r *http.Request) {

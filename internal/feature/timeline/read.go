@@ -77,7 +77,7 @@ func (c *Timeline) Refresh(ctx context.Context, log Log) error {
 			case err == nil:
 				c.merge(r, polls[i])
 			case r != c.Runs[0] && errors.Is(err, runlog.ErrNotFound):
-				r.over = c.Runs[0].over // a nested stack is announced before its run is created
+				r.over = c.Runs[0].over // the event that refers to a nested stack's run is written before that run is created
 			default:
 				failure = fmt.Errorf("reading run %s: %w", r.RunID, err)
 			}
@@ -106,8 +106,8 @@ func (c *Timeline) merge(r *Run, l poll) {
 	}
 }
 
-// FindAbandoned marks the runs whose process has died. dead is plane.Capabilities.Dead. It is nil for a mode that recovers such runs by
-// itself.
+// FindAbandoned marks the runs whose process has died. The dead callback is plane.Capabilities.Dead, and is nil in a mode that recovers
+// such runs automatically.
 func (c *Timeline) FindAbandoned(ctx context.Context, dead func(context.Context) ([]runlog.Header, error)) error {
 	if dead == nil || c.Finished() {
 		return nil

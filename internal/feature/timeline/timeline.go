@@ -67,7 +67,7 @@ func (r *Run) Op(id string) *Op { return r.byID[id] }
 type Timeline struct {
 	// Runs begins with the run that was passed to New. A run whose header has not been read yet has no Status.
 	Runs []*Run
-	// Events are in the order in which they were read. Their outlines are removed.
+	// Events are in the order in which they were read. The plan outlines are stripped from them.
 	Events []runlog.Event
 	// Revision grows with every change.
 	Revision int
@@ -82,7 +82,7 @@ func New(runID string) *Timeline {
 	return c
 }
 
-// Stacks returns the stacks of the runs whose headers have been read, and the skipped ones whose accounts are known.
+// Stacks returns the stacks of all runs whose headers have been read. It also includes each skipped stack whose account is known.
 func (c *Timeline) Stacks() *addrs.Set {
 	stacks := &addrs.Set{}
 	for _, r := range c.Runs {
@@ -96,7 +96,8 @@ func (c *Timeline) Stacks() *addrs.Set {
 	return stacks
 }
 
-// name returns the display name of an operation's resource. A stack whose name occurs twice in its deployment is "account/region/name".
+// name returns the display name of an operation's resource. If two stacks of a deployment have the same name, they are shown as
+// "account/region/name".
 func (op *Op) name() string {
 	if stack, ok := addrs.OfOperation(op.ID); ok {
 		return stack.String()
@@ -116,7 +117,7 @@ func (c *Timeline) changed(r *Run, id string) *Op {
 	op := r.byID[id]
 	if op == nil {
 		op = &Op{PlannedOp: runlog.PlannedOp{ID: id}, Run: r.RunID, Status: Pending}
-		if plan.RoleOf(id).Undo { // runs of earlier releases have no outline with the phase
+		if plan.RoleOf(id).Undo { // earlier releases did not record the phase in a plan outline
 			op.Phase = string(plan.PhaseRollback)
 		}
 		r.byID[id] = op

@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// log has the run "r", and counts the events that are read.
+// log is a fake run log with a single run, "r". It counts the events that are read.
 type log struct {
 	status runlog.Status
 	events []runlog.Event

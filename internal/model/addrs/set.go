@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Set is the stacks that are shown together. Their addresses have the account only if the set has several accounts.
-// The zero value is empty and ready to use.
+// Set is a set of stacks that are displayed together. Their addresses include the account only if the set spans several accounts. The zero
+// value is empty and ready to use.
 type Set struct {
 	accounts map[string]bool
 	byName   map[string][]runlog.StackRef
@@ -40,9 +40,9 @@ func OfEvent(e runlog.Event) runlog.StackRef {
 
 var identity = regexp.MustCompile(`([0-9]{12})/([a-z0-9-]+)/([^/]+)$`)
 
-// OfOperation returns the stack that an operation of a deployment works on, if the operation's ID has the stack's full
-// address. That is the case when two stacks of the deployment have the same name. A stack that was skipped has no run
-// and no events of its own that would name its account.
+// OfOperation returns the stack that a deployment's operation works on, if the operation ID contains the stack's full address. The ID
+// contains the full address when two stacks of the deployment have the same name. A skipped stack has no run or events of its own from
+// which to read its account.
 func OfOperation(id string) (stack runlog.StackRef, ok bool) {
 	m := identity.FindStringSubmatch(id)
 	if m == nil {
@@ -95,7 +95,7 @@ func (s *Set) Environment(ref runlog.StackRef) string {
 	return ref.Account + ", " + ref.Region
 }
 
-// Key returns a text that no other stack of the set has: the name if it is unique, and otherwise "account/region/name".
+// Key returns a string that identifies the stack within the set: the name if it is unique, and otherwise "account/region/name".
 func (s *Set) Key(ref runlog.StackRef) string {
 	if len(s.byName[ref.Name]) > 1 {
 		return ref.String()

@@ -49,8 +49,8 @@ func ParseStack(text string) Stack {
 // IsPath reports whether the address can only be a construct path.
 func (a Stack) IsPath() bool { return strings.Contains(a.Name, "/") }
 
-// DefaultName returns the name that the CDK gives a stack at this path unless the app sets stackName: "Dev-Data" for "Dev/Data". It
-// returns the path itself if that would not be a valid stack name.
+// DefaultName returns the CDK's default stackName for a stack at this path: "Dev-Data" for "Dev/Data". If the result would not be a valid
+// stack name, DefaultName returns the path itself.
 func (a Stack) DefaultName() string {
 	if name := strings.ReplaceAll(a.Name, "/", "-"); stackName().MatchString(name) {
 		return name
@@ -58,8 +58,8 @@ func (a Stack) DefaultName() string {
 	return a.Name
 }
 
-// Matches reports whether the address refers to the given stack, or a stack nested in it. aliases are the stack's
-// construct path and artifact ID. An empty account or region of the stack matches any.
+// Matches reports whether the address refers to the given stack or to one of its nested stacks. The aliases are the stack's construct path
+// and artifact ID. If the stack's account or region is empty, that field matches any value.
 func (a Stack) Matches(stack runlog.StackRef, aliases ...string) bool {
 	named := a.Name == stack.Name
 	for _, alias := range aliases {

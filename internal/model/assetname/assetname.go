@@ -19,8 +19,8 @@ const (
 	shortestEncoded = 24
 )
 
-// Key returns the part of a name that every reference to the asset contains. That is its digest, or else its base name without
-// extensions. Assets with the same key count as one.
+// Key returns the part of an asset name that appears in every reference to the asset: the digest if there is one, and otherwise the base
+// name without extensions. Assets with the same key are treated as the same asset.
 func Key(name string) string {
 	for run := range strings.FieldsFuncSeq(name, notHex) {
 		if len(run) >= digestLength {
@@ -128,7 +128,7 @@ func alphanumeric(r rune) bool {
 func notHex(r rune) bool    { return !(r >= '0' && r <= '9' || r >= 'a' && r <= 'f') }
 func notBase64(r rune) bool { return !alphanumeric(r) && r != '+' && r != '/' }
 
-// Union returns the names of all lists, sorted and each once.
+// Union returns the names from all lists, sorted and without duplicates.
 func Union(lists ...[]string) []string {
 	return collections.SortUnique(slices.Concat(lists...))
 }

@@ -1,8 +1,8 @@
-// Package budget bounds the evaluation of a template. A few functions that each repeat their argument can describe a value of
-// any size, so the size of the template says nothing about the memory and the time that its evaluation needs.
+// Package budget limits the cost of evaluating a template. A few nested intrinsic functions that each repeat their argument can produce a
+// value of any size. The size of a template therefore says nothing about the memory and time needed to evaluate it.
 //
 // There are two limits. No value may be larger than limits.Value, and one pass over a template may not do more work than
-// limits.Evaluation. Both are counted and not timed, so a template gets the same result on every machine.
+// limits.Evaluation. Both limits count bytes rather than elapsed time, so a template gets the same result on every machine.
 package budget
 
 import (
@@ -44,10 +44,10 @@ func (s *Size) Add(other Size) {
 // Total is the size in the unit of the limits.
 func (s Size) Total() int { return s.Bytes + PerValue*s.Values }
 
-// Fits reports whether one value may have this size.
+// Fits reports whether the size is within the limit for a single value.
 func (s Size) Fits() bool { return s.Total() <= limits.Value }
 
-// Measure returns the size of a value. It stops counting once the size does not fit, which bounds its own work.
+// Measure returns the size of a value. To bound its own work, it stops counting once the size exceeds the limit.
 func Measure(v any) Size {
 	var s Size
 	s.measure(v)
@@ -85,7 +85,8 @@ func (s *Size) measure(v any) (fits bool) {
 // Work counts the work of one pass over a template, in bytes. The zero value is ready, and it is safe for concurrent use.
 type Work struct{ spent atomic.Int64 }
 
-// Spend counts n bytes and reports whether the pass is still within its limit. Once it returns false it always does.
+// Spend counts n bytes and reports whether the pass is still within its limit. Once it has returned false, all later calls return false
+// too.
 func (w *Work) Spend(n int) bool { return w.spent.Add(int64(n)) <= limits.Evaluation }
 
 const (
@@ -94,7 +95,7 @@ const (
 	tooMuchNested = "the nested stacks are too large"
 )
 
-// TooLarge is the error for a value that does not fit.
+// TooLarge returns the error for a value that exceeds the size limit.
 func TooLarge(path string) diag.Diagnostic {
 	return diag.Diagnostic{
 		Severity: diag.Error, Path: path, Summary: tooLarge,
@@ -122,8 +123,8 @@ func TooMuchNested(parent, logicalID string) diag.Diagnostic {
 	}
 }
 
-// Message is the text of an error for places that have no field for the next step, such as the failure of an operation. It ends
-// with that step if a limit was exceeded.
+// Message returns the text of an error. If a limit was exceeded, it appends the advice on what to do next. Use it where there is no
+// separate field for that advice, such as in the failure of an operation.
 func Message(err error) string {
 	if exceeded := Exceeded(diag.From(err)); exceeded != nil {
 		return err.Error() + ". " + exceeded[0].Next
@@ -131,8 +132,8 @@ func Message(err error) string {
 	return err.Error()
 }
 
-// Exceeded returns the diagnostics that report an exceeded limit, as errors. A caller that gets any should stop evaluating
-// the template, and must not treat the value as one that the deploy will supply.
+// Exceeded returns the diagnostics that report an exceeded limit, with their severity set to error. If there are any, the caller should
+// stop evaluating the template. The caller must not treat the value as merely unknown until deploy time.
 func Exceeded(ds diag.Diagnostics) (found diag.Diagnostics) {
 	for _, d := range ds {
 		if d.Summary == tooLarge || d.Summary == tooMuchWork || d.Summary == tooMuchNested {

@@ -34,7 +34,8 @@ func Of(path string) string {
 
 type key struct{}
 
-// With returns the context for storing an object of a content type. The released interface asset.Bucket has no parameter for it.
+// With returns a context that carries the content type of an object to be stored. The context is used because asset.Bucket is a released
+// interface and has no parameter for the content type.
 func With(ctx context.Context, contentType string) context.Context {
 	return context.WithValue(ctx, key{}, contentType)
 }

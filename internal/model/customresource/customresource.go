@@ -1,4 +1,4 @@
-// Package customresource has the rules for the identity of a custom resource: its handler, and the stack ID that the handler knows.
+// Package customresource defines the identity of a custom resource: its handler, and the stack ID that is sent to the handler.
 package customresource
 
 import (
@@ -14,13 +14,13 @@ import (
 // ServiceToken is the property that names the handler.
 const ServiceToken = "ServiceToken"
 
-// HandlerChanges reports whether an update changes the ServiceToken or the type name of a custom resource. Many
-// handlers choose their code by the type name. was is the resource's current entry, and may be nil.
+// HandlerChanges reports whether an update changes the ServiceToken or the type name of a custom resource. The type name matters because
+// many handlers dispatch on it. The first argument is the resource's current state entry, and may be nil.
 func HandlerChanges(was *state.Resource, typeName string, properties map[string]any) bool {
 	if was == nil || !template.IsCustomResource(was.ResourceType) || !template.IsCustomResource(typeName) {
 		return false
 	}
-	token, known := was.Properties[ServiceToken] // an import may not have known it
+	token, known := was.Properties[ServiceToken] // the entry of an imported resource may lack the token
 	return was.ResourceType != typeName || known && !reflect.DeepEqual(token, properties[ServiceToken])
 }
 

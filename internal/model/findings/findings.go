@@ -1,4 +1,4 @@
-// Package findings decides which annotations and validation findings of an app stop a deploy, for the command line and for inboxes.
+// Package findings decides which of an app's annotations and validation findings stop a deploy. Both the command line and inboxes use it.
 package findings
 
 import (
@@ -13,7 +13,7 @@ type Rules struct {
 	StrictName, IgnoreErrorsName string
 }
 
-// Diagnostic converts a message of a stack. It is an error if the message stops the deploy, and a warning otherwise.
+// Diagnostic converts a stack's message to a diagnostic. The result is an error if the message stops the deploy, and a warning otherwise.
 func (r Rules) Diagnostic(s *assembly.Stack, m assembly.Message) diag.Diagnostic {
 	d := diag.Diagnostic{Severity: diag.Warning, Summary: m.Text, Stack: s.Name, Path: m.Path}
 	switch {

@@ -8,8 +8,8 @@ import (
 // Role is an IAM identity of a control plane.
 type Role string
 
-// Each Lambda function has a role with the same name. The sessions of Responses sign the response URLs of custom
-// resources. Caller is anyone who has the caller policy, and has access only where {caller} is their own ID.
+// Each Lambda function has a role with the same name. Sessions of the Responses role sign the response URLs of custom resources. Caller
+// stands for any principal that has the caller policy. A caller can access only the keys in which {caller} is the caller's own ID.
 const (
 	Planner     Role = "planner"
 	Provisioner Role = "provisioner"

@@ -83,7 +83,7 @@ func (e *Entry) Value(key, name string) string {
 	return value
 }
 
-// match matches a key without allocating, and returns the value of the variable at the index wanted.
+// match matches a key without allocating. It returns the value of one variable, whose index is the second argument.
 func (p *pattern) match(key string, wanted int) (string, bool) {
 	if !strings.HasSuffix(key, p.tail) || !strings.HasPrefix(key, p.head) {
 		return "", false

@@ -1,11 +1,12 @@
 // Package layout has the table of the files in the state bucket and the uploads bucket. The table gives each file's
 // key, its place in the order of writes, its retention and who may access it. No other product code hard-codes a key.
 //
-// An entry is a file or a folder. A folder's Access and Expires apply to everything below it. Its other fields apply only to the keys
-// that match no file, such as the prefix of a listing or a file of a later release.
+// An entry is a file or a folder. A folder's Access and Expires apply to everything below the folder. Its other fields apply only to keys
+// that match no file entry. Examples of such keys are the prefix of a list request, and a file written by a later release.
 //
-// To add a file, add its entry to table.go and build its key with Entry.Key. The IAM policies, the lifecycle rules, gc and the caches
-// then follow the entry. Regenerate the manual's list, and the copy of the policies if the entry has Access:
+// To add a file, add its entry to table.go and build its key with Entry.Key. The IAM policies, the lifecycle rules, gc and the caches all
+// use the new entry automatically. Then regenerate the list of files in the manual. If the entry sets Access, also regenerate the
+// checked-in copy of the policies:
 //
 //	SLIPWAY_TEST_UPDATE=1 go test ./internal/model/layout ./infra
 package layout
@@ -18,7 +19,7 @@ import (
 // Entry describes one kind of file, or a folder. Entries are compared by their address, and must not be changed.
 type Entry struct {
 	Bucket Bucket
-	// Pattern is the key, with variables in braces. The value of {name} has no slash, and that of {name...} may have some. A folder's
+	// Pattern is the key, with variables in braces. The value of {name} can't contain slashes, but the value of {name...} can. A folder's
 	// pattern ends with a slash, or is empty for the whole bucket.
 	Pattern string
 	// Contents describes a file for the manual, in Markdown.
@@ -51,33 +52,35 @@ const (
 	UploadsBucket
 )
 
-// Order is a file's place in the order of writes with --direct, which writes some files in the background. Package behind implements
-// it, and exports these values.
+// Order says how the write of a file is ordered relative to other writes. It matters with --direct, which writes some files in the
+// background. The package named "behind" implements the ordering and exports these values.
 type Order int
 
 const (
-	// Shared files are also written by other processes. The writer waits for the pending Head and Document files, and
-	// then for the file. This order is safe for any file.
+	// Shared files are also written by other processes. The writer first waits for pending writes of Head and Document files, and then writes
+	// the file synchronously. This order is safe for any file.
 	Shared Order = iota
-	// Note files are written in the background. It doesn't matter whether one exists already.
+	// Note is for files that are written in the background, and for which it doesn't matter whether the file already exists.
 	Note
-	// Document files are written once, in the background, and only by the process that executes their run.
+	// Document is for files that are written once, in the background, and only by the process that executes their run.
 	Document
-	// Own files are created in the background, and the same process writes them once more after all earlier writes.
+	// Own is for files that one process writes twice. The first write creates the file in the background. The second write happens after all
+	// earlier writes.
 	Own
 	// Head is the file through which readers find a run's other files. It is written after all earlier writes.
 	Head
 	// Last is a run's final event. It is written after all earlier writes.
 	Last
-	// Private files are read only by their run. The writer waits until the run is stored, and then for the file.
+	// Private files are read only by their run. The writer waits until the run is stored, and then writes the file synchronously.
 	Private
-	// Sign files are signals to a run from any process. Their absence is cached briefly.
+	// Sign is for files that any process can write to signal a run. The absence of such a file is cached briefly.
 	Sign
 	// Lock is a stack's lock. It is acquired after the run is stored, and released after all earlier writes.
 	Lock
-	// Guarded files are written at once. They are cached while the process has their stack's lock, and briefly without it.
+	// Guarded files are written immediately. They stay cached while the process holds their stack's lock. Without the lock, they are cached
+	// only briefly.
 	Guarded
-	// Listed files are written at once, and nothing depends on them.
+	// Listed files are written immediately, and nothing depends on them.
 	Listed
 )
 
@@ -89,15 +92,15 @@ const (
 	Permanent Retention = iota
 	// WhileNeeded files are deleted by the code that uses them, and gc leaves them alone.
 	WhileNeeded
-	// WithRun files are deleted by gc with the run whose ID is in their key, before that run is removed from the run
-	// log.
+	// WithRun files have a run ID in their key. When gc deletes that run, it deletes these files before it removes the run from the run log.
 	WithRun
 	// WithLog files are part of the run log, which deletes them together with their run.
 	WithLog
 	// AfterLog files are deleted by gc after their run is removed from the run log, because the run log reads them
 	// until then.
 	AfterLog
-	// WhileReferenced files are named after their digest. gc deletes an old one unless a file with KeepsTemplates or KeepsRuns has the digest.
+	// WhileReferenced files are named after their digest. When such a file is old, gc deletes it, unless the digest appears in a file marked
+	// KeepsTemplates or KeepsRuns.
 	WhileReferenced
 )
 
@@ -107,13 +110,14 @@ type Keeps uint8
 const (
 	// KeepsRuns protects runs and templates.
 	KeepsRuns Keeps = 1 << iota
-	// KeepsTemplates protects templates, unless the file is deleted with its run.
+	// KeepsTemplates protects the templates that a file mentions, unless the file itself is being deleted with its run.
 	KeepsTemplates
 	// KeepsAssets protects assets, including those of the runs that the file mentions.
 	KeepsAssets
-	// KeepsAssetsWhileOpen is KeepsAssets until the file's {rollout} ends.
+	// KeepsAssetsWhileOpen acts like KeepsAssets until the rollout in the file's key ends.
 	KeepsAssetsWhileOpen
-	// KeepsAssetsOfRun protects assets while the file's run is recent, is mentioned, or is a saved plan that can be deployed.
+	// KeepsAssetsOfRun protects assets as long as the file's run is recent, is mentioned in another file, or is a saved plan that can still be
+	// deployed.
 	KeepsAssetsOfRun
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// example returns a key of an entry. Each variable has its name in capitals as its value, unless values has another.
+// example returns an example key for an entry. Each variable is set to its own name in upper case, unless the values map overrides it.
 func example(e *Entry, values map[string]string) string {
 	var all []string
 	for _, v := range e.pattern.variables {
@@ -46,7 +46,7 @@ func TestLookupFindsEveryFileWhateverItsStackIsCalled(t *testing.T) {
 		}
 		for _, prefix := range []string{"cdkd", "team/a", "cdkd/_accounts/1"} {
 			if (e == LegacyState || e == LegacyLock) && strings.Contains(prefix, "/") {
-				continue // such a key looks like one with a region
+				continue // such a key can't be distinguished from a key that includes a region
 			}
 			for _, stack := range stacks {
 				key := example(e, map[string]string{"prefix": prefix, "stack": stack})

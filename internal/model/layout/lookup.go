@@ -33,7 +33,7 @@ func section(key string) string {
 	return rest[:end]
 }
 
-// candidates has, by section, the entries that a key can match, with the most specific first.
+// candidates maps each section to the entries that its keys can match, with the most specific entry first.
 var candidates = sync.OnceValue(func() map[string][]*Entry {
 	index := map[string][]*Entry{}
 	for _, e := range table {
@@ -54,8 +54,8 @@ var candidates = sync.OnceValue(func() map[string][]*Entry {
 	return index
 })
 
-// rank puts the files at fixed places before those under a prefix that the user chooses. The registry's file for a
-// stack named "lock" is therefore not mistaken for a lock.
+// rank sorts files with a fixed prefix before files whose prefix the user chooses. This way, the registry's file for a stack named "lock"
+// is not mistaken for a lock file.
 func (e *Entry) rank() int {
 	switch {
 	case e.IsFolder():

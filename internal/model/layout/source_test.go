@@ -78,7 +78,7 @@ func TestTheCheckFindsSpelledKeysAndWrongCalls(t *testing.T) {
 }
 
 type checker struct {
-	// entries has the entries by their Go names. folders has the outermost folders, and files the names of files.
+	// entries maps Go names to table entries. The folders field holds the top-level folders, and the files field holds the file names.
 	entries        map[string]*Entry
 	folders, files map[string]bool
 }
@@ -137,7 +137,7 @@ func stringOf(node ast.Node) string {
 	if !ok || literal.Kind != token.STRING {
 		return ""
 	}
-	text, _ := strconv.Unquote(literal.Value) // the parser has accepted it
+	text, _ := strconv.Unquote(literal.Value) // the parser has already validated the literal
 	return text
 }
 
@@ -151,7 +151,7 @@ func (c checker) spellsKey(text string) bool {
 	return c.files[parts[last]] || slices.ContainsFunc(parts[:last], func(part string) bool { return c.folders[part] })
 }
 
-// misused returns the entry of a call such as layout.Plan.Key(id), if the arguments don't fit its variables.
+// misused checks a call such as layout.Plan.Key(id). It returns the entry if the arguments don't match the entry's variables.
 func (c checker) misused(node ast.Node) *Entry {
 	call, ok := node.(*ast.CallExpr)
 	if !ok {
