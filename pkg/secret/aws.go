@@ -26,8 +26,8 @@ var (
 	_ SecretsManagerAPI = (*secretsmanager.Client)(nil)
 )
 
-// AWS reads from SSM and Secrets Manager. The clients carry the credentials of the stack's role for an account and
-// region; they retry throttling themselves.
+// AWS reads values from SSM and Secrets Manager. Its clients use the credentials of the stack's role in an account and region. The clients
+// retry throttled requests themselves.
 type AWS struct {
 	SSM            func(ctx context.Context, in Where) (SSMAPI, error)
 	SecretsManager func(ctx context.Context, in Where) (SecretsManagerAPI, error)

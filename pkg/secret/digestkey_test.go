@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// keys is a KMS whose ciphertexts name their key. It denies the next decryptions while denials is above 0.
+// keys is a fake KMS that prefixes each ciphertext with the key ID. It denies decryption as long as its denials counter is above 0.
 type keys struct{ denials int }
 
 func (*keys) GenerateDataKey(_ context.Context, in *kms.GenerateDataKeyInput, _ ...func(*kms.Options)) (*kms.GenerateDataKeyOutput, error) {

@@ -5,5 +5,5 @@
 //   - Redactor redacts secrets by value. Replace puts Mask in place of a secret by position.
 //   - Resolver resolves {{resolve:…}} references from a Source.
 //
-// The engine decides when each of these is used.
+// The engine decides when to use each part of this package.
 package secret

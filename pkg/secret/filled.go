@@ -7,8 +7,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 )
 
-// Filled lists the root runs whose ID starts with ids and whose vault is not empty. It lists every object of those runs, so the prefix
-// should be narrow. A run ID starts with the time at which the run was requested.
+// Filled lists the root runs whose vault is not empty. It considers only run IDs with the given prefix. The prefix should be narrow,
+// because Filled lists every object of the matching runs. A run ID starts with the time at which the run was requested.
 func (v *Vault) Filled(ctx context.Context, ids string) ([]string, error) {
 	infos, err := v.Objects.List(ctx, layout.Secret.Prefix()+ids)
 	if err != nil {

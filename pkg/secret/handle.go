@@ -10,7 +10,8 @@ const (
 	referenceClose = "}}"
 )
 
-// Handle returns the reference to item n of the list in a vault entry: "{{slipway:vault:ID:N}}". A reference always replaces a whole leaf.
+// Handle returns a reference to item n of the list that a vault entry holds. The format is "{{slipway:vault:ID:N}}". A reference always
+// replaces a whole leaf of a JSON value.
 func Handle(entryID string, n int) string {
 	return referenceOpen + entryID + ":" + strconv.Itoa(n) + referenceClose
 }
@@ -31,7 +32,7 @@ func ParseHandle(leaf any) (entryID string, n int, ok bool) {
 	return entryID, n, true
 }
 
-// Concealed returns v with every vault reference replaced by Mask, which is how the state stores it.
+// Concealed returns v with every vault reference replaced by Mask. The state stores values in this form.
 func Concealed(v any) any {
 	return Leaves(v, func(leaf any) any {
 		if _, _, ok := ParseHandle(leaf); ok {

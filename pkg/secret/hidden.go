@@ -9,7 +9,7 @@ import (
 // the plain text.
 type Hidden struct{ value any }
 
-// Hide wraps each leaf of v for which hold returns true in a Hidden.
+// Hide wraps leaves of v in Hidden values. The predicate selects the leaves to wrap.
 func Hide(v any, hold func(leaf any) bool) any {
 	return Leaves(v, func(leaf any) any {
 		if hold(leaf) {
@@ -25,5 +25,5 @@ func (h Hidden) Reveal() any { return h.value }
 // Format implements fmt.Formatter, for every verb.
 func (Hidden) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, Mask) }
 
-// MarshalText implements encoding.TextMarshaler, and with it the JSON form.
+// MarshalText implements encoding.TextMarshaler. The JSON encoder uses this method too.
 func (Hidden) MarshalText() ([]byte, error) { return []byte(Mask), nil }

@@ -11,7 +11,7 @@ import (
 	"sync"
 )
 
-// KeyFile is the Sealer for --local. Its keys are in a file that only the owner can read, which is created on first use.
+// KeyFile is the Sealer for --local. It keeps its keys in a file that only the owner can read. The file is created on first use.
 type KeyFile struct {
 	Path string
 

@@ -20,12 +20,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// KMS is a Sealer that uses envelope encryption. Each value has its own data key, which KMS encrypts and which is stored before the
-// ciphertext (https://docs.aws.amazon.com/kms/latest/developerguide/data-keys.html). The context is also the KMS encryption context, so
-// CloudTrail shows what was decrypted. Digests use one random key that is stored, encrypted, next to the stacks' state.
+// KMS is a Sealer that uses envelope encryption. Each value has its own data key. The data key is encrypted by KMS and prepended to the
+// ciphertext (https://docs.aws.amazon.com/kms/latest/developerguide/data-keys.html). The context string of Seal is also used as the KMS
+// encryption context, so CloudTrail shows which value was decrypted. All digests use one random key, which is stored in encrypted form
+// next to the stacks' state.
 type KMS struct {
 	Client KMSAPI
-	// KeyID names the KMS key.
+	// KeyID identifies the KMS key.
 	KeyID string
 	// Objects keeps the digest key.
 	Objects objectstore.Store
@@ -44,7 +45,8 @@ var _ KMSAPI = (*kms.Client)(nil)
 
 var _ Sealer = (*KMS)(nil)
 
-// digestKeyObject is the object with the encrypted digest key. It is also the encryption context of every digest key.
+// digestKeyObject is the name of the object that holds the encrypted digest key. This name is also the encryption context of every digest
+// key.
 var digestKeyObject = layout.DigestKey.Key("")
 
 const contextName = "slipway:context"
@@ -93,15 +95,15 @@ func (k *KMS) Digest(ctx context.Context, context string, value []byte) (string,
 	return digest(k.digestKey, context, value), nil
 }
 
-// loadDigestKey returns the key for digests. The first control plane of a state bucket has encrypted it with its own KMS key, so a control
-// plane with another KMS key keeps a second one.
+// loadDigestKey returns the key for digests. The first control plane to use a state bucket encrypts the digest key with its own KMS key. A
+// control plane with a different KMS key can't decrypt that digest key, so it stores a separate digest key.
 func (k *KMS) loadDigestKey(ctx context.Context) ([]byte, error) {
 	key, err := k.digestKeyAt(ctx, digestKeyObject)
 	if !foreignKey(err) {
 		return key, err
 	}
-	// A new role is also denied briefly. Treat the key as foreign only if decryption still fails once this control plane's own KMS key
-	// works.
+	// KMS also denies a newly created role for a short time. To rule that out, check that this control plane can use its own KMS key, and then
+	// try again. Only a second failure shows that another KMS key encrypted the digest key.
 	_, wrapped, err := k.dataKey(ctx, digestKeyObject)
 	if err == nil {
 		_, err = k.unwrap(ctx, wrapped, digestKeyObject)
@@ -116,12 +118,13 @@ func (k *KMS) loadDigestKey(ctx context.Context) ([]byte, error) {
 	return k.digestKeyAt(ctx, layout.DigestKey.Key("-"+hex.EncodeToString(sum[:8])))
 }
 
-// foreignKey reports whether err is an error that KMS returns for the ciphertext of another key.
+// foreignKey reports whether err is an error that KMS returns when a ciphertext was encrypted with a different key.
 func foreignKey(err error) bool {
 	return errors.Is(err, ErrSealed) || slices.Contains([]string{"IncorrectKeyException", "AccessDeniedException"}, awscall.Code(err))
 }
 
-// digestKeyAt reads the key in an object, or creates it. If two processes create it, the first one wins.
+// digestKeyAt reads the digest key from an object, and creates the key if it is missing. If two processes create a key at once, the first
+// write wins.
 func (k *KMS) digestKeyAt(ctx context.Context, object string) ([]byte, error) {
 	obj, err := k.Objects.Get(ctx, object)
 	if errors.Is(err, objectstore.ErrNotFound) {

@@ -8,11 +8,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// Scope has what Walk needs to find the positions that derive from secret parameters and attributes.
+// Scope holds the inputs for Walk, which finds the parts of a value that derive from secret parameters and attributes.
 //
 // Deprecated: Use [intrinsic.Resolver.ResolveMarked], which finds these places while it resolves the value.
 type Scope struct {
-	// Secret reports whether a parameter or attribute, named by NameOf, is secret.
+	// Secret reports whether a parameter or attribute is secret. The name has the format that NameOf returns.
 	Secret func(name string) bool
 	// Conditions are the evaluated conditions: only the chosen branch of an Fn::If counts.
 	Conditions map[string]bool
@@ -22,27 +22,27 @@ type Scope struct {
 	Resolve func(v any, path string) (any, error)
 }
 
-// NameOf names what a reference reads: "Name" for a parameter, "LogicalID.Attribute" for an attribute.
+// NameOf returns the name of a reference's target: "Name" for a parameter, "LogicalID.Attribute" for an attribute.
 func NameOf(ref template.Reference) string { return intrinsic.NameOf(ref) }
 
-// Place is a position in a resolved value that comes from a function that refers to a secret. Everything below it derives from the
-// secret. It is identified by its expression, not by its text, so it is found even after functions such as Fn::Base64, Fn::Split and
-// Fn::Select.
+// Place is a position in a resolved value where an intrinsic function has used a secret. Everything below that position derives from the
+// secret. Places are found by examining the expression and not the resulting text, so functions such as Fn::Base64, Fn::Split and
+// Fn::Select can't hide a secret.
 type Place struct {
 	// Path is the position in the resolved value.
 	Path Path
 	// Secrets are the names of the secrets, sorted.
 	Secrets []string
-	// Others are the other things that the expression refers to, as expressions of their own.
+	// Others lists the expression's non-secret references, each as a separate expression.
 	Others []any
-	// Skeleton is the expression with everything but the secrets resolved. The value is unchanged if Skeleton and the secrets are
-	// unchanged. Waits names the references that can't be resolved yet.
+	// Skeleton is the expression with everything but the secrets resolved. The value is unchanged if Skeleton and the secrets are unchanged.
+	// The Waits field lists the references that can't be resolved yet.
 	Skeleton any
 	Waits    []string
 }
 
-// Walk calls visit for each Place in an unresolved value, and returns a copy of the value with the results in those positions. To keep an
-// expression, visit returns it unchanged. The input is not modified.
+// Walk calls the visitor for each Place in an unresolved value. It returns a copy of the value in which each Place holds the visitor's
+// result. The visitor can keep an expression by returning it unchanged. The input is not modified.
 //
 // Deprecated: Use [intrinsic.Resolver.ResolveMarked], which finds these places while it resolves the value.
 func (s Scope) Walk(v any, visit func(Place, any) any) any { return s.walk(v, nil, visit) }

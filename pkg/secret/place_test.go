@@ -10,7 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// placesIn walks properties written as JSON. Password is secret, Plain is not, Topic exists, New does not.
+// placesIn calls Walk on properties that are written as JSON. The parameter "Password" is secret, and "Plain" is not. The resource "Topic"
+// exists, and "New" does not.
 func placesIn(t *testing.T, properties string, parameters map[string]any) (places []Place, rewritten any) {
 	t.Helper()
 	tmpl, err := template.Parse([]byte(`{
@@ -71,7 +72,7 @@ func TestPlacesAreFoundByTheirExpression(t *testing.T) {
 	}
 }
 
-// The skeleton changes with everything but the secret.
+// A new secret value leaves the skeleton unchanged. Any other change to the expression changes the skeleton.
 func TestASkeletonIsWhatSurroundsTheSecret(t *testing.T) {
 	skeleton := func(properties string, parameters map[string]any) string {
 		places, _ := placesIn(t, properties, parameters)

@@ -9,8 +9,7 @@ import (
 // Mask stands for a secret value in everything that is stored or shown.
 const Mask = "***"
 
-// Path is a position in a JSON value: keys, and indexes of lists in decimal.
-// Its method Key returns it as one string.
+// Path is a position in a JSON value. Its elements are object keys and decimal list indexes. Path.Key joins them into one string.
 type Path = jsonvalue.Path
 
 // ParsePath parses the result of Path.Key.
@@ -37,7 +36,7 @@ func Replace(v any, p Path, with any) any {
 	return jsonvalue.Replace(v, p, with)
 }
 
-// ReplaceIn is Replace for properties.
+// ReplaceIn is like Replace, but takes a map of properties.
 func ReplaceIn(properties map[string]any, p Path, with any) map[string]any {
 	return jsonvalue.ReplaceIn(properties, p, with)
 }

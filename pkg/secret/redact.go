@@ -16,13 +16,15 @@ import (
 // whole text, because a string such as "80" occurs too often by chance.
 const minRedactedLength = 4
 
-// Redactor redacts secrets by value, for text in which a service echoes or quotes them. The zero value redacts nothing.
+// Redactor searches text for known secret values and redacts them. It is needed because a service may echo or quote a secret. The zero
+// value redacts nothing.
 type Redactor struct {
 	whole map[string]string // secret value → its replacement
 	parts *strings.Replacer
 }
 
-// NewRedactor returns a Redactor that replaces each leaf of values with "***", and each key of named with its value in that map.
+// NewRedactor returns a Redactor for two sets of secrets. Each leaf of the first argument is replaced with "***". The second argument maps
+// further secrets to their replacement texts.
 func NewRedactor(values []any, named map[string]string) *Redactor {
 	r := &Redactor{whole: map[string]string{}}
 	jsonvalue.Walk(values, nil, func(_ []string, leaf any) {
@@ -126,7 +128,7 @@ func (r *Redactor) Value(v any) any {
 	})
 }
 
-// Object is Value for an object; nil stays nil.
+// Object is like Value, but takes a JSON object. It returns nil for a nil map.
 func (r *Redactor) Object(m map[string]any) map[string]any {
 	if m == nil || r.Empty() {
 		return m
@@ -134,7 +136,7 @@ func (r *Redactor) Object(m map[string]any) map[string]any {
 	return r.Value(m).(map[string]any)
 }
 
-// Findable reports whether every leaf of a value is long enough to be masked by value. null never counts as a secret.
+// Findable reports whether every leaf of a value is long enough for a Redactor to find it in text. A JSON null never counts as a secret.
 func Findable(v any) bool {
 	return !jsonvalue.Any(v, func(leaf any) bool {
 		s, ok := scalarText(leaf)

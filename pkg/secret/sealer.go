@@ -14,7 +14,7 @@ import (
 
 // Sealer encrypts the contents of a vault. It also computes digests of secrets, which reveal only whether a value has changed.
 type Sealer interface {
-	// Seal encrypts a value. The context is authenticated with it: Open needs the same one.
+	// Seal encrypts a value. The context string is used as additional authenticated data, so Open must get the same string.
 	Seal(ctx context.Context, plain []byte, context string) ([]byte, error)
 	// Open decrypts the result of Seal. It returns ErrSealed if the value was sealed with another key or context, or was modified.
 	Open(ctx context.Context, sealed []byte, context string) ([]byte, error)

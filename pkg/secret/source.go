@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 )
 
-// Errors of a Source, which never quote a value.
+// The errors that a Source returns. They never contain the value of a parameter or secret.
 var (
 	// ErrNotFound means that there is no such parameter, secret or version.
 	ErrNotFound = errors.New("it does not exist")
@@ -30,15 +30,15 @@ var (
 // Where is the stack's account and region, in which its references are resolved.
 type Where struct{ Account, Region string }
 
-// Parameter is what an SSM parameter holds.
+// Parameter is the value of an SSM parameter.
 type Parameter struct {
 	Value string
 	// Secure is true if the parameter is a SecureString, so its value is a secret.
 	Secure bool
 }
 
-// Source reads the values of dynamic references, under the stack's role. Errors wrap ErrNotFound, ErrDenied or ErrUnavailable where that is
-// known.
+// Source reads the values of dynamic references, using the stack's role. If the cause of an error is known, the error wraps ErrNotFound,
+// ErrDenied or ErrUnavailable.
 type Source interface {
 	// Parameter reads an SSM parameter, decrypted; version "" is the latest.
 	Parameter(ctx context.Context, in Where, name, version string) (Parameter, error)
@@ -48,7 +48,7 @@ type Source interface {
 
 // ReferenceError is a dynamic reference that could not be resolved.
 type ReferenceError struct {
-	// Reference is its text, which holds no secret.
+	// Reference is the text of the dynamic reference. It contains no secret.
 	Reference string
 	Err       error
 }
@@ -89,9 +89,9 @@ func HasReference(v any) bool {
 	return jsonvalue.Contains(v, "{{resolve:")
 }
 
-// Resolve replaces every dynamic reference in a value, any number of them in one string. The error is a
-// *ReferenceError for the first one that can't be resolved, or diag.Diagnostics if a reference is malformed or the
-// result would be larger than limits.Value.
+// Resolve replaces every dynamic reference in a value. A string may contain any number of references. Resolve returns a *ReferenceError
+// for the first reference that can't be resolved. It returns diag.Diagnostics if a reference is malformed or the result would be larger
+// than limits.Value.
 func (r *Resolver) Resolve(ctx context.Context, in Where, v any) (Resolved, error) {
 	out := Resolved{Secrets: map[string]string{}}
 	refs, diags := intrinsic.DynamicReferences(v, "Properties")

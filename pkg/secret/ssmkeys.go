@@ -13,12 +13,12 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ssm/types"
 )
 
-// SSMKeys is a Sealer whose keys are in an SSM SecureString parameter, which is created on first use. Everyone who deploys with
-// --direct to one state bucket shares it.
+// SSMKeys is a Sealer that keeps its keys in an SSM SecureString parameter. The parameter is created on first use. Everyone who deploys
+// with --direct to the same state bucket shares this parameter.
 //
-// The keys are not in the state bucket, because anyone who can read the sealed values could then decrypt them. They are not on one
-// machine either, because nobody else could then recover its runs or compare their digests. A SecureString is free, is encrypted with
-// the account's aws/ssm key, and each read appears in CloudTrail as a KMS event.
+// The keys are not in the state bucket, because anyone who can read the sealed values could then decrypt them. Nor are the keys on a
+// user's machine, because other users could then neither recover that user's runs nor compare digests. A SecureString costs nothing and is
+// encrypted with the account's aws/ssm key. Each read appears in CloudTrail as a KMS event.
 type SSMKeys struct {
 	Client SSMKeysAPI
 	// Name is the name of the parameter.
@@ -118,7 +118,8 @@ func (k *SSMKeys) draw(ctx context.Context) error {
 	return nil
 }
 
-// Chosen is a Sealer that selects its implementation on first use, because that needs a request to AWS. An error is not cached.
+// Chosen is a Sealer that delays choosing its implementation until first use, because the choice requires a request to AWS. Errors are not
+// cached.
 type Chosen struct {
 	Choose func(context.Context) (Sealer, error)
 

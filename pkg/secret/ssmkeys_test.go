@@ -11,7 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ssm/types"
 )
 
-// parameters is SSM with one parameter.
+// parameters is a fake SSM that holds one parameter.
 type parameters struct {
 	mu    sync.Mutex
 	value *string

@@ -18,7 +18,7 @@ type Vault struct {
 	Sealer  Sealer
 }
 
-// ErrNotInVault means that the vault has no such entry, because it was emptied or never had one.
+// ErrNotInVault means that the vault has no such entry. Either the vault was emptied, or the entry never existed.
 var ErrNotInVault = errors.New("the run vault does not have it")
 
 // ErrVaultUnread means that the vault's store has failed, so it is unknown whether the entry exists.
@@ -34,7 +34,8 @@ func (v *Vault) Put(ctx context.Context, root string, value any) (entryID string
 	}
 	entryID = hex.EncodeToString(random[:])
 	if err = v.create(ctx, root, entryID, value); errors.Is(err, objectstore.ErrPrecondition) {
-		// The ID is new, so the response was probably lost. The second write makes sure that the value is stored.
+		// The ID is new, so the conflict probably means that the write succeeded and its response was lost. Write again to make sure that the
+		// value is stored.
 		err = v.PutAt(ctx, root, entryID, value)
 	}
 	if err != nil {
@@ -83,7 +84,7 @@ func (v *Vault) Get(ctx context.Context, root, entryID string, into any) error {
 		return fmt.Errorf("opening from the vault of run %s: %w", root, err)
 	}
 	if format.Unmarshal(plain, into) != nil {
-		// The decoder's error could quote what it has read.
+		// Omit the decoder's error, because it could quote the secret.
 		return fmt.Errorf("decoding from the vault of run %s: it is not what was expected", root)
 	}
 	return nil

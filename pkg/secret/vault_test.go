@@ -21,7 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// fakeKMS wraps data keys by remembering them. It refuses another encryption context, as KMS does.
+// fakeKMS keeps data keys in memory instead of encrypting them. Like KMS, it refuses to decrypt with a different encryption context.
 type fakeKMS struct {
 	mu   sync.Mutex
 	keys map[string]fakeKey
@@ -56,7 +56,7 @@ func (f *fakeKMS) Decrypt(_ context.Context, in *kms.DecryptInput, _ ...func(*km
 	return &kms.DecryptOutput{Plaintext: key.plain}, nil
 }
 
-// sealers are the implementations, each with a way to open another one on the same keys.
+// sealers returns a constructor for each Sealer implementation. All instances from one constructor use the same keys.
 func sealers(t *testing.T) map[string]func() Sealer {
 	path := filepath.Join(t.TempDir(), "vault.key")
 	client := &fakeKMS{}
@@ -208,7 +208,8 @@ func TestAVaultKeepsSecretsOfItsRunAndIsEmptied(t *testing.T) {
 	}
 }
 
-// conflictsOnce fails its first Put with the conflict of another write, as a write-behind store may.
+// conflictsOnce is a store whose first Put returns a conflict error that belongs to a different write. A write-behind store can behave
+// this way.
 type conflictsOnce struct {
 	objectstore.Store
 	done bool

@@ -18,21 +18,25 @@ type accessLog struct {
 	mu sync.Mutex
 	// requests are the runs, by ID.
 	requests map[string]runRequest
-	// submitted are the stacks that users have named, keyed by deploymentOf. Admission reads them before it stores a request.
+	// submitted holds the stacks that users have selected, keyed by deploymentOf(runID). Admission reads the state of these stacks before it
+	// stores the run's request.
 	submitted map[string][]runlog.StackRef
-	// creators are the accounts that created the existing files under the shared keys, by key.
+	// creators maps each existing file under the shared keys (the object keys without an account prefix) to the account that created the file.
 	creators map[string]string
-	// requesters are the processes that last asked a write-behind store to write a key.
+	// requesters maps each key to the process that last asked a write-behind store to write it.
 	requesters map[string]*process
-	// deadRuns are the IDs of the runs whose execution a process has found ended. The process may recover them.
+	// deadRuns lists the runs that each process may recover, because the process has seen that their executions ended.
 	deadRuns map[*process][]string
-	// partners pairs each inline run with its deployment, in both directions. They share an execution, and so their invocations.
+	// partners maps each inline run to its deployment, and the deployment back to the run. The two share an execution, and therefore also
+	// share function invocations.
 	partners map[string]string
-	// vacated has, for each legacy stack, the ID of the newest process at the last write while the stack had the shared keys.
+	// vacated records when each legacy stack was last written while it was stored under the shared keys. The ID of the newest process serves
+	// as the timestamp.
 	vacated map[runlog.StackRef]int
-	// named has, for each sidecar under the shared keys, the ID of the newest process when the sidecar first named an account.
+	// named records when each sidecar under the shared keys first contained an account ID. The ID of the newest process serves as the
+	// timestamp.
 	named map[string]int
-	// searching are the processes that have listed the shared keys or read their exports index.
+	// searching is the set of processes that have listed the shared keys or read the exports index under those keys.
 	searching map[*process]bool
 }
 
@@ -50,7 +54,7 @@ type runRequest struct {
 	Stacks      []runlog.StackRef
 }
 
-// noteRequest remembers the request of a run, if that is what a call writes.
+// noteRequest checks whether a store call writes the request of a run, and if so records the request.
 func (a *accessLog) noteRequest(c intercept.Call) {
 	body, _ := c.Entry.([]byte)
 	var req runRequest
@@ -71,7 +75,7 @@ func (a *accessLog) noteSubmission(runID string, stacks []runlog.StackRef) {
 	a.submitted[deploymentOf(runID)] = stacks
 }
 
-// noteInline remembers an inline run, if its header is what a call writes.
+// noteInline checks whether a store call writes the header of an inline run, and if so records the run.
 func (a *accessLog) noteInline(c intercept.Call) {
 	h, _ := c.Entry.(runlog.Header)
 	if !h.Inline {
@@ -82,14 +86,14 @@ func (a *accessLog) noteInline(c intercept.Call) {
 	a.partners[h.RunID], a.partners[h.Parent] = h.Parent, h.RunID
 }
 
-// together reports whether two IDs are those of one run, or of a deployment and its inline run.
+// together reports whether two run IDs are equal, or belong to a deployment and its inline run.
 func (a *accessLog) together(one, other string) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return one == other || other != "" && a.partners[one] == other
 }
 
-// noteDead remembers that a process has found an execution ended. The name of an execution ends with the ID of its run.
+// noteDead records that a process has detected the end of an execution. The execution's name has the run ID as its suffix.
 func (a *accessLog) noteDead(p *process, execution string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -113,10 +117,11 @@ func (a *accessLog) requestedBy(p *process, store objectstore.Store) objectstore
 	})
 }
 
-// rights are the identities that a process acts for.
+// rights lists the stacks that a process may access.
 type rights struct {
-	// writes has the stack of the process's own run, and the stacks of the dead runs that it recovers. reads also has all stacks of a
-	// deployment. A deployment plans its stacks, but writes to one only in an inline run.
+	// writes lists the stacks that the process may write: the stack of its own run, and the stacks of the dead runs that it recovers. The
+	// readable stacks also include all stacks of a deployment. A deployment plans all its stacks, but it writes a stack's state only during an
+	// inline run.
 	writes, reads []runlog.StackRef
 	searching     bool
 }

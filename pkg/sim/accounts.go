@@ -18,13 +18,14 @@ func environmentOf(ref runlog.StackRef) environment { return environment{ref.Acc
 var (
 	// home is the environment of the state bucket and the control plane.
 	home = environment{account, region}
-	// second is the other environment of a history that has several. Only this one can have legacy state.
+	// second is the second environment of a simulation with several environments. No other environment can have legacy state.
 	second = environment{"222222222222", region}
 	// thirds are the choices for a third environment.
 	thirds = []environment{{"333333333333", region}, {"333333333333", region}, {account, "us-east-1"}, {second.account, "us-east-1"}}
 )
 
-// qualify prefixes a name with the environment. Names of the home environment stay short, because most histories have no other.
+// qualify prefixes a name with the environment. Names in the home environment get no prefix, because most simulations have only that
+// environment.
 func (e environment) qualify(name string) string {
 	if e == home {
 		return name
@@ -40,8 +41,8 @@ func (s *stack) ref() runlog.StackRef {
 // id distinguishes the stack from those with the same name in other environments.
 func (s *stack) id() string { return s.env.qualify(s.name) }
 
-// addEnvironments copies the app to one or two more environments in a third of the histories. The copies start with identical templates
-// and then change independently. In half of these histories release 0.2.0 deploys the second environment first.
+// addEnvironments copies the app to one or two more environments in a third of the simulations. The copies start with identical templates
+// and then change independently. Half of these simulations start by deploying the second environment with Slipway 0.2.0.
 func (w *world) addEnvironments(rng *rand.Rand) {
 	if rng.IntN(3) > 0 {
 		return
@@ -52,7 +53,7 @@ func (w *world) addEnvironments(rng *rand.Rand) {
 		more = append(more, thirds[rng.IntN(len(thirds))])
 	}
 	w.legacy = rng.IntN(2) == 0
-	// A smaller app keeps the cost of such a history close to that of the others.
+	// Shrink the app, so that simulating several environments costs about as much as simulating one.
 	app := w.stacks[:min(len(w.stacks), 2)]
 	w.stacks = slices.Clone(app)
 	for _, s := range w.all() {
@@ -68,7 +69,7 @@ func (w *world) addEnvironments(rng *rand.Rand) {
 	}
 }
 
-// shorten keeps the first n resources, and moves the imports of the others to the last one.
+// shorten keeps only the first n resources. The last remaining resource takes over the imports of the removed resources.
 func (s *stack) shorten(n int) {
 	n = min(n, len(s.resources))
 	last := s.resources[n-1]
@@ -115,7 +116,8 @@ func (w *world) selectEnvironments() (stacks []*stack, separately bool) {
 	return stacksIn(w.environments[w.rng.IntN(len(w.environments))], w.stacks), false
 }
 
-// submitSeparately submits one deployment for each environment of an order, so that they overlap. It returns the last one.
+// submitSeparately submits a separate deployment for each environment of a command, so that the deployments overlap. It returns the run ID
+// of the last deployment.
 func (w *world) submitSeparately(o order) (runID string) {
 	all := o.stacks
 	for _, i := range w.rng.Perm(len(w.environments)) {
@@ -128,8 +130,8 @@ func (w *world) submitSeparately(o order) (runID string) {
 	return runID
 }
 
-// bucketAccount returns the bucket's account for an engine that starts now. Release 0.2.0 did not know that account, and so stored every
-// stack under cdkd's keys.
+// bucketAccount returns the state bucket's account, as a newly started engine would know it. Release 0.2.0 did not know that account, and
+// so stored every stack under cdkd's keys.
 func (w *world) bucketAccount() string {
 	if w.oldRelease {
 		return ""
@@ -137,8 +139,8 @@ func (w *world) bucketAccount() string {
 	return account
 }
 
-// upgrade replaces release 0.2.0 with the current engine. Its dead runs and late calls stay. In some histories the sidecars lose their
-// account, as if an even earlier release had written them.
+// upgrade replaces release 0.2.0 with the current engine. The dead runs and delayed calls of the old release remain. Some simulations also
+// remove the account ID from the sidecars, as if an even earlier release had written them.
 func (w *world) upgrade() {
 	w.quiesce()
 	w.oldRelease = false
@@ -148,13 +150,13 @@ func (w *world) upgrade() {
 	}
 	ctx := context.Background()
 	for _, s := range stacksIn(second, w.all()) {
-		// A run that holds the lock may still save the sidecar, on the condition that nobody else has.
+		// Skip a locked stack. Its run may still save the sidecar with a conditional write, and a change here would make that write fail.
 		if _, err := w.states.ReadLock(ctx, state.OutermostStack(s.name), region); err == nil {
 			continue
 		}
 		sidecar, etag, err := w.states.LoadSidecar(ctx, s.name, region)
 		if err != nil || sidecar.Next.RunID == "" && len(sidecar.Cleanup) == 0 {
-			continue // only a run can tell the account
+			continue // the account could not be inferred without a run to look up
 		}
 		sidecar.Next.Account = ""
 		if _, err := w.states.SaveSidecar(ctx, sidecar, etag); err != nil {

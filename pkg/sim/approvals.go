@@ -23,15 +23,16 @@ const (
 // approvalLife is how long a run waits for its approval.
 const approvalLife = 2 * time.Minute
 
-// approvals records what reviewers have done. It does not use the reviews that the engine has stored, because the simulation tests those.
+// approvals records the actions of reviewers. It does not rely on the reviews that the engine has stored, because they are under test.
 type approvals struct {
 	// required is true if the admission policy demands an approval for every change.
 	required bool
-	// given has the runs for which the approver has submitted an approval, by deploymentOf.
+	// given is the set of runs for which the approver has submitted an approval, keyed by deploymentOf(runID).
 	given map[string]bool
 }
 
-// review lets somebody respond to a new request for approval after a while. Once the faults have ended, every request is approved.
+// review simulates a reviewer who responds to a new approval request after a delay. Once fault injection has stopped, every request is
+// approved.
 func (w *world) review(runID string) {
 	reviewer := approver
 	verdict := approval.Approve
@@ -50,14 +51,14 @@ func (w *world) review(runID string) {
 	}
 	p := w.commandLine("reviewer of " + runID)
 	go func() {
-		// Short delays make the review race with the run's storing of its task token.
+		// After a short delay, the review may arrive before or while the run stores its task token.
 		_ = p.Sleep(context.Background(), time.Millisecond<<(hashed(w.seed, "reading", runID)%16)) // the context never ends
 		id, _ := w.newRunID()
 		sub := admission.NewSubmission(id, tasks.Approve)
 		sub.Run = runID
 		sub.Protocol = descriptor.Protocol
 		sub.Decision = &approval.Decision{Verdict: verdict}
-		_, fromInbox := w.inbox.announced[deploymentOf(runID)] // the inbox has requested such a run
+		_, fromInbox := w.inbox.announced[deploymentOf(runID)] // if true, the run's requester is the inbox and not a user
 		w.approvals.given[deploymentOf(runID)] = (reviewer == approver || fromInbox) && verdict == approval.Approve
 		w.upload(p, reviewer, sub)
 	}()

@@ -22,12 +22,12 @@ type cloudAssembly fstest.MapFS
 
 func (a cloudAssembly) add(name string, body []byte) { a[name] = &fstest.MapFile{Data: body} }
 
-// artifactID returns the ID that the stack with a name has in a cloud assembly.
+// artifactID returns the artifact ID of the named stack in a cloud assembly.
 func (e environment) artifactID(name string) string {
 	return strings.ReplaceAll(e.qualify(name), ":", "-")
 }
 
-// dependenciesAmong returns the names of those stacks of a list that s depends on.
+// dependenciesAmong returns the names of the dependencies of s that are among the given stacks.
 func (s *stack) dependenciesAmong(stacks []*stack) (names []string) {
 	for _, other := range stacksIn(s.env, stacks) {
 		if slices.Contains(s.dependsOn, other.name) {
@@ -62,7 +62,7 @@ func (w *world) synthesize(stacks []*stack) cloudAssembly {
 	return files
 }
 
-// addTemplates adds the templates of a stack and its nested stacks, and returns the name of the first.
+// addTemplates adds the templates of a stack and its nested stacks, and returns the file name of the stack's own template.
 func (a cloudAssembly) addTemplates(s *stack) string {
 	if s.child != nil {
 		a.addTemplates(s.child)
@@ -87,7 +87,8 @@ func (a cloudAssembly) addAsset(id string) string {
 	return id + ".json"
 }
 
-// addIndex adds the index that the command line puts into an upload, and returns the digest that names the archive.
+// addIndex adds the index file that the CLI includes in an upload. It returns the digest of the index, which is used as the archive's
+// name.
 func (a cloudAssembly) addIndex() string {
 	index := upload.Index{Version: 1}
 	for _, name := range slices.Sorted(maps.Keys(a)) {
@@ -113,7 +114,7 @@ func (a cloudAssembly) archive() []byte {
 
 func digestOf(body []byte) string { return fmt.Sprintf("%x", sha256.Sum256(body)) }
 
-// must returns the result of a call that passes no gate, and so fails only through a bug in the simulation.
+// must returns value, or panics on an error. It is for calls that bypass fault injection, where an error means a bug in the simulation.
 func must[T any](value T, err error) T {
 	if err != nil {
 		panic(err)

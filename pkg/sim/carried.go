@@ -23,8 +23,8 @@ func (pl *plane) enableWriteBehind() {
 	pl.log = &objects.Store{Objects: pl.writeBehind, Clock: pl.writer, Mark: pl.w.marker(pl.writer, pl.p.name)}
 }
 
-// marker returns a deterministic generator of write marks. Goroutines that record operations at the same time take turns here, so that the
-// scheduler decides which of them share a write.
+// marker returns a deterministic generator of the marks that identify run log writes. The generator waits for the scheduler. When
+// goroutines record operations concurrently, the scheduler therefore decides which operations are batched into one write.
 func (w *world) marker(p *process, who string) func(of string) string {
 	made := map[string]int{}
 	return func(of string) string {
@@ -50,7 +50,7 @@ func (pl *plane) wakeParent(x asl.Execution) {
 	}
 }
 
-// inBackground starts work of a --direct process that no step waits for.
+// inBackground starts background work in a --direct process. No step waits for this work.
 func (pl *plane) inBackground(p *process, do func()) {
 	pl.writeBehind.Do(func() {
 		p.run(func() error {

@@ -18,10 +18,10 @@ type cloud struct {
 	w        *world
 	env      environment
 	live     map[string]*liveResource // by type and physical id
-	names    map[string]string        // type and name to type and physical id
+	names    map[string]string        // maps type and name to type and physical ID
 	requests map[string]*request
 	tokens   map[string]*request // by API and client token
-	failed   map[string]bool     // the handler of a resource has failed, by API and client token
+	failed   map[string]bool     // requests whose resource handler has failed, keyed by API and client token
 	serial   int
 	// mutations counts the creates, updates and deletes.
 	mutations int
@@ -42,11 +42,11 @@ type liveResource struct {
 	made          time.Time
 	// owner is "stack/logicalId", read from the properties.
 	owner string
-	// createdBy is the deployment that has created it.
+	// createdBy is the deployment that created the resource.
 	createdBy string
 	// stackID is the StackId with which a custom resource was created.
 	stackID string
-	// remnant is true if its create has failed, so that it has never worked.
+	// remnant is true if a failed create left the resource behind. Such a resource has never worked.
 	remnant bool
 	// foreign is true if another tool created the resource.
 	foreign bool
@@ -69,12 +69,13 @@ func newCloud(w *world, env environment) *cloud {
 // kind describes a resource type of the simulation.
 type kind struct {
 	name string
-	// text is the property that holds a resource's references. fixed is the property whose change requires replacement.
+	// text is the name of the property that holds a resource's references. The field "fixed" is the name of a property that can't change
+	// without a replacement.
 	text, fixed string
 	// secret is the property that can have a secret, if there is one.
 	secret string
-	// named is the property that holds the resource's unique name, if any. Unnamed resources can be retained, because nothing collides with
-	// them.
+	// named is the property that holds the resource's unique name, if any. Unnamed resources can be retained, because they can't cause a name
+	// conflict.
 	named string
 	route provider.Route
 	// attribute is what Fn::GetAtt reads.
@@ -103,7 +104,7 @@ func kindOf(typ string) kind {
 	return kind{name: typ}
 }
 
-// textOf returns the value of a resource's text property, which names its owner and its references.
+// textOf returns the value of a resource's text property. The value contains the resource's owner and references.
 func textOf(typ string, props map[string]any) string {
 	switch v := props[kindOf(typ).text].(type) {
 	case string:
@@ -121,7 +122,7 @@ func textOf(typ string, props map[string]any) string {
 	return ""
 }
 
-// ownerOf reads "stack/logicalId" from a text.
+// ownerOf extracts "stack/logicalId" from the value of a text property.
 func ownerOf(text string) string {
 	owner, _, _ := strings.Cut(text, " ")
 	return owner
@@ -218,7 +219,7 @@ func (t *liveResource) model() map[string]any {
 	return m
 }
 
-// takes returns how long a request takes.
+// takes returns the simulated duration of a request.
 func (c *cloud) takes(token string) time.Duration {
 	h := hashed(c.w.seed, "takes", token)
 	u := float64(h>>11) / (1 << 53)

@@ -45,7 +45,7 @@ func (a ccAPI) CreateResource(ctx context.Context, in *cloudcontrol.CreateResour
 		if err := json.Unmarshal([]byte(*in.DesiredState), &props); err != nil {
 			return exception("InvalidRequestException", err.Error())
 		}
-		// A failed create repeats the name that was requested, also if another resource has it.
+		// A failed create reports the requested name, even if the name belongs to another resource.
 		name, _ := props[kindOf(r.typ).named].(string)
 		if other := a.c.get(r.typ, name); other != nil && !a.c.notYetVisible(other) {
 			r.id = name
@@ -257,7 +257,8 @@ func patched(props map[string]any, document string) (map[string]any, error) {
 	return out, err
 }
 
-// identifiedByName gives the provider the schema of a simulated type, whose identifier is the resource's name and not an ARN or a URL.
+// identifiedByName gives the provider the schema of a simulated type. In that schema, a resource is identified by its name instead of an
+// ARN or a URL.
 type identifiedByName struct{ provider.Provider }
 
 // Create implements provider.Provider.

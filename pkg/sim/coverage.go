@@ -6,8 +6,8 @@ import (
 	"sync"
 )
 
-// Coverage counts how often simulations reached each call site of a store or provider, and how often they injected a fault there. A
-// call site is the pair of the called method and the calling function.
+// Coverage counts how many times simulations reached each call site of a store or provider, and how many faults they injected there. A
+// call site is identified by the called method and the calling function.
 type Coverage struct {
 	mu    sync.Mutex
 	ids   map[string]int
@@ -70,7 +70,7 @@ func (c *Coverage) among(frames []uintptr, method string) (int, bool) {
 			continue
 		}
 		if strings.HasPrefix(name, "run.") {
-			// The engine calls the interface, whichever provider is behind it.
+			// Count all providers under one name, because the engine calls them through the same interface.
 			method = strings.Replace(strings.Replace(method, "direct.", "provider.", 1), "custom.", "provider.", 1)
 		}
 		key := method + " <- " + name
@@ -88,7 +88,7 @@ func (c *Coverage) among(frames []uintptr, method string) (int, bool) {
 	return 0, false
 }
 
-// callerOf shortens the name of a function of the product; helpers that only pass a call on do not count.
+// callerOf returns the short name of a function in product code. It ignores helpers that only forward a call.
 func callerOf(function string) (string, bool) {
 	_, name, ok := strings.Cut(function, "/slipway/pkg/")
 	if !ok {

@@ -81,8 +81,8 @@ func (d *custom) response(req provider.Request, r *request) provider.Progress {
 	return provider.Progress{Done: true, PhysicalID: r.id, Attributes: object{"Out": r.id}}
 }
 
-// create creates a resource. In a third of the histories, the ID is one of two names that the properties choose. An update can then
-// return an ID that awaits deletion.
+// create creates a resource. In a third of the simulations, the physical ID is one of only two values, selected by a hash of the
+// properties. An update can then return the ID of an old resource that is waiting to be deleted.
 func (d *custom) create(ctx context.Context, req provider.Request) *liveResource {
 	t, _ := d.c.make(ctx, req.Type, plain(req.Properties), req.Token)
 	t.stackID = req.StackID

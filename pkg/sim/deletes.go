@@ -11,8 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// This file checks that a deployment deletes only what its plan has shown. It reads the plan as a person does, from the changes in its
-// views, and not from the list that the engine itself enforces.
+// This file checks that a deployment deletes only the resources that its plan showed as deleted. The check reads the changes that are
+// displayed to the user. It does not rely on the list of allowed deletes that the engine itself enforces.
 
 // shownPlan is a plan that somebody has looked at and approved.
 type shownPlan struct {
@@ -27,12 +27,12 @@ func deploymentOf(runID string) string {
 	return began
 }
 
-// showPlan plans an order and binds the order to that plan, as a command does before it asks for approval.
+// showPlan creates a plan for a user's command and binds the command to that plan, as the CLI does before it asks for approval.
 func (w *world) showPlan(o *order) {
 	planning := *o
 	planning.command = runlog.CommandPlan
 	planning.of = o.command
-	w.quiesce() // so that the state that is read below is the one that was planned
+	w.quiesce() // make sure that the plan and the code below see the same state
 	w.revive()
 	o.planRun = w.submit(planning)
 	w.quiesce()
@@ -103,7 +103,7 @@ func (p *shownPlan) view(env environment, stack string) (plan.StackView, bool) {
 	return plan.StackView{}, false
 }
 
-// protected reports whether the service refuses to delete a resource during the current command, however often it is asked.
+// protected reports whether the service rejects every attempt to delete a resource during the current command.
 func (c *cloud) protected(t *liveResource) bool {
 	w := c.w
 	if w.s.faults.off || hashed(w.seed, "protects")%4 > 0 || hashed(w.seed, "protected", t.id, number(w.commands))%3 > 0 {

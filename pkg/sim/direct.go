@@ -40,8 +40,8 @@ func (d *direct) write(ctx context.Context, method string, req provider.Request,
 	return d.c.write(ctx, d.p, method, "direct "+req.Token, req.Type+" "+req.LogicalID+" "+req.PhysicalID, do)
 }
 
-// whileAlive skips a call whose context has ended. These services have no client tokens, or only short-lived ones, so the engine must not
-// rely on tokens.
+// whileAlive wraps a call so that it is skipped once ctx is done. The simulated services have either no client tokens or short-lived
+// tokens, so the engine must not rely on tokens.
 func whileAlive(ctx context.Context, do func() error) func() error {
 	return func() error {
 		if err := ctx.Err(); err != nil {
@@ -228,7 +228,7 @@ func (d *direct) Read(_ context.Context, req provider.Request) (out provider.Sna
 func plain(props map[string]any) map[string]any {
 	out := map[string]any{}
 	if err := json.Unmarshal([]byte(encodeJSON(props)), &out); err != nil {
-		panic(err) // it was encoded just now
+		panic(err) // can't happen: the JSON was encoded just above
 	}
 	return out
 }

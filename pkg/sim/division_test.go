@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// The invariants of a divided app.
+// The invariants of an app whose resources are divided among several stacks.
 const (
 	divisionsAgree = "every division of a graph deploys at once, and ends with the same resources and references"
 	nothingDangles = "no live resource refers to one that was deleted"
@@ -28,9 +28,9 @@ func TestDivisionsWithFaults(t *testing.T) {
 	}
 	for _, seed := range []uint64{
 		52,   // A run missed a replacement, because a nested stack that ran only for its cleanup had unknown outputs.
-		111,  // A parent deleted what the old resources of its nested stack still used.
-		245,  // A rollback deleted what an interrupted nested stack still used.
-		1012, // An interrupted destroy went on exporting what it had deleted.
+		111,  // A parent stack deleted a resource that old resources in its nested stack still used.
+		245,  // A rollback deleted a resource that an interrupted nested stack still used.
+		1012, // After an interrupted destroy, the stack still exported values of deleted resources.
 	} {
 		if r := play(t, seed, Options{}); r.Violation != "" {
 			explain(t, r)
@@ -38,16 +38,17 @@ func TestDivisionsWithFaults(t *testing.T) {
 	}
 }
 
-// divided is a history of a graph that is divided among stacks.
+// divided is a simulation in which one resource graph is divided among several stacks.
 type divided struct {
 	*world
 	graph    *division.Graph
 	division division.Division
-	// app has the outermost stacks of the division. The other stacks of the world are rivals for one export or slot.
+	// app holds the top-level stacks among which the graph is divided. The other stacks in the simulation compete for one export or slot.
 	app []*stack
 }
 
-// divide replaces the app of a world. Nobody forces a lock or uses another tool, because neither obeys claims.
+// divide replaces the simulation's app with a divided app. It disables forced unlocks and other tools, because both ignore the claims that
+// runs hold.
 func divide(w *world) *divided {
 	d := &divided{world: w, graph: division.NewGraph(w.seed / 2), division: division.Divide(w.seed)}
 	for _, name := range d.division.Stacks() {
@@ -75,7 +76,7 @@ func divide(w *world) *divided {
 	return d
 }
 
-// withoutFaults prepares a history in which each version is deployed once, under a plan that was shown.
+// withoutFaults prepares a simulation in which each version is planned and then deployed once, bound to that plan.
 func withoutFaults(w *world) func() {
 	d := divide(w)
 	w.stopFaults()
@@ -88,7 +89,7 @@ func withoutFaults(w *world) func() {
 	}
 }
 
-// withFaults prepares a history in which stacks fail, and people deploy, roll back and destroy single stacks, also at the same time.
+// withFaults prepares a simulation in which stacks fail. Users deploy, roll back and destroy individual stacks, sometimes concurrently.
 func withFaults(w *world) func() {
 	d := divide(w)
 	return func() {
@@ -169,7 +170,7 @@ func (d *divided) deployAll() {
 	}
 }
 
-// submitRivals deploys two stacks at once that want the same export, or the same inline policy of a role.
+// submitRivals deploys two conflicting stacks concurrently. Both define the same export, or the same inline policy of a role.
 func (d *divided) submitRivals() {
 	const template = `{"Outputs": {"Out": {"Value": "x", "Export": {"Name": "export:%s"}}}, "Resources": {"Policy": {"Type": "AWS::IAM::Policy",
 		"Properties": {"PolicyName": %q, "Roles": ["shared"], "PolicyDocument": {"Text": "%s/Policy"}}}}}`
@@ -190,7 +191,7 @@ func (d *divided) checkRivals() {
 	for _, s := range d.stacks[len(d.app):] {
 		rec, err := d.states.Look(context.Background(), s.name, region)
 		if err != nil {
-			continue // It was refused or rolled back.
+			continue // The deploy was rejected or rolled back.
 		}
 		if policy := rec.Resources["Policy"]; rec.Outputs["export:contested"] != nil || policy != nil && policy.Properties["PolicyName"] == "contested" {
 			owners++

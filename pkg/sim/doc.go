@@ -2,10 +2,10 @@
 // (statemachine, pkg/asl), state and locks (pkg/state) and Cloud Control provider. The object store, run log, Cloud Control API and
 // services are in-memory fakes. One simulation is called a history.
 //
-// Every call that leaves the engine blocks at a gate. One scheduler decides which goroutine continues, which fault the call gets, and
-// when time advances. It releases one goroutine at a time and derives every decision from the seed, so a seed determines its history
-// regardless of the Go scheduler. The README names the rare exceptions. If an invariant fails, the report has the full history and the
-// smallest set of faults that still causes the failure.
+// Every outgoing call of the engine blocks at a gate, where it waits for the scheduler. The scheduler decides which goroutine continues,
+// which fault the call gets, and when time advances. It releases one goroutine at a time and derives every decision from the seed. A seed
+// therefore determines its history regardless of the Go scheduler. The README lists the rare exceptions. If an invariant fails, the report
+// has the full history and the smallest set of faults that still causes the failure.
 //
 // The files:
 //

@@ -7,11 +7,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// engine builds the engine of one invocation or command line, with the constructor that the product uses. Every call that leaves it
-// passes a gate of p.
+// engine builds the engine for one function invocation or CLI process, using the production constructor. Every outgoing call of the engine
+// waits at a scheduler gate, on behalf of p.
 func (pl *plane) engine(p *process) *run.Engine {
 	w := pl.w
-	roles := functionroles.Guard{Errorf: w.denied} // outside a function, it checks only that each key is a known one
+	roles := functionroles.Guard{Errorf: w.denied} // outside a Lambda function, the guard only checks that each key is known
 	c := wiring.Config{
 		Objects:    roles.Objects(w.objectsOf(p)),
 		Log:        w.logOf(p),
@@ -40,7 +40,7 @@ func (pl *plane) engine(p *process) *run.Engine {
 	w.connectCloud(e, p)
 	pl.shareMemory(e, p)
 
-	// Small budgets make small stacks reach the code for large ones.
+	// With low limits, even small stacks exercise the code paths for large stacks.
 	e.History = w.history
 	e.Unsaved = []int{0, 2, 100}[hashed(w.seed, "unsaved")%3]
 	e.NewInstance = w.newInstance
@@ -55,7 +55,8 @@ func (w *world) connectCloud(e *run.Engine, p *process) {
 	e.Secrets = secretsManager{p}
 }
 
-// shareMemory gives an engine the memory of the process that it runs in. A function is in one of two warm processes, or in a new one.
+// shareMemory connects an engine to the in-memory caches of its process. A Lambda invocation runs either in one of two warm processes or
+// in a new process.
 func (pl *plane) shareMemory(e *run.Engine, p *process) {
 	if pl.local {
 		e.Work = &pl.work

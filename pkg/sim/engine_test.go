@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// notSimulated has the fields of the engine that no history sets, with the reason.
+// notSimulated maps each engine field that the simulation never sets to the reason why.
 var notSimulated = map[string]string{
 	"Lookups":        "no template needs a lookup",
 	"CloudFormation": "no history migrates a stack",

@@ -10,8 +10,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// The account is eventually consistent, following the rules of package eventual. Two rules stand in for all types. A reference to a new
-// policy fails like a Lambda function with a new role, and any other new reference fails like a subnet in a new VPC.
+// The account is eventually consistent, following the rules of the "eventual" package. Two of those rules cover all simulated types. A
+// reference to a new policy uses the rule for a Lambda function with a new role. A reference to any other new resource uses the rule for a
+// subnet in a new VPC.
 var (
 	forPolicies = ruleOf("AWS::Lambda::Function", "AWS::IAM::Role")
 	forOthers   = ruleOf("AWS::EC2::Subnet", "AWS::EC2::VPC")
@@ -26,14 +27,14 @@ func ruleOf(typ, of string) eventual.Rule {
 	panic("there is no rule of " + typ + " about " + of)
 }
 
-// refuses reports whether an event that happened at the given time has yet to propagate under a rule.
+// refuses reports whether an event is still propagating, according to the rule r and the time of the event.
 func (c *cloud) refuses(r eventual.Rule, name string, event eventual.Event, at time.Time) bool {
 	lag := r.Lag.Draw(c.w.seed, r.Service(), eventual.News{Type: r.Of, Name: name, Event: event})
 	return c.w.s.time().Sub(at) < lag
 }
 
-// propagationError returns the error for a reference to a resource that has not propagated yet, or nil. It ignores the references in
-// previous, which is nil for a create.
+// propagationError returns an error if props refer to a resource that has not propagated yet. It ignores references that the previous
+// properties already had. For a create, the previous properties are nil.
 func (c *cloud) propagationError(typ string, props, previous map[string]any) *provider.Error {
 	text := strings.Fields(textOf(typ, props))
 	before := strings.Fields(textOf(typ, previous))
@@ -86,7 +87,7 @@ var handlerCodes = map[provider.Kind]string{
 	provider.KindNotFound: "NotFound", provider.KindPropagation: "InvalidRequest", provider.KindRecentlyDeleted: "InvalidRequest",
 }
 
-// failWith fails the request with e, unless e is nil. It reports whether it did.
+// failWith marks the request as failed with e and returns true. If e is nil, it does nothing and returns false.
 func (r *request) failWith(e *provider.Error) bool {
 	if e != nil {
 		r.code = handlerCodes[e.Kind]

@@ -35,7 +35,7 @@ const (
 	runExecutions   = "arn:aws:states:eu-west-1:111111111111:execution:run:"
 )
 
-// machines are the shipped definitions, loaded once: they never change.
+// machines returns the production state machine definitions. They never change, so they are loaded once.
 var machines = sync.OnceValues(func() (map[string]*asl.Machine, error) {
 	return shipped.Machines(shipped.Names{
 		Planner: planner, Provisioner: provisioner, Publisher: publisher, Janitor: janitor, Run: runMachine, Settle: settleMachine,
@@ -43,8 +43,8 @@ var machines = sync.OnceValues(func() (map[string]*asl.Machine, error) {
 	})
 })
 
-// plane runs executions. It is either Step Functions, which never dies and runs each invocation in its own Lambda function, or one --local
-// or --direct process, whose executions and functions die with it.
+// plane runs state machine executions. It simulates either Step Functions or a single --local or --direct process. Step Functions never
+// dies, and runs each invocation in its own Lambda function. A process can die, and its executions and functions die with it.
 type plane struct {
 	w        *world
 	p        *process
@@ -52,18 +52,18 @@ type plane struct {
 	local    bool
 	// running are the invocations that have not ended.
 	running []*process
-	// work tracks the active invocations of a process, and carried is their shared cache of the run log.
+	// work tracks the active invocations of a process. The field "carried" is the run log cache that these invocations share.
 	work    run.AtWork
 	carried *carried.Memory
 	// writeBehind is the write-behind store of a --direct process, and writer performs its background writes.
 	writeBehind *behind.Store
 	log         *objects.Store
 	writer      *process
-	// memories are the scheduler caches of its warm processes.
+	// memories holds one scheduler cache for each warm process.
 	memories [2]run.Memory
 }
 
-// newPlane starts Step Functions, or a process.
+// newPlane starts a simulated Step Functions service or, if local is true, a simulated CLI process.
 func (w *world) newPlane(local bool) *plane {
 	w.planes++
 	pl := &plane{w: w, local: local}
@@ -119,7 +119,8 @@ func hashed(seed uint64, parts ...string) uint64 {
 	return h.Sum64()
 }
 
-// requestID is in the cause of a service's error. The items of a Map state draw theirs in any order, so a history leaves it out.
+// requestID matches the request ID in the cause of a service error. The items of a Map state generate request IDs in an unpredictable
+// order, so the recorded history omits the IDs.
 var requestID = regexp.MustCompile(` Request ID: [0-9a-f-]+;`)
 
 // Invoke implements asl.Functions.
@@ -140,7 +141,7 @@ func (pl *plane) Invoke(ctx context.Context, function string, payload []byte) ([
 	}
 	lost := &asl.FunctionError{Type: "Lambda.ServiceException", Message: "the answer was lost"}
 	if v.fault == Lost && v.step%2 == 0 {
-		return nil, lost // it still runs
+		return nil, lost // the function keeps running
 	}
 	select {
 	case a := <-result:
@@ -160,7 +161,7 @@ type invokeResult struct {
 	err  error
 }
 
-// invocation names one invocation of a function.
+// invocation creates a named process for one invocation of a function.
 func (pl *plane) invocation(function string, payload []byte) *process {
 	var of struct {
 		RunID, Execution, Action, Op string
@@ -259,7 +260,7 @@ func (pl *plane) over(inv *process) {
 	pl.w.s.mu.Lock()
 	defer pl.w.s.mu.Unlock()
 	for i, r := range pl.running {
-		if r == inv && pl.writeBehind == nil { // with --direct, its work in the background must still die with the process
+		if r == inv && pl.writeBehind == nil { // with --direct, keep the invocation listed, so that its background work dies with the process
 			pl.running = append(pl.running[:i], pl.running[i+1:]...)
 			break
 		}
@@ -308,7 +309,7 @@ type executionStore struct {
 
 var errDead = errors.New("the process is dead")
 
-// Create implements asl.Store. It has no gate, because the executor holds a mutex across it.
+// Create implements asl.Store. It does not wait at a gate, because the executor holds a mutex during the call.
 func (x executionStore) Create(ctx context.Context, e asl.Execution, first []asl.Event) (asl.Execution, bool, error) {
 	s := x.pl.w.s
 	s.mu.Lock()

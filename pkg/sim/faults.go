@@ -17,7 +17,7 @@ const (
 	Echo               // the call takes effect but returns 412, as when a retry conflicts with its own first attempt
 	Throttled          // the call is throttled
 	Refused            // the handler of a resource fails
-	Late               // the call is delayed: briefly, past every lease, or until after recovery
+	Late               // the call is delayed: briefly, until all leases have expired, or until after recovery
 	Stale              // a listing returns outdated data
 	Duplicate          // an invocation happens twice
 	Abort              // an execution is aborted, but its invocations continue
@@ -25,7 +25,7 @@ const (
 	ForceUnlock        // somebody removes a lock
 	SecondWriter       // another tool works on a stack
 	NoticeLost         // the event for the end of an execution is lost
-	Skew               // a clock is off
+	Skew               // a clock is skewed
 	numFaults
 )
 
@@ -37,14 +37,14 @@ var faultNames = [numFaults]string{
 // String implements fmt.Stringer.
 func (f Fault) String() string { return faultNames[f] }
 
-// faults decides which faults are injected. It draws the same random numbers even for suppressed faults, so a history with fewer faults is
-// identical up to the first suppressed one.
+// faults decides which faults are injected. Suppressing a fault does not change the sequence of random numbers. A simulation with fewer
+// faults therefore matches the original up to the first suppressed fault.
 type faults struct {
 	rng *rand.Rand
 	// rate is each fault's probability for a call that it can affect.
 	rate [numFaults]float64
 	off  bool
-	// n counts the faults so far. Faults whose number is above limit or in skip are suppressed.
+	// n counts the faults so far. A fault is suppressed if its sequence number exceeds the limit or is in the skip set.
 	n     int
 	limit int
 	skip  map[int]bool
@@ -71,7 +71,7 @@ func newFaults(rng *rand.Rand, limit int, skip map[int]bool) *faults {
 	return f
 }
 
-// happens draws whether one fault happens now.
+// happens decides at random whether a fault of the given kind occurs now.
 func (f *faults) happens(kind Fault) bool {
 	hit := f.rng.Float64() < f.rate[kind]
 	return hit && f.take(kind)
@@ -90,14 +90,14 @@ func (f *faults) take(kind Fault) bool {
 	return true
 }
 
-// decide draws what happens to a call.
+// decide randomly chooses the fault, if any, for a call.
 func (f *faults) decide(g *gate) Fault {
 	u := f.rng.Float64()
 	if g.p.steady {
 		return None
 	}
 	if g.p.moving {
-		u /= 6 // a move has few calls, and a stack is moved only once
+		u /= 6 // make faults more likely during a state move, which has few calls and happens once per stack
 	}
 	if g.kind&seldom != 0 {
 		u /= 5

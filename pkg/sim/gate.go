@@ -16,29 +16,32 @@ type process struct {
 	s    *scheduler
 	id   int
 	name string
-	// host is true if the process represents a whole machine. When it dies, its goroutines return by themselves.
+	// host is true if the process represents a whole machine. When a host dies, its goroutines return normally instead of being terminated.
 	host bool
-	// A steady process gets no faults. A prompt process is never delayed, because the history waits for it.
+	// If "steady" is set, the process gets no faults. If "prompt" is set, its calls are never delayed, because the simulation is waiting for
+	// the process.
 	steady, prompt bool
-	// skew is how far its clock is off.
+	// skew is the offset of the process's clock.
 	skew time.Duration
 
 	dead bool
-	// execution and runID identify an invocation's work. zombie is set once one of its calls has been delayed, and aborted once its
-	// execution has been aborted.
+	// execution and runID identify the work of an invocation. The flag "zombie" is set once a call of the invocation has been delayed. The
+	// flag "aborted" is set once the execution has been aborted.
 	execution, runID string
 	function, action string
 	decision         int
 	zombie, aborted  bool
-	// reads and writes are the stacks that it acts for without a run: those of a command line, a rollout or another tool.
+	// reads and writes list the stacks that the process may access outside of a run. They are set for a CLI command, a rollout or another
+	// tool.
 	reads, writes []runlog.StackRef
-	// writesBehind is true for the background writer of a --direct process, which acts for all the others in that process.
+	// writesBehind is true for the background writer of a --direct process. It writes on behalf of all other callers in that process.
 	writesBehind bool
-	// moving is true while it holds the lock at the new address of a stack that it moves.
+	// moving is true while the process moves a stack's state and holds the lock at the new address.
 	moving bool
 	// closing is true from when the process closes a stack's run until its next call.
 	closing atomic.Bool
-	// began is set once the process has passed a gate, and ended once it has finished. machine is the host that it dies with.
+	// began is set once the process has passed a gate. The flag "ended" is set once the process has finished. The field "machine" is its host;
+	// if the host dies, so does the process.
 	began, ended bool
 	machine      *plane
 	// died is closed when the process dies.
@@ -71,27 +74,27 @@ var _ clock.Clock = (*process)(nil)
 type callKind uint16
 
 const (
-	reads       callKind = 1 << iota // of a store
-	writes                           // to a store
+	reads       callKind = 1 << iota // a read from a store
+	writes                           // a write to a store
 	conditional                      // a write whose retry fails its condition if the first attempt succeeded
 	provides                         // a call of a service
 	invokes                          // an invocation of a function
 	starts                           // a call of the execution service
 	lists                            // a read that may be stale
 	notices                          // a message that may be lost
-	seldom                           // a call that is rare in a history, and so fails more often
+	seldom                           // a rare call, which gets a higher fault rate to compensate
 )
 
-// faultResponses has what a call returns under each fault.
+// faultResponses holds the result that a call returns for each kind of fault.
 type faultResponses struct {
-	// broken is an error with an unknown outcome. throttled and refused are definite errors. echo is the error of a retried conditional
-	// write whose first attempt succeeded.
+	// broken is an error with an unknown outcome. The errors "throttled" and "refused" mean that the call definitely failed. The error "echo"
+	// is returned by a retried conditional write whose first attempt succeeded.
 	broken, throttled, refused, echo error
 	// stale performs the call against outdated data.
 	stale func() error
 }
 
-// call waits at a gate and then performs do, subject to the fault that the scheduler has chosen.
+// call waits at a gate and then runs the callback, applying the fault that the scheduler has chosen.
 func (p *process) call(kind callKind, method, detail string, a faultResponses, do func() error) error {
 	v := p.s.park(&gate{p: p, method: method, detail: detail, kind: kind})
 	var err error
@@ -123,7 +126,7 @@ func (p *process) call(kind callKind, method, detail string, a faultResponses, d
 	return err
 }
 
-// callOr is like call, but returns the error dead instead of exiting the goroutine if the process has died.
+// callOr is like process.call, but does not exit the goroutine if the process has died. It returns the given error instead.
 func (p *process) callOr(dead error, kind callKind, method, detail string, a faultResponses, do func() error) error {
 	v := p.s.parkAny(&gate{p: p, method: method, detail: detail, kind: kind})
 	var err error
@@ -152,9 +155,10 @@ func (p *process) crash(v verdict) {
 	runtime.Goexit()
 }
 
-// ignorePanicIfDead must be deferred by the first goroutine of a process. When the process dies, its goroutines exit at their gates. One
-// that waits for them then continues with their missing results, and may panic before it reaches a gate itself. Nothing recovers a
-// panic in the other goroutines, so code that they call must check the results of its own goroutines.
+// ignorePanicIfDead must be deferred by the first goroutine of a process. When the process dies, its goroutines exit at their gates
+// without producing results. A goroutine that was waiting for those results then continues without them, and may panic before it reaches a
+// gate itself. Only panics in the first goroutine are recovered. Code that runs in any other goroutine must therefore check for missing
+// results.
 func (p *process) ignorePanicIfDead() {
 	if p.isDead() {
 		_ = recover()

@@ -16,16 +16,17 @@ type stack struct {
 	resources []*resource
 	dependsOn []string
 	serial    int
-	// password says which of two values its NoEcho parameter has. It is 0 if the stack has no such parameter.
+	// password selects one of two values for the stack's NoEcho parameter. It is 0 if the stack has no such parameter.
 	password int
-	// child is the stack that is nested in it, and outer the one that it is nested in.
+	// child is this stack's nested stack, and outer is its parent stack.
 	child, outer *stack
 	// badReader is true if the service refuses the resource that reads from the nested stack.
 	badReader bool
-	// given is a template that replaces the generated one. descendants are the stacks that it may nest, at any depth.
+	// given is a template to use instead of the generated template. The next field lists the nested stacks that this template may contain, at
+	// any depth.
 	given       []byte
 	descendants []*stack
-	// ever has the logical IDs that have had a retaining policy in any version of the template.
+	// ever is the set of logical IDs that have had a retaining policy in any version of the template.
 	ever map[string]bool
 }
 
@@ -34,7 +35,7 @@ type resource struct {
 	id, typ string
 	// text counts the in-place changes, and fixed counts the changes that require replacement.
 	text, fixed int
-	refs        []string // logical ids, earlier in the stack
+	refs        []string // logical IDs of earlier resources in the stack
 	imports     []string // exports of other stacks
 	dependsOn   string
 	// policy and replacePolicy are the DeletionPolicy and UpdateReplacePolicy.
@@ -119,7 +120,8 @@ func (s *stack) mutate(rng *rand.Rand) {
 	}
 }
 
-// retype changes the type of a resource. The plan refuses that for a custom resource, which gets another handler instead.
+// retype changes the type of a resource. The planner rejects a type change for a custom resource, so a custom resource gets a different
+// handler instead.
 func (r *resource) retype(typ string) {
 	if kindOf(r.typ).custom {
 		r.handler++
@@ -149,7 +151,8 @@ func (s *stack) breakResource(rng *rand.Rand) {
 	r.text++
 }
 
-// failAfterReplacing makes the service reject the last resource, after another one that it depends on is replaced.
+// failAfterReplacing makes the next deploy replace a resource and then fail. The service rejects the stack's last resource, which depends
+// on the replaced resource.
 func (s *stack) failAfterReplacing(rng *rand.Rand) {
 	last := len(s.resources) - 1
 	var can []*resource
@@ -198,7 +201,7 @@ func (s *stack) template() ([]byte, string) {
 	}
 	template := map[string]any{"Parameters": parameters, "Resources": resources, "Outputs": map[string]any{"Out": out}}
 	if s.outer == nil {
-		// The value names its environment, so that the cloud can tell where an import comes from.
+		// The exported value includes its environment, so that the fake cloud can check where an import comes from.
 		out["Value"] = map[string]any{"Fn::Join": []any{"", []any{
 			out["Value"], " " + originMark, map[string]any{"Ref": "AWS::AccountId"}, ":", map[string]any{"Ref": "AWS::Region"},
 		}}}
