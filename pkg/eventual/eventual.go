@@ -13,14 +13,14 @@ import (
 	"time"
 )
 
-// Event is what has happened to a resource.
+// Event is a kind of change to a resource.
 type Event string
 
 // The events.
 const (
 	// Made means that the resource was created.
 	Made Event = "made"
-	// Granted means that an inline or attached policy changed the resource's permissions or the access to it.
+	// Granted means that an inline or attached policy changed what the resource may do, or who may access it.
 	Granted Event = "granted"
 	// Deleted means that the resource was deleted. Its name may not be available yet.
 	Deleted Event = "deleted"
@@ -49,7 +49,7 @@ func NameOf(value string) string {
 type Lag struct {
 	// Share is the probability of any noticeable delay, from 0 to 1.
 	Share float64
-	// Most is the usual upper bound of the delay, which is uniformly distributed. One delay in twenty lasts up to Longest instead.
+	// Most is the usual upper bound of the uniformly distributed delay. For one delay in twenty, the upper bound is Longest instead.
 	Least, Most, Longest time.Duration
 }
 
@@ -58,7 +58,7 @@ func (l Lag) Draw(seed uint64, service string, n News) time.Duration {
 	chance := func(what string) float64 {
 		h := fnv.New64a()
 		fmt.Fprintf(h, "%d\x00%s\x00%s\x00%s\x00%s\x00%s", seed, what, service, n.Type, n.Name, n.Event)
-		x := h.Sum64() // its high bits vary little between similar texts
+		x := h.Sum64() // FNV's high bits vary little between similar inputs, so mix the bits
 		x ^= x >> 33
 		x *= 0xff51afd7ed558ccd
 		x ^= x >> 33
@@ -74,18 +74,19 @@ func (l Lag) Draw(seed uint64, service string, n News) time.Duration {
 	return l.Least + time.Duration(chance("time")*float64(most-l.Least))
 }
 
-// Rule describes the error that a service returns for a reference to a write that it can't see yet.
+// Rule describes the error that a service returns when a request depends on a write that has not propagated to that service yet.
 type Rule struct {
-	// Types are the resource types whose create or update fails; "*" matches the rest of a name. Calls are the same requests in the
-	// services' own APIs: the signing name and the operation, or the method and path if requests don't name the operation.
+	// Types are the resource types whose create or update fails; "*" matches the rest of a name. Calls lists the equivalent requests in the
+	// services' own APIs. Each entry is a signing name followed by the operation, or by the method and path if the service's requests contain
+	// no operation name.
 	Types, Calls []string
-	// At lists the properties that refer to the new resource, without list indexes: "Target/RoleArn". "*" matches any property. It
-	// also lists the names that the service's own API uses, where they differ.
+	// At lists the paths of the properties that refer to the new resource, without list indexes, such as "Target/RoleArn". "*" matches any
+	// property. If the service's own API uses a different name for a property, that name is listed too.
 	At []string
 	// Of and After select the writes that the rule applies to, by resource type and event.
 	Of    string
 	After []Event
-	// Behind is true if At refers to a function and the rule applies to that function's role.
+	// Behind is true if the properties in At refer to a Lambda function, and the rule applies to that function's role.
 	Behind bool
 	Lag    Lag
 	// Code, Status and Message describe the error. In the message, "{}" is replaced by the new resource's name, and "{Member}" by the
@@ -97,7 +98,7 @@ type Rule struct {
 	Source string
 }
 
-// Says returns the rule's error message for a write. field returns a field of the rejected request.
+// Says returns the rule's error message for a write. The callback looks up a field of the rejected request.
 func (r Rule) Says(n News, field func(name string) string) string {
 	return placeholder.ReplaceAllStringFunc(r.Message, func(p string) string {
 		if p == "{}" {
@@ -120,7 +121,8 @@ func For(typeName string) []Rule {
 	return matching(func(r Rule) []string { return r.Types }, typeName)
 }
 
-// ForCall returns the rules for a call to a service's API. names are the forms in which Rule.Calls may list the call.
+// ForCall returns the rules for a call to a service's API. The arguments are the alternative names under which Rule.Calls may list the
+// call.
 func ForCall(names ...string) []Rule {
 	return matching(func(r Rule) []string { return r.Calls }, names...)
 }
@@ -157,10 +159,11 @@ func matches(pattern, name string) bool {
 	return false
 }
 
-// Grant says that a resource of Type changes the permissions of, or the access to, the resources that its property At names.
+// Grant describes a resource type (Type) that changes the permissions of other resources, or who may access them. At is the property that
+// refers to those other resources.
 type Grant struct{ Type, At, Of string }
 
-// GrantsOf returns the permissions of other resources that a resource type changes.
+// GrantsOf returns the Grant entries of a resource type, which describe how it changes other resources' permissions.
 func GrantsOf(typeName string) []Grant {
 	var out []Grant
 	for _, g := range grants {
@@ -171,14 +174,14 @@ func GrantsOf(typeName string) []Grant {
 	return out
 }
 
-// Report maps a call of a service's own API to the write that it makes. Member is the field of the request or response that names the
-// resource.
+// Report maps a call of a service's own API to the write that the call makes. Member is the field of the request or response that contains
+// the resource's name.
 type Report struct {
 	Call, Member, Of string
 	Event            Event
 }
 
-// ReportsOf returns the writes that a call makes. names is as for ForCall.
+// ReportsOf returns the writes that a call makes. It takes the same arguments as ForCall.
 func ReportsOf(names ...string) []Report {
 	var out []Report
 	for _, r := range reports {
@@ -205,8 +208,8 @@ func SeenAfter(typeName string) Lag {
 	return Lag{}
 }
 
-// ListedBy returns a function that matches the resource types that a call lists with a delay, or nil if there are none. names is as for
-// ForCall.
+// ListedBy returns a predicate that matches the resource types whose new resources a list call may omit for a while. It returns nil if
+// there are no such types. It takes the same arguments as ForCall.
 func ListedBy(names ...string) func(typeName string) bool {
 	for _, s := range readDelays {
 		if matchesAny(s.lists, names) {

@@ -8,7 +8,7 @@ const (
 	kmsPage = "https://docs.aws.amazon.com/kms/latest/developerguide/accessing-kms.html#programming-eventual-consistency"
 )
 
-// Horizon exceeds every Lag, so older writes are visible everywhere.
+// Horizon is longer than every Lag, so a write that is older than Horizon is visible everywhere.
 const Horizon = 5 * time.Minute
 
 var (
@@ -75,7 +75,7 @@ var rules = []Rule{
 		Source: iamPage,
 	},
 
-	// Policies that name a principal which the service doesn't find yet.
+	// Policies that refer to a principal that is not yet visible to the service.
 	{
 		Types: []string{"AWS::SQS::QueuePolicy"}, Calls: []string{"sqs SetQueueAttributes"}, At: []string{"PolicyDocument/Statement/Principal"},
 		Of: role, After: made, Lag: access, Code: "InvalidAttributeValue", Status: 400, Message: "Invalid value for the parameter Policy.",
@@ -161,7 +161,7 @@ var rules = []Rule{
 	network("AWS::EC2::InternetGateway", "InvalidInternetGatewayID.NotFound", "The internetGateway ID '{}' does not exist"),
 	network("AWS::EC2::RouteTable", "InvalidRouteTableID.NotFound", "The routeTable ID '{}' does not exist"),
 
-	// Names that are not free yet.
+	// Names of deleted resources that can't be reused yet.
 	{
 		Types: []string{queue}, Calls: []string{"sqs CreateQueue"}, At: []string{"QueueName"}, Of: queue, After: deleted,
 		Lag:  Lag{Share: 1, Least: time.Minute, Most: time.Minute},
@@ -223,7 +223,8 @@ var reports = []Report{
 	{"ec2 CreateRouteTable", "routeTableId", "AWS::EC2::RouteTable", Made},
 }
 
-// readDelays has the services whose reads and lists may omit their own new resources. lists matches their list calls.
+// readDelays has the services whose read and list calls may omit newly created resources. The field "lists" matches a service's list
+// calls.
 var readDelays = []struct {
 	types, lists string
 	lag          Lag

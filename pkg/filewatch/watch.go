@@ -61,7 +61,7 @@ func matchesAny(patterns []string, rel string) bool {
 	})
 }
 
-// Watcher waits for changes of files. Those that happen between two calls of Next count, too.
+// Watcher waits for files to change. It also reports changes that happen between two calls of Next.
 type Watcher struct {
 	files  Files
 	events *fsnotify.Watcher

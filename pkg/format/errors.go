@@ -32,12 +32,12 @@ func (e *NewerError) Unwrap() error {
 	}
 }
 
-// DamagedError reports a file that is corrupt or belongs to another program. It never quotes a value.
+// DamagedError reports a file that is corrupt or belongs to another program. The message never quotes a value from the file.
 type DamagedError struct {
 	File string
 	// Version is the file's format version, or 0 if it could not be determined.
 	Version int
-	// Reason names the field or byte at which the problem is.
+	// Reason identifies the field or byte offset of the problem.
 	Reason string
 }
 
@@ -67,7 +67,7 @@ func IsRefused(err error) bool {
 	return errors.As(err, &newer) || errors.As(err, &broken)
 }
 
-// damaged converts a decoding error to a DamagedError that names the position but not the content.
+// damaged converts a decoding error to a DamagedError, which gives the position of the problem but none of the content.
 func damaged(file string, version int, body []byte, err error) error {
 	d := &DamagedError{File: file, Version: version}
 	var syntax *json.SyntaxError

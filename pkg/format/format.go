@@ -1,6 +1,6 @@
 // Package format handles the format versions of the JSON documents that Slipway stores and reads back. A document with an unsupported
-// version is rejected as a whole, because a field that the reader would skip may be essential. The packages that write the documents
-// define them and their versions.
+// version is rejected as a whole, because the reader might otherwise skip an essential field. Each kind of document and its versions are
+// defined by the package that writes it.
 package format
 
 import (
@@ -43,8 +43,8 @@ func (d Document) Encode(v any) ([]byte, error) {
 
 func (d Document) opening() []byte { return []byte(`{"` + d.Member + `":`) }
 
-// Decode reads the document that is stored under the name file. Numbers in untyped fields become json.Number. The error is a
-// *NewerError or a *DamagedError, and into may then hold a part of the document.
+// Decode decodes a document. The "file" argument is the name under which the document is stored. Numbers in untyped fields become
+// json.Number. Any error is a *NewerError or a *DamagedError. After an error, the destination may be partly filled.
 func (d Document) Decode(file string, body []byte, into any) error {
 	version, err := d.version(file, body)
 	if err != nil {
@@ -86,7 +86,7 @@ func (d Document) version(file string, body []byte) (int, error) {
 	return max(n, 1), nil
 }
 
-// front finds the version where Encode puts it, without reading the rest.
+// front looks for the version in the document's first key, where Encode puts it. It does not read the rest of the document.
 func (d Document) front(body []byte) ([]byte, bool) {
 	rest, ok := bytes.CutPrefix(body, d.opening())
 	end := bytes.IndexAny(rest, ",}")

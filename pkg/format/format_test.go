@@ -54,7 +54,7 @@ func TestTheVersionIsTheFirstKey(t *testing.T) {
 func TestWhatIsReadAndWhatIsRefused(t *testing.T) {
 	for _, c := range []struct {
 		name, body string
-		want       string // in the error; "" when it is read
+		want       string // a substring of the expected error; "" if decoding must succeed
 	}{
 		{"this version", `{"version":2,"name":"a"}`, ""},
 		{"an older one", `{"version":1,"name":"a"}`, ""},

@@ -1,10 +1,11 @@
-// Package grants finds the permissions that an execution role is missing: actions that the resources of its stacks need and its
-// policies don't allow. It evaluates identity-based policies and the permissions boundary, but not organization or resource policies.
+// Package grants finds the permissions that an execution role is missing. These are actions that the stacks' resources need but the role's
+// policies don't allow. The package evaluates identity-based policies and the permissions boundary, but not organization or resource
+// policies.
 //
-// It does not use IAM's simulator (iam:SimulatePrincipalPolicy). The simulator needs concrete resource names, and without one it
-// reports "denied" for a policy on "web-*", whereas policies must be checked before the resources or the role exist. It would also take
-// one request per action and resource. In addition, the tests that check the control plane's own calls against its policies use the
-// same evaluator as this package.
+// The package does not use IAM's simulator (iam:SimulatePrincipalPolicy). Policies must be checked before the resources or the role exist,
+// but the simulator needs concrete resource names: without a name, it reports "denied" for a policy that allows "web-*". The simulator
+// would also take one request per action and resource. In addition, this package shares its evaluator with the tests that check the
+// control plane's calls against the control plane's policies.
 package grants
 
 import (
@@ -21,11 +22,11 @@ import (
 // Lack is an action that is needed and not allowed.
 type Lack struct {
 	Action string `json:"action"`
-	// For is what needs it: a resource type, or what Slipway does for every stack.
+	// For says why the action is needed. It is a resource type, or a task that Slipway performs for every stack.
 	For string `json:"for"`
-	// Resource is an ARN that the action is not allowed on, though it is on others.
+	// Resource is the ARN on which the action is not allowed. It is set only if the action is allowed on other resources.
 	Resource string `json:"resource,omitempty"`
-	// Conditions are the condition keys that decide whether it is allowed, and whose values are not known in advance.
+	// Conditions are the condition keys that decide whether the action is allowed. Their values are not known in advance.
 	Conditions []string `json:"conditions,omitempty"`
 }
 
@@ -35,8 +36,8 @@ type Findings struct {
 	Lacks []Lack
 	// Depends are the actions whose permission depends on conditions.
 	Depends []Lack
-	// Listed are missing actions that AWS lists for Cloud Control resource types. AWS does not say which of them only some properties
-	// need.
+	// Listed are the missing actions from AWS's permission lists for Cloud Control resource types. Some of these actions are needed only for
+	// certain properties, but AWS does not say which.
 	Listed []Lack
 }
 
@@ -44,7 +45,7 @@ type Findings struct {
 type Session struct {
 	// Role is the role's ARN, or "" if the role does not exist yet.
 	Role string
-	// Account and Region locate the role's resources. Region is the default for resources that name none.
+	// Account and Region locate the role's resources. Region is the default for resources that don't specify a region.
 	Account, Region string
 }
 
@@ -58,7 +59,7 @@ type Resource struct {
 	Properties map[string]any
 }
 
-// always lists the actions that stacks need in addition to those on their own resources.
+// always lists the actions that every stack needs, in addition to the actions on its own resources.
 var always = []struct{ action, purpose string }{
 	{"s3:PutObject", "files of assets"},
 	{"s3:GetObject", "files of assets"},
@@ -109,8 +110,8 @@ func Of(g iampolicy.Grants, s Session, resources []Resource) (Findings, error) {
 	return x.result()
 }
 
-// Foreseen returns the permissions that policies lack, before anything is deployed under them. It checks the actions that every stack
-// needs. For each resource type that the policies allow to create, it also checks the related actions, such as tagging.
+// Foreseen returns the permissions that policies lack, before anything is deployed under those policies. It checks the actions that every
+// stack needs. If the policies allow creating a resource type, it also checks that type's related actions, such as tagging.
 func Foreseen(g iampolicy.Grants, s Session) (Findings, error) {
 	x := examination{grants: g, session: s, seen: map[string]bool{}}
 	for _, n := range always {
@@ -185,7 +186,7 @@ func (x *examination) result() (Findings, error) {
 	return x.found, nil
 }
 
-// call returns a call of the role for a resource, without its ARN.
+// call builds the IAM call that the role would make for a resource. It leaves the resource's ARN unset.
 func (s Session) call(of Resource, action, purpose string, byHandler bool) iampolicy.Call {
 	call := iampolicy.Call{Action: action, Context: s.context(action, purpose)}
 	if of.Stack != "" {
@@ -201,7 +202,7 @@ func (s Session) call(of Resource, action, purpose string, byHandler bool) iampo
 	return call
 }
 
-// context returns the condition keys of the role's requests whose values are known in advance.
+// context returns the condition keys of the role's requests. It includes only keys whose values are known in advance.
 // https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_condition-keys.html
 func (s Session) context(action, purpose string) map[string][]string {
 	out := map[string][]string{

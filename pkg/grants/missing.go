@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
 
-// Missing returns a warning for each need of a stack's plan that the policies of a role don't allow, or allow only under conditions that
-// are not known in advance.
+// Missing checks the permissions that a stack's plan needs against a role's policies. It returns a warning for each permission that is not
+// granted, or that depends on conditions that can't be evaluated in advance.
 func Missing(g iampolicy.Grants, s Session, role, stack string, needs []plan.Need) (diag.Diagnostics, error) {
 	var warnings diag.Diagnostics
 	for _, n := range needs {

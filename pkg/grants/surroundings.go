@@ -7,10 +7,11 @@ import (
 
 // surroundings determines the permissions that a resource needs because of other resources.
 type surroundings struct {
-	// shifting has the stacks, by region and name, with a CodeDeploy deployment group that may shift a Lambda alias's traffic. That is a
-	// guess, because the state does not store the UpdatePolicy that names the group.
+	// shifting is the set of stacks that contain a CodeDeploy deployment group, keyed by region and name. Such a group is assumed to shift the
+	// traffic of a Lambda alias. This is a guess, because the state does not store the UpdatePolicy that would refer to the group.
 	shifting map[[2]string]bool
-	// attached has the regions with a Lambda function in a VPC. It is kept by region, because the VPC is often in another stack.
+	// attached is the set of regions that have a Lambda function in a VPC. The key is the region and not the stack, because the VPC is often
+	// in another stack.
 	attached map[string]bool
 }
 

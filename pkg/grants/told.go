@@ -8,8 +8,8 @@ import (
 // maxListedActions is the maximum number of actions that a message lists for one purpose. The JSON output has all of them.
 const maxListedActions = 8
 
-// Told formats missing actions for a message, with what needs them: "sqs:TagQueue, sqs:UntagQueue for AWS::SQS::Queue;
-// lambda:InvokeFunction for custom resources".
+// Told formats missing actions for a message, grouped by purpose: "sqs:TagQueue, sqs:UntagQueue for AWS::SQS::Queue; lambda:InvokeFunction
+// for custom resources".
 func Told(lacks []Lack) string {
 	var purposes []string
 	actions := map[string][]string{}

@@ -21,13 +21,13 @@ func (c Cycle) String() string {
 	return strings.Join(append(slices.Clone(c.Nodes), c.Nodes[0]), " → ")
 }
 
-// CycleError says that a graph that must not have cycles has some.
+// CycleError reports cycles in a graph that must be acyclic.
 type CycleError struct {
 	// Cycles holds one shortest cycle of every strongly connected component, the shortest first.
 	Cycles []Cycle
 }
 
-// Error names the shortest cycle.
+// Error returns a message that shows the shortest cycle.
 func (e *CycleError) Error() string {
 	if len(e.Cycles) == 0 {
 		return "the graph has a cycle"
@@ -39,11 +39,11 @@ func (e *CycleError) Error() string {
 	return fmt.Sprintf("the graph has a cycle: %s%s", e.Cycles[0], more)
 }
 
-// Cycles returns one shortest cycle of every strongly connected component, the shortest first, ties in
-// insertion order: breaking all of them may uncover others. nil when the graph is acyclic.
+// Cycles returns one shortest cycle from every strongly connected component, or nil if the graph is acyclic. The cycles are sorted by
+// length, with ties in insertion order. The graph may still have other cycles after all of these are broken.
 //
-// O(V+E) for an acyclic graph. A component of n nodes and m edges adds O(n·m) at worst; the search gives up
-// a start as soon as it can't beat the best cycle yet, which makes short cycles cheap to find.
+// Cycles takes O(V+E) time for an acyclic graph. A component of n nodes and m edges adds O(n·m) at worst. The search abandons a starting
+// node as soon as that node can't yield a shorter cycle than the best so far, so short cycles are cheap to find.
 func (g *Graph) Cycles() []Cycle {
 	var cycles []Cycle
 	s := &search{inside: make([]bool, len(g.nodes)), visited: make([]int, len(g.nodes)), previous: make([]int, len(g.nodes))}
@@ -68,8 +68,8 @@ func (g *Graph) Cycles() []Cycle {
 	return cycles
 }
 
-// shortestCycle searches breadth first from the nodes of a component, staying inside it. nil when the
-// component is a single node without an edge to itself.
+// shortestCycle finds a shortest cycle within a component, by breadth-first search. It returns nil if the component is a single node
+// without an edge to itself.
 //
 // Unless the component is a single cycle, every cycle in it has a node with more than one outgoing edge, so only those nodes are
 // starting points. Later searches exclude the earlier starting points.
@@ -112,8 +112,8 @@ func (g *Graph) shortestCycle(component []int, s *search) []int {
 	return append(slices.Clone(best[first:]), best[:first]...)
 }
 
-// search is the working memory of cycleFrom. For each node it stores whether the search may enter it, the round of its last visit, and
-// its predecessor.
+// search is the working memory of cycleFrom. For each node it stores whether the node may be visited, the round in which it was last
+// visited, and its predecessor.
 type search struct {
 	inside   []bool
 	visited  []int
@@ -150,8 +150,8 @@ func (g *Graph) cycleFrom(start int, s *search, limit int) []int {
 	return nil
 }
 
-// components returns the strongly connected components (Tarjan's algorithm, without recursion so that a long
-// chain can't exhaust the stack), each in insertion order. O(V+E) apart from that sort.
+// components returns the strongly connected components, with the nodes of each sorted in insertion order. It uses Tarjan's algorithm
+// without recursion, so that a long chain can't exhaust the stack. It takes O(V+E) time, plus the sorting.
 func (g *Graph) components() [][]int {
 	const unseen = -1
 	number := make([]int, len(g.nodes))

@@ -14,13 +14,13 @@ import (
 
 // Graph is a directed graph. The zero value is empty and ready for use.
 //
-// Invariants: a node has one index, its position in nodes; out[i] and in[i] mirror each other; there is at
-// most one edge between two nodes in one direction, which carries any number of distinct labels.
+// These invariants hold: A node's index is its position in the nodes slice. The adjacency lists "out" and "in" mirror each other. There is
+// at most one edge from one node to another, and an edge can have any number of distinct labels.
 type Graph struct {
 	nodes  []string
 	index  map[string]int
 	out    [][]int // dependents of each node, in the order the edges were added
-	in     [][]int // dependencies of each node, likewise
+	in     [][]int // dependencies of each node, in the order the edges were added
 	labels map[[2]int][]string
 	edges  map[[2]int]struct{}
 }
@@ -47,9 +47,9 @@ func New(n int) *Graph {
 // AddNode adds a node. An existing node keeps its position. O(1).
 func (g *Graph) AddNode(name string) { g.node(name) }
 
-// AddEdge says that dependent comes after dependency, and optionally why. Nodes that are not there yet are
-// added, the dependency first. A second edge between the same nodes only adds its label. An edge from a node
-// to itself is a cycle of one. O(1), O(labels) for a repeated edge.
+// AddEdge records that dependent comes after dependency. The optional labels give the reason. Missing nodes are added, the dependency
+// first. If the edge already exists, only the labels are added. An edge from a node to itself is a cycle of length one. O(1), or O(labels)
+// if the edge already exists.
 func (g *Graph) AddEdge(dependency, dependent string, label ...string) {
 	from := g.node(dependency)
 	to := g.node(dependent)
@@ -132,7 +132,7 @@ func (g *Graph) HasEdge(dependency, dependent string) bool {
 // Nodes returns all nodes in insertion order. O(V).
 func (g *Graph) Nodes() []string { return slices.Clone(g.nodes) }
 
-// Edges returns all edges, by dependency in insertion order. O(V+E).
+// Edges returns all edges, sorted by the insertion order of their From nodes. O(V+E).
 func (g *Graph) Edges() []Edge {
 	list := make([]Edge, 0, len(g.edges))
 	for from, dependents := range g.out {
@@ -193,7 +193,7 @@ func (g *Graph) Reverse() *Graph {
 	return r
 }
 
-// Ready returns, in insertion order, the nodes that are not in done and whose dependencies all are. O(V+E).
+// Ready returns the nodes that are not done yet but whose dependencies are all done, in insertion order. O(V+E).
 func (g *Graph) Ready(done map[string]bool) []string {
 	pending := func(i int) bool { return !done[g.nodes[i]] }
 	var ready []string

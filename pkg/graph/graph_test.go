@@ -154,8 +154,8 @@ func TestALongChainDoesNotExhaustTheStack(t *testing.T) {
 	}
 }
 
-// drawGraph draws a graph of up to 30 nodes; an acyclic one has edges from lower to higher numbers only, in a
-// shuffled insertion order.
+// drawGraph generates a random graph of up to 30 nodes. In an acyclic graph, edges lead only from lower-numbered to higher-numbered nodes.
+// The insertion order is shuffled.
 func drawGraph(t *rapid.T, acyclic bool) *Graph {
 	n := rapid.IntRange(0, 30).Draw(t, "nodes")
 	g := New(n)
@@ -277,7 +277,7 @@ func TestACycleIsARealOneAndNoShorterOneExists(t *testing.T) {
 				}
 			}
 		}
-		// Find the shortest closed walk from the powers of the adjacency relation.
+		// Check by brute force that there is no shorter cycle, by following all walks of each shorter length.
 		for length := 1; len(cycles) > 0 && length < len(cycles[0].Nodes); length++ {
 			for _, n := range g.Nodes() {
 				at := map[string]bool{n: true}

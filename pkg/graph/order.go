@@ -5,8 +5,8 @@ import (
 	"math/bits"
 )
 
-// TopologicalOrder returns all nodes so that each comes after its dependencies. Among nodes that may come next, the one added first
-// comes first, so the order does not depend on that of the edges. It returns a *CycleError for a cyclic graph. O((V+E) log V).
+// TopologicalOrder returns all nodes so that each comes after its dependencies. Ties are broken by the nodes' insertion order, so the
+// result does not depend on the order in which edges were added. It returns a *CycleError for a cyclic graph. O((V+E) log V).
 func (g *Graph) TopologicalOrder() ([]string, error) {
 	order, ok := g.order()
 	if !ok {
@@ -15,14 +15,14 @@ func (g *Graph) TopologicalOrder() ([]string, error) {
 	return g.names(order), nil
 }
 
-// order is TopologicalOrder by index; false when there is a cycle.
+// order is like TopologicalOrder, but returns node indexes. It returns false if there is a cycle.
 func (g *Graph) order() ([]int, bool) {
 	waiting := make([]int, len(g.nodes))
 	free := make(intHeap, 0, len(g.nodes))
 	for i := range g.nodes {
 		waiting[i] = len(g.in[i])
 		if waiting[i] == 0 {
-			free = append(free, i) // ascending: a valid heap
+			free = append(free, i) // a slice in ascending order is already a valid heap
 		}
 	}
 	order := make([]int, 0, len(g.nodes))
@@ -73,7 +73,7 @@ func (g *Graph) TransitiveDependents() map[string]int {
 		}
 		return counts
 	}
-	// Number the nodes from the end of the order, so that each set needs bits only for the nodes after its own.
+	// Number the nodes in reverse topological order, so that a node's bit set only needs room for the nodes that come after it.
 	position := make([]int, len(g.nodes))
 	for i, n := range order {
 		position[n] = len(order) - 1 - i
@@ -100,10 +100,10 @@ func (g *Graph) TransitiveDependents() map[string]int {
 	return counts
 }
 
-// Descendants returns the node's transitive dependents, in insertion order. The node itself is not in it. O(V+E).
+// Descendants returns the node's transitive dependents, in insertion order. The node itself is not included. O(V+E).
 func (g *Graph) Descendants(name string) []string { return g.closure(name, g.out) }
 
-// Ancestors returns the node's transitive dependencies, in insertion order. The node itself is not in it. O(V+E).
+// Ancestors returns the node's transitive dependencies, in insertion order. The node itself is not included. O(V+E).
 func (g *Graph) Ancestors(name string) []string { return g.closure(name, g.in) }
 
 func (g *Graph) closure(name string, edges [][]int) []string {
@@ -121,7 +121,7 @@ func (g *Graph) closure(name string, edges [][]int) []string {
 	return list
 }
 
-// reach returns the nodes other than start that can be reached from it.
+// reach returns the nodes that are reachable from the start node, excluding that node itself.
 func (g *Graph) reach(start int, edges [][]int) map[int]bool {
 	found := map[int]bool{}
 	stack := []int{start}
@@ -138,9 +138,9 @@ func (g *Graph) reach(start int, edges [][]int) map[int]bool {
 	return found
 }
 
-// Contract returns the graph of the nodes that keep accepts, in the same order. A path between two kept nodes through dropped nodes
-// becomes an edge, unless other edges already imply it, so all ordering constraints are preserved. Direct edges stay, with their
-// labels. A cycle of only dropped nodes disappears.
+// Contract returns a graph with only the nodes for which keep returns true, in the same order. All ordering constraints are preserved: a
+// path that connects two kept nodes through dropped nodes becomes an edge, unless other edges already imply that order. Direct edges
+// between kept nodes remain, with their labels. A cycle that consists only of dropped nodes disappears.
 //
 // An acyclic graph takes O(V·E/64) time and at most V²/8 bytes, like TransitiveDependents, and the result
 // stays as sparse as it can be. A cyclic one takes O(V·(V+E)).
@@ -179,7 +179,7 @@ func (g *Graph) contractInOrder(c *Graph, kept []bool, order []int) {
 	for i, n := range order {
 		position[n] = i
 	}
-	// before holds, for each node, the positions of the kept nodes that it comes after.
+	// before[i] is the set of positions of the kept nodes that must precede node i.
 	before := make([]bitset, len(g.nodes))
 	queued := make([]int, len(g.nodes)) // the round in which a node was last queued
 	for round, n := range order {
@@ -195,7 +195,7 @@ func (g *Graph) contractInOrder(c *Graph, kept []bool, order []int) {
 			continue
 		}
 		covered := newBitset(round)
-		var queue intHeap // of negated positions: the nearest first
+		var queue intHeap // positions are negated, so that the nearest node is popped first
 		push := func(nodes []int) {
 			for _, d := range nodes {
 				if queued[d] != round+1 {

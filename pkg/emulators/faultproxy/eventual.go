@@ -30,8 +30,8 @@ func (p *Proxy) Eventually(seed uint64, speed float64, clk clock.Clock) {
 	})
 }
 
-// Steadily is a deterministic version of Eventually, for tests that must give the same result whatever names are generated. A lag that AWS
-// usually has lasts for usual, or for its minimum if that is longer. A lag that AWS seldom has does not occur.
+// Steadily is a deterministic version of Eventually, for tests whose result must not depend on generated names. A delay that is common on
+// AWS always lasts for the given duration, or for the delay's own minimum if that is longer. A delay that is rare on AWS never occurs.
 func (p *Proxy) Steadily(usual time.Duration, clk clock.Clock) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -50,7 +50,7 @@ func newAccount(clk clock.Clock, lag lagOf) *account {
 	return &account{lag: lag, clock: clk, news: map[eventual.News]time.Time{}, roles: map[string]string{}, lists: map[string]listed{}}
 }
 
-// account is what the proxy knows of the account behind it. The proxy's mutex guards it.
+// account holds the proxy's knowledge of the emulated account. It is guarded by the proxy's mutex.
 type account struct {
 	lag   lagOf
 	clock clock.Clock
@@ -108,7 +108,7 @@ func (a *account) propagationError(d delivery, from apiCall) (u propagationError
 			if n.Type != rule.Of || !slices.Contains(rule.After, n.Event) || !a.refersTo(text, n.Name, rule) {
 				continue
 			}
-			// The name of the resource that a request creates is not a reference.
+			// If the request itself creates a resource with this name, the name does not count as a reference.
 			if slices.ContainsFunc(makes, func(m eventual.Report) bool {
 				return m.Event == eventual.Made && m.Of == n.Type && n.Event != eventual.Deleted && eventual.NameOf(fieldOf(text, m.Member)) == n.Name
 			}) {
@@ -123,8 +123,8 @@ func (a *account) propagationError(d delivery, from apiCall) (u propagationError
 	return propagationError{}, false
 }
 
-// refersTo reports whether a request mentions a name where the rule expects it: in a field, in an ARN, or anywhere. If rule.Behind is set,
-// name is a role, and the request must mention a function that has that role.
+// refersTo reports whether a request mentions a name in the place that the rule specifies: in a field, in an ARN, or anywhere. If
+// rule.Behind is set, the name is a role's name, and the request must mention a Lambda function that uses that role.
 func (a *account) refersTo(text, name string, rule eventual.Rule) bool {
 	if rule.Behind {
 		for function, role := range a.roles {
@@ -153,7 +153,7 @@ func (a *account) recordChanges(d delivery, from apiCall, answer *answer) {
 			a.news[eventual.News{Type: r.Of, Name: name, Event: r.Event}] = a.clock.Now()
 		}
 	}
-	if from.service != "lambda" { // Searching an upload to S3 would hold up all requests for seconds.
+	if from.service != "lambda" { // Scanning the body of an S3 upload would block all requests for seconds.
 		return
 	}
 	if role := fieldOf(text, "Role"); role != "" {
@@ -181,7 +181,8 @@ func fieldOf(text, name string) string {
 	return html.UnescapeString(found[1] + found[2] + found[3])
 }
 
-// mentions reports whether a text contains a name that is not part of a longer name. With byARN, the name must end an ARN.
+// mentions reports whether a text contains the name, other than as part of a longer name. If byARN is set, the name must be at the end of
+// an ARN.
 func mentions(text, name string, byARN bool) bool {
 	for from := 0; name != ""; {
 		i := strings.Index(text[from:], name)

@@ -34,15 +34,16 @@ const (
 	Lost Fault = "lost"
 	// Held sends no response until the caller gives up.
 	Held Fault = "held"
-	// Late closes the connection, and forwards the call after the service has handled the next one.
+	// Late closes the connection, and forwards the call only after the service has handled the following call.
 	Late Fault = "late"
-	// Twice forwards the call normally, and again after the service has handled the next one.
+	// Twice forwards the call normally, and forwards it again after the service has handled the following call.
 	Twice Fault = "twice"
 	// Cut forwards the call, and closes the connection in the middle of the response.
 	Cut Fault = "cut"
 )
 
-// OperationHeader lets a caller name the operation, which a REST request does not contain. The proxy does not forward it.
+// OperationHeader lets a caller specify the operation name, because a REST request does not contain it. The proxy does not forward this
+// header.
 const OperationHeader = "X-Faultproxy-Operation"
 
 // Call is a call that the proxy has received.

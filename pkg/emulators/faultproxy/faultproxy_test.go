@@ -25,7 +25,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
 )
 
-// service is a server that counts what reaches it.
+// service is a test server that counts the requests it receives.
 type service struct {
 	mu  sync.Mutex
 	got []string
@@ -60,7 +60,7 @@ func start(t *testing.T) (*service, *faultproxy.Proxy, *http.Client) {
 	return s, p, &http.Client{Transport: p.Transport(transport)}
 }
 
-// post is one call; without an idempotency key net/http does not repeat it.
+// post sends exactly one request. The request has no idempotency key, so net/http does not retry it.
 func post(t *testing.T, c *http.Client, to, content string) (status int, answer string, err error) {
 	t.Helper()
 	r, err := http.NewRequestWithContext(t.Context(), http.MethodPost, to, io.NopCloser(&once{content: content}))
@@ -76,7 +76,7 @@ func post(t *testing.T, c *http.Client, to, content string) (status int, answer 
 	return response.StatusCode, string(raw), err
 }
 
-// once can be read once, so that no transport sends it again.
+// once is a request body that can be read only once, so that no transport can resend it.
 type once struct {
 	content string
 	done    bool

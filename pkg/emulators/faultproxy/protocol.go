@@ -8,8 +8,7 @@ import (
 	"strings"
 )
 
-// protocol is how a service writes its errors.
-// https://smithy.io/2.0/aws/protocols/index.html
+// protocol is the wire protocol of a service, which determines the format of its errors. https://smithy.io/2.0/aws/protocols/index.html
 type protocol int
 
 const (
@@ -159,7 +158,7 @@ func (s apiCall) refuse(w http.ResponseWriter, r refusal, message string) {
 	_, _ = w.Write([]byte(text))
 }
 
-// cborText is a text string of fewer than 256 bytes (RFC 8949, §3.1).
+// cborText encodes a string of fewer than 256 bytes as a CBOR text string (RFC 8949, §3.1).
 func cborText(s string) string {
 	if len(s) < 24 {
 		return string([]byte{0x60 | byte(len(s))}) + s

@@ -30,7 +30,7 @@ func (w *world) cdkd(line string) *exec.Cmd {
 	return w.command("node", append([]string{os.Getenv("CDKD")}, strings.Fields(line)...)...)
 }
 
-// compared is a stack in the diff of either tool.
+// compared is one stack in the diff output of Slipway or cdkd.
 type compared struct {
 	Stack   string
 	Changes []struct{ LogicalID, Action, ChangeType string }
@@ -155,7 +155,8 @@ func (w *world) life(app string, actor, other tool) {
 
 func must2[T any](v T, _ string, err error) T { return must(v, err) }
 
-// added has the fields that each format version added, to the stack's state or to the resource Jobs.
+// added lists the fields that are new in each format version. They belong either in the stack's state or in the entry of the resource
+// "Jobs".
 var added = map[int]struct{ record, resource string }{
 	9:  {record: `{"exportNames": []}`},
 	10: {resource: `{"observedBaselineRefused": true, "observedBaselineRefusalReason": "unverifiable-parameter"}`},

@@ -30,7 +30,7 @@ const (
 	word    = " --parameters Word=" + marker + "word"
 )
 
-// create has CloudFormation deploy a template, with parameters as key and value.
+// create deploys a template with CloudFormation. The parameters are alternating keys and values.
 func (w *world) create(name string, body []byte, parameters ...string) {
 	in := &cloudformation.CreateStackInput{StackName: &name, TemplateBody: new(string(body)), Capabilities: types.Capability("").Values()}
 	for pair := range slices.Chunk(parameters, 2) {
@@ -66,8 +66,9 @@ func (w *world) named() map[string][]string {
 	return ids
 }
 
-// oneOwner checks that each original resource has exactly one owner. That is CloudFormation while a stack contains the resource, and
-// otherwise Slipway. If Slipway's state lists the resource too, Slipway must not act on that state.
+// oneOwner checks that each original resource has exactly one owner. CloudFormation owns a resource as long as a CloudFormation stack
+// contains it. Otherwise Slipway owns it. If Slipway's state lists a resource that CloudFormation owns, Slipway must not act on that
+// state.
 func (w *world) oneOwner(first map[string][]string, after string) {
 	named, root, kid := w.named(), w.record("App"), w.record("App~Kid")
 	for id, was := range first {
@@ -85,8 +86,9 @@ func (w *world) oneOwner(first map[string][]string, after string) {
 	}
 }
 
-// destroysNothing checks a stack whose state is still marked after a kill. A command first recovers the interrupted run. That completes an
-// export that only had its state left to remove. In all other cases the command must fail.
+// destroysNothing runs `destroy --dry-run` on a stack whose move to or from CloudFormation was killed, and whose state is still marked
+// accordingly. The command first recovers the interrupted run. If that run was an export that had done everything except remove the state,
+// recovery completes the export. In all other cases the command must fail.
 func (w *world) destroysNothing(first map[string][]string) (over bool) {
 	w.Helper()
 	said, err := w.slipway("destroy App --dry-run").CombinedOutput()
@@ -98,7 +100,7 @@ func (w *world) destroysNothing(first map[string][]string) (over bool) {
 	return over
 }
 
-// shop has CloudFormation deploy an app with a nested stack and a secret.
+// shop uses CloudFormation to deploy an app with a nested stack and a secret.
 func shop(t *testing.T) *world {
 	w := newWorld(t)
 	w.write("shop", 1, 1, nil)
@@ -153,7 +155,7 @@ func TestAStackMovesToSlipwayAndBackThoughItIsKilled(t *testing.T) {
 			t.Fatalf("CloudFormation still has %v", named)
 		}
 		if round > 0 {
-			w.does("deploy App --yes" + word) // the nested template has the address that the export gave it
+			w.does("deploy App --yes" + word) // the export has changed the URL of the nested template
 		}
 		w.expect(w.slipwayDiff())
 		w.refuses(export, "NoEcho parameter Word is needed")

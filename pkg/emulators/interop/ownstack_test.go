@@ -27,7 +27,8 @@ const deployInOwnStacks = "deploy App --yes --force-stateful-recreation --cloudf
 // subject is a resource type that is provisioned through the CloudFormation fallback.
 type subject struct {
 	typeName string
-	// properties returns a version of the resource. Another size is an update, and another shape is a replacement.
+	// properties returns the properties of one version of the resource. Changing the size causes an update, and changing the shape causes a
+	// replacement.
 	properties func(size int, shape string) object
 	// live returns the size of each resource in the account, by physical ID.
 	live func(w *world) map[string]int
@@ -76,7 +77,8 @@ var subjects = map[string]subject{
 	},
 }
 
-// write puts an app with a version of the subject into the folder. If fails is true, a resource fails after the subject.
+// write writes an app with one version of the resource under test. If "fails" is true, another resource fails after this resource has been
+// deployed.
 func (s subject) write(w *world, size int, shape, policy string, fails bool) {
 	resources := object{"Subject": object{"Type": s.typeName, "Properties": s.properties(size, shape), "DeletionPolicy": policy}}
 	if fails {
@@ -98,7 +100,8 @@ func (w *world) stackIDs() (ids []string) {
 	return ids
 }
 
-// check expects one resource of the given size, in the one stack that the state names. It returns the resource's name.
+// check expects exactly one resource of the given size, and exactly one CloudFormation stack, which the state must refer to. It returns
+// the resource's name.
 func (s subject) check(w *world, size int) string {
 	w.Helper()
 	entry := w.record("App").Resources["Subject"]
@@ -129,8 +132,8 @@ func (s subject) checkCounts(w *world, resources, stacks int) {
 	}
 }
 
-// killedAtEachWrite kills a command after each request that changes a CloudFormation stack, and repeats it until it ends by itself. The
-// repeat of a request is let through.
+// killedAtEachWrite kills a command after each request that changes a CloudFormation stack, and reruns the command until it completes. The
+// command is not killed again for retrying the request at which it was last killed.
 func (w *world) killedAtEachWrite(line string) {
 	w.Helper()
 	last := ""
@@ -163,7 +166,7 @@ func TestAResourceLivesInItsOwnStack(t *testing.T) {
 				first := s.check(w, 1)
 
 				s.write(w, 2, "a", "Delete", false)
-				do("deploy App --yes") // The resource keeps its route without the flag.
+				do("deploy App --yes") // The resource keeps using the CloudFormation fallback, even without the flag.
 				s.checkKept(w, 2, first)
 				w.does("diff App --fail", "drift App")
 				w.refuses(export, "it is in the CloudFormation stack")
@@ -187,7 +190,7 @@ func TestAResourceLivesInItsOwnStack(t *testing.T) {
 				do("destroy App --yes")
 				s.checkCounts(w, 0, 0)
 
-				// An SDK provider's resource is imported for its delete, or for its update.
+				// A resource that an SDK provider created is imported into a CloudFormation stack in order to be deleted or updated.
 				s.write(w, 1, "d", "Delete", false)
 				w.does("deploy App --yes")
 				do("destroy App --yes --cloudformation " + s.typeName)
@@ -199,7 +202,7 @@ func TestAResourceLivesInItsOwnStack(t *testing.T) {
 				do(deployInOwnStacks)
 				s.checkKept(w, 2, existing)
 
-				// The stack is replaced after another tool has changed the resource and its entry.
+				// If another tool changes the resource and its state entry, the next deploy replaces the resource's CloudFormation stack.
 				stale := w.stackIDs()
 				rec, etag, err := w.states.Load(w.Context(), "App", region)
 				w.ok(err)

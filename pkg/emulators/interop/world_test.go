@@ -38,7 +38,7 @@ import (
 
 const (
 	region = "us-east-1"
-	// marker begins every secret.
+	// marker is the prefix of every secret in these tests.
 	marker = "marker-"
 )
 
@@ -93,7 +93,8 @@ func (w *world) parameter(name, value string) {
 	must(ssm.NewFromConfig(w.cfg).PutParameter(w.Context(), &ssm.PutParameterInput{Name: &name, Value: &value, Type: "String", Overwrite: new(true)}))
 }
 
-// write puts a version of an app into the folder. Its stack App gets a parameter that tests can change to cause drift, and more resources.
+// write writes a version of an app into the folder. It adds the given extra resources to the stack "App", along with an SSM parameter that
+// tests can change to cause drift.
 func (w *world) write(app string, update, replace int, more object) {
 	fill := strings.NewReplacer("@U", strconv.Itoa(update), "@R", strconv.Itoa(replace), "@BUCKET", "assets-"+w.account)
 	w.ok(os.MkdirAll(w.file(""), 0o700))
@@ -136,7 +137,7 @@ func (w *world) slipway(line string) *exec.Cmd {
 	return w.command(os.Getenv("SLIPWAY_TEST_PROGRAM"), strings.Fields(line+" --direct")...)
 }
 
-// run expects an exit code, and no secret in what is printed.
+// run runs a command, and checks its exit code and that its output contains no secret.
 func (w *world) run(code int, cmd *exec.Cmd) (stdout, stderr string) {
 	w.Helper()
 	var out, errs strings.Builder
@@ -148,7 +149,7 @@ func (w *world) run(code int, cmd *exec.Cmd) (stdout, stderr string) {
 	return out.String(), errs.String()
 }
 
-// does runs commands of Slipway that succeed.
+// does runs Slipway commands, each of which must succeed.
 func (w *world) does(lines ...string) {
 	w.Helper()
 	for _, line := range lines {
@@ -172,7 +173,7 @@ func (w *world) record(stack string) *state.Record {
 	return must(rec, err)
 }
 
-// keepsSecrets looks for the marker in all that the state bucket has.
+// keepsSecrets checks that no object in the state bucket contains the marker that all secrets start with.
 func (w *world) keepsSecrets() {
 	w.Helper()
 	for _, file := range must(w.states.Objects.List(w.Context(), "")) {
@@ -182,8 +183,9 @@ func (w *world) keepsSecrets() {
 	}
 }
 
-// interrupted runs a command behind a proxy that passes one request at a time. Before each response, kill decides whether to kill the
-// process. It receives the request's method and path, or its CloudFormation action. A process that is not killed must succeed.
+// interrupted runs a command behind a proxy that forwards one request at a time. Before each response, the "kill" callback decides whether
+// to kill the process. The callback receives the request's method and path, or its CloudFormation action. A process that is not killed
+// must succeed.
 func (w *world) interrupted(line string, kill func(request string) bool) (killed bool) {
 	w.Helper()
 	cmd, proxy := w.slipway(line), httputil.NewSingleHostReverseProxy(must(url.Parse(*w.cfg.BaseEndpoint)))

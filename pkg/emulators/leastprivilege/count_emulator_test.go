@@ -22,7 +22,7 @@ type counted struct {
 	Resources   int            `json:"resources"`
 	Executions  int            `json:"executions"`
 	Transitions int            `json:"transitions"` // of all executions
-	Looks       int            `json:"looks"`       // waits for the end of a stack
+	Looks       int            `json:"looks"`       // the number of waits for a stack to finish
 	Invocations map[string]int `json:"invocations"` // by function
 	Requests    map[string]int `json:"requests"`    // by action, including the caller's
 }
@@ -39,15 +39,15 @@ func queues(n int, timeout string) map[string]string {
 	}
 }
 
-// count counts transitions, invocations and requests of a first deploy of 50 resources and of one that changes nothing. The emulated
-// services respond immediately. On AWS, each poll of a slow resource would add a transition.
+// count counts the transitions, invocations and requests of two deploys: a first deploy of 50 resources, and a deploy without changes. The
+// emulated services respond immediately. On AWS, each poll of a slow resource would add a transition.
 func (w *world) count() {
 	w.Helper()
 	w.rules(`,"roles":[{"arn":"` + role + `"}]`)
 	var got []counted
 	for _, what := range []string{"first deploy", "deploy without changes"} {
 		w.recorder = &calls.Recorder{Next: w.router, Principals: w.recorder.Principals, Place: w.recorder.Place}
-		w.connect(clock.Real{}) // with a faster clock, a busy machine uses up the time slice of a wave, and needs more waves
+		w.connect(clock.Real{}) // with a sped-up clock, waves would run out of time on a busy machine, and the deploy would need more waves
 		w.want(w.byCaller(runlog.CommandDeploy, "", w.synthesized(queues(50, "30")), nil), runlog.ResultSucceeded, what)
 		c := counted{What: what, Resources: 50, Invocations: w.invocations, Requests: w.recorder.Times()}
 		runs, err := w.planes["planner"].Engine.Log.ListRuns(w.Context(), runlog.Filter{})
@@ -55,7 +55,7 @@ func (w *world) count() {
 		for _, h := range runs {
 			history, err := w.executor.History(w.Context(), executions+h.Execution, 0)
 			if err != nil || h.Inline {
-				continue // it belongs to the previous deploy, or is counted with its deployment
+				continue // the run belongs to the previous deploy, or is counted as part of its deployment
 			}
 			c.Executions++
 			for _, e := range history {
@@ -80,8 +80,8 @@ func (w *world) count() {
 	var known []counted
 	w.must(json.Unmarshal(b, &known))
 	for i, c := range got {
-		// When waits take no time, the number of times that a deployment polls its stacks' runs varies. Each poll takes two planner
-		// invocations and three transitions. The other counts are deterministic.
+		// Waits take no time here, so a deployment polls its stacks' runs a varying number of times. Each poll takes two planner invocations and
+		// three transitions. The other counts are deterministic.
 		if c.rest() != known[i].rest() || c.Executions != known[i].Executions || c.Invocations["provisioner"] != known[i].Invocations["provisioner"] {
 			w.Errorf("%s takes %d transitions and %v invocations; infra/testdata/counts.json says %d and %v", c.What, c.Transitions, c.Invocations, known[i].Transitions, known[i].Invocations)
 		}

@@ -14,8 +14,8 @@ import (
 // handlerFunction is the function that handles the custom resources of this suite's apps.
 const handlerFunction = "arn:aws:lambda:" + region + ":" + account + ":function:handler"
 
-// handler simulates Lambda for that function. It uploads its response to the presigned URL, so the recording attributes the call to the
-// URL's signer.
+// handler simulates the Lambda function handlerFunction. It uploads its response to the presigned URL, so the recording attributes the
+// upload to the URL's signer.
 type handler struct{ w *world }
 
 // secretResource is the logical ID of the resource for which the handler responds with a secret.

@@ -27,7 +27,8 @@ import (
 // recording is the file that package infra reads.
 const recording = "../../../infra/testdata/calls.jsonl"
 
-// app is an app of two stacks: one with everything that makes a function call AWS, and one that imports from it.
+// app returns an app of two stacks. The first uses every feature for which a control plane function calls AWS. The second imports from the
+// first.
 func app(t *testing.T, shown string) map[string]string {
 	// The values before and after an update together exceed DynamoDB's item size limit.
 	big, err := json.Marshal(shown + strings.Repeat("x", 200_000))
@@ -54,7 +55,7 @@ func app(t *testing.T, shown string) map[string]string {
 	}
 }
 
-// thing is a custom resource.
+// thing returns the JSON definition of a custom resource.
 func thing(shown int) string {
 	return fmt.Sprintf(`{"Type":"Custom::Thing","Properties":{"ServiceToken":%q,"Shown":%d}}`, handlerFunction, shown)
 }
@@ -91,7 +92,7 @@ func zipped(t *testing.T, files map[string]string) []byte {
 	return b.Bytes()
 }
 
-// byCaller carries out a command as a caller does, and returns the deployment's header.
+// byCaller runs a command as a caller of the control plane would, and returns the deployment's header.
 func (w *world) byCaller(command, of runlog.Command, asm *assembly.Assembly, change func(*run.Submission)) runlog.Header {
 	w.Helper()
 	p := w.caller()
@@ -158,7 +159,7 @@ func TestEveryCallOfWholeRunsIsRecorded(t *testing.T) {
 			"Bad":{"Type":"AWS::SQS::Queue","DependsOn":["Jobs","First"],"Properties":{"QueueName":{"Fn::GetAtt":["First","QueueName"]}}},"Board":{`, 1)
 		w.want(w.byCaller(runlog.CommandDeploy, "", w.synthesized(broken), secret), runlog.ResultFailed, "the broken deploy")
 		w.deadRuns(i)
-		w.put(stateBucket, "_cdkd-registry/"+region+"/web.json", []byte(`{"prefix":"cdkd"}`)) // as cdkd leaves it
+		w.put(stateBucket, "_cdkd-registry/"+region+"/web.json", []byte(`{"prefix":"cdkd"}`)) // cdkd leaves this object behind
 		w.want(w.byCaller(runlog.CommandDestroy, "", second, nil), runlog.ResultSucceeded, "the destroy")
 		w.inbox(i)
 	}
@@ -169,7 +170,8 @@ func TestEveryCallOfWholeRunsIsRecorded(t *testing.T) {
 	w.count()
 }
 
-// secretAttribute deploys a custom resource that responds with NoEcho. It comes first, so that the provisioner has to create the digest key.
+// secretAttribute deploys a custom resource that responds with NoEcho. This scenario runs first, so that the provisioner has to create the
+// key used for digests of secrets.
 func (w *world) secretAttribute() {
 	w.Helper()
 	w.rules(`,"roles":[{"arn":"` + role + `","externalId":"acme"}]`)
@@ -231,8 +233,8 @@ func (w *world) deadRuns(i int) {
 	w.call("janitor", run.SettleInput{Action: run.ActionSweep}, &swept)
 }
 
-// dieInTheMidst opens a deployment and its stack's run, loses the call of the first operation, and abandons the run. It returns the ID of
-// the stack's run.
+// dieInTheMidst opens a deployment and its stack's run, drops the AWS request of the first operation, and abandons the run. It returns the
+// ID of the stack's run.
 func (w *world) dieInTheMidst(deployment string) string {
 	w.Helper()
 	var step run.Step
@@ -247,7 +249,7 @@ func (w *world) dieInTheMidst(deployment string) string {
 	}
 	child := wave.Items[0].ChildRun
 	opened := ask(run.ActionOpen, child, 0)
-	for opened.Kind == run.StepWait { // the run is recovering the previous one
+	for opened.Kind == run.StepWait { // this run is still recovering the previous run
 		opened = ask(run.ActionNext, child, 1)
 	}
 	wave = ask(run.ActionNext, child, 1)

@@ -63,7 +63,7 @@ func (x bothExecutions) Wake(ctx context.Context, token string) error {
 	return x.ours.Wake(ctx, token)
 }
 
-// rollout takes a stack through every kind of step, and an approval.
+// rollout rolls out a stack with every kind of step, including an approval.
 func (w *world) rollout() {
 	cfg, p := w.config("rollout"), w.caller()
 	w.rollouts = hosted.New(controlplane.Stores(cfg, w.env, nil), cfg, w.env)
@@ -89,8 +89,8 @@ func (w *world) rollout() {
 	w.revert(p)
 }
 
-// revert deploys two versions to two accounts at once. The second one fails its bake and is reverted. The rule for the own account has no
-// role, so the function reads the alarm with its own permissions.
+// revert rolls out two versions, each to two accounts at once. The second version fails its bake step and is reverted. The admission rule
+// for the control plane's own account has no role, so the rollout function reads the alarm there with its own permissions.
 func (w *world) revert(p *remote.Plane) {
 	w.put(stateBucket, admission.PolicyKey, []byte(`{"version":1,"rules":[{"principals":["*"],"stacks":["*"]},
 		{"principals":["*"],"stacks":["*"],"accounts":["`+otherAccount+`"],"roles":["`+strings.Replace(role, account, otherAccount, 1)+`"]}]}`))
@@ -116,7 +116,8 @@ func (w *world) revert(p *remote.Plane) {
 	}
 }
 
-// follow begins a rollout, approves its plans and returns when it has ended. The alarm is updated all the time, so a bake reads its history.
+// follow starts a rollout, approves its plans, and returns when the rollout has ended. The alarm is updated continuously, so that a bake
+// step has to read the alarm's history.
 func (w *world) follow(p *remote.Plane, o *spec.Order, asm *assembly.Assembly) (s eventlog.Summary) {
 	ctx, rollouts := w.Context(), p.Capabilities().Rollouts
 	admin := emulators.Config(w.T)

@@ -17,7 +17,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// upkeep has a caller prune events, list versions and push state that adds a resource. Then it runs the janitor's scheduled actions.
+// upkeep acts as a caller who prunes events, lists versions, and pushes a state with an additional resource. It then runs the janitor's
+// scheduled actions.
 func (w *world) upkeep() {
 	w.Helper()
 	w.put(stateBucket, admission.PolicyKey, []byte(`{"version":1,"rules":[{"principals":["*"],"stacks":["web","api"],"commands":["drift","events-prune","state-push","state-versions"],"options":["force"]}]}`))
@@ -45,7 +46,7 @@ func (w *world) upkeep() {
 	if _, err := janitor.Engine.Log.Header(w.Context(), id); !errors.Is(err, runlog.ErrNotFound) || string(answer) != `{"runs":1}` {
 		w.Errorf("the janitor has answered %s, and of the old run is said: %v", answer, err)
 	}
-	// The emulator knows nothing of this process's state machines.
+	// This error is expected, because the state machines run in this process and don't exist in the emulator.
 	if _, err := janitor.Janitor(w.Context(), []byte(`{"action":"drift"}`)); !strings.Contains(fmt.Sprint(err), "StateMachineDoesNotExist") {
 		w.Errorf("the janitor has not come to start a look for drift: %v", err)
 	}

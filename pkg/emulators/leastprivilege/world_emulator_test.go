@@ -48,7 +48,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/trigger"
 )
 
-// The names in the recording: those that the evaluation gives to the template's parameters and resources.
+// These names appear in the recording. The policy check uses the same names for the template's parameters and resources.
 const (
 	// No other suite uses this account, because bucket names are global.
 	account     = "210987654321"
@@ -67,8 +67,8 @@ const (
 // young configures an eventually consistent account.
 var young = sandbox.Options{Eventual: true, Seed: 1}
 
-// world is a control plane on an emulator, each function of which has an access key of its own. The state machines run
-// in this process; what Cloud Control makes is in the sandbox.
+// world is a control plane on an emulator. Each of its functions has its own access key. The state machines run in this process, and Cloud
+// Control creates its resources in the sandbox.
 type world struct {
 	*testing.T
 	recorder *calls.Recorder
@@ -79,14 +79,14 @@ type world struct {
 	rollouts hosted.Admitter
 	trigger  *trigger.Trigger
 	vaultKey string
-	bucket   *sdk.Client // as the administrator, who is not recorded
+	bucket   *sdk.Client // uses the administrator's credentials, whose calls are not recorded
 
 	mu          sync.Mutex
 	invocations map[string]int // by function
 }
 
-// router sends calls of Cloud Control to the sandbox, whose access keys are accounts, those of Lambda to the handler of
-// custom resources, and all others to the emulator.
+// router sends Cloud Control calls to the sandbox, Lambda calls to the custom resource handler, and all other calls to the emulator. The
+// sandbox treats an access key as an account ID.
 type router struct {
 	next    http.RoundTripper
 	sandbox *url.URL
@@ -127,7 +127,7 @@ func (r *router) RoundTrip(req *http.Request) (*http.Response, error) {
 		req.Body = io.NopCloser(bytes.NewReader(body))
 	}
 	if ok && s.Service != "cloudcontrolapi" && strings.HasPrefix(s.AccessKey, "ASIA") {
-		// The emulator takes a role's session for another account's.
+		// The emulator would treat the credentials of an assumed role as belonging to another account, so replace them.
 		req = req.Clone(req.Context())
 		req.Header.Set("Authorization", strings.Replace(req.Header.Get("Authorization"), "Credential="+s.AccessKey+"/", "Credential=testing/", 1))
 		req.Header.Del("X-Amz-Security-Token")
@@ -191,7 +191,7 @@ func (w *world) must(err error) {
 	}
 }
 
-// setUp makes stores and parameters. The emulator may have them from another suite's world.
+// setUp creates the stores and parameters. They may already exist in the emulator, left by another test suite.
 func (w *world) setUp(admin aws.Config) {
 	w.Helper()
 	ctx := w.Context()
@@ -224,7 +224,7 @@ func (w *world) setUp(admin aws.Config) {
 	w.must(err)
 }
 
-// connect wires the functions, each with its own key, and the machines.
+// connect sets up the functions and the state machines. Each function gets its own access key.
 func (w *world) connect(clk clock.Clock) {
 	w.Helper()
 	variables := map[string]string{
@@ -257,7 +257,8 @@ func (w *world) connect(clk clock.Clock) {
 	w.trigger.Executions = startedTwice{w: w, client: sfn.NewFromConfig(w.config("trigger"))}
 }
 
-// askedTwice calls Step Functions so that the call is recorded, and then queries the in-process executor, which has the executions.
+// askedTwice sends each query to Step Functions, only so that the call is recorded. It gets the real result from the in-process executor,
+// which runs the executions.
 type askedTwice struct {
 	w      *world
 	theirs run.Executions
@@ -270,7 +271,7 @@ func (a askedTwice) Running(ctx context.Context, name string) (bool, error) {
 
 func (a askedTwice) HolderAlive(context.Context, string) bool { return false }
 
-// startedTwice starts executions in the same way.
+// startedTwice calls Step Functions so that the call is recorded, and then starts the execution in this process.
 type startedTwice struct {
 	w      *world
 	client *sfn.Client
@@ -281,7 +282,7 @@ func (s startedTwice) StartExecution(ctx context.Context, in *sfn.StartExecution
 	return &sfn.StartExecutionOutput{}, s.w.begin(ctx, *in.Name, []byte(*in.Input))
 }
 
-// startedByCaller is remote.Starter.
+// startedByCaller implements remote.Starter.
 type startedByCaller struct {
 	w      *world
 	client *sfn.Client
@@ -306,7 +307,7 @@ func (w *world) begin(ctx context.Context, name string, input []byte) error {
 	return err
 }
 
-// Invoke implements asl.Functions: each function as Lambda runs it.
+// Invoke implements asl.Functions. It runs a function as Lambda would.
 func (w *world) Invoke(ctx context.Context, name string, payload []byte) ([]byte, error) {
 	w.mu.Lock()
 	w.invocations[name]++
@@ -326,7 +327,7 @@ func (w *world) Invoke(ctx context.Context, name string, payload []byte) ([]byte
 	return out, err
 }
 
-// call invokes a function and decodes its answer.
+// call invokes a function and decodes its response.
 func (w *world) call(name string, in, out any) {
 	w.Helper()
 	payload, err := json.Marshal(in)
@@ -344,7 +345,7 @@ func (w *world) put(bucket, key string, body []byte) string {
 	return aws.ToString(out.VersionId)
 }
 
-// caller is the control plane as one of its callers sees it.
+// caller returns the client that a caller of the control plane uses.
 func (w *world) caller() *remote.Plane {
 	w.Helper()
 	cfg := w.config("caller")
