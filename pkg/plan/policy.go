@@ -10,8 +10,8 @@ import (
 type Policy struct {
 	// Name identifies the policy in error messages.
 	Name string `json:"name"`
-	// CEL is an expression over command, stack, changes, outputs and broadened. It allows the plan if it returns true, or an empty
-	// list of violating changes.
+	// CEL is an expression that can use the variables "command", "stack", "changes", "outputs" and "broadened". The plan is allowed if the
+	// expression returns true or an empty list of violating changes.
 	CEL string `json:"cel"`
 }
 

@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// ReplayInput is what the replay of a rollback journal is planned from.
+// ReplayInput is the input for planning the replay of a rollback journal.
 type ReplayInput struct {
 	Journal *state.Journal
 	// Record is the stack's current state, or nil if it has none.
@@ -23,13 +23,14 @@ type ReplayInput struct {
 	Leftovers []Leftover
 	// Lives reports whether a replaced resource still exists. OldHalves lists the resources to check.
 	Lives func(*state.Resource) bool
-	// RevertFailed also reverts failed operations. A failed update is reverted from the properties that it attempted, and whatever a
-	// failed create left behind is deleted.
+	// RevertFailed makes the replay revert failed operations too. A failed update is reverted as if it had applied the properties that it
+	// attempted. Any resource that a failed create left behind is deleted.
 	RevertFailed bool
-	// Force gives up on entries that can't be reverted because a secret is not stored. The resource stays as it is, and the entry is
-	// removed from the journal.
+	// Force skips journal entries whose revert needs a secret that is not stored. The resource stays as it is, and the entry is removed from
+	// the journal.
 	Force bool
-	// Orphans are resources that the replay does not touch. One that the journal created is removed from the state and stays in AWS.
+	// Orphans are resources that the replay must leave unchanged in AWS. If the journal records the creation of such a resource, the replay
+	// only removes the resource from the state.
 	Orphans []string
 	// Types are the resource types that are in the account's registry but not in the embedded schemas.
 	Types schema.Registered
@@ -63,7 +64,7 @@ func IDOf(seg state.Segment) SegmentID {
 // Fate is what a replay does with an entry of the journal.
 type Fate string
 
-// The fates. Only EntryLost leaves a change in place that should have been reverted.
+// The values of Fate. Only EntryLost means that a change that should have been reverted stays in place.
 const (
 	EntryUndone   Fate = "undo"
 	EntryReverted Fate = "reverted" // was already reverted
@@ -71,18 +72,18 @@ const (
 	EntryLost     Fate = "lost"     // can't be reverted; Reason says why
 )
 
-// Entry is one entry of the journal and its fate.
+// Entry describes one journal entry and what the replay does with it.
 type Entry struct {
-	// Segment is the index of its segment in Replay.Segments.
+	// Segment is the index of the entry's segment in Replay.Segments.
 	Segment   int    `json:"segment"`
 	LogicalID string `json:"logicalId"`
 	Type      string `json:"type"`
 	// Failed is true if the original operation failed.
 	Failed bool `json:"failed,omitempty"`
 	Fate   Fate `json:"fate"`
-	// Reason says why nothing is reverted, or what is lost by reverting it.
+	// Reason says why the entry is not reverted, or what is lost by reverting the entry.
 	Reason string `json:"reason,omitempty"`
-	// Operations are the ids of the operations that revert it.
+	// Operations lists the IDs of the operations that revert the entry.
 	Operations []string `json:"operations,omitempty"`
 }
 
@@ -261,7 +262,7 @@ func (r *replay) update(segment int, op state.CompletedOperation, current *state
 				reason = emptied(id, id).Reason
 			}
 		}
-	case nestedStack(was): // its own journal has its changes
+	case nestedStack(was): // a nested stack records its changes in its own journal
 	case recordsEqual(current, was) && Unrestorable(was) != "":
 		skip(EntryReverted, "its state is unchanged; if the deploy has changed the secret in "+Unrestorable(was)+", the resource keeps the new value")
 		return

@@ -11,8 +11,8 @@ import (
 type Outcome struct {
 	// Succeeded is true if the operation succeeded and changed something. It is false for an update that changed nothing.
 	Succeeded bool
-	// Touched is true for a failed update that may have changed something first. A failed create is not reverted; what it left behind
-	// is cleaned up by its physical ID.
+	// Touched is true for an update that may have changed something before it failed. A failed create is not reverted. Instead, any resource
+	// that it left behind is cleaned up by physical ID.
 	Touched bool
 	// Gone is true for a replacement that failed after it had deleted the old resource.
 	Gone bool
@@ -35,8 +35,8 @@ type Outcome struct {
 //     is gone, it is recreated from its state. Its data is lost, and Irreversible says so.
 //   - A deletion can't be reverted. It is listed in Irreversible.
 //
-// A failed update with Outcome.Touched is reverted as well, as CloudFormation does. Asset and stack operations are not: a published
-// asset is harmless, and a stack rolls itself back.
+// A failed update with Outcome.Touched is reverted as well, as in CloudFormation. Asset and stack operations are not reverted, because a
+// published asset is harmless and a stack rolls itself back.
 //
 // BuildReplay does the same from a rollback journal, by the same rules.
 func BuildRollback(p Plan, done map[string]Outcome) Plan {
@@ -51,7 +51,7 @@ func BuildRollback(p Plan, done map[string]Outcome) Plan {
 			undo.Irreversible = append(undo.Irreversible, Irreversible{ID: op.ID, LogicalID: op.LogicalID, Reason: reason})
 			continue
 		}
-		if op.Phase == PhaseForward && op.Action != ActionDelete { // deleting what a failed create left loses nothing
+		if op.Phase == PhaseForward && op.Action != ActionDelete { // a forward delete only removes the leftover of a failed create, so nothing is lost
 			changed[op.ID] = true
 		}
 	}
@@ -105,15 +105,15 @@ func emptied(id, logicalID string) Irreversible {
 type oldStatus int
 
 const (
-	oldExists oldStatus = iota // it still exists
-	oldGone                    // it is deleted, and can be recreated while the replacement exists
-	// oldConflicts means that it is deleted, and can be recreated only after the replacement has been deleted.
+	oldExists oldStatus = iota // the old resource still exists
+	oldGone                    // the old resource is deleted, and can be recreated while the replacement exists
+	// oldConflicts means that the old resource is deleted, and can be recreated only after the replacement has been deleted.
 	oldConflicts
-	oldMissing // it is deleted, and there is no replacement
+	oldMissing // the old resource is deleted, and there is no replacement
 )
 
-// revertOperations returns the operation that reverts op. If the replacement must exist until the old resource is recreated, a second operation
-// removes it. replacePolicy is the UpdateReplacePolicy of the replacement.
+// revertOperations returns the operation that reverts op. If the replacement must exist until the old resource is recreated, a second
+// operation then removes the replacement. replacePolicy is the UpdateReplacePolicy of the replacement.
 func revertOperations(op Operation, id string, old oldStatus, replacePolicy string) []Operation {
 	back := Operation{
 		ID: id, Kind: KindResource, Action: op.Action, Phase: PhaseRollback,
@@ -142,7 +142,7 @@ func revertOperations(op Operation, id string, old oldStatus, replacePolicy stri
 	return []Operation{back}
 }
 
-// removing turns an operation into the removal of a replacement that is rolled back.
+// removing converts op into an operation that removes the replacement resource during a rollback.
 func removing(op Operation, replacePolicy string) Operation {
 	op.Action = ActionDelete
 	op.Policy = replacePolicy
@@ -155,14 +155,14 @@ func removing(op Operation, replacePolicy string) Operation {
 
 // undoing is the rollback of one operation.
 type undoing struct {
-	// node is its node in the dependency graph.
+	// node is the reverted operation's node in the dependency graph.
 	node string
 	// segment orders the rollbacks of several runs. A later run has a higher number and is reverted first.
 	segment int
-	// ops has one operation, or two that recreate the old resource and remove the replacement.
+	// ops has one or two operations. If there are two, the first recreates the old resource and the second removes the replacement.
 	ops []Operation
-	// spared is true if a failure of this rollback blocks no deletion. That holds for an update that failed itself, and whose
-	// dependencies were not changed for it.
+	// spared is true if the resource's dependencies may be deleted even when this rollback fails. It is set when the update being reverted had
+	// itself failed.
 	spared bool
 }
 
@@ -174,9 +174,9 @@ func (u *undoing) recreates() bool {
 	return u.ops[0].Action == ActionCreate || u.ops[0].Action == ActionReplace
 }
 
-// arrange orders the rollback operations in reverse dependency order. Only a deletion needs the rollbacks of its dependents to succeed.
-// Other operations only wait for them to end, so that one failure does not block the rest of the rollback. A resource is recreated
-// before its dependents are reverted. order must have no cycle.
+// arrange sorts the rollback operations in reverse dependency order. A deletion runs only if the rollbacks of the resource's dependents
+// succeed. Other operations only wait for those rollbacks to end, so that one failure does not block everything else. A resource is
+// recreated before its dependents are reverted. The graph must have no cycle.
 func arrange(undos []*undoing, order *graph.Graph) []Operation {
 	byNode := map[string][]*undoing{}
 	for _, u := range undos {
@@ -193,7 +193,7 @@ func arrange(undos []*undoing, order *graph.Graph) []Operation {
 		}
 		for _, d := range dependents(order, u, byNode) {
 			last := u.last()
-			deletes := last.Action == ActionDelete || resourcetype.IsStack(last.Type) // Its own rollback may delete resources.
+			deletes := last.Action == ActionDelete || resourcetype.IsStack(last.Type) // The rollback of a nested stack may delete resources.
 			if deletes && !d.spared {
 				last.DependsOn = appendNew(last.DependsOn, d.last().ID)
 			} else if !u.recreates() || len(u.ops) == 2 {
@@ -228,8 +228,9 @@ func arrange(undos []*undoing, order *graph.Graph) []Operation {
 	return ops
 }
 
-// dependents returns the rollbacks that run before u because their resources depend on u's resource. For each dependent it takes the
-// last rollback that is not of an earlier run. If a dependent has none, it continues with that resource's dependents.
+// dependents returns the rollbacks that run before u because their resources depend on u's resource. For each dependent resource, it picks
+// the last rollback that belongs to u's run or a later run. If a resource has no such rollback, the search continues with that resource's
+// dependents.
 func dependents(order *graph.Graph, u *undoing, byNode map[string][]*undoing) []*undoing {
 	var out []*undoing
 	seen := map[string]bool{u.node: true}

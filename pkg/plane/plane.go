@@ -28,13 +28,12 @@ import (
 type Plane interface {
 	// Identity returns the account and region that environment-agnostic stacks go to.
 	Identity(ctx context.Context) (account, region string, err error)
-	// Submit creates and starts a run over the given stacks, which are in dependency order and include the targets of DependsOn. It
-	// returns the ID of the deployment's run as soon as the run is stored durably.
+	// Submit creates and starts a run for the given stacks. The stacks must be in dependency order, and must include every stack listed in
+	// their DependsOn. Submit returns the ID of the deployment's run as soon as the run is stored durably.
 	Submit(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, req run.Submission) (runID string, err error)
-	// Wait returns the header of a run once it is CLOSED. When ctx ends first it returns its error and the
-	// run goes on.
+	// Wait returns the header of a run once the run is CLOSED. If ctx ends first, Wait returns the context's error and the run continues.
 	Wait(ctx context.Context, runID string) (runlog.Header, error)
-	// Cancel requests that a run end, as run.Engine.Cancel does. If nothing executes the run any more, Cancel recovers it.
+	// Cancel asks a run to stop, as run.Engine.Cancel does. If no process is executing the run any more, Cancel recovers the run.
 	Cancel(ctx context.Context, runID, by string) error
 	// PlanViews returns the redacted plans that a plan run has computed, in stack order.
 	PlanViews(ctx context.Context, runID string) ([]plan.StackView, error)
@@ -50,16 +49,17 @@ type Plane interface {
 
 // Capabilities are the features and settings that only some modes have. A nil or zero field means that the mode lacks it.
 type Capabilities struct {
-	// Reports replace reading the state in a mode whose callers can't access it, such as a control plane.
+	// Reports gives callers the results of runs in a mode where they can't read the state, such as a control plane.
 	Reports Reports
-	// Queries are served by a control plane that is newer than release 0.2.0.
+	// Queries is set for a control plane that is newer than release 0.2.0.
 	Queries Queries
-	// RunLinks returns where a run is in the AWS console, in a mode that executes runs in AWS.
+	// RunLinks returns the AWS console URLs of a run. It is set in a mode that executes runs in AWS.
 	RunLinks func(runlog.Header) RunLinks
-	// OwnPlan waits for the plan of a deploy that was submitted with ShowPlan. If the deploy ends without one, it returns no plans and the
-	// closed header. A mode has it if a separate plan run would take noticeably longer.
+	// OwnPlan waits for the plan of a deploy that was submitted with ShowPlan. If the deploy ends without a plan, OwnPlan returns only the
+	// header of the closed run. A mode provides OwnPlan if computing the plan in a separate run would take noticeably longer.
 	OwnPlan func(ctx context.Context, runID string) (runlog.Header, []plan.StackView, error)
-	// WatchDelays has the plane report that it is waiting for a throttled control plane, or for the recovery of a run.
+	// WatchDelays registers a callback for messages about delays. The callback is called when the client waits for a throttled control plane,
+	// or for the recovery of a run.
 	WatchDelays func(notice func(message string))
 	// Simulation gives access to the sandbox, in a mode that deploys to it.
 	Simulation *Simulation
@@ -67,11 +67,11 @@ type Capabilities struct {
 	// process has died.
 	Carry      func(ctx context.Context, runID string) error
 	SettleDead func(ctx context.Context) error
-	// Dead lists those runs, and changes nothing.
+	// Dead lists the runs whose process has died, without recovering them.
 	Dead func(ctx context.Context) ([]runlog.Header, error)
 	// TaskReport returns the report of a command that works on state, after its run has ended.
 	TaskReport func(ctx context.Context, runID string) (request.TaskReport, error)
-	// Rollouts take a version through environments in stages.
+	// Rollouts manages rollouts, which deploy a version to several environments in stages.
 	Rollouts Rollouts
 	// RolloutQueries is nil for a control plane of release 0.2.0.
 	RolloutQueries RolloutQueries
@@ -81,8 +81,8 @@ type Capabilities struct {
 	Ready func(ctx context.Context) (diag.Diagnostics, error)
 	// WarmUp prepares a deploy while the app is synthesized, until ctx ends. It returns an error only if no deploy can succeed.
 	WarmUp func(ctx context.Context) error
-	// WatchUploads registers progress callbacks. The plane calls watch before each upload, sent with the uploaded and total bytes, and
-	// end when the upload is over.
+	// WatchUploads registers progress callbacks. Before each upload, the plane calls watch(), which returns two functions. The plane calls
+	// sent() with the uploaded and total byte counts, and end() when the upload is over.
 	WatchUploads func(watch func() (sent func(done, total int64), end func()))
 	// Explain adds the underlying cause to an error of the plane, if the cause is known. It also works after Close.
 	Explain func(error) error
@@ -104,7 +104,7 @@ type RunLinks struct {
 	Logs      string `json:"logs,omitempty"`
 }
 
-// Reports are what the runs of a plane report to their caller.
+// Reports gives a caller access to the results of its runs.
 type Reports interface {
 	// Outputs returns the outputs that a stack's run has reported to this caller, nil when there are none.
 	Outputs(ctx context.Context, runID string) (map[string]any, error)
@@ -116,9 +116,9 @@ type Reports interface {
 type Queries interface {
 	// Review stores a decision on a run that waits for approval, and returns the request with the plans that the caller may see.
 	Review(ctx context.Context, runID, caller string, d approval.Decision) (approval.Request, error)
-	// Stacks lists the deployed stacks that the caller is admitted for.
+	// Stacks lists the deployed stacks that the admission policy lets the caller access.
 	Stacks(ctx context.Context) ([]stacklist.Entry, error)
-	// View reads what the console shows of the stacks that the caller is admitted for.
+	// View returns the data that the console displays. It covers only the stacks that the admission policy lets the caller access.
 	View(ctx context.Context, q stackview.Query) (stackview.Response, error)
 	// Audit searches the audit trail.
 	Audit(ctx context.Context, f audit.Filter) ([]runlog.Header, error)
@@ -129,6 +129,6 @@ type Simulation struct {
 	List func(ctx context.Context, f sandbox.Filter) ([]sandbox.Resource, error)
 	// StartOver deletes the sandbox and all its state. The plane can't be used afterwards.
 	StartOver func(ctx context.Context) error
-	// SetAlarm sets the state in which the bake steps of rollouts find an alarm.
+	// SetAlarm sets the state of a simulated alarm. The bake steps of rollouts read that state.
 	SetAlarm func(ctx context.Context, account, region string, to alarms.Alarm) error
 }

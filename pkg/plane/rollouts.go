@@ -12,22 +12,22 @@ import (
 // Rollouts starts and controls rollouts. The command line reads their progress from the run log. Each call returns once the request is
 // stored durably. A denial is returned as diag.Diagnostics.
 type Rollouts interface {
-	// Begin stores a rollout and its assembly, and fills in the order's Origin. asm is nil for a rollout without stacks.
+	// Begin stores a rollout and its assembly, and fills in o.Origin. asm is nil for a rollout without stacks.
 	Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets, asm *assembly.Assembly) error
 	Decide(ctx context.Context, id string, d spec.Decision) error
 	Cancel(ctx context.Context, id, by string) error
-	// Attend is called repeatedly while a command follows a rollout. In a mode where local processes execute rollouts, the calling
-	// process takes over a rollout that no process is executing. Attend reports whether it is busy with the rollout, which is false after
-	// the end and while the rollout waits for a decision.
+	// Attend is called repeatedly while a command follows a rollout. In a mode where local processes execute rollouts, the calling process
+	// takes over a rollout that no process is executing. Attend reports whether this process is working on the rollout. The result is false
+	// once the rollout has ended, and while the rollout waits for a decision.
 	Attend(ctx context.Context, id string) (bool, error)
 	// Detach makes a rollout continue without this process.
 	Detach(ctx context.Context, id string) error
 }
 
-// RolloutQueries reads the data that is kept out of the run log, because not all callers may see it. A control plane responds only about
-// the stacks that the caller is admitted for.
+// RolloutQueries reads rollout data that not all callers may see, and that is therefore kept out of the run log. A control plane returns
+// data only for the stacks that the admission policy lets the caller access.
 type RolloutQueries interface {
-	// Plans returns the plans of the approval that a rollout waits for.
+	// Plans returns the plans that are awaiting approval in a rollout.
 	Plans(ctx context.Context, id string) (review.Request, error)
 	// Versions says which version each environment has.
 	Versions(ctx context.Context) ([]versions.Deployed, error)

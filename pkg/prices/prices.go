@@ -1,9 +1,9 @@
 // Package prices lists what AWS charges for the parts of a control plane: list prices for us-east-1 in US dollars, without the free
 // tiers.
 //
-// The prices were compared with stored copies of public pages on 2026-11-30, and none differed. The copies of AWS's own pages have the
-// prices of state transitions and keys. Those pages load their other tables dynamically, so the other prices are those on which several
-// price guides of 2025 and 2026 agree.
+// The prices were compared with stored copies of public pages on 2026-11-30, and none differed. The prices of state transitions and KMS
+// keys come from copies of AWS's own pages. Those pages load their other tables dynamically, so the remaining prices come from several
+// price guides of 2025 and 2026 that agree with each other.
 package prices
 
 import "github.com/slipway-cdk/slipway/internal/model/resourcetype"
@@ -60,8 +60,8 @@ func AtRest(typeName string) float64 {
 	return Table()[resourcetype.Of(typeName).IdleCost].Each
 }
 
-// IdleSweeps returns what the sweeps of a control plane use in a month of 30 days, keyed by unit. The janitor and the rollout function each
-// sweep every five minutes. An invocation is assumed to take 0.5 s with 1,769 MB, and to log 2 KB.
+// IdleSweeps returns the billable usage of a control plane's periodic sweeps over 30 days, keyed by unit. The janitor function and the
+// rollout function each run a sweep every five minutes. An invocation is assumed to take 0.5 s with 1,769 MB, and to log 2 KB.
 func IdleSweeps() map[string]float64 {
 	const invocations = 2 * 30 * 24 * 12
 	return map[string]float64{

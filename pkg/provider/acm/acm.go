@@ -28,7 +28,8 @@ const transparency = "CertificateTransparencyLoggingPreference"
 
 type calls struct{ *mapped.Resource }
 
-// certificate waits until the certificate is issued, because distributions and listeners don't accept it earlier.
+// certificate returns the provider for certificates. It waits until a certificate is issued, because distributions and listeners accept
+// only issued certificates.
 func certificate() mapped.Kind {
 	r := calls{&mapped.Resource{
 		Type: "AWS::CertificateManager::Certificate", Identity: direct.ByToken,
@@ -82,13 +83,14 @@ func reading(_ context.Context, c *mapped.Call, d mapped.Doc) error {
 	d["KeyAlgorithm"] = strings.ReplaceAll(mapped.Text(d, "KeyAlgorithm"), "-", "_")
 	d["ValidationMethod"] = mapped.Text(d, "DomainValidationOptions/0/ValidationMethod")
 	d["DomainValidationOptions"] = nil
-	// The service adds the domain itself.
+	// ACM automatically adds DomainName to the subject alternative names.
 	added := direct.Without(direct.Texts(d["DomainName"]), direct.Texts(c.Known("SubjectAlternativeNames")))
 	d["SubjectAlternativeNames"] = direct.Without(direct.Texts(d["SubjectAlternativeNames"]), added)
 	return nil
 }
 
-// find filters by the certificate's key algorithm, because ListCertificates returns only the most common ones by default.
+// find filters by the certificate's key algorithm, because by default ListCertificates returns only certificates with the most common
+// algorithms.
 func (r calls) find(ctx context.Context, c *mapped.Call) (direct.Found, error) {
 	in := mapped.Doc{"Includes": mapped.Doc{"keyTypes": []any{cmp.Or(c.Text("KeyAlgorithm"), "RSA_2048")}}}
 	for {

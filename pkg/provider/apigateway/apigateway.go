@@ -19,7 +19,8 @@ func Service() direct.Set {
 		restAPI(), resource(), method(), deployment(), stage(), model(), authorizer(), requestValidator(), account(), apiKey(), usagePlan(), usagePlanKey())
 }
 
-// errorRules also match messages, because ConflictException can mean a concurrent change, a resource in use or a name that is taken.
+// errorRules match on the message as well as the code, because ConflictException can mean a concurrent change, a resource in use or a name
+// conflict.
 var errorRules = []mapped.Refusal{
 	{Code: "ConflictException", Saying: "concurrent modification", Is: provider.KindConflict},
 	{Code: "ConflictException", Saying: "try again", Is: provider.KindConflict},
@@ -34,7 +35,7 @@ var errorRules = []mapped.Refusal{
 	{Code: "BadRequestException", Of: "Delete", Saying: "remove all base path mappings", Is: provider.KindDependencyViolation},
 	{Code: "BadRequestException", Saying: "role ARN does not have required permissions", Is: provider.KindPropagation},
 	{Code: "BadRequestException", Of: "GetRequestValidator", Saying: "Invalid Request Validator", Is: provider.KindNotFound},
-	{Code: "LimitExceededException", Is: provider.KindFailed}, // a quota, although it has the HTTP status of throttling
+	{Code: "LimitExceededException", Is: provider.KindFailed}, // a quota error, although it has the same HTTP status as throttling
 	{Code: "UnauthorizedException", Is: provider.KindAccessDenied},
 }
 

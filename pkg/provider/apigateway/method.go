@@ -11,8 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
 )
 
-// method replaces its integration and responses instead of patching them. That is safe, because clients see no change until the
-// next deployment.
+// method returns the provider for API methods. An update replaces the method's integration and responses instead of patching them.
+// Replacing them is safe, because clients see no change until the next deployment.
 func method() mapped.Kind {
 	r := &mapped.Resource{
 		Type: "AWS::ApiGateway::Method", Fixed: "RestApiId ResourceId HttpMethod",
@@ -46,7 +46,8 @@ func method() mapped.Kind {
 		}
 		return mapped.Absent(r.Do(ctx, c, "DeleteIntegration", nil))
 	}))
-	// A retried create may find only some of the responses, so they are ignored when deciding whether the method is ours.
+	// An interrupted create may have added only some of the method's responses. The responses are therefore ignored when deciding whether this
+	// operation created the method.
 	find := k.Find
 	k.Find = func(ctx context.Context, c *call) (direct.Found, error) {
 		found, err := find(ctx, c)
@@ -67,8 +68,8 @@ func methodFields(p doc) (fs fields) {
 	return fs
 }
 
-// responses builds a step that replaces the responses at a path of the properties. It ignores AlreadyExists, because an earlier call of this
-// operation must have created that response.
+// responses builds a step that replaces the method responses or integration responses at the given property path. The step ignores
+// AlreadyExists, because an earlier call of this operation must have created that response.
 func responses(r *mapped.Resource, path, put, remove string) mapped.Step {
 	return func(ctx context.Context, c *call) error {
 		var existing []string
@@ -93,7 +94,8 @@ func responses(r *mapped.Resource, path, put, remove string) mapped.Step {
 	}
 }
 
-// integrationResponses writes the responses and reads them back, because a delayed PutIntegration request removes them.
+// integrationResponses writes the integration responses and then checks that they exist, because a PutIntegration request that arrives
+// late would remove them.
 func integrationResponses(ctx context.Context, r *mapped.Resource, c *call) error {
 	const path = "Integration/IntegrationResponses"
 	wanted := direct.Texts(direct.Dig(c.Properties, path+"/*/StatusCode"))

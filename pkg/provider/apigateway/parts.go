@@ -28,7 +28,8 @@ func deployment() mapped.Kind {
 	}
 	update := patched(r, "UpdateDeployment", "Description", plain("Description"))
 	k := r.Kind(update, r.Whole(update))
-	// A deployment that a retained or external stage still serves is deleted later with its API. CloudFormation ignores this error too.
+	// A deployment can't be deleted while a retained or external stage uses it. Ignore that error, as CloudFormation does. The deployment is
+	// deleted later, together with its API.
 	k.Delete = func(ctx context.Context, c *call) error {
 		return mapped.Unless(r.Do(ctx, c, r.Delete, nil), provider.KindDependencyViolation)
 	}

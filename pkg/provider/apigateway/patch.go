@@ -27,7 +27,8 @@ const (
 	member                    // "add" and "remove" of a list item, by value
 )
 
-// field is a value at a patch path. When no field of a group remains, the group's own path is removed.
+// field is a value at a patch path. Fields under a common parent path form a group. When the last field of a group is removed, the patch
+// removes the parent path.
 type field struct {
 	patchMode                        patchMode
 	path, value, defaultValue, group string
@@ -44,9 +45,10 @@ func (f field) key() string {
 // fields is a resource flattened to its patch paths.
 type fields []field
 
-// scalars adds fields of an object below a group's path. Each word is "Property", or "Property:path" if the path is not the name in lower
-// camel case. A word may end in "=default". With "=kept", AWS keeps the value when it is removed from the template. With "=rollback:default"
-// it does too, but a rollback sets the default.
+// scalars adds an object's scalar fields under a group's path. The words argument is a space-separated list. Each word is "Property", or
+// "Property:path" if the path is not the property name in lower camel case. A suffix says what happens when the property is removed from
+// the template. "=X" resets it to the default X, and "=kept" leaves its value in AWS. "=rollback:X" also leaves the value, except that a
+// rollback resets it to X.
 func (fs *fields) scalars(group string, object any, words string) {
 	for word := range strings.FieldsSeq(words) {
 		word, defaultValue, _ := strings.Cut(word, "=")
@@ -97,7 +99,7 @@ func patch(before, desired, live fields, undoing bool) (operations []any) {
 	there := live.index()
 	for _, f := range desired {
 		switch at, was := there[f.key()], had[f.key()]; {
-		case was != nil && was.value == f.value: // The template has not changed it.
+		case was != nil && was.value == f.value: // The template has not changed this value.
 		case at == nil && f.patchMode >= limit:
 			operations = append(operations, doc{"op": "add", "path": f.path, "value": f.value})
 		case at == nil || at.value != f.value:
@@ -122,14 +124,14 @@ func patch(before, desired, live fields, undoing bool) (operations []any) {
 	return operations
 }
 
-// patched is the facet of properties that Create sets and an operation patches.
+// patched builds a facet for properties that are set by Create and updated by sending patches to the given API operation.
 func patched(r *mapped.Resource, operation, properties string, of func(doc) fields) mapped.Facet {
 	return mapped.Facet{Properties: strings.Fields(properties), Created: true, Put: func(ctx context.Context, c *call) error {
 		live, err := r.Read(ctx, c)
 		if err != nil {
 			return err
 		}
-		// A name that is removed from the template is kept.
+		// If the name is removed from the template, the resource keeps its current name.
 		before := c.Previous
 		if !c.Has(r.Name) {
 			before = mapped.Object(before, "", r.Name)
@@ -142,7 +144,7 @@ func patched(r *mapped.Resource, operation, properties string, of func(doc) fiel
 	}}
 }
 
-// plain gives the fields of a type that has scalars only.
+// plain returns a function that lists the patch fields of a type whose properties are all scalars.
 func plain(words string) func(doc) fields {
 	return func(p doc) (fs fields) {
 		fs.scalars("", p, words)

@@ -11,7 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
 )
 
-// restAPI creates an empty API with the mark and applies the definition afterwards, because ImportRestApi accepts no tags.
+// restAPI creates an empty API with Slipway's ownership tag, and applies the OpenAPI definition afterwards, because ImportRestApi accepts
+// no tags.
 func restAPI() mapped.Kind {
 	r := &mapped.Resource{
 		Type: "AWS::ApiGateway::RestApi", Identity: direct.ByMark, Name: "Name", Tags: listedTags,
@@ -41,7 +42,7 @@ func restAPI() mapped.Kind {
 	const definition = "Body BodyS3Location FailOnWarnings Mode Parameters"
 	return r.Kind(settings,
 		mapped.After(definition, func(ctx context.Context, c *call) error { return define(ctx, r, c) }),
-		// A definition overwrites the settings. The template's settings take precedence, so they are applied again.
+		// Importing an OpenAPI definition overwrites the API's settings. The template's settings take precedence, so they are applied again.
 		mapped.After(definition, func(ctx context.Context, c *call) error {
 			c.Previous = nil
 			return settings.Put(ctx, c)
@@ -82,8 +83,8 @@ func apiFields(p doc) (fs fields) {
 	return fs
 }
 
-// account manages the role with which all APIs of a region write logs. Several stacks may set it, so an update clears only the
-// role that it set itself.
+// account manages the IAM role that all APIs of a region use to write logs. Several stacks may set this role, so an update clears the role
+// only if this resource set it.
 func account() mapped.Kind {
 	const id, role = "ApiGatewayAccount", "CloudWatchRoleArn"
 	r := &mapped.Resource{Type: "AWS::ApiGateway::Account", Identity: direct.ByPut, Get: "GetAccount", Attributes: mapped.Templates{"Id": "{id}"}}
@@ -100,7 +101,7 @@ func account() mapped.Kind {
 	put := direct.PutOrRemove(role, func(ctx context.Context, c *call) error { return set(ctx, c, c.Text(role)) }, unset)
 	k := r.Kind(mapped.Facet{Properties: []string{role}, Created: true, Put: put})
 	k.Create = func(ctx context.Context, c *call) (string, error) { return id, put(ctx, c) }
-	// All REST APIs of the region log with the role, so a delete leaves it, as CloudFormation does.
+	// All REST APIs of the region use the role for logging, so a delete leaves the role set, as CloudFormation does.
 	k.Delete = func(context.Context, *call) error { return nil }
 	return k
 }

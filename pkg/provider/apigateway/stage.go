@@ -36,7 +36,8 @@ func stage() mapped.Kind {
 		patched(r, "UpdateStage", "CacheClusterEnabled CacheClusterSize CanarySetting DeploymentId Description DocumentationVersion TracingEnabled Variables", stageFields),
 		logging,
 	)
-	// Only --full-wait waits for the cache. Building it takes minutes and reports no failure, and the stage serves requests meanwhile.
+	// Only --full-wait waits for the stage's cache. Building the cache takes minutes, the service never reports it as failed, and the stage
+	// serves requests in the meantime.
 	k.Stable = func(ctx context.Context, c *call) (direct.Level, error) {
 		if !mapped.True(c.Properties, "CacheClusterEnabled") {
 			return direct.Settled, nil
@@ -63,7 +64,7 @@ func laterStageFields(p doc) (fs fields) {
 	fs.scalars("", p, "ClientCertificateId")
 	fs.scalars("/accessLogSettings", p["AccessLogSetting"], "DestinationArn Format")
 	for _, setting := range mapped.List(p, "MethodSettings") {
-		// The template has already escaped every path except the root.
+		// Resource paths in templates are already escaped, except for the root path.
 		path := cmp.Or(strings.TrimPrefix(cmp.Or(mapped.Text(setting, "ResourcePath"), "*"), "/"), "~1")
 		fs.scalars("/"+path+"/"+cmp.Or(mapped.Text(setting, "HttpMethod"), "*"), setting,
 			"CacheDataEncrypted:caching/dataEncrypted=rollback:false CacheTtlInSeconds:caching/ttlInSeconds=rollback:300 CachingEnabled:caching/enabled=rollback:false "+

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
 )
 
-// apiKey never reads its value back.
+// apiKey returns the provider for API keys. The provider never reads a key's value back.
 func apiKey() mapped.Kind {
 	r := &mapped.Resource{
 		Type: "AWS::ApiGateway::ApiKey", Identity: direct.ByMark, Name: "Name", Fixed: "GenerateDistinctId Name Value", Tags: listedTags,
@@ -46,7 +46,7 @@ func usagePlan() mapped.Kind {
 		Attributes: mapped.Templates{"Id": "{id}"}, Renames: direct.Renames{"UsagePlanName": "name"},
 	}
 	k := r.Kind(patched(r, "UpdateUsagePlan", "ApiStages Description Quota Throttle UsagePlanName", planFields))
-	// A plan with stages can't be deleted.
+	// A usage plan can't be deleted while it has stages.
 	k.Prepare = func(ctx context.Context, c *call) error {
 		live, err := r.Describe(ctx, c)
 		var stages fields

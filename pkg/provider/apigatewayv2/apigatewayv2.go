@@ -55,7 +55,7 @@ func apiID(c *call) *string {
 	return &id
 }
 
-// partID returns the ID of a stage, route or integration, without the API ID that Cloud Control puts before it.
+// partID returns the ID of a stage, route or integration, without the API ID that Cloud Control adds as a prefix.
 func partID(c *call) *string {
 	id := c.PhysicalID[strings.LastIndexByte(c.PhysicalID, '|')+1:]
 	return &id

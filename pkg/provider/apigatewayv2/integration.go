@@ -29,8 +29,8 @@ var integrationProperties = []string{
 	"IntegrationUri", "PassthroughBehavior", "PayloadFormatVersion", "TemplateSelectionExpression", "TimeoutInMillis", "TlsConfig",
 }
 
-// integration appends the mark to the description, because the service generates the ID, allows identical integrations, and has no tags for
-// them. Updating the description removes the mark.
+// integration appends the ownership mark to the integration's Description. Nothing else identifies a new integration: the service
+// generates the ID, allows duplicates, and does not support tags on integrations. Updating the Description removes the mark.
 func integration() direct.Kind[*apigatewayv2.Client] {
 	return direct.Kind[*apigatewayv2.Client]{
 		Type: "AWS::ApiGatewayV2::Integration", Identity: direct.ByMark,
@@ -113,7 +113,7 @@ func putIntegration(ctx context.Context, c *call) error {
 		return &provider.Error{Kind: provider.KindImmutable, Code: "NotUpdatable", Message: "ContentHandlingStrategy can't be taken away"}
 	}
 	properties := changed(c, integrationProperties)
-	properties["IntegrationType"] = c.Properties["IntegrationType"] // The service validates the other fields against it.
+	properties["IntegrationType"] = c.Properties["IntegrationType"] // The service validates the other fields against the type.
 	if c.Removed("TimeoutInMillis") {
 		// https://docs.aws.amazon.com/apigatewayv2/latest/api-reference/apis-apiid-integrations.html
 		properties["TimeoutInMillis"] = 30000

@@ -26,8 +26,9 @@ var routeProperties = []string{
 // https://docs.aws.amazon.com/apigatewayv2/latest/api-reference/apis-apiid-routes.html
 const maxOperationName = 64
 
-// route is found by its route key, which is unique in an API. The service generates its ID. A route has no tags, so it is created with the
-// mark as its operation name. The template's operation name, if any, then replaces the mark.
+// route returns the provider for routes. The service generates a route's ID, so the provider looks the route up by its route key, which is
+// unique in an API. A route has no tags, so it is created with the ownership mark as its OperationName. The template's OperationName, if
+// any, then replaces the mark.
 func route() direct.Kind[*apigatewayv2.Client] {
 	return direct.Kind[*apigatewayv2.Client]{
 		Type: "AWS::ApiGatewayV2::Route", Identity: direct.ByName,
@@ -110,7 +111,8 @@ func putRoute(ctx context.Context, c *call) error {
 	if c.Has("AuthorizerId") && c.Changed("AuthorizerId") {
 		properties["AuthorizationType"] = c.Properties["AuthorizationType"] // The API requires both together.
 	}
-	// A route that keeps its AuthorizationType also keeps its authorizer and scopes, as in CloudFormation.
+	// If the template omits AuthorizationType, the route keeps its current type. It then also keeps its authorizer and scopes, as in
+	// CloudFormation.
 	if !c.Has("AuthorizationType") && c.Text("AuthorizerId") == "" {
 		delete(properties, "AuthorizerId")
 		delete(properties, "AuthorizationScopes")

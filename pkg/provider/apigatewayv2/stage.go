@@ -112,7 +112,7 @@ func readStage(ctx context.Context, c *call) (direct.Live, error) {
 	properties := direct.From(c.Type, out, nil)
 	properties["ApiId"] = *apiID(c)
 	if c.Known("DeploymentId") == nil {
-		delete(properties, "DeploymentId") // An automatic deployment or another resource has set it.
+		delete(properties, "DeploymentId") // An automatic deployment or another resource has set the ID.
 	}
 	for _, name := range []string{"RouteSettings", "StageVariables"} {
 		if m, ok := properties[name].(map[string]any); ok {

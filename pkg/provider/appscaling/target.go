@@ -11,7 +11,8 @@ import (
 
 type targetCalls struct{ *mapped.Resource }
 
-// target does not use the mark, because the tagging calls need an ARN that only a read returns.
+// target returns the provider for scalable targets. It does not use the ownership tag, because the tagging calls need the target's ARN,
+// and getting the ARN takes a read.
 func target() mapped.Kind {
 	r := targetCalls{&mapped.Resource{
 		Type: "AWS::ApplicationAutoScaling::ScalableTarget", Fixed: "ResourceId ScalableDimension ServiceNamespace",
@@ -45,7 +46,7 @@ func target() mapped.Kind {
 	find := k.Find
 	k.Find = func(ctx context.Context, c *mapped.Call) (direct.Found, error) {
 		found, err := find(ctx, c)
-		delete(found.Properties, "ScheduledActions") // An interrupted create may have added only some of them.
+		delete(found.Properties, "ScheduledActions") // An interrupted create may have added only some of the actions.
 		return found, err
 	}
 	return k
@@ -60,7 +61,7 @@ func (r targetCalls) byARN(ctx context.Context, c *mapped.Call, operation string
 	return r.Do(ctx, c, operation, in)
 }
 
-// putActions deletes a changed action before it puts it again, because PutScheduledAction keeps some omitted fields.
+// putActions deletes and recreates each changed scheduled action, because PutScheduledAction keeps the old values of some omitted fields.
 func (r targetCalls) putActions(ctx context.Context, c *mapped.Call) error {
 	want := direct.Texts(c.Properties["ScheduledActions"])
 	for _, action := range mapped.List(c.Previous, "ScheduledActions") {

@@ -25,7 +25,7 @@ func Service() direct.Set {
 		{Code: "BadRequestException", Of: "Delete", Saying: "in use", Is: provider.KindDependencyViolation},
 		{Code: "BadRequestException", Of: "Delete", Saying: "used by", Is: provider.KindDependencyViolation},
 		{Code: "BadRequestException", Of: "Delete", Saying: "associated with data source", Is: provider.KindDependencyViolation},
-		{Code: "LimitExceededException", Is: provider.KindFailed}, // a quota, although it has the HTTP status of throttling
+		{Code: "LimitExceededException", Is: provider.KindFailed}, // a quota error, although it has the same HTTP status as throttling
 		{Code: "UnauthorizedException", Is: provider.KindAccessDenied},
 	}, api(), apiSchema(), apiKey(), dataSource(), resolver(), function())
 }
@@ -66,8 +66,8 @@ func immutable(property, defaultValue string) mapped.Facet {
 	}}
 }
 
-// apiSchema waits for the schema in every wait mode, because resolvers need its types and its errors are reported only at the end. A schema is
-// deleted only with its API.
+// apiSchema waits until the GraphQL schema has been processed, in every wait mode. Resolvers need the schema's types, and AppSync reports
+// schema errors only when processing ends. A schema is deleted only together with its API.
 func apiSchema() mapped.Kind {
 	r := &mapped.Resource{
 		Type: "AWS::AppSync::GraphQLSchema", Identity: direct.ByPut, Fixed: "ApiId", Sending: fetch,

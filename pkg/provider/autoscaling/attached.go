@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// tagList converts tags and sets PropagateAtLaunch on each. The mark is not propagated to instances.
+// tagList converts tags and sets PropagateAtLaunch on each. The ownership mark is not propagated to instances.
 func tagList(c *call, group string, tags map[string]string) []types.Tag {
 	propagated := map[string]bool{}
 	given, _ := c.Properties["Tags"].([]any)
@@ -76,7 +76,7 @@ func enabledMetrics(g *types.AutoScalingGroup) (names []string) {
 	return names
 }
 
-// putMetrics enables the template's metrics and disables the others. A collection without Metrics enables all of them.
+// putMetrics enables the template's metrics and disables the others. A MetricsCollection entry without a Metrics list enables all metrics.
 func putMetrics(ctx context.Context, c *call, g *types.AutoScalingGroup) error {
 	unwanted := enabledMetrics(g)
 	collections, _ := c.Properties["MetricsCollection"].([]any)

@@ -92,7 +92,7 @@ func withGroup(step func(context.Context, *call, *types.AutoScalingGroup) error)
 	}
 }
 
-// putSettings sends only the changed settings, so that it keeps a size that a scaling policy or a schedule has set.
+// putSettings sends only the changed settings, to avoid overwriting a group size set by a scaling policy or a schedule.
 func putSettings(ctx context.Context, c *call, _ *types.AutoScalingGroup) error {
 	values := c.Changes(settings...)
 	if c.Previous["ServiceLinkedRoleARN"] != nil && !c.Has("ServiceLinkedRoleARN") {
@@ -105,8 +105,8 @@ func update(ctx context.Context, c *call, values map[string]any) error {
 	return direct.Err(direct.Submit(ctx, c.Client.UpdateAutoScalingGroup, &autoscaling.UpdateAutoScalingGroupInput{AutoScalingGroupName: &c.PhysicalID}, values, renames))
 }
 
-// deleteGroup scales the group to zero first, so that connections drain and lifecycle hooks run. ForceDelete then removes the instances that
-// are protected from scale-in. It is not used if the group prevents forced deletion or retains instances.
+// deleteGroup scales the group to zero first, so that connections drain and lifecycle hooks run. ForceDelete then removes the instances
+// that are protected from scale-in. ForceDelete is not used if the group prevents forced deletion or retains instances.
 func deleteGroup(ctx context.Context, c *call, g *types.AutoScalingGroup) error {
 	leaving := slices.ContainsFunc(g.Instances, func(i types.Instance) bool {
 		return !aws.ToBool(i.ProtectedFromScaleIn) && i.LifecycleState != types.LifecycleStateStandby && !strings.HasSuffix(string(i.LifecycleState), ":Retained")

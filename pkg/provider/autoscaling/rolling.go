@@ -18,8 +18,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// The keys of a rolling update's notes. Each action is noted, and stored by a wait, before it is taken. A process that takes over therefore
-// terminates the same instances and restores the same sizes.
+// These are the keys under which a rolling update saves its progress with Call.Note. Before each action, the update saves a note and
+// returns a wait, which persists the note. A process that takes over therefore terminates the same instances and restores the same sizes.
 const (
 	noteOld      = "old"      // the instances to replace
 	noteSizes    = "sizes"    // the minimum and desired size before the group was enlarged
@@ -29,7 +29,7 @@ const (
 	notePausing  = "pausing"  // when the batch's replacements came up
 )
 
-// rolling has a rolling update policy and the current description of its group.
+// rolling holds a rolling update policy and the live Auto Scaling group that it applies to.
 type rolling struct {
 	resourcepolicy.Rolling
 	group *types.AutoScalingGroup
@@ -110,8 +110,8 @@ func (r rolling) prepare(ctx context.Context, c *call) error {
 	return direct.ErrWait
 }
 
-// restore reverts prepare. After a failure, it terminates the surplus new instances itself, unhealthy ones first, because Auto Scaling would
-// choose the old ones.
+// restore reverts the changes that the prepare method made. After a failure, it explicitly terminates the surplus new instances, unhealthy
+// ones first, because Auto Scaling would terminate the old instances instead.
 func (r rolling) restore(ctx context.Context, c *call) error {
 	var least, size int
 	if _, none := fmt.Sscan(c.Noted(noteSizes), &least, &size); none == nil {
@@ -144,7 +144,7 @@ func (r rolling) unhealthyFirst(ctx context.Context, c *call, instances []types.
 	return func(a, b types.Instance) int { return rank[*a.InstanceId] - rank[*b.InstanceId] }
 }
 
-// split divides instances into those that a list names, and the others.
+// split separates the instances whose IDs are in list from the other instances.
 func split(instances []types.Instance, list []string) (named, others []types.Instance) {
 	in := collections.Set(list)
 	return filter(instances, func(i types.Instance) bool { return in[*i.InstanceId] }), filter(instances, func(i types.Instance) bool { return !in[*i.InstanceId] })

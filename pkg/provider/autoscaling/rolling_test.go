@@ -26,7 +26,8 @@ type fleet struct {
 	version, broken       string
 	machines              []*machine
 	suspended             bool
-	// The fewest healthy instances, the most that terminated at once, and the total terminated during the update.
+	// Statistics of the update: the lowest number of healthy instances, the highest number terminating at once, and the total number
+	// terminated.
 	fewestWell, mostEnding, ended int
 }
 

@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// An attribute that GetResource never returns would need another call. The only such attributes are the known ones below, and the Id of types
-// whose handlers don't return it. None of them is documented.
+// Reading an attribute that GetResource never returns would take an extra API call. This test checks that the only such attributes are
+// those listed below, plus Id for types whose handlers don't return it. None of these attributes is documented.
 func TestWhatFnGetAttReadsIsInTheModel(t *testing.T) {
 	known := []string{
 		"AWS::EC2::TransitGatewayMulticastGroupMember.SourceType", "AWS::EC2::TransitGatewayMulticastGroupSource.MemberType",

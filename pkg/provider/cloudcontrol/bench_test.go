@@ -13,8 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
-// BenchmarkCreate creates queues through the whole path (provider, AWS client, HTTP, sandbox), 40 at once, as a run does; each
-// is a create, a poll and a read.
+// BenchmarkCreate creates queues end to end (provider, AWS client, HTTP, sandbox), 40 at a time, as a run does. Each queue takes a create,
+// a poll and a read.
 func BenchmarkCreate(b *testing.B) {
 	endpoint := serve(b, sandbox.Options{})
 	p := open(endpoint, clock.Real{})

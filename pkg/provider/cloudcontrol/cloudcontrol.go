@@ -1,13 +1,14 @@
 // Package cloudcontrol provisions resources through the AWS Cloud Control API, one asynchronous protocol for every type that has
 // handlers in the CloudFormation registry.
 //
-// A step starts a request with the caller's client token and returns a handle. For 36 hours, a repeated step finds the same request.
-// Poll reads the request's status and, once it has finished, reads the resource, whose model becomes the attributes. That model has the
-// values that Fn::GetAtt reads (attributes_test.go counts the exceptions). Package intrinsic computes the attributes that derive from
-// the identifier alone.
+// A step starts a request with the caller's client token and returns a handle. If the step is retried within 36 hours, the token leads to
+// the same request. Poll reads the request's status. When the request has finished, Poll reads the resource and returns its model as the
+// attributes. The model has the values that Fn::GetAtt reads (attributes_test.go counts the exceptions). Package intrinsic computes the
+// attributes that derive from the identifier alone.
 //
-// Cloud Control runs CloudFormation's handlers, but gives them less. A failed create reports the name that was requested, whoever has it
-// (create.go). An update is a patch of the live model (update.go, patch.go), and a delete has only the identifier.
+// Cloud Control runs the same handlers as CloudFormation, but passes them less information. A failed create reports the requested name,
+// even if that name belongs to somebody else's resource (create.go). An update is a patch of the live model (update.go, patch.go), and a
+// delete receives only the identifier.
 //
 // The provider never calls CancelResourceRequest, because an aborted request leaves the resource in an unknown state. A canceled run,
 // and the recovery of an interrupted run, both wait for the requests in flight. If someone else cancels a request, the step fails and
@@ -38,7 +39,7 @@ type Provider struct {
 	Clock  clock.Clock
 }
 
-// API is the part of the Cloud Control client that is used.
+// API is the subset of the Cloud Control client that this package uses.
 type API interface {
 	CreateResource(context.Context, *cloudcontrol.CreateResourceInput, ...func(*cloudcontrol.Options)) (*cloudcontrol.CreateResourceOutput, error)
 	UpdateResource(context.Context, *cloudcontrol.UpdateResourceInput, ...func(*cloudcontrol.Options)) (*cloudcontrol.UpdateResourceOutput, error)
@@ -51,9 +52,9 @@ var _ API = (*cloudcontrol.Client)(nil)
 
 var _ provider.Provider = (*Provider)(nil)
 
-// Provisionable reports whether Cloud Control can provision a type, for provider.Registry. A type that is not in the embedded index counts,
-// because the planner has checked that the account's registry has the type and its handlers. Nested stacks don't count, because Cloud Control
-// would deploy them with CloudFormation.
+// Provisionable reports whether Cloud Control can provision a type. It is used by provider.Registry. It returns true for a type that is
+// not in the embedded index, because the planner has checked that the account's registry has the type and its handlers. It returns false
+// for nested stacks, because Cloud Control would deploy them with CloudFormation.
 func Provisionable(typeName string) bool {
 	t, embedded := schema.Lookup(typeName)
 	return !embedded || t.Provisionable && typeName != "AWS::CloudFormation::Stack"
@@ -71,18 +72,18 @@ const (
 
 // handle is what Poll needs to continue an operation.
 type handle struct {
-	// RequestToken identifies the request that runs. It is empty if Unsent is true.
+	// RequestToken identifies the Cloud Control request in progress. It is empty if Unsent is true.
 	RequestToken string `json:"requestToken"`
 	Operation    string `json:"operation"`
 	// Unsent is true if Poll has to send the request.
 	Unsent bool `json:"unsent,omitempty"`
 	// Identifier is the resource's identifier, once the resource is known to be ours.
 	Identifier string `json:"identifier,omitempty"`
-	// Reads counts the failed reads before the request, and then those after it.
+	// Reads counts the failed reads of the resource. The count restarts when the request is sent.
 	Reads int `json:"reads,omitempty"`
-	// Name is the result of the read before a create.
+	// Name records whether the resource's name was available before the create.
 	Name availability `json:"name,omitempty"`
-	// Repeat is true if an earlier call of the operation may have had an effect when the request was sent.
+	// Repeat is true if the request was sent as a retry, after an earlier call that may have taken effect.
 	Repeat bool `json:"repeat,omitempty"`
 }
 
@@ -192,7 +193,7 @@ func (p *Provider) progress(ctx context.Context, req provider.Request, ev *types
 		return p.failed(ctx, req, ev, h)
 	}
 	if ev.Operation == types.OperationCreate && !created(req, h, aws.ToString(ev.Identifier)) {
-		h.Identifier = "" // The engine deletes the resource of a create that it abandons.
+		h.Identifier = "" // The resource may not be ours, and the engine would delete it if it abandoned the create.
 	}
 	retry := time.Second
 	if ev.RetryAfter != nil {
@@ -227,7 +228,7 @@ func (p *Provider) failed(ctx context.Context, req provider.Request, ev *types.P
 	return provider.Progress{}, provider.Refined(failure)
 }
 
-// unfinished is the progress of an operation that is to be polled again.
+// unfinished returns the progress of an operation that must be polled again.
 func unfinished(req provider.Request, h handle, retry time.Duration) (provider.Progress, error) {
 	data, err := json.Marshal(h)
 	if err != nil {

@@ -23,7 +23,7 @@ func Coerce(typeName string, props map[string]any) map[string]any {
 	return coerceObject(t, t.Properties, props)
 }
 
-// desiredModel returns properties as the type's handlers need them.
+// desiredModel converts properties to the form that the type's handlers expect.
 func desiredModel(t *schema.Type, properties map[string]any) map[string]any {
 	model := coerceObject(t, t.Properties, properties)
 	name := resourcetype.HandlersOf(t.Name).TextValues
@@ -104,8 +104,8 @@ func coerce(t *schema.Type, p *schema.Property, v any) any {
 	return v
 }
 
-// coerceUnion uses the alternative that the value already fits, or else the first one that it can be converted to. Among object types, it
-// prefers one that has all the value's fields.
+// coerceUnion converts a value whose schema allows several types. It picks the type that the value already has, or else the first type
+// that the value can be converted to. Among object types, it prefers a type that has all the value's fields.
 func coerceUnion(t *schema.Type, p *schema.Property, v any) any {
 	for _, alt := range p.Alternatives {
 		if fits(t, alt, v) {
