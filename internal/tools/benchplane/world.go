@@ -46,7 +46,7 @@ type world struct {
 	entered sync.Map
 }
 
-// newWorld creates an account whose files are below parent. The seed chooses the latencies of its resources.
+// newWorld creates an account that stores its files under the directory parent. The seed determines the latencies of the resources.
 func newWorld(parent string, m mode, seed uint64, distance time.Duration) (*world, error) {
 	machines, err := shipped.Machines(shipped.Names{
 		Planner: planner, Provisioner: provisioner, Publisher: publisher, Janitor: janitor,
@@ -120,7 +120,7 @@ func (w *world) addServices() {
 	}))
 }
 
-// transition waits for as long as Step Functions takes for a state.
+// transition simulates the latency of a state transition in Step Functions.
 func (w *world) transition(_ context.Context, execution, state, kind string) {
 	s := span{start: time.Now(), actor: stepFunctions, kind: spanTransition, what: state}
 	latency := otherTransition

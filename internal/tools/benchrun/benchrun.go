@@ -1,5 +1,5 @@
-// Package benchrun is the runner that the benchmark programs share. It provides their temporary directory and exit code, takes the median
-// of their rounds, and prints their results. Package figures compares the results with the recorded ones.
+// Package benchrun is the shared runner of the benchmark programs. It creates a temporary directory, takes the median of several rounds,
+// prints the results and sets the exit code. A separate package, figures, compares the results with the recorded baseline.
 package benchrun
 
 import (
@@ -41,7 +41,7 @@ func Exit(program string, err error) {
 	os.Exit(0)
 }
 
-// Median returns the middle value. Of an even number of values, it returns the greater of the two in the middle.
+// Median returns the middle value. If the number of values is even, it returns the greater of the two middle values.
 func Median[T cmp.Ordered](values []T) T { return MedianBy(values, func(v T) T { return v }) }
 
 // MedianBy returns the round whose key is the Median.

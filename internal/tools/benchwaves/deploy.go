@@ -29,7 +29,7 @@ type measured struct {
 	rehearsed float64
 }
 
-// used is the usage that AWS charges for.
+// used holds the billable AWS usage of a deploy.
 type used struct {
 	transitions, invocations int
 	// seconds is the running time of each function, by name.

@@ -1,11 +1,12 @@
-// Command benchwaves compares the duration of deploys with an ideal schedule of the same latencies. It deploys the scenarios that cdkd
-// publishes, and graphs of other shapes, with Slipway's state machines and engine. The target is the sandbox, whose resources take as
-// long as in AWS. It also reports the time lost on the path to the last resource, and what a control plane would have cost.
+// Command benchwaves compares the duration of each deploy with an ideal schedule that has the same resource latencies. It uses Slipway's
+// state machines and engine to deploy the scenarios published by the cdkd project, as well as dependency graphs of other shapes. The
+// target is the sandbox, where resources take as long as in AWS. The command also reports the overhead on the critical path, and the cost
+// that the deploy would have had on a control plane.
 //
 //	go run ./internal/tools/benchwaves [-rounds 5] [-only 'serverless|ecs'] [-speed 10] [-typical]
 //
-// The deploys of a round start two seconds apart and run concurrently. It exits with 1 if a ratio or a number of state transitions has
-// regressed. Figures are recorded only for speed 1.
+// The deploys of a round start two seconds apart and run concurrently. The command exits with status 1 if the ratio of actual to ideal
+// duration, or the number of state transitions, has regressed. Baseline figures are recorded only for a speed factor of 1.
 package main
 
 import (
@@ -32,7 +33,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// These are the goals for the ratio of a published scenario's makespan to the ideal, and for the state transitions of any scenario.
+// These constants are the benchmark's goals. The goal for the ratio of actual to ideal duration applies to the published scenarios. The
+// goal for the number of state transitions applies to all scenarios.
 const (
 	maxRatio               = 1.03
 	transitionsPerResource = 3
@@ -65,13 +67,13 @@ func main() {
 type scenario struct {
 	gen.Spec
 	wait provider.WaitMode
-	// goal is the ratio that the deploy should not exceed. 0 means no goal.
+	// goal is the highest acceptable ratio of actual to ideal duration. 0 means no goal.
 	goal float64
 	// faster is an additional speed factor for this scenario.
 	faster float64
 }
 
-// scenarios writes the assemblies whose names match below dir.
+// scenarios writes assemblies under dir, and returns the scenarios whose names match the given regular expression.
 func scenarios(dir, only string) ([]scenario, error) {
 	wanted, err := regexp.Compile(only)
 	if err != nil {
@@ -89,7 +91,7 @@ func scenarios(dir, only string) ([]scenario, error) {
 		}
 		all = append(all, s)
 	}
-	// These have no goal, because their resources are so fast that the engine's own time dominates.
+	// These scenarios have no goal, because their resources deploy so fast that the engine's overhead dominates.
 	for _, name := range []string{"services-200", "lattice", "chain-60"} {
 		spec, err := gen.Variant(filepath.Join(dir, name), name, 1)
 		if err != nil {
@@ -97,7 +99,7 @@ func scenarios(dir, only string) ([]scenario, error) {
 		}
 		all = append(all, scenario{Spec: spec})
 	}
-	// This simulates an hour in a minute, to count how often a deploy polls a slow resource.
+	// This scenario simulates an hour in a minute, to count how many times a deploy polls a slow resource.
 	spec, err := gen.SlowHour(filepath.Join(dir, "slow-hour"))
 	if err != nil {
 		return nil, err
@@ -110,7 +112,7 @@ func scenarios(dir, only string) ([]scenario, error) {
 	return all, nil
 }
 
-// row is the median round of a scenario, by its ratio. Times are in seconds.
+// row holds the results of a scenario, taken from the round with the median ratio of actual to ideal duration. Times are in seconds.
 type row struct {
 	Scenario    string  `json:"scenario"`
 	Resources   int     `json:"resources"`
@@ -171,7 +173,8 @@ func (m measured) row(s scenario) row {
 	}
 }
 
-// maxTransitions returns the goal for a deploy's state transitions: some for each resource, and some for each hour of polling.
+// maxTransitions returns the goal for a deploy's number of state transitions. The goal includes an allowance per resource and an allowance
+// per hour of polling.
 func (r row) maxTransitions() int {
 	hours := int(time.Duration(r.Makespan*float64(time.Second))/time.Hour) + 1
 	return transitionsPerResource*r.Resources + transitionsPerHour*hours
@@ -216,7 +219,8 @@ func show(rows []row, asJSON bool) error {
 	return nil
 }
 
-// figuresOf returns the transitions of every scenario, and the ratios of those whose time is mostly spent waiting for resources.
+// figuresOf returns the number of state transitions of every scenario. For scenarios that spend most of their time waiting for resources,
+// it also returns the ratio of actual to ideal duration.
 func figuresOf(rows []row, typical bool) (results []figures.Figure) {
 	// The deploys run in real time, and a busy machine delays each by up to about this many seconds.
 	const delay = 1.0

@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// mutations returns the changes to try on a resource. Every top-level property is changed, removed or added, written in another notation,
-// and reordered if it is a list. Every nested path that any source calls create-only is changed, removed or added.
+// mutations returns the changes to try on a resource. Every top-level property is changed, removed or added, and is rewritten in another
+// notation. Lists are also reordered. A nested property is changed, removed or added if any source marks it as create-only.
 func mutations(t *schema.Type, properties map[string]any) []pair {
 	var out []pair
 	add := func(path, kind string, next any) {
@@ -67,7 +67,7 @@ func mutations(t *schema.Type, properties map[string]any) []pair {
 	return out
 }
 
-// nested lists the nested paths whose change replaces or may replace the resource, according to any source.
+// nested returns the paths of the nested properties that, according to any source, require or may require replacement when changed.
 func nested(t *schema.Type) []string {
 	paths := slices.Concat(t.CreateOnly, t.ConditionalCreateOnly, slices.Collect(maps.Keys(t.Replacements)))
 	paths = slices.DeleteFunc(paths, func(path string) bool {
@@ -76,8 +76,8 @@ func nested(t *schema.Type) []string {
 	return collections.SortUnique(paths)
 }
 
-// edited returns a copy of value with one edit, at the first match of the path where the edit is possible. member receives the current
-// value and returns the new one, or nil to remove it.
+// edited returns a copy of value with one edit applied. The edit is made at the first location that matches the path and can be edited.
+// The callback receives the current value there, and returns the new value, or nil to remove it.
 func edited(value any, path []string, member func(value any, there bool) (any, bool)) (any, bool) {
 	switch value := value.(type) {
 	case []any:

@@ -90,8 +90,8 @@ func TestVerdicts(t *testing.T) {
 	}
 }
 
-// judged writes the input files for a comparison of one change to a queue, and returns the comparison's error. The
-// change is repeated often enough for the result to count.
+// judged compares the verdicts for one change to a queue, and returns the comparison's error. The input files that it writes repeat the
+// change enough times for the result to count.
 func judged(t *testing.T, page string, cfndiff, registry string, row bool) error {
 	t.Helper()
 	dir := t.TempDir()

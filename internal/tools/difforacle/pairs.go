@@ -18,8 +18,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// writePairs writes the changes for every resource of the corpus, if there is one, and of the generated assemblies. It then writes the
-// changes for one resource of every type, with all its properties set.
+// writePairs writes the changes to test for every resource in the generated assemblies and in the optional corpus. It then does the same
+// for one synthesized resource of each type, which has all of its properties set.
 func writePairs(w io.Writer, corpus string) error {
 	encoder := json.NewEncoder(w)
 	encoder.SetEscapeHTML(false)
@@ -137,7 +137,7 @@ func verdictOf(typ string, before, after map[string]any) (string, error) {
 		return "", err
 	}
 	record := &state.Record{Resources: map[string]*state.Resource{"R": {ResourceType: typ, PhysicalID: "r", Properties: before}}}
-	// Diagnostics are ignored: a replacement that a custom name prevents is an error, but still has a verdict.
+	// Diagnostics are ignored. If a custom name prevents a replacement, Compute reports an error but still returns a verdict.
 	result, _ := diff.Compute(diff.Input{Record: record, Template: t})
 	if result.Desired["R"] == nil {
 		return "", fmt.Errorf("%s can't be resolved", typ)

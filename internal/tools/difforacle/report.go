@@ -69,10 +69,10 @@ type place struct{ typ, path, ours, cfndiff, registry string }
 
 type report struct {
 	cfndiff, registry matrix
-	// real and everyType compare with the stricter of the two oracles' verdicts. real counts the resources of real templates, and
-	// everyType the synthesized resource of each type.
+	// real and everyType count Slipway's verdicts against the verdict of the stricter oracle. The first matrix covers resources from real
+	// templates. The second covers the synthesized resource of each type.
 	real, everyType matrix
-	// reordered compares with the registry alone.
+	// reordered counts Slipway's verdicts on reordered lists against the registry's verdicts only.
 	reordered  matrix
 	kinds      map[string]int
 	differ     map[place]int

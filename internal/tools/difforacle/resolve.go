@@ -11,8 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// resolve returns the properties that a first deploy of a template would send, with invented physical IDs and attributes. It leaves out a
-// resource that can't be resolved, because that has no verdict.
+// resolve returns the properties that the first deploy of a template would send, using made-up physical IDs and attributes. It omits
+// resources that can't be resolved, because they have no verdict.
 func resolve(source []byte) (*template.Template, map[string]map[string]any, error) {
 	t, err := template.Parse(source)
 	if err != nil {
@@ -119,14 +119,14 @@ func parameters(t *template.Template) map[string]string {
 	return values
 }
 
-// ec2Value returns a value that a parameter of one of EC2's types accepts.
+// ec2Value returns a valid value for an EC2-specific parameter type.
 func ec2Value(typ string) string {
 	for kind, prefix := range map[string]string{"Subnet": "subnet", "VPC": "vpc", "SecurityGroup": "sg", "Image": "ami", "Instance": "i", "Volume": "vol"} {
 		if strings.Contains(typ, "::"+kind+"::Id") {
 			return prefix + "-0123456789abcdef0"
 		}
 	}
-	return "eu-west-1a" // a zone, and a valid name for a key pair or a group
+	return "eu-west-1a" // an Availability Zone, which is also valid as the name of a key pair or a group
 }
 
 func physicalID(id, typ string) string {

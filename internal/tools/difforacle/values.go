@@ -96,8 +96,8 @@ func least(n *int) int {
 	return min(*n, 3)
 }
 
-// different returns another value of the same shape that is valid as far as the schema shows. ok is false if there is none, as for an
-// enum with one value.
+// different returns a different value that has the same shape and is valid according to the schema. ok is false if no such value exists,
+// for example in an enum with a single value.
 func different(t *schema.Type, p *schema.Property, value any) (other any, ok bool) {
 	switch value := value.(type) {
 	case map[string]any:

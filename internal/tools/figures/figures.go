@@ -1,8 +1,8 @@
-// Package figures compares the results of the benchmarks and of mutation testing with recorded figures. A result fails if it is worse than
-// its recorded figure by more than a tolerance. A goal is printed beside it, and missing the goal is not a failure.
+// Package figures compares the results of benchmarks and mutation testing with recorded baseline figures. A result fails if it is worse
+// than its baseline by more than a tolerance. The project's goal is printed next to the result, but missing the goal is not a failure.
 //
-// A figure should mean the same on every machine, even a busy one: a count, a size, virtual time, or a ratio within one run.
-// SLIPWAY_TEST_UPDATE=1 records the results of a run.
+// A figure should not depend on the speed or load of the machine. Suitable figures are counts, sizes, virtual times, and ratios of two
+// measurements from the same run. Set SLIPWAY_TEST_UPDATE=1 to record the results of a run as the baseline.
 package figures
 
 import (
@@ -27,9 +27,10 @@ const dir = "internal/tools/figures/recorded"
 type Figure struct {
 	Name  string  `json:"name"`
 	Value float64 `json:"value"`
-	// Goal is the value that the project aims for, or 0 if there is none. It is the limit as long as no figure is recorded.
+	// Goal is the value that the project aims for, or 0 if there is none. Until a baseline is recorded, a result must meet the goal to pass.
 	Goal float64 `json:"goal"`
-	// Tolerance is the fraction of the recorded figure by which Value may be worse. Slack is added to that, in the unit of Value.
+	// Tolerance is how much worse than the baseline Value may be, as a fraction of the baseline. Slack is an additional absolute allowance, in
+	// the same unit as Value.
 	Tolerance      float64 `json:"tolerance"`
 	Slack          float64 `json:"slack"`
 	HigherIsBetter bool    `json:"higherIsBetter"`
@@ -78,7 +79,7 @@ func check(out io.Writer, file string, results []Figure, update bool) error {
 	return compare(out, recorded, results)
 }
 
-// record adds the results to the recorded figures and saves them. The figures that this run did not measure stay.
+// record merges the results into the recorded figures and saves the file. It keeps the figures that this run did not measure.
 func record(file string, recorded map[string]float64, results []Figure) error {
 	for _, f := range results {
 		recorded[f.Name] = round(f.Value)

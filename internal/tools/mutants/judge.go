@@ -23,10 +23,10 @@ type verdict string
 const (
 	killed    verdict = "killed"    // a test fails
 	endless   verdict = "endless"   // a test reaches its limit on processor time
-	stalled   verdict = "stalled"   // a test hangs; this does not count as noticed, because a busy machine looks the same
-	lived     verdict = "lived"     // all pass
-	unreached verdict = "unreached" // it changes no value in any test
-	unbuilt   verdict = "unbuilt"   // it does not compile
+	stalled   verdict = "stalled"   // a test hangs; the mutant does not count as caught, because a busy machine has the same symptom
+	lived     verdict = "lived"     // all tests pass
+	unreached verdict = "unreached" // the mutant changes no value in any test
+	unbuilt   verdict = "unbuilt"   // the mutant does not compile
 )
 
 // open reports whether a further test can change the verdict.
@@ -44,7 +44,7 @@ type trial struct {
 	compiling sync.Mutex
 }
 
-// prepare instruments the packages below a directory, and lists the tests. It keeps one in stride of the mutants.
+// prepare instruments the packages under a directory and lists their tests. It keeps a sample of about 1/stride of the mutants.
 func prepare(root, report string, stride uint64) (*trial, error) {
 	loaded, err := packages.Load(&packages.Config{Dir: root, Mode: packages.LoadSyntax}, "./...")
 	if err != nil {
@@ -77,8 +77,8 @@ func prepare(root, report string, stride uint64) (*trial, error) {
 	return t, err
 }
 
-// judge gives the mutants their verdicts. The packages outside the root have the slowest tests, so they only get the mutants that the
-// others have missed.
+// judge assigns a verdict to each mutant. Packages outside the root directory have the slowest tests, so those tests run only on the
+// mutants that survived all other tests.
 func (t *trial) judge(mutants []*mutant) error {
 	switched, constants := partition(mutants, func(m *mutant) bool { return m.number > 0 })
 	var workers errgroup.Group
@@ -98,7 +98,7 @@ func (t *trial) judge(mutants []*mutant) error {
 	return errors.Join(workers.Wait(), t.writeReport())
 }
 
-// tryPackage runs each test of a package on the undecided mutants that its binary contains.
+// tryPackage runs each test of a package on the mutants that are in the package's test binary and have no final verdict yet.
 func (t *trial) tryPackage(p testPackage, mutants []*mutant) error {
 	mutants, _ = partition(t.board.undecided(mutants), func(m *mutant) bool { return p.links[filepath.Dir(m.at.Filename)] })
 	if len(mutants) == 0 {
@@ -130,8 +130,8 @@ func (t *trial) tryPackage(p testPackage, mutants []*mutant) error {
 	return nil
 }
 
-// judgeConstant tests a mutant that must be compiled separately. Compiling every package for it would take minutes, so it only gets the
-// tests of its own package and of the root package.
+// judgeConstant tests a mutant that must be compiled separately. Recompiling every package would take minutes, so only the tests of the
+// mutant's own package and of the root package are run.
 func (t *trial) judgeConstant(m *mutant) error {
 	for _, p := range t.packages {
 		if p.dir != filepath.Dir(m.at.Filename) && p.dir != t.root || len(t.board.undecided([]*mutant{m})) == 0 {

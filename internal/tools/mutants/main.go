@@ -2,13 +2,15 @@
 //
 //	go run ./internal/tools/mutants [-all] [-again] [pkg/state pkg/run]
 //
-// A fault replaces one operator with another, as gremlins (https://gremlins.dev) does by default. That tool compiles a binary for each
-// fault and runs all tests on it. This one compiles all faults into the test binary of each package that imports them, and runs each test
-// with the remaining faults enabled together. A fault counts as noticed only if a test fails with it, passes without it, and then fails with
-// that fault alone. The source must not change while the command runs.
+// A fault replaces one operator with another, like the default mutations of gremlins (https://gremlins.dev). Gremlins compiles a binary
+// for each fault and runs all tests on that binary. This command instead compiles all faults into the test binary of each package that
+// imports the mutated code. It then runs each test with the uncaught faults enabled together. A fault counts as caught only if a test
+// fails with the fault enabled, passes without it, and fails again with only that fault enabled. The source must not change while the
+// command runs.
 //
-// Of pkg/state and pkg/run it tests a fixed sample, unless -all or MUTANT_ONLY is given. In both cases it exits with 1 if the score of that
-// sample has regressed from its recorded figure. Other packages are tested whole, and must reach the goal until a figure is recorded.
+// For pkg/state and pkg/run, the command tests a fixed sample of the mutants, unless -all or MUTANT_ONLY is given. With or without those
+// options, it exits with status 1 if the sample's score has regressed from the recorded baseline. For other packages it tests all mutants.
+// A package that has no recorded baseline yet must reach the goal.
 //
 //	MUTANT_WORKERS  how many packages are tested at a time (the number of processors)
 //	MUTANT_FLOOR    replaces the goal of 80 percent, and makes it a minimum
@@ -85,7 +87,8 @@ func setting(name string, otherwise int) int {
 	return otherwise
 }
 
-// judgeAll tests one in stride of the mutants, or keeps their verdicts from the last report. It writes the new report as it goes.
+// judgeAll assigns verdicts to a sample of about 1/stride of the mutants. If the callback accepts a mutant's verdict from the last report,
+// that verdict is reused. The other mutants are tested. The new report is written incrementally.
 func judgeAll(root, report string, stride uint64, keeps func(*mutant, verdict) bool) ([]*mutant, error) {
 	root, err := filepath.Abs(root)
 	if err != nil {
@@ -107,7 +110,7 @@ func judgeAll(root, report string, stride uint64, keeps func(*mutant, verdict) b
 		if m.verdict == "" {
 			m.verdict = unreached
 			if last[m.key] == lived && os.Getenv("MUTANT_TESTS") != "" {
-				m.verdict = lived // a test that does not run this time has reached it
+				m.verdict = lived // the mutant was reached earlier, by a test that is skipped this time
 			}
 			open = append(open, m)
 		}
@@ -127,7 +130,7 @@ func verdictsIn(report string) map[string]verdict {
 	return verdicts
 }
 
-// check returns an error if the score of the sample has regressed, or if that of all tested mutants is below MUTANT_FLOOR.
+// check returns an error if the sample's score has regressed, or if the score over all tested mutants is below MUTANT_FLOOR.
 func check(root string, mutants []*mutant) error {
 	percent := score(root, mutants)
 	if floor := setting("MUTANT_FLOOR", 0); percent < float64(floor) {

@@ -17,7 +17,7 @@ import (
 type testPackage struct {
 	dir   string
 	tests []string
-	// links has the directories of the packages in its test binary.
+	// links holds the directories of the packages that are linked into this package's test binary.
 	links map[string]bool
 }
 
@@ -29,8 +29,8 @@ type listedPackage struct {
 
 var testFunction = regexp.MustCompile(`(?m)^func ((?:Test|Fuzz|Example)\w*)\((?:\w+ \*testing\.[TF])?\)`)
 
-// testPackages returns the packages below root and below the working directory, with those of their tests that match a pattern. The
-// subpackages of root come first, then root, and then the others. Among equals, the package with the most tests comes first.
+// testPackages returns the packages under root and under the working directory. Each package lists only the tests that match the pattern.
+// The subpackages of root come first, then root, then all other packages. Within each group, packages with more tests come first.
 func testPackages(root string, only *regexp.Regexp) ([]testPackage, error) {
 	listed, err := listPackages(root)
 	if err != nil {
@@ -96,7 +96,7 @@ func listPackages(root string) (map[string]listedPackage, error) {
 	return listed, nil
 }
 
-// testNames reads the names from the source, so that a package without a matching test is never compiled.
+// testNames reads the names of the tests from the source code, so that a package without a matching test is never compiled.
 func (p listedPackage) testNames(only *regexp.Regexp) (names []string, err error) {
 	for _, file := range slices.Concat(p.TestGoFiles, p.XTestGoFiles) {
 		source, err := os.ReadFile(filepath.Join(p.Dir, file))

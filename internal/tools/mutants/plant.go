@@ -13,7 +13,8 @@ import (
 
 const faultPackage = "github.com/slipway-cdk/slipway/internal/tools/mutants/fault"
 
-// wrong maps an operator to its replacements. A comparison is first negated, and then has its boundary moved.
+// wrong maps an operator to its faulty replacements. For a comparison, the first replacement negates it and the second shifts its
+// boundary.
 var wrong = map[token.Token][]token.Token{
 	token.EQL: {token.NEQ}, token.NEQ: {token.EQL},
 	token.LSS: {token.GEQ, token.LEQ}, token.LEQ: {token.GTR, token.LSS}, token.GTR: {token.LEQ, token.GEQ}, token.GEQ: {token.LSS, token.GTR},
@@ -34,7 +35,7 @@ type mutant struct {
 	verdict verdict
 	// decl is the enclosing declaration.
 	decl ast.Decl
-	// test names the test that failed or did not end.
+	// test is the name of the test that failed or did not finish.
 	test string
 }
 
@@ -49,7 +50,7 @@ type planter struct {
 	edits  []edit
 }
 
-// edit replaces drop bytes at an offset with text.
+// edit is a text replacement in a source file. The drop field is the number of bytes to remove at the offset.
 type edit struct {
 	at, drop int
 	text     string
@@ -125,7 +126,8 @@ func (p *planter) binary(x *ast.BinaryExpr, around []ast.Node) {
 	p.put(x.End(), 0, ")")
 }
 
-// switchable reports whether a call can replace an expression: the context must not require a constant, and the type must stay the same.
+// switchable reports whether an expression can be replaced by a function call. The surrounding code must not require a constant, and the
+// expression's type must stay the same.
 func (p *planter) switchable(x ast.Expr, around []ast.Node) bool {
 	of := p.info.Types[x]
 	if of.Value == nil {

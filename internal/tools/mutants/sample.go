@@ -9,10 +9,11 @@ import (
 	"slices"
 )
 
-// sampleSeed chooses the samples. If you change it or a stride, record the figures again.
+// sampleSeed determines which mutants are sampled. If you change the seed or a sampling rate (see strideOf), record the baseline figures
+// again.
 const sampleSeed = 1
 
-// strideOf returns N if the sample of a directory has one in N of its mutants.
+// strideOf returns the sampling rate for a directory. A result of N means that one mutant in N is tested.
 func strideOf(root string) uint64 {
 	switch root {
 	case "pkg/state":
@@ -23,8 +24,8 @@ func strideOf(root string) uint64 {
 	return 1
 }
 
-// lotOf hashes the text of a mutant's line and the name of its function. The sample is therefore the same in every checkout, and an edit
-// changes it only for the lines that it touches.
+// lotOf hashes the text of a mutant's line and the name of the enclosing function. The sample is therefore the same in every checkout, and
+// editing a file affects the sampling of the edited lines only.
 func lotOf(m *mutant, decl ast.Decl, source []byte) uint64 {
 	name := ""
 	if function, ok := decl.(*ast.FuncDecl); ok {
@@ -36,7 +37,7 @@ func lotOf(m *mutant, decl ast.Decl, source []byte) uint64 {
 	return binary.BigEndian.Uint64(sum[:])
 }
 
-// sampleOf returns about one in stride of the mutants.
+// sampleOf returns a sample of about 1/stride of the mutants.
 func sampleOf(mutants []*mutant, stride uint64) []*mutant {
 	return slices.DeleteFunc(slices.Clone(mutants), func(m *mutant) bool { return m.lot%stride != 0 })
 }

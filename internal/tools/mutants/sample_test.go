@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// sampledLines returns the lines of a file that have a mutant in a sample of one in four.
+// sampledLines samples a quarter of a file's mutants, and returns the lines that contain the sampled mutants.
 func sampledLines(t *testing.T, name, source string) (lines []string) {
 	t.Helper()
 	files := token.NewFileSet()

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// errUnusable means that a test says nothing about mutants.
+// errUnusable means that a test can't be used to detect mutants, because it fails even without them.
 var errUnusable = errors.New("it fails without a mutant")
 
 // longestTest limits the processor time of a run without mutants.
@@ -36,13 +36,14 @@ func (b *scoreboard) record(m *mutant, v verdict, test string) {
 	}
 }
 
-// search finds the mutants that one test notices. It enables many at once, so a test that notices none runs only once. If the test fails,
-// it divides the mutants until one is left. One mutant can hide another, which can only lower the score.
+// search finds the mutants that one test catches. It enables many mutants at once, so a test that catches none runs only once. If the test
+// fails, the search splits the set of mutants repeatedly until a single mutant is left. One mutant can mask another, but masking never
+// raises the score.
 type search struct {
 	board *scoreboard
 	run   func(pattern string, enabled []*mutant, limit time.Duration) (outcome, error)
 	test  string
-	// limit is the processor time of each run. It is a guess until measured is true.
+	// limit is the maximum processor time for each run. It is an estimate until the measured field is true.
 	limit    time.Duration
 	measured bool
 }
@@ -87,7 +88,7 @@ func (s *search) among(mutants []*mutant) error {
 	return s.among(slices.Concat(others, waiting))
 }
 
-// blame finds out which of the mutants that a failed run has reached caused the failure.
+// blame determines which suspects caused a test failure. The suspects are the mutants that the failed run reached.
 func (s *search) blame(suspects []*mutant, v verdict) error {
 	switch len(suspects) {
 	case 0:
@@ -102,8 +103,8 @@ func (s *search) blame(suspects []*mutant, v verdict) error {
 	return s.among(suspects[half:])
 }
 
-// confirm runs a failed test without the mutant, and then with that mutant alone. A test that a busy machine has broken either fails the
-// first run or passes the second.
+// confirm reruns a failed test twice: without the mutant, and then with only that mutant. If the failure was caused by load on the
+// machine, either the first rerun fails or the second passes.
 func (s *search) confirm(m *mutant, v verdict) error {
 	if _, err := s.measure(nil); err != nil {
 		return err
@@ -120,7 +121,7 @@ func (s *search) confirm(m *mutant, v verdict) error {
 	return nil
 }
 
-// measure runs the test without mutants, and sets the limit from its processor time. It returns the mutants that the test reaches.
+// measure runs the test without mutants, and derives s.limit from the processor time used. It returns the mutants that the test reaches.
 func (s *search) measure(mutants []*mutant) ([]*mutant, error) {
 	o, err := s.run(patternOf(s.test), nil, longestTest)
 	if err != nil {
@@ -135,7 +136,7 @@ func (s *search) measure(mutants []*mutant) ([]*mutant, error) {
 	return reached, nil
 }
 
-// inSubtest searches with only the subtest that failed, which is faster. It reports whether that has decided a mutant.
+// inSubtest speeds up the search by running only the subtest that failed. It reports whether any mutant received a final verdict.
 func (s *search) inSubtest(o outcome, suspects []*mutant) (bool, error) {
 	_, rest, ok := strings.Cut(o.output, "--- FAIL: "+s.test+"/")
 	if !ok {
@@ -154,7 +155,8 @@ func patternOf(test string) string {
 	return "^" + strings.ReplaceAll(regexp.QuoteMeta(test), "/", "$/^") + "$"
 }
 
-// onePerDeclaration chooses mutants to enable together. Two in the same function would often cancel each other.
+// onePerDeclaration chooses mutants to enable together, at most one per declaration. Two mutants in the same function would often cancel
+// each other out.
 func onePerDeclaration(mutants []*mutant) (chosen, others []*mutant) {
 	count := map[ast.Decl]int{}
 	return partition(mutants, func(m *mutant) bool {

@@ -15,29 +15,30 @@ import (
 	"github.com/slipway-cdk/slipway/internal/tools/mutants/fault"
 )
 
-// buildTags has "mutants", which adds complete simulated deployments to the tests of pkg/run.
+// buildTags includes the "mutants" tag, which adds complete simulated deployments to the tests of pkg/run.
 const buildTags = "-tags=mutants,lambda.norpc"
 
-// suite is the compiled tests of a package. It runs one test at a time, because the files that enable faults lie beside its program.
+// suite is the test binary of a package. It runs one test at a time, because all runs share the files that enable faults. Those files are
+// in the binary's directory.
 type suite struct {
 	dir, program string
 	// faults is the highest fault number.
 	faults int
-	// sweepStride makes each sweep take every Nth case.
+	// sweepStride is the value of SLIPWAY_TEST_SAMPLE. A value of N makes exhaustive tests run only every Nth case.
 	sweepStride int
 }
 
 // outcome is the result of one run of a test.
 type outcome struct {
-	// verdict is lived if the test passed, and otherwise killed, endless or stalled.
+	// verdict is "lived" if the test passed. Otherwise it is "killed", "endless" or "stalled".
 	verdict verdict
 	output  string
 	cpu     time.Duration
-	// reached has the faults that changed a value, or would have. No other fault can affect this run.
+	// reached holds the faults that changed a value, or would have done so if enabled. No other fault can affect this run.
 	reached map[int]bool
 }
 
-// compile builds a directory's tests into work, with some files replaced.
+// compile builds the tests in dir, with the given source files replaced. It writes the binary to the work directory.
 func compile(work, dir string, files map[string][]byte) (suite, error) {
 	replace := map[string]string{}
 	for name, text := range files {
@@ -82,14 +83,15 @@ func (s suite) run(pattern string, enabled []*mutant, limit time.Duration) (outc
 	numbers, err := os.ReadFile(work + fault.Reached)
 	o.reached = map[int]bool{}
 	for number := range strings.FieldsSeq(string(numbers)) {
-		n, _ := strconv.Atoi(number) // package fault has written it
+		n, _ := strconv.Atoi(number) // the number is valid, because the fault package wrote it
 		o.reached[n] = true
 	}
 	return o, err
 }
 
-// execute starts the program. Load on the machine does not affect the limit on processor time. The limit on wall time, for tests that hang
-// without using the processor, is twenty times as long. -short samples the tests that make every call fail in turn.
+// execute starts the test binary. It limits processor time, which does not depend on the machine's load. A wall-clock limit, twenty times
+// as long, catches tests that hang while idle. Some tests inject a failure into every call in turn, and -short restricts those tests to a
+// sample of the calls.
 func (s suite) execute(pattern string, limit time.Duration) (outcome, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 20*limit)
 	defer cancel()
@@ -99,8 +101,8 @@ func (s suite) execute(pattern string, limit time.Duration) (outcome, error) {
 	cmd.WaitDelay = time.Second
 	cmd.Env = append(os.Environ(), "GOGC=400", "GOMAXPROCS=1", "RAPID_NOFAILFILE=true", "RAPID_SEED=1", "RAPID_SHRINKTIME=1ms",
 		fmt.Sprint("SLIPWAY_TEST_SAMPLE=", s.sweepStride),
-		"SLIPWAY_TEST_UPDATE=", // The switch that records this tool's figures must not let a mutant rewrite golden files.
-		"GOCACHE=off",          // A program that a test builds would contain no mutants, so such a test fails at once and is not used.
+		"SLIPWAY_TEST_UPDATE=", // This variable may be set to record this tool's baseline. Clear it, so that a mutant can't rewrite golden files.
+		"GOCACHE=off",          // A program built by a test would contain no mutants. This setting makes such a test fail at once, so the test is ignored.
 	)
 	output, err := cmd.CombinedOutput()
 	end := cmd.ProcessState

@@ -8,8 +8,8 @@ import (
 // graph maps each resource to its dependencies.
 type graph map[string][]string
 
-// ideal returns the duration of a deploy that starts every resource as soon as its dependencies are done. At most width resources run at
-// once, and those with the longest remaining path start first.
+// ideal returns the duration of a deploy that starts every resource as soon as its dependencies are done. The width parameter limits how
+// many resources are deployed at once. Resources with the longest remaining path start first.
 func ideal(g graph, takes map[string]time.Duration, width int) time.Duration {
 	waiting := map[string][]string{}
 	left := map[string]int{}

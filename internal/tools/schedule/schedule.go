@@ -1,4 +1,5 @@
-// Package schedule compares a deploy to the sandbox with an ideal schedule of the same latencies. The benchmarks share it.
+// Package schedule compares the timing of a sandbox deploy with an ideal schedule that has the same resource latencies. The benchmarks
+// share this package.
 package schedule
 
 import (
@@ -16,7 +17,7 @@ import (
 
 // Comparison describes the operations of one deploy of a stack.
 type Comparison struct {
-	// Resources counts the resources of the template, and Operations those that the deploy has changed.
+	// Resources is the number of resources in the template. Operations is the number of resources that the deploy changed.
 	Resources, Operations int
 	Waves                 int
 	// First is the start of the first operation, and Last is the end of the last one. Both are zero if there was none.
@@ -28,8 +29,8 @@ type Comparison struct {
 
 // Lost is the overhead on the critical path, which leads to the resource that finished last.
 type Lost struct {
-	// Calls is the time from recording an operation's intent until AWS receives the request. Unnoticed is the time from the end of the
-	// operation until a poll sees it. Held is the time from then until the dependent resource starts.
+	// Calls is the time from when the engine records that it will start an operation until AWS receives the request. Unnoticed is the time
+	// from the end of the operation until a poll detects the end. Held is the time from that poll until the dependent resource starts.
 	Calls, Unnoticed, Held time.Duration
 }
 

@@ -12,7 +12,7 @@ import (
 //go:embed changes.tsv
 var changesFile string
 
-// changing is an attribute whose value changes when properties with other names are updated.
+// changing describes an attribute whose value changes when a differently named property is updated.
 type changing struct {
 	typ       string // "*" for every type
 	attribute string
@@ -37,8 +37,8 @@ func readChanges(text string) ([]changing, error) {
 	return out, nil
 }
 
-// changedBy maps each attribute to the properties whose update changes it. "*" means any property. A primary identifier never changes,
-// and neither does a version that is a resource of its own.
+// changedBy maps each attribute to the properties that change its value when they are updated. "*" means any property. A primary
+// identifier never changes. Neither does the version number of a resource that represents a version, such as AWS::Lambda::Version.
 func changedBy(all []changing, t *schema.Type) map[string][]string {
 	out := map[string][]string{}
 	for _, c := range all {

@@ -1,7 +1,7 @@
-// Command schemagen generates the index of resource types that pkg/schema embeds, and the permissions of the registry's handlers that
-// pkg/schema/permissions embeds. It reads two published archives, which fetch.sh downloads: @aws-cdk/aws-service-spec from npm and
-// cfn-lint from PyPI. The tables returns.tsv and changes.tsv add what AWS's documentation says about return values, and stateful.tsv
-// says which types are stateful.
+// Command schemagen generates two embedded files: the index of resource types in pkg/schema, and the permissions of the registry's
+// handlers in pkg/schema/permissions. It reads two published archives, which fetch.sh downloads: @aws-cdk/aws-service-spec from npm and
+// cfn-lint from PyPI. The tables returns.tsv and changes.tsv add facts about return values from AWS's documentation. The table
+// stateful.tsv says which types are stateful.
 //
 //	go run ./internal/tools/schemagen -from DIR -out pkg/schema/types.bin -permissions pkg/schema/permissions/handlers.bin
 package main

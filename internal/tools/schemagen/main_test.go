@@ -68,7 +68,7 @@ const testThing = `{"typeName":"AWS::Test::Thing","additionalProperties":false,
 const testLegacy = `{"typeName":"AWS::Test::Legacy","properties":{"Id":{"type":"string"},"A":{"type":"string"}},
   "readOnlyProperties":["/properties/Id"],"primaryIdentifier":["/properties/Id"],"handlers":{"create":{},"delete":{}}}`
 
-// sources writes both archives in the layout of the published ones.
+// sources writes test versions of the aws-service-spec and cfn-lint archives, with the same layout as the published archives.
 func sources(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -136,7 +136,7 @@ func generate(t *testing.T) *schema.Index {
 	return index
 }
 
-// generated are the two files that a run writes.
+// generated returns the contents of the two files that schemagen writes.
 func generated(t *testing.T) (files [2][]byte) {
 	t.Helper()
 	names := [2]string{filepath.Join(t.TempDir(), "types.bin"), filepath.Join(t.TempDir(), "handlers.bin")}

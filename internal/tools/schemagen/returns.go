@@ -13,11 +13,12 @@ var returnsFile string
 
 // returned describes the value of Ref for a type, according to the documentation.
 type returned struct {
-	// ref is a path, several joined by "|", or a template of them.
+	// ref is a property path, several paths joined by "|", or a template that contains paths.
 	ref string
-	// page is the documentation page that says so, "recorded" for a recording of AWS, or "" if there is no source.
+	// page is the source for ref: a documentation page, "recorded" for a recorded AWS response, or "" if there is no source.
 	page string
-	// vague is true if the page names a value that the resource does not expose in any other way. ref is then the identifier.
+	// vague is true if the documentation describes a value that the resource exposes only through Ref. In that case, ref is the resource's
+	// identifier.
 	vague bool
 }
 

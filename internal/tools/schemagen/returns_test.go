@@ -64,7 +64,7 @@ func TestAttributesThatFollowAnUpdate(t *testing.T) {
 		{"AWS::DynamoDB::Table", "StreamArn", "StreamSpecification"},
 		{"AWS::RDS::DBCluster", "Endpoint.Port", "Port DBPort"},
 		{"AWS::StepFunctions::StateMachine", "Arn", ""},
-		// A version that is a resource of its own keeps its number.
+		// A resource that represents a version never changes its version number.
 		{"AWS::Lambda::Version", "Version", ""},
 	} {
 		typ, known := schema.Lookup(fact.name)

@@ -2,7 +2,7 @@
 //
 //	go run ./internal/tools/servebridge -listen 127.0.0.1:4567 -emulator http://127.0.0.1:4566
 //
-// Once it is listening, it writes its address to the file that -address names.
+// Once the server is listening, it writes its address to the file given by -address.
 package main
 
 import (

@@ -1,2 +1,2 @@
-// Package style has the tests for the rules about source code that no linter checks.
+// Package style contains tests that enforce the coding rules that no linter checks.
 package style

@@ -43,10 +43,10 @@ func eachFile(t *testing.T, mode parser.Mode, visit func(path string, positions 
 	}
 }
 
-// layers are the folders from the bottom to the top.
+// layers lists the directories of the architecture's layers, from lowest to highest.
 var layers = []string{"internal/util/", "internal/model/", "internal/aws/", "internal/core/", "pkg/run/", "internal/feature/", "cli/"}
 
-// sharedTypes are below pkg/run, but only declare what the engine exchanges with other layers.
+// sharedTypes lists the packages under pkg/run that only declare the types that the engine exchanges with other layers.
 var sharedTypes = []string{"pkg/run/acting", "pkg/run/execution", "pkg/run/request"}
 
 func layerOf(path string) int {

@@ -38,7 +38,7 @@ func names[N ast.Node](nodes ...N) []string {
 	return found
 }
 
-// assignedName returns the variable or field that an assignment to an expression changes.
+// assignedName returns the name of the variable or field that is modified by assigning to e.
 func assignedName(e ast.Expr) string {
 	switch e := e.(type) {
 	case *ast.SelectorExpr:
@@ -49,7 +49,8 @@ func assignedName(e ast.Expr) string {
 	return names(e)[0]
 }
 
-// hidesStatement reports whether the initializer of an if statement sets nothing that one of its conditions tests.
+// hidesStatement reports whether the initializer of an if statement is unrelated to its conditions, meaning that no condition uses a
+// variable set by the initializer.
 func hidesStatement(s *ast.IfStmt) bool {
 	var set []string
 	switch init := s.Init.(type) {
@@ -70,8 +71,8 @@ func hidesStatement(s *ast.IfStmt) bool {
 	return true
 }
 
-// joinsAssignments reports whether a statement such as `a, b = x, y` would mean the same on separate lines. That is not so for a swap,
-// and may not be so if a later value comes from a function that can read an earlier target.
+// joinsAssignments reports whether a statement such as `a, b = x, y` could be split into separate assignments without changing its
+// meaning. A swap can't be split. Splitting may also be unsafe if y calls a function that can read a.
 func joinsAssignments(s *ast.AssignStmt) bool {
 	if len(s.Rhs) < 2 {
 		return false

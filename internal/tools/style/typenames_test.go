@@ -11,7 +11,8 @@ import (
 	"testing"
 )
 
-// mayNameTypes lists the folders and files that may name resource types, by the reason. Tests may name them, too.
+// mayNameTypes lists the directories and files that may mention specific resource types, grouped by the reason for the exemption. Tests
+// are also exempt.
 var mayNameTypes = map[string][]string{
 	"it is the type table or a provider": {"internal/model/resourcetype/", "pkg/provider/"},
 	"it writes a template": {
@@ -22,12 +23,12 @@ var mayNameTypes = map[string][]string{
 }
 
 var (
-	// typeName matches the name of a type, its service or its end. A name after a space is an example in a sentence, and does not match.
-	// Pseudo parameters and transforms have only two parts.
+	// typeName matches a resource type's full name, its service prefix or its suffix. It does not match a name that follows a space, because
+	// such a name is an example in a sentence. It also does not match pseudo parameters and transforms, whose names have only two parts.
 	typeName = regexp.MustCompile("[^ ]((AWS|Alexa)::\\w+::|Custom::)|^[\"`]::[A-Z]")
 	// otherName matches parameter types and the keys of Metadata.
 	otherName = regexp.MustCompile(`AWS(::\w+){3}|^"::Id"$|AWS::CloudFormation::(Init|Authentication)`)
-	// endOfName matches a test for a word in the name of a type, such as strings.HasSuffix(r.Type, "Policy").
+	// endOfName matches code that checks a type name for a word, such as strings.HasSuffix(r.Type, "Policy").
 	endOfName = regexp.MustCompile(`^strings\.\w+\(.*\b(typ|typeName|Type|Type\.Name|[rR]esourceType), "[A-Z]\w+"\)$`)
 )
 
@@ -91,7 +92,7 @@ func typeExceptionFor(path string) string {
 	return ""
 }
 
-// typeConstants returns the constants for the names of types, as other packages refer to them.
+// typeConstants returns the package-qualified names of the constants that hold resource type names.
 func typeConstants(t *testing.T) map[string]bool {
 	t.Helper()
 	file, err := parser.ParseFile(token.NewFileSet(), "../../model/resourcetype/names.go", nil, 0)
@@ -107,8 +108,8 @@ func typeConstants(t *testing.T) map[string]bool {
 	return constants
 }
 
-// namedTypes returns the expressions that name a resource type. It allows a constant as an argument or as the value of a field, where
-// the code supplies a type and does not test for one.
+// namedTypes returns the expressions that refer to a specific resource type. It skips constants that are used as arguments or field
+// values, because such code passes a type along and does not branch on it.
 func namedTypes(root ast.Node, constants map[string]bool) (found []ast.Expr) {
 	supplied := map[ast.Expr]bool{}
 	for node := range ast.Preorder(root) {

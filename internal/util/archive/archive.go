@@ -1,10 +1,11 @@
-// Package archive stores many small named documents in one compact byte string and reads any of them without
-// touching the others. Documents are packed, in name order, into chunks of a few tens of kilobytes that are
-// compressed one by one, so neighbours (types of one AWS service) share their vocabulary.
+// Package archive stores many small named documents in one compact byte string, and can read each document individually. Documents are
+// sorted by name and packed into chunks of a few tens of kilobytes. Each chunk is compressed separately. Adjacent documents, such as the
+// types of one AWS service, contain similar text and so compress well together.
 //
-// Layout: 8 bytes of magic, the length of the compressed header as a big-endian uint32, the header, the chunks.
-// The header is text: one line of metadata (opaque to this package), one line with the compressed size of each
-// chunk, then one line per document: name, chunk, offset and length within the decompressed chunk, by tabs.
+// An archive consists of an 8-byte magic number, the length of the compressed header as a big-endian uint32, the header, and the chunks.
+// The header is text. Its first line is metadata that is opaque to this package. Its second line lists the compressed size of each chunk.
+// Each remaining line describes one document in tab-separated fields: the name, the chunk, and the offset and length within the
+// decompressed chunk.
 package archive
 
 import (
@@ -38,7 +39,7 @@ func Pack(metadata string, docs map[string][]byte) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("starting the archive's compressor: %w", err)
 	}
-	defer func() { _ = encoder.Close() }() // the encoder has no writer, because EncodeAll returns its output
+	defer func() { _ = encoder.Close() }() // Close has nothing to flush, because EncodeAll returns the output directly
 	names := make([]string, 0, len(docs))
 	for name := range docs {
 		if strings.ContainsAny(name, "\t\n") {
@@ -159,7 +160,7 @@ func parseLine(line string, chunks int) (string, place, error) {
 	return name, p, nil
 }
 
-// Names lists the documents, sorted. The caller must not modify it.
+// Names returns the sorted names of the documents. The caller must not modify the slice.
 func (r *Reader) Names() []string { return r.names }
 
 // Read returns the named document, or false if there is none. It costs a binary search and the decompression of one chunk.

@@ -5,7 +5,8 @@ import (
 	"strconv"
 )
 
-// Group makes a command's children end with it when its context is done. Call it before the command starts.
+// Group arranges for a command and its child processes to be stopped when the command's context is done. Call it before the command
+// starts.
 func Group(cmd *exec.Cmd) {
 	cmd.Cancel = func() error {
 		Kill(cmd)

@@ -20,7 +20,7 @@ var ErrSilent = errors.New("it was abandoned")
 
 // Command is a build command.
 type Command struct {
-	// Env is added to the environment of this process.
+	// Env holds environment variables for the command, in addition to those inherited from the current process.
 	Line, Env []string
 	Dir       string
 	Stdin     io.Reader

@@ -1,4 +1,5 @@
-// Package fresh marks the reads that must see every write which was finished before them. The caches of the object store obey the mark.
+// Package fresh marks a context as requiring strongly consistent reads, which see all previously completed writes. The object store's
+// caches honor this mark.
 package fresh
 
 import "context"

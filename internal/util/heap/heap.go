@@ -1,8 +1,8 @@
-// Package heap tunes the garbage collector for Lambda, where the memory is paid for whether it is used or not. It makes collections a
-// quarter as frequent. A function's main package imports it for this side effect.
+// Package heap tunes the garbage collector for Lambda, where memory is billed whether or not it is used. The package reduces the frequency
+// of collections to a quarter. The main package of a Lambda function imports it for this side effect.
 //
-// The package has almost no dependencies, so it is initialized before the AWS clients, whose tables would otherwise trigger a first
-// collection. It does nothing if GOGC or GOMEMLIMIT is set.
+// This package has almost no dependencies, so Go initializes it before the AWS clients. Otherwise, allocating the clients' tables would
+// trigger a first collection. The package does nothing if GOGC or GOMEMLIMIT is set.
 package heap
 
 import (

@@ -32,7 +32,7 @@ func Equal(a, b any) bool {
 	return reflect.DeepEqual(a, b)
 }
 
-// Items returns the items of a list. Any other value counts as a list of one, except nil, which has no items.
+// Items returns the items of a list. It treats nil as an empty list, and any other value as a list with one item.
 func Items(v any) []any {
 	if list, ok := v.([]any); ok || v == nil {
 		return list
@@ -63,7 +63,7 @@ func Encode(v any, indent string) ([]byte, error) {
 	return b.Bytes(), err
 }
 
-// Kind names the kind of a value, such as "a list", for messages that must not quote the value itself.
+// Kind describes the type of a value, such as "a list", for messages that must not quote the value itself.
 func Kind(v any) string {
 	switch v.(type) {
 	case nil:

@@ -25,7 +25,7 @@ func Any(v any, match func(leaf any) bool) bool {
 	return match(v)
 }
 
-// Contains reports whether a string in v contains part. It does not search the keys of objects.
+// Contains reports whether any string in v contains the given substring. It does not search the keys of objects.
 func Contains(v any, part string) bool {
 	return Any(v, func(leaf any) bool {
 		text, ok := leaf.(string)
@@ -33,8 +33,8 @@ func Contains(v any, part string) bool {
 	})
 }
 
-// Map returns a deep copy of v in which replace has replaced each leaf. It visits the keys of an object in sorted order. No object or list
-// of the copy is nil.
+// Map returns a deep copy of v in which each leaf is replaced by the result of replace(leaf). It visits the keys of an object in sorted
+// order. Objects and lists in the copy are never nil.
 func Map(v any, replace func(leaf any) any) any {
 	switch v := v.(type) {
 	case map[string]any:
@@ -49,8 +49,8 @@ func Map(v any, replace func(leaf any) any) any {
 	return replace(v)
 }
 
-// Walk calls visit for each leaf of v, in the same order as Map. It appends the keys and indexes of the leaf to path and reuses that
-// memory, so visit must clone a path that it keeps.
+// Walk calls the callback for each leaf of v, in the same order as Map. The callback receives path, extended by the keys and indexes that
+// lead to the leaf. Walk reuses that slice, so the callback must clone it in order to keep it.
 func Walk(v any, path []string, visit func(path []string, leaf any)) {
 	switch v := v.(type) {
 	case map[string]any:

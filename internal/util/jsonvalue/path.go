@@ -78,7 +78,7 @@ func Replace(v any, path []string, with any) any {
 		return out
 	case []any:
 		out := slices.Clone(in)
-		i, _ := strconv.Atoi(path[0]) // At has checked the index.
+		i, _ := strconv.Atoi(path[0]) // The call to At has already validated the index.
 		out[i] = Replace(in[i], path[1:], with)
 		return out
 	}

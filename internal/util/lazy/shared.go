@@ -4,8 +4,8 @@ import (
 	"sync/atomic"
 )
 
-// Shared is like sync.OnceValues, for a function that may sleep. The other callers wait on a channel and not on a mutex, so the virtual
-// time of testing/synctest can pass meanwhile.
+// Shared is like sync.OnceValues, for a function that may sleep. While f runs, concurrent callers wait on a channel instead of a mutex, so
+// that the virtual clock of testing/synctest can advance.
 func Shared[T any](f func() (T, error)) func() (T, error) {
 	var started atomic.Bool
 	var value T

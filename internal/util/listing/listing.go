@@ -1,8 +1,8 @@
-// Package listing lists a part of the keys below a prefix.
+// Package listing lists a subset of the object keys that have a given prefix.
 //
-// The object store's released List method takes only a prefix, so the bounds of a listing are passed in the context,
-// which also reaches through wrappers. The S3 store uses them to request fewer pages. A store may ignore them, because
-// List applies them to its result.
+// The object store's List method is part of the released API and takes only a prefix. The bounds of a listing are therefore passed in the
+// context, which also carries them through store wrappers. The S3 store uses the bounds to request fewer pages. A store may ignore the
+// bounds, because this package's List function also filters the result.
 package listing
 
 import (
@@ -17,12 +17,12 @@ import (
 type Bounds struct {
 	// Folders are prefixes whose keys are left out. Skipping a folder costs at most one page, however many keys it has.
 	Folders []string
-	// Delimiter leaves out the keys that contain it after the prefix. S3 rolls such keys up into common prefixes, each
-	// of which takes one entry of a page.
+	// Delimiter excludes keys that contain this string after the prefix. S3 groups such keys into common prefixes, and each common prefix
+	// counts as one entry of a page.
 	Delimiter string
-	// After leaves out the keys up to and including it.
+	// After excludes all keys that sort before or equal to this value.
 	After string
-	// Limit is the most keys to return, or 0 for all.
+	// Limit is the maximum number of keys to return, or 0 for no limit.
 	Limit int
 }
 

@@ -16,7 +16,7 @@ func Clip(s string, limit int) string {
 	return strings.ToValidUTF8(s[:limit], "") + "…"
 }
 
-// Fit cuts a string to limit characters, of which the last is an ellipsis if anything was removed.
+// Fit truncates s to the given number of characters. If anything is removed, the last character of the result is an ellipsis.
 func Fit(s string, limit int) string {
 	if runes := []rune(s); len(runes) > limit {
 		return string(runes[:limit-1]) + "…"
@@ -24,7 +24,7 @@ func Fit(s string, limit int) string {
 	return s
 }
 
-// JoinNonEmpty joins the parts that are not empty. It overwrites a slice that is passed as parts.
+// JoinNonEmpty joins the non-empty parts. If the caller passes a slice as the variadic argument, the slice is modified.
 func JoinNonEmpty(separator string, parts ...string) string {
 	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), separator)
 }

@@ -1,5 +1,5 @@
-// Package userfile has the rules that Slipway's own JSON and YAML files share, on top of the syntax that package input reads. Templates
-// follow CloudFormation's rules instead.
+// Package userfile implements the rules shared by Slipway's own JSON and YAML files. These rules apply in addition to the syntax rules of
+// the input package. Templates follow CloudFormation's rules instead.
 package userfile
 
 import (
@@ -14,8 +14,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/input"
 )
 
-// DuplicateKey returns an *input.Error for the first key that an object of a JSON file has twice. It returns nil for a file that is not valid
-// JSON, because its reader reports that.
+// DuplicateKey returns an *input.Error for the first duplicate object key in a JSON file. It returns nil if the file is not valid JSON,
+// because syntax errors are reported when the file is decoded.
 func DuplicateKey(body []byte) error {
 	return duplicate(body, func(key string) string { return key })
 }
@@ -50,7 +50,7 @@ func duplicate(body []byte, canonical func(string) string) error {
 	return nil
 }
 
-// mostDays keeps a number of days within what a time.Duration holds.
+// mostDays caps a number of days so that it does not overflow a time.Duration.
 const mostDays = 36500
 
 // Days returns the duration of n days, limited to a hundred years in both directions.
@@ -60,7 +60,8 @@ func Days(n int64) time.Duration {
 
 var errNotADuration = errors.New("must be a duration such as 30d, 12h or 10m")
 
-// ParseDuration reads Go's syntax with days added, such as 30d, 1d12h or 10m. It returns 0 on error.
+// ParseDuration is like time.ParseDuration, but also accepts the unit "d" for days. Examples are 30d, 1d12h and 10m. It returns 0 on
+// error.
 func ParseDuration(text string) (time.Duration, error) {
 	number, rest, hasDays := strings.Cut(text, "d")
 	if !hasDays {

@@ -8,17 +8,18 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
 
-// Older reports whether release a is known to be older than release b. It returns false for two builds between the same
-// releases, and for a name that is not a version number.
+// Older reports whether release a is known to be older than release b. It returns false if both are development builds made between the
+// same two releases, or if either name is not a version number.
 func Older(a, b string) bool {
 	a, b = numberOf(a), numberOf(b)
 	return a != "" && b != "" && semver.Compare(a, b) < 0
 }
 
-// described matches what `git describe` appends to a tag. Builds of 0.1.0 and 0.2.0 were named by that command.
+// described matches the suffix that `git describe` appends to a tag. Builds of 0.1.0 and 0.2.0 took their version strings from that
+// command.
 var described = lazy.Regexp(`(-[0-9]+-g[0-9a-f]+)?(-dirty)?$`)
 
-// untagged maps the names that 0.1.0 and 0.2.0 get when they are built without a tag to their version numbers.
+// untagged gives the version number for each name that an untagged build of 0.1.0 or 0.2.0 reports.
 var untagged = map[string]string{"2baf932": "0.1.0", "f579eef": "0.2.0", "dev": "0.2.0"}
 
 // numberOf returns the semantic version in the name of a release, or "".
@@ -27,7 +28,7 @@ func numberOf(release string) string {
 	if number, ok := untagged[release]; ok {
 		release = number
 	}
-	// Package semver accepts v1234567, which here is a commit.
+	// The semver package would accept v1234567 as a version, but here such a string is a commit hash.
 	if v := "v" + strings.TrimPrefix(release, "v"); strings.Count(v, ".") >= 2 && semver.IsValid(v) {
 		return v
 	}

@@ -14,10 +14,10 @@ const Number = "0.4.0-dev"
 // Module is the path of Slipway's Go module.
 const Module = "github.com/slipway-cdk/slipway"
 
-// Build is what the Go toolchain recorded about the source of a program.
+// Build holds the information that the Go toolchain recorded about a program's source.
 type Build struct {
-	// Commit is the full Git commit of a build from a clone, and its first 12 digits for a module's pseudo-version.
-	// It is empty for a tagged module version, and for a build with -buildvcs=false.
+	// Commit is the Git commit hash. A build from a clone has the full hash, and a build from a module pseudo-version has the first 12 digits.
+	// Commit is empty for a tagged module version, and for a build with -buildvcs=false.
 	Commit string
 	// Modified is true if the clone had uncommitted changes.
 	Modified bool
@@ -36,12 +36,12 @@ func Read() Build {
 
 func of(info *debug.BuildInfo) Build {
 	var b Build
-	// Slipway is a dependency in a program that embeds its command line.
+	// If another program embeds the Slipway CLI, Slipway is a dependency instead of the main module.
 	for _, m := range append([]*debug.Module{&info.Main}, info.Deps...) {
 		if m.Path == Module && m.Replace == nil && m.Sum != "" {
 			b.ModuleVersion = m.Version
 			b.Sum = m.Sum
-			b.Commit, _ = module.PseudoVersionRev(m.Version) // A tag names no commit.
+			b.Commit, _ = module.PseudoVersionRev(m.Version) // A tagged version contains no commit hash.
 			return b
 		}
 	}
@@ -62,8 +62,8 @@ func of(info *debug.BuildInfo) Build {
 // ShortCommit returns the first seven digits of the commit.
 func (b Build) ShortCommit() string { return b.Commit[:min(len(b.Commit), 7)] }
 
-// Release names the build so that a command line and a control plane can be compared. It is the version number.
-// Between releases many commits share one number, so the commit is added: "0.3.0-dev+f579eef".
+// Release returns the name used to compare the builds of the CLI and the control plane. For a release, the name is the version number.
+// Between releases, many commits share one number, so the commit is appended: "0.3.0-dev+f579eef".
 func (b Build) Release() string { return b.release(Number) }
 
 func (b Build) release(number string) string {

@@ -8,14 +8,15 @@ import (
 	"sync/atomic"
 )
 
-// These files control a test binary. Switches has one byte for each fault number, which is 1 if the fault is enabled. The binary appends
-// to Reached the number of each fault that changes a value, or that would change one if it were enabled.
+// These files control a test binary. The Switches file has one byte per fault, and the byte is 1 if the fault is enabled. The binary
+// appends a fault's number to the Reached file if the fault changes a value, or would do so when enabled.
 const (
 	Switches = "/switches"
 	Reached  = "/reached"
 )
 
-// dir is the directory of those files. The linker sets it, because some tests start their own binary with an empty environment.
+// dir is the directory that contains the Switches and Reached files. It is set at link time, because some tests re-execute their own
+// binary with an empty environment.
 var dir string
 
 var (
@@ -50,7 +51,7 @@ func On(n int) bool {
 	return switches[n] == 1
 }
 
-// Compare returns a op b. Fault n negates the result, and fault n+1 moves the boundary.
+// Compare returns a op b. Fault n negates the result. Fault n+1 shifts the boundary, for example from < to <=.
 func Compare[T cmp.Ordered](n int, a T, op string, b T) bool {
 	if a == b {
 		return (len(op) == 2) != (On(n) || On(n+1))
@@ -62,7 +63,7 @@ type number interface {
 	~int | ~int8 | ~int16 | ~int32 | ~int64 | ~uint | ~uint8 | ~uint16 | ~uint32 | ~uint64 | ~float32 | ~float64
 }
 
-// Compute returns a op b. With fault n it uses the operator wrong instead.
+// Compute returns a op b. If fault n is enabled, the operator in the "wrong" parameter replaces op.
 func Compute[T number](n int, a T, op, wrong string, b T) T {
 	if On(n) {
 		op = wrong
