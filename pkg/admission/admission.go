@@ -27,12 +27,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/upload"
 )
 
-// submissionLife is how long after its upload a submission can be admitted. It prevents someone from running a forgotten submission years
-// later.
+// submissionLife is how long a submission remains valid after it is uploaded. The limit prevents someone from running a forgotten
+// submission years later.
 const submissionLife = 24 * time.Hour
 
-// maxAuditedStacks keeps a run's header small enough for one DynamoDB item, which callers can read. Stacks beyond the limit are still named
-// by their own runs.
+// maxAuditedStacks limits the stacks listed in a run's header, so that the header fits in a single DynamoDB item that callers can read.
+// Each stack beyond the limit is still recorded in that stack's own run.
 const maxAuditedStacks = 500
 
 // Desk is the admitter for one uploads bucket: it checks each upload against the admission policy and turns it into a run.
@@ -43,11 +43,11 @@ type Desk struct {
 	Name    string
 	Account string
 	Region  string
-	// Limits bound archives; the zero value is upload.DefaultLimits.
+	// Limits are the limits on uploaded archives. The zero value means upload.DefaultLimits.
 	Limits upload.Limits
-	// OwnStorage publishes assets to Slipway's own asset storage, in the accounts and regions that have it.
+	// OwnStorage publishes assets to Slipway's own asset storage, in the accounts and regions where that storage exists.
 	OwnStorage bool
-	// Reports stores the responses to queries. Answer requires it.
+	// Reports stores the responses to queries. The Answer method requires this field.
 	Reports *Reports
 }
 
@@ -95,11 +95,11 @@ type admitting struct {
 	place   place
 	runID   string
 	command runlog.Command
-	// account is where environment-agnostic stacks go; "" is the control plane's own.
+	// account is the target account for environment-agnostic stacks. "" means the control plane's account.
 	account string
 	// uploader is the principal who uploaded the archive. "" means the caller.
 	uploader string
-	// audit is nil until the upload has been read, which proves who uploaded it.
+	// audit is nil until the upload has been read, because only a successful read proves the uploader's identity.
 	audit *runlog.Audit
 }
 

@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 )
 
-// The kinds of plans that Approval.When can name.
+// These are the valid values of Approval.When. Each is a kind of plan.
 const (
 	WhenDestructive = "destructive"
 	WhenBroadening  = "broadening"
@@ -19,19 +19,22 @@ const (
 
 const (
 	defaultApprovalLife = 24 * time.Hour
-	// maxApprovalLife keeps the history of the waiting execution within its quota.
+	// maxApprovalLife limits the wait for an approval, so that the waiting execution stays within the Step Functions quota on history size.
 	maxApprovalLife = 7 * 24 * time.Hour
 )
 
-// Approval says who must approve the runs that a rule allows, and when.
+// Approval specifies when a rule's runs need approval, and who can give it.
 type Approval struct {
-	// By are the principals who may approve, by their aws:userid, as in Rule.Principals. The requester never may.
+	// By lists the principals who may approve. They are identified by aws:userid, as in Rule.Principals. Requesters can never approve their
+	// own runs.
 	By []string `json:"by"`
-	// When limits the approval to "destructive" plans, "broadening" plans or both. Without it every change needs approval.
+	// When lists the kinds of plans that need approval: "destructive", "broadening" or both. If the list is empty, every change needs
+	// approval.
 	When []string `json:"when,omitempty"`
 	// Expires is how long a run waits for the approval, such as "4h". The default is 24 hours, and the maximum 168.
 	Expires string `json:"expires,omitempty"`
-	// TrustSessionNames makes two sessions of one role two principals. Set it only if the role's users can't choose their session names.
+	// TrustSessionNames treats different sessions of the same role as different principals. Set it only if the role's users can't choose their
+	// session names.
 	TrustSessionNames bool `json:"trustSessionNames,omitempty"`
 }
 
@@ -59,7 +62,7 @@ func (a Approval) life() time.Duration {
 	return life
 }
 
-// demand returns the approval as a request stores it. a may be nil.
+// demand converts the approval settings to the form that is stored in a request. The receiver may be nil.
 func (a *Approval) demand() *request.Approval {
 	if a == nil {
 		return nil

@@ -95,7 +95,8 @@ func (a *archive) missingAssets(stacks []*assembly.Stack, separateImages map[str
 	return diags
 }
 
-// reason returns the S3 error from reading the archive if there was one, and otherwise err. A failed read can look like a missing file.
+// reason returns the S3 error that occurred while reading the archive, or err if there was none. The S3 error takes precedence because a
+// failed read can look like a missing file.
 func (a *archive) reason(err error) error {
 	if failed := a.object.Err(); failed != nil {
 		return failed
@@ -103,7 +104,7 @@ func (a *archive) reason(err error) error {
 	return err
 }
 
-// upload returns the reference to the archive that a request stores.
+// upload returns a reference to the archive, to be stored in a request.
 func (a *archive) upload() *run.Upload {
 	return &run.Upload{UploadRef: run.UploadRef{Key: a.object.Ref.Key, Version: a.object.Ref.Version}, Digest: a.reader.Digest(), Computed: a.computed}
 }

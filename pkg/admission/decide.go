@@ -31,11 +31,11 @@ func (w Who) String() string {
 type Ask struct {
 	Who     Who
 	Command runlog.Command
-	// Of is the command to plan or to cancel.
+	// Of is the command that is being planned or cancelled, if Command is "plan" or "cancel".
 	Of      runlog.Command
 	Stack   runlog.StackRef
 	Options run.Options
-	// Role is the ARN of the role that the upload requests. If it is "", the policy chooses.
+	// Role is the ARN of the role that the upload requests. If it is "", the policy determines the role.
 	Role string
 	// Own is the control plane's account.
 	Own string
@@ -45,15 +45,15 @@ type Ask struct {
 // stack's own name.
 func (a Ask) migrated() string {
 	var in tasks.HandoverInput
-	// The run refuses input that can't be decoded.
+	// A decoding error can be ignored here, because the run rejects such input later.
 	if a.Command != tasks.Migrate || a.Options.Task == nil || strictly(a.Options.Task.Input, &in) != nil || in.Name == "" {
 		return a.Stack.Name
 	}
 	return cfn.Name(in.Name)
 }
 
-// changesControlPlane reports whether a request would change a stack that `slipway bootstrap` deploys. A rule must list such a stack by its
-// exact name.
+// changesControlPlane reports whether a request would change a stack deployed by `slipway bootstrap`. To allow such a change, a rule must
+// list the stack by its exact name.
 func (a Ask) changesControlPlane() bool {
 	return a.Stack.Account == a.Own && descriptor.IsOwnStack(a.Stack.Name) && Changes(a.Command)
 }
@@ -64,14 +64,14 @@ func Changes(command runlog.Command) bool {
 	return !slices.Contains(reading, command)
 }
 
-// condition is one requirement that a rule must meet. lacking is the message for a rule that fails it, and refusal is the message for a
-// caller whose rules all fail it.
+// condition is one requirement that a rule must meet. The "lacking" message explains why a single rule fails the requirement. The
+// "refusal" message is returned to the caller if all of the caller's rules fail it.
 type condition struct {
 	holds            func(Rule) bool
 	lacking, refusal string
 }
 
-// conditions returns what a rule must allow for a request, in the order in which it is checked.
+// conditions returns the conditions that a rule must meet to allow the request, in the order in which they are checked.
 func (a Ask) conditions() []condition {
 	const none, forStack, forIt = "none of your rules ", "for the stack ", "for it "
 	allowing := func(holds func(Rule) bool, scope, what string) condition {
@@ -105,8 +105,8 @@ func (a Ask) conditions() []condition {
 	return list
 }
 
-// Explain returns, for each rule, the first reason why it does not allow a request, or "" if it does. The first rule that allows a
-// request decides its role and its approval.
+// Explain returns one string per rule: the first reason why the rule does not allow the request, or "" if the rule allows it. The first
+// rule that allows a request determines the execution role and the approval requirement.
 func (p Policy) Explain(a Ask) []string {
 	reasons := make([]string, len(p.Rules))
 	conditions := a.conditions()
@@ -139,14 +139,14 @@ func (p Policy) ruleFor(a Ask) (Rule, *diag.Diagnostic) {
 	return rules[0], nil
 }
 
-// covers reports whether the caller has any rule for a stack, whichever commands that allows.
+// covers reports whether the caller has any rule for a stack, regardless of which commands the rule allows.
 func (p Policy) covers(a Ask) bool {
 	return slices.ContainsFunc(p.Rules, func(r Rule) bool {
 		return r.concerns(a.Who) && matches(r.Stacks, a.Stack.Name) && r.allowsAccount(a) && r.allowsRegion(a)
 	})
 }
 
-// assumedBy returns the role as the engine assumes it for a caller. r may be nil.
+// assumedBy returns the settings with which the engine assumes the role on behalf of a caller. r may be nil.
 func (r *Role) assumedBy(who Who) *run.Role {
 	if r == nil {
 		return nil
@@ -158,12 +158,14 @@ func (r *Role) assumedBy(who Who) *run.Role {
 	return role
 }
 
-// STS allows 2 to 64 of these characters in a source identity (https://docs.aws.amazon.com/STS/latest/APIReference/API_AssumeRole.html).
+// STS requires a source identity to consist of 2 to 64 characters from the set [\w+=,.@-]
+// (https://docs.aws.amazon.com/STS/latest/APIReference/API_AssumeRole.html).
 var notInSourceIdentity = lazy.Regexp(`[^\w+=,.@-]`)
 
 const maxSourceIdentity = 64
 
-// sourceIdentity turns "AROA…:ann" into "AROA….ann", and "inbox/web" into "inbox.web". A name that is too long ends in a hash.
+// sourceIdentity turns "AROA…:ann" into "AROA….ann", and "inbox/web" into "inbox.web". If the name is too long, its end is replaced by a
+// hash.
 func sourceIdentity(who string) string {
 	name := notInSourceIdentity().ReplaceAllString(who, ".")
 	if len(name) >= 2 && len(name) <= maxSourceIdentity {
@@ -190,7 +192,7 @@ func (r Rule) allowsCommand(a Ask) bool {
 	if len(commands) == 0 {
 		commands = []string{string(runlog.CommandDeploy), string(runlog.CommandPlan), string(runlog.CommandCancel)}
 	}
-	about := a.Command == runlog.CommandPlan || a.Command == runlog.CommandCancel // only these refer to another command
+	about := a.Command == runlog.CommandPlan || a.Command == runlog.CommandCancel // only "plan" and "cancel" refer to another command
 	return slices.Contains(commands, string(a.Command)) || about && slices.Contains(commands, string(a.Of))
 }
 

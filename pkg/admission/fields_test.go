@@ -32,7 +32,8 @@ func fieldsOf(t reflect.Type, into map[string]bool) {
 	}
 }
 
-// accounted says, for each field that a caller can set and that is not a guarded option, why it gives no right beyond the caller's rule.
+// accounted lists the fields that a caller can set, except for the options that a rule must allow explicitly. Each entry explains why the
+// field can't give the caller more permissions than its rule does.
 var accounted = map[string]string{
 	"a rule must allow it": `admission.Submission: command of stacks region account role
 		admission.Stack: id name account region

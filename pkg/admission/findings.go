@@ -15,8 +15,8 @@ const (
 	maxFindingLength = 500
 )
 
-// checkFindings does for an upload to an inbox what the command line does before it uploads. It refuses stacks whose annotations or
-// validation findings stop a deploy. Otherwise it returns the warnings of each stack, in the order of stacks.
+// checkFindings applies to an inbox upload the same checks that the CLI runs before uploading. It returns an error if a stack has
+// annotations or validation findings that block a deploy. Otherwise it returns each stack's warnings, in the same order as the stacks.
 func checkFindings(stacks []*assembly.Stack, o Options) ([]diag.Diagnostics, error) {
 	rules := findings.Rules{
 		Strict: o.Strict, StrictName: `"strict" in ` + upload.OptionsFile,

@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// CommandApprove is what a rule has to name for its principals to approve and reject in rollouts of its stacks.
+// CommandApprove is the command that lets a rule's principals approve or reject rollouts of the rule's stacks.
 const CommandApprove runlog.Command = "approve"
 
 // RolloutKey returns the key to which a caller uploads a message about a rollout.
@@ -21,8 +21,8 @@ func RolloutKey(who, id string) string {
 	return layout.RolloutMessage.Key(who, id)
 }
 
-// Grant is what the policy currently allows the sender of a rollout message to do. A rollout acts long after its message, so it checks
-// the policy again each time. A denial is returned as diag.Diagnostics.
+// Grant holds the permissions that the policy currently gives to the sender of a rollout message. A rollout keeps running long after the
+// message was sent, so it checks the policy again before each action. A denial is returned as diag.Diagnostics.
 type Grant struct{ a admitting }
 
 // Grant returns the permissions of the principal who uploaded the message at key. It fails if the policy has no rule for that principal.
@@ -53,7 +53,7 @@ func (g *Grant) Principal() string { return g.a.place.who.Principal }
 // Caller describes the sender for display, by its self-reported name and its verified identity.
 func (g *Grant) Caller(name string) string { return g.a.caller(name) }
 
-// Sent reports whether the same sender uploaded the message at key.
+// Sent reports whether the message at key was uploaded by this grant's sender.
 func (g *Grant) Sent(key string) bool {
 	p, ok := placeOf(key)
 	return ok && p.who == g.a.place.who
@@ -83,8 +83,8 @@ func (g *Grant) Origin(origin string) error {
 	return nil
 }
 
-// Function returns the role under which the sender may invoke a Lambda function in an account. role is the requested role. If it is "", the
-// policy chooses.
+// Function returns the role under which the sender may invoke a Lambda function in an account. The role parameter is the requested role.
+// If it is "", the policy determines the role.
 func (g *Grant) Function(arn, account, role string) (run.Role, error) {
 	for _, r := range g.a.policy.Rules {
 		if found := r.role(Ask{Stack: runlog.StackRef{Account: account}, Role: role}); found != nil && matches(r.Functions, arn) {
@@ -94,8 +94,8 @@ func (g *Grant) Function(arn, account, role string) (run.Role, error) {
 	return run.Role{}, g.denied("none of your rules has " + clip(arn) + " among its functions, and a role of its account")
 }
 
-// Request builds a run's request as if the sender had submitted it. s names the assembly and the stacks, and sub has the command and the
-// parameters. Environment-agnostic stacks are deployed to account.
+// Request builds a run's request as if the sender had submitted it. The assembly and the stacks come from s. The command and the
+// parameters come from sub. Environment-agnostic stacks are deployed to the given account.
 func (g *Grant) Request(ctx context.Context, s Submission, sub run.Submission, account string) (run.Request, error) {
 	a := g.a
 	a.runID = s.RunID
@@ -131,7 +131,7 @@ func (g *Grant) WithUploadsOf(key string) *Grant {
 	return &other
 }
 
-// Assembly reads the assembly in the sender's archive that has the given digest, and passes it to use.
+// Assembly opens the sender's archive that has the given digest, and passes the assembly in that archive to the callback.
 func (g *Grant) Assembly(ctx context.Context, digest string, use func(*assembly.Assembly) error) error {
 	arch, asm, err := g.a.uploaded(ctx, digest)
 	if err == nil {

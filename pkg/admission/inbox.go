@@ -74,7 +74,8 @@ func (a *admitting) inbox(ctx context.Context) (run.Request, error) {
 	return req, nil
 }
 
-// setsWaitForLock reports whether slipway.json sets waitForLock. The default for an inbox is the longest wait, because nobody is there to retry.
+// setsWaitForLock reports whether slipway.json sets waitForLock. By default, an inbox deploy waits for the lock as long as possible,
+// because no user is present to retry the deploy.
 func setsWaitForLock(body []byte) bool {
 	var parsed struct {
 		Options struct {
@@ -84,7 +85,7 @@ func setsWaitForLock(body []byte) bool {
 	return json.Unmarshal(body, &parsed) == nil && parsed.Options.WaitForLock != nil
 }
 
-// options reads slipway.json of an archive, if it has one.
+// options reads the archive's slipway.json file, if the file exists.
 func (a *archive) options() (Options, error) {
 	var o Options
 	if len(a.reader.Files(upload.OptionsFile)) == 0 {

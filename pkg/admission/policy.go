@@ -1,8 +1,9 @@
 // Package admission decides who may deploy what through a control plane, and turns the permitted uploads into runs.
 //
-// The key of an upload proves who uploaded it. IAM lets each caller write only below its own prefix (uploads/{aws:userid}/…), and anyone
-// who may write below inbox/{name}/ acts as that inbox. The admission policy defines what each of them may request. It is
-// slipway/policy.json in the state bucket, which callers can't access. The content of an upload can only narrow these permissions.
+// The S3 key of an upload proves who uploaded it. IAM lets each caller write only under its own prefix (uploads/{aws:userid}/…). Anyone
+// who may write under inbox/{name}/ acts as that inbox. The admission policy defines the permissions of each caller and inbox. The policy
+// is stored as slipway/policy.json in the state bucket, and callers have no access to that bucket. The content of an upload can only
+// narrow these permissions.
 //
 //	the caller                                     the control plane
 //	pack the assembly ──> uploads/{who}/assemblies/{digest}.zip
@@ -34,22 +35,23 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// PolicyKey is the object of the state bucket that holds the policy.
+// PolicyKey is the key of the admission policy in the state bucket.
 const PolicyKey = layout.PolicyKey
 
 // policyVersion is the version of policies that this release reads.
 const policyVersion = 1
 
-// Policy is the admission policy, a list of rules. A request for a stack is allowed if a single rule allows all of it: the caller, the
-// command, the target and the options.
+// Policy is the admission policy, a list of rules. A request for a stack is allowed if a single rule allows the request's caller, command,
+// target and options.
 type Policy struct {
 	Version int    `json:"version"`
 	Rules   []Rule `json:"rules"`
-	// Plans are the plan policies that check every deploy and destroy, whichever rule has allowed it.
+	// Plans are the policies that check the plan of every deploy and destroy, regardless of which rule allowed the request.
 	Plans []plan.Policy `json:"plans,omitempty"`
 	// CloudControl selects the resource types that every run sends through Cloud Control: "all", "AWS::S3::Bucket" or "AWS::RDS::*".
 	CloudControl provider.TypePatterns `json:"cloudControl,omitempty"`
-	// CloudFormation selects the resource types whose resources every run deploys in CloudFormation stacks of their own.
+	// CloudFormation selects the resource types that every run deploys through CloudFormation. Each such resource gets its own CloudFormation
+	// stack.
 	CloudFormation provider.TypePatterns `json:"cloudFormation,omitempty"`
 }
 
@@ -57,11 +59,11 @@ type Policy struct {
 type Rule struct {
 	// Name describes the rule to its readers. It does not affect what the rule allows.
 	Name string `json:"name,omitempty"`
-	// Principals are callers by their aws:userid: "AIDA…" is a user, "AROA…:*" all sessions of a role. Inboxes are the
-	// names of inboxes. A rule with neither matches no caller.
+	// Principals identifies callers by their aws:userid. "AIDA…" matches a user, and "AROA…:*" matches all sessions of a role. Inboxes lists
+	// inbox names. If both lists are empty, the rule matches no caller.
 	Principals []string `json:"principals,omitempty"`
 	Inboxes    []string `json:"inboxes,omitempty"`
-	// Stacks are names of stacks. A rule without any allows none.
+	// Stacks lists the names of the allowed stacks. If the list is empty, the rule allows no stack.
 	Stacks []string `json:"stacks"`
 	// Accounts are the accounts that the stacks may be deployed to. The default is the control plane's own account.
 	Accounts []string `json:"accounts,omitempty"`
@@ -70,16 +72,17 @@ type Rule struct {
 	// Commands are the allowed commands: deploy, destroy, rollback, plan, cancel, approve, or any of run.TaskCommands. The default is
 	// deploy, plan and cancel. A rule that allows a command also allows planning and cancelling it.
 	Commands []string `json:"commands,omitempty"`
-	// Roles are the execution roles that runs may assume. A run uses the first one in the stack's account, unless the upload names another
-	// one of them. Without roles, runs use the control plane's own permissions.
+	// Roles are the execution roles that runs may assume. A run uses the first role that is in the stack's account, unless the upload requests
+	// a different role from this list. If the list is empty, runs use the control plane's own permissions.
 	Roles []Role `json:"roles,omitempty"`
-	// Options lists the allowed options among those that destroy data or bypass a protection. "*" allows all of them.
+	// Options lists the dangerous options that the rule allows. An option is dangerous if it destroys data or bypasses a protection. "*"
+	// allows all such options.
 	Options []string `json:"options,omitempty"`
 	// Functions are the ARNs of the Lambda functions that rollouts may invoke, using the rule's role in the function's account. Origins are
 	// the origins to which rollouts may send events and probes, such as "https://*.example.com".
 	Functions []string `json:"functions,omitempty"`
 	Origins   []string `json:"origins,omitempty"`
-	// Approval makes the runs that this rule allows wait until another principal has approved their plan.
+	// Approval requires another principal to approve the plan of a run under this rule. The run waits for the approval.
 	Approval *Approval `json:"approval,omitempty"`
 	// Previews restricts the rule to previews, and limits their lifetime and their number.
 	Previews *Previews `json:"previews,omitempty"`
@@ -88,11 +91,11 @@ type Rule struct {
 // Role is an execution role. In JSON it is an object, or a string with the role's ARN.
 type Role struct {
 	ARN string `json:"arn"`
-	// Name, in place of ARN, means the role of this name in each of the rule's accounts. ParsePolicy returns one Role with an ARN for each.
+	// Name is an alternative to ARN. It refers to the role with this name in each of the rule's accounts. ParsePolicy expands it into one Role
+	// per account, with ARN set.
 	Name       string `json:"name,omitempty"`
 	ExternalID string `json:"externalId,omitempty"`
-	// SourceIdentity makes the role's sessions carry the caller as their source identity. The role's trust policy must allow
-	// sts:SetSourceIdentity.
+	// SourceIdentity sets the source identity of the role's sessions to the caller. The role's trust policy must allow sts:SetSourceIdentity.
 	SourceIdentity bool `json:"sourceIdentity,omitempty"`
 }
 
@@ -117,7 +120,7 @@ func (r Role) account() string {
 	return parts[4]
 }
 
-// knownCommands returns the commands that a policy can name.
+// knownCommands returns the commands that are valid in a policy.
 func knownCommands() []string {
 	known := []string{string(runlog.CommandDeploy), string(runlog.CommandDestroy), string(runlog.CommandRollback), string(runlog.CommandPlan), string(runlog.CommandCancel), string(CommandApprove)}
 	for _, c := range run.TaskCommands() {
@@ -169,8 +172,8 @@ func ReadPolicy(ctx context.Context, objects objectstore.Store) (Policy, error) 
 	return p, nil
 }
 
-// ParsePolicy parses and validates a policy, which may have comments. An unknown field is an error, because its author may have meant it
-// as a restriction.
+// ParsePolicy parses and validates a policy. The policy may contain comments. An unknown field is an error, because the policy's author
+// may have intended the field as a restriction.
 func ParsePolicy(b []byte) (Policy, error) {
 	var p Policy
 	text, err := plain(b)
@@ -234,8 +237,8 @@ func (r Rule) check() error {
 	return nil
 }
 
-// RolesFor returns the ARNs of the execution roles that any caller's run of a stack may use. Like Decide, it takes each rule's first role
-// for each account. If stack is "", it considers all rules.
+// RolesFor returns the ARNs of the execution roles that runs of a stack may use, across all callers. Like Decide, it takes only the first
+// role per account from each rule. If stack is "", it considers all rules.
 func (p Policy) RolesFor(stack, region string) []string {
 	var roles []string
 	for _, r := range p.Rules {

@@ -15,11 +15,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Previews makes a rule one for previews. Such a rule allows no change to any other stack, and no other rule allows the deploy of a preview.
+// Previews holds the settings of a rule that is restricted to previews. Such a rule allows changes only to stacks that belong to a
+// preview. Rules without these settings never allow a preview to be deployed.
 type Previews struct {
-	// MaxLife is the longest --expires, such as "7d".
+	// MaxLife is the maximum value of --expires, such as "7d".
 	MaxLife string `json:"maxLife"`
-	// MaxCount is how many previews may have stacks that match the rule's stacks and accounts.
+	// MaxCount is the maximum number of previews. A preview counts towards it if the preview has a stack that matches the rule's Stacks and
+	// Accounts.
 	MaxCount int `json:"maxCount"`
 }
 
@@ -41,8 +43,8 @@ func (p *Previews) life() time.Duration {
 	return life
 }
 
-// previewConditions returns what a rule must allow about previews. The engine checks under each stack's lock that a request for a preview
-// changes only the stacks of that preview.
+// previewConditions returns the preview-related conditions that a rule must meet. Separately, the engine checks that a request for a
+// preview changes only that preview's stacks. The engine holds each stack's lock during that check.
 func (a Ask) previewConditions() []condition {
 	const none = "none of your rules for the stack allows "
 	group := a.Options.Group
@@ -59,8 +61,8 @@ func (a Ask) previewConditions() []condition {
 	return []condition{{func(r Rule) bool { return r.Previews == nil }, "it is only for previews", none + describeCommand(a) + " outside a preview"}}
 }
 
-// admitGroup admits what a deploy does besides deploying its stacks. Each pruned stack needs a rule that allows its destroy. A deploy
-// extends the life of all stacks of a preview, so it needs a rule for each of them.
+// admitGroup checks the side effects of a deploy against the policy. For each stack that the deploy prunes, a rule must allow destroying
+// that stack. A deploy also extends the lifetime of all stacks in its preview, so the caller needs a rule for each of those stacks.
 func (a *admitting) admitGroup(ctx context.Context, req *run.Request) error {
 	group := req.Options.Group
 	if group.Name == "" || !(run.Submission{Command: req.Command, Of: req.Of}).Deploys() {

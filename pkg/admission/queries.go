@@ -27,7 +27,7 @@ func (*Desk) Handles(command runlog.Command) bool {
 	return command == tasks.Approve || command == tasks.StateList || command == tasks.StackView || command == tasks.Audit
 }
 
-// Answer implements run.Queries. The response is the task report of the query's run.
+// Answer implements run.Queries. A query is handled as a run, and the response is stored as that run's task report.
 func (d *Desk) Answer(ctx context.Context, runID string, command runlog.Command, ref run.UploadRef) (changed string, err error) {
 	a, sub, err := d.query(ctx, runID, command, ref)
 	if err != nil {
@@ -72,7 +72,7 @@ func (d *Desk) query(ctx context.Context, runID string, command runlog.Command, 
 	return a, sub, asRefusal(err)
 }
 
-// requestOf returns the request of the run that a submission names. If there is no such run, it returns the given error.
+// requestOf returns the request of the run that a submission refers to. If there is no such run, it returns the given error.
 func (d *Desk) requestOf(ctx context.Context, sub Submission, unknown error) (run.Request, error) {
 	if !run.ValidRunID(sub.Run) {
 		return run.Request{}, unknown

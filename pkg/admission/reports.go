@@ -14,17 +14,17 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 )
 
-// Report is what the control plane returns to the caller of a run. See ReportKey.
+// Report is the result that the control plane returns to the caller of a run. See ReportKey.
 type Report struct {
 	RunID string `json:"runId"`
 	// Plans are the redacted plans of a plan run. Outputs are the stack outputs after a stack's run.
 	Plans   []plan.StackView `json:"plans,omitempty"`
 	Outputs map[string]any   `json:"outputs,omitempty"`
-	// Task is the report of a command that works on state.
+	// Task is the result of a command that operates on a stack's state.
 	Task request.TaskReport `json:"task,omitzero"`
 }
 
-// reports is the format of reports.
+// reports describes the versioned format of Report documents.
 var reports = format.Document{Member: "version", Newest: 1}
 
 // ReadReport decodes the report that was read from key.
@@ -41,8 +41,8 @@ type ReportAPI interface {
 	PutObject(context.Context, *sdk.PutObjectInput, ...func(*sdk.Options)) (*sdk.PutObjectOutput, error)
 }
 
-// Reports writes each report below the caller's own prefix, which no other caller can read. Inboxes get no reports, because their
-// uploaders have no other permission.
+// Reports writes each report under the caller's own prefix, which no other caller can read. Uploads to an inbox get no report, because
+// their senders only have permission to upload.
 type Reports struct {
 	API     ReportAPI
 	Bucket  string

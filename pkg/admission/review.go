@@ -19,7 +19,7 @@ import (
 // maxComment is how many bytes of a reviewer's comment are kept.
 const maxComment = 1000
 
-// review stores an approver's decision, if the submission has one. It returns the request for approval with only those stacks and plans
+// review stores an approver's decision, if the submission contains one. It returns the approval request, filtered to the stacks and plans
 // that this approver may review.
 func (a *admitting) review(ctx context.Context, sub Submission) (approval.Request, error) {
 	engine := a.desk.Engine
@@ -84,13 +84,14 @@ func (a *admitting) review(ctx context.Context, sub Submission) (approval.Reques
 	return asked, nil
 }
 
-// digestOf identifies what a reviewer is shown. The stored plans of a run never change, so the run and the reviewer's stacks determine it.
+// digestOf returns a digest that identifies the plans shown to a reviewer. The stored plans of a run never change, so the run ID and the
+// reviewer's stacks are enough to identify the plans.
 func digestOf(runID string, stacks []runlog.StackRef) string {
 	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q %q", runID, stacks)))
 }
 
-// reviewable returns the stacks that the caller may review. The current policy decides, so that an approver who has been removed from it
-// can't approve the runs that were already waiting.
+// reviewable returns the stacks that the caller may review. It uses the current policy, so that an approver who has been removed from the
+// policy can't approve runs that were already waiting.
 func (a *admitting) reviewable(req run.Request, asked approval.Request) (mine []runlog.StackRef, err error) {
 	from, _ := placeOf(req.From) // an invalid key matches no rule
 	me := a.place.who.Principal
@@ -112,7 +113,7 @@ func (a *admitting) reviewable(req run.Request, asked approval.Request) (mine []
 			mine = append(mine, s)
 		}
 	}
-	// The report of a task can't be divided by stack.
+	// A task's report can't be split by stack, so its reviewer must be allowed to review all of the stacks.
 	if len(mine) == 0 || len(asked.Task.Body) > 0 && len(mine) < len(asked.Stacks) {
 		return nil, refusal("you may not review run "+req.RunID, why, "Ask an approver whom the admission policy names.")
 	}

@@ -11,8 +11,8 @@ import (
 
 var roleName = lazy.Regexp(`^([\w+=,.@-]+/)*[\w+=,.@-]{1,64}$`)
 
-// expandRoles replaces each role that has a name with one role for each of the rule's accounts. A pattern for the accounts is an error,
-// because anybody could create a role of that name in an account of their own, and receive the external ID.
+// expandRoles expands each role that is specified by name into one role per account of the rule. Wildcards in the accounts are then an
+// error, because anybody could create a role with that name in their own account and receive the external ID.
 func (r *Rule) expandRoles() error {
 	if !slices.ContainsFunc(r.Roles, func(role Role) bool { return role.Name != "" }) {
 		return nil

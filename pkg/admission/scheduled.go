@@ -8,8 +8,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Scheduled returns the role for a scheduled check of a stack. It comes from the first rule that allows any principal to detect the stack's
-// drift, or else to deploy it. ok is false if there is no such rule. own is the control plane's account.
+// Scheduled returns the role for a scheduled check of a stack. The role comes from the first rule that allows any principal to detect
+// drift on the stack. Failing that, it comes from the first rule that allows deploying the stack. ok is false if neither rule exists. The
+// "own" parameter is the control plane's account.
 func (p Policy) Scheduled(stack runlog.StackRef, own string) (role *run.Role, ok bool) {
 	anybody := Policy{Rules: slices.Clone(p.Rules)}
 	for i := range anybody.Rules {

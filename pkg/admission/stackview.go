@@ -9,13 +9,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// viewStacks responds to a query of the console with what the caller's rules allow.
+// viewStacks responds to a query from the console. The response contains only data that the caller's rules allow it to see.
 func (a *admitting) viewStacks(ctx context.Context, q stackview.Query) (stackview.Response, error) {
 	e := a.desk.Engine
 	return stackview.Reader{States: e.States, Log: e.Log, Objects: e.Objects, Plans: e.PlanViews, Access: a.rights}.Read(ctx, q)
 }
 
-// rights lets a caller see the stacks for which it has any rule, and read the values that `slipway state pull` would give it.
+// rights returns the caller's read access to a stack. The caller can see the stack if any of the caller's rules covers it. The caller can
+// read the same values as with `slipway state pull`.
 func (a *admitting) rights(stack runlog.StackRef) stackview.Rights {
 	ask := Ask{Who: a.place.who, Command: tasks.StatePull, Stack: stack, Own: a.desk.Account}
 	rights := stackview.Rights{Names: a.policy.covers(ask)}

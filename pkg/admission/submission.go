@@ -42,7 +42,8 @@ func SubmissionKey(who, runID string) string {
 	return layout.Submission.Key(who, runID)
 }
 
-// ReportKey returns the key of the control plane's Report to the caller, which has a run's plans or a stack's outputs.
+// ReportKey returns the key at which the control plane stores a Report for the caller. The report contains a run's plans or a stack's
+// outputs.
 func ReportKey(who, runID string) string { return layout.Report.Key(who, runID) }
 
 // Submission is the request that a caller uploads for one run. It is read once, when the run is admitted.
@@ -50,9 +51,9 @@ type Submission struct {
 	Version int            `json:"version"`
 	RunID   string         `json:"runId"`
 	Command runlog.Command `json:"command"`
-	// Of is the command to plan.
+	// Of is the command that is being planned, if Command is "plan".
 	Of runlog.Command `json:"of,omitempty"`
-	// Assembly is the digest of the archive; a deploy and its plan need one.
+	// Assembly is the digest of the archive. It is required for deploying, and for planning a deploy.
 	Assembly string `json:"assembly,omitempty"`
 	// Images maps the ID of each image asset to the digest of its manifest. Manifests, configurations and layers are stored at LayerKey.
 	Images map[string]string `json:"images,omitempty"`
@@ -62,28 +63,28 @@ type Submission struct {
 	PlanRun string      `json:"planRun,omitempty"`
 	// Caller is the caller's self-reported name, for display only. The caller's identity comes from the upload's S3 key.
 	Caller string `json:"caller,omitempty"`
-	// Region is where environment-agnostic stacks go; "" is the control plane's own.
+	// Region is the target region for environment-agnostic stacks. "" means the control plane's region.
 	Region string `json:"region,omitempty"`
-	// Account is the account for stacks that specify none. "" means the control plane's account. A control plane of release 0.2.0 refuses
-	// this key, so it is sent only when it is needed.
+	// Account is the target account for stacks that don't specify one. "" means the control plane's account. The field is sent only when
+	// needed, because a control plane of release 0.2.0 rejects it.
 	Account string `json:"account,omitempty"`
-	// Role is an execution role to choose among those that the policy allows.
+	// Role selects one of the execution roles that the policy allows.
 	Role string `json:"role,omitempty"`
-	// Parameters has the parameter values by stack ID and parameter name. Sealed has the NoEcho values as JSON of the same shape. It is
-	// encrypted with the control plane's vault key, and bound to this submission's S3 key.
+	// Parameters holds the parameter values by stack ID and parameter name. Sealed holds the NoEcho values as encrypted JSON of the same
+	// shape. The encryption uses the control plane's vault key, and binds the ciphertext to this submission's S3 key.
 	Parameters map[string]map[string]string `json:"parameters,omitempty"`
 	Sealed     []byte                       `json:"sealed,omitempty"`
 	// Run is the run to cancel or to review.
 	Run string `json:"run,omitempty"`
 
-	// Protocol is the descriptor.Protocol that the caller and the control plane both know. The fields below need protocol 1, because a
-	// control plane of release 0.2.0 refuses unknown keys.
+	// Protocol is the protocol version that both the caller and the control plane support (see descriptor.Protocol). The fields below require
+	// protocol 1, because a control plane of release 0.2.0 rejects unknown keys.
 	Protocol int `json:"protocol,omitempty"`
 	// Commit is the git commit of the app, for the audit trail.
 	Commit string `json:"commit,omitempty"`
-	// ShowPlan asks a deploy without a PlanRun to report its own plan.
+	// ShowPlan asks the deploy to report the plan that it computes. It applies when PlanRun is not set.
 	ShowPlan bool `json:"showPlan,omitempty"`
-	// Decision belongs to tasks.Approve, Search to tasks.Audit, and View to tasks.StackView.
+	// Decision is the input of tasks.Approve, Search is the input of tasks.Audit, and View is the input of tasks.StackView.
 	Decision *approval.Decision `json:"decision,omitempty"`
 	Search   *audit.Filter      `json:"search,omitempty"`
 	View     *stackview.Query   `json:"view,omitempty"`
@@ -117,12 +118,13 @@ func (s Submission) Encode() ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// Options is slipway.json, which an archive in an inbox may hold: how it is to be deployed.
+// Options is the content of slipway.json, an optional file in an archive that is uploaded to an inbox. The file specifies how to deploy
+// the archive.
 type Options struct {
 	Version int `json:"version"`
-	// Stacks are names, paths or globs, as for `slipway deploy`; without any all stacks are deployed.
+	// Stacks selects stacks by name, path or glob, like the arguments of `slipway deploy`. If it is empty, all stacks are deployed.
 	Stacks []string `json:"stacks,omitempty"`
-	// Exclusively leaves out what they depend on.
+	// Exclusively deploys only the selected stacks, without their dependencies.
 	Exclusively bool                         `json:"exclusively,omitempty"`
 	Options     run.Options                  `json:"options"`
 	Region      string                       `json:"region,omitempty"`
@@ -150,7 +152,7 @@ func plain(b []byte) ([]byte, error) {
 // place is the parsed S3 key of an upload.
 type place struct {
 	who Who
-	// rest is the key below the caller's prefix.
+	// rest is the part of the key that follows the caller's prefix.
 	rest string
 }
 

@@ -13,8 +13,8 @@ type choice struct {
 	next string
 }
 
-// condition is a data test or a combination of them. It reports a variable that is missing with an error,
-// which fails the execution, as Step Functions does.
+// condition is a data-test expression of a Choice rule, or a Boolean combination of such expressions. A missing variable causes an error
+// that fails the execution, as in Step Functions.
 type condition interface {
 	holds(data any, context func() any) (bool, error)
 }
@@ -23,12 +23,13 @@ type (
 	allOf []condition
 	anyOf []condition
 	not   struct{ condition }
-	// present is IsPresent.
+	// present implements the IsPresent operator.
 	present struct {
 		variable path
 		want     bool
 	}
-	// comparison is every other test. A value of another type than the operator's does not match.
+	// comparison implements all data-test operators except IsPresent. A value does not match if its type differs from the type that the
+	// operator expects.
 	comparison struct {
 		variable path
 		match    func(any) bool
@@ -85,8 +86,8 @@ func lookup(p path, data any, context func() any) (any, bool) {
 	return p.get(data)
 }
 
-// comparisonFor returns the test of an operator that takes a constant. known says whether there is such an operator,
-// ok whether the constant has its type.
+// comparisonFor returns the match function for an operator that compares a value with a constant. The second result reports whether the
+// operator exists. The third reports whether the constant has the type that the operator expects.
 func comparisonFor(operator string, constant any) (match func(any) bool, known, ok bool) {
 	switch operator {
 	case "StringEquals":
@@ -122,7 +123,7 @@ func comparisonFor(operator string, constant any) (match func(any) bool, known, 
 	return func(v any) bool { n, is := number(v); return is && compare(n, want) }, true, ok
 }
 
-// wildcards compiles a pattern of StringMatches. An asterisk matches any text, and a backslash escapes an asterisk or itself.
+// wildcards compiles a StringMatches pattern. An asterisk matches any text. A backslash escapes an asterisk or another backslash.
 func wildcards(pattern string) *regexp.Regexp {
 	expression := strings.NewReplacer(`\\\\`, `\\`, `\\\*`, `\*`, `\*`, `.*`).Replace(regexp.QuoteMeta(pattern))
 	return regexp.MustCompile(`(?s)^` + expression + `$`)

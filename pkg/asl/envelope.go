@@ -8,8 +8,8 @@ import (
 	"strconv"
 )
 
-// enveloped adds the HTTP headers and the request ID to a service's response, as Step Functions does. They count towards the size of a
-// task's result. length is the length of the response body.
+// enveloped adds the HTTP headers and the request ID to a service's response, as Step Functions does. This metadata counts towards the
+// size of a task's result. The length parameter is the size of the response body.
 func (v *visit) enveloped(response map[string]any, length int, headers map[string]string) map[string]any {
 	id := v.requestID()
 	one := map[string]any{}
@@ -30,8 +30,8 @@ func (v *visit) enveloped(response map[string]any, length int, headers map[strin
 	return response
 }
 
-// requestID returns the ID of the visit's current service call. It is derived from the execution and the call's position in the history, so
-// a replay gets the same ID.
+// requestID returns the request ID for the state's current service call. The ID is derived from the execution and the call's position in
+// the history, so a replay gets the same ID.
 func (v *visit) requestID() string {
 	h := fmt.Sprintf("%x", v.digest())
 	return h[:8] + "-" + h[8:12] + "-4" + h[13:16] + "-a" + h[17:20] + "-" + h[20:32]

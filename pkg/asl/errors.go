@@ -16,7 +16,8 @@ const (
 	errTimeout    = "States.Timeout"
 	errRuntime    = "States.Runtime"
 	errDataLimit  = "States.DataLimitExceeded"
-	// errResultPath is documented for a ResultPath that does not fit its state's input; Step Functions raises errConflict.
+	// errResultPath is the documented error for a ResultPath that can't be applied to the state's input. In practice, Step Functions raises
+	// errConflict instead.
 	errResultPath = "States.ResultPathMatchFailure"
 	errConflict   = "States.ReferencePathConflict"
 )
@@ -42,17 +43,18 @@ func cut(s string, limit int) string {
 	return s[:n] + end
 }
 
-// failure is an error of a state or an execution: what Retry and Catch match.
+// failure is an error of a state or an execution. Retry and Catch rules are matched against it.
 type failure struct {
 	name, cause string
-	// at is the ID of the event that reports the failure. It is 0 for States.Runtime, which only ExecutionFailed reports.
+	// at is the ID of the event that reports the failure. It is 0 for States.Runtime, because that error appears only in the ExecutionFailed
+	// event.
 	at int64
 }
 
 func (f *failure) Error() string { return f.name + ": " + f.cause }
 
-// matches says whether ErrorEquals catches the failure. States.Runtime is never caught, and
-// States.DataLimitExceeded only by its own name.
+// matches reports whether an ErrorEquals list matches the failure. States.Runtime never matches. States.DataLimitExceeded matches only if
+// it is listed explicitly.
 func (f *failure) matches(names []string) bool {
 	if f.name == errRuntime {
 		return false
@@ -71,9 +73,9 @@ func (f *failure) matches(names []string) bool {
 // FunctionError is the failure of a function that a task has invoked. Type becomes the error name that Retry
 // and Catch see.
 type FunctionError struct {
-	// Type is the errorType of Lambda's error document. Without one the error's name is Lambda.Unknown.
+	// Type is the errorType field of Lambda's error response. If it is empty, the error name is Lambda.Unknown.
 	Type string
-	// Message is its errorMessage.
+	// Message is the errorMessage field of Lambda's error response.
 	Message string
 }
 
@@ -84,12 +86,12 @@ func (e *FunctionError) Error() string {
 	return e.Type + ": " + e.Message
 }
 
-// ErrFunctionNotFound is what Functions.Invoke returns for a function that does not exist. The task fails with
+// ErrFunctionNotFound is returned by Functions.Invoke if the function does not exist. The task then fails with
 // Lambda.ResourceNotFoundException.
 var ErrFunctionNotFound = errors.New("function not found")
 
-// functionFailure turns what Invoke returned into the task's error name and cause. An error that is not a
-// *FunctionError is named as the Lambda runtime for Go names it, by its type.
+// functionFailure converts an error from Invoke into the task's error name and cause. If the error is not a *FunctionError, its Go type
+// becomes the error name, as in the Lambda runtime for Go.
 func functionFailure(function string, err error) *failure {
 	if errors.Is(err, ErrFunctionNotFound) {
 		return &failure{name: "Lambda.ResourceNotFoundException", cause: "Function not found: " + function}
@@ -153,14 +155,14 @@ const (
 	CodeValidation               = "ValidationException"
 )
 
-// IsExecutionAlreadyExists says that an execution was not started because the machine has another one of
-// that name, which has ended or has another input.
+// IsExecutionAlreadyExists reports whether an execution failed to start because of a name conflict. A conflict occurs if the state machine
+// has an execution with the same name that has either ended or has a different input.
 func IsExecutionAlreadyExists(err error) bool {
 	var e *APIError
 	return errors.As(err, &e) && e.Code == CodeExecutionAlreadyExists
 }
 
-// Errors of an Executor besides APIError and those of its Store.
+// An Executor can return these errors, in addition to APIError and the errors of its Store.
 var (
 	// ErrClosed says that the executor is closed.
 	ErrClosed = errors.New("executor is closed")

@@ -30,24 +30,25 @@ type Functions interface {
 type Executor struct {
 	// Machines are the state machines by ARN. Required.
 	Machines map[string]*Machine
-	// Functions are what the machines' tasks invoke. Required.
+	// Functions invokes the Lambda functions for Task states. Required.
 	Functions Functions
 	// Store keeps executions and histories. Required.
 	Store Store
-	// Clock stamps events and times Wait states and retries. Required.
+	// Clock provides the timestamps of events, and the delays of Wait states and retries. Required.
 	Clock clock.Clock
-	// Timeouts is the clock for TimeoutSeconds, and defaults to Clock. If Clock is accelerated, as clock.Scaled is, it defaults to
-	// clock.Real, because functions take real time.
+	// Timeouts is the clock for TimeoutSeconds. The default is Clock. If Clock is an accelerated clock such as clock.Scaled, the default is
+	// clock.Real instead, because functions run in real time.
 	Timeouts clock.Clock
 	// Rand is the source of jitter and of generated execution names. If it is nil, a randomly seeded source is used.
 	Rand rand.Source
-	// Holder is recorded as Execution.Holder.
+	// Holder identifies this process. It is recorded in Execution.Holder.
 	Holder string
-	// Ended, if set, is called for every execution that this executor sees end, like the event that Step Functions sends to EventBridge.
-	// The call comes after the outcome is stored and before Wait returns. It may call Start, and must not block for long.
+	// Ended, if set, is called whenever this executor observes the end of an execution. It corresponds to the event that Step Functions sends
+	// to EventBridge. It is called after the outcome is stored and before Wait returns. The callback may call Start, and must not block for
+	// long.
 	Ended func(Execution)
-	// Entering, where set, is called before an execution enters a state. The kind is the state's Type, such as "Task". The execution
-	// waits until the call returns, so that a benchmark can add the latency of Step Functions.
+	// Entering, if set, is called before an execution enters a state. The kind parameter is the state's Type, such as "Task". The execution
+	// waits until the call returns, so that a benchmark can simulate the latency of Step Functions.
 	Entering func(ctx context.Context, execution, state, kind string)
 
 	init    sync.Once
@@ -58,10 +59,10 @@ type Executor struct {
 	work    sync.WaitGroup // executions and invocations
 	tokens  sync.Map       // the result channels of waiting tasks, by task token
 
-	starting sync.Mutex // held while an execution is created and entered into runs
+	starting sync.Mutex // held while an execution is created and added to the runs map
 	mu       sync.Mutex
 	closed   bool
-	runs     map[string]*run // by execution ARN: those that have not ended, or whose end is not recorded
+	runs     map[string]*run // executions that are running or whose outcome is not stored yet, by ARN
 }
 
 func (e *Executor) setup() {
@@ -90,9 +91,9 @@ func (e *Executor) setup() {
 // Start starts an execution, as StartExecution does, and returns as soon as it is stored. The execution continues in this process even if
 // ctx is cancelled. An empty name is replaced by a generated one, and an empty input by {}.
 //
-// If the machine already has a running execution with that name and an equal input, Start returns it, whichever process runs it. If that
-// execution has ended or has a different input, the error is an *APIError with CodeExecutionAlreadyExists. Other invalid requests also
-// return an *APIError.
+// If the machine already has a running execution with the same name and input, Start returns that execution, even if another process runs
+// it. If the execution with that name has ended or has a different input, the error is an *APIError with CodeExecutionAlreadyExists. Other
+// invalid requests also return an *APIError.
 func (e *Executor) Start(ctx context.Context, machineARN, name string, input []byte) (Execution, error) {
 	e.setup()
 	a, err := parseMachineARN(machineARN)
@@ -145,7 +146,7 @@ func (e *Executor) Start(ctx context.Context, machineARN, name string, input []b
 	return record, nil
 }
 
-// begin counts an execution as work that Close waits for, unless the executor is closed.
+// begin registers an execution so that Close will wait for it. It returns false if the executor is already closed.
 func (e *Executor) begin() bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -187,7 +188,7 @@ func alreadyExists(existing Execution, in doc) error {
 	return &APIError{CodeExecutionAlreadyExists, fmt.Sprintf("Execution Already Exists: '%s'", existing.ARN)}
 }
 
-// uuid makes a version 4 UUID from the executor's source.
+// uuid generates a version 4 UUID from the executor's random source.
 func (e *Executor) uuid() string {
 	e.mu.Lock()
 	high := e.random.Uint64()
@@ -208,8 +209,8 @@ func (e *Executor) jitter(d time.Duration) time.Duration {
 // pollInterval is how often Wait looks at an execution that another process runs.
 const pollInterval = time.Second
 
-// Wait returns an execution once it has ended. It returns the error of ctx if ctx ends first, and ErrClosed if the executor is closed. The
-// store then still shows the execution as running.
+// Wait blocks until an execution has ended, and returns it. If ctx is done first, Wait returns ctx.Err(). If the executor is closed first,
+// Wait returns ErrClosed, and the store still shows the execution as running.
 func (e *Executor) Wait(ctx context.Context, arn string) (Execution, error) {
 	e.setup()
 	if r := e.local(arn); r != nil {
@@ -244,8 +245,8 @@ func (e *Executor) local(arn string) *run {
 	return e.runs[arn]
 }
 
-// Wake ends an execution's current Wait state early, or its next one if it is not waiting. Step Functions has no equivalent. Wake has no
-// effect on an execution that another process runs.
+// Wake ends an execution's current Wait state early. If the execution is not waiting, its next Wait state ends early instead. Step
+// Functions has no equivalent. Wake has no effect on an execution that another process runs.
 func (e *Executor) Wake(arn string) {
 	e.setup()
 	if r := e.local(arn); r != nil {
@@ -256,7 +257,7 @@ func (e *Executor) Wake(arn string) {
 	}
 }
 
-// Carries reports whether this executor runs an execution that has not ended.
+// Carries reports whether the execution is still running in this executor.
 func (e *Executor) Carries(arn string) bool {
 	e.setup()
 	r := e.local(arn)
@@ -276,15 +277,15 @@ func (e *Executor) Describe(ctx context.Context, arn string) (Execution, error) 
 	return e.Store.Get(ctx, arn)
 }
 
-// History returns the events of an execution after the one with the given id; 0 is all. The last events of a
-// running execution may not be recorded yet.
+// History returns the events of an execution that follow the given event ID. Pass 0 to get all events. The latest events of a running
+// execution may not be recorded yet.
 func (e *Executor) History(ctx context.Context, arn string, after int64) ([]Event, error) {
 	return e.Store.History(ctx, arn, after)
 }
 
-// Stop ends an execution as StatusAborted and returns once that is recorded, whichever process runs the execution. Functions that it runs
-// are left to finish and their responses are dropped. An execution that has ended is left as it is. A name of more than 256 characters, or
-// a cause of more than 32768, is an *APIError with CodeValidation.
+// Stop aborts an execution, even one that another process runs, and returns once StatusAborted is recorded. Function invocations in
+// progress are allowed to finish, and their responses are discarded. An execution that has already ended is not changed. If errorName
+// exceeds 256 characters or cause exceeds 32768, Stop returns an *APIError with CodeValidation.
 func (e *Executor) Stop(ctx context.Context, arn, errorName, cause string) (Execution, error) {
 	e.setup()
 	if err := checkStop(errorName, cause); err != nil {
@@ -329,10 +330,11 @@ func checkStop(errorName, cause string) error {
 	return nil
 }
 
-// StopDead stops the running executions whose process has died, as Stop does, and returns them for the caller to recover. alive reports
-// whether the process in Execution.Holder is still running. It is not called for this executor's own process.
+// StopDead finds the running executions whose process has died, and stops them in the same way as Stop. It returns them so that the caller
+// can recover them. The callback reports whether the process in Execution.Holder is still running. The callback is not called for this
+// executor's own process.
 //
-// Deprecated: List the running executions in the executor's Store, and call [Executor.Stop] for each whose holder is gone.
+// Deprecated: List the running executions in the executor's Store, and call [Executor.Stop] for each execution whose process has died.
 func (e *Executor) StopDead(ctx context.Context, alive func(holder string) bool, errorName, cause string) ([]Execution, error) {
 	running, err := e.Store.List(ctx, Query{Status: StatusRunning})
 	if err != nil {

@@ -24,10 +24,10 @@ func code(err error) string {
 	return e.Code
 }
 
-// gate is a function that waits until it is opened.
+// gate is a fake Lambda function that blocks until the test releases it.
 type gate struct {
 	entered, open chan struct{}
-	ended         atomic.Bool // whether its context was cancelled when it returned
+	ended         atomic.Bool // whether the context had been cancelled by the time the function returned
 }
 
 func newGate() *gate { return &gate{entered: make(chan struct{}, 100), open: make(chan struct{})} }
@@ -248,7 +248,7 @@ func TestAClosedExecutorLeavesItsExecutionsRunning(t *testing.T) {
 	}
 }
 
-// twoProcesses are executors that share a store.
+// twoProcesses returns two executors that share a store.
 func twoProcesses(t *testing.T, f asl.Functions, definition string) (first, second *asl.Executor) {
 	first = newExecutor(t, f, map[string]*asl.Machine{machineARN: mustLoad(t, definition)})
 	second = newExecutor(t, f, first.Machines)
@@ -322,7 +322,7 @@ func TestDeadExecutionsAreStopped(t *testing.T) {
 	}
 }
 
-// brokenStore fails writes as its test says.
+// brokenStore is a store whose writes a test can make fail.
 type brokenStore struct {
 	asl.Store
 	mu   sync.Mutex

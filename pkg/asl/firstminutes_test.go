@@ -15,15 +15,16 @@ import (
 	"github.com/slipway-cdk/slipway/statemachine"
 )
 
-// A new role is eventually consistent, so its tasks can fail with this error for the first few minutes.
+// IAM is eventually consistent, so tasks that use a new role can fail with this error for the first few minutes.
 const notYet = "The principal states.amazonaws.com is not authorized to assume the provided role."
 
-// planner is a fake that responds according to the action. It fails with the error name until its clock reaches until.
+// planner is a fake planner function whose response depends on the requested action. Before the time in its "until" field, it fails with
+// the error in its "name" field.
 type planner struct {
 	clock  func() time.Time
 	action string // the action that fails, or "" for all
 	name   string
-	fail   func() error // in place of name
+	fail   func() error // if set, supplies the error instead of the name field
 	until  time.Duration
 
 	mu      sync.Mutex
@@ -60,7 +61,7 @@ func (p *planner) counts() map[string]int {
 	return maps.Clone(p.calls)
 }
 
-// refusingStore fails a given number of attempts to start matching executions, with an error code.
+// refusingStore returns an error code for a given number of attempts to start a matching execution.
 type refusingStore struct {
 	asl.Store
 	execution, code string
@@ -81,7 +82,7 @@ func (s *refusingStore) Create(ctx context.Context, x asl.Execution, first []asl
 	return s.Store.Create(ctx, x, first)
 }
 
-// runShipped runs the run machine with a planner and a store.
+// runShipped executes Slipway's real "run" state machine with the given fake planner and store.
 func runShipped(t *testing.T, p *planner, s *refusingStore, input string) asl.Execution {
 	t.Helper()
 	machines := map[string]*asl.Machine{}

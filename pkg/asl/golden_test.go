@@ -49,7 +49,7 @@ func (s *script) Invoke(_ context.Context, function string, payload []byte) ([]b
 	return []byte(response), nil
 }
 
-// startDates depend on how often the clock was asked to sleep, and so on jitter.
+// startDates matches start and stop dates. These vary with jitter, because they depend on how many times the clock's Sleep was called.
 var startDates = regexp.MustCompile(`(StartDate|StopDate)\\":\d+`)
 
 const (
@@ -57,7 +57,7 @@ const (
 	done = `{"kind":"DONE","runId":"r-1","decision":9}`
 )
 
-// wave is a decision to run one item.
+// wave returns a planner response that schedules one work item.
 func wave(n int, item string) string {
 	return fmt.Sprintf(`{"kind":"WAVE","runId":"r-1","decision":%d,"wave":%d,"epoch":1,"slice":20,"items":[%s]}`, n, n, item)
 }
@@ -156,7 +156,7 @@ func TestTheRunMachine(t *testing.T) {
 				}
 				id := strings.TrimPrefix(other.ARN, "arn:aws:states:eu-west-1:111122223333:execution:")
 				history := render(t, historyOf(t, e, other.ARN))
-				if strings.HasPrefix(id, "settle:") { // its name is generated
+				if strings.HasPrefix(id, "settle:") { // this execution has a generated name
 					name := other.Name
 					id = "settle:GENERATED"
 					text = strings.ReplaceAll(text, name, "GENERATED")

@@ -35,7 +35,7 @@ func (f functions) Invoke(ctx context.Context, function string, payload []byte) 
 	return handler(ctx, payload)
 }
 
-// returns is a handler that always gives the same response.
+// returns creates a handler that always gives the same response.
 func returns(response string) func(context.Context, []byte) ([]byte, error) {
 	return func(context.Context, []byte) ([]byte, error) { return []byte(response), nil }
 }
@@ -49,7 +49,8 @@ func fails(kind, message string) func(context.Context, []byte) ([]byte, error) {
 // echo returns its payload.
 func echo(_ context.Context, payload []byte) ([]byte, error) { return payload, nil }
 
-// jumpingClock returns from every sleep immediately, advances by its duration, and records it.
+// jumpingClock is a clock whose Sleep returns immediately. Each call advances the clock by the requested duration and records that
+// duration.
 type jumpingClock struct {
 	*clock.Fake
 	mu    sync.Mutex
@@ -84,7 +85,7 @@ func mustLoad(t testing.TB, definition string) *asl.Machine {
 	return m
 }
 
-// newExecutor runs machines whose sleeps are instant. Their timeouts fire only in a synctest bubble.
+// newExecutor returns an executor whose sleeps return immediately. Timeouts fire only inside a synctest bubble.
 func newExecutor(t testing.TB, f asl.Functions, machines map[string]*asl.Machine) *asl.Executor {
 	e := &asl.Executor{
 		Machines: machines, Functions: f, Store: asl.NewMemoryStore(), Holder: "test",
@@ -209,5 +210,5 @@ func bubble(test func(*testing.T)) func(*testing.T) {
 	return func(t *testing.T) { synctest.Test(t, test) }
 }
 
-// one wraps a single state, named S, into a machine.
+// one returns the definition of a state machine that has a single state, named S.
 func one(state string) string { return `{"StartAt":"S","States":{"S":` + state + `}}` }

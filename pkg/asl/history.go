@@ -2,7 +2,7 @@ package asl
 
 import "time"
 
-// EventType names what an event of a history records. The names are those of
+// EventType is the type of an event in an execution history. The values are listed at
 // https://docs.aws.amazon.com/step-functions/latest/apireference/API_HistoryEvent.html.
 type EventType string
 
@@ -50,9 +50,9 @@ const (
 // Event is one event of an execution's history. Its JSON matches a GetExecutionHistory response, except that the timestamp is RFC 3339. The
 // type determines which details are set.
 type Event struct {
-	// ID counts from 1 without gaps in the order of the history.
+	// ID is the event's position in the history. IDs start at 1 and have no gaps.
 	ID int64 `json:"id"`
-	// PreviousEventID is the event that led to this one: 0 for the first.
+	// PreviousEventID is the ID of the event that led to this one. It is 0 for the first event.
 	PreviousEventID int64     `json:"previousEventId"`
 	Timestamp       time.Time `json:"timestamp"`
 	Type            EventType `json:"type"`
@@ -118,8 +118,8 @@ type StateExitedDetails struct {
 	OutputDetails DataDetails `json:"outputDetails"`
 }
 
-// TaskDetails name the task: ResourceType "lambda" or "states", Resource "invoke", "startExecution" or
-// "startExecution.sync:2".
+// TaskDetails identifies the service integration of a task. ResourceType is "lambda" or "states". Resource is "invoke", "startExecution"
+// or "startExecution.sync:2".
 type TaskDetails struct {
 	ResourceType string `json:"resourceType"`
 	Resource     string `json:"resource"`
@@ -153,7 +153,7 @@ type MapStateStartedDetails struct {
 	Length int `json:"length"`
 }
 
-// MapIterationDetails name an iteration of a Map state, counted from 0.
+// MapIterationDetails identifies an iteration of a Map state. Iterations are numbered from 0.
 type MapIterationDetails struct {
 	Name  string `json:"name"`
 	Index int    `json:"index"`

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
-// invoke runs lambda:invoke. The function has its own goroutine, and keeps running if the visit ends first.
+// invoke runs a lambda:invoke task. The Lambda function runs in its own goroutine, and continues even if the state ends first.
 func (v *visit) invoke(arguments map[string]any) (any, error) {
 	function, err := v.text(arguments, "FunctionName")
 	if err != nil {
@@ -59,7 +59,7 @@ type response struct {
 	late bool
 }
 
-// invokeSafely turns a panic of the function into its failure, as the Lambda runtime does.
+// invokeSafely invokes a function and converts a panic into a function error, as the Lambda runtime does.
 func invokeSafely(ctx context.Context, f Functions, function string, payload []byte) (a response) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -91,7 +91,7 @@ func (v *visit) invoked(function string, a response) (any, error) {
 // deadline is a context that times out on an injected clock. context.WithTimeout supports only the wall clock.
 type deadline struct {
 	parent context.Context
-	at     time.Time // zero: none
+	at     time.Time // zero if there is no deadline
 	done   chan struct{}
 
 	mu  sync.Mutex

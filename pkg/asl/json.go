@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
-// doc is a JSON value with its text, which is encoded once however many events and limits need it. Values are
-// never changed in place, so docs may share them.
+// doc is a JSON value together with its encoded text. The text is encoded once, and reused for all events and size checks. Values are
+// never modified in place, so several docs may share a value.
 type doc struct {
 	value any
 	text  string
@@ -32,20 +32,21 @@ func encode(v any) (string, error) {
 	return string(text), nil
 }
 
-// decode reads one JSON value, numbers as json.Number.
+// decode parses one JSON value. Numbers are decoded as json.Number.
 func decode(text []byte) (any, error) {
 	var v any
 	err := format.Unmarshal(text, &v)
 	return v, err
 }
 
-// decodeStrict reads one JSON value and rejects an object with a duplicate key, which encoding/json would silently resolve to the last one.
+// decodeStrict parses one JSON value and rejects duplicate object keys. By contrast, encoding/json silently keeps the last value of a
+// duplicate key.
 func decodeStrict(text []byte) (any, error) {
 	v, err := decode(text)
 	if err != nil || keysInValue(v) == keysInText(text) {
 		return v, err
 	}
-	// Reading token by token is slow, but finds the key.
+	// Reading token by token is slow, but identifies the duplicate key.
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
 	return strictValue(d)

@@ -11,11 +11,11 @@ import (
 	"unicode/utf8"
 )
 
-// DefinitionError says what is wrong with a definition, or not supported, and where.
+// DefinitionError describes an invalid or unsupported part of a state machine definition, and gives its location.
 type DefinitionError struct {
 	// State is the name of the state, "" for the machine itself.
 	State string
-	// Reason names the field and what is wrong with it.
+	// Reason identifies the field and describes the problem.
 	Reason string
 }
 
@@ -26,9 +26,8 @@ func (e *DefinitionError) Error() string {
 	return fmt.Sprintf("state %q: %s", e.State, e.Reason)
 }
 
-// Load reads a state machine definition. Each ${Name} in a string of it is replaced by substitutions[Name],
-// as DefinitionSubstitutions does in AWS::StepFunctions::StateMachine. ${Partition}, the partition of the ARNs in it, is aws
-// where there is no substitution for it.
+// Load parses a state machine definition. It replaces each ${Name} in the definition's strings with substitutions[Name], like
+// DefinitionSubstitutions in AWS::StepFunctions::StateMachine. ${Partition} stands for the partition in ARNs, and defaults to "aws".
 //
 // Load rejects every field, state type, resource, operator and function that this package does not support, and everything that Step
 // Functions rejects. The error joins one *DefinitionError for each problem, sorted by state name.
@@ -50,7 +49,7 @@ type loader struct {
 	problems      []error
 	seen          map[string]bool // state names of the whole machine
 	inMap         bool
-	hasToken      bool // in the Parameters of a task that waits for its token
+	hasToken      bool // true while loading the Parameters of a task that waits for a task token
 }
 
 func (l *loader) refuse(state, format string, args ...any) {

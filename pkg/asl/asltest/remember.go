@@ -13,7 +13,8 @@ type remembering struct {
 	memory *asl.MemoryStore
 }
 
-// Remember wraps a store that keeps no histories. It keeps the histories of new executions in memory, so that a test can read them.
+// Remember wraps a store that does not keep execution histories. The wrapper keeps the histories of new executions in memory, so that a
+// test can read them.
 func Remember(s asl.Store) asl.Store { return remembering{s, asl.NewMemoryStore()} }
 
 // Create implements asl.Store.

@@ -25,8 +25,8 @@ const (
 
 var start = time.Date(2026, 3, 1, 12, 0, 0, 123456000, time.UTC)
 
-// RunStore checks that a store keeps the contract of asl.Store, with histories. newStore returns an empty store; it is called once for
-// each test.
+// RunStore checks that a store satisfies the contract of asl.Store, including execution histories. newStore must return an empty store,
+// and is called once for each test.
 func RunStore(t *testing.T, newStore func(t *testing.T) asl.Store) {
 	contract.Promises[asl.Store]{
 		"a created execution is returned as it was given":          created,
