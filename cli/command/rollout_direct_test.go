@@ -118,7 +118,7 @@ func TestAnotherMachineRejectsADirectRolloutAndAThirdRetriesIt(t *testing.T) {
 	u.wantResource(fakeaws.Account + " eu-central-1 web second")
 }
 
-// The documented policy for --direct allows the encryption key only to users of NoEcho parameters.
+// The documented IAM policy for --direct grants access to the encryption key only if the user needs NoEcho parameters.
 func TestADirectRolloutNeedsTheKeyOnlyForSecrets(t *testing.T) {
 	u := newStagedApp(t)
 	u.cloud.Handle("ssm", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

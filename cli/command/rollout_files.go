@@ -18,7 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
-// driverFlags name the drivers of a rollout.
+// driverFlags list the files that define a rollout's drivers.
 type driverFlags struct{ Files []string }
 
 func (f *driverFlags) register(fs *pflag.FlagSet) {
@@ -73,7 +73,7 @@ func unreadable(path string, err error, next string) error {
 	return diag.Diagnostics{{Severity: diag.Error, Summary: "cannot read " + path, Detail: err.Error(), Next: next}}
 }
 
-// readDocument reads a file of JSON or YAML as a JSON value. Without a path, into stays as it is.
+// readDocument decodes a JSON or YAML file into a JSON value. It does nothing if path is empty.
 func readDocument(ctx context.Context, path string, into *any) error {
 	if path == "" {
 		return nil
@@ -114,10 +114,11 @@ func yamlAsJSON(body []byte) ([]byte, error) {
 	return format.Marshal(value)
 }
 
-// expandedSize estimates the size of a value with its aliases written out, up to just above the limit of a file. known has the anchors' sizes.
+// expandedSize estimates the size of a YAML value after its aliases are expanded. It stops counting just above the file size limit. The
+// known map caches the size of each anchor.
 func expandedSize(n *yaml.Node, known map[*yaml.Node]int) int {
 	if n.Kind == yaml.AliasNode {
-		return known[n.Alias] // It is 0 for an anchor that contains itself, which the decoder refuses.
+		return known[n.Alias] // The size is 0 for a recursive anchor; the decoder rejects those.
 	}
 	size := len(n.Value) + 1
 	for _, child := range n.Content {
@@ -129,8 +130,8 @@ func expandedSize(n *yaml.Node, known map[*yaml.Node]int) int {
 	return size
 }
 
-// preserveScalars marks as strings the YAML scalars that decoding would alter: keys, dates, and numbers such as the account 012345678901 or the
-// version 1.10.
+// preserveScalars tags YAML scalars as strings if decoding would otherwise alter them. This applies to keys, dates, and numbers such as
+// the account ID 012345678901 or the version 1.10.
 func preserveScalars(n *yaml.Node, key bool) {
 	if n.Kind == yaml.ScalarNode {
 		var value any

@@ -44,7 +44,7 @@ func (f *flowFlags) register(fs *pflag.FlagSet) {
 	})
 }
 
-// order builds the request for a rollout from the files that the flags name.
+// order builds the request for a rollout from the files given in the flags.
 func (f *flowFlags) order(ctx context.Context, flow string) (o *spec.Order, err error) {
 	o = &spec.Order{Name: filepath.Base(flow), Organization: "1", VersionSet: versionsOf(nil)}
 	if err := readDocument(ctx, flow, &o.Flow); err != nil {
@@ -92,7 +92,7 @@ func (f *flowFlags) functions() (map[string]spec.Function, error) {
 	return functions, nil
 }
 
-// needsApp reports whether a flow or a stage has built-in steps that are about stacks.
+// needsApp reports whether a flow or a stage has built-in steps that operate on stacks.
 func needsApp(flow any) bool {
 	steps, _ := spec.Members(flow)["steps"].([]any)
 	return slices.ContainsFunc(steps, func(step any) bool {
@@ -102,7 +102,7 @@ func needsApp(flow any) bool {
 	})
 }
 
-// hasGroup reports whether a flow or a stage has a step with the option group.
+// hasGroup reports whether a flow or a stage has a step that sets the "group" option.
 func hasGroup(flow any) bool {
 	steps, _ := spec.Members(flow)["steps"].([]any)
 	return spec.Members(flow, "options")["group"] != nil || slices.ContainsFunc(steps, hasGroup)
@@ -125,7 +125,7 @@ func (env *environment) addApp(ctx context.Context, p Plane, g globalFlags, f *f
 		return nil, s, err
 	}
 	if hasGroup(o.Flow) {
-		given, _ := synth.ParseContext(f.app.Context) // The synthesis has checked it.
+		given, _ := synth.ParseContext(f.app.Context) // Synthesis has already validated the context.
 		o.Settings[builtin.ContextSetting] = stackgroup.ContextDigest(given)
 	}
 	assignAccount(o, g.Account)
@@ -142,7 +142,7 @@ func (env *environment) addApp(ctx context.Context, p Plane, g globalFlags, f *f
 	return asm, s, env.annotations(stacks, f.app)
 }
 
-// rolloutSettings returns the settings of cdk.json that deploy follows, as the options of a step.
+// rolloutSettings converts the cdk.json settings that apply to the deploy command into options for a rollout step.
 func (env *environment) rolloutSettings() (map[string]any, error) {
 	o := run.Options{Tags: env.settings.tags}
 	var err error
@@ -153,7 +153,7 @@ func (env *environment) rolloutSettings() (map[string]any, error) {
 		return nil, err
 	}
 	var settings map[string]any
-	body, err := format.Marshal(o) // It omits the options that are not set.
+	body, err := format.Marshal(o) // Marshaling omits the options that are not set.
 	if err != nil {
 		return nil, err
 	}
@@ -161,7 +161,7 @@ func (env *environment) rolloutSettings() (map[string]any, error) {
 	return settings, err
 }
 
-// assignAccount puts the environments that name neither an account nor a role into the account of --account.
+// assignAccount sets the account from --account on each environment that specifies neither an account nor a role.
 func assignAccount(o *spec.Order, account string) {
 	if account == "" {
 		return
@@ -173,7 +173,7 @@ func assignAccount(o *spec.Order, account string) {
 	}
 }
 
-// values takes the parameters out of the environments, and adds those of the command line.
+// values removes the parameter values from the environments, and returns them together with the values from the command line.
 func (f *flowFlags) values(o *spec.Order) (map[string][]given, error) {
 	values := map[string][]given{}
 	for name, environment := range spec.Members(o.Environments) {
@@ -203,8 +203,8 @@ func (f *flowFlags) values(o *spec.Order) (map[string][]given, error) {
 	return values, nil
 }
 
-// versionsOf builds a version set from the digests of the stacks' templates. These also cover the assets, whose hashes are in the
-// templates.
+// versionsOf builds a version set from the digests of the stacks' templates. The digests also cover the assets, because the templates
+// contain the asset hashes.
 func versionsOf(stacks []*assembly.Stack) any {
 	services := []any{}
 	for _, s := range stacks {

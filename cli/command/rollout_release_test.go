@@ -24,7 +24,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
-// releaseExample is the app and the flow of the script rollout_release, with a process for every command.
+// releaseExample sets up the app and the flow from the test script rollout_release. Each command runs in its own process.
 func releaseExample(t *testing.T) *example {
 	archive, err := txtar.ParseFile("testdata/script/rollout_release.txtar")
 	e := &example{T: t, dir: t.TempDir()}
@@ -43,8 +43,8 @@ func (e *example) document(args ...string) (r views.RolloutDocument) {
 	return r
 }
 
-// release takes the app through staging, its bake, the approval and production. It kills the process at random moments, up to the given
-// number of times.
+// release rolls the app out through staging, the bake time, the approval and production. It kills the process at random moments, up to the
+// given number of times.
 func (e *example) release(p *local.Plane, most int, draw func(time.Duration) time.Duration) (r *views.RolloutDocument, kills int) {
 	ctx, env := e.Context(), &environment{clock: clock.Real{}}
 	args := []string{"rollout", "run", "flow.yaml", "--environments", "places.yaml", "--app", "app"}

@@ -17,10 +17,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// tokenVariable has the bearer token for --callback. A flag would show it to everybody on the machine.
+// tokenVariable is the environment variable that holds the bearer token for --callback. A flag would expose the token to every user of the
+// machine.
 const tokenVariable = "SLIPWAY_CALLBACK_TOKEN"
 
-// rolloutRunFlags are the flags of the commands that start a rollout: run, retry and revert. Each registers those that apply to it.
+// rolloutRunFlags are the flags of the commands that start a rollout: run, retry and revert. Each command registers only the flags that it
+// needs.
 type rolloutRunFlags struct {
 	flow flowFlags
 
@@ -127,7 +129,8 @@ func (env *environment) runRollout(ctx context.Context, p Plane, g globalFlags, 
 	return env.beginRollout(ctx, p, f, o, secrets, asm)
 }
 
-// beginRollout starts a rollout, and follows it as the flags say. asm is nil if the rollout brings no assembly.
+// beginRollout starts a rollout and, depending on the flags, follows its progress. asm is nil if no cloud assembly is submitted with the
+// rollout.
 func (env *environment) beginRollout(ctx context.Context, p Plane, f *rolloutRunFlags, o *spec.Order, secrets spec.Secrets, asm *assembly.Assembly) error {
 	o.Callback, o.Number, o.Caller, o.ApprovalTimeout = f.Callback, f.Number, caller(env.getenv), int(math.Ceil(f.ApprovalTimeout.Seconds()))
 	o.CreatedAt = cmp.Or(p.Capabilities().Clock, env.clock).Now().UTC()

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/flowcheck"
 )
 
-// The schema is applied to the value that a file has, however an editor has written the file.
+// The schema validates the decoded content of a file, regardless of the encoding in which an editor saved the file.
 func TestAFlowIsCheckedInEveryEncoding(t *testing.T) {
 	example, err := os.ReadFile("../../examples/rollout/flow.yaml")
 	if err != nil {

@@ -26,7 +26,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
-// example is a copy of examples/rollout with a receiver, in which the command line runs as a process.
+// example is a copy of examples/rollout, with a server that receives the rollout's callbacks. Commands run in child processes.
 type example struct {
 	*testing.T
 	dir      string
@@ -62,7 +62,7 @@ func (e *example) edit(file, old, new string) {
 	e.must(errors.Join(err, os.WriteFile(filepath.Join(e.dir, file), bytes.ReplaceAll(text, []byte(old), []byte(new)), 0o700)))
 }
 
-// calls returns what the example's function was called with.
+// calls returns the input of each call to the example's function.
 func (e *example) calls() []string {
 	text, _ := os.ReadFile(filepath.Join(e.dir, "canary", "traffic.log"))
 	return strings.Fields(string(text))
@@ -142,7 +142,7 @@ func TestARolloutKilledThirtyTimesFinishes(t *testing.T) {
 	app := filepath.Join(t.TempDir(), "cdk.out")
 	synth := newExample(t).slipway("synth", "--output", app)
 	synth.Dir = "../../examples/rollout"
-	synth.Env = append(synth.Env, "CDK_VALIDATION=false") // It takes seconds, and the guestbook's own test runs it.
+	synth.Env = append(synth.Env, "CDK_VALIDATION=false") // CDK validation takes seconds, and the guestbook's own test covers it.
 	if out, err := synth.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
@@ -155,8 +155,9 @@ func TestARolloutKilledThirtyTimesFinishes(t *testing.T) {
 	}
 }
 
-// killed rolls out the guestbook with a function call after each deploy, and kills the process at random moments. It returns the number
-// of kills. It returns 0 if a kill interrupted the function call, because the rollout then fails instead of calling twice.
+// killed is a scenario that rolls out the guestbook app, with a function call after each deploy, and kills the process at random moments.
+// It returns the number of kills. It returns 0 if a kill interrupted the function call, because the rollout then fails rather than call
+// the function twice.
 func (e *example) killed(app string, most int, draw func(time.Duration) time.Duration) (kills int) {
 	ctx := e.Context()
 	for _, in := range []string{"staging", "production"} {

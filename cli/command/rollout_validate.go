@@ -67,7 +67,8 @@ its drivers. It deploys nothing. It reports the first problem and its location, 
 	return cmd
 }
 
-// flowProblems returns the first problem of a rollout, or all. Those of the engine come first, and those of the parameters last.
+// flowProblems returns either the first problem of a rollout or all of its problems. Problems found by the engine come first, and problems
+// with parameters come last.
 func (env *environment) flowProblems(ctx context.Context, o *spec.Order, parameters []rollout.Data, all bool) ([]rollout.Data, error) {
 	for _, p := range o.Policies {
 		if err := policy.Check(ctx, p); p.Language != "" && err != nil {

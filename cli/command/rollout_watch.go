@@ -62,7 +62,7 @@ func (env *environment) followRollout(ctx context.Context, p Plane, r *views.Rol
 	switch err := env.streams.RolloutResult(r, env.json); {
 	case err != nil || !r.Over() && r.Failure == nil:
 		return err
-	case !r.Over(): // it has failed, and its revert waits for an approval
+	case !r.Over(): // the rollout has failed, and its revert is waiting for approval
 		return exitError{exitFailed}
 	}
 	return exitOf(runlog.Result(r.Status))
@@ -75,8 +75,9 @@ func (env *environment) offerPlans(ctx context.Context, p Plane, r *views.Rollou
 	}
 }
 
-// leaveRollout prints "Rollout ID <done>." and detaches the rollout from this process. answered identifies an approval request that was
-// just decided. The function waits up to 30 seconds for it to close, so that the next command does not find it open.
+// leaveRollout prints "Rollout ID <done>." and detaches the rollout from this process. The answered argument identifies an approval
+// request that the user has just approved or rejected. leaveRollout waits up to 30 seconds for that request to close, so that the next
+// command does not see it as pending.
 func (env *environment) leaveRollout(ctx context.Context, p Plane, r *views.RolloutDocument, done, answered string) error {
 	if !env.json {
 		env.streams.Text("Rollout %s %s.", r.ID, done)

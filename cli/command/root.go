@@ -33,7 +33,7 @@ put {"context": {"slipway": {"mode": "direct"}}} into cdk.json.`,
   slipway diff --all --local`,
 		SilenceUsage:  true,
 		SilenceErrors: true,
-		// subcommandsOnly suggests similar commands instead of cobra.
+		// Suggestions of similar commands come from subcommandsOnly, not from cobra.
 		DisableSuggestions: false,
 		CompletionOptions:  cobra.CompletionOptions{DisableDefaultCmd: true},
 		PersistentPreRunE: func(cmd *cobra.Command, _ []string) error {
@@ -94,8 +94,8 @@ put {"context": {"slipway": {"mode": "direct"}}} into cdk.json.`,
 	return root
 }
 
-// subcommandsOnly makes cmd a group: alone it shows its help, and an unknown subcommand is an error with the
-// nearest names.
+// subcommandsOnly makes cmd a command group. Without a subcommand, it shows its help. An unknown subcommand causes an error that suggests
+// similar names.
 func subcommandsOnly(cmd *cobra.Command) {
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {
@@ -106,7 +106,7 @@ func subcommandsOnly(cmd *cobra.Command) {
 			Summary:  fmt.Sprintf("unknown command %q for %q", args[0], cmd.CommandPath()),
 			Next:     "`" + cmd.CommandPath() + " --help` lists the commands.",
 		}
-		// This is cobra's default distance. cobra applies it only when it writes the message itself.
+		// Set cobra's default edit distance explicitly, because cobra applies the default only in its own error messages.
 		cmd.SuggestionsMinimumDistance = 2
 		if !cmd.HasParent() && slices.Contains([]string{"init", "context", "docs", "notices", "acknowledge", "flags"}, args[0]) {
 			d.Next = "Use `cdk " + args[0] + "`. Slipway deploys the same projects as the CDK CLI."

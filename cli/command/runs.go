@@ -38,7 +38,7 @@ run of its own.`,
 // listedRuns is the number of recent runs that are read to resolve a partial ID, or to find the stacks of listed runs.
 const listedRuns = 500
 
-// withRun opens the mode, finds the run that word names, and calls f with both.
+// withRun opens the Plane, looks up the run given by the word argument, and calls f with both.
 func (env *environment) withRun(ctx context.Context, global *globalFlags, word string, f func(Plane, runlog.Header) error) error {
 	return env.withPlane(ctx, global, func(plane Plane) error {
 		h, err := env.findRun(ctx, plane, word)
@@ -64,7 +64,7 @@ func (s scope) resolveRun(ctx context.Context, log runlog.Store, word string) (r
 		return h, fmt.Errorf("listing the runs of stack %s: %w", word, err)
 	}
 	if of = changes(of); len(of) > 0 {
-		// --region may only be there to find the control plane, so it narrows the search only if the stack has runs in that region.
+		// The user may have passed --region only to locate the control plane. Filter by region only if the stack has runs in that region.
 		if inRegion := slices.DeleteFunc(slices.Clone(of), func(h runlog.Header) bool { return !s.has(h.Stack) }); len(inRegion) > 0 {
 			of = inRegion
 		}
@@ -114,7 +114,7 @@ func (s scope) resolveRun(ctx context.Context, log runlog.Store, word string) (r
 	}}
 }
 
-// changes leaves out the runs that change no stack themselves.
+// changes returns only the runs that directly change a stack.
 func changes(list []runlog.Header) []runlog.Header {
 	return slices.DeleteFunc(slices.Clone(list), changesNothing)
 }
@@ -133,7 +133,7 @@ func newestFirst(list []runlog.Header) {
 	})
 }
 
-// firstBegunFirst sorts the runs of a deployment's stacks; those that have not begun come last.
+// firstBegunFirst sorts the runs of a deployment's stacks by start time. Runs that have not started come last.
 func firstBegunFirst(list []runlog.Header) {
 	slices.SortStableFunc(list, func(a, b runlog.Header) int {
 		if a.StartedAt.IsZero() != b.StartedAt.IsZero() {
@@ -168,7 +168,7 @@ func inFamilies(list []runlog.Header) []runlog.Header {
 	return out
 }
 
-// withNested returns the run of a stack and those of the stacks nested in it, in all depths.
+// withNested returns the run of a stack and the runs of its nested stacks, at any depth.
 func withNested(ctx context.Context, log runlog.Store, h runlog.Header) ([]runlog.Header, error) {
 	list, err := log.ListRuns(ctx, runlog.Filter{Root: h.Root})
 	if err != nil {
@@ -194,7 +194,7 @@ func runEntry(h runlog.Header, children []runlog.Header) views.RunEntry {
 	for _, c := range children {
 		e.AddStack(c.Stack)
 	}
-	if len(children) == 0 && h.Audit != nil { // it has not begun, or its stacks' runs have expired
+	if len(children) == 0 && h.Audit != nil { // the run has not started, or its stacks' runs have expired
 		for _, s := range h.Audit.Stacks {
 			e.AddStack(s.StackRef)
 		}
@@ -213,7 +213,7 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// completeRuns completes the ids of the newest runs, and the names of the stacks that they are on.
+// completeRuns provides shell completion for the IDs and stack names of the newest runs.
 func completeRuns(env *environment, global *globalFlags) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		var list []cobra.Completion

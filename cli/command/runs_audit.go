@@ -59,7 +59,7 @@ func (env *environment) auditedRuns(ctx context.Context, plane Plane, f *runsLis
 	if !f.All {
 		filter.Except = readingCommands
 	}
-	// The open runs come first, so that a run which ends meanwhile is in one of the two lists.
+	// Read the open runs before the audit trail, so that a run that ends between the two reads is not missed.
 	open, err := plane.Log().ListRuns(ctx, runlog.Filter{Open: true})
 	if err != nil {
 		return nil, fmt.Errorf("listing the open runs: %w", err)
@@ -104,7 +104,7 @@ func (env *environment) expiredRun(ctx context.Context, plane Plane, word string
 	return found[0], nil
 }
 
-// withRequesters gives the runs of stacks the audit records of their deployments.
+// withRequesters attaches each deployment's audit record to the runs of its stacks.
 func withRequesters(ctx context.Context, log runlog.Store, entries []views.RunEntry, listed []runlog.Header) error {
 	byID := map[string]runlog.Header{}
 	for _, h := range listed {

@@ -46,7 +46,7 @@ has the runs that have expired from the run log.`,
 			return env.withPlane(ctx, global, func(plane Plane) error {
 				stack := runlog.StackRef{}
 				if f.Stack != "" {
-					env.scope.region = "" // --region may only be there to find the control plane
+					env.scope.region = "" // the user may have passed --region only to locate the control plane
 					within, name, err := env.lookUpStack(ctx, plane, f.Stack)
 					if err != nil {
 						return err

@@ -58,7 +58,7 @@ approval, and asks in a terminal. The rollout fails as stale if anything else ch
 	return cmd
 }
 
-// review shows the plan of a waiting run, asks, and submits the decision.
+// review shows the plan of a run that is waiting for approval, asks for confirmation, and submits the decision.
 func (env *environment) review(ctx context.Context, plane Plane, h runlog.Header, f taskFlags, decision approval.Decision) error {
 	queries := plane.Capabilities().Queries
 	if queries == nil {
@@ -103,8 +103,8 @@ func (env *environment) review(ctx context.Context, plane Plane, h runlog.Header
 	return nil
 }
 
-// runToReview returns the run that a review of h is for, with the audit record of its deployment. Once a deployment has begun, that is
-// the run of the stack that waits for an approval.
+// runToReview returns the run to approve or reject, with its deployment's audit record attached. If h is a deployment that has already
+// started, the result is the stack run that is waiting for approval.
 func runToReview(ctx context.Context, log runlog.Store, h runlog.Header) (runlog.Header, error) {
 	if h.Kind == runlog.KindDeployment && h.Status == runlog.StatusOpen {
 		stacks, err := log.ListRuns(ctx, runlog.Filter{Root: h.RunID})
@@ -126,14 +126,14 @@ func runToReview(ctx context.Context, log runlog.Store, h runlog.Header) (runlog
 	return h, nil
 }
 
-// noticeApproval tells the user if a task has to wait for approval. It returns once the task has begun, or done is closed.
+// noticeApproval tells the user if a task has to wait for approval. It returns when the task starts or the done channel is closed.
 func (env *environment) noticeApproval(ctx context.Context, log runlog.Store, runID string, done <-chan struct{}) {
 	every := time.NewTicker(2 * time.Second)
 	defer every.Stop()
 	for {
 		h, err := log.Header(ctx, runID)
 		if err != nil || h.Status != runlog.StatusNew {
-			return // the wait for the run reports errors
+			return // the code that waits for the run reports any error
 		}
 		if h.Waiting.Kind() == runlog.ForApproval {
 			env.streams.Notice("Run %s needs an approval. An approver can run `slipway runs approve %s`. Ctrl-C cancels the run.", runID, runID)

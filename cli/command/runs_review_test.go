@@ -23,7 +23,7 @@ func (u *upgrade) refused(line, reason string) {
 	}
 }
 
-// waitingRun returns the ID of the newest run, which must wait for approval.
+// waitingRun returns the ID of the newest run, and checks that the run is waiting for approval.
 func (u *upgrade) waitingRun() string {
 	u.Helper()
 	time.Sleep(time.Minute) // The time is virtual.

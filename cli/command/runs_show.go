@@ -108,7 +108,7 @@ func nextStep(h runlog.Header, stacks []runlog.Header) string {
 		return "An approver can run `slipway runs approve " + waiter.RunID + "` until " + w.ApprovalUntil.Format(time.RFC3339) + "."
 	case w != nil && w.Reason != "":
 		return "It waits: " + w.Reason + ". `slipway runs watch " + h.RunID + "` follows it, `slipway cancel " + h.RunID + "` ends it."
-	case h.Result == runlog.ResultPartial && h.Epoch == 0 && len(h.Diagnostics) > 0: // a superseded upload
+	case h.Result == runlog.ResultPartial && h.Epoch == 0 && len(h.Diagnostics) > 0: // the run was for an upload that a newer upload has superseded
 		return h.Diagnostics[0].Next
 	case h.Status != runlog.StatusClosed:
 		return "`slipway runs watch " + h.RunID + "` follows it, `slipway cancel " + h.RunID + "` ends it."

@@ -23,7 +23,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
-// occasions has the schema titles for documents that the list of their commands does not describe fully.
+// occasions overrides the schema title of a JSON document when the names of the commands that print it are not a full description.
 var occasions = map[string]string{
 	"check": "migrate --check; the file of --share",
 	"plan":  "plan, show; the file of deploy --plan", "deployed": "rollout list --versions",
@@ -135,7 +135,7 @@ func documentOf(args []string, code int, stdout []byte) (name string, err error)
 			names = append(names, name)
 		}
 	}
-	if len(names) > 1 && slices.Contains(names, "deployed") { // an empty list fits both
+	if len(names) > 1 && slices.Contains(names, "deployed") { // an empty list matches both schemas
 		names = slices.DeleteFunc(names, func(name string) bool { return (name == "deployed") != slices.Contains(args, "--versions") })
 	}
 	if code != exitDone {
@@ -202,9 +202,9 @@ func TestEveryDocumentThatIsPrintedFitsItsSchema(t *testing.T) {
 			runID = regexp.MustCompile(`\d{8}T\w+-\w+`).FindString(x.stdout.String())
 		}
 	}
-	delete(unseen, "check")     // it needs CloudFormation, so the everyday apps check it
-	delete(unseen, "reviewed")  // it needs a control plane, so the test of approvals checks it
-	delete(unseen, "onboarded") // it needs AWS, so the tests of onboard check it
+	delete(unseen, "check")     // this document needs CloudFormation, so package everyday checks it
+	delete(unseen, "reviewed")  // this document needs a control plane, so the approval test checks it
+	delete(unseen, "onboarded") // this document needs AWS, so the onboard tests check it
 	for name, list := range map[string][]string{
 		"console": {firstOutputOf(t, "console", "--no-open", "--json")}, "outputs": {p.file("outputs.json").text}, "event": strings.Split(strings.TrimSpace(p.file("events.jsonl").text), "\n"),
 	} {

@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// scope narrows the deployed stacks that a name can mean. An empty field allows all.
+// scope limits the lookup of deployed stacks to an account and region. An empty field matches everything.
 type scope struct {
 	account, region string
 	// stateAccount is the account assumed for state that does not record one. The default is the bucket's own account.
@@ -32,7 +32,7 @@ func (s scope) has(ref runlog.StackRef) bool {
 		(s.region == "" || ref.Region == "" || ref.Region == state.Region(s.region))
 }
 
-// filter is the filter of the run log for a stack in the scope.
+// filter returns the run log filter that matches the named stack within the scope.
 func (s scope) filter(name string) runlog.StackRef {
 	return runlog.StackRef{Account: s.account, Region: state.Region(s.region), Name: name}
 }
@@ -85,7 +85,7 @@ func (s scope) deployed(ctx context.Context, states stackstate.Bucket, name stri
 	return s.list(ctx, states, func(ctx context.Context) ([]runlog.StateAddress, error) { return states.Search(ctx, s.account, name) }, name)
 }
 
-// locks returns the locked stacks of a name. They may have no state yet.
+// locks returns the locked stacks that have the given name. These stacks may have no state yet.
 func (s scope) locks(ctx context.Context, states stackstate.Bucket, name string) ([]runlog.StateAddress, error) {
 	return s.list(ctx, states, func(ctx context.Context) ([]runlog.StateAddress, error) { return states.ListLocks(ctx, name) }, name)
 }
@@ -99,10 +99,10 @@ func (s scope) oneAccount(ctx context.Context, states stackstate.Bucket, name st
 	return nil
 }
 
-// errNoState is in the chain of the error for a name that has no state in the scope.
+// errNoState is wrapped by the error for a stack name that has no state in the scope.
 var errNoState = errors.New("no state")
 
-// find returns the state of the stack with a name. It is an error if the scope has none, or several.
+// find returns the state of the named stack. It returns an error unless exactly one stack in the scope has that name.
 func (s scope) find(ctx context.Context, states stackstate.Bucket, name string) (stackstate.Files, error) {
 	found, err := s.deployed(ctx, states, name)
 	if err != nil {
@@ -114,7 +114,8 @@ func (s scope) find(ctx context.Context, states stackstate.Bucket, name string) 
 	return states.Of(found[0]), unambiguous(name, identities(found))
 }
 
-// noState returns the error for a name without state in the scope. It names the other accounts that have such a stack.
+// noState returns the error for a stack name that has no state in the scope. The message lists any other accounts that have a stack of
+// that name.
 func (s scope) noState(ctx context.Context, states stackstate.Bucket, name string) error {
 	d := diag.Diagnostic{
 		Severity: diag.Error, Summary: fmt.Sprintf("stack %q has no state", name), Detail: "it has not been deployed here" + s.String(),
@@ -132,9 +133,9 @@ func (s scope) noState(ctx context.Context, states stackstate.Bucket, name strin
 	return fmt.Errorf("%w: %w", errNoState, diag.Diagnostics{d})
 }
 
-// guess returns the stack that a name means for a control plane, whose callers can't list state. The stack is in the control plane's
-// account unless the scope names another. If the run log shows that the name is in use in another account, the user has to choose. The log
-// does not decide by itself, because it forgets old runs.
+// guess resolves a stack name when a control plane is used, in which case the CLI can't list state. It assumes the control plane's
+// account, unless the scope specifies an account. If the run log shows a stack of that name in another account, the user must choose. The
+// run log alone can't determine the account, because old runs expire from it.
 func (s scope) guess(ctx context.Context, plane Plane, name string) (runlog.StackRef, error) {
 	own, region, err := plane.Identity(ctx)
 	ref := runlog.StackRef{Account: cmp.Or(s.account, own), Region: cmp.Or(s.region, region), Name: name}
@@ -158,7 +159,7 @@ func (s scope) guess(ctx context.Context, plane Plane, name string) (runlog.Stac
 	}}
 }
 
-// deployedStacks returns the stacks that runs have worked on and not destroyed. The runs are newest first.
+// deployedStacks returns the stacks that appear in the runs and have not been destroyed. The runs must be sorted newest first.
 func deployedStacks(runs []runlog.Header) (deployed []runlog.StackRef) {
 	seen := map[runlog.StackRef]bool{}
 	for _, h := range runs {
@@ -181,7 +182,7 @@ func identities(list []runlog.StateAddress) []runlog.StackRef {
 	return refs
 }
 
-// unambiguous returns an error that lists the candidates if a name means more than one stack. A candidate may be given repeatedly.
+// unambiguous returns an error that lists the candidates if a name matches more than one stack. Duplicate candidates count once.
 func unambiguous(name string, candidates []runlog.StackRef) error {
 	var regions, places []string
 	for _, ref := range candidates {
@@ -205,7 +206,7 @@ func unambiguous(name string, candidates []runlog.StackRef) error {
 	return diag.Diagnostics{d}
 }
 
-// stackAt describes a deployed stack to a run that needs no app.
+// stackAt returns an assembly.Stack that identifies a deployed stack, for a run that needs no app.
 func stackAt(ref runlog.StackRef) *assembly.Stack {
 	return &assembly.Stack{ID: ref.Name, Name: ref.Name, DisplayName: ref.Name, Account: ref.Account, Region: ref.Region}
 }

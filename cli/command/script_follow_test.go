@@ -11,15 +11,15 @@ import (
 // advisedCommand matches a command that a message tells its reader to run.
 var advisedCommand = regexp.MustCompile("`slipway ([^`]+)`")
 
-// followAdvice is the script command `follow WORD [ARGUMENT…]`. It runs the command that the last one has advised and that begins with
-// WORD, exactly as it was printed, with the arguments added.
+// followAdvice implements the script command `follow WORD [ARGUMENT…]`. It searches the previous command's output for a suggested command
+// that begins with WORD. It runs that command exactly as printed, with the arguments appended.
 func followAdvice(ts *testscript.TestScript, negated bool, args []string) {
 	if negated || len(args) == 0 {
 		ts.Fatalf("usage: follow WORD [ARGUMENT…]")
 	}
 	for _, match := range advisedCommand.FindAllStringSubmatch(ts.ReadFile("stderr")+ts.ReadFile("stdout"), -1) {
 		if words := strings.Fields(match[1]); words[0] == args[0] {
-			words = slices.DeleteFunc(words, func(word string) bool { return strings.HasSuffix(word, "=<value>") }) // The script gives the values.
+			words = slices.DeleteFunc(words, func(word string) bool { return strings.HasSuffix(word, "=<value>") }) // Drop the placeholders, because the script supplies the real values.
 			ts.Check(ts.Exec("slipway", append(words, args[1:]...)...))
 			return
 		}

@@ -55,7 +55,8 @@ func TestMain(m *testing.M) {
 			env.streams.Out.Writer = io.MultiWriter(env.streams.Out.Writer, &stdout)
 			code := execute(ctx, env, os.Args[1:])
 			stop()
-			// Validate every document from the real engine against its schema. State files are exempt, because the scripts invent them.
+			// Validate every document from the real engine against its schema. State files are exempt, because the scripts supply their own as test
+			// data.
 			if env.json && os.Getenv("SIMULATED") != "" && !slices.Contains(documents["record"].commands, strings.Join(os.Args[1:3], " ")) {
 				if _, err := documentOf(os.Args[1:], code, stdout.Bytes()); err != nil {
 					fmt.Fprintln(os.Stderr, err)
@@ -78,7 +79,7 @@ func TestScripts(t *testing.T) {
 		Cmds:          map[string]func(*testscript.TestScript, bool, []string){"follow": followAdvice, "capture": captureOutput},
 		Setup: func(e *testscript.Env) error {
 			e.Setenv("AWS_REGION", "")
-			e.Setenv("GOGC", os.Getenv("GOGC")) // `make test` sets it, and a script starts with an empty environment.
+			e.Setenv("GOGC", os.Getenv("GOGC")) // Pass on GOGC from `make test`, because a script starts with an empty environment.
 			e.Setenv("HOME", e.WorkDir)
 			return os.CopyFS(filepath.Join(e.WorkDir, "cdk.out"), os.DirFS(assembly))
 		},

@@ -23,7 +23,7 @@ func asProcess(t *testing.T, dir string, env []string, args ...string) string {
 	}
 	cmd := exec.CommandContext(t.Context(), exe, args...)
 	cmd.Dir, cmd.Env = dir, append([]string{processTest + "=1", "HOME=" + dir, "PATH=" + os.Getenv("PATH"), "AWS_EC2_METADATA_DISABLED=true"}, env...)
-	out, _ := cmd.CombinedOutput() // The callers judge the output.
+	out, _ := cmd.CombinedOutput() // The callers check the output.
 	return string(out)
 }
 
@@ -38,7 +38,7 @@ func countedAWS(t *testing.T) (env []string, requests *atomic.Int64) {
 	return []string{"AWS_ENDPOINT_URL=" + server.URL, "AWS_ACCESS_KEY_ID=test", "AWS_SECRET_ACCESS_KEY=test", "AWS_REGION=us-east-1"}, requests
 }
 
-// zonesApp asks for the Availability Zones until its context has them.
+// zonesApp is an app that requests an Availability Zone lookup unless its context already has the result.
 const zonesApp = `case $CDK_CONTEXT_JSON in *availability-zones*) missing= ;; *) missing='{"key": "availability-zones:account=444455556666:region=us-west-1",
   "provider": "availability-zones", "props": {"account": "444455556666", "region": "us-west-1"}}' ;; esac
 mkdir -p "$CDK_OUTDIR"
@@ -68,7 +68,7 @@ func TestNoCommandCallsAWSOrSavesInventedValuesWithLocal(t *testing.T) {
 		t.Fatalf("the deploy did not succeed:\n%s", out)
 	}
 	arguments := map[string]string{"FLOW": "flow.json", "FILE": "policy.json", "COMMAND": "deploy", "SHELL": "bash"}
-	// These don't end by themselves, or build a control plane. They open the sandbox as the other commands do.
+	// These commands either run indefinitely or build a control plane. They open the sandbox in the same way as the other commands.
 	endless := []string{"console", "watch", "bootstrap"}
 	lines := [][]string{{"bootstrap", "--bucket-only"}, {"bootstrap", "--assets"}, {"doctor", "--print-caller-policy"}}
 	visitCommands(newRoot(commandTree(func(string) string { return "" })), func(cmd *cobra.Command) {

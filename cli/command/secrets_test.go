@@ -82,7 +82,7 @@ func secretsApp(round int) object {
 		resources[kind+"Custom"] = object{"Type": "Custom::Reader", "Properties": object{
 			"ServiceToken": function, "Round": object{"Ref": "Round"}, "Nested": object{"List": []any{v, secretForms(v)}},
 		}}
-		if kind != "Answer" { // the name of an export can't depend on a resource
+		if kind != "Answer" { // an export name can't depend on a resource
 			outputs[kind+"Named"] = object{"Value": object{"Ref": "Round"}, "Export": object{"Name": object{"Fn::Join": []any{"", []any{kind, v}}}}}
 		}
 		for form, v := range secretForms(v) {
@@ -101,8 +101,8 @@ func secretsApp(round int) object {
 	}}
 }
 
-// answering is a provider whose custom resource Handler returns a secret. If refuses is set, workgroups fail with an error that quotes the
-// request in every encoding that a service may use.
+// answering is a provider in which the custom resource Handler returns a secret. If the refuses field is set, operations on workgroups
+// fail. The error quotes the request in every encoding that a service may use.
 type answering struct {
 	provider.Provider
 	refuses bool
@@ -223,7 +223,8 @@ func (s *searched) query(db *sql.DB, text string) (cells []string) {
 	return cells
 }
 
-// live checks that the sandbox's workgroups have the secrets of a round, and that no resource received a placeholder instead.
+// live checks that the sandbox's workgroups have the given version (round) of the secrets, and that no resource received a placeholder
+// instead.
 func (s *searched) live(round int) {
 	s.Helper()
 	p, err := local.Open(s.Context(), local.Options{Dir: filepath.Join(s.dir, "local")})
@@ -278,12 +279,12 @@ func TestASecretIsFoundNowhereButInTheCallToAWS(t *testing.T) {
 	}
 	var db *sql.DB
 	for i, c := range []struct {
-		round   int // the round of the secrets in VALUES and the template
+		round   int // the version of the secrets to put in VALUES and the template
 		refuses bool
 		command string
 		code    int
 		says    string
-		live    int // the round of the secrets that AWS must have afterwards; 0 skips the check
+		live    int // the version of the secrets that AWS must have afterwards; 0 skips the check
 	}{
 		{1, false, "deploy Source --yes VALUES", exitDone, "SUCCEEDED", 0},
 		{1, false, "diff App --verbose VALUES", exitDone, "***", 0},
@@ -359,7 +360,7 @@ func TestASecretIsFoundNowhereButInTheCallToAWS(t *testing.T) {
 			s.search("--json-into", written)
 		}
 		if db == nil {
-			// An open connection preserves the write-ahead log, so that it is searched too.
+			// Keep a connection open, so that the write-ahead log is preserved and gets searched too.
 			var err error
 			if db, err = localdb.Open(filepath.Join(s.dir, "local", localdir.Database)); err != nil {
 				t.Fatal(err)

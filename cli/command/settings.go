@@ -23,7 +23,8 @@ import (
 // appliedSettings says which settings of cdk.json are in effect. Each string describes its setting, or is empty.
 type appliedSettings struct {
 	profile, region, requireApproval string
-	// tags are the stack tags themselves, for the commands that compare the app with what was deployed and have no --tags.
+	// tags holds the stack tags from cdk.json. They are used by commands that have no --tags flag but compare the app with the deployed
+	// stacks.
 	tags map[string]string
 }
 
@@ -46,7 +47,7 @@ func (env *environment) applySettings(cmd *cobra.Command, g *globalFlags) error 
 	hasApp := cmd.Flags().Lookup("app") != nil
 	if err != nil {
 		if !hasApp && (g.Local || command == "doctor" || command == "sandbox") {
-			return nil // these change nothing in AWS, and may be needed while the project is broken
+			return nil // these commands change nothing in AWS, and may be needed while the project is broken
 		}
 		return err
 	}
@@ -74,7 +75,7 @@ func (env *environment) applySettings(cmd *cobra.Command, g *globalFlags) error 
 	return nil
 }
 
-// applyMode takes the mode from cdk.json, unless a flag or an environment variable names a mode or a control plane.
+// applyMode takes the mode from cdk.json, unless a flag or an environment variable selects a mode or a control plane.
 func (env *environment) applyMode(cmd *cobra.Command, g *globalFlags, settings synth.Settings) error {
 	s, ok := settings.Flags["mode"]
 	if !ok {
@@ -86,7 +87,8 @@ func (env *environment) applyMode(cmd *cobra.Command, g *globalFlags, settings s
 	}
 	for _, name := range []string{"local", "direct", "plane"} {
 		named := cmd.Flags().Changed(name) || env.getenv("SLIPWAY_"+strings.ToUpper(name)) != ""
-		// SLIPWAY_DIRECT=0, for example, must not send the deploy of a project in the sandbox to AWS.
+		// Turning off a different mode does not override cdk.json. For example, if cdk.json selects the sandbox, SLIPWAY_DIRECT=0 must not send
+		// the deploy to AWS.
 		turnsOffAnother := name != mode && (name == "local" && !g.Local || name == "direct" && !g.Direct)
 		if named && !turnsOffAnother {
 			return nil
@@ -98,10 +100,10 @@ func (env *environment) applyMode(cmd *cobra.Command, g *globalFlags, settings s
 	return nil
 }
 
-// warnOfDuplicateKeys warns of a key that the CDK's files have twice. The last one counts, as in the CDK CLI.
+// warnOfDuplicateKeys warns about duplicate keys in the CDK's configuration files. The last value wins, as in the CDK CLI.
 func (env *environment) warnOfDuplicateKeys(home string) {
 	for _, path := range []string{"cdk.json", "cdk.context.json", filepath.Join(home, ".cdk.json")} {
-		body, _ := input.File(path, limits.Settings) // The readers of the files report their errors.
+		body, _ := input.File(path, limits.Settings) // The code that loads the settings reports any read error.
 		if err := userfile.DuplicateKey(body); err != nil {
 			env.streams.Diagnostics(diag.Diagnostics{{
 				Severity: diag.Warning, Summary: path + " has a duplicate key", Detail: err.Error(), Next: "Merge the two values into one.",
@@ -186,7 +188,8 @@ func (env *environment) checkNotMoved(ctx context.Context, plane Plane, g global
 		if env.settings.region != "" {
 			g.Region = ""
 		}
-		// If no credentials, bucket or control plane can be found without the settings, an earlier release could not deploy from here.
+		// Open the plane without the settings, as an earlier release did. If that finds no credentials, bucket or control plane, the earlier
+		// release can't have deployed the stacks either.
 		former, unusable := env.open(ctx, g)
 		if unusable != nil {
 			return ctx.Err()

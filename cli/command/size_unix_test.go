@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 )
 
-// replaced puts something else in place of the project's template.
+// replaced replaces the project's template file with whatever the callback creates at that path.
 func (p project) replaced(put func(path string) error) {
 	p.Helper()
 	path := filepath.Join(p.dir, "app", "line.template.json")
@@ -75,7 +75,7 @@ func TestATerminationEndsACommandThatWaitsForInput(t *testing.T) {
 		t.Fatal(err)
 	}
 	x := p.begin("diff", "line", "--app", "app", "--parameters-file", values)
-	pipe, err := os.OpenFile(values, os.O_WRONLY, 0) // returns once the command reads
+	pipe, err := os.OpenFile(values, os.O_WRONLY, 0) // blocks until the command opens the pipe for reading
 	if err != nil {
 		t.Fatal(err)
 	}

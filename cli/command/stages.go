@@ -9,9 +9,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// chooseWithStages is chooseStacks with the rules for Stages. In the CDK, --all and '*' mean the top-level stacks. Here they leave out
-// only the Stages of pipelines, and each difference is reported. A pipeline's Stage that Slipway has deployed stays in, except in a
-// destroy.
+// chooseWithStages is like chooseStacks, but also applies the rules for CDK Stages. In the CDK CLI, --all and '*' select only top-level
+// stacks. Slipway also selects the stacks in Stages, except for Stages that belong to a pipeline, and reports each difference from the CDK
+// CLI. If Slipway has already deployed a pipeline's Stage, every command except destroy selects that Stage too.
 func (env *environment) chooseWithStages(ctx context.Context, plane Plane, asm *assembly.Assembly, patterns []string, opts assembly.SelectOptions) ([]*assembly.Stack, error) {
 	asm.AssignAccount(env.scope.account)
 	implied := impliedStacks(asm, patterns, env.atHome(opts))
@@ -47,8 +47,8 @@ func (env *environment) chooseWithStages(ctx context.Context, plane Plane, asm *
 	return env.chooseStacks(ctx, plane, asm, patterns, opts)
 }
 
-// impliedStacks returns the stacks in Stages that are selected only by --all, by '*', or by giving nothing but exclusions. Errors in the
-// patterns are left for the selection to report.
+// impliedStacks returns the stacks inside Stages that are selected only implicitly: by --all, by '*', or by a list of patterns that are
+// all exclusions. It ignores invalid patterns, because the actual stack selection reports them.
 func impliedStacks(asm *assembly.Assembly, patterns []string, opts assembly.SelectOptions) []*assembly.Stack {
 	named := slices.DeleteFunc(slices.Clone(patterns), func(p string) bool { return p == "*" || strings.HasPrefix(p, "!") })
 	if !opts.All && len(patterns) == 0 {
@@ -63,7 +63,7 @@ func impliedStacks(asm *assembly.Assembly, patterns []string, opts assembly.Sele
 	return slices.DeleteFunc(selected, func(s *assembly.Stack) bool { return s.Stage() == "" || slices.Contains(explicit, s) })
 }
 
-// stagesOf returns the Stages that have a stack which meets the condition.
+// stagesOf returns the Stages in which at least one stack satisfies the predicate.
 func stagesOf(stacks []*assembly.Stack, meets func(*assembly.Stack) bool) (stages []string) {
 	for _, s := range stacks {
 		if meets(s) && !slices.Contains(stages, s.Stage()) {

@@ -45,7 +45,8 @@ deletion. A nested stack is named PARENT~LOGICALID.`,
 	return cmd
 }
 
-// moveInput resolves the addresses of a move. The new logical ID is only in the app, which is run unless both addresses are plain IDs.
+// moveInput resolves the source and target addresses of a move. Only the app can supply the new logical ID, so moveInput runs the app
+// unless both addresses are plain logical IDs.
 func (env *environment) moveInput(ctx context.Context, plane Plane, outermost *assembly.Stack, in tasks.MoveInput) (tasks.MoveInput, error) {
 	from, err := env.logicalIDs(ctx, plane, outermost, in.Stack, []string{in.From})
 	if err != nil || from[0] == in.From && mayBeID(in.To) {
@@ -62,7 +63,8 @@ func (env *environment) moveInput(ctx context.Context, plane Plane, outermost *a
 	if ok {
 		in.To = to.LogicalID
 	} else if err == nil && mayBeID(in.To) {
-		// It could be a construct's name, and a wrong logical ID would make the next deploy delete the resource.
+		// Don't assume that the target is a logical ID. It could be a construct name, and a wrong logical ID would make the next deploy delete the
+		// resource.
 		err = usage("the app has no resource "+in.To+" in stack "+in.Stack, "To rename it anyway, give both resources by their logical IDs. FROM is "+in.From+".")
 	}
 	return in, err

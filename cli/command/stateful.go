@@ -10,18 +10,18 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
 
-// statefulAtRisk names the stateful resources that a plan removes from their stack or replaces, and the deployed stacks for which that is
-// not known. A retained resource counts too, because the app goes on without its data.
+// statefulAtRisk lists the stateful resources that the plans replace or remove from a stack. It also lists each deployed stack whose plan
+// can't rule out such a change. Retained resources are included, because the app no longer uses their data.
 func statefulAtRisk(list []plan.StackView, c change) []string {
 	return views.RisksOf(list).AtRisk(func(d diff.Change) bool {
-		// The plan does not say whether the subject of an update is stateful. If the update turns out to be the replacement of such a
-		// resource, the engine refuses it unless it is forced.
+		// For an update, the plan does not say whether the resource is stateful. An update may turn out to replace a stateful resource, but the
+		// engine allows that only with ForceStatefulRecreation.
 		return d.Stateful || d.Action == diff.ActionUpdate && c.options.ForceStatefulRecreation
 	})
 }
 
-// approveStateful asks before watch or --hotswap deploys a plan with stateful resources at risk. In the CDK those never delete a resource,
-// so --yes and --require-approval don't answer this question.
+// approveStateful asks for confirmation before the watch command or --hotswap deploys a plan that puts stateful resources at risk. In the
+// CDK CLI, these two features never delete a resource. --yes and --require-approval therefore don't skip this prompt.
 func (env *environment) approveStateful(ctx context.Context, p planned, f changeFlags, atRisk []string) error {
 	if f.JSON || env.streams.Quiet && f.Yes { // the plan has not been printed
 		env.streams.Plan(env.streams.Err, p.views, views.Summary)

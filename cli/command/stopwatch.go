@@ -10,13 +10,13 @@ import (
 type stopwatch struct {
 	clock clock.Clock
 	began time.Time
-	// app is the part of the time in which the app ran.
+	// app is the time spent running the app.
 	app time.Duration
 }
 
 func startStopwatch(clk clock.Clock) *stopwatch { return &stopwatch{clock: clk, began: clk.Now()} }
 
-// restart begins a new measurement, for the next deploy of a watch.
+// restart begins a new measurement, for the watch command's next deploy.
 func (w *stopwatch) restart() {
 	if w != nil {
 		w.began = w.clock.Now()
@@ -24,7 +24,7 @@ func (w *stopwatch) restart() {
 	}
 }
 
-// pause leaves out the time until resume is called.
+// pause stops the stopwatch until the returned function is called.
 func (w *stopwatch) pause() (resume func()) {
 	if w == nil {
 		return func() {}

@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
-// slowAnswer is a user who thinks for an hour.
+// slowAnswer simulates a user who takes an hour to answer a prompt.
 type slowAnswer struct{ clock *clock.Fake }
 
 func (a slowAnswer) Read(p []byte) (int, error) {

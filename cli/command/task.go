@@ -50,7 +50,7 @@ type taskCall struct {
 	command runlog.Command
 	input   any
 	stacks  []*assembly.Stack
-	// asm is set where the task needs the templates and the parameters of the stacks.
+	// asm is set if the task needs the stacks' templates and parameters.
 	asm        *assembly.Assembly
 	parameters map[string]map[string]string
 	options    run.Options
@@ -143,7 +143,7 @@ func (o taskOutcome[R]) end(env *environment, asJSON bool) error {
 }
 
 // changeState shows a task's dry run, asks for confirmation, and runs the task against the same version of the state. --yes skips the dry
-// run. show prints a report and returns whether it has any changes.
+// run. The show callback prints a report and returns true if the report has any changes.
 func changeState[R any](ctx context.Context, env *environment, plane Plane, t taskCall, f taskFlags, question string, show func(io.Writer, R) bool) error {
 	t.options.WaitForLock = int(f.WaitForLock.Seconds())
 	t.dryRun = f.DryRun || !f.Yes
@@ -195,7 +195,7 @@ func (env *environment) confirm(ctx context.Context, question string) error {
 }
 
 // recordedStacks finds deployed stacks by name, without an app. For a nested stack it returns the root stack, because admission policies
-// and locks apply to that.
+// and locks apply to root stacks.
 func (s scope) recordedStacks(ctx context.Context, plane Plane, wanted []string) ([]*assembly.Stack, error) {
 	var stacks []*assembly.Stack
 	for _, name := range wanted {
@@ -213,7 +213,8 @@ func (s scope) recordedStacks(ctx context.Context, plane Plane, wanted []string)
 	return stacks, nil
 }
 
-// recorded returns the deployed stack with a name. With a control plane it is the run that finds out whether the stack exists.
+// recorded returns the deployed stack with the given name. With a control plane, it does not check that the stack exists; the run checks
+// that later.
 func (s scope) recorded(ctx context.Context, plane Plane, name string) (runlog.StackRef, error) {
 	if plane.Capabilities().Reports != nil {
 		return s.guess(ctx, plane, state.OutermostStack(name))

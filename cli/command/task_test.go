@@ -32,7 +32,7 @@ func newKept(t *testing.T, source string) kept {
 	return k
 }
 
-// does runs a command, in which @ is the folder of the assembly.
+// does is a helper that runs a command line. An @ in the command line stands for the assembly's directory.
 func (k kept) does(command string, code int, says ...string) string {
 	k.Helper()
 	text, got := k.execute(strings.Fields(strings.ReplaceAll(command, "@", k.app))...)
@@ -42,7 +42,7 @@ func (k kept) does(command string, code int, says ...string) string {
 	return text
 }
 
-// behind gives do direct access to the sandbox and the stack's state, bypassing the CLI.
+// behind calls the given function with direct access to the sandbox and the stack's state, bypassing the CLI.
 func (k kept) behind(do func(p *local.Plane, rec *state.Record) error) {
 	k.Helper()
 	p, err := local.Open(k.Context(), local.Options{Dir: filepath.Join(k.dir, "local")})
@@ -86,7 +86,7 @@ func changeLive(ctx context.Context, service provider.Provider, r *state.Resourc
 	call := service.Delete
 	if change != nil {
 		call, req.Previous, req.Properties = service.Update, found.Properties, format.Clone(found.Properties)
-		if code := r.Properties["Code"]; code != nil { // A read never returns the code.
+		if code := r.Properties["Code"]; code != nil { // Reading a function never returns its Code property.
 			req.Properties["Code"] = code
 		}
 		change(req.Properties)

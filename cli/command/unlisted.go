@@ -11,8 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 )
 
-// unlisted is the annotation of a released command or flag that the help leaves out. It works as before. The value says what to use instead,
-// or what the flag is for.
+// unlisted is the annotation for a released command or flag that still works but is hidden from the help. The annotation's value says what
+// to use instead, or what the flag is for.
 const unlisted = "unlisted"
 
 func commandAt(root *cobra.Command, path string) *cobra.Command {
@@ -32,7 +32,7 @@ func unlistFlag(f *pflag.Flag, why string) {
 	f.Annotations[unlisted] = []string{why}
 }
 
-// mergeCommands leaves one listed command for each job.
+// mergeCommands hides commands that duplicate others, so that the help lists one command for each purpose.
 func mergeCommands(root *cobra.Command) {
 	unlist := func(path, instead string) *cobra.Command {
 		cmd := commandAt(root, path)
@@ -49,7 +49,8 @@ func mergeCommands(root *cobra.Command) {
 	}
 }
 
-// takeRollouts makes a command for runs pass the ID of a rollout on to the command for rollouts, and gives it that command's flags.
+// takeRollouts makes cmd accept a rollout ID as well as a run ID. Given a rollout ID, cmd delegates to the forRollouts command. The flags
+// of forRollouts are added to cmd.
 func takeRollouts(cmd, forRollouts *cobra.Command) {
 	cmd.Use += "|ROLLOUT"
 	var borrowed []*pflag.Flag
@@ -74,7 +75,7 @@ func takeRollouts(cmd, forRollouts *cobra.Command) {
 			case !f.Changed || err != nil:
 			case theirs != nil:
 				err = theirs.Value.Set(f.Value.String())
-			case f.Name != "yes": // A rollout is rejected without a question.
+			case f.Name != "yes": // Ignore --yes, because rejecting a rollout never prompts.
 				err = usage("--"+f.Name+" can't be used for a rollout", "`slipway runs show "+args[0]+"` shows the rollout and its plans.")
 			}
 		})

@@ -82,12 +82,12 @@ func (u *upgrade) uploadsAreReadable() {
 	}
 }
 
-// openRunsFinish lets the current functions continue the release's executions: a deploy, a second deploy that waits for the lock,
-// and a migration from CloudFormation.
+// openRunsFinish lets the current Lambda functions finish the executions that the old release started: a deploy, a second deploy that is
+// waiting for the lock, and a migration from CloudFormation.
 func (u *upgrade) openRunsFinish() {
 	open, err := u.plane.Engine.Log.ListRuns(u.Context(), runlog.Filter{Open: true})
 	u.check(err)
-	open = slices.DeleteFunc(open, func(h runlog.Header) bool { return h.Waiting != nil }) // These need an approval.
+	open = slices.DeleteFunc(open, func(h runlog.Header) bool { return h.Waiting != nil }) // Skip the runs that are waiting for approval.
 	if len(open) != 6 {                                                                    // Each command has a run of its own and a run for its stack.
 		u.Fatalf("%d runs are open, want 6: %+v", len(open), open)
 	}
@@ -95,7 +95,7 @@ func (u *upgrade) openRunsFinish() {
 	for _, h := range open {
 		u.run("runs watch " + h.RunID)
 	}
-	// The password was encrypted by the release, and is not given again.
+	// The old release stored the password encrypted, and the test does not pass it again.
 	u.interruptedStackIsComplete()
 	u.cloud.With(func(c *fakeaws.Contents) {
 		if len(c.Stacks) > 0 {
@@ -106,15 +106,17 @@ func (u *upgrade) openRunsFinish() {
 	u.change("deploy interrupted migrated migrating"+releasedPassword, runlog.Counts{Unchanged: 8})
 }
 
-// olderInboxUploadIsSkipped reports an upload that S3 has ordered before the one that the release deployed.
+// olderInboxUploadIsSkipped sends an S3 event for an inbox upload. The event's sequencer makes it older than the upload that the old
+// release deployed, so it must be skipped.
 func (u *upgrade) olderInboxUploadIsSkipped() {
 	if h := u.notifyInbox("01"); h.Result != runlog.ResultPartial {
 		u.Errorf("the run of an older upload ended as %s: %v", h.Result, h.Diagnostics)
 	}
 }
 
-// uploadedImagesArePublished empties the registry twice. The image then has to come from what the release uploaded: first from the
-// archive in the inbox, and then from the caller's layers. The test's command line has no image builder.
+// uploadedImagesArePublished checks that an image can be published from the old release's uploads. It empties the registry twice. The
+// first time, the image must come from the archive in the inbox, and the second time from the layers that the caller uploaded. The test
+// has no image builder.
 func (u *upgrade) uploadedImagesArePublished() {
 	registry := filepath.Join(u.dir, "registry")
 	u.check(os.RemoveAll(registry))
@@ -129,7 +131,8 @@ func (u *upgrade) uploadedImagesArePublished() {
 	u.imageIsPublished(registry)
 }
 
-// notifyInbox sends the trigger an S3 event for the release's archive, and returns the header of the finished run.
+// notifyInbox sends the trigger function an S3 event for the archive that the old release uploaded. It returns the header of the finished
+// run.
 func (u *upgrade) notifyInbox(sequencer string) runlog.Header {
 	var event trigger.Event
 	event.Detail.Bucket.Name, event.Detail.Object.Key, event.Detail.Object.Sequencer = fakeplane.UploadsBucket, releases.InboxKey, sequencer
@@ -147,7 +150,7 @@ func (u *upgrade) notifyInbox(sequencer string) runlog.Header {
 	return h
 }
 
-// interruptedUploadResumes recreates the multipart upload that the release began, and expects only the second part to be sent.
+// interruptedUploadResumes recreates the multipart upload that the old release began, and expects only the second part to be sent.
 func (u *upgrade) interruptedUploadResumes() {
 	bucket, key, owner := &uploadtest.Bucket{}, new(releases.UploadKey), new(fakeaws.Account)
 	begun, err := bucket.CreateMultipartUpload(u.Context(), &s3.CreateMultipartUploadInput{Key: key, ExpectedBucketOwner: owner})

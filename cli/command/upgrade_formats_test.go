@@ -42,12 +42,12 @@ func (u *upgrade) retainedAssetsAreReadable() {
 	})
 }
 
-// auditTrailIsReadable searches for the release's only deploy with --no-rollback.
+// auditTrailIsReadable searches the audit trail for the one deploy that the old release ran with --no-rollback.
 func (u *upgrade) auditTrailIsReadable() {
 	u.run("runs list --since 1d --with-option noRollback --json", `"failed"`)
 }
 
-// recordedVersionIsRevertedTo rolls another password out to staging, and returns to the version that the release has recorded there.
+// recordedVersionIsRevertedTo rolls out a new password to staging, and then reverts staging to the version that the old release recorded.
 func (u *upgrade) recordedVersionIsRevertedTo() {
 	const flow = `{environments: {staging: {services: {service: {}}}}, steps: [{type: com.slipway.steps.deploy, environment: staging}]}`
 	const staging = releases.StagingAccount + " eu-west-1 service "
@@ -73,7 +73,7 @@ func (u *upgrade) alarmStillFires() {
 
 // waitingRunsAreApproved approves a deploy and a state command. They are the last open runs, so the queue must be empty afterwards.
 func (u *upgrade) waitingRunsAreApproved() {
-	// The deploy has to use the nested template that the release has read.
+	// Delete the nested template from S3. The deploy must use the copy that the old release already fetched.
 	u.check(u.bucket("assets").Delete(u.Context(), "fetched.json", objectstore.Condition{}))
 	waiting, err := u.plane.Engine.Log.ListRuns(u.Context(), runlog.Filter{Open: true})
 	u.check(err)
@@ -88,7 +88,7 @@ func (u *upgrade) waitingRunsAreApproved() {
 	}
 	u.wantResource(releasedHome + "worker fetched")
 	u.run("destroy reviewed throttled --yes")
-	u.wantResource(releasedHome + "throttled small") // The state command has removed it from its stack.
+	u.wantResource(releasedHome + "throttled small") // The state command has removed this resource from its stack.
 
 	time.Sleep(time.Minute) // The time is virtual.
 	if queue := string(u.onlyObject(u.plane.Engine.Objects, "slipway/queues/")); strings.Contains(queue, `"runId"`) {

@@ -24,12 +24,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// These tests continue the work of a release with the current code. The package internal/testsupport/releases/generate shows what the release
-// did. The steps of a test share one copy of the data, because each copy costs CPU time.
+// These tests run the current code on data that an earlier release left behind. The package internal/testsupport/releases/generate shows
+// how that data was produced. The steps of a test share one copy of the data, because each copy costs CPU time.
 
 const (
 	releasedPassword = " --parameters Password=" + releases.Password
-	// releasedHome starts the line of a resource in the caller's own account and region.
+	// releasedHome is the prefix of each line of upgrade.resources that describes a resource in the caller's own account and region.
 	releasedHome = fakeaws.Account + " " + fakeaws.Region + " "
 )
 
@@ -70,13 +70,13 @@ func TestUpgradeWithDirect(t *testing.T) {
 	})
 }
 
-// With --direct a rollout runs its program in a child process, and virtual time does not advance while a child process runs. This
-// test therefore uses the machine's clock, and the release gave this rollout an approval timeout of 100 years.
+// With --direct, a rollout runs its program in a child process, and virtual time does not advance while a child process runs. This test
+// therefore uses the real clock. The rollout in the test data has an approval timeout of 100 years for that reason.
 func TestUpgradeOfARolloutWithDirect(t *testing.T) {
 	forEachRelease(t, releases.Direct, func(u *upgrade, _ time.Time) {
 		u.startCloud()
 		if u.since("0.3.0") {
-			// As on another machine, the assembly has to come from the state bucket.
+			// Remove the local copy of the assembly, so that it must be fetched from the state bucket, as it would be on another machine.
 			u.check(os.RemoveAll(filepath.Join(processDir(), "rollouts")))
 		}
 		u.waitingRolloutFinishes()
@@ -86,7 +86,7 @@ func TestUpgradeOfARolloutWithDirect(t *testing.T) {
 	})
 }
 
-// Release 0.2.0 stored no baseline for its rollouts, so there the time of a change decides whether one is stale.
+// Release 0.2.0 stored no baseline for its rollouts. Whether such a rollout is stale therefore depends on when the stack was changed.
 func TestUpgradeOfAStaleRollout(t *testing.T) {
 	const production = releases.PartnerAccount + " eu-central-1 service "
 	for name, destroyed := range map[string]bool{"deployed": false, "destroyed": true} {
@@ -104,7 +104,7 @@ func TestUpgradeOfAStaleRollout(t *testing.T) {
 				u.destroyService(releases.PartnerAccount, "eu-central-1")
 			}
 			if destroyed && u.since("0.3.0") {
-				// The stack is absent again, as in the baseline, so the rollout misses the change: docs/known-bugs.md.
+				// The stack no longer exists, which matches the baseline, so the rollout does not detect the change. See docs/known-bugs.md.
 				u.backgroundExit = exitDone
 				u.waitingRolloutFinishes()
 				return
@@ -186,7 +186,8 @@ func (u *upgrade) historyIsReadable() {
 			}
 		}
 
-		// The release also printed the events of its first deploy. They must equal the stored ones, and lose no field when decoded.
+		// The old release also printed the events of its first deploy. The printed events must equal the stored events, and decoding them must not
+		// drop any field.
 		printed, err := os.ReadFile("events.jsonl")
 		u.check(err)
 		for line := range bytes.Lines(printed) {
@@ -270,14 +271,14 @@ func (u *upgrade) interruptedStackIsComplete() {
 }
 
 func (u *upgrade) deployedStacksHaveNoChanges() {
-	// The parameter Size of the stack network is not given, so it must come from the sidecar.
+	// The command does not pass the Size parameter of the "network" stack, so the value must come from the sidecar.
 	u.change("deploy network web europe"+releasedPassword, runlog.Counts{Unchanged: 7})
 	u.change("deploy partner partner-web --exclusively"+releasedPassword+u.inAccount(releases.PartnerAccount), runlog.Counts{Unchanged: 3})
 	u.wantResource(releasedHome + "network large")
 	u.wantResource(releasedHome + "worker nested")
 	u.wantResource(fakeaws.Account + " eu-west-1 europe small")
 
-	// The digest of the NoEcho value was really compared: another value is a change.
+	// A different NoEcho value must cause a change. This proves that the stored digest is really compared.
 	u.change("deploy partner --parameters Password=another"+u.inAccount(releases.PartnerAccount), runlog.Counts{Updated: 1})
 	u.wantResource(releases.PartnerAccount + " us-east-1 partner another")
 
@@ -286,8 +287,8 @@ func (u *upgrade) deployedStacksHaveNoChanges() {
 	}
 }
 
-// ownAccountGetsTheKeyOfAnother deploys a stack named partner to the own account. Release 0.2.0 stored the partner account's stack under
-// that key.
+// ownAccountGetsTheKeyOfAnother deploys a stack named "partner" to the caller's own account. Release 0.2.0 used that stack's state key for
+// the stack of the same name in the partner account.
 func (u *upgrade) ownAccountGetsTheKeyOfAnother() {
 	app := u.appWith("partner", "service", fakeaws.Account, fakeaws.Region)
 	u.change("deploy partner --app "+app+releasedPassword, runlog.Counts{Created: 1})
@@ -306,7 +307,7 @@ func (u *upgrade) savedPlanDeploys() {
 	before, _ := filepath.Glob(rehearsals) // The pattern is valid.
 	u.change("deploy --plan plan.json", runlog.Counts{Updated: 1})
 	u.wantResource(releasedHome + "planned large")
-	// A deploy removes the rehearsal of its plan after it has read it.
+	// A deploy deletes the saved rehearsal of its plan after reading it.
 	if after, _ := filepath.Glob(rehearsals); len(before) != 1 || len(after) != 0 {
 		u.Errorf("the rehearsals were %v before the deploy, and are %v after it", before, after)
 	}
@@ -318,7 +319,7 @@ func (u *upgrade) waitingRolloutFinishes() {
 	u.run("rollout approve latest")
 	u.run("rollout watch latest", "SUCCEEDED")
 	u.background.Wait()
-	// The password was encrypted by the release, and is not given again.
+	// The old release stored the password encrypted, and the test does not pass it again.
 	u.wantResource(releases.PartnerAccount + " eu-central-1 service " + releases.Password)
 	u.destroyService(releases.PartnerAccount, "eu-central-1")
 }
@@ -337,7 +338,7 @@ func (u *upgrade) appWith(stack, template, account, region string) string {
 	return app
 }
 
-// retainedResourcesStayListed adds to retained.json. Slipway reads that file for nothing else.
+// retainedResourcesStayListed causes an entry to be added to retained.json, because Slipway reads that file only when it adds entries.
 func (u *upgrade) retainedResourcesStayListed() {
 	u.withStores(func(states *state.Store, _ runlog.Store) {
 		u.check(states.KeepRetained(u.Context(), "retained", fakeaws.Region, []state.Retained{{LogicalID: "Later", PhysicalID: "later"}}))
@@ -349,7 +350,7 @@ func (u *upgrade) retainedResourcesStayListed() {
 	})
 }
 
-// stacksAreDestroyed destroys all stacks. Only retained resources may be left, and no state, lock or open run.
+// stacksAreDestroyed destroys all stacks. It checks that only retained resources remain, and that there is no state, lock or open run.
 func (u *upgrade) stacksAreDestroyed(alsoRetained ...string) {
 	u.change("destroy partner partner-web --exclusively"+u.inAccount(releases.PartnerAccount), runlog.Counts{Deleted: 3})
 	u.wantResource(releases.StagingAccount + " eu-west-1 service " + releases.Password)
@@ -399,7 +400,7 @@ func (u *upgrade) imageIsPublished(registry string) {
 	}
 }
 
-// lookupIsNotRepeated synthesizes an app that would run twice if cdk.context.json did not answer its lookup.
+// lookupIsNotRepeated synthesizes an app that would run twice if its lookup were not cached in cdk.context.json.
 func (u *upgrade) lookupIsNotRepeated() {
 	u.Chdir("lookup")
 	defer u.Chdir("..")
@@ -410,13 +411,14 @@ func (u *upgrade) lookupIsNotRepeated() {
 	if runs, err := os.ReadFile("runs"); err != nil || string(runs) != "run\n" {
 		u.Errorf("the app recorded the runs %q, want one: %v", runs, err)
 	}
-	for _, name := range []string{"built", "assembly/manifest.json"} { // cdk.json asks for both.
+	for _, name := range []string{"built", "assembly/manifest.json"} { // The settings in cdk.json cause both files to be written.
 		_, err := os.Stat(name)
 		u.check(err)
 	}
 }
 
-// lastAccountIsRecognized relies on the file being rewritten only when it does not name the account of the credentials.
+// lastAccountIsRecognized checks that the file that caches the last account ID is still understood. Slipway rewrites the file only if it
+// does not match the credentials' account, so the file must stay untouched.
 func (u *upgrade) lastAccountIsRecognized() {
 	file, old := filepath.Join(processDir(), "account"), time.Unix(1e9, 0)
 	u.check(os.Chtimes(file, old, old))
@@ -433,7 +435,7 @@ func (u *upgrade) assetStorageIsReadable() {
 	}
 }
 
-// keptResourcesAreAdopted does what `bootstrap` does after a control plane was removed.
+// keptResourcesAreAdopted adopts retained resources, as `slipway bootstrap` does after a control plane was removed.
 func (u *upgrade) keptResourcesAreAdopted() {
 	u.check(bootstrap.Recall(u.Context(), &state.Store{Objects: u.bucket(fakeplane.StateBucket)}, "retained", fakeaws.Region))
 	u.run("deploy retained --yes")

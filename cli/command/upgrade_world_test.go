@@ -31,29 +31,29 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// upgradeDelay is the time between the last write of a release and the first command of a test, whatever today's date is. It is
-// long enough for the sandbox to finish creating a database, and for a killed process of --direct to count as dead. It is short
-// enough that no lock has expired.
+// upgradeDelay is the simulated time between the old release's last write and a test's first command, regardless of today's date. It is
+// long enough for the sandbox to finish creating a database, and for a killed --direct process to be considered dead. It is short enough
+// that no lock has expired.
 const upgradeDelay = 25 * time.Minute
 
-// upgrade runs the current command line on the data that a release has left in one mode.
+// upgrade is a test fixture that runs the current CLI on the data that an earlier release wrote in one mode.
 type upgrade struct {
 	*testing.T
 	mode releases.Mode
 	// release is the version that wrote the data.
 	release string
-	// dir holds the extracted archive. Its subdirectory project is the working directory.
+	// dir holds the extracted archive. Its "project" subdirectory is the working directory.
 	dir   string
 	clock clock.Clock
 	// cloud and sandbox are nil with --local. plane is nil without a control plane.
 	cloud   *fakeaws.Cloud
 	sandbox *sandbox.Sandbox
 	plane   *fakeplane.Plane
-	// who, if set, is the caller of a control plane whose descriptor has been upgraded too.
+	// who is an optional identity with which to call the control plane. If it is set, the control plane's descriptor is upgraded too.
 	who string
 	// background counts the commands that stand in for detached processes.
 	background sync.WaitGroup
-	// backgroundExit is the exit code that those commands must have.
+	// backgroundExit is the expected exit code of the background commands.
 	backgroundExit int
 }
 
@@ -94,10 +94,10 @@ func forEachRelease(t *testing.T, mode releases.Mode, test func(u *upgrade, writ
 	}
 }
 
-// since reports whether the data is from a release or a later one.
+// since reports whether the data was written by the given release or a later release.
 func (u *upgrade) since(release string) bool { return !built.Older(u.release, release) }
 
-// shiftedClock runs like the machine's clock, at another date.
+// shiftedClock is the real clock with a fixed offset.
 type shiftedClock struct {
 	clock.Real
 	by time.Duration
@@ -105,14 +105,15 @@ type shiftedClock struct {
 
 func (c shiftedClock) Now() time.Time { return time.Now().Add(c.by) }
 
-// useCache makes the release's cache directory the one of this process.
+// useCache makes this process use the old release's cache directory.
 func (u *upgrade) useCache() {
 	u.Setenv("HOME", u.TempDir())
 	for _, name := range []string{"XDG_CACHE_HOME", "SLIPWAY_STATE_BUCKET", "CDKD_STATE_BUCKET"} {
 		u.Setenv(name, "")
 	}
 	u.check(os.CopyFS(processDir(), os.DirFS(filepath.Join(u.dir, "cache", "slipway"))))
-	// Without these files, only the state bucket shows that the release's process is dead, as it does to other machines.
+	// Remove the local process files. Slipway must then detect from the state bucket alone that the old release's process is dead, as it would
+	// on another machine.
 	u.check(os.RemoveAll(filepath.Join(processDir(), "processes")))
 }
 
@@ -121,7 +122,7 @@ func (u *upgrade) startCloud() {
 	u.cloud, err = fakeaws.Load(filepath.Join(u.dir, "aws.json"))
 	u.check(err)
 	u.cloud.With(func(c *fakeaws.Contents) {
-		for _, request := range c.CustomRequests { // The handler has responded since the release sent them.
+		for _, request := range c.CustomRequests { // Simulate the handler's responses to the custom resource requests that the old release sent.
 			c.Respond(request)
 		}
 	})
@@ -203,7 +204,7 @@ func (u *upgrade) run(line string, texts ...string) string {
 	return stdout
 }
 
-// change runs a deploy, destroy or rollback, and checks the sum of what it did to all stacks.
+// change runs a deploy, destroy or rollback, and checks the resource counts, summed over all stacks.
 func (u *upgrade) change(line string, want runlog.Counts) {
 	u.Helper()
 	var result views.ResultDocument
@@ -221,7 +222,7 @@ func (u *upgrade) change(line string, want runlog.Counts) {
 	}
 }
 
-// inAccount returns the flag with which --direct works in another account. The other modes need none.
+// inAccount returns the flag that --direct needs in order to work in another account. The other modes need no flag.
 func (u *upgrade) inAccount(account string) string {
 	if u.mode != releases.Direct {
 		return ""
@@ -253,7 +254,7 @@ func (u *upgrade) resources() []string {
 	return lines
 }
 
-// wantResource checks that exactly one live resource matches a line of resources.
+// wantResource checks that exactly one live resource matches want, which has the format that the resources method returns.
 func (u *upgrade) wantResource(want string) {
 	u.Helper()
 	live := u.resources()
@@ -262,7 +263,7 @@ func (u *upgrade) wantResource(want string) {
 	}
 }
 
-// withStores gives f the state and the run log, which callers of a control plane could not read in full.
+// withStores calls f with the state store and the run log. A real caller of a control plane would not have full access to them.
 func (u *upgrade) withStores(f func(*state.Store, runlog.Store)) {
 	u.Helper()
 	if u.plane != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// maxShown is how many characters of a value a problem shows.
+// maxShown is the maximum number of characters of a value that a diagnostic shows.
 const maxShown = 100
 
 // withValues adds the property name and the offending value to diagnostics about invalid values. Runs don't record values, so they come
@@ -55,7 +55,7 @@ func withValues(list diag.Diagnostics, stacks []*assembly.Stack, given map[strin
 	return list
 }
 
-// mayBeIn reports whether s can be the stack that its name refers to in an account. An empty account matches every stack.
+// mayBeIn reports whether s could be the stack of its name in the given account. An empty account matches every stack.
 func mayBeIn(s *assembly.Stack, account string, all []*assembly.Stack) bool {
 	named := func(other *assembly.Stack) bool { return other.Name == s.Name && other.Account == account }
 	return account == "" || named(s) || s.Account == "" && !slices.ContainsFunc(all, named)
@@ -77,7 +77,7 @@ func written(t *template.Template, d diag.Diagnostic, values map[string]string) 
 		switch at := v.(type) {
 		case map[string]any:
 			if _, _, function := template.Intrinsic(at); function {
-				return shown(at) // The path continues into the function's result, so show the function.
+				return shown(at) // The path points inside the result of an intrinsic function, so show the function call.
 			}
 			v = at[name]
 		case []any:
@@ -97,7 +97,7 @@ func written(t *template.Template, d diag.Diagnostic, values map[string]string) 
 	return shown(v)
 }
 
-// valueOfParameter is the value that a parameter is given, else its Default.
+// valueOfParameter returns the value given for a parameter, or else the parameter's Default.
 func valueOfParameter(p *template.Parameter, values map[string]string) string {
 	if p == nil || p.NoEcho {
 		return ""

@@ -10,7 +10,7 @@ import (
 	built "github.com/slipway-cdk/slipway/internal/util/version"
 )
 
-// release replaces the version number if it is set by the linker, as `make build VERSION=…` does.
+// release, if set, overrides the version number. `make build VERSION=…` sets it through the linker.
 var release string
 
 // releaseName identifies this build to a control plane and in traces.

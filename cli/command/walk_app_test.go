@@ -14,7 +14,7 @@ import (
 
 const (
 	walkNested = "A~N"
-	// walkSecret starts every value of the NoEcho parameter.
+	// walkSecret is the prefix of every value of the NoEcho parameter.
 	walkSecret = "zqSECRETqz"
 )
 
@@ -23,7 +23,7 @@ var (
 	walkStacks   = []string{"A", "B", walkNested}
 )
 
-// walkKind is a resource type, with the property that names a resource and one that is updated in place.
+// walkKind describes a resource type: its name property, and another property that can be updated in place.
 type walkKind struct{ typeName, name, value string }
 
 var (
@@ -42,7 +42,8 @@ type walkResource struct {
 	// otherShape changes a property that requires replacement: the key of a table, or whether a queue is FIFO.
 	otherShape     bool
 	retain, secret bool
-	// source is the resource whose physical ID is this one's value: by Ref in the same stack, or by an export from A to B.
+	// source is the resource whose physical ID this resource uses as its value. The reference is a Ref within a stack, or an export from stack
+	// A to stack B.
 	source *walkResource
 }
 
@@ -59,7 +60,7 @@ func (a *walkApp) next() int {
 	return a.serial
 }
 
-// reads returns the resource that r refers to, or nil if that one was removed or is out of its reach.
+// reads returns the resource that r refers to. It returns nil if that resource was removed, or can't be referenced from r's stack.
 func (a *walkApp) reads(r *walkResource) *walkResource {
 	if s := r.source; slices.Contains(a.resources, s) && (s.stack == r.stack || s.stack == "A" && r.stack == "B") {
 		return s
@@ -80,14 +81,14 @@ func (r *walkResource) literal() any {
 
 func (a *walkApp) render(r *walkResource, outputs jsonObject) jsonObject {
 	properties := jsonObject{r.value: r.literal()}
-	// Fn::Base64 keeps the sandbox from counting the value as a use of the source.
+	// Fn::Base64 hides the physical ID, so that the sandbox does not consider the source resource to be in use.
 	switch source := a.reads(r); {
 	case r.secret:
 		properties[r.value] = jsonObject{"Ref": "Password"}
 	case source != nil && source.stack == r.stack:
 		properties[r.value] = jsonObject{"Fn::Base64": jsonObject{"Ref": source.id}}
 	case source != nil:
-		// The export is named after the logical ID, as in the CDK, so a rename of the source renames it.
+		// The export is named after the logical ID, as in the CDK, so renaming the source also renames the export.
 		outputs[source.id] = jsonObject{"Value": jsonObject{"Ref": source.id}, "Export": jsonObject{"Name": "A-" + source.id}}
 		properties[r.value] = jsonObject{"Fn::Base64": jsonObject{"Fn::ImportValue": "A-" + source.id}}
 	}
@@ -115,7 +116,8 @@ func (a *walkApp) render(r *walkResource, outputs jsonObject) jsonObject {
 	return out
 }
 
-// write puts the assembly and the parameters file into dir. The stack named by failing gets a resource that fails after all others.
+// write writes the assembly and the parameters file to dir. The second argument selects a stack to fail: that stack gets a resource that
+// fails after all the others.
 func (a *walkApp) write(dir, failing string) error {
 	resources, outputs := map[string]jsonObject{"A": {}, "B": {}, walkNested: {}}, jsonObject{}
 	for _, r := range a.resources {

@@ -19,7 +19,8 @@ type dividedWalk struct {
 	division division.Division
 }
 
-// forEachDivision takes a walk for each seed. Two seeds in a row have the same graph and the same edits, and divide them differently.
+// forEachDivision runs a random walk for each seed. Each pair of consecutive seeds uses the same resource graph and the same edits, but
+// divides the graph into stacks differently.
 func forEachDivision(t *testing.T, take func(*dividedWalk, *rand.Rand)) {
 	for _, seed := range walkSeeds(t) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -61,7 +62,7 @@ func TestRandomWalksDeleteNothingThatAnotherStackUses(t *testing.T) {
 	})
 }
 
-// deployAll must succeed at once, and leave exactly the graph.
+// deployAll deploys all stacks. The deploy must succeed on the first attempt, and the deployed resources must match the graph exactly.
 func (w *dividedWalk) deployAll() {
 	if w.command("", "deploy", "--all") != exitDone {
 		w.broken("the app can't be deployed")

@@ -17,9 +17,10 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 )
 
-// TestRandomWalksOfReverts rolls out random edits, with renames, retained resources, SSM values, new stacks and hotfixes, and reverts to
-// random versions. After a revert, every resource of the version that still existed has its old physical ID and properties, and no table is
-// empty that had data. Otherwise the revert has asked first, and has named the resource.
+// TestRandomWalksOfReverts rolls out random edits, and reverts to random versions. The edits include renames, retained resources, SSM
+// values, new stacks and hotfixes. After a revert, every surviving resource of the target version must have its old physical ID and
+// properties, and no table may have lost its data. An exception is allowed only if the revert first asked for approval and listed the
+// resource.
 func TestRandomWalksOfReverts(t *testing.T) {
 	const steps = 12
 	for _, seed := range walkSeeds(t) {
@@ -44,7 +45,7 @@ func TestRandomWalksOfReverts(t *testing.T) {
 type revertResource struct {
 	stack, id     string
 	table, retain bool
-	// shape is in a property that replaces the resource, and size in one that updates it.
+	// shape is the value of a property that requires replacement. size is the value of a property that is updated in place.
 	shape, size int
 	// reads is how a topic reads the SSM parameter: not at all, through a template parameter, or with a dynamic reference.
 	reads int
@@ -59,13 +60,13 @@ type revertVersion struct {
 
 type revertWalk struct {
 	*walkWorld
-	// failsLate makes a taken name fail a deploy, and not its plan.
+	// failsLate makes a name conflict fail during the deploy instead of during planning.
 	failsLate bool
 	rng       *rand.Rand
 	counter   int
 	app       map[int]revertResource
 	versions  map[string]revertVersion
-	// hasExtra is true once the app has its third stack, which imports an export that only then exists.
+	// hasExtra is true once a third stack has been added to the app. That stack imports an export that is added at the same time.
 	hasExtra bool
 }
 
@@ -218,7 +219,7 @@ func (w *revertWalk) hotfix() {
 	w.succeed("deploy", "--app", app, "--all", "--yes", "--force-stateful-recreation")
 }
 
-// remembered returns the versions that all stacks of the first version can return to.
+// remembered returns the versions to which all of the app's original stacks can be reverted.
 func (w *revertWalk) remembered() []string {
 	deployed, err := w.plane.Capabilities().RolloutQueries.Versions(w.Context())
 	w.must(err)
@@ -228,7 +229,7 @@ func (w *revertWalk) remembered() []string {
 			count[id] += len(slices.DeleteFunc(slices.Clone(d.Stacks), func(name string) bool { return name == "Extra" }))
 		}
 	}
-	// The IDs of one second are in random order, so the log of the walk orders them.
+	// IDs created within the same second sort randomly, so order them by the walk's log.
 	ids := slices.DeleteFunc(slices.Collect(maps.Keys(count)), func(id string) bool { return count[id] < 2 })
 	position := func(id string) int { return slices.Index(w.log, "that is version "+id) }
 	slices.SortFunc(ids, func(a, b string) int { return position(a) - position(b) })

@@ -21,9 +21,9 @@ var (
 	walkSeed  = flag.Uint64("walk-seed", 1, "the seed of the first random walk")
 )
 
-// regressionWalks are the seeds that have found a bug. Add every new one.
+// regressionWalks lists the seeds that have exposed a bug. Whenever another seed exposes a bug, add it here.
 var regressionWalks = []uint64{
-	1452, // The state of a nested stack that had adopted an orphan and was rolled back survived a destroy.
+	1452, // A nested stack adopted an orphan and was rolled back. A later destroy left its state behind.
 }
 
 // walkSeeds returns the seeds that the flags choose, or else a few fixed ones and regressionWalks.
@@ -39,8 +39,8 @@ func walkSeeds(t *testing.T) (seeds []uint64) {
 	return seeds
 }
 
-// TestRandomWalks edits an app at random and runs commands on it with --local. A failure prints every step; `make walks` takes
-// more walks, or repeats one.
+// TestRandomWalks edits an app at random and runs commands on it with --local. A failure prints every step. Use `make walks` to run more
+// seeds, or to repeat one seed.
 func TestRandomWalks(t *testing.T) {
 	const steps = 16
 	for _, seed := range walkSeeds(t) {
@@ -75,7 +75,7 @@ func choose[T any](w *walk, from []T) T { return from[w.rng.IntN(len(from))] }
 
 func (w *walk) chance(percent int) bool { return w.rng.IntN(100) < percent }
 
-// steps lists each kind of step as often as its weight says.
+// steps returns the steps to choose from. The number of times that a step appears is its weight.
 func (w *walk) steps() (all []func()) {
 	for _, s := range []struct {
 		weight int
@@ -142,7 +142,8 @@ func (w *walk) rotate() {
 	w.log = append(w.log, "change the secret")
 }
 
-// rename gives a resource another logical ID or stack. Without the refactor that usually follows, the next deploy replaces it.
+// rename changes a resource's logical ID or stack. The walk usually runs the refactor command afterwards. If it does not, the next deploy
+// replaces the resource.
 func (w *walk) rename(r *walkResource) {
 	was := *r
 	r.id, r.stack = fmt.Sprint("R", w.app.next()), choose(w, walkStacks)
@@ -155,11 +156,11 @@ func (w *walk) rename(r *walkResource) {
 		}
 	}
 	if !moved {
-		w.replace(r) // a custom name would be taken
+		w.replace(r) // keeping a custom name would cause a name conflict
 	}
 }
 
-// release removes a resource from the state of one account, and imports it again or leaves it.
+// release removes a resource from the state in one account, and then either imports it again or leaves it unmanaged.
 func (w *walk) release(r *walkResource) {
 	account := choose(w, walkAccounts)
 	at := walkPlace{account, r.stack, r.id}
@@ -189,7 +190,7 @@ func (w *walk) release(r *walkResource) {
 	w.replace(r)
 }
 
-// withApp writes the app, and adds the flags that name it to a command.
+// withApp writes the app, and adds the flags that select the app to a command's arguments.
 func (w *walk) withApp(failing string, args ...string) []string {
 	w.must(w.app.write(w.dir, failing))
 	if args = append(args, "--app", w.dir); args[0] == "destroy" {
@@ -199,7 +200,7 @@ func (w *walk) withApp(failing string, args ...string) []string {
 		for _, account := range walkAccounts {
 			for _, id := range w.held[walkPlace{account, r.stack, r.id}] {
 				at := walkPlace{account: account, id: id}
-				// A replaced resource obeys the policy of the template, which the state may not have yet.
+				// A replacement uses the retention policy in the template, and that policy may not be in the state yet.
 				w.released[at], w.deletable[at] = w.released[at] || r.retain, w.deletable[at] || !r.retain
 			}
 		}
@@ -216,7 +217,8 @@ func (w *walk) deploying(failing string, whole bool) []string {
 	return args
 }
 
-// deploy must succeed, whatever happened before. Only a custom name that a retained resource still has may be in its way.
+// deploy deploys all stacks, and must succeed regardless of the earlier steps. The only tolerated failure is a conflict with the custom
+// name of a retained resource.
 func (w *walk) deploy() {
 	for {
 		code, printed := w.change(w.deploying("", true)...)
@@ -235,7 +237,7 @@ func (w *walk) deploy() {
 	}
 }
 
-// nameIsRetained reports whether a released resource that is not r itself has r's custom name.
+// nameIsRetained reports whether r's custom name is in use by another resource that no longer belongs to a stack.
 func (w *walk) nameIsRetained(account string, r *walkResource) bool {
 	for at, properties := range w.live {
 		if at.account == account && w.released[at] && properties[r.name] == r.customName && w.current[walkPlace{account, r.stack, r.id}] != at.id {
@@ -317,7 +319,8 @@ func (w *walk) deploySavedPlan() {
 	}
 }
 
-// destroyOneAccount must empty the account's state, and leave the other account's as it is.
+// destroyOneAccount destroys the stacks of a random account. That must empty the account's state, and leave the other account's state
+// unchanged.
 func (w *walk) destroyOneAccount() { w.destroy(choose(w, walkAccounts)) }
 
 func (w *walk) destroy(account string) {
@@ -333,7 +336,7 @@ func (w *walk) destroy(account string) {
 	}
 }
 
-// end destroys everything. Only released resources may be left.
+// end destroys all stacks. Only the resources in w.released may remain.
 func (w *walk) end() {
 	if w.chance(70) {
 		w.deploy()
