@@ -16,7 +16,7 @@ func runOf(x asl.Execution) string {
 	return of.RunID
 }
 
-// direct plays a history: first the users' commands, then recovery, and then the final checks.
+// direct drives a simulation. It runs the users' commands, then recovery, and then the final checks.
 func (w *world) direct() {
 	commands := 2 + w.rng.IntN(3)
 	if w.manualRollback {
@@ -57,7 +57,7 @@ func (w *world) direct() {
 	w.s.mu.Unlock()
 }
 
-// next advances the history to a phase, which releases the calls that were delayed until then.
+// next advances the simulation to the given phase. This releases the calls that were delayed until that phase.
 func (w *world) next(phase int) {
 	w.s.mu.Lock()
 	w.s.phase = phase
@@ -109,7 +109,7 @@ func (w *world) command(i int) {
 	}
 	destroys := 8
 	if w.legacy && i == 1 {
-		destroys = 3 // later the legacy stacks have mostly been moved
+		destroys = 3 // make a destroy more likely now, because most legacy stacks will have moved later
 	}
 	if i > 0 && w.rng.IntN(destroys) == 0 && !w.manualRollback {
 		o.command = runlog.CommandDestroy
@@ -142,7 +142,7 @@ func (w *world) command(i int) {
 		others = 0
 	}
 	for range others {
-		// Others deploy at the same time.
+		// Other users deploy at the same time.
 		w.pause(time.Duration(w.rng.IntN(5000)) * time.Millisecond)
 		w.revive()
 		if separately {
@@ -221,7 +221,8 @@ func (w *world) sweep() {
 	w.quiesce()
 }
 
-// startSweep starts a sweep concurrently with any other work. prompt must be set if the caller waits for it.
+// startSweep starts a janitor sweep in the background. A caller that waits for the sweep must pass prompt=true, so that the sweep's calls
+// are not delayed.
 func (w *world) startSweep(prompt bool) (*process, <-chan invokeResult) {
 	payload := []byte(`{"action":"sweep"}`)
 	inv := w.plane.invocation(janitor, payload)

@@ -33,13 +33,12 @@ const (
 
 const inboxKey = "inbox/pipeline/app.zip"
 
-// inbox follows the uploads to one key of an inbox. It identifies an upload by the deploymentOf value of its run, which increases with each
-// upload.
+// inbox tracks the uploads to one key of an inbox. An upload is identified by deploymentOf(runID), which increases with each upload.
 type inbox struct {
 	// used is true if a pipeline makes some of the history's deploys.
 	used bool
-	// announced has the uploads whose notice the trigger has stored. The value is a newer upload that had changed one of their
-	// stacks at that time, or "".
+	// announced has an entry for each upload for which the trigger has stored a notice. If a newer upload had already changed one of the same
+	// stacks at that time, the value is the newer upload's ID. Otherwise the value is "".
 	announced map[string]string
 	// uploads has all uploads, in their order.
 	uploads []*inboxUpload
@@ -50,7 +49,8 @@ type inboxUpload struct {
 	stacks []runlog.StackRef
 	// changed is true once the upload has changed a resource.
 	changed bool
-	// overwrittenBy is the run of an older upload that has changed a resource after this one had done so, or had succeeded.
+	// overwrittenBy is the run of an older upload that overwrote this upload. That means that the older upload changed a resource after this
+	// upload had changed a resource or had succeeded.
 	overwrittenBy string
 }
 
@@ -58,18 +58,20 @@ func (b *inbox) upload(id string) *inboxUpload {
 	return b.uploads[slices.IndexFunc(b.uploads, func(u *inboxUpload) bool { return u.id == id })]
 }
 
-// newer returns the later uploads that share a stack with an upload.
+// newer returns the later uploads that have a stack in common with the given upload.
 func (b *inbox) newer(id string) []*inboxUpload {
 	shared := func(s runlog.StackRef) bool { return slices.Contains(b.upload(id).stacks, s) }
 	return slices.DeleteFunc(slices.Clone(b.uploads), func(u *inboxUpload) bool { return u.id <= id || !slices.ContainsFunc(u.stacks, shared) })
 }
 
-// choosesInbox reports whether the pipeline makes a deploy. An upload can't be bound to a plan.
+// choosesInbox reports whether a deploy is submitted by the pipeline, through the inbox. A deploy that is bound to a plan can't use the
+// inbox.
 func (w *world) choosesInbox(id string, o order) bool {
 	return w.inbox.used && !w.s.faults.off && o.command == runlog.CommandDeploy && o.planRun == "" && hashed(w.seed, "pipeline", id)%5 > 0
 }
 
-// uploadToInbox puts an order's archive into the inbox. Its event reaches the trigger once or twice, up to minutes later.
+// uploadToInbox uploads the archive for a command to the inbox. The upload event reaches the trigger once or twice, with a delay of up to
+// several minutes.
 func (w *world) uploadToInbox(id string, at time.Time, o order) {
 	w.inbox.uploads = append(w.inbox.uploads, &inboxUpload{id: deploymentOf(id), stacks: collections.Map(o.stacks, (*stack).ref)})
 	files := w.synthesize(o.stacks)
@@ -78,7 +80,7 @@ func (w *world) uploadToInbox(id string, at time.Time, o order) {
 	event.Detail.Bucket.Name = uploadsBucket
 	event.Detail.Object.Key = inboxKey
 	event.Detail.Object.VersionID = w.uploads.Store(inboxKey, files.archive())
-	event.Detail.Object.Sequencer = fmt.Sprintf("%X", 13+w.runs) // it gains a digit during the history
+	event.Detail.Object.Sequencer = fmt.Sprintf("%X", 13+w.runs) // the offset makes the sequencer grow by a digit during the simulation
 	for i := range 1 + int(hashed(w.seed, "deliveries", id)%3)/2 {
 		delay := time.Millisecond << (hashed(w.seed, "delivery", id, number(i)) % 19)
 		if hashed(w.seed, "overtaken", id)%3 == 0 {
@@ -88,7 +90,8 @@ func (w *world) uploadToInbox(id string, at time.Time, o order) {
 	}
 }
 
-// deliver invokes the trigger once. If that dies between its notice and the start of the execution, the janitor has to start it.
+// deliver invokes the trigger once. The trigger may die after it stores the notice but before it starts the execution. The janitor must
+// then start the execution.
 func (w *world) deliver(p *process, event trigger.Event, delay time.Duration) {
 	ctx := context.Background()
 	_ = p.Sleep(ctx, delay) // the context never ends
@@ -102,7 +105,7 @@ func (w *world) deliver(p *process, event trigger.Event, delay time.Duration) {
 	})
 }
 
-// outage reports whether a service is down for the whole of an upload's delivery or admission, so that the janitor has to step in.
+// outage reports whether a service stays down throughout the delivery or admission of an upload. The janitor must then take over.
 func (w *world) outage(service, runID string) bool {
 	w.s.mu.Lock()
 	defer w.s.mu.Unlock()
@@ -163,7 +166,7 @@ func (w *world) checkInbox(when string) {
 	}
 }
 
-// checkSuccessor checks the run that a superseded upload names. The caller holds the scheduler's mutex.
+// checkSuccessor checks the run that is recorded as the successor of a superseded upload. The caller holds the scheduler's mutex.
 func (w *world) checkSuccessor(when string, u *inboxUpload, successor string) {
 	w.s.met[supersededUpload] = true
 	covers := func(newer *inboxUpload) bool {

@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// watchObject sees every write of an object that a process has made.
+// watchObject is called whenever a process has written an object.
 func (w *world) watchObject(key string, was, body []byte, conditional bool) {
 	w.checkForSecrets(key, body)
 	if strings.HasPrefix(key, objects.Prefix) {
@@ -40,7 +40,7 @@ func (w *world) watchObject(key string, was, body []byte, conditional bool) {
 	}
 }
 
-// watchRunObject sees every write of a run's documents. Only the reviews and the task token may change.
+// watchRunObject checks every write of a run's documents. Only the reviews and the task token may change.
 func (w *world) watchRunObject(key string, was, body []byte) {
 	runID, name, _ := strings.Cut(strings.TrimPrefix(key, "slipway/runs/"), "/")
 	if was != nil && body != nil && !bytes.Equal(was, body) && name != "approval.json" && name != "parked.json" {
@@ -65,7 +65,7 @@ func (w *world) watchChange(ctx context.Context) {
 	w.judgeWrite(ctx)
 }
 
-// watchLog sees the operations that a write of a run's object has changed.
+// watchLog is called after a write of a run log object. It checks the operations that the write changed.
 func (w *world) watchLog(key string) {
 	rest, ok := strings.CutSuffix(strings.TrimPrefix(key, objects.Prefix+"runs/"), "/run.json")
 	if !ok {
@@ -102,7 +102,7 @@ func (w *world) watchLock(key string, was, body []byte) {
 	}
 	h, err := w.log.Header(context.Background(), runID)
 	if f, _ := parseKey(key); f.prefix != "" && slices.Contains(h.Moving, f.in(f.prefix)) {
-		return // the lock at the new address of a moved stack is held for the move alone
+		return // the lock at a stack's new address is held only while the state is being moved
 	}
 	if err == nil && h.Status != runlog.StatusClosed {
 		w.violate("a lock is freed after the end of its run has been told", "run %s is %s and its lock goes", runID, h.Status)
@@ -196,7 +196,7 @@ func (w *world) checkRuns(when string) {
 	}
 }
 
-// checkLocks checks both addresses that a stack can have.
+// checkLocks checks the locks at both addresses where a stack's state can be stored.
 func (w *world) checkLocks(s *stack, when string) {
 	for _, store := range []*state.Store{w.states, w.states.OfAccount(s.env.account)} {
 		if lock, err := store.ReadLock(context.Background(), s.name, s.env.region); err == nil && !w.leftByDeadProcess(lock) {
@@ -338,7 +338,7 @@ func (w *world) checkDestroyed() {
 	defer w.s.mu.Unlock()
 	for _, s := range w.all() {
 		rec, _, err := w.storeOf(s).Load(context.Background(), s.name, s.env.region)
-		// The state stays if it lists orphans, which a rollback has retained.
+		// The state file remains if it lists orphans (resources that a rollback retained).
 		if !state.IsNotFound(err) && (err != nil || len(rec.Resources) > 0 || len(rec.Orphans) == 0) {
 			w.violate("a destroy leaves nothing", "stack %s still has a record: %v", s.id(), err)
 		}

@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// The invariants that keep identities apart.
+// The invariants that isolate stacks with different identities (account, region and name) from each other.
 const (
 	writesOwnState = "no run writes the state of another identity"
 	readsOwnState  = "no run reads the state of another identity"
@@ -42,7 +42,7 @@ func (w *world) watchRead(p *process, c intercept.Call) {
 	}
 }
 
-// mayRead lists the reads that are allowed of a file that belongs to the account owner.
+// mayRead reports whether a process may read a file. The last argument is the account that owns the file.
 func (w *world) mayRead(p *process, f stackFile, owner string) bool {
 	r := w.access.rightsOf(p)
 	switch {
@@ -51,7 +51,7 @@ func (w *world) mayRead(p *process, f stackFile, owner string) bool {
 	case r.inAccount(owner) && (f.stack == "" || f.name == stateName):
 		return true // a reference, or a search for exports or importers, within the account
 	case r.inAccount(owner) && (f.name == sidecarName || f.name == lockName || f.name == journalName):
-		return true // the values that an importer has, and whether a run's claims still count
+		return true // the engine reads these files to find imported values, and to check whether a run's claims are still valid
 	case f.isLocking():
 		return f.prefix == "" && f.name == lockName || w.mayLock(p, r, f)
 	case w.mayMove(p, r, f):
@@ -61,23 +61,25 @@ func (w *world) mayRead(p *process, f stackFile, owner string) bool {
 	case f.prefix != "":
 		return false
 	case f.name == sidecarName || f.name == stateName && !w.sidecarNamesAccount(p, f):
-		return true // the sidecar says which account's stack is under the shared keys
+		return true // the engine must read the sidecar to learn which account's stack is stored under the shared keys
 	case f.name == journalName && r.inAccount(second.account) && p.id <= w.lastTenancy(f):
-		return true // the stack with a claim was moved after the process had looked up its address
+		return true // the process was checking another stack's claim, and that stack moved after the process looked up its address
 	case f.name == journalName && r.inAccount(account) && w.lastTenancy(f) == 0:
-		return true // the stack with a claim continues a journal that a legacy stack without state has left
+		return true // the process is checking another stack's claim, and that stack inherited the journal of a legacy stack that had no state
 	case f.name == stateName && r.searching && (r.inAccount(account) || w.legacy && r.inAccount(second.account)):
-		// An account that uses the shared keys searches them, or rebuilds their index. The engine reads the state before it checks the account.
+		// A process whose account uses the shared keys may search those keys or rebuild their exports index. The engine reads each state file
+		// before it checks which account owns the file.
 		return true
 	}
 	if f.isHistory() {
-		return w.usesSharedKeys(r, f) && (w.tenant(f.stack, f.region) != owner || w.wasTenant(p, r, f)) // as for writes
+		return w.usesSharedKeys(r, f) && (w.tenant(f.stack, f.region) != owner || w.wasTenant(p, r, f)) // writeShared makes the same exception for history files
 	}
-	// The planner loads the files at a stack's address together, and learns from them that another account has the address.
+	// The planner loads all files at a stack's address at once. Only then can it tell that the address belongs to another account.
 	return w.usesSharedKeys(r, f) && (f.name == stateName || f.name == journalName)
 }
 
-// sidecarNamesAccount reports whether the sidecar of a stack under the shared keys has named an account since a process started.
+// sidecarNamesAccount reports whether a stack's sidecar under the shared keys contains an account ID, and already did when the process
+// started.
 func (w *world) sidecarNamesAccount(p *process, f stackFile) bool {
 	sidecar, err := w.objects.Get(context.Background(), w.states.SidecarKey(f.stack, f.region))
 	w.access.mu.Lock()
@@ -87,7 +89,7 @@ func (w *world) sidecarNamesAccount(p *process, f stackFile) bool {
 
 func namesAccount(sidecar []byte) bool { return accountIn(sidecar) != "" }
 
-// accountIn returns the account that a sidecar names, or "".
+// accountIn returns the account ID that is stored in a sidecar, or "".
 func accountIn(sidecar []byte) string {
 	var s struct{ Next struct{ Account string } }
 	if json.Unmarshal(sidecar, &s) != nil {
@@ -96,13 +98,15 @@ func accountIn(sidecar []byte) string {
 	return s.Next.Account
 }
 
-// usesSharedKeys reports whether a process acts for one of the two identities that can have the shared keys of the file's stack.
+// usesSharedKeys reports whether a process acts for a stack that may be stored under the shared keys of f. Two stacks qualify: the stack
+// in the bucket's own account, and the legacy stack of the same name.
 func (w *world) usesSharedKeys(r rights, f stackFile) bool {
 	legacy := f.in(second.account)
 	return slices.Contains(r.reads, f.in(account)) || w.isLegacy(legacy) && slices.Contains(r.reads, legacy)
 }
 
-// mayLock reports whether a process may use a lock or its queue. These belong to an address, and watchLock checks who loses a lock.
+// mayLock reports whether a process may use a lock or its queue. Locks and queues belong to an address, not to an account. watchLock
+// separately checks when a lock is released or taken over.
 func (w *world) mayLock(p *process, r rights, f stackFile) bool {
 	switch {
 	case p.action == "sweep":
@@ -113,7 +117,8 @@ func (w *world) mayLock(p *process, r rights, f stackFile) bool {
 	return slices.Contains(r.reads, f.in(f.prefix)) || w.mayMove(p, r, f)
 }
 
-// mayMove reports whether the file belongs to a legacy stack that a run has recorded as moving, and the process may continue that move.
+// mayMove reports whether the process may access a file in order to move a legacy stack's state. A run must have recorded the move, and
+// the process must be allowed to continue it.
 func (w *world) mayMove(p *process, r rights, f stackFile) bool {
 	if f.prefix != "" && f.prefix != second.account || !w.legacy {
 		return false
@@ -133,7 +138,8 @@ func (w *world) mayMove(p *process, r rights, f stackFile) bool {
 	})
 }
 
-// watchWrite checks a write that has taken effect. was and body are the content before and after it, or nil if there is no file.
+// watchWrite checks a write that has taken effect. The last two arguments are the file's content before and after the write. Each is nil
+// if the file does not exist at that point.
 func (w *world) watchWrite(p *process, c intercept.Call, was, body []byte) {
 	f, ok := parseKey(c.Of)
 	if !ok {
@@ -150,7 +156,7 @@ func (w *world) watchWrite(p *process, c intercept.Call, was, body []byte) {
 	}
 	r := w.access.rightsOf(p)
 	if f.isHistory() {
-		r.writes = r.reads // a deployment ends the runs that it has never started
+		r.writes = r.reads // a deployment also writes the history of the stack runs that it ends without starting them
 	}
 	var allowed bool
 	switch {
@@ -162,7 +168,7 @@ func (w *world) watchWrite(p *process, c intercept.Call, was, body []byte) {
 			p.moving = body != nil
 		}
 	case f.prefix != "":
-		// The prefix of the own account is an empty address: only the history of a run that found nothing to do is written there.
+		// The bucket's own account stores no state under its account prefix. Only the history of a run that had nothing to do is written there.
 		allowed = slices.Contains(r.writes, f.in(f.prefix)) && (f.prefix != account || f.isHistory()) || w.mayMove(p, r, f) && w.isCopy(f, body)
 	default:
 		allowed = w.writeShared(p, r, f, was, body)
@@ -205,24 +211,24 @@ func (w *world) writeShared(p *process, r rights, f stackFile, was, body []byte)
 		}
 	}
 	if f.isHistory() && (tenant == "" || tenant == writer || w.wasTenant(p, r, f)) {
-		return true // the history of a destroyed stack stays under the shared keys, and the next stack there continues it
+		return true // a destroyed stack's history stays under the shared keys, and the next stack at that address appends to it
 	}
 	if f.name == journalName && w.lastTenancy(f) == 0 {
-		creator = "" // a first deploy that fails before it has created anything leaves a journal without state, which names no resource
+		creator = "" // a first deploy that fails before creating anything leaves no state, only a journal that refers to no resource
 	}
 	return (creator == "" || creator == writer) && (tenant == "" || tenant == writer)
 }
 
-// newestProcess returns the ID of the last process that has started. IDs grow, so it marks a moment.
+// newestProcess returns the ID of the most recently started process. IDs only increase, so the result can serve as a timestamp.
 func (w *world) newestProcess() int {
 	w.s.mu.Lock()
 	defer w.s.mu.Unlock()
 	return w.ids
 }
 
-// writerOf returns the account for which a process writes a file under the shared keys, or "" if it acts for no stack that may be there.
-// A process that recovers runs can act for both accounts. The first sidecar that it writes then says whose run it is recovering, and a new
-// file of the history belongs to the account of the run that it describes.
+// writerOf returns the account on whose behalf a process writes a file under the shared keys. It returns "" if none of the process's
+// stacks may be stored there. A process that recovers runs can act for both the bucket's account and the legacy account. In that case, a
+// new sidecar belongs to the account whose ID it contains, and a new history file belongs to the account of the run that it describes.
 func (w *world) writerOf(p *process, r rights, f stackFile, body []byte) string {
 	legacy := f.in(second.account)
 	forOwn := slices.Contains(r.writes, f.in(account))
@@ -242,14 +248,15 @@ func (w *world) writerOf(p *process, r rights, f stackFile, body []byte) string 
 
 var anyRunID = regexp.MustCompile(`\d{8}T\d{9}Z-[0-9a-f]{8}`)
 
-// accountOfRunIn returns the account of the first run that a text names, or "".
+// accountOfRunIn finds the first run ID in text, and returns that run's account or "".
 func (w *world) accountOfRunIn(text string) string {
 	h, _ := w.log.Header(context.Background(), anyRunID.FindString(text)) // an unknown run has no account
 	return h.Stack.Account
 }
 
-// wasTenant reports whether a process acts for a legacy stack that had the shared keys when the process started. A run that does not get
-// the lock writes its history without one, so a move can come between its lookup of the address and that write.
+// wasTenant reports whether a process acts for a legacy stack that was stored under the shared keys when the process started. A run that
+// fails to acquire the lock still writes its history. The stack can therefore move after the run looks up the address and before it writes
+// the history.
 func (w *world) wasTenant(p *process, r rights, f stackFile) bool {
 	return slices.Contains(r.reads, f.in(second.account)) && p.id <= w.lastTenancy(f)
 }
@@ -261,7 +268,8 @@ func (w *world) lastTenancy(f stackFile) int {
 	return w.access.vacated[f.in(second.account)]
 }
 
-// recovers reports whether a process has found a run of a stack dead, and the run is not closed yet.
+// recovers reports whether a process is recovering a run of the stack. That is the case if the process has detected that the run is dead,
+// and the run is not closed yet.
 func (w *world) recovers(p *process, ref runlog.StackRef) bool {
 	w.access.mu.Lock()
 	ids := slices.Clone(w.access.deadRuns[p])
@@ -297,7 +305,8 @@ func (c *cloud) checkImports(typ string, props map[string]any) {
 	}
 }
 
-// checkMoved checks that a legacy stack has left nothing under the shared keys once the own account has deployed there.
+// checkMoved checks that no files of a legacy stack remain under the shared keys after the bucket's own account has deployed a stack
+// there.
 func (w *world) checkMoved() {
 	w.access.mu.Lock()
 	defer w.access.mu.Unlock()

@@ -18,12 +18,12 @@ import (
 // mutants is the maximum number of histories per mutant.
 var mutants = flag.Int("mutants", 0, "play up to this many histories of every mutant in testdata/mutants, and fail if one keeps all invariants")
 
-// patches lists the mutants: the product with one documented bug each.
+// patches lists the patches for mutation testing. Each patch adds one documented bug to the product.
 //
-// Three candidate bugs break nothing in 5,000 histories, because other mechanisms compensate for them. The first is a recovery that does
-// not wait for leases: the fence rejects late writes, and client tokens find the requests that had started. The second is a recovery that
-// applies results after another has finished: saves are conditional, and applying results is idempotent. The third orders results by the
-// processes' clocks. Tests in package run cover these rules.
+// Three candidate bugs cause no failure in 5,000 simulations, because other mechanisms compensate for them. In the first, recovery does
+// not wait for leases to expire. Fencing still rejects late writes, and client tokens identify the requests that had started. In the
+// second, a recovery applies results after another recovery has finished. That is harmless, because saves are conditional and applying
+// results is idempotent. In the third, results are ordered by the processes' clocks. Tests in pkg/run cover these three cases.
 func patches(t *testing.T) []string {
 	t.Helper()
 	list, err := filepath.Glob("testdata/mutants/*.patch")
@@ -86,7 +86,7 @@ func TestMutants(t *testing.T) {
 	}
 }
 
-// copySources copies what the simulation is built from, and nothing that tools have left beside it.
+// copySources copies the source files that are needed to build the simulation. It skips files that tools have left in the tree.
 func copySources(from, to string) error {
 	for _, part := range []string{"go.mod", "go.sum", "internal", "pkg", "statemachine"} {
 		err := filepath.WalkDir(filepath.Join(from, part), func(path string, d fs.DirEntry, err error) error {
@@ -117,12 +117,12 @@ func copySources(from, to string) error {
 	return nil
 }
 
-// caught is the first history that a mutant breaks.
+// caught describes the first simulation that fails with a mutant.
 type caught struct{ seed, history, invariant string }
 
 var firstViolation = regexp.MustCompile(`(?m)^violated by seed (\d+), history (\d+): (.*)$`)
 
-// hunt plays the histories of a mutant in a copy of the tree.
+// hunt applies a mutant's patch to a copy of the source tree, and runs simulations there.
 func hunt(from, to, patch string) (caught, error) {
 	if err := copySources(from, to); err != nil {
 		return caught{}, err

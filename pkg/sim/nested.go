@@ -54,7 +54,7 @@ func (w *world) mutateNested() {
 	}
 }
 
-// nestedTemplates stores the templates of the stacks nested in one.
+// nestedTemplates stores the templates of the stacks that are nested in s.
 func (w *world) nestedTemplates(s *stack) map[string]run.NestedTemplate {
 	if s.child == nil {
 		return nil
@@ -66,7 +66,8 @@ func (w *world) nestedTemplates(s *stack) map[string]run.NestedTemplate {
 	return map[string]run.NestedTemplate{"Kid": {TemplateKey: key, Nested: w.nestedTemplates(s.child)}}
 }
 
-// renderChild adds the nested stack to a template. It gets the first resource's ID as a parameter, and another resource reads its output.
+// renderChild adds the nested stack to a template. The nested stack gets the first resource's ID as a parameter. Another resource reads
+// the nested stack's output.
 func (s *stack) renderChild(resources map[string]any) {
 	if s.child == nil {
 		return

@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// This file decides which identity a key belongs to. It goes by the key and by who created the file. It uses neither package stackstate
-// nor the account in a sidecar, because the simulation tests those.
+// This file determines which stack owns a key, based on the key itself and on who created the file. It relies neither on package
+// stackstate nor on the account ID in a sidecar, because both are under test.
 
 // The names of a stack's files that the invariants tell apart.
 const (
@@ -22,7 +22,7 @@ const (
 // stackFile is a parsed key of the state store.
 type stackFile struct {
 	key string
-	// prefix is the account whose prefix the key is below. It is empty for cdkd's keys, which are also called the shared keys.
+	// prefix is the account ID in the key's prefix. It is empty for cdkd's keys, which have no account ID and are also called the shared keys.
 	prefix string
 	// stack may be a nested stack. It is empty for a key that belongs to no stack, such as that of an index.
 	stack, region, name string
@@ -49,7 +49,7 @@ func parseKey(key string) (stackFile, bool) {
 	return f, true
 }
 
-// in returns the identity that the file's stack has in an account. A nested stack has the identity of its outermost parent.
+// in returns the identity of the file's stack in the given account. A nested stack has the identity of its root stack.
 func (f stackFile) in(account string) runlog.StackRef {
 	return runlog.StackRef{Account: account, Region: f.region, Name: state.OutermostStack(f.stack)}
 }
@@ -57,7 +57,7 @@ func (f stackFile) in(account string) runlog.StackRef {
 // isLocking reports whether the file is a lock or a ticket of its queue.
 func (f stackFile) isLocking() bool { return f.name == lockName || strings.HasPrefix(f.name, "queue/") }
 
-// isHistory reports whether the file is one of those that outlive a destroyed stack.
+// isHistory reports whether the file is part of the deployment history, which remains after a stack is destroyed.
 func (f stackFile) isHistory() bool {
 	return strings.HasPrefix(f.name, "deployments/") || f.name == "retained.json"
 }
@@ -72,8 +72,8 @@ func (w *world) creator(key string) string {
 	return w.access.creators[key]
 }
 
-// noteCreator records a stack's account as the creator of its files under the shared keys. It is for files that the simulation has written
-// itself before the first run, whose writes watchWrite does not see.
+// noteCreator records a stack's account as the creator of the stack's files under the shared keys. It is needed for files that the
+// simulation itself writes before the first run, because watchWrite does not see those writes.
 func (w *world) noteCreator(s *stack) {
 	if s.env.account != account && !w.isLegacy(s.ref()) {
 		return
@@ -89,7 +89,8 @@ func (w *world) noteCreator(s *stack) {
 	}
 }
 
-// tenant returns the account whose state or sidecar is under the shared keys of a stack's outermost parent, or "" if they are free.
+// tenant returns the account whose state or sidecar occupies a stack's shared keys, or "" if the keys are unused. For a nested stack, it
+// checks the keys of the root stack.
 func (w *world) tenant(name, region string) string {
 	name = state.OutermostStack(name)
 	if of := w.creator(w.states.StateKey(name, region)); of != "" {

@@ -8,12 +8,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// A move may copy only the files that the legacy stack has created, and no run may have rewritten its history before the move.
+// A state move may copy only the files that the legacy stack created. The stack's earlier runs must count as such files even if no run has
+// rewritten the history before the move.
 func TestTheEarlierRunsOfALegacyStackBelongToItsAccount(t *testing.T) {
 	w := &world{objects: &memory.Objects{}, access: newAccessLog(), legacy: true, stacks: []*stack{{name: "S1", env: second}}}
 	w.states = &state.Store{Objects: w.objects, Account: account}
 	for rng := rand.New(rand.NewPCG(1, 1)); len(w.objects.Bodies("")) == 0; {
-		w.addPastRuns(rng) // it stores earlier runs in one history of eight
+		w.addPastRuns(rng) // addPastRuns stores earlier runs only one time in eight
 	}
 	for key := range w.objects.Bodies("") {
 		if got := w.creator(key); got != second.account {

@@ -23,7 +23,7 @@ import (
 
 const previewLife = 12 * time.Hour
 
-// TestPreviews deploys a preview beside a permanent stack, with faults. One of its deploys races its expiry.
+// TestPreviews deploys a preview and a permanent stack, with faults. One deploy of the preview races with the preview's expiry.
 func TestPreviews(t *testing.T) {
 	playAll(t, max(*seed, 1), cmp.Or(*seeds, sample.Count(t, 40)))
 }
@@ -33,7 +33,7 @@ type previewHistory struct {
 	*world
 	app       []*stack
 	permanent *stack
-	// disposable has the deploymentOf each deploy of the preview.
+	// disposable is the set of the preview's deploys, keyed by deploymentOf(runID).
 	disposable map[string]bool
 }
 
@@ -43,7 +43,8 @@ func withPreviews(w *world) func() {
 	for _, s := range w.all() {
 		s.resources = append(s.resources, &resource{id: "Kept", typ: "AWS::EC2::DHCPOptions", policy: "Retain", replacePolicy: "Retain"})
 	}
-	// A preview does not delete what another tool has created, and its record of what it has created needs the lock.
+	// Disable other tools, because a preview does not delete their resources. Disable forced unlocks, because a preview relies on the lock to
+	// track the resources that it has created.
 	w.s.faults.rate[SecondWriter] = 0
 	w.s.faults.rate[ForceUnlock] = 0
 	w.onDelete = h.checkDelete
@@ -60,7 +61,7 @@ func withPreviews(w *world) func() {
 func (h *previewHistory) play() {
 	permanent := []*stack{h.permanent}
 	h.submit(order{command: runlog.CommandDeploy, stacks: permanent})
-	h.deploy(permanent) // Whichever deploy creates the stack decides what it is.
+	h.deploy(permanent) // The deploy that creates the stack decides whether it is permanent or a preview.
 	h.quiesce()
 	for range 1 + h.rng.IntN(2) {
 		h.edit()
@@ -116,7 +117,7 @@ func (h *previewHistory) deploy(stacks []*stack) {
 	h.disposable[deploymentOf(id)] = true
 }
 
-// expire does what the janitor does after each sweep.
+// expire handles expired previews, as the janitor does after each sweep.
 func (h *previewHistory) expire() {
 	h.revive()
 	pl := h.plane

@@ -45,12 +45,13 @@ func (w *world) mutations() (n int) {
 	return n
 }
 
-// call makes a call to a service. The detail names the environment, because the scheduler releases equal calls together.
+// call simulates a request to a service. It adds the environment to the detail string, because the scheduler releases identical calls
+// together.
 func (c *cloud) call(p *process, kind callKind, method, detail string, a faultResponses, do func() error) error {
 	return p.call(kind, method, c.env.qualify(detail), a, do)
 }
 
-// routed is a provider that chooses another one for each request.
+// routed is a provider that forwards each request to the provider that the function returns.
 type routed func(provider.Request) provider.Provider
 
 var _ provider.Provider = routed(nil)

@@ -18,13 +18,13 @@ const (
 
 const queuedRun = "a run waits in the queue"
 
-// queue follows the queue of a control plane.
+// queue tracks the run queue of a control plane.
 type queue struct {
 	// limit is the queue's capacity, or 0 if there is no queue.
 	limit int
-	// runs are the entries of the last write.
+	// runs holds the queue's entries as of its last write.
 	runs []runqueue.Entry
-	// served says for each run that has joined whether it has been granted capacity, by deploymentOf.
+	// served records whether each queued run has been granted capacity, keyed by deploymentOf(runID).
 	served map[string]bool
 	// sweeping is true while the janitor's schedule is simulated.
 	sweeping bool
@@ -34,7 +34,7 @@ func (q *queue) hasWaitingRun() bool {
 	return slices.ContainsFunc(q.runs, func(e runqueue.Entry) bool { return e.Slots == 0 })
 }
 
-// watchQueue sees every write of the queue.
+// watchQueue is called for every write of the queue.
 func (w *world) watchQueue(body []byte) {
 	var stored struct{ Runs []runqueue.Entry }
 	q := &w.queue
@@ -55,7 +55,7 @@ func (w *world) watchQueue(body []byte) {
 	}
 }
 
-// sweepWhileRunsWait is the janitor's schedule. A waiting run depends on it if the run before it has died unnoticed.
+// sweepWhileRunsWait simulates the janitor's scheduled sweeps. A waiting run needs a sweep if the run ahead of it has died unnoticed.
 func (w *world) sweepWhileRunsWait(schedule *process) {
 	for schedule.Sleep(context.Background(), 5*time.Minute) == nil && w.queue.hasWaitingRun() {
 		w.startSweep(false)

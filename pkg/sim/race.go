@@ -17,39 +17,42 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// race is the part of a history in which two rollouts and a hotfix compete for one stack. This file plays the people, and raceoracle.go
-// judges the result.
+// race holds the data of a simulation in which two rollouts and a hotfix compete for one stack. This file simulates the users, and
+// raceoracle.go checks the result.
 type race struct {
-	// racers are all rollouts, in the order in which people began them. hotfix stands for every deploy or destroy that no rollout makes.
+	// racers lists all rollouts, in the order in which users started them. The field "hotfix" represents every deploy or destroy that is not
+	// part of a rollout.
 	racers []*racer
 	hotfix *racer
-	// deployments are the deploys that anybody has requested, by run ID. writes are the changes to the stack's resources, in order.
+	// deployments holds all requested deploys, by run ID. The field "writes" lists the changes to the stack's resources, in order.
 	deployments map[string]deployment
 	writes      []cloudWrite
-	// discarded counts the writes up to and including the last write of an approved revert. The approver has agreed to lose their changes.
+	// discarded is the number of writes up to and including the last write of an approved revert. By approving the revert, the user agreed to
+	// lose the changes that those writes made.
 	discarded int
 	// requested has the IDs of all runs that rollouts have requested, including plans.
 	requested map[string]bool
-	// versions counts the versions of the app, and requests the retries and reverts that people may still ask for.
+	// versions is the number of app versions so far. The field "requests" is the number of retries and reverts that users may still request.
 	versions, requests int
 }
 
 // racer is a rollout, or the hotfix.
 type racer struct {
 	id, kind string
-	// of is the rollout that a retry repeats.
+	// of is set if this rollout is a retry. It points to the original rollout.
 	of *racer
-	// app is the version that it deploys. A revert has none.
+	// app is the app version that the rollout deploys. It is nil for a revert.
 	app *stack
-	// age orders the rollouts, and is greater for newer ones. A retry inherits the age of the failed rollout, unless it may overwrite newer
-	// work.
+	// age orders the rollouts. Newer rollouts have greater values. A retry inherits the value of the failed rollout, unless the retry is
+	// allowed to overwrite newer changes.
 	age int
 	// start is the moment at which the rollout began.
 	start moment
-	// stepPlan and revertPlan are its last plans of a deploy step and of a revert. planFailed is true if an earlier one has failed.
+	// stepPlan is the rollout's latest plan for a deploy step, and revertPlan is its latest plan for a revert. planFailed is true if an
+	// earlier plan failed.
 	stepPlan, revertPlan planned
 	planFailed           bool
-	// failing is true if its smoke test fails, and retried is true once somebody has run it again.
+	// failing is true if the rollout's smoke test fails. The flag "retried" is set once a user has retried the rollout.
 	failing, retried bool
 	// deployed is true once a deploy step has succeeded. revertApproved is true once somebody has tried to approve its revert.
 	deployed, revertApproved bool
@@ -60,7 +63,8 @@ const forcedRetry = "a retry with --allow-stale"
 // String implements fmt.Stringer.
 func (r *racer) String() string { return strings.TrimSpace(r.kind + " " + r.id) }
 
-// prepareRace reduces the app to one small stack. Nobody forces its lock, because then no order of the writes can be guaranteed.
+// prepareRace reduces the app to one small stack. It disables forced unlocks, because the order of writes can't be guaranteed after a
+// forced unlock.
 func (w *world) prepareRace() {
 	s := w.stacks[0]
 	s.resources = s.resources[:2]
@@ -74,7 +78,7 @@ func (w *world) prepareRace() {
 	w.race = &race{hotfix: &racer{kind: "a deploy without a rollout"}, deployments: map[string]deployment{}, requested: map[string]bool{}}
 }
 
-// playRace plays the history of a race.
+// playRace runs the simulation of a race.
 func (w *world) playRace() {
 	live := w.stacks[0]
 	if w.rng.IntN(6) > 0 {
@@ -87,7 +91,7 @@ func (w *world) playRace() {
 		newer = live
 	}
 	todo := []func(){func() { w.beginRelease("the older rollout", older) }, func() { w.beginRelease("the newer rollout", newer) }}
-	// A hotfix makes most rollouts stale, so in many histories it comes first, or not before the rollouts have ended.
+	// A hotfix makes most running rollouts stale. Many simulations therefore deploy the hotfix before the rollouts start or after they end.
 	hotfixRound := []int{0, w.rng.IntN(8), w.rng.IntN(16), 60}[w.rng.IntN(4)]
 	w.race.requests = w.rng.IntN(3)
 	for round := 0; len(todo) > 0 || hotfix != nil || w.rolloutOpen(); round++ {
@@ -131,7 +135,8 @@ func (w *world) suspendFaults(off bool) {
 	w.s.faults.off = off
 }
 
-// nextVersion returns a changed copy of an app. The first resource has another text in every version, and a few versions can't be deployed.
+// nextVersion returns a changed copy of an app. The text property of the first resource differs in every version. A few versions fail to
+// deploy.
 func (w *world) nextVersion(of *stack) *stack {
 	app := *of
 	app.resources = nil
@@ -187,9 +192,9 @@ func (w *world) beginRelease(kind string, app *stack) {
 	w.begin(&racer{kind: kind, app: app, failing: failing}, w.raceOrder(flows[w.rng.IntN(len(flows))]...))
 }
 
-// begin begins a rollout, and repeats the command until it has succeeded or was rejected. A racer without an age becomes the newest.
+// begin starts a rollout, and retries the command until it succeeds or is rejected. If r.age is not set, r becomes the newest rollout.
 func (w *world) begin(r *racer, o *rollouts.Order) {
-	w.pause(time.Millisecond) // the age of a rollout is its time in milliseconds
+	w.pause(time.Millisecond) // rollouts are ordered by their start time in milliseconds
 	w.race.racers = append(w.race.racers, r)
 	r.id = fmt.Sprintf("2611292100000000%02d", len(w.race.racers))
 	o.ID = r.id
@@ -220,7 +225,7 @@ func (w *world) begin(r *racer, o *rollouts.Order) {
 		return
 	}
 	if isNew {
-		r.start.writes = len(w.race.writes) // a write during the command may count as before or after it
+		r.start.writes = len(w.race.writes) // a write that overlaps the command may count as either before or after the rollout's start
 	}
 	w.supervise(r.id)
 }
@@ -232,7 +237,7 @@ func (w *world) deployHotfix(app *stack) {
 	w.submit(order{command: runlog.CommandDeploy, stacks: []*stack{app}, options: options})
 }
 
-// attend does what a person may do next about a rollout: approve it, run it again after a failure, or revert it after a success.
+// attend simulates a user's next action on a rollout. The user may approve it, retry it after a failure, or revert it after a success.
 func (w *world) attend(r *racer) {
 	s, _ := w.rolloutEvents(r.id)
 	mayAsk := w.race.requests > 0 && r.app != nil

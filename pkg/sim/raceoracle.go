@@ -15,8 +15,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// The oracle of a race judges by the order in which the simulated cloud was changed, and by what people have asked for. It does not use the
-// engine's ranks, baselines or version records.
+// This file is the test oracle for races. It relies only on the order of the changes to the simulated cloud, and on the users' requests.
+// It does not use the engine's ranks, baselines or version records.
 
 // The invariants of a race.
 const (
@@ -42,7 +42,7 @@ type planned struct {
 	moment
 }
 
-// cloudWrite is one change of a resource by a deployment. before describes all resources as they were until then.
+// cloudWrite is one change that a deployment makes to a resource. The field "before" describes all resources just before the change.
 type cloudWrite struct {
 	runID, before string
 	// cleanup is true for the delete of an old resource that the stored state no longer has.
@@ -68,8 +68,8 @@ func (w *world) moment() moment {
 	return m
 }
 
-// since returns the index of the first write that counts as a change after a moment. A stack that was absent then, and has been created
-// and destroyed since, is unchanged.
+// since returns the index of the first write that counts as a change after m. If the stack did not exist at m, and was later created and
+// destroyed again, those writes don't count.
 func (r *race) since(m moment) int {
 	for i := len(r.writes) - 1; m.absent && i > m.writes; i-- {
 		if r.writes[i].before == "" {
@@ -79,9 +79,9 @@ func (r *race) since(m moment) int {
 	return m.writes
 }
 
-// noteRequest remembers a run that a rollout is about to submit. A retried turn requests the same run again.
+// noteRequest records a run that a rollout is about to submit. After a retry, the rollout may request the same run again.
 func (w *world) noteRequest(r *racer, work builtin.Work, runID string) {
-	if w.race.requested[runID] || work.Options.AssetsOnly { // The check of an environment shows no changes, and makes none.
+	if w.race.requested[runID] || work.Options.AssetsOnly { // A run that only checks an environment neither plans nor makes changes.
 		return
 	}
 	w.race.requested[runID] = true
@@ -118,7 +118,7 @@ func (w *world) noteOtherTool(p *process) {
 	}
 }
 
-// describe returns a text that changes whenever a resource does.
+// describe returns a description of all resources. The description changes whenever a resource changes.
 func (c *cloud) describe() string {
 	var b strings.Builder
 	for _, key := range slices.Sorted(maps.Keys(c.live)) {
@@ -186,8 +186,8 @@ func (w *world) noteCleanup(deleted *liveResource) {
 	})
 }
 
-// changedBy returns a matching racer that has changed the stack between the write with the index from and the last write, or nil. A
-// deployment that has rolled everything back, or has only finished an earlier cleanup, has changed nothing.
+// changedBy returns a racer that satisfies the predicate and has changed the stack, or nil. It considers the writes between the given
+// index and the last write. A deployment does not count if it rolled everything back, or if it only finished an earlier cleanup.
 func (r *race) changedBy(from int, matches func(*racer) bool) *racer {
 	first := 0
 	for next, write := range r.writes {
@@ -223,7 +223,7 @@ func (w *world) judgeRace() {
 		return
 	}
 	if w.race.wrote(func(by *racer) bool { return by == w.race.hotfix || by.age >= newest.age && by != newest }, newest.start.writes) {
-		return // each of these writes was judged
+		return // judgeWrite has already checked each of these writes
 	}
 	marker := w.stacks[0].name + "/" + newest.app.resources[0].id + " v" + number(newest.app.resources[0].text)
 	if live := w.clouds[home].describe(); !strings.Contains(live, marker) && !w.touched[ownerOf(marker)] {
@@ -231,7 +231,7 @@ func (w *world) judgeRace() {
 	}
 }
 
-// wrote reports whether a matching racer has made the write with the index from, or a later one.
+// wrote reports whether a racer that satisfies the predicate has made a write at or after the given index.
 func (r *race) wrote(matches func(*racer) bool, from int) bool {
 	return slices.ContainsFunc(r.writes[from:], func(write cloudWrite) bool { return matches(r.deployments[write.runID].by) })
 }
@@ -269,7 +269,7 @@ func (w *world) judgeEvent(r *racer, e eventlog.Event) {
 	}
 }
 
-// judgeStale checks that some other deployment can have made a rollout stale.
+// judgeStale checks that, if a rollout was reported as stale, another deployment could have been the cause.
 func (w *world) judgeStale(r *racer, e eventlog.Event) {
 	for _, cause := range []string{"the newer rollout", "after this rollout began", "after the plan"} {
 		if strings.Contains(e.Data.Error, cause) {

@@ -12,10 +12,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// raceSite is the site of a race. It deploys the version that a rollout asks for, and tells the oracle which rollout a run belongs to.
+// raceSite provides the fake dependencies of the rollouts in a race. It deploys the version that a rollout requests, and tells the test
+// oracle which rollout each run belongs to.
 type raceSite struct{ site }
 
-// Keep stores only the manifest of a version, which the engine looks for before a revert. The templates stay in the simulation's memory.
+// Keep stores only the manifest of a version, because the engine checks for the manifest before a revert. The templates stay in the
+// simulation's memory.
 func (s raceSite) Keep(ctx context.Context, o *rollouts.Order) error {
 	body, err := rollouts.Documents.Encode(kept.Manifest{})
 	if err == nil {

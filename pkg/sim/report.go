@@ -69,13 +69,13 @@ func (r *Report) Write(w io.Writer, sites []Site) {
 	}
 }
 
-// A simulation of at least thorough histories must reach each scenario at least often times.
+// A test is considered thorough if it simulates at least 20,000 histories. It must then reach each scenario at least 100 times.
 const (
 	thorough = 20000
 	often    = 100
 )
 
-// Shortfalls lists what a thorough simulation has not reached often enough.
+// Shortfalls lists the coverage targets that a thorough simulation has missed.
 func (r *Report) Shortfalls(sites []Site) []string {
 	if r.Seeds < thorough {
 		return nil

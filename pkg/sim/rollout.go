@@ -19,12 +19,12 @@ import (
 
 const rolloutID = "261129210000000001"
 
-// staged has the data of a history that plays one rollout.
+// staged holds the data of a simulation with a single rollout.
 type staged struct {
 	receiver *callbacktest.Receiver
-	// away is when the receiver's one-hour outage starts.
+	// away is the start of a one-hour outage of the endpoint that receives the rollout's events.
 	away time.Time
-	// called are the inputs that the function was called with.
+	// called is the set of inputs that the rollout's function has received.
 	called map[string]bool
 	// disturbed is true once a user has tried to cancel or abort the rollout.
 	disturbed bool
@@ -53,7 +53,7 @@ func (w *world) rolloutOrder() *rollouts.Order {
 	return o
 }
 
-// rollOut plays the history of a rollout. Users follow it, approve it twice, and sometimes cancel it.
+// rollOut simulates a rollout. Users watch its progress, approve it twice, and sometimes cancel it.
 func (w *world) rollOut() {
 	ctx := context.Background()
 	w.staged = &staged{receiver: callbacktest.New(rolloutID, "token"), called: map[string]bool{}}
@@ -85,7 +85,7 @@ func (w *world) rollOut() {
 	w.finishRollouts(w.judgeRollout)
 }
 
-// finishRollouts ends the faults, lets the late calls arrive, and judges the history.
+// finishRollouts stops fault injection, releases the delayed calls, and checks the outcome.
 func (w *world) finishRollouts(judge func()) {
 	w.quiesce()
 	w.recover()
@@ -104,7 +104,8 @@ func (w *world) rolloutOpen() bool {
 	return len(open) > 0
 }
 
-// somebody runs a user's action on the rollout in a new process, which may crash. It reports whether the action succeeded.
+// somebody is a helper that performs a user's action on the rollout. The action runs in a new process, which may crash. The result is true
+// if the action succeeded.
 func (w *world) somebody(do func(*durable.Engine) error) bool {
 	w.revive()
 	pl := w.plane
@@ -127,8 +128,8 @@ func (w *world) somebody(do func(*durable.Engine) error) bool {
 	}
 }
 
-// supervise runs a control plane's sweep. In the other modes it acts as a command that follows the rollout, and exits if its execution has
-// failed.
+// supervise runs a sweep if there is a control plane. In the other modes, it simulates a CLI command that watches the rollout. That
+// command exits if the rollout's execution has failed.
 func (w *world) supervise(id string) {
 	w.somebody(func(e *durable.Engine) error {
 		if !w.local {
@@ -166,7 +167,8 @@ func (w *world) rolloutEvents(id string) (s eventlog.Summary, events []eventlog.
 	return s, events
 }
 
-// judgeRollout checks that the events are those of the whole flow, or a prefix of them followed by one explained failure.
+// judgeRollout checks the rollout's events. They must either cover the whole flow, or cover a prefix of the flow and end with one failure
+// that has a known cause.
 func (w *world) judgeRollout() {
 	s, events := w.rolloutEvents(rolloutID)
 	var reported []string
@@ -188,7 +190,7 @@ func (w *world) judgeRollout() {
 		end = f.Reason
 	}
 	end = end[strings.LastIndexByte(end, '.')+1:]
-	// Another tool may have changed a stack, or somebody who has aborted a run may have destroyed it.
+	// Another tool may have changed a stack, or a user may have destroyed the stack after aborting a run.
 	overtaken := end == "stale" && (w.s.met[OtherTool] || w.runs > 0)
 	switch {
 	case !good || !s.Over() || s.Stage != nil || s.Step != nil || s.Service != nil:

@@ -26,7 +26,8 @@ func TestRaces(t *testing.T) {
 
 func TestRacesOfOneSeedAreOneHistory(t *testing.T) { playTwice(t) }
 
-// playScenarios plays a sample of n histories, or as many as -seeds says. If they are at least n, they must reach the required scenarios.
+// playScenarios runs n simulations, unless the -seeds flag sets another number. If it runs at least n, they must reach the required
+// scenarios.
 func playScenarios(t *testing.T, n int, required ...string) {
 	if *verbose {
 		fmt.Print(play(t, *seed, Options{Faults: *faultsUp}).History())

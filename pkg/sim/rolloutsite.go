@@ -33,7 +33,7 @@ func (pl *plane) rollouts(e *run.Engine, p *process) *durable.Engine {
 	return engine
 }
 
-// site fakes all dependencies of a rollout except the stores. Its calls pass gates, and it allows everything.
+// site fakes all dependencies of a rollout except the stores. Its calls wait at scheduler gates. It permits every action.
 type site struct {
 	durable.InProcess
 	pl *plane
@@ -57,7 +57,7 @@ func (s site) Request(ctx context.Context, _ *rollouts.Order, work builtin.Work,
 	return s.request(ctx, s.pl.w.stacks, work, runID)
 }
 
-// request builds the request for some work from the stacks of one version of the app.
+// request builds the run request for a rollout's work item, using the stacks of one app version.
 func (s site) request(ctx context.Context, app []*stack, work builtin.Work, runID string) (run.Request, error) {
 	w := s.pl.w
 	req := run.Request{

@@ -19,46 +19,47 @@ type scheduler struct {
 	now time.Time
 	// followed is the time to which the clock of the synctest bubble has been advanced.
 	followed time.Time
-	// choose picks the next goroutine and how much time passes.
+	// choose is the random source that selects the next goroutine and how much time passes.
 	choose *rand.Rand
-	// order picks which of the goroutines that have yielded runs next.
+	// order is the random source that selects which yielded goroutine runs next.
 	order    *rand.Rand
 	yielded  []yielded
 	faults   *faults
 	parked   []*gate
 	sleepers []*sleeper
-	// phase is the history's current phase. A delayed call may wait for a later one.
+	// phase is the simulation's current phase. A delayed call may wait for a later phase.
 	phase int
 	steps []step
-	// met has the scenarios that the history has reached.
+	// met is the set of scenarios that the simulation has reached.
 	met map[string]bool
 	// ending is set when the history is over. A goroutine that then reaches a gate exits.
 	ending   bool
 	coverage *Coverage
-	// between is run before every step, while all goroutines are blocked.
+	// between is a hook that runs before every step, while all goroutines are blocked.
 	between func()
 	// eagerSweep starts a sweep whenever a stack's run has closed and is about to release its lock. sweepDue is set when such a sweep must
 	// start.
 	eagerSweep, sweepDue bool
 }
 
-// maxSteps ends a history that does not come to an end. One in which overlapping sweeps meet 50 queued runs ends after 68,000 steps.
+// maxSteps stops a simulation that does not terminate. For comparison, a simulation with overlapping sweeps and 50 queued runs takes
+// 68,000 steps.
 const maxSteps = 200000
 
 // slowCall is the maximum duration of a call without a fault.
 const slowCall = 5 * time.Second
 
-// gate is one goroutine that waits to be released.
+// gate represents a blocked goroutine that is waiting for the scheduler to release it.
 type gate struct {
 	p      *process
 	method string
 	detail string
 	kind   callKind
-	// idle gates are released when nothing else can happen.
+	// idle is true if the gate is released only when nothing else can happen.
 	idle bool
-	// turn gates only put goroutines in order. They are not calls, so they have no faults and no line in the history.
+	// turn is true if the gate exists only to order goroutines. Such a gate is not a call, so it gets no faults and no line in the history.
 	turn bool
-	// until and phase are the time and the phase that a delayed call waits for.
+	// until is the time that a delayed call waits for. The next field is the phase that it waits for.
 	until time.Time
 	phase int
 	// late is true if the call has already been delayed.
@@ -74,7 +75,7 @@ type verdict struct {
 	dead  bool
 }
 
-// sleeper is one goroutine that waits for a time.
+// sleeper is a goroutine that sleeps until a given time.
 type sleeper struct {
 	p    *process
 	due  time.Time
@@ -90,7 +91,7 @@ type step struct {
 	outcome        string
 }
 
-// play takes steps until ended returns true. It returns an error after a deadlock or too many steps.
+// play runs scheduler steps until the callback returns true. It returns an error after a deadlock or too many steps.
 func (s *scheduler) play(ended func() bool) error {
 	for {
 		s.runYielded()
@@ -102,7 +103,7 @@ func (s *scheduler) play(ended func() bool) error {
 		}
 		if s.between != nil {
 			s.between()
-			s.runYielded() // it may have woken somebody
+			s.runYielded() // the hook may have woken a goroutine
 		}
 		if !s.step() {
 			return fmt.Errorf("nothing can happen any more and the history has not ended")
@@ -221,7 +222,7 @@ func (s *scheduler) soonestLate() *gate {
 	return first
 }
 
-// wakeAt advances the time to due, and wakes the sleepers that are due by then.
+// wakeAt advances the clock to the given time, and wakes the goroutines whose sleep has ended.
 func (s *scheduler) wakeAt(due time.Time) {
 	s.now = later(s.now, due)
 	s.sleepers = slices.DeleteFunc(s.sleepers, func(w *sleeper) bool {
@@ -324,7 +325,7 @@ func (s *scheduler) delay(g *gate) {
 	}
 }
 
-// park waits to be released. It does not return when the process has died.
+// park blocks until the scheduler releases the goroutine. If the process has died, park never returns.
 func (s *scheduler) park(g *gate) verdict {
 	v := s.parkAny(g)
 	if v.dead {
@@ -394,7 +395,7 @@ func (s *scheduler) setOutcome(n int, outcome string) {
 	}
 }
 
-// note adds a line to the history that is not a call.
+// note adds a line to the history for an event that is not a call.
 func (s *scheduler) note(who, what, detail string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

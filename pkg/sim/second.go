@@ -26,7 +26,7 @@ func (w *world) forceUnlock() {
 	if runID, ours := state.RunOfOwner(held.Owner); ours {
 		if h, err := w.log.Header(context.Background(), runID); err == nil && h.Status != runlog.StatusClosed {
 			w.s.met[LostLock] = true
-			w.forced[environmentOf(h.Stack).qualify(h.Stack.Name)] = true // it may be the stack of another account
+			w.forced[environmentOf(h.Stack).qualify(h.Stack.Name)] = true // the run's stack may be in another account
 		}
 	}
 	if _, err := store.ForceUnlock(context.Background(), s.name, s.env.region); err != nil {
@@ -37,8 +37,9 @@ func (w *world) forceUnlock() {
 	}
 }
 
-// guardsMove reports whether the state of a legacy stack is being moved under a lock, or is about to be. Nobody forces such a lock in
-// the simulation: the locks are all that keeps the two copies equal, so a write in between leaves a conflict that only a person can resolve.
+// guardsMove reports whether a lock protects a current or imminent move of a legacy stack's state. The simulation never force-unlocks such
+// a lock. During a move, only the locks keep the two copies of the state equal. A write during the move would cause a conflict that must
+// be resolved manually.
 func (w *world) guardsMove(s *stack, held state.StandingLock) bool {
 	if !w.legacy || s.env.region != second.region {
 		return false
@@ -82,7 +83,7 @@ func (w *world) second(s *stack) {
 		}
 		defer lock.Release(ctx) //nolint:errcheck // a lock that is gone is gone
 		if w.storeOf(s).OwnPrefix() != prefix {
-			return // cdkd knows no accounts, so its user has to notice that the state has moved
+			return // cdkd is unaware of account prefixes, so its user has to notice that the state has moved
 		}
 		w.s.met[OtherTool] = true
 		removed := "" // the resource that an earlier attempt deleted from the account
@@ -92,7 +93,7 @@ func (w *world) second(s *stack) {
 				return
 			}
 			if w.storeOf(s).OwnPrefix() != prefix {
-				return // another account's first deploy, whose lock it has taken over, has saved this state since
+				return // the tool took over the lock of another account's first deploy, and that deploy has since saved this state
 			}
 			w.s.park(&gate{p: p, method: "works", detail: s.name})
 			w.s.mu.Lock()

@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// This file gives resources secrets, and checks where the secrets go. vault.go has the services that keep them.
+// This file adds secrets to resources, and checks where the secrets end up. The fake services that store secrets are in vault.go.
 
 // The invariants of secrets.
 const (
@@ -30,7 +30,7 @@ const (
 )
 
 const (
-	// secretMark begins every secret.
+	// secretMark is the prefix of every secret.
 	secretMark = "hunter2-"
 	// passwordParameter is the NoEcho parameter of every stack in a history with secrets.
 	passwordParameter = "Password"
@@ -40,14 +40,14 @@ const (
 	secretAttribute = "Token"
 )
 
-// secrets follows the secrets of a history.
+// secrets tracks the secrets of a simulation.
 type secrets struct {
 	used bool
 
 	mu sync.Mutex
-	// renamed has the names that stableVaultKeys has given to the keys of vault entries.
+	// renamed maps the original key of each vault entry to the key that stableVaultKeys has assigned.
 	renamed map[string]string
-	// sealed has the vault entries that exist and were stored before their run had a result, with the ID of that run.
+	// sealed maps existing vault entries to the IDs of their runs. It includes only entries that were stored before the run had a result.
 	sealed map[string]string
 }
 
@@ -69,7 +69,8 @@ func (w *world) addSecrets() {
 	}
 }
 
-// rotateSecrets switches some stacks to their other password before a command, so that an earlier value also returns.
+// rotateSecrets changes the password of some stacks before a command. Each stack alternates between two passwords, so earlier values are
+// also reused.
 func (w *world) rotateSecrets() {
 	for _, s := range w.stacks {
 		if w.secrets.used && hashed(w.seed, "rotate", s.id(), number(w.commands))%3 == 0 {
@@ -81,7 +82,8 @@ func (w *world) rotateSecrets() {
 	}
 }
 
-// failRotation makes the next deploy fail after its nested stack has got the new password, or else in an SDK provider's update of it.
+// failRotation makes the next deploy fail while it changes the password. If there is a nested stack, the deploy fails after that stack has
+// received the new password. Otherwise it fails when an SDK provider updates a resource with the password.
 func (s *stack) failRotation() {
 	if s.child != nil {
 		s.badReader = true
@@ -94,8 +96,8 @@ func (s *stack) failRotation() {
 	}
 }
 
-// secretSourceOf gives half of the resources the password, and a quarter a dynamic reference, if their type has a property for it.
-// A resource that refers to a custom resource with a secret gets that secret.
+// secretSourceOf chooses where a resource gets its secret. Among the resources whose type has a secret property, half use the password and
+// a quarter use a dynamic reference. If a resource refers to a custom resource that returns a secret, it uses that secret.
 func (s *stack) secretSourceOf(r *resource) secretSource {
 	if s.password == 0 || kindOf(r.typ).secret == "" {
 		return noSecret
@@ -121,8 +123,8 @@ func (s *stack) generatorOf(r *resource) string {
 	return ""
 }
 
-// renewLostSecrets changes the custom resources that return secrets, if another writer of the state may have made their sealed attributes
-// invalid. The plan asks a user to do the same.
+// renewLostSecrets forces an update of the custom resources that return secrets. It does so only if another writer of the state may have
+// invalidated their encrypted attributes. In that situation, the plan tells a real user to force such an update.
 func (w *world) renewLostSecrets() {
 	if w.s.faults.count[SecondWriter]+w.s.faults.count[ForceUnlock] == 0 {
 		return
@@ -151,7 +153,7 @@ func (s *stack) renderSecret(r *resource, props object) {
 	}
 }
 
-// currentPassword returns the value of the stack's NoEcho parameter. A nested stack gets that of its parent.
+// currentPassword returns the value of the stack's NoEcho parameter. A nested stack inherits the value from its parent.
 func (s *stack) currentPassword() string {
 	if s.outer != nil {
 		return s.outer.currentPassword()
@@ -159,7 +161,7 @@ func (s *stack) currentPassword() string {
 	return secretMark + s.name + "-" + number(s.password)
 }
 
-// parameters returns the values that an order passes, by the artifact IDs of its stacks. Some commands pass none.
+// parameters returns the parameter values of a command, keyed by stack artifact ID. Some commands pass no parameters.
 func (w *world) parameters(o order) map[string]map[string]string {
 	omitted := !w.s.faults.off && w.commands > 1 && hashed(w.seed, "omitted", number(w.commands))%7 == 0
 	if !w.secrets.used || omitted {
@@ -222,7 +224,7 @@ func (w *world) checkForSecrets(where string, body []byte) {
 	}
 }
 
-// logger returns a logger whose lines are checked for secrets, or nil if the history has none.
+// logger returns a logger whose lines are checked for secrets. It returns nil if the simulation has no secrets.
 func (w *world) logger() *slog.Logger {
 	if !w.secrets.used {
 		return nil
@@ -238,8 +240,8 @@ func (l checkedLog) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// watchVault sees every write of a vault entry. An entry that a late process stores after the end of its run is left to the sweep of the
-// next day, which no history reaches.
+// watchVault is called for every write of a vault entry. A delayed process may store an entry after its run has ended. Only the next day's
+// sweep deletes such an entry, and no simulation runs that long.
 func (w *world) watchVault(root, key string, body []byte) {
 	h, _ := w.log.Header(context.Background(), root) // a run that is being submitted has no header yet
 	w.secrets.mu.Lock()

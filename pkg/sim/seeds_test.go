@@ -5,8 +5,9 @@ import (
 	"testing"
 )
 
-// bugSeeds are the seeds that have found a bug, in the product or in the simulation. Add each new one. A seed keeps its mode, its app and
-// its fault rates, but its history changes with the engine's calls, so a fixed bug also needs a test of its own.
+// bugSeeds lists the seeds that have found a bug in the product or in the simulation. Add every seed that finds a new bug. A seed always
+// produces the same mode, app and fault rates, but the sequence of events changes whenever the engine's calls change. A fixed bug
+// therefore also needs its own regression test.
 var bugSeeds = []uint64{
 	29, 266, 378, 1193, 1584, 6480, 500018,
 	1798280372, 1798305922, 1798307360, 1798312943, 1798382814, 1798402584, 1798408572, 1798415622, 1798417455,
@@ -15,7 +16,7 @@ var bugSeeds = []uint64{
 	1798603551,
 	1798700862, // After a force-unlock, a save dropped the pending deletion that a recovery had just written to the sidecar.
 	1798711159, // AWS rejected the later of two invocations of a create, and then accepted the earlier one.
-	1798712726, // The vault took the conflict of an earlier background write for its own, and did not store a secret.
+	1798712726, // The vault mistook a conflict error from an earlier background write for a conflict of its own write, and did not store a secret.
 }
 
 func TestSeedsThatHaveFoundABug(t *testing.T) {

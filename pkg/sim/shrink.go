@@ -1,7 +1,7 @@
 package sim
 
-// Shrink minimizes the faults of a failing history, and calls play for each trial. It first finds the shortest prefix of the faults that
-// still fails, and then tries to omit each of those faults.
+// Shrink minimizes the faults of a failing simulation, and uses the callback to run each trial. It first finds the shortest prefix of the
+// faults that still fails, and then tries to omit each of those faults.
 func Shrink(failing Result, play func(seed uint64, opts Options) Result) (Result, Options) {
 	best := failing
 	opts := Options{Faults: failing.Faults}

@@ -33,7 +33,7 @@ const (
 	phaseRedeployed // the last version has been deployed again
 )
 
-// One in eagerSweep histories starts a sweep whenever a run ends. One in refusing histories has executions that can never be started.
+// One simulation in 128 starts a sweep whenever a run ends. One simulation in 32 has executions that can never be started.
 const (
 	eagerSweep = 128
 	refusing   = 32
@@ -62,7 +62,7 @@ type Options struct {
 	Faults int
 	// Skip has the sequence numbers of the faults to suppress.
 	Skip map[int]bool
-	// Coverage counts call sites, where it is set.
+	// Coverage, if not nil, counts the calls at each call site.
 	Coverage *Coverage
 	// Rollout simulates a rollout.
 	Rollout bool
@@ -75,9 +75,10 @@ type Options struct {
 // Result is the outcome of one simulation.
 type Result struct {
 	Seed uint64
-	// Violation names the invariant that failed, or is "" if all hold. Why has the details.
+	// Violation is the name of the invariant that failed, or "" if all hold. The Why field has the details.
 	Violation, Why string
-	// Steps and Elapsed measure the simulation's length. Faults is the number of injected faults, and Counts has it by kind.
+	// Steps and Elapsed measure the simulation's length. Faults is the total number of injected faults, and Counts is the number for each
+	// kind.
 	Steps   int
 	Elapsed time.Duration
 	Faults  int
@@ -88,7 +89,7 @@ type Result struct {
 	start     time.Time
 }
 
-// world is one history and everything in it.
+// world holds the complete state of one simulation.
 type world struct {
 	seed    uint64
 	s       *scheduler
@@ -96,8 +97,8 @@ type world struct {
 	log     runlog.Store
 	// lagging is an earlier copy of the run log, which simulates a stale index.
 	lagging runlog.Store
-	// writeBehind is true if the run log is in the object store and is written in the background, as with --direct. seen has the version of
-	// each operation that was last checked.
+	// writeBehind is true if the run log is in the object store and is written in the background, as with --direct. The field "seen" holds the
+	// last checked version of each operation.
 	writeBehind bool
 	seen        map[string]int64
 	executions  *asl.MemoryStore
@@ -105,7 +106,7 @@ type world struct {
 	hosts       map[string]*plane
 	// states reads the current state without passing a gate.
 	states *state.Store
-	// environments start with home. clouds has the resources of each.
+	// environments lists the environments, with the home environment first. The field "clouds" holds the resources of each environment.
 	environments []environment
 	clouds       map[environment]*cloud
 	// legacy is true if release 0.2.0 runs the first command, in the second environment. oldRelease is true until that command is over.
@@ -119,7 +120,7 @@ type world struct {
 	// manualRollback disables automatic rollback. Every second command replaces a resource and then fails, and the next command rolls back.
 	manualRollback bool
 	local          bool
-	// history is the engine's budget of history events.
+	// history is the engine's limit on the number of events in an execution history.
 	history   int
 	published map[string]bool
 	creates   map[string]int
@@ -128,14 +129,14 @@ type world struct {
 	instances int
 	runs      int
 	commands  int
-	// shown are the plans that deployments were approved with, by deploymentOf.
+	// shown holds the approved plan of each deployment, keyed by deploymentOf(runID).
 	shown map[string]*shownPlan
 	// onDelete lets a scenario check every delete. It may be nil.
 	onDelete func(runID string, t *liveResource)
-	// forced has the IDs of the stacks that were force-unlocked. touched has the resources that another tool has changed without the right
-	// to do so.
+	// forced is the set of IDs of the stacks that were force-unlocked. The field "touched" is the set of resources that another tool changed
+	// when it was not entitled to.
 	forced map[string]bool
-	// others are the stacks on which another tool is at work now.
+	// others is the set of stacks that another tool is currently working on.
 	others    map[string]bool
 	touched   map[string]bool
 	uploads   uploadtest.Bucket
@@ -156,7 +157,7 @@ type twin struct{ one, two *process }
 
 var start = time.Date(2026, 11, 29, 21, 0, 0, 0, time.UTC)
 
-// Prepare loads what all histories share. It must be called once before the first of them, outside of any synctest bubble.
+// Prepare loads the data that all simulations share. Call it once before the first simulation, outside of any synctest bubble.
 func Prepare() error {
 	for _, k := range kinds {
 		schema.Lookup(k.name)
@@ -165,7 +166,7 @@ func Prepare() error {
 	return err
 }
 
-// newWorld draws the mode, the app and the fault rates of a seed.
+// newWorld creates a simulation whose mode, app and fault rates are derived from the seed.
 func newWorld(seed uint64, opts Options) *world {
 	limit := opts.Faults
 	switch {
@@ -208,7 +209,7 @@ func newWorld(seed uint64, opts Options) *world {
 	return w
 }
 
-// Run plays the history of a seed. It must be called in a bubble of testing/synctest.
+// Run runs the simulation for a seed. It must be called in a testing/synctest bubble.
 func Run(seed uint64, opts Options) Result {
 	w := newWorld(seed, opts)
 	var scenario func()
@@ -279,15 +280,15 @@ func (w *world) chooseFeatures(rng *rand.Rand) {
 	w.inbox.used = rng.IntN(4) == 0
 }
 
-// addPastRuns fills the stacks' deployment history to its limit in some histories, so that each new run evicts an old one. It has its own
-// rng, so it doesn't affect the other choices of a seed.
+// addPastRuns fills the stacks' deployment history to its limit in some simulations, so that each new run evicts an old run. It has its
+// own random source, so it doesn't affect the other choices that derive from the seed.
 func (w *world) addPastRuns(rng *rand.Rand) {
 	if rng.IntN(8) > 0 {
 		return
 	}
 	for _, s := range w.stacks {
 		if w.legacy && s.env == home {
-			continue // the legacy stack has its keys
+			continue // the legacy stack of the same name occupies this stack's keys
 		}
 		store := w.storeAt(runlog.StateAddress{StackRef: s.ref(), AccountPrefix: s.env.account != account && !w.isLegacy(s.ref())})
 		for i := range state.KeptDeployments {
@@ -373,7 +374,7 @@ func (w *world) meanwhile() {
 		w.s.note(w.plane.p.name, "kill", "the process is gone")
 		w.s.met["dead process"] = true
 		w.plane.kill()
-		synctest.Wait() // the history may be waiting for that process, and must not go on at the same time as this function
+		synctest.Wait() // the kill may wake the simulation's main goroutine, which must not run concurrently with this function
 	}
 	if f.happens(ForceUnlock) {
 		w.forceUnlock()
@@ -429,8 +430,8 @@ func (w *world) abort() {
 	go executor.Stop(context.Background(), x.ARN, "Aborted", "somebody has aborted it") //nolint:errcheck // the history continues either way
 }
 
-// holdCall delays a call that is about to change a resource, within the duration of its lease, and returns the call's execution. It returns
-// other if there is no such call.
+// holdCall delays a call that is about to change a resource, and returns the call's execution. The delay is shorter than the call's lease.
+// If there is no such call, holdCall returns its last argument.
 func (w *world) holdCall(running []asl.Execution, other asl.Execution) asl.Execution {
 	w.s.mu.Lock()
 	defer w.s.mu.Unlock()

@@ -38,7 +38,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// play plays one history in a bubble: the name of the test says which kind.
+// play runs one simulation in a synctest bubble. The name of the test selects the kind of simulation.
 func play(t *testing.T, seed uint64, opts Options) (r Result) {
 	opts.Rollout = strings.HasPrefix(t.Name(), "TestRollouts")
 	opts.Race = strings.HasPrefix(t.Name(), "TestRaces")
@@ -54,13 +54,13 @@ func play(t *testing.T, seed uint64, opts Options) (r Result) {
 	return r
 }
 
-// playAll plays histories on all cores and reports them. It stops at the first violations.
+// playAll runs simulations on all cores and reports the results. It stops as soon as invariants are violated.
 func playAll(t *testing.T, first uint64, n int) (*Report, *Coverage) {
 	report := &Report{}
 	coverage := NewCoverage()
 	opts := Options{Faults: *faultsUp}
 	if (*seeds >= thorough || *countSites) && !*brief {
-		opts.Coverage = coverage // Counting takes a tenth of the time.
+		opts.Coverage = coverage // Counting call sites accounts for a tenth of the running time.
 	}
 	var mu sync.Mutex
 	var next atomic.Int64
@@ -163,7 +163,7 @@ func TestHistories(t *testing.T) {
 func TestOneSeedIsOneHistory(t *testing.T) {
 	n := runtime.GOMAXPROCS(0)
 	defer runtime.GOMAXPROCS(n)
-	seeds := []uint64{26, 30} // the first seeds have no legacy stack, and these have
+	seeds := []uint64{26, 30} // these seeds produce a legacy stack, unlike the lowest seeds
 	for seed := range uint64(sample.Count(t, 10)) {
 		seeds = append(seeds, seed)
 	}

@@ -16,7 +16,8 @@ var errStore = errors.New("the store did not answer")
 
 var storeFaults = faultResponses{broken: errStore, throttled: errStore, refused: errStore}
 
-// callStore makes one store call through a gate. It calls stale instead of do to simulate a stale index.
+// callStore makes one store call through a scheduler gate. It normally runs the callback do(). To simulate a stale index, it runs stale()
+// instead.
 func (p *process) callStore(store string, c intercept.Call, stale, do func() error) error {
 	kind := reads
 	switch {
@@ -83,7 +84,7 @@ func (w *world) logOf(p *process) runlog.Store {
 	})
 }
 
-// orZero returns the zero value with an error, so that a caller never sees the content of a lost response.
+// orZero replaces v with the zero value if err is not nil, so that a caller never sees the content of a lost response.
 func orZero[T any](v T, err error) (T, error) {
 	if err != nil {
 		var none T

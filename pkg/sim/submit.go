@@ -20,20 +20,21 @@ type order struct {
 	command, of runlog.Command
 	stacks      []*stack
 	options     run.Options
-	// planRun is the run whose plan the order is bound to, and shown is that plan.
+	// planRun is the ID of the run that created the plan that this command is bound to. The field "shown" holds that plan.
 	planRun string
 	shown   *shownPlan
 }
 
-// newRunID returns the ID of the next run, and the time that is part of it. No two runs have the same time, so deploymentOf can use it.
+// newRunID returns the ID of the next run, and the timestamp in that ID. Timestamps are unique, so deploymentOf can use them to identify a
+// deployment.
 func (w *world) newRunID() (string, time.Time) {
 	w.runs++
 	at := start.Add(time.Duration(w.runs) * time.Millisecond)
 	return state.DeploymentRunID(at, uint32(w.runs)), at
 }
 
-// submit requests a run as a command line or a pipeline does, and returns its ID. The command line may die on the way. The trigger chooses
-// the ID of an inbox's run, so for such a run only the deploymentOf part of the result is valid.
+// submit requests a run as the CLI or a pipeline does, and returns the run ID. The CLI process may die while it submits the run. For a run
+// that comes from an inbox, the trigger chooses the real ID. Only the part of the result that deploymentOf extracts is then valid.
 func (w *world) submit(o order) string {
 	id, at := w.newRunID()
 	w.shown[deploymentOf(id)] = o.shown
@@ -54,7 +55,7 @@ func (w *world) submit(o order) string {
 	return id
 }
 
-// commandLine returns a process that its user waits for, and whose calls are therefore never held back.
+// commandLine returns a simulated CLI process. Its calls are never delayed, because the user waits for the process.
 func (w *world) commandLine(name string) *process {
 	p := w.process(name)
 	p.steady = w.s.faults.off
@@ -62,7 +63,7 @@ func (w *world) commandLine(name string) *process {
 	return p
 }
 
-// run returns when do has returned or the process has died.
+// run executes the callback in the process. It returns when the callback returns or the process dies.
 func (p *process) run(do func() error) {
 	done := make(chan struct{})
 	go func() {
@@ -113,12 +114,12 @@ func (w *world) cancel(runID string) {
 		w.upload(p, requester, sub)
 		return
 	}
-	// Another process cancels, so it shares no cache with the one that executes the run.
+	// The cancellation comes from a separate process, which shares no cache with the process that executes the run.
 	other := &plane{w: w, p: p, local: true, carried: &carried.Memory{}}
 	p.run(func() error { return other.engine(p).Cancel(context.Background(), runID, "somebody") })
 }
 
-// runsOf returns the root runs that have the given deploymentOf. There should be at most one.
+// runsOf returns the root runs for which deploymentOf returns the given value. There should be at most one.
 func (w *world) runsOf(deployment string) (roots []runlog.Header) {
 	for _, h := range must(w.log.ListRuns(context.Background(), runlog.Filter{})) {
 		if h.RunID == h.Root && deploymentOf(h.RunID) == deployment {

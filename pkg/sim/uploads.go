@@ -21,7 +21,7 @@ const (
 	approver      = "AROAOPERATORS:olivia"
 )
 
-// putPolicy stores an admission policy that allows everything, after an approval if the history has approvals.
+// putPolicy stores an admission policy that allows everything. If the simulation uses approvals, the policy requires an approval first.
 func (w *world) putPolicy() {
 	all := []string{"*"}
 	rule := admission.Rule{
@@ -35,7 +35,7 @@ func (w *world) putPolicy() {
 	must(w.objects.Put(context.Background(), admission.PolicyKey, []byte(policy), objectstore.Condition{}))
 }
 
-// submissionOf uploads the cloud assembly of an order if it needs one, and returns its submission.
+// submissionOf returns the submission for a command. If the command needs a cloud assembly, submissionOf uploads the assembly first.
 func (w *world) submissionOf(id string, o order) admission.Submission {
 	sub := admission.NewSubmission(id, o.command)
 	sub.Of = o.of
