@@ -28,13 +28,13 @@ import (
 // (https://docs.aws.amazon.com/AmazonS3/latest/userguide/upload-objects.html).
 const maxAsset = 5 << 30
 
-// checkStaysValid is how long a successful check of a bucket or repository is cached. A deploy is checked twice, once
-// for its plan and once when it starts.
+// checkStaysValid is how long a successful check of a bucket or repository is cached. The check is requested twice for each deploy: once
+// during planning and once when the deploy starts.
 const checkStaysValid = time.Minute
 
-// AssetStorage checks the buckets and repositories of assets, and stores files in S3. It uses buckets of the account that
-// run.Acting names, or of the process's own, in any region. It refuses a bucket of that name in another account, because the
-// names of the CDK's asset buckets can be guessed.
+// AssetStorage checks the buckets and repositories of assets, and stores files in S3. A bucket may be in any region, but must belong to
+// the account in run.Acting or, by default, to the process's own account. A bucket with the expected name but another owner is refused,
+// because the names of the CDK's asset buckets can be guessed.
 type AssetStorage struct {
 	aws        *Accounts
 	ownStorage bool
@@ -44,15 +44,15 @@ type AssetStorage struct {
 	found   map[asset.Target]time.Time
 }
 
-// NewAssetStorage returns the asset storage of all accounts. ownStorage says that deploys to the process's own account use the
-// storage that `bootstrap --assets` creates, which decides the command that an error suggests.
+// NewAssetStorage returns the asset storage of all accounts. ownStorage is true if deploys to the process's own account use the storage
+// that `bootstrap --assets` creates. This setting determines which command an error message suggests.
 func NewAssetStorage(a *Accounts, ownStorage bool) *AssetStorage {
 	return &AssetStorage{aws: a, ownStorage: ownStorage, clients: map[ownedBucket]*sdk.Client{}, found: map[asset.Target]time.Time{}}
 }
 
 type ownedBucket struct{ bucket, owner string }
 
-// owner returns the account that must own the buckets that the context's stack publishes to.
+// owner returns the expected owner of the asset buckets for the stack in ctx.
 func (b *AssetStorage) owner(ctx context.Context) string {
 	return cmp.Or(asset.ForeignOf(ctx).Account, run.ActingOf(ctx).Stack.Account, b.aws.Own)
 }
@@ -104,7 +104,8 @@ func (b *AssetStorage) findRepository(ctx context.Context, t asset.Target) error
 	return nil
 }
 
-// missing returns the error for a target that does not exist. Assets are redirected only in the stack's own account and region.
+// missing returns the error for a bucket or repository that does not exist. The advice depends on whether assets are redirected to
+// Slipway's own storage, which happens only in the stack's own account and region.
 func (b *AssetStorage) missing(ctx context.Context, t asset.Target) error {
 	stack := run.ActingOf(ctx).Stack
 	redirected := b.ownStorage && t.Account == b.aws.Own && t.Account == stack.Account && t.Region == stack.Region

@@ -14,7 +14,7 @@ import (
 
 var _ run.Attributes = facts{}
 
-// Attribute implements run.Attributes, with the Describe call of EC2 that has the attribute.
+// Attribute implements run.Attributes. It calls the EC2 Describe action that returns the attribute.
 func (f facts) Attribute(ctx context.Context, account, region, typeName, id, name string) (string, bool, error) {
 	client := f.aws.ec2(account, region)
 	value, err := attribute(ctx, client, typeName, id, name)
@@ -72,7 +72,8 @@ func attribute(ctx context.Context, client *ec2.Client, typeName, id, name strin
 	return "", fmt.Errorf("a %s has no such attribute", typeName)
 }
 
-// only returns read's result for the single item in found. It is an error if there are none or several.
+// only applies a function to the single item of a list and returns the result. It returns an error if the list is empty or has several
+// items.
 func only[T any](found []T, read func(T) string) (string, error) {
 	if len(found) != 1 {
 		return "", fmt.Errorf("found %d resources instead of one", len(found))

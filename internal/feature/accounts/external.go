@@ -21,8 +21,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/statebucket"
 )
 
-// CloudFormationExports returns the exports of CloudFormation's stacks. The planner uses them for imports that no stack
-// in the state bucket exports.
+// CloudFormationExports returns the exports of CloudFormation's stacks. The planner falls back to them when an imported value is not
+// exported by any stack in the state bucket.
 func (f facts) CloudFormationExports(ctx context.Context, account, region string) (map[string]any, error) {
 	pages := cloudformation.NewListExportsPaginator(cloudformation.NewFromConfig(f.aws.Config(account, region)), &cloudformation.ListExportsInput{})
 	list, err := awscall.All(ctx, pages, func(out *cloudformation.ListExportsOutput) []types.Export { return out.Exports })
@@ -79,7 +79,7 @@ func (f facts) StateBucketOf(ctx context.Context, account, role, region, prefix 
 	return &s3.Store{Client: s3.NewClient(cfg, found.Region), Bucket: found.Name, Owner: found.Owner, Clock: clock.Real{}}, nil
 }
 
-// AssumeRole checks whether the stack may assume a role that its template names. If it may not, denied says why.
+// AssumeRole checks whether the stack may assume a role that is specified in its template. If not, the string result is the reason.
 func (f facts) AssumeRole(ctx context.Context, account, role, region string) (denied string, err error) {
 	_, err = f.configForRole(ctx, account, role, region)
 	if why, ok := errors.AsType[notAssumed](err); ok {
@@ -93,9 +93,9 @@ type notAssumed string
 
 func (e notAssumed) Error() string { return string(e) }
 
-// configForRole assumes a role that a template names, using the stack's credentials, and returns a configuration for it. A control plane
-// never does this with the role of its own functions, because anyone who can upload an assembly could then choose among the roles that
-// trust them.
+// configForRole uses the stack's credentials to assume a role that is specified in a template, and returns a configuration for that role.
+// A control plane never uses its functions' own credentials for this, because anyone who can upload an assembly could then pick any role
+// that trusts those functions.
 func (f facts) configForRole(ctx context.Context, account, role, region string) (aws.Config, error) {
 	cfg := f.aws.Config(account, region)
 	acting := run.ActingOf(ctx)

@@ -72,7 +72,7 @@ func (f facts) TypeSchema(ctx context.Context, account, region, typeName string)
 	case err != nil:
 		return nil, fmt.Errorf("describing the type in %s: %w", region, err)
 	case out.DeprecatedStatus == "DEPRECATED" || out.Schema == nil:
-		return nil, nil // it has been deregistered
+		return nil, nil // the type has been deregistered
 	}
 	return []byte(*out.Schema), nil
 }

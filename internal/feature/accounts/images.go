@@ -73,7 +73,7 @@ func (r *registries) login(ctx context.Context, at image.Place) (registryLogin, 
 	plain, err := base64.StdEncoding.DecodeString(aws.ToString(given.AuthorizationToken))
 	user, password, both := strings.Cut(string(plain), ":")
 	if err != nil || !both {
-		return have, errors.New("getting an ECR authorization token: the token can't be read") // err could quote the token
+		return have, errors.New("getting an ECR authorization token: the token can't be read") // err is omitted because it could contain the token
 	}
 	_, host, _ := strings.Cut(aws.ToString(given.ProxyEndpoint), "://")
 	have = registryLogin{host: strings.TrimSuffix(host, "/"), auth: authn.AuthConfig{Username: user, Password: password}, until: aws.ToTime(given.ExpiresAt)}

@@ -20,7 +20,7 @@ import (
 type formation struct {
 	*tokenService
 	denies bool
-	// calls are the forms of the requests, with the host and the caller's access key added.
+	// calls holds the form parameters of each request, with the host and the caller's access key added.
 	calls []url.Values
 }
 

@@ -20,7 +20,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// MissingPermissions compares needs with the policies and the permissions boundary of the role that deploys the context's stack.
+// MissingPermissions checks the required permissions against the policies and the permissions boundary of the role that deploys the stack
+// in ctx.
 func (f facts) MissingPermissions(ctx context.Context, needs []plan.Need) diag.Diagnostics {
 	at := run.ActingOf(ctx).Stack
 	name, role, err := f.deployingRole(ctx, at)
@@ -39,7 +40,8 @@ func (f facts) MissingPermissions(ctx context.Context, needs []plan.Need) diag.D
 	return diag.Diagnostics{d}
 }
 
-// deployingRole reads the role of a stack with that role's credentials. With --direct, it falls back to the user's own.
+// deployingRole reads a stack's role from IAM, using the credentials of that same role. With --direct, it falls back to the user's own
+// credentials.
 func (f facts) deployingRole(ctx context.Context, at runlog.StackRef) (name string, role attached.Role, _ error) {
 	cfg := f.aws.Config(at.Account, at.Region)
 	if name = physical.Last(run.ActingOf(ctx).Role.ARN); name == "" {

@@ -22,11 +22,11 @@ type Profile struct {
 	account     string
 }
 
-// ProfileError reports that a profile has no credentials, or those of another account. Like RoleError, it is a smithy.APIError with the
-// code AccessDenied, so that the engine knows that the call was not made.
+// ProfileError reports that a profile has no credentials, or has credentials for the wrong account. Like RoleError, it is a
+// smithy.APIError with the code AccessDenied, so that the engine knows that the call was not made.
 type ProfileError struct {
 	Profile string
-	// Account is the stack's account. Actual is the profile's account, or "" if Err prevented finding it.
+	// Account is the stack's account. Actual is the profile's account, or "" if the lookup failed with Err.
 	Account, Actual string
 	Err             error
 }

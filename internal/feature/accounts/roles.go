@@ -23,17 +23,17 @@ import (
 // These session tags are set when a role is assumed. The role's policies can refer to them, as in ${aws:PrincipalTag/slipway:stack}, and
 // they appear in CloudTrail.
 const (
-	StackTag = "slipway:stack" // the stack's name; for a nested stack the outermost stack's, because STS does not allow "~"
+	StackTag = "slipway:stack" // The stack's name. A nested stack uses the name of its outermost stack, because its own name has a "~", which STS does not allow.
 	RunTag   = "slipway:run"   // the run's ID, which is also the session name
 )
 
-// RoleError reports that a role can't be used. It is returned in place of the response of the service that was to be called. It is a
-// smithy.APIError with the code AccessDenied, so that the engine knows that the request had no effect.
+// RoleError reports that a role can't be used. An AWS call that needs the role fails with this error before the request is sent. RoleError
+// is a smithy.APIError with the code AccessDenied, so that the engine knows that the request had no effect.
 type RoleError struct {
 	// Role is the ARN of the role. It is "" if the stack is in another account and was given no role.
 	Role    string
 	Account string // the stack's account
-	Own     string // the account of the control plane, or with --direct of the user
+	Own     string // the control plane's account, or the user's account with --direct
 	// ExternalID is true if the request to assume the role had an external ID.
 	ExternalID bool
 	// SourceIdentity is true if the request to assume the role had a source identity.
@@ -106,13 +106,13 @@ const (
 	denialTTL = time.Minute
 	// maxSessions is how many sessions are cached. There is one for each combination of role, stack and run.
 	maxSessions = 64
-	// expiryWindow is how long before it expires a session is renewed, so that a request that starts with it has time to finish.
+	// expiryWindow is the time before expiry at which a session is renewed. It gives requests that use the old credentials time to finish.
 	expiryWindow = 5 * time.Minute
 )
 
-// sessions caches the credentials of assumed roles. A session belongs to one role, stack and run, because its tags name the stack and the
-// run. All requests of the run share it, and it is renewed before it expires. It lasts an hour, which is the default and the maximum for
-// role chaining (https://docs.aws.amazon.com/IAM/latest/UserGuide/id_roles.html#iam-term-role-chaining).
+// sessions caches the credentials of assumed roles. A session belongs to one role, stack and run, because its tags identify the stack and
+// the run. All requests of the run share the session, which is renewed before it expires. A session lasts an hour, the default and the
+// maximum for role chaining (https://docs.aws.amazon.com/IAM/latest/UserGuide/id_roles.html#iam-term-role-chaining).
 type sessions struct {
 	client stscreds.AssumeRoleAPIClient
 	clock  clock.Clock
@@ -120,7 +120,7 @@ type sessions struct {
 
 	mu   sync.Mutex
 	kept map[run.Acting]*session
-	// order has the keys of kept, oldest first.
+	// order lists the keys of the cached sessions, oldest first.
 	order []run.Acting
 }
 
@@ -168,8 +168,8 @@ func (s *sessions) session(a run.Acting) *session {
 			o.SourceIdentity = &a.Role.SourceIdentity
 		}
 	})
-	// For its own providers the SDK's cache remembers a denial, and keeps using expired credentials when a refresh fails.
-	// A new role must be tried again and a revoked one must stop working, so the provider is passed as a plain function.
+	// When the SDK's cache wraps one of the SDK's own providers, it caches denials and keeps using expired credentials after a failed refresh.
+	// Passing the provider as a plain function avoids both behaviors, so a new role is retried and a revoked role stops working.
 	made := &session{cache: aws.NewCredentialsCache(aws.CredentialsProviderFunc(assume.Retrieve), func(o *aws.CredentialsCacheOptions) { o.ExpiryWindow = expiryWindow })}
 	s.kept[a] = made
 	s.order = append(s.order, a)
@@ -227,8 +227,8 @@ func (a *Accounts) Check(ctx context.Context, account string) (*diag.Diagnostic,
 	return &diag.Diagnostic{Severity: diag.Error, Summary: "no credentials for account " + account, Detail: unusable.Error(), Next: unusable.Next()}, nil
 }
 
-// credentials returns the credentials for an account. They come from the role of the context's stack if it has one. Otherwise they are
-// the process's own in its own account, and those of the configured profile or role in another account.
+// credentials returns the credentials for an account. If the stack in ctx has a role, that role is used. Otherwise the process uses its
+// own credentials for its own account, and the configured profile or role for any other account.
 func (a *Accounts) credentials(ctx context.Context, account string) (aws.Credentials, error) {
 	acting := run.ActingOf(ctx)
 	if acting.Role.ARN == "" && account != a.Own {

@@ -30,7 +30,7 @@ type tokenService struct {
 	clock   *clock.Fake
 	denials int
 	asked   []url.Values
-	// signers are the access keys of the callers of other services.
+	// signers lists the access keys that signed the requests to services other than STS.
 	signers []string
 	// owners are the expected bucket owners of the S3 requests.
 	owners []string
@@ -103,7 +103,7 @@ func TestRequestsForAStackUseItsRole(t *testing.T) {
 	if err := get(t.Context(), a, a.Own); err != nil {
 		t.Fatal(err)
 	}
-	// The stacks share one client. Each has its own session, which is assumed once.
+	// The stacks share one client. Each stack has its own session, and assumes the role only once.
 	if got := strings.Join(s.signers, " "); got != "ASIA1 ASIA1 ASIA2 ASIA1 AKID" {
 		t.Errorf("the calls were signed by %s", got)
 	}
@@ -271,7 +271,7 @@ func TestAnAssetGoesToAnotherAccountUnderTheRoleThatItNames(t *testing.T) {
 	if got := strings.Join(s.owners, " "); !strings.HasPrefix(got, "111111111111") || !strings.HasSuffix(got, theirs) {
 		t.Errorf("the buckets of %s were meant", got)
 	}
-	// Whoever uploads to a control plane must not choose among the roles that trust it.
+	// A user who uploads to a control plane must not be able to pick one of the roles that trust the control plane.
 	s, err = publish(false)
 	var refused *RoleError
 	if !errors.As(err, &refused) || len(s.asked) != 0 {

@@ -27,11 +27,11 @@ func (a *Accounts) Templates() run.TemplateSource { return templates{aws: a} }
 
 type templates struct{ aws *Accounts }
 
-// s3Host matches S3's endpoints, with the bucket and the region where the host names them.
+// s3Host matches the host names of S3 endpoints. It captures the bucket and the region if the host name contains them.
 // https://docs.aws.amazon.com/AmazonS3/latest/userguide/VirtualHosting.html
 var s3Host = lazy.Regexp(`^(?:([a-z0-9.-]+)\.)?s3(?:\.dualstack)?(?:[.-]([a-z]{2,4}(?:-[a-z]+)+-\d+))?\.amazonaws\.com(?:\.cn)?$`)
 
-// Template implements run.TemplateSource. No error quotes the query of the URL, which may be a signature.
+// Template implements run.TemplateSource. Errors never include the URL's query string, which may contain a signature.
 func (t templates) Template(ctx context.Context, address string) ([]byte, error) {
 	u, err := url.Parse(address)
 	var host []string

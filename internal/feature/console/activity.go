@@ -94,7 +94,7 @@ func (a *activity) read(ctx context.Context, ids []string) error {
 	return nil
 }
 
-// readEach reads concurrently. With an error, it still returns the results of the other reads.
+// readEach reads the given IDs concurrently. If a read fails, readEach returns the error along with the results of the other reads.
 func readEach[T any](ids []string, read func(id string) (T, error)) ([]T, error) {
 	found := make([]T, len(ids))
 	var group errgroup.Group
@@ -118,7 +118,7 @@ func (a *activity) open() (list []runlog.Header) {
 	return list
 }
 
-// examine looks for abandoned runs, at most every examineEvery. dead is plane.Capabilities.Dead.
+// examine looks for abandoned runs, at most once per examineEvery. The function argument is plane.Capabilities.Dead.
 func (a *activity) examine(ctx context.Context, dead func(context.Context) ([]runlog.Header, error), now int64) error {
 	if dead == nil || now-a.examined <= examineEvery || len(a.open()) == 0 {
 		return nil
@@ -132,7 +132,7 @@ func (a *activity) examine(ctx context.Context, dead func(context.Context) ([]ru
 	return err
 }
 
-// root returns the header of a run's deployment. If that is not known, it returns the run's own.
+// root returns the header of the deployment that a run belongs to. If the deployment is not known, it returns the run's own header.
 func (a *activity) root(h runlog.Header) runlog.Header {
 	if root, ok := a.headers[h.Root]; ok {
 		return root
@@ -143,15 +143,14 @@ func (a *activity) root(h runlog.Header) runlog.Header {
 // history is the runs of one stack, newest first.
 type history struct {
 	own []runlog.Header
-	// nested are the runs of the stacks that are nested in it.
+	// nested holds the runs of this stack's nested stacks.
 	nested []runlog.Header
-	// unreached are the deployments that include the stack but have not started a run for it. They are still waiting,
-	// or ended before they reached it.
+	// unreached holds the deployments that include the stack but have not started a run for it. Such a deployment is either still waiting, or
+	// ended before it got to the stack.
 	unreached []runlog.Header
 }
 
-// byStack groups the runs by stack. If only is not nil, all runs are attributed to that stack, which may be a nested
-// stack.
+// byStack groups the runs by stack. If the argument is not nil, all runs are attributed to the given stack, which may be a nested stack.
 func (a *activity) byStack(only *runlog.StackRef) map[runlog.StackRef]*history {
 	type visit struct {
 		root  string
@@ -196,7 +195,7 @@ func (a *activity) byStack(only *runlog.StackRef) map[runlog.StackRef]*history {
 	return all
 }
 
-// requested returns the stacks that a deployment names. Runs of release 0.2.0 name none.
+// requested returns the stacks that are listed in a deployment's header. Release 0.2.0 did not record that list.
 func requested(h runlog.Header) (list []runlog.StackRef) {
 	if h.Audit != nil {
 		for _, s := range h.Audit.Stacks {

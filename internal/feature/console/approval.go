@@ -20,10 +20,10 @@ import (
 // runApproval is the approval that the admission policy requires for a run. It has only the part of the plan that the
 // caller may review.
 type runApproval struct {
-	// Digest identifies the plan. An approval has to name it.
+	// Digest identifies the plan. An approval must include this digest.
 	Digest string   `json:"digest"`
 	Plan   stepPlan `json:"plan"`
-	// Unreviewed names the stacks that still need an approval, possibly from another approver.
+	// Unreviewed lists the stacks that still need an approval, possibly from another approver.
 	Unreviewed []string `json:"unreviewed,omitempty"`
 }
 
@@ -73,7 +73,7 @@ func (s *Server) review(ctx context.Context, id string, d approval.Decision) (an
 	return out, nil
 }
 
-// plan returns what a plan run has computed. A control plane shows that only to the caller who requested it.
+// plan returns the result of a plan run. A control plane shows the result only to the caller who requested the plan.
 func (s *Server) plan(ctx context.Context, r *http.Request) (any, error) {
 	views, err := s.plane.PlanViews(ctx, r.PathValue("id"))
 	return planOf(views), err
@@ -126,7 +126,8 @@ func dryRunOf(command runlog.Command, body []byte) (stepPlan, error) {
 	return p, err
 }
 
-// addDrift adds what accepting or reverting drift would do. Old is what is overwritten: the baseline, or the value in AWS.
+// addDrift adds the changes that accepting or reverting drift would make. In each change, Old is the value that would be overwritten: the
+// baseline for an accept, or the value in AWS for a revert.
 func (p *stepPlan) addDrift(command runlog.Command, stack tasks.DriftStack) {
 	title := stackTitle(stack.Account, stack.Stack)
 	action := strings.TrimPrefix(string(command), "drift-")

@@ -30,7 +30,7 @@ type commits struct {
 	subjects map[string]string
 }
 
-// describe sets the subject of each run's commit, where the checkout has it.
+// describe fills in the commit subject of each run whose commit is in the checkout.
 func (c *commits) describe(ctx context.Context, runs []*heading) {
 	if c.dir == "" {
 		return

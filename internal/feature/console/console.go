@@ -42,7 +42,7 @@ type Options struct {
 	Address string
 	// Place is the display name of the plane.
 	Place string
-	// AllowActions lets the page approve, reject and cancel, in the name of Caller.
+	// AllowActions lets the page approve, reject and cancel runs on behalf of Caller.
 	AllowActions bool
 	Caller       string
 	Reader       diagnosis.Reader
@@ -148,7 +148,7 @@ func (a jsonHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(statusOf(err))
 		body = map[string]string{"problem": errorText(err)}
 	}
-	_ = json.NewEncoder(w).Encode(body) // it fails only if the client is gone
+	_ = json.NewEncoder(w).Encode(body) // the write fails only if the client has disconnected
 }
 
 func statusOf(err error) int {
@@ -187,7 +187,7 @@ func (s *Server) about(ctx context.Context, _ *http.Request) (any, error) {
 
 func (s *Server) pollInterval() time.Duration { return max(minPollInterval, s.can.FollowEvery) }
 
-// time returns the time of the clock that timestamps events.
+// time returns the current time, according to the clock that is used for event timestamps.
 func (s *Server) time() time.Time {
 	if s.can.Clock != nil {
 		return s.can.Clock.Now()

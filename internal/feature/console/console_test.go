@@ -86,7 +86,7 @@ func TestUnauthorizedRequestsAreRejected(t *testing.T) {
 	if len(w.cancelled) > 0 {
 		t.Errorf("cancelled: %v", w.cancelled)
 	}
-	w.expect(http.StatusOK, "GET /api/runs", "Host: localhost:9000") // through a tunnel
+	w.expect(http.StatusOK, "GET /api/runs", "Host: localhost:9000") // the port differs when the console is reached through a tunnel
 }
 
 func TestATokenWorksOnce(t *testing.T) {

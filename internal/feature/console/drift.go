@@ -56,7 +56,7 @@ func isClosedCheck(h runlog.Header) bool {
 	return h.Status == runlog.StatusClosed && (h.Command == tasks.Drift || h.Command == tasks.DriftAccept || h.Command == tasks.DriftRevert)
 }
 
-// lastCheck returns the runs of the stack's last drift check: its own, and then those of its nested stacks.
+// lastCheck returns the runs of the stack's last drift check. The stack's own run comes first, followed by the runs of its nested stacks.
 func (s *history) lastCheck() []runlog.Header {
 	own := first(s.own, isClosedCheck)
 	if own == nil {
@@ -86,7 +86,8 @@ func (a *activity) readFindings(ctx context.Context, checks []runlog.Header) err
 	return nil
 }
 
-// driftOf returns nil if no check of the stack is known, or if its events have not been read yet.
+// driftOf returns the result of a stack's last drift check. It returns nil if no check is known, or if the check's events have not been
+// read yet.
 func (a *activity) driftOf(ref runlog.StackRef, s *history) *drift {
 	checks := s.lastCheck()
 	failed := first(s.unreached, func(h runlog.Header) bool { return isClosedCheck(h) && problemFor(h, ref) != "" })
@@ -107,7 +108,7 @@ func (a *activity) driftOf(ref runlog.StackRef, s *history) *drift {
 			d.Status, d.Problem = "incomplete", cmp.Or(d.Problem, problemFor(h, h.Stack))
 		}
 		if !f.complete && h.Result == runlog.ResultSucceeded {
-			return nil // its events have expired
+			return nil // the check's events have expired
 		}
 	}
 	if d.Count > 0 {
@@ -116,7 +117,7 @@ func (a *activity) driftOf(ref runlog.StackRef, s *history) *drift {
 	return d
 }
 
-// problemFor returns why a run has not done its work for a stack, or "" if it names no reason.
+// problemFor returns the reason why a run did not succeed for a stack, or "" if the run's header gives no reason.
 func problemFor(h runlog.Header, ref runlog.StackRef) string {
 	if h.Result == runlog.ResultSucceeded || h.Cancelled() {
 		return ""

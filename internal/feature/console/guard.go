@@ -27,7 +27,7 @@ func (k *keys) token() string {
 	return k.unused
 }
 
-// spend reports whether token is the unused token. If it is, spend replaces it, so that it works only once.
+// spend reports whether token is the current sign-in token. If so, spend generates a new token, so that each token works only once.
 func (k *keys) spend(token string) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()

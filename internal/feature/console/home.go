@@ -22,12 +22,13 @@ const (
 	// for each later response.
 	newestAtFirst = 100
 	newestPerPoll = 20
-	// Drift checks are found only by listing runs. That search reads headersPerStack headers for each stack, and at least fewestSearched.
+	// Drift checks can be found only by listing runs. The listing reads headersPerStack headers for each stack, but no fewer than
+	// fewestSearched in total.
 	headersPerStack = 4
 	fewestSearched  = 1000
 	// stacksPerStep limits how many stacks have their last deploy or their drift loaded for one response.
 	stacksPerStep = 500
-	// mostKept limits the cached headers. Above it, the cache is discarded to free memory.
+	// mostKept is the maximum number of cached headers. A cache that grows larger is discarded to free memory.
 	mostKept = 50_000
 	// recentFailure is how long the list shows a failure that left no state behind.
 	recentFailure = 24 * time.Hour
@@ -41,8 +42,7 @@ type home struct {
 	*activity
 	query   cachedQuery
 	listing stackview.Listing
-	// named has the stacks that recent runs name. The value is true once a listing has checked the caller's access to
-	// the stack.
+	// named is the set of stacks that appear in recent runs. The value is true once a listing has checked the caller's access to the stack.
 	named map[runlog.StackRef]bool
 	// searched is true once older runs have been searched. checked is true once the states of the listed stacks have
 	// been checked for damage.
@@ -53,7 +53,7 @@ type home struct {
 
 // overview is the response for the list of stacks.
 type overview struct {
-	// Digest identifies the content. If the page already has it, the response has no stacks and no runs.
+	// Digest is a hash of the content. If the page already has content with this digest, the response omits the stacks and the runs.
 	Digest string `json:"digest"`
 	Stacks []row  `json:"stacks,omitempty"`
 	// Runs are the deployments that wait, and those that have recently failed before they reached a stack.
@@ -136,7 +136,7 @@ func (h *home) poll(ctx context.Context) error {
 		if stillOpen[run.RunID] {
 			continue
 		}
-		// The stack runs of a task inherit the task's creation time, so they may never appear among the newest runs.
+		// The per-stack runs of a task inherit the task's creation time, so a listing of the newest runs may never include them.
 		ended = append(ended, run.RunID)
 		if run.Kind == runlog.KindDeployment && run.Command != runlog.CommandPlan && purposeOf(run) != query {
 			family, err := h.list(ctx, runlog.Filter{Root: run.RunID})
@@ -164,7 +164,7 @@ func (s *Server) list(ctx context.Context, h *home, forced bool) {
 	for ref, asked := range h.named {
 		unknown = unknown || !asked && !listed[ref]
 	}
-	// Without a listing, the page can't show that a new stack waits for its approval.
+	// Refresh the listing early for an unknown stack. Otherwise the page can't show that a new stack is waiting for approval.
 	forced = forced || unknown && s.time().Sub(h.query.at) > queryInterval/3
 	if !s.due(h.query, h.changes, forced) {
 		return
@@ -176,7 +176,7 @@ func (s *Server) list(ctx context.Context, h *home, forced bool) {
 		h.checked = false
 	}
 	for _, ref := range named {
-		h.named[ref] = true // even after an error, which would otherwise start one execution after another
+		h.named[ref] = true // Set this even after an error. Otherwise the query would be retried constantly, and each retry starts an execution.
 	}
 }
 
@@ -187,7 +187,7 @@ func (s *Server) step(ctx context.Context, h *home) (more bool, err error) {
 		if err != nil {
 			return false, err
 		}
-		changes := h.changes // these runs ended before the listing
+		changes := h.changes // These runs ended before the bucket was listed, so don't count them as new changes.
 		h.add(older...)
 		h.changes = changes
 		h.searched = true
@@ -217,8 +217,8 @@ func (s *Server) step(ctx context.Context, h *home) (more bool, err error) {
 	return false, s.checkStates(ctx, h, histories)
 }
 
-// checkStates looks for damaged state. A state is intact if it still has the ETag that a run recorded when saving it.
-// Of the other states, checkStates reads the most recently written.
+// checkStates looks for damaged state files. A file is known to be intact if it still has the ETag that the run which saved it recorded.
+// Among the remaining files, checkStates reads the ones that were written most recently.
 func (s *Server) checkStates(ctx context.Context, h *home, histories map[runlog.StackRef]*history) error {
 	if h.checked {
 		return nil
@@ -231,7 +231,7 @@ func (s *Server) checkStates(ctx context.Context, h *home, histories map[runlog.
 	slices.SortStableFunc(unverified, func(a, b stackview.Entry) int { return b.Modified.Compare(a.Modified) })
 	unverified = slices.DeleteFunc(unverified[:min(len(unverified), stackview.MaxReads)], func(e stackview.Entry) bool {
 		last := h.checks[e.StackRef]
-		return last.ETag == e.ETag && (last.Problem == nil || last.Problem.Damaged) // a failed request is repeated
+		return last.ETag == e.ETag && (last.Problem == nil || last.Problem.Damaged) // if the last request failed, check the state again
 	})
 	if len(unverified) == 0 {
 		return nil
@@ -250,7 +250,8 @@ func (s *Server) checkStates(ctx context.Context, h *home, histories map[runlog.
 	return nil
 }
 
-// entries returns the listed stacks. A control plane of release 0.2.0 lists none, so the stacks that its runs name take their place.
+// entries returns the listed stacks. A control plane of release 0.2.0 can't list stacks, so in that case entries returns the stacks that
+// appear in runs.
 func (h *home) entries(s *Server) []stackview.Entry {
 	if s.listsStacks() {
 		return h.listing.Stacks
@@ -282,7 +283,7 @@ func (s *Server) summarize(h *home) (rows []row, attention []heading) {
 		r, listed := shown[ref]
 		admitted := listed || visible[ref] || s.can.Queries == nil
 		if !listed && admitted {
-			// The stack has no state. It is shown during its first deploy, and for a while after that has failed.
+			// A stack without state is shown during its first deploy. If that deploy fails, the stack stays in the list for a while.
 			r = h.rowOf(stackview.Entry{StackRef: ref}, runs, h.query.at, now)
 			if r.Last != nil && r.Status != "destroyed" && r.Status != "not deployed" && (r.Last.End == 0 || r.Last.End > millis(now.Add(-recentFailure))) {
 				shown[ref] = r
@@ -307,7 +308,8 @@ func (s *Server) summarize(h *home) (rows []row, attention []heading) {
 	return rows, attention
 }
 
-// needingAttention returns the deployments that wait to change a stack, and the last one if it has failed before it reached the stack.
+// needingAttention returns the deployments that are waiting to change a stack. It also returns the most recent deployment if that
+// deployment failed before reaching the stack.
 func (a *activity) needingAttention(r row, runs *history, now time.Time) (list []heading) {
 	var holder string
 	if r.Lock != nil {

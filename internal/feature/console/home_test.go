@@ -43,7 +43,8 @@ func stackNamed(name string) runlog.StackRef {
 	return runlog.StackRef{Account: "111122223333", Region: "eu-west-1", Name: name}
 }
 
-// run adds a deployment of one stack. It has ended with the result, or else waits for an approval. It returns the ID of the stack's run.
+// run adds a deployment of one stack, and returns the ID of the stack's run. If a result is given, the deployment has ended with that
+// result. Otherwise it is waiting for an approval.
 func (w *world) run(command runlog.Command, stack string, at time.Time, result runlog.Result) string {
 	id := fmt.Sprint(at.Format("20060102T150405000Z-"), command, "-", stack)
 	root := runlog.Header{

@@ -15,10 +15,10 @@ var files embed.FS
 //go:embed web/page/index.html
 var index string
 
-// contentTypes is fixed, because the machine's own table, such as the Windows registry, may map scripts to plain text.
+// contentTypes is hard-coded, because the operating system's MIME table, such as the Windows registry, may map scripts to plain text.
 var contentTypes = map[string]string{".html": "text/html", ".js": "text/javascript", ".css": "text/css", ".svg": "image/svg+xml", ".txt": "text/plain"}
 
-// page serves the static files, which contain no data of a plane. Their Content Security Policy keeps text from being interpreted as
+// page serves the static files, which contain no deployment data. Their Content Security Policy keeps text from being interpreted as
 // markup or script, and blocks requests to other origins.
 func page() http.HandlerFunc {
 	_, imports, _ := strings.Cut(strings.ReplaceAll(index, "\r\n", "\n"), `<script type="importmap">`)
@@ -38,6 +38,6 @@ func page() http.HandlerFunc {
 		}
 		w.Header().Set("Content-Security-Policy", policy)
 		w.Header().Set("Content-Type", contentTypes[path.Ext(name)]+"; charset=utf-8")
-		_, _ = w.Write(body) // it fails only if the client is gone
+		_, _ = w.Write(body) // the write fails only if the client has disconnected
 	}
 }

@@ -37,7 +37,7 @@ type stepPlan struct {
 	Stale     []string          `json:"stale,omitempty"`
 	// Warnings include the stacks that can't be compared before the deploy.
 	Warnings []string `json:"warnings,omitempty"`
-	// Destructive has the changes of stateful resources first.
+	// Destructive lists the destructive changes, starting with those to stateful resources.
 	Destructive []change     `json:"destructive,omitempty"`
 	Permissions []permission `json:"permissions,omitempty"`
 	Others      []change     `json:"others,omitempty"`
@@ -105,7 +105,7 @@ func byRisk(p review.Plan) stepPlan {
 		}
 		resourcesChange := slices.ContainsFunc(v.Changes, func(c diff.Change) bool { return c.Action != diff.ActionNone || c.RecordOnly })
 		for _, o := range v.Outputs {
-			// An output that is not known yet keeps its value if no resource changes.
+			// If no resource changes, an output whose new value is unknown will keep its current value.
 			if o.Kind != "modify" || !o.Unknown || resourcesChange {
 				out.Others = append(out.Others, outputChange(stack, o))
 			}

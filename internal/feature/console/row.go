@@ -18,8 +18,8 @@ type row struct {
 	Group  string `json:"group,omitempty"`
 	// Problem says why the stack's files can't be used.
 	Problem string `json:"problem,omitempty"`
-	// Last is the last deploy, destroy or rollback. If the run log does not have that run, Modified is the time of the
-	// run or of the last write to the state.
+	// Last is the last deploy, destroy or rollback. Modified is the fallback if that run is not in the run log: it is the time of the run, or
+	// of the last write to the state.
 	Last     *heading `json:"last,omitempty"`
 	Modified int64    `json:"modified,omitempty"`
 	Drift    *drift   `json:"drift,omitempty"`
@@ -34,14 +34,14 @@ type lock struct {
 	Expired bool   `json:"expired,omitempty"`
 }
 
-// doing and done are the statuses of a stack while a command runs, and after it has succeeded.
+// doing maps a command to the status of a stack while the command runs. The map "done" has the status after the command has succeeded.
 var (
 	doing = map[runlog.Command]string{runlog.CommandDeploy: "deploying", runlog.CommandDestroy: "destroying", runlog.CommandRollback: "rolling back"}
 	done  = map[runlog.Command]string{runlog.CommandDestroy: "destroyed", runlog.CommandRollback: "rolled back"}
 )
 
-// lastDeploy returns the newest deploy, destroy or rollback that has begun. For a stack without one it returns the last other change, such as
-// its import.
+// lastDeploy returns the newest deploy, destroy or rollback that has begun. If the stack has no such run, it returns the newest run that
+// changed the stack in another way, such as an import.
 func (a *activity) lastDeploy(s *history) *runlog.Header {
 	return cmp.Or(
 		first(s.own, func(h runlog.Header) bool { return doing[h.Command] != "" && h.Status != runlog.StatusNew }),
@@ -57,7 +57,7 @@ func (a *activity) rowOf(e stackview.Entry, s *history, listed, now time.Time) r
 	r := row{StackRef: e.StackRef, Group: e.Group, Status: "deployed", Drift: a.driftOf(e.StackRef, s), Lock: a.lockOf(e, s, listed, now)}
 	last := a.lastDeploy(s)
 	if _, known := a.headers[e.LastRun]; last != nil && !known && last.Status == runlog.StatusClosed && timeOfRun(e.LastRun).After(last.FinishedAt) {
-		last = nil // cdkd has deployed the stack since
+		last = nil // cdkd deployed the stack after this run
 	}
 	if last != nil {
 		r.Last, r.Status = new(a.headingOf(*last)), a.statusAfter(*last)
@@ -109,7 +109,7 @@ func (a *activity) lockOf(e stackview.Entry, s *history, listed, now time.Time) 
 	return l
 }
 
-// releaseTime is how long after its end a run may still be releasing its lock.
+// releaseTime is how long a run may take to release its lock after the run has ended.
 const releaseTime = 5 * time.Second
 
 // timeOfRun returns the time at the beginning of a run's ID, or the zero time.

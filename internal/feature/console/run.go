@@ -33,14 +33,15 @@ type watchedRun struct {
 	sources map[string]string
 	// examined is the time of the last check for abandoned runs.
 	examined int64
-	// root is the header of the deployment, if the watched run is that of a stack.
+	// root is the header of the parent deployment, if the watched run is the run of a single stack.
 	root runlog.Header
 	// changes caches the property changes requested from a control plane, by run. An entry is nil if the control plane
 	// returned none.
 	changes map[string][]diff.Change
 }
 
-// update is what has changed in a run since a revision. If the page's revision is from another copy of the timeline, it has everything.
+// update holds the changes to a run since a given revision. If the page's revision belongs to another copy of the timeline, the update
+// holds the whole run.
 type update struct {
 	Reading  string `json:"reading"`
 	Revision int    `json:"revision"`
@@ -90,7 +91,7 @@ func (s *Server) watch(ctx context.Context, id string) (w *watchedRun, release f
 	if top := w.Runs[0]; top.Root == top.RunID {
 		w.root = top.Header
 	} else if err == nil && w.root.RunID == "" {
-		w.root, _ = s.plane.Log().Header(ctx, top.Root) // it adds only the commit and the label, and the next poll tries again
+		w.root, _ = s.plane.Log().Header(ctx, top.Root) // The error is ignored: this header supplies only the commit and the label, and the next poll tries again.
 	}
 	if now := s.now(); err == nil && now-w.examined > examineEvery {
 		w.examined, err = now, w.FindAbandoned(ctx, s.can.Dead)

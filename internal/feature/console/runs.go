@@ -45,13 +45,13 @@ type heading struct {
 	Subject string          `json:"subject,omitempty"`
 	Rollout string          `json:"rollout,omitempty"`
 	Reviews []runlog.Review `json:"reviews,omitempty"`
-	// Until is when the run's request for approval expires, and Place its place in the queue.
+	// Until is when the run's approval request expires. Place is the run's position in the queue.
 	Until int64 `json:"until,omitempty"`
 	Place int   `json:"place,omitempty"`
-	// WaitReason describes a wait for a lock or an earlier run, and WaitsFor is that run or the holder of the lock.
+	// WaitReason explains that the run is waiting for a lock or for an earlier run. WaitsFor identifies the lock's holder or the earlier run.
 	WaitReason string `json:"waitReason,omitempty"`
 	WaitsFor   string `json:"waitsFor,omitempty"`
-	// Absent is true for a run that the run log does not have, because cdkd ran it or it has expired.
+	// Absent is true if the run is not in the run log, either because it was a cdkd run or because it has expired.
 	Absent bool `json:"absent,omitempty"`
 }
 
@@ -69,7 +69,7 @@ const (
 	planning purpose = "plan"
 	dryRun   purpose = "dry run"
 	reading  purpose = "read-only"
-	// query is a request to a control plane that has no stacks of its own. It is never listed.
+	// query is a control plane request that involves no stacks of its own. The page never lists such requests.
 	query purpose = "query"
 )
 
@@ -100,15 +100,15 @@ func headingOf(h *timeline.Run, root runlog.Header) heading {
 		out.Rollout = a.Rollout
 		out.Reviews = a.Reviews
 		if a.Name != "" && a.Principal != "" && strings.HasPrefix(h.Owner, a.Principal+":") {
-			out.Owner = a.Name + " as " + h.Owner // as in the runs of its stacks
+			out.Owner = a.Name + " as " + h.Owner // the same format that the deployment's per-stack runs use
 		}
 	}
 	out.describeWait(h.Header)
 	return out
 }
 
-// describeWait adds to the heading what the given run is waiting for, if anything. That run is the heading's own, or
-// the run of one of its stacks.
+// describeWait records in the heading why the given run is waiting, if it is. The given run is either the run that the heading describes,
+// or the run of one of its stacks.
 func (h *heading) describeWait(of runlog.Header) {
 	w := of.Waiting
 	if w == nil || of.Result != "" || of.Status == runlog.StatusSettling {
@@ -135,7 +135,8 @@ func number(r *http.Request, name string) int {
 	return max(0, n)
 }
 
-// listRuns lists the top-level runs that change stacks. With the parameter all, it also lists plans, dry runs and read-only commands.
+// listRuns lists the top-level runs that change stacks. If the query parameter "all" is set, it also lists plans, dry runs and read-only
+// commands.
 func (s *Server) listRuns(ctx context.Context, r *http.Request) (any, error) {
 	return s.runsAmong(ctx, max(number(r, "limit"), fewestListed), r.URL.Query().Has("all"))
 }
@@ -162,7 +163,7 @@ func (s *Server) runsAmong(ctx context.Context, limit int, all bool) (any, error
 		list = append(list, &entry)
 	}
 	more := len(headers) == limit && limit < mostListed
-	if more && len(list) == 0 { // all headers belong to hidden runs, or to the stacks of one deployment
+	if more && len(list) == 0 { // Every header that was read belongs to a hidden run or to a stack of one deployment, so read more headers.
 		return s.runsAmong(ctx, 4*limit, all)
 	}
 	s.commits.describe(ctx, list)

@@ -41,9 +41,9 @@ type difference struct {
 	Old      string `json:"old"`
 	New      string `json:"new"`
 	Replaces bool   `json:"replaces"`
-	// MayReplace is true if the new value decides whether the resource is replaced.
+	// MayReplace is true if the resource may be replaced, depending on the new value.
 	MayReplace bool `json:"mayReplace,omitempty"`
-	// Cause names the resource whose change is propagated to this property.
+	// Cause identifies the resource whose change is propagated to this property.
 	Cause string `json:"cause,omitempty"`
 }
 
@@ -78,7 +78,7 @@ func (s *Server) diff(ctx context.Context, r *http.Request) (any, error) {
 	read := map[string][]plan.StackView{}
 	byRun := map[string][]diff.Change{}
 	for _, run := range runs {
-		planRun = cmp.Or(run.PlanRun, planRun) // a nested stack is part of the plan of a stack that precedes it
+		planRun = cmp.Or(run.PlanRun, planRun) // A nested stack has no plan run of its own, so it uses the plan run of an earlier stack in the list.
 		if byRun[run.RunID], err = s.changesOf(ctx, run, planRun, read); err != nil {
 			return nil, err
 		}
@@ -97,7 +97,8 @@ func (s *Server) diff(ctx context.Context, r *http.Request) (any, error) {
 	return out, nil
 }
 
-// askForChanges asks a control plane for the changes that byRun lacks. It asks once for each stack's run that changes properties.
+// askForChanges requests from a control plane the changes that are missing from byRun. It sends one request for each stack run that
+// changes properties.
 func (s *Server) askForChanges(ctx context.Context, id string, byRun map[string][]diff.Change) error {
 	w, release := s.runs.hold(id)
 	defer release()
@@ -124,7 +125,7 @@ func (s *Server) askForChanges(ctx context.Context, id string, byRun map[string]
 	return nil
 }
 
-// changesOf returns the changes of one stack. read caches the plans that have been read.
+// changesOf returns the changes of one stack. The map argument caches the plans that have already been read.
 func (s *Server) changesOf(ctx context.Context, run timeline.Run, planRun string, read map[string][]plan.StackView) ([]diff.Change, error) {
 	from := run.RunID
 	if s.can.Reports != nil {

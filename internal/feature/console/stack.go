@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	// fewestOfStack is how many runs of a stack are read at first, and newestOfStack how many for each poll.
+	// fewestOfStack is the number of a stack's runs that are read initially. newestOfStack is the number that each poll reads.
 	fewestOfStack = 50
 	newestOfStack = 5
 	// mostNested is how many nested stacks are searched for the results of a drift check.
@@ -32,10 +32,10 @@ type watchedStack struct {
 	*activity
 	query   cachedQuery
 	details *stackview.Stack
-	// depth is how many of the stack's runs have been requested, and older whether there are more.
+	// depth is the number of the stack's runs that have been requested. older is true if there are more runs.
 	depth int
 	older bool
-	// drifted describes the findings of the check driftRun.
+	// driftRun is the run ID of a drift check, and drifted holds that check's findings.
 	driftRun string
 	drifted  []driftedResource
 }
@@ -145,7 +145,7 @@ func (s *Server) readPast(ctx context.Context, w *watchedStack, ref runlog.Stack
 		ids = append(ids, past.RunID)
 	}
 	err := w.fetch(ctx, ids)
-	w.changes = changes // the details already show what these runs did
+	w.changes = changes // The stack's details already reflect these runs, so don't count them as new changes.
 	checks := w.historyOf(ref).lastCheck()
 	if err != nil || len(checks) == 0 || checks[0].RunID == w.driftRun {
 		return err
@@ -166,12 +166,13 @@ func (w *watchedStack) historyOf(ref runlog.StackRef) *history {
 	return cmp.Or(w.byStack(&ref)[ref], &history{})
 }
 
-// driftedResources describes the findings of a check. A control plane gives the report with their values only to the caller who ran it.
+// driftedResources describes the findings of a drift check. The property values are in the check's report, which a control plane gives
+// only to the caller who ran the check.
 func (s *Server) driftedResources(ctx context.Context, a *activity, checks []runlog.Header) (list []driftedResource) {
 	var report tasks.DriftReport
 	if s.can.TaskReport != nil {
 		if r, err := s.can.TaskReport(ctx, checks[0].Root); err == nil {
-			_ = format.Unmarshal(r.Body, &report) // without a report, the events name the properties
+			_ = format.Unmarshal(r.Body, &report) // if there is no report, the property names are taken from the events
 		}
 	}
 	for _, h := range checks {
@@ -231,7 +232,7 @@ func (s *Server) pageOf(w *watchedStack, ref runlog.StackRef) stackPage {
 
 func (s *Server) linksOf(stack stackview.Stack) map[string]string {
 	if s.can.Simulation != nil {
-		return nil // its resources are not in AWS
+		return nil // simulated resources have no page in the AWS console
 	}
 	links := map[string]string{}
 	for _, res := range stack.Resources {
@@ -242,7 +243,7 @@ func (s *Server) linksOf(stack stackview.Stack) map[string]string {
 	return links
 }
 
-// aboutStack returns a handler for a query that the page sends only when the user opens its tab.
+// aboutStack returns a handler for a query about a stack. The page sends the query only when the user opens the corresponding tab.
 func (s *Server) aboutStack(subject stackview.Subject) jsonHandler {
 	return func(ctx context.Context, r *http.Request) (any, error) {
 		return s.view(ctx, stackview.Query{Subject: subject, Stacks: []runlog.StackRef{stackOf(r)}})

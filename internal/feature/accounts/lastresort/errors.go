@@ -42,7 +42,8 @@ func (o *operation) classify(err error) error {
 	return rejected
 }
 
-// rejection classifies the reason of a failed resource. If the type has handlers, the reason ends with the handler's error code.
+// rejection converts CloudFormation's failure reason for a resource to a provider error. If the resource type has handlers, the reason
+// ends with the handler's error code.
 func rejection(verb, reason string) *provider.Error {
 	code := "CloudFormation"
 	if _, rest, ok := strings.Cut(reason, "HandlerErrorCode: "); ok {

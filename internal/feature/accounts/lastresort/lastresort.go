@@ -1,7 +1,8 @@
 // Package lastresort provisions a resource through a CloudFormation stack of its own.
 //
-// The engine still decides on replacement, retention and rollback. So both policies of the resource are Retain, except during its delete,
-// and a stack policy forbids its replacement. A replacement is a new resource in a new stack.
+// Slipway's engine, not CloudFormation, still decides on replacement, retention and rollback. The resource's DeletionPolicy and
+// UpdateReplacePolicy are therefore Retain, except while the resource is being deleted, and a stack policy forbids replacing it. To
+// replace the resource, the engine creates a new resource in a new stack.
 //
 // An operation goes through the phases of phases.go, and takes one step in each call. Every step first reads the stack, so it can be
 // repeated with an older handle or with none. template.go writes the stack's template, and result.go reads the outcome.
@@ -30,7 +31,8 @@ type Service interface {
 
 // Provider implements provider.Provider. Its requests must have an OwnStack.
 type Provider struct {
-	// Connect returns the service. If creates is true, the rollback of a failed change set deletes what that change set has created.
+	// Connect returns the service. If the boolean argument is true, rolling back a failed change set deletes the resources that the change set
+	// created.
 	Connect func(account, region string, creates bool) Service
 }
 

@@ -16,7 +16,7 @@ import (
 //	update:  locating, [releasing, importing,] updating, reading
 //	delete:  locating, [releasing, importing,] deleting
 //
-// A failed create ends with discarding.
+// If a create fails, its last phase is "discarding".
 type phase string
 
 const (
@@ -32,7 +32,7 @@ const (
 
 const deleteFailed = "DELETE_FAILED"
 
-// operation is one step of a create, an update or a delete.
+// operation holds the data for one step of a create, an update or a delete.
 type operation struct {
 	position
 	req     provider.Request
@@ -129,7 +129,7 @@ func (o *operation) removeEmpty(ctx context.Context) {
 
 func empty(s *cfn.Stack) bool { return s.Empty() || s.Status == "IMPORT_ROLLBACK_COMPLETE" }
 
-// locate decides whether the stack in the state can be used, or the resource must be imported into a new one.
+// locate decides whether to use the CloudFormation stack that the state records, or to import the resource into a new stack.
 func (o *operation) locate(ctx context.Context) error {
 	if o.stack == nil && o.Deletes {
 		deleted, err := o.deletedWithStack(ctx)
@@ -154,8 +154,8 @@ func (o *operation) locate(ctx context.Context) error {
 	return nil
 }
 
-// deletedWithStack reports whether the stack, which no longer exists, is known to have deleted its resource. CloudFormation keeps the
-// template of a deleted stack for 90 days.
+// deletedWithStack reports whether the resource is known to have been deleted together with its stack. CloudFormation keeps the template
+// of a deleted stack for 90 days, which makes this check possible.
 func (o *operation) deletedWithStack(ctx context.Context) (bool, error) {
 	if o.Stack == "" {
 		return false, nil
@@ -208,8 +208,8 @@ func (o *operation) stuck() error {
 	return failure("StackStatus", "the stack %[1]s is %s: run `aws cloudformation %s --stack-name %[1]s`, and try again", o.stack.Name, o.stack.Status, command)
 }
 
-// release removes a stack whose template may not describe the resource, and keeps the resource. It first removes the
-// stale stack that the state names, and then any stack left by an earlier import.
+// release deletes a stack whose template may not match the resource, and retains the resource. It first deletes the stale stack that the
+// state records, and then any stack left by an earlier import.
 func (o *operation) release(ctx context.Context) error {
 	switch {
 	case o.stack == nil && o.Stack == o.importName():
@@ -233,8 +233,8 @@ func (o *operation) importResource(ctx context.Context) error {
 	if o.stack != nil && !empty(o.stack) {
 		return o.proceed()
 	}
-	// The read may fail although the resource exists, because users choose this route when a handler is broken. The
-	// import then shows whether it exists.
+	// The read may fail although the resource exists, because users choose this provider when a resource type's handler is broken. In that
+	// case the import reveals whether the resource exists.
 	live, err := Provider{}.Read(ctx, o.req)
 	switch {
 	case provider.IsNotFound(err) && o.Deletes:
@@ -263,7 +263,7 @@ func (o *operation) update(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// A change set announces some replacements only as conditional. The stack policy blocks those during the update.
+	// A change set reports some replacements only as "Conditional". The stack policy blocks such a replacement during the update.
 	if o.Polls == 0 {
 		if err := o.service.ForbidReplacement(ctx, o.Stack); err != nil {
 			return err
@@ -297,7 +297,7 @@ func (o *operation) delete(ctx context.Context) error {
 		}
 		return cmp.Or(err, failure("NoStack", "someone else has deleted the stack %s, and has kept the resource: try again", cfn.Name(o.Stack)))
 	}
-	// The policy is set for the whole stack, so check that nobody has added a resource to it.
+	// The policy applies to the whole stack, so check that nobody has added a resource to the stack.
 	if _, err := o.deployed(ctx); err != nil {
 		return err
 	}

@@ -16,8 +16,8 @@ import (
 // maxReads limits the reads of a resource that is not readable yet.
 const maxReads = 5
 
-// readResult ends a create or an update. The stack's outputs have what the template needs, so a failed read loses only
-// the drift baseline.
+// readResult ends a create or an update. The stack's outputs supply every value that the user's template needs. If the resource can't be
+// read, only the drift baseline is lost.
 func (o *operation) readResult(ctx context.Context) error {
 	if o.stack == nil || o.stack.Outputs[refOutput] == "" {
 		return failure("NoOutputs", "the stack %s has lost its outputs: its events name the resource", cfn.Name(o.Stack))
@@ -44,8 +44,8 @@ func (o *operation) readResult(ctx context.Context) error {
 	return nil
 }
 
-// find reads the resource, and returns the physical ID under which its usual provider knows it. If no read succeeds, it returns the
-// likeliest ID.
+// find reads the resource, and returns its physical ID in the form that the type's usual provider uses. If no read succeeds, find returns
+// the most likely ID.
 func (o *operation) find(ctx context.Context, ref string) (id string, live provider.Snapshot, err error) {
 	ids := []string{cmp.Or(o.req.PhysicalID, ref)}
 	if o.req.PhysicalID == "" && o.req.OwnStack.Reader != nil {
@@ -68,7 +68,7 @@ func (o *operation) attribute(name string) any {
 	text := o.stack.Outputs[outputName(name)]
 	switch {
 	case o.echoesSecret(name):
-		return jsonvalue.Attribute(o.req.Properties, name) // The engine redacts it.
+		return jsonvalue.Attribute(o.req.Properties, name) // The engine redacts the returned value.
 	case !o.isList(name):
 		return text
 	case text == "":

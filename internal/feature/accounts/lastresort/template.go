@@ -58,7 +58,8 @@ func (o *operation) deployed(ctx context.Context) (resource, error) {
 	return doc.Resources[logicalID], nil
 }
 
-// withName adds the resource's generated name from known. Without it, the update would remove the name and so replace the resource.
+// withName copies the resource's generated name from the known properties into the new ones. Otherwise the update would remove the name,
+// which would replace the resource.
 func (o *operation) withName(properties, known object) object {
 	rule, ok := provider.NameRuleOf(o.req.Type)
 	name, named := known[rule.Property].(string)
@@ -100,7 +101,7 @@ func (o *operation) isList(attribute string) bool {
 	return o.req.Schema().Attributes[attribute].Kind == schema.KindList
 }
 
-// echoesSecret reports whether an attribute has the name of a property with a secret.
+// echoesSecret reports whether an attribute has the same name as a property that contains a secret.
 func (o *operation) echoesSecret(attribute string) bool {
 	redacted := jsonvalue.Attribute(o.req.OwnStack.Properties, attribute)
 	return redacted != nil && !jsonvalue.Equal(redacted, jsonvalue.Attribute(o.req.Properties, attribute))
@@ -108,7 +109,7 @@ func (o *operation) echoesSecret(attribute string) bool {
 
 func outputName(attribute string) string { return "Attribute" + hash(attribute) }
 
-// change writes the template. redacted has the properties as the state stores them.
+// change builds the template and returns it as a cfn.Change. The redacted argument holds the properties as the state stores them.
 func (o *operation) change(properties, redacted, outputs object) (cfn.Change, error) {
 	w := writer{secrets: map[string]string{}}
 	written, _ := w.value("Properties", properties, redacted).(object)
@@ -173,7 +174,7 @@ func (w *writer) value(path string, v, redacted any) any {
 		}
 		return out
 	}
-	// Only a generated name has no redacted form.
+	// The redacted form is nil only for a generated name.
 	if redacted == nil || jsonvalue.Equal(v, redacted) {
 		return v
 	}
