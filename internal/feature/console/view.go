@@ -9,7 +9,8 @@ import (
 )
 
 const (
-	// queryInterval is the shortest time between two automatic repeats of a query to a control plane. Each one starts an execution.
+	// queryInterval is the minimum time before a query to a control plane is automatically repeated. Each query starts a state machine
+	// execution.
 	queryInterval = 15 * time.Second
 	// pollsPerListing is the number of polling intervals between routine listings, when the console reads the bucket
 	// itself. These listings find changes that create no run, such as a deploy by cdkd.
@@ -42,7 +43,8 @@ type cachedQuery struct {
 	err     error
 }
 
-// due reports whether a query has to be sent again. changes is activity.changes. An idle page sends a control plane no queries.
+// due reports whether a query has to be sent again. The changes argument is the value of activity.changes. An idle page sends no queries
+// to a control plane.
 func (s *Server) due(last cachedQuery, changes int, forced bool) bool {
 	age := s.time().Sub(last.at)
 	switch {
@@ -54,7 +56,8 @@ func (s *Server) due(last cachedQuery, changes int, forced bool) bool {
 	return changes != last.changes || last.err != nil || age > pollsPerListing*s.pollInterval()
 }
 
-// ask sends a query and records that in last. Another page may wait for the same response, so closing this one does not cancel it.
+// ask sends a query and records the attempt in *last. The query is not cancelled when the requesting page closes, because another page may
+// be waiting for the same response.
 func (s *Server) ask(ctx context.Context, last *cachedQuery, changes int, q stackview.Query) (stackview.Response, error) {
 	ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), requestTimeout)
 	defer stop()

@@ -1,5 +1,6 @@
-// Package delivery checks that EventBridge reaches a control plane's functions, and lists and retries the events that it could not deliver.
-// It finds everything through the descriptor, so it also works for a control plane that CloudFormation has installed.
+// Package delivery checks that EventBridge reaches a control plane's functions. It also lists and retries the events that EventBridge
+// could not deliver. The package finds all resources through the descriptor, so it also works for a control plane that was installed with
+// CloudFormation.
 package delivery
 
 import (
@@ -35,7 +36,8 @@ func (p Plane) function(role layout.Role) string {
 	return strings.TrimSuffix(p.Descriptor.Janitor, string(layout.Janitor)) + string(role)
 }
 
-// rule returns the name of the rule that invokes a function through a target, and that target. The name is "" if there is none.
+// rule finds the EventBridge rule that invokes a function through the target with the given ID. It returns the rule's name and the target.
+// The name is "" if there is no such rule.
 func (p Plane) rule(ctx context.Context, role layout.Role, targetID string) (string, types.Target, error) {
 	rules, err := eventbridge.NewFromConfig(p.Config).ListRuleNamesByTarget(ctx, &eventbridge.ListRuleNamesByTargetInput{TargetArn: new(p.function(role))})
 	if err != nil {
@@ -91,7 +93,7 @@ func unknown(check string, err error) finding.Check {
 	return finding.Check{Name: check, Verdict: finding.Unknown, Detail: "it could not be checked: " + err.Error()}
 }
 
-// CheckSweep looks in the janitor's log for a sweep that has succeeded within three of its intervals.
+// CheckSweep checks the janitor's log for a successful sweep within the last three sweep intervals.
 func (p Plane) CheckSweep(ctx context.Context, now time.Time) finding.Check {
 	const check = "sweep"
 	_, function, _ := strings.Cut(p.Descriptor.Janitor, ":function:")

@@ -24,7 +24,7 @@ import (
 
 const (
 	undeliveredCheck = "undelivered events"
-	// maxListed is how many messages doctor reads to list them, and maxRetried how many one command retries.
+	// maxListed is the maximum number of messages that `slipway doctor` lists. maxRetried is the maximum number that one command retries.
 	maxListed  = 20
 	maxRetried = 1000
 	// hiddenSeconds is the visibility timeout. Received messages stay hidden that long if the command dies.
@@ -68,7 +68,7 @@ func (m message) String() string {
 		Action string
 		Detail struct{ Object struct{ Key string } }
 	}
-	_ = json.Unmarshal(m.payload, &event) // These fields are optional in the description.
+	_ = json.Unmarshal(m.payload, &event) // The error is ignored, because the text below has a fallback for missing fields.
 	return cmp.Or(event.Detail.Object.Key, event.Action, "an event") + " for " + m.target[strings.LastIndex(m.target, ":")+1:] + " (" + m.cause + ")"
 }
 
@@ -81,7 +81,7 @@ type queue struct {
 	held  []message
 }
 
-// receive reads about limit messages. The caller must release them, also after an error.
+// receive reads messages until it has roughly the given number. The caller must release the messages, even after an error.
 func (q *queue) receive(ctx context.Context, p Plane, limit int) error {
 	_, target, err := p.rule(ctx, layout.Janitor, sweepTarget)
 	if err != nil || target.DeadLetterConfig == nil {
@@ -128,7 +128,7 @@ func (q *queue) release(ctx context.Context) {
 	}
 }
 
-// descriptions lists each distinct held message once.
+// descriptions returns a description of each message that has been received and not deleted, without duplicates.
 func (q *queue) descriptions() []string {
 	return collections.SortUnique(collections.Map(q.held, message.String))
 }
@@ -150,8 +150,9 @@ func (p Plane) CheckUndelivered(ctx context.Context) finding.Check {
 	}
 }
 
-// Retry delivers the events of the dead-letter queue again, if confirm returns nil for their descriptions. It deletes each one that Lambda
-// has accepted. An event that fails again returns to the queue, and one that is delivered twice has no further effect.
+// Retry redelivers the events in the dead-letter queue. It first passes a description of each event to the confirm callback, and stops if
+// the callback returns an error. It deletes each event that Lambda has accepted. An event that fails again returns to the queue.
+// Delivering an event twice has no further effect.
 func (p Plane) Retry(ctx context.Context, confirm func([]string) error) ([]finding.Check, error) {
 	q := &queue{}
 	defer q.release(ctx)
@@ -184,8 +185,8 @@ func (p Plane) Retry(ctx context.Context, confirm func([]string) error) ([]findi
 	return append(checks, finding.Check{Name: undeliveredCheck, Verdict: finding.OK, Detail: detail}), nil
 }
 
-// deliver invokes a message's function, which must be the control plane's. sent has the earlier invocations, so that a day of missed
-// sweeps starts only one.
+// deliver invokes the target function of a message. The function must belong to the control plane. The sent map records earlier
+// invocations so that duplicates are skipped. For example, a whole day of undelivered sweep events starts only one sweep.
 func (p Plane) deliver(ctx context.Context, m message, sent map[string]bool) error {
 	switch {
 	case m.target == strings.TrimSuffix(p.Descriptor.StateMachine, "run")+"died":

@@ -5,13 +5,14 @@ import (
 	"strings"
 )
 
-// kindAssetStorage is the kind of a cause where the bucket or repository of an asset does not exist.
+// kindAssetStorage is the Cause.Kind for an asset whose bucket or repository does not exist.
 const kindAssetStorage = "missing-asset-storage"
 
 var (
-	// missingStorage matches the text of asset.MissingTargetError, which ends with the advice.
+	// missingStorage matches the message of an asset.MissingTargetError. The message ends with advice on how to create the storage.
 	missingStorage = regexp.MustCompile(`the asset (?:bucket|repository) \S+ does not exist in account \d+, region [\w-]+(?:\. (.+))?`)
-	// storageNotFound matches what S3 and ECR return for missing storage, and what earlier releases recorded.
+	// storageNotFound matches the errors that S3 and ECR return for missing storage, and the corresponding messages that earlier releases
+	// recorded.
 	storageNotFound = regexp.MustCompile(`finding the region of bucket .*StatusCode: 404|asset .*NoSuchBucket|refuses image .*(?:NAME_UNKNOWN|404)`)
 	quotedCommand   = regexp.MustCompile("`(slipway (?:bootstrap|onboard) [a-z0-9 -]+)`")
 )

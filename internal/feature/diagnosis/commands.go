@@ -16,7 +16,7 @@ var byRollout = regexp.MustCompile(` by rollout (\d+)`)
 // again returns the command that retries or continues a run.
 func (rd Reader) again(h runlog.Header, flags ...string) string {
 	if m := byRollout.FindStringSubmatch(h.Owner); m != nil {
-		return rd.slipway("runs", "show", m[1]) // a manual deploy would bypass the gates and go to another environment
+		return rd.slipway("runs", "show", m[1]) // Don't suggest a manual deploy, which would bypass the rollout's gates and target a different environment.
 	}
 	stack := state.OutermostStack(h.Stack.Name)
 	switch {
@@ -35,7 +35,7 @@ func (rd Reader) again(h runlog.Header, flags ...string) string {
 
 func (rd Reader) slipway(args ...string) string { return rd.command(args, nil) }
 
-// onApp returns a command that takes a run's stacks from the app.
+// onApp returns a command line that reads the run's stacks from the CDK app.
 func (rd Reader) onApp(command string, h runlog.Header, flags ...string) string {
 	line := func(stack string) string {
 		return rd.command(slices.Concat([]string{command}, strings.Fields(stack), flags), rd.Home.AppFlags(h.Stack, &rd.stacks))
@@ -55,7 +55,7 @@ func (rd Reader) onState(command string, stack runlog.StackRef, flags ...string)
 	return rd.command(append([]string{command, state.OutermostStack(stack.Name)}, flags...), rd.Home.StateFlags(stack, &rd.stacks))
 }
 
-// command adds the reader's flags to a command. stackFlags replace those of the same name.
+// command builds a command line with Reader.Flags added. A flag in stackFlags overrides the flag of the same name in Reader.Flags.
 func (rd Reader) command(args, stackFlags []string) string {
 	kept := slices.DeleteFunc(slices.Clone(rd.Flags), func(flag string) bool {
 		name, _, _ := strings.Cut(flag, "=")

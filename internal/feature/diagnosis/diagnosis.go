@@ -48,7 +48,7 @@ type Cause struct {
 	construct.Origin
 	// Property is the path in the template that the planner rejected.
 	Property string `json:"property,omitempty"`
-	// ServiceError is the error that the service or a handler returned for the last of Attempts. Detail is Slipway's own explanation.
+	// ServiceError is the error that the service or a handler returned on the last attempt. Detail is Slipway's own explanation.
 	ServiceError *runlog.OpError `json:"said,omitempty"`
 	Attempts     int             `json:"attempts,omitempty"`
 	Detail       string          `json:"detail,omitempty"`
@@ -80,12 +80,12 @@ type Reader struct {
 	Simulated bool
 	// Checkout has the app's source files, if the reader has them.
 	Checkout fs.FS
-	// Home is where commands with Flags look for a stack.
+	// Home is the account and region in which a command looks for a stack when it is run with Flags.
 	Home Home
-	// WithRequest adds the app, the context and the parameters of a deployment to a command line, and its stacks if the line has none.
-	// It reports whether it knows them. It may be nil.
+	// WithRequest completes a command line with the app, the context and the parameters of a deployment. If the line selects no stacks, the
+	// deployment's stacks are added too. The boolean result is false if these details are not known. WithRequest may be nil.
 	WithRequest func(runID, line string) (string, bool)
-	// Fetch uses the reader's credentials. It may be nil.
+	// Fetch fetches evidence with the user's own credentials. It may be nil.
 	Fetch Fetcher
 
 	// stacks are those of the run that is being diagnosed.
@@ -102,7 +102,7 @@ func (rd Reader) Diagnose(c *timeline.Timeline) Report {
 	for _, r := range slices.Backward(c.Runs) {
 		found := rd.diagnosed(r)
 		for _, op := range r.Ops {
-			// An operation that was waiting for a retry when its run was interrupted is not the reason why the run ended.
+			// If the run was interrupted while an operation was waiting for a retry, that operation did not cause the run to end.
 			cutShort := op.Status == timeline.Unfinished || op.End == 0 && r.Abandoned
 			if op.Error != nil && !cutShort && !explained[op.Child] {
 				found = append(found, rd.failure(top, r, op))

@@ -13,10 +13,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Evidence is what AWS knows about a cause beyond its error. It may contain secrets, so it is fetched with the reader's own credentials
-// and never stored.
+// Evidence is additional information from AWS about a cause, beyond the error message. It may contain secrets, so it is fetched with the
+// user's own credentials and never stored.
 type Evidence struct {
-	// Title says what it is, such as the log of a function.
+	// Title describes the evidence, for example as the log of a function.
 	Title string   `json:"title"`
 	Lines []string `json:"lines,omitempty"`
 	// Problem says why there are no lines.
@@ -44,14 +44,14 @@ var (
 	functionARN    = regexp.MustCompile(`^arn:[\w-]+:lambda:[\w-]+:(\d+):function:([\w-]+)`)
 	serviceARN     = regexp.MustCompile(`^arn:[\w-]+:ecs:[\w-]+:\d+:service/([\w-]+)/([\w-]+)$`)
 	encodedMessage = regexp.MustCompile(`Encoded authorization failure message: ([\w-]+)`)
-	// A handler's failed Delete is not an error. The operation is skipped with this message.
+	// When a custom resource's handler fails a Delete, the operation does not fail. It is skipped with a message that matches this pattern.
 	skippedByHandler = regexp.MustCompile(`\(handler: (\S+)\)$`)
 )
 
 // HasLead reports whether there may be evidence for an error.
 func HasLead(e runlog.OpError) bool { return e.Source != "" || encodedMessage.MatchString(e.Message) }
 
-// leadOf returns the lead of an operation that has ended, or nil.
+// leadOf returns where to look for evidence about an operation that has ended, or nil if there is nowhere to look.
 func leadOf(r *timeline.Run, op *timeline.Op) *Lead {
 	e := cmp.Or(op.Error, &runlog.OpError{})
 	source := e.Source
@@ -68,7 +68,7 @@ func leadOf(r *timeline.Run, op *timeline.Op) *Lead {
 	case encoded != nil:
 		lead.Encoded = encoded[1]
 	case e.Kind == provider.KindAccessDenied || e.Kind == provider.KindInvalid:
-		return nil // No code has run.
+		return nil // The request was rejected before any code ran, so there are no logs.
 	case function != nil:
 		lead.Stack.Account = function[1]
 		lead.Function = function[2]

@@ -16,10 +16,12 @@ type Home struct {
 	PlaneRegion string
 }
 
-// AppFlags returns the flags for a command that takes the stack from the app, such as deploy. among are the stacks of the same run.
+// AppFlags returns the flags for a command that reads the stack from the app, such as deploy. The second argument holds all stacks of the
+// same run.
 //
-// If all of them are in the same non-default region, that region may have come from --region, so the command needs that
-// flag too. The flag must not move their dependencies, so a stack that was deployed alone is selected without them.
+// If all of those stacks are in the same non-default region, that region may have come from --region, so the command needs that flag too.
+// The flag must not move the stacks' dependencies to that region. If a stack was deployed alone, the command therefore excludes its
+// dependencies.
 func (h Home) AppFlags(stack runlog.StackRef, among *addrs.Set) []string {
 	flags := h.accountFlags(stack, among)
 	all := addrs.All(among)
@@ -48,7 +50,7 @@ func (h Home) accountFlags(stack runlog.StackRef, among *addrs.Set) []string {
 }
 
 // StateFlags returns the flags for a command that finds the stack by its name, such as rollback. Callers of a control plane can't search
-// the state, so they have to name every region but the default one.
+// the state bucket, so they must specify the region unless it is the default.
 func (h Home) StateFlags(stack runlog.StackRef, among *addrs.Set) []string {
 	flags := h.accountFlags(stack, among)
 	otherRegion := func(other runlog.StackRef) bool {

@@ -81,7 +81,8 @@ func quotaOfThrottled(message string) bool {
 
 const kindPermission = "permission"
 
-// Denied reports whether an error says that the deploying role lacks a permission. A handler's message is about its own role.
+// Denied reports whether an error says that the deploying role lacks a permission. A denial in the message of a custom resource's handler
+// does not count, because it concerns the handler's own role.
 func Denied(e runlog.OpError) bool {
 	return !expired.MatchString(e.Code) && (e.Kind == provider.KindAccessDenied || e.Source == "" && deniedAction.MatchString(e.Message))
 }

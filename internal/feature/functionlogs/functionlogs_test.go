@@ -21,7 +21,7 @@ import (
 
 var app = runlog.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "App"}
 
-// watcher is a Tail over log groups in memory, whose reads return at most three events.
+// watcher is a Tail that follows in-memory log groups. Each read returns at most three events.
 type watcher struct {
 	Tail
 	events   map[string][]Event

@@ -13,8 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Groups returns the log groups of the Lambda functions of a deployed stack and its nested stacks. It maps the name of each group to a
-// label, which is the function's address, or the group's name if several functions write to it.
+// Groups returns the log groups of the Lambda functions in a deployed stack and its nested stacks. The result maps each group's name to a
+// label. The label is the function's address. If several functions write to the group, the label is the group's name.
 func Groups(ctx context.Context, states stackstate.Bucket, at runlog.StateAddress) (map[string]string, error) {
 	groups := map[string]string{}
 	return groups, addGroups(ctx, groups, states, at, at.Name)

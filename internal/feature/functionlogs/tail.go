@@ -31,8 +31,8 @@ type Event struct {
 	Message string
 }
 
-// Reader returns the events of a log group since the given time, oldest first. more is true if it has left out later
-// ones. A group that does not exist has no events. If the request is denied, the error wraps ErrDenied.
+// Reader returns the events of a log group since the given time, oldest first. The boolean result is true if later events remain to be
+// read. A group that does not exist has no events. If the request is denied, the error wraps ErrDenied.
 type Reader func(ctx context.Context, group string, since time.Time) (events []Event, more bool, err error)
 
 // ErrDenied means that the credentials may not read a log group.
@@ -56,8 +56,7 @@ type group struct {
 	stack       runlog.StackRef
 	name, label string
 	read        Reader
-	// since is the start time of the next request. seen has the timestamps of the events since then that were already
-	// shown, by event ID.
+	// since is the start time of the next request. seen maps event IDs to timestamps, for the events after that time that were already shown.
 	since time.Time
 	seen  map[string]time.Time
 	// denied stops the requests until the next deploy.
@@ -69,7 +68,7 @@ type problem struct {
 	denied bool
 }
 
-// Set replaces the groups of a stack with those that Groups has returned. It follows a new group from the given time.
+// Set replaces a stack's log groups with a result of Groups. A newly added group is followed starting at the given time.
 func (t *Tail) Set(stack runlog.StackRef, labels map[string]string, read Reader, since time.Time) {
 	t.groups = slices.DeleteFunc(t.groups, func(g *group) bool { return g.stack == stack && labels[g.name] == "" })
 	for _, name := range slices.Sorted(maps.Keys(labels)) {
@@ -85,7 +84,7 @@ func (t *Tail) Set(stack runlog.StackRef, labels map[string]string, read Reader,
 		g.read = read
 		g.denied = false
 		if g.stack != stack {
-			g.label = name // functions of several stacks write to it
+			g.label = name // functions of several stacks write to this group
 		}
 	}
 }
@@ -127,7 +126,8 @@ func (t *Tail) poll(ctx context.Context, g *group) {
 		}
 	}
 	if more {
-		// Continue at the last event, and always advance. Waiting for late events would keep a busy group from catching up.
+		// Start the next request at the last event, and always move the start time forward. Waiting for late events would keep a busy group from
+		// catching up.
 		next = g.since
 		if len(events) > 0 {
 			next = slices.MaxFunc([]time.Time{events[len(events)-1].Time, g.since.Add(time.Millisecond)}, time.Time.Compare)

@@ -1,4 +1,4 @@
-// Package installed reads the choices that a control plane was installed with from the state of its stack, so that an upgrade keeps them.
+// Package installed reads a control plane's installation settings from the state of its stack, so that an upgrade can preserve them.
 package installed
 
 import (
@@ -42,7 +42,7 @@ func Read(ctx context.Context, states *state.Store, name, region string) (Stack,
 	return s, err
 }
 
-// Tags returns the stack tags of a control plane. The template gives the planner's role no other tags.
+// Tags returns the stack tags of a control plane. It reads them from the planner's role, which gets no other tags from the template.
 func (s Stack) Tags() map[string]string {
 	tags := map[string]string{}
 	if role := s.Resources["PlannerRole"]; role != nil {

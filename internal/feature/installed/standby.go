@@ -14,16 +14,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// StandbyOutput is the output of the execution role's stack that has its Standby as JSON. An upgrade reads it, and so does not depend on
-// the standby's region.
+// StandbyOutput is the name of an output of the execution role's stack. Its value is the role's Standby as JSON. An upgrade reads this
+// output so that it need not contact the standby's region.
 const StandbyOutput = "Standby"
 
-// Standby is a control plane in another region of the same account, which an execution role also trusts.
+// Standby is a second control plane that an execution role trusts. It is in the same account as the first, but in another region.
 type Standby struct {
 	Plane       string `json:"plane"`
 	Region      string `json:"region"`
 	StateBucket string `json:"stateBucket"`
-	// Roles are the ARNs of its function roles that assume execution roles.
+	// Roles has the ARNs of those function roles of the standby that assume execution roles.
 	Roles []string `json:"roles"`
 }
 

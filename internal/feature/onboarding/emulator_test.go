@@ -26,7 +26,7 @@ import (
 type emulated struct {
 	*testing.T
 	cfg aws.Config
-	// bare is a request without settings for the role, and full is one that can create it.
+	// bare is a request without any role settings. full is a request with enough settings to create the role.
 	bare, full Request
 	storage    assetstore.Storage
 }

@@ -1,11 +1,12 @@
 // Package onboarding prepares an AWS account for deploys from elsewhere. It creates an execution role and asset storage with
 // direct calls to IAM, S3 and ECR, so it needs neither CloudFormation nor a state bucket.
 //
-// The storage gets the names that `cdk bootstrap` gives it. CDK apps already publish to those names, so no template is
-// rewritten, and nothing has to be registered in the state bucket, which the onboarded account can't write to.
+// The storage has the same names that `cdk bootstrap` would use. CDK apps already publish to those names, so no template has to be
+// rewritten. Nothing has to be registered in the state bucket either, which matters because the onboarded account can't write to that
+// bucket.
 //
-// The package keeps no state. It tags what it creates, and it changes or deletes only what has that tag. Plan reads the account
-// and returns the steps that are missing, so repeating an interrupted command completes it.
+// The package keeps no state. It tags the resources that it creates, and changes or deletes only resources with that tag. Planning reads
+// the account and returns the steps that are still missing, so running an interrupted command again finishes the work.
 package onboarding
 
 import (
@@ -38,30 +39,31 @@ const None = "none"
 type Request struct {
 	// Account is the account of the credentials.
 	Account string
-	// Regions get asset storage. There must be at least one.
+	// Regions lists the regions that get asset storage. It must not be empty.
 	Regions []string
 	// Qualifier is part of the storage's names; "" is the CDK's default.
 	Qualifier string
-	// OwnStorage adds Slipway's own storage to the one that Qualifier names.
+	// OwnStorage creates Slipway's own asset storage in addition to the storage for Qualifier.
 	OwnStorage bool
 	// AssetsOnly leaves the role alone.
 	AssetsOnly bool
 
 	// RoleName may begin with a path: "team/deploy".
 	RoleName string
-	// PlaneAccount and Plane identify the control plane that the role trusts. PlaneRoles replaces the patterns for the names of
-	// its function roles.
+	// PlaneAccount and Plane identify the control plane that the role trusts. PlaneRoles overrides the default name patterns for that control
+	// plane's function roles.
 	PlaneAccount, Plane string
 	PlaneRoles          []string
-	// Standbys are the names of further control planes in PlaneAccount that the role trusts. None removes them.
+	// Standbys has the names of additional control planes in PlaneAccount that the role trusts. The value None removes all standbys.
 	Standbys []string
 	// RolePath is the IAM path of the control planes' roles.
 	RolePath string
 	// Tags are given to the role and to new storage.
 	Tags map[string]string
-	// Local is the control plane if it is in the same account. The role is then denied changes to it.
+	// Local is the control plane, if it is in the account being onboarded. The role's policy then denies changes to the control plane.
 	Local *bootstrap.Installation
-	// ExternalID is what the control plane must send. A role that has none gets a random one.
+	// ExternalID is the external ID that the control plane must send to assume the role. If neither the request nor the role has an external
+	// ID, a random ID is generated.
 	ExternalID string
 	// Principals may assume the role with --direct: ARNs of roles and users, or account IDs.
 	Principals []string
@@ -73,10 +75,10 @@ type Request struct {
 	Destroy, DeleteAssets bool
 }
 
-// DefaultRoleName returns a name that the default ExecutionRoleNames of a control plane allows.
+// DefaultRoleName returns a role name that matches the default value of the control plane's ExecutionRoleNames parameter.
 func DefaultRoleName(plane string) string { return RoleNamePrefix + plane }
 
-// RoleNamePrefix is how the name of a role must begin unless the control plane has other ExecutionRoleNames.
+// RoleNamePrefix is the required prefix of an execution role's name, unless the control plane's ExecutionRoleNames parameter was changed.
 const RoleNamePrefix = "slipway-execution-"
 
 var (
@@ -144,7 +146,7 @@ func CheckGuardrails(path, boundary string) error {
 	return bootstrap.CheckPolicies([]string{boundary})
 }
 
-// ownTags returns the user's tags and the tag of onboarding.
+// ownTags returns the user's tags plus the tag that marks a resource as created by this package.
 func ownTags(tags map[string]string) map[string]string {
 	return collections.Merge(tags, map[string]string{tagKey: tagValue})
 }
@@ -185,7 +187,7 @@ type Plan struct {
 	Steps []Step
 	// Role is the role as it will be; nil for a request that is AssetsOnly or Destroy.
 	Role *Role
-	// Warnings name the storage settings that Apply could not set because AWS denied access.
+	// Warnings lists the storage settings that Apply could not set because AWS denied access.
 	Warnings diag.Diagnostics
 }
 
@@ -216,7 +218,7 @@ func (p *Plan) Changes() bool {
 	return slices.ContainsFunc(p.Steps, func(s Step) bool { return s.Action != Keep })
 }
 
-// Apply carries out the steps, and calls done after each that has changed something. It stops at the first error.
+// Apply executes the steps, and runs the callback after each step that changed something. It stops at the first error.
 func (p *Plan) Apply(ctx context.Context, done func(Step)) error {
 	for _, s := range p.Steps {
 		if s.Action == Keep {

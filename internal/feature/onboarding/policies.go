@@ -38,8 +38,9 @@ const (
 	sidPrincipals = "Direct"
 )
 
-// functionRoles returns patterns for the names of the roles of a control plane's functions. The trigger, the state machines and
-// the role for responses never assume an execution role, and are left out. The names end in a suffix that is unknown here.
+// functionRoles returns name patterns for the roles of a control plane's functions. Patterns are needed because the names end in a suffix
+// that is unknown here. The roles for the trigger, the state machines and custom resource responses are omitted, because they never assume
+// an execution role.
 func functionRoles(plane string) []string {
 	var patterns []string
 	for _, id := range []string{"PlannerRole", "ProvisionerRole", "PublisherRole", "JanitorRole", "RolloutRole"} {
@@ -48,8 +49,8 @@ func functionRoles(plane string) []string {
 	return sorted(patterns)
 }
 
-// trustedRoles returns the name patterns for the function roles of the request's control planes. have lists the patterns in the current
-// trust policy. Their IAM path and their standby control planes are kept, unless the request names others.
+// trustedRoles returns the name patterns for the function roles of the request's control planes. The argument lists the patterns in the
+// current trust policy. The IAM path and the standby control planes of those patterns are preserved, unless the request overrides them.
 func (r Request) trustedRoles(have []string) []string {
 	names := functionRoles(r.Plane)
 	dir := ""
@@ -82,8 +83,9 @@ const trustPolicyQuota = 2048
 // document returns the trust policy. It matches the function roles by name, because their ARNs can't be read from this account.
 // Anyone who may create a role in the control plane's account could choose such a name, which is why the external ID is required.
 //
-// The patterns of two control planes exceed the quota if all three statements list them. Tags and a source identity are of no use
-// without sts:AssumeRole, so their statements then have only the common prefix.
+// With two control planes, listing the patterns in all three statements would exceed the quota for the policy's size. In that case, the
+// statements that allow session tags and a source identity match only the patterns' common prefix. This is safe, because those two
+// permissions are useless without sts:AssumeRole.
 func (t Trust) document(partition string) iampolicy.Document {
 	full := t.documentWith(partition, t.PlaneRoles)
 	if text, _ := json.Marshal(full); len(text) <= trustPolicyQuota || len(t.PlaneRoles) == 0 {
@@ -98,7 +100,8 @@ func (t Trust) document(partition string) iampolicy.Document {
 	return t.documentWith(partition, []string{prefix + "*"})
 }
 
-// documentWith returns the trust policy in which the roles that match tagging may set tags and a source identity.
+// documentWith returns the trust policy. The last argument has the name patterns of the roles that may set session tags and a source
+// identity.
 func (t Trust) documentWith(partition string, tagging []string) iampolicy.Document {
 	allow := func(sid string, principals []string, actions ...string) iampolicy.Statement {
 		return iampolicy.Statement{Sid: sid, Effect: "Allow", Principal: map[string]any{"AWS": principals}, Action: actions}
@@ -189,10 +192,10 @@ func normalized(s iampolicy.Statement) iampolicy.Statement {
 	return s
 }
 
-// inlinePolicyName is the name of the role's policy that BasePolicy returns.
+// inlinePolicyName is the name of the role's inline policy, whose document BasePolicy returns.
 const inlinePolicyName = "slipway"
 
-// BasePolicy returns the permissions that Slipway itself needs in the role. They let it call Cloud Control and CloudFormation, check
+// BasePolicy returns the permissions that Slipway itself needs in the role. They let Slipway call Cloud Control and CloudFormation, check
 // whether CloudFormation already has a stack, and publish assets to this account's storage in any region. Cloud Control and CloudFormation
 // then use the role's other permissions.
 func BasePolicy(partition, account string) iampolicy.Document {
@@ -223,7 +226,7 @@ func guardOf(inline iampolicy.Document) []iampolicy.Statement {
 	return slices.DeleteFunc(slices.Clone(inline.Statement), func(s iampolicy.Statement) bool { return !strings.HasPrefix(s.Sid, bootstrap.GuardSid) })
 }
 
-// imageActions are what it takes to check a repository and push to it
+// imageActions returns the actions that are needed to check a repository and push to it
 // (https://docs.aws.amazon.com/AmazonECR/latest/userguide/image-push-iam.html).
 func imageActions() []string {
 	return []string{

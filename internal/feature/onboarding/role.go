@@ -139,7 +139,7 @@ func (c roleClient) wanted(ctx context.Context, r Request, have *existingRole) (
 	want.Tags = collections.Merge(want.Tags, r.Tags)
 	if want.PlaneAccount != "" {
 		want.ExternalID = cmp.Or(r.ExternalID, want.ExternalID, rand.Text())
-		// A trust policy that was edited in IAM is never replaced, so it does not gain the action.
+		// A trust policy that was edited directly in IAM is never replaced, so sts:SetSourceIdentity is not added to it.
 		want.SourceIdentity = want.SourceIdentity || have == nil || samePolicy(have.trustPolicy, have.document(c.partition))
 	}
 	if len(r.Principals) > 0 {
@@ -186,7 +186,8 @@ func (c roleClient) principalARNs(principals []string) []string {
 	return sorted(arns)
 }
 
-// policiesExist finds a mistyped ARN before anything is created. A policy that the caller may not read passes.
+// policiesExist detects a mistyped policy ARN before anything is created. If the caller may not read a policy, the policy is assumed to
+// exist.
 func (c roleClient) policiesExist(ctx context.Context, policies []string) error {
 	for _, policy := range policies {
 		if policy == "" {
@@ -200,7 +201,7 @@ func (c roleClient) policiesExist(ctx context.Context, policies []string) error 
 	return nil
 }
 
-// differences describes the changes from have to want, one line for each.
+// differences describes how the desired role differs from the existing role, with one line for each change.
 func differences(have, want *Role) []string {
 	var lines []string
 	if !slices.Equal(have.PlaneRoles, want.PlaneRoles) {
@@ -334,7 +335,8 @@ func (c roleClient) create(ctx context.Context, nameWithPath string, want *Role)
 // longestPause ends the wait for a new role after about half a minute in total.
 const longestPause = 16 * time.Second
 
-// update sets a new boundary first and removes an old one last, so an interruption never leaves policies without their boundary.
+// update updates the role. It sets a new permissions boundary before all other changes, and removes an old boundary after them. An
+// interruption therefore never leaves the policies without their boundary.
 func (c roleClient) update(ctx context.Context, have, want *Role) error {
 	if want.Boundary != have.Boundary && want.Boundary != "" {
 		if _, err := c.PutRolePermissionsBoundary(ctx, &iam.PutRolePermissionsBoundaryInput{RoleName: &c.name, PermissionsBoundary: &want.Boundary}); err != nil {
@@ -392,7 +394,7 @@ func (c roleClient) detach(ctx context.Context, policies []string) error {
 	return nil
 }
 
-// delete deletes the role. IAM requires that it has no policies by then.
+// delete deletes the role. IAM requires the role's policies to be removed first.
 func (c roleClient) delete(ctx context.Context, have *existingRole) error {
 	if err := c.detach(ctx, have.Policies); err != nil {
 		return err

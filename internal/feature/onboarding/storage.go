@@ -121,7 +121,8 @@ func (b bucket) read(ctx context.Context) (found, error) {
 		return found{}, err
 	}
 	empty := len(objects.Contents) == 0
-	// The tag is set last. CloudFormation tags its buckets too, so an empty bucket with only the requested tags is an unfinished one.
+	// Onboarding sets its own tag last, and a bucket that CloudFormation created has CloudFormation's tags. An empty bucket with only the
+	// requested tags was therefore left unfinished by onboarding.
 	otherTags := slices.ContainsFunc(tags, func(t s3types.Tag) bool {
 		value, requested := b.tags[aws.ToString(t.Key)]
 		return !requested || value != aws.ToString(t.Value)

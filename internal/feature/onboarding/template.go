@@ -21,17 +21,18 @@ const (
 
 type object = map[string]any
 
-// Template returns a CloudFormation template that onboards any account, for StackSets. It calls nothing.
+// Template returns a CloudFormation template that onboards any account, for use with StackSets. It makes no AWS calls.
 //
-// Each stack instance gets one asset storage: Slipway's own, unless the request chooses a qualifier. The CDK's names may be taken in some
-// accounts. Roles are global, so only the instance in the request's first region gets the role.
+// Each stack instance creates one asset storage. Unless the request chooses a qualifier, this is Slipway's own storage, because the CDK's
+// names may already be taken in some accounts. Roles are global, so only the instance in the request's first region creates the role.
 func Template(r Request) (any, error) {
 	names := assetstore.CDKNames(r.Qualifier, anyAccount, anyRegion)
 	if r.OwnStorage {
 		names = assetstore.OnboardedNames(anyAccount, anyRegion)
 	}
 	resources := object{
-		// S3 makes a new bucket private and encrypted. Organizations often deny the requests that would say so again.
+		// S3 makes a new bucket private and encrypted by default. The template does not repeat those settings, because organizations often deny
+		// the requests that set them.
 		"Bucket": retained(r.resource("AWS::S3::Bucket", object{"BucketName": names.Bucket})),
 		"BucketPolicy": retained(object{"Type": "AWS::S3::BucketPolicy", "Properties": object{
 			"Bucket":         object{"Ref": "Bucket"},
@@ -56,7 +57,7 @@ func Template(r Request) (any, error) {
 			},
 			"RoleRegion": object{"Type": "String", "Default": r.Regions[0], "Description": "The one region whose stack instance creates the role."},
 		}
-		// A role in the control plane's own account needs the denials that bootstrap and onboard add.
+		// Skip the role in the control plane's own account. There it needs the Deny statements that `slipway bootstrap` and `slipway onboard` add.
 		template["Conditions"] = object{"HasRole": object{"Fn::And": []any{
 			object{"Fn::Equals": []any{object{"Ref": "AWS::Region"}, object{"Ref": "RoleRegion"}}},
 			object{"Fn::Not": []any{object{"Fn::Equals": []any{object{"Ref": "AWS::AccountId"}, r.PlaneAccount}}}},
@@ -95,8 +96,8 @@ func (r Request) roleResource() (object, error) {
 	return role, nil
 }
 
-// resource returns a resource with the request's tags. It omits the tag that `slipway onboard` sets on its own resources, so that command
-// does not change a resource that CloudFormation manages.
+// resource returns a template resource with the request's tags. It omits the tag with which `slipway onboard` marks its own resources.
+// This keeps that command from changing a resource that CloudFormation manages.
 func (r Request) resource(typeName string, properties object) object {
 	if len(r.Tags) > 0 {
 		properties["Tags"] = storage.BucketTags(r.Tags)

@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
 
-// A type error is stored in the header of a run, whose size is limited.
+// These limits keep a type error short, because the error is stored in a run's header, which has a size limit.
 const (
 	mostMistakes      = 10
 	longestExpression = 4096 // bytes

@@ -27,7 +27,7 @@ type stack struct {
 	Region  string `json:"region"`
 }
 
-// change always has all its fields, so that a policy needs no has() for them.
+// change is one change in a policy's input. All its fields are always present, so a policy need not test them with has().
 type change struct {
 	LogicalID           string                `json:"logicalId"`
 	Type                string                `json:"type"`

@@ -15,13 +15,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// typeCheck finds mistakes in a policy: a field that the input does not have, a comparison with a value that a field
-// never has, a comparison of different kinds. CEL evaluates most of these to false without an error, and the policy
-// then allows what it was written to refuse.
+// typeCheck finds three kinds of mistake in a policy: using a field that the input lacks, comparing a field with a value that it never
+// has, and comparing values of different kinds. CEL evaluates most of these to false without an error, and the policy then allows the
+// changes that it was written to block.
 //
-// CEL's own checker is not given the types. It knows no enumerations of strings, and it would reject correct policies that earlier releases
-// accepted, such as c["action"] or a list of both changes and reasons. This check follows the types through the expression, says nothing
-// where it loses track of one, and has no effect on the evaluation.
+// The input's types are deliberately not declared to CEL's own checker. That checker does not support string enumerations, and it would
+// reject correct policies that earlier releases accepted, such as c["action"] or a list of both changes and reasons. typeCheck instead
+// infers the types through the expression. It reports nothing where it can't infer a type, and has no effect on the evaluation.
 func typeCheck(tree *ast.AST) []mistake {
 	c := &checker{tree: tree}
 	if result := c.infer(tree.Expr(), typeOf(reflect.TypeFor[input](), "").fields); result != nil && result.kind != kindBool && result.kind != kindList {
@@ -95,7 +95,7 @@ func (c *checker) declared(e ast.Expr) *valueType {
 	}
 }
 
-// loop checks what a macro such as all, filter or map expands to.
+// loop checks the comprehension that a CEL macro such as all(), filter() or map() expands to.
 func (c *checker) loop(loop ast.ComprehensionExpr, vars scope) *valueType {
 	over := c.infer(loop.IterRange(), vars)
 	initial := c.infer(loop.AccuInit(), vars)
@@ -229,8 +229,7 @@ func (c *checker) compare(e ast.Expr, a, b *valueType) {
 		case a.allowed != nil && !slices.Contains(a.allowed, l.text):
 			c.report(l, quote(intended(l.text, a.allowed)), "%q is not a valid %s; the values are %s", l.text, a.field, listed(a.allowed))
 		case a.field == "type":
-			// AWS adds types all the time, so an unknown one is an error only if it differs from a known type only in
-			// case.
+			// AWS adds resource types all the time. An unknown type is therefore an error only if it matches a known type case-insensitively.
 			names := schema.Names()
 			if i := slices.IndexFunc(names, func(name string) bool { return strings.EqualFold(name, l.text) }); i >= 0 && !slices.Contains(names, l.text) {
 				c.report(l, quote(names[i]), "%q is not a valid resource type, because types are case-sensitive", l.text)

@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diff"
 )
 
-// kind is the JSON kind of a value, as messages name it.
+// kind is the JSON type of a value, spelled as in error messages.
 type kind string
 
 const (
@@ -28,7 +28,7 @@ type valueType struct {
 	field string
 	// allowed lists the possible values of a string that is an enumeration.
 	allowed []string
-	// literals are the string literals of the policy that the value can be.
+	// literals lists the string literals in the policy that the expression can evaluate to.
 	literals []literal
 	// item is the type of the items of a list, or of the keys of a map literal.
 	item *valueType
@@ -48,7 +48,8 @@ func allowedValues(field string) []string {
 	case "action":
 		return []string{string(diff.ActionCreate), string(diff.ActionUpdate), string(diff.ActionReplace), string(diff.ActionDelete), string(diff.ActionNone)}
 	case "command":
-		// Policies see only deploy and destroy. The other two are commands as well, so a policy that exempts them is not misspelled.
+		// Policies are evaluated only for "deploy" and "destroy". But "plan" and "rollback" are real commands too, so they are not reported as
+		// typos in a policy that exempts them.
 		return []string{"deploy", "destroy", "plan", "rollback"}
 	case "deletionPolicy", "updateReplacePolicy":
 		return []string{"Delete", "Retain", "RetainExceptOnCreate", "Snapshot", ""}
@@ -97,7 +98,7 @@ func union(a, b *valueType) *valueType {
 	case a.literals != nil && b.literals != nil:
 		return &valueType{kind: kindString, literals: slices.Concat(a.literals, b.literals)}
 	case a.allowed != nil && b.literals != nil:
-		// A default, as in p.?replacement.orValue("never"), is one more value.
+		// A default, as in p.?replacement.orValue("never"), is added to the allowed values.
 		wider := &valueType{kind: kindString, field: a.field, allowed: slices.Clone(a.allowed)}
 		for _, l := range b.literals {
 			wider.allowed = append(wider.allowed, l.text)

@@ -9,9 +9,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// bypassWarnings finds the rules without an approval that let a request avoid the approval of rule i. The first rule that allows
-// a request decides. An earlier rule therefore takes every request that both allow, and a later one takes the requests with an option
-// or a role that rule i does not allow.
+// bypassWarnings finds the rules that require no approval and let a request bypass the approval that rule i requires. A request is
+// governed by the first rule that allows it. An earlier rule therefore applies to every request that both rules allow. A later rule
+// applies to the requests that use an option or a role that rule i does not allow.
 func bypassWarnings(p admission.Policy, i int, own string) (found diag.Diagnostics) {
 	strict := p.Rules[i]
 	if strict.Approval == nil {
@@ -105,7 +105,7 @@ func accountsOf(r admission.Rule, own string) []string {
 // accountOf returns the account of a role's ARN, which ParsePolicy has checked.
 func accountOf(role string) string { return strings.Split(role, ":")[4] }
 
-// overlap reports whether some text matches a pattern of each list.
+// overlap reports whether any string matches both a pattern in a and a pattern in b.
 func overlap(a, b []string) bool {
 	return slices.ContainsFunc(a, func(x string) bool {
 		return slices.ContainsFunc(b, func(y string) bool { return patternsOverlap(symbols(x), symbols(y)) })
@@ -130,7 +130,7 @@ func symbols(pattern string) []rune {
 }
 
 func patternsOverlap(a, b []rune) bool {
-	// below[j] and row[j] say whether a[i+1:] and a[i:] overlap b[j:].
+	// below[j] is true if a[i+1:] overlaps b[j:]. row[j] is true if a[i:] overlaps b[j:].
 	below := make([]bool, len(b)+1)
 	row := make([]bool, len(b)+1)
 	for i := len(a); i >= 0; i-- {

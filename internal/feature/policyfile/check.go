@@ -16,7 +16,7 @@ import (
 // Target is the control plane that a policy is for. A field that is not known is empty.
 type Target struct {
 	Account, Release string
-	// Strict makes a duplicate key an error. A control plane goes on using a stored policy that has one.
+	// Strict makes a duplicate key an error. A control plane still accepts duplicate keys in a policy that is already stored.
 	Strict bool
 }
 
@@ -51,7 +51,7 @@ func Missing() diag.Diagnostic {
 		"Write a policy, and store it with `slipway policy put FILE`.")
 }
 
-// RuleName names a rule by its position, which starts at 1, and by its name if it has one.
+// RuleName returns a label for a rule. The label has the rule's position, starting at 1, and the rule's name if there is one.
 func RuleName(p admission.Policy, i int) string {
 	if name := p.Rules[i].Name; name != "" {
 		return fmt.Sprintf("rule %d (%s)", i+1, name)
@@ -63,7 +63,7 @@ func warning(summary, detail, next string) diag.Diagnostic {
 	return diag.Diagnostic{Severity: diag.Warning, Summary: summary, Detail: detail, Next: next}
 }
 
-// principalWarnings finds the principals and approvers of a rule that don't match the callers that they seem to name.
+// principalWarnings warns about each principal or approver in a rule that would not match the caller whom the author apparently meant.
 func principalWarnings(p admission.Policy, i int) (found diag.Diagnostics) {
 	rule := p.Rules[i]
 	name := RuleName(p, i)

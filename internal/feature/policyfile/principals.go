@@ -35,7 +35,7 @@ func isRoleID(principal string) bool {
 // Directory finds the IDs of the roles and users of one account.
 type Directory struct {
 	Account string
-	// Lookup returns the unique ID of a "role" or a "user" with a name.
+	// Lookup returns the unique ID of the IAM principal with the given name. kind is "role" or "user".
 	Lookup func(ctx context.Context, kind, name string) (string, error)
 }
 

@@ -9,7 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// ReleasedCommands returns the commands that release 0.2.0 knows, in the order of its first policy.
+// ReleasedCommands returns the commands that release 0.2.0 supports, in the order in which that release's initial admission policy lists
+// them.
 func ReleasedCommands() []string {
 	return strings.Fields(`deploy destroy rollback plan cancel approve drift drift-accept drift-revert events events-prune export import
 		migrate orphan refactor scrub state-mv state-pull state-push state-rm`)
@@ -36,7 +37,7 @@ func unknownTo(release string, p admission.Policy) diag.Diagnostics {
 	if slices.ContainsFunc(p.Rules, func(r admission.Rule) bool { return r.Previews != nil }) && version.Older(release, "0.4.0-dev") {
 		unknown = append(unknown, `"previews"`)
 	}
-	// note records a name that 0.3.0 has added.
+	// note records that the policy uses a key or value that was added in release 0.3.0.
 	note := func(used bool, name string) {
 		if used && version.Older(release, "0.3.0-dev") && !slices.Contains(unknown, `"`+name+`"`) {
 			unknown = append(unknown, `"`+name+`"`)

@@ -27,8 +27,8 @@ func (d Directory) Who(ctx context.Context, caller string) (admission.Who, error
 	return admission.Who{Principal: caller}, nil
 }
 
-// Options returns request options in which the named options are set. The names are those that rules use. It fails if a
-// rule can't name the command or one of the options.
+// Options returns request options in which the listed options are set. The option names are spelled as in admission rules. Options fails
+// if the command or an option is not valid in a rule.
 func Options(command string, names []string) (run.Options, error) {
 	var options run.Options
 	probe, err := json.Marshal(admission.Policy{Version: 1, Rules: []admission.Rule{{Commands: []string{command}, Options: names}}})

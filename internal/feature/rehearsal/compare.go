@@ -30,7 +30,8 @@ type Comparison struct {
 	FurthestTook float64
 }
 
-// Compare compares the events of the stacks' runs with the prediction. ok is false if the events complete none of the predicted steps.
+// Compare compares the events of the stacks' runs with the prediction. ok is false if the events show that none of the predicted steps has
+// completed.
 func (r Rehearsal) Compare(events []runlog.Event) (c Comparison, ok bool) {
 	steps := map[[5]string]Step{}
 	for _, s := range r.Stacks {

@@ -50,7 +50,7 @@ func (p *player) deployment() []*timed {
 		for _, name := range v.Outline.After {
 			op.DependsOn = append(op.DependsOn, before[name]...)
 		}
-		// A dependency is a name, or "account/region/name" if the name occurs twice.
+		// A dependency is identified by its stack name, or by "account/region/name" if several stacks have that name.
 		ops, before[v.Stack], before[op.ID] = append(ops, op), append(before[v.Stack], op.ID), []string{op.ID}
 	}
 	return schedule(ops, min(cmp.Or(p.Options.Stacks, request.StacksAtOnce), p.width()), func(op plan.Operation) (time.Duration, bool) {
@@ -120,7 +120,7 @@ func (p *player) rollBack(s *played) time.Duration {
 	return length(s.undone)
 }
 
-// calls maps each action to the operation whose latency applies.
+// calls is a map from each plan action to the provider operation whose latency the action has.
 var calls = map[plan.Action]string{plan.ActionCreate: "CREATE", plan.ActionReplace: "CREATE", plan.ActionUpdate: "UPDATE", plan.ActionDelete: "DELETE"}
 
 func (p *player) takes(s *played, op plan.Operation) time.Duration {

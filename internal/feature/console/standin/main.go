@@ -1,6 +1,6 @@
-// Command standin serves the console for its browser tests. It uses a local plane in the working directory, and the test writes the run
-// log and the bucket, so a one-hour deploy of 5,000 resources takes a moment. It prints the unused sign-in link at startup and after each
-// instruction from standard input.
+// Command standin serves the console for the browser tests. It uses a local plane in the working directory. The test writes the run log
+// and the bucket directly, so it can fake a one-hour deploy of 5,000 resources in a moment. The command prints the current sign-in link at
+// startup and after each instruction from standard input.
 package main
 
 import (
@@ -32,12 +32,13 @@ import (
 type instruction struct {
 	Header *runlog.Header
 	Events []runlog.Event
-	// Objects are written to the bucket, and Headers to the run log. A StateETag that is a key of Objects becomes that object's ETag.
+	// Objects are written to the bucket, and Headers are written to the run log. If a header's StateETag equals a key in Objects, it is
+	// replaced with that object's ETag.
 	Objects map[string]string
 	Headers []runlog.Header
 	// Denied, if set, is a key prefix whose objects can't be read from now on.
 	Denied *string
-	// Count prints how many state files have been read since the last Count, instead of the link.
+	// Count makes the command print a number instead of the sign-in link: how many state files were read since the previous Count.
 	Count bool
 	// Away makes every call to the run log fail until the next instruction.
 	Away bool
@@ -92,7 +93,7 @@ func (s *standin) States() *state.Store {
 	return &states
 }
 
-// store writes the objects and the headers of an instruction. A header replaces the one with its ID.
+// store writes the objects and the headers of an instruction. Each header replaces any stored header with the same run ID.
 func (s *standin) store(ctx context.Context, o instruction) (err error) {
 	etags := map[string]string{}
 	for key, body := range o.Objects {

@@ -1,5 +1,5 @@
-// Package cloudwatch reads log events from AWS. It is separate from package functionlogs so that a program with only --local needs no
-// client for it.
+// Package cloudwatch reads log events from AWS. It is separate from package functionlogs so that a program that supports only --local need
+// not link the CloudWatch Logs client.
 package cloudwatch
 
 import (
@@ -22,7 +22,7 @@ const (
 	maxPages  = 20
 )
 
-// Reader returns a reader that uses cfg, with the role named by the argument as.
+// Reader returns a log reader that uses cfg and the role in the given Acting.
 func Reader(cfg aws.Config, as acting.Acting) functionlogs.Reader {
 	client := cloudwatchlogs.NewFromConfig(cfg)
 	return func(ctx context.Context, group string, since time.Time) (events []functionlogs.Event, more bool, err error) {
