@@ -10,25 +10,26 @@ import (
 // Registry chooses the provider of a resource (docs/state-format.md#state-file). Custom resources have their own provider. An existing
 // resource keeps the route that created it. A new resource uses its type's SDK provider if there is one, and otherwise Cloud Control.
 //
-// If a resource was created by an SDK provider that this release does not have, Cloud Control takes it over where it supports the type.
-// Most physical IDs are the same for both.
+// A resource may have been created by an SDK provider that this release does not have. Cloud Control then manages the resource, if it
+// supports the type. Most physical IDs are the same on both routes.
 type Registry struct {
 	// Custom serves Custom::* and AWS::CloudFormation::CustomResource.
 	Custom Provider
-	// Direct serves the types that it has, by type name.
+	// Direct maps type names to their SDK providers.
 	Direct map[string]Provider
 	// Fallback serves the types that neither Direct nor Cloud Control supports. It may be nil. The sandbox sets it, because its direct
 	// API simulates the services' own APIs.
 	Fallback Provider
-	// CloudControl serves every type that Provisionable says Cloud Control can.
+	// CloudControl serves every type for which Provisionable returns true.
 	CloudControl  Provider
 	Provisionable func(typeName string) bool
 	// CloudFormation serves RouteCloudFormation. It may be nil.
 	CloudFormation Provider
-	// Unhandled returns those of the properties that the type's SDK provider can't set. Nil means that it can set all.
+	// Unhandled filters a list of properties down to those that the type's SDK provider can't set. Nil means that the provider can set them
+	// all.
 	Unhandled func(typeName string, properties []string) []string
-	// Identifier returns Cloud Control's identifier for a resource of an SDK provider, or "" if the request does not determine it. Without it,
-	// only the types for which SharesID is true can be handed over.
+	// Identifier returns the Cloud Control identifier of a resource that an SDK provider manages, or "" if it can't be derived from the
+	// request. If Identifier is nil, only the types for which SharesID is true can be handed over to Cloud Control.
 	Identifier func(Request) string
 }
 
@@ -37,9 +38,10 @@ func IsCustom(typeName string) bool {
 	return strings.HasPrefix(typeName, "Custom::") || typeName == "AWS::CloudFormation::CustomResource"
 }
 
-// For returns the provider of a type and its route. recorded is the route in the state, or "" for a new resource. properties is the result of
-// Given, or nil for a delete. A create or update goes to Cloud Control if the SDK provider can't set one of the properties. If no provider
-// supports the type or a property, the error is a diagnostic, and the engine then asks for RouteCloudFormation.
+// For returns the provider and the route for a type. The `recorded` argument is the route in the state, or "" for a new resource. The
+// `properties` argument is the result of [Given], or nil for a delete. A create or update goes to Cloud Control if the SDK provider can't
+// set one of the properties. If no provider supports the type or a property, the error is a diagnostic, and the engine then asks for
+// RouteCloudFormation.
 func (r *Registry) For(typeName string, recorded Route, properties []string) (Provider, Route, error) {
 	var unhandled []string
 	if r.Direct[typeName] != nil && r.Unhandled != nil && recorded != RouteCloudControl {
@@ -79,7 +81,7 @@ func (r *Registry) For(typeName string, recorded Route, properties []string) (Pr
 	}
 }
 
-// unsettable says that a resource needs a property that its SDK provider can't set.
+// unsettable returns the error for a resource with properties that its SDK provider can't set.
 func unsettable(typeName string, properties []string) error {
 	return diag.Diagnostic{
 		Severity: diag.Error,

@@ -26,7 +26,8 @@ type RemovedSetting struct {
 	Path string
 	// Old is the value that the template had.
 	Old any
-	// Value is what the setting is reset to, or nil if it keeps its value. It is a description where it depends on the resource.
+	// Value is the value that the setting is reset to, or nil if the setting keeps its old value. If the reset value depends on the resource,
+	// Value describes it in words.
 	Value any
 }
 
@@ -44,7 +45,7 @@ func RemovedSettings(typeName string, route Route, old, desired map[string]any) 
 				continue
 			}
 			if route == RouteCloudControl && (Request{Type: typeName}).Schema().IsWriteOnly(strings.Split(path, ".")) {
-				continue // The handler never learns of the removal. The planner reports that.
+				continue // The Cloud Control handler never sees the removal of a write-only property. The planner reports this case.
 			}
 			for at, was := range removedAt(old, desired, path) {
 				setting := RemovedSetting{Path: at, Old: was}
@@ -58,7 +59,8 @@ func RemovedSettings(typeName string, route Route, old, desired map[string]any) 
 	return slices.SortedFunc(maps.Values(found), func(a, b RemovedSetting) int { return strings.Compare(a.Path, b.Path) })
 }
 
-// removedAttributes yields the entries that are removed from a list of load balancing attributes. They keep their values.
+// removedAttributes yields the entries that an update removes from a list of load balancing attributes. Removed attributes keep their
+// values in AWS.
 func removedAttributes(property string, old, desired map[string]any) iter.Seq2[string, RemovedSetting] {
 	return func(yield func(string, RemovedSetting) bool) {
 		remaining, known := desired[property].([]any)
@@ -80,8 +82,8 @@ func removedAttributes(property string, old, desired map[string]any) iter.Seq2[s
 	}
 }
 
-// removedAt returns the old values at a dotted path that were removed while their parent object remains. The keys of the result are the
-// values' paths, with an index or a key in place of each *.
+// removedAt returns the old values that match a dotted path and were removed from a parent object that still exists. The result is keyed
+// by each value's path, with an index or a key in place of each *.
 func removedAt(old, desired any, path string) map[string]any {
 	name, rest, nested := strings.Cut(path, ".")
 	found := map[string]any{}
@@ -114,7 +116,7 @@ func removedAt(old, desired any, path string) map[string]any {
 	return found
 }
 
-// entryKeys are the fields that identify an entry, in all the lists that a resourcetype.Removal has paths into.
+// entryKeys are the fields that identify a list entry. They cover every list that appears in the paths of a resourcetype.Removal.
 var entryKeys = []string{"ApiId", "HttpMethod", "Key", "ResourcePath", "Stage"}
 
 // sameEntry returns the entry of list whose entryKeys match those of entry, or nil.
@@ -128,8 +130,8 @@ func sameEntry(list []any, entry map[string]any) any {
 	return nil
 }
 
-// RestoredAttribute returns the attribute that the rollback of an update sets back, or "". Resources that use the attribute are rolled
-// back to its former value, so the next deploy would otherwise update them.
+// RestoredAttribute returns the attribute that is restored when an update is rolled back, or "". The rollback gives dependent resources
+// the attribute's old value. If the attribute kept its new value, the next deploy would update those resources.
 func RestoredAttribute(typeName string) string {
 	return resourcetype.Of(typeName).RestoredAttribute
 }

@@ -15,7 +15,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// hostedZone writes the mark into its caller reference, because CreateHostedZone accepts no tags.
+// hostedZone provisions a hosted zone. CreateHostedZone accepts no tags, so the operation's ownership mark goes into the zone's caller
+// reference.
 func hostedZone() kind {
 	change := func(ctx context.Context, c *call, add map[string]string, drop []string) error {
 		in := route53.ChangeTagsForResourceInput{ResourceId: &c.PhysicalID, ResourceType: types.TagResourceTypeHostedzone}
@@ -75,7 +76,7 @@ func hostedZone() kind {
 
 const tagsInCall = 10
 
-// putVPCs associates new VPCs before it disassociates old ones, because a private zone must always have one.
+// putVPCs associates new VPCs before it disassociates old ones, because a private zone must always have at least one VPC.
 func putVPCs(ctx context.Context, c *call) error {
 	var want, had struct{ VPCs []types.VPC }
 	zone, err := c.Client.GetHostedZone(ctx, &route53.GetHostedZoneInput{Id: &c.PhysicalID})

@@ -54,7 +54,7 @@ func recordSet() kind {
 	}
 }
 
-// key names a record set.
+// key identifies a record set.
 type key struct{ zone, name, kind, set string }
 
 // id returns cdkd's physical ID "zone|name|type". A record with a set identifier gets Cloud Control's "name|zone|type|set" instead.
@@ -65,8 +65,8 @@ func (k key) id() string {
 	return strings.Join([]string{k.zone, k.name, k.kind}, "|")
 }
 
-// keyOf returns the key of a record set. It takes the type and the set identifier from the properties, because an update of those does not
-// change the physical ID.
+// keyOf returns the key of a record set. It takes the type and the set identifier from the properties, because an update can change both
+// without changing the physical ID.
 func keyOf(ctx context.Context, c *call, properties map[string]any) (k key, err error) {
 	if c.Creating() && c.Text("HostedZoneId") != "" && c.Text("HostedZoneName") != "" {
 		return k, direct.Invalid("a record has HostedZoneId or HostedZoneName, not both")
@@ -121,7 +121,7 @@ func changeRecords(ctx context.Context, c *call, k key, changes ...types.Change)
 			failure.Kind = provider.KindAlreadyExists
 		}
 		if strings.Contains(failure.Message, "Tried to delete") {
-			failure.Kind = provider.KindConflict // it has changed since it was read
+			failure.Kind = provider.KindConflict // the record has changed since it was read
 		}
 		return failure
 	}
@@ -166,8 +166,8 @@ func putRecord(ctx context.Context, c *call) error {
 	k, old, err := getRecord(ctx, c, c.Previous)
 	swaps := c.Changed("Type") || c.Changed("SetIdentifier")
 	if swaps {
-		// If the desired record exists, either the swap is already done, or this is the rollback of a swap that never happened. A record of
-		// the previous type then belongs to somebody else.
+		// The desired record can exist for two reasons: the delete-and-create batch was already applied, or this is the rollback of a batch that
+		// was never applied. In both cases, a record of the previous type belongs to somebody else.
 		switch live, err := readRecord(ctx, c); {
 		case err == nil && direct.Covers(c.Type, "", sortedRecords(live.Properties), sortedRecords(c.Given(recordSettings...))):
 			return nil

@@ -25,13 +25,13 @@ func recordSetGroup() kind {
 // member is a record of a group.
 type member struct {
 	key key
-	// given is the item of RecordSets.
+	// given is the record's item in the RecordSets property.
 	given map[string]any
-	// call is the call that the record would have as an AWS::Route53::RecordSet.
+	// call represents the record as if it were a separate AWS::Route53::RecordSet resource.
 	call *call
 }
 
-// membersOf returns the records that a group's properties describe. A record may name the zone in place of the group.
+// membersOf returns the records that a group's properties describe. The hosted zone may be specified on a record instead of on the group.
 func membersOf(ctx context.Context, c *call, properties map[string]any) (members []member, err error) {
 	list, _ := properties["RecordSets"].([]any)
 	zones := map[[2]string]string{}
@@ -71,7 +71,7 @@ func (m member) live(ctx context.Context) (*types.ResourceRecordSet, error) {
 	return set, errorKinds.Unless(err, provider.KindNotFound)
 }
 
-// model returns a live record in the template's spelling and order, where these are all that differs.
+// model converts a live record to properties. If a value differs from the template only in spelling or order, the template's form is used.
 func (m member) model(set types.ResourceRecordSet) map[string]any {
 	if set.AliasTarget != nil {
 		alias := *set.AliasTarget
@@ -118,7 +118,8 @@ func createGroup(ctx context.Context, c *call) (string, error) {
 	return attachments.GeneratedID(c), b.send(ctx, c)
 }
 
-// findGroup takes the records for the group's own only if all of them exist as desired, because one batch creates them.
+// findGroup treats existing records as this group's only if every record exists with its desired values, because a single atomic batch
+// creates them all.
 func findGroup(ctx context.Context, c *call) (direct.Found, error) {
 	members, err := membersOf(ctx, c, c.Properties)
 	if err != nil {
@@ -138,7 +139,7 @@ func findGroup(ctx context.Context, c *call) (direct.Found, error) {
 	return direct.Found{ID: attachments.GeneratedID(c), Properties: c.Properties}, nil
 }
 
-// existingMembers returns the records that exist, and whether all of the members do, with their desired values.
+// existingMembers returns the group's records that exist. The `complete` result is true if every record exists with its desired values.
 func existingMembers(ctx context.Context, members []member) (existing []member, complete bool, err error) {
 	complete = true
 	for _, m := range members {
@@ -171,7 +172,7 @@ func putGroup(ctx context.Context, c *call) error {
 		if err != nil {
 			return err
 		}
-		// A rollback removes only what the failed update may have created.
+		// A rollback removes only the records that the failed update may have created.
 		if set != nil && (!c.Undoing || m.matches(set)) {
 			b.remove(m, set)
 		}
@@ -206,7 +207,7 @@ func putGroup(ctx context.Context, c *call) error {
 	return b.send(ctx, c)
 }
 
-// batchSent is the note that an update has sent its batch.
+// batchSent is the key of the note that is set once an update has sent its batch.
 const batchSent = "batch sent"
 
 func indexOf(members []member, k key) int {

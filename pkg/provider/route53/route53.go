@@ -33,7 +33,8 @@ var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindAlreadyExists:       "ConflictingDomainExists",
 	provider.KindDependencyViolation: "HostedZoneNotEmpty",
 	provider.KindInvalid:             "InvalidChangeBatch InvalidDomainName InvalidVPCId LastVPCAssociation PublicZoneVPCAssociation",
-	// The caller reference is unique to this attempt, so the zone is ours. It is looked up as after a lost response.
+	// The caller reference is unique to this attempt, so this attempt created the existing zone. Treat the error like a lost response, so that
+	// the zone is looked up.
 	provider.KindUnavailable: "HostedZoneAlreadyExists",
 })
 
@@ -44,8 +45,8 @@ func follow(c *call, change *types.ChangeInfo) {
 	}
 }
 
-// inSync waits until the change has reached all name servers, because an earlier query gets a negative response that is cached for a long
-// time. It can't wait after a lost response, because the change's ID is unknown.
+// inSync waits until the change has reached all name servers. A DNS query before then could get a negative response, which is cached for a
+// long time. If the response to the change request was lost, the change ID is unknown and inSync does not wait.
 func inSync(ctx context.Context, c *call) (direct.Level, error) {
 	if c.Noted("change") == "" {
 		return direct.Settled, nil
@@ -59,7 +60,7 @@ func inSync(ctx context.Context, c *call) (direct.Level, error) {
 
 var escaped = lazy.Regexp(`\\[0-3][0-7]{2}`)
 
-// canonical is a domain name in lower case, with the last dot and without the service's octal escapes.
+// canonical returns a domain name in lowercase, with a trailing dot and without Route 53's octal escapes.
 // https://docs.aws.amazon.com/Route53/latest/DeveloperGuide/DomainNameFormat.html
 func canonical(name string) string {
 	name = escaped().ReplaceAllStringFunc(name, func(code string) string {

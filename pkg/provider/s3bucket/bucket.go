@@ -70,7 +70,8 @@ func findBucket(ctx context.Context, c *call) (direct.Found, error) {
 		}
 		return direct.Found{ID: name, Tags: tags}, nil
 	case "AccessDenied":
-		// Another account's bucket also denies HeadBucket. If only the tags are denied, the owner is unknown, and the error is returned.
+		// If HeadBucket is denied too, the bucket belongs to another account. If only reading the tags is denied, the owner is unknown, so the
+		// error is returned.
 		if _, headErr := c.Client.HeadBucket(ctx, &s3.HeadBucketInput{Bucket: &name}); errorKinds.IsKind(headErr, provider.KindAccessDenied) {
 			return direct.Found{ID: name, Tags: map[string]string{}}, nil
 		}
@@ -80,7 +81,7 @@ func findBucket(ctx context.Context, c *call) (direct.Found, error) {
 	return direct.Found{}, err
 }
 
-// bucketTags are all tags of a bucket, AWS's own among them.
+// bucketTags returns all tags of a bucket, including the tags that AWS adds.
 func bucketTags(ctx context.Context, c *call, name string) (map[string]string, error) {
 	out, err := c.Client.GetBucketTagging(ctx, &s3.GetBucketTaggingInput{Bucket: &name})
 	if err != nil {
@@ -123,15 +124,15 @@ const (
 	maxPages = 10
 )
 
-// deleteBucket empties the bucket first only for a preview, or if the template has the autoDelete tag. The CDK's handler has then already
-// emptied it, but objects may have been written since.
+// deleteBucket deletes a bucket. It empties the bucket first only if a preview created the bucket or the template has the autoDelete tag.
+// With that tag, the CDK's handler has already emptied the bucket, but objects may have been written since.
 func deleteBucket(ctx context.Context, c *call) error {
 	in := s3.DeleteBucketInput{Bucket: &c.PhysicalID}
 	_, err := c.Client.DeleteBucket(ctx, &in)
 	if awscall.Code(err) != "BucketNotEmpty" || !c.DeleteContents && direct.TagsOf(c.Previous["Tags"])[autoDelete] != "true" {
 		return err
 	}
-	// Removing the tag from the live bucket is the way to save its objects from the CDK's handler, so it saves them here too.
+	// Users remove the tag from the live bucket to stop the CDK's handler from deleting the objects. Honor that choice here too.
 	if tags, tagsErr := bucketTags(ctx, c, c.PhysicalID); tagsErr != nil || !c.DeleteContents && tags[autoDelete] != "true" {
 		return cmp.Or(tagsErr, err)
 	}
@@ -169,7 +170,7 @@ func deletePage(ctx context.Context, c *call) (more bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	if len(out.Errors) > 0 { // a lock, or a permission that is missing
+	if len(out.Errors) > 0 { // an object is locked, or a permission is missing
 		return false, &provider.Error{Kind: provider.KindDependencyViolation, Code: aws.ToString(out.Errors[0].Code), Message: "the bucket can't be emptied: " + aws.ToString(out.Errors[0].Message)}
 	}
 	return aws.ToBool(page.IsTruncated), nil

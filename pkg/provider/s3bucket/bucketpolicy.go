@@ -14,8 +14,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// bucketPolicy is the one policy of a bucket. Its id is the bucket's name. As in CloudFormation, the create fails if the bucket has a policy.
-// https://github.com/aws-cloudformation/cloudformation-coverage-roadmap/issues/1068
+// bucketPolicy provisions a bucket's policy. A bucket has only one policy, so the physical ID is the bucket name. As in CloudFormation,
+// the create fails if the bucket already has a policy. https://github.com/aws-cloudformation/cloudformation-coverage-roadmap/issues/1068
 func bucketPolicy() direct.Kind[*s3.Client] {
 	return direct.Kind[*s3.Client]{
 		Type: "AWS::S3::BucketPolicy", Identity: direct.ByName, Unmarkable: true,
@@ -58,7 +58,7 @@ func readPolicy(ctx context.Context, c *call) (direct.Live, error) {
 	return direct.Live{Properties: map[string]any{"Bucket": c.PhysicalID, "PolicyDocument": direct.ParseDocument(out.Policy)}}, nil
 }
 
-// findPolicy returns the bucket's policy, in the template's words if it is the same policy.
+// findPolicy returns the bucket's policy. If the live policy is equivalent to the template's policy, it returns the template's form.
 func findPolicy(ctx context.Context, c *call) (direct.Found, error) {
 	found, err := direct.LikeAt(ctx, c, c.Text("Bucket"), readPolicy)
 	switch {
@@ -75,8 +75,8 @@ func findPolicy(ctx context.Context, c *call) (direct.Found, error) {
 	return found, nil
 }
 
-// stored returns a policy's statements in a form that does not depend on how S3 rewrites them: it reorders lists, unwraps those with one
-// item, and expands an account ID to the ARN of its root user.
+// stored normalizes a policy's statements so that S3's rewrites don't affect a comparison. S3 reorders lists, unwraps single-item lists,
+// and expands an account ID to the ARN of its root user.
 func stored(v any) any {
 	switch v := v.(type) {
 	case map[string]any:

@@ -42,8 +42,8 @@ type configuration struct {
 	get func(ctx context.Context, c *call) (any, error)
 }
 
-// configurations returns the properties that depend on no other, in the order in which they are applied. Replication, which needs versioning,
-// is ordered in facets.
+// configurations returns the properties that don't depend on other properties, in the order in which they are applied. Replication needs
+// versioning, so the facets function handles its order.
 func configurations() []configuration {
 	return []configuration{
 		{
@@ -70,7 +70,7 @@ func configurations() []configuration {
 	}
 }
 
-// put builds the Put of a property that an API call accepts unchanged.
+// put builds the Put function for a property whose value the API accepts without conversion.
 func put[In, Out any](operation direct.Operation[*s3.Client, In, Out, s3.Options], property string) func(context.Context, *call) error {
 	return direct.PutByID(operation, "Bucket", renames, property)
 }
@@ -82,8 +82,8 @@ func drop[In, Out any](operation direct.Operation[*s3.Client, In, Out, s3.Option
 
 func nothing(context.Context, *call) error { return nil }
 
-// facets returns the bucket's facets in order. Replication requires versioning, so it is removed before versioning changes and added
-// afterwards. Object Lock also requires versioning.
+// facets returns the bucket's facets in order. Replication requires versioning, so a removal of replication runs before the versioning
+// facet and an addition runs after it. Object Lock also requires versioning.
 func facets() []direct.Facet[*s3.Client] {
 	replicate := put((*s3.Client).PutBucketReplication, "ReplicationConfiguration")
 	end := drop((*s3.Client).DeleteBucketReplication)
@@ -120,7 +120,8 @@ func ownership(c *call) string {
 }
 
 // putAccess applies the ACL, the ownership controls and the public access block. An ACL can be set only while ACLs are enabled and not
-// blocked, and ACLs can't be disabled while one grants access to others. So a private ACL is set first, and any other ACL last.
+// blocked. ACLs can't be disabled while the bucket's ACL grants access to others. A private ACL is therefore set first, and any other ACL
+// is set last.
 func putAccess(ctx context.Context, c *call) error {
 	list := cmp.Or(cannedACLs[c.Text("AccessControl")], types.BucketCannedACLPrivate)
 	if list == types.BucketCannedACLPrivate {
@@ -129,13 +130,14 @@ func putAccess(ctx context.Context, c *call) error {
 			return err
 		}
 	}
-	if c.Previous != nil && c.Changed("OwnershipControls") { // Create has set them
+	if c.Previous != nil && c.Changed("OwnershipControls") { // for a new bucket, Create has already set the ownership controls
 		if err := putOwnership(ctx, c); err != nil {
 			return err
 		}
 	}
 	if c.Changed("PublicAccessBlockConfiguration") {
-		// A removed block is kept, so only a rollback to a bucket without one gets here without the property. A new bucket blocks everything.
+		// Removing this property from the template leaves the live setting unchanged. The property is therefore absent here only in a rollback to
+		// a template without it. That rollback restores the default of a new bucket, which blocks all public access.
 		// https://docs.aws.amazon.com/AmazonS3/latest/userguide/access-control-block-public-access.html
 		in := s3.PutPublicAccessBlockInput{Bucket: &c.PhysicalID, PublicAccessBlockConfiguration: &types.PublicAccessBlockConfiguration{
 			BlockPublicAcls: aws.Bool(true), BlockPublicPolicy: aws.Bool(true), IgnorePublicAcls: aws.Bool(true), RestrictPublicBuckets: aws.Bool(true),
@@ -156,19 +158,21 @@ func putAccess(ctx context.Context, c *call) error {
 	return nil
 }
 
-// lockedAsWanted reports whether a denied request would have changed nothing. Organizations often lock the public access block.
+// lockedAsWanted reports whether a denied request would have changed nothing. Organizations often forbid changes to the public access
+// block.
 func lockedAsWanted(ctx context.Context, c *call, in s3.PutPublicAccessBlockInput, failure error) bool {
 	if !awscall.Denied(failure) {
 		return false
 	}
-	if w := in.PublicAccessBlockConfiguration; c.Previous == nil && w != nil { // A new bucket blocks everything.
+	if w := in.PublicAccessBlockConfiguration; c.Previous == nil && w != nil { // A new bucket blocks all public access.
 		return !slices.Contains(aws.ToBoolSlice([]*bool{w.BlockPublicAcls, w.BlockPublicPolicy, w.IgnorePublicAcls, w.RestrictPublicBuckets}), false)
 	}
 	out, err := c.Client.GetPublicAccessBlock(ctx, &s3.GetPublicAccessBlockInput{Bucket: in.Bucket})
 	return err == nil && reflect.DeepEqual(out.PublicAccessBlockConfiguration, in.PublicAccessBlockConfiguration)
 }
 
-// putOwnership deletes controls that the template has removed, as CloudFormation does. A rollback restores those of a new bucket instead.
+// putOwnership sets the ownership controls. If they were removed from the template, it deletes them, as CloudFormation does. A rollback
+// restores the default controls of a new bucket instead.
 func putOwnership(ctx context.Context, c *call) error {
 	if !c.Has("OwnershipControls") && !c.Undoing {
 		return drop((*s3.Client).DeleteBucketOwnershipControls)(ctx, c)
@@ -179,9 +183,8 @@ func putOwnership(ctx context.Context, c *call) error {
 	}))
 }
 
-// checkRules rejects a configuration with an empty list of rules before anything is changed. S3 rejects it too, and CloudFormation does
-// not take it for a removal.
-// https://github.com/go-to-k/cdkd/issues/1671
+// checkRules rejects a configuration with an empty list of rules before anything is changed. S3 also rejects an empty list, and
+// CloudFormation does not treat an empty list as a removal. https://github.com/go-to-k/cdkd/issues/1671
 func checkRules(c *call) error {
 	for _, list := range []string{"CorsConfiguration/CorsRules", "LifecycleConfiguration/Rules", "OwnershipControls/Rules"} {
 		if property, name, _ := strings.Cut(list, "/"); c.Has(property) && c.Changed(property) && direct.Dig(c.Properties, list+"/0") == nil && !c.Undoing {
@@ -215,12 +218,12 @@ func putACL(ctx context.Context, c *call, list types.BucketCannedACL) error {
 // https://docs.aws.amazon.com/AmazonS3/latest/userguide/object-lock-configure.html
 func putLock(ctx context.Context, c *call) error {
 	if c.Previous == nil && !c.Has("ObjectLockConfiguration") {
-		return nil // Create has enabled it.
+		return nil // Create has already enabled Object Lock.
 	}
 	if !c.Undoing && direct.Text(c.Previous["ObjectLockEnabled"]) == "true" && c.Text("ObjectLockEnabled") != "true" {
 		return &provider.Error{Kind: provider.KindImmutable, Code: "NotUpdatable", Message: "the object lock of a bucket can't be taken away"}
 	}
-	// A rollback must not enable a lock that the failed update did not get to.
+	// If the update failed before it enabled Object Lock, the rollback must not enable it.
 	if c.Undoing && !c.Has("ObjectLockConfiguration") {
 		_, err := c.Client.GetObjectLockConfiguration(ctx, &s3.GetObjectLockConfigurationInput{Bucket: &c.PhysicalID})
 		if err != nil {

@@ -52,8 +52,8 @@ func readBucket(ctx context.Context, c *call) (direct.Live, error) {
 	return direct.Live{Properties: properties, Attributes: attributes(c.PhysicalID, c.Region)}, nil
 }
 
-// get builds a read that returns one field of a call's response, or all of it if field is "". The read returns nil for the
-// error codes in none.
+// get builds a function that calls an operation and returns one field of the response, or the whole response if field is "". The function
+// returns nil for the error codes listed in the `none` argument.
 func get[In, Out any](operation direct.Operation[*s3.Client, In, Out, s3.Options], field string, none ...string) func(context.Context, *call) (any, error) {
 	read := direct.ReadByID(operation, "Bucket")
 	return func(ctx context.Context, c *call) (any, error) {
@@ -69,7 +69,7 @@ func get[In, Out any](operation direct.Operation[*s3.Client, In, Out, s3.Options
 	}
 }
 
-// protections returns the properties that are read like configurations, but that facets applies in a special order.
+// protections returns the properties that the facets function applies in a special order. They are read like any other configuration.
 func protections() []configuration {
 	return []configuration{
 		{property: "VersioningConfiguration", get: get((*s3.Client).GetBucketVersioning, "")},

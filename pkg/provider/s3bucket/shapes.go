@@ -80,7 +80,7 @@ func ruleInput(r map[string]any) map[string]any {
 	ends := map[string]any{}
 	move(r, ends, expiration)
 	if len(ends) > 1 && direct.Text(ends["ExpiredObjectDeleteMarker"]) == "false" {
-		delete(ends, "ExpiredObjectDeleteMarker") // S3 rejects it beside Days or Date, and the CDK emits both.
+		delete(ends, "ExpiredObjectDeleteMarker") // S3 rejects this field together with Days or Date, but the CDK emits that combination.
 	}
 	if len(ends) > 0 {
 		out["Expiration"] = ends
@@ -107,7 +107,7 @@ func transitions(r map[string]any, many, one string, names map[string]string) []
 	for _, t := range given {
 		n := map[string]any{}
 		move(t, n, names)
-		if n["StorageClass"] == "Glacier" { // as CloudFormation allows it to be written
+		if n["StorageClass"] == "Glacier" { // CloudFormation accepts this spelling
 			n["StorageClass"] = "GLACIER"
 		}
 		out = append(out, n)

@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
 )
 
-// taken is a service in which the name is taken by a schedule with this description.
+// taken is a fake service that already has a schedule with the requested name and the given description.
 type taken struct {
 	description string
 	calls       []string

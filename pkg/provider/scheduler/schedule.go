@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// defaultGroup is the group of a schedule that names none.
+// defaultGroup is the group that a schedule belongs to if GroupName is not set.
 const defaultGroup = "default"
 
 // scheduleProperties are all set by one UpdateSchedule call.
@@ -27,8 +27,8 @@ var scheduleProperties = []string{
 // https://docs.aws.amazon.com/scheduler/latest/APIReference/API_CreateSchedule.html
 const maxDescription = 512
 
-// schedule uses its name, which is unique in its group, as its physical ID. A schedule has no tags, so the create appends the mark to the
-// description. An update removes the mark.
+// schedule provisions a schedule. The physical ID is the name, which is unique within the group. A schedule has no tags, so the create
+// appends the operation's ownership mark to the Description property. An update removes the mark.
 func schedule() direct.Kind[*scheduler.Client] {
 	return direct.Kind[*scheduler.Client]{
 		Type: "AWS::Scheduler::Schedule", Identity: direct.ByName,
@@ -104,8 +104,8 @@ func updateSchedule(ctx context.Context, c *call) error {
 	return err
 }
 
-// moveSchedule creates the schedule in its new group and deletes it from the old one, because the API can't move it. If the name is taken in
-// the new group, the mark shows whether an earlier call of this operation took it.
+// moveSchedule creates the schedule in its new group and deletes it from the old group, because the API can't move a schedule. If the new
+// group already has a schedule with that name, the mark shows whether an earlier call of this operation created that schedule.
 func moveSchedule(ctx context.Context, c *call) error {
 	if text := c.Text("Description"); direct.Unmarked(c.Marked(text, maxDescription)) != text {
 		return &provider.Error{

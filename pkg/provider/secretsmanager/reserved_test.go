@@ -11,8 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
 )
 
-// keeper is a fake service that rejects the create of a secret because its name is reserved. described is the description of the secret with
-// that name, or "" if it is gone.
+// keeper is a fake service that rejects CreateSecret because the name is reserved. The `described` argument is the DescribeSecret response
+// for that name, or "" if the secret is gone.
 func keeper(described string) directtest.Service {
 	return func(r *http.Request, _ string) (int, string) {
 		switch {

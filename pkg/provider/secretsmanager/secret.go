@@ -48,8 +48,8 @@ func secret() direct.Kind[*secretsmanager.Client] {
 func tag(k, v *string) types.Tag      { return types.Tag{Key: k, Value: v} }
 func pair(t types.Tag) (k, v *string) { return t.Key, t.Value }
 
-// createSecret uses the mark as the ID of the first version. Each retry generates a different value. The first request to arrive wins, because
-// the name is taken from then on.
+// createSecret uses the operation's mark as the ID of the secret's first version. Each retry generates a different secret value. The first
+// request to arrive wins, because the name is taken from then on.
 func createSecret(ctx context.Context, c *call) (string, error) {
 	value, err := value(ctx, c)
 	if err != nil {
@@ -108,8 +108,8 @@ func describe(ctx context.Context, c *call, id string) (*secretsmanager.Describe
 	return out, nil
 }
 
-// putSecret creates a new version if SecretString or GenerateSecretString has changed. The version's ID is the mark. If that version exists,
-// an earlier call created it, and its value is kept even though this call may have generated another.
+// putSecret creates a new version if SecretString or GenerateSecretString has changed. The version ID is the operation's mark, so an
+// existing version with that ID comes from an earlier call. That version's value is kept, even if this call generated a different value.
 func putSecret(ctx context.Context, c *call) error {
 	in := secretsmanager.UpdateSecretInput{SecretId: &c.PhysicalID}
 	if c.Changed("Description") {
@@ -126,7 +126,7 @@ func putSecret(ctx context.Context, c *call) error {
 		}
 	}
 	if in.SecretString == nil && !about {
-		return nil // The value was removed from the template, and the secret keeps it.
+		return nil // The value was removed from the template, so the secret keeps its current value.
 	}
 	if in.SecretString != nil {
 		in.ClientRequestToken = aws.String(c.Mark())
@@ -192,7 +192,7 @@ func putReplicas(ctx context.Context, c *call) error {
 	return err
 }
 
-// standardKey is the key of a replica for which the template names none.
+// standardKey is the KMS key that a replica uses if the template specifies no key.
 const standardKey = "alias/aws/secretsmanager"
 
 // replicated returns the KMS key of each live replica, by region.

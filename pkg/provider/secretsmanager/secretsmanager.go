@@ -19,7 +19,7 @@ func Service() direct.Set {
 // errorKinds classifies the service's own error codes.
 // https://docs.aws.amazon.com/secretsmanager/latest/apireference/API_CreateSecret.html#API_CreateSecret_Errors
 var errorKinds = direct.Codes(map[provider.Kind]string{
-	// EncryptionFailure: the key can't be used, or not yet
+	// EncryptionFailure means that the KMS key is unusable, possibly only for now.
 	provider.KindPropagation: "EncryptionFailure DecryptionFailure",
 	provider.KindInvalid:     "MalformedPolicyDocumentException",
 	provider.KindConflict:    "PreconditionNotMetException",

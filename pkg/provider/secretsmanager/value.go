@@ -49,7 +49,8 @@ func value(ctx context.Context, c *call) (*string, error) {
 	return &text, err
 }
 
-// complete inserts the generated password into SecretStringTemplate, a JSON object. Adding the key keeps the order of the other fields.
+// complete inserts the generated password into SecretStringTemplate, a JSON object. The existing fields keep their order when the
+// password's key is added.
 // https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-properties-secretsmanager-secret-generatesecretstring.html
 func complete(template, key, password string) (string, error) {
 	var fields map[string]json.RawMessage

@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
 )
 
-// The tests of compute, databases and load balancing name the checks of aws/aws-emulator-evaluation-suite that recorded each
-// response from AWS.
+// The compute, database and load balancing tests use responses that were recorded on AWS. Their comments cite the check in
+// aws/aws-emulator-evaluation-suite that recorded each response.
 
 func TestDeleteErrorsAreClassified(t *testing.T) {
 	const gone, inUse, protected = provider.Kind(""), provider.KindDependencyViolation, provider.KindProtected

@@ -8,12 +8,12 @@ import (
 
 const tableType = "AWS::DynamoDB::Table"
 
-// tableWith is the description of an active table with these indexes.
+// tableWith returns an exchange whose response describes an active table with these indexes.
 func tableWith(indexes ...string) exchange {
 	return exchange{"DescribeTable", "", `{"Table": {"TableStatus": "ACTIVE", "GlobalSecondaryIndexes": [` + strings.Join(indexes, ",") + `]}}`}
 }
 
-// globalIndex is an index as templates and descriptions both write it.
+// globalIndex returns an index as JSON that is valid both in a template and in a DescribeTable response.
 func globalIndex(name, projection, more string) string {
 	return `{"IndexName": "` + name + `", "KeySchema": [{"AttributeName": "k", "KeyType": "HASH"}], "Projection": {"ProjectionType": "` + projection + `"}` + more + `}`
 }

@@ -12,7 +12,7 @@ func TestIAMGrantsBeforeItRevokes(t *testing.T) {
 	stop := xmlRefusal("UnmodifiableEntity")
 	managed := updating("AWS::IAM::Role", "r", `{"ManagedPolicyArns": ["old"]}`, `{"ManagedPolicyArns": ["new"]}`)
 	converse(t, managed, "Unmodifiable", exchange{"AttachRolePolicy", "new", ""}, exchange{"DetachRolePolicy", "old", stop})
-	// A role at its quota has no room for both.
+	// A role at its policy quota can't have the old and the new policy attached at the same time.
 	converse(t, managed, "Unmodifiable",
 		exchange{"AttachRolePolicy", "new", xmlRefusal("LimitExceeded")}, exchange{"DetachRolePolicy", "old", ""}, exchange{"AttachRolePolicy", "new", stop})
 
@@ -23,7 +23,7 @@ func TestIAMGrantsBeforeItRevokes(t *testing.T) {
 		put := "Put" + principal + "Policy"
 		remove := "Delete" + principal + "Policy"
 		converse(t, updating("AWS::IAM::"+principal, "h", inline("old"), inline("new")), "Unmodifiable", exchange{put, "new", ""}, exchange{remove, "old", stop})
-		// To IAM these are one name.
+		// IAM treats "old" and "OLD" as the same name.
 		converse(t, updating("AWS::IAM::"+principal, "h", inline("old"), inline("OLD")), "Unmodifiable", exchange{remove, "old", ""}, exchange{put, "OLD", stop})
 	}
 

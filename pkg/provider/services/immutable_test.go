@@ -7,8 +7,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// An update that an SDK provider can't make goes to Cloud Control. Where Cloud Control lacks the type, the plan has to replace the resource
-// or refuse the change. Otherwise it shows an update, which fails in the middle of the deploy.
+// An update that an SDK provider can't make goes to Cloud Control. If Cloud Control does not support the type, the planner must replace
+// the resource or reject the change. Otherwise the plan would show an update that then fails in the middle of the deploy.
 func TestThePlanKnowsWhatNoProviderCanUpdate(t *testing.T) {
 	for _, c := range Coverage() {
 		described, _ := schema.Lookup(c.Type)

@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// The comments name the checks of aws/aws-emulator-evaluation-suite.
+// The "Recorded check" comments in this file refer to checks in aws/aws-emulator-evaluation-suite.
 
 func TestTemporaryErrorsAndStaleReadsAreRetried(t *testing.T) {
 	const (

@@ -10,12 +10,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
 )
 
-// refusedWith returns the result of an operation whose first write always fails with the error "Code message". Other calls find nothing.
+// refusedWith returns the result of an operation whose first write always fails with the given error, written as "Code message". Other
+// calls report that no resource exists.
 func refusedWith(t *testing.T, req provider.Request, refusal string) error {
 	var first string
 	_, err := directtest.Operation{Types: setOf(req.Type), Request: req, Answer: func(call, _ string) (int, string) {
 		code, message, _ := strings.Cut(refusal, " ")
-		// The error is for the first write. A create may look for its name before that.
+		// The error is meant for the first write. Before that write, a create may check whether the name is taken.
 		if lookup := req.PhysicalID == "" && (strings.HasPrefix(call, "GET ") || strings.HasPrefix(call, "Get")); first == "" && !lookup {
 			first = call
 		} else if call != first {

@@ -17,17 +17,17 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
 )
 
-// A dialogue tests one operation of a provider against a script: the requests that the provider must send, in order, each with its
-// response. Dialogues cover the states of AWS that no emulator shows. This file has the script language.
+// A dialogue tests one operation of a provider against a script. The script lists the requests that the provider must send, in order, each
+// with its response. Dialogues cover AWS behavior that no emulator reproduces. This file has the helpers for writing scripts.
 
 // exchange is one expected request and its response.
 type exchange struct {
-	// call is the name of the API operation, an HTTP method, or a method and a path. With a final "*" it is a prefix of the operation.
+	// call is the name of the API operation, an HTTP method, or a method and a path. A trailing "*" matches any operation with that prefix.
 	call string
-	// sends lists, separated by spaces, the texts that the request's body must contain. The body must not contain a text that
-	// starts with "!". A text that starts with "url:" must be in the URL instead.
+	// sends is a space-separated list of strings that the request body must contain. The prefix "!" means that the body must not contain the
+	// string. The prefix "url:" means that the string must be in the URL instead.
 	sends string
-	// answer is the body of the response, as reply takes it. Use xmlRefusal or jsonRefusal for an error.
+	// answer is the response body, in the form that the reply function accepts. Use xmlRefusal or jsonRefusal for an error.
 	answer string
 }
 
@@ -53,7 +53,7 @@ func (e exchange) checkSent(t *testing.T, url, body string) {
 	}
 }
 
-// failure is how a dialogue must end: with an error of a kind, or with an error that contains a text. The empty text means success.
+// failure is the expected outcome of a dialogue: an error kind, or a substring of the error message. The empty string means success.
 type failure interface{ string | provider.Kind }
 
 // converse runs an operation to its end, and checks that it sends exactly the requests of the script. The operation is a create if
@@ -64,7 +64,7 @@ func converse[F failure](t *testing.T, req provider.Request, want F, script ...e
 	converseEvery(t, 0, req, want, script...)
 }
 
-// converseEvery is converse with waits of a fixed length, so that a script can measure a time limit by its number of polls.
+// converseEvery is like converse, but every wait has the same length. A script can then check a timeout by counting polls.
 func converseEvery[F failure](t *testing.T, interval time.Duration, req provider.Request, want F, script ...exchange) {
 	t.Helper()
 	req.Account = "123456789012"
@@ -128,7 +128,7 @@ func rollingBack(typeName, id, from, to string) provider.Request {
 	return req
 }
 
-// deleting takes the resource's last properties, which may be the empty string.
+// deleting builds a delete request. The `previous` argument has the resource's last properties, and may be empty.
 func deleting(typeName, id, previous string) provider.Request {
 	req := provider.Request{Type: typeName, PhysicalID: id}
 	req.Previous, _ = direct.Parsed(previous).(map[string]any)

@@ -117,7 +117,8 @@ var constructorByType = sync.OnceValue(func() map[string]func() direct.Set {
 	return byType
 })
 
-// Provider returns what Providers returns for one type, or nil if the type has no SDK provider. It constructs only that type's service.
+// Provider is like Providers, but for a single type. It constructs only that type's service, and returns nil if the type has no SDK
+// provider.
 func Provider(env direct.Env, typeName string) provider.Provider {
 	construct := constructorByType()[typeName]
 	if construct == nil {
@@ -137,7 +138,7 @@ func Providers(env direct.Env) map[string]provider.Provider {
 	return out
 }
 
-// Coverage lists what every type's provider can set, by type name.
+// Coverage lists the properties that each type's provider can set, by type name.
 func Coverage() []direct.Coverage {
 	var out []direct.Coverage
 	for _, set := range All() {
@@ -147,7 +148,7 @@ func Coverage() []direct.Coverage {
 	return out
 }
 
-// Unhandled is provider.Registry.Unhandled.
+// Unhandled returns the function to use as provider.Registry.Unhandled.
 func Unhandled() func(typeName string, properties []string) []string {
 	handled := map[string]map[string]bool{}
 	for _, c := range Coverage() {

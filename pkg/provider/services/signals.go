@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/receiver"
 )
 
-// WithSignals makes a provider follow provider.Request.Signals, so that instances can call cfn-init and cfn-signal.
+// WithSignals wraps a provider so that it honors provider.Request.Signals. This lets instances call cfn-init and cfn-signal.
 func WithSignals(p provider.Provider, env direct.Env) provider.Provider {
 	return receiver.Provider{Provider: p, Clock: env.Clock, Client: provider.Clients(func(account, region string) receiver.API {
 		return cloudformation.NewFromConfig(env.Config(account, region))

@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
 )
 
-// setOf is the service that has a type.
+// setOf returns the service that provides a type.
 func setOf(typeName string) direct.Set {
 	all := All()
 	return all[slices.IndexFunc(all, func(s direct.Set) bool {
@@ -20,8 +20,9 @@ func setOf(typeName string) direct.Set {
 	})]
 }
 
-// reply returns a whole body as it is, and wraps any other in the envelope of the query protocol. The root element R is short
-// for the one that the SDK expects of the call, unless the call is a REST request, which is named by its method and path.
+// reply builds the HTTP response to a call. A body that starts with "{" or "<R>" is complete, and any other body is wrapped in the query
+// protocol's envelope. The root element R is renamed to the element that the SDK expects for the call. It is not renamed for a REST call,
+// which is given as a method and a path.
 func reply(call, body string) (int, string) {
 	if strings.HasPrefix(body, "<R>") && !strings.Contains(call, " ") {
 		return http.StatusOK, strings.NewReplacer("<R>", "<"+call+"Response>", "</R>", "</"+call+"Response>").Replace(body)
@@ -32,11 +33,11 @@ func reply(call, body string) (int, string) {
 	return directtest.Result(call, body)
 }
 
-// slow lists the types that take time to stabilize, with the response to every call about them. states has the initial, the
-// successful and the failed state.
+// slow lists the types that take time to stabilize. Each has one response, which is used for every API call. The states field lists the
+// initial, the successful and the failed state.
 var slow = []struct {
 	typeName, properties, answer, states string
-	// from is the first mode that waits.
+	// from is the lowest wait mode in which the provider waits for this type.
 	from provider.WaitMode
 }{
 	{"CloudFront::Distribution", `{"DistributionConfig": {"Enabled": true, "Origins": [{"Id": "o", "DomainName": "d"}],
@@ -68,7 +69,7 @@ var slow = []struct {
 }
 
 func TestEachModeWaitsForItsLevelAndReportsFailuresUntilThen(t *testing.T) {
-	const takes = 10 // calls
+	const takes = 10 // the number of calls before the resource reaches its final state
 	for _, c := range slow {
 		states := strings.Fields(c.states)
 		typeName := "AWS::" + c.typeName

@@ -76,7 +76,7 @@ func TestARollbackNeitherRemovesNorEnablesAnObjectLock(t *testing.T) {
 	converse(t, req, "stop", unlocked, exchange{"GET", "", stop})
 }
 
-// The Removals of each type name the source of its row.
+// The source for each row's expected behavior is cited in the Removals of that resource type.
 func TestWhatARemovalAndItsRollbackSend(t *testing.T) {
 	for _, c := range []struct{ typeName, from, to, response, update, rollback string }{
 		{

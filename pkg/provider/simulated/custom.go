@@ -12,8 +12,8 @@ import (
 )
 
 // Custom sends the requests of custom resources to the sandbox's simulated handler. The client token is the request ID, so the handler
-// sees a repeated step as the same request. As on AWS, a step waits for the handler until Request.Release is closed, and the response
-// is polled for after that.
+// sees a repeated step as the same request. As on AWS, a step waits for the handler until Request.Release is closed. Later steps poll for
+// the response.
 type Custom struct{ Client Client }
 
 var _ provider.Provider = (*Custom)(nil)
@@ -94,7 +94,7 @@ const (
 	requestDelete = "Delete"
 )
 
-// eventOf is what the handler is invoked with.
+// eventOf builds the event that the handler is invoked with.
 func eventOf(req provider.Request, requestType string) (sandbox.CustomResourceEvent, error) {
 	if !provider.IsCustom(req.Type) {
 		return sandbox.CustomResourceEvent{}, &provider.Error{Kind: provider.KindUnsupported, Code: "NotCustom", Message: req.Type + " is not a custom resource"}

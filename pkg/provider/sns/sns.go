@@ -31,7 +31,7 @@ func tag(k, v *string) types.Tag                { return types.Tag{Key: k, Value
 func pair(t types.Tag) (k, v *string)           { return t.Key, t.Value }
 func tagMap(tags []types.Tag) map[string]string { return direct.TagMap(tags, pair) }
 
-// part is an element of an ARN: 3 is the region, 4 the account, 5 the name of a topic. "" when there is none.
+// part returns element n of an ARN, or "" if there is none. Element 3 is the region, 4 is the account, and 5 is the topic name.
 func part(arn string, n int) string {
 	if parts := strings.Split(arn, ":"); n < len(parts) {
 		return parts[n]

@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// subscriptionAttributes are the properties that are attributes of the same name, with the defaults of the API.
+// subscriptionAttributes lists the properties that map to SNS attributes of the same name, with the API's default values.
 // https://docs.aws.amazon.com/sns/latest/api/API_SetSubscriptionAttributes.html
 var subscriptionAttributes = map[string]string{
 	"DeliveryPolicy":      "",
@@ -27,8 +27,8 @@ var subscriptionAttributes = map[string]string{
 	"SubscriptionRoleArn": "",
 }
 
-// subscription is found by its topic and endpoint, because it has no name or tags. A create checks for one first, because Subscribe also
-// succeeds for an existing subscription.
+// subscription provisions a subscription. A subscription has no name or tags, so it is looked up by topic and endpoint. A create does this
+// lookup first, because Subscribe succeeds even if the subscription already exists.
 func subscription() direct.Kind[*sns.Client] {
 	return direct.Kind[*sns.Client]{
 		Type: "AWS::SNS::Subscription", Identity: direct.ByName, LookFirst: true,
@@ -41,7 +41,8 @@ func subscription() direct.Kind[*sns.Client] {
 	}
 }
 
-// at sends a call to the region in the ARN of a topic or subscription. The template's Region can only be that region.
+// at returns an option that sends a call to the region in a topic or subscription ARN. The Region property, if set, must be the same
+// region.
 func at(arn string) func(*sns.Options) {
 	return func(o *sns.Options) {
 		if region := part(arn, 3); region != "" {
@@ -97,8 +98,8 @@ func findSubscription(ctx context.Context, c *call) (direct.Found, error) {
 	return direct.Found{ID: arn, Properties: subscriptionModel(c, out.Attributes)}, nil
 }
 
-// putSubscriptionAttributes makes one call per changed attribute, as the API requires. The scope determines which filter policies are valid,
-// so the more permissive MessageBody is set before the policy, and the other scope after it.
+// putSubscriptionAttributes makes one call per changed attribute, as the API requires. FilterPolicyScope determines which filter policies
+// are valid. The more permissive scope, MessageBody, is therefore set before the policy, and MessageAttributes is set after the policy.
 func putSubscriptionAttributes(ctx context.Context, c *call) error {
 	names := slices.Sorted(maps.Keys(subscriptionAttributes))
 	if c.Text("FilterPolicyScope") == "MessageBody" {
@@ -116,7 +117,7 @@ func putSubscriptionAttributes(ctx context.Context, c *call) error {
 		}
 		in := sns.SetSubscriptionAttributesInput{SubscriptionArn: &c.PhysicalID, AttributeName: &name, AttributeValue: &value}
 		if name == "RedrivePolicy" && value == "" {
-			in.AttributeValue = nil // the API refuses an empty one
+			in.AttributeValue = nil // the API rejects an empty value
 		}
 		if _, err := c.Client.SetSubscriptionAttributes(ctx, &in, at(c.PhysicalID)); err != nil {
 			return err

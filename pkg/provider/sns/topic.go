@@ -16,9 +16,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// topicAttributes are the properties that are attributes of the same name, with the defaults of the API.
-// https://docs.aws.amazon.com/sns/latest/api/API_SetTopicAttributes.html
-// https://docs.aws.amazon.com/sns/latest/dg/message-archiving-and-replay-topic-owner.html for the archive.
+// topicAttributes lists the properties that map to SNS attributes of the same name, with the API's default values.
+// https://docs.aws.amazon.com/sns/latest/api/API_SetTopicAttributes.html For the archive policy, see
+// https://docs.aws.amazon.com/sns/latest/dg/message-archiving-and-replay-topic-owner.html
 var topicAttributes = map[string]string{
 	"ArchivePolicy":             "{}",
 	"ContentBasedDeduplication": "false",
@@ -132,7 +132,7 @@ func putTopicAttributes(ctx context.Context, c *call) error {
 	}
 	for name := range before {
 		if _, ok := now[name]; !ok {
-			now[name] = topicAttributes[name] // The logging attributes are not in that map, and default to "".
+			now[name] = topicAttributes[name] // The logging attributes are not in topicAttributes, so they default to "".
 			if strings.HasSuffix(name, "SampleRate") {
 				now[name] = "0" // SNS rejects an empty rate, and CloudFormation sends 0 (https://github.com/go-to-k/cdkd/issues/1160).
 			}
@@ -166,7 +166,7 @@ func putDataProtection(ctx context.Context, c *call) error {
 	return err
 }
 
-// endpoint is a subscription that a topic's template gives.
+// endpoint is a subscription that is declared inline in a topic's properties.
 type endpoint struct{ protocol, address string }
 
 func endpoints(v any) []endpoint {
@@ -278,7 +278,7 @@ func readTopic(ctx context.Context, c *call) (direct.Live, error) {
 	return direct.Live{Properties: properties, Attributes: map[string]any{"TopicArn": c.PhysicalID, "TopicName": name}}, nil
 }
 
-// loggingModel is DeliveryStatusLogging, sorted by protocol.
+// loggingModel builds the DeliveryStatusLogging property from the topic's attributes, sorted by protocol.
 func loggingModel(attributes map[string]string) []any {
 	var out []any
 	for _, protocol := range slices.Sorted(maps.Keys(loggedProtocols)) {
@@ -288,7 +288,7 @@ func loggingModel(attributes map[string]string) []any {
 				logging[field] = v
 			}
 		}
-		if len(logging) > 1 || len(logging) == 1 && logging["SuccessFeedbackSampleRate"] != "0" { // Removed logging leaves a rate of 0.
+		if len(logging) > 1 || len(logging) == 1 && logging["SuccessFeedbackSampleRate"] != "0" { // A sample rate of 0 remains after logging is removed.
 			logging["Protocol"] = protocol
 			out = append(out, logging)
 		}

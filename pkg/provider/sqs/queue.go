@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// queueAttributes are the properties that are attributes of the same name, with the defaults of the API.
+// queueAttributes lists the properties that map to SQS attributes of the same name, with the API's default values.
 // https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_SetQueueAttributes.html
 var queueAttributes = map[string]any{
 	"ContentBasedDeduplication":     false,
@@ -21,7 +21,7 @@ var queueAttributes = map[string]any{
 	"FifoThroughputLimit":           "perQueue",
 	"KmsDataKeyReusePeriodSeconds":  300,
 	"KmsMasterKeyId":                "",
-	"MaximumMessageSize":            262144, // CloudFormation resets it to this, although a new queue has 1 MiB.
+	"MaximumMessageSize":            262144, // CloudFormation resets the size to this value, although a new queue has 1 MiB.
 	"MessageRetentionPeriod":        345600,
 	"ReceiveMessageWaitTimeSeconds": 0,
 	"RedriveAllowPolicy":            "",
@@ -32,7 +32,7 @@ var queueAttributes = map[string]any{
 
 func queue() direct.Kind[*sqs.Client] {
 	defaults := maps.Clone(queueAttributes)
-	delete(defaults, "SqsManagedSseEnabled") // It depends on KmsMasterKeyId.
+	delete(defaults, "SqsManagedSseEnabled") // This default depends on KmsMasterKeyId.
 	return direct.Kind[*sqs.Client]{
 		Type: "AWS::SQS::Queue", Identity: direct.ByName, LookFirst: true,
 		CreateOnly: []string{"QueueName", "FifoQueue"},
@@ -85,7 +85,8 @@ func putQueueAttributes(ctx context.Context, c *call) error {
 			attributes[property] = c.Text(property)
 		}
 	}
-	// A rollback to a template without a key restores SQS's own encryption, which a new queue has. SQS rejects a request for both kinds.
+	// A rollback to a template without a KMS key restores SQS-managed encryption, the default for a new queue. SQS rejects a request that
+	// enables both kinds of encryption.
 	if !c.Has("SqsManagedSseEnabled") {
 		delete(attributes, "SqsManagedSseEnabled")
 		if c.Undoing && c.Text("KmsMasterKeyId") == "" && (c.Changed("KmsMasterKeyId") || c.Changed("SqsManagedSseEnabled")) {
