@@ -15,15 +15,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
-// team is a caller and the one account that its rule admits.
+// team is a caller and the only account that the admission policy lets that caller use.
 type team struct{ caller, account string }
 
 var devTeam, prodTeam = team{"AROADEV:dan", "111111111111"}, team{"AROAPROD:ci", "222222222222"}
 
-// prodValue is what the dev team must never see.
+// prodValue is a value that the dev team must never see.
 const prodValue = "known-in-prod"
 
-// withTwoTeams runs a test once with prod's state below its account's prefix, and once under cdkd's keys, where 0.2.0 stored it.
+// withTwoTeams runs a test twice. The first time, prod's state is stored under its account's prefix. The second time, it is stored under
+// the S3 keys that cdkd uses, as in release 0.2.0.
 func withTwoTeams(t *testing.T, test func(*world)) {
 	for name, own := range map[string]string{"account prefix": sandbox.DefaultAccount, "stored by 0.2.0": ""} {
 		t.Run(name, func(t *testing.T) {
@@ -48,7 +49,7 @@ func valueTemplate(value string, exported bool) string {
 	return `{"Resources": {"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": ` + value + `}}}` + outputs + `}`
 }
 
-// by submits one stack for a team, and returns everything that the team can read of the run.
+// by submits one stack on behalf of a team, and returns everything about the run that the team can read.
 func (w *world) by(who team, sub run.Submission, stack, template string, want runlog.Result) string {
 	w.Helper()
 	asm := w.synthesized(map[string]string{"template.json": template, "manifest.json": fmt.Sprintf(`{"version": "48.0.0", "artifacts": {%q: {
@@ -62,7 +63,7 @@ func (w *world) by(who team, sub run.Submission, stack, template string, want ru
 	if h.Result != want {
 		w.Fatalf("%s of %s ended as %s, want %s: %v", sub.Command, stack, h.Result, want, h.Diagnostics)
 	}
-	views, _ := caller.PlanViews(w.ctx, id) // only a plan that succeeded has them
+	views, _ := caller.PlanViews(w.ctx, id) // only a successful plan has views
 	seen := string(toJSON(w, []any{h, views, w.events(id)}))
 	if who == devTeam && (strings.Contains(seen, prodValue) || strings.Contains(seen, prodTeam.account)) {
 		w.Errorf("%s of %s shows dev something of prod: %s", sub.Command, stack, seen)

@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	// noteVersion is the format version of note.
+	// noteVersion is the format version of the note type.
 	noteVersion = 1
 	// parallelUploads is the number of layers that are uploaded concurrently.
 	parallelUploads = 8
@@ -163,7 +163,7 @@ func (b *imageUpload) noted(ctx context.Context, id string) (string, error) {
 	return n.Manifest, nil
 }
 
-// layer uploads a layer unless it is there.
+// layer uploads a layer unless the bucket already has it.
 func (b *imageUpload) layer(ctx context.Context, l image.Layer) error {
 	select {
 	case b.capacity <- struct{}{}:

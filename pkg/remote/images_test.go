@@ -32,13 +32,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/upload/uploadtest"
 )
 
-// aRegistry is an image registry in this process that counts what arrives.
+// aRegistry is an in-process image registry that counts the pushes that it receives.
 type aRegistry struct {
 	image.Remote
 	host string
 
 	mu sync.Mutex
-	// layers and tags count how often a digest, and a tag, was written.
+	// layers and tags count how many times each digest and each tag was written.
 	layers, tags map[string]int
 	// most is the number of further layers that are accepted before every connection drops. A negative value means no limit.
 	most int
@@ -83,7 +83,7 @@ func newRegistry(t *testing.T) *aRegistry {
 	return r
 }
 
-// has checks that an image has arrived, each part of it once.
+// has checks that the registry has received an image, and that each part was pushed exactly once.
 func (r *aRegistry) has(t *testing.T, repository, tag string, want v1.Image) {
 	t.Helper()
 	ref, err := name.NewTag(r.host + "/" + repository + ":" + tag)
@@ -118,7 +118,7 @@ func (r *aRegistry) has(t *testing.T, repository, tag string, want v1.Image) {
 	}
 }
 
-// imageApp is an app with a stack that needs an image, which is in an archive.
+// imageApp returns an app whose stack needs the container image in the given archive.
 func imageApp(archive string) map[string]string {
 	return map[string]string{
 		"manifest.json": `{"version": "48.0.0", "artifacts": {
@@ -133,7 +133,7 @@ func imageApp(archive string) map[string]string {
 	}
 }
 
-// archived is an image of three layers as docker saves it.
+// archived builds a three-layer image and saves it in the format of `docker save`.
 func archived(t *testing.T, seed int64) (v1.Image, string) {
 	t.Helper()
 	i, err := random.Image(200_000, 3, random.WithSource(rand.NewSource(seed)))

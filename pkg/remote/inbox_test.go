@@ -17,14 +17,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/trigger"
 )
 
-// inboxExecution puts an archive into an inbox and returns the execution that is to start for it.
+// inboxExecution puts an archive into an inbox and returns the execution that the upload should start.
 func inboxExecution(w *world, name, file string, body []byte) run.UploadExecution {
 	w.Helper()
 	key := "inbox/" + name + "/" + file
 	return announced(w, run.UploadRef{Key: key, Version: w.bucket.Store(key, body)})
 }
 
-// announced stores the trigger's notice of an upload, and returns its execution.
+// announced stores the notice that the inbox trigger writes for an upload, and returns the upload's execution.
 func announced(w *world, ref run.UploadRef) run.UploadExecution {
 	w.Helper()
 	x := run.UploadExecution{RunID: run.NewRunID(time.Now()), Command: runlog.CommandDeploy, Upload: ref}
@@ -50,7 +50,7 @@ type stepFunctions struct{ w *world }
 
 func (s stepFunctions) StartExecution(ctx context.Context, in *sfn.StartExecutionInput, _ ...func(*sfn.Options)) (*sfn.StartExecutionOutput, error) {
 	if _, again := s.w.inputs[*in.Name]; again {
-		return nil, &types.ExecutionAlreadyExists{} // it has ended by now
+		return nil, &types.ExecutionAlreadyExists{} // the earlier execution has already ended
 	}
 	return &sfn.StartExecutionOutput{}, s.w.StartExecution(ctx, *in.Name, []byte(*in.Input))
 }
@@ -75,7 +75,7 @@ func TestAPlainArchiveInAnInboxIsDeployedOnceDespiteDuplicateEvents(t *testing.T
 	e.Detail.Object.Size = 10
 	var ids []string
 	for i := range 3 {
-		e.ID = strings.Repeat("x", i) // every delivery may have an id of its own
+		e.ID = strings.Repeat("x", i) // each delivery of the event may have a different ID
 		started, err := tr.Handle(w.ctx, toJSON(t, e))
 		if err != nil {
 			t.Fatal(err)

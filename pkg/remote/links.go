@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// logMargin widens the period in which a run's logs are searched. It allows for clocks that differ.
+// logMargin widens the time range in which a run's logs are searched, to allow for clock skew.
 const logMargin = 5 * time.Minute
 
 // runLinks implements plane.Capabilities.RunLinks.

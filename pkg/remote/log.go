@@ -13,7 +13,7 @@ import (
 )
 
 // callerLog is a caller's read-only view of the run log. Callers may read headers and events, but not operations, which contain resource
-// state. It therefore reconstructs operations from events.
+// state. callerLog therefore reconstructs operations from events.
 type callerLog struct {
 	runlog.Store
 	plane *Plane
@@ -115,7 +115,7 @@ func statusOf(t runlog.EventType) (s runlog.OpStatus, ok bool) {
 	return "", false
 }
 
-// operationOf extracts the operation ID from an event's ID (see runlog.EventID). Only that part can contain dots.
+// operationOf extracts the operation ID from an event ID (see runlog.EventID). The operation ID is the only part that can contain dots.
 func operationOf(e runlog.Event) string {
 	_, rest, _ := strings.Cut(e.ID, ".")
 	if i := strings.LastIndexByte(rest, '.'); i >= 0 {

@@ -52,7 +52,7 @@ func Open(ctx context.Context, cfg aws.Config, name string) (*Plane, error) {
 	return Connect(cfg, d, aws.ToString(who.UserId)), nil
 }
 
-// Connect connects to the control plane of a descriptor as a caller. It sends no request.
+// Connect returns a client for the control plane that d describes, acting as the given caller. It sends no request.
 func Connect(cfg aws.Config, d descriptor.Descriptor, who string) *Plane {
 	region := cfg.Region
 	cfg = cfg.Copy()

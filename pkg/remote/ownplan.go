@@ -8,7 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// ownPlan implements plane.Capabilities.OwnPlan. A deploy reports its plan before it opens, and at about the time that it begins to wait.
+// ownPlan implements plane.Capabilities.OwnPlan. A deploy reports its plan before its run becomes OPEN. If the run has to wait, the plan
+// appears at about the time that the wait begins.
 func (p *Plane) ownPlan(ctx context.Context, runID string) (runlog.Header, []plan.StackView, error) {
 	for began := p.Clock.Now(); ; {
 		polled := p.Clock.Now()

@@ -28,7 +28,7 @@ func previewOf(name string, days int64) stackgroup.Spec {
 	return stackgroup.Spec{Name: name, Preview: true, Seconds: days * 24 * 60 * 60}
 }
 
-// inGroup runs a command on an app with the named stacks. It must fail for the given reason, or succeed if that is empty.
+// inGroup runs a command on an app with the named stacks. The command must fail for the given reason, or succeed if the reason is empty.
 func (w *world) inGroup(who string, command runlog.Command, group stackgroup.Spec, names, reason string) runlog.Header {
 	w.Helper()
 	artifacts := collections.Map(strings.Fields(names), func(name string) string {
@@ -103,7 +103,7 @@ func TestAnExpiredPreviewIsAnnouncedAndItsDestroyIsRetried(t *testing.T) {
 		return nil
 	}}
 	index := stackgroup.Index{Objects: e.Objects, States: stackstate.New(e.States, e.Log)}
-	// sweep lets time pass, by moving the times of the index back.
+	// sweep simulates the passage of time by backdating the timestamps in the index.
 	sweep := func(after time.Duration, want string) []string {
 		t.Helper()
 		err := index.Update(w.ctx, func(all stackgroup.Groups) error {

@@ -18,7 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// queries submits runs that the control plane serves while it admits them.
+// queries submits queries. A query is a run that the control plane answers during admission.
 type queries struct{ plane *Plane }
 
 var _ plane.Queries = queries{}

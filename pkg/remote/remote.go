@@ -37,7 +37,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/upload"
 )
 
-// Starter starts executions of a state machine. It succeeds if an execution with that name already exists, even with an older input.
+// Starter starts executions of a state machine. Starting succeeds if an execution with the same name already exists, even if that
+// execution has an older input.
 type Starter interface {
 	StartExecution(ctx context.Context, name string, input []byte) error
 }
@@ -127,8 +128,9 @@ func (p *Plane) Close() error { return nil }
 // FollowEvery returns the polling interval for following a run. Each poll is a request.
 func (p *Plane) FollowEvery() time.Duration { return time.Second }
 
-// WatchUploads registers progress callbacks, and must be called before p is used. watch is called before each upload, sent with the
-// uploaded and total bytes, and end when the upload has succeeded or failed.
+// WatchUploads registers progress callbacks, and must be called before p is used. The `watch` function is called before each upload and
+// returns two callbacks. The `sent` callback receives the uploaded and total bytes. The `end` callback is called when the upload has
+// succeeded or failed.
 func (p *Plane) WatchUploads(watch func() (sent func(done, total int64), end func())) {
 	p.watch = watch
 }
@@ -170,8 +172,8 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 				DependsOn: stack.DependsOnAmong(stacks), TerminationProtection: stack.TerminationProtection,
 			}
 		}
-		// A destroy does not need the key. But a control plane of release 0.2.0 would mistake the state in its own account for this
-		// stack's, and the key makes it reject the request.
+		// The Account field is set even for a destroy, which does not need it. Without the field, a 0.2.0 control plane would mistake a state in
+		// its own account for this stack's state. With the field, that control plane rejects the request.
 		if stack.AccountAssigned && stack.Account != p.Account {
 			s.Account = stack.Account
 		}
@@ -193,7 +195,7 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 		}
 		s.Assembly = archive.Digest
 	}
-	// Nothing reads the submission before its execution starts, so it need not wait for the archive.
+	// Nothing reads the submission before the execution starts, so the submission and the archive can be uploaded concurrently.
 	var uploads errgroup.Group
 	uploads.Go(func() error { return p.putSubmission(ctx, s) })
 	var err error
@@ -246,7 +248,7 @@ func (p *Plane) parameters(ctx context.Context, s *admission.Submission, stacks 
 	}
 	body, err := json.Marshal(secrets)
 	if err != nil {
-		return errors.New("encoding the values of NoEcho parameters has failed") // an encoder could quote them
+		return errors.New("encoding the values of NoEcho parameters has failed") // the encoder's error could quote the secret values
 	}
 	if s.Sealed, err = p.Sealer.Seal(ctx, body, admission.SubmissionKey(p.Who, s.RunID)); err != nil {
 		return fmt.Errorf("sealing the values of NoEcho parameters: %w", err)
@@ -254,7 +256,7 @@ func (p *Plane) parameters(ctx context.Context, s *admission.Submission, stacks 
 	return nil
 }
 
-// pack gathers the files of an assembly, unless that was done before.
+// pack collects the files of an assembly, and caches the result.
 func (p *Plane) pack(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack) (archive *upload.Package, err error) {
 	names := ""
 	for _, s := range stacks {
@@ -392,7 +394,7 @@ func (p *Plane) Outputs(ctx context.Context, runID string) (map[string]any, erro
 	return r.Outputs, nil
 }
 
-// taskReport returns what a task has reported to this caller.
+// taskReport returns a task's report for this caller.
 func (p *Plane) taskReport(ctx context.Context, runID string) (request.TaskReport, error) {
 	r, err := p.report(ctx, runID)
 	return cmp.Or(r, &admission.Report{}).Task, err

@@ -56,7 +56,7 @@ func TestADeployThroughTheControlPlane(t *testing.T) {
 	if h.Owner != "ann@laptop as AROAWEB:ann:slipway:"+deployed && h.Owner != "AROAWEB:ann:slipway:"+deployed {
 		t.Errorf("its owner is %q", h.Owner)
 	}
-	// The assets were published out of the upload, before the stack.
+	// The assets were published from the uploaded archive before the stack was deployed.
 	z, err := zip.NewReader(bytes.NewReader(w.published("code.zip")), int64(len(w.published("code.zip"))))
 	if err != nil {
 		t.Fatal(err)
@@ -239,7 +239,7 @@ func TestAnUploadOfSomebodyElseIsNotARun(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := w.StartExecution(w.ctx, x.Name()+"x", input); err != nil { // of another name
+		if err := w.StartExecution(w.ctx, x.Name()+"x", input); err != nil { // start an execution under the wrong name
 			t.Fatal(err)
 		}
 		if err := w.StartExecution(w.ctx, x.Name(), input); err != nil {
@@ -431,7 +431,7 @@ func TestCancel(t *testing.T) {
 		t.Errorf("cancelling what is not there: %v", err)
 	}
 	w.policy(`{"version": 1, "rules": [{"principals": ["` + mallory + `"], "stacks": ["other"]}, {"principals": ["` + ann + `"], "stacks": ["web-app"]}]}`)
-	// A run that nobody has begun yet.
+	// This run has not started yet.
 	fresh := run.Request{Version: run.RequestVersion, RunID: run.NewRunID(time.Now()), Command: runlog.CommandDeploy, Stacks: []run.StackRequest{{
 		StackRef: runlog.StackRef{Account: sandbox.DefaultAccount, Region: sandbox.DefaultRegion, Name: "web-app"},
 	}}}

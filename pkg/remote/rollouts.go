@@ -86,7 +86,7 @@ func (r rollouts) Versions(ctx context.Context) (list []versions.Deployed, err e
 	return list, err
 }
 
-// query sends a message and reads the report with its response.
+// query sends a message and reads the response from the control plane's report.
 func (r rollouts) query(ctx context.Context, m spec.Message, into any) error {
 	id := run.NewRunID(r.plane.Clock.Now())
 	if err := r.sendAs(ctx, id, m, spec.Secrets{}); err != nil {

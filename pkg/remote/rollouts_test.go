@@ -27,7 +27,8 @@ import (
 
 const (
 	boss = "AIDABOSS"
-	// rules let ann deploy the app to two accounts, her boss approve that, and mallory do anything to her own stacks.
+	// rules is the admission policy. Ann may deploy the app to two accounts, and her boss may approve those deploys. Mallory may do anything
+	// to Mallory's own stacks.
 	rules = `{"version":1,"rules":[
 		{"principals":["` + ann + `"],"stacks":["web-*"],"accounts":["111111111111","222222222222"],"origins":["https://*.acme.test"],
 			"functions":["arn:aws:lambda:*:333333333333:function:*"]},
@@ -39,13 +40,13 @@ const (
 	toProduction = `{"type":"com.slipway.steps.deploy","environment":"production"}`
 )
 
-// staging is a world with one rollout, which advances only when the test checks its status.
+// staging is a test control plane with one rollout. The rollout advances only when the test checks its status.
 type staging struct {
 	*world
 	desk    hosted.Admitter
 	order   *spec.Order
 	carrier string
-	// deaths are the errors with which the executions of the next runs end before their first step.
+	// deaths are errors to inject into the next runs. Each error ends one run's execution before its first step.
 	deaths []string
 }
 
@@ -263,7 +264,7 @@ func TestFalseClaimsInAnOrderGrantNoAccess(t *testing.T) {
 	s.refused(s.begin(ann), "dated in the future")
 	s.order.CreatedAt = time.Now()
 
-	// The driver has no checks, and the order names the stack differently from the assembly.
+	// This driver does no validation, and the stack name in the rollout request differs from the name in the assembly.
 	s.order.Stacks[0].Name = "hers"
 	s.order.Callback = ""
 	s.order.Drivers = []rollout.Driver{{Name: "own", Source: "def deploy():\n  register('own', run = lambda *_: " +

@@ -19,7 +19,8 @@ func withRule(rule string) string {
 	return strings.Replace(rules, `"rules":[`, `"rules":[{"principals":["`+bob+`"],`+rule+`},`, 1)
 }
 
-// another makes the next rollout the current one. It has the flow of the last one, unless that was a retry or a revert.
+// another switches the test to a new rollout. The new rollout reuses the previous rollout's flow, unless the previous rollout was a retry
+// or a revert.
 func (s *staging) another(change func(*spec.Order)) {
 	next := *s.order
 	next.ID = spec.NewID(time.Now())
@@ -30,7 +31,7 @@ func (s *staging) another(change func(*spec.Order)) {
 	change(s.order)
 }
 
-// again begins a retry or a revert, which have no assembly and no parameters of their own.
+// again starts a retry or a revert. Neither has its own assembly or parameters.
 func (s *staging) again(who string, retry *spec.Retry, revert *spec.Revert) error {
 	s.another(func(o *spec.Order) {
 		o.Retry = retry
@@ -39,7 +40,7 @@ func (s *staging) again(who string, retry *spec.Retry, revert *spec.Revert) erro
 	return s.of(who).Begin(s.ctx, s.order, spec.Secrets{}, nil)
 }
 
-// rejected leaves a rollout of ann's that has deployed to staging and was rejected. Only its production has a secret.
+// rejected sets up a rollout by ann that deployed to staging and was then rejected. Only the production environment has a secret.
 func rejected(t *testing.T) *staging {
 	s := newStaging(t, toStaging, approval, toProduction)
 	s.must(s.begin(ann))
@@ -83,7 +84,7 @@ func TestPlansAreForThoseWhoMayPlanOrApprove(t *testing.T) {
 	s.refused(err, "no rule of this control plane's policy is for")
 }
 
-// Release 0.2.0 made no plans for an approval, so its policies need not name that command.
+// Release 0.2.0 computed no plans for an approval, so an admission policy written for that release need not allow the plan command.
 func TestAnApprovalNeedsNoRuleForPlans(t *testing.T) {
 	s := newStaging(t, approval, toProduction, strings.Replace(approval, "}", `,"reason":"Remove it?"}`, 1), strings.Replace(toProduction, "deploy", "destroy", 1))
 	s.policy(`{"version":1,"rules":[{"principals":["` + ann + `"],"stacks":["web-*"],"accounts":["*"],"commands":["deploy","destroy","approve"]}]}`)
@@ -118,7 +119,7 @@ func TestCallersSeeTheVersionsOfTheirOwnStacks(t *testing.T) {
 	}
 }
 
-// send admits an order exactly as it is. The client would clear its origin.
+// send submits the rollout request unchanged. It bypasses the client, which would clear the request's origin.
 func (s *staging) send(who string) {
 	s.Helper()
 	key := admission.RolloutKey(who, s.order.ID)
@@ -145,7 +146,7 @@ func TestAnOrderCannotClaimAnotherRolloutsVersionOrUpload(t *testing.T) {
 	_, err = s.desk.Engine.Order(s.ctx, s.order.ID)
 	s.refused(err, "there is no rollout")
 
-	// With an assembly of his own he gets his own parameters, and the rank of today.
+	// When Bob uploads his own assembly, the rollout uses his parameters. Its rank comes from the current time, not from his request.
 	s.another(claim)
 	s.must(s.of(bob).Begin(s.ctx, s.order, spec.Secrets{}, s.synthesized(webApp())))
 	s.advanceTo("SUCCEEDED", 2)
@@ -153,7 +154,7 @@ func TestAnOrderCannotClaimAnotherRolloutsVersionOrUpload(t *testing.T) {
 		t.Errorf("the control plane has stored %s: %v", toJSON(t, stored), err)
 	}
 
-	// A retry has the flow and the environments of the failed rollout, which bob's rule does not allow.
+	// A retry inherits the flow and the environments of the failed rollout. Bob's rule does not allow those environments.
 	s.another(claim)
 	s.order.Retry = &spec.Retry{Of: first.ID, AllowStale: true}
 	s.send(bob)

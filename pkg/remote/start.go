@@ -16,8 +16,8 @@ const (
 	throttledFor = 3 * time.Hour
 	// maxPause is the longest pause between two requests to a throttled service.
 	maxPause = 30 * time.Second
-	// minPoll is the shortest time from one poll of a run's header to the next. The time grows with the wait, so a short run is noticed at
-	// once and a long one costs few requests. While a command waits for the end of a run, it grows to maxWaitPause.
+	// minPoll is the shortest interval between polls of a run's header. The interval grows over time, so the end of a short run is noticed
+	// quickly and a long run costs few requests. When a command waits for a run to end, the interval is capped at maxWaitPause.
 	minPoll      = 100 * time.Millisecond
 	maxWaitPause = 2 * time.Second
 )
@@ -27,9 +27,10 @@ func (p *Plane) pause(ctx context.Context, polled time.Time, interval time.Durat
 	return p.Clock.Sleep(ctx, max(interval, minPoll)-p.Clock.Now().Sub(polled))
 }
 
-// start starts an execution, and waits until done reports that its upload has been admitted. It returns late if that does not happen.
+// start starts an execution, and waits until the `done` callback reports that the upload has been admitted. If the upload is not admitted
+// in time, it returns the error passed as `late`.
 func (p *Plane) start(ctx context.Context, machine Starter, name string, input []byte, late error, done func(context.Context) (bool, error)) error {
-	// Once the request is sent the run may exist, and a caller who is interrupted must learn its ID to cancel it.
+	// Ignore cancellation here. Once the request is sent, the run may exist, and an interrupted caller needs the run's ID to cancel it.
 	steady := context.WithoutCancel(ctx)
 	if err := p.unthrottled(ctx, func() error { return machine.StartExecution(steady, name, input) }); err != nil {
 		return err
@@ -64,7 +65,7 @@ func (p *Plane) start(ctx context.Context, machine Starter, name string, input [
 	}
 }
 
-// unthrottled repeats a call while AWS throttles it or responds with server errors.
+// unthrottled retries a call while AWS throttles it or responds with server errors.
 func (p *Plane) unthrottled(ctx context.Context, call func() error) error {
 	began := p.Clock.Now()
 	for pause := time.Second; ; pause = min(2*pause, maxPause) {

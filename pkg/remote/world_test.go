@@ -29,7 +29,7 @@ import (
 const (
 	ann     = "AROAWEB:ann"
 	mallory = "AIDAMALLORY"
-	// password is what must not be readable anywhere.
+	// password is a secret that must not be readable anywhere.
 	password = "correct-horse-battery"
 )
 
@@ -40,7 +40,7 @@ type world struct {
 	plane  *local.Plane
 	bucket *uploadtest.Bucket
 	dir    string
-	// inputs are those of all executions that were started from outside, by name.
+	// inputs has the input of each execution that was started from outside the control plane, by execution name.
 	inputs map[string]string
 }
 
@@ -104,7 +104,7 @@ func (w *world) header(runID string) runlog.Header {
 	return h
 }
 
-// failed checks that a run has failed for a reason.
+// failed checks that a run has failed for the given reason.
 func (w *world) failed(runID, reason string) {
 	w.Helper()
 	h := w.header(runID)
@@ -144,7 +144,8 @@ func (w *world) records() []string {
 	return keys
 }
 
-// webApp is an app with one stack: a topic, a queue that a NoEcho parameter names, a function's code as asset, an output.
+// webApp returns an app with one stack. The stack has a topic, a queue whose name comes from a NoEcho parameter, an asset with function
+// code, and an output.
 func webApp() map[string]string {
 	return map[string]string{
 		"manifest.json": `{"version": "48.0.0", "artifacts": {
@@ -206,7 +207,7 @@ func zipped(t testing.TB, files map[string]string) []byte {
 	return b.Bytes()
 }
 
-// published is an asset as it was published.
+// published returns the content of a published asset.
 func (w *world) published(key string) []byte {
 	w.Helper()
 	body, err := os.ReadFile(filepath.Join(w.dir, "assets", "assets", key))

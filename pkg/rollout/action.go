@@ -9,7 +9,7 @@ import (
 	"go.starlark.net/starlark"
 )
 
-// future is deferred work. It runs each time that it is passed to gather, and at no other time.
+// future is deferred work. The work runs each time that the future is passed to gather(), and at no other time.
 type future struct {
 	captured
 	name  string
@@ -33,11 +33,11 @@ var _ starlark.Callable = (*action)(nil)
 
 func (a *action) Freeze() { a.captured.Freeze() }
 
-// captured holds the Starlark values that a Go closure uses, so that they are frozen together with the value that has the closure.
+// captured holds the Starlark values that a Go closure uses. They are frozen when the value that contains the closure is frozen.
 type captured struct{ values starlark.Tuple }
 
-// Freeze forgets the values before it freezes them, because they may refer back to the value that captured them. It doesn't write if there
-// are none, because concurrent programs share the actions of the modules.
+// Freeze clears the list before it freezes the values, because they may refer back to their owner and form a cycle. If the list is already
+// empty, Freeze writes nothing, because concurrent programs share the modules' actions.
 func (c *captured) Freeze() {
 	if values := c.values; values != nil {
 		c.values = nil
@@ -95,14 +95,14 @@ func actionArgument(b *starlark.Builtin, v starlark.Value) (*action, error) {
 	return a, nil
 }
 
-// future calls the action.
+// future calls the action and returns the resulting future.
 func (a *action) future(thread *starlark.Thread, args starlark.Tuple, kwargs []starlark.Tuple) (*future, error) {
 	v, err := starlark.Call(thread, a, args, kwargs)
 	f, _ := v.(*future)
 	return f, err
 }
 
-// gather does the work of a future and returns the result.
+// gather runs a future and returns the result.
 func gather(thread *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, kwargs []starlark.Tuple) (starlark.Value, error) {
 	var v starlark.Value
 	if err := starlark.UnpackPositionalArgs(b.Name(), args, kwargs, 1, &v); err != nil {
@@ -120,8 +120,8 @@ func gather(thread *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, k
 }
 
 // derivedAction implements derived_action(action, transform). It returns an action whose future calls transform(invoke, ...) with the
-// action's arguments. invoke calls the original action and gathers it. The replay log has the results of invoke, and every replay runs
-// transform again.
+// action's arguments. The invoke() callback runs the original action and returns its result. The replay log records the results of
+// invoke(), and every replay runs transform() again.
 func derivedAction(_ *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, kwargs []starlark.Tuple) (starlark.Value, error) {
 	var given starlark.Value
 	var transform starlark.Callable

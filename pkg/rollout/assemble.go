@@ -11,7 +11,7 @@ import (
 	"go.starlark.net/syntax"
 )
 
-// ClashError reports names that a driver defines although the surrounding program already has them.
+// ClashError reports that a driver defines names that conflict with names in the rest of the program.
 type ClashError struct {
 	Driver string
 	Names  []string
@@ -22,9 +22,10 @@ func (e *ClashError) Error() string {
 	return fmt.Sprintf("driver %s binds names of the engine or of another driver: %s. Give them other names, or use the engine's", e.Driver, strings.Join(e.Names, ", "))
 }
 
-// Assemble writes the engine and the drivers as one program, for hosts that take a single one. That program has one namespace, so it
-// is an error if two parts define the same name (*ClashError), or if a driver uses a name that no part defines. Each driver's deploy is
-// renamed after the driver, without the suffix ".star", and is called when the program loads.
+// Assemble combines the engine and the drivers into one program, for hosts that accept only a single program. That program has one
+// namespace, so it is an error if two parts define the same name (*ClashError), or if a driver uses a name that no part defines. Each
+// driver's deploy() function gets a new name, based on the driver's name without ".star". These functions are called when the program
+// loads.
 func Assemble(drivers []Driver) (string, error) {
 	taken, err := reserved(drivers)
 	if err != nil {
@@ -73,7 +74,8 @@ func reserved(drivers []Driver) (map[string]bool, error) {
 	for _, name := range slices.Concat(slices.Collect(maps.Keys(engine)), universe.Keys(), syntaxUniverse) {
 		names[name] = true
 	}
-	// Drivers that were written for 0.2.0 may define these two names themselves, so they are reserved only if a part needs ours.
+	// Drivers that were written for 0.2.0 may define these two names themselves. Each name is therefore reserved only if the engine or a
+	// driver uses the built-in function of that name.
 	names["poll"], names["derived_action"] = false, false
 	for _, d := range append([]Driver{{engineFile, engineSource}}, drivers...) {
 		_, err := resolved(d, func(name string) bool {
@@ -87,8 +89,8 @@ func reserved(drivers []Driver) (map[string]bool, error) {
 	return names, nil
 }
 
-// resolved parses a driver and resolves its names. It calls defined for each name that the driver uses but does not define. The error
-// lists every problem with its position.
+// resolved parses a driver and resolves its names. The `defined` callback is called for each name that the driver uses but does not
+// define. The error lists every problem with its position.
 func resolved(d Driver, defined func(name string) bool) (*syntax.File, error) {
 	file, err := options.Parse(d.Name, d.Source, 0)
 	if err != nil {
@@ -138,7 +140,7 @@ func bound(name, source string) (map[string]syntax.Position, error) {
 	return out, nil
 }
 
-// renamed returns the source of a resolved file with another name for one of its globals, wherever that global is used.
+// renamed returns the source of a resolved file, with every occurrence of one global renamed.
 func renamed(source string, file *syntax.File, from, to string) string {
 	var at []syntax.Position
 	syntax.Walk(file, func(n syntax.Node) bool {

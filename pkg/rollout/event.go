@@ -26,7 +26,7 @@ const (
 	RolloutSucceeded  = "com.gitlab.cd.rollout_succeeded"
 )
 
-// Event is what a rollout reports.
+// Event is an event that a rollout emits.
 type Event struct {
 	Type string `json:"type"`
 	Data Data   `json:"data"`
@@ -43,8 +43,8 @@ type Data struct {
 	// Reason is the code of a failure, and Error is its message. In an approval request, Reason says what is to be approved.
 	Reason string `json:"reason,omitempty"`
 	Error  string `json:"error,omitempty"`
-	// Resource is the canonical name of what is to be approved, Reply the channel for the decision, and DecisionID the decision of
-	// the policy that asks for it.
+	// Resource is the canonical name of the resource that needs approval. Reply is the channel that receives the approver's decision.
+	// DecisionID identifies the policy decision that required the approval.
 	Resource   string `json:"resource,omitempty"`
 	Reply      string `json:"reply,omitempty"`
 	DecisionID string `json:"decision_id,omitempty"`
@@ -59,7 +59,7 @@ func (d Data) Path() string {
 	return strings.Join(parts, ".")
 }
 
-// Event returns what a call of KindReport or KindRequest sends.
+// Event returns the event that a KindReport or KindRequest call sends.
 func (c Call) Event() (e Event, err error) {
 	if body, ok := c.Input["body"].(string); ok {
 		err = format.Unmarshal([]byte(body), &e)
@@ -69,7 +69,7 @@ func (c Call) Event() (e Event, err error) {
 	return e, err
 }
 
-// Argument reads an argument of a call into a Go value, as from JSON.
+// Argument decodes the named argument into a Go value, following the rules of JSON decoding.
 func (c Call) Argument(name string, into any) error {
 	body, err := format.Marshal(c.Input[name])
 	if err != nil {

@@ -52,7 +52,7 @@ type HostFunc func(ctx context.Context, c Call) (any, error)
 // Do implements Host.
 func (f HostFunc) Do(ctx context.Context, c Call) (any, error) { return f(ctx, c) }
 
-// Channel names where the reply to a request arrives.
+// Channel is the name of the channel that receives the reply to a request.
 type Channel string
 
 var _ starlark.Value = Channel("")
@@ -70,7 +70,7 @@ type running struct {
 	thread   *starlark.Thread
 	calls    int
 	channels int
-	// polls is the number of polls in progress. It exceeds one if the transform of a polled action polls too.
+	// polls is the number of polls in progress. Polls nest if the transform function of a polled action starts another poll.
 	polls int
 }
 
@@ -130,7 +130,7 @@ var universe = starlark.StringDict{
 	}},
 }
 
-// modules are what the engine may load.
+// modules are the Starlark modules that the engine may load.
 var modules = map[string]starlark.StringDict{
 	"module:gitlab": {
 		"call_api":   hostAction("call_api", KindReport, true, "method", "path", "headers", "body"),

@@ -50,7 +50,7 @@ func TestT41ARejectedStepEmitsNoStageEvent(t *testing.T) {
 	})
 }
 
-// validating is a driver with two types and one validator, and a third type with another.
+// validating returns a driver with three step types. Two types share the first validator, and the third type uses the second validator.
 func validating(first, second string) string {
 	return `
 def _run(step, environment, services, version_set, report):

@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	// steadyAttempts is the number of attempts after which a poll slows down: a wait is at least this fraction of the time that the poll
-	// has taken. Every attempt is recorded, and this keeps the replay log small. A poll of one day at an interval of one second makes fewer
-	// than 800 attempts.
+	// steadyAttempts is the number of attempts after which a poll slows down. Each wait lasts at least the elapsed time divided by
+	// steadyAttempts. Slowing down keeps the replay log small, because every attempt is recorded. A poll of one day at an interval of one
+	// second makes fewer than 800 attempts.
 	steadyAttempts = 100
 	// maxCheckCost limits one evaluation of a check to about a tenth of a second. Policies have the same limit.
 	maxCheckCost = 1_000_000
@@ -71,8 +71,8 @@ func poll(thread *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, kwa
 	return &future{captured: captured{starlark.Tuple{p.attempt, timeoutValue}}, name: b.Name(), await: p.run}, nil
 }
 
-// run returns the first result that passes the check, or the timeout value. It always makes one attempt, and starts no other once the
-// timeout has elapsed.
+// run returns the first result that passes the check, or the timeout value. It always makes at least one attempt, and starts no further
+// attempts after the timeout.
 func (p *poller) run(r *running) (starlark.Value, error) {
 	r.polls++
 	defer func() { r.polls-- }()
@@ -93,7 +93,8 @@ func (p *poller) run(r *running) (starlark.Value, error) {
 		if err != nil {
 			return nil, err
 		}
-		// A wait counts in full even if a sandbox has shortened it. The clock adds the attempts and the time in which no process ran.
+		// Count the full wait, even if a sandbox shortened it. Use the clock if it shows more elapsed time, because it also covers the attempts
+		// and any time when no process was running.
 		elapsed += wait
 		if !start.IsZero() {
 			elapsed = max(elapsed, now.Sub(start))
@@ -128,7 +129,7 @@ func compileCheck(source string) (cel.Program, error) {
 	return env.Program(tree, cel.CostLimit(maxCheckCost))
 }
 
-// passes evaluates the check with the result of an attempt as ret.
+// passes evaluates the check expression, with the variable `ret` bound to the result of an attempt.
 func (p *poller) passes(result starlark.Value) (bool, error) {
 	ret, err := fromValue(result, 0)
 	if err != nil {

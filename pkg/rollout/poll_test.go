@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// cluster is a host with a clock and one object, whose field n counts how often it was read.
+// cluster is a fake host with a clock and one object. The object's field n counts how many times the object was read.
 type cluster struct {
 	*world
 	now time.Time

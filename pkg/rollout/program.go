@@ -26,7 +26,7 @@ var engineSource string
 // engineFile is the file name in the engine's source positions.
 const engineFile = "engine.star"
 
-// Driver is a program that knows how to carry out some types of steps. Its function deploy registers them.
+// Driver is a program that implements some step types. Its deploy() function registers those types.
 type Driver struct {
 	Name   string `json:"name"`
 	Source string `json:"source"`
@@ -60,16 +60,17 @@ var ErrNoDeploy = errors.New("it defines no function deploy()")
 // options enables no Starlark extensions, so every program terminates.
 var options = &syntax.FileOptions{}
 
-// NewProgram checks the drivers. An error names the driver, and the line where there is one.
+// NewProgram checks the drivers and returns the program. An error includes the driver's name and, if known, the line number.
 func NewProgram(drivers []Driver) (*Program, error) { return current.NewProgram(drivers) }
 
-// Hash returns the hash of the program that consists of the current engine and these drivers. It runs none of them.
+// Hash returns the hash of the program that consists of the current engine and these drivers. It does not run any Starlark code.
 func Hash(drivers []Driver) string { return current.Hash(drivers) }
 
-// driverGlobals are the names of the engine that drivers may use.
+// driverGlobals lists the engine's globals that drivers may use.
 var driverGlobals = []string{"register", "failure", "gl_run"}
 
-// load executes the engine and the drivers, which register their step types, and freezes them. It returns the engine's names.
+// load executes the engine and the drivers, and freezes their globals. The drivers register their step types during this call. It returns
+// the engine's globals.
 func (p *Program) load(thread *starlark.Thread) (starlark.StringDict, error) {
 	thread.Load = modulesFor(modules)
 	engine, err := p.execute(thread, Driver{engineFile, p.engine}, universe, true)
@@ -112,8 +113,8 @@ func (p *Program) execute(thread *starlark.Thread, d Driver, predeclared starlar
 	return globals, described(err)
 }
 
-// compiledEmbedded has the compiled engines and the built-in driver, by their Driver. A rollout loads its program again for every turn, and
-// compiling takes much longer than loading. The drivers of users are not kept, because there may be any number of them.
+// compiledEmbedded caches the compiled engines and the built-in driver, keyed by Driver. A rollout reloads its program each time that it
+// resumes, and compiling takes much longer than loading. User drivers are not cached, because their number is unbounded.
 var compiledEmbedded sync.Map
 
 func compile(d Driver, predeclared starlark.StringDict, embedded bool) (*starlark.Program, error) {

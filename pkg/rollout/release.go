@@ -35,7 +35,7 @@ var (
 // current is the program that new rollouts start with.
 var current = Release{engine: engineSource, stacks: stacksSource}
 
-// releases lists the oldest release first, so that an upgrade never changes which release a hash selects.
+// releases lists the releases, oldest first. Select returns the first match, so an upgrade never changes which release a hash selects.
 var releases = []Release{{"0.2.0", engine020, stacks020}, {"0.3.0", engine030, stacks030}, current}
 
 // Select returns the release whose program has the given hash when it is combined with the user's drivers. userDrivers does not
@@ -64,7 +64,7 @@ func (r Release) Drivers(userDrivers []Driver) []Driver {
 	return append([]Driver{{Name: stacksFile, Source: r.stacks}}, userDrivers...)
 }
 
-// Hash returns the hash of the program that consists of the release's engine and exactly these drivers. It runs none of them.
+// Hash returns the hash of the program that consists of the release's engine and exactly these drivers. It does not run any Starlark code.
 func (r Release) Hash(drivers []Driver) string {
 	h := sha256.New()
 	fmt.Fprintf(h, "%d:%s", len(r.engine), r.engine)

@@ -16,7 +16,7 @@ const maxSteps = 50_000_000
 // ErrTooLong means that a program has exceeded its limit of Starlark steps.
 var ErrTooLong = errors.New("the program computes without end")
 
-// Log gets what a program prints. at is the position in a driver, "" for the engine.
+// Log receives the text that a program prints. The `at` argument is the source position in a driver, or "" for the engine.
 type Log func(at, text string)
 
 // Run runs a rollout. arguments are passed to the engine's main function: flow_definition, environments, version_set and any other details
@@ -40,7 +40,7 @@ func (p *Program) Run(ctx context.Context, host Host, arguments map[string]any, 
 	})
 }
 
-// limited calls do with a thread that is cancelled when ctx ends or after maxSteps.
+// limited runs the callback with a Starlark thread. The thread is cancelled when ctx ends or after maxSteps steps.
 func limited(ctx context.Context, log Log, do func(*starlark.Thread) error) error {
 	if log == nil {
 		log = func(_, _ string) {}

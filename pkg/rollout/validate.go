@@ -15,13 +15,14 @@ var errValidated = errors.New("the flow is walked")
 
 // Validation runs the checks that precede a rollout's first step.
 type Validation struct {
-	// All continues the validation after a problem, with the remaining valid steps.
+	// All, if true, makes the validation continue with the remaining valid steps after it finds a problem.
 	All bool
-	// Functions performs the function calls that checks make. If it is nil, those checks end with ErrCalls.
+	// Functions is the Host for function calls made by the drivers' checks. If it is nil, a check that calls a function fails with ErrCalls.
 	Functions Host
 }
 
-// Problems returns the problems that would block a rollout, as its events would report them. run runs the program, as Program.Run does.
+// Problems returns the problems that would block a rollout, as the rollout's events would report them. The `run` callback executes the
+// program, like Program.Run.
 func (v Validation) Problems(arguments map[string]any, run func(Host, map[string]any) error) ([]Data, error) {
 	given := map[string]any{"callback_token": "none", "rollout_id": "0", "organization_id": "0", "all_problems": v.All}
 	maps.Copy(given, arguments)

@@ -19,9 +19,9 @@ type object = map[string]any
 // world is a fake Host.
 type world struct {
 	t *testing.T
-	// drivers are the bodies of functions deploy, each with its helpers before it.
+	// drivers are the test's drivers. Each consists of helper functions followed by a deploy() function.
 	drivers []Driver
-	// arguments are added to those that every rollout has; the value absent removes one.
+	// arguments are added to the default arguments of a rollout. A value of absent{} removes that default argument.
 	arguments object
 
 	events []event
@@ -42,7 +42,7 @@ type event struct {
 	data object
 }
 
-// absent removes an argument.
+// absent is a marker value that removes a default argument.
 type absent struct{}
 
 func newWorld(t *testing.T, drivers ...string) *world {
@@ -212,7 +212,7 @@ def deploy():
 	register("com.x.roll", run = _roll)
 `
 
-// handler is a driver whose steps of the type com.x.roll do what a body says.
+// handler returns a driver that runs the given Starlark function body for each step of type com.x.roll.
 func handler(body string) string {
 	return "def _roll(step, environment, services, version_set, report):\n\t" + strings.ReplaceAll(body, "\n", "\n\t") + "\n\ndef deploy():\n\tregister(\"com.x.roll\", run = _roll)\n"
 }

@@ -1,13 +1,13 @@
 package runlog
 
-// String returns "account/region/name", which no other stack has.
+// String returns "account/region/name", which uniquely identifies the stack.
 func (r StackRef) String() string { return r.Account + "/" + r.Region + "/" + r.Name }
 
 // StateAddress says where the state of a stack is stored.
 type StateAddress struct {
 	StackRef
-	// AccountPrefix is true if the state is below the prefix of the stack's account. Otherwise it has cdkd's keys: it belongs to the
-	// bucket's own account, or release 0.2.0 or an earlier one stored it.
+	// AccountPrefix is true if the state is stored under a prefix for the stack's account. Otherwise the state is stored under the same S3
+	// keys that cdkd uses. Those keys are used for stacks in the bucket's own account, and for state written by release 0.2.0 or earlier.
 	AccountPrefix bool `json:"accountPrefix,omitempty"`
 }
 

@@ -2,13 +2,14 @@ package runlog
 
 import "time"
 
-// Audit says who requested a run, and what for. All callers of a control plane can read it, so it has names and never values.
+// Audit records who requested a run and what they requested. All callers of a control plane can read it, so it contains names but never
+// values.
 type Audit struct {
-	// Principal is the proven requester: an aws:userid, "inbox/NAME" or "schedule". It is empty with --direct and --local.
+	// Principal is the verified identity of the requester: an aws:userid, "inbox/NAME" or "schedule". It is empty with --direct and --local.
 	Principal string `json:"principal,omitempty"`
-	// Name is what the requester calls itself, such as user@host. It is not proven.
+	// Name is the requester's self-reported name, such as user@host. It is not verified.
 	Name string `json:"name,omitempty"`
-	// Uploader is set for an inbox.
+	// Uploader is set if the run was started by an upload to an inbox.
 	Uploader *Uploader `json:"uploader,omitempty"`
 	// Rollout is the ID of the rollout that started the run.
 	Rollout string `json:"rollout,omitempty"`
@@ -16,7 +17,7 @@ type Audit struct {
 	Stacks []AuditedStack `json:"stacks,omitempty"`
 	// Options are the names of the options that were set.
 	Options []string `json:"options,omitempty"`
-	// Assembly is the SHA-256 digest of the uploaded assembly. Without an upload it is that of the stacks' templates.
+	// Assembly is the SHA-256 digest of the uploaded assembly. If nothing was uploaded, it is the digest of the stacks' templates.
 	Assembly string `json:"assembly,omitempty"`
 	// Commit is the git commit that the requester reported. It ends in "-dirty" if the work tree had changes.
 	Commit string `json:"commit,omitempty"`
@@ -30,7 +31,7 @@ type AuditedStack struct {
 	Role string `json:"role,omitempty"`
 }
 
-// Uploader is what S3 reports about the request that put an archive into an inbox.
+// Uploader has the details that S3 reports about the request that put an archive into an inbox.
 type Uploader struct {
 	// Requester is an account ID or a service principal. CloudTrail has the full identity under RequestID.
 	Requester string `json:"requester,omitempty"`

@@ -22,7 +22,7 @@ var definitionProperties = []string{"Definition", "DefinitionS3Location", "Defin
 // https://docs.aws.amazon.com/step-functions/latest/apireference/API_CreateStateMachine.html
 const maxDefinition = 1 << 20
 
-// definition is the text of a state machine, with the substitutions made.
+// definition returns a state machine's definition as text, with the substitutions applied.
 func definition(ctx context.Context, c *call, properties map[string]any) (string, error) {
 	given := 0
 	for _, name := range definitionProperties[:3] {

@@ -46,7 +46,8 @@ func stateMachine() direct.Kind[clients] {
 		Facets: []direct.Facet[clients]{
 			{
 				Properties: append(append([]string{"RoleArn"}, definitionProperties...), configurations...), Created: true,
-				// https://docs.aws.amazon.com/step-functions/latest/apireference/API_LoggingConfiguration.html and the pages of the other two
+				// The defaults come from https://docs.aws.amazon.com/step-functions/latest/apireference/API_LoggingConfiguration.html and the
+				// corresponding pages for encryption and tracing.
 				Defaults: map[string]any{
 					"EncryptionConfiguration": map[string]any{"Type": "AWS_OWNED_KEY"},
 					"LoggingConfiguration":    map[string]any{"Level": "OFF", "IncludeExecutionData": false},

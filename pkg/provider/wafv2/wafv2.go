@@ -82,7 +82,7 @@ func webACL() mapped.Kind {
 	return k
 }
 
-// keyOf takes apart arn:…:regional/webacl/NAME/ID.
+// keyOf parses an ARN of the form arn:…:regional/webacl/NAME/ID.
 func keyOf(arn string) doc {
 	parts := direct.Models(strings.Split(arn, "/"))
 	scope := "REGIONAL"
@@ -135,8 +135,8 @@ func reading(_ context.Context, c *call, acl doc) error {
 	return nil
 }
 
-// association counts as deleted once the resource has another web ACL. Otherwise, deleting the old association in a replacement
-// would remove the new one.
+// association provisions a web ACL association. An association counts as deleted once the protected resource has a different web ACL.
+// Otherwise, deleting the old association in a replacement would remove the new association.
 func association() mapped.Kind {
 	r := &mapped.Resource{
 		Type: "AWS::WAFv2::WebACLAssociation", Identity: direct.ByPut, Fixed: "ResourceArn WebACLArn",
@@ -150,7 +150,7 @@ func association() mapped.Kind {
 		},
 	}
 	k := r.Kind()
-	// A new web ACL can't be associated for several minutes, which is longer than the engine retries propagation errors.
+	// A new web ACL can't be associated for several minutes. The engine does not retry propagation errors for that long.
 	associate := k.Create
 	k.Create = func(ctx context.Context, c *call) (string, error) {
 		id, err := associate(ctx, c)

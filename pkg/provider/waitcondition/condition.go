@@ -14,8 +14,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// condition has the physical ID "stackId/name", where the stack is that of its WaitConditionHandle. It waits in every wait mode, because
-// waiting is its purpose.
+// condition provisions a wait condition. The physical ID is "stackId/name", where stackId identifies the stack of the condition's
+// WaitConditionHandle. The provider waits in every wait mode, because waiting is the purpose of this resource.
 func condition() kind {
 	return kind{
 		Type: "AWS::CloudFormation::WaitCondition", Identity: direct.ByToken, CreateOnly: []string{"Count", "Handle", "Timeout"}, Deadline: 13 * time.Hour,
