@@ -42,7 +42,7 @@ func TestConditionsHoldAsIAMSays(t *testing.T) {
 		{"StringNotEquals", "a", "", true},
 		{"StringNotLike", "a*", "ab", false},
 		{"ArnLike", "arn:aws:s3:::b/*", "arn:aws:s3:::b/a:b", true},
-		{"ArnEquals", "arn:aws:sns:*:1:t", "arn:aws:sns:eu-west-1:2:1:t", false}, // a wildcard stays in its part
+		{"ArnEquals", "arn:aws:sns:*:1:t", "arn:aws:sns:eu-west-1:2:1:t", false}, // a wildcard does not match across the colons between ARN parts
 		{"ArnLike", "arn:*:iam::*:role/r", "arn:aws:iam::1:role/r", true},
 		{"ArnNotEquals", "arn:aws:iam::1:role/r", "arn:aws:iam::1:role/s", true},
 		{"Bool", "true", "True", true},
@@ -55,7 +55,7 @@ func TestConditionsHoldAsIAMSays(t *testing.T) {
 		{"NumericGreaterThanEquals", "10", "x", false},
 		{"NumericNotEquals", "10", "10", false},
 		{"DateLessThan", "2030-01-01T00:00:00Z", "2029-12-31T23:59:59Z", true},
-		{"DateGreaterThan", "2030-01-01", "1893456001", true}, // a second after it
+		{"DateGreaterThan", "2030-01-01", "1893456001", true}, // one second after that date
 		{"DateGreaterThanEquals", "2030-01-01T01:00:00+01:00", "2030-01-01T00:00:00Z", true},
 		{"DateNotEquals", "2030-01-01", "2030-01-01T00:00:00Z", false},
 		{"IpAddress", "203.0.113.0/24", "203.0.113.9", true},

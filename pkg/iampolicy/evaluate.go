@@ -12,7 +12,7 @@ import (
 type Call struct {
 	Action   string `json:"action"`   // "s3:GetObject"
 	Resource string `json:"resource"` // an ARN, or "*" for an action that has no resource
-	// Context are the condition keys of the request with their values. A key that is absent is not in the request.
+	// Context maps the request's condition keys to their values. If a key is missing from the map, the request does not have it.
 	Context map[string][]string `json:"context,omitempty"`
 }
 
@@ -68,7 +68,7 @@ func (s *Statement) Applies(call Call) (bool, error) {
 	return true, nil
 }
 
-// names reports whether the statement is about an action.
+// names reports whether the statement covers an action.
 func (s *Statement) names(action string) bool {
 	is := func(pattern string) bool { return Matches(strings.ToLower(pattern), strings.ToLower(action)) }
 	if len(s.NotAction) > 0 {
@@ -80,7 +80,8 @@ func (s *Statement) names(action string) bool {
 // Matches reports whether text matches a pattern, in which "*" stands for any characters and "?" for one
 // (https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_elements_resource.html).
 func Matches(pattern, text string) bool {
-	// p and t are the positions at the last "*". On a mismatch, backtrack there and let it match one more character.
+	// p and t are the positions in the pattern and the text at the last "*". On a mismatch, backtrack to them and let the "*" match one more
+	// character.
 	i := 0
 	j := 0
 	p := -1

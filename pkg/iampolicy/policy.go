@@ -1,10 +1,10 @@
-// Package iampolicy models IAM policy documents and evaluates them as IAM does for the identity-based policies of one principal. A
-// matching Deny wins, then a matching Allow, and otherwise the call is denied
-// (https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_evaluation-logic.html). Grants adds the principal's permissions
-// boundary, and can evaluate an action when only part of the request is known. Resource, organization and session policies are not
-// considered.
+// Package iampolicy models IAM policy documents, and evaluates the identity-based policies of one principal as IAM does. A matching Deny
+// overrides a matching Allow, and a call that matches neither is denied
+// (https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_evaluation-logic.html). The Grants type also applies the
+// principal's permissions boundary, and can evaluate an action when only part of the request is known. Resource, organization and session
+// policies are not considered.
 //
-// Subpackage calls maps AWS requests to actions and resources, so that a program's policies can be checked against its requests.
+// The subpackage "calls" maps AWS requests to actions and resources, so that a program's policies can be checked against its requests.
 package iampolicy
 
 import (
@@ -36,7 +36,7 @@ type Statement struct {
 	// NotAction and NotResource replace Action and Resource in a statement that matches everything except the listed values.
 	NotAction   []string `json:"NotAction,omitempty"`
 	NotResource []string `json:"NotResource,omitempty"`
-	// Condition are the values by operator and key.
+	// Condition holds the condition values, by operator and then by condition key.
 	Condition map[string]map[string][]string `json:"Condition,omitempty"`
 }
 
@@ -70,7 +70,7 @@ func (d Document) JSON() ([]byte, error) {
 	return text, nil
 }
 
-// Parse parses a policy. It accepts a single value wherever the policy language allows one instead of a list.
+// Parse parses a policy. Where the policy language allows it, a single value is accepted in place of a list.
 func Parse(b []byte) (Document, error) {
 	var raw struct {
 		Version   string
@@ -117,7 +117,7 @@ func Parse(b []byte) (Document, error) {
 	return d, nil
 }
 
-// oneOrMore is a list that may be written as its only element.
+// oneOrMore is a list that can be decoded from either a JSON array or a single value.
 type oneOrMore[T any] []T
 
 // UnmarshalJSON implements json.Unmarshaler.

@@ -32,17 +32,17 @@ type Reach int
 
 // The values of Reach, from least to most permissive.
 const (
-	// Denied means that no such request is allowed.
+	// Denied means that the request is denied, whatever its unknown parts are.
 	Denied Reach = iota
 	// Depends means that the result depends on an unknown part of the request.
 	Depends
-	// Allowed means that such a request is allowed.
+	// Allowed means that the known parts of the request are enough to allow it.
 	Allowed
 )
 
-// Reaches evaluates an action when only part of the request is known. A call without a resource is allowed if it is allowed on at least one
-// resource. The keys in the call's context are known, and an empty list means that the request won't have the key. Any other key may have
-// any value. With Depends, Reaches also returns the unknown keys that decide the result.
+// Reaches evaluates an action when only part of the request is known. A call without a resource counts as allowed if the action is allowed
+// on at least one resource. The condition keys in the call's Context are known, and an empty list means that the request won't have that
+// key. Any other key may have any value. If the result is Depends, Reaches also returns the unknown keys on which it depends.
 func (g Grants) Reaches(call Call) (Reach, []string, error) {
 	reach, keys, err := reaches(call, g.Policies)
 	if err != nil || reach == Denied || g.Boundary == nil {
@@ -87,8 +87,8 @@ func reaches(call Call, documents []Document) (Reach, []string, error) {
 	return Depends, collections.SortUnique(slices.Concat(allowing, denying)), nil
 }
 
-// touches is like Applies for a partly known call. It returns Allowed if the statement matches, Denied if it does not, and otherwise
-// Depends with the deciding keys.
+// touches is like Applies, but for a partly known call. It returns Allowed if the statement matches, and Denied if it does not. If the
+// match depends on unknown condition keys, it returns Depends and those keys.
 func (s *Statement) touches(call Call) (applies Reach, keys []string, err error) {
 	if !s.names(call.Action) {
 		return Denied, nil, nil
@@ -159,7 +159,8 @@ func knows(context map[string][]string, key string) bool {
 	return false
 }
 
-// coversEverything reports whether a pattern matches all resources of its service. The objects of one bucket have an ARN of the same form.
+// coversEverything reports whether a pattern matches all resources of its service. The S3 pattern "bucket/*" has the same form but covers
+// only one bucket's objects, so it does not count.
 func coversEverything(pattern string) bool {
 	return everything().MatchString(pattern) && (!strings.Contains(pattern, ":s3:::") || !strings.HasSuffix(pattern, "/*"))
 }

@@ -10,7 +10,7 @@ const (
 	TrustNone Trust = iota
 	// TrustAccount means that the policy trusts the account, so the principal's own policies decide.
 	TrustAccount
-	// TrustNamed means that the policy names the principal, which then needs no permission of its own.
+	// TrustNamed means that the trust policy lists the principal explicitly, so the principal needs no permission of its own.
 	TrustNamed
 )
 

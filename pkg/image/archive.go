@@ -26,8 +26,8 @@ import (
 // ErrNoImage is wrapped by the error for an archive that does not contain exactly one image.
 var ErrNoImage = errors.New("it is not an archive of one image, as `docker save` makes it")
 
-// FromArchive reads an image from a `docker save` archive. It compresses the layers into a directory under tempDir ("" means the system
-// default), which is removed when the image is closed. Equal layers compress to equal bytes on every machine.
+// FromArchive reads an image from a `docker save` archive. It compresses the layers into a new directory under tempDir ("" means the
+// system default). Closing the image removes the new directory. A layer compresses to the same bytes on every machine.
 //
 // It rejects an archive whose paths point outside the archive, and never uses an entry's name as a file name.
 func FromArchive(ctx context.Context, file, tempDir string) (_ *Image, err error) {

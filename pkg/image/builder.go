@@ -45,7 +45,7 @@ type Builder struct {
 	capacity chan struct{}
 
 	mu sync.Mutex
-	// known are the registries that the builder was logged in to.
+	// known is the set of registries that the builder has been logged in to.
 	known map[string]bool
 }
 
@@ -60,8 +60,9 @@ func (e *NoBuilder) Error() string {
 	return "no image builder is available: " + e.Command + " " + e.Why
 }
 
-// Image returns the image of an asset. It reads the asset's archive, runs its command, or builds its directory unless the builder already
-// has the image. Errors are diag.Diagnostics, and wrap a *NoBuilder if no builder is available.
+// Image returns the image of an asset. Depending on the asset, it reads an archive, runs the asset's command, or builds the asset's
+// directory. A directory is not built if the builder already has the image. Errors are diag.Diagnostics, and wrap a *NoBuilder if no
+// builder is available.
 func (b *Builder) Image(ctx context.Context, a assembly.Asset) (*Image, error) {
 	b.once.Do(func() { b.capacity = make(chan struct{}, max(cmp.Or(b.Parallel, Builds), 1)) })
 	select {
@@ -231,11 +232,11 @@ type process struct {
 	dir       string
 	stdin     io.Reader
 	stdout    io.Writer // may be nil
-	// hide are build arguments, whose values must not be shown.
+	// hide lists the build arguments whose values must not be shown.
 	hide []assembly.Setting
 }
 
-// start runs a command until it ends, or has printed nothing for too long.
+// start runs a command and waits for it to exit. It stops the command if there has been no output for too long.
 func (b *Builder) start(ctx context.Context, silence time.Duration, p process) error {
 	last, err := child.Command{Line: p.line, Env: p.env, Dir: p.dir, Stdin: p.stdin, Stdout: p.stdout, Output: b.Output, Silence: silence}.Run(ctx)
 	switch {
@@ -247,7 +248,7 @@ func (b *Builder) start(ctx context.Context, silence time.Duration, p process) e
 	return &failure{fmt.Errorf("%s %s: %w", p.line[0], verb(p.line), err), masked(last, p.hide)}
 }
 
-// verb is the part of a command line that may be shown: arguments may be secret.
+// verb returns the part of a command line that is safe to show. The remaining arguments may be secret.
 func verb(line []string) string {
 	if len(line) > 1 && !strings.ContainsAny(line[1], " /\\=") {
 		return line[1]

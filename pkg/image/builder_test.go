@@ -30,7 +30,7 @@ const (
 	standInDo  = "SLIPWAY_TEST_BUILDER_DO"
 )
 
-// call is how a builder was called.
+// call records one invocation of the fake builder.
 type call struct {
 	Args         []string `json:"args"`
 	Dir          string   `json:"cwd"`
@@ -81,7 +81,7 @@ func standIn(log, do string) int {
 	return 0
 }
 
-// builder is a stand-in for docker.
+// builder returns a Builder that runs a fake docker command.
 func builder(t *testing.T, do string) (b *Builder, calls func() []call) {
 	t.Helper()
 	log := filepath.Join(t.TempDir(), "log")
@@ -248,7 +248,7 @@ func TestABuildEndsWithItsContext(t *testing.T) {
 	b, _ := builder(t, "hang")
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
-	b.Output = writer(func(p []byte) { stop() }) // it has begun
+	b.Output = writer(func(p []byte) { stop() }) // cancel as soon as the build prints something
 	if _, err := b.Image(ctx, builds(t, "PLAIN1")); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v, want %v", err, context.Canceled)
 	}

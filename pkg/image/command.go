@@ -11,8 +11,9 @@ import (
 // localTag returns an image's tag in the builder's image store. The CDK CLI uses the same tag, so each tool finds the other's builds.
 func localTag(id string) string { return "cdkasset-" + strings.ToLower(id) }
 
-// buildArguments returns the command line of a build. It matches the CDK CLI's exactly (docker.js in @aws-cdk/cdk-assets-lib), because some
-// users have builders that parse it. The arguments in more go before the directory.
+// buildArguments returns the command line of a build. It exactly matches the CDK CLI's command line (docker.js in
+// @aws-cdk/cdk-assets-lib), because some users have builders that parse the arguments. Any extra arguments are inserted before the
+// directory.
 func buildArguments(tag string, s assembly.ImageBuild, more ...string) []string {
 	args := []string{"build"}
 	named := func(flag string, settings []assembly.Setting, text func(assembly.Setting) string) {
@@ -68,8 +69,8 @@ func hasNoImageStore(command string) bool {
 // secretWords are the words that mark a build argument as secret when they occur in its name.
 var secretWords = []string{"token", "secret", "password", "passwd", "pwd", "key", "auth", "credential"}
 
-// masked redacts the values of secret build arguments from a builder's output. An argument is secret if its name suggests it, or if its
-// value is a URL with credentials.
+// masked redacts the values of secret build arguments from a builder's output. An argument counts as secret if its name suggests a secret,
+// or if its value is a URL with credentials.
 func masked(text string, args []assembly.Setting) string {
 	for _, a := range args {
 		secret := slices.ContainsFunc(secretWords, func(word string) bool { return strings.Contains(strings.ToLower(a.Name), word) })

@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asset"
 )
 
-// Folder is a registry in a directory, for a simulated account: {Dir}/{account}.{region}/{repository}/ holds the documents and
-// layers of images in blobs/sha256/, as OCI's image layout does, and the manifest of each tag in tags/.
+// Folder is a registry for a simulated account, stored in a directory. Each repository is in {Dir}/{account}.{region}/{repository}/.
+// There, blobs/sha256/ holds the images' JSON documents and layers, as in the OCI image layout, and tags/ holds the manifest of each tag.
 type Folder struct {
 	Dir string
 }

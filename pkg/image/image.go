@@ -1,5 +1,6 @@
-// Package image moves the container images of a cloud assembly into a registry. An image is built with docker or a compatible tool, or
-// read from an archive. It is transferred layer by layer, addressed by digest, and only what the registry lacks is pushed.
+// Package image publishes the container images of a cloud assembly to a registry. An image is built with docker or a compatible tool, or
+// read from an archive. Layers are addressed by digest and transferred individually, and only the layers that the registry lacks are
+// pushed.
 //
 // The planner decides the order in which assets are published. Package upload defines how an upload stores an image, and package
 // controlplane locates an account's registries.

@@ -30,7 +30,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// saved is an image as docker saves it.
+// saved writes an image to an archive in the format of `docker save`, and returns the path.
 func saved(t *testing.T, i v1.Image) string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "image.tar")
@@ -220,7 +220,7 @@ func TestALayoutHoldsImagesByTheirAssets(t *testing.T) {
 	}
 }
 
-// counted counts how often images are built.
+// counted counts the image builds.
 type counted struct {
 	*testing.T
 	file string

@@ -26,7 +26,7 @@ const LayoutDir = "slipway-images"
 const (
 	layoutIndex = LayoutDir + "/index.json"
 	layoutFile  = LayoutDir + "/oci-layout"
-	// refName is the annotation that names an image of a layout.
+	// refName is the annotation that holds an image's name in an OCI layout.
 	refName = "org.opencontainers.image.ref.name"
 )
 
@@ -58,7 +58,7 @@ func Layout(images map[string]*Image) (map[string][]byte, error) {
 	return files, nil
 }
 
-// WriteLayout writes images and their layers into an assembly on disk, and replaces the images that it had.
+// WriteLayout writes images and their layers into an assembly on disk. They replace the assembly's existing images.
 func WriteLayout(ctx context.Context, dir string, images map[string]*Image) error {
 	files := asset.LocalBucket{Dir: filepath.Dir(dir)}
 	put := func(name string, r io.Reader, size int64) error {
@@ -94,8 +94,8 @@ func WriteLayout(ctx context.Context, dir string, images map[string]*Image) erro
 	return nil
 }
 
-// FromLayout finds an asset's image in the layout of an assembly. The error wraps fs.ErrNotExist if the layout or the image does not exist.
-// open opens layers. If it is nil, they are read from the layout.
+// FromLayout finds an asset's image in the OCI layout of an assembly. The error wraps fs.ErrNotExist if the layout or the image does not
+// exist. Layers are read with the given Open function, or from the layout if that function is nil.
 func FromLayout(assembly fs.FS, id string, open Open) (*Image, error) {
 	body, err := fs.ReadFile(assembly, layoutIndex)
 	if err != nil {
@@ -121,7 +121,7 @@ func FromLayout(assembly fs.FS, id string, open Open) (*Image, error) {
 	}, open)
 }
 
-// FromDigest loads the image whose manifest has the given digest. It calls read for the manifest and the configuration.
+// FromDigest loads the image whose manifest has the given digest. It uses the callback "read" to fetch the manifest and the configuration.
 func FromDigest(digest string, read func(digest string) ([]byte, error), open Open) (*Image, error) {
 	document := func(digest string) ([]byte, error) {
 		body, err := read(digest)

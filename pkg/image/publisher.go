@@ -26,8 +26,8 @@ var _ Source = (*Builder)(nil)
 type Publisher struct {
 	Registry Registry
 	Source   Source
-	// Lenient skips, and reports, an image whose source is missing or that can't be built here, unless asset.Env.Build is set. This
-	// suits the sandbox, which starts no containers.
+	// Lenient makes the publisher skip and report an image if its source is missing or it can't be built on this machine. This suits the
+	// sandbox, which starts no containers. Lenient has no effect if asset.Env.Build is set.
 	Lenient bool
 }
 

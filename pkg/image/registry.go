@@ -23,10 +23,10 @@ type Place struct {
 
 // Registry keeps images. Implementations must be safe for concurrent use.
 type Registry interface {
-	// Has reports whether there is an image with the place's tag.
+	// Has reports whether the destination already has an image with the given tag.
 	Has(ctx context.Context, at Place) (bool, error)
-	// Push stores an image under the place's tag. If it fails, some layers may be stored, but the tag is not. Existing layers are not
-	// sent again, so an interrupted push resumes at the layer where it stopped.
+	// Push stores an image under the destination's tag. After a failure, some layers may be stored, but the tag is not. Existing layers are
+	// not sent again, so an interrupted push resumes at the layer where it stopped.
 	Push(ctx context.Context, at Place, i *Image) error
 }
 
@@ -37,7 +37,7 @@ type Remote struct {
 	Find func(ctx context.Context, at Place) (name.Repository, authn.Authenticator, error)
 	// Transport sends the requests. Nil selects the default transport.
 	Transport http.RoundTripper
-	// Slots, if set, limits the number of concurrent pushes to its capacity.
+	// Slots is an optional semaphore. The channel's capacity is the maximum number of concurrent pushes.
 	Slots chan struct{}
 	// Retry is the backoff for failed requests. The default is three attempts, a few seconds apart.
 	Retry *remote.Backoff
@@ -106,7 +106,7 @@ func (r Remote) Push(ctx context.Context, at Place, i *Image) error {
 		return nil
 	}
 	if ctx.Err() == nil {
-		// Another process may have pushed the image in the meantime, to a repository with immutable tags.
+		// In a repository with immutable tags, the push fails if another process has pushed the image in the meantime.
 		if there, hasErr := r.Has(ctx, at); hasErr == nil && there {
 			return nil
 		}

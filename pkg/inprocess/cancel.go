@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Cancel asks a run to end. The run's process sees the request at its next decision. If that process has died, Cancel recovers the run,
-// even if it has nothing left to cancel and the error is run.ErrEnded.
+// Cancel requests the cancellation of a run. The process that executes the run sees the request when it next decides what to do. If that
+// process has died, Cancel recovers the run. It does so even if there is nothing left to cancel, in which case it returns run.ErrEnded.
 func (p *Plane) Cancel(ctx context.Context, runID, by string) error {
 	switch err := p.Engine.Cancel(ctx, runID, by); {
 	case errors.Is(err, run.ErrEnded):
@@ -27,7 +27,7 @@ func (p *Plane) Cancel(ctx context.Context, runID, by string) error {
 	return p.stranded(ctx, runID)
 }
 
-// stranded returns an error if no process executes an open run, and this one can't recover it.
+// stranded returns an error if a run is open, no process is executing it, and this process can't recover it.
 func (p *Plane) stranded(ctx context.Context, runID string) error {
 	cannot := p.recoverable(ctx, runID)
 	if cannot == nil {
@@ -51,7 +51,7 @@ func (p *Plane) attend(ctx context.Context, runID string) error {
 			return nil
 		}
 		if n%10 == 9 {
-			// Recover all dead runs, because this run may belong to a deployment that died before starting it.
+			// Recover all runs whose process has died, not just this run. Its parent deployment may have died before starting it.
 			if running, err := p.Running(ctx, h.Execution); err == nil && !running {
 				if err := p.settleDead(ctx); err != nil {
 					return err
@@ -61,7 +61,7 @@ func (p *Plane) attend(ctx context.Context, runID string) error {
 				}
 			}
 		}
-		// The other process runs in real time, even if this one has a simulated clock.
+		// The other process runs in real time, even if this process has a simulated clock.
 		if err := (clock.Real{}).Sleep(ctx, 2*p.poll()); err != nil {
 			return err
 		}

@@ -35,8 +35,8 @@ func (p *Plane) start(ctx context.Context, h runlog.Header) error {
 	return nil
 }
 
-// handOver starts a background process for a run, and returns once that process executes it. If this process dies before then, recovery
-// closes the run as not started, and a background process that starts late finds it closed.
+// handOver starts a background process for a run, and returns once the background process is executing the run. If the current process
+// dies before then, recovery closes the run as not started. A background process that starts after that finds the run already closed.
 func (p *Plane) handOver(ctx context.Context, h runlog.Header) error {
 	if p.Carrier == nil {
 		return diag.Errorf("the run can't be detached", "no background process is available")
@@ -46,7 +46,7 @@ func (p *Plane) handOver(ctx context.Context, h runlog.Header) error {
 		return fmt.Errorf("starting a process for run %s: %w", h.RunID, err)
 	}
 	for {
-		now, err := p.uncachedHeader(ctx, h.RunID) // another process writes it
+		now, err := p.uncachedHeader(ctx, h.RunID) // bypass the cache, because another process writes the header
 		if err != nil {
 			return fmt.Errorf("reading the header of run %s: %w", h.RunID, err)
 		}

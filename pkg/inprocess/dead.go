@@ -18,9 +18,9 @@ import (
 // SettleDead recovers the runs whose process has died, so that their results can be inspected. Submit does this automatically.
 func (p *Plane) SettleDead(ctx context.Context) error { return p.settleDead(ctx) }
 
-// settleDead recovers the runs whose process has died. In a control plane, Step Functions reports failed executions and a sweep finds the
-// rest. Here the next command does both. It marks a dead execution as ended only after it has recovered the run, so that another process
-// continues if this one dies too.
+// settleDead recovers the runs whose process has died. In a control plane, Step Functions reports failed executions, and a periodic sweep
+// finds the remaining dead runs. Without a control plane, the next command has to do both jobs. A dead execution is marked as ended only
+// after its run is recovered, so that another process can finish the recovery if this process dies too.
 func (p *Plane) settleDead(ctx context.Context) error {
 	began := p.Clock.Now()
 	var dead []runlog.Header
@@ -76,7 +76,7 @@ func (p *Plane) settleDead(ctx context.Context) error {
 	return searchErr
 }
 
-// postponed reports whether a dead run is left to a process that has credentials for its accounts.
+// postponed reports whether the recovery of a run must be left to another process, which has credentials for the run's accounts.
 func (p *Plane) postponed(ctx context.Context, runID string) bool {
 	err := p.recoverable(ctx, runID)
 	if err != nil {
@@ -85,8 +85,9 @@ func (p *Plane) postponed(ctx context.Context, runID string) bool {
 	return err != nil
 }
 
-// recoverable returns an error if a run has used a profile for an account in which this process has no credentials. Recovery asks AWS
-// for the outcome of the run's operations. Without credentials it would lose track of the resources that they have created.
+// recoverable returns an error if a run used a profile to access an account, and this process has no credentials for that account.
+// Recovery queries AWS for the outcome of the run's operations. Without credentials, recovery would lose track of the resources that those
+// operations created.
 func (p *Plane) recoverable(ctx context.Context, runID string) error {
 	if p.Engine.Roles == nil {
 		return nil
@@ -112,7 +113,7 @@ func (p *Plane) recoverable(ctx context.Context, runID string) error {
 	return nil
 }
 
-// lookedAt is when all runs were last known to be alive or recovered.
+// lookedAt returns the last time at which every run was known to be either alive or recovered.
 func (p *Plane) lookedAt() time.Time { return time.Unix(0, p.looked.Load()) }
 
 // errStaleSearch means that some runs were recovered after the search for dead runs, so the search must be repeated.

@@ -16,7 +16,8 @@ type document struct {
 	Mark      string `json:"mark,omitempty"`
 }
 
-// EncodeExecution encodes an execution for a store. mark is optional, and lets a call recognize its own write after a lost response.
+// EncodeExecution encodes an execution for a store. The optional mark is stored with it, so that a writer can recognize its own write if
+// the response is lost.
 func EncodeExecution(e asl.Execution, mark string) ([]byte, error) {
 	d := document{Execution: e, RawInput: e.Input, RawOutput: e.Output, Mark: mark}
 	d.Input = nil

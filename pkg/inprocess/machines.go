@@ -26,7 +26,7 @@ const (
 	runExecutions       = "arn:aws:states:us-east-1:000000000000:execution:slipway-run:"
 )
 
-// machines loads the shipped definitions.
+// machines loads the state machine definitions that ship with Slipway.
 var machines = sync.OnceValues(func() (map[string]*asl.Machine, error) {
 	return shipped.Machines(shipped.Names{
 		Planner: plannerFunction, Provisioner: provisionerFunction, Publisher: publisherFunction, Janitor: janitorFunction,
@@ -34,7 +34,7 @@ var machines = sync.OnceValues(func() (map[string]*asl.Machine, error) {
 	})
 })
 
-// ended wakes the deployment that waits for the run of a stack.
+// ended is called when an execution ends. If the execution belongs to a stack's run, it wakes the deployment that is waiting for that run.
 func (p *Plane) ended(x asl.Execution) {
 	var of struct {
 		RunID string `json:"runId"`
@@ -58,7 +58,8 @@ type functions struct{ plane *Plane }
 // Invoke implements asl.Functions.
 func (f functions) Invoke(ctx context.Context, name string, payload []byte) ([]byte, error) {
 	if name != rolloutFunction && f.plane.Fresh != nil && !f.plane.Fresh() {
-		// The process may send no more requests, so retries would never end. A rollout has its own message for this.
+		// After a long suspension, this process is not allowed to send more requests, so retries would never succeed. Rollouts report this case
+		// with a different message.
 		f.plane.leave(diag.Diagnostics{{
 			Severity: diag.Error, Summary: "the run was interrupted", Detail: errSuspended.Error(),
 			Next: "Run the command again. It recovers the interrupted run and continues.",
@@ -91,14 +92,15 @@ func (f functions) Invoke(ctx context.Context, name string, payload []byte) ([]b
 	if failed, ok := errors.AsType[*run.HandlerError](err); ok {
 		name := failed.Name
 		if name == run.ErrorUnavailable && !awscall.Temporary(err) {
-			name = run.ErrorRejected // The user's disk, network or credentials won't recover by themselves, unlike AWS.
+			name = run.ErrorRejected // Unlike an AWS outage, a problem with the user's disk, network or credentials won't go away by itself.
 		}
 		return nil, &asl.FunctionError{Type: name, Message: failed.Error()}
 	}
 	return out, err
 }
 
-// Alias returns the record of an execution that exists only by name, and runs for as long as this process. See run.Engine.Alias.
+// Alias returns a placeholder execution with the given name. It executes nothing, but counts as running for as long as this process lives.
+// See run.Engine.Alias.
 func (p *Plane) Alias(name, runID string) asl.Execution {
 	return asl.Execution{
 		ARN: runExecutions + name, Machine: runMachine, Name: name, Status: asl.StatusRunning, Input: []byte(`{"runId":"` + runID + `"}`),

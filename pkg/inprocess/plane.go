@@ -1,6 +1,6 @@
-// Package inprocess executes runs in this process, with the control plane's own state machines and handlers and the engine's stores and
-// providers. It has what --local and --direct share: submitting, executing, detaching, following and cancelling a run, and recovering it
-// after its process has died.
+// Package inprocess executes runs in this process. It uses the control plane's own state machines and handlers, and the engine's stores
+// and providers. The package contains the code that --local and --direct share: submitting, executing, detaching, following and cancelling
+// a run, and recovering a run whose process has died.
 package inprocess
 
 import (
@@ -37,35 +37,38 @@ type Holder interface {
 	Alive(ctx context.Context, name string) bool
 }
 
-// lookAgain is how long a search for dead runs stays valid. A deploy that follows its plan within that time does not search again.
+// lookAgain is how long the result of a search for dead runs stays valid. A deploy that starts within this time after its plan does not
+// search again.
 const lookAgain = 10 * time.Second
 
-// snapshotStacks is the most stacks that a plan takes a snapshot of. With more, it would expire before their runs could use it.
+// snapshotStacks is the maximum number of stacks for which a plan caches a snapshot of the state files. With more stacks, the snapshot
+// would expire before the stacks' runs could use it.
 const snapshotStacks = 8
 
 // Plane executes runs in this process. Set its exported fields before Start, and don't change them afterwards. It is safe for concurrent
 // use.
 type Plane struct {
-	// Engine executes the steps. Start sets its Executions to this plane.
+	// Engine executes the steps. The Start method sets Engine.Executions to this Plane.
 	Engine *run.Engine
 	// Account and Region are where environment-agnostic stacks go.
 	Account, Region string
 	Holder          Holder
-	// Fresh optionally reports whether other processes still consider this one alive. It returns false after a long suspension. If it is
-	// nil, Start uses the Fresh method of Holder, if there is one.
+	// Fresh optionally reports whether other processes still consider this process alive. It returns false after the process has been
+	// suspended for a long time. If Fresh is nil and Holder has a Fresh method, Start uses that method.
 	Fresh func() bool
 	// Role is the role for the AWS calls of all stacks. Nil means the process's own credentials.
 	Role *run.Role
-	// Roles take the place of Role in single accounts, as in submit.Accounts.
+	// Roles overrides Role for individual accounts. See submit.Accounts.
 	Roles map[string]string
-	// OwnStorage publishes assets to Slipway's own storage, if the state bucket names one.
+	// OwnStorage publishes assets to Slipway's own asset storage, if such storage is configured in the state bucket.
 	OwnStorage bool
 	// Announce optionally registers this process before it submits a run. Other processes assume that the run of an unregistered process
 	// will never start.
 	Announce func(ctx context.Context) error
-	// Glances is true if the engine's store briefly caches the files of a stack. Submit then prefetches them while it looks for dead runs.
+	// Glances is true if the engine's store briefly caches a stack's files. In that case Submit prefetches the files while it searches for
+	// runs whose process has died.
 	Glances bool
-	// Transient, when set, gets the ID of a transient run before that run is created. See run.Submission.
+	// Transient, if set, is called with the ID of a transient run before that run is created. See run.Submission for transient runs.
 	Transient func(runID string)
 	// Executions keeps the executions of the state machines.
 	Executions asl.Store
@@ -85,8 +88,8 @@ type Plane struct {
 	// Poll is the polling interval for a run of another process. Zero means 20 ms.
 	Poll time.Duration
 
-	// Unwritable optionally reports whether an error means that the stores can't be written to. A run can't end without writing, so after
-	// such an error this process abandons its runs as if it had exited, and Wait returns the error.
+	// Unwritable optionally reports whether an error means that the stores can't be written to. A run can't end without writing to the stores.
+	// After such an error, this process therefore abandons its runs as if the process had exited, and Wait returns the error.
 	Unwritable func(error) bool
 
 	executor *asl.Executor
@@ -174,7 +177,8 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 	if p.Glances {
 		for _, s := range stacks {
 			before.Go(func() error {
-				// This guesses the address. A stack that an earlier release stored is read when it is planned.
+				// This only guesses where the stack's state is stored. If an earlier release stored the state elsewhere, it is read later, during
+				// planning.
 				at := runlog.StateAddress{StackRef: submitter.Place(s)}
 				at.AccountPrefix = at.Account != p.Account
 				files := stackstate.New(p.States(), p.Log()).Of(at)
@@ -189,10 +193,10 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 	}
 	before.Go(func() error {
 		if sub.PlanRun != "" && p.Clock.Now().Sub(p.lookedAt()) < lookAgain {
-			return nil // the plan run has just searched
+			return nil // the preceding plan run has just searched for dead runs
 		}
 		if err := p.settleDead(ctx); err != nil {
-			// A dead run that holds a stack's lock is recovered again when this run needs that lock.
+			// If a dead run holds a stack's lock, its recovery is retried when the new run needs that lock.
 			p.logger().WarnContext(ctx, "the runs of an ended process could not be recovered", "error", err)
 		}
 		return nil
@@ -237,7 +241,8 @@ func (p *Plane) Wait(ctx context.Context, runID string) (runlog.Header, error) {
 		if h, err = p.Engine.Log.Header(ctx, runID); err != nil || h.Status == runlog.StatusClosed {
 			return h, err
 		}
-		// The execution has ended before its run. The recovery state machine closes the run, unless this process has abandoned it.
+		// The execution has ended, but its run is still open. The recovery state machine closes the run, unless this process has abandoned the
+		// run.
 		if err := p.reason(nil); err != nil {
 			return h, fmt.Errorf("waiting for run %s: %w", runID, err)
 		}
@@ -254,7 +259,7 @@ func (p *Plane) leave(err error) {
 	}
 }
 
-// reason returns the error because of which this process has abandoned its runs, if any, and otherwise err.
+// reason returns the error that made this process abandon its runs. If there is no such error, it returns err.
 func (p *Plane) reason(err error) error {
 	if left := p.left.Load(); left != nil {
 		return *left

@@ -12,8 +12,8 @@ import (
 	"github.com/gofrs/flock"
 )
 
-// Process identifies this process in executions and leases. It holds an exclusive lock on a file of its own, which the operating system
-// releases however the process ends. If another process can acquire that lock, this one is dead.
+// Process identifies this process in executions and leases. Each process holds an exclusive lock on its own file. The operating system
+// releases the lock when the process ends for any reason. A process is therefore dead if another process can acquire its lock.
 type Process struct {
 	name string
 	dir  string
@@ -25,7 +25,8 @@ var _ Holder = (*Process)(nil)
 // Liveness says whether a process is alive, as far as this machine can tell.
 type Liveness int
 
-// The values of Liveness. An Unknown process has no file here: it has exited cleanly, or runs on another machine.
+// The values of Liveness. Unknown means that the process has no lock file on this machine: it has exited cleanly, or runs on another
+// machine.
 const (
 	Unknown Liveness = iota
 	Alive

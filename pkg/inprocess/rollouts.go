@@ -36,8 +36,8 @@ func (p *Plane) rollouts() rollouts {
 	}}
 }
 
-// maxFailures is how often the rollout function may fail in a row. The state machine would retry for half an hour, which is too long for a
-// user at a terminal.
+// maxFailures is the maximum number of consecutive failures of the rollout function. The state machine would retry for half an hour, which
+// is too long for a user at a terminal.
 const maxFailures = 5
 
 var errSuspended = errors.New("this process was suspended or offline for too long, and another one may have taken over")
@@ -83,8 +83,8 @@ func (r rollouts) Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets
 	return err
 }
 
-// removeCopiesOfEnded removes this machine's copies of the assemblies of rollouts that another machine has finished. It ignores errors,
-// because the next rollout tries again.
+// removeCopiesOfEnded removes the local copy of a rollout's assembly if another machine has finished that rollout. It ignores errors,
+// because the cleanup is retried at the next rollout.
 func (r rollouts) removeCopiesOfEnded(ctx context.Context) {
 	for _, id := range r.site.Copied(clock.Real{}.Now().Add(-24 * time.Hour)) {
 		if open, err := r.IsOpen(ctx, id); err == nil && !open {

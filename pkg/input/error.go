@@ -68,7 +68,7 @@ func Explain(text []byte, err error) error {
 	return err
 }
 
-// found explains the unexpected input at the start of rest.
+// found describes the unexpected text at the start of the remaining input, for an error message.
 func found(rest []byte) string {
 	r, _ := utf8.DecodeRune(rest)
 	switch {

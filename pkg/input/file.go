@@ -37,8 +37,8 @@ func FileOrPipe(ctx context.Context, path string, limit int64) ([]byte, error) {
 	})
 }
 
-// Until returns the result of do, or context.Cause if ctx ends first. In that case do keeps running in the background, because a file
-// read can't be interrupted.
+// Until calls the given function and returns its result. If ctx ends first, Until returns context.Cause. The function then keeps running
+// in the background, because a file read can't be interrupted.
 func Until[T any](ctx context.Context, do func() (T, error)) (T, error) {
 	type result struct {
 		value T

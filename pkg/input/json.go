@@ -13,8 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/limits"
 )
 
-// JSON converts one JSON value with comments and trailing commas to standard JSON. It replaces them with spaces, so offsets match the
-// result of Text. The error is an *Error.
+// JSON converts one JSON value that may contain comments and trailing commas to standard JSON. The comments and trailing commas become
+// spaces, so byte offsets are the same as in the result of Text. Any error is an *Error.
 func JSON(b []byte) ([]byte, error) {
 	v, err := Parse(b)
 	if err != nil {
@@ -59,7 +59,7 @@ func explainParser(text []byte, err error) error {
 	case strings.HasSuffix(err.Error(), "after top-level value"):
 		return at(text, offset, trailing)
 	}
-	// For an invalid string, hujson reports where the string starts. encoding/json finds the invalid character.
+	// For an invalid string, hujson only reports where the string starts. Use encoding/json to find the invalid character.
 	var syntax *json.SyntaxError
 	if bytes.HasPrefix(rest, []byte(`"`)) && errors.As(json.NewDecoder(bytes.NewReader(rest)).Decode(new(string)), &syntax) {
 		syntax.Offset += int64(offset)

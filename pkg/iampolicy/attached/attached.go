@@ -26,8 +26,8 @@ type Role struct {
 	Trust  iampolicy.Document
 }
 
-// ReadRole reads a role of the client's account by its name, without the path. It needs iam:GetRole, ListRolePolicies, GetRolePolicy
-// and ListAttachedRolePolicies on the role, GetPolicy and GetPolicyVersion on its managed policies.
+// ReadRole reads a role in the client's account. The name must not include the role's path. ReadRole needs iam:GetRole, ListRolePolicies,
+// GetRolePolicy and ListAttachedRolePolicies on the role. It also needs GetPolicy and GetPolicyVersion on the role's managed policies.
 func ReadRole(ctx context.Context, client *iam.Client, name string) (Role, error) {
 	var role Role
 	got, err := client.GetRole(ctx, &iam.GetRoleInput{RoleName: &name})

@@ -17,7 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 )
 
-// Place has the partition and account that complete the ARNs of a request.
+// Place has the partition and account that are needed to build the ARNs of a request's resources.
 type Place struct {
 	Partition string // "aws" when empty
 	Account   string
@@ -64,7 +64,7 @@ func Of(r *http.Request, body []byte, in Place) ([]iampolicy.Call, error) {
 	return q.target()
 }
 
-// request is a request that is being read.
+// request is an AWS request that is being mapped to IAM calls.
 type request struct {
 	*http.Request
 	body   []byte
@@ -81,7 +81,7 @@ func call(action, resource string) []iampolicy.Call {
 	return []iampolicy.Call{{Action: action, Resource: resource}}
 }
 
-// target reads the requests of the services that name their operation in a header.
+// target returns the IAM calls for services whose requests carry the operation name in a header.
 func (q request) target() ([]iampolicy.Call, error) {
 	target := q.Header.Get("X-Amz-Target")
 	service, operation, _ := strings.Cut(target, ".")
@@ -140,7 +140,7 @@ func (q request) target() ([]iampolicy.Call, error) {
 			return call("events:PutEvents", named("events", "event-bus/", fmt.Sprint(entry["EventBusName"]))), nil
 		}
 	case "GraniteServiceVersion20100801":
-		// Slipway always asks for composite alarms too, and CloudWatch returns those only to a policy for all resources.
+		// Slipway always requests composite alarms too. CloudWatch returns composite alarms only if the policy allows the action on all resources.
 		if operation == "DescribeAlarms" || operation == "DescribeAlarmHistory" {
 			return call("cloudwatch:"+operation, "*"), nil
 		}
@@ -151,7 +151,7 @@ func (q request) target() ([]iampolicy.Call, error) {
 	return nil, fmt.Errorf("the request %s is not known", target)
 }
 
-// form reads the requests of the services that name their operation in a form.
+// form returns the IAM calls for services whose requests carry the operation name in a form field.
 func (q request) form(service string) ([]iampolicy.Call, error) {
 	form, err := url.ParseQuery(string(q.body))
 	if err != nil {
@@ -159,7 +159,7 @@ func (q request) form(service string) ([]iampolicy.Call, error) {
 	}
 	switch action := form.Get("Action"); service + ":" + action {
 	case "sts:GetCallerIdentity":
-		return nil, nil // nobody needs a permission for it, and no policy can deny it
+		return nil, nil // this action requires no permission, and no policy can deny it
 	case "sts:AssumeRole":
 		c := call("sts:AssumeRole", form.Get("RoleArn"))
 		if form.Has("Tags.member.1.Key") {
@@ -171,8 +171,8 @@ func (q request) form(service string) ([]iampolicy.Call, error) {
 		return c, nil
 	case "cloudformation:CreateChangeSet", "cloudformation:DescribeChangeSet", "cloudformation:GetTemplate", "cloudformation:DeleteStack",
 		"cloudformation:DescribeStacks":
-		// The resource is the stack, whose ID is not known in advance. CreateChangeSet also needs permission on the template's macros,
-		// which the request does not name.
+		// The resource is the stack, whose ID is not known in advance. CreateChangeSet also needs permission on the template's macros, but the
+		// request does not list them.
 		return call(service+":"+action, q.arn(service, "stack/"+form.Get("StackName")+"/*")), nil
 	case "ec2:DescribeAvailabilityZones":
 		return call("ec2:DescribeAvailabilityZones", "*"), nil
@@ -181,7 +181,7 @@ func (q request) form(service string) ([]iampolicy.Call, error) {
 	}
 }
 
-// lambda maps a Lambda Invoke request.
+// lambda returns the IAM calls for a Lambda Invoke request.
 func (q request) lambda() ([]iampolicy.Call, error) {
 	rest, ok := strings.CutPrefix(q.URL.Path, "/2015-03-31/functions/")
 	name, ok2 := strings.CutSuffix(rest, "/invocations")

@@ -31,7 +31,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/cloudwatch"
 )
 
-// nothing responds to every request with a status code and no body.
+// nothing is a fake transport that responds to every request with a status code and an empty body.
 type nothing int
 
 func (n nothing) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -53,7 +53,7 @@ func TestEveryRequestOfTheSDKIsKnown(t *testing.T) {
 	for _, c := range []struct {
 		status int
 		make   func(cfg aws.Config)
-		want   []string // "action resource" and, where there are conditions, their values
+		want   []string // "action resource", followed by the values of any condition keys
 	}{
 		{200, func(cfg aws.Config) {
 			_, _ = s3.NewFromConfig(cfg).GetObject(ctx, &s3.GetObjectInput{Bucket: str("b"), Key: str("a/k"), ExpectedBucketOwner: str("2")})

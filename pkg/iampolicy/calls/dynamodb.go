@@ -9,14 +9,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 )
 
-// leadingKeys is the condition key with the partition keys that a request names
+// leadingKeys is the condition key that holds the partition keys of a request
 // (https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/specifying-conditions.html).
 const leadingKeys = "dynamodb:LeadingKeys"
 
 // partitionOf matches the partition key in a key condition. In Slipway's requests, it comes first and is compared with "=".
 var partitionOf = regexp.MustCompile(`^\s*#?\w+\s*=\s*(:\w+)`)
 
-// dynamo reads a request to DynamoDB.
+// dynamo returns the IAM calls for a DynamoDB request.
 func (q request) dynamo(operation string, in map[string]any) ([]iampolicy.Call, error) {
 	table := func(of map[string]any) string {
 		name, _ := of["TableName"].(string)
@@ -58,7 +58,7 @@ func (q request) dynamo(operation string, in map[string]any) ([]iampolicy.Call, 
 		}
 		return out, nil
 	case "TransactWriteItems":
-		// A transaction needs the permission for each of its parts, and none of its own.
+		// A transaction has no IAM action of its own. It needs the permission for each of its items.
 		var out []iampolicy.Call
 		items, _ := in["TransactItems"].([]any)
 		for _, item := range items {
@@ -77,7 +77,7 @@ func (q request) dynamo(operation string, in map[string]any) ([]iampolicy.Call, 
 	return nil, fmt.Errorf("the request %s to DynamoDB is not known", operation)
 }
 
-// keyed is a call for one item, whose key is in its Key or Item.
+// keyed returns the IAM call for an operation on one item. The item's key comes from the request's Key or Item field.
 func keyed(action, table string, in map[string]any) iampolicy.Call {
 	key, ok := in["Key"].(map[string]any)
 	if !ok {

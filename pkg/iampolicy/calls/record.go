@@ -27,8 +27,8 @@ type Recorded struct {
 // Recorder records the calls of an HTTP client. It is safe for concurrent use.
 type Recorder struct {
 	Next http.RoundTripper // http.DefaultTransport when nil
-	// Principals maps access keys to principal names. Calls with any other key are not recorded. That includes the calls of an assumed
-	// role, because the role's policies authorize those, not the caller's.
+	// Principals maps access keys to principal names. Calls with any other key are not recorded. In particular, calls under an assumed role
+	// are not recorded, because they are authorized by that role's policies and not by the caller's.
 	Principals map[string]string
 	Place      Place
 
@@ -102,7 +102,7 @@ func (r *Recorder) Calls() ([]Recorded, error) {
 	return out, errors.Join(r.errs...)
 }
 
-// Times returns how often each action was called, by all principals together. Each item of a transaction counts separately.
+// Times returns how many times each action was called, summed over all principals. Each item of a transaction counts separately.
 func (r *Recorder) Times() map[string]int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -126,8 +126,8 @@ var (
 	later     = regexp.MustCompile(`(event|op)\.[^/]*\{hash\}`)
 )
 
-// General replaces the values that vary between runs with placeholders: run and request IDs, hashes, wave numbers, and the hour that a
-// sweep searches.
+// General substitutes placeholders for the values that vary between runs. These are run and request IDs, hashes, wave numbers, and the
+// hour in the queries of the janitor's sweep.
 func General(c iampolicy.Call) iampolicy.Call {
 	general := func(s string) string {
 		s = hour.ReplaceAllString(runID.ReplaceAllString(s, "{run}"), "{hour}")

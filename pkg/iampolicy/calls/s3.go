@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 )
 
-// s3 reads a request to S3, whose bucket is in the host's name or in the path.
+// s3 returns the IAM calls for an S3 request. The bucket may be in the host name or in the path.
 func (q request) s3() ([]iampolicy.Call, error) {
 	bucket, key := q.bucketAndKey()
 	if bucket == "" {
@@ -86,7 +86,7 @@ func (q request) bucketAndKey() (bucket, key string) {
 	return bucket, key
 }
 
-// deletions reads a request that deletes several objects.
+// deletions returns the IAM calls for a request that deletes several objects.
 func (q request) deletions(bucket string) ([]iampolicy.Call, error) {
 	var in struct {
 		Object []struct{ Key, VersionId string }
@@ -105,8 +105,8 @@ func (q request) deletions(bucket string) ([]iampolicy.Call, error) {
 	return out, nil
 }
 
-// Absent returns the extra permission that a 404 response to an object request implies. Without s3:ListBucket, S3 returns 403 instead
-// (https://docs.aws.amazon.com/AmazonS3/latest/API/API_GetObject.html).
+// Absent returns the extra permission that a caller needs in order to get a 404 response for a missing object. Without s3:ListBucket, S3
+// returns 403 instead (https://docs.aws.amazon.com/AmazonS3/latest/API/API_GetObject.html).
 func Absent(r *http.Request, in Place) []iampolicy.Call {
 	s, ok := SignatureOf(r)
 	if !ok || s.Service != "s3" || r.Method != http.MethodGet && r.Method != http.MethodHead {

@@ -21,7 +21,7 @@ var bucketSettings = map[string]string{
 // setting returns the bucket subresource in the query string, or "" for the bucket itself.
 func (q request) setting() string {
 	for name := range q.URL.Query() {
-		if name != "x-id" { // the SDK's own name of the operation
+		if name != "x-id" { // the SDK adds x-id, which holds the operation's name
 			return name
 		}
 	}

@@ -29,7 +29,7 @@ type IAM struct {
 	Policies map[string]string
 }
 
-// Config serves the IAM until the test ends, and returns the configuration of its clients.
+// Config starts a server for the fake IAM, and returns a client configuration for it. The server runs until the test ends.
 func (m IAM) Config(t testing.TB) aws.Config {
 	server := httptest.NewServer(m)
 	t.Cleanup(server.Close)
