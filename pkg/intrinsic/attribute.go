@@ -108,7 +108,7 @@ func plausible(name, part string) bool {
 	return part != ""
 }
 
-// fillARN fills the placeholders of an ARN template. Each must come from the identifier or a recorded value.
+// fillARN fills the placeholders of an ARN template. Each value must come from the resource's identifier or from the state.
 func fillARN(p Pseudo, r Resource, pattern string, part func(string) (string, bool)) (any, bool) {
 	filled, ok := fillTemplate(p, pattern, func(field string) string {
 		if value, ok := part(field); ok {
@@ -158,9 +158,9 @@ func fillTemplate(p Pseudo, pattern string, value func(field string) string) (fi
 	return out.String(), true
 }
 
-// CheckAttributes reports every Fn::GetAtt and ${Resource.Attribute} of an attribute that the resource's type does not have, as
-// CloudFormation does when it validates a template. lookup is schema.Lookup; unknown types and types without known attributes are
-// skipped.
+// CheckAttributes reports every Fn::GetAtt and ${Resource.Attribute} that reads an attribute that the resource's type does not have.
+// CloudFormation makes the same check when it validates a template. Pass schema.Lookup as the lookup function. Unknown types and types
+// without known attributes are skipped.
 //
 // Deprecated: Use Check in package diff, which also reports unknown attributes.
 func CheckAttributes(t *template.Template, lookup func(string) (*schema.Type, bool)) diag.Diagnostics {

@@ -24,7 +24,7 @@ func (b bindings) has(name string) bool {
 	return ok
 }
 
-// with returns a copy of the bindings with room for one more identifier. The caller sets its value.
+// with returns a copy of the bindings with room for one more identifier. The caller sets the new identifier's value.
 func (b bindings) with(name string) bindings {
 	out := b
 	out.values = make(map[string]string, len(b.values)+1)
@@ -51,7 +51,8 @@ func mentions(key, identifier string) bool {
 // scanned again.
 func (b bindings) text(s string) string { return b.fill(s, func(v string) string { return v }) }
 
-// length returns the length of s after substitution. It counts the whole item for &{X} too, because all of it has to be read.
+// length returns the length of s after substitution. For &{X} it counts the item's full length, not just its letters and digits, because
+// the whole item has to be scanned.
 func (b bindings) length(s string) int {
 	n := len(s)
 	for len(b.values) > 0 {
@@ -67,7 +68,7 @@ func (b bindings) length(s string) int {
 	return n
 }
 
-// text counts the result against the size limit, and then substitutes the identifiers in s.
+// text substitutes the identifiers in s. It first counts the length of the result against the size limit.
 func (x *expansion) text(s, path string, b bindings) (string, error) {
 	if err := x.grow(b.length(s), path); err != nil {
 		return "", err

@@ -9,27 +9,29 @@ import (
 
 // This file applies the limits of package budget to an evaluation.
 //
-// evaluation.value counts every expression that it visits, and evaluation.function measures and counts every result, so a new
-// function is bounded without doing anything. Only a function whose result can be much larger than its arguments has to call
-// admit itself, before it allocates the result.
+// evaluation.value counts every expression that it visits, and evaluation.function measures and counts every result. A newly added
+// intrinsic function is therefore subject to the limits automatically. The exception is a function whose result can be much larger than
+// its arguments: it must call evaluation.admit before allocating the result.
 
 const (
-	// longPath is the length up to which building the path of an expression is covered by budget.PerValue.
+	// longPath is the maximum length of an expression's path for which budget.PerValue covers the cost of building the path.
 	longPath = 256
-	// perDiagnostic is what reporting a problem costs, in bytes. It keeps the list of problems short enough to print.
+	// perDiagnostic is the work that is charged for each reported problem, in bytes. The charge keeps the list of problems short enough to
+	// print.
 	perDiagnostic = 4 << 10
 	// keptDiagnostics is how many other problems are reported together with an exceeded limit.
 	keptDiagnostics = 3
 )
 
-// sized is what a function returns when measuring its result would give too small a size: a string with an unknown part is
-// Unknown as a whole, but it is at least as long as its parts. evaluation.function unwraps it.
+// sized is a function's result with an explicit size, for results whose measured size would be too small. For example, a string with an
+// unknown part becomes a single Unknown, but the real string will be at least as long as its parts. evaluation.function unwraps the value.
 type sized struct {
 	value any
 	size  budget.Size
 }
 
-// atLeast returns the result of a function that has an unknown or failed operand, and whose string will have at least n bytes.
+// atLeast returns the result for a function with an unknown or failed operand. It records that the final string will have at least n
+// bytes.
 func atLeast(n int, blocked any) any {
 	u, ok := blocked.(Unknown)
 	if !ok {
@@ -54,13 +56,13 @@ func (e *evaluation) admit(size budget.Size, path string) bool {
 	return !e.stopped
 }
 
-// stop reports an exceeded limit. From then on every expression evaluates to failed, and nothing more is reported.
+// stop reports an exceeded limit. From then on every expression evaluates to failed{}, and no more problems are reported.
 func (e *evaluation) stop(d diag.Diagnostic) {
 	e.diags = append(e.diags[:min(len(e.diags), keptDiagnostics)], d)
 	e.stopped = true
 }
 
-// property cuts a path before its first function. The rest can be thousands of functions long.
+// property truncates a path before its first intrinsic function. The remainder of the path could contain thousands of nested functions.
 func property(path string) string {
 	for rest := path; ; {
 		before, after, found := strings.Cut(rest, ".Fn::")
@@ -74,7 +76,7 @@ func property(path string) string {
 	}
 }
 
-// escapes is how many bytes escaping adds to the strings and keys of a value in JSON.
+// escapes returns the number of bytes that JSON escaping adds to the strings and keys of a value.
 func escapes(v any) (n int) {
 	switch v := v.(type) {
 	case string:

@@ -15,7 +15,7 @@ const (
 	tooMuchWork   = "the template takes too much work to evaluate: the values computed up to this point exceed the limit of 128 MiB for one template"
 )
 
-// wrapped nests inner n times in the expression around, at the position of @.
+// wrapped wraps the expression "inner" n times in the expression "around", in which @ marks the insertion point.
 func wrapped(n int, around, inner string) string {
 	for range n {
 		inner = strings.ReplaceAll(around, "@", inner)
@@ -28,7 +28,8 @@ func doubled(n int, inner string) string {
 	return wrapped(n, `{"Fn::Sub": ["${a}${a}", {"a": @}]}`, inner)
 }
 
-// numbered joins n copies of a text with commas. In each, # is its number from 1 and ^ is the number before.
+// numbered joins n copies of a text with commas. In each copy, # is replaced by the copy's number, starting at 1, and ^ by the previous
+// number.
 func numbered(n int, text string) string {
 	copies := make([]string, n)
 	for i := range copies {
@@ -37,7 +38,7 @@ func numbered(n int, text string) string {
 	return strings.Join(copies, ",")
 }
 
-// evaluateAll runs the passes over a template in the order of the planner, and returns the first problems.
+// evaluateAll runs the evaluation passes over a template in the same order as the planner, and returns the first problems found.
 func evaluateAll(t *testing.T, sections string) diag.Diagnostics {
 	t.Helper()
 	tmpl, err := template.Parse([]byte(`{"Parameters": {"Secret": {"Type": "String", "NoEcho": true}}, ` + sections + `}`))

@@ -9,8 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/scalar"
 )
 
-// cidr evaluates Fn::Cidr [ipBlock, count, cidrBits]: count networks with cidrBits host bits, from the start of the block. If the block
-// is unknown, the result is a list of count unknown values
+// cidr evaluates Fn::Cidr [ipBlock, count, cidrBits]. It returns the first "count" subnets of the block, each with cidrBits host bits. If
+// the block is unknown, the result is a list of that many unknown values
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/intrinsic-function-reference-cidr.html).
 func (e *evaluation) cidr(arg any, path string) any {
 	list, ok := e.arguments(arg, path, 3, 3, "an IP block, a count and the number of host bits")

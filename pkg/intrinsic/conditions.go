@@ -10,9 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// EvaluateConditions evaluates the template's Conditions, each once, whatever order they refer to each other
-// in. An unknown, cyclic or malformed condition is an error; the result then lacks what could not be
-// evaluated
+// EvaluateConditions evaluates each of the template's Conditions once. Conditions may refer to each other in any order. An unknown, cyclic
+// or malformed condition is an error, and the result then omits the conditions that could not be evaluated
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/conditions-section-structure.html).
 func EvaluateConditions(t *template.Template, params map[string]any, pseudo Pseudo) (map[string]bool, diag.Diagnostics) {
 	c := newConditions(t, &Scope{Template: t, Parameters: params, Pseudo: pseudo}, new(budget.Work))
@@ -32,7 +31,7 @@ func EvaluateConditions(t *template.Template, params map[string]any, pseudo Pseu
 type conditions struct {
 	e     *evaluation
 	exprs map[string]any
-	done  map[string]any // bool, or failed
+	done  map[string]any // each value is a bool or failed{}
 	stack []string       // the conditions being evaluated, outermost first
 }
 
@@ -50,7 +49,7 @@ func (c *conditions) named(name, path string) any {
 	if !ok {
 		return c.e.fail(path, "unknown condition "+name, c.e.suggest(name, slices.Sorted(maps.Keys(c.exprs))))
 	}
-	if !c.e.spend(len(c.stack), path) { // for the search below, which also bounds the depth of the recursion
+	if !c.e.spend(len(c.stack), path) { // charge for searching the stack below; the charge also bounds the recursion depth
 		return failed{}
 	}
 	for i, outer := range c.stack {

@@ -45,7 +45,7 @@ func corpusFiles(t *testing.T) []string {
 func refusals() map[string]string {
 	const (
 		null   = "Fn::GetAZs: null is not allowed here"                    // CloudFormation: "'null' values are not allowed in templates"
-		module = "the resource's Type is not a type name: found an object" // a module of the tool Rain, not yet packaged
+		module = "the resource's Type is not a type name: found an object" // the template uses a Rain module, and has not been packaged with Rain
 	)
 	return map[string]string{
 		"aws-cloudformation-templates--AutoScalingScheduledAction.json":         null,
@@ -249,7 +249,7 @@ func generatedValue(name string, p *template.Parameter) string {
 	return ""
 }
 
-// leftover is the path of the first function or Unknown in a resolved value, or "".
+// leftover returns the path of the first intrinsic function or Unknown that remains in a resolved value, or "".
 func leftover(v any, path string) string {
 	if intrinsic.IsIntrinsic(v) {
 		return path
@@ -291,7 +291,7 @@ func leaves(v any) int {
 	return 1
 }
 
-// parseFile parses a template of the corpus; nil for one that is to be refused.
+// parseFile parses a template of the corpus. It returns nil for a template that is expected to be rejected.
 func parseFile(t *testing.T, file string) *template.Template {
 	t.Helper()
 	data, err := os.ReadFile(file)

@@ -15,7 +15,7 @@ import (
 type DynamicReference struct {
 	// Text is the whole reference, "{{resolve:…}}".
 	Text string
-	// Path is the position of the string that contains it.
+	// Path is the position of the string that contains the reference.
 	Path string
 	// Service is ssm, ssm-secure or secretsmanager.
 	Service string
@@ -23,8 +23,8 @@ type DynamicReference struct {
 	Name string
 	// Version is the version of an SSM parameter, or the version ID of a secret; "" for the latest.
 	Version string
-	// JSONKey and Stage belong to secrets: the key in the secret's JSON ("" for the whole text) and the staging
-	// label ("" for AWSCURRENT).
+	// JSONKey and Stage apply only to Secrets Manager. JSONKey is the key in the secret's JSON, or "" for the whole text. Stage is the staging
+	// label, or "" for AWSCURRENT.
 	JSONKey, Stage string
 }
 

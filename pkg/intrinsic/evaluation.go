@@ -25,7 +25,7 @@ const (
 	inExpansion // expressions that Expand evaluates, before any resource exists
 )
 
-// failed replaces a value whose error has been reported. It propagates like an Unknown and causes no further errors.
+// failed is the placeholder for a value whose error has been reported. It propagates like an Unknown and causes no further errors.
 type failed struct{}
 
 // evaluation is one walk over one value.
@@ -40,18 +40,18 @@ type evaluation struct {
 	// document is true inside Fn::ToJsonString, where key order and the JSON type of a Number parameter affect the result. Elsewhere the
 	// property's schema determines that type.
 	document bool
-	// statedDepth is the recursion depth of the method stated, and known caches its results.
+	// statedDepth is the recursion depth of evaluation.stated. The field "known" caches that method's results.
 	statedDepth int
 	known       map[string]any
-	// statedBefore caches the results of the method stated across all evaluations of one resolver.
+	// statedBefore caches the results of evaluation.stated across all evaluations of one resolver.
 	statedBefore *sync.Map
 	// marking, if set, marks the values that derive from secrets.
 	marking *marking
-	// needs, when set, collects the facts that are missing instead of reporting them.
+	// needs, if set, collects the missing external values, such as imports. They are then not reported as errors.
 	needs *collector
 	// work counts the work of the whole pass over the template, of which this evaluation is a part.
 	work *budget.Work
-	// size is the size of the last result of the method value. For a value with unknown parts it is a lower bound.
+	// size is the size of the last result of evaluation.value. For a value with unknown parts it is a lower bound.
 	size budget.Size
 	// stopped is set once a limit is exceeded and reported.
 	stopped bool
@@ -74,7 +74,8 @@ func conditionNames(s *Scope) []string {
 }
 
 func (e *evaluation) suggest(name string, candidates []string) string {
-	// Comparing two names takes the product of their lengths. If this uses up the work, the next step reports it.
+	// The cost of comparing two names is the product of their lengths. If the comparisons exhaust the work budget, the next evaluation step
+	// reports the exceeded limit.
 	cost := 0
 	for _, c := range candidates {
 		cost += budget.PerValue + len(c)*min(len(name), longPath)
@@ -89,7 +90,7 @@ func (e *evaluation) suggest(name string, candidates []string) string {
 	return ""
 }
 
-// fail reports a problem and returns failed.
+// fail reports a problem and returns failed{}.
 func (e *evaluation) fail(path, summary, detail string) any {
 	if !e.stopped {
 		e.diags = append(e.diags, diag.Diagnostic{Severity: diag.Error, Summary: summary, Detail: detail, Path: path})
@@ -102,7 +103,8 @@ func (e *evaluation) failf(path, summary, format string, args ...any) any {
 	return e.fail(path, summary, fmt.Sprintf(format, args...))
 }
 
-// whole resolves a value that the caller keeps, such as the properties of a resource, and counts its text as work.
+// whole resolves a value that the caller will keep, such as the properties of a resource. It charges the length of the value's text to the
+// work budget.
 func (e *evaluation) whole(v any, path string) any {
 	out := e.value(v, path)
 	e.spend(e.size.Bytes, path)
@@ -124,7 +126,7 @@ func (e *evaluation) value(v any, path string) any {
 		return e.list(v, path)
 	}
 	e.size = budget.Measure(v)
-	// Measuring reads a string, which is much faster than computing one.
+	// Charge only an eighth of the size. Measuring only reads a string, which is much faster than building a string.
 	if !e.admit(e.size, path) || !e.spend(e.size.Bytes/8, path) {
 		return failed{}
 	}
@@ -248,7 +250,7 @@ func blocked(operands ...any) (any, bool) {
 	return nil, false
 }
 
-// gather adds the refs of every Unknown inside a value and reports whether it holds a failure.
+// gather appends the references of every Unknown inside v to refs. It reports whether v contains a failed{} value.
 func gather(v any, refs *[]string) (bad bool) {
 	switch v := v.(type) {
 	case failed:

@@ -20,7 +20,7 @@ const (
 	// CloudFormation's limit of 1 MB of JSON, but without any limit a few nested loops would exhaust memory.
 	MaxExpandedBytes = 64 << 20
 	valueSize        = 64
-	// maxObjects is how many objects loops may produce. A small object takes five times valueSize in memory.
+	// maxObjects is the maximum number of objects that loops may produce. Even a small object occupies five times valueSize bytes of memory.
 	maxObjects = 400_000
 )
 
@@ -50,8 +50,8 @@ func Expand(t *template.Template, params map[string]any, pseudo Pseudo) (*templa
 		}
 		return !x.diags.HasErrors()
 	}
-	// Expand Conditions first, because a loop's collection may depend on one. A condition is evaluated only if the expansion uses it,
-	// because the others may need values that are not known yet.
+	// Expand the Conditions section first, because a loop's collection may depend on a condition. Only the conditions that the expansion uses
+	// are evaluated. Other conditions may need values that are not known yet.
 	if !section("Conditions", x.computeNames) {
 		return nil, x.diags
 	}
@@ -66,10 +66,10 @@ func Expand(t *template.Template, params map[string]any, pseudo Pseudo) (*templa
 	return out, x.diags
 }
 
-// expansion is one call of Expand.
+// expansion holds the state of one call to Expand.
 type expansion struct {
 	source *template.Template
-	// resolver evaluates all collections and computed names, so that their work adds up.
+	// resolver evaluates all collections and computed names, so that they share one work budget.
 	resolver *Resolver
 	diags    diag.Diagnostics
 	// exceeded is set once an evaluation has exceeded a limit. Nothing more is evaluated then.
@@ -116,7 +116,7 @@ func (x *expansion) section(name string, m map[string]any, order []string, trans
 				return out, err
 			}
 		}
-		// Its evaluation would refuse such a value too, but only after it has been copied and validated.
+		// Reject an oversized value early. Evaluation would reject it too, but only after the value had been copied and validated.
 		if !budget.Measure(v).Fits() {
 			x.diags = append(x.diags, budget.TooLarge(path))
 			return out, errStopped
@@ -251,7 +251,7 @@ func (x *expansion) computeName(v any, path string) any {
 	return s
 }
 
-// evaluate resolves a value that must be known before there is any resource. ok is false when it has failed.
+// evaluate resolves a value that must be known before any resource exists. It returns false if the evaluation fails.
 func (x *expansion) evaluate(v any, path string) (any, bool) {
 	if x.exceeded {
 		return nil, false
@@ -291,13 +291,13 @@ func (x *expansion) noEcho(v any) (name string) {
 // errStopped ends an expansion whose error is already in the diagnostics.
 var errStopped = errors.New("the template can't be expanded")
 
-// stop reports a problem after which the expansion does not go on.
+// stop reports a problem that ends the expansion.
 func (x *expansion) stop(path, summary, detail, next string) error {
 	x.fail(path, summary, detail, next)
 	return errStopped
 }
 
-// grow adds n bytes to the output of loops, and fails above MaxExpandedBytes.
+// grow adds n bytes to the total size of the loops' output. It fails if the total exceeds MaxExpandedBytes.
 func (x *expansion) grow(n int, path string) error {
 	if x.size += n; x.size <= MaxExpandedBytes {
 		return nil

@@ -21,9 +21,8 @@ const (
 	docPolicyRefs = docGuide + "function-refs-in-policy-attributes.html"
 )
 
-// An expansionCase is one rule of AWS::LanguageExtensions: the sections of a template, and what they become. want
-// names the sections that are compared; fails is a part of the expected problem. The parameters are those of
-// expansionParameters.
+// An expansionCase tests one rule of AWS::LanguageExtensions. It has a template's sections and their expected expansion. Only the sections
+// in "want" are compared. The field "fails" is a substring of the expected error. All cases use expansionParameters.
 type expansionCase struct {
 	name     string
 	doc      string
@@ -115,7 +114,7 @@ func topics(ids ...string) string {
 	return `"Resources": {` + strings.Join(parts, ", ") + `}`
 }
 
-// loopOf is a section of one loop over topics.
+// loopOf returns a template section with one loop that creates topics.
 func loopOf(collection, key string) string {
 	return `"Resources": {"Fn::ForEach::Loop": ["X", ` + collection + `, {"` + key + `": {"Type": "AWS::SNS::Topic"}}]}`
 }
@@ -217,7 +216,7 @@ func TestAnExpandedTemplateKeepsItsOrderWhenItIsStored(t *testing.T) {
 	if diff := cmp.Diff(first.Order, stored.Order); diff != "" {
 		t.Errorf("the order (-before +after):\n%s", diff)
 	}
-	// The expanded template needs no parameter or condition to be expanded again.
+	// Expanding an already expanded template changes nothing, and needs no parameters or conditions.
 	again, ds := intrinsic.Expand(stored, nil, intrinsic.Pseudo{})
 	if ds.HasErrors() {
 		t.Fatalf("unexpected diagnostics: %v", ds)
@@ -287,7 +286,7 @@ func TestEndlessLoopsAreStopped(t *testing.T) {
 			if err == nil || !strings.Contains(err.Error(), "the loops make the template too large: they produce more than 64 MiB") {
 				t.Fatalf("the problem is %v", err)
 			}
-			if took := time.Since(start); took > time.Minute { // it is a second or two; years without the limit
+			if took := time.Since(start); took > time.Minute { // this takes a second or two, but would take years without the limit
 				t.Fatalf("it took %s to stop", took)
 			}
 		})

@@ -52,7 +52,7 @@ func (e *evaluation) findInMap(arg any, path string) any {
 	return e.fail(path, problem, e.suggest(missing, slices.Sorted(maps.Keys(among))))
 }
 
-// lookupMapping finds a value in the mappings. If there is none, it says which name is missing from which object.
+// lookupMapping finds a value in the mappings. If the lookup fails, it returns the missing key and the object that lacks the key.
 func (e *evaluation) lookupMapping(names [3]string) (v any, problem, missing string, among map[string]any) {
 	var mappings map[string]any
 	if e.scope.Template != nil {
@@ -132,15 +132,15 @@ func (e *evaluation) importValue(arg any, path string) any {
 	return e.fail(path, "no stack exports "+name, "")
 }
 
-// StackOutput is one output of another stack, as Fn::GetStackOutput names it.
+// StackOutput identifies an output of another stack, by the arguments of Fn::GetStackOutput.
 type StackOutput struct {
 	Stack, Region, Output string
-	// RoleARN is the role to read it with, when it is in another account.
+	// RoleARN is the role to assume for reading the output, if the stack is in another account.
 	RoleARN string
 }
 
-// Key is the output's key in Scope.StackOutputs: "stack|region|output", and "|roleArn" when it is read with
-// a role, since the same names may then mean another account's stack.
+// Key returns the output's key in Scope.StackOutputs: "stack|region|output". If the output is read with a role, "|roleArn" is appended,
+// because the same names may then refer to a stack in another account.
 func (o StackOutput) Key() string {
 	key := o.Stack + "|" + o.Region + "|" + o.Output
 	if o.RoleARN != "" {

@@ -2,8 +2,8 @@ package intrinsic
 
 import "maps"
 
-// functions has the functions that are allowed in each place. They use this table to evaluate their arguments, so init fills it to
-// avoid an initialization cycle.
+// functions lists the intrinsic functions that are allowed in each part of a template. Their implementations use this table to evaluate
+// arguments, so the table is filled in init to avoid an initialization cycle.
 var functions [inExpansion + 1]map[string]function
 
 func init() {

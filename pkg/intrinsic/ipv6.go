@@ -7,8 +7,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// ipv6Blocks evaluates the attribute Ipv6CidrBlocks of a VPC or a subnet. The state has the blocks from when the resource was last
-// written. CloudFormation also returns those that other resources have associated since, and the CDK's dual-stack VPC relies on that.
+// ipv6Blocks evaluates the attribute Ipv6CidrBlocks of a VPC or a subnet. The state only has the blocks that existed when the resource was
+// last written. CloudFormation also returns blocks that other resources associated later, and the CDK's dual-stack VPC relies on this
+// behavior.
 //
 // The result is Unknown while the first block is yet to be created. ok is false if the stack associates no block with the resource.
 func (e *evaluation) ipv6Blocks(name string, r Resource) (value any, ok bool) {

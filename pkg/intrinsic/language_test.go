@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// Where the rules of the language are documented.
+// These are the URLs of the template language's documentation.
 const (
 	docReference = "https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/intrinsic-function-reference"
 	docGuide     = "https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/"
@@ -36,8 +36,9 @@ const (
 	docOutput     = docGuide + "outputs-section-structure.html"
 )
 
-// A languageCase is one rule of the template language: a value, and CloudFormation's result. want is JSON, fails is a part of the
-// expected error, and waits has the references of an unknown result. Exactly one of them is set.
+// A languageCase tests one rule of the template language. It has an input value and CloudFormation's result. Exactly one of three fields
+// is set: "want" is the expected JSON, "fails" is a substring of the expected error, and "waits" lists the references of an expected
+// Unknown.
 type languageCase struct {
 	name  string
 	doc   string

@@ -62,8 +62,8 @@ func (e *evaluation) boolean(v any, path string) any {
 	return e.fail(path, "the operand is neither true nor false", "found "+kindOf(v))
 }
 
-// equals evaluates Fn::Equals. Scalars are compared as the text they are written as, case-sensitively: 1 and
-// "1" are equal, 1 and "1.0" are not; lists and objects are equal when all their parts are.
+// equals evaluates Fn::Equals. Scalars are compared by their literal text, case-sensitively: 1 equals "1", but not "1.0". Lists and
+// objects are equal if all their elements are equal.
 func (e *evaluation) equals(arg any, path string) any {
 	list, ok := e.arguments(arg, path, 2, 2, "two values")
 	if !ok {
@@ -98,8 +98,9 @@ func sameValue(a, b any) bool {
 	return false
 }
 
-// anyIs implements Fn::Or and Fn::And: it reports whether any operand equals decisive. As in CloudFormation, all operands are
-// evaluated, and an error in any of them fails the function. An unknown operand matters only if no other operand is decisive.
+// anyIs implements Fn::Or and Fn::And. It reports whether any operand has the decisive value, which is true for Fn::Or and false for
+// Fn::And. As in CloudFormation, all operands are evaluated, and an error in any of them fails the function. An unknown operand matters
+// only if no other operand has the decisive value.
 func (e *evaluation) anyIs(decisive bool, arg any, path string) any {
 	list, ok := e.arguments(arg, path, 2, 10, "2 to 10 conditions")
 	if !ok {

@@ -10,10 +10,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// Mark identifies a position in a resolved value that derives from secrets, even through functions such as Fn::Base64, Fn::Split and
-// Fn::Select.
+// Mark identifies a part of a resolved value that is derived from secrets. The derivation may pass through functions such as Fn::Base64,
+// Fn::Split and Fn::Select.
 type Mark struct {
-	// Path is the position in the resolved value: keys, and indexes of lists in decimal.
+	// Path is the position in the resolved value. Each element is an object key or a decimal list index.
 	Path []string
 	// Secrets are the names of the secrets (NameOf), sorted.
 	Secrets []string
@@ -22,8 +22,8 @@ type Mark struct {
 	Origin any
 	// Waits lists, sorted, the unknown references that the value depends on.
 	Waits []string
-	// Past is true if the value is not secret now, but another branch of an Fn::If is, so the previously deployed value may be. The
-	// fields that describe the secret are then empty.
+	// Past is true if the value is not secret now, but an unselected branch of an Fn::If is secret. The previously deployed value may
+	// therefore have been secret. If Past is true, the fields that describe the secret are empty.
 	Past bool
 }
 
@@ -40,10 +40,11 @@ func (r *Resolver) marking() *marking {
 	return m
 }
 
-// importedSecrets returns the secrets of other stacks that a value reads. It evaluates the value, because their names may be computed.
+// importedSecrets returns the secrets that a value reads from other stacks. It has to evaluate the value, because the imported names may
+// be computed.
 func (r *Resolver) importedSecrets(v any) (names []string) {
 	if !mayImport(v) {
-		return nil // this runs for every level of an expression, and each evaluation counts against the limit
+		return nil // avoid evaluating: this method runs at every level of an expression, and each evaluation counts against the work limit
 	}
 	note := func(name string) bool {
 		if Foreign(name) && r.scope.Secret(name) {
@@ -79,7 +80,7 @@ type marking struct {
 	read    bool     // that function has read a secret
 }
 
-// reads notes that a reference is evaluated.
+// reads records that the named reference is being evaluated.
 func (m *marking) reads(name string) {
 	if m != nil && m.inside {
 		m.read = m.read || m.origins.Secret(name)
@@ -145,8 +146,8 @@ func (e *evaluation) marked(expression any, name string, arg any, path string) a
 	out := e.function(name, arg, path)
 	m.inside = false
 	if m.read {
-		// The origin is serialized for its digest, and it can hold all mappings. This also reports a limit that was exceeded
-		// while the origin was resolved.
+		// Check the origin against the limits, because it is serialized to compute its digest and can contain all mappings. The check also reports
+		// any limit that was exceeded while resolving the origin.
 		if size := budget.Measure(m.mark(expression).Origin); !e.admit(size, path) || !e.spend(size.Total(), path) {
 			return failed{}
 		}

@@ -11,8 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// markedIn resolves properties written as JSON. Password and Other are secret parameters, and so is the Token of Maker; the topic New
-// does not exist yet.
+// markedIn resolves properties written as JSON. The parameters "Password" and "Other" and the attribute "Maker.Token" are secret. The
+// topic "New" does not exist yet.
 func markedIn(t *testing.T, properties string) (any, []Mark) {
 	t.Helper()
 	tmpl, err := template.Parse([]byte(`{

@@ -9,13 +9,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// Needs is what has to be fetched from AWS or from other stacks before the template can be resolved.
+// Needs lists the values that must be fetched from AWS or from other stacks before the template can be resolved.
 type Needs struct {
 	// Imports are export names.
 	Imports []string
-	// StackOutputs are what Fn::GetStackOutput reads.
+	// StackOutputs are the outputs that Fn::GetStackOutput reads.
 	StackOutputs []StackOutput
-	// Zones are regions.
+	// Zones lists the regions whose Availability Zones are needed.
 	Zones []string
 }
 
@@ -23,8 +23,8 @@ type Needs struct {
 // condition excludes, including branches of Fn::If, so conditions must be evaluated first. For SSM parameters, see
 // template.SSMParameters.
 //
-// An export or an output whose name depends on a resource, which may not exist yet, is an error: CloudFormation
-// does not allow it either. So is a value that exceeds a limit. Problems of other kinds are left for Resolve to report.
+// It is an error if the name of an export or output depends on a resource, because the resource may not exist yet. CloudFormation does not
+// allow such names either. A value that exceeds a limit is also an error. Other problems are left for Resolve to report.
 func Needed(scope *Scope) (Needs, diag.Diagnostics) {
 	c := &collector{}
 	e := NewResolver(scope).evaluation(inProperties)
@@ -60,7 +60,7 @@ func Needed(scope *Scope) (Needs, diag.Diagnostics) {
 	return c.result(), c.diags
 }
 
-// collector notes missing facts during an evaluation.
+// collector records the external values that are missing during an evaluation.
 type collector struct {
 	logicalID string
 	needs     Needs
@@ -73,7 +73,7 @@ func (c *collector) zone(region string) { c.needs.Zones = append(c.needs.Zones, 
 
 func (c *collector) output(o StackOutput) { c.needs.StackOutputs = append(c.needs.StackOutputs, o) }
 
-// unresolvable reports a name that is not known yet. A nil collector notes nothing.
+// unresolvable reports a name that is not known yet. It does nothing on a nil receiver.
 func (c *collector) unresolvable(v any, path string) {
 	if refs := HasUnknown(v); c != nil && refs != nil {
 		c.diags = append(c.diags, diag.Diagnostic{Severity: diag.Error, Summary: "the name depends on a resource", Detail: "it waits for " + strings.Join(refs, ", "),

@@ -18,11 +18,11 @@ type Origins struct {
 	// Resolve resolves an expression that refers to no secret.
 	Resolve func(v any, path string) (any, error)
 
-	// imported returns the secrets of other stacks that a value reads. It may be nil.
+	// imported returns the secrets that a value reads from other stacks. The function may be nil.
 	imported func(v any) []string
 }
 
-// NameOf names what a reference reads: "Name" for a parameter, "LogicalID.Attribute" for an attribute.
+// NameOf returns the name of a reference's target: "Name" for a parameter, "LogicalID.Attribute" for an attribute.
 func NameOf(ref template.Reference) string {
 	if ref.Attribute == "" {
 		return ref.Target

@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// expression generates well-formed values with functions, over the names of languageTemplate.
+// expression generates well-formed values with intrinsic functions, using the names declared in languageTemplate.
 func expression(depth int) *rapid.Generator[any] {
 	return rapid.Custom(func(t *rapid.T) any {
 		if depth == 0 {
@@ -130,7 +130,7 @@ func encodePlain(t *rapid.T, v any) string {
 	return string(data)
 }
 
-// functionIn names a function inside a resolved value, or "".
+// functionIn returns the name of an intrinsic function that remains in a resolved value, or "".
 func functionIn(v any) string {
 	if name, _, ok := template.Intrinsic(v); ok {
 		return name

@@ -27,9 +27,9 @@ func PartitionOf(region string) string { return findPartition(region).Name }
 // URLSuffixOf is the domain of a region's services ("amazonaws.com"), or "" when it is not a region's name.
 func URLSuffixOf(region string) string { return findPartition(region).URLSuffix }
 
-// PseudoFor returns the pseudo parameters of a stack. StackID ends in a UUID that is derived from the account, region and name, so it
-// is stable across deploys. Some templates take a unique suffix from it: the UUID, or the part after its fourth "-". They fail with
-// cdkd's stack ID, which ends in "cdkd" (docs/state-format.md#names). WithRecordedStackID keeps that ID for stacks that already use it.
+// PseudoFor returns the pseudo parameters of a stack. StackID ends in a UUID that is derived from the account, region and name, so it is
+// stable across deploys. Some templates use the UUID, or the part after its fourth "-", as a unique suffix. Those templates fail with
+// cdkd's stack ID, which ends in "cdkd" (docs/state-format.md#names). WithRecordedStackID keeps cdkd's ID for stacks that already use it.
 func PseudoFor(account, region, stack string) Pseudo {
 	p := Pseudo{AccountID: account, Region: region, Partition: PartitionOf(region), URLSuffix: URLSuffixOf(region), StackName: stack}
 	prefix := p.stackIDPrefix()

@@ -19,13 +19,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// refIsNotThePhysicalID lists the types whose recorded physical ID is not what the template reference documents for Ref. The records don't
-// have Ref itself, and a new value would change deployed stacks, so Slipway keeps to the documentation.
+// refIsNotThePhysicalID lists the types whose recorded physical ID differs from the Ref value in CloudFormation's template reference.
+// Slipway follows the documentation for these types, because the recordings don't include the actual Ref value, and changing the value
+// would change deployed stacks.
 var refIsNotThePhysicalID = []string{
 	"AWS::Backup::BackupSelection",
 	"AWS::Cognito::UserPoolRiskConfigurationAttachment",
 	"AWS::Cognito::UserPoolUICustomizationAttachment",
-	"AWS::EC2::SecurityGroup", // only without a VpcId: the physical ID is then the name, and Slipway returns the group's ID
+	"AWS::EC2::SecurityGroup", // differs only without a VpcId: the physical ID is then the group's name, but Slipway returns the group's ID
 	"AWS::EC2::TransitGatewayRouteTablePropagation",
 	"AWS::EKS::AccessEntry",
 	"AWS::ElasticLoadBalancingV2::TrustStoreRevocation",

@@ -70,8 +70,8 @@ func (e *evaluation) refersOutside(name string) string {
 	return ""
 }
 
-// resource looks up an existing resource. If there is none, problem is the result of the reference: a failure, or an Unknown that
-// refers to waitsFor.
+// resource looks up an existing resource. If the resource does not exist, the second result is the value that the reference evaluates to:
+// either a failure, or an Unknown that refers to waitsFor.
 func (e *evaluation) resource(name, path, waitsFor string) (r Resource, problem any) {
 	r, recorded := e.scope.Resources[name]
 	t := e.scope.Template
@@ -100,7 +100,7 @@ func (e *evaluation) resource(name, path, waitsFor string) (r Resource, problem 
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/intrinsic-function-reference-getatt.html).
 func (e *evaluation) getAtt(arg any, path string) any {
 	if list, ok := arg.([]any); ok && len(list) == 2 {
-		name := e.value(list[0], item(path, 0)) // computed names: AWS::LanguageExtensions
+		name := e.value(list[0], item(path, 0)) // AWS::LanguageExtensions allows computed names
 		attribute := e.value(list[1], item(path, 1))
 		if b, stop := blocked(name, attribute); stop {
 			return b
@@ -143,18 +143,18 @@ func (e *evaluation) attribute(name, attr, path string) any {
 	return v
 }
 
-// maxStated limits how many references the method stated follows from one resource's property to another's.
+// maxStated is the maximum length of a chain of references between resources' properties that evaluation.stated follows.
 const maxStated = 8
 
-// stated predicts an attribute of a resource that does not exist yet from the template's property of the same name. If it can't, it
-// returns fallback.
+// stated predicts an attribute of a resource that does not exist yet. It uses the resource's property of the same name in the template. If
+// no prediction is possible, it returns fallback.
 func (e *evaluation) stated(name, attr string, fallback any) any {
 	declared := e.scope.Template.Resources[name]
 	if declared == nil || declared.Properties[attr] == nil || e.statedDepth == maxStated {
 		return fallback
 	}
 	if template.IsCustomResource(declared.Type) {
-		return fallback // a handler's response is unrelated to the properties
+		return fallback // a custom resource's attributes come from its handler, not from its properties
 	}
 	key := name + "." + attr
 	if v, found := e.known[key]; found {
@@ -174,7 +174,7 @@ func (e *evaluation) stated(name, attr string, fallback any) any {
 		if _, stop := blocked(v); !stop {
 			e.known[key] = v
 			if !e.document {
-				// Later resources start from this value, so a chain of any length is followed if it is resolved in order.
+				// Cache the value for later resources. A chain of references can then have any length, provided that its resources are resolved in order.
 				e.statedBefore.Store(key, v)
 			}
 		}

@@ -17,8 +17,9 @@ func Ref(scope *Scope, r Resource) (value any, ok bool) {
 	return v, problem == ""
 }
 
-// refValue returns the value of Ref, or a problem that says why there is none. The schema says what Ref returns, except for types whose
-// physical ID, as other tools and the services' own APIs record it, is not the identifier in the schema.
+// refValue returns the value of Ref, or a message that says why there is no value. Normally the type's schema determines the value. Some
+// types are exceptions, because other tools and the services' own APIs use a physical ID for them that differs from the schema's
+// identifier.
 func refValue(scope *Scope, r Resource) (v any, problem string) {
 	if scope == nil {
 		scope = &Scope{}
@@ -40,8 +41,8 @@ func refValue(scope *Scope, r Resource) (v any, problem string) {
 	return schemaRef(scope, r)
 }
 
-// refFromAttribute returns the attribute that is the type's Ref value. If the state lacks it, the physical ID is used. Of a composite
-// ID only the first part is used, and never in place of an ARN.
+// refFromAttribute returns the attribute that serves as the type's Ref value. If the state lacks the attribute, it falls back to the
+// physical ID. For a composite ID, it uses only the first part, and fails if the attribute is an ARN.
 func refFromAttribute(r Resource, attribute string) (any, string) {
 	if v, ok := r.Attributes[attribute]; ok && v != nil {
 		return v, ""
@@ -55,7 +56,7 @@ func refFromAttribute(r Resource, attribute string) (any, string) {
 	return r.PhysicalID, ""
 }
 
-// deployed converts a resource to the form that the rules of its type read.
+// deployed converts a resource to the form that the type-specific rules in package resourcetype take.
 func (r Resource) deployed(p Pseudo) resourcetype.Deployed {
 	return resourcetype.Deployed{
 		PhysicalID: r.PhysicalID, Properties: r.Properties, Attributes: r.Attributes, Observed: r.Observed,
@@ -118,7 +119,8 @@ func refPart(scope *Scope, t *schema.Type, r Resource, path string) string {
 	if len(t.RefPaths()) > 1 || len(t.PrimaryIdentifier) < 2 {
 		return ""
 	}
-	// An ID with fewer parts than the primary identifier still has the same first or last part.
+	// Even if the physical ID has fewer parts than the primary identifier, its first or last part still corresponds to the identifier's first
+	// or last part.
 	switch at := slices.Index(t.PrimaryIdentifier, path); at {
 	case -1:
 		v, _ := schemaAttribute(scope, r, path)

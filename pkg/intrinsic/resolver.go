@@ -18,16 +18,16 @@ import (
 // Unknown is a value that is known only after a deploy: a Ref or Fn::GetAtt of a resource that will be created or replaced. A function
 // with an unknown argument is also unknown.
 type Unknown struct {
-	// Refs lists what it waits for, sorted: "Bucket", "Role.Arn"; "export:Name" for a pending import,
-	// "output:Stack|Region|Name" for a pending stack output.
+	// Refs is the sorted list of references that the value depends on, such as "Bucket" or "Role.Arn". A pending import is "export:Name", and
+	// a pending stack output is "output:Stack|Region|Name".
 	Refs []string
 }
 
-// NoValue is what Resolve returns for a value that is AWS::NoValue as a whole. Inside a map or a list it
-// never appears: the key or the item is dropped.
+// NoValue is the result of Resolve if the whole value is AWS::NoValue. It never appears inside a map or a list, because the key or item is
+// dropped instead.
 type NoValue struct{}
 
-// Resource is what Ref and Fn::GetAtt can read of one resource.
+// Resource holds the data of one resource that Ref and Fn::GetAtt can read.
 type Resource struct {
 	Type       string
 	PhysicalID string
@@ -59,11 +59,11 @@ type Scope struct {
 	Pseudo     Pseudo
 	// Resources holds every resource of the stack, by logical ID. A resource that is only in the template is treated as Pending.
 	Resources map[string]Resource
-	// Stated makes Fn::GetAtt of a resource that does not exist yet return the template's property of that name. AWS may normalize the
-	// value, so use this only for validation, never for values that are compared or sent.
+	// Stated changes Fn::GetAtt for resources that don't exist yet: the attribute resolves to the resource's template property of the same
+	// name. AWS may normalize the value, so use this option only for validation, never for values that are compared or sent.
 	Stated bool
-	// Imports holds the value of every export that the template imports, by export name. A name that is
-	// not in it is an error, unless PendingImports has it.
+	// Imports holds the value of every export that the template imports, by export name. Importing any other name is an error, unless the name
+	// is in PendingImports.
 	Imports        map[string]any
 	PendingImports map[string]bool
 	// StackOutputs holds the values that Fn::GetStackOutput reads, by StackOutput.Key: "stack|region|output".
@@ -99,13 +99,12 @@ func NewResolver(scope *Scope) *Resolver {
 // the other parts are still resolved. AWS::NoValue becomes NoValue. path is the value's position, such as "Properties.Role", and
 // prefixes the path of every diagnostic.
 //
-// The error is diag.Diagnostics with all problems found, not just the first. Values are not quoted in it.
-// An exceeded limit ends the evaluation, and is the last of them.
-// Dynamic references ({{resolve:…}}) are text here and stay as they are. The input is not changed; parts of
-// it without functions may be shared with the result.
+// The error is a diag.Diagnostics that lists all problems found, and never quotes values. An exceeded limit ends the evaluation, and is
+// the last problem in the list. Dynamic references ({{resolve:…}}) are treated as plain text. The input is not modified, but the result
+// may share parts of the input that contain no functions.
 func (r *Resolver) Resolve(v any, path string) (any, error) { return r.resolve(v, path, nil) }
 
-// ResolveMarked is Resolve that also marks what derives from the secrets of the scope.
+// ResolveMarked is like Resolve, but also returns a Mark for each part of the result that derives from the scope's secrets.
 func (r *Resolver) ResolveMarked(v any, path string) (any, []Mark, error) {
 	m := r.marking()
 	out, err := r.resolve(v, path, m)
@@ -131,7 +130,8 @@ func (r *Resolver) ResolveProperties(props map[string]any, path string) (map[str
 	return out, err
 }
 
-// ResolvePropertiesMarked is ResolveProperties that also marks what derives from the secrets of the scope.
+// ResolvePropertiesMarked is like ResolveProperties, but also returns a Mark for each part of the result that derives from the scope's
+// secrets.
 func (r *Resolver) ResolvePropertiesMarked(props map[string]any, path string) (map[string]any, []Mark, error) {
 	if props == nil {
 		return nil, nil, nil
@@ -147,7 +147,7 @@ func (r *Resolver) ResolvePropertiesMarked(props map[string]any, path string) (m
 	return m, marks, nil
 }
 
-// InResource returns the error with the logical ID filled in where a diagnostic names none.
+// InResource returns err with the logical ID added to every diagnostic that has no logical ID.
 func InResource(err error, logicalID string) error {
 	var ds diag.Diagnostics
 	if !errors.As(err, &ds) {

@@ -26,7 +26,8 @@ func TestRefAndGetAttGiveWhatTheTableSays(t *testing.T) {
 		name, rest, row := strings.Cut(line, "\t")
 		ref, _, _ := strings.Cut(rest, "\t")
 		typ, known := schema.Lookup(name)
-		// The identifier of an Events rule is an ARN that holds both names of its Ref: TestRefGivesWhatTheTypeDocuments.
+		// Skip AWS::Events::Rule, whose Ref consists of two names taken from its ARN identifier. TestRefGivesWhatTheTypeDocuments covers that
+		// type.
 		if !row || strings.HasPrefix(line, "#") || !known || len(typ.PrimaryIdentifier) == 0 || name == "AWS::Events::Rule" {
 			continue
 		}

@@ -11,8 +11,8 @@ import (
 
 // RuleAttribute is an attribute that the Rules of a template read with Fn::ValueOf or Fn::ValueOfAll.
 type RuleAttribute struct {
-	// Parameter is the parameter whose attribute is read. IDs is its value, which has several entries only if List is true. IDs is nil
-	// if the value is not known yet.
+	// Parameter is the parameter whose attribute is read. IDs holds the parameter's value, or nil if the value is not known yet. There can be
+	// several IDs only if List is true.
 	Parameter string
 	IDs       []string
 	List      bool
@@ -100,7 +100,7 @@ func hasAttribute(typ, name string) bool {
 	}[typ], name)
 }
 
-// parametersOf lists the parameters of a type, or of lists of it, in name order.
+// parametersOf returns the sorted names of the parameters whose type is typ or a list of typ.
 func parametersOf(t *template.Template, typ string) []string {
 	var out []string
 	for _, name := range slices.Sorted(maps.Keys(t.Parameters)) {

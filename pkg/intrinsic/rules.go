@@ -10,15 +10,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// ValueOfFact is the key under which CheckRules finds an attribute of the resource that a parameter identifies, for Fn::ValueOf and
-// Fn::ValueOfAll: "value-of:VpcId.Tags.Department". RuleAttributes lists those that a template needs.
+// ValueOfFact returns the key under which CheckRules looks up a value for Fn::ValueOf and Fn::ValueOfAll, such as
+// "value-of:VpcId.Tags.Department". The value is an attribute of the resource that the parameter identifies. RuleAttributes lists the
+// attributes that a template needs.
 func ValueOfFact(parameter, attribute string) string {
 	return "value-of:" + parameter + "." + attribute
 }
 
-// CheckRules evaluates the template's Rules: every assertion of a rule whose RuleCondition is true (or absent)
-// must hold (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/rules-section-structure.html). One that depends on
-// an Unknown passes.
+// CheckRules evaluates the template's Rules. If a rule's RuleCondition is true or absent, all of the rule's assertions must hold
+// (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/rules-section-structure.html). An assertion that depends on an Unknown
+// passes.
 //
 // A rule is skipped if it refers to an AWS::SSM::Parameter::Value<…> parameter that BindParameters left unbound. This applies to the
 // CDK's CheckBootstrapVersion, because a deploy without CloudFormation does not need the bootstrap stack.
@@ -107,8 +108,8 @@ func (e *evaluation) texts(v any, path string) ([]string, any) {
 	return out, nil
 }
 
-// textsAndText evaluates the arguments [[strings], string]. purpose describes the string in an error message. If an argument is unknown
-// or invalid, stop is not nil, and the caller returns it.
+// textsAndText evaluates the arguments [[strings], string]. In error messages, the single string is described by "purpose". If an argument
+// is unknown or invalid, the result "stop" is not nil, and the caller should return that result.
 func (e *evaluation) textsAndText(arg any, path, purpose string) (values []string, s string, stop any) {
 	list, ok := e.arguments(arg, path, 2, 2, "a list of strings and a string")
 	if !ok {
@@ -159,7 +160,7 @@ func (e *evaluation) eachMemberIn(arg any, path string) any {
 	if bad2 != nil {
 		return bad2
 	}
-	slices.Sort(allowed) // searching the list for each value would take the product of their lengths
+	slices.Sort(allowed) // sort first, because a linear search for each value would take quadratic time
 	for _, x := range values {
 		if _, found := slices.BinarySearch(allowed, x); !found {
 			return false

@@ -28,8 +28,8 @@ type sampleState struct {
 	Outputs map[string]any
 }
 
-// A state file that cdkd has written holds what cdkd has resolved. Resolving the same template against that
-// state has to give the same properties and outputs.
+// A state file written by cdkd contains the values that cdkd resolved. Resolving the same template against that state must give the same
+// properties and outputs.
 func TestTemplatesOfCdkdsSamplesResolveToWhatCdkdRecorded(t *testing.T) {
 	root := outsidedata.CdkdSamples(t)
 	states, err := filepath.Glob(filepath.Join(root, "*", "*", "s3", "cdkd", "*", "*", "state.json"))
@@ -46,7 +46,7 @@ func TestTemplatesOfCdkdsSamplesResolveToWhatCdkdRecorded(t *testing.T) {
 		}
 		data, err := os.ReadFile(filepath.Join(step, "assembly", stack+".template.json"))
 		if err != nil {
-			continue // the step did not deploy, or not this stack
+			continue // this step did not deploy this stack
 		}
 		var state sampleState
 		decodeNumbers(t, file, &state)
@@ -87,8 +87,8 @@ func withPlainParameters(v any) any {
 	return v
 }
 
-// explained reports the one thing that cdkd resolves and CloudFormation does not: cdkd leaves the default of a
-// CommaDelimitedList a string, which Fn::Split then splits.
+// explained reports whether err comes from the one known expression that cdkd accepts and CloudFormation rejects. cdkd keeps the default
+// of a CommaDelimitedList as a string, so Fn::Split can split it.
 func explained(err error) bool {
 	return strings.Contains(err.Error(), "Fn::Split splits a string: found a list")
 }

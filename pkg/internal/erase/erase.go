@@ -1,4 +1,4 @@
-// Package erase deletes objects with secrets permanently. In a versioned bucket, an ordinary delete only hides an object.
+// Package erase permanently deletes objects that contain secrets. In a versioned bucket, an ordinary delete only hides an object.
 package erase
 
 import (
@@ -12,9 +12,10 @@ import (
 // Bucket is a store that can delete versions. A missing permission is an *objectstore.DeniedError.
 type Bucket interface {
 	objectstore.Versioned
-	// DeletedKeys returns the keys with a prefix whose latest version is a delete marker, and that still have a version with a body.
+	// DeletedKeys returns the keys under a prefix that are deleted but still recoverable. For such a key, the latest version is a delete
+	// marker, and an older version still has a body.
 	DeletedKeys(ctx context.Context, prefix string) ([]string, error)
-	// DeleteVersion deletes a version or a delete marker. It succeeds if there is none.
+	// DeleteVersion deletes a version or a delete marker. It succeeds if the version does not exist.
 	DeleteVersion(ctx context.Context, key, id string) error
 }
 
@@ -41,12 +42,13 @@ func Versions(ctx context.Context, bucket Bucket, key string) error {
 // Store is a store whose Delete also deletes the object's versions. It is not safe for concurrent use.
 type Store struct {
 	objectstore.Store
-	// Failure says why versions remain. The objects are still deleted in the ordinary way, which older roles allow.
+	// Failure is the error that prevented deleting the versions. The objects still get an ordinary delete, which even older roles have
+	// permission for.
 	Failure error
 }
 
-// Delete implements objectstore.Store, for deletes without a condition. It deletes the versions first, because nothing would list them
-// after a crash.
+// Delete implements objectstore.Store, for unconditional deletes. It deletes the versions first. In the opposite order, a crash could
+// leave versions of a key that no longer appears in listings.
 func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Condition) error {
 	if bucket := BucketOf(s.Store); bucket != nil && s.Failure == nil {
 		s.Failure = Versions(ctx, bucket, key)
@@ -57,7 +59,7 @@ func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Conditi
 // Advice says what to do about versions that could not be deleted.
 const Advice = "Allow s3:ListBucketVersions and s3:DeleteObjectVersion on the state bucket, and run `slipway scrub`."
 
-// Warning returns the warning for versions that remain. what names the objects.
+// Warning returns the warning for versions that could not be deleted. The first argument describes the objects.
 func Warning(what string, cause error) diag.Diagnostic {
 	return diag.Diagnostic{
 		Severity: diag.Warning, Summary: "the state bucket may keep old versions of " + what, Detail: cause.Error(), Next: Advice,

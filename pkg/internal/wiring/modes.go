@@ -20,9 +20,9 @@ type Mode interface {
 type Local struct {
 	// Runs caches the runs that the process executes.
 	Runs *carried.Memory
-	// RealTime is the clock that other processes go by. Config.Clock may be faster.
+	// RealTime is the wall clock, which other processes also use. Config.Clock may run faster.
 	RealTime clock.Clock
-	// Instant is true if operations take no time, so that none has to be notified while it waits.
+	// Instant is true if operations complete immediately. There is then no need to notify waiting operations.
 	Instant bool
 }
 
@@ -32,11 +32,11 @@ func (m Local) configure(e *run.Engine) {
 	e.Together = !m.Instant
 }
 
-// Direct is the mode of --direct: one process, which writes to a distant bucket in the background.
+// Direct is the mode of --direct: one process, which writes to a remote bucket in the background.
 type Direct struct {
 	// Runs caches the runs that the process executes.
 	Runs *carried.Memory
-	// Background starts work that the process finishes before it exits.
+	// Background runs a function in the background. The process waits for that function before exiting.
 	Background func(do func())
 }
 
@@ -49,16 +49,17 @@ func (m Direct) configure(e *run.Engine) {
 
 // ControlPlane is the mode of the Lambda functions, where any process may take the next step of a run.
 type ControlPlane struct {
-	// ARN is that of the run state machine, which Machine controls.
+	// ARN is the ARN of the state machine that executes runs. The Machine field controls its executions.
 	ARN     string
 	Machine Machine
-	// Limit is the capacity that runs queue for. 0 means no limit.
+	// Limit is the maximum number of concurrent operations across all runs. Runs queue for this capacity. 0 means no limit.
 	Limit int
-	// Uploads connects the engine to the uploads bucket. It is nil for a function that admits nothing.
+	// Uploads connects the engine to the uploads bucket. It is nil in a Lambda function that does not admit uploaded requests.
 	Uploads func(*run.Engine) Uploads
 }
 
-// Machine controls the executions of the run state machine. The fields of run.Engine with the same names describe its methods.
+// Machine controls the executions of the state machine that executes runs. Each method is documented on the run.Engine field of the same
+// name.
 type Machine interface {
 	Start(ctx context.Context, execution string, input []byte) error
 	Ending(ctx context.Context, execution string) (*run.Refusal, error)

@@ -1,8 +1,9 @@
-// Package wiring has the constructor of the engine. --local, --direct, the control plane and the simulation all use it, so the simulation
-// has the same caches, vault and coordination as the mode that it simulates.
+// Package wiring constructs the engine. It is used by --local, --direct, the control plane and the simulation. The simulation therefore
+// has the same caches, vault and coordination as the mode being simulated.
 //
-// A Config has what every mode needs, and its Mode has the rest. The caller then connects the engine to an account, by setting its
-// providers, facts and asset publisher. That is a separate step so that a function links only the AWS clients that it uses.
+// A Config has the settings that all modes need, and Config.Mode has the mode-specific settings. After constructing the engine, the caller
+// connects it to an account by setting the engine's providers, facts (account lookups) and asset publisher. This is a separate step so
+// that each Lambda binary links only the AWS clients that it uses.
 package wiring
 
 import (
@@ -19,7 +20,7 @@ import (
 // Config describes an engine.
 type Config struct {
 	Mode Mode
-	// Objects and Log are the stores without read caches. New adds those of the mode.
+	// Objects and Log are the underlying stores, without read caches. New wraps them in the caches that the mode uses.
 	Objects objectstore.Store
 	Log     runlog.Store
 	// Sealer encrypts the vault. If it is nil, the engine refuses stacks that have NoEcho values.
@@ -31,7 +32,8 @@ type Config struct {
 	Prefix  string
 	// StateFormat is the format version of a new stack's state. 0 means the default.
 	StateFormat int
-	// Executions and Holder are those of run.Engine. They are empty for an inprocess.Plane, which provides them when it starts.
+	// Executions and Holder set the run.Engine fields of the same names. Leave them empty for an inprocess.Plane, which sets them when it
+	// starts.
 	Executions run.Executions
 	Holder     string
 }
