@@ -4,14 +4,14 @@ package layout
 const (
 	// DefaultPrefix is the value of {prefix...} without --state-prefix.
 	DefaultPrefix = "cdkd"
-	// AccountsFolder follows the prefix for the stacks of other accounts, and precedes the account's ID.
+	// AccountsFolder is the folder for the stacks of other accounts. In a key, it comes between the state prefix and the account ID.
 	AccountsFolder = "_accounts"
-	// HistoryDelimiter is in the key of every DeploymentEvents file, and in no other key of a stack. It ends with the first digit of the
-	// year in a run's ID, because a stack may be named "deployments".
+	// HistoryDelimiter appears in the key of every DeploymentEvents file, and in no other key of a stack. The final "2" is the first digit of
+	// the year in a run ID. Without that digit, the delimiter would also match a stack named "deployments".
 	HistoryDelimiter = "/deployments/2"
 	// RemovedPlanePrefix takes the place of the prefix in RemovedPlaneState.
 	RemovedPlanePrefix = "slipway/kept"
-	// OwnersStack and OwnersRegion name the StackLock that imports and moves take.
+	// OwnersStack and OwnersRegion identify the StackLock that a run acquires to import or move resources.
 	OwnersStack  = "_owners"
 	OwnersRegion = "global"
 
@@ -101,7 +101,8 @@ var (
 		Pattern: "_cdkd-registry/{region}/{stack}.json", Order: Guarded, Retention: WhileNeeded,
 		Contents: "the prefix that cdkd has stored a stack under",
 	})
-	// StorageMarker has no lock. It is Guarded so that a deploy can use what its plan has just read.
+	// StorageMarker is not protected by a lock. Its Order is Guarded anyway, so that a deploy can reuse the cached copy that its plan has just
+	// read.
 	StorageMarker = add(Entry{
 		Pattern: MarkerPrefix + "{region}.json", Order: Guarded,
 		Access:   Access{Planner: Read, Rollout: Read},
@@ -119,7 +120,7 @@ var (
 
 // Slipway's own files about stacks.
 var (
-	// A rollout reads a stack's account, and the run that wrote its state, from the sidecar.
+	// A rollout reads the sidecar to find a stack's account and the run that wrote the stack's state.
 	_ = add(Entry{
 		Pattern: "slipway/stacks/",
 		Access:  Access{Rollout: Read},
@@ -189,8 +190,7 @@ var (
 		Pattern: "slipway/runs/{run}/view.json", Order: Document, Immutable: true, Retention: WithRun, Keeps: KeepsTemplates,
 		Contents: "the plans as they are shown to the user",
 	})
-	// The store may skip the listing of a Private folder, so each subfolder with other kinds of files needs its own
-	// entry.
+	// The store may skip list requests for a Private folder. A subfolder whose files are not Private therefore needs its own entry.
 	_ = add(Entry{Pattern: "slipway/runs/{run}/waves/", Order: Document, Retention: WithRun})
 	_ = add(Entry{Pattern: "slipway/runs/{run}/decisions/", Order: Document, Retention: WithRun})
 
@@ -389,7 +389,8 @@ var (
 		Access:   Access{Rollout: Read},
 		Contents: "the [admission policy](admission.md)",
 	})
-	// DigestKey is created by its first user. A provisioner digests secret attributes with it, and a rollout derives execution names.
+	// DigestKey is created on first use. Provisioners use the key to compute digests of secret attributes, and rollouts use it to derive
+	// execution names.
 	DigestKey = add(Entry{
 		Pattern:  "slipway/keys/digest{suffix}",
 		Access:   Access{Provisioner: Read | Write, Rollout: Read | Write},

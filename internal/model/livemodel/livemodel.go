@@ -1,6 +1,6 @@
-// Package livemodel relates the properties of a template to the live model: the properties that Cloud Control reads
-// from a resource and applies patches to. The live model lacks write-only properties, so a patch can't remove one, and
-// can't supply one that is also create-only. The planner warns of both. The package does no I/O.
+// Package livemodel relates the properties of a template to the live model: the properties that Cloud Control reads from a resource and
+// applies patches to. The live model lacks write-only properties. A patch therefore can't remove a write-only property, and can't supply a
+// write-only property that is also create-only. The planner warns about both cases. The package does no I/O.
 package livemodel
 
 import (
@@ -18,8 +18,8 @@ import (
 // Below returns a new path that is one step longer.
 func Below(path []string, step string) []string { return append(slices.Clip(path), step) }
 
-// Without returns a copy of the value at a path, without the parts that drop selects. An object or a list that has lost all of its
-// contents is dropped too. The result is nil if nothing is left.
+// Without returns a copy of v, the value at path, omitting the parts for which the drop callback returns true. An object or list that
+// becomes empty is omitted too. The result is nil if nothing is left.
 func Without(v any, path []string, drop func(path []string) bool) any {
 	if drop(path) {
 		return nil
@@ -51,8 +51,8 @@ func Without(v any, path []string, drop func(path []string) bool) any {
 	return v
 }
 
-// CreateOnly reports whether Cloud Control refuses a change at a path. It knows only the registry's list, and not the other sources of
-// schema.Type.Replacement.
+// CreateOnly reports whether Cloud Control rejects a change at a path. Only the registry's list of create-only properties counts, not the
+// other sources of schema.Type.Replacement.
 func CreateOnly(t *schema.Type, path []string) bool {
 	registry := schema.Type{CreateOnly: t.CreateOnly}
 	return registry.Replacement(path) == schema.ReplaceAlways
@@ -64,7 +64,7 @@ func Sendable(t *schema.Type, v any, path []string) any {
 	return Without(v, path, func(at []string) bool { return t.IsWriteOnly(at) && CreateOnly(t, at) })
 }
 
-// Unsendable returns the dotted paths of the required properties that neither the live model nor a patch can have.
+// Unsendable returns the dotted paths of the required properties that are missing from the live model and can't be sent in a patch.
 func Unsendable(t *schema.Type, desired map[string]any) []string {
 	if len(t.WriteOnly) == 0 {
 		return nil
@@ -74,7 +74,8 @@ func Unsendable(t *schema.Type, desired map[string]any) []string {
 	return slices.DeleteFunc(missing(t, sendable), func(path string) bool { return slices.Contains(omitted, path) })
 }
 
-// ChangedIdentifier returns the parts of the primary identifier that an update changes. A handler must keep the identifier.
+// ChangedIdentifier returns the parts of the primary identifier that an update changes. An update handler is not allowed to change the
+// identifier.
 func ChangedIdentifier(t *schema.Type, previous, desired map[string]any) []string {
 	return slices.DeleteFunc(slices.Clone(t.PrimaryIdentifier), func(name string) bool {
 		was, _ := scalar.Format(previous[name])

@@ -1,4 +1,5 @@
-// Package madeup recognizes the values that the sandbox invents, so that neither the sandbox nor a plan for it refuses them.
+// Package madeup recognizes the placeholder values that the sandbox generates, so that they are not rejected by the sandbox or by a plan
+// that targets the sandbox.
 package madeup
 
 import (
@@ -17,7 +18,7 @@ var (
 		for _, name := range schema.Names() {
 			words[strings.ToLower(name[strings.LastIndex(name, ":")+1:])] = true
 		}
-		delete(words, "subnet") // real IDs begin with these
+		delete(words, "subnet") // these words are prefixes of real IDs
 		delete(words, "vpc")
 		return words
 	})

@@ -1,8 +1,8 @@
-// Package ownstack has the rules for a resource that is deployed in a CloudFormation stack of its own, which is the last resort among the
-// routes. internal/feature/accounts/lastresort is its provider.
+// Package ownstack has the rules for deploying a single resource in its own CloudFormation stack. This is the last resort among the ways
+// to provision a resource. The provider is in internal/feature/accounts/lastresort.
 //
-// Such a resource has an ordinary entry in the state, with the physical ID and the route of the provider that can read it. A mark in the
-// entry names its stack. A tool that does not know the mark therefore still addresses the right resource.
+// Such a resource has an ordinary state entry, with the physical ID and the route of a provider that can read the resource. An extra field
+// in the entry, the Mark, identifies the CloudFormation stack. A tool that ignores the Mark therefore still addresses the right resource.
 package ownstack
 
 import (
@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	// Prefix begins the name of every such stack.
+	// Prefix is the name prefix of all single-resource stacks.
 	Prefix = "slipway-resource-"
 	// MaxTemplate is the size in bytes of the largest template that CloudFormation accepts in a request.
 	MaxTemplate = 51_200
@@ -37,13 +37,13 @@ func Actions() []string {
 	}
 }
 
-// Mark is the part of a resource's entry that names its stack.
+// Mark is the part of a resource's state entry that identifies the resource's own CloudFormation stack.
 type Mark struct {
 	// StackID is empty in the sandbox, which has no stacks.
 	StackID string `json:"stackId"`
 	// Ref is the value of Ref for the resource in that stack.
 	Ref string `json:"ref"`
-	// Digest identifies the entry's properties at the last change of the stack.
+	// Digest is a hash of the entry's properties, taken when the stack was last changed.
 	Digest string `json:"digest"`
 }
 
@@ -54,12 +54,13 @@ func Of(r *state.Resource) *Mark {
 	}
 	var mark Mark
 	if json.Unmarshal(r.Extra[markKey], &mark) != nil {
-		return &Mark{} // The resource keeps its route, and its stack counts as missing.
+		return &Mark{} // With a damaged mark, the resource keeps its provider, and its stack is treated as missing.
 	}
 	return &mark
 }
 
-// Stale reports whether the entry's properties have changed without the stack, for example through an earlier release.
+// Stale reports whether the entry's properties have changed without an update of the CloudFormation stack, for example in a deploy by an
+// earlier release.
 func (m *Mark) Stale(r *state.Resource) bool { return m.Digest != digest(r) }
 
 // Set records that a stack has deployed the entry's properties.
@@ -72,14 +73,14 @@ func Set(r *state.Resource, stackID, ref string) {
 }
 
 func digest(r *state.Resource) string {
-	text, _ := format.Marshal(r.Properties) // The properties were decoded from JSON.
+	text, _ := format.Marshal(r.Properties) // The properties were decoded from JSON, so Marshal can't fail.
 	sum := sha256.Sum256(text)
 	return hex.EncodeToString(sum[:8])
 }
 
-// Eligible reports whether resources of a type can be deployed in a stack of their own. They can't if they need the engine to invoke a
-// handler, receive signals or take over a slot, or if they have a secret attribute, which a stack output would expose. All such types have
-// a provider.
+// Eligible reports whether resources of a type can be deployed in their own stack. A type is not eligible if it needs the engine to invoke
+// a handler, receive signals or take over a slot. Nor is a type with a secret attribute, because a stack output would expose the secret.
+// Every ineligible type has another provider.
 func Eligible(typeName string) bool {
 	facts := resourcetype.Of(typeName)
 	if resourcetype.IsBuiltIn(typeName) || facts.Policies.ReceivesSignals {
@@ -98,7 +99,7 @@ func ImportIdentifier(t *schema.Type, r *state.Resource) map[string]string {
 	return parts
 }
 
-// Outputs returns those of the attributes that an output can hold, which are scalars and lists of strings. t may be nil.
+// Outputs filters attributes down to the kinds that a stack output can hold: scalars and lists of strings. t may be nil.
 func Outputs(t *schema.Type, attributes []string) []string {
 	return slices.DeleteFunc(slices.Clone(attributes), func(name string) bool {
 		if t == nil || t.Attributes[name] == nil {

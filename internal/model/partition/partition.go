@@ -15,7 +15,7 @@ type Partition struct {
 	// Console is the host of the AWS Management Console. It is empty where Slipway does not know it.
 	Console string
 
-	// regionPrefix begins the name of each region in the partition.
+	// regionPrefix is the prefix of all region names in the partition.
 	regionPrefix string
 }
 

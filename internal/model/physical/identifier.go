@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Identifier returns the parts of the primary identifier of a resource in the state, which an import into CloudFormation needs. If the
-// state does not have a part, missing names it.
+// Identifier returns the parts of a resource's primary identifier, which are needed to import the resource into CloudFormation. If the
+// state lacks a part, the second result is the name of that part.
 func Identifier(t *schema.Type, r *state.Resource) (parts map[string]string, missing string) {
 	key := t.PrimaryIdentifier
 	own := strings.Split(r.PhysicalID, "|")
@@ -69,9 +69,9 @@ func CloudControlID(req provider.Request) string {
 	return strings.Join(ordered, "|")
 }
 
-// Keys returns keys that identify a resource within its account, whichever tool or provider created it. Two state entries that share a
-// key are the same resource. A custom resource has no keys, because its handler may return the same ID for all resources. A resource in a
-// slot that several resources may share has none either.
+// Keys returns keys that identify a resource within its account, whichever tool or provider created it. Two state entries that share a key
+// are the same resource. A custom resource has no keys, because its handler may return the same ID for all resources. A resource that
+// occupies a shared slot has no keys either.
 func Keys(region string, r *state.Resource) []string {
 	if provider.IsCustom(r.ResourceType) {
 		return nil

@@ -59,7 +59,8 @@ func (d Described) Name() string {
 	return cmp.Or(d.Derived(), d.identifier(""))
 }
 
-// Guesses returns the IDs that the route's provider may use for the resource with the name or ARN called. The likeliest comes first.
+// Guesses returns the IDs that the route's provider might use for a resource, given the resource's name or ARN. The most likely ID comes
+// first.
 func (d Described) Guesses(called string, route provider.Route) []string {
 	guesses := []string{called}
 	switch {
@@ -89,7 +90,7 @@ func (d Described) Guesses(called string, route provider.Route) []string {
 	return slices.Compact(slices.DeleteFunc(guesses, func(id string) bool { return id == "" }))
 }
 
-// ownID converts the value of Ref to the physical ID, for the types where no general rule does. It returns "" for other types.
+// ownID converts the value of Ref to the physical ID, for types that the general rules don't cover. It returns "" for other types.
 func (d Described) ownID(ref string) string {
 	if fromRef := d.identity().FromRef; fromRef != nil {
 		return fromRef(d.declared(), ref)
@@ -99,7 +100,7 @@ func (d Described) ownID(ref string) string {
 
 func (d Described) identity() resourcetype.Identity { return resourcetype.Of(d.Type.Name).Identity }
 
-// declared converts the resource to the form that the rules of its type read.
+// declared converts d to the form that the type-specific rules in package resourcetype take.
 func (d Described) declared() resourcetype.Declared {
 	return resourcetype.Declared{
 		Partition: intrinsic.PartitionOf(d.Region), Region: d.Region, Account: d.Account,
@@ -112,9 +113,9 @@ func isARN(id string) bool { return strings.HasPrefix(id, "arn:") && strings.Cou
 // Last returns the name at the end of an ARN or a URL.
 func Last(id string) string { return id[strings.LastIndexAny(id, ":/")+1:] }
 
-// Means reports whether an identifier that a service has listed belongs to the resource with the name or ARN called. It is for IDs that
-// Guesses can't work out. It matches a URL or ARN that ends with the name, and a composite identifier that has the name as one part and
-// agrees with the properties.
+// Means reports whether an identifier from a list response refers to the resource with the given name or ARN. It is used for IDs that
+// Guesses can't work out. A URL or ARN matches if it ends with the name. A composite identifier matches if the name is one of its parts
+// and no part contradicts the properties.
 func (d Described) Means(listed, called string) bool {
 	if parts := strings.Split(listed, "|"); len(parts) > 1 && len(parts) == len(d.Type.PrimaryIdentifier) {
 		for i, path := range d.Type.PrimaryIdentifier {
@@ -137,14 +138,15 @@ func (d Described) Means(listed, called string) bool {
 	return (d.identity().IsQueueURL || isARN(listed) && d.arn(called) == "") && Last(listed) == called
 }
 
-// Fits reports whether a resource that was found by a part of an ARN has that ARN. It rejects a resource with the same name in another
-// account or region.
+// Fits checks a resource that was looked up by only part of an ARN, and reports whether the full ARN matches. It rejects a resource with
+// the same name in another account or region.
 func Fits(called string, attributes map[string]any) bool {
 	own := Text(attributes["Arn"])
 	return !isARN(called) || !isARN(own) || strings.TrimSuffix(own, ":*") == strings.TrimSuffix(called, ":*")
 }
 
-// CanonicalID returns the physical ID that a deploy would store, for a resource that its service has also found by a name or an alias.
+// CanonicalID returns the physical ID that a deploy would store. The result can differ from id if the service also accepts a name or an
+// alias for the resource.
 func (d Described) CanonicalID(id string, attributes map[string]any) string {
 	key := d.Type.PrimaryIdentifier
 	if d.knownByARN() && !isARN(id) && d.ownID(id)+d.Derived() == "" || d.identity().HasAliases {
@@ -187,7 +189,8 @@ func (d Described) arn(name string) string {
 	return arn
 }
 
-// identifier builds the primary identifier from the properties. own supplies one part that they lack. It returns "" if it can't.
+// identifier builds the primary identifier from the properties. If the properties lack one part, the argument supplies that part. The
+// result is "" if the identifier can't be built.
 func (d Described) identifier(own string) string {
 	if strings.Contains(own, "|") {
 		return own

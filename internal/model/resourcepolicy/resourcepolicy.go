@@ -46,8 +46,8 @@ func applies(typeName, field string) bool {
 	return false
 }
 
-// Split returns the fields of a policy that the type's provider applies, or nil if there are none, and the names of the unsupported
-// fields.
+// Split divides the fields of a policy into two groups. The first result has the fields that the type's provider applies, or is nil if
+// there are none. The second result has the names of the unsupported fields.
 func Split(typeName string, policy map[string]any) (follow map[string]any, ignored []string) {
 	for _, name := range slices.Sorted(maps.Keys(policy)) {
 		switch {
@@ -87,8 +87,8 @@ func Upgrades(updatePolicy any) bool {
 	return strings.EqualFold(fmt.Sprint(policy[VersionUpgrade]), "true")
 }
 
-// Signals is what a CreationPolicy waits for. If no signal receiver serves cfn-signal, an instance counts as successful once it has
-// passed its health checks.
+// Signals describes the signals that a CreationPolicy waits for. If there is no receiver stack to accept cfn-signal calls, an instance
+// counts as successful once it has passed its health checks.
 type Signals struct {
 	// Count is how many instances must succeed. It is 0 if there is no policy.
 	Count int
@@ -113,7 +113,7 @@ func SignalsOf(policy map[string]any) (Signals, error) {
 	return Signals{Count: Share(signal.Count, group.MinSuccessfulInstancesPercent), Timeout: signal.Timeout, HealthTimeout: signal.Timeout + healthCheckDelay}, err
 }
 
-// Share returns percent percent of all, rounded up.
+// Share returns the given percentage of a total, rounded up.
 func Share(all, percent int) int { return (all*percent + 99) / 100 }
 
 // Rolling is an AutoScalingRollingUpdate.

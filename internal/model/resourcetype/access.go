@@ -1,16 +1,18 @@
 package resourcetype
 
-// Access says how a resource grants or limits access. Package diff finds policy documents in any type without it.
+// Access says how a resource grants or limits access. Policy documents need no entry here, because package diff detects them in every
+// type.
 type Access struct {
 	// Form says how the properties grant access outside a policy document.
 	Form GrantForm
-	// Grants is set if the whole resource is one grant. It is what a plan says that the resource allows.
+	// Grants is set if the whole resource is a single grant. The text describes the grant in a plan, such as "group membership".
 	Grants string
-	// Grantee is the property that names who gets that grant.
+	// Grantee is the property that identifies the recipient of that grant.
 	Grantee string
-	// Targets are the properties that name what the policy or rule is attached to.
+	// Targets are the properties that identify the resources that the policy or rule is attached to.
 	Targets []string
-	// NoPolicies is true if no property is an access policy, whatever its name. The Policies of an SSM parameter are about its expiry.
+	// NoPolicies is true if none of the properties is an access policy, even if a name suggests so. For example, the Policies property of an
+	// SSM parameter controls its expiry.
 	NoPolicies bool
 	// IsRole is true for IAM roles.
 	IsRole bool

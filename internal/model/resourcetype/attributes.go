@@ -97,7 +97,7 @@ func bucketAttribute(r Deployed, name string) any {
 		separator := "."
 		switch r.Region {
 		case "us-east-1", "us-west-1", "us-west-2", "eu-west-1", "ap-southeast-1", "ap-southeast-2", "ap-northeast-1", "sa-east-1", "us-gov-west-1":
-			separator = "-" // the regions that are older than the dotted form
+			separator = "-" // these regions predate the endpoint format that uses a dot
 		}
 		return "http://" + bucket + ".s3-website" + separator + r.Region + "." + r.URLSuffix
 	}

@@ -6,13 +6,14 @@ import (
 	"strings"
 )
 
-// DeleteOption is a write-only property that steers the delete of its resource. CloudFormation gives it to the delete handler. Cloud Control
-// gives the handler only the identifier (https://github.com/aws-cloudformation/cloudformation-coverage-roadmap/issues/2046).
+// DeleteOption is a write-only property that controls how its resource is deleted. CloudFormation passes the property to the delete
+// handler, but Cloud Control passes only the identifier
+// (https://github.com/aws-cloudformation/cloudformation-coverage-roadmap/issues/2046).
 type DeleteOption struct {
 	Property string
 	// Default is the value that means the same as no value, or "" if there is none.
 	Default string
-	// Without says what a delete does that lacks the property.
+	// Without describes what happens if the resource is deleted without this property.
 	Without string
 	// LosesData is true if such a delete destroys something that the property would have kept.
 	LosesData bool
@@ -21,11 +22,12 @@ type DeleteOption struct {
 	// Backups is true if the property keeps automated backups.
 	Backups bool
 
-	// only limits the entry to one value of the property.
+	// only, if set, restricts this entry to resources whose property has this value.
 	only string
 }
 
-// DeleteOptions returns the properties of a resource that make its delete differ from a delete by its identifier alone.
+// DeleteOptions returns the properties of a resource that change how it is deleted, compared with a delete request that has only the
+// identifier.
 func DeleteOptions(typeName string, properties map[string]any) []DeleteOption {
 	var set []DeleteOption
 	for _, option := range deleteOptions[typeName] {
@@ -38,7 +40,7 @@ func DeleteOptions(typeName string, properties map[string]any) []DeleteOption {
 	return set
 }
 
-// IsDeleteOption reports whether a property steers the delete of a type.
+// IsDeleteOption reports whether a property controls how resources of a type are deleted.
 func IsDeleteOption(typeName, property string) bool {
 	return slices.ContainsFunc(deleteOptions[typeName], func(option DeleteOption) bool { return option.Property == property })
 }

@@ -9,25 +9,26 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 )
 
-// This file has what the destroy of a preview needs to know, so that it leaves nothing behind.
+// This file has the facts that are needed to destroy a preview without leaving anything behind.
 
 // protectionSwitches are the names that the registry's schemas give to deletion protection.
 var protectionSwitches = []string{
 	"DeleteProtection", "DeletionProtection", "DeletionProtectionEnabled", "DisableApiTermination", "TerminationProtectionEnabled",
 }
 
-// protectionOff maps each value with which a switch protects to the value that turns it off.
+// protectionOff maps each value that enables deletion protection to the value that disables it.
 var protectionOff = map[string]any{
 	"true": false, "ACTIVE": "INACTIVE", "ENABLED": "DISABLED", "prevent-force-deletion": "none", "prevent-all-deletion": "none",
 }
 
-// protectionLists names the list property whose items have the switch, for the types without one at the top level.
+// protectionLists covers the types whose deletion protection is set inside a list and not at the top level. It maps each type to that list
+// property.
 var protectionLists = map[string]string{
 	"AWS::DynamoDB::GlobalTable":                "Replicas",
 	"AWS::ElasticLoadBalancingV2::LoadBalancer": "LoadBalancerAttributes",
 }
 
-// MayProtect reports whether a property can have the deletion protection of a type.
+// MayProtect reports whether a property can contain a type's deletion protection setting.
 func MayProtect(typeName, property string) bool {
 	return slices.Contains(protectionSwitches, property) || protectionLists[typeName] == property
 }
@@ -51,7 +52,7 @@ func Unprotected(value any) (_ any, wasOn bool) {
 			object["Value"] = "false"
 			return object, true
 		}
-		for _, name := range []string{"DeletionProtectionEnabled", "Mode"} { // These are a table's replica, and a policy store.
+		for _, name := range []string{"DeletionProtectionEnabled", "Mode"} { // These fields belong to a table replica and a policy store, respectively.
 			if off, on := Unprotected(v[name]); on {
 				object[name] = off
 				wasOn = true
@@ -68,8 +69,9 @@ func Unprotected(value any) (_ any, wasOn bool) {
 // EmptiedBySDK reports whether the SDK provider of a type can delete a resource with its contents, even if Cloud Control has created it.
 func EmptiedBySDK(typeName string) bool { return typeName == S3Bucket || typeName == ECRRepository }
 
-// ImplicitLogGroup returns the log group that AWS creates when a resource first logs, or "" if there is none or its name is not known.
-// physicalID may be empty before the resource exists. shared is true if the template chooses the group, which others may then use too
+// ImplicitLogGroup returns the name of the log group that AWS creates when a resource first writes logs. It returns "" if there is no such
+// group or its name is unknown. physicalID may be empty before the resource exists. The result shared is true if the template specifies
+// the group, because other resources may then use the group too
 // (https://docs.aws.amazon.com/lambda/latest/dg/monitoring-cloudwatchlogs-loggroups.html).
 func ImplicitLogGroup(typeName, physicalID string, properties map[string]any) (name string, shared bool) {
 	if !Of(typeName).IsFunction {
@@ -86,5 +88,5 @@ func ImplicitLogGroup(typeName, physicalID string, properties map[string]any) (n
 	return "", false
 }
 
-// IsLogGroup reports whether a type is that of the log groups that ImplicitLogGroup names.
+// IsLogGroup reports whether typeName is the resource type of the log groups that ImplicitLogGroup returns.
 func IsLogGroup(typeName string) bool { return typeName == LogGroup }

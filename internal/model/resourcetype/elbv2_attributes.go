@@ -11,8 +11,8 @@ func IsAttributeList(typeName, property string) bool {
 	return typeName+"Attributes" == "AWS::ElasticLoadBalancingV2::"+property
 }
 
-// attributeDefaults has the defaults that are neither "false" for a switch nor empty for a text.
-// https://docs.aws.amazon.com/elasticloadbalancing/latest/APIReference/API_LoadBalancerAttribute.html, and the pages of
+// attributeDefaults lists the defaults of attributes, except for booleans that default to "false" and strings that default to "". The
+// sources are https://docs.aws.amazon.com/elasticloadbalancing/latest/APIReference/API_LoadBalancerAttribute.html and the pages for
 // TargetGroupAttribute and ListenerAttribute.
 var attributeDefaults = map[string]string{
 	"client_keep_alive.seconds":               "3600",
@@ -43,7 +43,7 @@ var attributeDefaults = map[string]string{
 	"tcp.idle_timeout.seconds":             "350",
 }
 
-// AttributeDefault returns the value of an attribute that the template of a resource does not give, or "" if it has none.
+// AttributeDefault returns the value that an attribute has when the template omits it, or "" if there is no default.
 func AttributeDefault(typeName string, properties map[string]any, key string) string {
 	protocol, _ := properties["Protocol"].(string)
 	switch key {

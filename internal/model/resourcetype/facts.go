@@ -9,12 +9,14 @@ type Facts struct {
 
 	// Name says how Slipway generates a name when the template gives none. Without a rule, the service chooses the name.
 	Name NameRule
-	// UniqueBy lists the properties that two resources can't both have in common, the name first. It is set where the schema doesn't tell.
+	// UniqueBy lists the properties whose combined values must be unique, starting with the name. It is set only if the schema doesn't provide
+	// this information.
 	UniqueBy []string
-	// IDFrom lists the properties that the physical ID is joined from, where CloudFormation uses another ID. Of "A/B" the first one that is
-	// set counts. A leading "0" takes the first item of a list, and "=" introduces a default.
+	// IDFrom lists the properties that are joined to form the physical ID, for types whose ID in CloudFormation is different. "A/B" means A if
+	// it is set, and otherwise B. A leading "0" selects the first item of a list, and "=" introduces a default.
 	IDFrom []string
-	// IDScope is the property that names the parent within which the physical ID is unique: every API may have a stage "prod".
+	// IDScope is set if the physical ID is unique only within a parent resource. It is the property that identifies the parent. For example,
+	// every API may have a stage named "prod".
 	IDScope string
 	// SharesID is true if the SDK provider and Cloud Control use the same physical ID, so that either can manage what the other created.
 	SharesID bool
@@ -25,19 +27,21 @@ type Facts struct {
 
 	// Ref and Fn::GetAtt. The formats of ARNs are from https://docs.aws.amazon.com/service-authorization/latest/reference/.
 
-	// RefIsAttribute is true if Ref returns a recorded attribute, because the physical ID is another ID of the service.
+	// RefIsAttribute is true if Ref returns a recorded attribute, because the service has several IDs for the resource and the physical ID is
+	// not the Ref value.
 	RefIsAttribute bool
-	// Ref derives the value of Ref from a physical ID that is not the schema's identifier. If it is nil or returns false, the schema decides.
+	// Ref derives the Ref value from a physical ID that differs from the schema's identifier. If the function is nil or returns false, the
+	// schema determines the value.
 	Ref func(Deployed) (string, bool)
 	// Attribute derives an attribute that IDAttributes, ARN and IAMResource can't describe, or returns nil. It may be nil.
 	Attribute func(r Deployed, name string) any
-	// PropertyAttributes are the attributes that repeat the property of the same name.
+	// PropertyAttributes are the attributes that have the same value as the property with the same name.
 	PropertyAttributes []string
 	// JoinedAttributes are the lists that older states store as comma-separated strings.
 	JoinedAttributes []string
 	// HasOutputs is true if every name of the form "Outputs.Name" is an attribute.
 	HasOutputs bool
-	// IDAttributes are the attributes that repeat the physical ID, or its first part.
+	// IDAttributes are the attributes whose value is the physical ID, or the first part of that ID.
 	IDAttributes []string
 	// ARN is the attribute that can be built from the physical ID, the account and the region.
 	ARN ARN
@@ -45,27 +49,28 @@ type Facts struct {
 	IAMResource string
 	// ARNIsOfPart is true if the type's IAM actions apply to its parent and not to its own ARN, as for a version of a function.
 	ARNIsOfPart bool
-	// ARNInOtherAccount is true if the ARN may name another account than the stack's. A subscription's ARN has the topic's account.
+	// ARNInOtherAccount is true if the account in the ARN may differ from the stack's account. For example, a subscription's ARN contains the
+	// topic's account.
 	ARNInOtherAccount bool
 	// SecretAttribute is the attribute that is a credential.
 	SecretAttribute string
 	// SecretOnlyAtCreate is true if only the response to the create contains SecretAttribute.
 	SecretOnlyAtCreate bool
-	// RestoredAttribute is the attribute that the rollback of an update sets back.
+	// RestoredAttribute is the attribute that gets its previous value back when an update is rolled back.
 	RestoredAttribute string
 	// AttributesChangedBy lists the attributes that other resources change, by the type of those resources.
 	AttributesChangedBy map[string][]string
 
-	// Data.
+	// Stored data and its protection.
 
 	// SnapshotNameLen is the longest name of a final snapshot, or 0 if the type has no snapshots
 	// (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-attribute-deletionpolicy.html).
 	SnapshotNameLen int
-	// Safeguards are the settings whose change in place can lose data or a protection of data.
+	// Safeguards are the settings for which an in-place update can lose data or turn off data protection.
 	Safeguards []Safeguard
 	// SnapshotByDefault is true if the default DeletionPolicy is Snapshot, unless the resource sets ClusterProperty.
 	SnapshotByDefault bool
-	// ClusterProperty is the property that makes a database instance part of a cluster, which then has the data.
+	// ClusterProperty is the property that makes a database instance part of a cluster. The data then belongs to the cluster.
 	ClusterProperty string
 	// ValueInTemplate is true if the property Value is the whole content of a resource, and the attribute Value returns it.
 	ValueInTemplate bool
@@ -81,8 +86,8 @@ type Facts struct {
 	// Immutable lists the properties that can't be changed at all: the schema does not replace the resource for them, the SDK provider
 	// can't update them, and Cloud Control lacks the type. A test in pkg/provider/services compares the list with the providers.
 	Immutable []string
-	// ReplacedOnChange lists the paths that are documented to need a replacement, although the registry is silent or milder. It is applied
-	// when a schema is built, so the embedded schemas must be regenerated after a change.
+	// ReplacedOnChange lists the paths that require a replacement according to the documentation, although the registry says nothing or is
+	// less strict. The list is applied when a schema is built, so regenerate the embedded schemas after changing it.
 	ReplacedOnChange []string
 	// UpdatedInPlace lists the paths that are documented to be updated in place, although the service specification says that they
 	// replace the resource. It is applied like ReplacedOnChange.
@@ -97,22 +102,23 @@ type Facts struct {
 	TLSSettings []string
 	// Policies says which fields of an UpdatePolicy or a CreationPolicy apply to the type.
 	Policies Policies
-	// Unsent lists the nested fields that the SDK provider can't send, as dotted paths without a step for lists. A resource that sets one
-	// goes to Cloud Control. The conformance suite tries every field of the schemas, and names those that are missing here.
+	// Unsent lists the nested fields that the SDK provider can't send, as dotted paths without list indexes. A resource that sets such a field
+	// is provisioned through Cloud Control. The conformance suite tries every field of the schemas, and reports any unsent field that is
+	// missing from this list.
 	Unsent []string
 	// Removals say what happens to settings that are removed from the template.
 	Removals []Removal
 	// NotReadBack lists the settings that the SDK provider does not verify after an update.
 	NotReadBack []Unverified
-	// ComparedWith lists the sources that the SDK provider was compared with in more than its Removals.
+	// ComparedWith lists the sources that the SDK provider's behavior was checked against, apart from the checks recorded in Removals.
 	ComparedWith []Source
 
 	// Corrections of the schema's sources. They are applied like ReplacedOnChange.
 
 	// DocumentedInputs are the properties that a template may set although the registry calls them read-only.
 	DocumentedInputs []string
-	// HadIDAttribute is true if both sources have dropped the attribute Id. Older versions of the CDK still offer it as attrId, and
-	// earlier releases of Slipway accepted it.
+	// HadIDAttribute is true if both the registry and the service specification have dropped the attribute Id. Older versions of the CDK still
+	// offer the attribute as attrId, and earlier releases of Slipway accepted it.
 	HadIDAttribute bool
 
 	// Permissions, networks, code and alarms.
@@ -127,7 +133,7 @@ type Facts struct {
 	UpdateSwitchesCode bool
 	// IsAlarm is true if the physical ID is the name of a CloudWatch alarm. A rollout's bake step watches such resources by default.
 	IsAlarm bool
-	// CombinesAlarms is true if the property AlarmRule names other alarms, which can't be deleted before this one.
+	// CombinesAlarms is true if the AlarmRule property refers to other alarms. Those alarms can't be deleted before this resource.
 	CombinesAlarms bool
 	// StackUse says how a resource can rely on a stack in CloudFormation.
 	StackUse StackUse
@@ -136,7 +142,8 @@ type Facts struct {
 
 	// Console is the resource's page in the AWS Management Console.
 	Console ConsolePage
-	// IdleCost is the unit in package prices that an unused resource is charged each month. It is set only for a control plane's types.
+	// IdleCost is the billing unit, as defined in package prices, for the monthly cost of an unused resource. It is set only for the types
+	// that a control plane uses.
 	IdleCost string
 
 	// Waiting and order.
@@ -146,11 +153,13 @@ type Facts struct {
 	UnusableEarly bool
 	// ServesOldConfiguration is true if a resource goes on serving its old configuration for minutes after AWS has accepted an update.
 	ServesOldConfiguration bool
-	// GrantsFirst is true if a new policy that names the resource must be created before the resource is updated.
+	// GrantsFirst is true if a new policy that refers to the resource must be created before the resource is updated.
 	GrantsFirst bool
-	// FreeToKeep is true if it costs nothing to keep an old resource until the next deploy, so that its delete does not justify a wait.
+	// FreeToKeep is true if it costs nothing to keep an old resource until the next deploy. It is then not worth waiting in order to delete
+	// the resource.
 	FreeToKeep bool
-	// FailsLate reports whether a write can still fail after AWS has accepted it, so that only a full wait shows its result. It may be nil.
+	// FailsLate reports whether a write can still fail after AWS has accepted it. The result of such a write is known only once the resource
+	// has stabilized. The function may be nil.
 	FailsLate func(Write) bool
 	// RunsTasks is true if the stopped ECS tasks of a resource show why it has failed.
 	RunsTasks bool
@@ -163,17 +172,18 @@ type Facts struct {
 
 	// Limits.
 
-	// Quota is the default quota, for the types whose quota apps run into
+	// Quota is the default service quota. It is set for the types whose quota apps tend to reach
 	// (https://docs.aws.amazon.com/general/latest/gr/aws-service-information.html).
 	Quota int
-	// Slots are the places that a resource occupies on a target that can have only one such resource, or only one of a name.
+	// Slots are the settings that this resource occupies on another resource, its target. The target can have only one such resource, or only
+	// one with a given name.
 	Slots []Slot
 	// InlineSlots are the list properties whose items occupy slots of the resource itself.
 	InlineSlots []InlineSlot
-	// ShownSlotParts is how many of the values that identify a slot may appear in messages, or 0 for all. The others may be secret, as the
-	// endpoint of a subscription may be a URL with a password.
+	// ShownSlotParts is how many of a slot's identifying values may appear in messages, or 0 for all. The remaining values may be secret. For
+	// example, the endpoint of a subscription may be a URL that contains a password.
 	ShownSlotParts int
-	// RecreatedOnExport is true for policies that CloudFormation can't import, but can put again.
+	// RecreatedOnExport is true for policies that CloudFormation can't import, but can recreate with a put call.
 	RecreatedOnExport bool
 	// CopiedOnExport is true if CloudFormation can't put such a policy while its name is in use. An export creates a temporary copy, and
 	// then deletes the original.
@@ -181,14 +191,16 @@ type Facts struct {
 
 	// Drift detection.
 
-	// InitiallyUnset lists the properties that the SDK provider reads with an extra API call, and that a new resource does not have unless
-	// its template sets them. A deploy saves those calls and records the properties as unset. Drift detection makes them.
+	// InitiallyUnset lists properties that a new resource has only if its template sets them, and that take the SDK provider an extra API call
+	// to read. A deploy skips those calls and records the properties as unset. Drift detection does make the calls.
 	InitiallyUnset []string
-	// AccessLists are the lists that give access and are empty unless somebody fills them, so that a first item is drift, too.
+	// AccessLists are the list properties that grant access and are empty by default. Adding the first item to such a list also counts as
+	// drift.
 	AccessLists []string
-	// AttachesTo lists the properties that name the resources in whose lists this resource is an item.
+	// AttachesTo lists the properties that identify the resources that this resource attaches to. This resource then appears in a list
+	// property of each of those resources.
 	AttachesTo []string
-	// ListedAs is the property whose value represents the resource in those lists, where the physical ID does not.
+	// ListedAs is the property whose value represents this resource in those lists. It is set only if the lists don't use the physical ID.
 	ListedAs string
 	// Sets says which properties of another resource this one sets.
 	Sets Setter
@@ -202,7 +214,7 @@ type Facts struct {
 	NoSideEffects []string
 	// ReadsAllProperties is true if a read returns every property that is set, whether or not the template has it.
 	ReadsAllProperties bool
-	// HasReplicas is true if the property Replicas has the settings for each region, of which a deploy reads only those in the template.
+	// HasReplicas is true if the Replicas property holds per-region settings. A deploy reads only the settings that are in the template.
 	HasReplicas bool
 	// AllSettersListed is true if every type that changes a resource of this type says so in AttachesTo or Sets.
 	AllSettersListed bool

@@ -34,7 +34,8 @@ func SpansRegions(typeName string) bool {
 	return typeName == S3Bucket || strings.HasPrefix(typeName, "AWS::IAM::") || strings.HasPrefix(typeName, "AWS::CloudFront::")
 }
 
-// FoundByListing reports whether the physical ID can't be derived from a resource's name, so that only a list finds the resource.
+// FoundByListing reports whether the physical ID can't be derived from a resource's name, so that the resource can be found only with a
+// list call.
 func FoundByListing(typeName string) bool {
 	return typeName == "AWS::SQS::Queue" || strings.HasPrefix(typeName, "AWS::ElasticLoadBalancingV2::")
 }
@@ -83,8 +84,8 @@ func IsScalingPolicy(typeName string) bool { return strings.HasSuffix(typeName, 
 // IsGateway reports whether a resource becomes part of a VPC if a gateway attachment refers to it.
 func IsGateway(typeName string) bool { return strings.HasSuffix(typeName, "Gateway") }
 
-// ConsoleFindsARN reports whether the AWS Management Console can look up a resource's ARN. The ARN of a nested stack names no
-// CloudFormation stack, and a custom resource can return any text.
+// ConsoleFindsARN reports whether the AWS Management Console can look up a resource's ARN. The ARN of a nested stack does not refer to a
+// real CloudFormation stack, and a custom resource can return any text.
 func ConsoleFindsARN(typeName string) bool {
 	return strings.HasPrefix(typeName, "AWS::") && !strings.HasPrefix(typeName, "AWS::CloudFormation::")
 }

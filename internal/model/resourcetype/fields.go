@@ -13,10 +13,11 @@ type NameRule struct {
 	Prefix string
 	// FifoProperty is a boolean property. If it is true, the name must end in ".fifo".
 	FifoProperty string
-	// Reserved lists the prefixes ("^aws") and suffixes ("-s3alias$") that the service reserves, in lower case. An "x" is added before or
-	// after a name that has one, because a template does not control the name of its stack.
+	// Reserved lists the prefixes ("^aws") and suffixes ("-s3alias$") that the service reserves, in lower case. If a generated name has a
+	// reserved prefix or suffix, an "x" is added at that end. A template can't avoid such names itself, because it does not control the name
+	// of its stack.
 	Reserved []string
-	// Unless is a property that turns the generated name off.
+	// Unless is the name of a property. If that property is set, no name is generated.
 	Unless string
 }
 
@@ -29,16 +30,17 @@ type Write struct {
 	Properties        map[string]any
 }
 
-// Safeguard is a setting whose change can lose data or a protection. It is a protection if it has On, a part if it has Part, and otherwise
-// a retention period.
+// Safeguard is a setting that can lose data or turn off a protection when it changes. There are three kinds. If On is set, the setting
+// enables a protection. If Part is set, the setting lists parts of the resource that hold data. Otherwise the setting is a retention
+// period.
 type Safeguard struct {
 	// Path is dotted. "*" stands for every item of a list.
 	Path string
 	// Unset is the value that the setting has if the template leaves it out.
 	Unset string
-	// On lists the values with which the setting protects.
+	// On lists the values that enable the protection.
 	On []string
-	// Part says what the values of the setting name: parts of the resource that hold data.
+	// Part is set if the setting's values identify parts of the resource that hold data. It describes the kind of part.
 	Part string
 }
 
@@ -54,16 +56,16 @@ func protection(path, unset string, on ...string) Safeguard {
 func part(path, what string) Safeguard { return Safeguard{Path: path, Part: what} }
 
 // Slot describes a setting that only one resource can occupy, such as the policy of a queue, a setting of the account, or a named inline
-// policy of a role. Most services have a put call for it, so a second resource overwrites the first, and deleting either
-// one empties the slot.
+// policy of a role. Most services write such a setting with a put call. A second resource therefore overwrites the first, and deleting
+// either resource empties the slot.
 type Slot struct {
 	// Kind names the slot. Types that write the same slot have the same kind; empty means the type's own name.
 	Kind string
-	// On lists the properties that identify the slot, separated by spaces: the primary identifier of the registry schema, or its create-only
-	// properties where the service generates the identifier. The first one names the target. A property that ends with "?" is optional.
-	// Only the first one may be a list, and the resource then occupies one slot for each item.
+	// On lists the properties that identify the slot, separated by spaces. They are the primary identifier from the registry schema or, if the
+	// service generates that identifier, the create-only properties. The first property identifies the target. A property that ends with "?"
+	// is optional. Only the first property may be a list, in which case the resource occupies one slot for each item.
 	On string
-	// Global is true where the target has one name in all regions.
+	// Global is true if the target's name refers to the same resource in all regions.
 	Global bool
 	// Shared is true where resources with the same identity are interchangeable, so that several of them may occupy the slot.
 	Shared bool
@@ -78,10 +80,10 @@ const (
 	topicPolicy = "topic policy"
 )
 
-// InlineSlot describes a list property whose items each do what a resource of another type does.
+// InlineSlot describes a list property in which each item has the same effect as a separate resource of another type.
 type InlineSlot struct {
 	Property string
-	// Like is that type, and Target is its property that would name this resource.
+	// Like is the type that each item is equivalent to. Target is the property of that type that would refer to this resource.
 	Like, Target string
 }
 
@@ -98,7 +100,8 @@ type Network struct {
 	IsVPC bool
 	// ExtendsVPC is true if the resource adds its CidrBlock to a VPC. DividesVPC is true if it takes that block from a VPC's blocks.
 	ExtendsVPC, DividesVPC bool
-	// IPv6From is the type that associates IPv6 blocks with the resource, and IPv6Target is its property that names the resource.
+	// IPv6From is the resource type that associates IPv6 blocks with this resource. IPv6Target is the property of that type that refers to
+	// this resource.
 	IPv6From, IPv6Target string
 	// AttachesGateway is true if the resource makes the gateway that it refers to part of a VPC.
 	AttachesGateway bool
@@ -106,7 +109,7 @@ type Network struct {
 	ServesWholeVPC bool
 	// Routes is true if the resource gives a subnet a route.
 	Routes bool
-	// CreatedWithoutRoutes is true if the create does not use the network, although the CDK makes it depend on the routes.
+	// CreatedWithoutRoutes is true if creating the resource needs no network access, although the CDK makes the resource depend on the routes.
 	CreatedWithoutRoutes bool
 }
 
@@ -114,11 +117,11 @@ type Network struct {
 type Policies struct {
 	// LaunchesInstances is true if the policies for Auto Scaling groups apply, such as AutoScalingRollingUpdate.
 	LaunchesInstances bool
-	// ReceivesSignals is true if ResourceSignal applies, and instances can name the resource to cfn-init and cfn-signal.
+	// ReceivesSignals is true if ResourceSignal applies, and instances can specify the resource in calls to cfn-init and cfn-signal.
 	ReceivesSignals bool
 	// ShiftsTraffic is true if CodeDeployLambdaAliasUpdate applies.
 	ShiftsTraffic bool
-	// RunsTrafficShifts is true for the deployment groups that such a policy names.
+	// RunsTrafficShifts is true for the deployment groups that a CodeDeployLambdaAliasUpdate policy refers to.
 	RunsTrafficShifts bool
 	// VersionProperty is the property that EnableVersionUpgrade applies to.
 	VersionProperty string
@@ -127,7 +130,7 @@ type Policies struct {
 // StackUse is a way in which a resource can rely on a stack in CloudFormation. The zero value means that it can't.
 type StackUse int
 
-// The uses of stacks.
+// The ways in which a resource can rely on a stack.
 const (
 	DeploysInBuildSpec StackUse = iota + 1 // Its buildspec may run `cdk deploy`.
 	DeploysInActions                       // Its Stages may have CloudFormation actions.

@@ -7,29 +7,30 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 )
 
-// HandlerRules say how a request through Cloud Control must differ from the usual one for the handlers of a type. The sandbox has its own
-// table of what those handlers refuse, so that a test fails if a rule is removed here.
+// HandlerRules are the adjustments that Cloud Control requests need in order to work with a type's handlers. The sandbox has a separate
+// table of the requests that those handlers reject, so a test fails if a rule is removed here.
 type HandlerRules struct {
-	// Source is the URL of the measurement, code or documentation that shows the need.
+	// Source is the URL of the measurement, code or documentation that shows why the rules are needed.
 	Source string
-	// NeedsSDK is true if Cloud Control can't delete the type, so that --cloud-control leaves it with its SDK provider.
+	// NeedsSDK is true if Cloud Control can't delete resources of the type. The SDK provider is then used even with --cloud-control.
 	NeedsSDK bool
 	// Refused lists the values that the read handler returns and the update handler refuses.
 	Refused []RefusedValue
 	// Resets has the values that clear write-only properties, by path. Any other removed write-only property keeps its value.
 	Resets map[string]any
-	// ComparesWriteOnly reports whether the handler would take an unchanged property that is write-only and conditionally create-only for
-	// a change, because the live model lacks it. Such a property is then not sent again. It may be nil.
+	// ComparesWriteOnly concerns properties that are both write-only and conditionally create-only. The live model lacks them, so a handler
+	// may mistake an unchanged value for a change. The function reports whether the handler would do so, in which case unchanged values are
+	// not resent. The function may be nil.
 	ComparesWriteOnly func(desired map[string]any) bool
-	// TextValues is a property of free JSON whose numbers and booleans must be sent as strings.
+	// TextValues is a free-form JSON property whose numbers and booleans must be sent as strings.
 	TextValues string
 }
 
 // RefusedValue is a part of the live model that a patch replaces with the template's value, or removes if the template has none.
 type RefusedValue struct {
-	// Path has slashes, and does not lead into a list.
+	// Path is slash-separated, and does not point inside a list.
 	Path string
-	// If reports whether the live value is refused, given the desired properties of the resource.
+	// If is a predicate that reports whether the update handler rejects the live value, given the desired properties of the resource.
 	If func(live any, desired map[string]any) bool
 }
 
@@ -38,12 +39,13 @@ func HandlersOf(typeName string) HandlerRules { return handlerRules[typeName] }
 
 func anyValue(any, map[string]any) bool { return true }
 
-// turnedOff matches a value that is empty or false throughout, so that removing it can't reset a setting.
+// turnedOff matches a value whose contents are all empty or false. Removing such a value can't reset a setting.
 func turnedOff(live any, _ map[string]any) bool {
 	return !jsonvalue.Any(live, func(leaf any) bool { return leaf != nil && leaf != "" && leaf != false && leaf != "false" })
 }
 
-// alongWith matches if the template sets one of some properties, which exclude the value.
+// alongWith returns a predicate that matches if the template sets any of the given properties. These properties can't be combined with the
+// live value.
 func alongWith(properties ...string) func(any, map[string]any) bool {
 	return func(_ any, desired map[string]any) bool {
 		return slices.ContainsFunc(properties, func(name string) bool { return desired[name] != nil })
@@ -119,7 +121,7 @@ var handlerRules = map[string]HandlerRules{
 		Source:  updateMeasurements,
 		Refused: []RefusedValue{{"AdvancedOptions/override_main_response_version", turnedOff}, {"AIMLOptions", turnedOff}},
 	},
-	// ImmutabilityHelper takes the source of a restored database or a read replica for a new one.
+	// The handler's ImmutabilityHelper mistakes the unchanged source of a restored database or read replica for a new source.
 	"AWS::RDS::DBInstance":         {Source: handlerSources + "rds", ComparesWriteOnly: func(map[string]any) bool { return true }},
 	"AWS::RDS::DBProxyTargetGroup": {Source: handlerSources + "rds/issues/475", NeedsSDK: true},
 	"AWS::SSM::Document": {

@@ -4,10 +4,11 @@ import "strings"
 
 // Identity has a type's exceptions to the rules by which package physical translates between names, ARNs and physical IDs.
 type Identity struct {
-	// Discriminator is a property that lets several resources have the same Facts.IDFrom. The physical ID of a resource that sets it is
-	// the schema's primary identifier.
+	// Discriminator is a property that distinguishes resources whose Facts.IDFrom properties are equal. If a resource sets the discriminator,
+	// its physical ID is the schema's primary identifier.
 	Discriminator string
-	// Contains is text that every physical ID has and no name has. Only a list of the resources finds the ID for a name.
+	// Contains is a substring that occurs in every physical ID but never in a name. To find the ID for a name, the resources have to be
+	// listed.
 	Contains string
 	// IsQueueURL is true if the physical ID is a URL that ends with the account and the name, as sqs:ListQueues returns it.
 	IsQueueURL bool

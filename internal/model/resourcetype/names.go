@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// These names are for code that has to supply a type: to list resources, to add one to the state, or to build an ARN for a policy. Code
-// that has a type must ask for a fact, and not compare the type with one of them.
+// These constants are for code that has to supply a type name: to list resources, to add a resource to the state, or to build an ARN for a
+// policy. Code that is given a type name must look up the type's Facts instead of comparing the name with these constants.
 const (
 	DynamoDBTable  = "AWS::DynamoDB::Table"
 	ECRRepository  = "AWS::ECR::Repository"
@@ -20,7 +20,7 @@ const (
 	Stack          = "AWS::CloudFormation::Stack"
 )
 
-// Referenced returns the type that the dynamic references of a service read: "ssm", "ssm-secure" or "secretsmanager".
+// Referenced returns the resource type that a dynamic reference reads. The service is "ssm", "ssm-secure" or "secretsmanager".
 func Referenced(service string) string {
 	if service == "secretsmanager" {
 		return Secret
@@ -31,7 +31,7 @@ func Referenced(service string) string {
 // IsStack reports whether a resource is itself a stack. In a template, that is a nested stack.
 func IsStack(typeName string) bool { return typeName == Stack }
 
-// MentionsStack reports whether the text of a JSON template has the type of nested stacks.
+// MentionsStack reports whether the text of a JSON template contains the type name of nested stacks.
 func MentionsStack(template []byte) bool { return bytes.Contains(template, []byte(Stack+`"`)) }
 
 // IsMetadata reports whether a resource has only the CDK's usage statistics. No such resource exists in AWS.
