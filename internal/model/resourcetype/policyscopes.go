@@ -4,11 +4,11 @@ import (
 	"sync"
 )
 
-// PolicyScope says how an IAM policy names the resources that a type's actions apply to
-// (https://docs.aws.amazon.com/service-authorization/latest/reference/). The actions of a type without one are allowed on "*".
+// PolicyScope says how an IAM policy specifies the resources that a type's actions apply to
+// (https://docs.aws.amazon.com/service-authorization/latest/reference/). If a type has no PolicyScope, its actions are allowed on "*".
 type PolicyScope struct {
-	// ARNs have the form "SERVICE:RESOURCE", with {name} and {path} in place of the resource's. Those without {name} are other resources
-	// that the same calls are authorized against.
+	// ARNs have the form "SERVICE:RESOURCE". The placeholders {name} and {path} stand for the resource's name and path. An ARN without {name}
+	// refers to another resource that the same calls are authorized against.
 	ARNs []string
 	// Name is the property with the name, for a type without a NameRule.
 	Name string
@@ -18,13 +18,13 @@ type PolicyScope struct {
 	AnyRegion bool
 	// Targets are the resources that some of the actions apply to instead.
 	Targets []PolicyTarget
-	// Unscoped has parts of the names of the actions that have to be allowed on "*", with spaces between them.
+	// Unscoped is a space-separated list of substrings. An action whose name contains one of them has to be allowed on "*".
 	Unscoped string
 }
 
-// PolicyTarget is a resource that a property names, with the actions that apply to it.
+// PolicyTarget is a resource that a property refers to, together with the actions that apply to that resource.
 type PolicyTarget struct {
-	// Actions is a part of the names of those actions. Property is dotted.
+	// Actions is a substring of the names of the actions that apply to the target. Property is a dotted path.
 	Actions, Property, Type string
 }
 
@@ -38,7 +38,7 @@ var policyScopes = sync.OnceValue(func() map[string]PolicyScope {
 		return PolicyScope{Targets: []PolicyTarget{{actions, property, typeName}}}
 	}
 	entity := func(kind string, targets ...PolicyTarget) PolicyScope {
-		// IAM authorizes a call on an entity that does not exist against the ARN without a path.
+		// If the entity does not exist, IAM authorizes the call against an ARN that has no path.
 		return PolicyScope{ARNs: []string{"iam:" + kind + "{path}{name}", "iam:" + kind + "/{name}"}, NoRegion: true, Targets: targets}
 	}
 	described := func(arns ...string) PolicyScope { return PolicyScope{ARNs: arns, Unscoped: "Describe"} }

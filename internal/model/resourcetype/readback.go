@@ -5,14 +5,14 @@ import (
 	"strings"
 )
 
-// Unverified names settings that a correct update may leave at their previous value, so that reading them back proves nothing.
+// Unverified lists settings that may still have their previous value after a correct update. Reading them back therefore proves nothing.
 type Unverified struct {
-	// Names are properties or nested fields, with spaces between them. Whole stands for all of the type.
+	// Names is a space-separated list of properties or nested fields. The constant Whole stands for all properties of the type.
 	Names  string
 	Reason string
 }
 
-// Whole is the Names of a type of which nothing is read back.
+// Whole is the value of Unverified.Names which means that none of a type's properties is read back.
 const Whole = "*"
 
 // ReadsBack reports whether an update can verify a property, or a nested field, by reading it.
@@ -28,8 +28,8 @@ const (
 	ignored    = "AWS may ignore it, depending on other settings"
 )
 
-// NeverReturned reports whether the SDK provider's read lacks a property even if it is set. The schema may not call it write-only. The
-// source is "unread" in the conformance cases.
+// NeverReturned reports whether the SDK provider's read omits a property even when the property is set. The schema does not necessarily
+// mark such a property as write-only. The data comes from the "unread" lists in the conformance test cases.
 func NeverReturned(typeName, property string) bool {
 	const templates = "CodeS3Location RequestMappingTemplateS3Location ResponseMappingTemplateS3Location"
 	names := map[string]string{

@@ -6,23 +6,23 @@ import (
 	"strings"
 )
 
-// Removal says what happens to some settings of a type when they are removed from the template. A property that no Removal names is
-// simply removed: it is a grant, a rule, a tag, a variable, a list, a text or a reference, and the resource no longer has it.
+// Removal says what happens to some settings of a type when they are removed from the template. A property that is not listed in any
+// Removal is simply removed from the resource. Such a property is a grant, a rule, a tag, a variable, a list, a text or a reference.
 type Removal struct {
 	Source Source
-	// Kept are the settings that keep their values, with spaces between them. A nested one is a path with dots, in which * is
-	// each entry of a list or map.
+	// Kept is a space-separated list of the settings that keep their values. A nested setting is written as a dotted path, in which * matches
+	// every entry of a list or map.
 	Kept string
-	// Resets has the value that each other setting gets.
+	// Resets maps each of the other settings to the value that it is reset to.
 	Resets map[string]any
 }
 
-// Described is the result of a reset that depends on the resource, in words.
+// Described is a prose description of a reset value. It is used when the actual value depends on the resource.
 type Described string
 
 type values = map[string]any
 
-// subject names the settings of a removal briefly.
+// subject returns a short label for the settings that a Removal covers.
 func (r Removal) subject() string {
 	settings := slices.AppendSeq(strings.Fields(r.Kept), maps.Keys(r.Resets))
 	if len(settings) == 1 {
@@ -46,7 +46,8 @@ func (f *Facts) Reset(path string) any {
 	return nil
 }
 
-// under returns the paths of some members in each of some objects.
+// under returns the path "object.field" for every combination of the given objects and fields. The arguments and the result are
+// space-separated lists.
 func under(objects, members string) string {
 	var paths []string
 	for object := range strings.FieldsSeq(objects) {
@@ -57,7 +58,7 @@ func under(objects, members string) string {
 	return strings.Join(paths, " ")
 }
 
-// each returns the same reset for several settings.
+// each returns a map that resets all the given settings to the same value.
 func each(value any, settings string) values {
 	resets := values{}
 	for setting := range strings.FieldsSeq(settings) {

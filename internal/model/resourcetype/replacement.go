@@ -5,9 +5,9 @@ import (
 	"strings"
 )
 
-// ValueRule names top-level properties whose values decide whether a change replaces the resource.
+// ValueRule lists top-level properties for which the old and new values determine whether a change replaces the resource.
 type ValueRule struct {
-	// Properties has spaces between the names.
+	// Properties is a space-separated list of property names.
 	Properties string
 	When       Replaced
 }
@@ -22,14 +22,14 @@ const (
 	// IfChanged means any change. "A local secondary index can only be created when its parent table is created"
 	// (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-properties-dynamodb-table-localsecondaryindex.html).
 	IfChanged
-	// UnlessVPC exempts the value "vpc". It is the only domain of an Elastic IP address, so specifying it changes nothing, and a replacement
-	// would lose the address (https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_AllocateAddress.html).
+	// UnlessVPC exempts the value "vpc". That is the only possible domain of an Elastic IP address, so specifying it changes nothing. A
+	// replacement would lose the address (https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_AllocateAddress.html).
 	UnlessVPC
 	// UnlessEnabled exempts a change to true. Object Lock can be enabled on an existing bucket, but never disabled
 	// (https://docs.aws.amazon.com/AmazonS3/latest/userguide/object-lock-configure.html).
 	UnlessEnabled
-	// IfSet means any new value that is not empty. Another source to restore from means another database, and CloudFormation's handler
-	// replaces the instance (ImmutabilityHelper in https://github.com/aws-cloudformation/aws-cloudformation-resource-providers-rds).
+	// IfSet means a change to any non-empty value. Restoring from a different source produces a different database, so CloudFormation's
+	// handler replaces the instance (ImmutabilityHelper in https://github.com/aws-cloudformation/aws-cloudformation-resource-providers-rds).
 	IfSet
 	// IfAddedOrRemoved exempts changes within the property. "You can only enable durable execution when creating a function"
 	// (https://docs.aws.amazon.com/lambda/latest/dg/durable-configuration.html).

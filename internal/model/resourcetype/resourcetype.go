@@ -9,7 +9,8 @@
 // whole services or families of types are functions in families.go, so they also apply to types without an entry. names.go recognizes the
 // types that CloudFormation implements itself, such as nested stacks.
 //
-// Code outside this package and the providers asks for a fact and does not name a type. A test in internal/tools/style checks that.
+// Only this package and the providers may hard-code type names. All other code looks up the facts about a type. A test in
+// internal/tools/style enforces this rule.
 package resourcetype
 
 import (
@@ -32,7 +33,8 @@ var noFacts Facts
 // All returns every entry, in no particular order.
 func All() iter.Seq[*Facts] { return maps.Values(index()) }
 
-// Mentions reports whether the text of a template has the name of a type with a fact. It saves decoding a template that has none.
+// Mentions reports whether the text of a template contains the name of a type whose Facts satisfy the predicate. Callers use it to avoid
+// decoding a template that has no such type.
 func Mentions(template []byte, has func(*Facts) bool) bool {
 	for facts := range All() {
 		if has(facts) && bytes.Contains(template, []byte(facts.Type)) {

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// A second entry would hide the first, and a file that the package does not list would be ignored.
+// A second entry for a type would hide the first. The entries of a file would be ignored if the package did not list that file.
 func TestEveryEntryIsTheOnlyOneOfAKnownType(t *testing.T) {
 	files, err := filepath.Glob("types_*.go")
 	if err != nil || len(files) == 0 {

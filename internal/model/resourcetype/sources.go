@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// SourceKind is how close a source is to what CloudFormation does.
+// SourceKind says how strong a source is as evidence of CloudFormation's behavior.
 type SourceKind int
 
 // The kinds, from the weakest to the strongest.
@@ -16,7 +16,7 @@ const (
 	NoSource SourceKind = iota
 	// Documentation is AWS's API reference or a registry schema.
 	Documentation
-	// Peer is what another tool, or a user in a public report, has found on AWS.
+	// Peer is behavior on AWS that another tool has observed, or that a user has reported publicly.
 	Peer
 	// Recording is a check that was verified on real accounts.
 	Recording
@@ -24,7 +24,7 @@ const (
 	Handler
 )
 
-// String returns the kind as the manual names it.
+// String returns the name that the manual uses for the kind.
 func (k SourceKind) String() string {
 	return [...]string{"no source", "documentation only", "a peer's measurement", "a recording", "AWS's handler"}[k]
 }
@@ -32,14 +32,14 @@ func (k SourceKind) String() string {
 // Source is a document that somebody can open to check a fact. docs/resource-types.md is generated from the sources.
 type Source struct {
 	Kind SourceKind
-	// Name says what was compared with the source. In a Removal, it says what the source is.
+	// Name describes the behavior that was checked against the source. In a Removal, Name describes the source itself.
 	Name string
 	URL  string
 	// OfCloudFormation is true if the source shows what CloudFormation does, and not only what the service's API allows.
 	OfCloudFormation bool
 }
 
-// Sources returns the sources beyond documentation that the SDK provider of a type was compared with, the strongest first.
+// Sources returns the sources that the type's SDK provider was checked against, strongest first. Documentation is not included.
 func (f *Facts) Sources() []Source {
 	sources := slices.Clone(f.ComparedWith)
 	for _, r := range f.Removals {
@@ -51,7 +51,7 @@ func (f *Facts) Sources() []Source {
 	return sources
 }
 
-// about returns the source with a description of what was compared with it.
+// about returns a copy of the source, with a description of the behavior that was checked against it.
 func (s Source) about(what string) Source {
 	s.Name = what
 	return s
@@ -63,7 +63,7 @@ func (s Source) ofAPIOnly() Source {
 	return s
 }
 
-// These are the facts that most recordings show.
+// These constants describe the behaviors that recordings most often confirm.
 const (
 	notFoundError  = "the error for a resource that does not exist"
 	inUseError     = "the error for a delete while it is in use"
@@ -84,7 +84,8 @@ func handler(service, folder string) Source {
 	return Source{Handler, "AWS's handler", github + "aws-cloudformation/aws-cloudformation-resource-providers-" + service + "/tree/HEAD/" + folder, true}
 }
 
-// recorded is a check of AWS's emulator evaluation suite, given as folder/name. The tests of pkg/provider/services replay its fact.
+// recorded returns the source for a check in AWS's emulator evaluation suite, given as folder/name. The tests of pkg/provider/services
+// replay the behavior that the check recorded.
 func recorded(commit, check string) Source {
 	file := strings.Replace(check, "/", "/check_", 1) + ".py"
 	return Source{Recording, "a recording", github + "aws/aws-emulator-evaluation-suite/blob/" + commit + "/behavioral/" + file, false}
@@ -95,7 +96,8 @@ func recordedStack(test string) Source {
 	return Source{Recording, "a recording of CloudFormation", github + "localstack/localstack/blob/8b9a79f0/tests/aws/services/" + test, true}
 }
 
-// compared is a comment in a provider of cdkd that describes a comparison with CloudFormation. What cdkd merely does is not a source.
+// compared returns the source for a comment in one of cdkd's providers. The comment must describe a comparison with CloudFormation,
+// because cdkd's behavior alone does not count as a source.
 func compared(file string, line int) Source {
 	url := github + "go-to-k/cdkd/blob/8ee42359/src/provisioning/providers/" + file + "-provider.ts#L" + strconv.Itoa(line)
 	return Source{Peer, "cdkd's comparison with CloudFormation", url, true}
@@ -117,7 +119,7 @@ func documentedAsKept(page string) Source {
 	return Source{Documentation, "the template reference", documentedDefault(page).URL, true}
 }
 
-// replaces is the source for an API whose update resets whatever the request leaves out.
+// replaces returns the source for an update API that resets every setting that the request omits.
 func replaces(operation, reference string) Source {
 	return Source{Documentation, operation + " resets what it is not sent", "https://docs.aws.amazon.com/" + reference + "/API_" + operation + ".html", true}
 }
@@ -125,10 +127,10 @@ func replaces(operation, reference string) Source {
 var (
 	schemaDefault = Source{Documentation, "the default in the handler's schema", registry, true}
 
-	// removal is the source for a value that is no default: it is how the API expresses that a grant, a rule, a list entry or a
-	// reference to another resource is gone.
+	// removal is the source for a reset value that is not a default. The API uses such a value to remove a grant, a rule, a list entry or a
+	// reference to another resource.
 	removal = Source{Documentation, "it removes a grant, rule, list entry or reference", "", false}
-	// unknown marks a setting that keeps its value because no source says what CloudFormation does. That is always so for the types
-	// that Cloud Control lacks, because their handlers in CloudFormation are not public.
+	// unknown is the source for a setting that keeps its value because CloudFormation's behavior is not known. The behavior is never known for
+	// types that Cloud Control does not support, because their CloudFormation handlers are not public.
 	unknown = Source{Name: NoSource.String()}
 )

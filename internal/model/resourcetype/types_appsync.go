@@ -5,7 +5,7 @@ var appsyncTypes = []Facts{
 		Type:           "AWS::AppSync::ApiKey",
 		RefIsAttribute: true,
 		NotReadBack:    []Unverified{{"Expires", "AppSync rounds it down to the hour"}},
-		// SAM sets it: https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-resource-appsync-apikey.html
+		// SAM sets ApiKeyId: https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-resource-appsync-apikey.html
 		DocumentedInputs: []string{"ApiKeyId"},
 	},
 	{
@@ -62,5 +62,6 @@ var appsyncTypes = []Facts{
 	},
 }
 
-// appsyncReplaces was measured for MetricsConfig of a resolver. The other updates of AppSync's parts take the whole definition too.
+// appsyncReplaces is based on a measurement of a resolver's MetricsConfig. The update calls for other AppSync resources also take the
+// whole definition.
 var appsyncReplaces = Source{Peer, "AppSync's update clears what it is not sent (measured for a resolver)", compared("appsync", 1948).URL, false}

@@ -11,7 +11,7 @@ var dynamodbTypes = []Facts{
 			"KeySchema", "LocalSecondaryIndexes", "LocalSecondaryIndexes/*/IndexName", "LocalSecondaryIndexes/*/KeySchema",
 			"LocalSecondaryIndexes/*/Projection",
 		},
-		// These are provisioned capacity, which another service scales, and replicas in other accounts.
+		// These fields configure provisioned capacity, which is scaled by another service, and replicas in other accounts.
 		Unsent: []string{
 			"GlobalSecondaryIndexes.ReadProvisionedThroughputSettings", "GlobalSecondaryIndexes.WriteProvisionedThroughputSettings",
 			"Replicas.DisassociationProtectionEnabled", "Replicas.GlobalSecondaryIndexes.ReadProvisionedThroughputSettings",

@@ -149,7 +149,7 @@ var ec2Types = []Facts{
 			"AWS::EC2::SubnetNetworkAclAssociation": {"NetworkAclAssociationId"},
 		},
 		Removals: []Removal{
-			// EC2 can't take an IPv6 block from a subnet while these use it.
+			// EC2 can't remove an IPv6 block from a subnet while these settings use the block.
 			{Source: removal, Resets: values{"AssignIpv6AddressOnCreation": false, "EnableDns64": false}},
 			{Source: unknown, Kept: "MapPublicIpOnLaunch PrivateDnsNameOptionsOnLaunch"},
 		},
@@ -168,7 +168,7 @@ var ec2Types = []Facts{
 		Type:         "AWS::EC2::Volume",
 		SharesID:     true,
 		IDAttributes: []string{"VolumeId"},
-		// The limit is that of a tag's value, because EC2 names its snapshots itself.
+		// This is the maximum length of a tag value. The name goes into a tag, because EC2 generates snapshot IDs itself.
 		SnapshotNameLen: 255,
 		Removals:        []Removal{{Source: unknown, Kept: "MultiAttachEnabled VolumeType"}},
 		ComparedWith: []Source{

@@ -72,7 +72,7 @@ func serviceFailsLate(w Write) bool {
 	return enabled(deployment["DeploymentCircuitBreaker"]) || enabled(deployment["Alarms"])
 }
 
-// enabled treats a value that is not known yet as true.
+// enabled reports whether a setting is true. A value that is not known yet counts as true.
 func enabled(setting any) bool {
 	fields, _ := setting.(map[string]any)
 	return fields["Enable"] != nil && !strings.EqualFold(fmt.Sprint(fields["Enable"]), "false")

@@ -74,8 +74,9 @@ var lambdaTypes = []Facts{
 	{Type: "AWS::Lambda::Version", IDAttributes: []string{"FunctionArn"}, ARNIsOfPart: true, HashedLogicalID: true},
 }
 
-// functionFailsLate reports whether a new function can end as Failed. It is Pending while Lambda creates its network interfaces or optimizes
-// its image (https://docs.aws.amazon.com/lambda/latest/dg/functions-states.html). A replacement gets the traffic of the old function.
+// functionFailsLate reports whether a new function can end up in the Failed state. A function is Pending while Lambda creates its network
+// interfaces or optimizes its image (https://docs.aws.amazon.com/lambda/latest/dg/functions-states.html). This matters for a replacement,
+// which takes over the old function's traffic.
 func functionFailsLate(w Write) bool {
 	code, _ := w.Properties["Code"].(map[string]any)
 	return w.Replaces || w.Creates && (w.Properties["VpcConfig"] != nil || code["ImageUri"] != nil)

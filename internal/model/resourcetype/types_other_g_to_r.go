@@ -4,7 +4,7 @@ var otherTypesGToR = []Facts{
 	{
 		Type:     "AWS::Glue::Database",
 		SharesID: true,
-		// The name is how the service finds it: another name is another database.
+		// Glue identifies a database by its name, so a different name means a different database.
 		ReplacedOnChange: []string{"DatabaseInput/Name"},
 		UpdatedInPlace:   []string{"CatalogId"},
 		ComparedWith: []Source{

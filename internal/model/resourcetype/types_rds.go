@@ -8,7 +8,7 @@ var rdsTypes = []Facts{
 		ARN:             ARN{"DBClusterArn", "rds", "cluster:{id}"},
 		SnapshotNameLen: 63,
 		Safeguards:      databaseSafeguards(retention("BacktrackWindow", "0")),
-		// Translator.modifyDbClusterRequest and modifyDbInstanceRequest send nothing for the settings that are kept.
+		// In CloudFormation's handler, Translator.modifyDbClusterRequest and modifyDbInstanceRequest send no value for the settings in Kept.
 		Removals: []Removal{{
 			Source: handler("rds", "aws-rds-dbcluster"),
 			Kept: `AutoMinorVersionUpgrade BacktrackWindow CopyTagsToSnapshot DatabaseInsightsMode DeletionProtection EnableIAMDatabaseAuthentication

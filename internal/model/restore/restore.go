@@ -1,7 +1,7 @@
-// Package restore describes what a deploy has left in a stack, so that a later deploy can return to it.
+// Package restore records a stack's resources and values after a deploy, so that a later deploy can restore them.
 //
-// A rollout takes a [Snapshot] after each deploy. A revert is an ordinary deploy of the earlier template whose request has a [Spec]. The
-// planner then uses the earlier resources and values, and warns of each one that it can't restore. The package does no I/O.
+// A rollout takes a [Snapshot] after each deploy. A revert is an ordinary deploy of the earlier template, with a [Spec] in the request.
+// The planner then uses the earlier resources and values, and warns about any that it can't restore. The package does no I/O.
 package restore
 
 import (
@@ -13,14 +13,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// SummaryDiffers is the summary of the warning that a revert's result will differ from its version. The detail names the difference.
+// SummaryDiffers is the summary of a warning: the result of a revert will differ from the version being restored. The warning's detail
+// describes the difference.
 const SummaryDiffers = "the revert does not restore everything"
 
-// HasChanged ends the detail of the error that a run returns if a value from outside the stack differs from the
+// HasChanged is the suffix of an error's detail. A run returns that error if a value from outside the stack differs from the value in the
 // approved plan.
 const HasChanged = " has another value than in the plan"
 
-// Snapshot is what a successful deploy has left in one stack or nested stack. It has no secrets.
+// Snapshot describes one stack or nested stack after a successful deploy. It contains no secrets.
 type Snapshot struct {
 	// IDs has the [ID] of each resource, by logical ID.
 	IDs map[string]string `json:"ids"`
@@ -53,11 +54,11 @@ func ID(r *state.Resource) string {
 	return r.ResourceType + " " + r.PhysicalID
 }
 
-// Outside has the values that a template has read from outside its stack. A key is a phrase for messages, such as "the
-// export Name". The value of [SSMKey] is the parameter's text. All others are digests, and secrets use a keyed digest.
+// Outside holds the values that a template has read from outside its stack. Each key is a phrase for use in messages, such as "the export
+// Name". For a key from [SSMKey], the value is the parameter's text. All other values are digests, and secrets use a keyed digest.
 type Outside map[string]string
 
-// SSMKey returns the key in Outside of an SSM parameter that is not secret.
+// SSMKey returns the key under which Outside stores a non-secret SSM parameter.
 func SSMKey(name string) string { return ssmPrefix + name }
 
 const ssmPrefix = "the SSM parameter "
@@ -68,7 +69,7 @@ func IsSSMKey(key string) bool { return strings.HasPrefix(key, ssmPrefix) }
 // OutsideKey is the key of an Outside in state.Generation.Extra.
 const OutsideKey = "outside"
 
-// OutsideOf returns the values that a sidecar has stored. It returns nil if gen is nil, or if an earlier release has written it.
+// OutsideOf returns the external values stored in a sidecar. It returns nil if gen is nil or was written by an earlier release.
 func OutsideOf(gen *state.Generation) Outside {
 	var values Outside
 	if gen == nil || json.Unmarshal(gen.Extra[OutsideKey], &values) != nil {
@@ -87,13 +88,13 @@ type Spec struct {
 
 // Stack is the part of a Spec for one stack or nested stack.
 type Stack struct {
-	// Version is what a revert returns to. It is nil if release 0.3.0 has recorded the version.
+	// Version is the snapshot that a revert restores. It is nil if the version was recorded by release 0.3.0.
 	Version *Snapshot `json:"version,omitempty"`
-	// Retained has the last state entries of resources that have left the stack and may still exist, by logical ID. A
-	// revert reuses all of them. Any other deploy reuses one only where it would otherwise create or replace a
-	// resource.
+	// Retained holds the last state entries of resources that were removed from the stack and may still exist, by logical ID. A revert reuses
+	// all of these resources. Other deploys reuse a retained resource only if they would otherwise create or replace a resource.
 	Retained map[string]*state.Resource `json:"retained,omitempty"`
-	// Arrivals and Departures are the resources that a refactor will move before the deploy. Only a plan has them.
+	// Arrivals and Departures are the resources that a refactor will move into and out of the stack before the deploy. They are set only for a
+	// plan.
 	Arrivals   []Arrival `json:"arrivals,omitempty"`
 	Departures []string  `json:"departures,omitempty"`
 }
@@ -101,7 +102,7 @@ type Stack struct {
 // Arrival is a resource that a refactor will move to a logical ID in this stack.
 type Arrival struct {
 	LogicalID string `json:"logicalId"`
-	// FromStack and FromID say where it is now.
+	// FromStack and FromID are the resource's current stack and logical ID.
 	FromStack string          `json:"fromStack"`
 	FromID    string          `json:"fromId"`
 	Resource  *state.Resource `json:"resource"`

@@ -1,8 +1,8 @@
 // Package signals finds the resources of a template whose instances call cfn-init or cfn-signal.
 //
-// Both programs call CloudFormation, so Slipway keeps a small stack there that answers them: the signal receiver. CloudFormation answers
-// a call without credentials only for instances that it has launched itself, so the receiver serves only calls that pass credentials.
-// cdkd measured this on AWS (docs/design/6705-cloudformation-signal-receiver.md in its repository).
+// Both programs call CloudFormation, so Slipway keeps a small CloudFormation stack to receive the calls: the signal receiver.
+// CloudFormation accepts calls without credentials only from instances that it launched itself. The receiver therefore works only for
+// calls that pass credentials. cdkd measured this on AWS (docs/design/6705-cloudformation-signal-receiver.md in its repository).
 package signals
 
 import (
@@ -20,9 +20,9 @@ import (
 // InitKey is the key of a resource's Metadata that cfn-init reads.
 const InitKey = "AWS::CloudFormation::Init"
 
-// Use says how the user data of a template calls the two programs for one resource.
+// Use says how the user data in a template calls cfn-init and cfn-signal for one resource.
 type Use struct {
-	// Init and Signal are true if it calls cfn-init and cfn-signal.
+	// Init is true if the user data calls cfn-init, and Signal is true if it calls cfn-signal.
 	Init   bool `json:"init,omitempty"`
 	Signal bool `json:"signal,omitempty"`
 	// Unsigned is true if one of those calls passes no credentials.
@@ -38,7 +38,8 @@ var (
 	credentials = lazy.Regexp(`(?:^|\s)(?:--role|--access-key|--credential-file|-f)[\s=]`)
 )
 
-// Uses returns the calls in a template's user data, by the instance or Auto Scaling group that they name.
+// Uses returns the cfn-init and cfn-signal calls in a template's user data, keyed by the instance or Auto Scaling group that each call
+// refers to.
 func Uses(t *template.Template, conditions map[string]bool) map[string]Use {
 	var uses map[string]Use
 	for _, id := range t.Order {
@@ -94,11 +95,12 @@ func script(v any) string {
 	return strings.Join(collections.Map(parts, script), script(args[0]))
 }
 
-// receiverARN matches the receiver, which has the stack's name and an ID that is not known before it exists.
+// receiverARN is a pattern for the ARN of the receiver stack. The receiver has the same name as the deployed stack, but its ID is unknown
+// until it is created.
 const receiverARN = "arn:${AWS::Partition}:cloudformation:${AWS::Region}:${AWS::AccountId}:stack/${AWS::StackName}/*"
 
-// GrantReceiver returns the template with its grants for cfn-init and cfn-signal pointed at the receiver. The CDK grants those calls on
-// AWS::StackId, which names no stack in CloudFormation. It returns t itself if there is no such grant.
+// GrantReceiver returns a template in which the grants for cfn-init and cfn-signal apply to the receiver stack. The CDK grants those calls
+// on AWS::StackId, which does not refer to a real CloudFormation stack here. If there is no such grant, GrantReceiver returns t itself.
 func GrantReceiver(t *template.Template) (*template.Template, error) {
 	body, err := t.Encode()
 	if err != nil {
@@ -117,7 +119,7 @@ func GrantReceiver(t *template.Template) (*template.Template, error) {
 	return template.Parse(body)
 }
 
-// regrant changes the policy statements inside a value, and reports whether it found one.
+// regrant rewrites the cfn-init and cfn-signal policy statements inside v, and reports whether it found any.
 func regrant(v any) (found bool) {
 	switch v := v.(type) {
 	case []any:

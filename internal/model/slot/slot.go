@@ -24,7 +24,7 @@ type Slot struct {
 	Parts []string
 	// Shared is true if several resources may occupy the slot.
 	Shared bool
-	// Pending is true if a part is a Placeholder. The Key then equals only that of a slot with the same placeholders.
+	// Pending is true if one of the Parts is a Placeholder. The Key then matches only slots that have the same placeholders.
 	Pending bool
 	// Secret is true if a part is redacted. The Key then does not identify the slot.
 	Secret bool
@@ -71,7 +71,7 @@ func Of(region, typeName string, properties map[string]any) []Slot {
 // Same reports whether two slots have the same key.
 func (s Slot) Same(other Slot) bool { return s.Key == other.Key }
 
-// MayBe reports whether a pending slot can turn out to be a known one.
+// MayBe reports whether the pending slot s could equal the given slot once its placeholders are resolved.
 func (s Slot) MayBe(known Slot) bool {
 	return s.Kind == known.Kind && !slices.ContainsFunc(s.Parts, func(part string) bool { return !slices.Contains(known.Parts, part) })
 }
@@ -134,7 +134,7 @@ func canonical(typeName, property, value string, properties map[string]any) stri
 	case "IpProtocol":
 		return protocol(value)
 	case "FromPort", "ToPort":
-		// A rule for all protocols covers all ports, whichever it names.
+		// A rule for all protocols covers all ports, regardless of the ports that it specifies.
 		if name, _ := text(properties["IpProtocol"]); value == "" || protocol(name) == "-1" {
 			return "-1"
 		}
@@ -168,8 +168,8 @@ func Inline(region, typeName, physicalID string, properties map[string]any) []Sl
 	return slots
 }
 
-// Without returns the properties of a resource that no longer lists the targets of some of its slots. ok is false if one of these
-// targets is not an item of a list.
+// Without returns a copy of a resource's properties with the targets of the given slots removed. The result ok is false if one of these
+// targets is not in a list property.
 func Without(properties map[string]any, slots []Slot) (rest map[string]any, ok bool) {
 	rest = maps.Clone(properties)
 	for _, s := range slots {

@@ -36,7 +36,7 @@ func TestEveryRuleNamesPropertiesOfItsSchema(t *testing.T) {
 	}
 }
 
-// A new version of the schemas brings new types. A policy without tags is usually an attribute of another resource.
+// Updating the schemas adds new types. A policy type that has no tags is usually a setting of another resource.
 func TestEveryPolicyTypeIsASlotOrHasAnIdentityOfItsOwn(t *testing.T) {
 	independent := []string{
 		"AWS::AutoScaling::ScalingPolicy", "AWS::BedrockAgentCore::Policy", "AWS::CloudFront::CachePolicy",

@@ -1,12 +1,13 @@
 // Package stackstate finds the state of a stack by its account, region and name. Package state knows the files and their formats,
 // but its keys have no account. The engine and the command line therefore reach state only through this package.
 //
-// Stacks of the bucket's own account use cdkd's keys, which this package calls the shared keys. Stacks of another
-// account use the same keys below a prefix for that account. Releases up to 0.2.0 stored every stack under the shared
-// keys. Such a stack stays there until the bucket's own account deploys a stack with the same name and region, and is
-// then moved to its account's prefix.
+// Stacks in the bucket's own account use cdkd's object keys, which this package calls the shared keys. Stacks in another account use the
+// same keys below a prefix for that account. Releases up to 0.2.0 stored every stack under the shared keys. Another account's stack stays
+// there until the bucket's own account deploys a stack with the same name and region. The older stack is then moved to its account's
+// prefix.
 //
-// A run looks up the address of each stack once, with Locate, and keeps it. It confirms the address under the stack's lock.
+// A run calls Locate once for each stack, and keeps the address. After acquiring the stack's lock, the run confirms that the address is
+// still correct.
 package stackstate
 
 import (
@@ -28,7 +29,8 @@ import (
 // concurrentReads limits the requests of a search through the bucket.
 const concurrentReads = 16
 
-// Runs reads the headers of runs. If a state does not record its account, the header of its run supplies it.
+// Runs reads the headers of runs. If a state does not record its account, the account is taken from the header of the run that saved the
+// state.
 type Runs interface {
 	Header(ctx context.Context, runID string) (runlog.Header, error)
 }
@@ -39,7 +41,7 @@ type Bucket struct {
 	runs   Runs
 }
 
-// New returns the bucket behind a store. If the store names no account, every stack uses the shared keys.
+// New returns a Bucket that uses the given store. If the store has no account, every stack uses the shared keys.
 func New(store *state.Store, runs Runs) Bucket { return Bucket{shared: store, runs: runs} }
 
 // Account returns the bucket's own account.
@@ -66,31 +68,32 @@ func (b Bucket) Of(at runlog.StateAddress) Files {
 
 func (b Bucket) isOwn(account string) bool { return b.Account() == "" || account == b.Account() }
 
-// keyBase returns the part of a kind of key that precedes the stack's name.
+// keyBase returns the prefix that precedes the stack name in the keys that the given function builds.
 func keyBase(store *state.Store, key func(store *state.Store, stack, region string) string) string {
 	const placeholder = "\x00"
 	base, _, _ := strings.Cut(key(store, placeholder, ""), placeholder)
 	return base
 }
 
-// List returns the addresses of all stacks that have state, ordered by name, account and region. State that names no
-// account is listed under the bucket's own account.
+// List returns the addresses of all stacks that have state, ordered by name, account and region. A state that records no account is listed
+// under the bucket's own account.
 func (b Bucket) List(ctx context.Context) ([]runlog.StateAddress, error) {
 	return b.Search(ctx, "", "")
 }
 
-// Search is List for the stacks of one name. It looks under the shared keys, where a stack of any account can be, and below the prefix of
-// one account. An empty name or account means all.
+// Search is like List, but returns only stacks with the given name. It searches the shared keys, which can hold a stack of any account,
+// and the prefix of the given account. An empty name or account matches all.
 func (b Bucket) Search(ctx context.Context, account, name string) ([]runlog.StateAddress, error) {
 	return b.list(ctx, account, name, layout.State.Name(), b.shared.List)
 }
 
-// ListJournals is List for the stacks that have a rollback journal.
+// ListJournals is like List, but returns the stacks that have a rollback journal.
 func (b Bucket) ListJournals(ctx context.Context) ([]runlog.StateAddress, error) {
 	return b.list(ctx, "", "", layout.RollbackJournal.Name(), b.shared.ListJournals)
 }
 
-// ListLocks is List for the locked stacks of one name. It includes stacks whose first deploy has not saved any state.
+// ListLocks is like List, but returns the locked stacks with the given name. It includes stacks whose first deploy has not saved any
+// state.
 func (b Bucket) ListLocks(ctx context.Context, name string) ([]runlog.StateAddress, error) {
 	return b.list(ctx, "", name, layout.StackLock.Name(), func(ctx context.Context) (refs []state.Ref, err error) {
 		regions, err := b.shared.LockedRegions(ctx, name)
@@ -153,7 +156,7 @@ func (b Bucket) listPrefixed(ctx context.Context, account, name, file string) ([
 	return all, nil
 }
 
-// ListAccount is List for the stacks of one account.
+// ListAccount is like List, but returns only the stacks of one account.
 func (b Bucket) ListAccount(ctx context.Context, account string) ([]runlog.StateAddress, error) {
 	all, err := b.Search(ctx, account, "")
 	return slices.DeleteFunc(all, func(at runlog.StateAddress) bool { return cmp.Or(at.Account, account) != account }), err

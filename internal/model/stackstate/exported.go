@@ -21,7 +21,7 @@ type exportedFile struct {
 	StackID string `json:"stackId"`
 }
 
-// exportedKey has the account in it for every stack, because the file must stay in place when a state is moved.
+// exportedKey returns a key that always includes the account, because the file must stay in place when a state is moved.
 func (f Files) exportedKey() string {
 	return layout.Exported.Key(f.Account, state.Region(f.Region), f.Name)
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// UpdateExports records the stack's exports in the index of its region; nil removes them. cdkd reads the index of its command's region
-// instead, so that one is updated too.
+// UpdateExports records the stack's exports in the exports index of the stack's region. A nil map removes them. The index of commandRegion
+// is updated too, because cdkd reads the index of the region that its command runs in.
 func (f Files) UpdateExports(ctx context.Context, commandRegion string, exports map[string]any) error {
 	err := f.store.UpdateExports(ctx, f.Region, f.Name, f.Region, exports)
 	if commandRegion == "" || state.Region(commandRegion) == state.Region(f.Region) {
@@ -20,14 +20,15 @@ func (f Files) UpdateExports(ctx context.Context, commandRegion string, exports 
 	return errors.Join(err, f.store.UpdateExports(ctx, commandRegion, f.Name, f.Region, exports))
 }
 
-// searched is a store, and the stacks in it that a search may consider.
+// searched pairs a store with the set of its stacks that a search may consider.
 type searched struct {
 	*state.Store
 	scope    state.Scope
 	prefixed bool
 }
 
-// accountStores returns the stores that hold the stacks of this stack's account. With sameRegion the scopes leave out other regions.
+// accountStores returns the stores that hold the stacks of this stack's account. If sameRegion is true, a search of these stores excludes
+// other regions.
 func (f Files) accountStores(sameRegion bool) []searched {
 	regionFits := func(ref state.Ref) bool { return !sameRegion || ref.Region == state.Region(f.Region) }
 	inRegion := func(_ context.Context, ref state.Ref) (bool, error) { return regionFits(ref), nil }
@@ -80,8 +81,8 @@ func (f Files) ExportOwners(ctx context.Context, names []string) (map[string]sta
 	return owners, nil
 }
 
-// FindImporters returns the stacks of the account that import some of the named exports of this stack, or any of them if no name is
-// given. unread are the stacks whose imports can't be read.
+// FindImporters returns the stacks in the account that import any of the given exports of this stack. If exportNames is empty, all of the
+// stack's exports count. The result unread lists the stacks whose imports can't be read.
 func (f Files) FindImporters(ctx context.Context, exportNames []string) (found []state.Importer, unread []state.Unread, err error) {
 	// The shared keys come first, so that a stack is not missed while it is moved.
 	for _, s := range slices.Backward(f.accountStores(false)) {

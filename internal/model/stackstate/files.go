@@ -28,10 +28,10 @@ func (f Files) LockKey() string { return f.store.LockKey(f.Name, f.Region) }
 // JournalKey returns the key of the rollback journal.
 func (f Files) JournalKey() string { return f.store.JournalKey(f.Name, f.Region) }
 
-// QueuePrefix returns the prefix of the tickets of the runs that wait for the lock.
+// QueuePrefix returns the key prefix of the lock's queue, which has a ticket for each waiting run.
 func (f Files) QueuePrefix() string { return f.store.QueuePrefix(f.Name, f.Region) }
 
-// Save writes the state if it still has this ETag, and returns the new one.
+// Save writes the state if the stored state still has the given ETag, and returns the new ETag.
 func (f Files) Save(ctx context.Context, rec *state.Record, etag string) (string, error) {
 	return f.store.Save(ctx, rec, etag)
 }
@@ -79,12 +79,12 @@ func (f Files) Load(ctx context.Context) (*state.Record, string, error) {
 	return f.store.Load(ctx, f.Name, f.Region)
 }
 
-// LoadLenient is Load for a caller that does not write the state: it repairs damaged state and warns.
+// LoadLenient is like Load, but repairs damaged state and returns warnings. It is for callers that do not write the state.
 func (f Files) LoadLenient(ctx context.Context) (*state.Record, string, diag.Diagnostics, error) {
 	return f.store.LoadLenient(ctx, f.Name, f.Region)
 }
 
-// Look is Load for a caller that only reads a value.
+// Look is like Load, but is for callers that only read a value from the state.
 func (f Files) Look(ctx context.Context) (*state.Record, error) {
 	return f.store.Look(ctx, f.Name, f.Region)
 }
@@ -149,7 +149,7 @@ func (f Files) KeepRetained(ctx context.Context, kept []state.Retained) error {
 	return f.store.KeepRetained(ctx, f.Name, f.Region, kept)
 }
 
-// PrefixOf returns the prefix that cdkd's registry names for the stack, or "".
+// PrefixOf returns the state prefix that cdkd's registry lists for the stack, or "".
 func (f Files) PrefixOf(ctx context.Context) (string, error) {
 	return f.store.PrefixOf(ctx, f.Name, f.Region)
 }
@@ -164,7 +164,7 @@ func (f Files) Acquire(ctx context.Context, owner, operation string) (*state.Loc
 	return f.store.Acquire(ctx, f.Name, f.Region, owner, operation)
 }
 
-// Attach continues with a lock that owner holds, or returns state.ErrLockLost.
+// Attach resumes using a lock that the given owner already holds, or returns state.ErrLockLost.
 func (f Files) Attach(ctx context.Context, owner string) (*state.Lock, error) {
 	return f.store.Attach(ctx, f.Name, f.Region, owner)
 }
@@ -174,7 +174,7 @@ func (f Files) ReadLock(ctx context.Context) (state.StandingLock, error) {
 	return f.store.ReadLock(ctx, f.Name, f.Region)
 }
 
-// ForceUnlock removes the lock, whoever holds it, and returns it.
+// ForceUnlock removes the lock regardless of its holder, and returns the removed lock.
 func (f Files) ForceUnlock(ctx context.Context) (*state.StandingLock, error) {
 	return f.store.ForceUnlock(ctx, f.Name, f.Region)
 }

@@ -17,10 +17,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// inventoryReads is how many sidecars an inventory reads at once. They are small, and a user waits for them.
+// inventoryReads is how many sidecars Inventory reads at once. The number is high because sidecars are small and a user is waiting for the
+// result.
 const inventoryReads = 64
 
-// Listed is what the keys in the bucket say about a stack.
+// Listed holds the information about a stack that can be derived from a listing of the bucket.
 type Listed struct {
 	runlog.StateAddress
 	// Object describes the state file. Its Key is "" if the stack has only a lock.
@@ -39,7 +40,8 @@ type AccountCache struct{ byKey sync.Map }
 type cachedAccount struct{ etag, account string }
 
 // Inventory returns the stacks that have state or a lock, ordered by account, region and name. It lists the bucket once. For a stack under
-// the shared keys it also reads the sidecar, and the state only if the sidecar names no account. cache may be nil.
+// the shared keys, it also reads the sidecar to find the account. It reads the state only if the sidecar records no account. The cache may
+// be nil.
 func (b Bucket) Inventory(ctx context.Context, cache *AccountCache) ([]Listed, error) {
 	infos, err := b.shared.Objects.List(ctx, b.Prefix()+"/")
 	if err != nil {
@@ -121,14 +123,14 @@ func (b Bucket) byStack(infos []objectstore.Info) (all []Listed, version1 bool) 
 		case layout.RollbackJournal.Name():
 			l.Journal = true
 		default:
-			l.LastRun = max(l.LastRun, layout.DeploymentEvents.Value(info.Key, "run")) // an ID begins with its time
+			l.LastRun = max(l.LastRun, layout.DeploymentEvents.Value(info.Key, "run")) // a run ID begins with a timestamp, so the greatest ID is the newest
 		}
 		found[at] = l
 	}
 	return slices.DeleteFunc(slices.Collect(maps.Values(found)), func(l Listed) bool { return l.Object.Key == "" && !l.Locked }), version1
 }
 
-// withVersion1 adds the stacks whose region is only in the body of their state.
+// withVersion1 adds the stacks with version 1 state, whose region is recorded in the state file but not in its key.
 func (b Bucket) withVersion1(ctx context.Context, all []Listed, infos []objectstore.Info) ([]Listed, error) {
 	refs, err := b.shared.List(ctx)
 	if err != nil {

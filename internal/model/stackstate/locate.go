@@ -17,11 +17,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Locate returns the address of a stack's state. A nested stack is stored like its outermost parent. Locate reads nothing for a stack of
-// the bucket's own account, so the caller has to check with Files.Occupant that the state at that address is really the stack's.
+// Locate returns the address of a stack's state. A nested stack is stored under the same prefix as its top-level parent. For a stack in
+// the bucket's own account, Locate reads nothing. The caller must therefore use Files.Occupant to check that the state at the address
+// really belongs to the stack.
 //
-// assumed is the account that the user has named for state without an account. If it is empty, Locate returns the address of such state,
-// and Occupant returns an error that asks the user for the account.
+// The argument assumed is the account that the user has specified for a state that records no account. If the argument is empty, Locate
+// still returns the address of such a state, but Occupant returns an error that asks the user for the account.
 func (b Bucket) Locate(ctx context.Context, ref runlog.StackRef, assumed string) (runlog.StateAddress, error) {
 	at := runlog.StateAddress{StackRef: ref}
 	if folder, _, _ := strings.Cut(ref.Name, "/"); folder == state.AccountsFolder || strings.Contains(ref.Account+ref.Region, "/") {
@@ -34,7 +35,7 @@ func (b Bucket) Locate(ctx context.Context, ref runlog.StackRef, assumed string)
 		return at, nil
 	}
 	outermost := state.OutermostStack(ref.Name)
-	// The shared keys are read first. A move that finishes in between is then seen at the account's prefix.
+	// Read the shared keys first. If a move finishes between the two reads, the stack is then found under the account's prefix.
 	account, used, err := b.sharedAccount(ctx, outermost, ref.Region)
 	if err != nil {
 		return at, err
@@ -48,8 +49,8 @@ func (b Bucket) Locate(ctx context.Context, ref runlog.StackRef, assumed string)
 	return at, err
 }
 
-// Find returns the files of a stack for a caller that only reads them. Where the shared keys hold another account's stack, it returns
-// files that are empty. State that names no account counts as the own account's.
+// Find returns the files of a stack for read-only use. If the shared keys hold another account's stack, the returned files are empty. A
+// state that records no account is assumed to belong to the bucket's own account.
 func (b Bucket) Find(ctx context.Context, ref runlog.StackRef) (Files, error) {
 	at, err := b.Locate(ctx, ref, b.Account())
 	if err != nil || !b.isOwn(ref.Account) {
@@ -65,8 +66,8 @@ func (b Bucket) heldByOtherAccount(ctx context.Context, account string, ref stat
 	return cmp.Or(owner, b.Account(), account) != account, err
 }
 
-// Occupant returns the account whose stack is stored at this address, if that is not the address's own account. rec and sidecar are
-// what the caller has loaded from the address. assumed is as for Locate.
+// Occupant checks whether the stack stored at this address belongs to an account other than f.Account, and returns that account if so. The
+// caller passes the state and the sidecar that it loaded from the address. See Locate for the argument assumed.
 func (f Files) Occupant(ctx context.Context, rec *state.Record, sidecar *state.Sidecar, assumed string) (string, error) {
 	if f.AccountPrefix {
 		return "", nil
@@ -99,15 +100,15 @@ func (f Files) unknownAccount() error {
 	}}
 }
 
-// Confirm checks under the stack's lock that Locate would still return this address. exists says whether the address has state or a
-// sidecar. Without the check, a run that has waited for the lock could create a second copy of a stack that was moved or deployed
-// meanwhile.
+// Confirm checks that Locate would still return this address. The caller must hold the stack's lock. The argument exists says whether the
+// address has state or a sidecar. A stack can be moved or deployed while a run waits for the lock. Without this check, the run could then
+// create a second copy of the stack.
 func (f Files) Confirm(ctx context.Context, exists bool) error {
 	nested := f.Name != state.OutermostStack(f.Name)
 	if f.bucket.isOwn(f.Account) || f.AccountPrefix && (exists || nested) {
 		return nil
 	}
-	assumed := f.Account // for state without an account, the choice that led to this address still holds
+	assumed := f.Account // if the state records no account, repeat the assumption that led to this address
 	if f.AccountPrefix {
 		assumed = f.bucket.Account()
 	}
@@ -157,8 +158,8 @@ func (f Files) Occupied(occupant string) diag.Diagnostics {
 	}}
 }
 
-// sharedAccount returns the account of the stack under the shared keys, or "" if nothing names it. used is false if the keys are free.
-// The state itself is read only if the sidecar names no account.
+// sharedAccount returns the account of the stack under the shared keys, or "" if the account is not recorded anywhere. The result used is
+// false if no stack uses the keys. The state itself is read only if the sidecar records no account.
 func (b Bucket) sharedAccount(ctx context.Context, name, region string) (account string, used bool, err error) {
 	sidecar, _, err := b.shared.LoadSidecar(ctx, name, region)
 	if err != nil && !unreadable(err) && !state.IsNotFound(err) {
@@ -182,7 +183,7 @@ func (b Bucket) sharedAccount(ctx context.Context, name, region string) (account
 		return "", false, err
 	}
 	if sidecar == nil {
-		// A first deploy may have saved both files since the sidecar was read. It saves the sidecar first.
+		// A first deploy may have saved both the sidecar and the state since the sidecar was last read. A deploy saves the sidecar first.
 		if sidecar, _, err = b.shared.LoadSidecar(ctx, name, region); err != nil && !unreadable(err) && !state.IsNotFound(err) {
 			return "", false, err
 		}
@@ -191,8 +192,8 @@ func (b Bucket) sharedAccount(ctx context.Context, name, region string) (account
 	return account, true, err
 }
 
-// nestedAccount returns the account of the nested stacks that a stack without state has left under the shared keys. A nested stack with
-// orphans keeps its state when its parent is destroyed or its parent's first deploy is rolled back.
+// nestedAccount is for a stack that has no state. It returns the account of any of its nested stacks that remain under the shared keys. A
+// nested stack with retained resources keeps its state when the parent is destroyed, or when the parent's first deploy is rolled back.
 func (b Bucket) nestedAccount(ctx context.Context, name, region string) (string, error) {
 	base := keyBase(b.shared, (*state.Store).SidecarKey)
 	infos, err := b.shared.Objects.List(ctx, base+name+"~")
@@ -215,7 +216,8 @@ func (b Bucket) nestedAccount(ctx context.Context, name, region string) (string,
 	return "", nil
 }
 
-// lockAccount returns the account of the run that holds a shared lock. A first deploy has resources before it has state.
+// lockAccount returns the account of the run that holds a stack's lock under the shared keys. This is needed because a first deploy
+// creates resources before it saves any state.
 func (b Bucket) lockAccount(ctx context.Context, name, region string) (string, error) {
 	held, err := b.shared.ReadLock(ctx, name, region)
 	if state.IsNotFound(err) {
@@ -228,8 +230,8 @@ func (b Bucket) lockAccount(ctx context.Context, name, region string) (string, e
 	return b.runAccount(ctx, runID)
 }
 
-// accountOf works out the account of state under the shared keys: from the sidecar, else from the run that saved it, else from the
-// ARNs of its resources. It returns "" if none of them names one.
+// accountOf determines the account of a state under the shared keys. It tries the sidecar, then the run that saved the state, and then the
+// ARNs of the resources. It returns "" if none of these gives an account.
 func (b Bucket) accountOf(ctx context.Context, rec *state.Record, sidecar *state.Sidecar) (string, error) {
 	if sidecar != nil {
 		if sidecar.Next.Account != "" {
@@ -260,7 +262,8 @@ func (b Bucket) runAccount(ctx context.Context, runID string) (string, error) {
 	return h.Stack.Account, err
 }
 
-// arnAccount returns the account that the ARNs of a stack's resources name: own if any of them does, and "" if they name none or several.
+// arnAccount returns the account that appears in the ARNs of a stack's resources. If the given account appears in any ARN, that account is
+// returned. Otherwise the result is "" unless the ARNs contain exactly one account.
 func arnAccount(rec *state.Record, own string) string {
 	found := ""
 	several := false

@@ -19,18 +19,18 @@ import (
 
 // Mover moves a stack of another account, with its nested stacks, from the shared keys to its account's prefix.
 //
-// The run that moves it holds the shared lock, lists the stack in its header, and takes the lock at the new address. Whoever ends that
-// run calls Finish before releasing the shared lock, so no other run sees a partial move. The files are copied byte for byte. The
-// outermost stack's state is copied last, which makes Locate return the new address. Then the old files are deleted. Every step is
-// conditional and idempotent.
+// The run that moves a stack holds the lock under the shared keys. It records the stack in the run's header, and acquires the lock at the
+// new address. The process that ends the run calls Finish before releasing the first lock, so no other run sees a partial move. The files
+// are copied byte for byte. The top-level stack's state is copied last, and from then on Locate returns the new address. Then the old
+// files are deleted. Every step is conditional and idempotent.
 type Mover struct {
 	Bucket Bucket
 	Log    runlog.Store
 }
 
-// MakeRoom frees the shared keys for a stack of the bucket's own account, by moving away the stack that uses them now.
-// occupant is that stack's account. h is the header of the run that holds the shared lock, and MakeRoom returns its
-// current version. A diag.Diagnostics error means that nothing was moved.
+// MakeRoom frees the shared keys for a stack in the bucket's own account, by moving the stack that currently uses them. The argument
+// occupant is the account of the stack to move. h is the header of the run that holds the lock under the shared keys, and MakeRoom returns
+// the updated header. A diag.Diagnostics error means that nothing was moved.
 func (m Mover) MakeRoom(ctx context.Context, h runlog.Header, stack runlog.StackRef, occupant string) (runlog.Header, error) {
 	stack.Account = occupant
 	if !slices.Contains(h.Moving, stack) {
@@ -48,8 +48,8 @@ func (m Mover) MakeRoom(ctx context.Context, h runlog.Header, stack runlog.Stack
 	return h, move{m.Bucket, stack, h.Owner}.run(ctx)
 }
 
-// checkIdle refuses to move a stack that has an open run whose lock was force-unlocked. Recovering that run writes the state without a
-// lock.
+// checkIdle returns an error if the stack has an unfinished run whose lock was force-unlocked. Such a stack must not be moved, because
+// recovering the run writes the state without a lock.
 func (m Mover) checkIdle(ctx context.Context, stack runlog.StackRef) error {
 	open, err := m.Log.ListRuns(ctx, runlog.Filter{Stack: stack, Open: true})
 	if err != nil {
@@ -80,7 +80,7 @@ func ended(err error) bool {
 	return err == nil || refused || errors.Is(err, state.ErrLockLost)
 }
 
-// move is the move of one stack by the run whose lock owner is Owner.
+// move holds the data for moving one stack. Owner is the lock owner of the run that performs the move.
 type move struct {
 	Bucket Bucket
 	Stack  runlog.StackRef
@@ -112,7 +112,7 @@ func (m move) complete(ctx context.Context) error {
 		err = m.transfer(ctx)
 	}
 	if !ended(err) {
-		return err // the lock stays, so that the next attempt continues
+		return err // keep the lock, so that the next attempt can continue the move
 	}
 	if released := lock.Release(ctx); released != nil && !errors.Is(released, state.ErrLockLost) {
 		return released
@@ -138,7 +138,7 @@ func (m move) transfer(ctx context.Context) error {
 	if err != nil || len(files) == 0 || cmp.Or(account, m.Stack.Account) != m.Stack.Account {
 		return err
 	}
-	// The files that name the account come last, and the others keep their order.
+	// The files that record the account come last. The other files keep their order.
 	var last []string
 	for _, name := range stacks {
 		if name != from.Name {
@@ -159,14 +159,14 @@ func (m move) transfer(ctx context.Context) error {
 		return err
 	}
 	for _, name := range stacks {
-		// The index is a cache, and a lookup that misses it searches the state.
+		// The exports index is only a cache. After a cache miss, a lookup searches the state files.
 		if rec, err := to.store.Look(ctx, name, to.Region); err == nil && len(rec.Exports()) > 0 {
 			_ = to.store.UpdateExports(ctx, to.Region, name, to.Region, rec.ResolvedExports())
 			_ = from.store.UpdateExports(ctx, from.Region, name, from.Region, nil)
 		}
 	}
 	if n := len(files); n > 1 && files[n-2].from == last[len(last)-2] {
-		files[n-2], files[n-1] = files[n-1], files[n-2] // the sidecar names the account, so it is deleted after the state
+		files[n-2], files[n-1] = files[n-1], files[n-2] // the sidecar records the account, so it is deleted after the state
 	}
 	return m.delete(ctx, files)
 }
@@ -207,8 +207,8 @@ func (m move) read(ctx context.Context) (files []movedFile, stacks []string, err
 	return files, stacks, nil
 }
 
-// copy writes the files in order. The new address has no state yet, so any file there is history from an earlier stack of that name or an
-// earlier attempt's copy, and is replaced.
+// copy writes the files in order, and overwrites existing files. The new address has no state yet, so an existing file is either history
+// from an earlier stack with the same name, or a copy from an earlier attempt.
 func (m move) copy(ctx context.Context, files []movedFile) error {
 	for _, f := range files {
 		if err := m.copyFile(ctx, f); err != nil {
@@ -221,9 +221,10 @@ func (m move) copy(ctx context.Context, files []movedFile) error {
 // copyTimeout limits the time between the check of the lock and the write that relies on it.
 const copyTimeout = time.Minute
 
-// copyFile writes one file while the move still has its lock. A stalled process may resume after another one has finished the move and
-// the stack has changed. The lock is checked after the read, so the write's condition keeps such a process from replacing a newer file.
-// No condition can distinguish a deleted file from one that was never copied, so the timeout keeps it from restoring a deleted file.
+// copyFile writes one file, provided that the move still holds its lock. A stalled process may resume after another process has finished
+// the move and the stack has changed. The lock is checked after the destination is read, so the conditional write keeps the stalled
+// process from overwriting a newer file. However, a condition can't distinguish a deleted file from a file that was never copied. Only
+// copyTimeout keeps the stalled process from restoring a deleted file.
 func (m move) copyFile(ctx context.Context, f movedFile) error {
 	ctx, cancel := context.WithTimeout(ctx, copyTimeout)
 	defer cancel()

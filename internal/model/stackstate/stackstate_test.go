@@ -45,7 +45,7 @@ func web(account string) runlog.StackRef {
 	return runlog.StackRef{Account: account, Region: region, Name: "web"}
 }
 
-// save stores a stack with one resource of each given type and physical ID. Without a generation it has no sidecar.
+// save stores a stack that has one resource for each given pair of type and physical ID. If gen is nil, no sidecar is stored.
 func (f fixture) save(store *state.Store, name string, gen *state.Generation, resources ...[2]string) {
 	f.Helper()
 	rec := &state.Record{StackName: name, Region: region, Resources: map[string]*state.Resource{}, Outputs: map[string]any{}}
@@ -61,7 +61,7 @@ func (f fixture) save(store *state.Store, name string, gen *state.Generation, re
 	f.check(err)
 }
 
-// lock creates a run on a stack that holds its shared lock.
+// lock creates a run for a stack. The run acquires the stack's lock under the shared keys.
 func (f fixture) lock(stack runlog.StackRef, runID string) runlog.Header {
 	f.Helper()
 	h, err := f.log.CreateRun(f.Context(), runlog.Header{RunID: runID, Stack: stack, Owner: state.Owner("me", runID), Status: runlog.StatusNew})
@@ -168,7 +168,7 @@ func TestAnIdentityCanNotNameTheKeysOfAnother(t *testing.T) {
 			t.Errorf("%v has an address", ref)
 		}
 	}
-	// Earlier releases and cdkd have stored such names, and commands must still find them.
+	// Earlier releases and cdkd have stored stacks whose names contain a slash, and commands must still find those stacks.
 	if _, err := newFixture(t).Locate(t.Context(), runlog.StackRef{Account: own, Name: "<b>web</b>", Region: region}, ""); err != nil {
 		t.Errorf("a name with a slash has no address: %v", err)
 	}
@@ -242,7 +242,7 @@ func moved(before map[string]string) map[string]string {
 
 var errCrash = errors.New("the process died")
 
-// crashingAfter returns the bucket of a process that dies after some calls.
+// crashingAfter returns a bucket that simulates a process crash after the given number of calls.
 func (f fixture) crashingAfter(calls int) stackstate.Bucket {
 	return f.Through(func(objects objectstore.Store) objectstore.Store {
 		return intercept.Objects(func(_ intercept.Call, do func(objectstore.Store) error) error {
@@ -273,7 +273,7 @@ func TestAMoveSurvivesACrashAtEveryCall(t *testing.T) {
 		f.check(stackstate.Mover{Bucket: f.Bucket, Log: f.log}.Finish(t.Context(), h))
 		want := moved(before)
 		if crashAt == 0 {
-			want = before // the second lock was never taken
+			want = before // the lock at the new address was never acquired
 		}
 		if got := f.contents(); !maps.Equal(got, want) {
 			t.Fatalf("crash at call %d: the bucket has %v", crashAt, slices.Sorted(maps.Keys(got)))
@@ -350,7 +350,7 @@ func TestAMoverThatWasHeldUpLeavesTheMovedStackAlone(t *testing.T) {
 			f.check(f.store.Objects.Delete(f.Context(), key, objectstore.Condition{}))
 		},
 	} {
-		// The first call takes the lock at the new address. Before it, the move has not begun.
+		// The first call acquires the lock at the new address. Before that call, the move has not begun.
 		for holdAt, held := 2, true; held; holdAt++ {
 			synctest.Test(t, func(t *testing.T) {
 				f, h := occupied(t)

@@ -19,23 +19,25 @@ type History struct {
 	files    Files
 	bucket   objectstore.Versioned
 	sidecars []objectstore.Version
-	// read caches sidecars by version ID. An entry is nil for a version that can't be used.
+	// read is a cache of sidecars, keyed by version ID. An entry is nil for a version that can't be used.
 	read map[string]*state.Sidecar
 }
 
-// Snapshot is one version of the state with what the sidecar said about it.
+// Snapshot is one version of the state, together with the sidecar's information about that version.
 type Snapshot struct {
-	// Record is nil for a delete marker, and if Unreadable is set.
+	// Record is nil if the version is a delete marker or if Unreadable is set.
 	Record *state.Record
 	// Unreadable is the error for a version that is damaged or has a newer format.
 	Unreadable error
 	// Generation is the sidecar's entry for this version. It is nil if another tool wrote the version, or if the sidecar has expired.
 	Generation *state.Generation
-	// Sidecar is the version of the sidecar that has Generation, or else the one that was current when the state was written. It may be nil.
+	// Sidecar is the sidecar version that contains Generation. If there is none, it is the sidecar version that was current when the state was
+	// written. It may be nil.
 	Sidecar *state.Sidecar
 }
 
-// History lists the versions of the stack's files. It returns diagnostics if there are none, or if they may not be listed.
+// History lists the versions of the stack's files. It returns diagnostics if there are no versions, or if the caller lacks permission to
+// list them.
 func (f Files) History(ctx context.Context) (*History, error) {
 	h := &History{files: f, bucket: objectstore.VersionsOf(f.store.Objects), read: map[string]*state.Sidecar{}}
 	if h.bucket == nil {
@@ -76,9 +78,9 @@ func (h *History) explain(err error) error {
 		"With --direct, allow s3:ListBucketVersions and s3:GetObjectVersion for your role. A control plane gets them from `slipway bootstrap`.")
 }
 
-// Load reads States[i] and finds its generation. A state that was copied back by hand has the generation of its
-// original, so the search continues into sidecar versions that are older than the state. The argument further limits
-// how many of those are read. A version that has just expired is Unreadable.
+// Load reads States[i] and finds its generation in the sidecar. A state that was restored by copying an old version has that old version's
+// generation. The search therefore continues into sidecar versions that are older than the state. The last argument limits how many of
+// these older versions are read. A version that has just expired is reported as Unreadable.
 func (h *History) Load(ctx context.Context, i, further int) (Snapshot, error) {
 	var snap Snapshot
 	version := h.States[i]
@@ -150,8 +152,8 @@ func (h *History) sidecar(ctx context.Context, v objectstore.Version) (*state.Si
 	return h.read[v.ID], nil
 }
 
-// OtherAccount returns the account that a readable version belongs to, if that is not the stack's. Releases up to 0.2.0 stored the stacks
-// of all accounts under the same keys. assumed is as for Locate.
+// OtherAccount returns the account that a readable version belongs to, if it differs from the stack's account. This can happen because
+// releases up to 0.2.0 stored the stacks of all accounts under the same keys. See Locate for the argument assumed.
 func (h *History) OtherAccount(ctx context.Context, snap Snapshot, assumed string) (string, error) {
 	sidecar := snap.Sidecar
 	if snap.Generation != nil {
