@@ -23,7 +23,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// This file runs the commands of a random walk against the sandbox, and holds the invariants that apply after every one of them.
+// This file runs the commands of a random walk against the sandbox, and checks the invariants after each command.
 
 // walkFailing is the logical ID of the resource whose create always fails.
 const walkFailing = "Failing"
@@ -36,23 +36,25 @@ type walkWorld struct {
 	dir   string
 	plane Plane
 	log   []string
-	// live has the properties of the sandbox's resources, and current the physical IDs in the state.
+	// live holds the properties of the sandbox's resources. The current field holds the physical IDs in the state.
 	live    map[walkPlace]jsonObject
 	current map[walkPlace]string
-	// held adds the old resources that await deletion to current.
+	// held is like the current field, but also includes the old resources that await deletion.
 	held map[walkPlace][]string
-	// released are resources that may exist without an owner, because a policy or a command has let go of them.
+	// released is the set of resources that may exist without belonging to a stack, because a retention policy or a command removed them from
+	// the state.
 	released map[walkPlace]bool
-	// deletable says for each resource that was ever in the state whether it ever had a policy other than Retain.
+	// deletable has an entry for every resource that has been in the state. The value is true if the resource ever had a policy other than
+	// Retain.
 	deletable map[walkPlace]bool
 
 	mu sync.Mutex
-	// protected makes every delete of an existing resource fail. sent are the deletes of the last command.
+	// protected makes every delete of an existing resource fail. The sent field records the last command's delete requests.
 	protected bool
 	sent      []provider.Request
 }
 
-// keptOpen is a plane that serves many commands, because opening one takes longer than most of them.
+// keptOpen is a plane that stays open across commands, because opening a plane takes longer than most commands do.
 type keptOpen struct{ Plane }
 
 func (keptOpen) Close() error { return nil }
@@ -81,7 +83,7 @@ func (w *walkWorld) broken(format string, args ...any) {
 	w.Fatalf("%s\n\n%s", fmt.Sprintf(format, args...), strings.Join(w.log, "\n"))
 }
 
-// walkFaults fails the creates and deletes that the walk wants to fail, and notes every delete.
+// walkFaults injects failures into the creates and deletes that the walk has chosen, and records every delete.
 type walkFaults struct {
 	provider.Provider
 	w *walkWorld
@@ -105,7 +107,7 @@ func (f walkFaults) Delete(ctx context.Context, req provider.Request) (provider.
 	return f.Provider.Delete(ctx, req)
 }
 
-// run runs a command and checks what it has left. It returns the exit code, the standard output, and all that was printed.
+// run runs a command and then checks the invariants. It returns the exit code, the standard output, and the combined output.
 func (w *walkWorld) run(args ...string) (code int, stdout, all string) {
 	var out, errs bytes.Buffer
 	env := &environment{
@@ -130,8 +132,8 @@ func (w *walkWorld) run(args ...string) (code int, stdout, all string) {
 	return code, out.String(), all
 }
 
-// change runs a deploy, destroy or rollback after a dry run of it, and checks that each delete was in the plan of the dry run.
-// A resource that did not exist before the command may be deleted, because that rolls back its create.
+// change runs a deploy, destroy or rollback, first as a dry run and then for real. It checks that each delete was in the dry run's plan.
+// Resources that the command itself created are exempt, because a rollback may delete them.
 func (w *walkWorld) change(args ...string) (code int, all string) {
 	_, stdout, _ := w.run(append(slices.Clone(args), "--dry-run", "--json")...)
 	var shown views.ResultDocument
@@ -147,7 +149,8 @@ func (w *walkWorld) change(args ...string) (code int, all string) {
 	return code, all
 }
 
-// planDeletes reports whether a plan shows a delete. isCurrent says that the resource is the one that its logical ID stands for.
+// planDeletes reports whether the plans include the delete in req. isCurrent is true if the logical ID currently refers to that physical
+// resource.
 func planDeletes(views []plan.StackView, req provider.Request, isCurrent bool) bool {
 	return slices.ContainsFunc(views, func(v plan.StackView) bool {
 		return v.Account == req.Account && slices.ContainsFunc(v.Changes, func(c diff.Change) bool {
@@ -220,7 +223,7 @@ func (w *walkWorld) readState(files stackstate.Files, owners map[walkPlace]strin
 	for _, old := range sidecar.Cleanup {
 		at := walkPlace{account: files.Account, id: old.Resource.PhysicalID}
 		if owners[at] == files.Name+"/"+old.LogicalID {
-			continue // it was taken back, and the next save drops the entry
+			continue // the old resource is in use again, and the next save drops its cleanup entry
 		}
 		if owners[at] != "" {
 			w.broken("%s in account %s belongs to %s, and awaits deletion in %s", at.id, at.account, owners[at], files.Name)

@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// shownWarnings is a views.Renderer that records the warnings that a run has emitted as events, which are those of its plan. Later
+// shownWarnings is a views.Renderer that records the warnings in a run's events. Only planning warnings are emitted as events. Later
 // warnings, such as a failure to delete an old resource, appear only in the run's header.
 type shownWarnings map[[2]string]bool
 
@@ -27,7 +27,7 @@ func (shownWarnings) Tick(time.Time) {}
 // Finish implements views.Renderer.
 func (shownWarnings) Finish() {}
 
-// others returns the warnings of a deployment and its stacks that were not events.
+// others returns the warnings of a deployment and its stacks, except for warnings that were already emitted as events.
 func (s shownWarnings) others(root runlog.Header, outcomes []views.Outcome) (list diag.Diagnostics) {
 	names := views.StacksOf(outcomes)
 	add := func(h runlog.Header) {

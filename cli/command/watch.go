@@ -29,7 +29,8 @@ With --direct it shows the logs of the deployed Lambda functions between deploys
 	return cmd
 }
 
-// redeploy deploys now and after every change of the app's files. It reports a failure, and waits for the next change.
+// redeploy deploys immediately, and again whenever the app's files change. If a deploy fails, it reports the failure and waits for the
+// next change.
 func (env *environment) redeploy(ctx context.Context, f deployFlags, global globalFlags, deploy func(context.Context, *watchedLogs) error) error {
 	opts := synth.Options{App: f.app.App, Output: f.app.Output, Notice: func(text string) { env.streams.Notice("%s", text) }}
 	_, ready, err := synth.FindApp(opts)

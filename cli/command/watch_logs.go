@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// watchedLogs shows the logs of the deployed functions while watch waits for a change. A nil value shows none.
+// watchedLogs shows the logs of the deployed functions while the watch command waits for a file change. A nil watchedLogs shows nothing.
 type watchedLogs struct {
 	env  *environment
 	tail functionlogs.Tail
@@ -24,7 +24,7 @@ func (env *environment) newWatchedLogs() *watchedLogs {
 	}}
 }
 
-// update finds the functions that the stacks have after a deploy, whether or not it has succeeded. began is when that deploy began.
+// update refreshes the list of the stacks' functions after a deploy, even a failed deploy. The began argument is the deploy's start time.
 func (l *watchedLogs) update(ctx context.Context, plane Plane, stacks []*assembly.Stack, began time.Time) {
 	reader := plane.Capabilities().FunctionLogs
 	if l == nil || reader == nil {
@@ -52,7 +52,7 @@ func (l *watchedLogs) update(ctx context.Context, plane Plane, stacks []*assembl
 	}
 }
 
-// show shows the logs until the function that it returns is called. Nothing else may print in that time.
+// show prints log events until the returned function is called. Nothing else may print in the meantime.
 func (l *watchedLogs) show(ctx context.Context) (stop func()) {
 	if l == nil {
 		return func() {}

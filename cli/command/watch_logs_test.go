@@ -37,7 +37,7 @@ func (p loggingPlane) Capabilities() plane.Capabilities {
 	return can
 }
 
-// stopAt collects output, and ends a command once that has a text.
+// stopAt collects a command's output, and stops the command when the output contains a given string.
 type stopAt struct {
 	mu   sync.Mutex
 	text strings.Builder

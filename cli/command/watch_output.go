@@ -9,15 +9,17 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 )
 
-// ownOutput keeps the files that an app or its build writes into the project from starting another deploy.
+// ownOutput detects files that the app or its build writes into the project, so that they don't trigger another deploy.
 //
-// The file system does not say who wrote a file. A file that changes while the app runs may be an edit that the app has missed, so the app
-// is run again. A file that changes in two runs in a row is the app's output, unless it is also known to change between runs.
+// The file system does not record which process wrote a file. A change while the app is running may be a user's edit that the app missed,
+// so the app is run again. If a file changes during two consecutive runs, it is treated as the app's output, unless it has also changed
+// while the app was not running.
 type ownOutput struct {
 	// pending returns the files that have changed since the last call.
 	pending func(context.Context) ([]string, error)
 	streams *views.Streams
-	// previous has the files that changed during the last run, edited those that started a deploy, and reported those named in a notice.
+	// previous is the set of files that changed during the app's last run. The edited set has the files that triggered a deploy. The reported
+	// set has the files that were already mentioned in a notice.
 	previous, edited, reported map[string]bool
 }
 
@@ -25,10 +27,11 @@ func newOwnOutput(pending func(context.Context) ([]string, error), streams *view
 	return &ownOutput{pending: pending, streams: streams, edited: map[string]bool{}, reported: map[string]bool{}}
 }
 
-// maxSyntheses limits the runs for one deploy, for an app that writes a file with a new name each time.
+// maxSyntheses limits how many times the app runs for one deploy. The limit is needed for an app that writes a differently named file each
+// time.
 const maxSyntheses = 3
 
-// synthesize runs the app until nothing but its own output has changed during a run, and returns the result of the last run.
+// synthesize reruns the app until a run completes during which only the app's own output files changed. It returns the result of that run.
 func (o *ownOutput) synthesize(ctx context.Context, run func() (*assembly.Assembly, error)) (*assembly.Assembly, error) {
 	for attempt := 1; ; attempt++ {
 		asm, failure := run()

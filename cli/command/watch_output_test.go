@@ -13,7 +13,7 @@ import (
 func TestWatchRunsTheAppUntilOnlyItsOutputChanges(t *testing.T) {
 	for _, tt := range []struct {
 		name string
-		// written has the files that change during each run that is expected.
+		// written has one entry for each expected run of the app. The entry lists the files that change during that run.
 		written         []string
 		earlier, edited string
 	}{

@@ -30,7 +30,8 @@ var retiredWords = map[string]string{
 	`whoever`:                 "the name of the subject",
 }
 
-// codeInPage matches code in a page, which may quote a released name or a message of the engine.
+// codeInPage matches the code blocks and inline code of a documentation page. Code may use retired words when it quotes a released name or
+// an engine message.
 var codeInPage = regexp.MustCompile("(?ms)^ *```.*?^ *```|`[^`\n]+`")
 
 // quotedName matches a key of a JSON Schema, or the suffix of an operation's ID.
@@ -91,11 +92,11 @@ func TestTheManualUsesPlainWords(t *testing.T) {
 }
 
 func TestMessagesUsePlainWords(t *testing.T) {
-	// These packages print only to those who run the project's tests and generators.
+	// Only maintainers see the output of these packages, when they run the project's tests and generators.
 	forMaintainers := regexp.MustCompile(`/(sim|emulators|mutants|bench|conformance|coverage|oracle|\w+test)/`)
 	for _, dir := range []string{".", "../views", "../../pkg", "../../internal", "../../functions"} {
 		eachText(t, dir, func(where, text string) {
-			// A text of one word is a stored key or the like.
+			// Skip single-word strings, which are identifiers such as stored keys.
 			if !strings.Contains(text, " ") || forMaintainers.MatchString(filepath.ToSlash(where)) {
 				return
 			}

@@ -30,15 +30,15 @@ import (
 
 const region = "us-east-1"
 
-// account is an emulator account that belongs to one test. The program's calls pass, one at a time, through the invariant checks (laws),
-// the stand-ins for unsupported APIs and package slow.
+// account is an emulator account that belongs to one test. Slipway's calls are served one at a time. Each call passes through the
+// invariant checks (type laws), the stand-ins for unsupported APIs, and package slow.
 type account struct {
 	t            *testing.T
 	id, dir, url string
 	emulator     string
 	clock        *clock.Fake
 	slow         *slow.Account
-	// plain calls the emulator directly.
+	// plain is a configuration whose clients call the emulator directly.
 	plain aws.Config
 	log   *os.File
 
@@ -58,7 +58,7 @@ func newAccount(t *testing.T, emulator string) *account {
 	t.Cleanup(func() { _ = proxy.Close() }) // nothing is in flight
 	a := &account{
 		t: t, id: fmt.Sprintf("10%010d", crc32.ChecksumIEEE([]byte(t.Name()))), dir: t.TempDir(), emulator: emulator,
-		clock: clock.NewFake(time.Now().UTC().Add(time.Hour).Truncate(time.Second)), // ahead of the test's own signatures
+		clock: clock.NewFake(time.Now().UTC().Add(time.Hour).Truncate(time.Second)), // later than the signing time of the test's own requests
 		log:   must(os.Create(filepath.Join(logs(t), filepath.Base(t.Name())+".log"))),
 	}
 	t.Cleanup(func() { a.log.Close() })
@@ -73,7 +73,7 @@ func newAccount(t *testing.T, emulator string) *account {
 	a.laws = newLaws(a)
 
 	server := httptest.NewUnstartedServer(a)
-	// A goroutine that waits on an open connection keeps the program's virtual time from passing, so none stays open.
+	// Disable keep-alives, because the program's virtual time can't advance while a goroutine is waiting on an open connection.
 	server.Config.SetKeepAlivesEnabled(false)
 	server.Config.ReadHeaderTimeout = 20 * time.Second
 	server.Start()
@@ -86,7 +86,7 @@ func newAccount(t *testing.T, emulator string) *account {
 	return a
 }
 
-// motoAccount is the header by which moto chooses the account. MiniStack takes the access key for it.
+// motoAccount is the HTTP header that selects the account in moto. MiniStack uses the access key as the account instead.
 const motoAccount = "X-Moto-Account-Id"
 
 // Do implements aws.HTTPClient.
@@ -125,16 +125,16 @@ func (a *account) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		a.serve(answer, r, c)
 	}
 	maps.Copy(w.Header(), answer.Header())
-	w.Header()["Date"] = nil // the SDK would correct its clock by it
+	w.Header()["Date"] = nil // the SDK would use the Date header to correct for clock skew
 	w.WriteHeader(answer.Code)
 	_, _ = answer.Body.WriteTo(w) // the client may have disconnected
 }
 
-// moreCertificates matches those that moto lists after a listener's first. The API reference of Listener says that Certificates is
-// "the default certificate for the listener".
+// moreCertificates matches the extra certificates that moto lists after a listener's first certificate. According to the API reference for
+// Listener, Certificates has only "the default certificate for the listener".
 var moreCertificates = regexp.MustCompile(`(?s)(<Certificates>\s*<member>.*?</member>).*?(</Certificates>)`)
 
-// serve answers a call that is not for the state or the assets.
+// serve handles all calls except those that access the state or the assets.
 func (a *account) serve(answer *httptest.ResponseRecorder, r *http.Request, c slow.Call) {
 	a.census.begin(a, c.Service)
 	if !a.standIns.serve(answer, r, c) {

@@ -27,7 +27,7 @@ func schemaFields(t *testing.T) []string {
 	var fields []string
 	for _, file := range must(filepath.Glob(assemblySchema + "/schema/*.schema.json")) {
 		if filepath.Base(file) == "integ.schema.json" {
-			continue // it describes the input of integ-runner
+			continue // this schema describes the input of integ-runner
 		}
 		var document struct {
 			Definitions map[string]struct {
@@ -44,7 +44,7 @@ func schemaFields(t *testing.T) []string {
 			}
 		}
 	}
-	// The JSON Schema accepts any type of metadata. Only the declarations list the known ones.
+	// The JSON Schema accepts any metadata type. Only the TypeScript declarations list the known types.
 	declarations := string(must(os.ReadFile(assemblySchema + "/lib/cloud-assembly/metadata-schema.d.ts")))
 	for _, match := range regexp.MustCompile(`(?m)^ +\w+ = "(aws:cdk:[^"]+)"`).FindAllStringSubmatch(declarations, -1) {
 		fields = append(fields, "ArtifactMetadataEntryType."+match[1])
@@ -52,7 +52,8 @@ func schemaFields(t *testing.T) []string {
 	return fields
 }
 
-// readerSource returns the source of the packages that read an assembly, in lower case because JSON keys match in any case.
+// readerSource returns the source code of the packages that read an assembly. The result is in lower case, because JSON keys are matched
+// case-insensitively.
 func readerSource() string {
 	var source strings.Builder
 	for _, dir := range []string{"assembly", "lookup", "lookup/cloud"} {

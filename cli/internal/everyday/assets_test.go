@@ -25,7 +25,7 @@ const zippedAsset = "folder"
 var comparedAssets = strings.Fields(zippedAsset + ` a.html a.JSON a.js a.mjs a.css a.svg a.png a.yaml a.sh a.py a.jar a.zip a.tar.gz a.txt
 	a.csv a.xml a.wasm a.sql a.graphql a.whl html a.product.template.json`)
 
-// compareAssets has each program publish the same sources to a bucket of its own.
+// compareAssets publishes the same asset sources with Slipway and with the CDK CLI, to separate buckets, and compares the results.
 func compareAssets(t *testing.T, term terminal) {
 	t.Helper()
 	a := term.account

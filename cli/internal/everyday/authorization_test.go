@@ -103,7 +103,7 @@ func restOperation(service string, r *http.Request) (operation, labels string) {
 	return "Unknown " + r.URL.Path, ""
 }
 
-// renamedActions are those that are not named after their operations.
+// renamedActions lists the IAM actions whose names differ from the names of their API operations.
 var renamedActions = [][2]string{
 	{`^monitoring:`, "cloudwatch:"}, {`^cloudcontrolapi:`, "cloudformation:"}, {`:Invoke$`, ":InvokeFunction"}, {`DistributionWithTags$`, "Distribution"},
 	{`s3:(HeadBucket|ListObjectsV2)`, "s3:ListBucket"}, {`s3:HeadObject`, "s3:GetObject"}, {`s3:ListObjectVersions`, "s3:ListBucketVersions"},
@@ -116,8 +116,9 @@ var renamedPatterns = sync.OnceValue(func() []*regexp.Regexp {
 	return collections.Map(renamedActions, func(pair [2]string) *regexp.Regexp { return regexp.MustCompile(pair[0]) })
 })
 
-// resourceFields has, by service and resource type, the prefix of a name in the ARN and the fields of a request that may have the name or
-// the ARN. A request for any other type needs a policy for "*".
+// resourceFields describes how to derive a resource ARN from a request, by service and resource type. Each value gives the prefix that
+// precedes the name in the ARN, and the request fields that may contain the name or the ARN. Requests for other resource types need a
+// policy with Resource "*".
 var resourceFields = map[string]string{
 	"autoscaling autoscalinggroup": "autoScalingGroup:id:autoScalingGroupName/ AutoScalingGroupName Tags.member.1.ResourceId",
 	"cloudwatch alarm":             "alarm: AlarmName AlarmNames", "cloudwatch dashboard": "dashboard/ DashboardName DashboardNames",

@@ -12,13 +12,13 @@ import (
 	"strings"
 )
 
-// listing is a call that lists resources. Neither emulator checks signatures, so the census needs no client for each service, and
-// shares no code with the providers.
+// listing describes an API call that lists resources. Neither emulator checks signatures, so these calls need no SDK clients and share no
+// code with the providers.
 type listing struct {
 	service string
 	// request is a path, a form, or the target of a JSON call with an optional body.
 	request string
-	// id is the field that names a resource.
+	// id is the response field that identifies a resource.
 	id string
 }
 
@@ -90,7 +90,7 @@ var listings = []listing{
 	{"states", "AWSStepFunctions.ListStateMachines", "name"},
 }
 
-// census has, for each service that the program has called, the resources that existed before its first call.
+// census records the resources that existed in each service before the program first called that service.
 type census map[string][]string
 
 func (c census) begin(a *account, service string) {
@@ -127,7 +127,7 @@ func (a *account) list(service string) []string {
 			a.t.Errorf("the census, %s %s: %v", service, l.request, err)
 		}
 		for _, name := range named(document, l.id) {
-			// RDS creates a default parameter group with the first database of an engine, and keeps it.
+			// RDS creates a default parameter group along with the first database of each engine, and never deletes that group.
 			if !strings.HasPrefix(name, "default.") && (l.id != "clusterArns" || !a.inactive(name)) {
 				out = append(out, service+" "+l.id+" "+name)
 			}
@@ -136,7 +136,7 @@ func (a *account) list(service string) []string {
 	return out
 }
 
-// inactive reports whether an ECS cluster is deleted. moto still lists it then.
+// inactive reports whether an ECS cluster has been deleted. moto continues to list deleted clusters.
 func (a *account) inactive(cluster string) bool {
 	described := must(a.ask(listing{service: "ecs", request: ecsCall + `DescribeClusters {"clusters":["` + cluster + `"]}`}))
 	return slices.Contains(named(described, "status"), "INACTIVE")
@@ -200,7 +200,7 @@ func (n node) value() any {
 	return fields
 }
 
-// named returns the values of a field anywhere in a document. It leaves out what AWS still lists after its deletion.
+// named returns the values of a field, at any depth in a document. It skips deleted resources that AWS still lists.
 func named(document any, field string) []string {
 	var out []string
 	switch v := document.(type) {

@@ -59,10 +59,11 @@ func (a *account) createStack(name, body string, parameters ...types.Parameter) 
 	return err
 }
 
-// tampering may delay or change the body of a response.
+// tampering is a hook that can delay a response or change its body.
 type tampering func(c slow.Call, body string) string
 
-// check runs migrate --check behind a proxy that fails the test on a call that writes, that ReadOnlyAccess denies, or for the state bucket.
+// check runs migrate --check through a proxy. The proxy fails the test if a call is a write, is not allowed by ReadOnlyAccess, or accesses
+// the state bucket.
 func (a *account) check(t *testing.T, arguments string, tamper tampering) outcome {
 	t.Helper()
 	emulator := httputil.NewSingleHostReverseProxy(must(url.Parse(a.emulator)))
@@ -74,7 +75,7 @@ func (a *account) check(t *testing.T, arguments string, tamper tampering) outcom
 			return
 		}
 		answer := httptest.NewRecorder()
-		r.Host = strings.TrimPrefix(a.emulator, "http://") // The URLs of queues have it.
+		r.Host = strings.TrimPrefix(a.emulator, "http://") // The emulator builds queue URLs from the Host header.
 		emulator.ServeHTTP(answer, r)
 		a.logf("%s %d\n\t%.500q\n\t%.4000q", c, answer.Code, c.Body, answer.Body)
 		maps.Copy(w.Header(), answer.Header())
@@ -116,14 +117,15 @@ func mustBeExplained(t *testing.T, finding string) {
 	t.Errorf("%s does not explain that", differencesFile)
 }
 
-// succeedingHandler takes the place of the handlers of custom resources, which are not run here.
+// succeedingHandler is a stub that always reports success. It replaces the real custom resource handlers, which this test does not run.
 const succeedingHandler = `import json, urllib.request
 def handler(event, context):
     body = json.dumps({**event, "Status": "SUCCESS", "PhysicalResourceId": event["LogicalResourceId"]}).encode()
     urllib.request.urlopen(urllib.request.Request(event["ResponseURL"], body, method="PUT"))
 `
 
-// checkApp deploys the stacks of an app with CloudFormation and checks them. The stack with the app's name may depend on the others.
+// checkApp deploys an app's stacks with CloudFormation and runs migrate --check on them. The stack named after the app goes last, because
+// it may depend on the others.
 func checkApp(t *testing.T, a *account, name, dir string) {
 	for _, s := range must(assembly.Read(dir)).Stacks {
 		if s.Name != name {
@@ -150,7 +152,7 @@ func checkStack(t *testing.T, a *account, name, dir string) {
 	if strings.Contains(body, "hnb659fds-assets") {
 		terminal{a}.slipway(t, "publish-assets --direct --all --app "+dir).mustSucceed(t)
 	}
-	for _, file := range must(filepath.Glob(filepath.Join(dir, "*.nested.template.json"))) { // Slipway does not publish these.
+	for _, file := range must(filepath.Glob(filepath.Join(dir, "*.nested.template.json"))) { // Slipway does not publish nested stack templates.
 		inner := bytes.TrimSpace(must(jsonvalue.Encode(json.RawMessage(must(os.ReadFile(file))), ""))) // The CDK hashes the compact form.
 		key := fmt.Sprintf("%x.json", sha256.Sum256(inner))
 		must(a.s3().PutObject(t.Context(), &s3.PutObjectInput{Bucket: new("cdk-hnb659fds-assets-" + a.id + "-" + region), Key: &key, Body: bytes.NewReader(inner)}))
@@ -255,7 +257,8 @@ func TestTheCheckOfALargeStack(t *testing.T) {
 	if err := a.createStack("large", string(must(json.Marshal(object{"Resources": resources})))); err != nil {
 		t.Fatal(err)
 	}
-	// A call's depth is one more than that of the deepest call that has ended before it. That counts round trips on a busy machine too.
+	// Measure sequential round trips, because their number does not depend on the machine's load. A call's depth is 1 plus the greatest depth
+	// among the calls that ended before it started.
 	var mu sync.Mutex
 	var deepest int
 	began := time.Now()

@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 )
 
-// nodeProject has the installed CDK.
+// nodeProject is the Node.js project in which the CDK is installed.
 const nodeProject = "../../../examples/orders"
 
 // terminal runs programs in real time, in the directory of an account, and lets them reach only the account's emulator.

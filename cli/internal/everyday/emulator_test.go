@@ -12,7 +12,8 @@ import (
 	"time"
 )
 
-// emulators starts each emulator when an app first needs it. One run needs both, so run.sh, which starts one at a time, is not used.
+// emulators starts each emulator when an app first needs it. It does not use run.sh, because that script starts only one emulator at a
+// time and a test run needs both.
 type emulators struct {
 	t    *testing.T
 	urls map[string]string
@@ -51,11 +52,11 @@ func (e *emulators) url(t *testing.T, name string) string {
 	}
 	ended := make(chan struct{})
 	go func() {
-		_ = server.Wait() // it is killed
+		_ = server.Wait() // the error is expected, because the server gets killed
 		close(ended)
 	}()
 	e.t.Cleanup(func() {
-		_ = server.Process.Kill() // it may have ended
+		_ = server.Process.Kill() // the server may already have exited
 		<-ended
 		if found, _ := os.ReadFile(violations); len(found) > 0 { // the first violation creates the file
 			e.t.Errorf("these requests to %s violate the API models; docs/testing.md#api-constraints says what to do:\n%s", name, found)

@@ -37,9 +37,10 @@ type result struct {
 	Emulator string `json:"emulator"`
 	// Resources is the number of resources in the first version, without those of nested stacks.
 	Resources int `json:"resources"`
-	// StandIns are the types that no emulator has served.
+	// StandIns are the resource types that were handled by a stand-in instead of an emulator.
 	StandIns []string `json:"standIns,omitempty"`
-	// Fails are the steps that fail, which known has to explain. No step follows a deploy or a destroy that has failed.
+	// Fails lists the steps that fail. Each failure must be explained in known_test.go. After a failed deploy or destroy, the remaining steps
+	// are skipped.
 	Fails []string `json:"fails,omitempty"`
 }
 
@@ -113,7 +114,8 @@ type life struct {
 	resources        int
 }
 
-// live runs the steps, and returns those that fail or break a law for a known reason. Any other failure fails the test.
+// live runs the lifecycle steps. It returns the steps that failed or violated an invariant for a known reason. Any other failure fails the
+// test.
 func (l *life) live() (fails []string) {
 	var judgeAccess func()
 	for _, step := range []struct {
@@ -160,7 +162,7 @@ func (l *life) run(command, version string, code int) (outcome, error) {
 	return o, nil
 }
 
-// deploy deploys a version. changes is the number of resources that it has created, updated, replaced or deleted.
+// deploy deploys a version of the app. It returns the number of resources that were created, updated, replaced or deleted.
 func (l *life) deploy(version string) (changes int, err error) {
 	o, err := l.run(deploy, version, 0)
 	if err != nil {
@@ -189,7 +191,7 @@ func (l *life) create() (err error) {
 // quiet checks that a deployed version has no changes and no drift ten minutes later.
 func (l *life) quiet(version string) error {
 	l.clock.Advance(10 * time.Minute)
-	// The deploy may remove a task definition that the last one has left to the tasks that were draining.
+	// This deploy may deregister a task definition that the previous deploy kept because its tasks were still draining.
 	if _, err := l.deploy(version); err != nil {
 		return err
 	}
@@ -205,7 +207,8 @@ func (l *life) quiet(version string) error {
 	return nil
 }
 
-// openInTemplate counts the groups that allow all outbound traffic, by the description that the CDK gives that rule.
+// openInTemplate counts the template's security groups that allow all outbound traffic. It recognizes them by the description that the CDK
+// gives to that egress rule.
 func (l *life) openInTemplate(version string) int {
 	template := must(os.ReadFile(filepath.Join(l.assemblies, version, l.name+".template.json")))
 	return bytes.Count(template, []byte("Allow all outbound traffic by default"))
@@ -229,7 +232,7 @@ func (l *life) fail() error {
 	return fmt.Errorf("the update does not fail as intended:\n%s", o.summary())
 }
 
-// intended matches the logical ID and the reason of the failures that the apps ask for.
+// intended matches the logical ID and the reason of each failure that the apps cause deliberately.
 var intended = regexp.MustCompile(`^Taken\w+ AlreadyExists|tasks failed to start|All IP addresses in the subnet are in use`)
 
 func (l *life) update() error {

@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
 )
 
-// TestAFailureShowsTheLogOfItsHandler deploys a custom resource whose handler crashes. A proxy answers for Lambda and CloudWatch Logs.
+// TestAFailureShowsTheLogOfItsHandler deploys a custom resource whose handler crashes. A proxy simulates Lambda and CloudWatch Logs.
 func TestAFailureShowsTheLogOfItsHandler(t *testing.T) {
 	a := newAccount(t, newEmulators(t).url(t, "ministack"))
 	const logged = "the database refuses the password"

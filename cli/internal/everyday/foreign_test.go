@@ -13,7 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 )
 
-// The resources that somebody else owns. Apps refer to them by these names.
+// These are the names of resources that the apps refer to but don't own.
 const (
 	foreignParameter = "/foreign/parameter"
 	foreignRole      = "foreign-role"
@@ -44,7 +44,8 @@ func (a *account) createForeign() {
 	must(a.s3().PutObject(ctx, &s3.PutObjectInput{Bucket: &bucket, Key: new("queue.json"), Body: strings.NewReader(queueTemplate)}))
 }
 
-// foreign returns facts about those resources. An app may add to them, as by attaching its policy, but must keep every one.
+// foreign returns a list of facts about the resources that the apps don't own. An app may add a fact, for example by attaching a policy to
+// the role, but all existing facts must remain true.
 func (a *account) foreign() []string {
 	ctx, identities := a.t.Context(), iam.NewFromConfig(a.plain)
 	var facts []string

@@ -8,9 +8,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
 )
 
-// knownFailure is why an app does not finish every step.
+// knownFailure explains why some of an app's lifecycle steps fail.
 type knownFailure struct {
-	// says is a text that the error of each failing step must contain.
+	// says is a substring that must appear in the error of each failing step.
 	says string
 	// gap reproduces the error with plain SDK calls, which proves that the emulator is at fault.
 	gap func(a *account) error

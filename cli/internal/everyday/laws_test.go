@@ -35,13 +35,13 @@ const (
 type laws struct {
 	*account
 	foreignFacts []string
-	// grants is the access that each role and security group gives now.
+	// grants lists the access that each role and security group currently allows.
 	grants map[string][]string
-	// revoked has the call that first removed a grant, for every grant that was removed.
+	// revoked maps each removed grant to the call that first removed it.
 	revoked map[string]string
 	// destroying is set when the whole app is deleted.
 	destroying bool
-	// broken has the laws that were broken since the last report.
+	// broken lists the invariants that were violated since the last call to report.
 	broken []string
 }
 
@@ -54,7 +54,7 @@ func (l *laws) breaks(law, format string, values ...any) {
 	l.broken = append(l.broken, law)
 }
 
-// report returns the laws that were broken since it was last called.
+// report returns the invariants that were violated since the previous call.
 func (l *laws) report() []string {
 	broken := slices.Compact(slices.Sorted(slices.Values(l.broken)))
 	l.broken = nil
@@ -68,7 +68,7 @@ func (l *laws) check(c slow.Call, r *http.Request, succeeded bool) {
 	if !succeeded {
 		return
 	}
-	// The policy of an origin names the distribution, so CloudFormation deletes it first, too.
+	// An origin bucket's policy refers to the distribution, so CloudFormation also deletes the policy before the distribution.
 	if name := deletedBy(c); name != "" && !(l.destroying && r.URL.Query().Has("policy")) {
 		used := regexp.MustCompile(`[^\w-]` + regexp.QuoteMeta(name) + `[^\w-]`)
 		for _, revision := range l.slow.Serving() {
@@ -103,7 +103,8 @@ func (l *laws) checkForeign(after string) {
 	}
 }
 
-// deletes has the field that names the resource, for each call that deletes something that a task or a distribution can use.
+// deletes lists the calls that delete a resource that an ECS task or a CloudFront distribution may be using. Each value is the request
+// field that identifies the resource.
 var deletes = map[string]string{
 	"dynamodb DeleteTable": "TableName", "ec2 DeleteSecurityGroup": "GroupId", "ec2 DeleteSubnet": "SubnetId",
 	"ecs DeregisterTaskDefinition": "taskDefinition", "elasticloadbalancing DeleteTargetGroup": "TargetGroupArn", "iam DeleteRole": "RoleName",
@@ -143,8 +144,8 @@ func (l *laws) access() map[string]bool {
 	return all
 }
 
-// watchAccess starts watching for interruptions of access. The returned function checks that no grant which exists both before and after
-// was removed in between.
+// watchAccess starts watching for interruptions of access. The returned function looks at the grants that exist both at the start and at
+// the end, and checks that none was temporarily removed.
 func (l *laws) watchAccess() (judge func()) {
 	before := l.access()
 	clear(l.revoked)
@@ -163,7 +164,7 @@ func (l *laws) roleGrants(role string) []string {
 	ctx, client := l.t.Context(), iam.NewFromConfig(l.plain)
 	inline, err := client.ListRolePolicies(ctx, &iam.ListRolePoliciesInput{RoleName: &role})
 	if err != nil {
-		return nil // it is deleted
+		return nil // the role has been deleted
 	}
 	var grants, documents []string
 	for _, name := range inline.PolicyNames {
@@ -193,7 +194,7 @@ func (l *laws) roleGrants(role string) []string {
 func (l *laws) groupGrants(id string) []string {
 	out, err := ec2.NewFromConfig(l.plain).DescribeSecurityGroups(l.t.Context(), &ec2.DescribeSecurityGroupsInput{GroupIds: []string{id}})
 	if err != nil || len(out.SecurityGroups) == 0 {
-		return nil // it is deleted
+		return nil // the security group has been deleted
 	}
 	var grants []string
 	group := out.SecurityGroups[0]

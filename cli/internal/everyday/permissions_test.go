@@ -24,14 +24,16 @@ const deployer = "deployer"
 
 // enforcer applies an IAM policy to the program's calls.
 type enforcer struct {
-	// policy is nil while everything is allowed. printed has the policy of each version of the app.
+	// policy is the policy being enforced, or nil to allow everything. The printed map has the output of --print-policy for each version of
+	// the app.
 	policy  *iampolicy.Document
 	printed map[string]*iampolicy.Document
-	// denied are the calls that the policy has not allowed. creating are the writing actions of the first deploy.
+	// denied lists the calls that the policy did not allow. The creating field lists the write actions that the first deploy called.
 	denied, creating []string
 }
 
-// denies answers a call that the policy does not allow. The state bucket is the caller's, so the role's policy does not cover it.
+// denies rejects a call if the policy does not allow it, and reports whether it did so. Calls to the state bucket are exempt, because they
+// use the caller's permissions rather than the role's.
 func (a *account) denies(w http.ResponseWriter, r *http.Request, c slow.Call) bool {
 	e := &a.enforcer
 	if e.policy == nil || strings.HasPrefix(r.URL.Path, "/cdkd-state-") {
@@ -45,14 +47,15 @@ func (a *account) denies(w http.ResponseWriter, r *http.Request, c slow.Call) bo
 		}
 		return false
 	}
-	if c.String() != "ecs ListTasks" { // The details of a failure need the user's permissions, and are optional.
+	if c.String() != "ecs ListTasks" { // Fetching the details of a failure is optional, and uses the user's permissions.
 		e.denied = append(e.denied, denied)
 	}
 	faultproxy.Deny(w, r, c.Body, deployer+" is not authorized to perform: "+denied)
 	return true
 }
 
-// underPolicy runs a command under the policy that was printed for a version of the app, just before that version's first deploy.
+// underPolicy runs a command while enforcing the policy that `rehearse --print-policy` generates for a version of the app. The policy is
+// generated once, just before that version's first deploy.
 func (l *life) underPolicy(command, version string) outcome {
 	e := &l.enforcer
 	flags := " --all --direct --app " + filepath.Join(l.assemblies, version)
@@ -74,7 +77,8 @@ func (l *life) underPolicy(command, version string) outcome {
 
 var lacking = regexp.MustCompile(`the role ` + deployer + ` (?:lacks|may lack) (.*) on `)
 
-// missingAction gives a role the first version's policy without one action that its deploy has called. A rehearsal must name only that.
+// missingAction removes one action that the deploy needs from the first version's policy, and gives the result to a role. A rehearsal must
+// then report that action, and no other, as missing.
 func (l *life) missingAction() error {
 	called := collections.SortUnique(l.enforcer.creating)
 	removed := called[len(l.name)%len(called)]

@@ -19,15 +19,15 @@ import (
 	"github.com/slipway-cdk/slipway/cli/command"
 )
 
-// The variables by which the test binary becomes the slipway command.
+// These environment variables make the test binary act as the slipway command.
 const (
 	argumentsVariable = "SLIPWAY_TEST_ARGUMENTS"
 	timeVariable      = "SLIPWAY_TEST_TIME"
 )
 
-// TestProgram is the slipway command in virtual time, which passes only while the whole program waits for a timer. An hour of
-// waiting therefore costs only its polls, and a busy machine causes no timeout. The program is not changed for this: the account
-// reads the time from the signatures of the requests.
+// TestProgram runs the slipway command in virtual time, which advances only while the whole program is waiting for a timer. An hour of
+// waiting therefore takes only as long as the polling requests, and a busy machine can't cause a timeout. The program needs no changes for
+// this, because the test account reads the virtual time from the request signatures.
 func TestProgram(t *testing.T) {
 	arguments := os.Getenv(argumentsVariable)
 	if arguments == "" {
@@ -41,7 +41,7 @@ func TestProgram(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The goroutine that receives signals must start outside the bubble, where it would keep time from passing.
+	// Start the goroutine that receives signals outside the synctest bubble. Inside the bubble, it would stop virtual time from advancing.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 	synctest.Test(t, func(*testing.T) {
 		time.Sleep(time.Until(start))
@@ -55,7 +55,7 @@ type outcome struct {
 	stdout, stderr string
 }
 
-// progress matches the lines about operations that go well.
+// progress matches the progress lines of operations that have not failed.
 var progress = regexp.MustCompile(`(?m)^\d\d:\d\d:\d\d  (created|updated|replaced|deleted|published|retrying|\w+ing \S+: still working,) .*\n`)
 
 // summary returns a command's messages without its progress lines.
@@ -72,7 +72,7 @@ func (a *account) slipway(arguments string) outcome {
 	ctx, cancel := context.WithTimeout(a.t.Context(), 10*time.Minute)
 	defer cancel()
 	program := exec.CommandContext(ctx, must(os.Executable()), "-test.run=^TestProgram$")
-	program.Cancel = func() error { return program.Process.Signal(syscall.SIGQUIT) } // it prints where it hangs
+	program.Cancel = func() error { return program.Process.Signal(syscall.SIGQUIT) } // SIGQUIT makes a hung program print its goroutine stacks
 	program.Dir = a.dir
 	program.Env = []string{
 		argumentsVariable + "=" + arguments, timeVariable + "=" + a.clock.Now().Add(time.Second).Format(time.RFC3339),

@@ -22,12 +22,12 @@ import (
 
 type object = map[string]any
 
-// standIns answer for code that is not run here: Cloud Control's handlers, and the handlers of custom resources.
+// standIns simulates code that these tests don't run: Cloud Control's handlers and custom resource handlers.
 type standIns struct {
 	*account
 	// types are the resource types that a stand-in has served.
 	types map[string]bool
-	// cloud is Cloud Control. It is opened at the first call.
+	// cloud is the stand-in for Cloud Control. It is opened on first use.
 	cloud *cloudcontrol.StandIn
 }
 
@@ -46,13 +46,13 @@ func (s *standIns) list() []string {
 	return out
 }
 
-// serve reports whether it has answered the call.
+// serve handles the call if there is a stand-in for it, and reports whether it did.
 func (s *standIns) serve(w http.ResponseWriter, r *http.Request, c slow.Call) bool {
 	switch _, function, part := c.Function(); {
 	case part == "invocations":
 		s.handle(w, c, function)
 	case c.String() == "ssm GetParameter" && c.Field("Name") == foreignParameter && len(s.writes) == 0:
-		// The failing versions need a name that is taken only after the plan has checked it.
+		// Hide the existing parameter from the plan's name check, so that the apps' failing versions hit the name conflict during the deploy.
 		faultproxy.Refuse(w, r, c.Body, http.StatusBadRequest, "ParameterNotFound", "")
 	case c.String() == "sts GetCallerIdentity":
 		fmt.Fprintf(w, `<GetCallerIdentityResponse><GetCallerIdentityResult><Account>%s</Account><UserId>AROA:test</UserId>
@@ -67,7 +67,8 @@ func (s *standIns) serve(w http.ResponseWriter, r *http.Request, c slow.Call) bo
 	return true
 }
 
-// handle is the handler of every custom resource. It does nothing, but fails as a real one does while its policy is not in force.
+// handle acts as the handler of every custom resource. It does no work. Like a real handler, it fails until its role's policy has
+// propagated.
 func (s *standIns) handle(w http.ResponseWriter, c slow.Call, function string) {
 	s.types[c.Field("ResourceType")] = true
 	response := object{
@@ -77,10 +78,10 @@ func (s *standIns) handle(w http.ResponseWriter, c slow.Call, function string) {
 	if s.slow.AwaitsPolicy(function) {
 		response["Status"], response["Reason"] = "FAILED", "Command returned non-zero exit status 1."
 	}
-	// The emulators would reject the presigned URL itself, which is signed in the future.
+	// Don't use the presigned URL directly. Its signing time is in the future, so the emulators would reject it.
 	bucket, key, _ := strings.Cut(must(url.Parse(c.Field("ResponseURL"))).Path[1:], "/")
 	must(s.s3().PutObject(s.t.Context(), &s3.PutObjectInput{Bucket: &bucket, Key: &key, Body: bytes.NewReader(must(json.Marshal(response)))}))
-	_, _ = w.Write([]byte("null")) // it is a recorder
+	_, _ = w.Write([]byte("null")) // writing to a ResponseRecorder can't fail
 }
 
 // control passes a call to the stand-in for Cloud Control.

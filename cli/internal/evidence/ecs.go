@@ -42,8 +42,8 @@ func callECS(ctx context.Context, cfg aws.Config, operation string, in jsonapi.D
 	return json.Unmarshal(body, out)
 }
 
-// stoppedTask returns the reason and the logs of a task that a service has started during an operation. It takes the first one, because the
-// later ones may have been stopped by the rollback.
+// stoppedTask returns the stop reason and the logs of a task that an ECS service started during an operation. It uses the earliest stopped
+// task, because later tasks may have been stopped by the rollback.
 func stoppedTask(ctx context.Context, cfg aws.Config, lead diagnosis.Lead) []diagnosis.Evidence {
 	title := "a stopped task of " + lead.Service
 	var listed struct{ TaskARNs []any }
@@ -79,7 +79,8 @@ func stoppedTask(ctx context.Context, cfg aws.Config, lead diagnosis.Lead) []dia
 	return append([]diagnosis.Evidence{reason}, containerLogs(ctx, cfg, first)...)
 }
 
-// containerLogs returns the logs of the task's containers that have run with the awslogs driver. It names a stream PREFIX/CONTAINER/TASK.
+// containerLogs returns the logs of the task's containers that ran with the awslogs driver. That driver's log stream names have the form
+// PREFIX/CONTAINER/TASK.
 func containerLogs(ctx context.Context, cfg aws.Config, t task) []diagnosis.Evidence {
 	var out struct {
 		TaskDefinition struct {

@@ -26,7 +26,7 @@ func Fetch(ctx context.Context, cfg aws.Config, lead diagnosis.Lead) []diagnosis
 	return []diagnosis.Evidence{decoded(ctx, cfg, lead.Encoded)}
 }
 
-// unavailable returns the evidence for a call that has failed.
+// unavailable returns an Evidence value that says that the details could not be fetched because a call failed.
 func unavailable(title, action string, err error) diagnosis.Evidence {
 	e := diagnosis.Evidence{Title: title, Problem: err.Error()}
 	switch code := awscall.Code(err); {
@@ -38,7 +38,7 @@ func unavailable(title, action string, err error) diagnosis.Evidence {
 	return e
 }
 
-// decoded returns the facts of an authorization failure
+// decoded decodes an encoded authorization failure message
 // (https://docs.aws.amazon.com/STS/latest/APIReference/API_DecodeAuthorizationMessage.html).
 func decoded(ctx context.Context, cfg aws.Config, encoded string) diagnosis.Evidence {
 	const title = "the decoded authorization failure"

@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
 )
 
-// canned responds to each request with the body whose key is in the request, and denies the others.
+// canned maps request substrings to response bodies. A request that contains none of the substrings is denied.
 type canned map[string]string
 
 func (c canned) Do(r *http.Request) (*http.Response, error) {

@@ -19,14 +19,14 @@ const (
 	shownLines = 20
 	lineLength = 500
 	maxPages   = 20
-	// slack allows for the difference between clocks, and for lines that follow the handler's response.
+	// slack widens the time range of a log query. It allows for clock skew, and for lines that are logged after the handler's response.
 	slack = 5 * time.Second
 )
 
-// userFunctions are the variables in which the CDK's Provider framework names the functions that do the work.
+// userFunctions are the environment variables in which the CDK's Provider framework stores the ARNs of the user's handler functions.
 var userFunctions = []string{"USER_ON_EVENT_FUNCTION_ARN", "USER_IS_COMPLETE_FUNCTION_ARN"}
 
-// handlerLogs returns the end of what a handler has logged during an operation.
+// handlerLogs returns the last lines that a handler logged during an operation.
 func handlerLogs(ctx context.Context, cfg aws.Config, lead diagnosis.Lead) []diagnosis.Evidence {
 	group, variables := logGroupOf(ctx, cfg, lead.Function)
 	found := []diagnosis.Evidence{logDuring(ctx, cfg, group, lead)}
@@ -41,7 +41,8 @@ func handlerLogs(ctx context.Context, cfg aws.Config, lead diagnosis.Lead) []dia
 	return found
 }
 
-// logGroupOf returns the log group and the variables of a function. It returns the default group if a rollback has deleted the function.
+// logGroupOf returns a function's log group and environment variables. It returns the default log group if a rollback has deleted the
+// function.
 func logGroupOf(ctx context.Context, cfg aws.Config, function string) (group string, variables map[string]string) {
 	group = "/aws/lambda/" + function
 	out, err := lambda.NewFromConfig(cfg).GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: &function})
@@ -94,13 +95,13 @@ func endOfStream(ctx context.Context, cfg aws.Config, group, stream string) diag
 }
 
 var (
-	// Many handlers log their request. It has a presigned URL, and properties whose secrets Slipway has resolved.
+	// Many handlers log their request. The request contains a presigned URL, and its properties may contain secrets that Slipway has resolved.
 	signature  = regexp.MustCompile(`(X-Amz-(?:Signature|Security-Token|Credential)=)[^&"'\s]+`)
 	properties = regexp.MustCompile(`(?s)(ResourceProperties\\?["']?\s*[:=]\s*)\{.*`)
 	routine    = regexp.MustCompile(`^(START|END) RequestId: |^INIT_START `)
 )
 
-// appendLines adds the lines of a message, and keeps the last ones.
+// appendLines appends the lines of a message, and drops the oldest lines if there are too many.
 func appendLines(lines []string, message string) []string {
 	if routine.MatchString(message) {
 		return lines

@@ -37,8 +37,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Run checks the CloudFormation stacks that the patterns match, or all without a pattern. in has their account, region and role. clients
-// must have been created from ReadOnly configurations. begin is called before each stack.
+// Run checks the CloudFormation stacks that match the patterns, or all stacks if there are no patterns. The request.Stack supplies the
+// account, region and role. The clients must have been created from ReadOnly configurations. The begin callback is called before each
+// stack is checked.
 func Run(ctx context.Context, clients *accounts.Accounts, in request.Stack, patterns []string, begin func(stack string)) (_ []tasks.CheckedStack, err error) {
 	dir, err := os.MkdirTemp("", "slipway-check-")
 	if err != nil {
@@ -79,8 +80,8 @@ func Run(ctx context.Context, clients *accounts.Accounts, in request.Stack, patt
 	return checked, nil
 }
 
-// withoutSecrets never reads a value from Secrets Manager. The check does not compare properties with secrets, and the ReadOnlyAccess
-// policy would deny the read.
+// withoutSecrets never reads a value from Secrets Manager. The check skips properties that contain secrets, and the ReadOnlyAccess policy
+// would deny the read.
 type withoutSecrets struct{ secret.Source }
 
 // SecretString implements secret.Source.
@@ -90,7 +91,7 @@ func (withoutSecrets) SecretString(context.Context, secret.Where, string, string
 
 var reading = regexp.MustCompile(`^((Batch)?(Get|Describe)|List|Head|AssumeRole$)`)
 
-// ReadOnly returns a configuration whose clients refuse every operation that is not a read, before they send it.
+// ReadOnly returns a configuration whose clients send only read operations. Any other operation fails without being sent.
 func ReadOnly(cfg aws.Config) aws.Config {
 	cfg.APIOptions = append(slices.Clip(cfg.APIOptions), func(stack *middleware.Stack) error {
 		if !reading.MatchString(stack.ID()) {
@@ -101,7 +102,7 @@ func ReadOnly(cfg aws.Config) aws.Config {
 	return cfg
 }
 
-// selectStacks returns the sorted names that the patterns mean. It lists the stacks only for a glob.
+// selectStacks returns the sorted names of the stacks that match the patterns. It lists the account's stacks only if a pattern is a glob.
 func selectStacks(ctx context.Context, cfg aws.Config, patterns []string) ([]string, error) {
 	if len(patterns) == 0 {
 		patterns = []string{"*"}

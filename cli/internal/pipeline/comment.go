@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
-// CommentMarker is the first line of a comment. A workflow finds its earlier comment by it.
+// CommentMarker is the first line of a pull request comment. A workflow uses the marker to find the comment that it posted earlier.
 const CommentMarker = "<!-- slipway -->"
 
 // commentLimit is below the 65,536 characters that GitHub allows in a comment.
@@ -21,8 +21,8 @@ const (
 	valueBytes  = 120
 )
 
-// Comment returns the Markdown for a pull request comment. A comment has more readers than a job's log, so it omits property values and the
-// outputs of non-preview stacks unless values is true.
+// Comment returns the Markdown for a pull request comment. A comment has more readers than a job's log. By default, it therefore omits
+// property values, and shows stack outputs only for previews. If the argument is true, both are included.
 func (r *Report) Comment(values bool) string {
 	return CommentMarker + "\n" + r.markdown(commentLimit, style{comment: true, values: values})
 }
@@ -44,7 +44,8 @@ func (r *Report) previewLine() string {
 	return "<p>Preview " + code(r.Preview) + " expires on " + r.Expires.UTC().Format("2006-01-02 at 15:04") + " UTC.</p>\n\n"
 }
 
-// The plan has redacted the secrets that Slipway knows of. secretName finds those that an app has put into its template as plain text.
+// The plan already redacts the secrets that Slipway knows about. secretName matches names that suggest a secret, to catch secrets that an
+// app has put into its template as plain text.
 var secretName = lazy.Regexp(`(?i)passw|secret|token|credential|(private|api|access).?key|://[^/@\s]+:[^/@\s]+@`)
 
 // valuesCell shows the old and the new value of each changed property.

@@ -40,7 +40,8 @@ type testCase struct {
 	Skipped *verdict `xml:"skipped"`
 }
 
-// verdict has its message both as an attribute and as text, because viewers differ in which they show.
+// verdict stores its message both as an XML attribute and as element text, because some JUnit viewers show the attribute and others show
+// the text.
 type verdict struct {
 	Message string `xml:"message,attr"`
 	Text    string `xml:",chardata"`

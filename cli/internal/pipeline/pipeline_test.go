@@ -62,7 +62,7 @@ func failedDeploy(text string) *Report {
 	add(2, runlog.OpRetry, "create", "Queue")
 	add(4, runlog.OpDone, "create", "Queue")
 	add(6, runlog.OpFail, "replace", "Table")
-	add(5, runlog.OpStarted, "replace", "Table") // read late
+	add(5, runlog.OpStarted, "replace", "Table") // this event arrives out of order
 	add(6, runlog.OpSkip, "forget", "Kept")
 	add(7, runlog.OpStarted, "delete", "Queue.undo")
 	r.Events([]runlog.Event{{Type: runlog.Warned, Stack: text, Message: text}})

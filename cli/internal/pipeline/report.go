@@ -1,8 +1,8 @@
 // Package pipeline reports a command's plan and results to other programs: a job summary and annotations for GitHub Actions, merge
 // request counts for GitLab, JUnit for test viewers, and OpenTelemetry traces.
 //
-// Every format is rendered from one Report, and has no property values unless a comment requests them. Names and messages
-// come from users, so each format escapes them.
+// Every format is rendered from the same Report. Only a pull request comment can include property values, and only on request. Names and
+// messages come from users, so each format escapes them.
 package pipeline
 
 import (
@@ -26,22 +26,22 @@ import (
 type Report struct {
 	// Command is the command's name, such as "slipway deploy".
 	Command string
-	// Plans is nil where nothing was planned.
+	// Plans is nil if the command computed no plan.
 	Plans []plan.StackView
 	// Run is the header of the finished run, or zero if the command did not follow a run to its end. Stacks has the result of each stack.
 	Run    runlog.Header
 	Stacks []views.Outcome
-	// Waited is how long the command has taken up to the end of that run. It is 0 if another command started the run.
+	// Waited is the time from the start of the command to the end of the run. It is 0 if another command started the run.
 	Waited time.Duration
 	// Problems are the errors and warnings other than failed operations.
 	Problems diag.Diagnostics
-	// Preview names the preview that the command is about. Expires is zero if it is not deployed.
+	// Preview is the name of the command's preview. Expires is zero if the preview is not deployed.
 	Preview string
 	Expires time.Time
 
 	steps []*step
 	byID  map[[2]string]*step
-	// reported are the problems, by stack and logical ID.
+	// reported indexes the problems by stack and logical ID.
 	reported map[[2]string][]diag.Diagnostic
 }
 
@@ -146,7 +146,7 @@ func messageOf(e runlog.Event) string {
 type run struct {
 	runlog.Header
 	steps []*step
-	// label names the run's stack among those of the report.
+	// label is the display name of the run's stack. It is unique within the report.
 	label string
 }
 

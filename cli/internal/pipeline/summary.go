@@ -20,7 +20,7 @@ import (
 const SummaryLimit = 1 << 20
 
 const (
-	// A table has at most tableRows rows, and is folded above openRows. A cell has at most cellBytes of text.
+	// A table has at most tableRows rows, and is collapsed if it has more than openRows. A cell has at most cellBytes of text.
 	tableRows = 500
 	openRows  = 20
 	cellBytes = 2000
@@ -28,7 +28,8 @@ const (
 	frameBytes = 4096
 )
 
-// Summary returns GitHub's job summary in at most room bytes. Failures come first, and replacements and deletions precede other changes.
+// Summary returns the GitHub job summary, limited to the given number of bytes. Failures come first, and replacements and deletions
+// precede other changes.
 //
 // Text from users goes into <code> elements inside HTML blocks, where GitHub renders no Markdown, links or mentions.
 func (r *Report) Summary(room int) string { return r.markdown(room, style{}) }

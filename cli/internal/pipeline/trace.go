@@ -74,7 +74,7 @@ var traceParent = regexp.MustCompile(`^00-([0-9a-f]{32})-([0-9a-f]{16})-[0-9a-f]
 type Tracing struct {
 	// Service and Version name the program.
 	Service, Version string
-	// Parent is the W3C traceparent of the span that the run is part of. One that is not valid is ignored.
+	// Parent is the W3C traceparent of the run's parent span. An invalid value is ignored.
 	Parent string
 }
 

@@ -1,4 +1,4 @@
-// Package planebuild builds the control plane's assembly for a program that was installed without one, as by `go install`.
+// Package planebuild builds the control plane's cloud assembly when Slipway was installed without it, for example with `go install`.
 //
 // The assembly holds code that will run with broad permissions in the user's account, and it must be the same version as
 // the command line. The package therefore builds only from source that matches the program's build information: the
@@ -23,7 +23,7 @@ import (
 // getAPackage is the alternative that every build error suggests.
 const getAPackage = "install a package, which includes the assembly: https://" + version.Module + "/releases"
 
-// Builder builds the assembly of one program's version.
+// Builder builds the control plane's assembly for a specific version of Slipway.
 type Builder struct {
 	Program version.Build
 	// Release is the name that the control plane reports as its version.
@@ -70,7 +70,7 @@ func (b Builder) Assembly(ctx context.Context) (string, error) {
 		return "", failure(ctx, "the build failed", err)
 	}
 	if !complete(dir) {
-		_ = os.RemoveAll(dir) // A cache cleaner may have left a part of it. If this fails, so does Rename.
+		_ = os.RemoveAll(dir) // A cache cleaner may have left a partial assembly. If removing it fails, Rename fails too.
 	}
 	// Rename fails if another process finished first. Its assembly is the same.
 	if err := os.Rename(out, dir); err != nil && !complete(dir) {
@@ -135,8 +135,8 @@ func (b Builder) build(ctx context.Context, source, out string) error {
 	return err
 }
 
-// runGo runs the go command. It keeps the user's settings for proxies and private modules, and overrides those that could
-// substitute other source or build for another machine.
+// runGo runs the go command. It keeps the user's settings for proxies and private modules. It overrides any setting that could change
+// which source code is built, or the target platform.
 func runGo(ctx context.Context, dir string, env []string, args ...string) (stdout string, err error) {
 	env = append(env, "GO111MODULE=on", "GOWORK=off", "GOFLAGS=-mod=readonly -buildvcs=false", "GOOS="+runtime.GOOS, "GOARCH="+runtime.GOARCH)
 	return run(ctx, dir, env, append([]string{"go"}, args...)...)

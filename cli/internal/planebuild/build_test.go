@@ -19,8 +19,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// miniature has the two programs of Slipway's source that a build runs. The manifest that it writes shows which source
-// and which release were built.
+// miniature is a minimal stand-in for Slipway's source, with the two programs that a build uses. The resulting manifest records which
+// source and which release were built.
 var miniature = map[string]string{
 	"go.mod": "module " + version.Module + "\n\ngo 1.26\n",
 	"mark":   "committed",
@@ -37,7 +37,8 @@ func main() {
 }`,
 }
 
-// world is a clone of the miniature and an empty module proxy, both on disk. Nothing is fetched from the network.
+// world is a test fixture with a Git clone of the miniature source and an empty module proxy, both on disk. Nothing is fetched from the
+// network.
 type world struct {
 	*testing.T
 	clone, commit, proxy string
@@ -54,7 +55,7 @@ func newWorld(t *testing.T) *world {
 	} {
 		t.Setenv(name, value)
 	}
-	t.Cleanup(func() { w.must(exec.Command("go", "clean", "-modcache").Run()) }) // Its files are read-only.
+	t.Cleanup(func() { w.must(exec.Command("go", "clean", "-modcache").Run()) }) // The files in the module cache are read-only.
 	for name, text := range miniature {
 		w.write(filepath.Join(w.clone, name), text)
 	}
@@ -89,7 +90,8 @@ func (w *world) commitAll() string {
 	return w.git("rev-parse", "HEAD")
 }
 
-// publish puts the clone's working tree into the proxy as a version, which the commit resolves to. It returns the checksum.
+// publish adds the clone's working tree to the module proxy as version v, and makes the proxy resolve the commit to that version. It
+// returns the checksum.
 func (w *world) publish(v, origin string) string {
 	w.Helper()
 	dir := filepath.Join(w.proxy, version.Module, "@v")

@@ -28,9 +28,9 @@ func CompiledIn() string {
 // archive is a zip file with the source, in the layout of a Go module.
 type archive struct{ file, version string }
 
-// fetch writes the program's source to dir. work takes temporary files.
+// fetch writes the program's source to dir. Temporary files go into the work directory.
 func (b Builder) fetch(ctx context.Context, work, dir string) error {
-	// A go.mod of its own keeps the go command from using a module that encloses the cache.
+	// Write a go.mod, so that the go command does not pick up a module from a parent directory of the cache.
 	if err := os.WriteFile(filepath.Join(work, "go.mod"), []byte("module download\n"), 0o600); err != nil {
 		return err
 	}
@@ -57,7 +57,8 @@ func (b Builder) find(ctx context.Context, work string) (archive, error) {
 	return a, nil
 }
 
-// byChecksum downloads the module and hashes the archive itself, because the go command trusts its cache.
+// byChecksum downloads the module and verifies the archive's checksum. It does not rely on the go command for this, because the go command
+// trusts its cache.
 func (b Builder) byChecksum(ctx context.Context, work string) (archive, error) {
 	m, err := download(ctx, work, b.Program.ModuleVersion)
 	if err != nil {
@@ -89,13 +90,13 @@ func (b Builder) fromClone(ctx context.Context, work, clone string) (archive, er
 	return a, err
 }
 
-// byCommit downloads the module at the commit, for a program whose clone is gone.
+// byCommit downloads the module at the program's commit. It is used when the clone from which the program was built no longer exists.
 func (b Builder) byCommit(ctx context.Context, work string) (archive, error) {
 	m, err := download(ctx, work, b.Program.Commit)
 	if err != nil {
 		return archive{}, err
 	}
-	// Not every proxy reports the origin. A pseudo-version names its commit as well.
+	// Not every proxy reports the module's origin, but a pseudo-version also contains the commit hash.
 	short, notPseudo := module.PseudoVersionRev(m.Version)
 	if m.Origin.Hash != b.Program.Commit && (m.Origin.Hash != "" || notPseudo != nil || !strings.HasPrefix(b.Program.Commit, short)) {
 		return archive{}, fmt.Errorf("module version %s is not known to be that commit", m.Version)

@@ -7,21 +7,22 @@ import (
 )
 
 const (
-	// interfaceTime is how long the network interfaces of a deleted function keep its subnets and security groups in use. The
-	// check of a function in a VPC in github.com/aws/aws-emulator-evaluation-suite allows for about 20 minutes.
+	// interfaceTime is how long the network interfaces of a deleted function keep its subnets and security groups in use. The VPC function
+	// test in github.com/aws/aws-emulator-evaluation-suite allows about 20 minutes for this.
 	interfaceTime = 10 * time.Minute
-	// addressTime is how long the public addresses of a deleted ECS service keep the internet gateway attached. cdkd measured 5 to
-	// 10 minutes for those of an instance (github.com/go-to-k/cdkd, commit 890343e4).
+	// addressTime is how long the public IP addresses of a deleted ECS service prevent the internet gateway from being detached. cdkd measured
+	// 5 to 10 minutes for the addresses of an EC2 instance (github.com/go-to-k/cdkd, commit 890343e4).
 	addressTime = 5 * time.Minute
 )
 
-// interfaces are the network interfaces that other services create in a VPC, and release some time after their user is deleted.
+// interfaces tracks the network interfaces that other services create in a VPC. An interface is released some time after the resource that
+// uses it is deleted.
 type interfaces struct{ users map[string]user }
 
 type user struct {
-	request  string // it names the subnets and security groups
+	request  string // contains the IDs of the subnets and security groups
 	public   bool
-	released time.Time // zero until the user is deleted
+	released time.Time // zero until the resource is deleted
 }
 
 func (n *interfaces) refuse(c Call, now time.Time) *refusal {

@@ -16,10 +16,10 @@ const (
 	drainTime = time.Minute
 )
 
-// containers are the ECS services. The tasks of earlier deployments run until the newest one has completed.
+// containers simulates ECS services. The tasks of earlier deployments keep running until the newest deployment has completed.
 //
-// With a circuit breaker, a deployment that can't reach a steady state fails and launches no more tasks. With its rollback, ECS then
-// deploys the last completed revision again.
+// With a circuit breaker, a deployment that can't reach a steady state fails and launches no more tasks. If the circuit breaker has
+// rollback enabled, ECS then redeploys the last completed revision.
 // https://docs.aws.amazon.com/goto/WebAPI/ecs-2014-11-13/DeploymentCircuitBreaker
 //
 // A deleted service is DRAINING until its tasks have stopped, and its name is taken until then (the API reference of DeleteService).
@@ -30,7 +30,7 @@ type containers struct {
 }
 
 type service struct {
-	described         object // the emulator's latest description
+	described         object // the service as the emulator last described it
 	breaker, rollback bool
 	deployments       []deployment // oldest first
 	drained           time.Time    // zero until the service is deleted
@@ -100,7 +100,7 @@ func (e *containers) follow(c Call, r *response, now time.Time) {
 
 func (s *service) gone(now time.Time) bool { return !s.drained.IsZero() && !now.Before(s.drained) }
 
-// change starts a deployment if the request changes what the tasks run with.
+// change starts a deployment if the request changes the configuration of the service's tasks.
 func (e *containers) change(s *service, request, described object, now time.Time) {
 	e.advance(s, now)
 	s.described = described
@@ -112,7 +112,7 @@ func (e *containers) change(s *service, request, described object, now time.Time
 	if same && request["forceNewDeployment"] != true && request["networkConfiguration"] == nil && request["loadBalancers"] == nil {
 		return
 	}
-	uses, _ := json.Marshal([]any{definition, described["networkConfiguration"], described["loadBalancers"]}) // they are JSON values
+	uses, _ := json.Marshal([]any{definition, described["networkConfiguration"], described["loadBalancers"]}) // decoded JSON values can always be encoded
 	e.start(s, definition, string(uses)+e.definitions[path.Base(definition)], now)
 }
 
@@ -183,7 +183,8 @@ func (e *containers) serving(now time.Time) []Revision {
 			if s.gone(now) || strings.Contains(d.text, FailsLate) {
 				continue
 			}
-			// ECS never returns to a deployment that was overtaken before it completed, so only its tasks still need anything.
+			// ECS never rolls back to a deployment that was superseded before it completed. Its tasks still use their resources, but its task
+			// definition is no longer needed.
 			if d.state == inProgress && i < len(s.deployments)-1 {
 				d.text = strings.Replace(d.text, d.definition, "", 1)
 			}

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// iamDelay is how long a change in IAM takes to reach the other services. The rules of package eventual say which calls fail until
-// then, and name their sources. A function's own calls are denied, too: cdkd met that on AWS with the handlers of custom
-// resources (github.com/go-to-k/cdkd, commits 9bf64d50 and 3dc205f5).
+// iamDelay is how long an IAM change takes to propagate to other services. Package eventual defines which calls fail until then, and cites
+// its sources. Calls made by a Lambda function's code are also denied. cdkd observed this on AWS with custom resource handlers
+// (github.com/go-to-k/cdkd, commits 9bf64d50 and 3dc205f5).
 const iamDelay = 8 * time.Second
 
 // identities tracks the policies of roles, users and groups. IAM refuses to delete an attached policy, or an identity that has an attached

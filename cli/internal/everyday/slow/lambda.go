@@ -14,8 +14,8 @@ import (
 // provisioningTime is how long a new function in a VPC is Pending.
 const provisioningTime = 90 * time.Second
 
-// functions are the Lambda functions, by name. A new function is Pending while Lambda creates its network interfaces, and can't be
-// invoked or changed. It is Failed if they can't be created.
+// functions tracks the Lambda functions by name. A new function is Pending while Lambda creates its network interfaces, and can't be
+// invoked or changed. It becomes Failed if the interfaces can't be created.
 // https://docs.aws.amazon.com/lambda/latest/dg/functions-states.html
 type functions map[string]function
 
@@ -76,7 +76,7 @@ func (f functions) follow(c Call, r *response, now time.Time) {
 	if answer == nil {
 		return
 	}
-	// MiniStack's own transitions take real time, in which any amount of virtual time may pass.
+	// Override MiniStack's own state transitions. They take real time, during which any amount of virtual time may pass.
 	configuration["State"], configuration["LastUpdateStatus"] = "Active", "Successful"
 	switch {
 	case now.Before(known.ready):

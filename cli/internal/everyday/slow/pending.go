@@ -13,7 +13,7 @@ type creation struct {
 	// id returns the name or ID of the new resource.
 	id   func(c Call, r *response) string
 	time time.Duration
-	// ready matches the status in a response, which is replaced by pending.
+	// ready matches the ready status in a response. Until the resource is ready, the match is replaced with the pending field.
 	ready   *regexp.Regexp
 	pending string
 	// refused lists the calls that fail until the resource is ready, and refusal is their error.
@@ -46,7 +46,7 @@ var creations = []creation{
 	},
 }
 
-// pending are the resources that have been created, and when each is ready.
+// pending lists the created resources, with the time at which each becomes ready.
 type pending []created
 
 type created struct {

@@ -41,7 +41,7 @@ type Account struct {
 type rule interface {
 	// refuse returns the error with which AWS would answer the call now, or nil.
 	refuse(c Call, now time.Time) *refusal
-	// follow sees each call that the emulator has answered, and may change the response.
+	// follow is called after the emulator has responded to a call. It may modify the response.
 	follow(c Call, r *response, now time.Time)
 }
 
@@ -94,9 +94,9 @@ func (a *Account) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // Revision is a configuration that serves traffic.
 type Revision struct {
-	// Of is the ECS service or the distribution.
+	// Of identifies the ECS service or CloudFront distribution that the revision belongs to.
 	Of string
-	// Text is the requests that configured it, so it names everything that the revision uses.
+	// Text contains the requests that configured the revision, so it mentions every resource that the revision uses.
 	Text string
 }
 
@@ -108,7 +108,7 @@ func (a *Account) Serving() []Revision {
 	return append(a.containers.serving(now), a.distributions.serving(now)...)
 }
 
-// AwaitsPolicy reports whether the role of a function was given a policy that is not in force yet.
+// AwaitsPolicy reports whether a function's role has a new policy that has not propagated yet.
 func (a *Account) AwaitsPolicy(function string) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -117,7 +117,7 @@ func (a *Account) AwaitsPolicy(function string) bool {
 
 // Call is a request to AWS.
 type Call struct {
-	// Service is the signing name. Operation is the method and the path in a REST API.
+	// Service is the service's signing name. For a REST API, Operation consists of the HTTP method and the path.
 	Service, Operation string
 	Body               []byte
 }
@@ -141,7 +141,7 @@ func (c Call) Field(name string) string {
 	if bytes.HasPrefix(c.Body, []byte("{")) {
 		return text(parse(c.Body), name)
 	}
-	form, _ := url.ParseQuery(string(c.Body)) // any other body has no fields
+	form, _ := url.ParseQuery(string(c.Body)) // a body in any other format yields no fields
 	return form.Get(name)
 }
 
@@ -159,7 +159,7 @@ type response struct {
 func (r *response) ok() bool { return r.status/100 == 2 }
 
 func (r *response) set(document object) {
-	r.body, _ = json.Marshal(document) // it consists of JSON values
+	r.body, _ = json.Marshal(document) // a document of JSON values can always be encoded
 }
 
 type object = map[string]any
@@ -181,7 +181,7 @@ func text(v any, path ...string) string {
 	return s
 }
 
-// element returns the text of the first XML element with a name.
+// element returns the text of the first XML element with the given name.
 func element(body []byte, name string) string {
 	_, rest, _ := strings.Cut(string(body), "<"+name+">")
 	value, _, _ := strings.Cut(rest, "<")

@@ -13,14 +13,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
 )
 
-// step is a call, some time after the one before it.
+// step is a call that is made some time after the previous step.
 type step struct {
 	after time.Duration
 	// call is "service operation body". The operation of a REST call is its method and its path, joined by a colon.
 	call string
-	// emulator is the response of an emulator that does everything at once.
+	// emulator is the response from the emulator, which completes every operation immediately.
 	emulator string
-	// want must be in the response, and serving must be the number of revisions afterwards.
+	// want is a substring of the expected response. The serving field is the expected number of revisions after the call.
 	want    string
 	serving int
 }
