@@ -13,7 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/upload/uploadtest"
 )
 
-// sealer stands in for KMS. It only encodes a value, which hides it from checkForSecrets and needs no randomness.
+// sealer is a fake KMS. It encodes values instead of encrypting them. That needs no randomness, and is enough to hide the values from
+// checkForSecrets.
 type sealer struct{ p *process }
 
 func seal(plain []byte, context string) []byte { return hex.AppendEncode([]byte(context+" "), plain) }
@@ -47,7 +48,7 @@ func (s sealer) request(method string) error {
 // secretsManager resolves dynamic references.
 type secretsManager struct{ p *process }
 
-// SecretString implements secret.Source. It has no gate, because the resolver holds a mutex across the call.
+// SecretString implements secret.Source. It does not wait at a scheduler gate, because the resolver holds a mutex during the call.
 func (m secretsManager) SecretString(_ context.Context, _ secret.Where, id, _, _ string) (string, error) {
 	s := m.p.s
 	s.mu.Lock()
@@ -65,8 +66,8 @@ func (secretsManager) Parameter(context.Context, secret.Where, string, string) (
 	return secret.Parameter{}, secret.ErrNotFound
 }
 
-// stableVaultKeys numbers the entries of the vault. Their IDs are random, and the scheduler orders calls by their keys, so a seed would
-// otherwise not repeat its history. The vault deletes the keys that it has listed, which need no translation.
+// stableVaultKeys replaces the random IDs of vault entries with sequence numbers. The scheduler orders calls by key, so random keys would
+// make a seed irreproducible. Deletes need no translation, because the vault deletes only keys that a listing has returned.
 type stableVaultKeys struct {
 	objectstore.Store
 	secrets *secrets

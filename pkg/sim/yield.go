@@ -12,15 +12,16 @@ import (
 
 // yielded is a goroutine that can run and waits for the scheduler to resume it.
 //
-// One step can wake several goroutines: a finished write wakes all that wait for it, and a prefetch starts new ones. They share their
-// process's memory, so the order in which they run would depend on the Go runtime. They yield instead, and run one at a time.
+// One step can wake several goroutines. For example, a finished write wakes all its waiters, and a prefetch starts new goroutines. These
+// goroutines share their process's memory, and the Go runtime would run them in an unpredictable order. To avoid that, each goroutine
+// yields, and the scheduler resumes them one at a time.
 type yielded struct {
 	p      *process
 	at     string
 	resume func()
 }
 
-// yield waits until the scheduler resumes the goroutine. That is not a step: no time passes and no fault is injected.
+// yield waits until the scheduler resumes the goroutine. Resuming does not count as a step, so no time passes and no fault is injected.
 func (s *scheduler) yield(p *process, at string) {
 	s.mu.Lock()
 	if s.ending {
@@ -33,7 +34,8 @@ func (s *scheduler) yield(p *process, at string) {
 	<-resumed
 }
 
-// runYielded returns when every goroutine waits at a gate or sleeps. It resumes those that yield in an order that the seed decides.
+// runYielded resumes the goroutines that have yielded, in an order that the seed determines. It returns once every goroutine is waiting at
+// a gate or sleeping.
 func (s *scheduler) runYielded() {
 	synctest.Wait()
 	for s.resumeOne() {

@@ -7,7 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
 )
 
-// AheadOfPlan prefetches the files that planning a stack reads, if the store supports prefetching.
+// AheadOfPlan prefetches the files that the planner reads for a stack. It does nothing if the store can't prefetch.
 func (s *Store) AheadOfPlan(ctx context.Context, stack, region string) context.Context {
 	keys := append(s.recordKeys(stack, region), s.JournalKey(stack, region), s.pendingMovesKey(), s.instanceKey(stack, region))
 	if s.usesRegistry() {
@@ -16,18 +16,19 @@ func (s *Store) AheadOfPlan(ctx context.Context, stack, region string) context.C
 	return ahead.Read(ctx, s.Objects, keys...)
 }
 
-// AheadOfWork prefetches the stack's lock and the files that a step of a run reads under it.
+// AheadOfWork prefetches the stack's lock, and the files that a step of a run reads while it holds the lock.
 func (s *Store) AheadOfWork(ctx context.Context, stack, region string) context.Context {
 	return ahead.Read(ctx, s.Objects, append(s.recordKeys(stack, region), s.LockKey(stack, region))...)
 }
 
-// AheadOfMore prefetches the lock and the state's ETag, for a step that has cached the state and only checks that it is current.
+// AheadOfMore prefetches the lock and the state's ETag. It is for a step that has cached the state and only needs to check that the cached
+// copy is current.
 func (s *Store) AheadOfMore(ctx context.Context, stack, region string) context.Context {
 	return ahead.Look(ahead.Read(ctx, s.Objects, s.LockKey(stack, region)), s.Objects, s.StateKey(stack, region))
 }
 
-// AheadOfEnd prefetches the other files that the end of a run reads: the rollback journal, the exports index of the command's region, and
-// the index of the stack's runs.
+// AheadOfEnd prefetches the additional files that a run reads when it ends: the rollback journal, the exports index of the command's
+// region, and the index of the stack's runs.
 func (s *Store) AheadOfEnd(ctx context.Context, commandRegion, stack, region string) context.Context {
 	return ahead.Read(ctx, s.Objects, s.JournalKey(stack, region), s.ExportsKey(commandRegion), s.stackKey(stack, region, layout.DeploymentIndex))
 }

@@ -11,24 +11,25 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// AssetUse is the part of the sidecar that lists the assets which a stack uses, by object key or image tag. `slipway gc` keeps them.
-// A value is never changed once it is in a sidecar.
+// AssetUse is the part of the sidecar that lists a stack's assets, by object key or image tag. `slipway gc` keeps these assets. An
+// AssetUse must not be modified once it is part of a sidecar.
 type AssetUse struct {
-	// StateDigests are the digests of the versions of the state that the lists describe. They tell whether cdkd or an earlier release
-	// has written the state since. SaveWithSidecar sets them.
+	// StateDigests identifies the versions of the state that these asset lists describe. If the stored state has a different digest, cdkd or
+	// an earlier release has written it since. SaveWithSidecar sets this field.
 	StateDigests []string `json:"stateDigests,omitempty"`
-	// Resources lists the assets of the last successful deploy, and of every failed one since, by logical ID. The key "" has the
-	// assets that a parameter, a mapping or an output refers to.
+	// Resources lists the assets of the last successful deploy and of all later failed deploys, by logical ID. The key "" holds the assets
+	// that a parameter, a mapping or an output refers to.
 	Resources map[string][]string `json:"resources,omitempty"`
-	// Previous lists what a successful deploy last removed from Resources. It is needed while that deploy can be rolled back.
+	// Previous lists the assets that a successful deploy most recently removed from Resources. They are needed as long as that deploy can be
+	// rolled back.
 	Previous map[string][]string `json:"previous,omitempty"`
-	// Incomplete says that the state has resources whose assets are not listed. The next successful deploy clears it.
+	// Incomplete is true if the state has resources whose assets are not listed. The next successful deploy clears the flag.
 	Incomplete bool `json:"incomplete,omitempty"`
 	// Retained has the assets of resources that left the stack and still exist.
 	Retained RetainedAssets `json:"retained,omitzero"`
 }
 
-// Describes reports whether the lists were saved with the state that has this digest. It is false for nil.
+// Describes reports whether the asset lists were saved together with the state that has this digest. It returns false if u is nil.
 func (u *AssetUse) Describes(digest string) bool {
 	return u != nil && slices.Contains(u.StateDigests, digest)
 }
@@ -37,8 +38,8 @@ func (u *AssetUse) Describes(digest string) bool {
 type RetainedAssets struct {
 	// Names are object keys and image tags.
 	Names []string `json:"names,omitempty"`
-	// PublishedBefore is set if the assets of a resource were not known. It may use any asset that was published before this time, in
-	// Unix milliseconds.
+	// PublishedBefore is a time in Unix milliseconds. It is set if the assets of a retained resource were unknown. That resource may be using
+	// any asset that was published before this time.
 	PublishedBefore int64 `json:"publishedBefore,omitempty"`
 }
 

@@ -9,7 +9,8 @@ import (
 func TestAssetListsDescribeOnlyTheStateThatTheyWereSavedWith(t *testing.T) {
 	for _, c := range []struct {
 		name string
-		// foreign is true if another tool writes the state before the second save, and crash if that save stops after the sidecar.
+		// foreign is true if another tool writes the state before the second save. The field "crash" is true if the second save stops after
+		// writing the sidecar.
 		foreign, crash, want bool
 	}{
 		{name: "after a complete save", want: true},

@@ -8,18 +8,19 @@ import (
 	"strings"
 )
 
-// baselineField marks ObservedProperties as complete: a property that is missing from them was unset, unless it is listed as unread.
+// baselineField is the field that marks ObservedProperties as complete. A property that is missing from a complete baseline had no value,
+// unless it is listed as unread.
 const baselineField = "slipwayBaseline"
 
 type baselineJSON struct {
-	// Keys is a checksum of the property names in ObservedProperties. cdkd and older releases can replace ObservedProperties and
-	// leave this field in place, and the checksum reveals that. It covers no values, because those may be secret.
+	// Keys is a checksum of the property names in ObservedProperties. It detects the case where cdkd or an older release has replaced
+	// ObservedProperties without updating this field. The checksum excludes property values, because they may be secret.
 	Keys   string   `json:"keys"`
 	Unread []string `json:"unread,omitempty"`
 }
 
-// Baseline reports whether ObservedProperties are complete, and lists the exceptions, which could not be read. Only in a complete
-// baseline does a missing property mean that the resource had no value for it.
+// Baseline reports whether ObservedProperties is complete, and lists the properties that could not be read. If the baseline is complete,
+// any other missing property had no value on the resource. If it is incomplete, nothing is known about a missing property.
 func (r *Resource) Baseline() (complete bool, unread []string) {
 	var b baselineJSON
 	if raw := r.Extra[baselineField]; raw == nil || unmarshal(raw, &b) != nil || b.Keys != keysChecksum(r.ObservedProperties) {
@@ -28,7 +29,7 @@ func (r *Resource) Baseline() (complete bool, unread []string) {
 	return true, b.Unread
 }
 
-// SetBaseline replaces ObservedProperties together with what Baseline reports.
+// SetBaseline replaces ObservedProperties, and sets the values that Baseline returns.
 func (r *Resource) SetBaseline(observed map[string]any, complete bool, unread []string) {
 	r.ObservedProperties = observed
 	b := baselineJSON{Keys: keysChecksum(observed), Unread: slices.Compact(slices.Sorted(slices.Values(unread)))}
@@ -39,8 +40,8 @@ func keysChecksum(observed map[string]any) string {
 	return fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(strings.Join(slices.Sorted(maps.Keys(observed)), ","))))
 }
 
-// BaselineRefused reports whether it is unknown which live properties of the resource are secret. They must then be neither stored nor
-// shown.
+// BaselineRefused reports whether the resource's live properties must be neither stored nor shown. That is the case if it is unknown which
+// of them are secret.
 func (r *Resource) BaselineRefused() bool {
 	_, exists := r.Extra[refused]
 	return exists

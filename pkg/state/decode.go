@@ -12,9 +12,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
-// Decode reads state.json. It accepts versions 1 to NewestVersion and a missing version, and returns a *VersionError for any other. If
-// fields have the wrong type, it returns a *DamagedError that names all of them. Reading such a field as empty would make a deploy create
-// or replace a resource that already exists.
+// Decode reads state.json. It accepts versions 1 to NewestVersion and files without a version. For other versions it returns a
+// *VersionError. If fields have the wrong type, it returns a *DamagedError that lists all of them. Reading such a field as empty would
+// make a deploy create or replace a resource that already exists.
 func Decode(data []byte) (*Record, error) {
 	d := decoder{severity: diag.Error}
 	rec, err := d.record(data)
@@ -87,7 +87,7 @@ type decoder struct {
 	found    diag.Diagnostics
 }
 
-// Next steps that the diagnostics give.
+// The advice that the diagnostics give to the user.
 const (
 	nextRestore = "Nothing was changed. Restore the last good version of the stack's state.json with `slipway state versions` and `slipway state restore`, or correct this field by hand, then run the command again."
 	nextUnread  = "This is a preview only: deploy and destroy refuse this state until it is repaired."
@@ -213,7 +213,7 @@ func (d *decoder) object(m map[string]any, name string, required bool, logicalID
 	return o
 }
 
-// extra encodes the keys that the struct known has no field for.
+// extra encodes the entries of m that have no corresponding field in the given struct.
 func (d *decoder) extra(m map[string]any, known any, logicalID, path string) map[string]json.RawMessage {
 	var extra map[string]json.RawMessage
 	names := fieldNames(known)
@@ -320,7 +320,7 @@ func (d *decoder) strings(m map[string]any, name, logicalID, path string) []stri
 	return out
 }
 
-// list reads a list of objects whose fields are all strings. read converts one and reports whether it is complete.
+// list reads a list of objects whose fields are all strings. The callback converts one object and reports whether the object is complete.
 func list[T any](d *decoder, m map[string]any, name, fields string, read func(func(string) string) (T, bool)) []T {
 	v, there := m[name]
 	if !there {
@@ -392,7 +392,7 @@ func (d *decoder) orphans(m map[string]any) []Orphan {
 	return out
 }
 
-// milliseconds reads a timestamp. An invalid one is not an error, because no decision depends on it.
+// milliseconds reads a timestamp. An invalid timestamp is not an error, because no decision depends on it.
 func milliseconds(v any) int64 {
 	n, _ := v.(json.Number)
 	return integer(json.RawMessage(n))

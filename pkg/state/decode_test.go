@@ -290,7 +290,7 @@ func TestUnknownFieldsSurvive(t *testing.T) {
 	sameJSON(t, "record", []byte(data), got)
 }
 
-// value draws any JSON value as the packages pass them around.
+// value generates arbitrary JSON values, using the same Go types as the rest of Slipway.
 func value() *rapid.Generator[any] {
 	return rapid.Deferred(func() *rapid.Generator[any] {
 		return rapid.OneOf(

@@ -16,10 +16,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
 )
 
-// KeptDeployments is how many runs of a stack keep their events (docs/state-format.md#events).
+// KeptDeployments is the number of runs per stack whose events are kept (docs/state-format.md#events).
 const KeptDeployments = 20
 
-// DeploymentEvent is one line of deployments/{runId}.jsonl (docs/state-format.md#events). It never holds a property.
+// DeploymentEvent is one line of deployments/{runId}.jsonl (docs/state-format.md#events). It never contains resource properties.
 type DeploymentEvent struct {
 	Timestamp     string                     `json:"timestamp"` // see DeploymentTime
 	EventType     string                     `json:"eventType"`
@@ -49,7 +49,7 @@ func (v *DeploymentEvent) UnmarshalJSON(data []byte) error {
 	return intoWithExtra(data, (*plainDeploymentEvent)(v), &v.Extra)
 }
 
-// DeploymentCounts are the counts on RUN_FINISHED.
+// DeploymentCounts holds the counts in a RUN_FINISHED event.
 type DeploymentCounts struct {
 	Created int `json:"created"`
 	Updated int `json:"updated"`
@@ -150,8 +150,8 @@ func DecodeEvents(data []byte) ([]DeploymentEvent, error) {
 	return out, nil
 }
 
-// WriteDeployment stores the events of one run in cdkd's format, adds run to the index, and deletes the events of runs that have dropped
-// out of the index. It is idempotent. It sets run.EventCount.
+// WriteDeployment stores the events of a run in cdkd's format, and adds the run to the index. It then deletes the events of runs that have
+// dropped out of the index. It sets run.EventCount, and is idempotent.
 func (s *Store) WriteDeployment(ctx context.Context, stack, region string, events []DeploymentEvent, run DeploymentRun) error {
 	fail := func(err error) error {
 		return fmt.Errorf("writing the deployment events of stack %s in %s: %w", stack, Region(region), err)
@@ -163,7 +163,8 @@ func (s *Store) WriteDeployment(ctx context.Context, stack, region string, event
 	if err != nil {
 		return fail(err)
 	}
-	// The index is read first, so that a missing one need not be derived from the events that are written here.
+	// Read the index before writing the events. A missing index is rebuilt from the event files, and this order saves reading the new file
+	// back.
 	x, etag, loadErr := s.LoadDeployments(ctx, stack, region)
 	if _, err := s.Objects.Put(ctx, s.eventsKey(stack, region, run.RunID), body, objectstore.Condition{}); err != nil {
 		return fail(err)
@@ -288,8 +289,8 @@ func (s *Store) LoadDeploymentEvents(ctx context.Context, stack, region, runID s
 	return events, nil
 }
 
-// pruneDeployments deletes the events of every run whose id sorts before oldest. It begins with the last of the indexed runs,
-// while it lists the others.
+// pruneDeployments deletes the events of every run whose ID sorts before the given oldest ID. While the listing of event files is still in
+// flight, it already deletes the events of the last indexed run, if that run is old enough.
 func (s *Store) pruneDeployments(ctx context.Context, stack, region, oldest string, indexed []DeploymentRun) error {
 	base := s.eventsPrefix(stack, region)
 	ctx = ahead.List(ctx, s.Objects, base)

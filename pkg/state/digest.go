@@ -13,9 +13,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
-// Digest returns the SHA-256 of the state's content, in hex. It hashes the encoding with sorted keys and without version and
-// lastModified, so two states have the same digest exactly if they have the same content, whichever tool wrote them. The digest of nil is
-// "".
+// Digest returns the SHA-256 of the state's content, in hex. It hashes the JSON encoding with sorted keys, and leaves out the fields
+// "version" and "lastModified". Two states therefore have the same digest if and only if they have the same content, no matter which tool
+// wrote them. The digest of nil is "".
 //
 // The digest binds a sidecar to a state. An ETag can't do that: it is known only after the write, and with SSE-KMS it does not depend on
 // the content (https://docs.aws.amazon.com/AmazonS3/latest/API/API_Object.html).
@@ -50,8 +50,8 @@ func (r *Record) hasExtra() bool {
 	return slices.ContainsFunc(r.Orphans, func(o Orphan) bool { return len(o.Extra) > 0 || o.Resource != nil && len(o.Resource.Extra) > 0 })
 }
 
-// inOrder encodes the state with the keys of every object sorted, so that their order in Extra does not matter. Resource values, which
-// are most of the state, need no extra pass because encoding sorts them.
+// inOrder encodes the state with the keys of every object sorted, so that the key order in Extra does not matter. Resource values make up
+// most of the state. They need no separate sorting pass, because the JSON encoder sorts map keys.
 func (r *Record) inOrder() ([]byte, error) {
 	resources := make(map[string]any, len(r.Resources))
 	for id, res := range r.Resources {

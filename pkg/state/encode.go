@@ -47,7 +47,7 @@ type resourceJSON struct {
 	NoEchoAttributeNames []string `json:"noEchoAttributeNames,omitempty"`
 }
 
-// usualJSON is a resource with the fields of Extra that nearly all resources have.
+// usualJSON is the JSON form of a typical resource. It has struct fields for the Extra entries that nearly all resources have.
 type usualJSON struct {
 	resourceJSON
 	ConstructPath json.RawMessage `json:"constructPath,omitempty"`
@@ -61,8 +61,8 @@ type orphanJSON struct {
 }
 
 // Encode renders state.json (docs/state-format.md#state-file) with an indent of two spaces, no trailing newline and no HTML escaping.
-// Empty resources, outputs, properties and attributes are written as {}, and other empty fields are omitted. Encode writes Version
-// unchanged. Save sets it.
+// Empty resources, outputs, properties and attributes are written as {}, and other empty fields are omitted. Encode writes the Version
+// field unchanged; only Store.Save updates that field.
 func (r *Record) Encode() ([]byte, error) {
 	line, err := r.MarshalJSON()
 	if err != nil {
@@ -81,8 +81,8 @@ func (r *Record) MarshalJSON() ([]byte, error) {
 	return withExtra(r.plain(), r.Extra)
 }
 
-// plain returns the state as a struct of plain values. encoding/json validates and copies the result of MarshalJSON at every level, so a
-// resource uses that method only if its Extra requires it.
+// plain returns the state as a struct of plain values. It avoids MarshalJSON, because encoding/json validates and copies that method's
+// result at every nesting level. A resource is encoded with MarshalJSON only if its Extra fields make that necessary.
 func (r *Record) plain() recordJSON {
 	resources := make(map[string]any, len(r.Resources))
 	for id, res := range r.Resources {

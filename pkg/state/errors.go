@@ -14,7 +14,8 @@ import (
 var (
 	// ErrNotFound means that the state, sidecar, journal, index or lock does not exist.
 	ErrNotFound = errors.New("not found in the state store")
-	// ErrModified means that the stored file is neither what the caller read nor what it was about to write.
+	// ErrModified means that the stored file differs both from the version that the caller read and from the version that the caller tried to
+	// write.
 	ErrModified = errors.New("modified by another process since it was read")
 	// ErrLockLost means that the caller no longer holds the lock. It must stop without writing anything.
 	ErrLockLost = errors.New("the stack lock was lost")
@@ -46,7 +47,7 @@ func (e *VersionError) Error() string {
 	return fmt.Sprintf("the %s%s has the %s, and this Slipway reads up to %d: upgrade Slipway", e.File, of, e.version(), e.Known)
 }
 
-// Newer reports whether the version is valid but too new. Otherwise it is not a valid version.
+// Newer reports whether the version is valid but too new. If it returns false, the version is invalid.
 func (e *VersionError) Newer() bool {
 	n, err := strconv.Atoi(e.Version)
 	return err == nil && n > e.Known
@@ -69,7 +70,7 @@ func (e *VersionError) Unwrap() error {
 	}
 }
 
-// DamagedError reports a file that does not match its format. Its Diagnostics name every invalid field.
+// DamagedError reports a file that does not match its format. The Diagnostics field lists every invalid field of the file.
 type DamagedError struct {
 	Diagnostics diag.Diagnostics
 }

@@ -8,8 +8,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
 
-// ExportOwners returns the other stacks that export these names in the region and account of self. It looks names up in the index of
-// indexRegion and confirms them in the state. A name that is not in the index is free.
+// ExportOwners returns the other stacks that export these names in the same region and account as the stack "self". It looks up each name
+// in the exports index of indexRegion, and confirms the result in the exporting stack's state. A name that is not in the index counts as
+// unused.
 //
 // Deprecated: Use [Store.ExportOwnersIn].
 func (s *Store) ExportOwners(ctx context.Context, indexRegion string, names []string, self Ref, account string) (map[string]Ref, error) {
@@ -39,8 +40,9 @@ func (s *Store) ExportOwners(ctx context.Context, indexRegion string, names []st
 	return owners, nil
 }
 
-// ExportOwnersIn returns the other stacks in the scope that export these names. It uses the index of the region of self: a name that is
-// not in the index is free. An index holds one entry for a name, so the state is searched where an entry is out of scope.
+// ExportOwnersIn returns the other stacks in the scope that export these names. It uses the exports index of self.Region. A name that is
+// not in the index counts as unused. The index holds only one stack per name. If that stack is outside the scope, ExportOwnersIn searches
+// the state files instead.
 func (s *Store) ExportOwnersIn(ctx context.Context, scope Scope, names []string, self Ref) (map[string]Ref, error) {
 	self.Region = Region(self.Region)
 	x, err := s.storedExports(ctx, self.Region)
@@ -86,8 +88,8 @@ func (s *Store) ExportOwnersIn(ctx context.Context, scope Scope, names []string,
 	return owners, nil
 }
 
-// surelyExports reports whether a stack definitely exports a name. In state that does not list its exports, a name that is valid for an
-// output may be only an output.
+// surelyExports reports whether a stack definitely exports a name. Some state does not record which outputs are exports. In such state, an
+// entry is certain to be an export only if its name is not a valid output name.
 func (r *Record) surelyExports(name string) bool {
 	_, exported := r.Exports()[name]
 	return exported && (r.ExportNames != nil || !plainName().MatchString(name))

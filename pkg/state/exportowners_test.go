@@ -19,7 +19,7 @@ func exporter(t *testing.T, s *Store, name string, exports ...string) {
 	updateExports(t, s, name, "eu-west-1", r.Outputs)
 }
 
-// except returns a check for a Scope that rejects one stack with the error, which may be nil.
+// except returns a Scope check that accepts all stacks but one. For that stack, it returns false and err. err may be nil.
 func except(stack string, err error) func(context.Context, Ref) (bool, error) {
 	return func(_ context.Context, ref Ref) (bool, error) {
 		if ref.Stack == stack {
@@ -41,7 +41,7 @@ func TestExportOwnersInAScope(t *testing.T) {
 		name   string
 		change func(*testing.T, *Store)
 		scope  Scope
-		// search is true if the index is not sufficient, so that the bucket may be listed.
+		// search is true if the index is not sufficient. The test then allows the code to list the bucket.
 		search bool
 		want   map[string]Ref
 		err    error

@@ -17,11 +17,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// IndexVersion is the version of the exports index and of the deployments index. A higher one is refused.
+// IndexVersion is the format version of the exports index and of the deployments index. Files with a higher version are rejected.
 const IndexVersion = 1
 
-// ExportsIndex is exports.json (docs/state-format.md#outputs-and-exports). It has the outputs, by name, of the stacks that commands in
-// one region have deployed. It is a cache of the state files, and no decision depends on it alone.
+// ExportsIndex is exports.json (docs/state-format.md#outputs-and-exports). Each region has an index, which covers the stacks that were
+// deployed by commands running in that region. It holds their outputs by name. The index is only a cache of the state files, and no
+// decision depends on it alone.
 type ExportsIndex struct {
 	IndexVersion int               `json:"indexVersion"`
 	Region       string            `json:"region"`
@@ -40,11 +41,11 @@ func (v *ExportsIndex) UnmarshalJSON(data []byte) error {
 
 // Export is one output and the stack that produces it.
 type Export struct {
-	// Value is nil where the producer could not resolve the output: cdkd then writes no value.
+	// Value is nil if the producing stack could not resolve the output. In that case cdkd writes no value.
 	Value          any    `json:"value,omitzero"`
 	ProducerStack  string `json:"producerStack"`
 	ProducerRegion string `json:"producerRegion"`
-	// Preview is the Record.Preview of the producer. Only a lookup sets it.
+	// Preview is the name of the preview that the producing stack belongs to (see Record.Preview). It is set only in the result of a lookup.
 	Preview string                     `json:"-"`
 	Extra   map[string]json.RawMessage `json:"-"`
 }
@@ -56,7 +57,7 @@ func (v *Export) UnmarshalJSON(data []byte) error {
 	return intoWithExtra(data, (*plainExport)(v), &v.Extra)
 }
 
-// Importer is a stack whose last deploy has read an export of another one.
+// Importer is a stack whose last deploy read an export of another stack.
 type Importer struct {
 	Stack      string
 	Region     string
@@ -91,7 +92,7 @@ func (s *Store) LoadExports(ctx context.Context, region string) (*ExportsIndex, 
 	return s.loadExports(ctx, region, Ref{})
 }
 
-// loadExports is like LoadExports, but a rebuild skips the stack known, whose exports the caller already has.
+// loadExports is like LoadExports, but skips one stack when it rebuilds the index. The caller already has that stack's exports.
 func (s *Store) loadExports(ctx context.Context, region string, known Ref) (*ExportsIndex, string, error) {
 	obj, err := s.Objects.Get(ctx, s.ExportsKey(region))
 	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
@@ -123,8 +124,9 @@ func (s *Store) loadExports(ctx context.Context, region string, known Ref) (*Exp
 }
 
 // UpdateExports replaces the stack's exports in the index of indexRegion, which is the command's region
-// (docs/state-format.md#outputs-and-exports). nil removes them. It writes nothing if the index is unchanged, and merges with concurrent
-// updates in up to five attempts. The index is a cache, so the caller should treat an error as a warning.
+// (docs/state-format.md#outputs-and-exports). A nil map removes the stack's exports. Nothing is written if the index is unchanged. After a
+// conflict with a concurrent update, UpdateExports merges and retries, for up to five attempts. The index is a cache, so the caller should
+// treat an error as a warning.
 func (s *Store) UpdateExports(ctx context.Context, indexRegion, stack, region string, exports map[string]any) error {
 	return s.changeExports(ctx, indexRegion, Ref{stack, Region(region)}, func(x *ExportsIndex) {
 		for name, e := range x.Exports {
@@ -190,9 +192,10 @@ func (s *Store) LookupExport(ctx context.Context, indexRegion, name string, self
 	return s.LookupExportIn(ctx, Scope{}, indexRegion, name, self)
 }
 
-// LookupExportIn finds the stack in the scope that has an output of this name, for Fn::ImportValue. It ignores self. The index of
-// indexRegion is only a hint: its entry is checked against the producer's state. Without a valid entry, the state of every region is
-// searched, indexRegion first, and the index is corrected. The error is ErrNotFound if no stack has the output.
+// LookupExportIn finds the stack in the scope that has an output of this name, for Fn::ImportValue. It ignores the importing stack (self).
+// The index of indexRegion is only a hint, so its entry is checked against the producer's state. If there is no valid entry,
+// LookupExportIn searches the state of every region, starting with indexRegion, and corrects the index. It returns ErrNotFound if no stack
+// has the output.
 func (s *Store) LookupExportIn(ctx context.Context, scope Scope, indexRegion, name string, self Ref) (Export, error) {
 	self.Region = Region(self.Region)
 	if e, ok := s.indexedExport(ctx, scope, indexRegion, name, self); ok {
@@ -238,7 +241,7 @@ func (s *Store) LookupExportIn(ctx context.Context, scope Scope, indexRegion, na
 	return Export{}, fmt.Errorf("export %s: %w", Printable(name), ErrNotFound)
 }
 
-// indexedExport returns the export that the index names, if the producer's state confirms it.
+// indexedExport looks up an export in the index, and returns it if the producer's state confirms the entry.
 func (s *Store) indexedExport(ctx context.Context, scope Scope, indexRegion, name string, self Ref) (Export, bool) {
 	x, err := s.storedExports(ctx, indexRegion)
 	if err != nil || x == nil {
@@ -274,7 +277,8 @@ func (s *Store) storedExports(ctx context.Context, region string) (*ExportsIndex
 	return x, nil
 }
 
-// scanned is one state file that a search has read. rec is its readable part, without resources, and err is its problem, if any.
+// scanned is one state file that a search has read. rec holds the readable part of the file, without resources. err is set if the file
+// could not be read completely.
 type scanned struct {
 	ref           Ref
 	rec           *Record
@@ -282,8 +286,8 @@ type scanned struct {
 	importsUnread bool
 }
 
-// scan reads the state of every stack in the scope, except the stack skip, in the order of List. It ignores state that is deleted
-// during the scan.
+// scan reads the state of every stack in the scope, in the same order as List. The last argument is a stack to leave out. State that is
+// deleted during the scan is ignored.
 func (s *Store) scan(ctx context.Context, scope Scope, skip Ref) ([]scanned, error) {
 	refs, err := s.List(ctx)
 	if err != nil {

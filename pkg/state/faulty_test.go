@@ -17,8 +17,8 @@ import (
 
 var errCrash = errors.New("the connection broke")
 
-// faulty numbers a store's writes from 1, and fails one of them: either before it reaches the store, or afterwards, like a lost
-// response. 0 fails none. While down is set, every call fails.
+// faulty is a store that makes one write fail. The write is selected by its number, starting at 1; 0 selects no write. It fails either
+// before it reaches the store, or afterwards, as if the response was lost. While the field "down" is set, every call fails.
 type faulty struct {
 	Store  *memory.Objects
 	mu     sync.Mutex
@@ -27,10 +27,10 @@ type faulty struct {
 	before int
 	after  int
 	down   bool
-	// again retries a call once after a broken connection, as the AWS SDK does. A retried conditional write then conflicts with its first
-	// attempt.
+	// again is true if the store retries a call once after a broken connection, as the AWS SDK does. A retried conditional write then
+	// conflicts with its first attempt.
 	again bool
-	// then runs before the n-th write reaches the store, to simulate another process.
+	// then[n] is a hook that runs before the n-th write reaches the store. It simulates another process.
 	then map[int]func()
 }
 

@@ -44,7 +44,8 @@ func ParseFormat(value string) (int, error) {
 	return version, nil
 }
 
-// CheckNewVersion rejects a version that a new stack can't get. The two newest versions only add fields that Slipway does not write.
+// CheckNewVersion rejects a state version that is not allowed for a new stack. The two newest versions are not allowed, because they only
+// add fields that Slipway does not write.
 func CheckNewVersion(version int) error {
 	if version < OldestNewVersion || version > DefaultVersion {
 		return noNewVersion(strconv.Itoa(version))
@@ -63,7 +64,7 @@ func noNewVersion(value string) error {
 // NamesExports reports whether state of this version lists which outputs are exports.
 func NamesExports(version int) bool { return version >= versionExportNames }
 
-// MarksNoEcho reports whether state of this version lists where "***" replaces NoEcho values.
+// MarksNoEcho reports whether state of this version records the positions at which "***" replaces NoEcho values.
 func MarksNoEcho(version int) bool { return version >= versionNoEchoLeaves }
 
 // HasInstance reports whether a stack that is created with this version gets an instance ID.
@@ -72,9 +73,9 @@ func HasInstance(version int) bool { return version >= versionInstance }
 // HasInstanceStackID reports whether a stack that is created with this version derives AWS::StackId from its instance ID.
 func HasInstanceStackID(version int) bool { return version >= versionStackID }
 
-// written returns the version in which the state is saved. That is normally the version that was read, so that older tools, which would
-// damage its fields, still can't open it. The two newest versions are kept only while their fields are present, and a version below
-// SchemaVersion is raised to it.
+// written returns the format version in which the state is saved. Normally the state keeps the version that it was read with. Older tools,
+// which would damage the newer fields, then remain unable to open it. There are two exceptions. The two newest versions are kept only
+// while the state has the fields that they introduced. A version below SchemaVersion is raised to SchemaVersion.
 func (r *Record) written() int {
 	if r.Version < versionNoEchoMacs {
 		return max(r.Version, SchemaVersion)
@@ -116,15 +117,16 @@ var (
 	describeOutputs = []string{"outputReferenceProvenance", "skippedOutputs", "conditionVerdicts", "nestedSsmNamesChecked"}
 )
 
-// refused is the field that marks a resource whose live properties must not be stored. refusedWhy has the reason.
+// refused is the name of the field that marks a resource whose live properties must not be stored. refusedWhy is the name of the field
+// that holds the reason.
 const (
 	refused       = "observedBaselineRefused"
 	refusedWhy    = "observedBaselineRefusalReason"
 	refusedByCdkd = "incomplete-resolution"
 )
 
-// AfterUpdate copies to next the fields that survive an in-place update: the metadata, the name generations and unknown fields. It omits
-// the fields that described the previous values.
+// AfterUpdate copies the fields that survive an in-place update from r to the resource's new entry. These are the metadata, the name
+// generations and unknown fields. It omits the fields that described the previous values.
 func (r *Resource) AfterUpdate(next *Resource) {
 	next.Metadata = r.Metadata
 	next.NameGeneration = r.NameGeneration
@@ -142,10 +144,11 @@ func (r *Resource) AfterUpdate(next *Resource) {
 	next.ObservedProperties = nil
 }
 
-// DropOutputDetails removes cdkd's fields that described the previous outputs, or that only the deploy which wrote them could know.
+// DropOutputDetails removes two kinds of cdkd's fields: those that described the previous outputs, and those whose values only the
+// original deploy could determine.
 func (r *Record) DropOutputDetails() { r.Extra = without(r.Extra, collections.Set(describeOutputs)) }
 
-// Exports returns the outputs that other stacks may import: those in ExportNames, or all outputs if that is nil.
+// Exports returns the outputs that other stacks may import. These are the outputs in ExportNames, or all outputs if ExportNames is nil.
 func (r *Record) Exports() map[string]any {
 	if r.ExportNames == nil {
 		return r.Outputs
@@ -195,8 +198,8 @@ func (r *Record) Retire(logicalID string, res *Resource) {
 	r.RetiredNameGenerations[logicalID] = high
 }
 
-// ExportList returns the value of ExportNames for these exports. It is sorted and not nil, so that an empty list is written too. It is
-// nil only if the state's version can't list exports.
+// ExportList returns the sorted value of ExportNames for these exports. If there are no exports, it returns an empty slice, so that the
+// file contains an empty list. It returns nil only if the state's format version can't list exports.
 func (r *Record) ExportList(exports map[string]bool) []string {
 	if !NamesExports(r.Version) {
 		return nil

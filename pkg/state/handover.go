@@ -13,9 +13,10 @@ type Handover struct {
 	// Command is "import" or "export". RunID is the run that started the migration.
 	Command string `json:"command"`
 	RunID   string `json:"runId"`
-	// Stacks are the CloudFormation stacks, parents first: the IDs of those to be deleted, or the names of those to be created.
+	// Stacks lists the CloudFormation stacks, parents first. Stacks to be deleted are listed by ID, and stacks to be created are listed by
+	// name.
 	Stacks []string `json:"stacks,omitempty"`
-	// Resources is a digest of the resources that the stack to be deleted had when the mark was written.
+	// Resources is a digest of the resources in the CloudFormation stack that will be deleted. It is computed when the Handover is written.
 	Resources string `json:"resources,omitempty"`
 	// Decided means that the migration can only be finished. Undoing means that it can only be rolled back.
 	Decided bool `json:"decided,omitempty"`
@@ -45,7 +46,7 @@ func (r *Record) Handover() *Handover {
 // SetHandover sets the migration mark, or removes it if h is nil.
 func (r *Record) SetHandover(h *Handover) { r.Extra = withMember(r.Extra, handoverField, h, h != nil) }
 
-// Refusal returns the diagnostic for any other command on the stack.
+// Refusal returns the diagnostic that other commands report while the stack is being migrated.
 func (h *Handover) Refusal(stack string, severity diag.Severity) diag.Diagnostics {
 	way := "to"
 	again := "slipway export " + OutermostStack(stack)
@@ -66,7 +67,8 @@ type Former struct {
 	StackName string `json:"stackName,omitempty"`
 }
 
-// Former returns the zero value for a stack that CloudFormation never managed.
+// Former returns the name and ID that the stack had under CloudFormation. It returns the zero value if CloudFormation never managed the
+// stack.
 func (r *Record) Former() Former {
 	var f Former
 	if r == nil || r.Extra[formerField] == nil || unmarshal(r.Extra[formerField], &f) != nil {

@@ -47,5 +47,5 @@ func (s *Store) ForgetDeployments(ctx context.Context, stack, region, newest str
 			return fmt.Errorf("pruning the deployments index of stack %s: %w", stack, err)
 		}
 	}
-	return s.pruneDeployments(ctx, stack, region, newest+"\x00", nil) // the smallest string after newest
+	return s.pruneDeployments(ctx, stack, region, newest+"\x00", nil) // appending \x00 makes the exclusive bound include the run itself
 }

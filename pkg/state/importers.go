@@ -19,14 +19,14 @@ type Unread struct {
 // FindImporters lists the stacks whose last deploy read one of the named exports of a stack. With no names, it considers every export of
 // the stack and of its nested stacks. The stack's own nested stacks don't count as importers.
 //
-// It reads every state file, because a stale cache must not allow a producer to be deleted while it has a consumer
-// (docs/state-format.md#outputs-and-exports). From damaged or newer state it reads only the imports. unread lists the stacks that may
-// have more imports than could be read.
+// It reads every state file instead of the index, because a stale index could allow a stack to be deleted while another stack imports from
+// it (docs/state-format.md#outputs-and-exports). If a state file is damaged or has a newer format, only its imports are read. The second
+// result lists the stacks whose imports may not have been read completely.
 func (s *Store) FindImporters(ctx context.Context, stack, region string, exportNames []string) (found []Importer, unread []Unread, err error) {
 	return s.FindImportersIn(ctx, Scope{}, stack, region, exportNames)
 }
 
-// FindImportersIn is FindImporters among the stacks of a scope.
+// FindImportersIn is like FindImporters, but searches only the stacks in the scope.
 func (s *Store) FindImportersIn(ctx context.Context, scope Scope, stack, region string, exportNames []string) (found []Importer, unread []Unread, err error) {
 	records, err := s.scan(ctx, scope, Ref{stack, Region(region)})
 	if err != nil {
@@ -60,7 +60,7 @@ func (s *Store) FindImportersIn(ctx context.Context, scope Scope, stack, region 
 	return found, unread, nil
 }
 
-// importsOf returns the readable imports of a stack, with an error if there may be more.
+// importsOf returns the imports of a stack that can be read. It also returns an error if the list may be incomplete.
 func (s *Store) importsOf(ctx context.Context, r scanned) ([]Import, error) {
 	if r.rec != nil {
 		if r.importsUnread {

@@ -16,9 +16,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// A stack's instance ID is generated once and is deleted with its state. Resource names and AWS::StackId are derived from it as in cdkd,
-// so a stack with the same name in another account or region, or at another time, gets different ones. The ID is never displayed, because
-// it would let others predict the names.
+// A stack's instance ID is generated once and is deleted with the stack's state. As in cdkd, resource names and AWS::StackId are derived
+// from this ID. They therefore differ between stacks of the same name in different accounts or regions, and change when a stack is
+// recreated. The ID is never displayed, because it would let others predict the resource names.
 
 // NewInstanceID generates the instance ID of a new stack.
 func NewInstanceID() string { return uuid.NewString() }
@@ -50,9 +50,9 @@ func StackIDEnd(instanceID string) string {
 	return id.String()
 }
 
-// NextGeneration returns the name generation for the next resource with a logical ID: 0 if the stack never had one, and otherwise one
-// more than the highest so far. replaced is the resource being replaced, or nil. A generation is skipped if its suffix is in that
-// resource's physical ID.
+// NextGeneration returns the name generation for the next resource with the given logical ID. That is 0 if the stack has never had such a
+// resource, and otherwise the highest generation so far plus one. The second argument is the resource that is being replaced, or nil. A
+// generation is skipped if its name suffix appears in that resource's physical ID.
 func (r *Record) NextGeneration(logicalID string, replaced *Resource) int {
 	next := 0
 	if was, left := r.RetiredNameGenerations[logicalID]; left {

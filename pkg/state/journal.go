@@ -13,10 +13,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// JournalVersion is the version of the rollback journal (docs/state-format.md#rollback-journal). A higher one is refused.
+// JournalVersion is the format version of the rollback journal (docs/state-format.md#rollback-journal). Files with a higher version are
+// rejected.
 const JournalVersion = 1
 
-// The reasons of a journal segment (docs/state-format.md#rollback-journal).
+// The reasons why a journal segment was written (docs/state-format.md#rollback-journal).
 const (
 	ReasonNoRollback    = "no-rollback-failure"
 	ReasonInterrupted   = "interrupted"
@@ -49,12 +50,12 @@ type Segment struct {
 	// Timestamp is Unix milliseconds.
 	Timestamp int64  `json:"timestamp"`
 	Reason    string `json:"reason"`
-	// InitialDeploy: there was no state before.
+	// InitialDeploy is true if the stack had no state before this attempt.
 	InitialDeploy bool                 `json:"initialDeploy"`
 	RoleARN       string               `json:"roleArn,omitempty"`
 	CdkdVersion   string               `json:"cdkdVersion,omitempty"`
 	Operations    []CompletedOperation `json:"operations"`
-	// FailedOperations is nil if the field is absent, as for an interrupted run.
+	// FailedOperations is nil if the file lacks the field, for example after an interrupted run.
 	FailedOperations []FailedOperation `json:"failedOperations,omitzero"`
 	// PreviousOutputs and PreviousReads are a nested stack's outputs and cross-stack reads before the attempt.
 	PreviousOutputs *PreviousOutputs           `json:"previousOutputs,omitempty"`
@@ -86,8 +87,8 @@ type CompletedOperation struct {
 	Extra         map[string]json.RawMessage `json:"-"`
 }
 
-// FailedOperation is a change that was attempted. AttemptedProperties is nil when they could not even be
-// resolved (docs/state-format.md#rollback-journal).
+// FailedOperation is a change that was attempted and failed. AttemptedProperties is nil if the properties could not even be resolved
+// (docs/state-format.md#rollback-journal).
 type FailedOperation struct {
 	LogicalID           string                     `json:"logicalId"`
 	ChangeType          string                     `json:"changeType"`
@@ -190,7 +191,7 @@ func (s *Store) LoadJournal(ctx context.Context, stack, region string) (*Journal
 	return j, obj.ETag, nil
 }
 
-// ListJournals names every stack that has a rollback journal, ordered by name, then region.
+// ListJournals returns every stack that has a rollback journal, ordered by name and then region.
 func (s *Store) ListJournals(ctx context.Context) ([]Ref, error) {
 	infos, err := s.listFiles(ctx)
 	if err != nil {
@@ -227,8 +228,8 @@ func (s *Store) ReplaceJournal(ctx context.Context, j *Journal, etag string) (st
 	return newETag, nil
 }
 
-// AppendSegment adds the newest segment, replacing any segment of the same run. Recovering a run twice therefore leaves one segment, and
-// cdkd's reason "started" becomes "clean" in one write.
+// AppendSegment appends a segment to the journal, and removes any earlier segment of the same run. Recovering a run twice therefore leaves
+// only one segment. A single write can also change a segment's reason from cdkd's "auto-rollback-started" to "auto-rollback-clean".
 func (s *Store) AppendSegment(ctx context.Context, stack, region string, seg Segment) error {
 	if seg.Timestamp == 0 {
 		seg.Timestamp = s.now().UnixMilli()

@@ -32,7 +32,7 @@ func indent(line []byte) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// unmarshal decodes exactly one JSON value, numbers as json.Number.
+// unmarshal decodes exactly one JSON value. Numbers are decoded as json.Number.
 func unmarshal(data []byte, into any) error {
 	err := format.Unmarshal(data, into)
 	if errors.Is(err, io.EOF) {
@@ -41,9 +41,9 @@ func unmarshal(data []byte, into any) error {
 	return err
 }
 
-// withExtra encodes the struct v and appends the keys of extra that v has no field for. Every type with an Extra field is encoded this
-// way and decoded by intoWithExtra, so rewriting a file from a newer version of either tool loses nothing. Pass a type without methods,
-// such as plainSidecar for Sidecar, or MarshalJSON would recurse.
+// withExtra encodes the struct v, and appends the extra entries that have no corresponding field in v. Every type with an Extra field is
+// encoded this way and decoded by intoWithExtra. Rewriting a file from a newer version of Slipway or cdkd therefore loses nothing. Pass a
+// type without methods, such as plainSidecar for Sidecar, or MarshalJSON would recurse.
 func withExtra(v any, extra map[string]json.RawMessage) ([]byte, error) {
 	body, err := format.Marshal(v)
 	if err != nil || len(extra) == 0 {
@@ -70,7 +70,7 @@ func withExtra(v any, extra map[string]json.RawMessage) ([]byte, error) {
 	return append(body, tail[1:]...), nil
 }
 
-// intoWithExtra decodes data into the struct that v points to, and puts the keys that v has no field for into extra.
+// intoWithExtra decodes data into the struct that v points to. Keys without a corresponding struct field are stored in *extra.
 func intoWithExtra(data []byte, v any, extra *map[string]json.RawMessage) error {
 	all, err := asObject(data)
 	if err != nil {

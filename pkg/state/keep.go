@@ -12,13 +12,13 @@ const (
 	renewEvery = LockTTL / 6
 	// renewRetry is the pause before retrying a failed renewal, if the lock was not lost.
 	renewRetry = 15 * time.Second
-	// staleMargin is how long before the lock's end the work is cancelled.
+	// staleMargin is how long before the lock expires the caller's work is cancelled.
 	staleMargin = LockTTL / 6
 )
 
-// Keep renews the lock in the background while the caller works. The returned context ends with ctx or stop. It also ends, with the cause
-// ErrLockLost, if the lock is lost or can't be renewed well before it expires. stop waits for the renewals to end, and does not release
-// the lock.
+// Keep renews the lock in the background while the caller works. The returned context is cancelled when ctx is done or the stop function
+// is called. It is also cancelled, with the cause ErrLockLost, if the lock is lost or can't be renewed well before it expires. The stop
+// function waits for the renewals to end, but does not release the lock.
 //
 // Deprecated: Call [Lock.Renew] before each step of the work.
 func (l *Lock) Keep(ctx context.Context) (kept context.Context, stop func()) {

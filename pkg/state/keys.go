@@ -28,7 +28,7 @@ func OutermostStack(name string) string {
 	return outermost
 }
 
-// within reports whether name is the stack other or one of its nested stacks.
+// within reports whether the first stack is the same as the second stack, or is nested in it.
 func within(name, other string) bool { return name == other || strings.HasPrefix(name, other+"~") }
 
 // AccountsFolder is the folder below a store's prefix that holds the prefixes of other accounts. It is not a valid stack name.
@@ -83,7 +83,8 @@ func (s *Store) SidecarKey(stack, region string) string {
 	return layout.Sidecar.Key(stack, Region(region))
 }
 
-// QueuePrefix is the prefix of the tickets of runs that wait for a stack's lock. Like the sidecar, they are not shared with cdkd.
+// QueuePrefix returns the key prefix of a stack's lock queue, which has a ticket for each waiting run. Like the sidecar, the tickets are
+// not shared with cdkd.
 func (s *Store) QueuePrefix(stack, region string) string {
 	if p := s.prefix(); p != DefaultPrefix {
 		return layout.PrefixedLockTicket.Prefix(p, stack, Region(region))

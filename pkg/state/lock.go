@@ -65,9 +65,10 @@ func (l *Lock) ETag() string {
 	return l.etag
 }
 
-// Acquire acquires the lock of a stack, or returns a *LockedError that names the holder. It does not take over an expired lock, whose
-// holder may be alive: cdkd up to 0.284 never renews its locks, and the file does not say which release wrote it. If the holder is a
-// Slipway run (see RunOfOwner), the caller can recover that run, or use Attach if it is the caller's own.
+// Acquire acquires the lock of a stack, or returns a *LockedError that identifies the holder. It does not take over an expired lock,
+// because the holder may still be alive: cdkd up to 0.284 never renews its locks, and the lock file does not say which release wrote it.
+// If the holder is a Slipway run (see RunOfOwner), the caller can recover that run. If the holder is the caller's own run, the caller can
+// use Attach.
 func (s *Store) Acquire(ctx context.Context, stack, region, owner, operation string) (*Lock, error) {
 	now := s.now()
 	info := LockInfo{Owner: owner, Timestamp: now.UnixMilli(), ExpiresAt: now.Add(LockTTL).UnixMilli(), Operation: operation}
@@ -99,8 +100,8 @@ func (s *Store) Acquire(ctx context.Context, stack, region, owner, operation str
 	return nil, fmt.Errorf("locking stack %s in %s: the lock keeps appearing and vanishing: try again", stack, Region(region))
 }
 
-// Attach returns the existing lock of the given owner, because a run is executed by many short-lived processes. It returns ErrLockLost if
-// the lock has another owner or does not exist.
+// Attach returns the lock that the given owner already holds. It is needed because a run is executed by many short-lived processes. It
+// returns ErrLockLost if the lock has another owner or does not exist.
 func (s *Store) Attach(ctx context.Context, stack, region, owner string) (*Lock, error) {
 	held, err := s.ReadLock(ctx, stack, region)
 	if errors.Is(err, ErrNotFound) {
@@ -115,9 +116,9 @@ func (s *Store) Attach(ctx context.Context, stack, region, owner string) (*Lock,
 	return s.holding(held), nil
 }
 
-// TakeOver replaces a lock with the caller's own, if it has not changed since it was read. The caller must know that the lock's run is
-// dead, or be recovering that run. For a lock that Slipway did not write, expired or not, it returns a *LockedError: that needs a
-// force-unlock.
+// TakeOver replaces an existing lock with the caller's lock, provided that the existing lock has not changed since it was read. The caller
+// must know that the lock's run is dead, or be recovering that run. If Slipway did not write the lock, TakeOver returns a *LockedError,
+// even if the lock has expired. Only a force-unlock removes such a lock.
 //
 // Deprecated: Recover the run that holds the lock, which releases it, and then use [Store.Acquire].
 func (s *Store) TakeOver(ctx context.Context, from StandingLock, owner, operation string) (*Lock, error) {
@@ -186,8 +187,9 @@ func (l *Lock) Release(ctx context.Context) error {
 	return err
 }
 
-// ifMine makes a conditional write, and reads the lock if the condition fails. A new ETag with the same owner comes from this write after
-// a lost response, or from a renewal by another process of the run. The write is then retried with that ETag.
+// ifMine makes a conditional write to the lock. If the condition fails, it reads the lock again. If the owner is still the same, ifMine
+// retries the write with the new ETag. That happens if an earlier attempt succeeded but its response was lost, or if another process of
+// the same run renewed the lock.
 func (l *Lock) ifMine(ctx context.Context, doing string, write func(etag string) error, goneIsFine bool) error {
 	lost := func(why string) error {
 		l.over = true
@@ -247,8 +249,8 @@ func (s *Store) ReadLock(ctx context.Context, stack, region string) (StandingLoc
 	return held, nil
 }
 
-// ForceUnlock removes the lock, readable or not, and returns it, or nil if there was none. If version 1 state exists for the same region,
-// it removes that lock too.
+// ForceUnlock removes the lock, even if it is unreadable. It returns the removed lock, or nil if there was none. If the stack has version
+// 1 state for the same region, ForceUnlock also removes the lock of that state.
 func (s *Store) ForceUnlock(ctx context.Context, stack, region string) (*StandingLock, error) {
 	held, err := s.ReadLock(ctx, stack, region)
 	found := err == nil

@@ -39,7 +39,7 @@ func readLock(t *testing.T, s *Store) StandingLock {
 	return l
 }
 
-// foreign puts a lock as cdkd does.
+// foreign writes a lock in cdkd's format.
 func foreign(t *testing.T, s *Store, since time.Time) {
 	t.Helper()
 	data, err := json.Marshal(LockInfo{Owner: cdkds, Timestamp: since.UnixMilli(), ExpiresAt: since.Add(LockTTL).UnixMilli(), Operation: "deploy"})
@@ -88,7 +88,7 @@ func TestALockExcludesEverybodyElse(t *testing.T) {
 	if strings.Contains(err.Error(), "force-unlock") {
 		t.Errorf("the message advises removing the lock of a Slipway run: %v", err)
 	}
-	// Another stack and another region are free.
+	// The lock does not affect another stack, or the same stack in another region.
 	for _, at := range [][2]string{{"App", "us-east-1"}, {"App2", "eu-west-1"}} {
 		if _, err := s.Acquire(t.Context(), at[0], at[1], theirs, "deploy"); err != nil {
 			t.Fatal(err)

@@ -29,12 +29,12 @@ func AsLocked(err error) *LockedError {
 // Expired reports whether the lock had expired when it was read.
 func (e *LockedError) Expired() bool { return !e.Standing.Unreadable && e.Holder.Expired(e.Now) }
 
-// Summary says who holds the lock, for what and since when.
+// Summary describes the lock's holder, the operation, and when the lock was acquired.
 func (e *LockedError) Summary() string {
 	return fmt.Sprintf("stack %s in %s is locked by %s since %s", Printable(e.Stack), Printable(e.Region), holder(e.Standing), stamp(e.Holder.Timestamp))
 }
 
-// Error says who holds the lock, for what, since when and until when, and what can be done.
+// Error describes the lock's holder, the operation, when the lock was acquired and when it expires. It also tells the user what to do.
 func (e *LockedError) Error() string {
 	stack := Printable(e.Stack)
 	region := Printable(e.Region)
@@ -51,7 +51,7 @@ func (e *LockedError) Error() string {
 	}
 	advice := "wait for it, or, if its owner is dead, run " + unlock
 	if _, ours := RunOfOwner(e.Holder.Owner); ours {
-		// Removing the lock would skip the recovery of that run, or let two runs change the stack.
+		// Don't advise a force-unlock here. It would skip the recovery of the run that holds the lock, or let two runs change the stack.
 		advice = "wait for it, or cancel it in the mode or control plane that started it; if it has died, the next deploy there recovers it"
 	}
 	return fmt.Sprintf("%s, until %s (%s left): %s", what, stamp(e.Holder.ExpiresAt), round(until.Sub(e.Now)), advice)

@@ -11,8 +11,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
-// This file decodes the fields that versions after SchemaVersion added. An invalid one is an error, as for any other field. Reading an
-// instance ID or a generation as absent would rename existing resources, and so replace them.
+// This file decodes the fields that were added in format versions after SchemaVersion. An invalid value in these fields is an error, just
+// as in any other field. Treating an invalid instance ID or generation as absent would rename existing resources, and therefore replace
+// them.
 
 // readable reports whether newer state declares that this release can read it.
 func readable(minReaderVersion any) bool {

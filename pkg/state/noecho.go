@@ -5,11 +5,11 @@ import (
 	"slices"
 )
 
-// masked replaces a secret value in the state.
+// masked is the placeholder that the state stores instead of a secret value.
 const masked = "***"
 
-// MarkNoEcho records where "***" replaces NoEcho values. properties says that the properties have such values, and attributes that the
-// provider declared the attributes secret.
+// MarkNoEcho records the positions at which "***" replaces NoEcho values. The first argument is true if the properties contain such
+// values. The second is true if the provider declared the attributes secret.
 func (r *Resource) MarkNoEcho(properties, attributes bool) {
 	r.NoEchoLeaves = nil
 	r.NoEchoAttributeNames = nil

@@ -2,8 +2,9 @@ package state
 
 const previewMember = "slipwayPreview"
 
-// Preview returns the name of the preview that the stack belongs to, or "". It tells the readers of the stack's outputs that they will
-// expire. Only the sidecar decides what a destroy may delete.
+// Preview returns the name of the preview that the stack belongs to, or "". Stacks that read this stack's outputs use the name to detect
+// that the outputs will expire with the preview. The name has no effect on which resources a destroy may delete; only the sidecar
+// determines that.
 func (r *Record) Preview() string {
 	var name string
 	if r == nil || r.Extra[previewMember] == nil || unmarshal(r.Extra[previewMember], &name) != nil {
@@ -12,7 +13,7 @@ func (r *Record) Preview() string {
 	return name
 }
 
-// SetPreview sets the result of Preview.
+// SetPreview records the name of the preview that the stack belongs to.
 func (r *Record) SetPreview(name string) {
 	if r.Preview() != name {
 		r.Extra = withMember(r.Extra, previewMember, name, name != "")

@@ -1,14 +1,14 @@
-// Package state stores what Slipway knows about each stack: its state (state.json, type Record), its lock, its sidecar with the data that
-// state.json has no field for, its rollback journal, and the exports index. Keys and JSON are in cdkd's format (docs/state-format.md), so
-// each tool can work on the other's stacks. Writes of the state, the sidecar, the journal and the lock are conditional. The package makes
-// no AWS calls itself. It uses the objectstore.Store and the clock that it is given.
+// Package state stores Slipway's data about each stack: the state (state.json, type Record), the lock, the sidecar, the rollback journal
+// and the exports index. The sidecar holds the data that has no field in state.json. Keys and JSON are in cdkd's format
+// (docs/state-format.md), so Slipway and cdkd can work on each other's stacks. Writes of the state, the sidecar, the journal and the lock
+// are conditional. The package makes no AWS calls itself. It uses the objectstore.Store and the clock that it is given.
 package state
 
 import (
 	"encoding/json"
 )
 
-// SchemaVersion is the lowest version of state.json that Slipway writes. It reads 1 to NewestVersion.
+// SchemaVersion is the lowest version of state.json that Slipway writes. Slipway reads versions 1 to NewestVersion.
 const SchemaVersion = 8
 
 // Record is the state of one deployed stack, state.json. Extra preserves unknown fields across a read and a write.
@@ -26,7 +26,7 @@ type Record struct {
 	ParentRegion    string
 	// Orphans are the resources that a rollback retained.
 	Orphans []Orphan
-	// ExportNames are the outputs that other stacks may import. nil means unknown, and then all outputs count.
+	// ExportNames lists the outputs that other stacks may import. If it is nil, the exports are unknown and every output may be imported.
 	ExportNames []string
 	// StackInstanceID is generated once for the life of the stack. It is "" for a stack that predates instance IDs. StackIDFromInstance
 	// is true if AWS::StackId is derived from it.
@@ -38,8 +38,8 @@ type Record struct {
 	Superseded []Superseded
 	// TerminationProtection is true if the stack was deployed with termination protection.
 	TerminationProtection bool
-	// SignalReceiver is the CloudFormation stack that receives the signals of the stack's instances, "" for none.
-	// AWS::StackId is its ARN.
+	// SignalReceiver is the CloudFormation stack that receives signals from this stack's instances, or "" if there is none. AWS::StackId
+	// resolves to the ARN of that CloudFormation stack.
 	SignalReceiver string
 	// LastModified is Unix milliseconds.
 	LastModified int64
@@ -54,7 +54,7 @@ type Record struct {
 type Resource struct {
 	PhysicalID   string
 	ResourceType string
-	// Properties are the resolved desired properties, secrets as their {{resolve:…}} text or "***".
+	// Properties holds the resolved desired properties. A secret is stored as its {{resolve:…}} reference or as "***".
 	Properties map[string]any
 	// ObservedProperties are the live properties read after the last operation, or nil. They are the baseline for drift detection.
 	ObservedProperties  map[string]any
@@ -65,11 +65,11 @@ type Resource struct {
 	UpdateReplacePolicy string
 	// ProvisionedBy is "sdk" or "cc-api"; absent means sdk.
 	ProvisionedBy string
-	// NameGeneration selects the resource's generated name. NameGenerationHigh is the highest generation used, if a rollback has returned
-	// to an earlier one.
+	// NameGeneration selects the resource's generated name. NameGenerationHigh is the highest generation used so far. It is set if a rollback
+	// has returned to an earlier generation.
 	NameGeneration     int
 	NameGenerationHigh int
-	// UnsettledProperties are the properties that a failed update may have changed in AWS, so that Properties may be wrong about them.
+	// UnsettledProperties lists the properties that a failed update may have changed in AWS. Their values in Properties may be wrong.
 	UnsettledProperties []string
 	// NoEchoLeaves are the paths (keys and indexes) in Properties where "***" replaces the value of a NoEcho parameter.
 	// NoEchoAttributeNames are the attributes that the provider declared secret.
