@@ -24,7 +24,7 @@ func deletesData(c diff.Change) bool {
 	return c.Stateful && !c.Retain && (c.Action == diff.ActionDelete || c.Action == diff.ActionReplace)
 }
 
-// losses names the stateful resources that are deleted.
+// losses returns the names of the stateful resources that will be deleted.
 func (r Risks) losses() (names []string) {
 	for _, c := range r.Destructive {
 		if deletesData(c.Change) {
@@ -34,10 +34,10 @@ func (r Risks) losses() (names []string) {
 	return names
 }
 
-// namedLosses is the maximum number of resources that lossWarning names. The plan itself marks all of them.
+// namedLosses is the maximum number of resources that lossWarning lists. The printed plan marks every such resource.
 const namedLosses = 5
 
-// lossWarning is a sentence that names the stateful resources that are deleted, or "" if there are none.
+// lossWarning returns a sentence that lists the stateful resources to be deleted, or "" if there are none.
 func (r Risks) lossWarning() string {
 	names := r.losses()
 	if len(names) == 0 {
@@ -117,7 +117,7 @@ func (s *Streams) Destructive(to Stream, r Risks) {
 	}
 }
 
-// dataLoss is the mark of a change that deletes a stateful resource.
+// dataLoss returns the warning label for a change that deletes a stateful resource.
 func (p planPrinter) dataLoss(c diff.Change) string {
 	policy := c.DeletionPolicy
 	if c.Action == diff.ActionReplace || c.Leftover != "" && c.UpdateReplacePolicy != "" {
@@ -129,7 +129,7 @@ func (p planPrinter) dataLoss(c diff.Change) string {
 	return p.red("(stateful: its data is deleted)")
 }
 
-// broadened prints the IAM and security group changes of a stack, as a table for each resource that has some.
+// broadened prints a stack's IAM and security group changes, with one table for each affected resource.
 func (p planPrinter) broadened(v plan.StackView) {
 	resource := ""
 	for i, g := range planrisk.Grants(v) {

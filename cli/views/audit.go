@@ -25,7 +25,7 @@ func principalAndName(principal, name string) string {
 	return principal + " (" + name + ")"
 }
 
-// printAudit prints an audit record, one fact a line. a may be nil.
+// printAudit prints an audit record, one field per line. The record may be nil.
 func printAudit(w io.Writer, a *runlog.Audit) {
 	if a == nil {
 		return

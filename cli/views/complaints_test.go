@@ -18,7 +18,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// These tests check complaints that users have filed about other tools' displays. Those that need a whole command are in package command.
+// These tests check that Slipway avoids display problems that users have reported in other tools. Tests that need to run a whole command
+// are in package command.
 
 func shows(t *testing.T, text string, parts ...string) {
 	t.Helper()
@@ -57,7 +58,7 @@ func TestComplaintAnErrorIsLostWhenTheScreenIsRedrawn(t *testing.T) {
 	shows(t, strings.Join(v.screen(), "\n"), "shop/Bucket", message)
 }
 
-// yesterday is a log in which a database took ten minutes.
+// yesterday is a run log with an earlier run, in which a database took ten minutes to deploy.
 type yesterday struct{}
 
 func (yesterday) ListRuns(context.Context, runlog.Filter) ([]runlog.Header, error) {
@@ -127,7 +128,7 @@ func TestComplaintCIKillsASilentJob(t *testing.T) {
 	synctest.Test(t, func(*testing.T) {
 		s := NewStreams(log, log, log, func(string) string { return "" })
 		defer s.KeepAlive(clock.Real{})()
-		time.Sleep(15*time.Minute + time.Second) // an app that bundles, before there is any run
+		time.Sleep(15*time.Minute + time.Second) // simulates an app that bundles assets before any run has started
 		for range 2 {
 			s.Notice("a sign of life")
 			time.Sleep(maxHeartbeat)

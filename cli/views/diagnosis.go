@@ -77,7 +77,8 @@ func evidenceText(e diagnosis.Evidence) string {
 	return e.Title + "\n| " + strings.Join(e.Lines, "\n| ")
 }
 
-// Evidence prints the logs of a run's failures on standard error. Where one is not available, it prints the AWS CLI's command for it.
+// Evidence prints the logs of a run's failures on standard error. If a log is unavailable, it prints the AWS CLI command that fetches the
+// log.
 func (s *Streams) Evidence(causes []diagnosis.Cause) {
 	for _, c := range causes {
 		for _, e := range c.Evidence {

@@ -63,7 +63,8 @@ func (s *Streams) Notice(format string, args ...any) {
 	s.Err.say(Clean(s.hint(fmt.Sprintf(format, args...))), 2)
 }
 
-// Working prints the current activity on an interactive terminal. It prints nothing to a log, which is only read afterwards.
+// Working prints the current activity on an interactive terminal. It prints nothing if the output goes to a log, because logs are read
+// only after the fact.
 func (s *Streams) Working(on string) {
 	if s.Live && !s.Quiet {
 		s.Notice("%s…", on)

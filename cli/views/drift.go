@@ -17,7 +17,7 @@ import (
 // driftValueWidth is how many columns of a value are shown without --verbose.
 const driftValueWidth = 200
 
-// driftNames is how many resources of a group are named without --verbose.
+// driftNames is the maximum number of resource names listed for each group without --verbose.
 const driftNames = 3
 
 // Drift prints how resources differ from their baselines, and what was not compared.
@@ -28,7 +28,7 @@ func (s *Streams) DriftAmong(w io.Writer, r tasks.DriftReport, asked ...runlog.S
 	s.drift(w, r, asked, s.Verbose)
 }
 
-// DriftToAccept is DriftAmong with the values that --accept adds to the baselines.
+// DriftToAccept is like DriftAmong, but also prints the values that --accept adds to the baselines.
 func (s *Streams) DriftToAccept(w io.Writer, r tasks.DriftReport, asked ...runlog.StackRef) {
 	s.drift(w, r, asked, true)
 }
@@ -69,7 +69,8 @@ func printDifference(w io.Writer, d drift.Difference, limit int) {
 	}
 }
 
-// printRecordable prints the live values of the properties that a baseline lacks, and returns the entries without those properties.
+// printRecordable prints the live values of properties that are missing from the drift baseline. It returns the entries with those
+// properties removed.
 func printRecordable(w io.Writer, entries []tasks.NotCompared, limit int) (rest []tasks.NotCompared) {
 	for _, n := range entries {
 		if n.Recordable() {
@@ -95,7 +96,7 @@ func printRecordable(w io.Writer, entries []tasks.NotCompared, limit int) (rest 
 	return rest
 }
 
-// printNotCompared prints one line for each resource type and reason. Resources with the same properties share the line.
+// printNotCompared prints one line for each resource type and reason. Resources share a line if the same properties were skipped for them.
 func (s *Streams) printNotCompared(w io.Writer, entries []tasks.NotCompared) {
 	type group struct{ typeName, properties, reason string }
 	var groups []group

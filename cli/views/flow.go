@@ -7,7 +7,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
-// FlowDocument is the JSON output of rollout validate. Problems have the format of a rollout's events, and Problem repeats the first.
+// FlowDocument is the JSON output of `slipway rollout validate`. Each item in Problems has the format used in rollout events. Problem is a
+// copy of the first item.
 type FlowDocument struct {
 	Valid    bool           `json:"valid"`
 	Problem  *rollout.Data  `json:"problem,omitempty"`

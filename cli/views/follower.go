@@ -18,7 +18,7 @@ import (
 type Renderer interface {
 	// Events gets new events in the order in which they happened, each exactly once.
 	Events(list []runlog.Event)
-	// Tick is called at every poll, with or without events, so that clocks and heartbeats move on.
+	// Tick is called at every poll, even if there are no events, so that the renderer can update elapsed times and print heartbeats.
 	Tick(now time.Time)
 	// Finish is called once, at the end. It must leave the terminal ready for ordinary output.
 	Finish()
@@ -35,8 +35,7 @@ const (
 	followInterval = 60 * time.Millisecond
 	// followPerRun stretches the interval when many stacks deploy at once, so that reads stay bounded.
 	followPerRun = 4 * time.Millisecond
-	// A run with at most followWhole events is read in full at every poll. For a larger run, full reads are at least followSweep polls
-	// apart.
+	// A run with at most followWhole events is read in full at every poll. A larger run is read in full at most once every followSweep polls.
 	followWhole = 256
 	followSweep = 16
 	// followRetryTimeout is how long the follower retries a failing store.
@@ -45,8 +44,8 @@ const (
 	followConcurrency = 16
 )
 
-// Follower reads the events of a deployment run and of every run it starts, until the deployment's run is
-// closed, and hands them to its renderers.
+// Follower reads the events of a deployment run and its child runs, and passes the events to its renderers. It stops when the deployment
+// run is closed.
 type Follower struct {
 	Log       RunSource
 	Clock     clock.Clock
@@ -62,7 +61,8 @@ type Follower struct {
 	known map[string]bool
 }
 
-// incrementalSource is a RunSource that knows the arrival order of some runs' events, and so can return only the new ones.
+// incrementalSource is a RunSource that tracks the arrival order of events for some runs. For those runs, it can return just the new
+// events.
 type incrementalSource interface {
 	News(runID string, known int) (list []runlog.Event, ok bool)
 }
@@ -104,7 +104,8 @@ func (f *Follower) Follow(ctx context.Context, runID string) (runlog.Header, err
 	f.known = map[string]bool{}
 	f.runs = nil
 	f.add(runID)
-	// When the run ends, the goroutine stores its header in closed. It then cancels open, which interrupts the current poll or sleep.
+	// When the run ends, the goroutine stores the run's header in the variable "closed". It then cancels the context "open" to interrupt the
+	// current poll or sleep.
 	var closed atomic.Pointer[runlog.Header]
 	open, ended := context.WithCancel(ctx)
 	defer ended()
@@ -186,8 +187,8 @@ func (f *Follower) open() int {
 	return n
 }
 
-// poll reads and shows the new events of every followed run. It reads the header first, so a CLOSED header guarantees that no event is
-// missed. If the caller already has the CLOSED header, it passes it as closed.
+// poll reads and shows the new events of every followed run. It reads the header before the events, so if the header is CLOSED, no event
+// can have been missed. A caller that already has the CLOSED header passes it as the last argument.
 func (f *Follower) poll(ctx context.Context, root string, closed *runlog.Header) (header runlog.Header, err error) {
 	if closed != nil {
 		header = *closed
@@ -210,7 +211,7 @@ func (f *Follower) poll(ctx context.Context, root string, closed *runlog.Header)
 	return header, err
 }
 
-// readAll reads the new events of runs. With an error it returns those that it could read.
+// readAll reads the new events of the given runs. If a read fails, it returns the error together with the events that it did read.
 func (f *Follower) readAll(ctx context.Context, runs []*followedRun, last bool) ([]runlog.Event, error) {
 	var reads errgroup.Group
 	reads.SetLimit(1)

@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// source is a run log that gets its events poll by poll.
+// source is a fake run log that gains new events at each poll.
 type source struct {
 	polls  []func(*source)
 	status runlog.Status
@@ -43,7 +43,7 @@ func (s *source) Events(_ context.Context, runID, after string) ([]runlog.Event,
 	return list, nil
 }
 
-// recorder remembers what it was shown.
+// recorder is a Renderer that records the events it receives.
 type recorder struct {
 	ids      []string
 	ticks    int
@@ -89,7 +89,7 @@ func TestFollowerShowsEachEventOnceInTheOrderOfTime(t *testing.T) {
 	s := &source{polls: []func(*source){
 		add(event("d1", 0, "", runlog.RunStarted, 0)),
 		add(child, event("s1", 1, "B", runlog.OpStarted, 2)),
-		// A sorts before B and comes later; the wave before the newest one gets a late event.
+		// A's event sorts before B's, but arrives later. After that, wave 1 gets a late event although wave 2 has started.
 		add(event("s1", 1, "A", runlog.OpStarted, 3), event("s1", 2, "Z", runlog.OpStarted, 3.5)),
 		add(grandchild, event("s1", 1, "A", runlog.OpDone, 3.8), event("n1", 1, "N", runlog.OpDone, 5)),
 		closing(event("s1", runlog.FinalWave, "", runlog.RunFinished, 6), event("d1", runlog.FinalWave, "", runlog.RunFinished, 6)),

@@ -13,17 +13,17 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Live draws progress in place on a terminal. Finished lines scroll up as ordinary output. Below them, a block lists the operations in
-// flight, and is redrawn at every tick.
+// Live draws progress in place on a terminal. Finished lines scroll up as ordinary output. Below them is a block of lines that lists the
+// operations in flight. The block is redrawn at every tick.
 //
 // Live does not use Bubble Tea. The view takes no input, so raw mode, an input reader and an event loop would only interfere with Ctrl-C
 // and later prompts. It draws on the caller's goroutine with the caller's clock, which makes every frame testable. Each frame is one write
 // that restores the terminal modes it changes, so a killed process leaves the terminal intact.
 //
-// The block is written with automatic wrapping off. So a line is one row even where the terminal and we disagree
-// about the width of a character, and moving up by the block's height is exact. Between frames the cursor rests on an
-// empty row above the block. A resize keeps it there whether the terminal reflows its lines or not, so a frame
-// erases from the cursor down and never has to guess how many rows the block has now.
+// The block is written with automatic wrapping turned off. Each line therefore takes exactly one row, even if the terminal computes a
+// character's width differently, and the cursor can move up by exactly the block's height. Between frames, the cursor rests on an empty
+// row above the block. The cursor stays on that row after a resize, whether or not the terminal reflows lines. A frame can therefore erase
+// from the cursor down, without knowing how many rows the block now occupies.
 type Live struct {
 	to      Stream
 	palette palette
@@ -92,7 +92,7 @@ func (l *Live) finished(ln line) string {
 	if ln.detail != "" {
 		parts = append(parts, ln.detail)
 	}
-	// The plan has shown the type, so a successful operation gets no second row for it.
+	// The plan already showed the resource type. For a successful operation, omit the type if it would need a second row.
 	if fits := ansi.StringWidth(strings.Join(parts, "  ")+"  "+ln.kind) < l.to.Width(); ln.kind != "" && (fits || ln.tone != toneGood || l.p.verbose) {
 		parts = append(parts, l.palette.dim(ln.kind))
 	}
@@ -115,8 +115,8 @@ func (l *Live) style(t tone) (mark string, paint func(string) string) {
 	}
 }
 
-// block returns the rows that are redrawn: a status line, and a line for each operation in flight. It uses a third of the terminal's
-// height. If the window shrinks to a third of its width, the reflowed block is then still on the screen and can be erased.
+// block returns the rows that are redrawn: a status line, and a line for each operation in flight. The block uses at most a third of the
+// terminal's height. Even if the window shrinks to a third of its width, the reflowed block still fits on the screen and can be erased.
 func (l *Live) block(width, height int) []string {
 	rows := min(height-1, max((height-1)/3, 4), maxBlock)
 	if l.p.quiet {

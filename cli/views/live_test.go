@@ -33,7 +33,7 @@ func runEvent(t runlog.EventType, second float64, runID string) runlog.Event {
 	return e
 }
 
-// eventful is a deploy with everything that a renderer has to show.
+// eventful returns the events of a deploy that exercises every feature of a renderer.
 func eventful() []runlog.Event {
 	planned := runEvent(runlog.Planned, 0, "s1")
 	planned.Total = 5
@@ -153,7 +153,7 @@ func TestLiveShowsEveryFinishedLineOnceWhateverHappensBelow(t *testing.T) {
 	}
 }
 
-// squeezed is text without its white space, so that it compares alike however it was wrapped.
+// squeezed removes all white space from text, so that comparisons don't depend on line wrapping.
 func squeezed(text string) string { return strings.Join(strings.Fields(text), "") }
 
 func TestResizingWith200InFlightLeavesTheScrollbackWhole(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// LogEvent prints an event of a function's log on Err. Every line of the message starts with the time and the label, so that no line can
-// pass for Slipway's own output.
+// LogEvent prints an event from a Lambda function's log on Err. Every line of the message starts with the time and the label, so that no
+// line can be mistaken for Slipway's own output.
 func (s *Streams) LogEvent(label string, at time.Time, message string) {
 	prefix := s.Err.palette().dim(at.UTC().Format(time.TimeOnly)) + "  " + s.Err.palette().cyan("["+Clean(label)+"]")
 	out := cmp.Or(s.unfiltered, s.Err.Writer)

@@ -18,11 +18,11 @@ type OnboardDocument struct {
 	// Rule is the rule to add to the control plane's admission policy. It is absent if the role trusts no control plane, and in
 	// a dry run that would change the role.
 	Rule *admission.Rule `json:"rule,omitempty"`
-	// ExecutionRole says what the role's policies and its permissions boundary lack.
+	// ExecutionRole lists the permissions that are missing from the role's policies or its permissions boundary.
 	ExecutionRole []finding.Check `json:"executionRole,omitempty"`
 }
 
-// OnboardResource is what onboard does with one resource.
+// OnboardResource describes the action that the onboard command takes on one resource.
 type OnboardResource struct {
 	// Action is create, update, delete or keep.
 	Action string `json:"action"`
@@ -30,11 +30,12 @@ type OnboardResource struct {
 	Type   string `json:"type"`
 	Name   string `json:"name"`
 	Region string `json:"region,omitempty"`
-	// Details say what is set, or why the resource is kept.
+	// Details list the settings that are applied, or explain why the resource is kept.
 	Details []string `json:"details,omitempty"`
 }
 
-// OnboardPlan shows what onboard is going to do. It goes to standard error, so that standard output has only the rule.
+// OnboardPlan prints the onboard command's planned actions. It writes to standard error, so that standard output contains only the
+// admission rule.
 func (s *Streams) OnboardPlan(d OnboardDocument) {
 	s.Notice("Account %s", d.Account)
 	for _, r := range d.Resources {

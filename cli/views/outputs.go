@@ -11,7 +11,7 @@ import (
 // generatedOutput matches the outputs that the CDK adds for references between stacks.
 var generatedOutput = regexp.MustCompile(`^(Exports|Publish)Output(Ref|Fn)\w*[0-9A-F]{8}$`)
 
-// Outputs prints a stack's outputs, one a line. It only counts those that the CDK has generated, unless Verbose is set.
+// Outputs prints a stack's outputs, one per line. Unless Verbose is set, outputs that the CDK generated are counted instead of listed.
 func (s *Streams) Outputs(outputs map[string]any, indent string) {
 	hidden := 0
 	for _, name := range slices.Sorted(maps.Keys(outputs)) {
@@ -37,7 +37,8 @@ func generatedOutputs(n int) string {
 	return plural(n, "generated output") + " for other stacks; --verbose shows all"
 }
 
-// OutputValue prints one value for a script. A string is printed without quotes, and is changed only for a terminal.
+// OutputValue prints one output value for use in a script. A string is printed without quotes. Its control characters are removed only if
+// the output is a terminal.
 func (s *Streams) OutputValue(v any) error {
 	text, ok := v.(string)
 	if !ok {

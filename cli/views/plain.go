@@ -17,7 +17,7 @@ const (
 	maxHeartbeat   = 5 * time.Minute
 )
 
-// heartbeatNames is how many operations a heartbeat names.
+// heartbeatNames is the maximum number of operations listed in a heartbeat line.
 const heartbeatNames = 3
 
 // Plain prints one line per change, for logs: no escapes, no redrawing.
@@ -62,7 +62,7 @@ func (v *Plain) Tick(now time.Time) {
 	v.heartbeat(now)
 }
 
-// Notice prints a line among the others.
+// Notice prints a message between the progress lines.
 func (v *Plain) Notice(text string) { _, _ = fmt.Fprintln(v.to, Clean(text)) }
 
 // Finish implements Renderer.

@@ -35,7 +35,7 @@ const valueLimit = 60
 // maxValueLines caps a value in the Detail style, unless Verbose asks for all of it.
 const maxValueLines = 30
 
-// namedUnchanged is how many stacks without changes a plan names; more are only counted.
+// namedUnchanged is the maximum number of unchanged stacks that a plan lists by name. If there are more, the plan prints a count.
 const namedUnchanged = 3
 
 // Plan prints plans in human-readable form and returns their total counts.
@@ -69,7 +69,7 @@ type planPrinter struct {
 	width   int
 	style   PlanStyle
 	verbose bool
-	// preview is true while the destroy of a preview is printed.
+	// preview is true while printing a plan that destroys a preview.
 	preview bool
 }
 
@@ -106,7 +106,7 @@ func (p planPrinter) stack(v plan.StackView) {
 	p.broadened(v)
 	printed := map[[2]string]bool{}
 	for _, e := range v.Replay {
-		// Each failed deploy has its own entry for a resource.
+		// Skip duplicates, because a resource has a separate entry for each failed deploy.
 		if key := [2]string{e.LogicalID, e.Reason}; !printed[key] {
 			printed[key] = true
 			p.entry(e)
@@ -129,11 +129,11 @@ func (p planPrinter) entry(e plan.Entry) {
 	p.line(fmt.Sprintf("  %s %s  %s", p.dim("·"), p.bold(Clean(e.LogicalID))+"  "+p.dim(Clean(e.Type)), word+": "+Clean(e.Reason)))
 }
 
-// stackTitle returns a stack's display name. A nested stack is shown by its path, which is split at "~" because no real stack name contains
-// that character.
+// stackTitle returns a stack's display name. The name of a nested stack is split at "~" and shown as a path. This is unambiguous, because
+// no real stack name contains that character.
 func stackTitle(name string) string { return addrs.Title(Clean(name)) }
 
-// title names the stack of a plan.
+// title returns the display name of a plan's stack.
 func title(v plan.StackView) string {
 	if v.Pruned {
 		return Clean(v.Stack) + ", not in the app any more"
@@ -164,8 +164,8 @@ func (p planPrinter) symbol(action string) (mark, word string) {
 	}
 }
 
-// heading returns the cells of a change's first line. In a log it starts with the logical ID, which people search for. On a terminal it
-// starts with the shorter construct path, and the Summary style omits the logical ID of a new resource.
+// heading returns the cells of a change's first line. In a log, the line starts with the logical ID, because people search logs for that
+// ID. On a terminal, the line starts with the shorter construct path, and the Summary style omits the logical ID of a new resource.
 func (p planPrinter) heading(c diff.Change) []string {
 	action := string(c.Action)
 	mark, word := p.symbol(action)
@@ -354,8 +354,8 @@ func (p planPrinter) block(paint func(string) string, mark string, v any) {
 	}
 }
 
-// outputs prints the changes of outputs, and reports whether there are any. New outputs that the CDK has generated are only counted. Their
-// updates and removals affect other stacks, so those are listed, after the app's own.
+// outputs prints the changes to a stack's outputs, and reports whether there are any. New CDK-generated outputs are counted instead of
+// listed. Updated or removed CDK-generated outputs affect other stacks, so they are listed after the app's own outputs.
 func (p planPrinter) outputs(list []diff.OutputChange) bool {
 	if len(list) == 0 {
 		return false

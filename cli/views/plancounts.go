@@ -12,15 +12,16 @@ import (
 // PlanCounts says how many resources a plan would touch, by action.
 type PlanCounts struct {
 	Create, Update, Replace, Delete int
-	// Retain counts resources that leave the state but stay in AWS. Record counts changes that affect only the state.
+	// Retain is the number of resources that are removed from the state but stay in AWS. Record is the number of changes that affect only the
+	// state.
 	Retain, Record     int
 	Unchanged, Outputs int
-	// Undecided counts nested stacks that can't be compared. Later counts stacks that can only be compared after other stacks are deployed,
-	// which is not a difference in itself.
+	// Undecided is the number of nested stacks that can't be compared. Later is the number of stacks that can be compared only after other
+	// stacks are deployed. A stack in Later does not count as a difference.
 	Undecided, Later int
 }
 
-// CountPlan counts the changes of all views.
+// CountPlan counts the changes in the plans of all stacks.
 func CountPlan(list []plan.StackView) PlanCounts {
 	var c PlanCounts
 	for _, v := range list {
@@ -63,7 +64,8 @@ func CountPlan(list []plan.StackView) PlanCounts {
 	return c
 }
 
-// outputDiffers reports whether an output counts as changed. One that is unknown before the deploy counts only if a resource changes.
+// outputDiffers reports whether an output counts as changed. An output whose value is unknown until the deploy counts as changed only if a
+// resource changes too.
 func outputDiffers(o diff.OutputChange, resourceChanges int) bool {
 	return !(o.Kind == "modify" && o.Unknown && resourceChanges == 0)
 }

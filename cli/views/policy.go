@@ -9,13 +9,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// PolicyDocument is the JSON document of policy show, check and put.
+// PolicyDocument is the JSON output of the commands `policy show`, `policy check` and `policy put`.
 type PolicyDocument struct {
 	// Location is the file that was checked, or where the control plane's policy is stored.
 	Location string `json:"location"`
 	// Policy is the admission policy without its comments.
 	Policy json.RawMessage `json:"policy"`
-	// Changes are the lines that put changes, with a few around them. Stored says that put has written the policy.
+	// Changes has the lines changed by `policy put`, with a few lines of context. Stored is true if that command wrote the policy.
 	Changes  []string         `json:"changes,omitempty"`
 	Stored   bool             `json:"stored,omitempty"`
 	Warnings diag.Diagnostics `json:"warnings,omitempty"`
@@ -35,7 +35,7 @@ func (s *Streams) PolicyChanges(to Stream, lines []string) {
 	}
 }
 
-// ExplanationDocument is the JSON document of policy explain.
+// ExplanationDocument is the JSON output of `slipway policy explain`.
 type ExplanationDocument struct {
 	// Caller is an aws:userid, or inbox/NAME.
 	Caller  string `json:"caller"`
@@ -44,16 +44,16 @@ type ExplanationDocument struct {
 	Account string `json:"account"`
 	Region  string `json:"region"`
 	Allowed bool   `json:"allowed"`
-	// Rule is the number of the rule that decides an allowed request. The first rule is 1.
+	// Rule is the number of the rule that applies, if the request is allowed. Rules are numbered from 1.
 	Rule int `json:"rule,omitempty"`
-	// Role is the ARN of the execution role. Without one, the functions' own permissions are used.
+	// Role is the ARN of the execution role. If it is empty, the control plane's Lambda functions use their own permissions.
 	Role string `json:"role,omitempty"`
 	// Approval is the approval that the deciding rule demands.
 	Approval *ExplainedApproval `json:"approval,omitempty"`
 	Rules    []ExplainedRule    `json:"rules"`
 }
 
-// ExplainedApproval says who must approve, and for which plans. Without When, every change needs approval.
+// ExplainedApproval says who must approve, and which plans need approval. If the When field is empty, every change needs approval.
 type ExplainedApproval struct {
 	By   []string `json:"by"`
 	When []string `json:"when,omitempty"`
@@ -63,7 +63,7 @@ type ExplainedApproval struct {
 type ExplainedRule struct {
 	Name    string `json:"name,omitempty"`
 	Allowed bool   `json:"allowed"`
-	// Reason is the first reason why it does not.
+	// Reason is the first reason why the rule does not allow the request.
 	Reason string `json:"reason,omitempty"`
 }
 

@@ -23,7 +23,7 @@ type progress struct {
 	command  runlog.Command
 	runs     map[string]*runProgress
 	inFlight map[opKey]*flight
-	done     map[opKey]int // attempts that have ended, so that a late start is not shown
+	done     map[opKey]int // attempts that have ended; used to ignore a start event that arrives late
 	failures []runlog.Event
 	stacks   map[string]int // expected operations by stack, from the plan that was shown
 	names    *addrs.Set
@@ -127,7 +127,7 @@ func (p *progress) take(e runlog.Event) (l line, ok bool) {
 		return p.opLine(e, toneBad, "FAILED "+cmp.Or(e.Action, "publish")), true
 	case runlog.OpSkip, runlog.AssetSkipped:
 		p.end(e)
-		if plan.RoleOf(e.Subject()).Old { // the resource has a line for its replacement too
+		if plan.RoleOf(e.Subject()).Old { // label this as a cleanup, because the replacement has its own line
 			return p.opLine(e, toneQuiet, "skipped cleanup"), true
 		}
 		return p.opLine(e, toneQuiet, "skipped"), true
@@ -284,7 +284,7 @@ func (p *progress) finished(e runlog.Event) line {
 	if e.Counts != nil {
 		l.detail = CountsLine(*e.Counts)
 		if *e.Counts == (runlog.Counts{}) && p.run(e).ended > 0 && e.Command == runlog.CommandDeploy {
-			l.detail = "cleaned up" // The stack's first run has counted the replacements.
+			l.detail = "cleaned up" // The counts are zero because the stack's first run already counted the replacements.
 		}
 	}
 	if e.Failure != nil && e.Failure.Summary != "" {
@@ -293,7 +293,7 @@ func (p *progress) finished(e runlog.Event) line {
 	return l
 }
 
-// never is the overflowed duration that the last event of a run reports if the run never started.
+// never is the duration in the last event of a run that never started. The value results from an overflow.
 const never = math.MaxInt64 / int64(time.Millisecond)
 
 func (p *progress) stackName(e runlog.Event) string {

@@ -18,8 +18,8 @@ func (s *Streams) Ask(ctx context.Context, question string) (bool, error) {
 
 func isYes(line string) bool { return strings.EqualFold(line, "y") || strings.EqualFold(line, "yes") }
 
-// Approve is like Ask, but the answer "d" prints the plans in detail and asks again. The question starts with the number of stateful
-// resources that are deleted, because the plan may have gone to a file or scrolled away.
+// Approve is like Ask, but the answer "d" prints the plans in detail and asks again. The prompt starts with the number of stateful
+// resources to be deleted, because the plan may have been redirected to a file or scrolled off the screen.
 func (s *Streams) Approve(ctx context.Context, question string, plans []plan.StackView) (bool, error) {
 	if lost := RisksOf(plans).losses(); len(lost) > 0 {
 		question = plural(len(lost), "stateful resource") + " will be deleted. " + question

@@ -11,7 +11,7 @@ type PublishedDocument struct {
 	Result runlog.Result    `json:"result"`
 	RunID  string           `json:"runId"`
 	Assets []PublishedAsset `json:"assets"`
-	// Error is why a run without a failed asset has failed.
+	// Error is the cause of the failure if the run failed but no individual asset did.
 	Error *runlog.Failure `json:"error,omitempty"`
 }
 

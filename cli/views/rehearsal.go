@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// namedAtMost is how many resources a long list names before it ends with "and N more".
+// namedAtMost is the number of resources that are listed before a long list ends with "and N more".
 const namedAtMost = 4
 
 // Rehearsal prints the predicted steps and duration of a deploy.

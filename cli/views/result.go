@@ -46,21 +46,21 @@ type ResultDocument struct {
 	Runs []RunDocument `json:"runs"`
 	// Cancelled is true if the result is FAILED because the run was cancelled.
 	Cancelled bool `json:"cancelled,omitempty"`
-	// WaitedMs is how long the command has taken up to this result, with synthesis, uploads and planning, and without the time at prompts.
-	// Only the command that started the run has it.
+	// WaitedMs is the time from the start of the command to this result. It includes synthesis, uploads and planning, and excludes time spent
+	// at prompts. It is set only by the command that started the run.
 	WaitedMs int64 `json:"waitedMs,omitempty"`
-	// SynthesisMs is the part of WaitedMs in which the app ran. It is missing for a ready assembly.
+	// SynthesisMs is the part of WaitedMs that was spent running the app. It is omitted if the assembly was already synthesized.
 	SynthesisMs int64 `json:"synthesisMs,omitempty"`
-	// Plan is there on a dry run, and when approval is what was missing.
+	// Plan is set for a dry run, and when the command stopped because it needed approval.
 	Plan []plan.StackView `json:"plan,omitempty"`
-	// Error and Diagnostics are there when the deployment failed outside of any stack's run.
+	// Error and Diagnostics are set if the deployment failed outside of any stack's run.
 	Error       *ErrorDocument   `json:"error,omitempty"`
 	Diagnostics diag.Diagnostics `json:"diagnostics,omitempty"`
-	// ExecutionRole is there beside Plan when a bootstrap has looked at the policies of the execution role.
+	// ExecutionRole is set along with Plan if the bootstrap command checked the execution role's policies.
 	ExecutionRole []finding.Check `json:"executionRole,omitempty"`
 }
 
-// FailureDocument is what any other command prints with --json when it fails.
+// FailureDocument is the --json output of a failed command, except for commands that print a ResultDocument.
 type FailureDocument struct {
 	Error       ErrorDocument    `json:"error"`
 	Diagnostics diag.Diagnostics `json:"diagnostics"`
@@ -108,7 +108,7 @@ func NewRunDocument(o Outcome) RunDocument {
 	return d
 }
 
-// failureOf is a run's first cause: its failure, or the first error among its diagnostics.
+// failureOf returns the cause of a run's failure: the header's Failure, or else the first error among its diagnostics.
 func failureOf(h runlog.Header) *ErrorDocument {
 	if h.Failure != nil && h.Failure.Summary != "" {
 		return &ErrorDocument{Summary: h.Failure.Summary, Detail: h.Failure.Detail, LogicalID: h.Failure.LogicalID}
@@ -177,8 +177,8 @@ func errorLines(err *runlog.OpError) string {
 // Result prints each stack's result and outputs, followed by one line for the whole deployment.
 func (s *Streams) Result(root runlog.Header, list []Outcome) { s.ResultAfter(0, root, list) }
 
-// ResultAfter is like Result, but reports waited, the command's total time, instead of the run's duration. The time appears in the
-// deployment's line, or in the stack's line if there is only one stack. If waited is 0, the run's duration is used.
+// ResultAfter is like Result, but reports the command's total time, given as the first argument, instead of the run's duration. The time
+// appears in the deployment's line, or in the stack's line if there is only one stack. If the argument is 0, the run's duration is used.
 func (s *Streams) ResultAfter(waited time.Duration, root runlog.Header, list []Outcome) {
 	p := s.Out.palette()
 	var total runlog.Counts

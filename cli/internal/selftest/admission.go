@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// admitted checks that the admission policy allows every run of the test without an approval. Otherwise it names the rule to add.
+// admitted checks that the admission policy allows all of the self-test's runs without approval. If not, the result shows the rule to add.
 func (t *Test) admitted(ctx context.Context, submitted, uploaded string) finding.Check {
 	c := finding.Check{Name: checkName + ": admission", Verdict: finding.Failed}
 	policy, err := admission.ReadPolicy(ctx, t.State)
@@ -42,7 +42,8 @@ func (t *Test) ref(stack string) runlog.StackRef {
 	return runlog.StackRef{Account: t.Descriptor.Account, Region: t.Descriptor.Region, Name: stack}
 }
 
-// rule returns the rule that the test needs, with the policy's first role in the control plane's account. It leaves out the external ID.
+// rule returns the admission rule that the self-test needs. The rule uses the first role in the policy that belongs to the control plane's
+// account. The role's external ID is not revealed.
 func (t *Test) rule(policy admission.Policy) string {
 	rule := admission.Rule{
 		Name: checkName, Principals: []string{t.Principal}, Inboxes: []string{Inbox}, Stacks: []string{StackPrefix + "*"},
@@ -58,6 +59,6 @@ func (t *Test) rule(policy admission.Policy) string {
 			}
 		}
 	}
-	text, _ := json.Marshal(rule) // It has only strings and booleans.
+	text, _ := json.Marshal(rule) // The rule has only strings and booleans, so encoding can't fail.
 	return string(text)
 }

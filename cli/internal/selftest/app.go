@@ -17,13 +17,15 @@ import (
 const (
 	created = `{"First": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": 1}}, "Second": {"Type": "AWS::SQS::Queue"}}`
 	changed = `{"First": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": 2}}, "Second": {"Type": "AWS::SQS::Queue"}}`
-	// Clash fails after an update and a create, because it asks for the name of another queue. No plan can know that name.
+	// The queue Clash fails after one update and one create have succeeded, because it uses another queue's name. That name is unknown at
+	// planning time, so the plan can't detect the conflict.
 	failing = `{"First": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": 3}}, "Second": {"Type": "AWS::SQS::Queue"},
 		"Third": {"Type": "AWS::SQS::Queue", "DependsOn": "First"},
 		"Clash": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": 4, "QueueName": {"Fn::GetAtt": ["Third", "QueueName"]}}}}`
 )
 
-// writeApp writes a cloud assembly with one stack into a new folder. commit identifies the run of an upload.
+// writeApp writes a cloud assembly with one stack into a new directory. If the assembly is uploaded, the commit argument identifies the
+// resulting run.
 func (t *Test) writeApp(stack, resources, commit string) (*assembly.Assembly, error) {
 	dir, err := os.MkdirTemp(t.dir, "")
 	if err != nil {

@@ -16,17 +16,18 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// deliveryTimeout is how long an upload may take to become a run. A new bucket's notifications can take some minutes to begin.
+// deliveryTimeout is how long to wait for an upload to start a run. A new bucket can take several minutes to start sending notifications.
 const deliveryTimeout = 5 * time.Minute
 
-// uploadKey is the same in every test, because the control plane keeps a file for each key of an inbox.
+// uploadKey returns the same key for every self-test. The control plane keeps a file for each key in an inbox, so varying the key would
+// accumulate files.
 func uploadKey() string { return layout.InboxUpload.Key(Inbox, "app.zip") }
 
 func (t *Test) deploy(ctx context.Context, stack, resources string) (string, error) {
 	return t.submit(ctx, runlog.CommandDeploy, stack, resources)
 }
 
-// submit does not stop for an interrupt, so that the ID of a started run is always known.
+// submit starts a run. It ignores interrupts, so that the caller always learns the ID of a run that was started.
 func (t *Test) submit(ctx context.Context, command runlog.Command, stack, resources string) (string, error) {
 	asm, err := t.writeApp(stack, resources, "")
 	if err != nil {
@@ -37,7 +38,7 @@ func (t *Test) submit(ctx context.Context, command runlog.Command, stack, resour
 	return t.Plane.Submit(ctx, asm, asm.Stacks, run.Submission{Command: command, Caller: t.Caller, Options: run.Options{WaitForLock: int(runTimeout.Seconds())}})
 }
 
-// upload puts an app into the inbox, and waits for the run that it starts. Like submit, it does not stop for an interrupt.
+// upload puts an app into the inbox, and waits until the upload has started a run. Like submit, it ignores interrupts.
 func (t *Test) upload(ctx context.Context, stack, resources string) (string, error) {
 	ctx = context.WithoutCancel(ctx)
 	commit := randomHex()
@@ -67,8 +68,8 @@ func (t *Test) upload(ctx context.Context, stack, resources string) (string, err
 	return "", fmt.Errorf("the upload to %s was not admitted as a run within %.0f minutes", uploadKey(), deliveryTimeout.Minutes())
 }
 
-// await waits for a run to end and returns its header. If it gives up, it cancels the run, which could otherwise recreate the stack after
-// the cleanup.
+// await waits for a run to end and returns its header. If await stops waiting early, it cancels the run. Otherwise the run could recreate
+// the stack after the cleanup.
 func (t *Test) await(ctx context.Context, runID string) (runlog.Header, error) {
 	waiting, stop := context.WithTimeout(ctx, runTimeout)
 	defer stop()
@@ -79,7 +80,7 @@ func (t *Test) await(ctx context.Context, runID string) (runlog.Header, error) {
 	cancelling, done := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 	defer done()
 	if t.Plane.Cancel(cancelling, runID, t.Caller) == nil {
-		_, _ = t.Plane.Wait(cancelling, runID) // The destroy waits for the stack's lock in any case.
+		_, _ = t.Plane.Wait(cancelling, runID) // Ignore the error, because the later destroy waits for the stack's lock anyway.
 	}
 	return h, fmt.Errorf("waiting for run %s: %w", runID, err)
 }
@@ -125,7 +126,7 @@ func (t *Test) stackEvents(ctx context.Context, runID string) ([]runlog.Event, e
 	return nil, err
 }
 
-// busy returns for how long at least one operation was in progress.
+// busy returns the total time during which at least one operation was in progress.
 func busy(events []runlog.Event) (total time.Duration) {
 	start := func(e runlog.Event) time.Time { return e.Time.Add(-time.Duration(e.DurationMs) * time.Millisecond) }
 	var counted time.Time

@@ -1,5 +1,5 @@
 // Package selftest verifies that a control plane works in its account. It deploys, updates, rolls back and destroys two small stacks. One
-// is submitted as the command line does it, and the other through an inbox.
+// stack is submitted in the same way as by the CLI, and the other is uploaded to an inbox.
 package selftest
 
 import (
@@ -20,12 +20,12 @@ import (
 )
 
 const (
-	// StackPrefix begins the names of the test's stacks, and Inbox is the name of its inbox.
+	// StackPrefix is the name prefix of the self-test's stacks. Inbox is the name of the self-test's inbox.
 	StackPrefix = "SlipwaySelfTest-"
 	Inbox       = "self-test"
 
 	checkName = "self-test"
-	// runTimeout is how long one run may take, and sweepTimeout a little more than the time between two sweeps.
+	// runTimeout is how long one run may take. sweepTimeout is slightly longer than the interval between the janitor's scheduled sweeps.
 	runTimeout   = 10 * time.Minute
 	sweepTimeout = 6 * time.Minute
 )
@@ -48,12 +48,13 @@ type Test struct {
 	checks []finding.Check
 }
 
-// step is one run, and how it must end.
+// step describes one run and its expected result.
 type step struct {
 	name      string
 	resources string
 	want      runlog.Counts
-	// model is the overhead of the nearest scenario of docs/performance.md with warm functions, in whole seconds. It is 0 if there is none.
+	// model is the expected overhead in whole seconds, with warm Lambda functions. It comes from the most similar scenario in
+	// docs/performance.md, and is 0 if there is no such scenario.
 	model int
 }
 
@@ -73,7 +74,8 @@ type route struct {
 	start       func(ctx context.Context, stack, resources string) (runID string, err error)
 }
 
-// Run performs the test. It calls confirm before it changes anything, and returns confirm's error. It cleans up even if ctx ends.
+// Run performs the self-test. Before changing anything, it calls the confirm callback, and stops if that returns an error. It cleans up
+// even if ctx is cancelled.
 func (t *Test) Run(ctx context.Context, confirm func(stacks []string) error) (_ []finding.Check, err error) {
 	routes := []route{{"command line", StackPrefix + randomHex(), t.deploy}, {"inbox", StackPrefix + randomHex(), t.upload}}
 	stacks := []string{routes[0].stack, routes[1].stack}
@@ -107,7 +109,7 @@ func (t *Test) Run(ctx context.Context, confirm func(stacks []string) error) (_ 
 
 func randomHex() string {
 	var b [4]byte
-	_, _ = rand.Read(b[:]) // It never fails.
+	_, _ = rand.Read(b[:]) // rand.Read never fails.
 	return fmt.Sprintf("%x", b)
 }
 
@@ -115,7 +117,7 @@ func (t *Test) failed() bool {
 	return slices.ContainsFunc(t.checks, func(c finding.Check) bool { return c.Verdict == finding.Failed })
 }
 
-// require adds one of doctor's checks, which fails the test unless it is OK.
+// require adds the result of a `slipway doctor` check. Any result other than OK fails the self-test.
 func (t *Test) require(c finding.Check) {
 	c.Name = checkName + ": " + c.Name
 	if c.Verdict != finding.OK {

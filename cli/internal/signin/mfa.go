@@ -12,9 +12,10 @@ import (
 
 // mfaClient assumes a role that needs MFA, and asks for the code only once.
 //
-// A code is valid for one request. The client spends it on an MFA session of 12 hours, with which it can assume the role repeatedly
-// (https://docs.aws.amazon.com/STS/latest/APIReference/API_GetSessionToken.html). Such a session needs a user's long-term keys, and gets
-// role sessions of at most an hour. Otherwise the code goes to AssumeRole, and the role's session can't be renewed.
+// An MFA code is valid for only one request. The client uses the code to get a 12-hour MFA session, and can then assume the role
+// repeatedly (https://docs.aws.amazon.com/STS/latest/APIReference/API_GetSessionToken.html). This works only with an IAM user's long-term
+// keys, and for role sessions of at most an hour. In other cases, the client passes the code to AssumeRole, and the role session can't be
+// renewed.
 //
 // mfaClient needs no lock, because the session that owns it serializes the calls.
 type mfaClient struct {
@@ -22,7 +23,7 @@ type mfaClient struct {
 	device  string
 	askCode func(string) (string, error)
 
-	// After the code has been accepted, one of these is set.
+	// One of the next two fields is set once AWS has accepted the MFA code.
 	withMFA *sts.Client
 	only    *sts.AssumeRoleOutput
 }
@@ -57,7 +58,8 @@ func (m *mfaClient) AssumeRole(ctx context.Context, in *sts.AssumeRoleInput, opt
 	return m.only, nil
 }
 
-// startSession returns a client with an MFA session, or nil if it can't get one that suits the request.
+// startSession returns an STS client that uses an MFA session. It returns nil if it can't get a session that is suitable for the
+// AssumeRole request.
 func (m *mfaClient) startSession(ctx context.Context, in *sts.AssumeRoleInput, code string) *sts.Client {
 	if time.Duration(aws.ToInt32(in.DurationSeconds))*time.Second > time.Hour {
 		return nil

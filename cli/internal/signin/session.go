@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// requestMargin is how long credentials should still be valid for a request, and urlMargin for a presigned URL. An hour is the longest
-	// timeout of a custom resource.
+	// requestMargin is the remaining lifetime that credentials should have when they sign a request. urlMargin is the same for a presigned
+	// URL. It is one hour, the longest timeout of a custom resource.
 	requestMargin = 5 * time.Minute
 	urlMargin     = time.Hour
 	// renewalPause is the minimum time between attempts to renew credentials that are still valid.
@@ -28,8 +28,8 @@ const (
 
 var errNotRenewed = errors.New("the credentials have expired, and their source has no newer ones")
 
-// session caches the credentials of a profile, and renews them. The SDK's cache would go on with expired credentials when a renewal
-// fails, which hides the cause. A session is safe for concurrent use.
+// session caches and renews the credentials of a profile. The SDK's cache keeps using expired credentials when a renewal fails, and so
+// hides the renewal error. A session is safe for concurrent use.
 type session struct {
 	source  aws.CredentialsProvider
 	clock   clock.Clock
@@ -77,7 +77,7 @@ func (s *session) lasts(d time.Duration) bool {
 	return s.current.HasKeys() && !s.rejected && (!s.current.CanExpire || s.current.Expires.Sub(s.clock.Now()) > d)
 }
 
-// reject marks credentials as expired, unless they have been replaced since.
+// reject marks the given credentials as expired, if they are still the session's current credentials.
 func (s *session) reject(c aws.Credentials) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -88,7 +88,8 @@ func sameKeys(a, b aws.Credentials) bool {
 	return a.AccessKeyID == b.AccessKeyID && a.SessionToken == b.SessionToken
 }
 
-// renew fetches credentials once for all concurrent callers. If that fails, it returns the current ones as long as they are valid.
+// renew fetches new credentials. Concurrent callers share one fetch. If the fetch fails, renew returns the current credentials, provided
+// that they are still valid.
 func (s *session) renew(ctx context.Context) (aws.Credentials, error) {
 	done := s.renewal.DoChan("", func() (any, error) { return s.store(s.source.Retrieve(context.WithoutCancel(ctx))) })
 	select {
@@ -109,12 +110,13 @@ func (s *session) store(c aws.Credentials, err error) (aws.Credentials, error) {
 		s.rejected = s.rejected && sameKeys(c, s.current)
 		s.current = c
 	}
-	// AWS decides whether credentials from the source have expired, because this machine's clock may be wrong.
+	// Don't check the expiry time of freshly fetched credentials, because this machine's clock may be wrong. Use them unless AWS has rejected
+	// them.
 	if err == nil && !s.rejected || s.lasts(0) {
 		return s.current, nil
 	}
 	if _, ofProcess := errors.AsType[*processcreds.ProviderError](err); ofProcess {
-		err = errors.New("the profile's credential_process has failed") // The error may quote the keys that the process has printed.
+		err = errors.New("the profile's credential_process has failed") // The original error may contain the access keys that the process printed.
 	}
 	if err != nil && retry.IsErrorRetryables(retry.DefaultRetryables).IsErrorRetryable(err).Bool() {
 		return aws.Credentials{}, err

@@ -1,6 +1,6 @@
-// Package signin loads the user's AWS configuration so that profiles work as in the AWS CLI, and keeps their credentials valid for as long
-// as a command runs. The SDK reads the files and calls STS and SSO. This package adds what the SDK does differently: the endpoint and the
-// duration of those calls, MFA, and the detection of a login that has ended.
+// Package signin loads the user's AWS configuration so that profiles work as in the AWS CLI, and keeps the credentials valid while a
+// command runs. The SDK reads the files and calls STS and SSO. This package handles the points where the SDK differs from the AWS CLI: the
+// endpoint and session duration for those calls, MFA, and the detection of an expired login.
 package signin
 
 import (
@@ -26,17 +26,18 @@ type Options struct {
 	Profile, Region string
 	// AskCode asks for the code of an MFA device. It is called at most once for each role.
 	AskCode func(device string) (string, error)
-	// Ended, if set, is called when credentials that AWS has accepted before have expired and can't be renewed.
+	// Ended, if set, is called when previously working credentials have expired and can't be renewed.
 	Ended func(error)
 }
 
 // Load reads the configuration, and sends no request. needsCode reports whether the first use of the credentials calls AskCode.
 func Load(ctx context.Context, o Options) (cfg aws.Config, needsCode bool, err error) {
 	common := []func(*config.LoadOptions) error{
-		// The SDK would print its own warnings, such as one about a response body that it could not drain, between the progress lines.
+		// Silence the SDK's logger. Its warnings, for example about a response body that it could not drain, would appear between the progress
+		// lines.
 		config.WithLogger(logging.Nop{}), config.WithRegion(o.Region), config.WithSharedConfigProfile(o.Profile),
 	}
-	// The SDK creates the clients for credentials before it reads the configured endpoint, so the settings are loaded first.
+	// Load the settings in a separate first pass, because the SDK creates its credential clients before it reads the configured endpoint.
 	settings, err := config.LoadDefaultConfig(ctx, append(common, config.WithCredentialsProvider(aws.AnonymousCredentials{}))...)
 	if err != nil {
 		return cfg, false, err
@@ -49,8 +50,8 @@ func Load(ctx context.Context, o Options) (cfg aws.Config, needsCode bool, err e
 	if err != nil {
 		return cfg, false, err
 	}
-	// An EC2 instance role has no login that could end. The SDK keeps using its credentials during an outage of the metadata service, as
-	// AWS intends.
+	// An EC2 instance role has no login that could expire. The SDK keeps using the role's credentials during an outage of the metadata
+	// service, as AWS intends.
 	if cache, ok := cfg.Credentials.(*aws.CredentialsCache); ok && !cache.IsCredentialsProvider((*ec2rolecreds.Provider)(nil)) {
 		cfg.Credentials = &session{source: uncached(cache), clock: clock.Real{}, profile: o.Profile, ended: o.Ended}
 	}

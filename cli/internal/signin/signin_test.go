@@ -58,7 +58,7 @@ func TestCredentialsAreRenewedInTime(t *testing.T) {
 		minutes time.Duration
 		forURL  bool
 		failure error
-		// left is how many minutes the credentials last, or 0 for an error.
+		// left is the expected remaining lifetime of the credentials in minutes, or 0 if an error is expected.
 		left time.Duration
 		ends bool
 	}{

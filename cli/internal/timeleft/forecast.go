@@ -14,10 +14,11 @@ import (
 const (
 	// historyDelay is how long a run is followed before any history is read, so that a short run costs no requests.
 	historyDelay = 2 * time.Second
-	// A run with at most editOperations usually ends before an estimate could help, so it waits editDelay instead.
+	// A run with at most editOperations operations usually ends before an estimate would be useful. For such a run, editDelay replaces
+	// historyDelay.
 	editOperations = 5
 	editDelay      = 10 * time.Second
-	// An operation counts as slow once it exceeds its earlier duration by a quarter plus leeway.
+	// An operation counts as slow once it has taken longer than 1.25 times its earlier duration, plus leeway.
 	leeway = 5 * time.Second
 )
 
@@ -33,14 +34,15 @@ type Estimate struct {
 // Forecast follows the events of a run, like a renderer. Its methods must be called from one goroutine, and only Finish blocks.
 type Forecast struct {
 	log Log
-	// left maps the unfinished operations to their start time, which is zero until they start. ended has the finished operations.
+	// left maps each unfinished operation to its start time, which is zero if it has not started. The ended field holds the finished
+	// operations.
 	left  map[Operation]time.Time
 	ended map[Operation]bool
-	// planUnknown is true if some or all of the plan is unknown. offPlan is true once a failure has made the run leave its plan.
+	// planUnknown is true if some or all of the plan is unknown. offPlan is true once a failure has made the run deviate from its plan.
 	planUnknown, offPlan bool
 
 	since time.Time
-	// requested has the stacks with remaining work, and whether their history has been requested.
+	// requested has an entry for each stack with remaining work. The value is true once the stack's history has been requested.
 	requested map[runlog.StackRef]bool
 	reading   chan []timings
 	stop      context.CancelFunc
@@ -77,7 +79,7 @@ func (f *Forecast) Events(list []runlog.Event) {
 	for _, e := range list {
 		for stack := range f.requested {
 			if e.Account == "" && stack.Name == e.Stack && stack.Region == e.Region {
-				e.Account = stack.Account // a control plane of release 0.2.0 leaves it out
+				e.Account = stack.Account // a control plane of release 0.2.0 omits the account
 			}
 		}
 		switch op := operationOf(e); e.Type {
@@ -154,7 +156,7 @@ func (f *Forecast) Finish() {
 	}
 }
 
-// learn takes each timing from the earlier run that is most like this one. The newest run wins a tie.
+// learn takes each operation's timing from the earlier run that is most similar to the current run. Ties go to the newest run.
 func (f *Forecast) learn(runs []timings) {
 	shared := func(run timings) (n int) {
 		for op := range run {
@@ -170,8 +172,8 @@ func (f *Forecast) learn(runs []timings) {
 	}
 }
 
-// Estimate predicts the remaining time: the longest remainder of the operations in flight, plus the additional time that the waiting
-// operations took in earlier runs. It costs O(n log n).
+// Estimate predicts the remaining time as the sum of two parts. The first is the longest remaining time of any operation in flight. The
+// second is the additional time that the operations that have not started yet took in earlier runs. Estimate takes O(n log n) time.
 func (f *Forecast) Estimate(now time.Time) Estimate {
 	if f.offPlan {
 		return Estimate{}
@@ -182,7 +184,7 @@ func (f *Forecast) Estimate(now time.Time) Estimate {
 		t, known := f.earlier[op]
 		if !known {
 			t, known = f.earlier[op.kind()]
-			e.AtLeast = e.AtLeast || !known || began.IsZero() // its place in the order is not known
+			e.AtLeast = e.AtLeast || !known || began.IsZero() // the history does not show when this operation will start
 		}
 		switch took, elapsed := t.end.Sub(t.start), now.Sub(began); {
 		case !known:

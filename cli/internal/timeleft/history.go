@@ -1,8 +1,8 @@
 // Package timeleft estimates the remaining time of a run from how long the same operations took in earlier runs of the same stacks.
 //
-// It uses no dependency graph. The timestamps of an earlier run show which operations ran in parallel and which in sequence, whether
-// because of dependencies, throttling or concurrency limits, and they also cover stacks that have not started yet. The estimate is the
-// total time during which any of the remaining operations was in flight in the earlier run.
+// The package uses no dependency graph. Instead, the timestamps of an earlier run show which operations ran in parallel and which in
+// sequence. The timestamps reflect dependencies, throttling and concurrency limits alike, and they also cover stacks that have not started
+// yet. The estimate is the total time during which any of the remaining operations was in flight in the earlier run.
 package timeleft
 
 import (
@@ -20,7 +20,8 @@ type Log interface {
 	Events(ctx context.Context, runID, after string) ([]runlog.Event, error)
 }
 
-// The history consists of at most readRuns runs that changed something, chosen from a stack's newest listedRuns runs.
+// listedRuns is how many of a stack's newest runs are considered for the history. readRuns limits how many of them are read. Only runs
+// that changed something are used.
 const (
 	listedRuns = 20
 	readRuns   = 5
@@ -43,7 +44,8 @@ func (o Operation) kind() Operation {
 	return o
 }
 
-// timing records when an operation could have started if the engine took no time, when it did start, and when it succeeded.
+// timing records three times for an operation: its earliest possible start if the engine had no overhead, its actual start, and its
+// successful end.
 type timing struct{ free, start, end time.Time }
 
 // timings has an entry for each operation and for each kind of operation.
@@ -86,7 +88,7 @@ func history(ctx context.Context, log Log, stack runlog.StackRef) (runs []timing
 		}
 		events = slices.Clone(events)
 		for i := range events {
-			events[i].Account = stack.Account // events of release 0.2.0 have none
+			events[i].Account = stack.Account // events written by release 0.2.0 have no account
 		}
 		if runs = append(runs, timingsOf(events)); len(runs) == readRuns {
 			break
